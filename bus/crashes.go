@@ -11,7 +11,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/outcome"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -37,15 +37,15 @@ func (b *Bus) oneSuspect(s *subscription, attempts crashLog) message.HandlerMidd
 		return func(msg *message.Message) ([]*message.Message, error) {
 			past, interrupted, err := attempts.Interrupted(msg.Context(), middleware.KeyOf(msg))
 			if err != nil && !errors.Is(err, event.ErrContract) { // the attempt count reports a contract break
-				return nil, outcome.Uncounted(fmt.Errorf("bus: look for crashes: %w", err))
+				return nil, consume.Uncounted(fmt.Errorf("bus: look for crashes: %w", err))
 			}
-			outcome.NotePast(msg, past)
+			consume.NotePast(msg, past)
 			if interrupted < 2 {
 				return next(msg)
 			}
-			outcome.Attach(msg).Suspect = true
+			consume.Of(msg).Suspect = true
 			if err := b.awaitTurn(msg.Context(), s, waiting); err != nil {
-				return nil, outcome.Uncounted(err)
+				return nil, consume.Uncounted(err)
 			}
 			defer b.limitTurn(s)()
 			return next(msg)

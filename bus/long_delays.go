@@ -9,7 +9,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/outcome"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -31,7 +31,7 @@ func (b *Bus) parkLongDelays(s *subscription) message.HandlerMiddleware {
 				d.SetDelay(min(d.Delay(), caps.MaxDelay)) // the event may arrive too early, and is then delayed again
 				return nil, errors.Join(err, parkErr)
 			case parked:
-				outcome.Note(msg, outcome.Delayed)
+				consume.Note(msg, consume.Delayed)
 				return nil, nil
 			default:
 				return nil, err

@@ -6,8 +6,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/metrics"
-	"github.com/seambus/seambus/internal/outcome"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -20,12 +20,12 @@ func (b *Bus) traceOptions() []middleware.TraceOption {
 }
 
 func (b *Bus) measures(s *subscription) *metrics.Subscription {
-	return b.meters.Subscription(s.topic.Name(), s.group, s.topic.Types(), outcome.All(), event.Classes())
+	return b.meters.Subscription(s.topic.Name(), s.group, s.topic.Types(), consume.Outcomes(), event.Classes())
 }
 
 // count reports the outcome of a delivery to the metrics. env.Time is from the clock of the process
 // that recorded the event. If that clock is ahead, the time until now counts as zero.
-func count(m *metrics.Subscription, msg *message.Message, became *outcome.Record, final string) {
+func count(m *metrics.Subscription, msg *message.Message, became *consume.State, final string) {
 	ctx, eventType := became.Context, metrics.Unknown
 	env, envErr := event.Of(msg)
 	if envErr == nil {
@@ -33,9 +33,9 @@ func count(m *metrics.Subscription, msg *message.Message, became *outcome.Record
 	}
 	m.Delivered(ctx, eventType, final)
 	switch {
-	case final == outcome.Dead:
+	case final == consume.Dead:
 		m.Dead(ctx, eventType, event.Class(became.Cause))
-	case final == outcome.Handled && envErr == nil && !env.Time.IsZero() && msg.Metadata[event.MetaGeneration] == "":
+	case final == consume.Handled && envErr == nil && !env.Time.IsZero() && msg.Metadata[event.MetaGeneration] == "":
 		m.Handled(ctx, eventType, max(time.Since(env.Time), 0))
 	}
 }

@@ -11,9 +11,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/eventhook"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/metrics"
-	"github.com/seambus/seambus/internal/outcome"
 )
 
 // errNoVerdict is the error of a delivery that ended by a panic or runtime.Goexit, so its outcome
@@ -22,7 +21,7 @@ var errNoVerdict = errors.New("bus: the delivery ended without a result")
 
 // settle is the middleware that decides whether a delivery is acknowledged. An event is
 // acknowledged only if its handler returned nil, or if an inner middleware has noted another
-// outcome in the delivery's [outcome.Record]: duplicate, stale, ignored, held, delayed or dead. If
+// outcome in the delivery's [consume.State]: duplicate, stale, ignored, held, delayed or dead. If
 // a user's middleware drops an event without noting an outcome, the outcome is "skipped". settle
 // counts each outcome and logs unexpected ones.
 //
@@ -39,10 +38,10 @@ func (b *Bus) settle(s *subscription) message.HandlerMiddleware {
 			if ctx := msg.Context(); ctx.Err() != nil {
 				return nil, context.Cause(ctx)
 			}
-			eventhook.Attach(msg, s.decoder)
+			event.Attach(msg, s.decoder)
 			outer := msg.Context()
-			became := outcome.Attach(msg)
-			became.Outcome = outcome.Skipped
+			became := consume.Of(msg)
+			became.Outcome = consume.Skipped
 			if m != nil {
 				m.Taken(outer, 1)
 			}
@@ -57,7 +56,7 @@ func (b *Bus) settle(s *subscription) message.HandlerMiddleware {
 				msg.SetContext(outer)
 			}()
 			if env, envErr := event.Of(msg); envErr == nil && s.ignores(env) {
-				outcome.Note(msg, outcome.Ignored)
+				consume.Note(msg, consume.Ignored)
 				return nil, nil
 			}
 			out, err = next(msg)
@@ -82,14 +81,14 @@ type surprises struct {
 }
 
 func (l *surprises) tell(msg *message.Message, final string) {
-	if final != outcome.Stale && final != outcome.Ignored && final != outcome.Skipped {
+	if final != consume.Stale && final != consume.Ignored && final != consume.Skipped {
 		return
 	}
 	env, err := event.Of(msg)
 	if err != nil {
 		env = &event.Envelope{ID: msg.UUID}
 	}
-	if _, listed := l.sub.handlers[env.Type]; final == outcome.Ignored && listed || !l.due(final, env.Type) {
+	if _, listed := l.sub.handlers[env.Type]; final == consume.Ignored && listed || !l.due(final, env.Type) {
 		return
 	}
 	l.log.LogAttrs(msg.Context(), slog.LevelWarn, "event acknowledged without its handler", slog.String("outcome", final),

@@ -3,7 +3,7 @@ package event
 import (
 	"fmt"
 
-	"github.com/seambus/seambus/internal/keytext"
+	"github.com/seambus/seambus/internal/metadata"
 )
 
 const noLimit = 1<<31 - 1
@@ -28,7 +28,7 @@ func (e *Envelope) check() error {
 		if len(f.value) < f.minBytes || len(f.value) > f.maxBytes {
 			return fmt.Errorf("%s has %d bytes, want %d to %d: %w", f.name, len(f.value), f.minBytes, f.maxBytes, ErrInvalid)
 		}
-		if !keytext.Printable(f.value) {
+		if !metadata.Printable(f.value) {
 			return fmt.Errorf("%s %.80q has control characters or invalid UTF-8: %w", f.name, f.value, ErrInvalid)
 		}
 	}

@@ -12,8 +12,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/internal/eventhook"
-	"github.com/seambus/seambus/internal/keytext"
+	"github.com/seambus/seambus/internal/metadata"
 )
 
 const specVersion = "1.0"
@@ -75,7 +74,7 @@ func (e *Envelope) writeTo(md message.Metadata) {
 	set(MetaSubject, e.Subject)
 	set(MetaContentType, e.ContentType)
 	set(MetaSchemaVersion, e.SchemaVersion)
-	if keytext.Of(md[MetaPartitionKey]) != e.PartitionKey { // keep the original bytes of a key that PartitionKey stands for
+	if metadata.KeyText(md[MetaPartitionKey]) != e.PartitionKey { // keep the original bytes of a key that PartitionKey stands for
 		set(MetaPartitionKey, e.PartitionKey)
 	}
 	set(MetaCorrelationID, e.CorrelationID)
@@ -120,7 +119,7 @@ func (e *Envelope) read(msg *message.Message) error {
 	}
 	*e = Envelope{
 		ID: cmp.Or(md[MetaID], msg.UUID), Source: md[MetaSource], Type: md[MetaType], Subject: md[MetaSubject],
-		ContentType: md[MetaContentType], SchemaVersion: md[MetaSchemaVersion], PartitionKey: keytext.Of(md[MetaPartitionKey]),
+		ContentType: md[MetaContentType], SchemaVersion: md[MetaSchemaVersion], PartitionKey: metadata.KeyText(md[MetaPartitionKey]),
 		CorrelationID: md[MetaCorrelationID], CausationID: md[MetaCausationID],
 		Metadata: md, Data: data,
 	}
@@ -226,16 +225,10 @@ func (p *parsed) Value(key any) any {
 	return p.Context.Value(key)
 }
 
-// Attach parses msg with decode and keeps the result in the message's context.
-//
-// Deprecated: the bus does this for each delivery. Use [Of] and [FromContext] to read the result.
-func Attach(msg *message.Message, decode Decoder) { attach(msg, decode) }
-
-var _ = eventhook.Provide(func(msg *message.Message, decode any) { attach(msg, decode.(Decoder)) })
-
-// attach parses msg with decode, or with [FromMessage] if decode is nil. It keeps the envelope or
-// the error in the message's context, where [Of] finds it.
-func attach(msg *message.Message, decode Decoder) {
+// Attach parses msg with decode, or with [FromMessage] if decode is nil. It keeps the envelope or the
+// error in the message's context, where [Of] and [FromContext] find it. The bus calls Attach for each
+// delivery.
+func Attach(msg *message.Message, decode Decoder) {
 	p := &parsed{Context: msg.Context()}
 	if decode == nil {
 		p.env, p.err = &p.own, p.own.read(msg)
@@ -267,7 +260,7 @@ func (p *parsed) checkDecoded() {
 	case p.env == nil:
 		p.err = errors.New("event: the decoder returned no envelope")
 	default:
-		if key := keytext.Of(p.env.PartitionKey); key != p.env.PartitionKey {
+		if key := metadata.KeyText(p.env.PartitionKey); key != p.env.PartitionKey {
 			p.own = *p.env // copy it, because the decoder may share its envelope
 			p.own.PartitionKey, p.env = key, &p.own
 		}

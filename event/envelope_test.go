@@ -14,7 +14,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/keytext"
+	"github.com/seambus/seambus/internal/metadata"
 )
 
 var update = flag.Bool("update", false, "update the golden files")
@@ -111,7 +111,7 @@ func FuzzEnvelope(f *testing.F) {
 		if err != nil {
 			return // refused, without a panic
 		}
-		if got.ID != id || got.Source != source || got.Type != typ || got.PartitionKey != keytext.Of(key) ||
+		if got.ID != id || got.Source != source || got.Type != typ || got.PartitionKey != metadata.KeyText(key) ||
 			string(got.Data) != string(data) || got.Version != version {
 			t.Errorf("%+v came back as %+v", env, got)
 		}

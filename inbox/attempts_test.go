@@ -11,9 +11,9 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/failures"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -127,15 +127,15 @@ func TestAttemptsWithoutAResultAreCounted(t *testing.T) {
 		}{
 			"new":          {func(middleware.Key) {}, 0},
 			"one crash":    {func(k middleware.Key) { begin(k) }, 1},
-			"two crashes":  {func(k middleware.Key) { begin(k); begin(k); note(k, 1, failures.NoResult) }, 2},
+			"two crashes":  {func(k middleware.Key) { begin(k); begin(k); note(k, 1, consume.NoResult) }, 2},
 			"two, no note": {func(k middleware.Key) { begin(k); begin(k) }, 2},
 			"given back": {func(k middleware.Key) {
 				begin(k)
 				begin(k)
-				note(k, 1, failures.NoResult)
+				note(k, 1, consume.NoResult)
 				must(store.GiveBack(t.Context(), k))
 			}, 1},
-			"crash, result": {func(k middleware.Key) { begin(k); begin(k); note(k, 1, failures.NoResult); note(k, 2, "no stock") }, 0},
+			"crash, result": {func(k middleware.Key) { begin(k); begin(k); note(k, 1, consume.NoResult); note(k, 2, "no stock") }, 0},
 			"result, crash": {func(k middleware.Key) { begin(k); note(k, 1, "no stock"); begin(k) }, 1},
 		} {
 			k := middleware.Key{Group: "billing", Topic: "orders", Source: "shop", ID: name}

@@ -5,8 +5,8 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox/internal/store"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/outcome"
 )
 
 // checkedMost is how many events one statement checks. If a condition has too many values, MySQL reads
@@ -45,7 +45,7 @@ func (b *batch) findLocked(first, end int, failed event.BatchError) error {
 			return err
 		}
 		if len(events) == 1 {
-			failed[first] = outcome.Uncounted(b.events[first].wrap("claim", errLocked))
+			failed[first] = consume.Uncounted(b.events[first].wrap("claim", errLocked))
 			return nil
 		}
 	}

@@ -11,9 +11,9 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/outcome"
 )
 
 // While one batch is being handled, another one has three of its events, and events whose rows are
@@ -42,12 +42,12 @@ func TestBatchNamesTheEventsThatAnotherTransactionHandles(t *testing.T) {
 			t.Errorf("a batch of other events: %v", err)
 		}
 		err := handle(200, 1, 1, nothing)
-		if named, _ := err.(event.BatchError); !outcome.IsUncounted(named[0]) {
+		if named, _ := err.(event.BatchError); !consume.IsUncounted(named[0]) {
 			t.Errorf("a batch with only a locked event: got %v, want an error that does not count", err)
 		}
 		err = handle(0, 1, 600, func() { t.Error("handled a batch with locked events") })
 		named, _ := err.(event.BatchError)
-		if got := slices.Sorted(maps.Keys(named)); !slices.Equal(got, []int{0, 200, 400}) || !outcome.IsUncounted(named[0]) {
+		if got := slices.Sorted(maps.Keys(named)); !slices.Equal(got, []int{0, 200, 400}) || !consume.IsUncounted(named[0]) {
 			t.Errorf("the error names %v, want 0, 200 and 400, not counted: %v", got, err)
 		}
 	})

@@ -13,8 +13,8 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/crash"
-	"github.com/seambus/seambus/internal/txhook"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -183,7 +183,7 @@ func TestOutputsAreReturnedAfterTheCommit(t *testing.T) {
 // record behaves like Record of an outbox: it writes a row in the transaction and runs a function
 // after the commit.
 func record(ctx context.Context, woken *int) error {
-	if !txhook.After(ctx, func() { *woken++ }) {
+	if !consume.AfterCommit(ctx, func() { *woken++ }) {
 		return errors.New("the transaction does not report its commit")
 	}
 	_, err := inbox.Tx(ctx).ExecContext(ctx, `INSERT INTO effects (id) VALUES ('recorded')`)

@@ -9,15 +9,15 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox/internal/store"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/outcome"
 	"github.com/seambus/seambus/internal/recent"
 )
 
 // An outage of the database must not use up the attempts of events. Otherwise a long outage would make
 // healthy events dead letters. But an event that causes the failure itself must become a dead letter.
 
-// sort marks err with [outcome.Uncounted] if an outage has caused it. It is called before the
+// sort marks err with [consume.Uncounted] if an outage has caused it. It is called before the
 // transaction is rolled back.
 func (b *batch) sort(err error) error {
 	if b.called && !b.handled {
@@ -31,11 +31,11 @@ func (b *batch) sort(err error) error {
 	case trouble == dialect.NoTrouble && !b.disconnected(): // the database works, but refuses this event
 		return err
 	case divisible && (!b.handled || len(b.events) > 1): // a part of the batch may succeed, and is tried at once
-		return outcome.Uncounted(err)
+		return consume.Uncounted(err)
 	case b.handled && trouble != dialect.DiskFull && !b.in.excuse(b.events): // the handler may take longer than the connection lives
 		return err
 	default:
-		return b.all(outcome.Uncounted(err))
+		return b.all(consume.Uncounted(err))
 	}
 }
 
@@ -64,11 +64,11 @@ func (b *batch) sortHandler(err error, disconnected bool, events ...*handling) e
 	case errors.Is(err, event.ErrPermanent):
 		return err
 	case trouble == dialect.DiskFull && !errors.Is(err, syscall.ENOSPC): // ENOSPC is about a file of the handler
-		return outcome.Uncounted(err)
+		return consume.Uncounted(err)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled): // drivers then close the connection
 		return err
 	case (disconnected || trouble == dialect.ReadOnly) && b.in.excuse(events):
-		return outcome.Uncounted(err)
+		return consume.Uncounted(err)
 	default:
 		return err
 	}

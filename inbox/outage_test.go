@@ -12,10 +12,9 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/batcherr"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/outcome"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -51,17 +50,17 @@ $$ BEGIN RAISE EXCEPTION 'canceling statement due to lock timeout' USING ERRCODE
 		if err == nil {
 			t.Fatal("the commit has succeeded")
 		}
-		return batcherr.Single(err)
+		return consume.Single(err)
 	}
 	for events := 64; events > 0; events /= 2 {
-		if err := try(events); !outcome.IsUncounted(err) {
+		if err := try(events); !consume.IsUncounted(err) {
 			t.Errorf("%d events: the attempt counts: %v", events, err)
 		}
 	}
 	for range 10 {
 		err = try(1)
 	}
-	if outcome.IsUncounted(err) {
+	if consume.IsUncounted(err) {
 		t.Errorf("after ten more attempts none counts: %v", err)
 	}
 }

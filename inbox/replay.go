@@ -13,6 +13,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/inbox/internal/store"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -30,15 +31,6 @@ const (
 	replayPollServer = 10 * time.Second
 	replayPollSQLite = 5 * time.Minute
 )
-
-type replayKey struct{}
-
-// replayed is in the context of a message that is replayed. It identifies the parked event and its
-// revision: if the event fails again and is redriven, the revision changes.
-type replayed struct {
-	sequence int64
-	revision int
-}
 
 // Replay returns a subscriber that delivers parked events instead of messages of a broker. It
 // delivers the events of each redriven key one after the other, and several keys at once. It
@@ -239,10 +231,11 @@ func (r *replay) end(key string, try func(context.Context, *sql.Tx, store.Lane) 
 // the lease of the key.
 func (r *replay) deliver(p *store.Parked, renew <-chan time.Time) (acked bool, delay time.Duration) {
 	d := &transport.Delivery{Topic: r.topic, Group: r.group, Key: p.Key, Partition: -1, Deliveries: max(p.Attempts, 1)}
-	ctx, cancel := context.WithCancelCause(context.WithValue(r.live, replayKey{}, replayed{p.Sequence, p.Revision}))
+	ctx, cancel := context.WithCancelCause(r.live)
 	defer cancel(context.Canceled)
 	msg := p.Message
 	msg.SetContext(transport.WithDelivery(ctx, d))
+	consume.Of(msg).Parked = consume.Parked{Sequence: p.Sequence, Revision: p.Revision}
 	out, taking := r.out, r.taking.Done()
 	for {
 		select {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/seambus/seambus/internal/keptconn"
+	"github.com/seambus/seambus/internal/dialect"
 )
 
 // slots limits how many handlers use a pool of connections at the same time. It leaves some
@@ -66,7 +66,7 @@ func (s *slots) leave(turn chan struct{}) {
 // admit gives free slots to waiting handlers, in the order in which they came. Two handlers may
 // always run.
 func (s *slots) admit() {
-	most := max(2, s.usable-keptconn.Count(s.db))
+	most := max(2, s.usable-dialect.KeptConns(s.db))
 	for len(s.waiting) > 0 && s.running < most {
 		close(s.waiting[0])
 		s.waiting = s.waiting[1:]

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/seambus/seambus/internal/keptconn"
+	"github.com/seambus/seambus/internal/dialect"
 )
 
 // A handler waits until another one ends, or until the context of one ends. Handlers that give up
@@ -27,7 +27,7 @@ func TestHandlersWaitForSlots(t *testing.T) {
 			return leave
 		}
 		for range 5 {
-			defer keptconn.Keep(db)()
+			defer dialect.KeepConn(db)()
 		}
 		short, end := context.WithTimeout(t.Context(), time.Second)
 		defer end()

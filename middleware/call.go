@@ -12,9 +12,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/errtext"
-	"github.com/seambus/seambus/internal/failures"
-	"github.com/seambus/seambus/internal/outcome"
 	"github.com/seambus/seambus/internal/tracing"
 )
 
@@ -104,16 +103,16 @@ func (c *call) readPast(msg *message.Message, n int) {
 	if n < 1 || !ok {
 		return
 	}
-	ctx, past := msg.Context(), outcome.Past(msg)
+	ctx, past := msg.Context(), consume.Past(msg)
 	if past == nil {
 		var err error
 		if past, err = log.Failures(ctx, c.key); err != nil {
 			return
 		}
-		outcome.NotePast(msg, past)
+		consume.NotePast(msg, past)
 	}
 	if _, here := c.store.(*memoryAttempts); !here && (len(past) == 0 || past[len(past)-1].Attempt < n) {
-		_ = log.Failed(ctx, c.key, event.Failure{Attempt: n, Time: time.Now().UTC(), Class: event.ClassTransient, Reason: failures.NoResult})
+		_ = log.Failed(ctx, c.key, event.Failure{Attempt: n, Time: time.Now().UTC(), Class: event.ClassTransient, Reason: consume.NoResult})
 	}
 }
 
@@ -122,7 +121,7 @@ func (c *call) readPast(msg *message.Message, n int) {
 func (c *call) lastFailure(ctx context.Context) error {
 	for _, f := range slices.Backward(c.history(ctx)) {
 		switch {
-		case f.Reason == failures.NoResult:
+		case f.Reason == consume.NoResult:
 			continue
 		case f.Attempt < c.maxAttempts:
 			f.Reason = fmt.Sprintf("%v; attempt %d failed: %s", ErrNoVerdict, f.Attempt, f.Reason)

@@ -13,7 +13,6 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/eventhook"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
@@ -186,7 +185,7 @@ func TestDeadLetterOfADecodedMessageHasTheDecodersID(t *testing.T) {
 	dead := new(letters)
 	h := chain(func(*message.Message) ([]*message.Message, error) { return nil, event.Contract(errBoom) }, middleware.DeadLetter(dead))
 	msg := message.NewMessage("uuid", []byte("{}"))
-	eventhook.Attach(msg, event.Decoder(func(m *message.Message) (*event.Envelope, error) {
+	event.Attach(msg, event.Decoder(func(m *message.Message) (*event.Envelope, error) {
 		return &event.Envelope{ID: "theirs-1", Source: "/theirs", Type: "order.placed", Data: m.Payload}, nil
 	}))
 	if _, err := h(msg); err != nil {

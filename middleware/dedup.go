@@ -8,7 +8,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/internal/outcome"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/recent"
 )
 
@@ -41,7 +41,7 @@ func Dedup(store DedupStore) message.HandlerMiddleware {
 				return nil, fmt.Errorf("middleware: dedup: %w", err)
 			}
 			if handled {
-				outcome.Note(msg, outcome.Duplicate)
+				consume.Note(msg, consume.Duplicate)
 				return nil, nil
 			}
 			done := false

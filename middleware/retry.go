@@ -13,7 +13,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/outcome"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/recent"
 	"github.com/seambus/seambus/internal/tracing"
 	"github.com/seambus/seambus/transport"
@@ -152,13 +152,13 @@ func (p RetryPolicy) run(next message.HandlerFunc, msg *message.Message, uncount
 			return nil, err
 		case spent, errors.Is(err, event.ErrPermanent):
 			return nil, err
-		case outcome.IsUncounted(err):
+		case consume.IsUncounted(err):
 			calls, attempt = calls-1, 1 // the delay grows with uncounted instead
 		case attempt >= p.MaxAttempts:
 			return nil, &ExhaustedError{Attempts: attempt, Err: err}
 		}
 		wait := p.delay(attempt, err)
-		if outcome.IsUncounted(err) {
+		if consume.IsUncounted(err) {
 			n := max(count, uncounted.Add(KeyOf(msg)))
 			wait = max(wait, min(time.Duration(n)*uncountedStep, uncountedMost))
 		}

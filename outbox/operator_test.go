@@ -15,7 +15,6 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/eventhook"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -352,7 +351,7 @@ func TestOperatorFindsWhatAnEventCaused(t *testing.T) {
 		box := newBox(t, db, newFake())
 		const cause = `41 "ä" <%_>`
 		msg := (&event.Envelope{ID: cause, Source: "shop", Type: "note"}).Message()
-		eventhook.Attach(msg, event.Decoder(nil))
+		event.Attach(msg, event.Decoder(nil))
 		handling := msg.Context()
 		check(t, box.InTx(t.Context(), func(tx *sql.Tx) error {
 			return errors.Join(box.Record(t.Context(), tx, notes, keyed("a", 2)...), box.Record(handling, tx, notes, keyed("b", 1)...))

@@ -9,7 +9,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/txhook"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -123,11 +123,12 @@ func TestEveryWayOfCommittingWakesTheRelay(t *testing.T) {
 			check(t, tx.Commit())
 		},
 		"hook": func(t *testing.T, db *sql.DB, box *outbox.Outbox) {
-			ctx, hooks := txhook.With(ctx)
+			hooks := new(consume.Transaction)
+			ctx = consume.WithTransaction(ctx, hooks)
 			tx := begin(t, db)
 			check(t, box.Record(ctx, tx, notes, note{Key: "a"}))
 			check(t, tx.Commit())
-			hooks.Fire()
+			hooks.Committed()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/keytext"
+	"github.com/seambus/seambus/internal/metadata"
 )
 
 // Delivery describes one delivery of a message. The transport puts it into the message's context
@@ -48,9 +48,9 @@ func EventKey(msg *message.Message) string {
 		return env.PartitionKey
 	}
 	if d, ok := FromContext(msg.Context()); ok && d.Key != "" {
-		return keytext.Of(d.Key)
+		return metadata.KeyText(d.Key)
 	}
-	return keytext.Of(Key(msg))
+	return metadata.KeyText(Key(msg))
 }
 
 type deliveryKey struct{}

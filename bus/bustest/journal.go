@@ -11,8 +11,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/crash"
-	"github.com/seambus/seambus/internal/outcome"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 )
@@ -208,7 +208,7 @@ func (j *journal) attempted(msg *message.Message, a *attempt, err error) {
 	case a.called:
 		j.handled = append(j.handled, e)
 	default:
-		e.Outcome = outcome.Attach(msg).Outcome
+		e.Outcome = consume.Of(msg).Outcome
 		j.skipped = append(j.skipped, e)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seambus/seambus/internal/outcome"
+	"github.com/seambus/seambus/internal/consume"
 )
 
 // unhandled is an event that was not handled, or a delivery of it that was skipped, with the
@@ -84,11 +84,11 @@ func (e Entry) place() place { return place{topic: e.Topic, group: e.Group, id: 
 
 func whySkipped(became string) string {
 	switch became {
-	case outcome.Duplicate:
+	case consume.Duplicate:
 		return "skipped as a duplicate: the group has handled its id before"
-	case outcome.Stale:
+	case consume.Stale:
 		return "skipped as stale: the group has handled a later version of its key"
-	case outcome.Held:
+	case consume.Held:
 		return "held behind a dead letter of its key"
 	}
 	return "a middleware acknowledged it without calling the handler"

@@ -8,9 +8,9 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/seambus/seambus/internal/brokers"
 	"github.com/seambus/seambus/partition"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/brokers"
 	"github.com/seambus/seambus/transport/internal/delivery"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/keytext"
+	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -36,7 +36,7 @@ func encode(topic string, msg *message.Message) (*kgo.Record, error) {
 	rec := &kgo.Record{Topic: topic, Headers: make([]kgo.RecordHeader, 1, 1+len(msg.Metadata))}
 	rec.Headers[0] = kgo.RecordHeader{Key: uuidHeader, Value: cut(msg.UUID)}
 	for k, v := range msg.Metadata {
-		if k == event.MetaPartitionKey && keytext.Of(v) != v {
+		if k == event.MetaPartitionKey && metadata.KeyText(v) != v {
 			continue // only the record's key holds it, because CloudEvents attributes are text
 		}
 		rec.Headers = append(rec.Headers, kgo.RecordHeader{Key: k, Value: cut(v)})

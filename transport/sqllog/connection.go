@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/keptconn"
 )
 
 // connection is a connection that a member keeps for its own statements. So the member can renew
@@ -25,7 +24,7 @@ type connection struct {
 }
 
 func keepConnection(db *sql.DB, broken func()) *connection {
-	return &connection{db: db, broken: broken, release: keptconn.Keep(db)}
+	return &connection{db: db, broken: broken, release: dialect.KeepConn(db)}
 }
 
 // pingTimeout bounds the test of a connection after an error.
@@ -72,7 +71,7 @@ func discard(c *sql.Conn) { _ = c.Raw(func(any) error { return driver.ErrBadConn
 // keptConnections returns how many members of a process may keep a connection if the pool has at
 // most open connections. The other members take connections from the pool, as handlers do. Half of
 // the pool, and at least four connections, remain for handlers, publishers, relays and listeners. An
-// inbox that uses the same pool leaves some of these free; see package keptconn.
+// inbox that uses the same pool leaves some of these free; see dialect.KeepConn.
 func keptConnections(d dialect.Dialect, open int) int {
 	switch {
 	case !d.Shared(): // SQLite has one writer at a time, and no server that could lose commits

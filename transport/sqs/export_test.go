@@ -6,7 +6,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/seambus/seambus/internal/brokers"
+	"github.com/seambus/seambus/transport/internal/brokers"
 )
 
 // ClientOf returns t's SQS client.

@@ -1,5 +1,4 @@
-// Package batcherr finds out which events the error of a batch handler is about.
-package batcherr
+package consume
 
 import (
 	"errors"
@@ -14,10 +13,10 @@ import (
 
 var joined = reflect.TypeOf(errors.Join(errors.ErrUnsupported))
 
-// None reports whether err says that no event failed: it is an [event.BatchError] without an error,
+// NoneFailed reports whether err says that no event failed: it is an [event.BatchError] without an error,
 // or errors.Join has made it of such errors only. Any other error means a failure, also if it wraps
 // an empty BatchError, because it has a text, a delay or a class of its own.
-func None(err error) bool {
+func NoneFailed(err error) bool {
 	if named, ok := err.(event.BatchError); ok { //nolint:errorlint // a wrapped BatchError is a failure
 		for _, cause := range named {
 			if cause != nil {
@@ -30,7 +29,7 @@ func None(err error) bool {
 		return false
 	}
 	parts := err.(interface{ Unwrap() []error }).Unwrap()
-	return !slices.ContainsFunc(parts, func(part error) bool { return !None(part) })
+	return !slices.ContainsFunc(parts, func(part error) bool { return !NoneFailed(part) })
 }
 
 // Split returns an [event.BatchError] with the error of each event that err names. The batch had n

@@ -1,7 +1,4 @@
-// Package unrelayed passes a warning from an outbox to a bus in the same process: events wait, but
-// no relay runs for the outbox. The outbox may have no logger, and the program may have forgotten
-// to give it to the bus.
-package unrelayed
+package parts
 
 import (
 	"log/slog"
@@ -10,8 +7,9 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Log logs the warning.
-func Log(log *slog.Logger, outbox string) {
+// LogUnrelayed warns that events wait, but no relay runs for the outbox. The program may have
+// forgotten to give the outbox to the bus.
+func LogUnrelayed(log *slog.Logger, outbox string) {
 	log.Warn("events wait in an outbox without a relay", "outbox", outbox, "remedy", "give the outbox to bus.WithOutbox, or call its Run")
 }
 
@@ -24,8 +22,8 @@ var (
 	listeners = make(map[*listener]struct{})
 )
 
-// Listen calls told for each outbox that is passed to [Report], until stop is called.
-func Listen(told func(outbox string, to transport.Transport)) (stop func()) {
+// OnUnrelayed calls told for each outbox that is passed to [ReportUnrelayed], until stop is called.
+func OnUnrelayed(told func(outbox string, to transport.Transport)) (stop func()) {
 	l := &listener{told}
 	mu.Lock()
 	defer mu.Unlock()
@@ -37,9 +35,9 @@ func Listen(told func(outbox string, to transport.Transport)) (stop func()) {
 	}
 }
 
-// Report tells the listeners about an outbox without a relay. to is the transport to which the
+// ReportUnrelayed tells the listeners about an outbox without a relay. to is the transport to which the
 // relay would publish.
-func Report(outbox string, to transport.Transport) {
+func ReportUnrelayed(outbox string, to transport.Transport) {
 	mu.Lock()
 	defer mu.Unlock()
 	for l := range listeners {

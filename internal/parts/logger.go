@@ -1,5 +1,4 @@
-// Package buslog lets an outbox or inbox without a logger use the logger of the bus that runs it.
-package buslog
+package parts
 
 import (
 	"context"
@@ -9,8 +8,8 @@ import (
 
 type key struct{}
 
-// With returns a context that carries the logger of a bus to the parts that the bus runs.
-func With(ctx context.Context, log *slog.Logger) context.Context {
+// WithLogger returns a context that carries the logger of a bus to the parts that the bus runs.
+func WithLogger(ctx context.Context, log *slog.Logger) context.Context {
 	return context.WithValue(ctx, key{}, log)
 }
 
@@ -20,9 +19,9 @@ type Logger struct {
 	lent atomic.Pointer[slog.Logger]
 }
 
-// New returns a Logger for a part with its own logger. If that one discards even errors, the part
+// NewLogger returns a Logger for a part with its own logger. If that one discards even errors, the part
 // counts as one without a logger.
-func New(own *slog.Logger) *Logger { return &Logger{own: own} }
+func NewLogger(own *slog.Logger) *Logger { return &Logger{own: own} }
 
 // Borrow takes the bus's logger from ctx, for a part without its own. The part keeps it after the
 // bus has ended.

@@ -1,7 +1,4 @@
-// Package outcome records what happened to a delivery. The middleware that knows the result notes
-// it, and the bus reports it in metrics and spans. The error alone is not enough: handled events,
-// duplicates and dead letters are all acknowledged without an error.
-package outcome
+package consume
 
 import (
 	"context"
@@ -25,17 +22,18 @@ const (
 	Released  = "released"  // interrupted by a shutdown or a lost lease; the attempt does not count
 )
 
-// All returns every outcome.
-func All() []string {
+// Outcomes returns every outcome.
+func Outcomes() []string {
 	return []string{Handled, Duplicate, Stale, Ignored, Skipped, Held, Delayed, Dead, Retried, Released}
 }
 
-// Record holds the result of one delivery. Only the goroutine that runs the middleware chain may
+// State holds the result of one delivery. Only the goroutine that runs the middleware chain may
 // use it. It is a context itself, so it adds only one layer to the message's context.
-type Record struct {
+type State struct {
 	context.Context
-	uuid string
-	// Outcome is empty until a middleware notes one. Then [Record.Final] derives it from the error.
+	uuid   string
+	Parked Parked
+	// Outcome is empty until a middleware notes one. Then [State.Final] derives it from the error.
 	Outcome string
 	// Cause is the error because of which the event became a dead letter.
 	Cause error
@@ -47,27 +45,27 @@ type Record struct {
 type key struct{}
 
 // Value returns r for the package's key and asks the parent context for every other key.
-func (r *Record) Value(k any) any {
+func (r *State) Value(k any) any {
 	if k == (key{}) {
 		return r
 	}
 	return r.Context.Value(k)
 }
 
-// Attach returns the record of msg. It creates one if necessary.
-func Attach(msg *message.Message) *Record {
-	if r := of(msg); r != nil {
+// Of returns the record of msg. It creates one if necessary.
+func Of(msg *message.Message) *State {
+	if r := Find(msg); r != nil {
 		return r
 	}
-	r := &Record{Context: msg.Context(), uuid: msg.UUID}
+	r := &State{Context: msg.Context(), uuid: msg.UUID}
 	msg.SetContext(r)
 	return r
 }
 
-// of returns the record of msg, or nil. It ignores a record of another message: a published message
+// Find returns the record of msg, or nil. It ignores a record of another message: a published message
 // may have inherited the context of the message during whose handling it was published.
-func of(msg *message.Message) *Record {
-	if r, ok := msg.Context().Value(key{}).(*Record); ok && r.uuid == msg.UUID {
+func Find(msg *message.Message) *State {
+	if r, ok := msg.Context().Value(key{}).(*State); ok && r.uuid == msg.UUID {
 		return r
 	}
 	return nil
@@ -75,28 +73,28 @@ func of(msg *message.Message) *Record {
 
 // Note sets the outcome of msg. It does nothing if msg has no record.
 func Note(msg *message.Message, outcome string) {
-	if r := of(msg); r != nil {
+	if r := Find(msg); r != nil {
 		r.Outcome = outcome
 	}
 }
 
 // Suspect reports whether msg was interrupted by crashes, and is handled alone.
 func Suspect(msg *message.Message) bool {
-	r := of(msg)
+	r := Find(msg)
 	return r != nil && r.Suspect
 }
 
 // NotePast notes the failures of earlier attempts, so that each middleware that needs them does not
 // read them again. It does nothing if msg has no record.
 func NotePast(msg *message.Message, past []event.Failure) {
-	if r := of(msg); r != nil {
+	if r := Find(msg); r != nil {
 		r.past = past
 	}
 }
 
 // Past returns the failures that [NotePast] has noted, oldest first.
 func Past(msg *message.Message) []event.Failure {
-	if r := of(msg); r != nil {
+	if r := Find(msg); r != nil {
 		return r.past
 	}
 	return nil
@@ -104,13 +102,13 @@ func Past(msg *message.Message) []event.Failure {
 
 // NoteDead notes that msg became a dead letter because of err.
 func NoteDead(msg *message.Message, err error) {
-	if r := of(msg); r != nil {
+	if r := Find(msg); r != nil {
 		r.Outcome, r.Cause = Dead, err
 	}
 }
 
 // Final returns the outcome of the delivery. err is the error of the middleware chain.
-func (r *Record) Final(err error) string {
+func (r *State) Final(err error) string {
 	switch {
 	case err != nil && r.Err() != nil:
 		return Released
@@ -121,4 +119,10 @@ func (r *Record) Final(err error) string {
 	default:
 		return r.Outcome
 	}
+}
+
+// From returns the state of the delivery that ctx belongs to, or nil.
+func From(ctx context.Context) *State {
+	s, _ := ctx.Value(key{}).(*State)
+	return s
 }

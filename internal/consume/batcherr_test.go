@@ -1,4 +1,4 @@
-package batcherr_test
+package consume_test
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/batcherr"
+	"github.com/seambus/seambus/internal/consume"
 )
 
 // hidden wraps an error, but does not show its text.
@@ -47,9 +47,9 @@ func TestSplitKeepsWhatStandsAroundABatchError(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			// The bus and the inbox call Split, one after the other.
-			failed, ok := batcherr.Split(batcherr.Split(tc.err, 2), 2).(event.BatchError)
+			failed, ok := consume.Split(consume.Split(tc.err, 2), 2).(event.BatchError)
 			if !ok || failed[1] == nil {
-				t.Fatalf("Split = %v, want an error of event 1", batcherr.Split(tc.err, 2))
+				t.Fatalf("Split = %v, want an error of event 1", consume.Split(tc.err, 2))
 			}
 			delay, _ := event.Delay(failed[1])
 			if got := failed[1].Error(); got != tc.text || event.Class(failed[1]) != tc.class || delay != tc.delay {
@@ -66,17 +66,17 @@ func TestSplitReturnsAnErrorThatNamesNoEvent(t *testing.T) {
 	t.Parallel()
 	down := errors.New("index is down")
 	for _, err := range []error{down, errors.Join(down, event.BatchError{}), fmt.Errorf("bulk: %w: %w", down, event.BatchError{2: down})} {
-		if got := batcherr.Split(err, 2); got != err {
+		if got := consume.Split(err, 2); got != err {
 			t.Errorf("Split = %v, want %v itself", got, err)
 		}
 	}
 	for _, err := range []event.BatchError{nil, {0: nil}, {-1: down}, {2: down}} {
-		got := batcherr.Split(err, 2)
+		got := consume.Split(err, 2)
 		if _, named := got.(event.BatchError); got == nil || named {
 			t.Errorf("Split(%v) = %v, want an error of the whole batch", err, got)
 		}
 	}
-	if err := batcherr.Split(nil, 2); err != nil {
+	if err := consume.Split(nil, 2); err != nil {
 		t.Errorf("Split(nil) = %v", err)
 	}
 }

@@ -1,10 +1,10 @@
-package keytext_test
+package metadata_test
 
 import (
 	"strings"
 	"testing"
 
-	"github.com/seambus/seambus/internal/keytext"
+	"github.com/seambus/seambus/internal/metadata"
 )
 
 func TestDifferentKeysHaveDifferentTexts(t *testing.T) {
@@ -15,14 +15,14 @@ func TestDifferentKeysHaveDifferentTexts(t *testing.T) {
 		"", "42", "żółć", strings.Repeat("k", 255), strings.Repeat("k", 256), long + "a", long + "b", "a\nb", "\x00", "\x00\x00",
 		"\x00\x00\x00\x00\x00\x00\x00\x2a", "\xff", "\xfe", strings.Repeat("\xff", 300) + "a", strings.Repeat("\xff", 300) + "b",
 	} {
-		text := keytext.Of(key)
-		if len(text) > keytext.MaxBytes || !keytext.Printable(text) {
+		text := metadata.KeyText(key)
+		if len(text) > metadata.MaxKeyBytes || !metadata.Printable(text) {
 			t.Errorf("%.40q has the text %q", key, text)
 		}
-		if keytext.Of(text) != text {
-			t.Errorf("the text of %q is %q", text, keytext.Of(text))
+		if metadata.KeyText(text) != text {
+			t.Errorf("the text of %q is %q", text, metadata.KeyText(text))
 		}
-		if len(key) <= keytext.MaxBytes && keytext.Printable(key) && text != key {
+		if len(key) <= metadata.MaxKeyBytes && metadata.Printable(key) && text != key {
 			t.Errorf("%q was changed to %q", key, text)
 		}
 		if other, taken := seen[text]; taken {

@@ -1,10 +1,10 @@
-package keptconn_test
+package dialect_test
 
 import (
 	"database/sql"
 	"testing"
 
-	"github.com/seambus/seambus/internal/keptconn"
+	"github.com/seambus/seambus/internal/dialect"
 )
 
 func TestConnectionsAreCountedForEachPool(t *testing.T) {
@@ -12,12 +12,12 @@ func TestConnectionsAreCountedForEachPool(t *testing.T) {
 	a, b := new(sql.DB), new(sql.DB)
 	want := func(ofA, ofB int) {
 		t.Helper()
-		if gotA, gotB := keptconn.Count(a), keptconn.Count(b); gotA != ofA || gotB != ofB {
+		if gotA, gotB := dialect.KeptConns(a), dialect.KeptConns(b); gotA != ofA || gotB != ofB {
 			t.Errorf("%d and %d connections are occupied, want %d and %d", gotA, gotB, ofA, ofB)
 		}
 	}
-	first, second := keptconn.Keep(a), keptconn.Keep(a)
-	other := keptconn.Keep(b)
+	first, second := dialect.KeepConn(a), dialect.KeepConn(a)
+	other := dialect.KeepConn(b)
 	want(2, 1)
 	first()
 	first()

@@ -1,0 +1,47 @@
+package consume
+
+import (
+	"context"
+	"database/sql"
+)
+
+// Transaction is the inbox transaction in which a handler runs. It is not safe for concurrent use.
+type Transaction struct {
+	Tx   *sql.Tx
+	Conn *sql.Conn // the connection of Tx; only on PostgreSQL
+
+	after []func()
+}
+
+type transactionKey struct{}
+
+// WithTransaction returns a context that contains t. The caller must call [Transaction.Committed]
+// after the commit.
+func WithTransaction(ctx context.Context, t *Transaction) context.Context {
+	return context.WithValue(ctx, transactionKey{}, t)
+}
+
+// TransactionOf returns the transaction in ctx, or nil.
+func TransactionOf(ctx context.Context) *Transaction {
+	t, _ := ctx.Value(transactionKey{}).(*Transaction)
+	return t
+}
+
+// AfterCommit runs fn after the transaction in ctx has committed. It returns false and does nothing
+// if ctx has no transaction.
+func AfterCommit(ctx context.Context, fn func()) bool {
+	t := TransactionOf(ctx)
+	if t != nil {
+		t.after = append(t.after, fn)
+	}
+	return t != nil
+}
+
+// Committed runs the functions of [AfterCommit] in order and removes them.
+func (t *Transaction) Committed() {
+	after := t.after
+	t.after = nil
+	for _, fn := range after {
+		fn()
+	}
+}

@@ -1,0 +1,39 @@
+package metadata
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+	"unicode/utf8"
+)
+
+// MaxKeyBytes is the longest text that KeyText returns. The databases' key columns have this size.
+const MaxKeyBytes = 255
+
+// KeyText returns the text of key. If key is printable and has at most [MaxKeyBytes], it is its own text.
+// Otherwise the text is the beginning of key and a digest of all of it, so different keys have
+// different texts. KeyText(KeyText(key)) equals KeyText(key).
+func KeyText(key string) string {
+	if len(key) <= MaxKeyBytes && Printable(key) {
+		return key
+	}
+	sum := sha256.Sum256([]byte(key))
+	digest := "#" + hex.EncodeToString(sum[:16])
+	readable := key
+	if !Printable(key) {
+		readable = hex.EncodeToString([]byte(key[:min(len(key), MaxKeyBytes)]))
+	}
+	return strings.ToValidUTF8(readable[:min(len(readable), MaxKeyBytes-len(digest))], "") + digest
+}
+
+// Printable reports whether s is valid UTF-8 without control characters.
+func Printable(s string) bool {
+	ascii := true
+	for i := range len(s) {
+		if s[i] < 0x20 || s[i] == 0x7f {
+			return false
+		}
+		ascii = ascii && s[i] < utf8.RuneSelf
+	}
+	return ascii || utf8.ValidString(s)
+}
