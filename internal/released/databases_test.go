@@ -46,10 +46,13 @@ var orders = event.NewTopic("orders", step{})
 // last is the number of the last event of each key. Later events in the list are duplicates.
 const last = 9
 
+// forever is a retention that keeps the recorded rows, however old they are.
+const forever = 50 * 365 * 24 * time.Hour
+
 // arrived has the numbers of the events that handlers got, by group and key.
 type arrived map[string]map[string][]int
 
-// leftByRelease has the work that the first release left unfinished in each database.
+// leftByRelease has the work that each release left unfinished in each database.
 func leftByRelease() arrived {
 	recorded := map[string][]int{"a": {1, 3, last}, "f": {1, 2, last}, "d": {2, last}, "h": {1, 2, last}, "p": {1, 2, last}}
 	all := arrived{
@@ -66,20 +69,17 @@ func leftByRelease() arrived {
 
 func TestReleasedDatabasesKeepTheirWork(t *testing.T) {
 	t.Parallel()
-	for _, dir := range released.Releases(t) {
-		t.Run(filepath.Base(dir), func(t *testing.T) {
-			t.Parallel()
-			dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
-				load(t, d, filepath.Join(dir, string(d.Name)+".sql"))
-				newService(t, d.Open(t)).finish(t)
-			})
+	released.Each(t, "sqlite.sql", func(t *testing.T, path string) {
+		dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+			load(t, d, filepath.Dir(path))
+			newService(t, d.Open(t)).finish(t)
 		})
-	}
+	})
 }
 
-func load(t *testing.T, d dialecttest.Database, file string) {
+func load(t *testing.T, d dialecttest.Database, dir string) {
 	t.Helper()
-	text, err := os.ReadFile(file)
+	text, err := os.ReadFile(filepath.Join(dir, string(d.Name)+".sql"))
 	check(t, err)
 	if d.Name == dialect.MySQL {
 		cfg, err := mysql.ParseDSN(d.DSN)
@@ -103,10 +103,9 @@ type service struct {
 
 func newService(t *testing.T, db *sql.DB) *service {
 	t.Helper()
-	const forever = 50 * 365 * 24 * time.Hour // otherwise the sweepers would delete the old rows
 	s, broker := &service{got: make(arrived)}, memory.New()
 	var err error
-	s.in, err = inbox.New(db, inbox.WithMigrate(), inbox.WithRetention(forever))
+	s.in, err = inbox.New(db, inbox.WithMigrate(), inbox.WithRetention(forever), inbox.WithDiscardedRetention(forever))
 	check(t, err)
 	s.box, err = outbox.New(db, broker, outbox.WithMigrate(), outbox.WithRetention(forever))
 	check(t, err)

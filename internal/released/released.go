@@ -75,39 +75,42 @@ func Dir(t *testing.T) string {
 	}
 }
 
-// Releases returns the directories that hold databases and messages of releases.
-func Releases(t *testing.T) []string {
+// Each runs a parallel subtest for each release that has a file or directory with this name, and
+// passes its path. It fails t if no release has one.
+func Each(t *testing.T, name string, test func(t *testing.T, path string)) {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(Dir(t), "*", "messages.json"))
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no release in testdata/released: %v", err)
+	paths, err := filepath.Glob(filepath.Join(Dir(t), "v*", name))
+	if err != nil || len(paths) == 0 {
+		t.Fatalf("no release in testdata/released has %s: %v", name, err)
 	}
-	for i, file := range files {
-		files[i] = filepath.Dir(file)
+	for _, path := range paths {
+		t.Run(filepath.Base(filepath.Dir(path)), func(t *testing.T) {
+			t.Parallel()
+			test(t, path)
+		})
 	}
-	return files
 }
 
-// Messages returns events of every release, and the messages that the release wrote for them to a
-// broker, "kafka" or "sqs".
-func Messages[T any](t *testing.T, broker string) (events []*event.Envelope, wire []T) {
+// Messages runs a subtest for each release. It passes events, and the messages that the release
+// wrote for them to a broker, "kafka" or "sqs".
+func Messages[T any](t *testing.T, broker string, test func(t *testing.T, events []*event.Envelope, wire []T)) {
 	t.Helper()
-	for _, dir := range Releases(t) {
-		text, err := os.ReadFile(filepath.Join(dir, "messages.json")) //nolint:gosec // a file of this module
+	Each(t, "messages.json", func(t *testing.T, path string) {
+		t.Helper()
+		text, err := os.ReadFile(path) //nolint:gosec // a file of this module
 		if err != nil {
 			t.Fatal(err)
 		}
 		var parts map[string]json.RawMessage
-		var sent []*event.Envelope
-		var written []T
+		var events []*event.Envelope
+		var wire []T
 		err = errors.Join(json.Unmarshal(text, &parts),
-			json.Unmarshal(parts["events"], &sent), json.Unmarshal(parts[broker], &written)) //nolint:musttag // the names of the fields will do
+			json.Unmarshal(parts["events"], &events), json.Unmarshal(parts[broker], &wire)) //nolint:musttag // the names of the fields will do
 		if err != nil {
 			t.Fatal(err)
 		}
-		events, wire = append(events, sent...), append(wire, written...)
-	}
-	return events, wire
+		test(t, events, wire)
+	})
 }
 
 // Receive fails t unless messages contains exactly these events, with all their attributes. Events

@@ -33,8 +33,8 @@ type server struct {
 
 var servers = []server{{
 	name: "sqlite", open: openSQLite, quote: "quote(%s)",
-	versions: `CREATE TABLE seambus_migrations (set_name TEXT NOT NULL, version INTEGER NOT NULL, name TEXT NOT NULL,
-	applied_at INTEGER NOT NULL, PRIMARY KEY (set_name, version)) WITHOUT ROWID`,
+	versions: `CREATE TABLE seambus_migrations (set_name VARCHAR(64) NOT NULL, version INTEGER NOT NULL, name VARCHAR(255) NOT NULL,
+	applied_at INTEGER NOT NULL, PRIMARY KEY (set_name, version))`,
 }, {
 	name: "postgres", open: openPostgres, quote: "quote_nullable(%s::text)",
 	versions: `CREATE TABLE seambus_migrations (set_name VARCHAR(64) NOT NULL, version INTEGER NOT NULL, name VARCHAR(255) NOT NULL,
@@ -111,8 +111,26 @@ func openServer(ctx context.Context, driver, adminDSN, dsn, create, drop string)
 	}, err
 }
 
+// writeDatabases writes one file into dir for each kind of database. sets names the schemas that
+// fill creates.
+func writeDatabases(ctx context.Context, dir string, fill func(context.Context, *sql.DB) error, sets ...string) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // the files are committed
+		return err
+	}
+	for _, s := range servers {
+		text, err := s.write(ctx, fill, sets)
+		if err != nil {
+			return fmt.Errorf("%s: %w", s.name, err)
+		}
+		if err := os.WriteFile(filepath.Join(dir, s.name+".sql"), text, 0o644); err != nil { //nolint:gosec // as above
+			return err
+		}
+	}
+	return nil
+}
+
 // write calls fill with a new database. It returns the applied schema steps and all rows as SQL.
-func (s server) write(ctx context.Context, fill func(context.Context, *sql.DB) error) (text []byte, err error) {
+func (s server) write(ctx context.Context, fill func(context.Context, *sql.DB) error, sets []string) (text []byte, err error) {
 	db, drop, err := s.open(ctx)
 	if err != nil {
 		return nil, err
@@ -127,7 +145,7 @@ func (s server) write(ctx context.Context, fill func(context.Context, *sql.DB) e
 	}
 	var b bytes.Buffer
 	tables := []string{"seambus_migrations"}
-	for _, set := range []string{dialect.SetInbox, dialect.SetOutbox} {
+	for _, set := range sets {
 		steps, err := d.Migrations(set, dialect.DefaultPrefix)
 		if err != nil {
 			return nil, err

@@ -1,14 +1,11 @@
-// Command write creates files with databases and messages as services of this release write them.
-// `make release-record` runs it. TestReleasedDatabasesKeepTheirWork checks that later releases
+// Command write creates databases, messages and contract files as services of this release write
+// them. `make release-record` runs it. The tests in internal/released check that later releases
 // finish the work in these databases.
 //
 //	go run ./testdata/released/write DIRECTORY
 //
-// It needs the addresses that scripts/services env prints. For an earlier release, run it in a worktree of that release:
-//
-//	git worktree add ../release COMMIT
-//	mkdir -p ../release/testdata/released && cp -r testdata/released/write ../release/testdata/released
-//	cd ../release && go run ./testdata/released/write OUT
+// It needs the addresses that scripts/services env prints. Run it before the library changes again
+// after the release.
 package main
 
 import (
@@ -23,10 +20,13 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/contract"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/testdata/released/write/invoices"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -66,19 +66,21 @@ func main() {
 }
 
 func run(ctx context.Context, dir string) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // the files are committed
+	failures := func(ctx context.Context, db *sql.DB) error {
+		return errors.Join(fillOutbox(ctx, db), fillInbox(ctx, db))
+	}
+	if err := writeDatabases(ctx, dir, failures, dialect.SetInbox, dialect.SetOutbox); err != nil {
 		return err
 	}
-	for _, s := range servers {
-		text, err := s.write(ctx, func(ctx context.Context, db *sql.DB) error {
-			return errors.Join(fillOutbox(ctx, db), fillInbox(ctx, db))
-		})
-		if err != nil {
-			return fmt.Errorf("%s: %w", s.name, err)
-		}
-		if err := os.WriteFile(filepath.Join(dir, s.name+".sql"), text, 0o644); err != nil { //nolint:gosec // as above
-			return err
-		}
+	if err := writeDatabases(ctx, filepath.Join(dir, "shop"), fillShop, dialect.SetInbox, dialect.SetOutbox, dialect.SetLog); err != nil {
+		return err
+	}
+	c, err := contract.Of(invoices.Topic)
+	if err != nil {
+		return err
+	}
+	if err := c.Save(filepath.Join(dir, "contracts")); err != nil {
+		return err
 	}
 	return writeMessages(ctx, filepath.Join(dir, "messages.json"))
 }
