@@ -21,7 +21,7 @@ type Settings struct {
 	Lease          time.Duration `config:"lease" min:"100ms" max:"1h" doc:"How long the partitions of a crashed process wait before another process gets them."`
 	CommitInterval time.Duration `config:"commit_interval" min:"1ms" max:"1h" doc:"How often the position in each partition is stored. After a crash, messages that were finished after the position was last stored are delivered again."`
 	RevokeGrace    time.Duration `config:"revoke_grace" min:"0s" max:"1h" doc:"How long handlers may take to finish before their partition goes to another process."`
-	Retention      time.Duration `config:"retention" min:"0s" doc:"A message is deleted when all groups of its topic have handled it and it is older than this. The shortest value of all running services applies to all topics."`
+	Retention      time.Duration `config:"retention" min:"0s" doc:"A message is deleted when all groups of its topic have handled it and it is older than this. A topic has the longest value of the services that subscribe to it."`
 	MaxWaiting     int           `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number the process stops reading the partition until some are finished."`
 	MaxGap         int           `config:"max_gap" min:"1" doc:"How many messages beyond the oldest unfinished one the process may read in a partition. After a crash they may be delivered again."`
 }

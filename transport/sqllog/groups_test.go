@@ -60,7 +60,7 @@ func TestOldMessagesAreDeletedOnceAllGroupsHaveHandledThem(t *testing.T) {
 			t.Cleanup(func() { check(t, tr.Close()) })
 			return tr
 		}
-		tr, sweeper, keeper := open(), open(sqllog.WithRetention(0)), open()
+		tr, sweeper := open(sqllog.WithRetention(0)), open()
 		sweeps := func(tr *sqllog.Transport, want int64) {
 			t.Helper()
 			if n, err := tr.Sweep(t.Context()); err != nil || n != want {
@@ -86,16 +86,13 @@ func TestOldMessagesAreDeletedOnceAllGroupsHaveHandledThem(t *testing.T) {
 				receive(t, billing, fmt.Sprint(round, "/", i))
 			}
 			handled("billing")
-			sweeps(keeper, 0) // they are not a day old
 			if round == 0 {
 				sweeps(sweeper, 99) // the newest one stays
 			} else {
 				sweeps(sweeper, 100)
 			}
 		}
-		mail := subscribe(t, tr, "orders", "mail")
-		receive(t, mail, "2/99")
-		handled("mail")
+		subscribe(t, tr, "orders", "mail")
 		check(t, tr.Publisher().Publish("orders", newMessage("a", "last"), newMessage("a", "very last")))
 		receive(t, billing, "last")
 		receive(t, billing, "very last")
