@@ -9,6 +9,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/metadata"
 )
 
 // History reads past events from their source. It calls add for each event, the oldest of each key
@@ -28,8 +29,8 @@ type History func(ctx context.Context, after string, add func(msg *message.Messa
 // come again after an interruption.
 //
 // The group has subscribed before read is called. So the current state may already contain changes
-// whose live events arrive later. If the events have versions (event.Versioned), the group drops
-// such live events.
+// whose live events arrive later. If the events have versions (event.Versioned), the group records
+// such live events as stale: those up to and including the version of the key's last past event.
 func HistoryOf(topic *event.Topic, source string, read func(ctx context.Context, after string) iter.Seq2[event.Event, error]) History {
 	return func(ctx context.Context, after string, add func(*message.Message, string) error) error {
 		for e, err := range read(ctx, after) {
@@ -44,7 +45,9 @@ func HistoryOf(topic *event.Topic, source string, read func(ctx context.Context,
 				return fmt.Errorf("%T has no id of its own: implement event.Identified, so that it is handled once", e)
 			}
 			env.Source = cmp.Or(source, topic.Name())
-			if err := add(env.Message(), env.ID); err != nil {
+			msg := env.Message()
+			msg.Metadata[metadata.Snapshot] = "true"
+			if err := add(msg, env.ID); err != nil {
 				return err
 			}
 		}

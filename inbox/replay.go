@@ -82,6 +82,7 @@ func (r *replay) Subscribe(ctx context.Context, topic string) (<-chan *message.M
 		return nil, fmt.Errorf("inbox: replay %q as %q: %w", topic, r.group, ctx.Err())
 	}
 	r.topic, r.out, r.wake = topic, make(chan *message.Message), r.in.listen()
+	r.in.served.add(r.group, topic)
 	r.ended = make(chan struct{})
 	r.taking, r.stop = context.WithCancel(ctx)
 	r.live, r.cancelLive = context.WithCancelCause(context.WithoutCancel(ctx))

@@ -8,22 +8,83 @@ import (
 	"github.com/seambus/seambus/internal/dialect"
 )
 
+// AgedID is the record of a handled event, as a sweep sees it.
+type AgedID struct {
+	Subscription
+
+	Sequence int64
+	Age      time.Duration
+	at       int64
+}
+
+// IDsAfter returns the first limit ids whose sequence is higher than after.
+func (s *Store) IDsAfter(ctx context.Context, after int64, limit int) ([]AgedID, error) {
+	return dialect.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (id AgedID, err error) {
+		var until int64
+		err = rows.Scan(&id.Sequence, &id.Group, &id.Topic, &id.at, &until)
+		id.Age = -time.Duration(until) * time.Microsecond
+		return id, err
+	}, `SELECT seq, grp, topic, {micros handled_at}, {until handled_at} FROM seambus_inbox WHERE seq > $1 ORDER BY seq LIMIT $2`, after, limit)
+}
+
+// SweepIDs deletes ids. It checks their age again: after another process has deleted an id, SQLite may
+// give its sequence to a new one.
+func (s *Store) SweepIDs(ctx context.Context, sequences []int64, retention time.Duration) (int64, error) {
+	if len(sequences) == 0 {
+		return 0, nil
+	}
+	return s.Exec(ctx, s.db, `DELETE FROM seambus_inbox WHERE seq {in $1} AND handled_at < {ago $2} {all}`, dialect.List(sequences), retention.Microseconds())
+}
+
+// GroupsWithAttempts returns the groups that have attempt counts. The table has few rows.
+func (s *Store) GroupsWithAttempts(ctx context.Context) ([]string, error) {
+	return dialect.Collect(ctx, s.Runner, s.db, dialect.Column[string], `SELECT DISTINCT grp FROM seambus_attempts`)
+}
+
+// SweepAttempts deletes up to limit attempt counts of a group that have not changed for the time of
+// retention.
+func (s *Store) SweepAttempts(ctx context.Context, group string, limit int, retention time.Duration) (int64, error) {
+	const old = `grp = $1 AND updated_at < {ago $2} LIMIT $3`
+	text := `DELETE FROM seambus_attempts WHERE (grp, source, event_id) IN (SELECT grp, source, event_id FROM seambus_attempts WHERE ` + old + `)`
+	if s.Name() == dialect.MySQL { // MySQL allows LIMIT in a DELETE but not in this subquery
+		text = `DELETE FROM seambus_attempts WHERE ` + old
+	}
+	return s.Exec(ctx, s.db, text, group, retention.Microseconds(), limit)
+}
+
+// EachParkedState calls fn for each state in which a group has parked events.
+func (s *Store) EachParkedState(ctx context.Context, fn func(group, state string) error) error {
+	return s.eachPair(ctx, "seambus_parked", "state", fn)
+}
+
+// ParkedTopics returns the topics of a group's events in a state that were parked more than age ago.
+func (s *Store) ParkedTopics(ctx context.Context, group, state string, age time.Duration) ([]string, error) {
+	return dialect.Collect(ctx, s.Runner, s.db, dialect.Column[string],
+		`SELECT DISTINCT topic FROM seambus_parked WHERE grp = $1 AND state = $2 AND parked_at < $3`, group, state, dialect.Micros(time.Now().Add(-age)))
+}
+
 // The time of the discard is in the audit. The letter's own time is when the event became a dead
 // letter.
-const discardedLongAgo = `SELECT p.seq FROM seambus_parked p WHERE p.state = 'discarded' AND p.parked_at < $1 AND NOT EXISTS (
+const discardedLongAgo = `SELECT p.seq FROM seambus_parked p
+WHERE p.grp = $4 AND p.topic = $5 AND p.state = 'discarded' AND p.parked_at < $1 AND NOT EXISTS (
   SELECT 1 FROM seambus_audit a WHERE a.action = 'discard' AND a.event_id = p.event_id AND a.grp = p.grp AND a.topic = p.topic
     AND a.at >= {ago $2})
 ORDER BY p.seq LIMIT $3`
 
 // SweepDiscarded deletes at most limit letters that were discarded before the time of retention. It
 // returns their number.
-func (s *Store) SweepDiscarded(ctx context.Context, limit int, retention time.Duration) (int64, error) {
+func (s *Store) SweepDiscarded(ctx context.Context, sub Subscription, limit int, retention time.Duration) (int64, error) {
 	old, err := dialect.Collect(ctx, s.Runner, s.db, dialect.Column[int64], discardedLongAgo,
-		dialect.Micros(time.Now().Add(-retention)), retention.Microseconds(), limit)
+		dialect.Micros(time.Now().Add(-retention)), retention.Microseconds(), limit, sub.Group, sub.Topic)
 	if err != nil || old == nil {
 		return 0, err
 	}
 	return s.Exec(ctx, s.db, `DELETE FROM seambus_parked WHERE seq {in $1} AND state = 'discarded' {all}`, dialect.List(old))
+}
+
+// EachVersioned calls fn for each subscription that has versions.
+func (s *Store) EachVersioned(ctx context.Context, fn func(group, topic string) error) error {
+	return s.eachPair(ctx, "seambus_versions", "topic", fn)
 }
 
 // SilentKey is a key without ids, and its latest handled version.
@@ -34,18 +95,18 @@ type SilentKey struct {
 }
 
 // SilentKeys returns at most limit keys that have a version, but no ids and no parked events any
-// more. It reads all versions and all ids. A key with a dead letter is not silent: its version
+// more. It reads the group's versions and ids. A key with a dead letter is not silent: its version
 // shows whether a later event has overtaken the letter.
-func (s *Store) SilentKeys(ctx context.Context, limit int) ([]SilentKey, error) {
+func (s *Store) SilentKeys(ctx context.Context, sub Subscription, limit int) ([]SilentKey, error) {
 	return dialect.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (k SilentKey, err error) {
 		err = rows.Scan(&k.Group, &k.Topic, &k.Key, &k.Version)
 		return k, err
 	}, `SELECT v.grp, v.topic, v.partition_key, v.version FROM seambus_versions v
-LEFT JOIN (SELECT DISTINCT grp, topic, partition_key FROM seambus_inbox) i
+LEFT JOIN (SELECT DISTINCT grp, topic, partition_key FROM seambus_inbox WHERE grp = $2 AND topic = $3) i
   ON i.grp = v.grp AND i.topic = v.topic AND i.partition_key = v.partition_key
-WHERE i.grp IS NULL AND NOT EXISTS (
+WHERE v.grp = $2 AND v.topic = $3 AND i.grp IS NULL AND NOT EXISTS (
   SELECT 1 FROM seambus_parked p WHERE p.partition_key = v.partition_key AND p.grp = v.grp AND p.topic = v.topic)
-LIMIT $1`, limit)
+LIMIT $1`, limit, sub.Group, sub.Topic)
 }
 
 // ForgetVersion deletes the version of a key. It returns zero and deletes nothing if the group has
@@ -53,4 +114,24 @@ LIMIT $1`, limit)
 func (s *Store) ForgetVersion(ctx context.Context, tx *sql.Tx, k SilentKey) (int64, error) {
 	return s.Exec(ctx, tx, `DELETE FROM seambus_versions WHERE grp = $1 AND topic = $2 AND partition_key = $3 AND version = $4`,
 		k.Group, k.Topic, k.Key, s.version(Version{Number: k.Version}))
+}
+
+// EachBackfilled calls fn for each subscription that has keys of a backfill.
+func (s *Store) EachBackfilled(ctx context.Context, fn func(group, topic string) error) error {
+	return s.eachPair(ctx, "seambus_past_keys", "topic", fn)
+}
+
+// SweepPastKeys deletes up to limit keys of a subscription's backfills, except those with parked
+// events.
+func (s *Store) SweepPastKeys(ctx context.Context, sub Subscription, limit int) (int64, error) {
+	keys, err := dialect.Collect(ctx, s.Runner, s.db, dialect.Column[string], `SELECT k.partition_key FROM seambus_past_keys k
+WHERE k.grp = $1 AND k.topic = $2 AND k.partition_key <> '' AND NOT EXISTS (
+  SELECT 1 FROM seambus_parked p WHERE p.partition_key = k.partition_key AND p.grp = k.grp AND p.topic = k.topic) LIMIT $3`, sub.Group, sub.Topic, limit)
+	if err != nil || keys == nil {
+		return 0, err
+	}
+	q := new(dialect.Query)
+	q.Add(`DELETE FROM seambus_past_keys WHERE grp = ? AND topic = ? AND `, sub.Group, sub.Topic)
+	q.In(`partition_key`, keys)
+	return s.Exec(ctx, s.db, q.String()+` {all}`, q.Args...)
 }

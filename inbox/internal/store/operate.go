@@ -57,24 +57,3 @@ func (s *Store) ForgetHandled(ctx context.Context, tx *sql.Tx, group, key string
 	}
 	return s.Exec(ctx, tx, `DELETE FROM seambus_inbox WHERE `+forgotten+` {all}`, args...)
 }
-
-// SweepHandled looks at the oldest limit records of handled events and deletes those that are older
-// than retention.
-func (s *Store) SweepHandled(ctx context.Context, limit int, retention time.Duration) (int64, error) {
-	var last sql.NullInt64
-	err := s.Row(ctx, s.db, `SELECT max(seq) FROM (SELECT seq FROM seambus_inbox ORDER BY seq LIMIT $1) oldest`, limit).Scan(&last)
-	if err != nil || !last.Valid {
-		return 0, err
-	}
-	return s.Exec(ctx, s.db, `DELETE FROM seambus_inbox WHERE seq <= $1 AND handled_at < {ago $2} {all}`, last.Int64, retention.Microseconds())
-}
-
-// SweepAttempts deletes up to limit attempt counts that have not changed for the time of retention.
-func (s *Store) SweepAttempts(ctx context.Context, limit int, retention time.Duration) (int64, error) {
-	const old = `updated_at < {ago $1} LIMIT $2`
-	text := `DELETE FROM seambus_attempts WHERE (grp, source, event_id) IN (SELECT grp, source, event_id FROM seambus_attempts WHERE ` + old + `)`
-	if s.Name() == dialect.MySQL { // MySQL allows LIMIT in a DELETE but not in this subquery
-		text = `DELETE FROM seambus_attempts WHERE ` + old
-	}
-	return s.Exec(ctx, s.db, text, retention.Microseconds(), limit)
-}

@@ -1,0 +1,105 @@
+package inbox
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox/internal/store"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/metadata"
+)
+
+// The broker may have events that are not in the history of a backfill, and that must not follow it:
+// events from before the history begins, and events whose changes a snapshot contains. They may
+// arrive long after the backfill has ended. So the backfill stores a limit for each key, and the
+// group records events below this limit as stale.
+
+const (
+	// pastRefresh is how long a process remembers when the last backfill of a subscription was.
+	pastRefresh = time.Second
+	// pastSkew is how far a producer's clock may be ahead of the backfill's clock.
+	pastSkew = time.Hour
+)
+
+// limitOf returns what a past event makes stale, and removes the history's notes from p.
+func limitOf(p *store.Parked, env *event.Envelope) (k store.PastKey, found bool, err error) {
+	md := p.Message.Metadata
+	k = store.PastKey{Lane: p.In(), Source: p.Source}
+	k.Snapshot = store.Version{Number: env.Version, Known: env.HasVersion && md[metadata.Snapshot] != ""}
+	if begins := md[metadata.HistoryBegins]; begins != "" {
+		if k.Before, err = time.Parse(time.RFC3339Nano, begins); err != nil {
+			return k, false, fmt.Errorf("%s is %.80q, want a time in RFC 3339", metadata.HistoryBegins, begins)
+		}
+	}
+	p.Message.Metadata = withoutNotes(md)
+	return k, p.Key != "" && (k.Snapshot.Known || !k.Before.IsZero()), nil
+}
+
+func withoutNotes(md message.Metadata) message.Metadata {
+	md = maps.Clone(md)
+	delete(md, metadata.Snapshot)
+	delete(md, metadata.HistoryBegins)
+	return md
+}
+
+// dropIfBackfilled records a claimed event as stale if it is below the limit of its key. place is the
+// event's sequence among the parked events, or zero.
+func (in *Inbox) dropIfBackfilled(ctx context.Context, tx *sql.Tx, e store.Event, env *event.Envelope, place int64) (stale bool, err error) {
+	if e.Key == "" || in.past.denied != nil {
+		return false, nil
+	}
+	last, err := in.past.lastBackfill(ctx, in.store, tx, store.Subscription{Group: e.Group, Topic: e.Topic}, place != 0)
+	if err != nil || last.IsZero() || env.Time.After(last.Add(pastSkew)) {
+		return false, err
+	}
+	recorded := env.Time
+	if env.Metadata[event.MetaGeneration] != "" { // an operator has asked the outbox for this old event
+		recorded = time.Time{}
+	}
+	if stale, err = in.store.BehindPast(ctx, tx, e, recorded, place); err != nil || !stale {
+		return false, err
+	}
+	return true, in.store.MarkStale(ctx, tx, e)
+}
+
+// pastKeys remembers which subscriptions had a backfill, so that other events need no query.
+type pastKeys struct {
+	denied error    // set if the database user may not read the limits
+	known  sync.Map // pastReading by store.Subscription
+}
+
+type pastReading struct{ last, read time.Time }
+
+// open asks for the rights in advance, because on PostgreSQL an error ends a handler's transaction.
+// Earlier releases did not need these rights, so the inbox also works without them.
+func (p *pastKeys) open(ctx context.Context, s *store.Store) error {
+	err := s.ProbePastKeys(ctx)
+	if dialect.TroubleOf(err) == dialect.Denied {
+		p.denied, err = err, nil
+	}
+	return err
+}
+
+// lastBackfill returns when a backfill last stored limits for a subscription, or zero. Parked events
+// are claimed while a backfill runs, so the answer for them is never remembered.
+func (p *pastKeys) lastBackfill(ctx context.Context, s *store.Store, tx *sql.Tx, sub store.Subscription, parked bool) (time.Time, error) {
+	if parked {
+		p.known.Delete(sub)
+		return s.LastPast(ctx, tx, sub)
+	}
+	if r, ok := p.known.Load(sub); ok && time.Since(r.(pastReading).read) < pastRefresh {
+		return r.(pastReading).last, nil
+	}
+	last, err := s.LastPast(ctx, tx, sub)
+	if err == nil {
+		p.known.Store(sub, pastReading{last, time.Now()})
+	}
+	return last, err
+}

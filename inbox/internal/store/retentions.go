@@ -1,0 +1,56 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"time"
+)
+
+// Subscription is a group with one of its topics. An empty topic stands for all topics of the group.
+type Subscription struct{ Group, Topic string }
+
+// Retention says how long the data of a subscription is kept. Zero means forever.
+type Retention struct {
+	IDs, Dead, Discarded time.Duration
+	ExpireVersions       bool
+}
+
+// Retentions returns the retentions that the services have stored.
+func (s *Store) Retentions(ctx context.Context) (map[Subscription]Retention, error) {
+	all := make(map[Subscription]Retention)
+	err := s.Rows(ctx, s.db, func(rows *sql.Rows) error {
+		var sub Subscription
+		var r Retention
+		err := rows.Scan(&sub.Group, &sub.Topic, &r.IDs, &r.Dead, &r.Discarded, &r.ExpireVersions)
+		all[sub] = r
+		return err
+	}, `SELECT grp, topic, ids, dead, discarded, expire_versions FROM seambus_retentions`)
+	return all, err
+}
+
+// SetRetention stores the retention of a subscription.
+func (s *Store) SetRetention(ctx context.Context, sub Subscription, r Retention) error {
+	expire := 0
+	if r.ExpireVersions {
+		expire = 1
+	}
+	_, err := s.Exec(ctx, s.db, `INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions) VALUES ($1, $2, $3, $4, $5, $6)
+ON CONFLICT (grp, topic) DO UPDATE SET ids = excluded.ids, dead = excluded.dead, discarded = excluded.discarded,
+  expire_versions = excluded.expire_versions, swept_seq = 0`, sub.Group, sub.Topic, int64(r.IDs), int64(r.Dead), int64(r.Discarded), expire)
+	return err
+}
+
+// Swept returns the sequence up to which a subscription has no ids any more. It returns zero if the
+// id with this sequence is gone: SQLite and restored databases use sequences again.
+func (s *Store) Swept(ctx context.Context, sub Subscription) (sequence int64, err error) {
+	err = s.Row(ctx, s.db, `SELECT coalesce(max(r.swept_seq), 0) FROM seambus_retentions r JOIN seambus_inbox i ON i.seq = r.swept_seq
+WHERE r.grp = $1 AND r.topic = $2 AND {micros i.handled_at} = r.swept_at`, sub.Group, sub.Topic).Scan(&sequence)
+	return sequence, err
+}
+
+// SetSwept stores that a subscription has no ids up to last, which is an id of another subscription.
+func (s *Store) SetSwept(ctx context.Context, sub Subscription, last AgedID) error {
+	_, err := s.Exec(ctx, s.db, `UPDATE seambus_retentions SET swept_seq = $3, swept_at = $4 WHERE grp = $1 AND topic = $2`,
+		sub.Group, sub.Topic, last.Sequence, last.at)
+	return err
+}

@@ -1,0 +1,172 @@
+package inbox
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/seambus/seambus/inbox/internal/store"
+	"github.com/seambus/seambus/internal/dialect"
+)
+
+// Services may share the inbox's tables, so a retention belongs to a subscription, not to the process
+// that sweeps. Each service stores the retentions of its subscriptions, and each sweep carries out
+// all stored retentions.
+
+// served is the set of subscriptions for which the program uses an inbox. The group or the topic is
+// empty if it is not known.
+type served struct {
+	all   sync.Map // keys are store.Subscription
+	once  sync.Once
+	grown chan struct{}
+}
+
+func (s *served) add(group, topic string) {
+	if _, known := s.all.Load(store.Subscription{Group: group, Topic: topic}); known {
+		return
+	}
+	s.all.Store(store.Subscription{Group: group, Topic: topic}, nil)
+	select {
+	case s.changed() <- struct{}{}:
+	default:
+	}
+}
+
+// changed returns a channel that receives a signal after a subscription was added.
+func (s *served) changed() chan struct{} {
+	s.once.Do(func() { s.grown = make(chan struct{}, 1) })
+	return s.grown
+}
+
+// topics returns the known topics of each group. A bus names them; a plain router does not.
+func (s *served) topics() map[string][]string {
+	groups := make(map[string][]string)
+	for key := range s.all.Range {
+		sub := key.(store.Subscription)
+		topics := groups[sub.Group]
+		if sub.Topic != "" {
+			topics = append(topics, sub.Topic)
+		}
+		groups[sub.Group] = topics
+	}
+	return groups
+}
+
+// retentions says how long the data of each subscription in the database is kept.
+type retentions struct {
+	known  map[store.Subscription]store.Retention
+	others store.Retention // of groups that are not in known
+	stored bool            // the database user may use the table of retentions
+}
+
+var defaultRetentions = store.Retention{IDs: DefaultRetention, Discarded: DefaultDiscardedRetention}
+
+// retentions stores the retentions of this inbox's subscriptions, and returns those of all. If
+// starting is true, the program may not have added its handlers yet.
+func (in *Inbox) retentions(ctx context.Context, starting bool) (*retentions, error) {
+	c, groups := &in.config, in.served.topics()
+	own := store.Retention{IDs: c.retention, Dead: c.deadRetention, Discarded: c.discardedRetention, ExpireVersions: c.expireVersions}
+	known, err := in.store.Retentions(ctx)
+	for _, sub := range subscriptionsOf(groups, known) {
+		if err == nil && known[sub] != own {
+			err = dialect.RetryDeadlocks(ctx, func() error { return in.store.SetRetention(ctx, sub, own) })
+		}
+		known[sub] = own
+	}
+	if dialect.TroubleOf(err) == dialect.Denied {
+		in.log.Get().WarnContext(ctx, "other services cannot see this inbox's retentions: grant SELECT, INSERT and UPDATE on seambus_retentions",
+			slog.Any("error", err))
+	} else if err != nil {
+		return nil, err
+	}
+	r := &retentions{known: known, stored: err == nil}
+	switch services := slices.Collect(maps.Values(known)); {
+	case len(groups) == 0 && !starting && !slices.Contains(services, own): // a program that only cleans up
+		r.others = own
+		for sub, set := range known {
+			known[sub] = replaceDefaults(set, own)
+		}
+	case r.stored:
+		r.others = longest(append(services, own, defaultRetentions))
+	}
+	return r, nil
+}
+
+// subscriptionsOf returns the subscriptions of groups. A group without known topics has all its
+// stored subscriptions.
+func subscriptionsOf(groups map[string][]string, stored map[store.Subscription]store.Retention) (all []store.Subscription) {
+	for group, topics := range groups {
+		if topics == nil && group != "" {
+			topics = []string{""}
+			for sub := range stored {
+				if sub.Group == group {
+					topics = append(topics, sub.Topic)
+				}
+			}
+		}
+		for _, topic := range topics {
+			all = append(all, store.Subscription{Group: group, Topic: topic})
+		}
+	}
+	return all
+}
+
+// of returns the retention of a subscription. An empty group or topic gets the longest retention
+// that it matches, as a filter would.
+func (r *retentions) of(sub store.Subscription) store.Retention {
+	if sub.Topic != "" {
+		for _, topic := range []string{sub.Topic, ""} {
+			if found, ok := r.known[store.Subscription{Group: sub.Group, Topic: topic}]; ok {
+				return found
+			}
+		}
+	}
+	return longest(r.ofGroup(sub.Group))
+}
+
+// ofGroup returns the retentions that topics of a group have, at least one.
+func (r *retentions) ofGroup(group string) (all []store.Retention) {
+	for sub, found := range r.known {
+		if sub.Group == group || group == "" {
+			all = append(all, found)
+		}
+	}
+	if all == nil || group == "" {
+		all = append(all, r.others)
+	}
+	return all
+}
+
+// longest returns the retention that keeps everything that any of all keeps.
+func longest(all []store.Retention) store.Retention {
+	longer := func(a, b time.Duration) time.Duration {
+		if a == 0 || b == 0 {
+			return 0
+		}
+		return max(a, b)
+	}
+	l := all[0]
+	for _, r := range all[1:] {
+		l.IDs, l.Dead, l.Discarded = longer(l.IDs, r.IDs), longer(l.Dead, r.Dead), longer(l.Discarded, r.Discarded)
+		l.ExpireVersions = l.ExpireVersions && r.ExpireVersions
+	}
+	return l
+}
+
+// replaceDefaults returns r with the values of by where r has the defaults.
+func replaceDefaults(r, by store.Retention) store.Retention {
+	if r.IDs == defaultRetentions.IDs {
+		r.IDs = by.IDs
+	}
+	if r.Dead == defaultRetentions.Dead {
+		r.Dead = by.Dead
+	}
+	if r.Discarded == defaultRetentions.Discarded {
+		r.Discarded = by.Discarded
+	}
+	r.ExpireVersions = r.ExpireVersions || by.ExpireVersions
+	return r
+}
