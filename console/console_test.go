@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -38,6 +39,9 @@ type site struct {
 	in   *inbox.Inbox
 	url  string
 	user console.User
+
+	pages     http.Handler
+	transport http.RoundTripper
 }
 
 func newSite(t *testing.T, opts ...console.Option) *site {
@@ -46,6 +50,16 @@ func newSite(t *testing.T, opts ...console.Option) *site {
 }
 
 func newSiteOn(t *testing.T, db *sql.DB, opts ...console.Option) *site {
+	t.Helper()
+	s := newSiteWithoutServer(t, db, opts...)
+	server := httptest.NewServer(s.pages)
+	t.Cleanup(server.Close)
+	s.url, s.transport = server.URL+prefix+"/", server.Client().Transport
+	return s
+}
+
+// newSiteWithoutServer returns a site that uses no network, so it works in a synctest bubble.
+func newSiteWithoutServer(t *testing.T, db *sql.DB, opts ...console.Option) *site {
 	t.Helper()
 	s := &site{t: t, db: db, user: console.User{Name: "ada", Reads: true, Changes: true}}
 	var err error
@@ -65,10 +79,17 @@ func newSiteOn(t *testing.T, db *sql.DB, opts ...console.Option) *site {
 	}
 	mux := http.NewServeMux()
 	mux.Handle(prefix+"/", http.StripPrefix(prefix, pages))
-	server := httptest.NewServer(mux)
-	t.Cleanup(server.Close)
-	s.url = server.URL + prefix + "/"
+	s.pages, s.url, s.transport = mux, "http://console.test"+prefix+"/", direct{mux}
 	return s
+}
+
+// direct passes requests to a handler.
+type direct struct{ http.Handler }
+
+func (d direct) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	d.ServeHTTP(w, r.Clone(r.Context()))
+	return w.Result(), nil
 }
 
 // die makes an event a dead letter.
@@ -112,12 +133,11 @@ func (s *site) do(status int, method, link string, form url.Values, headers ...s
 	for i := 0; i+1 < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
-	resp, err := http.DefaultClient.Do(r)
+	resp, err := (&http.Client{Transport: s.transport}).Do(r)
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	defer http.DefaultClient.CloseIdleConnections()
 	text, err := io.ReadAll(resp.Body)
 	if err != nil {
 		s.t.Fatal(err)
@@ -187,8 +207,7 @@ func (s *site) order(page string, fields url.Values) string {
 // follow sends an order and returns the address that the answer leads to.
 func (s *site) follow(confirmed url.Values) string {
 	s.t.Helper()
-	client := &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	defer client.CloseIdleConnections()
+	client := &http.Client{Transport: s.transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	resp, err := client.PostForm(s.url+"act", confirmed)
 	if err != nil {
 		s.t.Fatal(err)
@@ -361,24 +380,28 @@ func TestTimesOfACauseAfterAFailedRedrive(t *testing.T) {
 
 func TestRedriveKeepsItsRateAndCanBeStopped(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	for n := range 5 {
-		s.die(fmt.Sprint("a", n), fmt.Sprint(n), "no warehouse")
-	}
-	choice := form(s.firstCause())
-	choice.Set("action", "redrive")
-	confirmed := form(s.get(http.StatusOK, "confirm?"+choice.Encode()))
-	confirmed.Set("why", "to try")
-	confirmed.Set("rate", "1")
-	link := s.follow(confirmed)
-	await.That(t, "the first letter is redriven", func() bool { return s.dead() == 4 })
-	s.has(s.get(http.StatusOK, link), "Running: 1 of 5", `http-equiv="refresh"`)
-	s.has(s.get(http.StatusOK, "confirm?"+choice.Encode()), "is running, started by ada: 1 of 5 dead letters")
-	_, id, _ := strings.Cut(link, "=")
-	s.has(s.do(http.StatusOK, http.MethodPost, "stop", url.Values{"id": {id}}), "Stopped: 1 of 5")
-	if n := s.dead(); n != 4 {
-		t.Errorf("%d dead letters are left, want 4", n)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newSiteWithoutServer(t, dialecttest.SQLite(t).Migrated(t, dialect.SetInbox, dialect.SetOutbox))
+		for n := range 5 {
+			s.die(fmt.Sprint("a", n), fmt.Sprint(n), "no warehouse")
+		}
+		choice := form(s.firstCause())
+		choice.Set("action", "redrive")
+		confirmed := form(s.get(http.StatusOK, "confirm?"+choice.Encode()))
+		confirmed.Set("why", "to try")
+		confirmed.Set("rate", "1")
+		link := s.follow(confirmed)
+		await.Virtual(999 * time.Millisecond)
+		s.has(s.get(http.StatusOK, link), "Running: 1 of 5", `http-equiv="refresh"`)
+		s.has(s.get(http.StatusOK, "confirm?"+choice.Encode()), "is running, started by ada: 1 of 5 dead letters")
+		_, id, _ := strings.Cut(link, "=")
+		await.Virtual(time.Millisecond)
+		s.has(s.do(http.StatusOK, http.MethodPost, "stop", url.Values{"id": {id}}), "Stopped: 2 of 5")
+		await.Virtual(time.Minute)
+		if n := s.dead(); n != 3 {
+			t.Errorf("%d dead letters are left, want 3", n)
+		}
+	})
 }
 
 func TestReadingAndChangingAreSeparateRights(t *testing.T) {
