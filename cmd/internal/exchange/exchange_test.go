@@ -1,5 +1,4 @@
-// Package exchange tests that programs of the first release and of this version can read each
-// other's events.
+// Package exchange tests that programs of earlier releases and of this version work together.
 package exchange_test
 
 import (
@@ -22,7 +21,11 @@ import (
 	"github.com/seambus/seambus/transport/sqs"
 )
 
-const release = "e4e6d5c"
+// The commits of the releases.
+const (
+	firstRelease = "e4e6d5c" // v0.1.0
+	lastRelease  = "38a0073" // v0.2.0
+)
 
 // orderPlacedV1 is the event of the first release. orderPlaced is its new version. It keeps the old
 // field for consumers that are already deployed.
@@ -52,7 +55,7 @@ func TestOldAndNewProgramsExchangeEvents(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the first release")
 	}
-	old := buildRelease(t)
+	old := buildRelease(t, firstRelease, "release")
 	for name, line := range map[string]string{
 		"kafka": "kafka://${env:SEAMBUS_KAFKA_BROKERS}?create.partitions=2",
 		"sqs":   "sqs://eu-west-1?endpoint=${env:SEAMBUS_SQS_ENDPOINT}&fanout=sns&create=true&long_poll=1s",
@@ -166,13 +169,13 @@ func wantLines(t *testing.T, lines *bufio.Scanner, want ...string) {
 	}
 	slices.Sort(got)
 	if !slices.Equal(got, want) {
-		t.Fatalf("the old program printed %q, want %q", got, want)
+		t.Fatalf("the program printed %q, want %q", got, want)
 	}
 }
 
-// buildRelease builds the program in testdata/release with the first release's source, which it
+// buildRelease builds the program in a directory of testdata with a release's source, which it
 // takes from this repository's history.
-func buildRelease(t *testing.T) string {
+func buildRelease(t *testing.T, release, directory string) string {
 	t.Helper()
 	root := filepath.Join("..", "..", "..")
 	if err := exec.CommandContext(t.Context(), "git", "-C", root, "cat-file", "-e", release).Run(); err != nil {
@@ -188,7 +191,7 @@ func buildRelease(t *testing.T) string {
 	archive, program := filepath.Join(dir, "release.tar"), filepath.Join(dir, "release", "cmd", "exchange")
 	run("git", "-C", root, "archive", "--prefix=release/", "--output="+archive, release)
 	run("tar", "-xf", archive, "-C", dir)
-	source, err := os.ReadFile(filepath.Join("testdata", "release", "main.go"))
+	source, err := os.ReadFile(filepath.Join("testdata", directory, "main.go"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,121 @@
+package exchange_test
+
+import (
+	"bufio"
+	"database/sql"
+	"fmt"
+	"io"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+)
+
+// This version migrates the tables while a process of the last release runs. Then the rollout is
+// taken back, and the release finishes the work. Each event takes effect once and in order.
+func TestReleasedProgramRunsBesideThisVersion(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds the last release")
+	}
+	released, current := buildRelease(t, lastRelease, "rollout"), filepath.Join(t.TempDir(), "rollout")
+	if text, err := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", current, "./testdata/rollout").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, text)
+	}
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Open(t)
+		execute(t, db, `CREATE TABLE effects (name VARCHAR(16) PRIMARY KEY, digits BIGINT NOT NULL DEFAULT 0)`)
+		execute(t, db, `INSERT INTO effects (name) VALUES ('a'), ('b'), ('scheduled')`) // key c is held behind a dead letter
+		digits := 0
+		record := func(p *process) {
+			t.Helper()
+			n := digits%10 + 1
+			digits = 10*digits + n
+			_, err := fmt.Fprintln(p.in, n)
+			check(t, err)
+			wantLines(t, p.out, "recorded")
+			awaitEffects(t, db, digits, "a", "b", "scheduled")
+		}
+
+		old := start(t, released, d)
+		record(old)
+		next := start(t, current, d)
+		record(old)
+		record(next)
+		next.stop(t)
+		record(old) // alone, with the connections that it had before the migration
+		old.stop(t)
+
+		next = start(t, current, d)
+		record(next) // alone, so this version surely writes a row of each kind
+		next.stop(t)
+
+		execute(t, db, `INSERT INTO effects (name) VALUES ('c')`)
+		in, err := inbox.New(db)
+		check(t, err)
+		_, err = in.Redrive(t.Context(), inbox.Order{Filter: inbox.Filter{Key: "c"}, By: "ann", Why: "the key has a row now"})
+		check(t, err)
+		old = start(t, released, d)
+		record(old)
+		awaitEffects(t, db, digits, "c")
+		old.stop(t)
+	})
+}
+
+// process is a running program of testdata/rollout.
+type process struct {
+	cmd *exec.Cmd
+	in  io.WriteCloser
+	out *bufio.Scanner
+}
+
+func start(t *testing.T, program string, d dialecttest.Database) *process {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), program, d.Driver, d.DSN)
+	cmd.Stderr = t.Output()
+	in, err := cmd.StdinPipe()
+	check(t, err)
+	out, err := cmd.StdoutPipe()
+	check(t, err)
+	check(t, cmd.Start())
+	t.Cleanup(func() { _ = cmd.Wait() }) // after a failure, the end of the context kills the process
+	p := &process{cmd, in, bufio.NewScanner(out)}
+	wantLines(t, p.out, "ready")
+	return p
+}
+
+func (p *process) stop(t *testing.T) {
+	t.Helper()
+	check(t, p.in.Close())
+	check(t, p.cmd.Wait())
+}
+
+// awaitEffects waits until the digits of want are the numbers of the handled events of each key.
+func awaitEffects(t *testing.T, db *sql.DB, want int, keys ...string) {
+	t.Helper()
+	for _, key := range keys {
+		await.Success(t, "the events of key "+key+" are handled", func() error {
+			var got int
+			err := db.QueryRowContext(t.Context(), `SELECT digits FROM effects WHERE name = '`+key+`'`).Scan(&got)
+			if err == nil && got != want {
+				err = fmt.Errorf("got %d, want %d", got, want)
+			}
+			return err
+		})
+	}
+}
+
+func execute(t *testing.T, db *sql.DB, statement string) {
+	t.Helper()
+	_, err := db.ExecContext(t.Context(), statement)
+	check(t, err)
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
