@@ -52,11 +52,11 @@ func TestKafkaCommitsUpToTheOldestUnfinishedMessage(t *testing.T) {
 			msgs = append(msgs, keyed(fmt.Sprint("k", i), fmt.Sprint(i)))
 		}
 		publish(t, b, "orders", msgs...)
-		expect(t, dying, "0").Ack()
-		expect(t, dying, "1") // stays unfinished
-		for i := 2; i < 5; i++ {
-			expect(t, dying, fmt.Sprint(i)).Ack()
-		}
+		first := expectAll(t, dying, "0", "1", "2", "3") // 1 stays unfinished
+		first["0"].Ack()
+		expect(t, dying, "4").Ack()
+		first["2"].Ack()
+		first["3"].Ack()
 		synctest.Wait()
 		if got := b.Committed("orders", "g"); got[0] != 1 {
 			t.Fatalf("committed %d, want 1: number 1 is not finished", got[0])
@@ -88,7 +88,8 @@ func TestKafkaRebalanceCancelsCommitsAndIgnoresLateAcks(t *testing.T) {
 		_, first := join(t, b, "orders", "g", 4)
 		_, second := join(t, b, "orders", "g", 4)
 		publish(t, b, "orders", keyed("a", "a1"), keyed("b", "b1"), keyed("b", "b2"))
-		finished, late := expect(t, first, "a1"), expect(t, first, "b1")
+		both := expectAll(t, first, "a1", "b1")
+		finished, late := both["a1"], both["b1"]
 		finished.Ack() // just before the partition moves
 		if n := b.Rebalance("orders", "g"); n != 1 {
 			t.Fatalf("%d partitions were taken, want 1", n)
@@ -273,12 +274,12 @@ func TestKafkaSettlesOnceIfAMessageIsDeliveredTwice(t *testing.T) {
 		m := keyed("b", "b1")
 		m.SetContext(transport.OnSettled(t.Context(), func() { settled++ }))
 		publish(t, b, "orders", m)
-		expect(t, msgs, "a1")
-		expect(t, msgs, "b1").Ack()
+		expectAll(t, msgs, "a1", "b1")["b1"].Ack()
 		synctest.Wait()
 		b.Rebalance("orders", "g")
-		expect(t, msgs, "a1").Ack()
-		expect(t, msgs, "b1").Ack()
+		for _, again := range expectAll(t, msgs, "a1", "b1") {
+			again.Ack()
+		}
 		synctest.Wait()
 		if settled != 1 {
 			t.Errorf("settled %d times, want once", settled)

@@ -1,6 +1,7 @@
 package memory_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -73,7 +74,8 @@ func receive(msgs <-chan *message.Message) *message.Message {
 	}
 }
 
-// expect returns the next message, and fails the test if its UUID is not id.
+// expect returns the next message, and fails the test if its UUID is not id. If several workers
+// have a message ready, use expectAll.
 func expect(t *testing.T, msgs <-chan *message.Message, id string) *message.Message {
 	t.Helper()
 	m := receive(msgs)
@@ -84,6 +86,24 @@ func expect(t *testing.T, msgs <-chan *message.Message, id string) *message.Mess
 		t.Fatalf("got %s, want %s", m.UUID, id)
 	}
 	return m
+}
+
+// expectAll returns the next messages by UUID, and fails the test unless they have these ids. They
+// may come in any order, because workers deliver different keys at the same time.
+func expectAll(t *testing.T, msgs <-chan *message.Message, ids ...string) map[string]*message.Message {
+	t.Helper()
+	got := make(map[string]*message.Message)
+	for range ids {
+		m := receive(msgs)
+		if m == nil {
+			t.Fatalf("only %d came, want %v", len(got), ids)
+		}
+		if !slices.Contains(ids, m.UUID) || got[m.UUID] != nil {
+			t.Fatalf("got %s, want each of %v once", m.UUID, ids)
+		}
+		got[m.UUID] = m
+	}
+	return got
 }
 
 func deliveries(m *message.Message) int {

@@ -25,8 +25,9 @@ func TestKeyIsDeliveredOneAtATimeWhileOthersGoOn(t *testing.T) {
 		b := broker(t)
 		_, msgs := join(t, b, "orders", "g", 8)
 		publish(t, b, "orders", keyed("a", "a1"), keyed("a", "a2"), keyed("b", "b1"))
-		a1 := expect(t, msgs, "a1")
-		b1 := expect(t, msgs, "b1")
+		both := expectAll(t, msgs, "a1", "b1")
+		a1 := both["a1"]
+		b1 := both["b1"]
 		if m := receive(msgs); m != nil {
 			t.Fatalf("%s came while a1 was in flight", m.UUID)
 		}
@@ -61,11 +62,12 @@ func TestNackedMessageComesBeforeLaterOnesOfItsKey(t *testing.T) {
 		_, msgs := join(t, b, "orders", "g", 8)
 		publish(t, b, "orders", keyed("a", "a1"), keyed("a", "a2"), keyed("b", "b1"))
 		began := time.Now()
-		a1 := expect(t, msgs, "a1")
+		both := expectAll(t, msgs, "a1", "b1")
+		a1 := both["a1"]
 		d, _ := transport.FromContext(a1.Context())
 		d.SetDelay(time.Hour)
 		a1.Nack()
-		expect(t, msgs, "b1").Ack()
+		both["b1"].Ack()
 		again := <-msgs
 		if again.UUID != "a1" || time.Since(began) < time.Hour || deliveries(again) != 2 {
 			t.Fatalf("got %s after %v, delivery %d", again.UUID, time.Since(began), deliveries(again))
@@ -368,8 +370,9 @@ func TestDrainAfterItsDeadlineReturnsMessagesUncounted(t *testing.T) {
 		b := broker(t)
 		sub, msgs := join(t, b, "orders", "g", 4)
 		publish(t, b, "orders", keyed("a", "a1"), keyed("b", "b1"))
-		cut := expect(t, msgs, "a1")
-		expect(t, msgs, "b1").Ack()
+		both := expectAll(t, msgs, "a1", "b1")
+		cut := both["a1"]
+		both["b1"].Ack()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		err := sub.Drain(ctx)
