@@ -23,6 +23,20 @@ func recordAt(tb testing.TB, box *outbox.Outbox, when time.Time, n note) {
 	check(tb, box.InTx(ctx, func(tx *sql.Tx) error { return box.RecordAt(ctx, tx, notes, when, n) }))
 }
 
+func inAnHour() time.Time { return time.Now().Add(time.Hour) }
+
+// makeDue makes all scheduled events due a day earlier.
+func makeDue(t *testing.T, db *sql.DB) {
+	t.Helper()
+	execute(t, db, "UPDATE seambus_outbox_scheduled SET due_at = due_at - 86400000000")
+}
+
+func scheduledRows(t *testing.T, db *sql.DB) (n int) {
+	t.Helper()
+	check(t, db.QueryRow("SELECT count(*) FROM seambus_outbox_scheduled").Scan(&n))
+	return n
+}
+
 // A scheduled event is published when it is due, after events that were recorded before. Until then
 // it does not hold back other events.
 func TestScheduledEventGoesOutWhenItIsDue(t *testing.T) {
@@ -143,10 +157,11 @@ func TestCancelThatRollsBackKeepsTheOrder(t *testing.T) {
 	t.Parallel()
 	eachServer(t, func(t *testing.T, db *sql.DB) {
 		f := newFake()
-		box, ctx, due := newBox(t, db, f), t.Context(), time.Now().Add(time.Second)
+		box, ctx, due := newBox(t, db, f), t.Context(), inAnHour()
 		recordAt(t, box, due, note{Key: "a", ID: "a-1"})
 		recordAt(t, box, due.Add(time.Millisecond), note{Key: "a", ID: "a-2"})
 		recordAt(t, box, due.Add(2*time.Millisecond), note{Key: "b", ID: "b-1"})
+		makeDue(t, db)
 		tx := begin(t, db)
 		n, err := box.Cancel(ctx, tx, notes, "a-1")
 		if check(t, err); n != 1 {
@@ -167,12 +182,75 @@ func TestDroppedScheduledEventIsLogged(t *testing.T) {
 	eachDialect(t, func(t *testing.T, db *sql.DB) {
 		f, log := newFake(), new(journal)
 		box := newBox(t, db, f, logged(log))
+		recordAt(t, box, inAnHour(), note{Key: "a", ID: "reminder"})
 		record(t, box, note{Key: "a", ID: "reminder"})
-		recordAt(t, box, time.Now().Add(100*time.Millisecond), note{Key: "a", ID: "reminder"})
+		makeDue(t, db)
 		start(t, t.Context(), box)
 		await.That(t, "the log names the event", func() bool { return log.has("scheduled events dropped", "event_ids=[reminder]") })
+		audit, err := newOperator(t, db).Audit(t.Context(), 0, 10)
+		if err != nil || len(audit) != 1 || audit[0].Action != "drop" || audit[0].ID != "reminder" {
+			t.Errorf("the audit has %+v, %v; want the dropped event", audit, err)
+		}
+		f.await(t, 1)
 		if got := f.ids(); len(got) != 1 {
 			t.Errorf("sent %q, want the event once", got)
+		}
+	})
+}
+
+type deadline struct{ note }
+
+func (deadline) AggregateVersion() uint64 { return 7 }
+
+func TestScheduledEventsHaveNoVersion(t *testing.T) {
+	t.Parallel()
+	eachDialect(t, func(t *testing.T, db *sql.DB) {
+		f := newFake()
+		box, ctx, topic := newBox(t, db, f), t.Context(), event.NewTopic("deadlines", deadline{})
+		check(t, box.InTx(ctx, func(tx *sql.Tx) error {
+			return errors.Join(box.Record(ctx, tx, topic, deadline{note{Key: "a", ID: "plain"}}),
+				box.RecordAt(ctx, tx, topic, time.Time{}, deadline{note{Key: "a", ID: "past"}}),
+				box.RecordAt(ctx, tx, topic, inAnHour(), deadline{note{Key: "a", ID: "future"}}, deadline{note{Key: "a", ID: "v0.2.0"}}))
+		}))
+		execute(t, db, "UPDATE seambus_outbox_scheduled SET aggregate_version = '7' WHERE event_id = 'v0.2.0'")
+		makeDue(t, db)
+		start(t, ctx, box)
+		f.await(t, 4)
+		for _, s := range f.all() {
+			if version := s.md[event.MetaAggregateVersion] + s.md[event.MetaSequence]; (version != "") != (s.id == "plain") {
+				t.Errorf("%s has the version %q", s.id, version)
+			}
+		}
+	})
+}
+
+func TestRecordAtRefusesAUsedID(t *testing.T) {
+	t.Parallel()
+	eachDialect(t, func(t *testing.T, db *sql.DB) {
+		box, ctx, used := newBox(t, db, newFake()), t.Context(), note{Key: "a", ID: "used"}
+		record(t, box, used)
+		check(t, box.InTx(ctx, func(tx *sql.Tx) error {
+			if err := box.RecordAt(ctx, tx, notes, inAnHour(), note{Key: "a", ID: "free"}, used); !errors.Is(err, outbox.ErrIDUsed) {
+				t.Errorf("got %v, want ErrIDUsed", err)
+			}
+			return box.RecordAt(ctx, tx, event.NewTopic("bills", note{}), inAnHour(), used)
+		}))
+		if n := scheduledRows(t, db); n != 1 {
+			t.Errorf("%d events are scheduled, want only that of the other topic", n)
+		}
+	})
+}
+
+func TestPastTimeDoesNotReplaceAScheduledEvent(t *testing.T) {
+	t.Parallel()
+	eachDialect(t, func(t *testing.T, db *sql.DB) {
+		box := newBox(t, db, newFake())
+		recordAt(t, box, inAnHour(), note{Key: "a", ID: "scheduled"})
+		for _, id := range []string{"scheduled", "new", "new"} {
+			recordAt(t, box, time.Now(), note{Key: "a", ID: id})
+		}
+		if replaced, pending, later := count(t, db, "event_id = 'scheduled'"), count(t, db, "state = 0"), scheduledRows(t, db); replaced != 0 || pending != 1 || later != 1 {
+			t.Errorf("%d replaced, %d pending, %d scheduled; want 0, 1, 1", replaced, pending, later)
 		}
 	})
 }
@@ -237,9 +315,9 @@ func TestScheduledEventWithAUsedIDDoesNotDelayOthers(t *testing.T) {
 		check(t, err)
 		record(t, box, note{Key: "a", ID: "taken"})
 		check(t, box.InTx(ctx, func(tx *sql.Tx) error {
-			soon := time.Now().Add(100 * time.Millisecond)
-			return box.RecordAt(ctx, tx, bills, soon, note{Key: "b", ID: "taken"}, note{Key: "c", ID: "free"})
+			return box.RecordAt(ctx, tx, bills, inAnHour(), note{Key: "b", ID: "taken"}, note{Key: "c", ID: "free"})
 		}))
+		makeDue(t, db)
 		start(t, ctx, box)
 		f.await(t, 2)
 		if got := strings.Join(f.ids(), " "); got != "taken free" {

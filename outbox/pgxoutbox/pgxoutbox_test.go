@@ -252,3 +252,26 @@ func TestListenNeedsAConnectionOfItsOwn(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestScheduledEventsInAPgxTransaction(t *testing.T) {
+	t.Parallel()
+	b, broker := setUp(t)
+	box, err := outbox.New(b.db, broker)
+	check(t, err)
+	ctx, later := t.Context(), time.Now().Add(time.Hour)
+	check(t, pgxoutbox.InTx(ctx, box, b.pool, func(native pgx.Tx) error {
+		tx := pgxoutbox.Tx(native)
+		check(t, box.RecordAt(ctx, tx, orders, later, placed{"a"}, placed{"b"}))
+		check(t, box.RecordAt(ctx, tx, orders, time.Now(), placed{"a"}, placed{"used"}))
+		if err := box.RecordAt(ctx, tx, orders, later, placed{"used"}); !errors.Is(err, outbox.ErrIDUsed) {
+			t.Errorf("got %v, want ErrIDUsed", err)
+		}
+		byKey, err := box.CancelKey(ctx, tx, orders, "a")
+		check(t, err)
+		byID, err := box.Cancel(ctx, tx, orders, "b", "used")
+		if byKey != 1 || byID != 1 {
+			t.Errorf("cancelled %d by key and %d by id, want 1 and 1", byKey, byID)
+		}
+		return errors.Join(err, box.RecordAt(ctx, tx, orders, later, placed{"a"})) // the past time has not used this id
+	}))
+}

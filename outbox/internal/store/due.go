@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
+	"strings"
 
 	"github.com/seambus/seambus/internal/dialect"
 )
@@ -15,7 +17,7 @@ type Moved struct {
 	// Events is the number of events that are not scheduled any more.
 	Events int
 	// Dropped contains the ids of those events that were dropped, because an event with the same id
-	// was recorded on the topic before.
+	// was recorded on the topic before. Each has an entry in the audit, if the user may write there.
 	Dropped []string
 }
 
@@ -53,11 +55,13 @@ func (s *Store) moveDue(ctx context.Context, limit int, movable string) (moved M
 			return err
 		}
 		moved.Events = len(seqs)
-		moved.Dropped, err = dialect.Collect(ctx, s.Runner, tx, dialect.Column[string], `SELECT event_id FROM seambus_outbox_scheduled e
-WHERE seq {in $1} AND EXISTS (SELECT 1 FROM seambus_outbox o WHERE o.event_id = e.event_id AND o.topic = e.topic)`, seqs)
-		if err == nil {
+		var rest dialect.List
+		moved.Dropped, rest, err = s.dropUsed(ctx, tx, seqs)
+		if err == nil && len(rest) > 0 {
+			// If a transaction records one of the ids just now, the insert fails, and the next call drops
+			// the event. ON CONFLICT would drop it without a record.
 			_, err = s.Exec(ctx, tx, `INSERT INTO seambus_outbox (`+inserted+`{sqlite , created_at})
-SELECT `+inserted+`{sqlite , $0} FROM seambus_outbox_scheduled WHERE seq {in $1} ORDER BY due_at, seq ON CONFLICT (event_id, topic) DO NOTHING`, seqs)
+SELECT `+withoutVersion+`{sqlite , $0} FROM seambus_outbox_scheduled WHERE seq {in $1} ORDER BY due_at, seq`, rest)
 		}
 		if err == nil {
 			_, err = s.Exec(ctx, tx, s.deleteText(`seambus_outbox_scheduled`, `$1`), seqs)
@@ -68,6 +72,37 @@ SELECT `+inserted+`{sqlite , $0} FROM seambus_outbox_scheduled WHERE seq {in $1}
 		return Moved{}, err
 	}
 	return moved, nil
+}
+
+// withoutVersion leaves out the version that v0.2.0 stored with a scheduled event.
+var withoutVersion = strings.Replace(inserted, "aggregate_version", "NULL", 1)
+
+// dropUsed writes an audit entry for each of the scheduled events whose id is in the outbox. It returns
+// their ids, and the numbers of the other events.
+func (s *Store) dropUsed(ctx context.Context, tx dialect.Querier, seqs dialect.List) (ids []string, rest dialect.List, err error) {
+	used, err := dialect.Collect(ctx, s.Runner, tx, func(rows *sql.Rows) (r Row, err error) {
+		err = rows.Scan(&r.Seq, &r.ID, &r.Topic, &r.Type, &r.Key)
+		return r, err
+	}, `SELECT seq, event_id, topic, type, partition_key FROM seambus_outbox_scheduled e
+WHERE seq {in $1} AND EXISTS (SELECT 1 FROM seambus_outbox o WHERE o.event_id = e.event_id AND o.topic = e.topic)`, seqs)
+	if err != nil || used == nil {
+		return nil, seqs, err
+	}
+	rest = slices.Clone(seqs)
+	_, err = tx.ExecContext(ctx, `SAVEPOINT dropped`)
+	for _, r := range used {
+		ids, rest = append(ids, r.ID), slices.DeleteFunc(rest, func(seq int64) bool { return seq == r.Seq })
+		if err == nil {
+			err = s.note(ctx, tx, Note{
+				By: "relay", Why: "the scheduled event was due, but an event with its id was recorded before", Action: string(Drop),
+				Chosen: fmt.Sprintf("topic %+q, type %+q, key %+q", r.Topic, r.Type, r.Key), ID: r.ID, Rows: 1,
+			})
+		}
+	}
+	if dialect.TroubleOf(err) == dialect.Denied { // a relay needs no right to the audit; it also logs the ids
+		_, err = tx.ExecContext(ctx, `ROLLBACK TO SAVEPOINT dropped`)
+	}
+	return ids, rest, err
 }
 
 // dueEvent is a scheduled event that is due.

@@ -115,6 +115,72 @@ func TestCancelWaitsForMovedEventsWithoutADeadlock(t *testing.T) {
 	})
 }
 
+func TestIDThatIsRecordedDuringTheMoveLeavesAnAuditEntry(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		db, o := newOutbox(t, d)
+		scheduled(t, db, o, time.Now().Add(-time.Hour), "a", 2)
+		recording, moving := begin(t, db), make(chan error, 1)
+		_, err := o.Insert(t.Context(), recording, []store.Row{{ID: "a-0", Topic: "t", Type: "x", Key: "a", Shard: 1}})
+		check(t, err)
+		go func() {
+			_, err := o.MoveDue(t.Context(), 100)
+			if err != nil { // a relay tries again
+				_, err = o.MoveDue(t.Context(), 100)
+			}
+			moving <- err
+		}()
+		await.That(t, "the move waits", func() bool { return waiting(t, db, "INSERT") == 1 })
+		check(t, recording.Commit())
+		check(t, <-moving)
+		if audit, err := o.Audit(t.Context(), 0, 10); err != nil || len(audit) != 1 || audit[0].ID != "a-0" {
+			t.Errorf("the audit has %+v, %v; want a-0", audit, err)
+		}
+	})
+}
+
+// The second transaction has a snapshot from before the first one commits.
+func TestSecondCancelDeletesWhatTheFirstScheduled(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		first, second string
+		events        int
+	}{{"key", "key", 0}, {"key", "key", 1}, {"id", "id", 0}, {"id", "id", 1}, {"key", "id", 1}, {"id", "key", 1}} {
+		t.Run(fmt.Sprint(c), func(t *testing.T) {
+			t.Parallel()
+			dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+				db, o := newOutbox(t, d)
+				cancel := func(tx *sql.Tx, by string) (int64, error) {
+					if by == "id" {
+						return o.CancelID(t.Context(), tx, "t", "a-0")
+					}
+					return o.CancelKey(t.Context(), tx, "t", "a")
+				}
+				row := store.Row{ID: "a-0", Topic: "t", Type: "x", Key: "a"}
+				scheduled(t, db, o, time.Now(), "a", c.events)
+				first, second, done := begin(t, db), begin(t, db), make(chan error, 1)
+				check(t, second.QueryRow("SELECT count(*) FROM seambus_outbox_scheduled").Scan(new(int)))
+				_, err := cancel(first, c.first)
+				check(t, err)
+				var cancelled int64
+				go func() {
+					var err error
+					cancelled, err = cancel(second, c.second)
+					done <- err
+				}()
+				await.That(t, "the second waits", func() bool { return len(done)+waiting(t, db, "INSERT")+waiting(t, db, "DELETE") > 0 })
+				_, err = o.Schedule(t.Context(), first, time.Now(), []store.Row{row})
+				check(t, err)
+				check(t, first.Commit())
+				check(t, <-done)
+				if left, err := o.IsScheduled(t.Context(), second, &row); cancelled != 1 || left || err != nil {
+					t.Errorf("%d cancelled, still scheduled: %v, %v", cancelled, left, err)
+				}
+			})
+		})
+	}
+}
+
 // waiting counts the test's statements of a kind that wait for a lock.
 func waiting(t *testing.T, db *sql.DB, kind string) (n int) {
 	t.Helper()

@@ -23,6 +23,7 @@ const (
 	Erase   Action = "erase" // discard, payload included
 	Replay  Action = "replay"
 	Sweep   Action = "sweep"
+	Drop    Action = "drop" // by a relay: the id of a scheduled event was in use
 )
 
 // changes lists the updates of each action, in order. Each update changes rows of one state. Retry
