@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/crash"
@@ -276,8 +278,14 @@ func TestScheduledEventSurvivesACrashOfTheRelay(t *testing.T) {
 		db, fails := openFailing(t)
 		watched := sql.OpenDB(fails)
 		t.Cleanup(func() { check(t, watched.Close()) })
-		f := newFake()
-		box := newBox(t, watched, f)
+		// The relay moves events in the background, so its loop may find the row before the crash. Its
+		// broker does not answer, so that the event is still unpublished then.
+		f, silent := newFake(), newFake()
+		silent.onCall = func(ctx context.Context, _ string, _ []*message.Message) error {
+			<-ctx.Done()
+			return ctx.Err()
+		}
+		box := newBox(t, watched, silent)
 		recordAt(t, box, time.Now().Add(time.Minute), note{Key: "a", ID: "a"})
 		tries := 0
 		fails.when(func(query string) bool { return nth(query, "DELETE FROM seambus_outbox_scheduled", &tries) == 1 })
@@ -290,8 +298,8 @@ func TestScheduledEventSurvivesACrashOfTheRelay(t *testing.T) {
 				return nil
 			}))
 		}()
-		if err := <-died; !errors.Is(err, dead) || tries != 2 || len(f.all()) != 0 {
-			t.Fatalf("Run returned %v after %d tries, %d sent; want the crash after the second try", err, tries, len(f.all()))
+		if err := <-died; !errors.Is(err, dead) || tries != 2 {
+			t.Fatalf("Run returned %v after %d tries; want the crash after the second try", err, tries)
 		}
 		start(t, t.Context(), newBox(t, db, f))
 		await.Virtual(time.Minute)
