@@ -146,7 +146,7 @@ func TestOneSweeperAtATime(t *testing.T) {
 		var name string
 		check(t, tx.QueryRow("SELECT name FROM seambus_outbox_locks WHERE name = 'sweep' FOR UPDATE").Scan(&name))
 		s, err := o.Sweep(t.Context(), 0, time.Now(), 100)
-		if err != nil || s.Deleted != 0 {
+		if err != nil || s.Deleted != 0 || !s.Locked {
 			t.Errorf("swept %d rows beside another sweeper, %v", s.Deleted, err)
 		}
 		check(t, tx.Rollback())

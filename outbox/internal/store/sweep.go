@@ -18,6 +18,7 @@ type Swept struct {
 	Deleted int64     // rows
 	Young   time.Time // when the first row that is too young was published; zero if no row is too young
 	More    bool      // there may be more rows to check
+	Locked  bool      // another sweep runs, so nothing was deleted
 }
 
 // Sweep checks the limit rows after a sequence number, and deletes those that were published or
@@ -42,7 +43,7 @@ func (s *Store) Sweep(ctx context.Context, after int64, before time.Time, limit 
 			err = s.Row(ctx, tx, `SELECT name FROM seambus_outbox_locks WHERE name = 'sweep' FOR UPDATE SKIP LOCKED`).Scan(&name)
 		}
 		if errors.Is(err, sql.ErrNoRows) {
-			w = Swept{}
+			w = Swept{Locked: true}
 			return nil
 		}
 		if err == nil {
