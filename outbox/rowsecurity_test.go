@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -81,4 +82,23 @@ func hidden(t *testing.T, err error, table string) {
 	if err == nil || !strings.Contains(err.Error(), "row-level security hides the rows of "+table+" from this user") {
 		t.Errorf("got %v, want an error about the hidden rows of %s", err, table)
 	}
+}
+
+func TestRelayWithoutARightToTheAuditMovesScheduledEvents(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	owner, role := d.Migrated(t, dialect.SetOutbox), "noaudit_"+d.Schema()
+	execute(t, owner, "CREATE ROLE "+role, "GRANT USAGE ON SCHEMA "+d.Schema()+" TO "+role,
+		"GRANT ALL ON ALL TABLES IN SCHEMA "+d.Schema()+" TO "+role, "REVOKE ALL ON seambus_outbox_audit FROM "+role)
+	t.Cleanup(func() { execute(t, owner, "DROP OWNED BY "+role, "DROP ROLE "+role) })
+	d.DSN += "&role=" + role
+	f, log := newFake(), new(journal)
+	box := newBox(t, d.Open(t), f, logged(log))
+	recordAt(t, box, inAnHour(), note{Key: "a", ID: "used"})
+	recordAt(t, box, inAnHour(), note{Key: "a", ID: "free"})
+	record(t, box, note{Key: "a", ID: "used"})
+	makeDue(t, owner)
+	start(t, t.Context(), box)
+	f.await(t, 2)
+	await.That(t, "the log names the dropped event", func() bool { return log.has("event_ids=[used]") })
 }
