@@ -19,7 +19,7 @@ var errLocked = errors.New("another transaction is handling the event")
 // claim would wait for such an event until the lock timeout, which is 50 seconds by default, and the
 // rest of the batch would wait too.
 func (b *batch) refuseLocked() error {
-	if b.in.store.Name() != dialect.MySQL || b.waits {
+	if b.in.store.Name() != dialect.MySQL || b.waits || b.in.store.LocksGaps() { // with locked gaps, all batches would deadlock
 		return nil
 	}
 	failed := make(event.BatchError)

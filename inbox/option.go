@@ -1,9 +1,11 @@
 package inbox
 
 import (
+	"database/sql"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 )
 
@@ -26,6 +28,7 @@ type config struct {
 	interval  time.Duration
 	logger    *slog.Logger
 	migrate   bool
+	isolation sql.IsolationLevel
 
 	deadRetention      time.Duration // zero: dead letters stay
 	discardedRetention time.Duration // zero: they stay
@@ -59,6 +62,9 @@ func (c *config) check() error {
 	if c.discardedRetention != 0 {
 		check("discarded retention", c.discardedRetention, ", or zero to keep them")
 	}
+	if !slices.Contains([]sql.IsolationLevel{sql.LevelDefault, sql.LevelReadCommitted, sql.LevelRepeatableRead, sql.LevelSerializable}, c.isolation) {
+		errs = append(errs, fmt.Errorf("isolation is %v, want sql.LevelReadCommitted, sql.LevelRepeatableRead or sql.LevelSerializable", c.isolation))
+	}
 	if c.logger == nil {
 		errs = append(errs, errors.New("logger is nil"))
 	}
@@ -82,6 +88,16 @@ func WithMigrate() Option { return option(func(c *config) { c.migrate = true }) 
 // but its transactions stay short.
 func WithSweepInterval(d time.Duration) Option { return option(func(c *config) { c.interval = d }) }
 
-// WithLogger logs sweeps and their errors to l. By default the inbox uses the logger of the bus that
-// runs it. Payloads are never logged.
+// WithIsolation sets the isolation level of handlers' transactions: [sql.LevelReadCommitted],
+// [sql.LevelRepeatableRead] or [sql.LevelSerializable]. The default is READ COMMITTED, or the
+// database's level if it was raised before [New]. On MySQL and MariaDB only SERIALIZABLE counts as
+// raised, because every server begins with REPEATABLE READ. SQLite is always serializable.
+//
+// After a serialization failure the handler is called again. This costs no attempt.
+func WithIsolation(level sql.IsolationLevel) Option {
+	return option(func(c *config) { c.isolation = level })
+}
+
+// WithLogger logs sweeps, replays and their errors to l. By default the inbox uses the logger of the
+// bus that runs it. Payloads are never logged.
 func WithLogger(l *slog.Logger) Option { return option(func(c *config) { c.logger = l }) }

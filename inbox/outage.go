@@ -20,11 +20,14 @@ import (
 // sort marks err with [consume.Uncounted] if an outage has caused it. It is called before the
 // transaction is rolled back.
 func (b *batch) sort(err error) error {
+	if conflictIn(err) != nil {
+		return err // retry decides
+	}
 	if b.called && !b.handled {
 		return b.sortHandlers(err, b.disconnected())
 	}
 	trouble := dialect.TroubleOf(err)
-	divisible := trouble == dialect.Deadlock || trouble == dialect.Locked || trouble == dialect.Unanswered
+	divisible := trouble == dialect.Locked || trouble == dialect.Unanswered
 	switch {
 	case b.called && b.ctx.Err() != nil: // for example, the handler has ignored its timeout
 		return err

@@ -187,13 +187,15 @@ func TestDeadLetterIsNotHandledWhenItIsDeliveredAgain(t *testing.T) {
 }
 
 // Two copies of an event are in progress: one becomes a dead letter, and the other asks for a long
-// delay. The event must be handled after the delay.
-func TestDeadLetterThatIsDelayedIsHandled(t *testing.T) {
+// delay. Only an operator may decide about the letter.
+func TestDelayOfACopyLeavesTheDeadLetter(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
 		put(t, b.in, dead(keyed("e1", "k"), time.Now()))
 		if parked, err := b.in.Delay(deliver(keyed("e1", "k")), time.Millisecond); !parked || err != nil {
 			t.Fatal(parked, err)
 		}
+		b.wantStates(t, "e1 dead")
+		b.redriveOne(t, "e1", false)
 		b.replaying(t, b.effect(t))
 		b.await(t, 1, `SELECT count(*) FROM effects`)
 	})
@@ -216,15 +218,16 @@ func TestHandledEventIsNotDelayed(t *testing.T) {
 	})
 }
 
-// After a crash a broker may deliver an event again that is a dead letter already, and it may
-// succeed. If the letter is then discarded, earlier letters of the key must still count as overtaken.
+// An earlier release may have handled a copy of an event that is a dead letter. If the letter is
+// then discarded, earlier letters of the key must still count as overtaken.
 func TestDiscardedLetterOfAHandledEventCountsAsHandled(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
 		put(t, b.in, dead(keyed("e1", "k"), time.Now()))
 		put(t, b.in, dead(keyed("e2", "k"), time.Now()))
-		if err := b.handle(deliver(keyed("e2", "k")), b.effect(t)); err != nil {
+		if err := b.handle(deliver(keyed("copy", "k")), b.effect(t)); err != nil {
 			t.Fatal(err)
 		}
+		mustExec(t, b.db, `UPDATE seambus_inbox SET event_id = 'e2'`)
 		o := fixed
 		o.Filter.ID = "e2"
 		if _, err := b.in.Discard(t.Context(), o); err != nil {

@@ -19,8 +19,8 @@ import (
 
 const (
 	// replayLease is how long other processes wait before they continue the replay of a key whose
-	// process has crashed. The lease only avoids useless work. The rows of the events ensure that
-	// each event is handled once and in order.
+	// process has crashed. If a slow process loses its lease, the rows of the events still ensure that
+	// each event takes effect once and in order.
 	replayLease = 10 * time.Second
 	// replayRetry is how long a replay waits after a database error.
 	replayRetry = 5 * time.Second
@@ -53,6 +53,8 @@ type replay struct {
 	in    *Inbox
 	group string
 	slots chan struct{} // one for each key that is being replayed
+	// running contains these keys. On SQLite a slow handler prevents the renewal of its lease.
+	running sync.Map
 
 	mu         sync.Mutex
 	topic      string
@@ -83,6 +85,7 @@ func (r *replay) Subscribe(ctx context.Context, topic string) (<-chan *message.M
 	}
 	r.topic, r.out, r.wake = topic, make(chan *message.Message), r.in.listen()
 	r.in.served.add(r.group, topic)
+	r.in.log.Borrow(ctx)
 	r.ended = make(chan struct{})
 	r.taking, r.stop = context.WithCancel(ctx)
 	r.live, r.cancelLive = context.WithCancelCause(context.WithoutCancel(ctx))
@@ -106,7 +109,7 @@ func (r *replay) loop() {
 		case r.taking.Err() != nil:
 			return
 		case err != nil:
-			r.in.config.logger.WarnContext(r.taking, "replay of parked events failed", slog.Any("error", err))
+			r.in.log.Get().WarnContext(r.taking, "replay of parked events failed", slog.Any("error", err))
 			next = replayRetry
 		case started:
 			idle, next = replayPollMin, replayPollMin
@@ -133,12 +136,16 @@ func (r *replay) startDue() (started, full bool, err error) {
 	due, err := r.in.store.DueLanes(r.taking, r.group, r.topic, cap(r.slots))
 	for _, key := range due {
 		if key == "" { // a backfill waits for this sign that the group is subscribed
-			_, leaseErr := r.in.store.Lease(r.taking, r.lane(key), replayPollMin)
+			_, _, leaseErr := r.in.store.Lease(r.taking, r.lane(key), replayPollMin)
 			err = errors.Join(err, leaseErr)
 			if !r.filling {
-				r.in.config.logger.InfoContext(r.taking, "live events wait for a backfill", slog.String("topic", r.topic), slog.String("group", r.group))
+				r.in.log.Get().InfoContext(r.taking, "live events wait for a backfill", slog.String("topic", r.topic), slog.String("group", r.group))
 			}
 			r.filling = true
+			continue
+		}
+		if _, ok := r.running.Load(key); ok {
+			started, full = true, true // the key stays due, so the loop must not wait for the next due one
 			continue
 		}
 		select {
@@ -146,19 +153,20 @@ func (r *replay) startDue() (started, full bool, err error) {
 		default:
 			return started, true, err
 		}
-		mine, leaseErr := r.in.store.Lease(r.taking, r.lane(key), replayLease)
+		lease, mine, leaseErr := r.in.store.Lease(r.taking, r.lane(key), replayLease)
 		if leaseErr != nil || !mine {
 			<-r.slots
 			err = errors.Join(err, leaseErr)
 			continue
 		}
 		started = true
+		r.running.Store(key, nil)
 		r.keys.Go(func() {
-			defer func() { <-r.slots; r.in.signal(r.wake) }()
-			r.run(key)
+			defer func() { r.running.Delete(key); <-r.slots; r.in.signal(r.wake) }()
+			r.run(lease)
 		})
 	}
-	return started, false, err
+	return started, full, err
 }
 
 func (r *replay) lane(key string) store.Lane {
@@ -167,44 +175,41 @@ func (r *replay) lane(key string) store.Lane {
 
 // run replays one key until the key is released, held again or postponed, or until the subscription
 // ends.
-func (r *replay) run(key string) {
+func (r *replay) run(lease store.Lease) {
 	renew := time.NewTicker(replayLease / 3) // one ticker for all events of the key
 	defer renew.Stop()
 	for {
-		more, delay, err := r.step(key, renew.C)
+		more, delay, err := r.step(lease, renew.C)
 		switch {
 		case err != nil && r.taking.Err() == nil:
-			r.in.config.logger.WarnContext(r.taking, "replay of parked events failed", slog.Any("error", err))
+			r.in.log.Get().WarnContext(r.taking, "replay of parked events failed", slog.Any("error", err))
 			delay = replayRetry
 		case err == nil && more && r.taking.Err() == nil:
 			continue
 		case err == nil && !more && delay < 0:
 			return // the key was released or is held again
 		}
-		r.postpone(key, max(delay, 0))
+		r.update(func(ctx context.Context) error { return r.in.store.Postpone(ctx, r.in.db, lease, max(delay, 0)) })
 		return
 	}
 }
 
 // step replays the first event of a key. It reports whether to continue with the next one. If not,
 // delay says when to try the key again; a negative delay means that its replay has ended.
-func (r *replay) step(key string, renew <-chan time.Time) (more bool, delay time.Duration, err error) {
-	head, found, err := r.in.store.Head(r.taking, r.in.db, r.lane(key))
+func (r *replay) step(lease store.Lease, renew <-chan time.Time) (more bool, delay time.Duration, err error) {
+	head, found, err := r.in.store.Head(r.taking, r.in.db, lease)
 	switch {
 	case err != nil:
 		return false, 0, err
-	case !found: // end checks again, because an event may have been parked in the meantime
-		ended, err := r.end(key, r.in.store.Open)
-		return !ended, -1, err
-	case head.State == StateDead: // end checks again, because an operator may have redriven the letter in the meantime
-		ended, err := r.end(key, func(ctx context.Context, tx *sql.Tx, l store.Lane) (bool, error) {
-			return r.in.store.Block(ctx, tx, l, head.Sequence)
-		})
-		return !ended, -1, err
+	case !found || !store.Replay.AllowedIn(store.State(head.State)):
+		return false, -1, r.in.transact(r.taking, func(tx *sql.Tx) error { return r.in.store.EndReplay(r.taking, tx, lease) })
 	}
-	acked, delay := r.deliver(&head, renew)
-	if !acked {
+	acked, delay := r.deliver(lease, &head, renew)
+	if acked == nil {
 		return false, delay, nil
+	}
+	if acked.Settled {
+		return true, 0, nil
 	}
 	// If the subscription ignores this type of event, the message was acknowledged without the
 	// middleware, and the event is still parked.
@@ -212,31 +217,16 @@ func (r *replay) step(key string, renew <-chan time.Time) (more bool, delay time
 	return true, 0, err
 }
 
-// end ends the replay of a key, unless there is more to replay. It checks this while the key's row
-// is locked, so that no event is parked or redriven at the same time. It reports whether the replay
-// has ended.
-func (r *replay) end(key string, try func(context.Context, *sql.Tx, store.Lane) (bool, error)) (ended bool, err error) {
-	err = r.in.transact(r.taking, func(tx *sql.Tx) error {
-		isHeld, err := r.in.store.LockHeld(r.taking, tx, r.lane(key))
-		if err != nil {
-			return err
-		}
-		ended, err = try(r.taking, tx, r.lane(key))
-		ended = ended || !isHeld // if the key is still held, an operator has just made its replay due again
-		return err
-	})
-	return ended, err
-}
-
 // deliver sends one event to the handler and waits until it is acked or nacked. Meanwhile it renews
-// the lease of the key.
-func (r *replay) deliver(p *store.Parked, renew <-chan time.Time) (acked bool, delay time.Duration) {
+// the lease of the key. acked is nil unless the event was acked.
+func (r *replay) deliver(lease store.Lease, p *store.Parked, renew <-chan time.Time) (acked *consume.Parked, delay time.Duration) {
 	d := &transport.Delivery{Topic: r.topic, Group: r.group, Key: p.Key, Partition: -1, Deliveries: max(p.Attempts, 1)}
 	ctx, cancel := context.WithCancelCause(r.live)
 	defer cancel(context.Canceled)
 	msg := p.Message
 	msg.SetContext(transport.WithDelivery(ctx, d))
-	consume.Of(msg).Parked = consume.Parked{Sequence: p.Sequence, Revision: p.Revision}
+	state := consume.Of(msg)
+	state.Parked = consume.Parked{Sequence: p.Sequence, Revision: p.Revision, Source: p.Source, ID: p.ID}
 	out, taking := r.out, r.taking.Done()
 	for {
 		select {
@@ -245,26 +235,25 @@ func (r *replay) deliver(p *store.Parked, renew <-chan time.Time) (acked bool, d
 			r.inFlight.Add(1)
 			defer r.inFlight.Add(-1)
 		case <-taking:
-			return false, 0
+			return nil, 0
 		case <-msg.Acked():
-			return true, 0
+			return &state.Parked, 0
 		case <-msg.Nacked():
-			return false, d.Delay()
+			return nil, d.Delay()
 		case <-r.live.Done():
-			return false, 0
+			return nil, 0
 		case <-renew: // the handlers of the key may take longer than the lease
-			r.postpone(p.Lane, replayLease)
+			r.update(func(ctx context.Context) error { return r.in.store.Renew(ctx, lease, replayLease) })
 		}
 	}
 }
 
-// postpone makes the key's replay due after delay, for any process. While this process replays the
-// key, it also renews its lease this way.
-func (r *replay) postpone(key string, delay time.Duration) {
+// update changes a lease, also during a shutdown.
+func (r *replay) update(change func(context.Context) error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.taking), replayRetry)
 	defer cancel()
-	if err := r.in.store.Postpone(ctx, r.in.db, r.lane(key), delay); err != nil { // the lease expires by itself
-		r.in.config.logger.WarnContext(ctx, "parked events: key could not be postponed", slog.Any("error", err))
+	if err := change(ctx); err != nil { // the lease expires by itself
+		r.in.log.Get().WarnContext(ctx, "parked events: key could not be postponed", slog.Any("error", err))
 	}
 }
 

@@ -5,4 +5,8 @@ type Parked struct {
 	Sequence int64
 	// Revision changes if the event fails again and is redriven.
 	Revision int
+	// Source and ID are those under which the event is parked. A decoder may give it others.
+	Source, ID string
+	// Settled is true after the inbox has committed its transaction for the event.
+	Settled bool
 }

@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"strings"
 )
 
 // errFoundRows is the error for a MySQL connection that reports the number of found rows instead of
@@ -51,21 +50,4 @@ func (d Dialect) Check(ctx context.Context, db *sql.DB, set, prefix string) erro
 		return err
 	}
 	return d.repairSequences(ctx, db, set, prefix)
-}
-
-// ReadsCommitted reports whether the isolation level of new transactions is READ COMMITTED. Setting
-// the level would cost a round trip per transaction on MySQL, and on PostgreSQL a check of all
-// settings at the end of each transaction.
-func (d Dialect) ReadsCommitted(ctx context.Context, db *sql.DB) bool {
-	queries := map[Name][]string{
-		Postgres: {"SELECT replace(current_setting('default_transaction_isolation'), ' ', '-')"},
-		MySQL:    {"SELECT @@transaction_isolation", "SELECT @@tx_isolation"}, // the names in MySQL and in MariaDB
-	}[d.name]
-	for _, query := range queries {
-		var level string
-		if db.QueryRowContext(ctx, query).Scan(&level) == nil {
-			return strings.EqualFold(level, "READ-COMMITTED")
-		}
-	}
-	return false
 }

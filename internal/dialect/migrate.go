@@ -314,7 +314,7 @@ func statements(text string) (all []string) {
 			continue
 		}
 		b.WriteString(line)
-		if strings.HasSuffix(trimmed, ";") {
+		if strings.HasSuffix(trimmed, ";") && strings.Count(b.String(), "$$")%2 == 0 { // not in the body of a function
 			all = append(all, strings.TrimSuffix(strings.TrimSpace(b.String()), ";"))
 			b.Reset()
 		}

@@ -36,6 +36,15 @@ func (d Dialect) WatchTx(ctx context.Context, db *sql.DB) TxWatch {
 // savepointWatch uses a savepoint, because a rollback deletes the savepoints of its transaction.
 var savepointWatch = TxWatch{begin: `SAVEPOINT seambus_watch`, end: `RELEASE SAVEPOINT seambus_watch`}
 
+// Condition returns an expression that is true while the transaction is open. It is empty if the
+// database has none.
+func (w TxWatch) Condition() string {
+	if w.begin != "" {
+		return ""
+	}
+	return strings.TrimPrefix(w.end, "SELECT ")
+}
+
 // Begin must be called at the start of the transaction.
 func (w TxWatch) Begin(ctx context.Context, tx *sql.Tx) error {
 	if w.begin == "" {

@@ -260,6 +260,14 @@ func (r *Runner) Row(ctx context.Context, q Querier, text string, args ...any) *
 	return q.QueryRowContext(ctx, text, args...)
 }
 
+// RowIn is like Row, but also uses a prepared statement in tx, which must be of the runner's pool.
+func (r *Runner) RowIn(ctx context.Context, tx *sql.Tx, text string, args ...any) *sql.Row {
+	if s := r.statement(text); s.stmt != nil {
+		return tx.StmtContext(ctx, s.stmt).QueryRowContext(ctx, s.Args(args...)...)
+	}
+	return r.Row(ctx, tx, text, args...)
+}
+
 // ErrEnough is returned by a scan function to make [Runner.Rows] skip the other rows.
 var ErrEnough = errors.New("enough rows")
 

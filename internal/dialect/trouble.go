@@ -19,7 +19,7 @@ const (
 	NoTrouble   Trouble = ""
 	ReadOnly    Trouble = "the database is read-only"
 	DiskFull    Trouble = "the database's disk is full"
-	Deadlock    Trouble = "two transactions waited for each other"
+	Deadlock    Trouble = "two transactions waited for each other" // or a serialization failure
 	NoTables    Trouble = "tables are missing: run `seambus migrate up`"
 	Denied      Trouble = "the database refuses the user or its rights"
 	Crowded     Trouble = "the database takes no more connections"
@@ -78,7 +78,7 @@ func ofState(state string) Trouble {
 	}
 	return map[string]Trouble{
 		"25006": ReadOnly, "53100": DiskFull, "40P01": Deadlock, "42P01": NoTables, "53300": Crowded, "42501": Denied,
-		"53200": Faulty, "55P03": Locked, "57014": Unanswered,
+		"40001": Deadlock, "53200": Faulty, "55P03": Locked, "57014": Unanswered,
 	}[state]
 }
 
@@ -96,6 +96,7 @@ var troubleTexts = []struct {
 	{"No space left on device", DiskFull},
 	{"database or disk is full", DiskFull},
 	{"Error 1213", Deadlock},
+	{"Error 1020", Deadlock}, // MariaDB's serialization failure
 	{"Error 1146", NoTables},
 	{"no such table", NoTables},
 	{"Error 1040", Crowded},
@@ -140,7 +141,7 @@ func Reach(ctx context.Context, db *sql.DB) error {
 const deadlocksMost = 20
 
 // RetryDeadlocks runs a transaction, and runs it again if the database has ended it because of a
-// deadlock.
+// deadlock or a serialization failure.
 func RetryDeadlocks(ctx context.Context, tx func() error) error {
 	err := tx()
 	for n := 1; TroubleOf(err) == Deadlock && n < deadlocksMost && ctx.Err() == nil; n++ {

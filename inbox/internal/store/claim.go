@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -20,32 +22,60 @@ const (
 	Claimed Claim = iota + 1
 	// Stale means that the event was claimed, but a later version of its key was handled before.
 	Stale
-	// Duplicate means that the event was handled before.
+	// Duplicate means that the event was handled before, is a dead letter, or was discarded.
 	Duplicate
 	// Held means that the event's key is held. It stays held until the transaction ends.
 	Held
+	// Waiting means that the event is parked already, and waits for its replay.
+	Waiting
 
-	refused Claim = 0 // either Duplicate or Held
+	refused Claim = 0 // Duplicate, Held or Waiting
 )
 
+// The claim of a new event is one statement. It must read seambus_parked after it has locked the id.
+// SQLite locks before it reads, PostgreSQL calls a function, and MySQL needs [Store.Confirm].
 const (
-	claimText = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at)
-SELECT $1, $2, $3, $4, $5, {now} {dual} WHERE NOT EXISTS (
-  SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $4 AND partition_key IN ($5, ''))
-ON CONFLICT (grp, source, event_id, topic) DO NOTHING`
-	claimAlwaysText = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, place, handled_at)
-VALUES ($1, $2, $3, $4, $5, $6, {now}) ON CONFLICT (grp, source, event_id, topic) DO NOTHING`
+	heldRow   = `SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $4 AND partition_key IN ($5, '')`
+	parkedRow = `SELECT 1 FROM seambus_parked {index seambus_parked_id} WHERE event_id = $3 AND grp = $1 AND topic = $4 AND source IN ($2, $6)`
+
+	claimStart  = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) SELECT $1, $2, $3, $4, $5, {now} {dual}`
+	unlessKnown = ` ON CONFLICT (grp, source, event_id, topic) DO NOTHING`
+
+	withKey     = `WITH claimed AS (` + claimStart + ` WHERE NOT EXISTS (` + heldRow + `)` + unlessKnown + ` RETURNING 1) `
+	withoutKey  = `WITH claimed AS (` + claimStart + unlessKnown + ` RETURNING 1) `
+	fromClaimed = ` FROM claimed WHERE NOT seambus_may_be_parked($1, $4, ARRAY[$2], ARRAY[$3]) `
 
 	// claimAndAdvanceText is only for PostgreSQL. It claims the event and then inserts the version.
 	// The insert comes last so that the number of inserted rows shows whether both succeeded. A
 	// SELECT over both results takes a fifth longer.
-	claimAndAdvanceText = `WITH claimed AS (` + claimText + ` RETURNING 1)
-INSERT INTO seambus_versions (grp, topic, partition_key, version) SELECT $1, $4, $5, CAST($6 AS numeric) FROM claimed ` + unlessLater
+	claimAndAdvanceText = withKey + `INSERT INTO seambus_versions (grp, topic, partition_key, version)
+SELECT $1, $4, $5, CAST($6 AS numeric)` + fromClaimed + unlessLater
+
+	insertIDText = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, place, handled_at)
+VALUES ($1, $2, $3, $4, $5, $6, {now})` + unlessKnown
 
 	advanceStart = `INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ($1, $2, $3, $4) `
 	unlessLater  = `ON CONFLICT (grp, topic, partition_key) DO UPDATE SET version = excluded.version
   WHERE seambus_versions.version <= excluded.version`
 )
+
+// claimText returns the statement that claims a new event. An event without a key is never held.
+func claimText(name dialect.Name, keyed bool) string {
+	const unlessParked = claimStart + ` WHERE NOT EXISTS (` + parkedRow + `)`
+	switch {
+	case name == dialect.Postgres && keyed:
+		return withKey + `SELECT 1` + fromClaimed
+	case name == dialect.Postgres:
+		return withoutKey + `SELECT 1` + fromClaimed
+	case keyed:
+		return unlessParked + ` AND NOT EXISTS (` + heldRow + `)` + unlessKnown
+	}
+	return unlessParked + unlessKnown
+}
+
+func (e Event) claimArgs() []any {
+	return []any{e.Group, e.Source, e.ID, e.Topic, e.Key, sourceFor(e.Source, e.Topic)}
+}
 
 func advanceText(name dialect.Name) string {
 	if name == dialect.MySQL { // its upsert has no WHERE; it reports no change for an equal version either
@@ -54,18 +84,25 @@ func advanceText(name dialect.Name) string {
 	return advanceStart + unlessLater
 }
 
-// Claim records that e is handled and raises the version of its key, unless e was handled before or
-// its key is held. It must be the first statement of the transaction, so that the transaction gets
-// SQLite's write lock. If another transaction has claimed the same event, Claim waits until that
-// transaction ends.
+// Claim records that e is handled and raises the version of its key, if e is new and its key is not
+// held. It must be the first statement of the transaction, so that the transaction gets SQLite's
+// write lock. If another transaction has locked the event, Claim waits until that transaction ends.
+// A transaction must not claim an event twice.
 func (s *Store) Claim(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
 	for {
-		c, err := s.claimUnlessHeld(ctx, tx, e)
+		c, err := s.claimNew(ctx, tx, e)
 		if err != nil || c != refused {
 			return c, err
 		}
-		if known, err := s.Handled(ctx, tx, e); err != nil || known {
-			return Duplicate, err
+		switch r, err := s.Find(ctx, tx, e); {
+		case err != nil:
+			return refused, err
+		case Replay.AllowedIn(r.State):
+			return Waiting, nil
+		case !Handle.AllowedIn(r.State):
+			return Duplicate, nil
+		case e.Key == "":
+			continue
 		}
 		if held, err := s.LockHeld(ctx, tx, e.Lane); err != nil || held {
 			return Held, err
@@ -77,48 +114,98 @@ func (s *Store) Claim(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
 	}
 }
 
-func (s *Store) claimUnlessHeld(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
+func (s *Store) claimNew(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
 	switch {
-	case e.Key == "": // an event without a key is never held
-		return s.ClaimAlways(ctx, tx, e, 0)
-	case e.Version.Known && s.Name() == dialect.Postgres:
-		done, err := s.change(ctx, tx, claimAndAdvanceText, e.Group, e.Source, e.ID, e.Topic, e.Key, s.version(e.Version))
-		if err != nil || done {
-			return Claimed, err
-		}
-		return s.whyNotAdvanced(ctx, tx, e)
+	case s.Name() == dialect.Postgres:
+		return s.claimOnPostgres(ctx, tx, e)
+	case s.LocksGaps():
+		return s.claimBesideGaps(ctx, tx, e)
 	}
-	fresh, err := s.change(ctx, tx, claimText, e.Group, e.Source, e.ID, e.Topic, e.Key)
+	fresh, err := s.change(ctx, tx, claimText(s.Name(), e.Key != ""), e.claimArgs()...)
 	if err != nil || !fresh {
 		return refused, err
 	}
 	return s.advanceTo(ctx, tx, e)
 }
 
-// whyNotAdvanced finds out why claimAndAdvance did not raise the version: either this transaction
-// has claimed the event but its version is not higher, or another one has handled the event, or its
-// key is held.
-func (s *Store) whyNotAdvanced(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
-	var mine bool
-	err := s.Row(ctx, tx, `SELECT xmin = CAST(pg_current_xact_id() AS xid) FROM seambus_inbox WHERE `+isEvent,
-		e.Group, e.Source, e.ID, e.Topic).Scan(&mine)
+func (s *Store) claimOnPostgres(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
+	text, args := claimText(s.Name(), e.Key != ""), append(make([]any, 0, 6), e.Group, e.Source, e.ID, e.Topic, e.Key)
+	if e.Version.Known && e.Key != "" {
+		text, args = claimAndAdvanceText, append(args, s.version(e.Version))
+	}
+	if done, err := s.change(ctx, tx, text, args...); err != nil || done {
+		return Claimed, err
+	}
+	var mine, parked bool
+	err := s.Row(ctx, tx, `SELECT xmin = CAST(pg_current_xact_id() AS xid), EXISTS (SELECT 1 FROM seambus_parked WHERE `+isParkedEvent+`)
+FROM seambus_inbox WHERE grp = $1 AND topic = $2 AND event_id = $3 AND source = $4`, e.rowArgs()...).Scan(&mine, &parked)
 	switch {
-	case errors.Is(err, sql.ErrNoRows):
+	case errors.Is(err, sql.ErrNoRows): // the key is held
 		return refused, nil
 	case err != nil || !mine:
 		return Duplicate, err
+	case parked:
+		return refused, s.deleteID(ctx, tx, e)
 	}
-	return s.markIfLater(ctx, tx, e)
+	return s.advanceTo(ctx, tx, e) // the version is old, or another event with this id is parked
 }
 
-// ClaimAlways is like Claim but ignores whether the key is held. place is the event's sequence
-// among the parked events, or zero if it was not parked.
-func (s *Store) ClaimAlways(ctx context.Context, tx *sql.Tx, e Event, place int64) (Claim, error) {
-	fresh, err := s.change(ctx, tx, claimAlwaysText, e.Group, e.Source, e.ID, e.Topic, e.Key, place)
-	if err != nil || !fresh {
+// ErrParked is the error of a transaction that must be rolled back and repeated.
+var ErrParked = errors.New("another transaction has parked the event meanwhile")
+
+// MustConfirm reports whether [Store.Confirm] must follow a successful [Store.Claim].
+func (s *Store) MustConfirm() bool { return s.Name() == dialect.MySQL && !s.Raised }
+
+// Confirm returns [ErrParked] if e was parked while its claim waited for the lock. It also does the
+// work of [Store.Watch], so before the commit of one event it needs no further round trip.
+func (s *Store) Confirm(ctx context.Context, tx *sql.Tx, e Event) error {
+	var open, parked bool
+	switch err := s.RowIn(ctx, tx, s.confirm, e.claimArgs()...).Scan(&open, &parked); {
+	case err != nil:
+		return err
+	case !open:
+		return dialect.ErrRolledBack
+	case parked:
+		return ErrParked
+	}
+	return nil
+}
+
+// confirmText looks for the claimed id if the database cannot tell whether a transaction is open.
+// After a rollback the id is there only if another transaction has handled the event.
+func confirmText(w dialect.TxWatch) string {
+	return `SELECT ` + cmp.Or(w.Condition(), `EXISTS (SELECT 1 FROM seambus_inbox WHERE `+isEvent+`)`) + `, EXISTS (` + parkedRow + `)`
+}
+
+// ClaimParked is [Store.Claim] for the replay of a parked event. It also removes the parked event.
+func (s *Store) ClaimParked(ctx context.Context, tx *sql.Tx, e Event, p consume.Parked) (Claim, error) {
+	fresh, err := s.insertID(ctx, tx, e, p.Sequence)
+	if err != nil {
+		return refused, err
+	}
+	allowed, err := s.Take(ctx, tx, p.Sequence, p.Revision)
+	if allowed && (p.ID != e.ID || p.Source != e.Source) { // a decoder has given it the id of an event that may be parked too
+		err = s.Row(ctx, tx, `SELECT NOT EXISTS (SELECT 1 FROM seambus_parked WHERE `+isParkedEvent+` AND NOT (`+Replay.allowed()+`)`+s.latest()+`)`,
+			e.rowArgs()...).Scan(&allowed)
+	}
+	switch {
+	case err != nil || !fresh:
 		return Duplicate, err
+	case !allowed:
+		return Duplicate, s.deleteID(ctx, tx, e)
 	}
 	return s.advanceTo(ctx, tx, e)
+}
+
+// insertID locks and stores the id of e. It returns false if the id is stored already. place is the
+// event's sequence among the parked events, or zero if it was not parked.
+func (s *Store) insertID(ctx context.Context, tx *sql.Tx, e Event, place int64) (bool, error) {
+	return s.change(ctx, tx, insertIDText, e.Group, e.Source, e.ID, e.Topic, e.Key, place)
+}
+
+func (s *Store) deleteID(ctx context.Context, tx *sql.Tx, e Event) error {
+	_, err := s.Exec(ctx, tx, `DELETE FROM seambus_inbox WHERE `+isEvent, e.Group, e.Source, e.ID, e.Topic)
+	return err
 }
 
 // advanceTo raises the version of the key of a claimed event.

@@ -17,7 +17,7 @@ import (
 // an event cannot be claimed, or not in this way. The caller must then roll back, and claim each
 // event separately. ClaimAll is not for SQLite.
 func (s *Store) ClaimAll(ctx context.Context, tx *sql.Tx, all []Event) (bool, error) {
-	if len(all) == 0 {
+	if len(all) == 0 || s.LocksGaps() {
 		return false, nil
 	}
 	lane, keys := all[0].Lane, make(map[string]bool)
@@ -39,18 +39,19 @@ func (s *Store) ClaimAll(ctx context.Context, tx *sql.Tx, all []Event) (bool, er
 }
 
 // claimAllText returns one number, which shows whether all events were claimed and all versions
-// raised.
+// raised. The function runs after the count, and so after all ids are locked.
 const claimAllText = `WITH wanted AS MATERIALIZED (
   SELECT source, id, key, version FROM json_to_recordset(CAST($3 AS json)) AS e (source text, id text, key text, version numeric)
 ), claimed AS (
   INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at)
   SELECT $1, w.source, w.id, $2, w.key, {now} FROM wanted w WHERE NOT EXISTS (
     SELECT 1 FROM seambus_held h WHERE h.grp = $1 AND h.topic = $2 AND h.partition_key IN (w.key, ''))
-  ON CONFLICT (grp, source, event_id, topic) DO NOTHING RETURNING 1
+  ON CONFLICT (grp, source, event_id, topic) DO NOTHING RETURNING source, event_id
 ), advanced AS (
   INSERT INTO seambus_versions (grp, topic, partition_key, version)
   SELECT $1, $2, w.key, w.version FROM wanted w WHERE w.version IS NOT NULL ` + unlessLater + ` RETURNING 1
-) SELECT (SELECT COUNT(*) FROM claimed) + (SELECT COUNT(*) FROM advanced)`
+) SELECT (SELECT CASE WHEN seambus_may_be_parked($1, $2, array_agg(source), array_agg(event_id)) THEN 0 ELSE COUNT(*) END FROM claimed)
+  + (SELECT COUNT(*) FROM advanced)`
 
 func (s *Store) claimJSON(ctx context.Context, tx *sql.Tx, lane Lane, all []Event) (bool, error) {
 	type row struct {
@@ -83,11 +84,11 @@ func (s *Store) claimRows(ctx context.Context, tx *sql.Tx, lane Lane, all []Even
 		args = append(args, value)
 		return fmt.Sprintf("$%d", len(args))
 	}
-	var events, keys, versions, later []string
+	var events, ids, keys, versions, later []string
 	for _, e := range all {
-		key := param(e.Key)
-		keys = append(keys, key)
-		events = append(events, fmt.Sprintf("($1, %s, %s, $2, %s, {now})", param(e.Source), param(e.ID), key))
+		id, key := param(e.ID), param(e.Key)
+		ids, keys = append(ids, id), append(keys, key)
+		events = append(events, fmt.Sprintf("($1, %s, %s, $2, %s, {now})", param(e.Source), id, key))
 		if e.Version.Known {
 			version := param(s.version(e.Version))
 			versions = append(versions, fmt.Sprintf("($1, $2, %s, %s)", key, version))
@@ -100,6 +101,7 @@ func (s *Store) claimRows(ctx context.Context, tx *sql.Tx, lane Lane, all []Even
 		return false, err
 	}
 	refusals := `EXISTS (SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key IN ('', ` + strings.Join(keys, ", ") + `))`
+	refusals += ` OR EXISTS (SELECT 1 FROM seambus_parked {index seambus_parked_id} WHERE event_id IN (` + strings.Join(ids, ", ") + `) AND grp = $1 AND topic = $2)`
 	if len(versions) > 0 {
 		raise := s.Statement(strings.Replace(advanceText(s.Name()), "($1, $2, $3, $4)", strings.Join(versions, ", "), 1))
 		if _, err := tx.ExecContext(ctx, raise.Text, raise.Args(args...)...); err != nil {

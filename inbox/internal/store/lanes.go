@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"math/rand/v2"
 	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
@@ -11,8 +12,10 @@ import (
 
 // A lane has a row in seambus_held while its new events are parked. The row's state is 'held' until
 // an operator redrives or discards the dead letter, and 'replay' while the parked events are being
-// handled. A transaction that changes both this row and the lane's parked events locks this row
-// first.
+// handled. The state is derived from the lane's first event, while the row is locked.
+//
+// A process that replays a lane has a lease on it: up_to is its token, and not_before its end. Only
+// this process then changes the row's state, so a redrive cannot start a second replay.
 
 const (
 	ofLane = `grp = $1 AND topic = $2 AND partition_key = $3`
@@ -22,11 +25,33 @@ const (
 	atOnce = `{sqlite 0}{postgres CAST('epoch' AS timestamptz)}{mysql NULL}`
 )
 
-// Hold holds a lane: from now on its new events are parked.
-func (s *Store) Hold(ctx context.Context, tx *sql.Tx, l Lane) error {
+// lockLane locks the row of a lane. It inserts the row if there is none, so settle must follow.
+func (s *Store) lockLane(ctx context.Context, tx *sql.Tx, l Lane) error {
 	_, err := s.Exec(ctx, tx, `INSERT INTO seambus_held (grp, topic, partition_key, state, since) VALUES ($1, $2, $3, 'held', {now})
-ON CONFLICT (grp, topic, partition_key) DO UPDATE SET state = 'held', not_before = {none}, touched = seambus_held.touched + 1`,
-		l.Group, l.Topic, l.Key)
+ON CONFLICT (grp, topic, partition_key) DO UPDATE SET touched = seambus_held.touched + 1`, l.Group, l.Topic, l.Key)
+	return err
+}
+
+// settle derives the state of a locked lane from its first event. It leaves a lane with a lease to
+// [Store.EndReplay].
+func (s *Store) settle(ctx context.Context, tx *sql.Tx, l Lane) error {
+	const (
+		noLease = ofLane + ` AND (state = 'held' OR up_to = 0)`
+		release = `DELETE FROM seambus_held WHERE ` + noLease
+		hold    = `UPDATE seambus_held SET state = 'held', not_before = {none} WHERE ` + noLease
+		replay  = `UPDATE seambus_held SET state = 'replay', up_to = 0, not_before = ` + atOnce + ` WHERE ` + ofLane + ` AND state = 'held'`
+	)
+	var first State
+	text := hold
+	switch err := s.Row(ctx, tx, `SELECT state`+blocksLane+firstInLane, l.Group, l.Topic, l.Key).Scan(&first); {
+	case errors.Is(err, sql.ErrNoRows):
+		text = release
+	case err != nil:
+		return err
+	case Replay.AllowedIn(first):
+		text = replay
+	}
+	_, err := s.Exec(ctx, tx, text, l.Group, l.Topic, l.Key)
 	return err
 }
 
@@ -46,13 +71,6 @@ ON CONFLICT (grp, topic, partition_key) DO UPDATE SET
   not_before = CASE seambus_held.state WHEN 'replay' THEN seambus_held.not_before ELSE `+atOnce+` END,
   state = CASE (SELECT state`+blocksLane+firstInLane+`) WHEN 'dead' THEN seambus_held.state ELSE 'replay' END,
   touched = seambus_held.touched + 1`, l.Group, l.Topic, l.Key)
-	return err
-}
-
-// Unblock makes the replay of a held lane due.
-func (s *Store) Unblock(ctx context.Context, tx *sql.Tx, l Lane) error {
-	_, err := s.Exec(ctx, tx, `UPDATE seambus_held SET state = 'replay', not_before = `+atOnce+` WHERE `+ofLane+` AND state = 'held'`,
-		l.Group, l.Topic, l.Key)
 	return err
 }
 
@@ -82,17 +100,34 @@ func (s *Store) NextDue(ctx context.Context, group, topic string) (in time.Durat
 	return time.Duration(micros.Int64) * time.Microsecond, err == nil, err
 }
 
-// Lease reserves a due replay for this process by postponing it by d. It returns false if another
-// process was faster.
-func (s *Store) Lease(ctx context.Context, l Lane, d time.Duration) (bool, error) {
-	return s.change(ctx, s.db, `UPDATE seambus_held SET not_before = {later $4} WHERE `+ofLane+` AND state = 'replay' AND `+isDue,
-		l.Group, l.Topic, l.Key, d.Microseconds())
+// Lease is the right of one process to replay a lane.
+type Lease struct {
+	Lane
+
+	token int64
 }
 
-// Postpone makes the replay of a lane due after d.
-func (s *Store) Postpone(ctx context.Context, q dialect.Querier, l Lane, d time.Duration) error {
-	_, err := s.Exec(ctx, q, `UPDATE seambus_held SET not_before = {later $4} WHERE `+ofLane+` AND state = 'replay'`,
-		l.Group, l.Topic, l.Key, d.Microseconds())
+const ofLease = ofLane + ` AND state = 'replay' AND up_to = $4`
+
+// Lease reserves a due replay for this process for the time d. It returns false if another process
+// was faster. The row of a backfill gets no token, because its up_to has another meaning.
+func (s *Store) Lease(ctx context.Context, l Lane, d time.Duration) (Lease, bool, error) {
+	lease := Lease{l, rand.Int64() | 1}
+	mine, err := s.change(ctx, s.db, `UPDATE seambus_held SET not_before = {later $5}, up_to = CASE partition_key WHEN '' THEN up_to ELSE $4 END
+WHERE `+ofLane+` AND state = 'replay' AND `+isDue, l.Group, l.Topic, l.Key, lease.token, d.Microseconds())
+	return lease, mine, err
+}
+
+// Renew makes a lease end after d. It does nothing if the lease is lost.
+func (s *Store) Renew(ctx context.Context, l Lease, d time.Duration) error {
+	_, err := s.Exec(ctx, s.db, `UPDATE seambus_held SET not_before = {later $5} WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token, d.Microseconds())
+	return err
+}
+
+// Postpone gives a lease back, and makes the replay due after d. It does nothing if another process
+// has a lease. For a lane without a lease, l has no token.
+func (s *Store) Postpone(ctx context.Context, q dialect.Querier, l Lease, d time.Duration) error {
+	_, err := s.Exec(ctx, q, `UPDATE seambus_held SET not_before = {later $5}, up_to = 0 WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token, d.Microseconds())
 	return err
 }
 
@@ -106,10 +141,11 @@ const (
 )
 
 // Head returns the first event in a lane that the rest of the lane waits for. It returns false if
-// the lane has no such event. While a backfill runs, it returns no live events.
-func (s *Store) Head(ctx context.Context, q dialect.Querier, l Lane) (p Parked, ok bool, err error) {
-	p, err = scanParked(s.Row(ctx, q, `SELECT `+parkedColumns+blocksLane+`
-  AND seq <= coalesce((SELECT up_to FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key = ''), 9223372036854775807)`+firstInLane, l.Group, l.Topic, l.Key))
+// the lane has no such event, or if the lease is lost. While a backfill runs, it returns no live events.
+func (s *Store) Head(ctx context.Context, q dialect.Querier, l Lease) (p Parked, ok bool, err error) {
+	p, err = scanParked(s.Row(ctx, q, `SELECT `+parkedColumns+blocksLane+` AND EXISTS (SELECT 1 FROM seambus_held WHERE `+ofLease+`)
+  AND seq <= coalesce((SELECT up_to FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key = ''), 9223372036854775807)`+firstInLane,
+		l.Group, l.Topic, l.Key, l.token))
 	if errors.Is(err, sql.ErrNoRows) {
 		return p, false, nil
 	}
@@ -119,28 +155,23 @@ func (s *Store) Head(ctx context.Context, q dialect.Querier, l Lane) (p Parked, 
 // Take deletes a parked event that is being handled. It returns false if another process has
 // handled it or an operator has changed its state.
 func (s *Store) Take(ctx context.Context, q dialect.Querier, sequence int64, revision int) (bool, error) {
-	return s.change(ctx, q, `DELETE FROM seambus_parked WHERE seq = $1 AND revision = $2 AND state IN ('held', 'ready')`, sequence, revision)
+	return s.change(ctx, q, `DELETE FROM seambus_parked WHERE seq = $1 AND revision = $2 AND `+Replay.allowed(), sequence, revision)
 }
 
-// Block ends the replay of a lane if its head is still a dead letter. It reports whether it ended
-// the replay.
-func (s *Store) Block(ctx context.Context, tx *sql.Tx, l Lane, head int64) (bool, error) {
-	return s.change(ctx, tx, `UPDATE seambus_held SET state = 'held', not_before = {none} WHERE `+ofLane+`
-  AND EXISTS (SELECT 1 FROM seambus_parked WHERE seq = $4 AND holds = 1)`, l.Group, l.Topic, l.Key, head)
-}
-
-// Open ends the replay of a lane. It releases the lane, unless live events in it wait for the end of
-// a backfill. Open returns false if there are events to replay.
-func (s *Store) Open(ctx context.Context, tx *sql.Tx, l Lane) (bool, error) {
-	opened, err := s.change(ctx, tx, `DELETE FROM seambus_held WHERE `+ofLane+`
-  AND (SELECT seq`+blocksLane+firstInLane+`) IS NULL`, l.Group, l.Topic, l.Key)
-	if err != nil || opened {
-		return opened, err
+// EndReplay gives a lease back, and releases or holds the lane. If an event was parked or redriven
+// meanwhile, the replay is due again at once. EndReplay does nothing if the lease is lost.
+func (s *Store) EndReplay(ctx context.Context, tx *sql.Tx, l Lease) error {
+	mine, err := s.change(ctx, tx, `UPDATE seambus_held SET state = 'held', up_to = 0, not_before = {none} WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token)
+	if err != nil || !mine {
+		return err
 	}
-	if _, more, err := s.Head(ctx, tx, l); err != nil || more {
-		return false, err
+	var waits bool // for the end of a backfill, which makes the lane due
+	err = s.Row(ctx, tx, `SELECT EXISTS (SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key = ''
+  AND up_to < (SELECT seq`+blocksLane+firstInLane+`))`, l.Group, l.Topic, l.Key).Scan(&waits)
+	if err != nil || waits {
+		return err
 	}
-	return s.change(ctx, tx, `UPDATE seambus_held SET state = 'held', not_before = {none} WHERE `+ofLane, l.Group, l.Topic, l.Key)
+	return s.settle(ctx, tx, l.Lane)
 }
 
 // HeldKeys counts the keys of a group that are held or being replayed, up to limit. Events without a

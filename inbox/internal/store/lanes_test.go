@@ -23,7 +23,7 @@ func TestReplayDoesNotReadTheEventsOfOtherKeys(t *testing.T) {
 		db.SetMaxOpenConns(1) // the servers count what a connection reads
 		of, err := dialect.For(db)
 		check(t, err)
-		s, err := store.Open(t.Context(), db, of)
+		s, err := store.Open(t.Context(), db, of, sql.LevelDefault)
 		check(t, err)
 		lane := store.Lane{Group: "search", Topic: "orders", Key: "k"}
 		waitBehindDeadLetter(t, s, db, lane)
@@ -32,17 +32,12 @@ func TestReplayDoesNotReadTheEventsOfOtherKeys(t *testing.T) {
 		for name, call := range map[string]func(*sql.Tx) error{
 			"replay": func(tx *sql.Tx) error { return s.Replay(t.Context(), tx, lane) },
 			"head": func(tx *sql.Tx) error {
-				if p, found, err := s.Head(t.Context(), tx, lane); err != nil || !found || p.ID != "k" {
+				if p, found, err := s.Head(t.Context(), tx, store.Lease{Lane: lane}); err != nil || !found || p.ID != "k" {
 					return fmt.Errorf("head %+v, %t, %w", p, found, err)
 				}
 				return nil
 			},
-			"open": func(tx *sql.Tx) error {
-				if opened, err := s.Open(t.Context(), tx, lane); err != nil || opened {
-					return fmt.Errorf("opened: %t, %w", opened, err)
-				}
-				return nil
-			},
+			"end": func(tx *sql.Tx) error { return s.EndReplay(t.Context(), tx, store.Lease{Lane: lane}) },
 		} {
 			wantFewReads(t, db, d.Name, name, func() error {
 				tx, err := db.BeginTx(t.Context(), nil)
@@ -69,7 +64,7 @@ func TestPastEventsAreCountedWithoutStatistics(t *testing.T) {
 		db.SetMaxOpenConns(1)
 		of, err := dialect.For(db)
 		check(t, err)
-		s, err := store.Open(t.Context(), db, of)
+		s, err := store.Open(t.Context(), db, of, sql.LevelDefault)
 		check(t, err)
 		if s.Name() == dialect.Postgres {
 			_, err := db.ExecContext(t.Context(), `ALTER TABLE seambus_parked SET (autovacuum_enabled = off)`)
@@ -106,7 +101,7 @@ func TestSearchForDueLanesReadsNoOthers(t *testing.T) {
 		db.SetMaxOpenConns(1)
 		of, err := dialect.For(db)
 		check(t, err)
-		s, err := store.Open(t.Context(), db, of)
+		s, err := store.Open(t.Context(), db, of, sql.LevelDefault)
 		check(t, err)
 		insert := func(key string) {
 			_, err := db.ExecContext(t.Context(), `INSERT INTO seambus_held (grp, topic, partition_key, state, since, not_before) VALUES ('search', 'orders', '`+key+`', `+

@@ -48,11 +48,15 @@ func (s *Store) CountHandled(ctx context.Context, tx *sql.Tx, group, key string,
 }
 
 // ForgetHandled deletes the records that [Store.CountHandled] counts, and the versions of the keys
-// of these events.
+// of these events. It also deletes their discarded letters, which may be kept for longer than the ids.
 func (s *Store) ForgetHandled(ctx context.Context, tx *sql.Tx, group, key string, since time.Time) (n int64, err error) {
 	args := []any{group, key, dialect.Micros(since)}
 	if _, err := s.Exec(ctx, tx, `DELETE FROM seambus_versions WHERE (grp, topic, partition_key) IN (
   SELECT grp, topic, partition_key FROM seambus_inbox WHERE `+forgotten+`) {all}`, args...); err != nil {
+		return 0, err
+	}
+	if _, err := s.Exec(ctx, tx, `DELETE FROM seambus_parked WHERE grp = $1 AND ($2 = '' OR partition_key = $2) AND `+Forget.allowed()+`
+  AND (parked_at >= $3 OR seq IN (SELECT place FROM seambus_inbox WHERE place > 0 AND `+forgotten+`)) {all}`, args...); err != nil {
 		return 0, err
 	}
 	return s.Exec(ctx, tx, `DELETE FROM seambus_inbox WHERE `+forgotten+` {all}`, args...)

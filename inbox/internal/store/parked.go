@@ -83,8 +83,7 @@ const (
 
 // Put parks an event, or replaces its row if it is already parked. The row keeps its sequence, the time
 // of its first attempt, and after_handled: the position in the inbox at which the event first became a
-// dead letter. after_handled comes first in the UPDATE, because it reads the old state, and MySQL
-// assigns the columns one after the other.
+// dead letter.
 func (s *Store) Put(ctx context.Context, q dialect.Querier, p *Parked) error {
 	args, err := p.args()
 	if err != nil {
@@ -100,7 +99,7 @@ func (s *Store) Put(ctx context.Context, q dialect.Querier, p *Parked) error {
 	}
 	for source := p.Source; ; source = sourceFor(p.Source, p.Topic) {
 		updated, err := s.change(ctx, q, `UPDATE seambus_parked SET
-  after_handled = CASE state WHEN 'discarded' THEN `+last+` ELSE coalesce(after_handled, `+last+`) END,
+  after_handled = coalesce(after_handled, `+last+`),
   first_attempt = coalesce(nullif(first_attempt, 0), $17), partition_key = $5, event_type = $6, handler = $7, message_uuid = $8, cause = $19,
   metadata = $9, payload = $10, state = $11, holds = $12, attempts = $13, class = $14, reason = $15, history = $16, parked_at = $18,
   revision = revision + 1 WHERE `+sameEvent+`$20)`, args...)
@@ -130,8 +129,7 @@ SELECT `+number+`$1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $1
 ON CONFLICT (grp, source, event_id) DO NOTHING`, args...)
 }
 
-// Append parks an event at the end of its lane, unless it is already parked. A discarded copy is
-// replaced: an event with a discarded letter gets here only after the group has forgotten it.
+// Append parks an event at the end of its lane, unless it is already parked.
 //
 // If p has a sequence, the event gets this place. A held copy that stands behind it is replaced.
 func (s *Store) Append(ctx context.Context, q dialect.Querier, p *Parked) error {
@@ -146,15 +144,15 @@ func (s *Store) Append(ctx context.Context, q dialect.Querier, p *Parked) error 
 		if parked, err := s.insert(ctx, q, source, args, notDead); err != nil || parked {
 			return err
 		}
-		var state string
+		var state State
 		var sequence int64
-		err := s.Row(ctx, q, `SELECT state, seq FROM seambus_parked WHERE `+isParkedEvent, p.Event().rowArgs()...).Scan(&state, &sequence)
+		err := s.Row(ctx, q, `SELECT state, seq FROM seambus_parked WHERE `+isParkedEvent+s.latest(), p.Event().rowArgs()...).Scan(&state, &sequence)
 		switch {
 		case errors.Is(err, sql.ErrNoRows): // another topic's event is parked under this source
 			source = sourceFor(p.Source, p.Topic)
 		case err != nil:
 			return err
-		case state == "discarded", state == "held" && p.Sequence != 0 && p.Sequence < sequence:
+		case p.Sequence != 0 && p.Sequence < sequence && AddPast.AllowedIn(state):
 			if _, err := s.Exec(ctx, q, `DELETE FROM seambus_parked WHERE seq = $1`, sequence); err != nil {
 				return err
 			}
@@ -194,17 +192,17 @@ func (p *Parked) Cause() string {
 	return causeOf(p.Group, p.Topic, p.Type, p.Class, p.Reason)
 }
 
-// Dead reports whether an event is a dead letter.
-func (s *Store) Dead(ctx context.Context, e Event) (dead bool, err error) {
-	err = s.Row(ctx, s.db, `SELECT EXISTS (SELECT 1 FROM seambus_parked WHERE `+isParkedEvent+` AND state = 'dead')`, e.rowArgs()...).Scan(&dead)
-	return dead, err
+// Unchanged reports whether an event is still parked with this revision.
+func (s *Store) Unchanged(ctx context.Context, tx *sql.Tx, sequence int64, revision int) (same bool, err error) {
+	err = s.Row(ctx, tx, `SELECT EXISTS (SELECT 1 FROM seambus_parked WHERE seq = $1 AND revision = $2)`, sequence, revision).Scan(&same)
+	return same, err
 }
 
 // Died returns the history and the attempts of a parked event. Both are zero if the event is not
 // parked.
 func (s *Store) Died(ctx context.Context, q dialect.Querier, e Event) (h []event.Failure, attempts int, err error) {
 	var text string
-	err = s.Row(ctx, q, `SELECT history, attempts FROM seambus_parked WHERE `+isParkedEvent+` AND state <> 'discarded'`, e.rowArgs()...).
+	err = s.Row(ctx, q, `SELECT history, attempts FROM seambus_parked WHERE `+isParkedEvent, e.rowArgs()...).
 		Scan(&text, &attempts)
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil, 0, nil
@@ -292,18 +290,25 @@ func decodeMetadata(text string) (message.Metadata, error) {
 	return md, nil
 }
 
-// Decide changes the state of a dead letter to ready or discarded. It returns false if the letter is
-// not a dead letter any more.
-func (s *Store) Decide(ctx context.Context, tx *sql.Tx, sequence int64, state string) (bool, error) {
-	return s.change(ctx, tx, `UPDATE seambus_parked SET state = $2, holds = 0, cause = '', revision = revision + 1
-WHERE seq = $1 AND state = 'dead'`, sequence, state)
+// Decide writes an operator's decision about a letter. Call it in [Store.Change].
+func (s *Store) Decide(ctx context.Context, tx *sql.Tx, p *Parked, c Change) error {
+	_, err := s.Exec(ctx, tx, `UPDATE seambus_parked SET state = $2, holds = 0, cause = '', revision = revision + 1 WHERE seq = $1`,
+		p.Sequence, string(c.To()))
+	if err != nil || c.To() != StateDiscarded {
+		return err
+	}
+	// With the id, the group also drops copies after the letter was deleted.
+	if inserted, err := s.insertID(ctx, tx, p.Event(), p.Sequence); err != nil || !inserted {
+		return err
+	}
+	return s.MarkStale(ctx, tx, p.Event())
 }
 
 // Erase removes the payload, metadata, reason and history of a discarded letter, and its details in the
 // audit.
 func (s *Store) Erase(ctx context.Context, tx *sql.Tx, p *Parked) error {
 	_, err := s.Exec(ctx, tx, `UPDATE seambus_parked SET payload = $2, metadata = '{}', reason = '', history = '[]'
-WHERE seq = $1 AND state = 'discarded'`, p.Sequence, []byte{})
+WHERE seq = $1 AND `+Erase.allowed(), p.Sequence, []byte{})
 	if err != nil {
 		return err
 	}

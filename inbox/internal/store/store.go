@@ -15,10 +15,15 @@ import (
 type Store struct {
 	*dialect.Runner
 
-	// Isolation is the isolation level for transactions of handlers.
-	Isolation sql.IsolationLevel
+	// HandlerLevel is the isolation level that transactions of handlers ask for. Raised is true if they
+	// get a level above READ COMMITTED on a server.
+	HandlerLevel sql.IsolationLevel
+	Raised       bool
+	// Watch detects that the database has rolled back a handler's transaction.
+	Watch dialect.TxWatch
 
-	db *sql.DB
+	db      *sql.DB
+	confirm string // see [Store.Confirm]
 }
 
 // Lane identifies the events of one partition key in one topic, for one group.
@@ -43,18 +48,36 @@ type Version struct {
 	Known  bool
 }
 
-// Open prepares the statements for db. The tables must exist.
-func Open(ctx context.Context, db *sql.DB, d dialect.Dialect) (*Store, error) {
-	s := &Store{Runner: dialect.NewRunner(db, d, dialect.DefaultPrefix), db: db}
-	if d.Shared() && !d.ReadsCommitted(ctx, db) {
-		s.Isolation = sql.LevelReadCommitted
+// Open prepares the statements for db. The tables must exist. level is the isolation level for handlers.
+func Open(ctx context.Context, db *sql.DB, d dialect.Dialect, level sql.IsolationLevel) (*Store, error) {
+	s := &Store{Runner: dialect.NewRunner(db, d, dialect.DefaultPrefix), db: db, Watch: d.WatchTx(ctx, db)}
+	if err := s.chooseLevels(ctx, level); err != nil {
+		return nil, err
 	}
 	// These statements run for each event.
-	return s, s.Prepare(ctx, claimText, claimAlwaysText, advanceText(d.Name()))
+	texts := []string{claimText(d.Name(), true), claimText(d.Name(), false), insertIDText, advanceText(d.Name())}
+	if s.MustConfirm() {
+		s.confirm = confirmText(s.Watch)
+		texts = append(texts, s.confirm)
+	}
+	return s, s.Prepare(ctx, texts...)
 }
 
 // change runs a statement and reports whether it changed a row.
 func (s *Store) change(ctx context.Context, q dialect.Querier, text string, args ...any) (bool, error) {
 	n, err := s.Exec(ctx, q, text, args...)
 	return n > 0, err
+}
+
+// Exec runs a statement and returns the number of changed rows. Outside a transaction the statement
+// has the database's own isolation level, so Exec repeats it after a serialization failure.
+func (s *Store) Exec(ctx context.Context, x dialect.Execer, text string, args ...any) (n int64, err error) {
+	if x != dialect.Execer(s.db) {
+		return s.Runner.Exec(ctx, x, text, args...)
+	}
+	err = dialect.RetryDeadlocks(ctx, func() (err error) {
+		n, err = s.Runner.Exec(ctx, x, text, args...)
+		return err
+	})
+	return n, err
 }

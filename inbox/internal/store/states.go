@@ -1,0 +1,169 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"slices"
+	"strings"
+
+	"github.com/seambus/seambus/internal/dialect"
+)
+
+// State is the state of an event for one group.
+type State string
+
+// The states. Those from StateHeld on are the values of the column seambus_parked.state.
+const (
+	StateNew     State = "new"     // the inbox has no record
+	StateHandled State = "handled" // the id is in seambus_inbox: the event was applied, or was stale
+	// StateHandledAndDead is a dead letter whose event was also handled. Only earlier releases write it.
+	StateHandledAndDead State = "handled and dead"
+
+	StateHeld      State = "held"      // waits behind another event of its key
+	StateReady     State = "ready"     // waits for its replay
+	StateDead      State = "dead"      // waits for an operator
+	StateDiscarded State = "discarded" // an operator has given it up
+)
+
+// Change is something that happens to an event.
+type Change int
+
+// The changes.
+const (
+	Handle       Change = iota // a delivery from the broker succeeds
+	Park                       // a delivery from the broker finds its key held
+	Delay                      // a delivery from the broker must wait for long
+	GiveUp                     // a delivery from the broker fails for the last time
+	AddPast                    // a backfill reads the event
+	Replay                     // the replay of the parked event succeeds
+	GiveUpParked               // the replay of the parked event fails for the last time
+	Redrive
+	Discard
+	Erase
+	Forget
+)
+
+// changes lists the states in which each change is allowed, and the state that follows. In any other
+// state the change does nothing. So a late copy from the broker never changes the state of an event.
+var changes = map[Change]struct {
+	from []State
+	to   State
+}{
+	Handle:       {[]State{StateNew}, StateHandled},
+	Park:         {[]State{StateNew}, StateHeld},
+	Delay:        {[]State{StateNew}, StateReady},
+	GiveUp:       {[]State{StateNew, StateDead}, StateDead},
+	AddPast:      {[]State{StateNew, StateHeld}, StateReady},
+	Replay:       {[]State{StateHeld, StateReady}, StateHandled},
+	GiveUpParked: {[]State{StateHeld, StateReady}, StateDead},
+	Redrive:      {[]State{StateDead, StateHandledAndDead}, StateReady},
+	Discard:      {[]State{StateDead, StateHandledAndDead}, StateDiscarded},
+	Erase:        {[]State{StateDiscarded}, StateDiscarded},
+	Forget:       {[]State{StateHandled, StateDiscarded}, StateNew},
+}
+
+// AllowedIn reports whether c may happen to an event in the state s.
+func (c Change) AllowedIn(s State) bool { return slices.Contains(changes[c].from, s) }
+
+// To returns the state after c.
+func (c Change) To() State { return changes[c].to }
+
+// allowed is AllowedIn as a condition on a row of seambus_parked.
+func (c Change) allowed() string {
+	var names []string
+	for _, s := range changes[c].from {
+		names = append(names, "'"+string(s)+"'")
+	}
+	return `state IN (` + strings.Join(names, ", ") + `)`
+}
+
+// The rule of locking: a transaction locks first, then reads the event's state, and then writes. It
+// takes its locks in this order:
+//
+//  1. The event's id in seambus_inbox. A claim locks it by inserting it, in every release.
+//  2. The row of the event's lane in seambus_held; several rows in the order of [Lane.Compare].
+//  3. The event's row in seambus_parked.
+//
+// Handle and Replay leave out the second lock, because they keep their locks while the handler runs.
+// Park and AddPast leave out the first, because they only add the event to a queue, and its replay
+// locks the id. The other changes of one event call [Store.Change].
+
+// Record is what the inbox knows about an event.
+type Record struct {
+	State State
+	// Sequence and Lane are those of the parked event. They are zero if the event is not parked.
+	Sequence int64
+	Lane     string
+}
+
+// Change locks the event of p for c, and calls write with the event's record. write must ask the
+// table whether its change is allowed. Then Change derives the state of the lane from its events.
+// The transaction must have [Store.OwnLevel].
+func (s *Store) Change(ctx context.Context, tx *sql.Tx, p *Parked, c Change, write func(Record) error) error {
+	if err := s.lockID(ctx, tx, p.Event(), c.To()); err != nil {
+		return err
+	}
+	lanes := []Lane{p.In()}
+	if err := s.lockLane(ctx, tx, lanes[0]); err != nil {
+		return err
+	}
+	r, err := s.find(ctx, tx, p.Event(), "")
+	if err != nil {
+		return err
+	}
+	if r.Sequence != 0 && r.Lane != p.Lane { // a decoder has given the parked event another key
+		lanes = append(lanes, Lane{p.Group, p.Topic, r.Lane})
+		if err := s.lockLane(ctx, tx, lanes[1]); err != nil {
+			return err
+		}
+	}
+	if err := write(r); err != nil {
+		return err
+	}
+	for _, l := range lanes {
+		if err := s.settle(ctx, tx, l); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// lockID waits for a transaction that handles e, and makes later ones wait. It inserts the id and
+// deletes it again; the lock stays. The row must not stay, because earlier releases would drop the
+// event as a duplicate after a redrive.
+func (s *Store) lockID(ctx context.Context, tx *sql.Tx, e Event, to State) error {
+	switch {
+	case !s.Shared(): // the lock on the lane locks the whole database
+		return nil
+	case s.Name() == dialect.MySQL && Replay.AllowedIn(to):
+		// It is enough to wait, because a replay follows. If the replay found a deleted id, InnoDB
+		// would also lock the ids beside it while the handler runs.
+		_, err := s.Exec(ctx, tx, `SELECT 1 FROM seambus_inbox WHERE `+isEvent+` FOR UPDATE`, e.Group, e.Source, e.ID, e.Topic)
+		return err
+	}
+	if inserted, err := s.insertID(ctx, tx, e, 0); err != nil || !inserted {
+		return err
+	}
+	return s.deleteID(ctx, tx, e)
+}
+
+// Find returns the record of an event. It takes no lock, unless a handler's transaction needs one to
+// see the latest commits.
+func (s *Store) Find(ctx context.Context, tx *sql.Tx, e Event) (Record, error) {
+	return s.find(ctx, tx, e, s.latest())
+}
+
+func (s *Store) find(ctx context.Context, q dialect.Querier, e Event, lock string) (r Record, err error) {
+	var handled bool
+	err = s.Row(ctx, q, `SELECT EXISTS (SELECT 1 FROM seambus_inbox i WHERE i.grp = $1 AND i.topic = $2 AND i.event_id = $3 AND i.source = $4`+lock+`),
+  coalesce(state, 'new'), coalesce(seq, 0), coalesce(partition_key, '')
+FROM (SELECT 1 AS one) one LEFT JOIN seambus_parked ON `+isParkedEvent+lock, e.rowArgs()...).Scan(&handled, &r.State, &r.Sequence, &r.Lane)
+	switch {
+	case !handled, r.State == StateDiscarded: // the id of a discarded event is kept too
+	case r.State == StateDead:
+		r.State = StateHandledAndDead
+	default: // if a copy still waits, its replay drops it
+		r.State = StateHandled
+	}
+	return r, err
+}
