@@ -13,6 +13,7 @@ import (
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
 	"github.com/seambus/seambus/internal/await"
@@ -71,7 +72,12 @@ func openBrowser(t *testing.T, width int64) *browser {
 	_, sizeErr := chromedp.Call(b.ctx, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{
 		Width: width, Height: 800, DeviceScaleFactor: 1, Mobile: width < 600,
 	})
-	if err = errors.Join(err, sizeErr); err != nil {
+	// A click takes several commands, and fails if the page reloads between them. So a page's timer
+	// fires only in reloadsUntil.
+	_, timerErr := chromedp.Call(b.ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
+		Source: `window.setInterval = (fire, ms) => { if (ms > 0) window.fireTimer = fire }`,
+	})
+	if err = errors.Join(err, sizeErr, timerErr); err != nil {
 		t.Fatal(err)
 	}
 	return b
@@ -84,17 +90,24 @@ func (b *browser) run(steps ...chromedp.Action[chromedp.Void]) {
 	}
 }
 
-// is waits until an expression is true. An evaluation may fail while a page changes.
+// is waits until the page is loaded and an expression is true. An evaluation may fail while a page
+// changes.
 func (b *browser) is(what, expression string) {
 	b.t.Helper()
 	ask := func() bool {
-		ok, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool]("Boolean("+expression+")"))
+		ok, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool]("document.readyState === 'complete' && Boolean("+expression+")"))
 		return err == nil && ok
 	}
 	if !await.Until(ask) {
 		text, _ := chromedp.Run(b.ctx, chromedp.Evaluate[string]("location.href + document.body.innerText"))
 		b.t.Fatalf("never happened: %s: %s\n%.2000s", what, expression, text)
 	}
+}
+
+// reloadsUntil fires the timer of each page once, until the expression is true on a page.
+func (b *browser) reloadsUntil(what, expression string) {
+	b.t.Helper()
+	b.is(what, `!window.fired && (`+expression+` || (window.fired = true, fireTimer(), false))`)
 }
 
 // quiet checks that the browser has logged no error.
@@ -141,7 +154,7 @@ func TestBrowserRepairsAnIncident(t *testing.T) {
 
 			b.run(chromedp.Click(`input[value=first]`), chromedp.Click(`button[value=redrive]`))
 			b.confirm("1 dead letter")
-			b.is("one letter is redriven", `document.getElementById("state").textContent.includes("Done: 1 of 1 dead letter")`)
+			b.reloadsUntil("one letter is redriven", `document.getElementById("state").textContent.includes("Done: 1 of 1 dead letter")`)
 			if n := s.dead(); n != 4 {
 				t.Errorf("%d dead letters are left, want 4", n)
 			}
@@ -152,7 +165,7 @@ func TestBrowserRepairsAnIncident(t *testing.T) {
 			b.is("the letters are there", `document.querySelectorAll("input[type=checkbox]").length === 4`)
 			b.run(chromedp.Click(`button[value=redrive]`))
 			b.confirm("4 dead letters")
-			b.is("the page loads itself again until all are redriven", `document.getElementById("state").textContent.includes("Done: 4 of 4 dead letters")`)
+			b.reloadsUntil("all are redriven", `document.getElementById("state").textContent.includes("Done: 4 of 4 dead letters")`)
 			if n := s.dead(); n != 0 {
 				t.Errorf("%d dead letters are left", n)
 			}
