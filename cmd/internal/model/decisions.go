@@ -1,0 +1,29 @@
+package model
+
+import "slices"
+
+// decisionsStand checks promise 5: an operator's decision stands, also against a late copy of the
+// event. It ends only when the group's retentions have deleted both the id and the letter.
+func (c *checker) decisionsStand() {
+	for _, s := range c.stories {
+		if s.group.KeepsIDs > 0 && s.group.KeepsDiscarded > 0 {
+			continue
+		}
+		if slices.ContainsFunc(s.orders, func(o Order) bool { return c.undone(s, o) }) {
+			c.blame(s, DecisionsStand, "discarded event came back")
+		}
+		if i := slices.IndexFunc(s.records, func(r Record) bool { return r.Content }); i >= 0 && s.ordered(Erase) > 0 {
+			c.blame(s, DecisionsStand, "erased content is stored", "in the record ", s.records[i].Status)
+		}
+	}
+}
+
+// undone reports whether o has discarded the event, and the event went on nevertheless.
+func (c *checker) undone(s *story, o Order) bool {
+	if o.Action != Discard && o.Action != Erase {
+		return false
+	}
+	return s.is(Dead, Waiting) ||
+		slices.ContainsFunc(s.effects, func(i int) bool { return c.End.Effects[i].At > o.End }) ||
+		slices.ContainsFunc(s.orders, func(later Order) bool { return later.Begin > o.End && later.Action != Erase })
+}

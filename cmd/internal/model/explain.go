@@ -1,0 +1,83 @@
+package model
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Explain returns the facts about the key and the group of v in the order of time, one in each line.
+func Explain(h *History, v Violation) string {
+	x := explanation{Violation: v, events: map[string]bool{}}
+	for i := range h.Writes {
+		x.write(&h.Writes[i])
+	}
+	for _, s := range h.Sends {
+		x.add(x.events[s.Name], s.At, "broker accepts %s", s.Name)
+	}
+	for _, c := range h.Calls {
+		x.add(x.about(c.Group, c.ID), c.Begin, "%s has %s until %s (attempt %d, batch %t): %s",
+			cmp.Or(c.Process, c.Group), c.ID, seconds(c.End), c.Attempt, c.Batch, c.Result)
+	}
+	for _, e := range h.End.Effects {
+		x.add(x.about(e.Group, e.ID), e.At, "%s APPLIES %s", e.Group, e.ID)
+	}
+	for _, o := range h.Orders {
+		x.add(x.about(o.Group, o.ID), o.Begin, "operator until %s: %s %s in %s", seconds(o.End), o.Action, o.ID, o.Group)
+	}
+	for _, d := range h.Disturbances {
+		x.add(true, d.At, "! %s", d.What)
+	}
+	for _, s := range h.Shutdowns {
+		x.add(true, s.Begin, "%s shuts down until %s", s.Process, seconds(s.End))
+	}
+	slices.SortStableFunc(x.lines, func(a, b line) int { return cmp.Compare(a.at, b.at) })
+	var b strings.Builder
+	for _, l := range x.lines {
+		fmt.Fprintf(&b, "%9s %s\n", seconds(l.at), l.text)
+	}
+	for _, r := range h.End.Records {
+		if x.about(r.Group, r.ID) && r.Status != Noted {
+			fmt.Fprintf(&b, "%9s %s is %s in %s\n", "end", r.ID, r.Status, r.Group)
+		}
+	}
+	return b.String()
+}
+
+type explanation struct {
+	Violation
+
+	events map[string]bool // names and ids of the key's events
+	lines  []line
+}
+
+type line struct {
+	at   Time
+	text string
+}
+
+func (x *explanation) about(group, id string) bool {
+	return x.events[id] && (x.Group == "" || x.Group == group)
+}
+
+func (x *explanation) add(matters bool, at Time, format string, args ...any) {
+	if matters {
+		x.lines = append(x.lines, line{at, fmt.Sprintf(format, args...)})
+	}
+}
+
+func (x *explanation) write(w *Write) {
+	if x.Key != w.Key && x.Key+x.Group != "" {
+		return
+	}
+	who := fmt.Sprintf("producer of %s/%s until %s", w.Topic, w.Key, seconds(w.End))
+	x.add(w.CancelKey || w.CancelID != "", w.Begin, "%s: cancel %s, found %d", who, cmp.Or(w.CancelID, "the key"), w.Cancelled)
+	for _, e := range w.Events {
+		x.events[e.Name], x.events[e.ID] = true, true
+		x.add(e.Due == 0, w.Begin, "%s: record %s, version %d", who, e.Name, e.Version)
+		x.add(e.Due != 0, w.Begin, "%s: schedule %s as %s, version %d, for %s", who, e.Name, e.ID, e.Version, seconds(e.Due))
+	}
+}
+
+func seconds(t Time) string { return fmt.Sprintf("%.3fs", t.Seconds()) }

@@ -1,0 +1,183 @@
+// Package model checks the promises of Seambus. [Check] takes a [History] of facts that producers,
+// handlers and operators can observe, and returns the violations. The package imports nothing from
+// Seambus, reads no clock and runs nothing, so it can judge a simulation as well as real processes.
+//
+// Each promise has one file. To add a rule, add its facts to History, the rule to the file of its
+// promise, and a history that breaks it to the tests.
+package model
+
+import "time"
+
+// Time is the time since the start of a history. Zero means never. If one fact has caused another
+// one, it must have the lower time.
+type Time = time.Duration
+
+// History is what has happened. Only Groups, Writes, and the Effects and Records of End are
+// required. Rules about attempts apply only if there are Calls. Scheduled events need Sends.
+type History struct {
+	Groups []Group
+	// Writes has the transactions of each key in the order of their commits.
+	Writes       []Write
+	Sends        []Send
+	Calls        []Call
+	Orders       []Order
+	Disturbances []Disturbance
+	Shutdowns    []Shutdown
+	// Errors are errors of calls that had no reason to fail.
+	Errors []string
+	// Slack is how long a shutdown may last while no handler runs.
+	Slack time.Duration
+	End   State
+}
+
+// Group has the settings of a group. Each group handles all topics.
+type Group struct {
+	Name string
+	// Holds is true if later events of a key wait behind a dead letter.
+	Holds bool
+	// Attempts is the number of failures after which an event is given up. DurableAttempts is true if
+	// an interrupted attempt may count too.
+	Attempts        int
+	DurableAttempts bool
+	// Concurrency limits the calls of single handlers for each process and topic. Zero means no limit.
+	Concurrency int
+	// From is set for a group that was added later. It may miss events that were written before.
+	From Time
+	// These are the retentions of handled ids, of dead letters and of discarded letters. Zero means
+	// longer than the history. Other retentions must have been carried out at the end.
+	KeepsIDs, KeepsDead, KeepsDiscarded time.Duration
+}
+
+// Event is an event as its producer wrote it.
+type Event struct {
+	// Name is unique. It differs from ID only if a producer has used the ID several times. An ID
+	// belongs to one topic and key.
+	Name, ID, Type string
+	// Version is zero if the event has none.
+	Version uint64
+	// Due is set for a scheduled event.
+	Due Time
+	// SnapshotFor is set if the event is the state of its key at Version. Only that group gets it.
+	SnapshotFor string
+}
+
+// Write is a committed transaction of a producer. It cancels first, and then records its events.
+type Write struct {
+	Begin, End Time
+	Topic, Key string
+	// CancelID cancels one scheduled event, CancelKey all of the key. Cancelled is the reported number.
+	CancelID  string
+	CancelKey bool
+	Cancelled int
+	Events    []Event
+}
+
+// Send is a message that the broker has accepted: the event with this name, or a copy of it.
+type Send struct {
+	At   Time
+	Name string
+}
+
+// Result is what an event has contributed to the result of a call.
+type Result string
+
+// An event is Fine even if another event has made its batch fail.
+const (
+	Fine        Result = "fine"
+	Failed      Result = "failed"
+	Permanent   Result = "permanent"
+	Unreadable  Result = "unreadable" // decoding or validation fails each time, so no handler is called
+	Interrupted Result = "interrupted"
+)
+
+// Call is a call of a handler with an event. A batch has one Call for each event.
+type Call struct {
+	Begin, End                Time
+	Group, Process, Topic, ID string
+	Batch                     bool
+	// Attempt is the number that the handler was told, or zero.
+	Attempt int
+	Result  Result
+}
+
+// Action is a decision about a dead letter.
+type Action string
+
+// Erase includes Discard.
+const (
+	Redrive           Action = "redrive"
+	RedriveOutOfOrder Action = "redrive out of order"
+	Discard           Action = "discard"
+	Erase             Action = "erase"
+)
+
+// Order is an operator's decision that was reported as done.
+type Order struct {
+	Begin, End Time
+	Group, ID  string
+	Action     Action
+	// Applied has ids of the key whose effects the operator saw before Begin.
+	Applied []string
+}
+
+// Disturbance is a fault that may interrupt each event once: a crash, a lost lease, a failed
+// statement.
+type Disturbance struct {
+	At   Time
+	What string
+}
+
+// Shutdown is a regular stop of a process.
+type Shutdown struct {
+	Begin, End Time
+	Process    string
+}
+
+// State is what the databases and the broker contain after faults have stopped and work has ended.
+type State struct {
+	// Effects has the committed effects of each key in their order.
+	Effects []Effect
+	Records []Record
+	// Scheduled has the names of events that still wait for their time. Refused has those that the
+	// outbox will not publish, and for which it keeps a record.
+	Scheduled, Refused []string
+	// Unsent counts events in the outbox that are due. Unacked counts messages on the broker.
+	// Unswept counts published events that the outbox's retention has yet to delete.
+	Unsent, Unacked, Unswept int
+	// HeldKeys counts the keys of each group whose new events would have to wait.
+	HeldKeys map[string]int
+	// Counters has, for groups whose transactions are serializable, a number that each effect has
+	// read and then raised by one.
+	Counters map[string]int
+}
+
+// Effect is what a handler has written in its transaction.
+type Effect struct {
+	At        Time
+	Group, ID string
+}
+
+// Status is what a [Record] says about its event.
+type Status string
+
+// An event may have several records, for example Dropped and Discarded.
+const (
+	Handled   Status = "handled"
+	Dropped   Status = "dropped" // its id is remembered, but the handler has not applied it
+	Dead      Status = "dead"
+	Waiting   Status = "waiting" // behind another event, or for its next attempt
+	Discarded Status = "discarded"
+	Expired   Status = "expired" // the audit says that a retention has discarded it
+	Noted     Status = "noted"   // any other trace, such as an operator's entry in the audit
+)
+
+// Record is what an operator can find out about an event.
+type Record struct {
+	Group, ID string
+	Status    Status
+	// Type and Attempts are those of a dead letter.
+	Type     string
+	Attempts int
+	// Content is true if the record has the payload or the text of an error.
+	Content bool
+}

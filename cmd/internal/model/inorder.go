@@ -1,0 +1,57 @@
+package model
+
+import "slices"
+
+// inOrder checks promise 2: the effects of a key are in order, except where an operator or a stated
+// policy asked otherwise.
+func (c *checker) inOrder() {
+	for _, s := range c.stories {
+		for _, o := range c.byKey[s.key()] {
+			if !o.applied() || s.applied() && s.effects[0] <= o.effects[0] {
+				continue
+			}
+			if rule := overtaking(s, o); rule != "" {
+				c.blame(s, InOrder, rule, "overtaken by ", o.ID)
+				break
+			}
+		}
+	}
+}
+
+// overtaking returns the rule, if any, that forbids to apply o while s is not applied.
+func overtaking(s, o *story) string {
+	switch {
+	case s.applied() && o.Due == 0 && o.outdates(s):
+		return "older version applied after a newer one"
+	case !s.before(o), s.discarded(): // promise 5 is about discarded events
+		return ""
+	case s.optional() && len(s.sent) > 1: // the group may have got only the late copy
+		return ""
+	case s.applied() && !s.mayFollow(o):
+		return "applied out of order"
+	case !s.applied() && s.group.Holds && s.is(Dead, Waiting) && (s.group.KeepsIDs == 0 || len(s.sent) < 2):
+		return "held key went on"
+	}
+	return ""
+}
+
+// before reports whether s comes before o in their key. A scheduled event gets its place when it is
+// sent. A snapshot has only its version.
+func (s *story) before(o *story) bool {
+	switch {
+	case s.SnapshotFor != "" || o.SnapshotFor != "":
+		return false
+	case s.Due == 0 && s.place < o.place:
+		return true
+	}
+	return s.Due+o.Due != 0 && s.sent != nil && o.sent != nil && s.sent[0] < o.sent[0]
+}
+
+// mayFollow reports whether a redrive allows s after the later event o. A plain redrive must be
+// refused if the group knows by then that o is newer.
+func (s *story) mayFollow(o *story) bool {
+	known := s.Version == 0 && s.Due == 0 && s.group.KeepsIDs == 0
+	return !s.group.Holds && slices.ContainsFunc(s.orders, func(r Order) bool {
+		return r.Action == RedriveOutOfOrder || r.Action == Redrive && (!known || !slices.Contains(r.Applied, o.ID))
+	})
+}

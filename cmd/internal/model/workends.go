@@ -1,0 +1,59 @@
+package model
+
+import (
+	"cmp"
+	"slices"
+)
+
+// workEnds checks promise 3: when faults stop, all work ends.
+func (c *checker) workEnds() {
+	if c.End.Unsent+c.End.Unacked > 0 {
+		c.report(WorkEnds, "events stay in transit", "%d in the outbox, %d on the broker", c.End.Unsent, c.End.Unacked)
+	}
+	if c.End.Unswept > 0 {
+		c.report(WorkEnds, "retention of the outbox not carried out", "%d events", c.End.Unswept)
+	}
+	held, heldKeys := map[groupKey]bool{}, map[string]int{}
+	for _, s := range c.stories {
+		if s.group.Holds && s.is(Dead) && s.write.Key != "" && !held[s.key()] {
+			held[s.key()] = true
+			heldKeys[s.group.Name]++
+		}
+	}
+	for _, s := range c.stories {
+		if s.is(Waiting) && !held[s.key()] {
+			c.blame(s, WorkEnds, "waits without a dead letter")
+		}
+		if s.unswept() {
+			c.blame(s, WorkEnds, "retention of the inbox not carried out")
+		}
+	}
+	for _, g := range c.Groups {
+		if n := c.End.HeldKeys[g.Name]; n > heldKeys[g.Name] {
+			c.report(WorkEnds, "key held without a dead letter", "%s holds %d keys, %d have a letter", g.Name, n, heldKeys[g.Name])
+		}
+	}
+}
+
+func (s *story) unswept() bool {
+	g := s.group
+	return g.KeepsIDs > 0 && s.is(Handled) || g.KeepsDead > 0 && s.is(Dead) || g.KeepsDiscarded > 0 && s.is(Discarded)
+}
+
+// shutdowns checks that a shutdown waits only for running handlers. Handlers of other processes
+// count too, because they may have locked what the stopping process needs.
+func (c *checker) shutdowns() {
+	calls := slices.SortedFunc(slices.Values(c.Calls), func(a, b Call) int { return cmp.Compare(a.Begin, b.Begin) })
+	for _, s := range c.Shutdowns {
+		idle, busyUntil := Time(0), s.Begin
+		for _, call := range calls {
+			if call.Begin < s.End {
+				idle += max(call.Begin-busyUntil, 0)
+				busyUntil = max(busyUntil, call.End)
+			}
+		}
+		if idle += max(s.End-busyUntil, 0); idle > c.Slack {
+			c.report(WorkEnds, "shutdown waited without a handler", "%s for %s from %s", s.Process, seconds(idle), seconds(s.Begin))
+		}
+	}
+}

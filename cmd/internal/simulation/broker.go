@@ -1,0 +1,129 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/cmd/internal/model"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+// longestDelay is the broker's limit in plans with long delays. Longer ones wait in the inbox.
+const longestDelay = 80 * time.Millisecond
+
+// broker outlives all processes, and remembers each message.
+type broker struct {
+	*memory.Transport
+
+	journal *journal
+	mu      sync.Mutex
+	sent    []*message.Message
+}
+
+func newBroker(w *world) *broker {
+	mode := w.plan.broker
+	if mode == memory.SQS && !w.virtual {
+		mode = 0 // each retry would take a second
+	}
+	return &broker{journal: &w.journal, Transport: memory.New(memory.WithStrict(mode), memory.WithLease(300*time.Millisecond), memory.WithDedupWindow(0))}
+}
+
+// addGroup makes the broker keep all further messages for a group.
+func (b *broker) addGroup(ctx context.Context, topic, group string) error {
+	s, err := b.Subscriber(transport.SubscriberConfig{Group: group})
+	if err != nil {
+		return err
+	}
+	_, err = s.Subscribe(ctx, topic)
+	return errors.Join(err, s.Close())
+}
+
+func (b *broker) send(msg *message.Message) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	content := bodyOf(msg.Payload)
+	fact := model.Send{At: b.journal.now(), Name: content.Name}
+	b.journal.note(func(h *model.History) { h.Sends = append(h.Sends, fact) })
+	b.sent = append(b.sent, msg)
+	return b.Publisher().Publish(content.Topic, msg.Copy())
+}
+
+func (b *broker) messages() []*message.Message {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return slices.Clone(b.sent)
+}
+
+// lateCopy sends a message again. OfLetter chooses among the events that fail.
+type lateCopy struct {
+	Message  int
+	OfLetter bool
+}
+
+func (s lateCopy) run(w *world) {
+	msgs := slices.DeleteFunc(w.broker.messages(), func(m *message.Message) bool { return s.OfLetter && bodyOf(m.Payload).Script.Failure == "" })
+	if len(msgs) > 0 {
+		w.ok("copy", w.broker.send(msgs[s.Message%len(msgs)]))
+	}
+}
+
+// loseLeases delivers the messages again that a member's group has in flight.
+type loseLeases struct{ Member int }
+
+func (s loseLeases) run(w *world) {
+	group := w.process(s.Member).service.Name
+	for _, msg := range w.broker.messages() {
+		if w.broker.ExpireLease(bodyOf(msg.Payload).Topic, group, msg.UUID) {
+			w.disturb("%s loses the lease of %s", group, msg.UUID)
+		}
+	}
+}
+
+// client is the connection of one process to the broker. It is also its own publisher.
+type client struct{ p *process }
+
+func (c client) Publisher() message.Publisher { return c }
+func (client) Close() error                   { return nil }
+
+func (c client) Capabilities() transport.Capabilities {
+	caps := c.p.world.broker.Capabilities()
+	if caps.Durable = true; c.p.world.plan.has("long-delays") {
+		caps.MaxDelay, caps.LongDelay = longestDelay, 0
+	}
+	caps.LongestRedelivery = 0 // allows a short retention of ids
+	return caps
+}
+
+func (c client) Publish(_ string, msgs ...*message.Message) error {
+	for _, msg := range msgs {
+		if c.p.dead.Load() {
+			return errDead
+		}
+		if msg = msg.Copy(); c.p.world.plan.has("decoders") {
+			msg.Metadata[foreignType] = msg.Metadata[event.MetaType]
+			delete(msg.Metadata, event.MetaType)
+		}
+		if err := c.p.world.broker.send(msg); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c client) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
+	if c.p.world.plan.broker == memory.Kafka {
+		c.p.world.disturb("%s joins, so partitions move", c.p.name)
+	}
+	s, err := c.p.world.broker.Subscriber(cfg)
+	if member, ok := s.(*memory.Subscriber); ok {
+		c.p.subscribers.Store(member, nil)
+	}
+	return s, err
+}

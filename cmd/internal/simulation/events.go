@@ -1,0 +1,100 @@
+package simulation
+
+import (
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+)
+
+// body is the content of each event. It tells handlers how to behave.
+type body struct {
+	Name, ID, Topic, Key string
+	Version              uint64
+	Script               script
+
+	// original is lost in encoding, so that Validate fails only for consumers.
+	original bool
+}
+
+// script makes the first Times calls of each group end with a failure.
+type script struct {
+	Failure string
+	Times   int
+	Work    time.Duration
+}
+
+func (b body) EventID() string      { return b.ID }
+func (b body) PartitionKey() string { return b.Key }
+func (b body) content() body        { return b }
+
+func (b body) Validate() error {
+	switch {
+	case b.original:
+	case b.Script.Failure == invalid:
+		return errScripted
+	case b.Script.Failure == validatePanic:
+		panic(errScripted)
+	}
+	return nil
+}
+
+var errScripted = errors.New("scripted failure")
+
+// Two event types can have different styles of handlers. Each exists with and without a version.
+type (
+	placed          struct{ body }
+	paid            struct{ body }
+	versionedPlaced struct{ placed }
+	versionedPaid   struct{ paid }
+)
+
+func (placed) EventType() string                   { return "placed" }
+func (paid) EventType() string                     { return "paid" }
+func (e versionedPlaced) AggregateVersion() uint64 { return e.Version }
+func (e versionedPaid) AggregateVersion() uint64   { return e.Version }
+
+type scripted interface {
+	event.Event
+	content() body
+}
+
+func (p *Plan) event(kind int, b body) event.Event {
+	b.original = true
+	if p.has("versions") {
+		return []event.Event{versionedPlaced{placed{b}}, versionedPaid{paid{b}}}[kind]
+	}
+	return []event.Event{placed{b}, paid{b}}[kind]
+}
+
+func (p *Plan) topics() []string {
+	if p.has("two-topics") {
+		return []string{"orders", "returns"}
+	}
+	return []string{"orders"}
+}
+
+func bodyOf(payload []byte) (b body) {
+	_ = json.Unmarshal(payload, &b) // the model reports an event without a name as lost
+	return b
+}
+
+// foreignType is the header for the type in plans with decoders. Only decode can read such messages.
+const foreignType = "kind"
+
+func decode(msg *message.Message) (*event.Envelope, error) {
+	switch bodyOf(msg.Payload).Script.Failure {
+	case decoderError:
+		return nil, errScripted
+	case decoderPanic:
+		panic(errScripted)
+	}
+	msg = msg.Copy()
+	if kind := msg.Metadata[foreignType]; kind != "" {
+		msg.Metadata[event.MetaType] = kind
+	}
+	return event.FromMessage(msg)
+}

@@ -1,0 +1,146 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/cmd/internal/model"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/middleware"
+)
+
+// These failures happen before the handler is called; see events.go.
+const (
+	invalid       = "invalid"
+	validatePanic = "validate-panic"
+	decoderError  = "decoder-error"
+	decoderPanic  = "decoder-panic"
+)
+
+// failure is a way in which an event fails. percent is the share of plans that have it.
+type failure struct {
+	name    string
+	percent int
+	result  model.Result
+	fail    func(ctx context.Context) error
+}
+
+var failures = []failure{
+	{"error", 60, model.Failed, func(context.Context) error { return errScripted }},
+	{"permanent", 70, model.Permanent, func(context.Context) error { return bus.Permanent(errScripted) }},
+	{"retry-soon", 30, model.Failed, func(context.Context) error { return bus.RetryAfter(errScripted, longestDelay/4) }},
+	{"retry-later", 40, model.Failed, func(context.Context) error { return bus.RetryAfter(errScripted, 2*longestDelay) }},
+	{"panic", 30, model.Failed, func(context.Context) error { panic(errScripted) }},
+	{"timeout", 20, model.Failed, hang},
+	{invalid, 20, model.Unreadable, nil},
+	{validatePanic, 20, model.Unreadable, nil},
+	{decoderError, 30, model.Unreadable, nil},
+	{decoderPanic, 30, model.Unreadable, nil},
+}
+
+// hang waits for the timeout. In real time there is none, because a slow machine would pass it.
+func hang(ctx context.Context) error {
+	if _, limited := ctx.Deadline(); limited {
+		<-ctx.Done()
+	}
+	return cmp.Or(ctx.Err(), context.DeadlineExceeded)
+}
+
+func drawScript(d dice) script {
+	s := script{Work: oneOf[time.Duration](d, 0, 0, 2, 20) * time.Millisecond}
+	possible := slices.DeleteFunc(slices.Clone(failures), func(f failure) bool {
+		return !d.plan.has(f.name) || !d.plan.has("decoders") && (f.name == decoderError || f.name == decoderPanic)
+	})
+	if d.chance(d.plan.failing) && len(possible) > 0 {
+		s.Failure, s.Times = oneOf(d, possible...).name, oneOf(d, 1, 2, 4, 999)
+	}
+	return s
+}
+
+func (s script) failure() failure {
+	if i := slices.IndexFunc(failures, func(f failure) bool { return f.name == s.Failure }); i >= 0 {
+		return failures[i]
+	}
+	return failure{}
+}
+
+// style is how a handler is registered, and how it reports a failure.
+type style string
+
+const (
+	single style = "Handle"
+	each   style = "Each"
+	whole  style = "HandleBatch" // returns the first failure for the whole batch
+	naming style = "BatchError"  // names the events that have failed
+)
+
+func handler[E scripted](p *process, s style) bus.SubscribeOption {
+	one := func(ctx context.Context, e E) error { return p.handle(ctx, e.content(), s) }
+	if s == single {
+		return bus.On(one)
+	}
+	if s == each {
+		return bus.OnBatch(bus.Each(one))
+	}
+	return bus.OnBatch(func(ctx context.Context, events []E) error {
+		if s == whole && p.world.plan.has("changed-slices") {
+			slices.SortFunc(events, func(a, b E) int { return cmp.Compare(b.PartitionKey(), a.PartitionKey()) })
+			defer func() { _ = slices.DeleteFunc(events, func(e E) bool { return e.content().Script.Work > 0 }) }()
+		}
+		failed := bus.BatchError{}
+		for i, e := range events {
+			err := one(ctx, e)
+			if err != nil && (s == whole || !errors.Is(err, errScripted)) {
+				return err
+			}
+			failed[i] = err
+		}
+		return failed
+	})
+}
+
+// handle writes the effect before it fails, so that a missing rollback shows.
+func (p *process) handle(ctx context.Context, b body, s style) error {
+	w := p.world
+	call := model.Call{Begin: w.now(), Group: p.service.Name, Process: p.name, Topic: b.Topic, ID: b.ID, Batch: s != single, Result: model.Fine}
+	if s == single || s == each {
+		call.Attempt = middleware.Attempt(ctx)
+	}
+	defer func() {
+		if call.End = w.now(); call.Result == model.Fine && ctx.Err() != nil {
+			call.Result = model.Interrupted
+		}
+		w.note(func(h *model.History) { h.Calls = append(h.Calls, call) })
+	}()
+	await.Work(b.Script.Work)
+	if err := w.apply(ctx, call.Group, b); err != nil {
+		call.Result = model.Interrupted
+		return err
+	}
+	if f := b.Script.failure(); f.fail != nil && w.failed(call.Group, b.ID) < b.Script.Times {
+		call.Result = f.result
+		return f.fail(ctx)
+	}
+	return nil
+}
+
+// apply writes an effect. Values are in the text, because placeholders differ between databases.
+func (w *world) apply(ctx context.Context, group string, b body) error {
+	tx := inbox.Tx(ctx)
+	_, err := tx.ExecContext(ctx, fmt.Sprintf(`INSERT INTO effects (written, grp, id) VALUES (%d, '%s', '%s')`, w.now(), group, b.ID))
+	if err != nil || !w.serializable {
+		return err
+	}
+	var n int
+	if err := tx.QueryRowContext(ctx, `SELECT coalesce(max(n), 0) FROM counters WHERE grp = $1`, group).Scan(&n); err != nil {
+		return err
+	}
+	_, err = tx.ExecContext(ctx, `INSERT INTO counters VALUES ($1, $2)`, group, n+1)
+	return err
+}

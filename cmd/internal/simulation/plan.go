@@ -1,0 +1,171 @@
+// Package simulation runs the real bus, outbox and inbox through random histories, and collects the
+// facts that package model judges. A seed gives a [Plan]: features, settings and steps. [Run] carries
+// it out, on SQLite in virtual time, and on servers with random pauses around statements.
+//
+// Each plan has a random subset of the features, so that a frequent fault does not hide a rare one
+// (A. Groce and others, "Swarm Testing", 2012). The seed does not decide how goroutines are
+// scheduled, so a race may need several runs.
+//
+// To add a behaviour, add a feature below, and then use it in one of three places: a step in
+// stepKinds (steps.go), a result of handlers in failures (handlers.go), or a setting in drawService.
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/seambus/seambus/cmd/internal/model"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+// features has the share of plans, in percent, that have each feature. Each kind of step and each
+// failure of handlers is a feature too.
+var features = []struct {
+	name    string
+	percent int
+}{
+	{"versions", 50},
+	{"two-topics", 30},
+	{"keyless", 25},
+	{"rollbacks", 40},
+	{"two-services", 50},
+	{"batches", 60},
+	{"changed-slices", 40},
+	{"decoders", 30},
+	{"concurrency", 40},
+	{"durable-attempts", 50},
+	{"long-delays", 50},
+	{"inbox-retention", 30},
+	{"outbox-retention", 25},
+	{"reused-ids", 50},
+	{"eager-operator", 50},
+	{"serializable", 15},
+}
+
+// retention is the shortest retention that the inbox accepts.
+const retention = time.Second
+
+// Plan is all that a seed decides.
+type Plan struct {
+	features []string
+	broker   memory.Mode
+	keys     int
+	failing  int // percent of the events
+	pauses   uint64
+	services []service
+	newcomer service // begins with a backfill
+	steps    []step
+}
+
+// service is a group with its processes.
+type service struct {
+	model.Group
+
+	Members   int
+	Handlers  [2]style // of the two event types
+	BatchSize int
+	BatchWait time.Duration
+}
+
+// Plans generates plans that do not have the named features.
+func Plans(without ...string) *rapid.Generator[*Plan] {
+	return rapid.Custom(func(t *rapid.T) *Plan {
+		p := new(Plan)
+		d := dice{t, p}
+		offer := func(name string, percent int) {
+			if d.chance(percent) && !slices.Contains(without, name) {
+				p.features = append(p.features, name)
+			}
+		}
+		for _, f := range features {
+			offer(f.name, f.percent)
+		}
+		for _, f := range failures {
+			offer(f.name, f.percent)
+		}
+		for _, k := range stepKinds {
+			offer(k.name, k.percent)
+		}
+		p.broker, p.keys, p.failing = oneOf(d, 0, 0, memory.Kafka, memory.SQS), oneOf(d, 1, 2, 4, 6), oneOf(d, 10, 25, 50)
+		p.pauses = rapid.Uint64().Draw(t, "pauses")
+		p.services, p.newcomer = []service{drawService(d, "billing")}, drawService(d, "search")
+		if p.has("two-services") {
+			p.services = append(p.services, drawService(d, "mail"))
+		}
+		// rapid prefers short lists, so a plan consists of many.
+		some := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) step { return drawStep(dice{t, p}) }), 0, 6)
+		for range 16 {
+			p.steps = append(p.steps, some.Draw(t, "steps")...)
+		}
+		return p
+	})
+}
+
+func drawService(d dice, name string) service {
+	s := service{
+		Group:   model.Group{Name: name, Holds: d.chance(50), Attempts: oneOf(d, 2, 3, 4), DurableAttempts: d.with("durable-attempts", 70)},
+		Members: oneOf(d, 1, 2, 2, 3), BatchSize: oneOf(d, 2, 4, 10), BatchWait: oneOf(d, 5*time.Millisecond, 50*time.Millisecond),
+	}
+	for i := range s.Handlers {
+		s.Handlers[i] = single
+		if d.with("batches", 65) {
+			s.Handlers[i] = oneOf(d, each, whole, naming)
+		}
+	}
+	if d.with("concurrency", 80) {
+		s.Concurrency = oneOf(d, 1, 2)
+	}
+	for _, keeps := range []*time.Duration{&s.KeepsIDs, &s.KeepsDead, &s.KeepsDiscarded} {
+		if d.with("inbox-retention", 40) {
+			*keeps = retention
+		}
+	}
+	return s
+}
+
+func (p *Plan) has(feature string) bool { return slices.Contains(p.features, feature) }
+
+// GoString returns the plan for readers. rapid prints values with this method.
+func (p *Plan) GoString() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "features: %s\nbroker: %s\n", strings.Join(p.features, ","), [...]string{"memory", "like SQS", "like Kafka"}[p.broker])
+	for _, s := range p.services {
+		fmt.Fprintf(&b, "service: %+v\n", s)
+	}
+	if p.has("backfill") {
+		fmt.Fprintf(&b, "service after a backfill: %+v\n", p.newcomer)
+	}
+	for _, s := range p.steps {
+		fmt.Fprintf(&b, "step: %T%+v\n", s, s)
+	}
+	return strings.ReplaceAll(b.String(), "simulation.", "")
+}
+
+// dice draws the values of a plan.
+type dice struct {
+	t    *rapid.T
+	plan *Plan
+}
+
+// below returns each number below n about equally often. The integers of rapid are mostly small.
+func (d dice) below(n int) int {
+	const bits = 8
+	v := 0
+	for range bits {
+		if v *= 2; rapid.Bool().Draw(d.t, "bit") {
+			v++
+		}
+	}
+	return v * n >> bits
+}
+
+// chance shrinks to false.
+func (d dice) chance(percent int) bool { return d.below(100) >= 100-percent }
+
+func (d dice) with(feature string, percent int) bool { return d.chance(percent) && d.plan.has(feature) }
+
+func oneOf[T any](d dice, values ...T) T { return values[d.below(len(values))] }

@@ -1,0 +1,169 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/cmd/internal/model"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/middleware"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+var errDead = errors.New("the process is dead")
+
+// process is one run of a member of a service, with a bus, an inbox and a relay. After a crash its
+// goroutines still have to end, but neither the broker nor the database accepts their calls.
+type process struct {
+	world   *world
+	service service
+	name    string
+	bus     *bus.Bus
+	inbox   *inbox.Inbox
+	outbox  *outbox.Outbox
+
+	cancel      context.CancelFunc
+	subscribers sync.Map     // keys are *memory.Subscriber
+	crashAt     atomic.Value // a crash.Point
+	dead        atomic.Bool
+	stopped     atomic.Bool
+}
+
+// processKey lets the database find the process that a statement belongs to.
+type processKey struct{}
+
+func (w *world) startProcess(s service) *process {
+	w.started++
+	p := &process{world: w, service: s, name: fmt.Sprint(s.Name, "#", w.started)}
+	var err error
+	p.inbox, err = inbox.New(w.db, s.inboxOptions()...)
+	w.must(err)
+	p.outbox, err = outbox.New(w.db, client{p}, w.outboxOptions()...)
+	w.must(err)
+	p.bus, err = bus.New(client{p}, bus.WithInbox(p.inbox), bus.WithOutbox(p.outbox), bus.WithDrainTimeout(0))
+	w.must(err)
+	for _, topic := range w.plan.topics() {
+		bus.Subscribe(p.bus, w.topics[topic], s.Name, p.subscription()...)
+	}
+	ctx, cancel := context.WithCancel(crash.With(context.WithValue(w.ctx, processKey{}, p), p.reach))
+	p.cancel = cancel
+	w.running.Go(func() {
+		defer cancel()
+		if err := p.bus.Run(ctx); !p.dead.Load() && !p.stopped.Load() {
+			w.ok(p.name, errors.Join(errors.New("the bus has ended by itself"), err))
+		}
+	})
+	return p
+}
+
+func (s *service) inboxOptions() []inbox.Option {
+	opts := []inbox.Option{inbox.WithDeadLetterRetention(s.KeepsDead), inbox.WithDiscardedRetention(s.KeepsDiscarded)}
+	if s.KeepsIDs > 0 {
+		opts = append(opts, inbox.WithRetention(s.KeepsIDs))
+	}
+	if s.KeepsIDs+s.KeepsDead+s.KeepsDiscarded > 0 {
+		opts = append(opts, inbox.WithSweepInterval(retention))
+	}
+	return opts
+}
+
+func (w *world) outboxOptions() []outbox.Option {
+	opts := []outbox.Option{outbox.WithLeaseTTL(3 * time.Second)}
+	if w.plan.has("outbox-retention") {
+		opts = append(opts, outbox.WithRetention(retention))
+	}
+	return opts
+}
+
+func (p *process) subscription() []bus.SubscribeOption {
+	s, plan := p.service, p.world.plan
+	opts := []bus.SubscribeOption{
+		bus.WithRetry(middleware.RetryPolicy{MaxAttempts: s.Attempts, InitialDelay: longestDelay / 8, MaxDelay: longestDelay / 2, Jitter: func() float64 { return 0.9 }}),
+		bus.WithBatchSize(s.BatchSize), bus.WithBatchWait(s.BatchWait),
+	}
+	add := func(applies bool, more ...bus.SubscribeOption) {
+		if applies {
+			opts = append(opts, more...)
+		}
+	}
+	add(plan.has("versions"), handler[versionedPlaced](p, s.Handlers[0]), handler[versionedPaid](p, s.Handlers[1]))
+	add(!plan.has("versions"), handler[placed](p, s.Handlers[0]), handler[paid](p, s.Handlers[1]))
+	add(plan.has("decoders"), bus.WithDecoder(decode))
+	add(s.Holds, bus.WithOnDead(bus.HoldKey))
+	add(s.DurableAttempts, bus.WithDurableAttempts())
+	add(s.Concurrency > 0, bus.WithConcurrency(s.Concurrency))
+	add(p.world.virtual, bus.WithTimeout(300*time.Millisecond)) // longer than the work of a full batch
+	add(!p.world.virtual, bus.WithTimeout(0))
+	return opts
+}
+
+// kill lets a process crash when it next reaches a point, or at once.
+type kill struct {
+	Member int
+	At     crash.Point
+}
+
+func (s kill) run(w *world) {
+	if p := w.process(s.Member); s.At == "" {
+		p.die()
+	} else {
+		p.crashAt.Store(s.At)
+	}
+}
+
+func (p *process) reach(_ context.Context, at crash.Point) error {
+	if p.crashAt.Load() == at {
+		p.die()
+	}
+	if p.dead.Load() {
+		return errDead
+	}
+	return nil
+}
+
+func (p *process) die() {
+	if p.dead.Swap(true) {
+		return
+	}
+	p.world.disturb("%s crashes", p.name)
+	for s := range p.subscribers.Range {
+		s.(*memory.Subscriber).Crash()
+	}
+	p.cancel()
+}
+
+// shutDown stops a process. AtOnce gives its handlers no time.
+type shutDown struct {
+	Member int
+	AtOnce bool
+}
+
+func (s shutDown) run(w *world) {
+	p := w.process(s.Member)
+	if s.AtOnce || w.plan.broker == memory.Kafka {
+		w.disturb("%s leaves and interrupts handlers", p.name)
+	}
+	p.stop(s.AtOnce)
+}
+
+func (p *process) stop(atOnce bool) {
+	w := p.world
+	ctx, cancel := context.WithTimeout(w.ctx, 3*time.Minute)
+	defer cancel()
+	if p.stopped.Store(true); atOnce {
+		cancel()
+	}
+	fact := model.Shutdown{Begin: w.now(), Process: p.name}
+	err := p.bus.Shutdown(ctx)
+	if fact.End = w.now(); !p.dead.Load() && !atOnce {
+		w.ok("shutdown of "+p.name, err)
+		w.note(func(h *model.History) { h.Shutdowns = append(h.Shutdowns, fact) })
+	}
+}

@@ -1,0 +1,135 @@
+package simulation_test
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/seambus/seambus/cmd/internal/model"
+	"github.com/seambus/seambus/cmd/internal/simulation"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+)
+
+var (
+	duration = flag.Duration("duration", 0, "run new seeds for this long; with -seed, repeat that seed until it fails")
+	seed     = flag.Int("seed", 0, "run only this seed")
+	shrink   = flag.Bool("shrink", false, "with -seed: search for a smaller plan that breaks the same rule")
+	without  = flag.String("without", "", "features that no plan has, separated by commas")
+	patience = flag.Duration("patience", 2*time.Minute, "how long unfinished work may stand still")
+)
+
+// database says how many fixed seeds run on a database, and how many at once. Histories on servers
+// wait most of the time.
+type database struct {
+	name                  string
+	open                  func(testing.TB) dialecttest.Database
+	first, seeds, workers int
+}
+
+func TestRandomHistoriesKeepThePromises(t *testing.T) {
+	t.Parallel()
+	var wg sync.WaitGroup
+	for _, d := range []database{
+		{"sqlite", dialecttest.SQLite, 1, 24, 1},
+		{"postgres", dialecttest.Postgres, 1001, 12, 3},
+		{"mysql", dialecttest.MySQL, 2001, 12, 3},
+	} {
+		// t.Parallel would run only as many as there are processors.
+		wg.Go(func() { t.Run(d.name, d.test) })
+	}
+	wg.Wait()
+}
+
+func (d database) test(t *testing.T) {
+	d.open(t) // skips the test if there is no server
+	if *shrink {
+		d.shrink(t)
+		return
+	}
+	var wg sync.WaitGroup
+	var started atomic.Int64
+	end := time.Now().Add(*duration)
+	for range d.workers {
+		wg.Go(func() {
+			for {
+				n, more := d.seed(int(started.Add(1))-1, time.Now().Before(end), t.Failed())
+				if !more {
+					return
+				}
+				t.Run(strconv.Itoa(n), func(t *testing.T) { d.try(t, n) })
+			}
+		})
+	}
+	wg.Wait()
+	t.Logf("%d histories on %s", int(started.Load())-d.workers, d.name)
+}
+
+// seed returns the seed of history i, and whether to run it. New seeds go on after a failure.
+func (d database) seed(i int, timeLeft, failed bool) (int, bool) {
+	switch {
+	case *seed != 0:
+		return *seed, i == 0 || timeLeft && !failed
+	case *duration > 0:
+		return 1 + rand.IntN(1e9), timeLeft
+	case testing.Short():
+		return d.first + i, i < d.seeds/4
+	}
+	return d.first + i, i < d.seeds
+}
+
+func plans() *rapid.Generator[*simulation.Plan] {
+	return simulation.Plans(strings.Split(*without, ",")...)
+}
+
+func (d database) try(t *testing.T, n int) {
+	t.Helper()
+	plan := plans().Example(n)
+	h := simulation.Run(t, d.open(t), plan, *patience)
+	if found := model.Check(h); len(found) > 0 {
+		t.Errorf("%s\n%#v\nrepeat: make simulate DATABASE=%s SEED=%d WITHOUT=%s (SHRINK=true searches for a smaller plan)",
+			report(h, found), plan, d.name, n, *without)
+	}
+}
+
+// report explains the first violation of each rule.
+func report(h *model.History, found []model.Violation) string {
+	var b strings.Builder
+	seen := map[string]bool{}
+	for _, v := range found {
+		if !seen[v.Rule] {
+			seen[v.Rule] = true
+			fmt.Fprintf(&b, "\n%v\n%s", v, model.Explain(h, v))
+		}
+	}
+	return b.String()
+}
+
+// shrink works if the seed fails each time. rapid takes its settings only from flags.
+func (d database) shrink(t *testing.T) {
+	t.Helper()
+	for name, value := range map[string]any{"seed": *seed, "checks": 1, "nofailfile": true, "shrinktime": max(*duration, time.Second)} {
+		if err := flag.Set("rapid."+name, fmt.Sprint(value)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	rule := ""
+	rapid.Check(t, func(rt *rapid.T) {
+		plan, h := plans().Draw(rt, "plan"), new(model.History)
+		t.Run("try", func(t *testing.T) { h = simulation.Run(t, d.open(t), plan, *patience) })
+		found := slices.DeleteFunc(model.Check(h), func(v model.Violation) bool { return rule != "" && v.Rule != rule })
+		if len(found) > 0 {
+			rule = found[0].Rule
+			rt.Log(report(h, found))
+			rt.Fatal(rule)
+		}
+	})
+}

@@ -1,0 +1,201 @@
+package simulation
+
+import (
+	"context"
+	"database/sql"
+	"reflect"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seambus/seambus/cmd/internal/model"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+// Run carries out a plan on an empty database, stops the faults, waits until the work has ended, and
+// returns what has happened. It stops waiting if nothing has changed for the time of patience.
+func Run(t *testing.T, d dialecttest.Database, plan *Plan, patience time.Duration) (h *model.History) {
+	t.Helper()
+	run := func(t *testing.T) {
+		t.Helper()
+		w := newWorld(t, d, plan)
+		defer w.close()
+		h = w.run(patience)
+	}
+	if d.Name == dialect.SQLite {
+		synctest.Test(t, run)
+	} else {
+		run(t)
+	}
+	return h
+}
+
+// world is a database, a broker and the processes that use them.
+type world struct {
+	journal
+
+	tb                    testing.TB
+	plan                  *Plan
+	ctx, quiet            context.Context
+	virtual, serializable bool
+	db                    *sql.DB
+	broker                *broker
+	topics                map[string]*event.Topic
+	inbox                 *inbox.Inbox // belongs to no process, like that of the command seambus
+	operator              *outbox.Operator
+
+	members            atomic.Pointer[[]*process]
+	calm               atomic.Bool // statements have no pauses
+	running, operators sync.WaitGroup
+
+	// Only the goroutine of the steps uses these.
+	written, started int
+	unreadable       []string
+}
+
+func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
+	tb.Helper()
+	w := &world{tb: tb, plan: plan, ctx: tb.Context(), virtual: d.Name == dialect.SQLite, topics: map[string]*event.Topic{}}
+	w.quiet = context.WithValue(w.ctx, quietKey{}, true)
+	w.members.Store(new([]*process))
+	w.calm.Store(true)
+	w.openDatabase(d)
+	w.start, w.broker = time.Now(), newBroker(w)
+	if w.history.Slack = 2 * time.Minute; w.virtual {
+		w.history.Slack = 200 * time.Millisecond
+	}
+	var err error
+	w.inbox, err = inbox.New(w.db)
+	w.must(err)
+	w.operator, err = outbox.NewOperator(w.db, w.outboxOptions()...)
+	w.must(err)
+	for _, name := range plan.topics() {
+		w.topics[name] = event.NewTopic(name, plan.event(0, body{}), plan.event(1, body{}))
+		if plan.has("backfill") && plan.broker != memory.SQS { // a log has past events for a new group; a queue has none
+			w.must(w.broker.addGroup(w.ctx, name, plan.newcomer.Name))
+		}
+	}
+	return w
+}
+
+func (w *world) run(patience time.Duration) *model.History {
+	for _, s := range w.plan.services {
+		w.startService(s)
+	}
+	w.calm.Store(false)
+	last := make(chan struct{})
+	if w.plan.has("eager-operator") {
+		w.operators.Go(func() { w.decideEagerly(last) })
+	}
+	for _, s := range w.plan.steps {
+		s.run(w)
+		w.restart()
+	}
+	await.Work(time.Second) // the last events meet faults too
+	close(last)
+	w.stopFaults()
+	end := w.settle(patience)
+	for _, p := range *w.members.Load() {
+		p.stop(false)
+	}
+	h := w.facts()
+	h.End = end
+	for _, g := range h.Groups {
+		for _, id := range w.unreadable {
+			h.Calls = append(slices.Clip(h.Calls), model.Call{Group: g.Name, ID: id, Result: model.Unreadable})
+		}
+	}
+	return h
+}
+
+func (w *world) startService(s service) {
+	w.note(func(h *model.History) { h.Groups = append(h.Groups, s.Group) })
+	for _, topic := range w.plan.topics() {
+		w.must(w.broker.addGroup(w.ctx, topic, s.Name))
+	}
+	for range s.Members {
+		w.members.Store(new(append(slices.Clone(*w.members.Load()), w.startProcess(s))))
+	}
+}
+
+// process returns the current process of a member.
+func (w *world) process(member int) *process {
+	members := *w.members.Load()
+	return members[member%len(members)]
+}
+
+// restart replaces the processes that have ended.
+func (w *world) restart() {
+	members := slices.Clone(*w.members.Load())
+	for i, p := range members {
+		if p.dead.Load() || p.stopped.Load() {
+			members[i] = w.startProcess(p.service)
+		}
+	}
+	w.members.Store(&members)
+}
+
+func (w *world) stopFaults() {
+	w.calm.Store(true)
+	for i, p := range *w.members.Load() {
+		p.crashAt.Store(crash.Point(""))
+		if w.plan.has("pause") {
+			pause{Member: i, Resume: true}.run(w)
+			pause{Member: i, Resume: true, Everywhere: true}.run(w)
+		}
+	}
+	w.restart()
+	w.operators.Wait()
+}
+
+// settle returns the state in which the work has ended. Reading it takes several statements, so it
+// counts only if the next reading is the same. Only the pauses between readings use up patience, so
+// a slow machine gets more time.
+func (w *world) settle(patience time.Duration) (state model.State) {
+	var err error
+	for unchanged, total := time.Duration(0), time.Duration(0); unchanged < patience && total < 10*patience; {
+		w.restart() // a process may have passed its crash point just before the faults stopped
+		h := w.facts()
+		h.End, err = w.observe()
+		switch {
+		case err != nil:
+		case !reflect.DeepEqual(h.End, state):
+			state, unchanged = h.End, 0
+		case model.Finished(h):
+			return state
+		}
+		interval := 300*time.Millisecond + total/8
+		await.Work(interval)
+		unchanged, total = unchanged+interval, total+interval
+	}
+	w.must(err)
+	return state
+}
+
+func (w *world) close() {
+	for _, p := range *w.members.Load() {
+		p.cancel()
+	}
+	w.running.Wait()
+	w.must(w.broker.Close())
+	_ = w.db.Close() // reports connections that a crash has broken
+	if w.virtual {
+		await.Virtual(time.Minute) // handlers of dead processes must end inside the bubble
+	}
+}
+
+func (w *world) must(err error) {
+	if w.tb.Helper(); err != nil {
+		w.tb.Fatal(err)
+	}
+}
