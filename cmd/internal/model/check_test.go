@@ -1,0 +1,181 @@
+package model
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// good returns a history without violations: the group g has applied the events a and b of one key.
+func good() *History {
+	h := &History{Groups: []Group{{Name: "g", Attempts: 2}}, Slack: 10}
+	h.write(10, Event{Name: "a", ID: "a"})
+	h.write(20, Event{Name: "b", ID: "b"})
+	h.applies("a", "b")
+	return h
+}
+
+func (h *History) write(at Time, events ...Event) *Write {
+	h.Writes = append(h.Writes, Write{Begin: at, End: at + 1, Topic: "t", Key: "k", Events: events})
+	return &h.Writes[len(h.Writes)-1]
+}
+
+// applies replaces all effects and records.
+func (h *History) applies(ids ...string) {
+	h.End = State{}
+	for i, id := range ids {
+		h.End.Effects = append(h.End.Effects, Effect{At: Time(100 + i), Group: "g", ID: id})
+		h.record(id, Handled)
+	}
+}
+
+func (h *History) record(id string, s Status) *Record {
+	h.End.Records = append(h.End.Records, Record{Group: "g", ID: id, Status: s})
+	return &h.End.Records[len(h.End.Records)-1]
+}
+
+// change is a step from one history to another.
+type change func(*History)
+
+func all(changes ...change) change {
+	return func(h *History) {
+		for _, c := range changes {
+			c(h)
+		}
+	}
+}
+
+func applies(ids ...string) change  { return func(h *History) { h.applies(ids...) } }
+func is(id string, s Status) change { return func(h *History) { h.record(id, s) } }
+func holds(h *History)              { h.Groups[0].Holds = true }
+func forgetsIDs(h *History)         { h.Groups[0].KeepsIDs, h.End.Records = 1, nil }
+
+func versions(a, b uint64) change {
+	return func(h *History) { h.Writes[0].Events[0].Version, h.Writes[1].Events[0].Version = a, b }
+}
+
+func order(a Action, applied ...string) change {
+	return func(h *History) {
+		h.Orders = append(h.Orders, Order{Begin: 50, End: 51, Group: "g", ID: "a", Action: a, Applied: applied})
+	}
+}
+
+func call(id string, attempt int, r Result) change {
+	return func(h *History) {
+		h.Calls = append(h.Calls, Call{Begin: 30, End: 60, Group: "g", ID: id, Attempt: attempt, Result: r})
+	}
+}
+
+func schedule(name string) change {
+	return func(h *History) { h.write(30, Event{Name: name, ID: "timer", Due: 90, Version: 1}) }
+}
+
+func waiting(names ...string) change { return func(h *History) { h.End.Scheduled = names } }
+func send(at Time) change            { return func(h *History) { h.Sends = []Send{{at, "x"}} } }
+
+func cancel(topic string, found int) change {
+	return func(h *History) {
+		w := h.write(40)
+		w.Topic, w.CancelKey, w.Cancelled = topic, true, found
+	}
+}
+
+var (
+	deadA      = all(applies("b"), is("a", Dead))
+	discardedA = all(applies("b"), is("a", Discarded))
+)
+
+// Each fault breaks its rule. With the excuse, the history has no violation again.
+var cases = []struct {
+	promise       Promise
+	rule          string
+	fault, excuse change
+}{
+	{OneState, "lost", applies("b"), is("a", Dead)},
+	{OneState, "lost", applies("b"), func(h *History) { h.Groups[0].From = 15 }},
+	{OneState, "applied twice", applies("a", "b", "a"), forgetsIDs},
+	{OneState, "applied and also given up", is("a", Dead), deadA},
+	{OneState, "effect without a committed event", applies("a", "b", "c"), func(h *History) { h.write(30, Event{ID: "c"}) }},
+	{OneState, "recorded as handled without an effect", all(applies("a"), is("b", Handled)), nil},
+	{OneState, "dropped without a reason", all(versions(2, 2), applies("a"), is("b", Dropped)), versions(2, 1)},
+	{OneState, "dropped without a reason", all(versions(1, 2), schedule("x"), send(90), is("timer", Dropped)), applies("a", "b", "timer")},
+	{OneState, "dead letter without its type", all(deadA, func(h *History) { h.Writes[0].Events[0].Type = "paid" }), call("a", 0, Unreadable)},
+	{OneState, "effect overwritten", func(h *History) { h.End.Counters = map[string]int{"g": 1} }, func(h *History) { h.End.Counters["g"]++ }},
+	{OneState, "applied again after its snapshot", all(versions(3, 3), func(h *History) { h.Writes[0].Events[0].SnapshotFor = "g" }), versions(3, 4)},
+	{OneState, "scheduled event lost", schedule("x"), cancel("t", 1)},
+	{OneState, "scheduled event lost", schedule("x"), func(h *History) { h.End.Refused = []string{"x"} }},
+	{OneState, "scheduled event replaced", all(schedule("x"), schedule("y"), waiting("y")), waiting("x")},
+	{OneState, "sent before its time", all(schedule("x"), send(80), applies("a", "b", "timer")), send(90)},
+	{OneState, "cancel missed an event", all(schedule("x"), cancel("t", 0), waiting("x")), func(h *History) { h.Writes[3].End = 95 }},
+	{OneState, "cancel reported a wrong number", all(schedule("x"), cancel("other", 1)), nil},
+
+	{InOrder, "applied out of order", applies("b", "a"), order(Redrive)},
+	{InOrder, "applied out of order", applies("b", "a"), func(h *History) { h.Writes[0].Key, h.Writes[1].Key = "", "" }},
+	{InOrder, "applied out of order", all(applies("b", "a"), order(Redrive, "b")), order(RedriveOutOfOrder, "b")},
+	{InOrder, "applied out of order", all(holds, applies("b", "a"), order(RedriveOutOfOrder)), nil},
+	{InOrder, "older version applied after a newer one", versions(2, 1), versions(2, 2)},
+	{InOrder, "held key went on", all(holds, deadA), all(discardedA, order(Discard))},
+
+	{WorkEnds, "events stay in transit", func(h *History) { h.End.Unacked = 1 }, nil},
+	{WorkEnds, "waits without a dead letter", all(holds, applies(), is("b", Waiting)), is("a", Dead)},
+	{WorkEnds, "key held without a dead letter", all(holds, applies("a"), func(h *History) { h.End.HeldKeys = map[string]int{"g": 1} }), is("b", Dead)},
+	{WorkEnds, "retention of the outbox not carried out", func(h *History) { h.End.Unswept = 1 }, nil},
+	{WorkEnds, "retention of the inbox not carried out", func(h *History) { h.Groups[0].KeepsIDs = 1 }, forgetsIDs},
+	{WorkEnds, "shutdown waited without a handler", func(h *History) { h.Shutdowns = []Shutdown{{Begin: 35, End: 65}} }, call("a", 1, Fine)},
+
+	{NoHarm, "call failed without a reason", func(h *History) { h.Errors = []string{"deadlock"} }, nil},
+	{NoHarm, "given up with attempts left", all(deadA, call("a", 1, Failed)), call("a", 2, Failed)},
+	{NoHarm, "attempt counted without a failure", call("a", 2, Fine), func(h *History) {
+		h.Groups[0].DurableAttempts, h.Disturbances = true, []Disturbance{{What: "crash"}}
+	}},
+	{NoHarm, "permanent failure repeated", all(deadA, call("a", 1, Permanent), call("a", 1, Permanent)), order(Redrive)},
+	{NoHarm, "dead letter expired without a retention", all(discardedA, is("a", Expired)), func(h *History) { h.Groups[0].KeepsDead = 1 }},
+	{NoHarm, "id deleted without a retention", func(h *History) { h.End.Records = nil }, forgetsIDs},
+	{NoHarm, "discarded letter deleted without a retention", all(applies("b"), order(Discard)), func(h *History) { h.Groups[0].KeepsDiscarded = 1 }},
+	{
+		NoHarm, "concurrency exceeded", all(call("a", 1, Fine), call("b", 1, Fine), func(h *History) { h.Groups[0].Concurrency = 1 }),
+		func(h *History) { h.Calls[0].Process = "other" },
+	},
+
+	{DecisionsStand, "discarded event came back", order(Discard), discardedA},
+	{DecisionsStand, "discarded event came back", all(deadA, order(Discard)), nil},
+	{DecisionsStand, "erased content is stored", all(discardedA, order(Erase), func(h *History) { h.record("a", Noted).Content = true }), discardedA},
+}
+
+func TestEachViolationIsNoticed(t *testing.T) {
+	t.Parallel()
+	if found := Check(good()); found != nil {
+		t.Fatalf("the good history has violations: %v", found)
+	}
+	for _, c := range cases {
+		t.Run(c.rule, func(t *testing.T) {
+			t.Parallel()
+			h := good()
+			c.fault(h)
+			if found := Check(h); !slices.ContainsFunc(found, func(v Violation) bool { return v.Promise == c.promise && v.Rule == c.rule }) {
+				t.Errorf("found only %v", found)
+			}
+			if want := c.promise != WorkEnds || h.Shutdowns != nil; Finished(h) != want {
+				t.Errorf("Finished is %t, want %t", !want, want)
+			}
+			if c.excuse == nil {
+				return
+			}
+			if c.excuse(h); Check(h) != nil {
+				t.Errorf("with the excuse: found %v", Check(h))
+			}
+		})
+	}
+}
+
+func TestExplainShowsOnlyTheKeyOfTheViolation(t *testing.T) {
+	t.Parallel()
+	h := good()
+	h.write(time.Second, Event{Name: "c", ID: "c"}).Key = "other"
+	h.applies("b", "a", "c")
+	text := Explain(h, Check(h)[0])
+	if !strings.Contains(text, "g APPLIES b\n   0.000s g APPLIES a\n") || strings.Contains(text, "APPLIES c") {
+		t.Errorf("explanation:\n%s", text)
+	}
+}
