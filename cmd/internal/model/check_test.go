@@ -104,7 +104,7 @@ var cases = []struct {
 	{OneState, "effect overwritten", func(h *History) { h.End.Counters = map[string]int{"g": 1} }, func(h *History) { h.End.Counters["g"]++ }},
 	{OneState, "applied again after its snapshot", all(versions(3, 3), func(h *History) { h.Writes[0].Events[0].SnapshotFor = "g" }), versions(3, 4)},
 	{OneState, "scheduled event lost", schedule("x"), cancel("t", 1)},
-	{OneState, "scheduled event lost", schedule("x"), func(h *History) { h.End.Refused = []string{"x"} }},
+	{OneState, "scheduled event lost", schedule("x"), func(h *History) { h.End.Refused = []string{"timer"} }},
 	{OneState, "scheduled event replaced", all(schedule("x"), schedule("y"), waiting("y")), waiting("x")},
 	{OneState, "sent before its time", all(schedule("x"), send(80), applies("a", "b", "timer")), send(90)},
 	{OneState, "cancel missed an event", all(schedule("x"), cancel("t", 0), waiting("x")), func(h *History) { h.Writes[3].End = 95 }},

@@ -138,8 +138,8 @@ type State struct {
 	// Effects has the committed effects of each key in their order.
 	Effects []Effect
 	Records []Record
-	// Scheduled has the names of events that still wait for their time. Refused has those that the
-	// outbox will not publish, and for which it keeps a record.
+	// Scheduled has the names of events that still wait for their time. Refused has the ids of
+	// scheduled events that the outbox has dropped with a record.
 	Scheduled, Refused []string
 	// Unsent counts events in the outbox that are due. Unacked counts messages on the broker.
 	// Unswept counts published events that the outbox's retention has yet to delete.

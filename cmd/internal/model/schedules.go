@@ -10,8 +10,7 @@ type timer struct {
 	Event
 
 	write *Write
-	// unsure is true if an event with the same id was due at the time of the write. The relay may
-	// have taken that event, or it was still scheduled and the write changed nothing.
+	// unsure is true if the event may be gone without a cancel, because another event has its id.
 	unsure bool
 }
 
@@ -20,6 +19,7 @@ type timer struct {
 // of the event, and from that follows what each cancel must have found.
 func (c *checker) schedules() {
 	var timers []timer
+	used := map[string]bool{}
 	for i := range c.Writes {
 		w := &c.Writes[i]
 		if w.CancelKey || w.CancelID != "" {
@@ -27,8 +27,10 @@ func (c *checker) schedules() {
 		}
 		for _, e := range w.Events {
 			if e.Due != 0 {
-				timers = c.schedule(timers, timer{Event: e, write: w})
+				duplicate := used[e.ID] && e.Due <= w.End // like an event that is not scheduled
+				timers = c.schedule(timers, timer{e, w, duplicate || slices.Contains(c.End.Refused, e.ID)})
 			}
+			used[e.ID] = used[e.ID] || c.sent[e.Name] != nil
 		}
 	}
 	for _, t := range timers {
@@ -48,7 +50,7 @@ func (c *checker) cancel(timers []timer, w *Write) (left []timer) {
 			most++
 		case c.gone(t):
 			least, most = least+1, most+1
-		case t.Due > w.End && !slices.Contains(c.End.Refused, t.Name):
+		case t.Due > w.End:
 			c.blameWrite(w, "cancel missed an event", t.Name)
 		}
 	}
@@ -66,8 +68,8 @@ func (c *checker) schedule(timers []timer, t timer) []timer {
 		sent := c.sent[first.Name]
 		switch {
 		case first.ID != t.ID, sent != nil && sent[0] < t.write.Begin:
-		case first.Due <= t.write.End, first.unsure, slices.Contains(c.End.Refused, first.Name):
-			t.unsure = true
+		case first.Due <= t.write.End, first.unsure:
+			t.unsure = true // first may still have been scheduled
 		case c.gone(t): // an event that is scheduled keeps its time and content
 			return timers
 		default:
@@ -79,7 +81,7 @@ func (c *checker) schedule(timers []timer, t timer) []timer {
 
 // gone reports whether there is no trace of the event.
 func (c *checker) gone(t timer) bool {
-	return c.sent[t.Name] == nil && !slices.Contains(c.End.Scheduled, t.Name) && !slices.Contains(c.End.Refused, t.Name)
+	return c.sent[t.Name] == nil && !slices.Contains(c.End.Scheduled, t.Name)
 }
 
 func (c *checker) blameWrite(w *Write, rule, detail string) {

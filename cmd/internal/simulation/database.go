@@ -142,6 +142,9 @@ func (c *conn) PrepareContext(ctx context.Context, text string) (driver.Stmt, er
 }
 
 func (c *conn) BeginTx(ctx context.Context, opts driver.TxOptions) (driver.Tx, error) {
+	if c.of.world.virtual { // on SQLite the inbox orders transactions by their times
+		await.Work(time.Microsecond)
+	}
 	inner, err := send(ctx, c.of, "BEGIN", func() (driver.Tx, error) { return c.fullConn.BeginTx(ctx, opts) })
 	if err != nil {
 		return nil, err

@@ -85,14 +85,7 @@ func handler[E scripted](p *process, s style) bus.SubscribeOption {
 	if s == single {
 		return bus.On(one)
 	}
-	if s == each {
-		return bus.OnBatch(bus.Each(one))
-	}
-	return bus.OnBatch(func(ctx context.Context, events []E) error {
-		if s == whole && p.world.plan.has("changed-slices") {
-			slices.SortFunc(events, func(a, b E) int { return cmp.Compare(b.PartitionKey(), a.PartitionKey()) })
-			defer func() { _ = slices.DeleteFunc(events, func(e E) bool { return e.content().Script.Work > 0 }) }()
-		}
+	batch := func(ctx context.Context, events []E) error {
 		failed := bus.BatchError{}
 		for i, e := range events {
 			err := one(ctx, e)
@@ -102,6 +95,28 @@ func handler[E scripted](p *process, s style) bus.SubscribeOption {
 			failed[i] = err
 		}
 		return failed
+	}
+	if s == each {
+		batch = bus.Each(one)
+	}
+	if !p.world.plan.has("changed-slices") {
+		return bus.OnBatch(batch)
+	}
+	// This handler finishes some harmless events itself, removes them, and sorts the rest.
+	return bus.OnBatch(func(ctx context.Context, events []E) (err error) {
+		events = slices.DeleteFunc(events, func(e E) bool {
+			b := e.content()
+			own := err == nil && b.Script.Failure == "" && b.Script.Work > 0
+			if own {
+				err = p.handle(ctx, b, whole)
+			}
+			return own
+		})
+		if err != nil {
+			return err
+		}
+		slices.SortFunc(events, func(a, b E) int { return cmp.Compare(b.PartitionKey(), a.PartitionKey()) })
+		return batch(ctx, events)
 	})
 }
 

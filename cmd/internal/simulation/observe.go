@@ -38,13 +38,17 @@ func (w *world) observeOutbox(s *model.State) error {
 			if w.plan.has("outbox-retention") && (!w.virtual || i < len(rows)-1) { // SQLite keeps its newest row
 				s.Unswept++
 			}
-		case "failed", "discarded":
-			s.Refused = append(s.Refused, bodyOf(rows[i].Payload).Name)
 		default:
 			s.Unsent++
 		}
 	}
-	return errors.Join(scheduledErr, err)
+	notes, auditErr := w.operator.Audit(w.quiet, 0, all)
+	for i := range notes {
+		if notes[i].Action == "drop" {
+			s.Refused = append(s.Refused, notes[i].ID)
+		}
+	}
+	return errors.Join(scheduledErr, err, auditErr)
 }
 
 func (w *world) observeGroups(s *model.State) error {
