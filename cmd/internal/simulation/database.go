@@ -81,7 +81,8 @@ func (c *connector) pause(text string) time.Duration {
 	return 0
 }
 
-// send runs one statement.
+// send runs one statement. It must not pause in virtual time: database/sql holds a mutex, and a
+// goroutine that waits for a mutex stops the clock.
 func send[T any](ctx context.Context, c *connector, text string, run func() (T, error)) (v T, err error) {
 	w := c.world
 	if !w.virtual && !w.calm.Load() && ctx.Value(quietKey{}) == nil {
@@ -142,9 +143,6 @@ func (c *conn) PrepareContext(ctx context.Context, text string) (driver.Stmt, er
 }
 
 func (c *conn) BeginTx(ctx context.Context, opts driver.TxOptions) (driver.Tx, error) {
-	if c.of.world.virtual { // on SQLite the inbox orders transactions by their times
-		await.Work(time.Microsecond)
-	}
 	inner, err := send(ctx, c.of, "BEGIN", func() (driver.Tx, error) { return c.fullConn.BeginTx(ctx, opts) })
 	if err != nil {
 		return nil, err

@@ -8,9 +8,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/cmd/internal/model"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
@@ -101,7 +104,17 @@ func (p *process) subscription() []bus.SubscribeOption {
 	add(s.Concurrency > 0, bus.WithConcurrency(s.Concurrency))
 	add(p.world.virtual, bus.WithTimeout(300*time.Millisecond)) // longer than the work of a full batch
 	add(!p.world.virtual, bus.WithTimeout(0))
+	add(p.world.virtual, bus.WithMiddleware(takeTime))
 	return opts
+}
+
+// takeTime lets virtual time pass between two events, as real time does. On SQLite the inbox compares
+// times to learn whether a dead letter was overtaken.
+func takeTime(next message.HandlerFunc) message.HandlerFunc {
+	return func(msg *message.Message) ([]*message.Message, error) {
+		await.Work(time.Microsecond)
+		return next(msg)
+	}
 }
 
 // kill lets a process crash when it next reaches a point, or at once.

@@ -149,7 +149,8 @@ func (x write) commit(w *world, box *outbox.Outbox, b body) model.Write {
 		fact.Cancelled, fact.End = int(n), w.now()
 		return err
 	})
-	if errors.Is(err, errScripted) || w.conflict(err) || !w.ok(x.String(), err) {
+	refused := x.id != "" && errors.Is(err, outbox.ErrIDUsed)
+	if refused || errors.Is(err, errScripted) || w.conflict(err) || !w.ok(x.String(), err) {
 		return model.Write{}
 	}
 	return fact
