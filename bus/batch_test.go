@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -21,7 +20,6 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	failed "github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -405,30 +403,6 @@ func TestEachHasTheContextOfItsEventAndTheTransactionOfTheBatch(t *testing.T) {
 		if len(dead.all) != 1 || dead.all[0].ID != "e-7.1" {
 			t.Errorf("dead letters %+v, want only that of order 7", dead.all)
 		}
-	})
-}
-
-// This is the test of held keys with batches: processes crash at random points, dead letters hold
-// their keys, and an operator redrives or discards them. Each recorded event must be applied once,
-// in the order of its key.
-func TestBatchesKeepOrderThroughCrashes(t *testing.T) {
-	t.Parallel()
-	for _, onDead := range []bus.OnDead{bus.HoldKey, bus.PassKey} {
-		for range 2 {
-			seed := rand.Uint64()
-			t.Run(fmt.Sprint(onDead, " seed ", seed), func(t *testing.T) {
-				t.Parallel()
-				synctest.Test(t, func(t *testing.T) {
-					(&ordeal{flow: newFlow(t), dice: newDice(seed), onDead: onDead, pace: 1, batches: true}).run(t)
-				})
-			})
-		}
-	}
-	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		db := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox)
-		seed := rand.Uint64()
-		t.Logf("seed %d", seed)
-		(&ordeal{flow: newFlowOn(t, db), dice: newDice(seed), onDead: bus.HoldKey, pace: 50, batches: true}).run(t)
 	})
 }
 

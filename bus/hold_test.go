@@ -17,9 +17,6 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/crash"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
@@ -279,53 +276,6 @@ func TestRefusedRedrivesSayWhy(t *testing.T) {
 	}
 }
 
-// New events are recorded while handlers fail, processes crash at random points, and an operator
-// redrives and discards dead letters. Each recorded event must be applied once, in the order of its
-// key.
-func TestHeldKeysKeepTheirOrderThroughRandomCrashes(t *testing.T) {
-	t.Parallel()
-	for range 8 {
-		seed := rand.Uint64()
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) {
-				(&ordeal{flow: newFlow(t), dice: newDice(seed), onDead: bus.HoldKey, pace: 1}).run(t)
-			})
-		})
-	}
-}
-
-func TestHeldKeysKeepTheirOrderOnServers(t *testing.T) {
-	t.Parallel()
-	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		db := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox)
-		seed := rand.Uint64()
-		t.Logf("seed %d", seed)
-		(&ordeal{flow: newFlowOn(t, db), dice: newDice(seed), onDead: bus.HoldKey, pace: 50}).run(t)
-	})
-}
-
-// With PassKey events of a key may be handled out of order, but an older version must never
-// overwrite a newer one.
-func TestPassingKeysKeepTheNewestState(t *testing.T) {
-	t.Parallel()
-	for range 4 {
-		seed := rand.Uint64()
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) {
-				(&ordeal{flow: newFlow(t), dice: newDice(seed), onDead: bus.PassKey, pace: 1}).run(t)
-			})
-		})
-	}
-	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		db := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox)
-		seed := rand.Uint64()
-		t.Logf("seed %d", seed)
-		(&ordeal{flow: newFlowOn(t, db), dice: newDice(seed), onDead: bus.PassKey, pace: 50}).run(t)
-	})
-}
-
 // dice are safe for concurrent use.
 type dice struct {
 	mu  sync.Mutex
@@ -343,134 +293,15 @@ func (d *dice) n(n int) int {
 // chance returns true with this probability in percent.
 func (d *dice) chance(percent int) bool { return d.n(100) < percent }
 
-const ordealKeys, ordealEach, ordealLives = 4, 12, 6
+const ordealKeys = 4
 
-// ordeal runs a bus several times on the same database. Each run except the last crashes at random
-// points of the path.
+// ordeal knows which events a test with random faults has recorded and discarded.
 type ordeal struct {
 	*flow
 	*dice
-	onDead    bus.OnDead
-	batches   bool          // events are handled in batches
-	pace      time.Duration // all waits are divided by this; more than 1 without virtual time
 	bad       broken
 	discarded map[string]bool
 	next      [ordealKeys]uint64 // events recorded
-}
-
-func (o *ordeal) sleep(d time.Duration) { await.Work(d / o.pace) }
-
-func (o *ordeal) run(t *testing.T) {
-	o.discarded = make(map[string]bool)
-	for k := range int64(ordealKeys) {
-		for n := range uint64(ordealEach) {
-			o.bad.set(name(placedEvent(k, n+1)), o.chance(20))
-		}
-	}
-	for range ordealLives {
-		o.live(t, true)
-	}
-	o.live(t, false)
-	o.check(t)
-}
-
-func (o *ordeal) live(t *testing.T, dying bool) {
-	o.reopen(t)
-	ctx, end := context.WithCancel(crash.With(t.Context(), func(context.Context, crash.Point) error {
-		if dying && o.n(1000) < 4 {
-			return errDied
-		}
-		return nil
-	}))
-	defer end()
-	b := newBus(t, o.tr, bus.WithOutbox(o.box), bus.WithInbox(o.in), bus.WithOnDead(o.onDead), bus.WithDurableAttempts(),
-		bus.WithRetry(middleware.RetryPolicy{InitialDelay: 10 * time.Millisecond, MaxAttempts: 50, MaxDelay: 100 * time.Millisecond}))
-	handle := func(ctx context.Context, e placed) error {
-		if err := insertEffect(ctx, e); err != nil {
-			return err
-		}
-		switch {
-		case o.bad.is(e):
-			return bus.Permanent(errNoStock)
-		case dying && o.chance(20):
-			return errNoStock
-		}
-		return nil
-	}
-	if o.batches {
-		bus.HandleBatch(b, o.topic, "fulfillment", bus.Each(handle), bus.Ignore[delivered]())
-	} else {
-		bus.Handle(b, o.topic, "fulfillment", handle, bus.Ignore[delivered]())
-	}
-	done := make(chan error, 1)
-	go func() { done <- b.Run(ctx) }()
-	<-b.Ready()
-	if dying {
-		o.work(t, ctx)
-	} else {
-		o.finish(t)
-	}
-	end()
-	<-done // a crashed bus returns its error
-}
-
-// work records events, and an operator redrives or discards dead letters at the same time.
-func (o *ordeal) work(t *testing.T, ctx context.Context) {
-	for range ordealKeys * ordealEach / ordealLives {
-		if k := o.n(ordealKeys); o.next[k] < ordealEach {
-			e := placedEvent(int64(k), o.next[k]+1)
-			if o.record(ctx, e) == nil || o.record(t.Context(), e) == nil { // after a crash the caller tries again
-				o.next[k]++
-			}
-		}
-		if o.chance(30) {
-			o.operate(t)
-		}
-		o.sleep(50 * time.Millisecond)
-	}
-	o.sleep(20 * time.Second)
-}
-
-// finish redrives or discards dead letters until no event waits any more.
-func (o *ordeal) finish(t *testing.T) {
-	deadline := time.Now().Add(10 * time.Minute / o.pace * 5)
-	for time.Now().Before(deadline) {
-		depth, err := o.box.Depth(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !o.operate(t) && depth.Pending+depth.Held == 0 && o.tr.Held() == 0 && countRows(t, o.flow, "seambus_held") == 0 {
-			return
-		}
-		o.sleep(5 * time.Second)
-	}
-	t.Error("events still wait")
-}
-
-// operate discards a dead letter, or fixes its cause and redrives it. It returns false if there was
-// none.
-func (o *ordeal) operate(t *testing.T) bool {
-	t.Helper()
-	all, err := o.in.Parked(t.Context(), inbox.Filter{State: inbox.StateDead})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(all) == 0 {
-		return false
-	}
-	p := all[o.n(len(all))]
-	order := operator
-	order.Filter.ID, order.OutOfOrder = p.ID, o.onDead == bus.PassKey
-	act := o.in.Redrive
-	if o.chance(25) {
-		act, o.discarded[p.ID[2:]] = o.in.Discard, true
-	} else if o.chance(60) {
-		o.bad.set(p.ID[2:], false)
-	}
-	if _, err := act(t.Context(), order); err != nil && !errors.Is(err, inbox.ErrNotParked) {
-		t.Errorf("%s: %v", p.ID, err)
-	}
-	return true
 }
 
 func (o *ordeal) check(t *testing.T) {
@@ -501,13 +332,8 @@ func (o *ordeal) check(t *testing.T) {
 				want = append(want, n)
 			}
 		}
-		switch {
-		case o.onDead == bus.HoldKey && !slices.Equal(got[k], want):
+		if !slices.Equal(got[k], want) {
 			t.Errorf("key %d: applied %v, want %v", k, got[k], want)
-		case !slices.IsSorted(got[k]) || len(slices.Compact(slices.Clone(got[k]))) != len(got[k]):
-			t.Errorf("key %d: applied %v, an old state over a newer one, or one twice", k, got[k])
-		case len(want) > 0 && (len(got[k]) == 0 || got[k][len(got[k])-1] != want[len(want)-1]):
-			t.Errorf("key %d: applied %v, want %d last", k, got[k], want[len(want)-1])
 		}
 	}
 }

@@ -106,7 +106,7 @@ func TestHeldKeysSurviveKills(t *testing.T) {
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox)
 		withEffects(t, db)
-		o := &ordeal{flow: &flow{db: db}, dice: newDice(rand.Uint64()), onDead: bus.HoldKey, discarded: make(map[string]bool)}
+		o := &ordeal{flow: &flow{db: db}, dice: newDice(rand.Uint64()), discarded: make(map[string]bool)}
 		if _, err := db.Exec(`CREATE TABLE bad (name VARCHAR(64) PRIMARY KEY)`); err != nil {
 			t.Fatal(err)
 		}

@@ -37,7 +37,7 @@ func TestTwoServicesAndTwoOperatorsKeepTheOrder(t *testing.T) {
 		seed := rand.Uint64()
 		t.Logf("seed %d", seed)
 		f := &flow{db: db, tr: newMemory(t, memory.WithStrict(memory.Kafka)), topic: orders()}
-		s := &twoServices{ordeal: &ordeal{flow: f, dice: newDice(seed), onDead: bus.HoldKey, discarded: make(map[string]bool)}}
+		s := &twoServices{ordeal: &ordeal{flow: f, dice: newDice(seed), discarded: make(map[string]bool)}}
 		f.in = s.open(t)
 		for k := range int64(ordealKeys) {
 			for n := range uint64(eventsPerKey) {
