@@ -83,6 +83,46 @@ func TestPostponingDoesNotLockOtherKeys(t *testing.T) {
 	})
 }
 
+func TestRelayDeletesOldLocksOfCancelledKeys(t *testing.T) {
+	t.Parallel()
+	eachServer(t, func(t *testing.T, db *sql.DB) {
+		box, ctx := newBox(t, db, newFake()), t.Context()
+		cancel := func(keys ...string) {
+			for _, key := range keys {
+				check(t, box.InTx(ctx, func(tx *sql.Tx) error {
+					_, err := box.CancelKey(ctx, tx, notes, key)
+					return err
+				}))
+			}
+		}
+		cancel("old", "used again")
+		makeDue(t, db)
+		cancel("used again", "new")
+		start(t, ctx, box)
+		await.That(t, "two of three locks are left", func() bool {
+			var n int
+			check(t, db.QueryRow("SELECT count(*) FROM seambus_outbox_scheduled").Scan(&n))
+			return n == 2
+		})
+	})
+}
+
+func TestOldSnapshotDoesNotMissTheFirstEventOfAKey(t *testing.T) {
+	t.Parallel()
+	eachServer(t, func(t *testing.T, db *sql.DB) {
+		box, ctx := newBox(t, db, newFake()), t.Context()
+		tx, err := db.BeginTx(ctx, &sql.TxOptions{Isolation: sql.LevelRepeatableRead})
+		check(t, err)
+		defer func() { _ = tx.Rollback() }()
+		check(t, tx.QueryRow("SELECT count(*) FROM seambus_outbox_scheduled").Scan(new(int)))
+		_, err = postpone(ctx, db, sql.LevelRepeatableRead, box, "a", time.Hour)
+		check(t, err)
+		if n, err := box.CancelKey(ctx, tx, notes, "a"); n != 1 && (err == nil || !strings.Contains(err.Error(), "40001")) {
+			t.Errorf("%d cancelled, %v; want 1, or a serialization failure", n, err)
+		}
+	})
+}
+
 // postpone replaces the events of a key. It repeats the transaction after a serialization failure or
 // a deadlock, which both have the SQLSTATE 40001.
 func postpone(ctx context.Context, db *sql.DB, level sql.IsolationLevel, box *outbox.Outbox, key string, by time.Duration) (cancelled int64, err error) {

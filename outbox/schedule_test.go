@@ -35,7 +35,7 @@ func makeDue(t *testing.T, db *sql.DB) {
 
 func scheduledRows(t *testing.T, db *sql.DB) (n int) {
 	t.Helper()
-	check(t, db.QueryRow("SELECT count(*) FROM seambus_outbox_scheduled").Scan(&n))
+	check(t, db.QueryRow("SELECT count(*) FROM seambus_outbox_scheduled WHERE seq > 0").Scan(&n))
 	return n
 }
 
@@ -106,7 +106,7 @@ func TestScheduledEventsOnEveryDatabase(t *testing.T) {
 		if s, err := op.Status(ctx); err != nil || s != (outbox.Status{}) {
 			t.Errorf("status %+v, %v; want nothing that waits to be published", s, err)
 		}
-		_, err = db.Exec("UPDATE seambus_outbox_scheduled SET due_at = 1000 - seq") // due long ago, in the reverse order
+		_, err = db.Exec("UPDATE seambus_outbox_scheduled SET due_at = 1000 - seq WHERE seq > 0") // due long ago, in the reverse order
 		check(t, err)
 		if s, err := op.Status(ctx); err != nil || s.Pending != 2 || s.Oldest == 0 {
 			t.Errorf("status %+v, %v; want two that are due", s, err)

@@ -69,7 +69,10 @@ func (s *Store) findText(table string) string {
 // CancelID deletes the scheduled event of a topic with that id, and locks the id until the caller's
 // transaction ends. It returns zero if there is no such event.
 func (s *Store) CancelID(ctx context.Context, x dialect.Execer, topic, id string) (int64, error) {
-	return s.guarded(ctx, x, lockID(topic, id), func() (int64, error) {
+	if err := s.lock(ctx, x, "id", topic, id); err != nil {
+		return 0, err
+	}
+	return s.guarded(ctx, x, aroundID(topic, id), func() (int64, error) {
 		return s.cancel(ctx, x, `seambus_outbox_scheduled_event`, withID, id, topic)
 	})
 }
@@ -77,7 +80,10 @@ func (s *Store) CancelID(ctx context.Context, x dialect.Execer, topic, id string
 // CancelKey deletes the scheduled events of a topic with that key, and returns their number. It locks
 // the key until the caller's transaction ends.
 func (s *Store) CancelKey(ctx context.Context, x dialect.Execer, topic, key string) (int64, error) {
-	return s.guarded(ctx, x, lockKey(topic, key), func() (int64, error) {
+	if err := s.lock(ctx, x, "key", topic, key); err != nil {
+		return 0, err
+	}
+	return s.guarded(ctx, x, aroundKey(topic, key), func() (int64, error) {
 		return s.cancel(ctx, x, `seambus_outbox_scheduled_key`, withKey, key, topic)
 	})
 }
@@ -104,7 +110,8 @@ func (s *Store) cancel(ctx context.Context, x dialect.Execer, index, where strin
 	return total, nil
 }
 
-// NextDue returns when the next scheduled event is due. It is zero if no event is scheduled.
+// NextDue returns when the next scheduled event is due. It is zero if the table is empty, and
+// centuries ahead if it has only locks.
 func (s *Store) NextDue(ctx context.Context) (time.Time, error) {
 	var due sql.NullInt64
 	err := s.row(ctx, `SELECT min(due_at) - `+now+` FROM seambus_outbox_scheduled`, nil, &due)
