@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -321,7 +322,7 @@ func TestABatchHandlerThatPanicsOrEndsItsGoroutineFailsItsEvents(t *testing.T) {
 		bus.HandleBatch(b, topic, "search-index", func(ctx context.Context, all []placed) error {
 			switch calls++; calls {
 			case 1:
-				t.SkipNow() // runtime.Goexit
+				runtime.Goexit()
 			case 2:
 				panic("no index")
 			}

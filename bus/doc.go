@@ -10,13 +10,13 @@
 // be decoded or validated, or whose type the topic does not list: this is a contract break, and a
 // retry cannot help.
 //
-// # The chain
+// # A delivery
 //
-// Each subscription runs Watermill's Router over the transport with a fixed chain of middleware.
-// From the outside to the inside these are: recover, envelope, trace, long delays, dead letter,
-// retry, one by one after crashes ([WithDurableAttempts]), attempt count, the user's middleware
-// (with its own recover), deduplication in memory, batches ([HandleBatch]), inbox transaction,
-// timeout, recover, the user's inner middleware, decode, handler. The order cannot be changed.
+// Watermill's Router passes each message to its subscription. The subscription reads the envelope,
+// starts a span and counts the attempt. Then come, from the outside to the inside: the user's
+// middleware, deduplication in memory, batches ([HandleBatch]), the inbox transaction, the timeout,
+// the user's inner middleware, decoding and the handler. A panic in any of them is a failed attempt.
+// The order cannot be changed.
 //
 // # Shutdown
 //

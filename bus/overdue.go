@@ -10,7 +10,6 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/middleware"
 )
 
 // overdue counts the handler calls of a subscription that still run although their timeout has
@@ -42,13 +41,7 @@ type watched struct {
 // calls late with 1, and with -1 when the handler has returned after all. first is the first of the
 // call's events. Call returned when the handler has returned.
 func (b *Bus) watch(s *subscription, first *message.Message, events int, late func(n int)) *watched {
-	if s.shared.timeout <= 0 {
-		return nil
-	}
-	env, err := event.Of(first) // now, because the handler may change the message
-	if err != nil {
-		env = &event.Envelope{ID: first.UUID}
-	}
+	env := envelopeOf(first) // now, because the handler may change the message
 	w, reused := s.overdue.spare.Get().(*watched)
 	if !reused {
 		w = &watched{bus: b, sub: s}
@@ -71,25 +64,11 @@ func (w *watched) report() {
 }
 
 func (w *watched) returned() {
-	switch {
-	case w == nil: // no timeout
-	case w.timer.Stop():
+	if w.timer.Stop() {
 		w.first, w.late = nil, nil
 		w.sub.overdue.spare.Put(w)
-	default: // report runs, or has run
-		w.sub.overdue.calls.Add(-1)
-		w.late(-1)
+		return
 	}
-}
-
-// limit is [middleware.Timeout] for single events. It also reports handlers that are overdue.
-func (b *Bus) limit(s *subscription) message.HandlerMiddleware {
-	timeout := middleware.Timeout(s.shared.timeout)
-	return func(next message.HandlerFunc) message.HandlerFunc {
-		h := timeout(next)
-		return func(msg *message.Message) ([]*message.Message, error) {
-			defer b.watch(s, msg, 1, func(int) {}).returned()
-			return h(msg)
-		}
-	}
+	w.sub.overdue.calls.Add(-1) // report runs, or has run
+	w.late(-1)
 }

@@ -212,9 +212,11 @@ type envelopeKey struct{}
 // only one layer to the message's context.
 type parsed struct {
 	context.Context
-	env *Envelope
-	err error
-	own Envelope // env points here, unless the envelope belongs to the decoder
+	msg  *message.Message
+	uuid string // of msg; a copy that a middleware makes has it too
+	env  *Envelope
+	err  error
+	own  Envelope // env points here, unless the envelope belongs to the decoder
 }
 
 // Value returns p for envelopeKey and asks the parent context for every other key.
@@ -229,7 +231,7 @@ func (p *parsed) Value(key any) any {
 // error in the message's context, where [Of] and [FromContext] find it. The bus calls Attach for each
 // delivery.
 func Attach(msg *message.Message, decode Decoder) {
-	p := &parsed{Context: msg.Context()}
+	p := &parsed{Context: msg.Context(), msg: msg, uuid: msg.UUID}
 	if decode == nil {
 		p.env, p.err = &p.own, p.own.read(msg)
 	} else {
@@ -271,12 +273,13 @@ func (p *parsed) checkDecoded() {
 }
 
 // Of returns the envelope of msg. While a handler runs, this is the envelope that the bus read at
-// the delivery. Outside a bus, Of parses the message. Its error is a contract break.
+// the delivery. Outside a bus, Of parses the message. So it does for another message that has the
+// handler's context. Its error is a contract break.
 func Of(msg *message.Message) (*Envelope, error) {
 	if msg == nil {
 		return FromMessage(nil)
 	}
-	if p, ok := msg.Context().Value(envelopeKey{}).(*parsed); ok {
+	if p, ok := msg.Context().Value(envelopeKey{}).(*parsed); ok && (p.msg == msg || p.uuid == msg.UUID) {
 		return p.env, p.err
 	}
 	return FromMessage(msg)

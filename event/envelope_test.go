@@ -232,3 +232,14 @@ func FuzzFromMessage(f *testing.F) {
 		}
 	})
 }
+
+func TestOfIgnoresTheEnvelopeOfAnotherMessageInItsContext(t *testing.T) {
+	t.Parallel()
+	incoming := (&event.Envelope{ID: "in", Source: "shop", Type: "placed"}).Message()
+	outgoing := (&event.Envelope{ID: "out", Source: "shop", Type: "billed"}).Message()
+	event.Attach(incoming, nil)
+	outgoing.SetContext(incoming.Context())
+	if env, err := event.Of(outgoing); err != nil || env.ID != "out" {
+		t.Errorf("Of = %+v, %v; want the outgoing envelope", env, err)
+	}
+}

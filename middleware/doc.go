@@ -1,6 +1,6 @@
 // Package middleware contains the middleware of a subscription. Each one is a plain Watermill
-// HandlerMiddleware and also works alone in a plain Watermill router. The bus uses all of them in
-// this order, the outermost first:
+// HandlerMiddleware and also works alone in a plain Watermill router. They run the same code as the
+// bus. To get its behaviour, use them in this order, the outermost first:
 //
 //	Recover      turns a panic anywhere below into an error
 //	Trace        creates a span for the whole delivery

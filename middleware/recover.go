@@ -2,13 +2,11 @@ package middleware
 
 import (
 	"fmt"
-	"path"
-	"runtime"
 	"runtime/debug"
-	"strings"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/errtext"
 )
 
@@ -45,26 +43,11 @@ func Recover() message.HandlerMiddleware {
 		return func(msg *message.Message) (out []*message.Message, err error) {
 			defer func() {
 				if v := recover(); v != nil {
-					out, err = nil, errtext.Bounded(&PanicError{Value: v, At: panickedAt(), Stack: debug.Stack()})
+					out, err = nil, errtext.Bounded(&PanicError{Value: v, At: consume.PanickedAt(), Stack: debug.Stack()})
 				}
 			}()
 			out, err = next(msg)
 			return out, errtext.Bounded(err)
-		}
-	}
-}
-
-// panickedAt returns the place of the panic that the calling deferred function has recovered.
-func panickedAt() string {
-	pcs := make([]uintptr, 16)
-	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs)]) // skip Callers, this function and the deferred one
-	for {
-		f, more := frames.Next()
-		if f.File != "" && !strings.HasPrefix(f.Function, "runtime.") {
-			return fmt.Sprintf("%s/%s:%d", path.Base(path.Dir(f.File)), path.Base(f.File), f.Line)
-		}
-		if !more {
-			return ""
 		}
 	}
 }

@@ -1,20 +1,16 @@
 package middleware
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/recent"
 	"github.com/seambus/seambus/internal/tracing"
 	"github.com/seambus/seambus/transport"
 )
@@ -41,16 +37,7 @@ type RetryPolicy struct {
 	Jitter func() float64
 }
 
-func (p RetryPolicy) withDefaults() RetryPolicy {
-	p.MaxAttempts = cmp.Or(p.MaxAttempts, 10)
-	p.InitialDelay = cmp.Or(p.InitialDelay, 500*time.Millisecond)
-	p.MaxDelay = cmp.Or(p.MaxDelay, max(5*time.Minute, p.InitialDelay))
-	p.Multiplier = cmp.Or(p.Multiplier, 2)
-	if p.Jitter == nil {
-		p.Jitter = rand.Float64
-	}
-	return p
-}
+func (p RetryPolicy) withDefaults() consume.Backoff { return consume.Backoff(p).Complete() }
 
 func (p RetryPolicy) validate() error {
 	var errs []error
@@ -74,27 +61,7 @@ func (p RetryPolicy) validate() error {
 func (p RetryPolicy) Attempts() int { return p.withDefaults().MaxAttempts }
 
 // Longest returns the longest delay of the policy, without event.RetryAfter.
-func (p RetryPolicy) Longest() time.Duration {
-	p = p.withDefaults()
-	return p.bound(p.MaxAttempts - 1)
-}
-
-func (p RetryPolicy) bound(attempt int) time.Duration {
-	d := float64(p.InitialDelay) * math.Pow(p.Multiplier, float64(max(attempt, 1)-1))
-	if d > float64(p.MaxDelay) {
-		return p.MaxDelay
-	}
-	return time.Duration(d)
-}
-
-// delay returns how long to wait after the failed attempt.
-func (p RetryPolicy) delay(attempt int, err error) time.Duration {
-	d := time.Duration(float64(p.bound(attempt)) * p.Jitter())
-	if least, ok := event.Delay(err); ok {
-		d = max(d, least)
-	}
-	return d
-}
+func (p RetryPolicy) Longest() time.Duration { return p.withDefaults().Bound(p.Attempts() - 1) }
 
 // ExhaustedError says that the last attempt failed. It wraps this attempt's error.
 type ExhaustedError struct {
@@ -102,8 +69,15 @@ type ExhaustedError struct {
 	Err      error
 }
 
-func (e *ExhaustedError) Error() string {
-	return fmt.Sprintf("attempt %d, the last: %v", e.Attempts, e.Err)
+func (e *ExhaustedError) Error() string { return (*consume.ExhaustedError)(e).Error() }
+
+// As lets [DeadLetter] and the bus recognise the error.
+func (e *ExhaustedError) As(target any) bool {
+	same, ok := target.(**consume.ExhaustedError)
+	if ok {
+		*same = (*consume.ExhaustedError)(e)
+	}
+	return ok
 }
 
 // Unwrap returns the last attempt's error.
@@ -120,76 +94,54 @@ func (e *ExhaustedError) Unwrap() error { return e.Err }
 // count, or in a plain router counts its own calls. The error of Retry reports all invalid fields
 // of p.
 func Retry(p RetryPolicy) (message.HandlerMiddleware, error) {
-	p = p.withDefaults()
-	if err := p.validate(); err != nil {
+	backoff := p.withDefaults()
+	if err := RetryPolicy(backoff).validate(); err != nil {
 		return nil, err
 	}
-	uncounted := recent.NewCounter[Key](keepUncounted, maxUncounted)
+	retrier := consume.NewRetrier(consume.Policy{Backoff: backoff})
 	return func(next message.HandlerFunc) message.HandlerFunc {
-		return func(msg *message.Message) ([]*message.Message, error) { return p.run(next, msg, uncounted) }
+		return func(msg *message.Message) ([]*message.Message, error) { return retry(retrier, next, msg) }
 	}, nil
 }
 
-func (p RetryPolicy) run(next message.HandlerFunc, msg *message.Message, uncounted *recent.Counter[Key]) ([]*message.Message, error) {
-	c := callOf(msg)
-	c.maxAttempts, c.retries = p.MaxAttempts, true
-	outer := msg.Context()
-	delivery, remote := transport.FromContext(outer)
-	for calls := 1; ; calls++ {
-		count := calls
-		if remote {
-			count = max(delivery.Deliveries, 1)
-		}
-		c.attempt.Store(int64(count)) // if Attempts is inside, it stores its own number
+func retry(retrier *consume.Retrier, next message.HandlerFunc, msg *message.Message) ([]*message.Message, error) {
+	s := consume.Of(msg)
+	s.Policy = &retrier.Policy
+	ctx, a := msg.Context(), s.Attempt()
+	for a.Number = consume.Deliveries(ctx); ; {
+		s.SetAttempt(a) // if Attempts is inside, it sets its own
 		out, err := next(msg)
-		msg.SetContext(outer)
-		attempt := int(c.attempt.Load())
-		_, spent := errors.AsType[*ExhaustedError](err)
-		switch {
-		case err == nil:
+		msg.SetContext(ctx)
+		if err == nil {
 			return out, nil
-		case cutOff(outer):
-			return nil, err
-		case spent, errors.Is(err, event.ErrPermanent):
-			return nil, err
-		case consume.IsUncounted(err):
-			calls, attempt = calls-1, 1 // the delay grows with uncounted instead
-		case attempt >= p.MaxAttempts:
-			return nil, &ExhaustedError{Attempts: attempt, Err: err}
 		}
-		wait := p.delay(attempt, err)
-		if consume.IsUncounted(err) {
-			n := max(count, uncounted.Add(KeyOf(msg)))
-			wait = max(wait, min(time.Duration(n)*uncountedStep, uncountedMost))
-		}
-		tracing.Retry(trace.SpanFromContext(outer), "", attempt, err, wait.Seconds())
-		if remote {
-			delivery.SetDelay(wait)
+		v := consume.Decide(&retrier.Policy, s.Number(), retrier.Result(ctx, consume.KeyOf(msg), err))
+		switch {
+		case v.Last:
+			return nil, &ExhaustedError{Attempts: s.Number(), Err: err}
+		case v.Action != consume.Retry:
 			return nil, err
+		case v.Counts:
+			a.Number++
 		}
-		if ctxErr := sleep(outer, wait); ctxErr != nil {
+		tracing.Retry(trace.SpanFromContext(ctx), "", s.Number(), err, v.Delay.Seconds())
+		if waited := delay(ctx, v.Delay); !waited {
 			return nil, err
 		}
 	}
 }
 
-// If an attempt does not count, the delay before the next one grows by uncountedStep with each
-// delivery, up to uncountedMost. A broker may have a limit of deliveries, after which it moves the
-// message away. With these delays 1,000 deliveries take seven hours. Retry also counts these attempts
-// itself, because the delivery count of a parked event does not grow, and a plain router has none.
-const (
-	uncountedStep = 100 * time.Millisecond
-	uncountedMost = 30 * time.Second
-
-	keepUncounted = 10 * uncountedMost // after the latest attempt of an event that did not count
-	maxUncounted  = 10_000             // maximum number of events whose uncounted attempts are known
-)
-
-func sleep(ctx context.Context, d time.Duration) error {
+// delay sets the delay before the next delivery. In a plain router delay itself waits, because a nacked
+// message is delivered again at once. It reports whether it has waited for all of d.
+func delay(ctx context.Context, d time.Duration) (waited bool) {
+	if delivery, ok := transport.FromContext(ctx); ok {
+		delivery.SetDelay(d)
+		return false
+	}
 	select {
 	case <-time.After(d):
-		return nil
+		return true
 	case <-ctx.Done():
-		return ctx.Err()
+		return false
 	}
 }

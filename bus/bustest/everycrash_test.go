@@ -62,3 +62,17 @@ func TestEveryCrashComparesTheOrderWithinOneOutboxOnly(t *testing.T) {
 		k.Publish(orders, placed{OrderID: 1, N: 4, ID: "d"})
 	})
 }
+
+func TestEveryCrashCoversBatchHandlers(t *testing.T) {
+	t.Parallel()
+	bustest.EveryCrash(t, func(t *testing.T, k *bustest.Kit) {
+		insert, list := effects(t, k)
+		bus.HandleBatch(k.Bus(), orders, "fulfillment", bus.Each(insert), bus.Ignore[shipped]())
+		k.Start()
+		k.Record(orders, placed{OrderID: 1, N: 1, ID: "a"}, placed{OrderID: 2, N: 1, ID: "b"}, placed{OrderID: 1, N: 2, ID: "c"})
+		k.Settle()
+		if got := query(t, k.DB(), `SELECT count(*) FROM effects`); got != "3" {
+			t.Errorf("effects %s", list())
+		}
+	})
+}

@@ -72,7 +72,7 @@ func (k *Kit) FailPublish(nth int, err error) { k.faults.fail(&k.faults.publish,
 
 // FailAttempt makes the nth handler call from now fail with err, or with [ErrFault] if err is nil.
 // It fails after the handler has returned nil, so an inbox must roll back the handler's changes. If
-// the handler itself returns an error, the call still counts.
+// the handler itself returns an error, the call still counts. Each event of a batch counts as a call.
 func (k *Kit) FailAttempt(nth int, err error) { k.faults.fail(&k.faults.attempt, nth, err) }
 
 // ExpireLease ends the lease of a message with this key that a handler is working on. The handler's

@@ -57,11 +57,18 @@ func (j *journal) pass(ctx context.Context, p crash.Point) {
 // also commits a transaction for a stale event. That is not an effect, because no handler was called.
 func (j *journal) committed(ctx context.Context) {
 	j.mu.Lock()
-	defer j.mu.Unlock()
-	if !j.open[ctx] {
-		return
-	}
+	called := j.open[ctx]
 	delete(j.open, ctx)
+	j.mu.Unlock()
+	if called {
+		j.tookEffect(ctx)
+	}
+}
+
+// tookEffect records the effect of the event that ctx belongs to.
+func (j *journal) tookEffect(ctx context.Context) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
 	d, ok := transport.FromContext(ctx)
 	env, known := event.FromContext(ctx)
 	if ok && known {
@@ -142,44 +149,45 @@ func (j *journal) inFlight(key string) (all []place) {
 	return all
 }
 
-// attempt is shared by the outer and the inner middleware during one handler call.
-type attempt struct{ called bool }
-
-type attemptKey struct{}
-
-// watchHandler is the innermost middleware. It records that the handler was called. If the test has
-// called [Kit.FailAttempt] for this attempt, watchHandler returns the test's error instead of nil.
-func (k *Kit) watchHandler(next message.HandlerFunc) message.HandlerFunc {
-	return func(msg *message.Message) ([]*message.Message, error) {
-		if a, ok := msg.Context().Value(attemptKey{}).(*attempt); ok {
-			a.called = true
-		}
-		defer k.calling()()
-		fault := k.faults.next(&k.faults.attempt)
-		out, err := next(msg)
-		if err == nil && fault != nil {
-			return nil, fault
-		}
-		return out, err
-	}
-}
-
 // watchAttempt runs outside the inbox's transaction. It records the result of the attempt.
 func (k *Kit) watchAttempt(next message.HandlerFunc) message.HandlerFunc {
 	return func(msg *message.Message) ([]*message.Message, error) {
+		consume.Of(msg).Observe = k.watchCall
 		outer := msg.Context()
-		a := new(attempt)
-		msg.SetContext(context.WithValue(outer, attemptKey{}, a))
 		out, err := next(msg)
 		msg.SetContext(outer)
-		k.seen.attempted(msg, a, err)
+		k.seen.attempted(msg, err)
 		k.moved()
 		return out, err
 	}
 }
 
+// watchCall surrounds a handler call. If the test has called [Kit.FailAttempt] for one of its events,
+// watchCall returns the test's error instead of nil.
+func (k *Kit) watchCall(ctx context.Context, msgs []*message.Message, call func() error) error {
+	defer k.calling()()
+	_, single := event.FromContext(ctx)
+	faults := make(event.BatchError)
+	for i, msg := range msgs {
+		if fault := k.faults.next(&k.faults.attempt); fault != nil {
+			faults[i] = fault
+		}
+		if !single { // the context at the commit does not name the events of a batch
+			consume.AfterCommit(ctx, func() { k.seen.tookEffect(msg.Context()) })
+		}
+	}
+	switch err := call(); {
+	case err != nil || len(faults) == 0:
+		return err
+	case len(msgs) == 1:
+		return faults[0]
+	default:
+		return faults
+	}
+}
+
 // attempted records the result of an attempt. It ignores attempts that a crash has interrupted.
-func (j *journal) attempted(msg *message.Message, a *attempt, err error) {
+func (j *journal) attempted(msg *message.Message, err error) {
 	ctx := msg.Context()
 	if err != nil && ctx.Err() != nil {
 		if cause := context.Cause(ctx); !errors.Is(cause, transport.ErrLeaseLost) {
@@ -205,7 +213,7 @@ func (j *journal) attempted(msg *message.Message, a *attempt, err error) {
 	switch {
 	case err != nil:
 		j.failed = append(j.failed, e)
-	case a.called:
+	case consume.Of(msg).Outcome == consume.Handled:
 		j.handled = append(j.handled, e)
 	default:
 		e.Outcome = consume.Of(msg).Outcome

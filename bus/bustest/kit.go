@@ -175,8 +175,7 @@ func (k *Kit) Watch(db *sql.DB) {
 	k.databases = append(k.databases, database{db, store})
 }
 
-// Bus returns the kit's bus. Register handlers on it before [Kit.Start]. It cannot run batch
-// handlers. To test them, create a bus without [Kit.BusOptions] in [Kit.Run].
+// Bus returns the kit's bus. Register handlers on it before [Kit.Start].
 func (k *Kit) Bus() *bus.Bus {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -184,10 +183,9 @@ func (k *Kit) Bus() *bus.Bus {
 }
 
 // BusOptions returns options for a bus that the code under test creates. With them, the kit's lists
-// include this bus, and [Kit.FailAttempt] works on it. The kit's own bus already has them. A bus
-// with batch handlers cannot have them.
+// include this bus, and [Kit.FailAttempt] works on it. The kit's own bus already has them.
 func (k *Kit) BusOptions() []bus.Option {
-	return []bus.Option{bus.WithMiddleware(k.watchAttempt), bus.WithInnerMiddleware(k.watchHandler)}
+	return []bus.Option{bus.WithMiddleware(k.watchAttempt)}
 }
 
 // Transport returns the kit's transport, for a bus or an outbox that the code under test creates.

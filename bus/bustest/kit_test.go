@@ -190,11 +190,6 @@ func TestWrongUseFailsTheTestWithTheReason(t *testing.T) {
 			bus.Handle(k.Bus(), orders, "fulfillment", done)
 			k.Start()
 		}, `"order.shipped" is neither handled nor ignored`},
-		"batch handler": {func(tb testing.TB) {
-			k := bustest.New(tb)
-			bus.HandleBatch(k.Bus(), orders, "fulfillment", bus.Each(done), bus.Ignore[shipped]())
-			k.Start()
-		}, "test a batch handler in Kit.Run, on a bus without Kit.BusOptions"},
 		"record":  {func(tb testing.TB) { bustest.New(tb).Record(orders, placed{ID: strings.Repeat("x", 300)}) }, "id has 300 bytes"},
 		"publish": {func(tb testing.TB) { bustest.New(tb).Publish(orders, placed{ID: strings.Repeat("x", 300)}) }, "id has 300 bytes"},
 		"point":   {func(tb testing.TB) { bustest.New(tb).CrashAt("handeled") }, `crash at "handeled": the points are ["recorded" `},

@@ -1,6 +1,18 @@
 package consume
 
-import "github.com/seambus/seambus/event"
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/tracing"
+)
 
 // NoResult is the reason of an attempt whose result is not known. Usually its process has crashed.
 // Databases contain this text, so it must not change.
@@ -9,4 +21,57 @@ const NoResult = "no result: the process may have crashed"
 // AppendFailure appends f to history, and keeps only the newest [event.MaxHistory] failures.
 func AppendFailure(history []event.Failure, f event.Failure) []event.Failure {
 	return event.Remember(history, f) //nolint:staticcheck // deprecated for users only
+}
+
+// failure describes an attempt that has failed now.
+func failure(ctx context.Context, attempt int, err error) event.Failure {
+	return event.Failure{
+		Attempt: attempt, Time: time.Now().UTC(), Node: node(), Class: event.Class(err), Reason: errtext.Clean(err), TraceID: tracing.ID(ctx),
+	}
+}
+
+// node returns the host name and process id, which dead letters contain.
+var node = sync.OnceValue(func() string {
+	host, err := os.Hostname()
+	if err != nil {
+		host = "unknown"
+	}
+	return fmt.Sprintf("%s/%d", host, os.Getpid())
+})
+
+// ErrNoVerdict is middleware.ErrNoVerdict.
+var ErrNoVerdict = errors.New("no attempts left, and the result of the last one is unknown")
+
+// lastFailure returns the error of the last attempt if it is stored. This happens if its dead
+// letter could not be written. Otherwise lastFailure returns ErrNoVerdict with the last known failure.
+func lastFailure(past []event.Failure, last int) error {
+	for _, f := range slices.Backward(past) {
+		switch {
+		case f.Reason == NoResult:
+			continue
+		case f.Attempt < last:
+			f.Reason = fmt.Sprintf("%v; attempt %d failed: %s", ErrNoVerdict, f.Attempt, f.Reason)
+		}
+		return &noted{f}
+	}
+	return ErrNoVerdict
+}
+
+// noted is an error that was read from a store.
+type noted struct{ event.Failure }
+
+func (e *noted) Error() string  { return e.Reason }
+func (e *noted) Panicked() bool { return e.Class == event.ClassPanic }
+
+func (e *noted) Is(target error) bool {
+	switch target {
+	case event.ErrContract:
+		return e.Class == event.ClassContract
+	case event.ErrPermanent:
+		return e.Class == event.ClassContract || e.Class == event.ClassPermanent
+	case context.DeadlineExceeded:
+		return e.Class == event.ClassTimeout
+	default:
+		return target == ErrNoVerdict
+	}
 }

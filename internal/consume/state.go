@@ -2,13 +2,15 @@ package consume
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
 )
 
-// Outcomes of a delivery in metrics and spans.
+// Outcomes of a delivery in metrics and spans. The error alone is not enough: handled events,
+// duplicates and dead letters are all acknowledged without an error.
 const (
 	Handled   = "handled"
 	Duplicate = "duplicate" // was handled before
@@ -27,102 +29,107 @@ func Outcomes() []string {
 	return []string{Handled, Duplicate, Stale, Ignored, Skipped, Held, Delayed, Dead, Retried, Released}
 }
 
-// State holds the result of one delivery. Only the goroutine that runs the middleware chain may
-// use it. It is a context itself, so it adds only one layer to the message's context.
+// State belongs to one delivery of one message. It travels in the message's context, because
+// Watermill's middleware passes nothing else. It is a context itself, so it adds only one layer.
+// Only [State.Number] is safe for concurrent use.
 type State struct {
 	context.Context
-	uuid   string
+
+	msg  *message.Message
+	uuid string
+
+	// Parked is set if the inbox replays the event.
 	Parked Parked
-	// Outcome is empty until a middleware notes one. Then [State.Final] derives it from the error.
+	// Policy is that of the surrounding bus or Retry. It is zero if there is neither.
+	Policy *Policy
+	// Alone is true if the event must not join a batch.
+	Alone bool
+	// Observe is set by the test kit.
+	Observe Observer
+
+	attempt Attempt
+	number  atomic.Int64 // attempt.Number, for goroutines that a handler has started
+
+	// GivesUp is true inside the bus or DeadLetter that writes the dead letter. A DeadLetter
+	// further inside only sets Letters to its store.
+	GivesUp bool
+	Letters event.DeadLetters
+
+	// Outcome says why the delivery is acknowledged. Cause is the error of a dead letter.
 	Outcome string
-	// Cause is the error because of which the event became a dead letter.
-	Cause error
-	past  []event.Failure
-	// Suspect is true if the event was interrupted by crashes, and is handled alone.
-	Suspect bool
+	Cause   error
 }
 
-type key struct{}
+// Observer surrounds the call of a handler with these messages, inside the inbox's transaction.
+type Observer func(ctx context.Context, msgs []*message.Message, call func() error) error
 
-// Value returns r for the package's key and asks the parent context for every other key.
-func (r *State) Value(k any) any {
-	if k == (key{}) {
-		return r
+type stateKey struct{}
+
+// Value returns s for the package's key and asks the parent context for every other key.
+func (s *State) Value(key any) any {
+	if key == (stateKey{}) {
+		return s
 	}
-	return r.Context.Value(k)
+	return s.Context.Value(key)
 }
 
-// Of returns the record of msg. It creates one if necessary.
+// noRetries is the policy outside a bus and a Retry.
+var noRetries Policy
+
+// Of returns the state of msg. It creates one if necessary.
 func Of(msg *message.Message) *State {
-	if r := Find(msg); r != nil {
-		return r
+	if s := Find(msg); s != nil {
+		return s
 	}
-	r := &State{Context: msg.Context(), uuid: msg.UUID}
-	msg.SetContext(r)
-	return r
+	s := &State{Context: msg.Context(), msg: msg, uuid: msg.UUID, Policy: &noRetries}
+	msg.SetContext(s)
+	return s
 }
 
-// Find returns the record of msg, or nil. It ignores a record of another message: a published message
-// may have inherited the context of the message during whose handling it was published.
+// Find returns the state of msg, or nil. It ignores the state of another message: a message that a
+// handler publishes may have the handler's context.
 func Find(msg *message.Message) *State {
-	if r, ok := msg.Context().Value(key{}).(*State); ok && r.uuid == msg.UUID {
-		return r
+	if s := From(msg.Context()); s != nil && (s.msg == msg || s.uuid == msg.UUID) {
+		return s
 	}
 	return nil
-}
-
-// Note sets the outcome of msg. It does nothing if msg has no record.
-func Note(msg *message.Message, outcome string) {
-	if r := Find(msg); r != nil {
-		r.Outcome = outcome
-	}
-}
-
-// Suspect reports whether msg was interrupted by crashes, and is handled alone.
-func Suspect(msg *message.Message) bool {
-	r := Find(msg)
-	return r != nil && r.Suspect
-}
-
-// NotePast notes the failures of earlier attempts, so that each middleware that needs them does not
-// read them again. It does nothing if msg has no record.
-func NotePast(msg *message.Message, past []event.Failure) {
-	if r := Find(msg); r != nil {
-		r.past = past
-	}
-}
-
-// Past returns the failures that [NotePast] has noted, oldest first.
-func Past(msg *message.Message) []event.Failure {
-	if r := Find(msg); r != nil {
-		return r.past
-	}
-	return nil
-}
-
-// NoteDead notes that msg became a dead letter because of err.
-func NoteDead(msg *message.Message, err error) {
-	if r := Find(msg); r != nil {
-		r.Outcome, r.Cause = Dead, err
-	}
-}
-
-// Final returns the outcome of the delivery. err is the error of the middleware chain.
-func (r *State) Final(err error) string {
-	switch {
-	case err != nil && r.Err() != nil:
-		return Released
-	case err != nil:
-		return Retried
-	case r.Outcome == "":
-		return Handled
-	default:
-		return r.Outcome
-	}
 }
 
 // From returns the state of the delivery that ctx belongs to, or nil.
 func From(ctx context.Context) *State {
-	s, _ := ctx.Value(key{}).(*State)
+	s, _ := ctx.Value(stateKey{}).(*State)
 	return s
+}
+
+// Note sets the outcome of msg. It does nothing if msg has no state.
+func Note(msg *message.Message, outcome string) {
+	if s := Find(msg); s != nil {
+		s.Outcome = outcome
+	}
+}
+
+// Attempt returns the current attempt.
+func (s *State) Attempt() Attempt { return s.attempt }
+
+// SetAttempt sets the current attempt.
+func (s *State) SetAttempt(a Attempt) {
+	s.attempt = a
+	s.number.Store(int64(a.Number))
+}
+
+// Number returns the number of the current attempt.
+func (s *State) Number() int { return int(s.number.Load()) }
+
+// Final returns the outcome of a delivery that returns err to the router.
+func (s *State) Final(err error) string {
+	switch {
+	case err != nil && s.Err() != nil:
+		return Released
+	case err != nil:
+		return Retried
+	case s.Outcome == "":
+		return Handled
+	default:
+		return s.Outcome
+	}
 }

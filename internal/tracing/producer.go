@@ -14,8 +14,8 @@ import (
 	"github.com/seambus/seambus/internal/errtext"
 )
 
-// Producer creates the spans for recording and sending events. With a no-op provider it creates
-// none.
+// Producer creates the spans for recording and sending events, and for batch handlers. With a no-op
+// provider it creates none.
 type Producer struct {
 	tracer  trace.Tracer // nil if no spans are created
 	system  attribute.KeyValue
@@ -97,6 +97,21 @@ func (p *Producer) sending(topic string, n int) []attribute.KeyValue {
 		attrs = append(attrs, semconv.MessagingBatchMessageCount(n))
 	}
 	return attrs
+}
+
+// Process starts the span for one call of a batch handler. It begins a trace, and has a link to the
+// span that created each event. If an event has no such span, the link is to that of its delivery.
+func (p *Producer) Process(ctx context.Context, topic, group string, msgs []*message.Message) (context.Context, trace.Span) {
+	if p.tracer == nil {
+		return ctx, nil
+	}
+	links := make([]trace.Link, len(msgs))
+	for i, msg := range msgs {
+		links[i] = trace.LinkFromContext(Extract(msg.Context(), msg.Metadata, false), semconv.MessagingMessageID(msg.UUID))
+	}
+	return p.tracer.Start(ctx, "process "+topic, trace.WithNewRoot(), trace.WithSpanKind(trace.SpanKindConsumer), trace.WithLinks(links...),
+		trace.WithAttributes(p.system, semconv.MessagingOperationTypeProcess, semconv.MessagingOperationName("process"),
+			semconv.MessagingDestinationName(topic), semconv.MessagingConsumerGroupName(group), semconv.MessagingBatchMessageCount(len(msgs))))
 }
 
 // End ends a span. If err is not nil, it marks the span as failed. A nil span is ignored.

@@ -304,24 +304,12 @@ func TestServiceThatWiresItself(t *testing.T) {
 func TestBatchHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := bustest.New(t)
-		indexed := 0
-		k.Run(func(ctx context.Context) error {
-			b, err := bus.New(k.Transport()) // without k.BusOptions()
-			if err != nil {
-				return err
-			}
-			bus.HandleBatch(b, Orders, "search", func(_ context.Context, orders []OrderPlaced) error {
-				indexed += len(orders)
-				return nil
-			})
-			return b.Run(ctx)
-		})
-		k.Start() // the kit's own bus relays what the test records
-		synctest.Wait()
+		bus.HandleBatch(k.Bus(), Orders, "search", func(context.Context, []OrderPlaced) error { return nil })
+		k.FailAttempt(2, nil)
+		k.Start()
 		k.Record(Orders, OrderPlaced{OrderID: 1, Version: 1}, OrderPlaced{OrderID: 2, Version: 1})
 		k.Settle()
-		if indexed != 2 {
-			t.Errorf("%d orders in the index, want 2", indexed)
-		}
+		k.Retried().Want(1)
+		k.Handled().Want(2)
 	})
 }

@@ -1,0 +1,119 @@
+package bus
+
+import (
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/metrics"
+	"github.com/seambus/seambus/middleware"
+)
+
+// consumer has everything that a running subscription needs for its deliveries. Its fields do not
+// change. deliver.go says what it does.
+type consumer struct {
+	*subscription
+
+	bus        *Bus
+	counter    *consume.Counter
+	retrier    *consume.Retrier
+	letters    consume.LetterWriter
+	suspects   chan struct{} // one element for each suspect that waits for its turn
+	longDelays *longDelays
+	batcher    *batcher // nil without batch handlers
+
+	log       *slog.Logger
+	meters    *metrics.Subscription // nil: nothing is measured
+	surprises *surprises
+
+	// Each of these is a method inside Watermill middleware.
+	traced     message.HandlerFunc // attempt in a span
+	outer      message.HandlerFunc // dispatch in the user's middleware and the deduplication in memory
+	transacted message.HandlerFunc // invoke in the inbox's transaction, for one event
+	inner      message.HandlerFunc // call in the user's inner middleware; nil if there is none
+}
+
+// consumer returns the function that the router calls for each message of s.
+func (b *Bus) consumer(s *subscription) message.HandlerFunc {
+	caps, places := b.transport.Capabilities(), s.concurrency()
+	c := &consumer{
+		subscription: s, bus: b, counter: consume.NewCounter[middleware.Key](s.attempts()),
+		letters:  consume.LetterWriter{Store: b.deadLetters(s), Handler: s.name(), Timeout: consume.PutTimeout},
+		suspects: make(chan struct{}, min(max(places/4, 1), places-1)), // the other places are for new events
+		log:      b.config.logger, surprises: &surprises{log: b.config.logger, sub: s},
+	}
+	policy := consume.Policy{Backoff: consume.Backoff(s.shared.retry).Complete()}
+	if caps.MaxDelay > 0 && s.shared.inbox != nil {
+		policy.ParkAbove, policy.ParkAskedAbove = caps.MaxDelay, caps.LongDelay
+	} else if caps.MaxDelay > 0 {
+		c.longDelays = &longDelays{above: caps.MaxDelay, due: make(map[string]time.Time)}
+	}
+	c.retrier = consume.NewRetrier(policy)
+	if s.batches {
+		c.batcher = newBatcher(c)
+	}
+	if b.meters != nil {
+		c.meters = b.meters.Subscription(s.topic.Name(), s.group, s.topic.Types(), consume.Outcomes(), event.Classes())
+	}
+	c.addMiddleware()
+	return inside(c.deliver, middleware.Recover())
+}
+
+func (c *consumer) addMiddleware() {
+	trace := []middleware.TraceOption{middleware.WithTransport(c.bus.transport.Capabilities().Name)}
+	if c.bus.config.baggage {
+		trace = append(trace, middleware.WithBaggage())
+	}
+	c.traced = inside(c.attempt, middleware.Trace(c.bus.config.tracer, trace...))
+
+	outer := append([]message.HandlerMiddleware{middleware.Recover()}, c.shared.middleware...)
+	var transaction []message.HandlerMiddleware
+	if in := c.shared.inbox; in != nil {
+		transaction = append(transaction, in.Middleware(c.group))
+	} else {
+		outer = append(outer, middleware.Dedup(middleware.NewMemoryDedup(DefaultDedupTTL, DefaultDedupMax)))
+	}
+	c.outer = inside(c.dispatch, outer...)
+	c.transacted = inside(func(msg *message.Message) error {
+		return c.invoke(msg.Context(), []*message.Message{msg}, func(int) {})
+	}, transaction...)
+	if len(c.shared.inner) > 0 {
+		c.inner = inside(func(msg *message.Message) error { return c.call(msg.Context(), []*message.Message{msg}) }, c.shared.inner...)
+	}
+}
+
+// inside puts middleware around fn. The first one is the outermost.
+func inside(fn message.NoPublishHandlerFunc, around ...message.HandlerMiddleware) message.HandlerFunc {
+	h := func(msg *message.Message) ([]*message.Message, error) { return nil, fn(msg) }
+	for _, m := range slices.Backward(around) {
+		h = m(h)
+	}
+	return h
+}
+
+func (s *subscription) attempts() middleware.AttemptStore {
+	if s.shared.durable && s.shared.inbox != nil {
+		return s.shared.inbox.Attempts()
+	}
+	return middleware.NewMemoryAttempts()
+}
+
+func (b *Bus) deadLetters(s *subscription) event.DeadLetters {
+	switch {
+	case s.shared.deadLetters != nil:
+		return s.shared.deadLetters
+	case s.shared.inbox != nil && s.shared.onDead == HoldKey:
+		return s.shared.inbox.Hold()
+	case s.shared.inbox != nil:
+		return s.shared.inbox
+	default:
+		return middleware.PublishDeadLetters(b.publisher, deadLetterTopic(s.topic.Name(), s.group))
+	}
+}
+
+// deadLetterTopic returns the topic for a subscription's dead letters if the bus has no inbox.
+func deadLetterTopic(topic, group string) string { return topic + "_" + group + "_dead" }

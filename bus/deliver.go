@@ -1,0 +1,186 @@
+package bus
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/tracing"
+	"github.com/seambus/seambus/transport"
+)
+
+// This file says what happens to a delivery, from top to bottom. The way is the same for single
+// events, for events of a batch, and for parked events that the inbox replays.
+
+var (
+	errPostponed = errors.New("bus: the event must wait")
+	errNoResult  = errors.New("bus: the delivery ended without a result")
+)
+
+// deliver reads the envelope, makes an attempt, and reports the outcome. The router acknowledges the
+// message if deliver returns nil. The state's outcome then says why.
+func (c *consumer) deliver(msg *message.Message) (err error) {
+	if ctx := msg.Context(); ctx.Err() != nil { // the lease is lost already
+		return context.Cause(ctx)
+	}
+	event.Attach(msg, c.decoder)
+	state := consume.Of(msg)
+	state.Policy, state.GivesUp = &c.retrier.Policy, true
+	state.Outcome = consume.Skipped // it remains if a user's middleware drops the event
+	if c.meters != nil {
+		c.meters.Taken(state, 1)
+	}
+	err = errNoResult // it remains after runtime.Goexit
+	defer func() { c.report(msg, state, state.Final(err)) }()
+
+	if env, envErr := event.Of(msg); envErr == nil && c.ignores(env) {
+		state.Outcome = consume.Ignored
+		return nil
+	}
+	if left := c.longDelays.left(msg.UUID); left > 0 {
+		setDelay(msg, left)
+		return errPostponed
+	}
+	_, err = c.traced(msg) // calls attempt
+	return err
+}
+
+// attempt waits for the event's turn, counts the attempt, calls the handler, decides, and applies the
+// verdict. An error of an earlier step takes the place of the handler's.
+func (c *consumer) attempt(msg *message.Message) error {
+	ctx, state := msg.Context(), consume.Of(msg)
+	a := consume.Attempt{Key: consume.KeyOf(msg), Number: consume.Deliveries(ctx)}
+	var held turn
+	defer held.end()
+	defer a.Abandon(ctx)
+
+	err := c.counter.Peek(ctx, &a)
+	if err == nil {
+		state.Alone = a.Crashes >= suspectAfter || !c.batcher.gathers(msg)
+		err = c.wait(ctx, &held, a.Crashes, state.Alone)
+	}
+	if err == nil {
+		err = c.counter.Begin(ctx, &c.retrier.Policy, &a)
+		state.SetAttempt(a)
+	}
+	if err == nil {
+		_, err = c.outer(msg) // calls dispatch
+		msg.SetContext(ctx)
+	}
+
+	verdict := consume.Decide(&c.retrier.Policy, a.Number, c.retrier.Result(ctx, a.Key, err))
+	a.End(ctx, verdict)
+	return c.apply(msg, a, verdict)
+}
+
+// turn has a function for each limited thing that an attempt occupies.
+type turn []func()
+
+func (t *turn) end() {
+	for _, release := range *t {
+		release()
+	}
+}
+
+// wait returns nil when the event may be handled. No attempt is counted yet, so neither a crash nor a
+// shutdown costs a waiting event anything, and the user's middleware does not see it.
+func (c *consumer) wait(ctx context.Context, held *turn, crashes int, alone bool) error {
+	if crashes >= suspectAfter {
+		if err := c.awaitTurn(ctx); err != nil {
+			return consume.Uncounted(err)
+		}
+		*held = append(*held, c.limitTurn())
+	}
+	if alone && c.batcher != nil { // more events are in flight than handlers may run
+		if err := c.batcher.enterAlone(ctx); err != nil {
+			return consume.Uncounted(err)
+		}
+		*held = append(*held, c.batcher.leaveAlone)
+	}
+	return nil
+}
+
+// dispatch runs inside the user's middleware. Both of its ways open the inbox's transaction and call
+// invoke, and both return the result of this one event.
+func (c *consumer) dispatch(msg *message.Message) error {
+	if c.batcher != nil {
+		if g := c.batcher.gathererOf(msg); g != nil {
+			return g.add(msg)
+		}
+	}
+	_, err := c.transacted(msg)
+	return err
+}
+
+// apply carries out a verdict. It returns nil only if the event is done or stored.
+func (c *consumer) apply(msg *message.Message, a consume.Attempt, v consume.Verdict) error {
+	switch v.Action {
+	case consume.Ack:
+		return nil
+	case consume.GiveUp:
+		return c.giveUp(msg, a, v)
+	case consume.Park:
+		return c.park(msg, a, v)
+	case consume.Retry, consume.Release:
+	}
+	return c.redeliver(msg, a, v)
+}
+
+// giveUp writes the dead letter. If that fails, the event is delivered again.
+func (c *consumer) giveUp(msg *message.Message, a consume.Attempt, v consume.Verdict) error {
+	if v.Last {
+		v.Cause = &consume.ExhaustedError{Attempts: a.Number, Err: v.Cause}
+	}
+	letter, err := c.letters.Write(msg, a, v.Cause)
+	if err != nil {
+		v.Delay, v.Cause = consume.PutPause, fmt.Errorf("bus: %w", err)
+		return c.redeliver(msg, a, v)
+	}
+	if consume.Of(msg).Outcome == consume.Dead {
+		c.logLetter(msg.Context(), envelopeOf(msg).Type, letter)
+	}
+	return nil
+}
+
+// park moves the event into the inbox, and later events of its key wait behind it there. When the
+// delay is over, the inbox replays them in order. An event that it replays is parked already.
+func (c *consumer) park(msg *message.Message, a consume.Attempt, v consume.Verdict) error {
+	parked, err := c.shared.inbox.Delay(msg, v.Delay)
+	if err != nil {
+		v.Delay, v.Cause = min(v.Delay, c.retrier.Policy.ParkAbove), errors.Join(v.Cause, err)
+	}
+	if !parked {
+		return c.redeliver(msg, a, v)
+	}
+	c.tell(msg, a, v)
+	consume.Note(msg, consume.Delayed)
+	return nil
+}
+
+// redeliver returns the error with which the router nacks the message.
+func (c *consumer) redeliver(msg *message.Message, a consume.Attempt, v consume.Verdict) error {
+	setDelay(msg, v.Delay)
+	c.longDelays.note(msg.UUID, v.Delay)
+	c.tell(msg, a, v)
+	return v.Cause
+}
+
+// tell writes a failed attempt to the log and the span.
+func (c *consumer) tell(msg *message.Message, a consume.Attempt, v consume.Verdict) {
+	c.logFailure(msg, a.Number, v)
+	if v.Action != consume.Release {
+		tracing.Retry(trace.SpanFromContext(msg.Context()), "", a.Number, v.Cause, v.Delay.Seconds())
+	}
+}
+
+func setDelay(msg *message.Message, delay time.Duration) {
+	if d, ok := transport.FromContext(msg.Context()); ok {
+		d.SetDelay(delay)
+	}
+}

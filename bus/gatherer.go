@@ -1,0 +1,253 @@
+package bus
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/dialect"
+)
+
+// gatherer forms batches of the events of one type, and divides those that fail. Each event waits in
+// its own delivery, so it has its own attempts and dead letter. Only one event per key is in flight,
+// so a batch never contains two events of a key.
+type gatherer struct {
+	c *consumer
+
+	mu      sync.Mutex
+	next    []*gathered
+	timer   *time.Timer // fires after batchWait
+	due     bool        // next waits for no more events
+	running int         // number of batches that are being handled, without overdue calls
+}
+
+type gathered struct {
+	msg  *message.Message
+	done chan error // receives one result; afterwards msg belongs to its delivery again
+}
+
+// add puts msg into the next batch and waits for its result.
+func (g *gatherer) add(msg *message.Message) error {
+	e := &gathered{msg, make(chan error, 1)}
+	g.mu.Lock()
+	g.next = append(g.next, e)
+	first := len(g.next) == 1
+	if first {
+		g.due, g.timer = false, time.AfterFunc(g.c.shared.batchWait, g.hurry)
+	}
+	g.start()
+	g.mu.Unlock()
+	if first {
+		select {
+		case err := <-e.done:
+			return err
+		case <-g.c.pause.draining: // no more events will come
+			g.hurry()
+		}
+	}
+	return <-e.done
+}
+
+func (g *gatherer) hurry() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.due = true
+	g.start()
+}
+
+// busy is the number of running batches at which the next batch waits until it is full or one of
+// them ends. So batches become larger when the database is slow.
+const busy = 2
+
+// start starts the next batch if it is full or has waited long enough. The caller holds the lock.
+func (g *gatherer) start() {
+	n := len(g.next)
+	if n == 0 || n < g.c.shared.batchSize && (!g.due || g.running >= busy) {
+		return
+	}
+	batch := g.next
+	g.next = nil
+	g.timer.Stop()
+	g.running++
+	go func() {
+		defer g.release(1)
+		g.handle(batch, false)
+	}()
+}
+
+// release subtracts n from the number of running batches, and starts the next batch if it can.
+func (g *gatherer) release(n int) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.running -= n
+	g.start()
+}
+
+// handle gives each event its result. An event gets an error that costs an attempt only if it has
+// failed alone, or if the error names it. divided says whether batch is part of a batch that failed.
+func (g *gatherer) handle(batch []*gathered, divided bool) {
+	if batch = withoutEnded(batch); len(batch) == 0 {
+		return
+	}
+	if _, alone := g.c.batcher.restrictions(); alone && len(batch) > 1 {
+		g.spread(batch, 1)
+		return
+	}
+	g.settle(batch, g.try(batch), divided)
+}
+
+// settle acts on the result of a batch.
+func (g *gatherer) settle(batch []*gathered, err error, divided bool) {
+	named, _ := err.(BatchError) //nolint:errorlint // invoke and the inbox do not wrap it
+	_, later := event.Delay(err)
+	_, hung := errors.AsType[*timeoutError](err)
+	switch half := (len(batch) + 1) / 2; {
+	case err == nil, len(batch) == 1:
+		finish(batch, consume.Single(err))
+	case slices.ContainsFunc(batch, (*gathered).ended): // this has cancelled the call, so err says nothing about the others
+		g.handle(batch, divided)
+	case len(named) > 0:
+		g.leaveOut(batch, named, divided)
+	case later && !errors.Is(err, event.ErrPermanent) && g.c.batcher.mayDelay(batch):
+		finish(batch, consume.Uncounted(err))
+	case hung && divided: // smaller parts could each take as long again
+		g.spread(batch, 1)
+	case hung: // both halves at once, so that one of them does not wait for the other
+		g.logDivided(batch, err)
+		g.spread(batch, half)
+	default:
+		if !divided {
+			g.logDivided(batch, err)
+		}
+		g.handle(batch[:half], true)
+		g.handle(batch[half:], true)
+	}
+}
+
+// leaveOut gives the named events their errors, and handles the others again. A guessed place is
+// believed if the others then succeed. Otherwise the cause may be among them, so the named events get
+// a call of their own.
+func (g *gatherer) leaveOut(batch []*gathered, named BatchError, divided bool) {
+	var others, doubtful []*gathered
+	var causes []error
+	for i, e := range batch {
+		switch placed, ok := errors.AsType[*placedError](named[i]); {
+		case named[i] == nil:
+			others = append(others, e)
+		case ok && placed.guessed && len(named) < len(batch):
+			doubtful, causes = append(doubtful, e), append(causes, named[i])
+		default:
+			e.done <- named[i]
+		}
+	}
+	if len(doubtful) == 0 {
+		g.handle(others, divided)
+		return
+	}
+	if err := g.try(others); err != nil {
+		g.settle(others, err, divided)
+		g.handle(doubtful, true)
+		return
+	}
+	finish(others, nil)
+	for i, e := range doubtful {
+		e.done <- causes[i]
+	}
+}
+
+// spread handles parts of this size at the same time. They do not delay the next batch.
+func (g *gatherer) spread(batch []*gathered, size int) {
+	for part := range slices.Chunk(batch, size) {
+		go g.handle(part, true)
+	}
+}
+
+func finish(batch []*gathered, err error) {
+	for _, e := range batch {
+		e.done <- err
+	}
+}
+
+// ended reports whether a lost lease or a shutdown has ended the event's delivery.
+func (e *gathered) ended() bool { return e.msg.Context().Err() != nil }
+
+// withoutEnded finishes the events whose deliveries have ended, and returns the others.
+func withoutEnded(batch []*gathered) []*gathered {
+	live := make([]*gathered, 0, len(batch))
+	for _, e := range batch {
+		if e.ended() {
+			e.done <- context.Cause(e.msg.Context())
+		} else {
+			live = append(live, e)
+		}
+	}
+	return live
+}
+
+// logDivided logs the error of a whole batch. Its parts may succeed, and then no event reports the
+// error.
+func (g *gatherer) logDivided(batch []*gathered, err error) {
+	g.c.log.Warn("batch failed, trying its parts", "topic", g.c.topic.Name(), "group", g.c.group, "events", len(batch), "error", err)
+}
+
+// try handles a batch in one transaction. Its context ends when the context of any event of the
+// batch ends. The call has its own goroutine, so that runtime.Goexit is an error like others.
+func (g *gatherer) try(batch []*gathered) error {
+	ctx, cancel := context.WithCancelCause(context.WithoutCancel(g.c.bus.live))
+	defer cancel(nil)
+	msgs := make([]*message.Message, len(batch))
+	for i, e := range batch {
+		msgs[i] = e.msg
+		own := e.msg.Context()
+		defer context.AfterFunc(own, func() { cancel(context.Cause(own)) })()
+	}
+	result := make(chan error, 1)
+	go func() {
+		err := errGoexit
+		defer func() { result <- err }()
+		defer g.c.recover(&err)
+		err = g.transact(ctx, msgs)
+	}()
+	return <-result
+}
+
+func (g *gatherer) transact(ctx context.Context, msgs []*message.Message) error {
+	b := g.c.batcher
+	occupied, err := b.enter(ctx, len(msgs))
+	if err != nil {
+		return context.Cause(ctx)
+	}
+	defer b.calls.Release(occupied)
+	invoke := func(ctx context.Context, fresh []*message.Message) error { return g.c.invoke(ctx, fresh, g.release) }
+	if in := g.c.shared.inbox; in != nil {
+		err = in.Batch(ctx, g.c.group, msgs, invoke)
+	} else {
+		err = invoke(ctx, msgs)
+	}
+	if cause := deadlockIn(err); cause != nil && len(msgs) > 1 {
+		b.deadlocked(occupied == int64(g.c.shared.concurrency))
+		return cause // of the whole batch, whichever event's statement has met it
+	}
+	return err
+}
+
+// deadlockIn returns the error of a batch or of one of its events that is a deadlock, or nil.
+func deadlockIn(err error) error {
+	causes := []error{err}
+	if named, ok := err.(BatchError); ok { //nolint:errorlint // invoke and the inbox do not wrap it
+		causes = slices.Collect(maps.Values(named))
+	}
+	for _, cause := range causes {
+		if dialect.TroubleOf(cause) == dialect.Deadlock {
+			return cause
+		}
+	}
+	return nil
+}

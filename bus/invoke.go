@@ -1,0 +1,128 @@
+package bus
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/lazyctx"
+	"github.com/seambus/seambus/internal/tracing"
+	"github.com/seambus/seambus/middleware"
+)
+
+// invoke is the only way to a handler. It owns the timeout, the recovery, the inner middleware and
+// the decoding. msgs have one type; a single event is a batch of one. For several events the error
+// may be a [BatchError]. See [Bus.watch] for late.
+func (c *consumer) invoke(ctx context.Context, msgs []*message.Message, late func(int)) (err error) {
+	if c.shared.timeout > 0 {
+		limited := new(lazyctx.Context)
+		limited.Init(ctx, time.Now().Add(c.shared.timeout))
+		defer limited.End(context.Canceled)
+		defer c.bus.watch(c.subscription, msgs[0], len(msgs), late).returned()
+		ctx = limited
+	}
+	defer c.recover(&err)
+	if state := consume.Find(msgs[0]); state != nil && state.Observe != nil {
+		return c.observed(ctx, msgs, state.Observe)
+	}
+	return c.enter(ctx, msgs)
+}
+
+// observed is a separate function so that only tests pay for its closure.
+func (c *consumer) observed(ctx context.Context, msgs []*message.Message, observe consume.Observer) error {
+	return observe(ctx, msgs, func() error { return c.enter(ctx, msgs) })
+}
+
+// enter passes the inner middleware. A subscription with batches has none.
+func (c *consumer) enter(ctx context.Context, msgs []*message.Message) error {
+	if c.inner == nil {
+		return c.call(ctx, msgs)
+	}
+	msg := msgs[0]
+	defer msg.SetContext(msg.Context())
+	msg.SetContext(ctx)
+	_, err := c.inner(msg) // calls call
+	return err
+}
+
+// call decodes the events and calls their handler.
+func (c *consumer) call(ctx context.Context, msgs []*message.Message) (err error) {
+	eventType := typeOf(msgs[0])
+	if c.meters != nil {
+		err = errNoResult // it remains after a panic
+		defer func(began time.Time) { c.meters.Called(ctx, eventType, time.Since(began), err == nil) }(time.Now())
+	}
+	if h := c.handlers[eventType]; h != nil && h.batch != nil {
+		err = c.callBatch(ctx, h, msgs)
+	} else {
+		err = c.callOne(ctx, h, msgs[0])
+	}
+	if err == nil {
+		for _, msg := range msgs {
+			consume.Note(msg, consume.Handled)
+		}
+	}
+	return err
+}
+
+func (c *consumer) callOne(ctx context.Context, h *handler, msg *message.Message) error {
+	e, err := c.decode(msg)
+	if err != nil {
+		return err
+	}
+	if h == nil {
+		return event.Contract(fmt.Errorf("bus: %q has no handler in %s: %w", typeOf(msg), c.name(), event.ErrUnknownType))
+	}
+	return h.one(ctx, e)
+}
+
+func (c *consumer) callBatch(ctx context.Context, h *handler, msgs []*message.Message) (err error) {
+	b, failed := &batch{msgs: msgs, events: make([]event.Event, len(msgs))}, make(BatchError)
+	for i, msg := range msgs {
+		if b.events[i], err = c.decode(msg); err != nil {
+			failed[i] = err
+		}
+	}
+	if err = failed; len(failed) == 0 {
+		ctx, span := c.bus.spans.Process(ctx, c.topic.Name(), c.group, msgs)
+		defer func() { tracing.End(span, err) }()
+		defer c.recover(&err) // so that the span has the panic
+		err = h.batch(ctx, b)
+	}
+	if len(msgs) == 1 {
+		return consume.Single(err)
+	}
+	return err
+}
+
+// decode recovers by itself, so that a panic in a codec or in Validate belongs to its event.
+func (c *consumer) decode(msg *message.Message) (e event.Event, err error) {
+	defer c.recover(&err)
+	env, err := event.Of(msg)
+	if err != nil {
+		return nil, err
+	}
+	return c.topic.Decode(env)
+}
+
+var errNoInbox = errors.New("the handler uses inbox.Tx, but the bus has no inbox: add the key inbox to the configuration file, or use bus.WithInbox")
+
+// recover must be deferred. It does what [middleware.Recover] does. Without an inbox, inbox.Tx returns
+// nil, and a statement on it panics. The error then explains this.
+func (c *consumer) recover(err *error) {
+	if v := recover(); v != nil { //nolint:revive // the callers defer this function
+		p := &middleware.PanicError{Value: v, At: consume.PanickedAt(), Stack: debug.Stack()}
+		if *err = p; c.shared.inbox == nil && bytes.Contains(p.Stack, []byte("database/sql.(*Tx).")) {
+			*err = errNoInbox
+		}
+	}
+	*err = errtext.Bounded(*err)
+}

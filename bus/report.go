@@ -1,0 +1,117 @@
+package bus
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/metrics"
+)
+
+// report counts the outcome of a delivery, and logs it if a user may not expect it. env.Time is from
+// the clock of the process that recorded the event. If that clock is ahead, the time until now counts
+// as zero.
+func (c *consumer) report(msg *message.Message, state *consume.State, outcome string) {
+	c.surprises.tell(msg, outcome)
+	if c.meters == nil {
+		return
+	}
+	ctx, eventType := state.Context, typeOf(msg)
+	c.meters.Taken(ctx, -1)
+	c.meters.Delivered(ctx, eventType, outcome)
+	switch env := envelopeOf(msg); {
+	case outcome == consume.Dead:
+		c.meters.Dead(ctx, eventType, event.Class(state.Cause))
+	case outcome == consume.Handled && !env.Time.IsZero() && msg.Metadata[event.MetaGeneration] == "":
+		c.meters.Handled(ctx, eventType, max(time.Since(env.Time), 0))
+	}
+}
+
+func typeOf(msg *message.Message) string {
+	if env, err := event.Of(msg); err == nil {
+		return env.Type
+	}
+	return metrics.Unknown
+}
+
+// envelopeOf returns the envelope of msg. If it cannot be read, the result has only an id.
+func envelopeOf(msg *message.Message) *event.Envelope {
+	if env, err := event.Of(msg); err == nil {
+		return env
+	}
+	return &event.Envelope{ID: msg.UUID}
+}
+
+// logFailure logs an attempt after which the event is delivered again.
+func (c *consumer) logFailure(msg *message.Message, attempt int, v consume.Verdict) {
+	level, text := slog.LevelWarn, "attempt failed"
+	switch {
+	case v.Action == consume.Release:
+		level, text = slog.LevelDebug, "attempt interrupted"
+	case errors.Is(v.Cause, errPostponed):
+		level, text = slog.LevelDebug, "event postponed"
+	case !v.Counts:
+		text = "attempt failed, not counted"
+	}
+	env := envelopeOf(msg)
+	c.log.LogAttrs(msg.Context(), level, text, slog.String("event_id", env.ID), slog.String("type", env.Type), slog.String("key", env.PartitionKey),
+		slog.String("topic", c.topic.Name()), slog.String("group", c.group), slog.Duration("next_in", v.Delay),
+		slog.Int("attempt", attempt), slog.Any("error", v.Cause))
+}
+
+// logLetter logs a dead letter, because an operator has to decide about it.
+func (c *consumer) logLetter(ctx context.Context, eventType string, letter *event.DeadLetter) {
+	c.log.LogAttrs(ctx, slog.LevelError, "event given up", slog.String("event_id", letter.ID), slog.String("type", eventType),
+		slog.String("key", letter.Key), slog.String("topic", letter.Topic), slog.String("group", letter.Group),
+		slog.Int("attempt", letter.Attempts), slog.String("class", letter.Class), slog.String("error", letter.Reason))
+}
+
+const (
+	surpriseEvery = time.Minute
+	maxSurprises  = 100 // maximum number of outcomes and types that are logged per minute; a foreign producer may send any number of types
+)
+
+// surprises logs events that were acknowledged without a handler call when a user may not expect
+// this. It logs each combination of outcome and type once per surpriseEvery.
+type surprises struct {
+	log *slog.Logger
+	sub *subscription
+
+	mu   sync.Mutex
+	told map[[2]string]time.Time
+}
+
+func (l *surprises) tell(msg *message.Message, final string) {
+	if final != consume.Stale && final != consume.Ignored && final != consume.Skipped {
+		return
+	}
+	env := envelopeOf(msg)
+	if _, listed := l.sub.handlers[env.Type]; final == consume.Ignored && listed || !l.due(final, env.Type) {
+		return
+	}
+	l.log.LogAttrs(msg.Context(), slog.LevelWarn, "event acknowledged without its handler", slog.String("outcome", final),
+		slog.String("topic", l.sub.topic.Name()), slog.String("group", l.sub.group), slog.String("event_type", env.Type),
+		slog.String("event_id", env.ID))
+}
+
+func (l *surprises) due(final, eventType string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now, what := time.Now(), [2]string{final, eventType}
+	maps.DeleteFunc(l.told, func(_ [2]string, at time.Time) bool { return now.Sub(at) >= surpriseEvery })
+	if _, recent := l.told[what]; recent || len(l.told) >= maxSurprises {
+		return false
+	}
+	if l.told == nil {
+		l.told = make(map[[2]string]time.Time)
+	}
+	l.told[what] = now
+	return true
+}

@@ -1,0 +1,186 @@
+package consume
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/recent"
+)
+
+// MaxCounted is the maximum number of events whose attempts a process keeps in memory.
+const MaxCounted = 100_000
+
+// Attempt is one counted call of a handler.
+type Attempt struct {
+	Key Key
+	// Number counts from 1.
+	Number int
+	// Past has the earlier failures, oldest first.
+	Past []event.Failure
+	// Crashes is how many of the latest attempts have no result. [Counter.Peek] sets it.
+	Crashes int
+
+	counter *Counter // nil if no store knows the event
+	begun   bool     // the store has counted this attempt
+	open    bool     // it is one of the open attempts of the counter
+}
+
+// Counter is the one view of an attempt store. It is safe for concurrent use.
+type Counter struct {
+	store abilities
+	open  openAttempts
+
+	mu   sync.Mutex
+	owed *recent.Map[Key, struct{}] // events whose latest attempt could not be given back
+}
+
+// Peek reads what crashes have left of an event's attempts. It counts nothing.
+func (c *Counter) Peek(ctx context.Context, a *Attempt) (err error) {
+	if c.store.interrupted == nil {
+		return nil
+	}
+	a.Past, a.Crashes, err = c.store.interrupted(ctx, a.Key)
+	if err != nil && !errors.Is(err, event.ErrContract) { // Begin reports a contract break
+		return Uncounted(fmt.Errorf("look for crashes: %w", err))
+	}
+	return nil
+}
+
+var errStillRuns = errors.New("count attempt: an interrupted attempt has not returned yet")
+
+// Begin counts an attempt, and sets its number and past. After an error the handler must not be
+// called, and the error is the attempt's result. Events without an id cannot be distinguished, so
+// Begin leaves their number as it is.
+func (c *Counter) Begin(ctx context.Context, p *Policy, a *Attempt) error {
+	if a.Key.ID == "" {
+		return nil
+	}
+	a.open = c.open.enter(ctx, a.Key)
+	err := c.begin(ctx, p, a)
+	if err != nil && a.open {
+		c.open.leave(a.Key)
+	}
+	return err
+}
+
+func (c *Counter) begin(ctx context.Context, p *Policy, a *Attempt) error {
+	n, err := c.count(ctx, a.Key)
+	if errors.Is(err, event.ErrContract) { // the store can never count this event
+		return err
+	}
+	if err != nil {
+		return Uncounted(fmt.Errorf("count attempt: %w", err))
+	}
+	a.Number, a.counter = n, c
+	c.readPast(ctx, a)
+	if a.begun = p.allows(n); a.begun {
+		return nil
+	}
+	a.Number--
+	c.giveBack(ctx, a.Key)
+	if c.store.inMemory && len(a.Past) < min(p.MaxAttempts, event.MaxHistory) {
+		return Uncounted(errStillRuns)
+	}
+	return &ExhaustedError{Attempts: a.Number, Err: lastFailure(a.Past, p.MaxAttempts)}
+}
+
+// count first gives back the event's latest attempt, if that has failed before.
+func (c *Counter) count(ctx context.Context, k Key) (int, error) {
+	c.mu.Lock()
+	owes := c.owed.Get(k) != nil
+	c.mu.Unlock()
+	if owes {
+		if err := c.store.giveBack(ctx, k); err != nil {
+			return 0, err
+		}
+		c.mu.Lock()
+		c.owed.Delete(k)
+		c.mu.Unlock()
+	}
+	return c.store.begin(ctx, k)
+}
+
+// readPast reads the earlier failures, unless Peek has. If the previous attempt has no result,
+// readPast adds this to the stored history.
+func (c *Counter) readPast(ctx context.Context, a *Attempt) {
+	previous := a.Number - 1
+	if previous < 1 || c.store.failures == nil {
+		return
+	}
+	if a.Past == nil {
+		var err error
+		if a.Past, err = c.store.failures(ctx, a.Key); err != nil {
+			return
+		}
+	}
+	if !c.store.inMemory && (len(a.Past) == 0 || a.Past[len(a.Past)-1].Attempt < previous) {
+		_ = c.store.failed(ctx, a.Key, event.Failure{Attempt: previous, Time: time.Now().UTC(), Class: event.ClassTransient, Reason: NoResult})
+	}
+}
+
+func (c *Counter) giveBack(ctx context.Context, k Key) {
+	if err := c.store.giveBack(context.WithoutCancel(ctx), k); err != nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.owed.Put(k, struct{}{})
+	}
+}
+
+// End stores the verdict about the attempt. Later calls have no effect. An event that is given up
+// keeps its count until its dead letter is written.
+func (a *Attempt) End(ctx context.Context, v Verdict) {
+	if !a.begun {
+		return
+	}
+	a.begun = false
+	if a.open {
+		defer a.counter.open.leave(a.Key)
+	}
+	switch c := a.counter; {
+	case v.Action == Ack:
+		a.forget(ctx)
+	case !v.Counts:
+		c.giveBack(ctx, a.Key)
+	case c.store.failed != nil:
+		_ = c.store.failed(context.WithoutCancel(ctx), a.Key, failure(ctx, a.Number, v.Cause)) // only the dead letter needs it
+	}
+}
+
+var errNoReturn = errors.New("the handler did not return")
+
+// Abandon ends the attempt as a failure, unless it has ended. Defer it: otherwise an event whose
+// handler calls runtime.Goexit would never become a dead letter.
+func (a *Attempt) Abandon(ctx context.Context) {
+	a.End(ctx, Verdict{Action: Retry, Counts: true, Cause: errNoReturn})
+}
+
+// forget deletes the count, because no attempt follows. Nothing reads it again, so an error is ignored.
+func (a *Attempt) forget(ctx context.Context) {
+	if a.counter != nil {
+		_ = a.counter.store.forget(context.WithoutCancel(ctx), a.Key)
+	}
+}
+
+// history returns when the event's first attempt began, and its failures. It leaves out what the store
+// cannot tell, because an incomplete dead letter is better than no letter.
+func (a *Attempt) history(ctx context.Context) (began time.Time, all []event.Failure) {
+	if a.counter == nil {
+		return began, nil
+	}
+	store := &a.counter.store
+	if store.first != nil {
+		if at, err := store.first(ctx, a.Key); err == nil {
+			began = at.UTC()
+		}
+	}
+	if store.failures != nil {
+		if found, err := store.failures(ctx, a.Key); err == nil {
+			all = found
+		}
+	}
+	return began, all
+}

@@ -1,0 +1,78 @@
+package consume
+
+import (
+	"errors"
+	"time"
+
+	"github.com/seambus/seambus/event"
+)
+
+// Action is what happens to an event after an attempt.
+type Action int
+
+// The actions.
+const (
+	Ack     Action = iota // the event is done
+	Release               // it returns to the broker at once
+	Retry                 // it is delivered again after the delay
+	Park                  // it waits for the delay in the inbox
+	GiveUp                // it becomes a dead letter
+)
+
+// Verdict is the decision about an attempt.
+type Verdict struct {
+	Action Action
+	// Counts is true if the attempt has failed and is used up.
+	Counts bool
+	// Last is true if the event is given up only because this was its last attempt.
+	Last  bool
+	Delay time.Duration
+	Cause error
+}
+
+// If an attempt does not count, the delay before the next one grows by uncountedStep each time, up to
+// uncountedMost. A broker may have a limit of deliveries, after which it moves the message away. With
+// these delays 1,000 deliveries take seven hours.
+const (
+	uncountedStep = 100 * time.Millisecond
+	uncountedMost = 30 * time.Second
+)
+
+// Decide returns the verdict about the attempt with this number. It reads no clock, context, random
+// number or database.
+func Decide(p *Policy, attempt int, r Result) Verdict {
+	switch {
+	case r.Err == nil:
+		return Verdict{Action: Ack}
+	case r.Interrupted:
+		return Verdict{Action: Release, Cause: r.Err}
+	case r.Uncounted > 0:
+		least := min(time.Duration(r.Uncounted)*uncountedStep, uncountedMost)
+		return p.again(Verdict{Cause: r.Err, Delay: max(p.backoff(1, r), least)})
+	case errors.Is(r.Err, event.ErrPermanent), exhausted(r.Err) != nil:
+		return Verdict{Action: GiveUp, Counts: true, Cause: r.Err}
+	case attempt >= p.MaxAttempts:
+		return Verdict{Action: GiveUp, Counts: true, Last: true, Cause: r.Err}
+	default:
+		return p.again(Verdict{Counts: true, Cause: r.Err, Delay: p.backoff(attempt, r)})
+	}
+}
+
+// allows reports whether the attempt with this number may begin.
+func (p *Policy) allows(attempt int) bool { return p.MaxAttempts == 0 || attempt <= p.MaxAttempts }
+
+func (p *Policy) backoff(attempt int, r Result) time.Duration {
+	return time.Duration(float64(p.Bound(attempt)) * r.Chance)
+}
+
+// again says how long and where an event waits for its next attempt. Delays of the backoff stay on the
+// broker if it supports them: while a system that the handlers need is down, all events have them, and
+// the inbox would store the whole topic.
+func (p *Policy) again(v Verdict) Verdict {
+	asked, _ := event.Delay(v.Cause)
+	v.Action, v.Delay = Retry, max(v.Delay, asked)
+	if p.ParkAbove > 0 && v.Delay > p.ParkAbove || p.ParkAskedAbove > 0 && asked > p.ParkAskedAbove {
+		v.Action = Park
+	}
+	return v
+}

@@ -1,0 +1,79 @@
+package consume
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/seambus/seambus/internal/recent"
+)
+
+// Result is how an attempt has ended.
+type Result struct {
+	Err error
+	// Interrupted is true after a shutdown or a lost lease, but not after a timeout.
+	Interrupted bool
+	// Uncounted is zero if the event may have caused Err. Otherwise it says how often the event has
+	// failed in this way.
+	Uncounted int
+	// Chance is a random number in [0, 1) for the jitter.
+	Chance float64
+}
+
+// ResultOf returns the result of an attempt in the delivery with this context. It is enough to decide
+// the action. For the delay use [Retrier.Result].
+func ResultOf(ctx context.Context, err error) Result {
+	if err == nil {
+		return Result{}
+	}
+	r := Result{Err: err, Interrupted: errors.Is(ctx.Err(), context.Canceled)}
+	if IsUncounted(err) {
+		r.Uncounted = 1
+	}
+	return r
+}
+
+// Retrier has a policy, and adds to each result what its delay depends on. It is safe for concurrent
+// use.
+type Retrier struct {
+	Policy Policy
+
+	// The deliveries of a parked event are not counted, nor those in a plain router.
+	uncounted *recent.Counter[Key]
+}
+
+// NewRetrier returns a Retrier for a policy whose backoff is complete.
+func NewRetrier(p Policy) *Retrier {
+	const events = 10_000
+	return &Retrier{Policy: p, uncounted: recent.NewCounter[Key](10*uncountedMost, events)}
+}
+
+// Result is like [ResultOf]. Call it once for each attempt.
+func (t *Retrier) Result(ctx context.Context, k Key, err error) Result {
+	r := ResultOf(ctx, err)
+	if err == nil || r.Interrupted {
+		return r
+	}
+	r.Chance = t.Policy.Jitter()
+	if r.Uncounted > 0 {
+		r.Uncounted = max(Deliveries(ctx), t.uncounted.Add(k))
+	}
+	return r
+}
+
+// ExhaustedError says that an event has no attempts left. It converts to middleware.ExhaustedError.
+type ExhaustedError struct {
+	Attempts int
+	Err      error
+}
+
+func (e *ExhaustedError) Error() string {
+	return fmt.Sprintf("attempt %d, the last: %v", e.Attempts, e.Err)
+}
+
+func (e *ExhaustedError) Unwrap() error { return e.Err }
+
+func exhausted(err error) *ExhaustedError {
+	e, _ := errors.AsType[*ExhaustedError](err)
+	return e
+}
