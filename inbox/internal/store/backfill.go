@@ -90,11 +90,10 @@ func (s *Store) reserve(ctx context.Context, tx *sql.Tx, n int64) (first int64, 
 	if _, err := s.Exec(ctx, tx, `UPDATE seambus_migrations SET name = name WHERE set_name = 'inbox' AND version = 1`); err != nil {
 		return 0, err
 	}
+	// Other sessions take the next numbers after this one has read the counter, until it has raised it.
+	const gap = 10_000_000
 	if s.Name() == dialect.Postgres {
-		const (
-			numbers = `CAST(pg_get_serial_sequence('seambus_parked', 'seq') AS regclass)`
-			gap     = 10_000 // other sessions may take the next numbers between nextval and setval
-		)
+		const numbers = `CAST(pg_get_serial_sequence('seambus_parked', 'seq') AS regclass)`
 		err = s.Row(ctx, tx, `SELECT setval(`+numbers+`, nextval(`+numbers+`) + CAST($1 AS bigint))`, n+gap).Scan(&first)
 		return first - n + 1, err
 	}
@@ -111,9 +110,10 @@ func (s *Store) reserve(ctx context.Context, tx *sql.Tx, n int64) (first int64, 
 		if _, err := s.Exec(ctx, tx, `DELETE FROM seambus_parked WHERE seq = $1`, mark.Sequence); err != nil {
 			return 0, err
 		}
-		mark.Sequence += n
+		first = mark.Sequence - n + 1
+		mark.Sequence += n + gap
 	}
-	return mark.Sequence - 2*n + 1, nil
+	return first, nil
 }
 
 // Subscribed reports whether a process of the group has found the running backfill. held is false

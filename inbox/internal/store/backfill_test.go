@@ -1,0 +1,63 @@
+package store_test
+
+import (
+	"database/sql"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox/internal/store"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+)
+
+func TestOtherEventsGetNoNumberOfABackfill(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetInbox)
+		of, err := dialect.For(db)
+		check(t, err)
+		s, err := store.Open(t.Context(), db, of, sql.LevelDefault)
+		check(t, err)
+		commit := func(do func(*sql.Tx) error) {
+			tx, err := db.BeginTx(t.Context(), &sql.TxOptions{Isolation: sql.LevelReadCommitted})
+			if err == nil {
+				defer func() { _ = tx.Rollback() }()
+				err = do(tx)
+			}
+			if err == nil {
+				err = tx.Commit()
+			}
+			if err != nil {
+				t.Error(err)
+			}
+		}
+		var done atomic.Bool
+		var parking sync.WaitGroup
+		parking.Go(func() {
+			for n := 0; !done.Load() && !t.Failed(); n++ {
+				p := &store.Parked{Lane: "k", State: "held"}
+				p.DeadLetter = event.DeadLetter{Group: "billing", ID: fmt.Sprint(n), Message: new(message.Message)}
+				commit(func(tx *sql.Tx) error { return s.Append(t.Context(), tx, p) })
+			}
+		})
+		for n := range 30 {
+			commit(func(tx *sql.Tx) error {
+				_, err := s.BeginBackfill(t.Context(), tx, fmt.Sprint("search-", n), "orders")
+				return err
+			})
+		}
+		done.Store(true)
+		parking.Wait()
+		var inside int
+		check(t, s.Row(t.Context(), db, `SELECT count(*) FROM seambus_parked p JOIN seambus_backfills b ON p.seq >= b.first_seq AND p.seq < b.first_seq + $1`,
+			store.BackfillEvents).Scan(&inside))
+		if inside > 0 {
+			t.Errorf("%d events have numbers that a backfill has reserved", inside)
+		}
+	})
+}
