@@ -101,6 +101,9 @@ func (r *replay) Subscribe(ctx context.Context, topic string) (<-chan *message.M
 
 // loop starts the replay of each key when it is due.
 func (r *replay) loop() {
+	if err := r.in.store.ReplayStuck(r.taking, r.group, r.topic); err != nil && r.taking.Err() == nil {
+		r.in.log.Get().WarnContext(r.taking, "held keys not checked", slog.Any("error", err))
+	}
 	idle := replayPollMin
 	for r.taking.Err() == nil {
 		started, full, err := r.startDue()

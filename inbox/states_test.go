@@ -264,6 +264,17 @@ func TestLetterDoesNotHoldEarlierEventsOfItsKey(t *testing.T) {
 	})
 }
 
+func TestKeyThatAnEarlierReleaseLeftHeldIsReplayed(t *testing.T) {
+	onEach(t, func(t *testing.T, b *bundle) {
+		b.hold(t, keyed("e1", "k"))
+		b.redriveOne(t, "e1", false)
+		mustExec(t, b.db, `UPDATE seambus_held SET state = 'held'`)
+		b.replaying(t, b.effect(t))
+		b.await(t, 0, `SELECT count(*) FROM seambus_held`)
+		wantStats(t, b.in, inbox.Stats{Handled: 1})
+	})
+}
+
 func TestLetterHasTheTypeFromItsDecoder(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
 		msg := message.NewMessage("e1", []byte("{}"))

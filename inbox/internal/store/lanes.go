@@ -23,6 +23,11 @@ const (
 	// atOnce is the time of a replay that is due now. It sorts first. On PostgreSQL, NULL sorts last,
 	// and a lane would wait while others fail and become due again.
 	atOnce = `{sqlite 0}{postgres CAST('epoch' AS timestamptz)}{mysql NULL}`
+
+	noLease     = ofLane + ` AND (state = 'held' OR up_to = 0)`
+	releaseLane = `DELETE FROM seambus_held WHERE ` + noLease
+	holdLane    = `UPDATE seambus_held SET state = 'held', not_before = {none} WHERE ` + noLease
+	replayHeld  = `UPDATE seambus_held SET state = 'replay', up_to = 0, not_before = ` + atOnce + ` WHERE ` + ofLane + ` AND state = 'held'`
 )
 
 // lockLane locks the row of a lane. It inserts the row if there is none, so settle must follow.
@@ -35,21 +40,15 @@ ON CONFLICT (grp, topic, partition_key) DO UPDATE SET touched = seambus_held.tou
 // settle derives the state of a locked lane from its first event. It leaves a lane with a lease to
 // [Store.EndReplay].
 func (s *Store) settle(ctx context.Context, tx *sql.Tx, l Lane) error {
-	const (
-		noLease = ofLane + ` AND (state = 'held' OR up_to = 0)`
-		release = `DELETE FROM seambus_held WHERE ` + noLease
-		hold    = `UPDATE seambus_held SET state = 'held', not_before = {none} WHERE ` + noLease
-		replay  = `UPDATE seambus_held SET state = 'replay', up_to = 0, not_before = ` + atOnce + ` WHERE ` + ofLane + ` AND state = 'held'`
-	)
 	var first State
-	text := hold
+	text := holdLane
 	switch err := s.Row(ctx, tx, `SELECT state`+blocksLane+firstInLane, l.Group, l.Topic, l.Key).Scan(&first); {
 	case errors.Is(err, sql.ErrNoRows):
-		text = release
+		text = releaseLane
 	case err != nil:
 		return err
 	case Replay.AllowedIn(first):
-		text = replay
+		text = replayHeld
 	}
 	_, err := s.Exec(ctx, tx, text, l.Group, l.Topic, l.Key)
 	return err
@@ -161,17 +160,37 @@ func (s *Store) Take(ctx context.Context, q dialect.Querier, sequence int64, rev
 // EndReplay gives a lease back, and releases or holds the lane. If an event was parked or redriven
 // meanwhile, the replay is due again at once. EndReplay does nothing if the lease is lost.
 func (s *Store) EndReplay(ctx context.Context, tx *sql.Tx, l Lease) error {
-	mine, err := s.change(ctx, tx, `UPDATE seambus_held SET state = 'held', up_to = 0, not_before = {none} WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token)
+	mine, err := s.change(ctx, tx, `UPDATE seambus_held SET up_to = 0, not_before = {now} WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token)
 	if err != nil || !mine {
 		return err
 	}
 	var waits bool // for the end of a backfill, which makes the lane due
 	err = s.Row(ctx, tx, `SELECT EXISTS (SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key = ''
   AND up_to < (SELECT seq`+blocksLane+firstInLane+`))`, l.Group, l.Topic, l.Key).Scan(&waits)
-	if err != nil || waits {
+	if err != nil {
+		return err
+	}
+	if waits {
+		_, err = s.Exec(ctx, tx, holdLane, l.Group, l.Topic, l.Key)
 		return err
 	}
 	return s.settle(ctx, tx, l.Lane)
+}
+
+// ReplayStuck makes the lanes due that are held without a dead letter or a backfill. Earlier releases
+// could leave such lanes. A lane that gets a letter meanwhile is held again by its replay.
+func (s *Store) ReplayStuck(ctx context.Context, group, topic string) error {
+	keys, err := dialect.Collect(ctx, s.Runner, s.db, dialect.Column[string], `SELECT h.partition_key FROM seambus_held h
+WHERE h.grp = $1 AND h.topic = $2 AND h.state = 'held'
+  AND NOT EXISTS (SELECT 1 FROM seambus_held b WHERE b.grp = $1 AND b.topic = $2 AND b.partition_key = '')
+  AND NOT EXISTS (SELECT 1 FROM seambus_parked p {index seambus_parked_key}
+    WHERE p.partition_key = h.partition_key AND p.grp = $1 AND p.topic = $2 AND p.holds = 1)`, group, topic)
+	for _, key := range keys {
+		if err == nil {
+			_, err = s.Exec(ctx, s.db, replayHeld, group, topic, key)
+		}
+	}
+	return err
 }
 
 // HeldKeys counts the keys of a group that are held or being replayed, up to limit. Events without a
