@@ -20,7 +20,7 @@ import (
 )
 
 // patience is the timeout of each Redis command. Without the cache the board still works, so it
-// must not wait long for it.
+// must not wait long for it. Parameters of the URL, such as read_timeout, override it.
 const patience = 500 * time.Millisecond
 
 // Keys in Redis. The braces put them on the same node of a cluster, so that scripts can use all of
@@ -86,7 +86,8 @@ func Open(url string) (*Redis, func(), error) {
 	if err != nil {
 		return nil, nil, errors.New("--cache: want redis://[user:password@]host:port[/db]") // do not print the URL, because it may contain a password
 	}
-	o.DialTimeout, o.ReadTimeout, o.WriteTimeout, o.PoolTimeout = patience, patience, patience, patience
+	o.DialTimeout, o.PoolTimeout = cmp.Or(o.DialTimeout, patience), cmp.Or(o.PoolTimeout, patience)
+	o.ReadTimeout, o.WriteTimeout = cmp.Or(o.ReadTimeout, patience), cmp.Or(o.WriteTimeout, patience)
 	o.MaxRetries, o.PoolSize = -1, 8 // the board repeats failed calls itself
 	c := redis.NewClient(o)
 	return &Redis{c}, func() { _ = c.Close() }, nil

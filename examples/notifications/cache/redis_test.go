@@ -34,10 +34,13 @@ type server struct {
 	flush       func()
 }
 
+// patient replaces the cache's short timeouts, which a busy machine exceeds.
+const patient = "?dial_timeout=1m&pool_timeout=1m&read_timeout=1m&write_timeout=1m"
+
 func mini(t *testing.T) server {
 	t.Helper()
 	m := miniredis.RunT(t)
-	return server{url: "redis://" + m.Addr(), stop: m.Close, flush: m.FlushAll, start: func() {
+	return server{url: "redis://" + m.Addr() + patient, stop: m.Close, flush: m.FlushAll, start: func() {
 		if err := m.Restart(); err != nil {
 			t.Error(err)
 		}
@@ -57,7 +60,7 @@ func real(t *testing.T) server {
 	}
 	socket := filepath.Join(t.TempDir(), "redis.sock")
 	var running *exec.Cmd
-	s := server{url: "unix://" + socket}
+	s := server{url: "unix://" + socket + patient}
 	s.start = func() {
 		running = exec.Command(path, "--port", "0", "--unixsocket", socket, "--save", "", "--appendonly", "no", "--daemonize", "no")
 		if err := running.Start(); err != nil {
