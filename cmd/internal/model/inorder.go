@@ -25,7 +25,7 @@ func overtaking(s, o *story) string {
 		return "older version applied after a newer one"
 	case !s.before(o), s.discarded(): // promise 5 is about discarded events
 		return ""
-	case s.optional() && len(s.sent) > 1: // the group may have got only the late copy
+	case s.optional() && (!s.applied() || len(s.sent) > 1): // the group may skip it, or have only a late copy
 		return ""
 	case s.applied() && !s.mayFollow(o):
 		return "applied out of order"

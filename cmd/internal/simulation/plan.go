@@ -108,7 +108,7 @@ func Plans(without ...string) *rapid.Generator[*Plan] {
 func drawService(d dice, name string) service {
 	s := service{
 		Group:   model.Group{Name: name, Holds: d.chance(50), Attempts: oneOf(d, 2, 3, 4), DurableAttempts: d.with("durable-attempts", 70)},
-		Members: oneOf(d, 1, 2, 2, 3), BatchSize: oneOf(d, 2, 4, 10), BatchWait: oneOf(d, 5*time.Millisecond, 50*time.Millisecond),
+		Members: oneOf(d, 1, 2, 2, 3), BatchSize: oneOf(d, 2, 4, 10), BatchWait: oneOf[time.Duration](d, 5, 5, 50, 500) * time.Millisecond,
 	}
 	for i := range s.Handlers {
 		s.Handlers[i] = single

@@ -87,6 +87,9 @@ func (w *world) outboxOptions() []outbox.Option {
 
 func (p *process) subscription() []bus.SubscribeOption {
 	s, plan := p.service, p.world.plan
+	if !p.world.virtual {
+		s.BatchWait = min(s.BatchWait, 50*time.Millisecond) // each event of a key waits so long
+	}
 	opts := []bus.SubscribeOption{
 		bus.WithRetry(middleware.RetryPolicy{MaxAttempts: s.Attempts, InitialDelay: longestDelay / 8, MaxDelay: longestDelay / 2, Jitter: func() float64 { return 0.9 }}),
 		bus.WithBatchSize(s.BatchSize), bus.WithBatchWait(s.BatchWait),
