@@ -127,7 +127,7 @@ func (c *checker) expect(g *Group, w *Write, e Event) {
 	}
 }
 
-func (c *checker) report(p Promise, rule, format string, args ...any) {
+func (c *checker) reportf(p Promise, rule, format string, args ...any) {
 	c.found = append(c.found, Violation{Promise: p, Rule: rule, Detail: fmt.Sprintf(format, args...)})
 }
 

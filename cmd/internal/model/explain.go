@@ -14,23 +14,23 @@ func Explain(h *History, v Violation) string {
 		x.write(&h.Writes[i])
 	}
 	for _, s := range h.Sends {
-		x.add(x.events[s.Name], s.At, "broker accepts %s", s.Name)
+		x.addf(x.events[s.Name], s.At, "broker accepts %s", s.Name)
 	}
 	for _, c := range h.Calls {
-		x.add(x.about(c.Group, c.ID), c.Begin, "%s has %s until %s (attempt %d, batch %t): %s",
+		x.addf(x.about(c.Group, c.ID), c.Begin, "%s has %s until %s (attempt %d, batch %t): %s",
 			cmp.Or(c.Process, c.Group), c.ID, seconds(c.End), c.Attempt, c.Batch, c.Result)
 	}
 	for _, e := range h.End.Effects {
-		x.add(x.about(e.Group, e.ID), e.At, "%s APPLIES %s", e.Group, e.ID)
+		x.addf(x.about(e.Group, e.ID), e.At, "%s APPLIES %s", e.Group, e.ID)
 	}
 	for _, o := range h.Orders {
-		x.add(x.about(o.Group, o.ID), o.Begin, "operator until %s: %s %s in %s", seconds(o.End), o.Action, o.ID, o.Group)
+		x.addf(x.about(o.Group, o.ID), o.Begin, "operator until %s: %s %s in %s", seconds(o.End), o.Action, o.ID, o.Group)
 	}
 	for _, d := range h.Disturbances {
-		x.add(true, d.At, "! %s", d.What)
+		x.addf(true, d.At, "! %s", d.What)
 	}
 	for _, s := range h.Shutdowns {
-		x.add(true, s.Begin, "%s shuts down until %s", s.Process, seconds(s.End))
+		x.addf(true, s.Begin, "%s shuts down until %s", s.Process, seconds(s.End))
 	}
 	slices.SortStableFunc(x.lines, func(a, b line) int { return cmp.Compare(a.at, b.at) })
 	var b strings.Builder
@@ -61,7 +61,7 @@ func (x *explanation) about(group, id string) bool {
 	return x.events[id] && (x.Group == "" || x.Group == group)
 }
 
-func (x *explanation) add(matters bool, at Time, format string, args ...any) {
+func (x *explanation) addf(matters bool, at Time, format string, args ...any) {
 	if matters {
 		x.lines = append(x.lines, line{at, fmt.Sprintf(format, args...)})
 	}
@@ -72,11 +72,11 @@ func (x *explanation) write(w *Write) {
 		return
 	}
 	who := fmt.Sprintf("producer of %s/%s until %s", w.Topic, w.Key, seconds(w.End))
-	x.add(w.CancelKey || w.CancelID != "", w.Begin, "%s: cancel %s, found %d", who, cmp.Or(w.CancelID, "the key"), w.Cancelled)
+	x.addf(w.CancelKey || w.CancelID != "", w.Begin, "%s: cancel %s, found %d", who, cmp.Or(w.CancelID, "the key"), w.Cancelled)
 	for _, e := range w.Events {
 		x.events[e.Name], x.events[e.ID] = true, true
-		x.add(e.Due == 0, w.Begin, "%s: record %s, version %d", who, e.Name, e.Version)
-		x.add(e.Due != 0, w.Begin, "%s: schedule %s as %s, version %d, for %s", who, e.Name, e.ID, e.Version, seconds(e.Due))
+		x.addf(e.Due == 0, w.Begin, "%s: record %s, version %d", who, e.Name, e.Version)
+		x.addf(e.Due != 0, w.Begin, "%s: schedule %s as %s, version %d, for %s", who, e.Name, e.ID, e.Version, seconds(e.Due))
 	}
 }
 

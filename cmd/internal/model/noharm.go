@@ -4,7 +4,7 @@ package model
 // settings of a service apply to that service and to no other.
 func (c *checker) noHarm() {
 	for _, err := range c.Errors {
-		c.report(NoHarm, "call failed without a reason", "%s", err)
+		c.reportf(NoHarm, "call failed without a reason", "%s", err)
 	}
 	for _, s := range c.stories {
 		if len(c.Calls) > 0 {
@@ -70,7 +70,7 @@ func (c *checker) concurrency(g *Group) {
 			return b.Begin <= a.Begin && a.Begin < b.End && limited(b) && b.Process == a.Process && b.Topic == a.Topic
 		})
 		if n > g.Concurrency {
-			c.report(NoHarm, "concurrency exceeded", "%d calls in %s at %s, the limit is %d", n, a.Process, seconds(a.Begin), g.Concurrency)
+			c.reportf(NoHarm, "concurrency exceeded", "%d calls in %s at %s, the limit is %d", n, a.Process, seconds(a.Begin), g.Concurrency)
 			return
 		}
 	}

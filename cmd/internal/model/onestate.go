@@ -5,7 +5,7 @@ package model
 func (c *checker) oneState() {
 	for _, e := range c.End.Effects {
 		if c.byID[groupID{e.Group, e.ID}] == nil {
-			c.report(OneState, "effect without a committed event", "%s in %s", e.ID, e.Group)
+			c.reportf(OneState, "effect without a committed event", "%s in %s", e.ID, e.Group)
 		}
 	}
 	for _, s := range c.stories {
@@ -23,7 +23,7 @@ func (c *checker) oneState() {
 	for _, g := range c.Groups {
 		effects := count(c.End.Effects, func(e Effect) bool { return e.Group == g.Name })
 		if n, counts := c.End.Counters[g.Name]; counts && n != effects {
-			c.report(OneState, "effect overwritten", "the counter of %s is %d after %d effects", g.Name, n, effects)
+			c.reportf(OneState, "effect overwritten", "the counter of %s is %d after %d effects", g.Name, n, effects)
 		}
 	}
 }

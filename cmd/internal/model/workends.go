@@ -8,10 +8,10 @@ import (
 // workEnds checks promise 3: when faults stop, all work ends.
 func (c *checker) workEnds() {
 	if c.End.Unsent+c.End.Unacked > 0 {
-		c.report(WorkEnds, "events stay in transit", "%d in the outbox, %d on the broker", c.End.Unsent, c.End.Unacked)
+		c.reportf(WorkEnds, "events stay in transit", "%d in the outbox, %d on the broker", c.End.Unsent, c.End.Unacked)
 	}
 	if c.End.Unswept > 0 {
-		c.report(WorkEnds, "retention of the outbox not carried out", "%d events", c.End.Unswept)
+		c.reportf(WorkEnds, "retention of the outbox not carried out", "%d events", c.End.Unswept)
 	}
 	held, heldKeys := map[groupKey]bool{}, map[string]int{}
 	for _, s := range c.stories {
@@ -30,7 +30,7 @@ func (c *checker) workEnds() {
 	}
 	for _, g := range c.Groups {
 		if n := c.End.HeldKeys[g.Name]; n > heldKeys[g.Name] {
-			c.report(WorkEnds, "key held without a dead letter", "%s holds %d keys, %d have a letter", g.Name, n, heldKeys[g.Name])
+			c.reportf(WorkEnds, "key held without a dead letter", "%s holds %d keys, %d have a letter", g.Name, n, heldKeys[g.Name])
 		}
 	}
 }
@@ -53,7 +53,7 @@ func (c *checker) shutdowns() {
 			}
 		}
 		if idle += max(s.End-busyUntil, 0); idle > c.Slack {
-			c.report(WorkEnds, "shutdown waited without a handler", "%s for %s from %s", s.Process, seconds(idle), seconds(s.Begin))
+			c.reportf(WorkEnds, "shutdown waited without a handler", "%s for %s from %s", s.Process, seconds(idle), seconds(s.Begin))
 		}
 	}
 }

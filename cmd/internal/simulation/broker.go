@@ -81,7 +81,7 @@ func (s loseLeases) run(w *world) {
 	group := w.process(s.Member).service.Name
 	for _, msg := range w.broker.messages() {
 		if w.broker.ExpireLease(bodyOf(msg.Payload).Topic, group, msg.UUID) {
-			w.disturb("%s loses the lease of %s", group, msg.UUID)
+			w.disturbf("%s loses the lease of %s", group, msg.UUID)
 		}
 	}
 }
@@ -119,7 +119,7 @@ func (c client) Publish(_ string, msgs ...*message.Message) error {
 
 func (c client) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
 	if c.p.world.plan.broker == memory.Kafka {
-		c.p.world.disturb("%s joins, so partitions move", c.p.name)
+		c.p.world.disturbf("%s joins, so partitions move", c.p.name)
 	}
 	s, err := c.p.world.broker.Subscriber(cfg)
 	if member, ok := s.(*memory.Subscriber); ok {

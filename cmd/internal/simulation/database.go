@@ -93,7 +93,7 @@ func send[T any](ctx context.Context, c *connector, text string, run func() (T, 
 		return v, errDead
 	}
 	if v, err = run(); err != nil && p != nil && !errors.Is(err, driver.ErrSkip) {
-		w.disturb("%s: %.50q fails: %v", p.name, text, err)
+		w.disturbf("%s: %.50q fails: %v", p.name, text, err)
 	}
 	return v, err
 }

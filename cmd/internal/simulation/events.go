@@ -78,7 +78,7 @@ func (p *Plan) topics() []string {
 }
 
 func bodyOf(payload []byte) (b body) {
-	_ = json.Unmarshal(payload, &b) // the model reports an event without a name as lost
+	_ = json.Unmarshal(payload, &b) //nolint:musttag // the same type has written it
 	return b
 }
 

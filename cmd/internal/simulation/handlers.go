@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/cmd/internal/model"
@@ -53,7 +52,7 @@ func hang(ctx context.Context) error {
 }
 
 func drawScript(d dice) script {
-	s := script{Work: oneOf[time.Duration](d, 0, 0, 2, 20) * time.Millisecond}
+	s := script{Work: d.milliseconds(0, 0, 2, 20)}
 	possible := slices.DeleteFunc(slices.Clone(failures), func(f failure) bool {
 		return !d.plan.has(f.name) || !d.plan.has("decoders") && (f.name == decoderError || f.name == decoderPanic)
 	})

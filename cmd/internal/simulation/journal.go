@@ -38,7 +38,7 @@ func (j *journal) facts() *model.History {
 	return new(j.history)
 }
 
-func (j *journal) disturb(format string, args ...any) {
+func (j *journal) disturbf(format string, args ...any) {
 	d := model.Disturbance{At: j.now(), What: fmt.Sprintf(format, args...)}
 	j.note(func(h *model.History) { h.Disturbances = append(h.Disturbances, d) })
 }

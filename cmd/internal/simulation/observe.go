@@ -107,7 +107,7 @@ func (w *world) effects() (effects []model.Effect, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer rows.Close()
+	defer func() { _ = rows.Close() }()
 	for rows.Next() {
 		var e model.Effect
 		if err := rows.Scan(&e.At, &e.Group, &e.ID); err != nil {

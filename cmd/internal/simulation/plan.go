@@ -108,7 +108,7 @@ func Plans(without ...string) *rapid.Generator[*Plan] {
 func drawService(d dice, name string) service {
 	s := service{
 		Group:   model.Group{Name: name, Holds: d.chance(50), Attempts: oneOf(d, 2, 3, 4), DurableAttempts: d.with("durable-attempts", 70)},
-		Members: oneOf(d, 1, 2, 2, 3), BatchSize: oneOf(d, 2, 4, 10), BatchWait: oneOf[time.Duration](d, 5, 5, 50, 500) * time.Millisecond,
+		Members: oneOf(d, 1, 2, 2, 3), BatchSize: oneOf(d, 2, 4, 10), BatchWait: d.milliseconds(5, 5, 50, 500),
 	}
 	for i := range s.Handlers {
 		s.Handlers[i] = single
@@ -169,3 +169,7 @@ func (d dice) chance(percent int) bool { return d.below(100) >= 100-percent }
 func (d dice) with(feature string, percent int) bool { return d.chance(percent) && d.plan.has(feature) }
 
 func oneOf[T any](d dice, values ...T) T { return values[d.below(len(values))] }
+
+func (d dice) milliseconds(values ...int) time.Duration {
+	return time.Duration(oneOf(d, values...)) * time.Millisecond
+}

@@ -148,7 +148,7 @@ func (p *process) die() {
 	if p.dead.Swap(true) {
 		return
 	}
-	p.world.disturb("%s crashes", p.name)
+	p.world.disturbf("%s crashes", p.name)
 	for s := range p.subscribers.Range {
 		s.(*memory.Subscriber).Crash()
 	}
@@ -164,7 +164,7 @@ type shutDown struct {
 func (s shutDown) run(w *world) {
 	p := w.process(s.Member)
 	if s.AtOnce || w.plan.broker == memory.Kafka {
-		w.disturb("%s leaves and interrupts handlers", p.name)
+		w.disturbf("%s leaves and interrupts handlers", p.name)
 	}
 	p.stop(s.AtOnce)
 }

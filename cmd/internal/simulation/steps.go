@@ -46,7 +46,7 @@ func drawStep(d dice) step {
 		}
 	}
 	if !d.chance(70) || choices == nil {
-		return wait{oneOf[time.Duration](d, 1, 5, 20, 20, 50, 100, 200, 1200) * time.Millisecond}
+		return wait{d.milliseconds(1, 5, 20, 20, 50, 100, 200, 1200)}
 	}
 	return oneOf(d, choices...)(d)
 }
