@@ -53,7 +53,7 @@ func withoutNotes(md message.Metadata) message.Metadata {
 // event's sequence among the parked events, or zero.
 func (in *Inbox) dropIfBackfilled(ctx context.Context, tx *sql.Tx, e store.Event, env *event.Envelope, place int64) (stale bool, err error) {
 	if e.Key == "" || in.past.denied != nil {
-		return false, nil
+		return false, nil //nolint:nilerr // each sweep logs the missing right
 	}
 	last, err := in.past.lastBackfill(ctx, in.store, tx, store.Subscription{Group: e.Group, Topic: e.Topic}, place != 0)
 	if err != nil || last.IsZero() || env.Time.After(last.Add(pastSkew)) {
