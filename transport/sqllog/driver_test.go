@@ -92,7 +92,7 @@ func TestCheckNamesMissingTablesAndAbandonedGroups(t *testing.T) {
 			found, err := config.Examine(t.Context(), parse(t, configuration, db))
 			return fmt.Sprint(found, err)
 		}
-		if got := examine(); !strings.Contains(got, "transport: tables are at version 0, want 1: run seambus migrate up --dialect "+string(d.Name)+" --set log") {
+		if got := examine(); !strings.Contains(got, "transport: tables are at version 0, want 2: run seambus migrate up --dialect "+string(d.Name)+" --set log") {
 			t.Errorf("the check of an empty database says %s", got)
 		}
 		if _, err := sqllog.New(t.Context(), db); !errors.Is(err, dialect.ErrSchema) {
