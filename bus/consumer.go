@@ -10,6 +10,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/metrics"
+	"github.com/seambus/seambus/internal/outage"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -19,6 +20,7 @@ type consumer struct {
 	*subscription
 
 	bus        *Bus
+	gate       *outageState
 	counter    *consume.Counter
 	retrier    *consume.Retrier
 	letters    consume.LetterWriter
@@ -53,6 +55,8 @@ func (b *Bus) consumer(s *subscription) message.HandlerFunc {
 		c.longDelays = &longDelays{above: caps.MaxDelay, due: make(map[string]time.Time)}
 	}
 	c.retrier = consume.NewRetrier(policy)
+	c.gate = &outageState{Gate: outage.NewGate(s.shared.outageLimit())}
+	s.outage.Store(c.gate)
 	if s.batches {
 		c.batcher = newBatcher(c)
 	}

@@ -47,7 +47,14 @@ func (c *consumer) deliver(msg *message.Message) (err error) {
 		setDelay(msg, left)
 		return errPostponed
 	}
+	if err := c.passGate(msg, state); err != nil { // during an outage most events end here
+		state.Outcome = consume.Released
+		return err
+	}
 	_, err = c.traced(msg) // calls attempt
+	if err == nil && state.Outcome != consume.Delayed && c.gate.Used() {
+		c.gate.Forget(atGate(msg))
+	}
 	return err
 }
 
@@ -62,7 +69,7 @@ func (c *consumer) attempt(msg *message.Message) error {
 
 	err := c.counter.Peek(ctx, &a)
 	if err == nil {
-		state.Alone = a.Crashes >= suspectAfter || !c.batcher.gathers(msg)
+		state.Alone = a.Crashes >= suspectAfter || state.Ticket.Alone || !c.batcher.gathers(msg)
 		err = c.wait(ctx, &held, a.Crashes, state.Alone)
 	}
 	if err == nil {
@@ -74,7 +81,8 @@ func (c *consumer) attempt(msg *message.Message) error {
 		msg.SetContext(ctx)
 	}
 
-	verdict := consume.Decide(&c.retrier.Policy, a.Number, c.retrier.Result(ctx, a.Key, err))
+	result := c.tellGate(msg, state, consume.ResultOf(ctx, err))
+	verdict := consume.Decide(&c.retrier.Policy, a.Number, c.retrier.Complete(ctx, a.Key, result))
 	a.End(ctx, verdict)
 	return c.apply(msg, a, verdict)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/outage"
 )
 
 // gatherer forms batches of the events of one type, and divides those that fail. Each event waits in
@@ -94,6 +95,10 @@ func (g *gatherer) release(n int) {
 // failed alone, or if the error names it. divided says whether batch is part of a batch that failed.
 func (g *gatherer) handle(batch []*gathered, divided bool) {
 	if batch = withoutEnded(batch); len(batch) == 0 {
+		return
+	}
+	if divided && g.c.gate.Status(time.Now()).Phase == outage.Stopped { // each part would fail too
+		finish(batch, consume.Uncounted(errPostponed))
 		return
 	}
 	if _, alone := g.c.batcher.restrictions(); alone && len(batch) > 1 {

@@ -33,7 +33,7 @@ func TestDelayThatWouldStopOtherKeysIsParked(t *testing.T) {
 		"RetryAfter":                       {bus.RetryAfter(late, most+time.Second), nil, most + time.Second, "e-1.1:ready "},
 		"a short RetryAfter":               {bus.RetryAfter(late, most), nil, most, ""},
 		"a retry policy":                   {late, []bus.Option{every(time.Minute)}, time.Minute, ""},
-		"a retry policy and a short delay": {bus.RetryAfter(late, time.Second), []bus.Option{every(time.Minute)}, time.Minute, ""},
+		"a retry policy and a short delay": {bus.RetryAfter(late, time.Second), []bus.Option{every(time.Minute)}, time.Second, ""},
 		"a long retry policy":              {late, []bus.Option{every(time.Hour)}, time.Hour, "e-1.1:ready "},
 	} {
 		t.Run(name, func(t *testing.T) {

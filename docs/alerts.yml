@@ -100,6 +100,14 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} handles no events of {{ $labels.topic }}, and {{ $value }} events wait"
           description: "Its handlers do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
+      - alert: SeambusHandlerOutage
+        expr: max by (topic, group) (seambus_bus_outage) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "All handlers of group {{ $labels.group }} fail on {{ $labels.topic }}"
+          description: "Its events wait, and continue when the cause is gone. After outage_wait they become dead letters. /readyz and the log have the error."
       - alert: SeambusSubscriptionPaused
         expr: max by (topic, group) (seambus_bus_paused) > 0
         for: 1h

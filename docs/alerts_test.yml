@@ -170,3 +170,17 @@ tests:
             exp_annotations:
               summary: "Group mail has been paused on orders for an hour"
               description: "Its events wait at the broker, which deletes them after its retention. See /readyz, then resume: seambus inbox resume."
+  - interval: 1m
+    input_series: # a long outage and a short one
+      - series: seambus_bus_outage{topic="orders",group="mail"}
+        values: 1x10
+      - series: seambus_bus_outage{topic="orders",group="billing"}
+        values: 0 0 1 1 0x6
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: SeambusHandlerOutage
+        exp_alerts:
+          - exp_labels: { severity: warning, topic: orders, group: mail }
+            exp_annotations:
+              summary: "All handlers of group mail fail on orders"
+              description: "Its events wait, and continue when the cause is gone. After outage_wait they become dead letters. /readyz and the log have the error."

@@ -17,6 +17,8 @@ var (
 	ErrInvalid = errors.New("invalid event")
 	// ErrPermanent means that another attempt would fail too.
 	ErrPermanent = errors.New("permanent failure")
+	// ErrUnavailable means that the event is not the cause of the failure; see [Unavailable].
+	ErrUnavailable = errors.New("a needed system is unavailable")
 	// ErrContract means a contract break: a message that cannot be decoded, fails its validation or
 	// has an unknown type. Such an error also matches [ErrPermanent].
 	ErrContract = errors.New("contract break")
@@ -52,8 +54,19 @@ func Contract(err error) error {
 	return &verdictError{err: err, verdict: []error{ErrContract, ErrPermanent}}
 }
 
-// RetryAfter asks for the next attempt no earlier than d from now, instead of the delay in the
-// retry schedule. The failed attempt still counts. RetryAfter(nil, d) is nil.
+// Unavailable says that the event is not the cause of err: a system that the handler needs is down, or
+// asks for fewer calls. The attempt does not count, until the event has waited for four hours (see
+// bus.WithOutageWait). To give a time, put [RetryAfter] around it. [Permanent] overrides it.
+// Unavailable(nil) is nil.
+func Unavailable(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &verdictError{err: err, verdict: []error{ErrUnavailable}}
+}
+
+// RetryAfter asks for the next attempt after d, instead of the delay in the retry schedule. If d is
+// zero or less, the schedule applies. The failed attempt still counts. RetryAfter(nil, d) is nil.
 func RetryAfter(err error, d time.Duration) error {
 	if err == nil {
 		return nil

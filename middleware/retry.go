@@ -26,8 +26,8 @@ type RetryPolicy struct {
 	MaxAttempts int
 	// InitialDelay is the upper limit of the first delay. The default is 500 milliseconds.
 	InitialDelay time.Duration
-	// MaxDelay is the upper limit of all delays. The default is 5 minutes. event.RetryAfter may ask
-	// for more.
+	// MaxDelay is the upper limit of all delays. The default is 5 minutes; with the other defaults
+	// the last delay is at most 128 seconds. event.RetryAfter may ask for more.
 	MaxDelay time.Duration
 	// Multiplier is the factor by which the limit grows with each attempt. The default is 2, the
 	// minimum 1.
@@ -88,7 +88,8 @@ func (e *ExhaustedError) Unwrap() error { return e.Err }
 // only its key waits, and no lease is held. In a plain router Retry waits in this process.
 //
 // A permanent error is not retried. After the last attempt Retry returns an [ExhaustedError], which
-// [DeadLetter] handles. An attempt that a shutdown or a lost lease interrupted does not count.
+// [DeadLetter] handles. An attempt that a shutdown or a lost lease interrupted does not count. Nor
+// does an error of event.Unavailable, until the event has had such errors for four hours.
 //
 // If [Attempts] is inside Retry, it counts the attempts. Otherwise Retry uses the broker's delivery
 // count, or in a plain router counts its own calls. The error of Retry reports all invalid fields
@@ -99,23 +100,27 @@ func Retry(p RetryPolicy) (message.HandlerMiddleware, error) {
 		return nil, err
 	}
 	retrier := consume.NewRetrier(consume.Policy{Backoff: backoff})
+	waits := newUnavailable()
 	return func(next message.HandlerFunc) message.HandlerFunc {
-		return func(msg *message.Message) ([]*message.Message, error) { return retry(retrier, next, msg) }
+		return func(msg *message.Message) ([]*message.Message, error) { return retry(retrier, waits, next, msg) }
 	}, nil
 }
 
-func retry(retrier *consume.Retrier, next message.HandlerFunc, msg *message.Message) ([]*message.Message, error) {
+func retry(retrier *consume.Retrier, waits *unavailable, next message.HandlerFunc, msg *message.Message) ([]*message.Message, error) {
 	s := consume.Of(msg)
 	s.Policy = &retrier.Policy
 	ctx, a := msg.Context(), s.Attempt()
 	for a.Number = consume.Deliveries(ctx); ; {
 		s.SetAttempt(a) // if Attempts is inside, it sets its own
+		s.Patient = waits.allows(msg)
 		out, err := next(msg)
 		msg.SetContext(ctx)
 		if err == nil {
 			return out, nil
 		}
-		v := consume.Decide(&retrier.Policy, s.Number(), retrier.Result(ctx, consume.KeyOf(msg), err))
+		k := consume.KeyOf(msg)
+		v := consume.Decide(&retrier.Policy, s.Number(), retrier.Complete(ctx, k, consume.ResultOf(ctx, err)))
+		waits.note(k, v)
 		switch {
 		case v.Last:
 			return nil, &ExhaustedError{Attempts: s.Number(), Err: err}

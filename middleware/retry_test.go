@@ -79,9 +79,9 @@ func TestRetryStopsAtOnceForAPermanentError(t *testing.T) {
 	}
 }
 
-func TestRetryAfterRaisesTheDelay(t *testing.T) {
+func TestRetryAfterReplacesTheDelay(t *testing.T) {
 	t.Parallel()
-	for asked, want := range map[time.Duration]time.Duration{time.Hour: time.Hour, time.Millisecond: time.Second} {
+	for asked, want := range map[time.Duration]time.Duration{time.Hour: time.Hour, time.Millisecond: time.Millisecond, 0: time.Second} {
 		msg := newMessage("1")
 		d := deliver(t.Context(), msg, 1)
 		_, _ = chain(func(*message.Message) ([]*message.Message, error) {
@@ -152,4 +152,17 @@ func ExampleRetry() {
 		return nil, nil
 	}, retry)
 	// Output: handled at attempt 3
+}
+
+func TestUnavailableCostsNoAttemptsForFourHoursInAPlainRouter(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		dead, began := new(letters), time.Now()
+		_, err := chain(func(*message.Message) ([]*message.Message, error) {
+			return nil, event.RetryAfter(event.Unavailable(errBoom), time.Hour)
+		}, middleware.DeadLetter(dead), mustRetry(middleware.RetryPolicy{MaxAttempts: 2}), middleware.Attempts(middleware.NewMemoryAttempts()))(newMessage("1"))
+		if err != nil || len(dead.all) != 1 || dead.all[0].Attempts != 2 || time.Since(began) != 5*time.Hour {
+			t.Errorf("%v and letters %+v after %v, want one with 2 attempts after 5h", err, dead.all, time.Since(began))
+		}
+	})
 }

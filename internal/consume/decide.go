@@ -49,7 +49,7 @@ func Decide(p *Policy, attempt int, r Result) Verdict {
 	case r.Uncounted > 0:
 		least := min(time.Duration(r.Uncounted)*uncountedStep, uncountedMost)
 		return p.again(Verdict{Cause: r.Err, Delay: max(p.backoff(1, r), least)})
-	case errors.Is(r.Err, event.ErrPermanent), exhausted(r.Err) != nil:
+	case isFinal(r.Err):
 		return Verdict{Action: GiveUp, Counts: true, Cause: r.Err}
 	case attempt >= p.MaxAttempts:
 		return Verdict{Action: GiveUp, Counts: true, Last: true, Cause: r.Err}
@@ -58,10 +58,17 @@ func Decide(p *Policy, attempt int, r Result) Verdict {
 	}
 }
 
+// isFinal reports whether err itself says that no attempt follows.
+func isFinal(err error) bool { return errors.Is(err, event.ErrPermanent) || exhausted(err) != nil }
+
 // allows reports whether the attempt with this number may begin.
 func (p *Policy) allows(attempt int) bool { return p.MaxAttempts == 0 || attempt <= p.MaxAttempts }
 
+// backoff returns the delay that the handler has asked for, or otherwise that of the policy.
 func (p *Policy) backoff(attempt int, r Result) time.Duration {
+	if delay, asked := event.Delay(r.Err); asked && delay > 0 {
+		return delay
+	}
 	return time.Duration(float64(p.Bound(attempt)) * r.Chance)
 }
 
@@ -70,7 +77,7 @@ func (p *Policy) backoff(attempt int, r Result) time.Duration {
 // the inbox would store the whole topic.
 func (p *Policy) again(v Verdict) Verdict {
 	asked, _ := event.Delay(v.Cause)
-	v.Action, v.Delay = Retry, max(v.Delay, asked)
+	v.Action = Retry
 	if p.ParkAbove > 0 && v.Delay > p.ParkAbove || p.ParkAskedAbove > 0 && asked > p.ParkAskedAbove {
 		v.Action = Park
 	}

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/outage"
 	"github.com/seambus/seambus/internal/recent"
 )
 
@@ -16,18 +19,42 @@ type Result struct {
 	// Uncounted is zero if the event may have caused Err. Otherwise it says how often the event has
 	// failed in this way.
 	Uncounted int
+	// Widespread is true if many keys fail and none succeeds.
+	Widespread bool
 	// Chance is a random number in [0, 1) for the jitter.
 	Chance float64
 }
 
 // ResultOf returns the result of an attempt in the delivery with this context. It is enough to decide
-// the action. For the delay use [Retrier.Result].
+// whether the attempt counts and is the last. For the delay use [Retrier.Complete].
 func ResultOf(ctx context.Context, err error) Result {
 	if err == nil {
 		return Result{}
 	}
 	r := Result{Err: err, Interrupted: errors.Is(ctx.Err(), context.Canceled)}
-	if IsUncounted(err) {
+	if s := From(ctx); IsUncounted(err) || s != nil && s.Patient && errors.Is(err, event.ErrUnavailable) && !isFinal(err) {
+		r.Uncounted = 1
+	}
+	return r
+}
+
+// longestSlowDown is the longest delay with which a handler may mean "slow down". With a longer one it
+// waits for something that belongs to its event.
+const longestSlowDown = time.Minute
+
+// MayBeOutage reports whether a system that the handler needs may have caused the result. The inbox's
+// own database is not meant: the inbox recognises its outages.
+func (r Result) MayBeOutage() bool {
+	if r.Err == nil || r.Interrupted || isFinal(r.Err) {
+		return false
+	}
+	delay, asked := event.Delay(r.Err)
+	return errors.Is(r.Err, event.ErrUnavailable) || delay <= longestSlowDown && (asked || r.Uncounted == 0)
+}
+
+// With adds what the subscription's gate makes of the result.
+func (r Result) With(f outage.Finding) Result {
+	if r.Widespread = f.Widespread; f.Excused {
 		r.Uncounted = 1
 	}
 	return r
@@ -48,10 +75,9 @@ func NewRetrier(p Policy) *Retrier {
 	return &Retrier{Policy: p, uncounted: recent.NewCounter[Key](10*uncountedMost, events)}
 }
 
-// Result is like [ResultOf]. Call it once for each attempt.
-func (t *Retrier) Result(ctx context.Context, k Key, err error) Result {
-	r := ResultOf(ctx, err)
-	if err == nil || r.Interrupted {
+// Complete adds to r what its delay depends on. Call it once for each attempt.
+func (t *Retrier) Complete(ctx context.Context, k Key, r Result) Result {
+	if r.Err == nil || r.Interrupted {
 		return r
 	}
 	r.Chance = t.Policy.Jitter()

@@ -7,6 +7,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/outage"
 )
 
 // Outcomes of a delivery in metrics and spans. The error alone is not enough: handled events,
@@ -21,7 +22,7 @@ const (
 	Delayed   = "delayed"   // parked until its next attempt
 	Dead      = "dead"      // became a dead letter
 	Retried   = "retried"   // failed and will be delivered again
-	Released  = "released"  // interrupted by a shutdown or a lost lease; the attempt does not count
+	Released  = "released"  // returned by a shutdown, a lost lease or an outage; no attempt is counted
 )
 
 // Outcomes returns every outcome.
@@ -42,6 +43,10 @@ type State struct {
 	Parked Parked
 	// Policy is that of the surrounding bus or Retry. It is zero if there is neither.
 	Policy *Policy
+	// Ticket is the permission of the bus's gate for this attempt.
+	Ticket outage.Ticket
+	// Patient is true while the middleware Retry does not count errors of event.Unavailable.
+	Patient bool
 	// Alone is true if the event must not join a batch.
 	Alone bool
 	// Observe is set by the test kit.
@@ -123,7 +128,7 @@ func (s *State) Number() int { return int(s.number.Load()) }
 // Final returns the outcome of a delivery that returns err to the router.
 func (s *State) Final(err error) string {
 	switch {
-	case err != nil && s.Err() != nil:
+	case err != nil && (s.Err() != nil || s.Outcome == Released):
 		return Released
 	case err != nil:
 		return Retried

@@ -13,6 +13,7 @@ type Lag struct {
 	Events       int64
 	Unknown      bool // the broker has not reported the number
 	Paused       bool
+	Outage       bool
 }
 
 // lags calls read each time metrics are collected. Its callback stays registered, because
@@ -41,6 +42,7 @@ func (l *lags) show(_ context.Context, show showFunc) {
 		if !lag.Unknown {
 			show(BusLag, float64(lag.Events), topic, group)
 		}
+		show(BusOutage, one(lag.Outage), topic, group)
 		show(BusPaused, one(lag.Paused), topic, group)
 	}
 }

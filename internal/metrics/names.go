@@ -59,6 +59,7 @@ const (
 	BusDeadLetters = "seambus_bus_dead_letters_total"
 	BusInFlight    = "seambus_bus_in_flight"
 	BusLag         = "seambus_bus_lag"
+	BusOutage      = "seambus_bus_outage"
 	BusPaused      = "seambus_bus_paused"
 	BusHandlerTime = "seambus_bus_handler_seconds"
 	BusHandledTime = "seambus_bus_commit_to_handled_seconds"
@@ -112,6 +113,7 @@ func All() []Spec {
 		{BusDeadLetters, events, "Events that became dead letters, by error class.", append(handled[:3:3], LabelClass)},
 		{BusInFlight, events, "Deliveries that this process is working on.", handled[:2:2]},
 		{BusLag, events, "Events that the group has not finished, in all processes, as reported by the broker.", handled[:2:2]},
+		{BusOutage, "", "1 while events of many keys fail and none succeeds, so that this process tries only single events.", handled[:2:2]},
 		{BusPaused, "", "1 while the subscription is paused, by an operator or by this process.", handled[:2:2]},
 		{BusHandlerTime, seconds, "Time of one handler call.", append(handled[:3:3], LabelOutcome)},
 		{BusHandledTime, seconds, "Time from recording an event, in its transaction, to the end of its handling.", handled},

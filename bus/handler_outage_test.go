@@ -1,0 +1,252 @@
+package bus_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/metrics/metricstest"
+	"github.com/seambus/seambus/middleware"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+var errDown = errors.New("503 service unavailable")
+
+// caller is a service whose handler calls another system.
+type caller struct {
+	*running
+
+	letters
+	failed, handled atomic.Int64
+}
+
+func startCaller(t *testing.T, tr *memory.Transport, way string, call func(context.Context, placed) error, opts ...bus.Option) *caller {
+	t.Helper()
+	c, done := new(caller), new(sync.Map)
+	b := newBus(t, tr, append(opts, bus.WithDeadLetters(&c.letters))...)
+	handlers[way](b, orders(), func(ctx context.Context, e placed) error {
+		await.Work(2 * time.Millisecond)
+		if err := call(ctx, e); err != nil {
+			c.failed.Add(1)
+			return err
+		}
+		if _, again := done.LoadOrStore(e, true); !again { // a batch may repeat a call
+			c.handled.Add(1)
+		}
+		return nil
+	})
+	c.running = start(t, b)
+	t.Cleanup(func() { must(t, c.stop()) })
+	return c
+}
+
+func (c *caller) want(t *testing.T, handled int64, dead int) {
+	t.Helper()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.handled.Load() != handled || len(c.all) != dead {
+		t.Errorf("%d handled and %d dead letters after %d failures, want %d and %d", c.handled.Load(), len(c.all), c.failed.Load(), handled, dead)
+	}
+}
+
+func downFor(d time.Duration, err error) func(context.Context, placed) error {
+	back := time.Now().Add(d)
+	return func(context.Context, placed) error {
+		if time.Now().Before(back) {
+			return err
+		}
+		return nil
+	}
+}
+
+func failsIf(bad func(order int64) bool) func(context.Context, placed) error {
+	return func(_ context.Context, e placed) error {
+		if bad(e.OrderID) {
+			return errNoStock
+		}
+		return nil
+	}
+}
+
+func TestAnHourOfOutageCostsFewCallsAndNoEvent(t *testing.T) {
+	t.Parallel()
+	for way, events := range map[string]int{"single": 100_000, "each": 500, "batch": 500} {
+		if testing.Short() {
+			events = 300
+		}
+		t.Run(way, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c := startCaller(t, newMemory(t), way, downFor(time.Hour, errDown))
+				publishOrders(t, c.running, orders(), events, 1)
+				await.Virtual(time.Hour + 2*time.Minute)
+				c.want(t, int64(events), 0)
+				if t.Log(c.failed.Load(), "calls during the outage"); c.failed.Load() >= 1000 {
+					t.Error("want fewer than 1000")
+				}
+			})
+		})
+	}
+}
+
+func TestARunOfBadEventsDelaysGoodOnesByAMinuteAtMost(t *testing.T) {
+	t.Parallel()
+	const bad = 1000
+	for _, tc := range []struct {
+		way         string
+		concurrency int
+		good        int64
+		after       time.Duration
+	}{{"single", 64, 1, 0}, {"single", 1, 1, 0}, {"single", 64, 20, 0}, {"single", 64, 20, 2 * time.Minute}, {"batch", 64, 1, 0}} {
+		t.Run(fmt.Sprintf("%+v", tc), func(t *testing.T) {
+			t.Parallel()
+			onEveryMode(t, func(t *testing.T, tr *memory.Transport) {
+				c := startCaller(t, tr, tc.way, failsIf(func(order int64) bool { return order < bad }), bus.WithConcurrency(tc.concurrency))
+				publishOrders(t, c.running, orders(), bad, 1)
+				await.Virtual(tc.after)
+				began := time.Now()
+				for k := range tc.good {
+					must(t, c.Publish(t.Context(), orders(), placedEvent(bad+k, 1)))
+				}
+				await.That(t, "the good events are handled", func() bool { return c.handled.Load() == tc.good })
+				if t.Log("delayed by", time.Since(began)); time.Since(began) > time.Minute {
+					t.Error("want at most a minute")
+				}
+			})
+		})
+	}
+}
+
+// Runs of five failures come by chance here. They must neither keep the subscription slow nor keep the
+// bad events from becoming dead letters.
+func TestBadEventsAmongGoodOnesAreNotAnOutage(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := startCaller(t, newMemory(t), "single", failsIf(func(order int64) bool { return order < 2000 && order/10%2 == 0 }))
+		publishOrders(t, c.running, orders(), 2200, 1)
+		await.Virtual(15 * time.Second)
+		if n := c.handled.Load(); n != 1200 {
+			t.Errorf("%d of 1200 good events were handled within 15 seconds", n)
+		}
+		await.Virtual(10 * time.Minute)
+		c.want(t, 1200, 1000)
+	})
+}
+
+func TestASubscriptionFindsTheRateThatASystemAccepts(t *testing.T) {
+	t.Parallel()
+	for name, refusal := range map[string]error{"an error": errDown, "RetryAfter": bus.RetryAfter(errDown, time.Second), "Unavailable": bus.Unavailable(errDown)} {
+		for _, windows := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", fixed windows ", windows), func(t *testing.T) {
+				t.Parallel()
+				synctest.Test(t, func(t *testing.T) {
+					limit := rate.NewLimiter(10, 10)
+					c := startCaller(t, newMemory(t), "single", func(context.Context, placed) error {
+						now := time.Now()
+						if windows {
+							now = now.Truncate(time.Second)
+						}
+						if !limit.AllowN(now, 1) {
+							return refusal
+						}
+						return nil
+					})
+					publishOrders(t, c.running, orders(), 1000, 1)
+					await.Virtual(3 * time.Minute)
+					c.want(t, 1000, 0)
+					if t.Log(c.failed.Load(), "calls refused"); c.failed.Load() > 300 {
+						t.Error("want at most 300")
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestSettingsAndErrorsDecideWhetherAnOutageCostsAttempts(t *testing.T) {
+	t.Parallel()
+	own, short := bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 3}), bus.WithOutageWait(time.Minute)
+	for name, tc := range map[string]struct {
+		events, dead int
+		err          error
+		opts         []bus.Option
+	}{
+		"defaults":                 {20, 0, errDown, nil},
+		"a short RetryAfter":       {20, 0, bus.RetryAfter(errDown, 10*time.Second), nil},
+		"permanent errors":         {20, 20, bus.Permanent(bus.Unavailable(errDown)), nil},
+		"few keys":                 {4, 4, errDown, nil},
+		"turned off":               {20, 20, errDown, []bus.Option{bus.WithOutageWait(0)}},
+		"longer than the wait":     {20, 20, errDown, []bus.Option{short}},
+		"own policy":               {20, 20, errDown, []bus.Option{own}},
+		"own policy, turned on":    {20, 0, errDown, []bus.Option{bus.WithOutageWait(time.Hour), own}},
+		"Unavailable, own policy":  {20, 0, bus.Unavailable(errDown), []bus.Option{own}},
+		"Unavailable, one key":     {1, 0, bus.Unavailable(errDown), []bus.Option{own}},
+		"Unavailable with a time":  {1, 0, bus.RetryAfter(bus.Unavailable(errDown), 2*time.Minute), []bus.Option{own}},
+		"Unavailable for too long": {1, 1, bus.Unavailable(errDown), []bus.Option{short}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			onEveryMode(t, func(t *testing.T, tr *memory.Transport) {
+				c := startCaller(t, tr, "single", downFor(10*time.Minute, tc.err), tc.opts...)
+				publishOrders(t, c.running, orders(), tc.events, 1)
+				await.Virtual(13 * time.Minute)
+				c.want(t, int64(tc.events-tc.dead), tc.dead)
+			})
+		})
+	}
+}
+
+func TestHealthMetricsAndLogShowAnOutage(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		log, figures := new(await.Buffer), metricstest.New(t)
+		c := startCaller(t, newMemory(t), "single", downFor(5*time.Minute, errDown),
+			bus.WithMeterProvider(figures), bus.WithLogger(slog.New(slog.NewTextHandler(log, nil))))
+		publishOrders(t, c.running, orders(), 300, 1)
+		await.Virtual(time.Minute)
+		figures.Want(t, `seambus_bus_outage{group="fulfillment",topic="orders"} 1`)
+		if problem := pausedPart(t, c.Bus); !strings.HasPrefix(problem, "outage since") || !strings.HasSuffix(problem, errDown.Error()) {
+			t.Errorf("health says %q", problem)
+		}
+		await.Virtual(4 * time.Minute)
+		await.That(t, "an event succeeds", func() bool { return c.handled.Load() > 0 })
+		await.Virtual(time.Second)
+		if n := c.handled.Load(); n > 10 {
+			t.Errorf("%d calls in the first second after the outage, want a gradual start", n)
+		}
+		await.Virtual(time.Minute)
+		figures.Want(t, `seambus_bus_outage{group="fulfillment",topic="orders"} 0`)
+		if problem := pausedPart(t, c.Bus); problem != "" {
+			t.Errorf("after the outage, health says %q", problem)
+		}
+		for _, line := range []string{"outage noticed", "outage is over", "full speed again"} {
+			if n := strings.Count(log.String(), line); n != 1 {
+				t.Errorf("the log has %q %d times, want once", line, n)
+			}
+		}
+	})
+}
+
+func TestAShutdownDoesNotWaitForAnOutage(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := startCaller(t, newMemory(t), "single", downFor(time.Hour, errDown))
+		publishOrders(t, c.running, orders(), 300, 1)
+		await.Virtual(3 * time.Second)
+		began := time.Now()
+		if must(t, c.Shutdown(t.Context())); time.Since(began) > 2*time.Millisecond {
+			t.Errorf("the shutdown took %v, longer than a handler call", time.Since(began))
+		}
+	})
+}

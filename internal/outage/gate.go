@@ -1,0 +1,233 @@
+// Package outage notices when a system that a subscription's handlers need is down, and decides which
+// events may be tried meanwhile.
+//
+// A [Gate] is open at first. When events of several keys have failed and none has succeeded, it stops,
+// and lets only single events pass (stop.go). After a success it speeds up gradually (pace.go). The
+// package never waits, and its caller tells it the time.
+package outage
+
+import (
+	"cmp"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/seambus/seambus/internal/recent"
+)
+
+const (
+	// Keys is how many keys must fail without a success between them.
+	Keys = 5
+	// DefaultLimit is how long an outage costs no attempts.
+	DefaultLimit = 4 * time.Hour
+
+	maxMarks = 100_000
+)
+
+// Event is an event at the gate.
+type Event struct {
+	Source, ID string
+	Key        string // empty if it has none
+	Time       time.Time
+}
+
+type eventID struct{ source, id string }
+
+// mark is what the gate remembers about an event that has failed or waited.
+type mark struct {
+	since     time.Time
+	successes uint64 // of the subscription, when the event last failed or began to wait
+	failed    bool
+	bad       bool // it failed again after many other events had succeeded
+}
+
+// Gate belongs to one subscription in one process. It is safe for concurrent use.
+type Gate struct {
+	limit   time.Duration
+	notices bool        // any error can stop the gate, not only one that says Unavailable
+	used    atomic.Bool // an event has failed; before that, no event takes the lock
+
+	mu        sync.Mutex
+	marks     *recent.Map[eventID, mark]
+	successes uint64
+	failing   map[string]bool // keys that have failed since the last success; at most Keys
+	stop      *stop           // nil unless the gate is stopped
+	pace      pace
+}
+
+// NewGate returns an open gate. If limit is zero, only failures that are Unavailable stop it, for at most
+// [DefaultLimit].
+func NewGate(limit time.Duration) *Gate {
+	return &Gate{
+		limit: cmp.Or(limit, DefaultLimit), notices: limit > 0, marks: recent.New[eventID, mark](0, maxMarks), failing: make(map[string]bool),
+	}
+}
+
+// Answer says what an event does next. If both durations are zero, it is tried now.
+type Answer struct {
+	// Wait is how long the event stays in this process before it asks again.
+	Wait time.Duration
+	// Return is for how long it returns to the broker, so that newer events can arrive.
+	Return time.Duration
+	Ticket Ticket
+}
+
+// Ticket is the permission for one attempt. Give it back with the result.
+type Ticket struct {
+	// Alone is true if the event must not join a batch, because each call is measured.
+	Alone bool
+
+	gap  time.Duration // of the pace
+	stop *stop         // set for a probe
+	kind int
+}
+
+// Ask says whether e may be tried.
+func (g *Gate) Ask(now time.Time, e Event) Answer {
+	if !g.used.Load() {
+		return Answer{}
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.forgetIdleStop(now); g.stop == nil {
+		return g.pace.ask(now)
+	}
+	g.stop.active = now
+	m := g.mark(now, e)
+	// If other events have succeeded while e waited, the failures may be those of bad events, and e may
+	// be good. So it is tried, unless too many calls may be the cause of the failures.
+	if g.waitedOut(now, m) || m.successes != g.successes && g.pace.useless(now) {
+		return Answer{Ticket: Ticket{Alone: true}}
+	}
+	return g.stop.ask(now, e, m.failed)
+}
+
+// Used reports whether an event has ever failed. Before that, only [Gate.Failed] needs to be called.
+func (g *Gate) Used() bool { return g.used.Load() }
+
+func (g *Gate) mark(now time.Time, e Event) *mark {
+	id := eventID{e.Source, e.ID}
+	if m := g.marks.Get(id); m != nil {
+		return m
+	}
+	return g.marks.Put(id, mark{since: now, successes: g.successes})
+}
+
+func (g *Gate) waitedOut(now time.Time, m *mark) bool {
+	return now.Sub(m.since) >= g.limit || g.stop != nil && now.Sub(g.stop.since) >= g.limit
+}
+
+// forgetIdleStop ends a stop for which no event waits. Other processes may have handled its events.
+func (g *Gate) forgetIdleStop(now time.Time) {
+	if g.stop != nil && now.Sub(g.stop.active) > idleMost {
+		g.stop = nil
+		clear(g.failing)
+	}
+}
+
+// Succeeded notes that a handler has succeeded.
+func (g *Gate) Succeeded(now time.Time) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.successes++
+	clear(g.failing)
+	if g.stop != nil {
+		g.pace.resume(now, now.Sub(g.stop.since))
+		g.stop = nil
+	}
+	g.pace.faster()
+}
+
+// Failure is a failed attempt that an outage may have caused.
+type Failure struct {
+	Reason string
+	// Unavailable is true if the handler has said that the event is not the cause.
+	Unavailable bool
+}
+
+// Finding is what the gate makes of a failure.
+type Finding struct {
+	// Excused is true if the failure costs no attempt.
+	Excused bool
+	// Widespread is true if many keys fail and none succeeds.
+	Widespread bool
+}
+
+// Failed notes a failure.
+func (g *Gate) Failed(now time.Time, t Ticket, e Event, f Failure) Finding {
+	g.used.Store(true)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	m := g.mark(now, e)
+	meanwhile := g.successes - m.successes
+	m.bad = m.bad || m.failed && meanwhile >= Keys
+	m.failed, m.successes = true, g.successes
+	waits := (g.notices || f.Unavailable) && !g.waitedOut(now, m)
+
+	sign := meanwhile == 0 && !m.bad
+	if sign && len(g.failing) < Keys {
+		g.failing[cmp.Or(e.Key, e.ID)] = true
+	}
+	widespread := len(g.failing) == Keys
+	if g.stop == nil && waits && sign && widespread {
+		g.stop = newStop(now)
+	}
+	if g.stop != nil {
+		g.stop.failed(now, t, e, f.Reason)
+	}
+	g.pace.slower(now, t.gap)
+	return Finding{Excused: waits && (g.stop != nil || f.Unavailable), Widespread: widespread}
+}
+
+// Unused gives back the ticket of an attempt that says nothing about an outage, for example that of a
+// duplicate. The next event need not wait for it.
+func (g *Gate) Unused(now time.Time, t Ticket) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if t.stop != nil {
+		t.stop.due[t.kind] = now
+	} else if t.gap > 0 {
+		g.pace.due = now
+	}
+}
+
+// Forget drops what the gate knows about an event that is done.
+func (g *Gate) Forget(e Event) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.marks.Delete(eventID{e.Source, e.ID})
+}
+
+// Phase is the state of a gate as an operator sees it.
+type Phase int
+
+// The phases.
+const (
+	Open    Phase = iota
+	Slowed        // it speeds up after a stop
+	Stopped       // it tries single events
+	Expired       // the outage has lasted for longer than the limit, so attempts count again
+)
+
+// Status describes a gate. Since and Reason are those of the stop.
+type Status struct {
+	Phase  Phase
+	Since  time.Time
+	Reason string
+}
+
+// Status returns the state of the gate.
+func (g *Gate) Status(now time.Time) Status {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	switch g.forgetIdleStop(now); {
+	case g.stop != nil && now.Sub(g.stop.since) >= g.limit:
+		return Status{Expired, g.stop.since, g.stop.reason}
+	case g.stop != nil:
+		return Status{Stopped, g.stop.since, g.stop.reason}
+	case g.pace.applies(now):
+		return Status{Phase: Slowed}
+	default:
+		return Status{}
+	}
+}
