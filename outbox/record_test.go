@@ -124,7 +124,7 @@ func TestEveryWayOfCommittingWakesTheRelay(t *testing.T) {
 		},
 		"hook": func(t *testing.T, db *sql.DB, box *outbox.Outbox) {
 			hooks := new(consume.Transaction)
-			ctx = consume.WithTransaction(ctx, hooks)
+			ctx := consume.WithTransaction(ctx, hooks)
 			tx := begin(t, db)
 			check(t, box.Record(ctx, tx, notes, note{Key: "a"}))
 			check(t, tx.Commit())
