@@ -346,3 +346,17 @@ func TestRunningHandlerWithoutALeaseIsNoDeadLetter(t *testing.T) {
 		t.Errorf("%v, %d calls, letters %v", err, calls, dead.all)
 	}
 }
+
+// The replay of an event may begin before the delivery that has parked the event ends.
+func TestAnotherOpenDeliveryDoesNotRaiseTheAttempt(t *testing.T) {
+	t.Parallel()
+	count, got := middleware.Attempts(middleware.NewMemoryAttempts()), 0
+	second := count(func(msg *message.Message) ([]*message.Message, error) {
+		got = middleware.Attempt(msg.Context())
+		return nil, nil
+	})
+	first := count(func(*message.Message) ([]*message.Message, error) { return second(message.NewMessage("a", nil)) })
+	if _, err := first(message.NewMessage("a", nil)); err != nil || got != 1 {
+		t.Errorf("attempt %d, error %v; want attempt 1", got, err)
+	}
+}

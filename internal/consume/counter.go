@@ -78,6 +78,9 @@ func (c *Counter) begin(ctx context.Context, p *Policy, a *Attempt) error {
 	a.Number, a.counter = n, c
 	c.readPast(ctx, a)
 	if a.begun = p.allows(n); a.begun {
+		if c.store.inMemory && len(a.Past) < event.MaxHistory {
+			a.Number = min(n, len(a.Past)+1) // n also counts other deliveries of the event that are still open
+		}
 		return nil
 	}
 	a.Number--
