@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -25,6 +26,7 @@ type reader struct {
 }
 
 func (r *reader) add(msg *message.Message, position string) error {
+	delete(msg.Metadata, metadata.HistoryBegins) // as the inbox does
 	r.got = append(r.got, sent{"notes", msg.UUID, transport.Key(msg), string(msg.Payload), msg.Metadata})
 	r.positions = append(r.positions, position)
 	return nil
