@@ -96,6 +96,7 @@ var troubleTexts = []struct {
 	{"No space left on device", DiskFull},
 	{"database or disk is full", DiskFull},
 	{"Error 1213", Deadlock},
+	{"Error 1467", Deadlock}, // a deadlock on the lock for AUTO_INCREMENT
 	{"Error 1020", Deadlock}, // MariaDB's serialization failure
 	{"Error 1146", NoTables},
 	{"no such table", NoTables},

@@ -35,6 +35,7 @@ func TestTroubleOf(t *testing.T) {
 		{&mysql.MySQLError{Number: 1792, Message: "Cannot execute statement in a READ ONLY transaction"}, dialect.ReadOnly},
 		{&mysql.MySQLError{Number: 1021, Message: "Disk full"}, dialect.DiskFull},
 		{&mysql.MySQLError{Number: 1213, Message: "Deadlock found"}, dialect.Deadlock},
+		{&mysql.MySQLError{Number: 1467, Message: "Failed to read auto-increment value"}, dialect.Deadlock},
 		{&mysql.MySQLError{Number: 1045, Message: "Access denied"}, dialect.Denied},
 		{errors.New("attempt to write a readonly database (8)"), dialect.ReadOnly},
 		{errors.New("database or disk is full (13)"), dialect.DiskFull},

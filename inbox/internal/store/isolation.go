@@ -14,7 +14,7 @@ func (s *Store) chooseLevels(ctx context.Context, wanted sql.IsolationLevel) err
 	if !s.Shared() {
 		return nil
 	}
-	given, err := s.Dialect.Isolation(ctx, s.db)
+	given, err := s.Isolation(ctx, s.db)
 	if err != nil {
 		return err
 	}
