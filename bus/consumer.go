@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/metrics"
 	"github.com/seambus/seambus/internal/outage"
+	"github.com/seambus/seambus/internal/ratelimit"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -21,6 +22,7 @@ type consumer struct {
 
 	bus        *Bus
 	gate       *outageState
+	limiter    *ratelimit.Limiter // nil without a rate limit
 	counter    *consume.Counter
 	retrier    *consume.Retrier
 	letters    consume.LetterWriter
@@ -57,6 +59,7 @@ func (b *Bus) consumer(s *subscription) message.HandlerFunc {
 	c.retrier = consume.NewRetrier(policy)
 	c.gate = &outageState{Gate: outage.NewGate(s.shared.outageLimit())}
 	s.outage.Store(c.gate)
+	c.limiter = b.rates.of(s)
 	if s.batches {
 		c.batcher = newBatcher(c)
 	}

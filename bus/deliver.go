@@ -99,6 +99,9 @@ func (t *turn) end() {
 // wait returns nil when the event may be handled. No attempt is counted yet, so neither a crash nor a
 // shutdown costs a waiting event anything, and the user's middleware does not see it.
 func (c *consumer) wait(ctx context.Context, held *turn, crashes int, alone bool) error {
+	if err := c.awaitRate(ctx, held, crashes); err != nil {
+		return err
+	}
 	if crashes >= suspectAfter {
 		if err := c.awaitTurn(ctx); err != nil {
 			return consume.Uncounted(err)

@@ -118,6 +118,8 @@ func (g *gatherer) settle(batch []*gathered, err error, divided bool) {
 		finish(batch, consume.Single(err))
 	case slices.ContainsFunc(batch, (*gathered).ended): // this has cancelled the call, so err says nothing about the others
 		g.handle(batch, divided)
+	case errors.Is(err, errNoPermit):
+		finish(batch, err)
 	case len(named) > 0:
 		g.leaveOut(batch, named, divided)
 	case later && !errors.Is(err, event.ErrPermanent) && g.c.batcher.mayDelay(batch):
@@ -224,6 +226,9 @@ func (g *gatherer) try(batch []*gathered) error {
 }
 
 func (g *gatherer) transact(ctx context.Context, msgs []*message.Message) error {
+	if err := g.c.awaitRateAgain(ctx, msgs); err != nil {
+		return err
+	}
 	b := g.c.batcher
 	occupied, err := b.enter(ctx, len(msgs))
 	if err != nil {

@@ -81,6 +81,7 @@ func (c *consumer) callOne(ctx context.Context, h *handler, msg *message.Message
 	if h == nil {
 		return event.Contract(fmt.Errorf("bus: %q has no handler in %s: %w", typeOf(msg), c.name(), event.ErrUnknownType))
 	}
+	c.useRate(msg)
 	return h.one(ctx, e)
 }
 
@@ -95,6 +96,7 @@ func (c *consumer) callBatch(ctx context.Context, h *handler, msgs []*message.Me
 		ctx, span := c.bus.spans.Process(ctx, c.topic.Name(), c.group, msgs)
 		defer func() { tracing.End(span, err) }()
 		defer c.recover(&err) // so that the span has the panic
+		c.useRate(msgs...)
 		err = h.batch(ctx, b)
 	}
 	if len(msgs) == 1 {

@@ -186,7 +186,7 @@ func TestInboxWorksWithTheRightsOfEarlierReleases(t *testing.T) {
 	admin, role := &bundle{db: d.Migrated(t, dialect.SetInbox)}, d.Schema()
 	admin.in = admin.again(t)
 	mustExec(t, admin.db, fmt.Sprintf(`CREATE ROLE %[1]s; GRANT USAGE ON SCHEMA %[1]s TO %[1]s; GRANT ALL ON ALL TABLES IN SCHEMA %[1]s TO %[1]s;
-REVOKE ALL ON seambus_retentions, seambus_past_keys, seambus_backfills FROM %[1]s`, role))
+REVOKE ALL ON seambus_rates, seambus_retentions, seambus_past_keys, seambus_backfills FROM %[1]s`, role))
 	t.Cleanup(func() { mustExec(t, admin.db, `DROP OWNED BY `+role+`; DROP ROLE `+role) })
 	u, err := url.Parse(d.DSN)
 	must(t, err)

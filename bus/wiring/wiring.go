@@ -62,6 +62,8 @@ type Subscription struct {
 	Middleware []string `json:"middleware"`
 
 	Concurrency int `json:"concurrency"`
+	// RateLimit is the limit of the group in events a second, or zero.
+	RateLimit float64 `json:"rate_limit,omitempty"`
 	// Timeout is the limit of a handler call, and LongestDelay the longest time between two
 	// attempts, for example "30s". Without a timeout it is "0s".
 	Timeout      string `json:"timeout"`

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/outage"
+	"github.com/seambus/seambus/internal/ratelimit"
 )
 
 // Outcomes of a delivery in metrics and spans. The error alone is not enough: handled events,
@@ -45,6 +46,8 @@ type State struct {
 	Policy *Policy
 	// Ticket is the permission of the bus's gate for this attempt.
 	Ticket outage.Ticket
+	// Permit is set if the group has a rate limit.
+	Permit *ratelimit.Permit
 	// Patient is true while the middleware Retry does not count errors of event.Unavailable.
 	Patient bool
 	// Alone is true if the event must not join a batch.
