@@ -84,6 +84,9 @@ func (c *consumer) addMiddleware() {
 	} else {
 		outer = append(outer, middleware.Dedup(middleware.NewMemoryDedup(DefaultDedupTTL, DefaultDedupMax)))
 	}
+	if c.shared.dropStale {
+		outer = append(outer, dropStale)
+	}
 	c.outer = inside(c.dispatch, outer...)
 	c.transacted = inside(func(msg *message.Message) error {
 		return c.invoke(msg.Context(), []*message.Message{msg}, func(int) {})

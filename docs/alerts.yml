@@ -132,3 +132,11 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }}: an event has waited in the inbox for {{ $value | humanizeDuration }}"
           description: "See seambus deadletter list, then redrive or discard the dead letter."
+      - alert: SeambusStaleEvents
+        expr: max by (group) (seambus_inbox_stale_events) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Group {{ $labels.group }}: {{ $value }} events came after a later version of their key, and were not handled"
+          description: "See seambus deadletter list --stale, then apply or discard them. They are deleted after inbox.stale_retention."

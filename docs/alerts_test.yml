@@ -154,6 +154,20 @@ tests:
         alertname: SeambusGroupStandsStill
         exp_alerts: []
   - interval: 1m
+    input_series: # stale events that stay, and some that an operator has applied
+      - series: seambus_inbox_stale_events{group="mail"}
+        values: 0 22x5
+      - series: seambus_inbox_stale_events{group="billing"}
+        values: 3 3 0x4
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: SeambusStaleEvents
+        exp_alerts:
+          - exp_labels: { severity: warning, group: mail }
+            exp_annotations:
+              summary: "Group mail: 22 events came after a later version of their key, and were not handled"
+              description: "See seambus deadletter list --stale, then apply or discard them. They are deleted after inbox.stale_retention."
+  - interval: 1m
     input_series: # a pause that was forgotten
       - series: seambus_bus_paused{topic="orders",group="mail"}
         values: 1x70

@@ -42,6 +42,7 @@ func (b *bundle) backfill(t *testing.T, o *order, history inbox.History, live ..
 
 func (b *bundle) wantDropped(t *testing.T, ids ...string) {
 	t.Helper()
+	b.wantStale(t, "") // they are expected, so they raise no alert
 	for _, id := range ids {
 		if h, err := b.in.HandledByID(t.Context(), id); err != nil || len(h) != 1 || !h[0].Dropped {
 			t.Errorf("%s is recorded as %+v, %v, want dropped", id, h, err)
@@ -119,13 +120,13 @@ func TestVersionOfASnapshotIsNotAppliedAgain(t *testing.T) {
 		const v = 1<<63 + 3
 		o := new(order)
 		b.backfill(t, o, snapshots(saved{"k", "head", v}, saved{"k", "lines", v}), versioned("early", "k", v))
-		for _, e := range []event.Envelope{versioned("late", "k", v), keyed("plain", "k"), versioned("a", "k", v+1), versioned("b", "k", v+1)} {
+		for _, e := range []event.Envelope{versioned("late", "k", v), versioned("older", "k", v-1), keyed("plain", "k"), versioned("a", "k", v+1), versioned("b", "k", v+1)} {
 			b.live(t, o, e)
 		}
 		if got := o.of("k"); got != "head lines plain a b" {
 			t.Errorf("handled %s", got)
 		}
-		b.wantDropped(t, "early", "late")
+		b.wantDropped(t, "early", "late", "older")
 
 		_, err := b.in.Forget(t.Context(), inbox.ForgetRequest{Group: group, Key: "k", By: "ann", Why: "rebuild"})
 		must(t, err)

@@ -16,9 +16,10 @@
 // time, one waits for the other in the database, and is then acknowledged as a duplicate.
 //
 // An event with a partition key and an aggregate version is stale if the group has handled a later
-// version of the key. The inbox acknowledges it without calling the handler. Events with the same
-// version are all handled, because one change may cause several events. The inbox checks for
-// duplicates first, then for stale versions.
+// version of the key. The inbox acknowledges it without calling the handler, and keeps it for
+// [WithStaleRetention], so that an operator can apply it: see [Order]. Events with the same version are
+// all handled, because one change may cause several events. The inbox checks for duplicates first,
+// then for stale versions.
 //
 // The promise covers only the database. If the handler sends a mail, a second attempt may send it
 // again.

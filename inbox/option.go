@@ -32,12 +32,14 @@ type config struct {
 
 	deadRetention      time.Duration // zero: dead letters stay
 	discardedRetention time.Duration // zero: they stay
+	staleRetention     time.Duration // zero: they stay
 	expireVersions     bool
 }
 
 func newConfig(opts []Option) (config, error) {
 	c := config{
 		retention: DefaultRetention, interval: DefaultSweepInterval, logger: slog.New(slog.DiscardHandler), discardedRetention: DefaultDiscardedRetention,
+		staleRetention: DefaultStaleRetention,
 	}
 	for _, o := range opts {
 		if o != nil {
@@ -61,6 +63,9 @@ func (c *config) check() error {
 	}
 	if c.discardedRetention != 0 {
 		check("discarded retention", c.discardedRetention, ", or zero to keep them")
+	}
+	if c.staleRetention != 0 {
+		check("stale retention", c.staleRetention, ", or zero to keep them")
 	}
 	if !slices.Contains([]sql.IsolationLevel{sql.LevelDefault, sql.LevelReadCommitted, sql.LevelRepeatableRead, sql.LevelSerializable}, c.isolation) {
 		errs = append(errs, fmt.Errorf("isolation is %v, want sql.LevelReadCommitted, sql.LevelRepeatableRead or sql.LevelSerializable", c.isolation))

@@ -229,7 +229,7 @@ func (r *replay) deliver(lease store.Lease, p *store.Parked, renew <-chan time.T
 	msg := p.Message
 	msg.SetContext(transport.WithDelivery(ctx, d))
 	state := consume.Of(msg)
-	state.Parked = consume.Parked{Sequence: p.Sequence, Revision: p.Revision, Source: p.Source, ID: p.ID}
+	state.Parked = consume.Parked{Sequence: p.Sequence, Revision: p.Revision, Source: p.Source, ID: p.ID, Applying: p.State == StateApplying}
 	out, taking := r.out, r.taking.Done()
 	for {
 		select {

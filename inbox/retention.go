@@ -62,13 +62,13 @@ type retentions struct {
 	stored bool            // the database user may use the table of retentions
 }
 
-var defaultRetentions = store.Retention{IDs: DefaultRetention, Discarded: DefaultDiscardedRetention}
+var defaultRetentions = store.Retention{IDs: DefaultRetention, Discarded: DefaultDiscardedRetention, Stale: DefaultStaleRetention}
 
 // retentions stores the retentions of this inbox's subscriptions, and returns those of all. If
 // starting is true, the program may not have added its handlers yet.
 func (in *Inbox) retentions(ctx context.Context, starting bool) (*retentions, error) {
 	c, groups := &in.config, in.served.topics()
-	own := store.Retention{IDs: c.retention, Dead: c.deadRetention, Discarded: c.discardedRetention, ExpireVersions: c.expireVersions}
+	own := store.Retention{IDs: c.retention, Dead: c.deadRetention, Discarded: c.discardedRetention, Stale: c.staleRetention, ExpireVersions: c.expireVersions}
 	known, err := in.store.Retentions(ctx)
 	for _, sub := range subscriptionsOf(groups, known) {
 		if err == nil && known[sub] != own {
@@ -151,6 +151,7 @@ func longest(all []store.Retention) store.Retention {
 	l := all[0]
 	for _, r := range all[1:] {
 		l.IDs, l.Dead, l.Discarded = longer(l.IDs, r.IDs), longer(l.Dead, r.Dead), longer(l.Discarded, r.Discarded)
+		l.Stale = longer(l.Stale, r.Stale)
 		l.ExpireVersions = l.ExpireVersions && r.ExpireVersions
 	}
 	return l
@@ -166,6 +167,9 @@ func replaceDefaults(r, by store.Retention) store.Retention {
 	}
 	if r.Discarded == defaultRetentions.Discarded {
 		r.Discarded = by.Discarded
+	}
+	if r.Stale == defaultRetentions.Stale {
+		r.Stale = by.Stale
 	}
 	r.ExpireVersions = r.ExpireVersions || by.ExpireVersions
 	return r

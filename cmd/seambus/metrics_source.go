@@ -118,7 +118,7 @@ func absent(version int, err error) error {
 func parked(groups map[string]inbox.Backlog) map[string]metrics.Parked {
 	all := make(map[string]metrics.Parked, len(groups))
 	for group, b := range groups {
-		all[group] = metrics.NewParked(b.Dead, event.Classes(), event.ClassContract, b.Held, b.Ready, b.HeldKeys, b.Oldest)
+		all[group] = metrics.NewParked(b.Dead, event.Classes(), event.ClassContract, b.Held, b.Ready, b.HeldKeys, b.Stale, b.Oldest)
 	}
 	return all
 }

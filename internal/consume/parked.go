@@ -7,6 +7,8 @@ type Parked struct {
 	Revision int
 	// Source and ID are those under which the event is parked. A decoder may give it others.
 	Source, ID string
+	// Applying is true if an operator has ordered to handle the event although it is stale.
+	Applying bool
 	// Settled is true after the inbox has committed its transaction for the event.
 	Settled bool
 }

@@ -52,6 +52,8 @@ type State struct {
 	Patient bool
 	// Alone is true if the event must not join a batch.
 	Alone bool
+	// DropStale is true if the inbox must not keep the event if it is stale.
+	DropStale bool
 	// Observe is set by the test kit.
 	Observe Observer
 

@@ -41,6 +41,7 @@ const (
 	InboxHeldKeys       = "seambus_inbox_held_keys"
 	InboxHeldEvents     = "seambus_inbox_held_events"
 	InboxReadyEvents    = "seambus_inbox_ready_events"
+	InboxStaleEvents    = "seambus_inbox_stale_events"
 	InboxReaderUp       = "seambus_inbox_reader_up"
 
 	LogIdle     = "seambus_log_group_idle_seconds"
@@ -95,6 +96,7 @@ func All() []Spec {
 		{InboxHeldKeys, "{key}", "Keys whose new events are parked.", parked},
 		{InboxHeldEvents, events, "Events that wait behind another event of their key.", parked},
 		{InboxReadyEvents, events, "Parked events that are about to be handled again.", parked},
+		{InboxStaleEvents, events, "Events that are kept and not handled, because a later version of their key came first.", parked},
 		{InboxReaderUp, "", "1 if the inbox's tables could be read, 0 if not.", nil},
 
 		{LogIdle, seconds, "Time since a group last had a member, while events are kept for it; 0 if it has one.", []string{LabelTopic, LabelGroup}},

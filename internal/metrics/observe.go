@@ -47,16 +47,16 @@ func ObserveOutbox(p metric.MeterProvider, name string, read func(context.Contex
 
 // Parked counts the parked events of one group.
 type Parked struct {
-	Dead                  map[string]int // by class
-	Contract              int            // dead letters with a contract break
-	Held, Ready, HeldKeys int
-	Oldest                time.Duration
+	Dead                         map[string]int // by class
+	Contract                     int            // dead letters with a contract break
+	Held, Ready, HeldKeys, Stale int
+	Oldest                       time.Duration
 }
 
 // NewParked returns the counts of one group. Dead letters whose class is not in classes count as
 // [Other].
-func NewParked(dead map[string]int, classes []string, contract string, held, ready, heldKeys int, oldest time.Duration) Parked {
-	p := Parked{Dead: make(map[string]int), Contract: dead[contract], Held: held, Ready: ready, HeldKeys: heldKeys, Oldest: oldest}
+func NewParked(dead map[string]int, classes []string, contract string, held, ready, heldKeys, stale int, oldest time.Duration) Parked {
+	p := Parked{Dead: make(map[string]int), Contract: dead[contract], Held: held, Ready: ready, HeldKeys: heldKeys, Stale: stale, Oldest: oldest}
 	for class, n := range dead {
 		if !slices.Contains(classes, class) {
 			class = Other // written by another release or another program
@@ -84,8 +84,9 @@ func ObserveInbox(p metric.MeterProvider, read func(context.Context) (map[string
 			show(InboxHeldKeys, float64(b.HeldKeys), group)
 			show(InboxHeldEvents, float64(b.Held), group)
 			show(InboxReadyEvents, float64(b.Ready), group)
+			show(InboxStaleEvents, float64(b.Stale), group)
 		}
-	}, InboxDeadLetters, InboxContractBreaks, InboxOldest, InboxHeldKeys, InboxHeldEvents, InboxReadyEvents, InboxReaderUp)
+	}, InboxDeadLetters, InboxContractBreaks, InboxOldest, InboxHeldKeys, InboxHeldEvents, InboxReadyEvents, InboxStaleEvents, InboxReaderUp)
 }
 
 // GroupID names a group of a topic.

@@ -129,7 +129,8 @@ func (r *Report) query(ctx context.Context, conn *sql.Conn, adapt *strings.Repla
 		{&r.Applied, `SELECT count(*) FROM ` + applied + ` AND i.stale = 0`},
 		{&r.ContractBreaks, `SELECT (SELECT count(*) FROM main.seambus_parked WHERE class = 'contract')
   + (SELECT count(*) FROM service.seambus_parked WHERE class = 'contract')`},
-		{&r.DeadLetters, `SELECT (SELECT count(*) FROM main.seambus_parked) + (SELECT count(*) FROM service.seambus_parked)`},
+		{&r.DeadLetters, `SELECT (SELECT count(*) FROM main.seambus_parked WHERE state <> 'stale')
+  + (SELECT count(*) FROM service.seambus_parked WHERE state <> 'stale')`},
 		{&r.Lost, lost},
 		{&r.OrderViolations, violations},
 		{&r.wrong, wrongState},
@@ -168,7 +169,7 @@ WHERE i.grp = 'fulfillment' AND o.topic = 'orders'`
 	violations = `SELECT count(*) FROM (
   SELECT o.seq AS seq, lag(o.seq) OVER (PARTITION BY o.partition_key ORDER BY i.seq) AS earlier FROM ` + applied + `
   AND NOT (i.stale = 1 AND EXISTS (SELECT 1 FROM service.seambus_parked p
-    WHERE p.grp = i.grp AND p.source = i.source AND p.event_id = i.event_id))
+    WHERE p.grp = i.grp AND p.source = i.source AND p.event_id = i.event_id AND p.state <> 'stale'))
 ) AS handled WHERE earlier > seq`
 
 	// wrongState counts orders whose row differs from the newest valid event of the monolith.

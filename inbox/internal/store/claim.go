@@ -22,7 +22,7 @@ const (
 	Claimed Claim = iota + 1
 	// Stale means that the event was claimed, but a later version of its key was handled before.
 	Stale
-	// Duplicate means that the event was handled before, is a dead letter, or was discarded.
+	// Duplicate means that the event was handled before, is a dead letter, is kept as stale, or was discarded.
 	Duplicate
 	// Held means that the event's key is held. It stays held until the transaction ends.
 	Held
@@ -94,14 +94,15 @@ func (s *Store) Claim(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
 		if err != nil || c != refused {
 			return c, err
 		}
-		switch r, err := s.Find(ctx, tx, e); {
+		r, err := s.Find(ctx, tx, e)
+		switch {
 		case err != nil:
 			return refused, err
 		case Replay.AllowedIn(r.State):
 			return Waiting, nil
 		case !Handle.AllowedIn(r.State):
 			return Duplicate, nil
-		case e.Key == "":
+		case e.Key == "" && r.State == StateNew:
 			continue
 		}
 		if held, err := s.LockHeld(ctx, tx, e.Lane); err != nil || held {
@@ -109,6 +110,9 @@ func (s *Store) Claim(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
 		}
 		if held, err := s.holdForPast(ctx, tx, e.Lane); err != nil || held {
 			return Held, err
+		}
+		if r.State == StateStaleForgotten {
+			return s.claimForgotten(ctx, tx, e, r.Sequence)
 		}
 		// The key was released in the meantime, so try again.
 	}
@@ -189,6 +193,8 @@ func (s *Store) ClaimParked(ctx context.Context, tx *sql.Tx, e Event, p consume.
 			e.rowArgs()...).Scan(&allowed)
 	}
 	switch {
+	case err == nil && allowed && p.Applying:
+		return s.claimApplied(ctx, tx, e, fresh)
 	case err != nil || !fresh:
 		return Duplicate, err
 	case !allowed:

@@ -135,7 +135,7 @@ func (s *Store) Postpone(ctx context.Context, q dialect.Querier, l Lease, d time
 // until it finds one in the lane.
 const (
 	blocksLane = ` FROM seambus_parked WHERE {sqlite ` + ofLane + `}{mysql ` + ofLane + `}
-  {postgres (partition_key, grp, topic) >= ($3, $1, $2) AND (partition_key, grp, topic) <= ($3, $1, $2)} AND (state IN ('held', 'ready') OR holds = 1)`
+  {postgres (partition_key, grp, topic) >= ($3, $1, $2) AND (partition_key, grp, topic) <= ($3, $1, $2)} AND (state IN ('held', 'ready', 'applying') OR holds = 1)`
 	firstInLane = ` ORDER BY partition_key, grp, topic, seq LIMIT 1`
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/seambus/seambus/internal/dialect"
 )
 
-// Filter selects parked events. Empty and zero fields match all events. First and Last limit the
-// sequence.
+// Filter selects parked events. Empty and zero fields match all events, but only State selects stale
+// events. First and Last limit the sequence.
 type Filter struct {
 	Group, Topic, Key, State, Class, Type, ID, Cause string
 	Since, Until                                     time.Time
@@ -35,6 +35,9 @@ func (f *Filter) columns() []column {
 // indexed, it writes the condition as an expression, so that the planner cannot choose an index for
 // them. It omits the column except.
 func (f *Filter) where(q *dialect.Query, indexed, except string) {
+	if f.State == "" {
+		q.Add(" AND state <> 'stale'")
+	}
 	for _, c := range f.columns() {
 		switch {
 		case c.value == "" || c.name == except:
@@ -171,7 +174,9 @@ func (s *Store) Bound(ctx context.Context, f *Filter) (some bool, err error) {
 	} else {
 		// "+ 0" prevents the planner from scanning the primary key for the first row of that time.
 		q.Add(`SELECT min(seq + 0), max(seq + 0) FROM seambus_parked {index seambus_parked_time} WHERE parked_at >= ?`, dialect.Micros(f.Since))
-		(&Filter{Until: f.Until}).where(q, "", "")
+		if !f.Until.IsZero() {
+			q.Add(` AND parked_at < ?`, dialect.Micros(f.Until))
+		}
 	}
 	err = s.Row(ctx, s.db, q.String(), q.Args...).Scan(&first, &last)
 	f.First = first.Int64

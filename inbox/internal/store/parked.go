@@ -31,6 +31,9 @@ type Parked struct {
 	State    string
 	Revision int
 	Holds    bool // the rest of the lane waits for this dead letter
+	// StaleVersion is the version of a stale event, with 20 digits. It stays while the event is being
+	// applied, and in its dead letter.
+	StaleVersion string
 }
 
 // In returns the lane that p is in.
@@ -99,7 +102,7 @@ func (s *Store) Put(ctx context.Context, q dialect.Querier, p *Parked) error {
 	}
 	for source := p.Source; ; source = sourceFor(p.Source, p.Topic) {
 		updated, err := s.change(ctx, q, `UPDATE seambus_parked SET
-  after_handled = coalesce(after_handled, `+last+`),
+  after_handled = coalesce(after_handled, `+last+`), stale_version = CASE state WHEN 'stale' THEN '' ELSE stale_version END,
   first_attempt = coalesce(nullif(first_attempt, 0), $17), partition_key = $5, event_type = $6, handler = $7, message_uuid = $8, cause = $19,
   metadata = $9, payload = $10, state = $11, holds = $12, attempts = $13, class = $14, reason = $15, history = $16, parked_at = $18,
   revision = revision + 1 WHERE `+sameEvent+`$20)`, args...)
@@ -152,6 +155,10 @@ func (s *Store) Append(ctx context.Context, q dialect.Querier, p *Parked) error 
 			source = sourceFor(p.Source, p.Topic)
 		case err != nil:
 			return err
+		case state == StateStale:
+			if deleted, err := s.deleteForgotten(ctx, q, p.Event()); err != nil || !deleted {
+				return err
+			}
 		case p.Sequence != 0 && p.Sequence < sequence && AddPast.AllowedIn(state):
 			if _, err := s.Exec(ctx, q, `DELETE FROM seambus_parked WHERE seq = $1`, sequence); err != nil {
 				return err
@@ -214,7 +221,7 @@ func (s *Store) Died(ctx context.Context, q dialect.Querier, e Event) (h []event
 }
 
 const parkedColumns = `seq, grp, topic, partition_key, source, event_id, event_type, handler, message_uuid, metadata, payload,
-  state, holds, attempts, class, reason, history, first_attempt, parked_at, revision`
+  state, holds, attempts, class, reason, history, first_attempt, parked_at, revision, stale_version`
 
 func scanParked(row interface{ Scan(dest ...any) error }) (p Parked, err error) {
 	var (
@@ -223,7 +230,7 @@ func scanParked(row interface{ Scan(dest ...any) error }) (p Parked, err error) 
 		first, parked           int64
 	)
 	err = row.Scan(&p.Sequence, &p.Group, &p.Topic, &p.Lane, &p.Source, &p.ID, &p.Type, &p.Handler, &uuid, &metadata, &payload,
-		&p.State, &p.Holds, &p.Attempts, &p.Class, &p.Reason, &history, &first, &parked, &p.Revision)
+		&p.State, &p.Holds, &p.Attempts, &p.Class, &p.Reason, &history, &first, &parked, &p.Revision, &p.StaleVersion)
 	if err != nil {
 		return p, err
 	}
@@ -292,6 +299,9 @@ func decodeMetadata(text string) (message.Metadata, error) {
 
 // Decide writes an operator's decision about a letter. Call it in [Store.Change].
 func (s *Store) Decide(ctx context.Context, tx *sql.Tx, p *Parked, c Change) error {
+	if c == Apply {
+		return s.apply(ctx, tx, p)
+	}
 	_, err := s.Exec(ctx, tx, `UPDATE seambus_parked SET state = $2, holds = 0, cause = '', revision = revision + 1 WHERE seq = $1`,
 		p.Sequence, string(c.To()))
 	if err != nil || c.To() != StateDiscarded {

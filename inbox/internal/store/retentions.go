@@ -11,8 +11,8 @@ type Subscription struct{ Group, Topic string }
 
 // Retention says how long the data of a subscription is kept. Zero means forever.
 type Retention struct {
-	IDs, Dead, Discarded time.Duration
-	ExpireVersions       bool
+	IDs, Dead, Discarded, Stale time.Duration
+	ExpireVersions              bool
 }
 
 // Retentions returns the retentions that the services have stored.
@@ -21,10 +21,10 @@ func (s *Store) Retentions(ctx context.Context) (map[Subscription]Retention, err
 	err := s.Rows(ctx, s.db, func(rows *sql.Rows) error {
 		var sub Subscription
 		var r Retention
-		err := rows.Scan(&sub.Group, &sub.Topic, &r.IDs, &r.Dead, &r.Discarded, &r.ExpireVersions)
+		err := rows.Scan(&sub.Group, &sub.Topic, &r.IDs, &r.Dead, &r.Discarded, &r.ExpireVersions, &r.Stale)
 		all[sub] = r
 		return err
-	}, `SELECT grp, topic, ids, dead, discarded, expire_versions FROM seambus_retentions`)
+	}, `SELECT grp, topic, ids, dead, discarded, expire_versions, stale FROM seambus_retentions`)
 	return all, err
 }
 
@@ -34,9 +34,9 @@ func (s *Store) SetRetention(ctx context.Context, sub Subscription, r Retention)
 	if r.ExpireVersions {
 		expire = 1
 	}
-	_, err := s.Exec(ctx, s.db, `INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions) VALUES ($1, $2, $3, $4, $5, $6)
-ON CONFLICT (grp, topic) DO UPDATE SET ids = excluded.ids, dead = excluded.dead, discarded = excluded.discarded,
-  expire_versions = excluded.expire_versions, swept_seq = 0`, sub.Group, sub.Topic, int64(r.IDs), int64(r.Dead), int64(r.Discarded), expire)
+	_, err := s.Exec(ctx, s.db, `INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, stale) VALUES ($1, $2, $3, $4, $5, $6, $7)
+ON CONFLICT (grp, topic) DO UPDATE SET ids = excluded.ids, dead = excluded.dead, discarded = excluded.discarded, stale = excluded.stale,
+  expire_versions = excluded.expire_versions, swept_seq = 0`, sub.Group, sub.Topic, int64(r.IDs), int64(r.Dead), int64(r.Discarded), expire, int64(r.Stale))
 	return err
 }
 

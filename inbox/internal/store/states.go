@@ -15,14 +15,20 @@ type State string
 // The states. Those from StateHeld on are the values of the column seambus_parked.state.
 const (
 	StateNew     State = "new"     // the inbox has no record
-	StateHandled State = "handled" // the id is in seambus_inbox: the event was applied, or was stale
+	StateHandled State = "handled" // the id is in seambus_inbox: the event was applied, or was stale and is not kept
 	// StateHandledAndDead is a dead letter whose event was also handled. Only earlier releases write it.
 	StateHandledAndDead State = "handled and dead"
+	// StateStaleForgotten is a stale event whose id was forgotten. A copy counts as new, and replaces it.
+	StateStaleForgotten State = "stale and forgotten"
 
 	StateHeld      State = "held"      // waits behind another event of its key
 	StateReady     State = "ready"     // waits for its replay
 	StateDead      State = "dead"      // waits for an operator
 	StateDiscarded State = "discarded" // an operator has given it up
+	StateStale     State = "stale"     // came after a later version of its key, and is kept for an operator
+	// StateApplying waits for a replay that ignores its version. It is not StateReady, because v0.2.0
+	// would replay it and drop it.
+	StateApplying State = "applying"
 )
 
 // Change is something that happens to an event.
@@ -37,8 +43,13 @@ const (
 	AddPast                    // a backfill reads the event
 	Replay                     // the replay of the parked event succeeds
 	GiveUpParked               // the replay of the parked event fails for the last time
+	Keep                       // a claim finds that a later version was handled
+	Apply                      // an operator lets a stale event reach the handler
+	ApplyAgain                 // an operator redrives the dead letter of such an event
+	Expire                     // the retention of a stale event ends
 	Redrive
 	Discard
+	DiscardStale
 	Erase
 	Forget
 )
@@ -49,13 +60,18 @@ var changes = map[Change]struct {
 	from []State
 	to   State
 }{
-	Handle:       {[]State{StateNew}, StateHandled},
-	Park:         {[]State{StateNew}, StateHeld},
-	Delay:        {[]State{StateNew}, StateReady},
-	GiveUp:       {[]State{StateNew, StateDead}, StateDead},
-	AddPast:      {[]State{StateNew, StateHeld}, StateReady},
-	Replay:       {[]State{StateHeld, StateReady}, StateHandled},
-	GiveUpParked: {[]State{StateHeld, StateReady}, StateDead},
+	Handle:       {[]State{StateNew, StateStaleForgotten}, StateHandled},
+	Park:         {[]State{StateNew, StateStaleForgotten}, StateHeld},
+	Delay:        {[]State{StateNew, StateStaleForgotten}, StateReady},
+	GiveUp:       {[]State{StateNew, StateStaleForgotten, StateDead}, StateDead},
+	AddPast:      {[]State{StateNew, StateStaleForgotten, StateHeld}, StateReady},
+	Replay:       {[]State{StateHeld, StateReady, StateApplying}, StateHandled},
+	GiveUpParked: {[]State{StateHeld, StateReady, StateApplying}, StateDead},
+	Keep:         {[]State{StateNew, StateStaleForgotten, StateHeld, StateReady}, StateStale},
+	Apply:        {[]State{StateStale, StateStaleForgotten}, StateApplying},
+	ApplyAgain:   {[]State{StateDead, StateHandledAndDead}, StateApplying},
+	Expire:       {[]State{StateStale, StateStaleForgotten}, StateHandled}, // or new, without its id
+	DiscardStale: {[]State{StateStale, StateStaleForgotten}, StateDiscarded},
 	Redrive:      {[]State{StateDead, StateHandledAndDead}, StateReady},
 	Discard:      {[]State{StateDead, StateHandledAndDead}, StateDiscarded},
 	Erase:        {[]State{StateDiscarded}, StateDiscarded},
@@ -85,6 +101,7 @@ func (c Change) allowed() string {
 //  3. The event's row in seambus_parked.
 //
 // Handle and Replay leave out the second lock, because they keep their locks while the handler runs.
+// Keep is a part of their transaction. Expire takes only the third, because it changes neither id nor lane.
 // Park and AddPast leave out the first, because they only add the event to a queue, and its replay
 // locks the id. The other changes of one event call [Store.Change].
 
@@ -159,7 +176,9 @@ func (s *Store) find(ctx context.Context, q dialect.Querier, e Event, lock strin
   coalesce(state, 'new'), coalesce(seq, 0), coalesce(partition_key, '')
 FROM (SELECT 1 AS one) one LEFT JOIN seambus_parked ON `+isParkedEvent+lock, e.rowArgs()...).Scan(&handled, &r.State, &r.Sequence, &r.Lane)
 	switch {
-	case !handled, r.State == StateDiscarded: // the id of a discarded event is kept too
+	case !handled && r.State == StateStale:
+		r.State = StateStaleForgotten
+	case !handled, r.State == StateDiscarded, r.State == StateStale, r.State == StateApplying: // here an id does not mean an effect
 	case r.State == StateDead:
 		r.State = StateHandledAndDead
 	default: // if a copy still waits, its replay drops it

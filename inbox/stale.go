@@ -1,0 +1,118 @@
+package inbox
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/inbox/internal/store"
+	"github.com/seambus/seambus/internal/consume"
+)
+
+// DefaultStaleRetention is how long stale events are kept by default.
+const DefaultStaleRetention = 30 * 24 * time.Hour
+
+// WithStaleRetention sets how long stale events ([StateStale]) are kept. Then they are deleted, and the
+// audit has an entry for each. The default is [DefaultStaleRetention]. Zero keeps them until an
+// operator applies or discards them.
+func WithStaleRetention(d time.Duration) Option {
+	return option(func(c *config) { c.staleRetention = d })
+}
+
+// keepStale parks the events that their claims have found stale.
+func (b *batch) keepStale() error {
+	for i, h := range b.events {
+		if h.outcome != store.Stale {
+			continue
+		}
+		if err := h.keep(b.ctx, b.msgs[i]); err != nil {
+			return b.wrap("keep stale event", err)
+		}
+	}
+	return nil
+}
+
+func (h *handling) keep(ctx context.Context, msg *message.Message) error {
+	if s := consume.Find(msg); s != nil && s.DropStale {
+		return nil
+	}
+	if expected, err := h.in.dropIfBackfilled(ctx, h.tx, h.event, h.env, h.replayed.Sequence); err != nil || expected {
+		return err
+	}
+	if h.unconfirmed { // later, Confirm would find the row of this transaction
+		h.unconfirmed = false
+		if err := h.in.store.Confirm(ctx, h.tx, h.event); err != nil {
+			return err
+		}
+	}
+	latest, err := h.in.store.VersionOf(ctx, h.tx, h.event.Lane)
+	if err != nil {
+		return err
+	}
+	p := h.parked(msg, store.Keep)
+	p.Reason = fmt.Sprintf("version %d came after version %d", h.event.Version.Number, latest.Number)
+	return h.in.store.Keep(ctx, h.tx, p, h.event.Version)
+}
+
+// applyStale queues the stale events of an order for their replay, and returns their number.
+func (in *Inbox) applyStale(ctx context.Context, action string, o *Order, out *Outcome) (found int, err error) {
+	f := o.Filter
+	f.State = StateStale
+	all, err := in.store.StaleInOrder(ctx, f.parked(), f.After)
+	if err != nil {
+		return 0, fmt.Errorf("inbox: list parked: %w", err)
+	}
+	for _, sequence := range all {
+		one, err := in.store.List(ctx, &store.Filter{State: StateStale, Last: sequence}, sequence-1, 1, !o.DryRun)
+		if err != nil {
+			return found, fmt.Errorf("inbox: list parked: %w", err)
+		}
+		if len(one) == 0 { // another operator was faster
+			continue
+		}
+		found++
+		p := &one[0]
+		p.Time = time.Now() // it waits from now on
+		if err := in.applyOrder(ctx, store.Apply, action, o, p, out); err != nil {
+			return found, fmt.Errorf("inbox: %s %.80q: %w", action, p.ID, err)
+		}
+	}
+	return found, nil
+}
+
+// resumeApplying makes the keys due that v0.2.0 has released, because it does not see [StateApplying].
+func (in *Inbox) resumeApplying(ctx context.Context, group string) error {
+	lanes, err := in.store.LanesLeftApplying(ctx, group)
+	for _, l := range lanes {
+		if err == nil {
+			err = in.transact(ctx, func(tx *sql.Tx) error { return in.store.Replay(ctx, tx, l) })
+			in.wakeAll()
+		}
+	}
+	return err
+}
+
+// expireStale deletes some stale events that are older than retention, and returns how many it found.
+func (in *Inbox) expireStale(ctx context.Context, sub store.Subscription, retention time.Duration) (int64, error) {
+	f := &store.Filter{Group: sub.Group, Topic: sub.Topic, State: StateStale, Until: time.Now().Add(-retention)}
+	old, err := in.store.ListByTime(ctx, f, 0, defaultLimit, false)
+	if err != nil || len(old) == 0 {
+		return 0, err
+	}
+	why := fmt.Sprintf("older than the retention of stale events, %v", retention)
+	return int64(len(old)), in.transact(ctx, func(tx *sql.Tx) error {
+		for i := range old {
+			deleted, err := in.store.DeleteStale(ctx, tx, old[i].Sequence)
+			if deleted {
+				err = in.store.Note(ctx, tx, "seambus", why, "expire", old[i].Event(), detailOf(&old[i]))
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
