@@ -54,7 +54,7 @@ func neighbours(name string) (before, after string) {
 
 // guarded runs a statement under a guard, and returns its result.
 func (s *Store) guarded(ctx context.Context, x dialect.Execer, g guard, statement func() (int64, error)) (n int64, err error) {
-	if s.Name() != dialect.MySQL {
+	if s.Name() != dialect.MySQL || s.denied.guards {
 		return statement()
 	}
 	seq := negativeSeq(rand.Text())

@@ -38,7 +38,7 @@ const (
 // IsRecorded reports whether the caller's transaction sees a row with the id and topic of r, other
 // than a scheduled one. It locks nothing.
 func (s *Store) IsRecorded(ctx context.Context, x dialect.Execer, r *Row) (bool, error) {
-	if r.OwnID {
+	if r.OwnID || s.denied.readOutbox {
 		return false, nil
 	}
 	n, err := s.Exec(ctx, x, s.findText(`seambus_outbox`)+withID, r.ID, r.Topic)
@@ -48,7 +48,7 @@ func (s *Store) IsRecorded(ctx context.Context, x dialect.Execer, r *Row) (bool,
 // IsScheduled reports whether an event with the id and topic of r is scheduled. On MySQL it locks the
 // event, because the snapshot may still show one that was cancelled.
 func (s *Store) IsScheduled(ctx context.Context, x dialect.Execer, r *Row) (bool, error) {
-	if r.OwnID {
+	if r.OwnID || s.denied.readScheduled {
 		return false, nil
 	}
 	n, err := s.enclosed(ctx, x, r, func() (int64, error) {

@@ -24,6 +24,7 @@ type Store struct {
 	prefix   string
 	patience time.Duration
 	visible  atomic.Bool // a relay may read and mark all rows
+	denied   denied      // set by Prepare
 }
 
 // Patience is the default timeout of one statement on a server. A firewall may drop a connection
@@ -46,8 +47,10 @@ func Open(ctx context.Context, db *sql.DB, prefix string, patience time.Duration
 }
 
 // Prepare prepares the statements that run for each event and each poll. It ignores errors, because
-// some users may not run all of them: relays and operators need no right to insert.
+// some users may not run all of them: relays and operators need no right to insert. It also reads
+// the user's rights, so call it before the store is shared.
 func (s *Store) Prepare(ctx context.Context) {
+	s.denied = s.probeRights(ctx)
 	texts := []string{insertText(1, false), insertText(1, true), headsText, stragglersText}
 	if s.Name() == dialect.SQLite {
 		texts = append(texts, markText)
