@@ -28,12 +28,13 @@ const (
 	pastSkew = time.Hour
 )
 
-// limitOf returns what a past event makes stale, and removes the history's notes from p.
-func limitOf(p *store.Parked, env *event.Envelope) (k store.PastKey, found bool, err error) {
+// limitOf returns what a past event makes stale, and removes the history's notes from p. With
+// OutOfOrder no event is stale because of its age: it may be in the backlog of a running group.
+func (f *backfill) limitOf(p *store.Parked, env *event.Envelope) (k store.PastKey, found bool, err error) {
 	md := p.Message.Metadata
 	k = store.PastKey{Lane: p.In(), Source: p.Source}
 	k.Snapshot = store.Version{Number: env.Version, Known: env.HasVersion && md[metadata.Snapshot] != ""}
-	if begins := md[metadata.HistoryBegins]; begins != "" {
+	if begins := md[metadata.HistoryBegins]; begins != "" && !f.OutOfOrder {
 		if k.Before, err = time.Parse(time.RFC3339Nano, begins); err != nil {
 			return k, false, fmt.Errorf("%s is %.80q, want a time in RFC 3339", metadata.HistoryBegins, begins)
 		}

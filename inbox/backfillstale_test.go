@@ -103,6 +103,33 @@ func TestEventsFromBeforeTheHistoryDoNotFollowIt(t *testing.T) {
 	}
 }
 
+// The group runs already, and is behind. Its backlog is not in the history, so it must not be dropped.
+func TestBackfillOutOfOrderKeepsTheBacklogOfTheGroup(t *testing.T) {
+	onEach(t, func(t *testing.T, b *bundle) {
+		broker := memory.New()
+		defer func() { must(t, broker.Close()) }()
+		box, err := outbox.New(b.db, broker, outbox.WithMigrate())
+		must(t, err)
+		must(t, box.InTx(t.Context(), func(tx *sql.Tx) error {
+			return box.Record(t.Context(), tx, event.NewTopic("orders", changed{}), changed{"3"})
+		}))
+		op, err := box.Operator()
+		must(t, err)
+		o := new(order)
+		b.live(t, o, keyed("1", "k"))
+		b.replaying(t, o.handle)
+		history := op.History("orders", time.Now().Add(-time.Hour))
+		_, err = b.in.Backfill(t.Context(), inbox.Backfill{Group: group, Topic: "orders", History: history, OutOfOrder: true})
+		must(t, err)
+		b.await(t, 0, `SELECT count(*) FROM seambus_held`)
+
+		b.live(t, o, event.Envelope{ID: "2", Source: "orders", Type: "order.changed", PartitionKey: "k", Time: time.Now().Add(-2 * time.Hour)})
+		if got := o.of("k"); got != "1 3 2" {
+			t.Errorf("handled %s", got)
+		}
+	})
+}
+
 func snapshots(all ...saved) inbox.History {
 	return inbox.HistoryOf(event.NewTopic("orders", saved{}), "shop", func(context.Context, string) iter.Seq2[event.Event, error] {
 		return func(yield func(event.Event, error) bool) {
