@@ -1,0 +1,39 @@
+package store_test
+
+import (
+	"database/sql"
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/inbox/internal/store"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+)
+
+func TestAChangeOfSharesBeginsAgainIfAnotherWasFaster(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetInbox)
+		of, err := dialect.For(db)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := store.Open(t.Context(), db, of, sql.LevelDefault)
+		if err != nil {
+			t.Fatal(err)
+		}
+		seen := ""
+		err = s.UpdateShares(t.Context(), "mail", func(shares string, now time.Time) (string, error) {
+			if time.Since(now).Abs() > time.Hour {
+				t.Errorf("the database's time is %v", now)
+			}
+			if seen += shares; seen != "{}" {
+				return shares, nil
+			}
+			return "slower", s.UpdateShares(t.Context(), "mail", func(string, time.Time) (string, error) { return "faster", nil })
+		})
+		if err != nil || seen != "{}faster" {
+			t.Errorf("read %q: %v", seen, err)
+		}
+	})
+}
