@@ -44,6 +44,7 @@ func drillCommand() *cobra.Command {
   outage          the broker is unavailable while orders are placed
   relay-crash     the relay is killed between publish and mark
   consumer-crash  the consumer is killed between commit and acknowledgement
+  handler-outage  a system that the handler calls is down for longer than its retries last
 
 By default the drill uses a temporary SQLite file. On a server it creates a schema (PostgreSQL) or a database (MySQL,
 MariaDB) named seambus_drill_ and a number, and drops it at the end. It needs the right to do so, and changes nothing else
@@ -62,7 +63,7 @@ The exit code is 5 if a guarantee was broken.`,
 	c.Flags().StringVar(&f.config.file, "config", "", "drill on the transport of this configuration `FILE`")
 	c.Flags().Var(&f.config.set, "set", "set a key of the configuration, for example transport=kafka://127.0.0.1:9092")
 	c.Flags().IntVar(&f.orders, "orders", 500, "number of orders")
-	c.Flags().DurationVar(&f.length, "for", 30*time.Second, "length of the outage; orders are placed during it, and for half as long before and after it")
+	c.Flags().DurationVar(&f.length, "for", 30*time.Second, "length of an outage; orders are placed during that of the broker, and for half as long before and after it")
 	c.Flags().IntVar(&f.scale, "scale", 1, "divide all times by this number")
 	c.Flags().BoolVar(&f.asJSON, "json", false, "print JSON")
 	return c

@@ -22,7 +22,7 @@ func TestDrillAll(t *testing.T) {
 				"--dialect", name, "--dsn-env", variable)
 			t.Log(out, errOut)
 			var results []drill.Result
-			if err := json.Unmarshal([]byte(out), &results); err != nil || code != exitOK || len(results) != 4 {
+			if err := json.Unmarshal([]byte(out), &results); err != nil || code != exitOK || len(results) != 5 {
 				t.Fatalf("exit %d, %v", code, err)
 			}
 			for _, r := range results {
@@ -67,7 +67,7 @@ func TestDrillOnAConfiguredBroker(t *testing.T) {
 	file := writeConfig(t, "version: 1\ntransport: kafka://"+cluster(t, drill.Topic)[0]+"\n")
 	code, out, errOut := call(t, "drill", "all", "--for", "60s", "--scale", "60", "--orders", "200", "--json", "--config", file)
 	var results []drill.Result
-	if err := json.Unmarshal([]byte(out), &results); err != nil || code != exitOK || len(results) != 4 {
+	if err := json.Unmarshal([]byte(out), &results); err != nil || code != exitOK || len(results) != 5 {
 		t.Fatalf("exit %d, %v: %s%s", code, err, out, errOut)
 	}
 	for _, r := range results {

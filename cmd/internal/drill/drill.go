@@ -30,10 +30,11 @@ const (
 	Outage        = "outage"         // the broker is unavailable for a while
 	RelayCrash    = "relay-crash"    // the relay is killed between publish and mark
 	ConsumerCrash = "consumer-crash" // the consumer is killed between commit and ack
+	HandlerOutage = "handler-outage" // a system that the handler calls is down for a while
 )
 
 // Names returns all drills.
-func Names() []string { return []string{Rollback, Outage, RelayCrash, ConsumerCrash} }
+func Names() []string { return []string{Rollback, Outage, RelayCrash, ConsumerCrash, HandlerOutage} }
 
 const (
 	keys     = 40
@@ -96,6 +97,9 @@ func (r *Result) String() string {
 		s += fmt.Sprintf("\n  time to place an order: p50 %.2f ms, p99 %.2f ms for %d orders before and after the outage; p50 %.2f ms (%.2f times), p99 %.2f ms (%.2f times) for %d orders during the outage",
 			o.P50, o.P99, o.Orders, d.P50, d.P50/o.P50, d.P99, d.P99/o.P99, d.Orders)
 	}
+	if r.Drill == HandlerOutage {
+		s += fmt.Sprintf("\n  %d calls failed during the outage", r.Faults)
+	}
 	return strings.Join(append([]string{s}, r.Broken...), "\n  BROKEN: ")
 }
 
@@ -121,6 +125,7 @@ type path struct {
 	bus    *bus.Bus
 	topic  *event.Topic
 	faults atomic.Int64
+	back   atomic.Pointer[time.Time] // when the handler's outage ends
 }
 
 // Run runs a drill on db. The database must be empty, and nothing else may use it.
@@ -158,14 +163,14 @@ func newPath(ctx context.Context, db *sql.DB, cfg Config) (p *path, err error) {
 		p.in, err = inbox.New(db)
 	}
 	if err == nil {
-		p.bus, err = bus.New(p.broker.Transport, bus.WithInbox(p.in))
+		p.bus, err = bus.New(p.broker.Transport, append(p.retryOptions(), bus.WithInbox(p.in))...)
 	}
 	if err != nil {
 		return nil, err
 	}
 	bus.Handle(p.bus, p.topic, Group, func(ctx context.Context, e placed) error {
-		if e.Run != p.id {
-			return nil
+		if err := p.callSystem(); err != nil || e.Run != p.id {
+			return err
 		}
 		return p.tables.effect(ctx, inbox.Tx(ctx), e.ID, e.Key, e.N)
 	}, bus.WithMiddleware(p.consumer))
@@ -216,9 +221,12 @@ func (p *path) run(ctx context.Context) (r *Result, err error) {
 		return nil, ctx.Err()
 	}
 	r = &Result{Drill: p.cfg.Name, Broken: []string{}}
-	if p.cfg.Name == Outage {
+	switch p.cfg.Name {
+	case Outage:
 		err = p.outage(ctx, r)
-	} else {
+	case HandlerOutage:
+		err = p.handlerOutage(ctx)
+	default:
 		_, err = p.orders(ctx, 0, p.cfg.Orders, 0)
 	}
 	if err != nil {

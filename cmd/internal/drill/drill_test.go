@@ -2,8 +2,10 @@ package drill_test
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -81,6 +83,21 @@ func TestDrillFailsIfAGuaranteeIsBroken(t *testing.T) {
 			}
 			if !slices.Contains(r.Broken, c.want) {
 				t.Errorf("broken: %v, want %q among them\n%s", r.Broken, c.want, r)
+			}
+		})
+	}
+}
+
+func TestAnOutageOfTheHandlerLosesNoOrder(t *testing.T) {
+	t.Parallel()
+	for _, orders := range []int{2, 80} {
+		synctest.Test(t, func(t *testing.T) {
+			r, err := drill.Run(t.Context(), dialecttest.SQLite(t).Open(t), drill.Config{Name: drill.HandlerOutage, Orders: orders, For: 3 * time.Second})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if len(r.Broken) > 0 || r.Effect != int64(orders) || !strings.Contains(r.String(), "calls failed") {
+				t.Error(r)
 			}
 		})
 	}

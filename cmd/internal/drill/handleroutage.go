@@ -1,0 +1,52 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/outage"
+	"github.com/seambus/seambus/middleware"
+)
+
+var errDown = errors.New("drill: the called system is down")
+
+// retryOptions returns a policy whose attempts end within the handler's outage. With the default
+// policy, events would survive a short drill even if the subscription did not notice the outage.
+func (p *path) retryOptions() []bus.Option {
+	if p.cfg.Name != HandlerOutage {
+		return nil
+	}
+	delay := max(p.cfg.For/time.Duration(p.cfg.Scale)/5, time.Millisecond)
+	policy := middleware.RetryPolicy{MaxAttempts: 4, InitialDelay: min(delay, time.Minute), Multiplier: 1, Jitter: func() float64 { return 1 }}
+	return []bus.Option{bus.WithRetry(policy), bus.WithOutageWait(bus.DefaultOutageWait + p.cfg.For)}
+}
+
+// callSystem stands for a system that the handler needs. It is down from the first call on.
+func (p *path) callSystem() error {
+	if p.cfg.Name != HandlerOutage {
+		return nil
+	}
+	p.back.CompareAndSwap(nil, new(time.Now().Add(p.cfg.For/time.Duration(p.cfg.Scale))))
+	if time.Now().After(*p.back.Load()) {
+		return nil
+	}
+	p.faults.Add(1)
+	if p.cfg.Orders < outage.Keys { // too few keys to notice an outage, so the handler must say it
+		return bus.Unavailable(errDown)
+	}
+	return errDown
+}
+
+// handlerOutage places the orders during a pause, so that events of many keys meet the outage.
+func (p *path) handlerOutage(ctx context.Context) error {
+	if err := p.bus.Pause(p.topic, Group); err != nil {
+		return err
+	}
+	_, err := p.orders(ctx, 0, p.cfg.Orders, 0)
+	if err = errors.Join(err, p.bus.Resume(p.topic, Group)); err != nil {
+		return err
+	}
+	return sleep(ctx, p.cfg.For/time.Duration(p.cfg.Scale))
+}
