@@ -222,7 +222,7 @@ func TestReplayedEventIsRetried(t *testing.T) {
 }
 
 // With PassKey a later event can be handled before the dead letter is redriven. Redrive then
-// refuses the letter unless OutOfOrder is set. With OutOfOrder the event is dropped as stale,
+// refuses the letter unless OutOfOrder is set. With OutOfOrder the event is kept as stale,
 // because the events have versions.
 func TestOvertakenLetterIsRefused(t *testing.T) {
 	t.Parallel()

@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/upper/trail"
 )
 
 // letterFlags are the flags of the deadletter commands.
@@ -61,7 +62,7 @@ func deadLetterCommand() *cobra.Command {
 	}
 	redrive.Flags().BoolVar(&f.order.OutOfOrder, "out-of-order", false, "also redrive letters if the group has handled later events of their key")
 	discard := &cobra.Command{Use: "discard", Example: "  seambus deadletter discard --config seambus.yaml --id 41-2 --by ann --why 'test data'", Short: "Discard dead letters: the group never handles them", Args: usage(cobra.NoArgs), RunE: f.discard}
-	bindErase(discard, &f.order.Erase, "erase payload, metadata, reason and history; with --id or --key also of letters that were discarded before; the audit stays")
+	bindErase(discard, &f.order.Erase, "erase payload, metadata, reason and history; with --id or --key also of stale events, and of letters that were discarded before; the audit stays")
 	for _, c := range []*cobra.Command{redrive, discard} {
 		c.Flags().BoolVar(&f.all, "all", false, "all dead letters; required if no other flag selects any")
 		c.Flags().StringVar(&f.order.By, "by", "", "your name, for the audit; required")
@@ -69,6 +70,9 @@ func deadLetterCommand() *cobra.Command {
 		c.Flags().BoolVar(&f.order.DryRun, "dry-run", false, "change nothing; show how many letters match, and how many of them the group would drop")
 		c.Flags().Float64Var(&f.rate, "rate", 0, "maximum number of letters a second (default: no limit)")
 	}
+	list.Flags().BoolVar(&f.order.Stale, "stale", false, "list stale events instead: they were not handled, because a later version of their key came first")
+	redrive.Flags().BoolVar(&f.order.Stale, "stale", false, "apply stale events instead; the handler gets them after later versions, and may overwrite newer data")
+	discard.Flags().BoolVar(&f.order.Stale, "stale", false, "discard stale events instead")
 	audit := &cobra.Command{Use: "audit", Example: "  seambus deadletter audit --config seambus.yaml", Short: "List the changes that operators made to dead letters and inboxes, oldest first", Args: usage(cobra.NoArgs), RunE: f.audit}
 	audit.Flags().IntVar(&f.filter.Limit, "limit", 100, "maximum length of the list")
 	audit.Flags().Int64Var(&f.filter.After, "after", 0, "only after this sequence number, to continue a list")
@@ -176,6 +180,9 @@ func (f *letterFlags) list(c *cobra.Command, _ []string) error {
 	if !f.all {
 		f.filter.State = inbox.StateDead
 	}
+	if f.order.Stale {
+		f.filter.State = inbox.StateStale
+	}
 	f.filter.NoPayload = true
 	return f.withInbox(c, func(in *inbox.Inbox) error {
 		parked, err := in.Parked(c.Context(), f.filter)
@@ -216,7 +223,7 @@ func (f *letterFlags) show(c *cobra.Command, _ []string) error {
 		return fmt.Errorf("%w: --id is required", errUsage)
 	}
 	return f.withInbox(c, func(in *inbox.Inbox) error {
-		parked, err := in.Parked(c.Context(), f.filter)
+		parked, err := trail.Parked(c.Context(), in, f.filter)
 		if err != nil {
 			return err
 		}
@@ -236,7 +243,11 @@ func (f *letterFlags) show(c *cobra.Command, _ []string) error {
 }
 
 func (f *letterFlags) redrive(c *cobra.Command, _ []string) error {
-	return f.decide(c, "; of these the group drops %d duplicates and %d stale events", func(in *inbox.Inbox) (inbox.Outcome, error) { return in.Redrive(c.Context(), f.order) })
+	drops := "; of these the group drops %d duplicates and %d stale events"
+	if f.order.Stale {
+		drops = ""
+	}
+	return f.decide(c, drops, func(in *inbox.Inbox) (inbox.Outcome, error) { return in.Redrive(c.Context(), f.order) })
 }
 
 func (f *letterFlags) discard(c *cobra.Command, _ []string) error {
@@ -276,6 +287,9 @@ func (f *letterFlags) decide(c *cobra.Command, drops string, act func(*inbox.Inb
 			drops = fmt.Sprintf(drops, out.Duplicates, out.Stale)
 		}
 		c.Printf("%s: %d%s\n", what, out.Done, drops)
+		if out.Stale > 0 && drops != "" {
+			c.Println("stale events are kept, unless keep_stale is false: see list --stale, and apply them with redrive --stale")
+		}
 		for _, r := range out.Refused {
 			c.Printf("refused: %s (key %q): %s\n", printable(r.ID), r.Key, r.Reason)
 		}

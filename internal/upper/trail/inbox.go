@@ -24,7 +24,7 @@ func (s *search) readInbox(ctx context.Context, service string, in *inbox.Inbox,
 		}
 	}
 	for _, n := range known.Audits {
-		if what, ok := map[string]string{"redrive": Redriven, "discard": Discarded}[n.Action]; ok {
+		if what, ok := map[string]string{"redrive": Redriven, "discard": Discarded, "apply": Redriven, "expire": Discarded}[n.Action]; ok {
 			e := r.event(n.Topic, n.ID)
 			e.learn("", n.Key, n.Source, "")
 			text := by(n.By, n.Why)
@@ -77,7 +77,9 @@ func (r *inboxReader) parked(ctx context.Context, p *inbox.Parked) error {
 			return err
 		}
 		r.add(e, p.Group, p.Time, Waiting, text)
-	case inbox.StateReady:
+	case inbox.StateStale:
+		r.add(e, p.Group, p.Time, Stale, "not handled, and kept for an operator: "+p.Reason)
+	case inbox.StateReady, inbox.StateApplying:
 		text := "to be handled again"
 		if p.Attempts == 0 {
 			text = "to be handled"
@@ -149,8 +151,10 @@ func (r *inboxReader) handled(e *Event, h inbox.Handled) {
 		r.add(e, h.Group, h.At, Handled, "after it had been parked")
 	case !h.Dropped:
 		r.add(e, h.Group, h.At, Handled, "")
-	case slices.ContainsFunc(e.Steps, func(s Step) bool { return s.What == Discarded && s.Place == at && s.Service == r.service }):
-		// the audit entry has already added this step
+	case slices.ContainsFunc(e.Steps, func(s Step) bool {
+		return (s.What == Discarded || s.What == Stale) && s.Place == at && s.Service == r.service
+	}):
+		// the audit entry or the kept event has already added this step
 	default:
 		r.add(e, h.Group, h.At, Stale, "dropped, because a later version of its key had been handled")
 	}

@@ -43,14 +43,14 @@ func (s *search) idsOfKey(ctx context.Context, key, topic string) ([]string, err
 			continue
 		}
 		tables = append(tables, handledIn(service.Name, service.Inbox))
-		parked, err := service.Inbox.Parked(ctx, inbox.Filter{Key: key, Topic: topic, Limit: MaxEvents, NoPayload: true})
+		parked, err := Parked(ctx, service.Inbox, inbox.Filter{Key: key, Topic: topic, Limit: MaxEvents, NoPayload: true})
 		if err != nil {
 			return nil, err
 		}
 		for i := range parked {
 			ids[parked[i].ID] = true
 		}
-		s.cut = s.cut || len(parked) == MaxEvents
+		s.cut = s.cut || len(parked) >= MaxEvents
 	}
 	if err := s.readBack(ctx, tables, key, topic); err != nil {
 		return nil, err
