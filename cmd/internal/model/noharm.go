@@ -23,7 +23,8 @@ func (c *checker) attempts(s *story) {
 	}
 	spent := s.results(Failed, Permanent)
 	if s.group.DurableAttempts {
-		spent += len(c.Disturbances) + s.results(Interrupted)
+		// Deliveries that overlap share the count. Each copy may overlap with a replay from the inbox.
+		spent += len(c.Disturbances) + s.results(Interrupted) + len(s.sent)
 	}
 	counted := 0
 	for _, call := range s.calls {

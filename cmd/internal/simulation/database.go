@@ -59,7 +59,12 @@ type connector struct {
 func (c *connector) Driver() driver.Driver { return c.driver }
 
 func (c *connector) Connect(context.Context) (driver.Conn, error) {
-	inner, err := c.driver.Open(c.dsn)
+	var inner driver.Conn
+	var err error
+	await.Until(func() bool { // other tests use the same server
+		inner, err = c.driver.Open(c.dsn)
+		return dialect.TroubleOf(err) != dialect.Crowded
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -130,6 +130,9 @@ func (p *process) handle(ctx context.Context, b body, s style) error {
 		if call.End = w.now(); call.Result == model.Fine && ctx.Err() != nil {
 			call.Result = model.Interrupted
 		}
+		if call.Result == model.Permanent && ctx.Err() != nil { // on a slow machine leases also expire by themselves
+			w.disturbf("%s is interrupted while it gives up %s", p.name, b.ID)
+		}
 		w.note(func(h *model.History) { h.Calls = append(h.Calls, call) })
 	}()
 	await.Work(b.Script.Work)

@@ -39,7 +39,7 @@ func TestRandomHistoriesKeepThePromises(t *testing.T) {
 	t.Parallel()
 	var wg sync.WaitGroup
 	for _, d := range []database{
-		{"sqlite", dialecttest.SQLite, 1, 24, 1},
+		{"sqlite", dialecttest.SQLite, 1, 16, 1},
 		{"postgres", dialecttest.Postgres, 1001, 12, 3},
 		{"mysql", dialecttest.MySQL, 2001, 12, 3},
 	} {
@@ -61,11 +61,13 @@ func (d database) test(t *testing.T) {
 	for range d.workers {
 		wg.Go(func() {
 			for {
-				n, more := d.seed(int(started.Add(1))-1, time.Now().Before(end), t.Failed())
+				i := int(started.Add(1)) - 1
+				n, more := d.seed(i, time.Now().Before(end), t.Failed())
 				if !more {
 					return
 				}
-				t.Run(strconv.Itoa(n), func(t *testing.T) { d.try(t, n) })
+				// A name that is used twice gets a "#", which would end the address of SQLite's file.
+				t.Run(fmt.Sprint(i, "_seed_", n), func(t *testing.T) { d.try(t, n) })
 			}
 		})
 	}
@@ -121,10 +123,11 @@ func (d database) shrink(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	rule := ""
+	rule, tries := "", 0
 	rapid.Check(t, func(rt *rapid.T) {
 		plan, h := plans().Draw(rt, "plan"), new(model.History)
-		t.Run("try", func(t *testing.T) { h = simulation.Run(t, d.open(t), plan, *patience) })
+		tries++
+		t.Run(strconv.Itoa(tries), func(t *testing.T) { h = simulation.Run(t, d.open(t), plan, *patience) })
 		found := slices.DeleteFunc(model.Check(h), func(v model.Violation) bool { return rule != "" && v.Rule != rule })
 		if len(found) > 0 {
 			rule = found[0].Rule
