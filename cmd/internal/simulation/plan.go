@@ -129,8 +129,20 @@ func drawService(d dice, name string) service {
 
 func (p *Plan) has(feature string) bool { return slices.Contains(p.features, feature) }
 
-// GoString returns the plan for readers. rapid prints values with this method.
-func (p *Plan) GoString() string {
+// Shrink calls fails with plans that have fewer and fewer steps. If a plan still fails, Shrink goes
+// on from that plan. The shrinker of rapid needs far more runs, and a failure that comes each time.
+func (p *Plan) Shrink(fails func(*Plan) bool) {
+	for n := len(p.steps) / 2; n > 0; n /= 2 {
+		for end := len(p.steps); end > 0; end -= n {
+			smaller := *p
+			if smaller.steps = slices.Concat(p.steps[:max(end-n, 0)], p.steps[end:]); fails(&smaller) {
+				p = &smaller
+			}
+		}
+	}
+}
+
+func (p *Plan) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "features: %s\nbroker: %s\n", strings.Join(p.features, ","), [...]string{"memory", "like SQS", "like Kafka"}[p.broker])
 	for _, s := range p.services {
@@ -163,7 +175,6 @@ func (d dice) below(n int) int {
 	return v * n >> bits
 }
 
-// chance shrinks to false.
 func (d dice) chance(percent int) bool { return d.below(100) >= 100-percent }
 
 func (d dice) with(feature string, percent int) bool { return d.chance(percent) && d.plan.has(feature) }

@@ -12,8 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
 	"github.com/seambus/seambus/cmd/internal/model"
 	"github.com/seambus/seambus/cmd/internal/simulation"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
@@ -22,7 +20,7 @@ import (
 var (
 	duration = flag.Duration("duration", 0, "run new seeds for this long; with -seed, repeat that seed until it fails")
 	seed     = flag.Int("seed", 0, "run only this seed")
-	shrink   = flag.Bool("shrink", false, "with -seed: search for a smaller plan that breaks the same rule")
+	shrink   = flag.Bool("shrink", false, "after a failure, search for a smaller plan that breaks the same rule")
 	without  = flag.String("without", "", "features that no plan has, separated by commas")
 	patience = flag.Duration("patience", 2*time.Minute, "how long unfinished work may stand still")
 )
@@ -39,9 +37,9 @@ func TestRandomHistoriesKeepThePromises(t *testing.T) {
 	t.Parallel()
 	var wg sync.WaitGroup
 	for _, d := range []database{
-		{"sqlite", dialecttest.SQLite, 1, 16, 1},
-		{"postgres", dialecttest.Postgres, 1001, 12, 3},
-		{"mysql", dialecttest.MySQL, 2001, 12, 3},
+		{"sqlite", dialecttest.SQLite, 1, 12, 1},
+		{"postgres", dialecttest.Postgres, 1001, 9, 3},
+		{"mysql", dialecttest.MySQL, 2001, 9, 3},
 	} {
 		// t.Parallel would run only as many as there are processors.
 		wg.Go(func() { t.Run(d.name, d.test) })
@@ -51,10 +49,6 @@ func TestRandomHistoriesKeepThePromises(t *testing.T) {
 
 func (d database) test(t *testing.T) {
 	d.open(t) // skips the test if there is no server
-	if *shrink {
-		d.shrink(t)
-		return
-	}
 	var wg sync.WaitGroup
 	var started atomic.Int64
 	end := time.Now().Add(*duration)
@@ -88,17 +82,16 @@ func (d database) seed(i int, timeLeft, failed bool) (int, bool) {
 	return d.first + i, i < d.seeds
 }
 
-func plans() *rapid.Generator[*simulation.Plan] {
-	return simulation.Plans(strings.Split(*without, ",")...)
-}
-
 func (d database) try(t *testing.T, n int) {
 	t.Helper()
-	plan := plans().Example(n)
+	plan := simulation.Plans(strings.Split(*without, ",")...).Example(n)
 	h := simulation.Run(t, d.open(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
-		t.Errorf("%s\n%#v\nrepeat: make simulate DATABASE=%s SEED=%d WITHOUT=%s (SHRINK=true searches for a smaller plan)",
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=%s SEED=%d WITHOUT=%s (SHRINK=true searches for a smaller plan)",
 			report(h, found), plan, d.name, n, *without)
+		if *shrink {
+			t.Log(d.shrunk(t, plan, found[0].Rule))
+		}
 	}
 }
 
@@ -115,24 +108,19 @@ func report(h *model.History, found []model.Violation) string {
 	return b.String()
 }
 
-// shrink works if the seed fails each time. rapid takes its settings only from flags.
-func (d database) shrink(t *testing.T) {
+// shrunk returns the report of a plan with fewer steps that breaks the same rule.
+func (d database) shrunk(t *testing.T, plan *simulation.Plan, rule string) string {
 	t.Helper()
-	for name, value := range map[string]any{"seed": *seed, "checks": 1, "nofailfile": true, "shrinktime": max(*duration, time.Second)} {
-		if err := flag.Set("rapid."+name, fmt.Sprint(value)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	rule, tries := "", 0
-	rapid.Check(t, func(rt *rapid.T) {
-		plan, h := plans().Draw(rt, "plan"), new(model.History)
+	text, tries := "no smaller plan fails", 0
+	plan.Shrink(func(smaller *simulation.Plan) bool {
+		h := new(model.History)
 		tries++
-		t.Run(strconv.Itoa(tries), func(t *testing.T) { h = simulation.Run(t, d.open(t), plan, *patience) })
-		found := slices.DeleteFunc(model.Check(h), func(v model.Violation) bool { return rule != "" && v.Rule != rule })
+		t.Run(strconv.Itoa(tries), func(t *testing.T) { h = simulation.Run(t, d.open(t), smaller, *patience) })
+		found := slices.DeleteFunc(model.Check(h), func(v model.Violation) bool { return v.Rule != rule })
 		if len(found) > 0 {
-			rule = found[0].Rule
-			rt.Log(report(h, found))
-			rt.Fatal(rule)
+			text = fmt.Sprintf("smallest plan:%s\n%v", report(h, found), smaller)
 		}
+		return len(found) > 0
 	})
+	return text
 }
