@@ -86,9 +86,6 @@ func (in *Inbox) retentions(ctx context.Context, starting bool) (*retentions, er
 	switch services := slices.Collect(maps.Values(known)); {
 	case len(groups) == 0 && !starting && !slices.Contains(services, own): // a program that only cleans up
 		r.others = own
-		for sub, set := range known {
-			known[sub] = replaceDefaults(set, own)
-		}
 	case r.stored:
 		r.others = longest(append(services, own, defaultRetentions))
 	}
@@ -155,22 +152,4 @@ func longest(all []store.Retention) store.Retention {
 		l.ExpireVersions = l.ExpireVersions && r.ExpireVersions
 	}
 	return l
-}
-
-// replaceDefaults returns r with the values of by where r has the defaults.
-func replaceDefaults(r, by store.Retention) store.Retention {
-	if r.IDs == defaultRetentions.IDs {
-		r.IDs = by.IDs
-	}
-	if r.Dead == defaultRetentions.Dead {
-		r.Dead = by.Dead
-	}
-	if r.Discarded == defaultRetentions.Discarded {
-		r.Discarded = by.Discarded
-	}
-	if r.Stale == defaultRetentions.Stale {
-		r.Stale = by.Stale
-	}
-	r.ExpireVersions = r.ExpireVersions || by.ExpireVersions
-	return r
 }

@@ -112,13 +112,13 @@ func TestEachSubscriptionIsSweptWithItsOwnRetentions(t *testing.T) {
 	}
 }
 
-func TestCleanupProgramReplacesOnlyDefaults(t *testing.T) {
+func TestCleanupProgramKeepsStoredRetentions(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
 		b.service(t, "billing", "orders", inbox.WithRetention(3*time.Hour), inbox.WithDiscardedRetention(0))
 		b.oldData(t, "billing", "orders", 2*time.Hour)
 		b.oldData(t, "unknown", "orders", 2*time.Hour)
 		sweep(t, b.again(t, shortRetentions...))
-		b.wantData(t, "billing", "orders", "[id attempts discarded]")
+		b.wantData(t, "billing", "orders", allData)
 		b.wantData(t, "unknown", "orders", "[]")
 	})
 }
