@@ -225,7 +225,7 @@ func TestALostLeaseCancelsItsBatchAndCostsTheOthersNothing(t *testing.T) {
 }
 
 // A batch handler lets more events be in flight. A handler beside it still keeps the limit, and a
-// shutdown waits neither for the events that queue for it nor for a batch to fill.
+// shutdown does not wait for the events and batches that queue for a call.
 func TestConcurrencyAndShutdownBesideABatchHandler(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -238,8 +238,8 @@ func TestConcurrencyAndShutdownBesideABatchHandler(t *testing.T) {
 		publishOrders(t, r, topic, 100, 1)
 		synctest.Wait()
 		must(t, r.stop())
-		if singles.Load() != 2 || batches.Load() != 1 || time.Since(began) != time.Second {
-			t.Errorf("%d single calls and %d batches in %v, want 2 and 1 in a second", singles.Load(), batches.Load(), time.Since(began))
+		if singles.Load() != 2 || batches.Load() != 0 || time.Since(began) != time.Second {
+			t.Errorf("%d single calls and %d batches in %v, want 2 and none in a second", singles.Load(), batches.Load(), time.Since(began))
 		}
 	})
 }
@@ -284,5 +284,64 @@ func sellSeats(t *testing.T, d dialecttest.Database, processes int) {
 	t.Logf("%d deadlocks", deadlocks.Load())
 	if most := int64(3 * processes * processes); taken != events || deadlocks.Load() > most {
 		t.Errorf("%d effects after %d deadlocks, want %d after at most %d", taken, deadlocks.Load(), events, most)
+	}
+}
+
+func TestAShutdownDoesNotWaitForABatchToFill(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, began := startCaller(t, newMemory(t), "batch", downFor(0, nil), bus.WithBatchWait(time.Hour)), time.Now()
+		publishOrders(t, c.running, orders(), 3, 1)
+		synctest.Wait()
+		if must(t, c.Shutdown(t.Context())); time.Since(began) > time.Second {
+			t.Errorf("the shutdown took %v", time.Since(began))
+		}
+		c.want(t, 3, 0)
+	})
+}
+
+// Event 7 is bad, and event 5 fails at first. Their errors are at each other's index, or at the same.
+func TestEventsOfABatchDoNotGetEachOthersErrors(t *testing.T) {
+	t.Parallel()
+	type one = func(context.Context, fragile) error
+	for name, handle := range map[string]func(context.Context, []fragile, one) error{
+		"a sorted copy": func(ctx context.Context, all []fragile, fn one) error {
+			failed := make(bus.BatchError)
+			for i, e := range descending(slices.Clone(all)) {
+				failed[i] = fn(ctx, e)
+			}
+			return failed
+		},
+		"Each for parts": func(ctx context.Context, all []fragile, fn one) (err error) {
+			for part := range slices.Chunk(all, 2) {
+				err = errors.Join(err, bus.Each(fn)(ctx, part))
+			}
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				dead, topic, began := new(letters), event.NewTopic("orders", fragile{}), time.Now()
+				b := newBus(t, newMemory(t), bus.WithDeadLetters(dead))
+				bus.HandleBatch(b, topic, "g", func(ctx context.Context, all []fragile) error {
+					return handle(ctx, all, func(ctx context.Context, e fragile) error {
+						if e.Key == "5" && time.Since(began) < time.Second {
+							return errDown
+						}
+						return failBad(ctx, e)
+					})
+				})
+				r := start(t, b)
+				for _, key := range []string{"5", "6", "7"} {
+					must(t, b.Publish(t.Context(), topic, fragile{Key: key}))
+					synctest.Wait()
+				}
+				await.Virtual(time.Hour)
+				if must(t, r.stop()); len(dead.all) != 1 || dead.all[0].ID != "7" {
+					t.Errorf("%d dead letters, want only that of event 7", len(dead.all))
+				}
+			})
+		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -124,10 +125,11 @@ func blame[E event.Event](ctx context.Context, b *batch, events []E, err error) 
 	}
 	failed, now := make(BatchError), places(b, events)
 	for i, cause := range named {
-		switch known, ok := errors.AsType[*placedError](cause); {
+		switch known := knownPlaces(cause); {
 		case strings.Contains(errtext.Clean(cause), abortedTransaction):
-		case ok:
-			failed[known.place] = cause
+		case len(known) > 1: // calls of Each for parts of the batch have failed at the same index
+		case len(known) == 1:
+			failed[known[0]] = cause
 		case now[i] >= 0:
 			failed[now[i]] = &placedError{error: cause, place: now[i], guessed: true}
 		}
@@ -136,6 +138,39 @@ func blame[E event.Event](ctx context.Context, b *batch, events []E, err error) 
 		return errors.New(errtext.Clean(err))
 	}
 	return failed
+}
+
+// knownPlaces returns the places of the events whose errors [Each] has put into err.
+func knownPlaces(err error) (all []int) {
+	switch e := err.(type) { //nolint:errorlint // it looks at each wrapped error
+	case *placedError:
+		return []int{e.place}
+	case interface{ Unwrap() error }:
+		return knownPlaces(e.Unwrap())
+	case interface{ Unwrap() []error }:
+		for _, wrapped := range e.Unwrap() {
+			all = append(all, knownPlaces(wrapped)...)
+		}
+	}
+	return all
+}
+
+// interchangeable reports whether it does no harm if the events of these errors get each other's.
+func interchangeable(causes []error) bool {
+	type effect struct {
+		delay       time.Duration
+		unavailable bool
+		letter      string
+	}
+	effects := make(map[effect]bool)
+	for _, err := range causes {
+		e := effect{unavailable: errors.Is(err, event.ErrUnavailable)}
+		if e.delay, _ = event.Delay(err); errors.Is(err, event.ErrPermanent) {
+			e.letter = errtext.Clean(err)
+		}
+		effects[e] = true
+	}
+	return len(effects) == 1
 }
 
 // abortedTransaction is in PostgreSQL's error for each statement after one that failed. The event of

@@ -3,6 +3,7 @@ package bus
 import (
 	"cmp"
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -64,21 +65,24 @@ func (b *batcher) gathererOf(msg *message.Message) *gatherer {
 	return b.usual[typeOf(msg)]
 }
 
-// enterAlone waits until a handler may be called for a single event. If the subscription was paused
-// meanwhile or drains, the event returns to the broker.
-func (b *batcher) enterAlone(ctx context.Context) error {
-	if b.calls.TryAcquire(1) {
+// occupy waits until n of the calls are free. If it had to wait, and the subscription was paused
+// meanwhile or drains, the events return to the broker.
+func (b *batcher) occupy(ctx context.Context, n int64) error {
+	if b.calls.TryAcquire(n) {
 		return nil
 	}
-	if err := b.calls.Acquire(ctx, 1); err != nil {
+	if err := b.calls.Acquire(ctx, n); err != nil {
 		return context.Cause(ctx)
 	}
 	if b.c.pause.drains() || b.c.whyPaused(ctx) != nil {
-		b.leaveAlone()
+		b.calls.Release(n)
 		return errPostponed
 	}
 	return nil
 }
+
+// enterAlone waits until a handler may be called for a single event.
+func (b *batcher) enterAlone(ctx context.Context) error { return b.occupy(ctx, 1) }
 
 func (b *batcher) leaveAlone() { b.calls.Release(1) }
 
@@ -89,11 +93,12 @@ func (b *batcher) enter(ctx context.Context, size int) (occupied int64, err erro
 	if serial, _ := b.restrictions(); serial && size > 1 && b.c.overdue.err() == nil {
 		limited, cancel := context.WithTimeout(ctx, cmp.Or(b.c.shared.timeout, DefaultTimeout)+closeGrace)
 		defer cancel()
-		if all := int64(b.c.shared.concurrency); b.calls.Acquire(limited, all) == nil {
-			return all, nil
+		all := int64(b.c.shared.concurrency)
+		if err := b.occupy(limited, all); !errors.Is(err, context.DeadlineExceeded) {
+			return all, err
 		}
 	}
-	return 1, b.calls.Acquire(ctx, 1)
+	return 1, b.occupy(ctx, 1)
 }
 
 // A batch locks the rows of many events, so two batches can deadlock where single events cannot.

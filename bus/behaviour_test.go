@@ -231,3 +231,27 @@ func (c *tableCase) startRouter(t *testing.T) (stop func()) {
 	<-router.Running()
 	return func() { must(t, errors.Join(sub.Close(), router.Close(), <-ended)) }
 }
+
+func TestARedriveSurvivesMiddlewareThatPassesOnACopy(t *testing.T) {
+	t.Parallel()
+	copies := func(next message.HandlerFunc) message.HandlerFunc {
+		return func(msg *message.Message) ([]*message.Message, error) {
+			other := message.NewMessage(event.NewID(), msg.Payload)
+			other.SetContext(msg.Context())
+			return next(other)
+		}
+	}
+	synctest.Test(t, func(t *testing.T) {
+		c := &tableCase{flow: newFlow(t), want: behaviours["success"], way: "redrive"}
+		c.topic = event.NewTopic("orders", fragile{})
+		b := newBus(t, c.tr, bus.WithInbox(c.in), bus.WithMiddleware(copies), bus.WithInnerMiddleware(copies))
+		bus.Handle(b, c.topic, "billing", c.handle)
+		r := start(t, b)
+		c.send(t)
+		await.Virtual(time.Minute)
+		if must(t, r.stop()); c.calls != 1 {
+			t.Errorf("%d calls, want 1", c.calls)
+		}
+		wantParked(t, c.flow, "")
+	})
+}

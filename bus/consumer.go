@@ -78,6 +78,9 @@ func (c *consumer) addMiddleware() {
 	c.traced = inside(c.attempt, middleware.Trace(c.bus.config.tracer, trace...))
 
 	outer := append([]message.HandlerMiddleware{middleware.Recover()}, c.shared.middleware...)
+	if len(c.shared.middleware) > 0 {
+		outer = append(outer, adopt)
+	}
 	var transaction []message.HandlerMiddleware
 	if in := c.shared.inbox; in != nil {
 		transaction = append(transaction, in.Middleware(c.group))
@@ -92,7 +95,22 @@ func (c *consumer) addMiddleware() {
 		return c.invoke(msg.Context(), []*message.Message{msg}, func(int) {})
 	}, transaction...)
 	if len(c.shared.inner) > 0 {
-		c.inner = inside(func(msg *message.Message) error { return c.call(msg.Context(), []*message.Message{msg}) }, c.shared.inner...)
+		c.inner = inside(func(msg *message.Message) error { return c.call(msg.Context(), []*message.Message{msg}) },
+			append(slices.Clone(c.shared.inner), adopt)...)
+	}
+}
+
+// adopt follows the user's middleware, which may pass on a copy of the message with another UUID. The
+// copy is still the same delivery of the same event.
+func adopt(next message.HandlerFunc) message.HandlerFunc {
+	return func(msg *message.Message) ([]*message.Message, error) {
+		if state := consume.From(msg.Context()); state != nil && consume.Find(msg) == nil {
+			state.Adopt(msg)
+			if env, ok := event.FromContext(msg.Context()); ok {
+				event.Attach(msg, func(*message.Message) (*event.Envelope, error) { return env, nil })
+			}
+		}
+		return next(msg)
 	}
 }
 

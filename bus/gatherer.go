@@ -70,7 +70,7 @@ const busy = 2
 // start starts the next batch if it is full or has waited long enough. The caller holds the lock.
 func (g *gatherer) start() {
 	n := len(g.next)
-	if n == 0 || n < g.c.shared.batchSize && (!g.due || g.running >= busy) {
+	if n == 0 || n < g.c.shared.batchSize && (!g.due || g.running >= busy && !g.c.pause.drains()) {
 		return
 	}
 	batch := g.next
@@ -97,7 +97,8 @@ func (g *gatherer) handle(batch []*gathered, divided bool) {
 	if batch = withoutEnded(batch); len(batch) == 0 {
 		return
 	}
-	if divided && g.c.gate.Status(time.Now()).Phase == outage.Stopped { // each part would fail too
+	// A shutdown does not wait for the search for a bad event. During an outage each part would fail too.
+	if divided && (g.c.pause.drains() || g.c.gate.Status(time.Now()).Phase == outage.Stopped) {
 		finish(batch, consume.Uncounted(errPostponed))
 		return
 	}
@@ -118,7 +119,7 @@ func (g *gatherer) settle(batch []*gathered, err error, divided bool) {
 		finish(batch, consume.Single(err))
 	case slices.ContainsFunc(batch, (*gathered).ended): // this has cancelled the call, so err says nothing about the others
 		g.handle(batch, divided)
-	case errors.Is(err, errNoPermit):
+	case errors.Is(err, errPostponed):
 		finish(batch, err)
 	case len(named) > 0:
 		g.leaveOut(batch, named, divided)
@@ -140,7 +141,7 @@ func (g *gatherer) settle(batch []*gathered, err error, divided bool) {
 
 // leaveOut gives the named events their errors, and handles the others again. A guessed place is
 // believed if the others then succeed. Otherwise the cause may be among them, so the named events get
-// a call of their own.
+// a call of their own. If their errors differ, each gets one, because the errors may be swapped.
 func (g *gatherer) leaveOut(batch []*gathered, named BatchError, divided bool) {
 	var others, doubtful []*gathered
 	var causes []error
@@ -148,14 +149,17 @@ func (g *gatherer) leaveOut(batch []*gathered, named BatchError, divided bool) {
 		switch placed, ok := errors.AsType[*placedError](named[i]); {
 		case named[i] == nil:
 			others = append(others, e)
-		case ok && placed.guessed && len(named) < len(batch):
+		case ok && placed.guessed:
 			doubtful, causes = append(doubtful, e), append(causes, named[i])
 		default:
 			e.done <- named[i]
 		}
 	}
-	if len(doubtful) == 0 {
+	if len(doubtful) == 0 || !interchangeable(causes) {
 		g.handle(others, divided)
+		for e := range slices.Chunk(doubtful, 1) {
+			g.handle(e, true)
+		}
 		return
 	}
 	if err := g.try(others); err != nil {
@@ -207,6 +211,9 @@ func (g *gatherer) logDivided(batch []*gathered, err error) {
 // try handles a batch in one transaction. Its context ends when the context of any event of the
 // batch ends. The call has its own goroutine, so that runtime.Goexit is an error like others.
 func (g *gatherer) try(batch []*gathered) error {
+	if len(batch) == 0 {
+		return nil
+	}
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(g.c.bus.live))
 	defer cancel(nil)
 	msgs := make([]*message.Message, len(batch))
@@ -232,7 +239,7 @@ func (g *gatherer) transact(ctx context.Context, msgs []*message.Message) error 
 	b := g.c.batcher
 	occupied, err := b.enter(ctx, len(msgs))
 	if err != nil {
-		return context.Cause(ctx)
+		return consume.Uncounted(err)
 	}
 	defer b.calls.Release(occupied)
 	invoke := func(ctx context.Context, fresh []*message.Message) error { return g.c.invoke(ctx, fresh, g.release) }

@@ -37,8 +37,9 @@ func Outcomes() []string {
 type State struct {
 	context.Context
 
-	msg  *message.Message
-	uuid string
+	msg     *message.Message
+	uuid    string
+	adopted atomic.Pointer[message.Message]
 
 	// Parked is set if the inbox replays the event.
 	Parked Parked
@@ -99,11 +100,14 @@ func Of(msg *message.Message) *State {
 // Find returns the state of msg, or nil. It ignores the state of another message: a message that a
 // handler publishes may have the handler's context.
 func Find(msg *message.Message) *State {
-	if s := From(msg.Context()); s != nil && (s.msg == msg || s.uuid == msg.UUID) {
+	if s := From(msg.Context()); s != nil && (s.msg == msg || s.uuid == msg.UUID || s.adopted.Load() == msg) {
 		return s
 	}
 	return nil
 }
+
+// Adopt makes s the state of a message that a middleware passes on in place of the delivered one.
+func (s *State) Adopt(msg *message.Message) { s.adopted.Store(msg) }
 
 // From returns the state of the delivery that ctx belongs to, or nil.
 func From(ctx context.Context) *State {
