@@ -147,14 +147,17 @@ func TestBadEventsAmongGoodOnesAreNotAnOutage(t *testing.T) {
 func TestASubscriptionFindsTheRateThatASystemAccepts(t *testing.T) {
 	t.Parallel()
 	for name, refusal := range map[string]error{"an error": errDown, "RetryAfter": bus.RetryAfter(errDown, time.Second), "Unavailable": bus.Unavailable(errDown)} {
-		for _, windows := range []bool{false, true} {
-			t.Run(fmt.Sprint(name, ", fixed windows ", windows), func(t *testing.T) {
+		for _, api := range []struct {
+			perSecond int
+			windows   bool
+		}{{10, false}, {10, true}, {5, false}, {2, true}, {1, false}} {
+			t.Run(fmt.Sprintf("%s, %+v", name, api), func(t *testing.T) {
 				t.Parallel()
 				synctest.Test(t, func(t *testing.T) {
-					limit := rate.NewLimiter(10, 10)
+					limit := rate.NewLimiter(rate.Limit(api.perSecond), api.perSecond)
 					c := startCaller(t, newMemory(t), "single", func(context.Context, placed) error {
 						now := time.Now()
-						if windows {
+						if api.windows {
 							now = now.Truncate(time.Second)
 						}
 						if !limit.AllowN(now, 1) {
@@ -163,7 +166,7 @@ func TestASubscriptionFindsTheRateThatASystemAccepts(t *testing.T) {
 						return nil
 					})
 					publishOrders(t, c.running, orders(), 1000, 1)
-					await.Virtual(3 * time.Minute)
+					await.Virtual(30 * time.Minute / time.Duration(api.perSecond))
 					c.want(t, 1000, 0)
 					if t.Log(c.failed.Load(), "calls refused"); c.failed.Load() > 300 {
 						t.Error("want at most 300")

@@ -6,24 +6,29 @@ import "time"
 // failure lengthens it by half. Without failures it is gone after about 140 calls and five seconds. If
 // the called system limits its rate, the gap settles where about one call in nine is refused.
 const (
-	gapMost  = 250 * time.Millisecond
+	gapFirst = 250 * time.Millisecond // above it, a failure doubles the gap
+	gapMost  = 1500 * time.Millisecond
 	gapLeast = 200 * time.Microsecond
 	// calmFor ends the pace of a subscription that has too few events to shorten the gap.
-	calmFor = 30 * time.Second
+	calmFor = time.Minute
 
-	// If this many calls fail although the gap is long, too many calls are not the cause. Good events
-	// must not wait because of bad ones, so failures do not slow the pace for uselessFor.
-	slowFailuresMost = 8
-	uselessFor       = 10 * time.Minute
+	// Too many calls are not the cause of the failures if two calls fail after more than a second of
+	// rest, or if eight in a row fail at a slow pace. Good events must not wait because of bad ones, so
+	// failures then do not slow the pace for uselessFor.
+	gapRested          = 1100 * time.Millisecond
+	restedFailuresMost = 2
+	slowFailuresMost   = 8
+	uselessFor         = 10 * time.Minute
 )
 
 // pace limits the rate of calls after a stop.
 type pace struct {
-	gap          time.Duration // zero: no limit
-	due          time.Time     // of the next call
-	until        time.Time
-	slowFailures int
-	uselessUntil time.Time
+	gap            time.Duration // zero: no limit
+	due            time.Time     // of the next call
+	until          time.Time
+	slowFailures   int // since the last success
+	restedFailures int
+	uselessUntil   time.Time
 }
 
 func (p *pace) applies(now time.Time) bool { return p.gap > 0 && now.Before(p.until) }
@@ -48,7 +53,10 @@ func (p *pace) resume(now time.Time, stopped time.Duration) {
 	if p.useless(now) && stopped < time.Minute {
 		return
 	}
-	p.gap = min(max(p.gap, stopped, intervalLeast), gapMost)
+	if !p.applies(now) {
+		p.gap = 0
+	}
+	p.gap = max(p.gap, min(stopped, gapFirst), intervalLeast)
 	p.due, p.until, p.uselessUntil = now.Add(p.gap), now.Add(calmFor), time.Time{}
 }
 
@@ -56,8 +64,8 @@ func (p *pace) faster() {
 	if p.gap -= p.gap / 20; p.gap < gapLeast {
 		p.gap = 0
 	}
-	if p.gap < gapMost/2 {
-		p.slowFailures = 0
+	if p.slowFailures = 0; p.gap < gapFirst {
+		p.restedFailures = 0
 	}
 }
 
@@ -67,11 +75,21 @@ func (p *pace) slower(now time.Time, gap time.Duration) {
 	if gap == 0 || p.useless(now) {
 		return
 	}
-	p.gap, p.until = max(p.gap, min(gap+gap/2, gapMost)), now.Add(calmFor)
-	if gap >= gapMost/2 {
+	longer := gap + gap/2
+	if gap > gapFirst {
+		longer = min(2*gap, gapMost)
+	}
+	if longer > p.gap {
+		p.gap, p.due = longer, now.Add(longer)
+	}
+	p.until = now.Add(calmFor)
+	if gap >= gapRested {
+		p.restedFailures++
+	}
+	if gap >= gapFirst/2 {
 		p.slowFailures++
 	}
-	if p.slowFailures == slowFailuresMost {
+	if p.slowFailures == slowFailuresMost || p.restedFailures == restedFailuresMost {
 		*p = pace{uselessUntil: now.Add(uselessFor)}
 	}
 }
