@@ -1,6 +1,7 @@
 package bus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -138,7 +139,11 @@ func (c *consumer) apply(msg *message.Message, a consume.Attempt, v consume.Verd
 		return c.giveUp(msg, a, v)
 	case consume.Park:
 		return c.park(msg, a, v)
-	case consume.Retry, consume.Release:
+	case consume.Retry:
+		if consume.Of(msg).Parked.Sequence != 0 {
+			c.describeWait(msg, a, v)
+		}
+	case consume.Release:
 	}
 	return c.redeliver(msg, a, v)
 }
@@ -162,9 +167,10 @@ func (c *consumer) giveUp(msg *message.Message, a consume.Attempt, v consume.Ver
 // park moves the event into the inbox, and later events of its key wait behind it there. When the
 // delay is over, the inbox replays them in order. An event that it replays is parked already.
 func (c *consumer) park(msg *message.Message, a consume.Attempt, v consume.Verdict) error {
+	c.describeWait(msg, a, v)
 	parked, err := c.shared.inbox.Delay(msg, v.Delay)
 	if err != nil {
-		v.Delay, v.Cause = min(v.Delay, c.retrier.Policy.ParkAbove), errors.Join(v.Cause, err)
+		v.Delay, v.Cause = min(v.Delay, cmp.Or(c.retrier.Policy.ParkAbove, v.Delay)), errors.Join(v.Cause, err)
 	}
 	if !parked {
 		return c.redeliver(msg, a, v)
@@ -172,6 +178,17 @@ func (c *consumer) park(msg *message.Message, a consume.Attempt, v consume.Verdi
 	c.tell(msg, a, v)
 	consume.Note(msg, consume.Delayed)
 	return nil
+}
+
+// describeWait tells the inbox what to store with the event. If the error is not that of a handler, the
+// event keeps the one that it has.
+func (c *consumer) describeWait(msg *message.Message, a consume.Attempt, v consume.Verdict) {
+	if _, asked := event.Delay(v.Cause); consume.IsUncounted(v.Cause) && !asked && !errors.Is(v.Cause, event.ErrUnavailable) {
+		return
+	}
+	w := a.Waiting(msg.Context(), v)
+	w.Handler, w.Holds = c.name(), c.shared.onDead == HoldKey
+	consume.Of(msg).Waiting = w
 }
 
 // redeliver returns the error with which the router nacks the message.

@@ -15,11 +15,10 @@ import (
 	"github.com/seambus/seambus/transport/memory"
 )
 
-// On Kafka an event waits in the inbox if its handler asks for a delay of more than 30 seconds.
-// Delays of the retry policy stay on the broker, up to five minutes.
+// After its first failure, an event waits in the inbox if the delay is three seconds or more.
 func TestDelayThatWouldStopOtherKeysIsParked(t *testing.T) {
 	t.Parallel()
-	const most = 30 * time.Second
+	const most = 2 * time.Second
 	late := errors.New("late")
 	every := func(d time.Duration) bus.Option {
 		return bus.WithRetry(middleware.RetryPolicy{InitialDelay: d, MaxDelay: d, Jitter: func() float64 { return 1 }})
@@ -32,7 +31,7 @@ func TestDelayThatWouldStopOtherKeysIsParked(t *testing.T) {
 	}{
 		"RetryAfter":                       {bus.RetryAfter(late, most+time.Second), nil, most + time.Second, "e-1.1:ready "},
 		"a short RetryAfter":               {bus.RetryAfter(late, most), nil, most, ""},
-		"a retry policy":                   {late, []bus.Option{every(time.Minute)}, time.Minute, ""},
+		"a retry policy":                   {late, []bus.Option{every(time.Minute)}, time.Minute, "e-1.1:ready "},
 		"a retry policy and a short delay": {bus.RetryAfter(late, time.Second), []bus.Option{every(time.Minute)}, time.Second, ""},
 		"a long retry policy":              {late, []bus.Option{every(time.Hour)}, time.Hour, "e-1.1:ready "},
 	} {

@@ -53,7 +53,8 @@ type replay struct {
 	in    *Inbox
 	group string
 	slots chan struct{} // one for each key that is being replayed
-	// running contains these keys. On SQLite a slow handler prevents the renewal of its lease.
+	// running contains these keys, each with the function that cancels its delivery.
+	// On SQLite a slow handler prevents the renewal of its lease.
 	running sync.Map
 
 	mu         sync.Mutex
@@ -182,54 +183,73 @@ func (r *replay) run(lease store.Lease) {
 	renew := time.NewTicker(replayLease / 3) // one ticker for all events of the key
 	defer renew.Stop()
 	for {
-		more, delay, err := r.step(lease, renew.C)
+		more, err := r.step(lease, renew.C)
+		var delay time.Duration
 		switch {
 		case err != nil && r.taking.Err() == nil:
 			r.in.log.Get().WarnContext(r.taking, "replay of parked events failed", slog.Any("error", err))
 			delay = replayRetry
-		case err == nil && more && r.taking.Err() == nil:
+		case err == nil && !more:
+			return
+		case err == nil && r.taking.Err() == nil:
 			continue
-		case err == nil && !more && delay < 0:
-			return // the key was released or is held again
 		}
-		r.update(func(ctx context.Context) error { return r.in.store.Postpone(ctx, r.in.db, lease, max(delay, 0)) })
+		r.update(func(ctx context.Context) error { return r.in.store.Postpone(ctx, r.in.db, lease, delay) })
 		return
 	}
 }
 
-// step replays the first event of a key. It reports whether to continue with the next one. If not,
-// delay says when to try the key again; a negative delay means that its replay has ended.
-func (r *replay) step(lease store.Lease, renew <-chan time.Time) (more bool, delay time.Duration, err error) {
+// step replays the first event of a key. It reports whether to continue with the next one. If not, it
+// has given the lease back, or returns an error.
+func (r *replay) step(lease store.Lease, renew <-chan time.Time) (more bool, err error) {
 	head, found, err := r.in.store.Head(r.taking, r.in.db, lease)
 	switch {
 	case err != nil:
-		return false, 0, err
+		return false, err
 	case !found || !store.Replay.AllowedIn(store.State(head.State)):
-		return false, -1, r.in.transact(r.taking, func(tx *sql.Tx) error { return r.in.store.EndReplay(r.taking, tx, lease) })
+		return false, r.in.transact(r.taking, func(tx *sql.Tx) error { return r.in.store.EndReplay(r.taking, tx, lease) })
+	case head.Waiting != nil && time.Until(head.Waiting.Due) > time.Millisecond: // databases round times
+		// The key was due for an earlier event.
+		return false, r.wait(lease, &head, nil, time.Until(head.Waiting.Due))
 	}
-	acked, delay := r.deliver(lease, &head, renew)
+	acked, failed, delay := r.deliver(lease, &head, renew)
 	if acked == nil {
-		return false, delay, nil
+		return false, r.wait(lease, &head, failed, delay)
 	}
 	if acked.Settled {
-		return true, 0, nil
+		return true, nil
 	}
 	// If the subscription ignores this type of event, the message was acknowledged without the
 	// middleware, and the event is still parked.
 	_, err = r.in.store.Take(context.WithoutCancel(r.taking), r.in.db, head.Sequence, head.Revision)
-	return true, 0, err
+	return true, err
+}
+
+// wait stores the failure of p, if there is one, and postpones its key. It has no timeout before a shutdown,
+// because a slow handler may have the only connection.
+func (r *replay) wait(lease store.Lease, p *store.Parked, failed *consume.Waiting, delay time.Duration) error {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(r.taking))
+	defer cancel()
+	defer context.AfterFunc(r.taking, func() {
+		_ = pause(ctx, replayRetry) // it ends early when wait returns
+		cancel()
+	})()
+	return r.in.transact(ctx, func(tx *sql.Tx) error { return r.in.store.Wait(ctx, tx, lease, p, failed, delay) })
 }
 
 // deliver sends one event to the handler and waits until it is acked or nacked. Meanwhile it renews
 // the lease of the key. acked is nil unless the event was acked.
-func (r *replay) deliver(lease store.Lease, p *store.Parked, renew <-chan time.Time) (acked *consume.Parked, delay time.Duration) {
+func (r *replay) deliver(lease store.Lease, p *store.Parked, renew <-chan time.Time) (acked *consume.Parked, failed *consume.Waiting, delay time.Duration) {
 	d := &transport.Delivery{Topic: r.topic, Group: r.group, Key: p.Key, Partition: -1, Deliveries: max(p.Attempts, 1)}
 	ctx, cancel := context.WithCancelCause(r.live)
 	defer cancel(context.Canceled)
+	r.running.Store(lease.Key, cancel)
 	msg := p.Message
 	msg.SetContext(transport.WithDelivery(ctx, d))
 	state := consume.Of(msg)
-	state.Parked = consume.Parked{Sequence: p.Sequence, Revision: p.Revision, Source: p.Source, ID: p.ID, Applying: p.State == StateApplying}
+	state.Parked = consume.Parked{
+		Sequence: p.Sequence, Revision: p.Revision, Source: p.Source, ID: p.ID, Applying: p.State == StateApplying, Waiting: p.Waiting,
+	}
 	out, taking := r.out, r.taking.Done()
 	for {
 		select {
@@ -238,13 +258,13 @@ func (r *replay) deliver(lease store.Lease, p *store.Parked, renew <-chan time.T
 			r.inFlight.Add(1)
 			defer r.inFlight.Add(-1)
 		case <-taking:
-			return nil, 0
+			return nil, nil, 0
 		case <-msg.Acked():
-			return &state.Parked, 0
+			return &state.Parked, nil, 0
 		case <-msg.Nacked():
-			return nil, d.Delay()
+			return nil, state.Waiting, d.Delay()
 		case <-r.live.Done():
-			return nil, 0
+			return nil, nil, 0
 		case <-renew: // the handlers of the key may take longer than the lease
 			r.update(func(ctx context.Context) error { return r.in.store.Renew(ctx, lease, replayLease) })
 		}
@@ -293,6 +313,33 @@ func (r *replay) Close() error {
 	cancel()
 	_ = r.Drain(now) // its error only counts the cancelled handlers
 	return nil
+}
+
+var _ consume.Replay = (*replay)(nil)
+
+// Pending implements [consume.Replay].
+func (r *replay) Pending(ctx context.Context, topic string) (int, error) {
+	return r.in.store.PendingLanes(ctx, r.group, topic)
+}
+
+// Interrupt implements [consume.Replay].
+func (r *replay) Interrupt(key string) bool {
+	found, _ := r.running.Load(key)
+	cancel, ok := found.(context.CancelCauseFunc)
+	if ok {
+		cancel(transport.ErrLeaseLost)
+	}
+	return ok
+}
+
+// Crash implements [consume.Replay].
+func (r *replay) Crash() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.out != nil {
+		r.stop()
+		r.cancelLive(transport.ErrShutdown)
+	}
 }
 
 // listen returns a channel that receives a signal when this process may have made a replay due.

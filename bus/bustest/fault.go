@@ -85,6 +85,9 @@ func (k *Kit) ExpireLease(key string) {
 			return
 		}
 	}
+	if slices.ContainsFunc(k.withReplays(), func(s *subscriber) bool { return s.replay.Interrupt(key) }) {
+		return
+	}
 	k.tb.Errorf("bustest: expire the lease of key %q: no handler is working on a message with this key", key)
 }
 

@@ -31,12 +31,14 @@ type journal struct {
 	passes   map[Point]int            // how often each point was passed
 	open     map[context.Context]bool // contexts of handler calls whose transaction is open
 	effects  map[effect]int           // number of times each effect was committed
+	retrying map[place]bool           // by key, without the id: it is parked because of a retry
 }
 
 func newJournal() journal {
 	return journal{
 		groups: make(map[string][]string), hands: make(map[place]int), settling: make(map[place]chan struct{}),
 		passes: make(map[Point]int), open: make(map[context.Context]bool), effects: make(map[effect]int),
+		retrying: make(map[place]bool),
 	}
 }
 
@@ -210,6 +212,9 @@ func (j *journal) attempted(msg *message.Message, err error) {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	if p := &consume.Of(msg).Parked; p.Sequence != 0 {
+		j.replayed(e, p)
+	}
 	switch {
 	case err != nil:
 		j.failed = append(j.failed, e)

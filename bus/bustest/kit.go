@@ -46,6 +46,7 @@ type Kit struct {
 	used      bool // the bus has run
 	databases []database
 	lives     map[*life]struct{}
+	replays   map[*subscriber]struct{}
 	running   sync.WaitGroup
 	calls     map[chan struct{}]struct{} // running handler calls, including those of dead processes
 	processes int
@@ -65,7 +66,7 @@ func New(tb testing.TB, opts ...Option) *Kit {
 	tb.Helper()
 	k := &Kit{
 		tb: tb, bubble: inBubble(), changed: make(chan struct{}, 1), lives: make(map[*life]struct{}), calls: make(map[chan struct{}]struct{}),
-		seen: newJournal(), faults: faults{delayed: make(map[place]bool)},
+		replays: make(map[*subscriber]struct{}), seen: newJournal(), faults: faults{delayed: make(map[place]bool)},
 	}
 	for _, o := range opts {
 		if o != nil {

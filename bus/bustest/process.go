@@ -11,7 +11,6 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/crash"
-	"github.com/seambus/seambus/transport/memory"
 )
 
 var (
@@ -28,7 +27,7 @@ type life struct {
 
 	mu      sync.Mutex
 	dead    bool
-	members []*memory.Subscriber
+	members []func() // each one crashes a subscriber of the transport, or the replay of an inbox
 }
 
 type lifeKey struct{}
@@ -40,13 +39,13 @@ func lifeOf(ctx context.Context) *life {
 }
 
 // join adds a member to the process. In a dead process the member crashes at once.
-func (l *life) join(m *memory.Subscriber) {
+func (l *life) join(kill func()) {
 	l.mu.Lock()
-	l.members = append(l.members, m)
+	l.members = append(l.members, kill)
 	dead := l.dead
 	l.mu.Unlock()
 	if dead {
-		m.Crash()
+		kill()
 	}
 }
 
@@ -63,8 +62,8 @@ func (l *life) die() {
 	l.dead = true
 	members := l.members
 	l.mu.Unlock()
-	for _, m := range members {
-		m.Crash()
+	for _, kill := range members {
+		kill()
 	}
 	l.cancel()
 }

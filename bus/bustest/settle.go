@@ -15,6 +15,7 @@ import (
 const (
 	firstPause   = time.Millisecond
 	longestPause = time.Minute
+	lastCheck    = 100 * time.Millisecond // for the check at the deadline, which says what is left
 	realPause    = 20 * time.Millisecond
 )
 
@@ -62,8 +63,9 @@ func (k *Kit) left(deadline time.Time) string {
 	if n := k.broker.Held(); n > 0 {
 		return fmt.Sprintf("%d messages are on their way to a group, in a handler, or wait for a retry", n)
 	}
-	ctx, cancel := context.WithDeadline(context.Background(), deadline)
+	ctx, cancel := context.WithTimeout(context.Background(), max(time.Until(deadline), lastCheck))
 	defer cancel()
+	inInbox := k.leftInInbox(ctx) // before the outboxes, because a handler may record events
 	for i, d := range k.watched() {
 		depth, err := d.store.Status(ctx)
 		if err != nil {
@@ -73,7 +75,7 @@ func (k *Kit) left(deadline time.Time) string {
 			return fmt.Sprintf("outbox %d has %d rows to publish, %d of them wait", i+1, n, depth.Held)
 		}
 	}
-	return ""
+	return inInbox
 }
 
 // idle explains why nothing can settle the rest. It returns an empty string if something can.

@@ -89,7 +89,7 @@ func whySkipped(became string) string {
 	case consume.Stale:
 		return "skipped as stale: the group has handled a later version of its key"
 	case consume.Held:
-		return "held behind a dead letter of its key"
+		return "held behind a dead letter of its key, or behind an event that is retried"
 	}
 	return "a middleware acknowledged it without calling the handler"
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -88,6 +89,9 @@ type subscriber struct {
 	done  chan struct{}
 	once  sync.Once
 	pumps sync.WaitGroup
+
+	topic  string
+	replay consume.Replay // nil without an inbox
 }
 
 func (s *subscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
@@ -97,7 +101,10 @@ func (s *subscriber) Subscribe(ctx context.Context, topic string) (<-chan *messa
 	}
 	if l := lifeOf(ctx); l != nil {
 		if m, ok := s.Subscriber.(*memory.Subscriber); ok {
-			l.join(m)
+			l.join(func() { m.Crash() })
+		}
+		if s.replay != nil {
+			l.join(s.replay.Crash)
 		}
 	}
 	s.kit.seen.subscribed(topic, s.group)

@@ -208,9 +208,17 @@ func (a *app) settle(ctx context.Context, show *progress) error {
 	}
 }
 
-// inTransit returns the number of events on the broker. Only the memory transport can count them,
-// so for other brokers the databases are compared.
+// inTransit returns the number of events that are on the broker, or wait in an inbox for a retry.
 func (a *app) inTransit(ctx context.Context) (int64, error) {
+	if n, err := a.onBroker(ctx); err != nil || n > 0 {
+		return n, err
+	}
+	return report.Retrying(ctx, a.db.DB, a.databases())
+}
+
+// onBroker returns the number of events on the broker. Only the memory transport can count them,
+// so for other brokers the databases are compared.
+func (a *app) onBroker(ctx context.Context) (int64, error) {
 	if m, ok := a.broker.(*memory.Transport); ok {
 		return int64(m.Held()), nil
 	}

@@ -34,8 +34,9 @@ type Counter struct {
 	store abilities
 	open  openAttempts
 
-	mu   sync.Mutex
-	owed *recent.Map[Key, struct{}] // events whose latest attempt could not be given back
+	mu        sync.Mutex
+	owed      *recent.Map[Key, struct{}] // events whose latest attempt could not be given back
+	revisions *recent.Map[Key, int]      // of redriven events, when their count began
 }
 
 // Peek reads what crashes have left of an event's attempts. It counts nothing.
@@ -68,7 +69,7 @@ func (c *Counter) Begin(ctx context.Context, p *Policy, a *Attempt) error {
 }
 
 func (c *Counter) begin(ctx context.Context, p *Policy, a *Attempt) error {
-	n, err := c.count(ctx, a.Key)
+	n, err := c.countOn(ctx, a)
 	if errors.Is(err, event.ErrContract) { // the store can never count this event
 		return err
 	}
@@ -179,6 +180,9 @@ func (a *Attempt) history(ctx context.Context) (began time.Time, all []event.Fai
 		if at, err := store.first(ctx, a.Key); err == nil {
 			began = at.UTC()
 		}
+	}
+	if s := From(ctx); s != nil && s.Parked.Waiting != nil && !s.Parked.Waiting.Began.IsZero() {
+		began = s.Parked.Waiting.Began
 	}
 	if store.failures != nil {
 		if found, err := store.failures(ctx, a.Key); err == nil {

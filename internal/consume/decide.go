@@ -48,13 +48,13 @@ func Decide(p *Policy, attempt int, r Result) Verdict {
 		return Verdict{Action: Release, Cause: r.Err}
 	case r.Uncounted > 0:
 		least := min(time.Duration(r.Uncounted)*uncountedStep, uncountedMost)
-		return p.again(Verdict{Cause: r.Err, Delay: max(p.backoff(1, r), least)})
+		return p.again(Verdict{Cause: r.Err, Delay: max(p.backoff(1, r), least)}, r, r.Uncounted, p.Bound(1))
 	case isFinal(r.Err):
 		return Verdict{Action: GiveUp, Counts: true, Cause: r.Err}
 	case attempt >= p.MaxAttempts:
 		return Verdict{Action: GiveUp, Counts: true, Last: true, Cause: r.Err}
 	default:
-		return p.again(Verdict{Counts: true, Cause: r.Err, Delay: p.backoff(attempt, r)})
+		return p.again(Verdict{Counts: true, Cause: r.Err, Delay: p.backoff(attempt, r)}, r, attempt, p.Bound(attempt))
 	}
 }
 
@@ -72,13 +72,22 @@ func (p *Policy) backoff(attempt int, r Result) time.Duration {
 	return time.Duration(float64(p.Bound(attempt)) * r.Chance)
 }
 
-// again says how long and where an event waits for its next attempt. Delays of the backoff stay on the
-// broker if it supports them: while a system that the handlers need is down, all events have them, and
-// the inbox would store the whole topic.
-func (p *Policy) again(v Verdict) Verdict {
+// An event keeps failing when its failures times its delay reach parkAfter. Quicker retries cost no
+// statement.
+const parkAfter = 3 * time.Second
+
+// again says where an event waits for its next attempt. On the broker, the queue of its key can fill a
+// partition, and operators cannot see it. But an outage stays there if the broker supports the delay,
+// because the inbox would store the whole topic. bound is the policy's delay without jitter.
+func (p *Policy) again(v Verdict, r Result, failures int, bound time.Duration) Verdict {
 	asked, _ := event.Delay(v.Cause)
+	if asked > 0 {
+		bound = asked
+	}
+	keepsFailing := max(v.Delay, bound) >= parkAfter/time.Duration(max(failures, 1))
+	tooLong := p.ParkAbove > 0 && v.Delay > p.ParkAbove || p.ParkAskedAbove > 0 && asked > p.ParkAskedAbove
 	v.Action = Retry
-	if p.ParkAbove > 0 && v.Delay > p.ParkAbove || p.ParkAskedAbove > 0 && asked > p.ParkAskedAbove {
+	if tooLong || p.ParkFailing && keepsFailing && !r.Widespread && !IsUncounted(r.Err) {
 		v.Action = Park
 	}
 	return v

@@ -1,5 +1,7 @@
 package consume
 
+import "context"
+
 // Parked identifies the parked event that the inbox replays. It is zero for a message from a broker.
 type Parked struct {
 	Sequence int64
@@ -9,6 +11,21 @@ type Parked struct {
 	Source, ID string
 	// Applying is true if an operator has ordered to handle the event although it is stale.
 	Applying bool
+	// Waiting is what is stored about its earlier attempts, or nil.
+	Waiting *Waiting
 	// Settled is true after the inbox has committed its transaction for the event.
 	Settled bool
 }
+
+// Replay is the subscriber that delivers a subscription's parked events.
+type Replay interface {
+	// Pending counts the keys that wait for their replay or are being replayed.
+	Pending(ctx context.Context, topic string) (int, error)
+	// Interrupt cancels the running delivery of a key, and reports whether there is one.
+	Interrupt(key string) bool
+	// Crash cancels all deliveries and starts no more. It does not wait.
+	Crash()
+}
+
+// ReplayWatcher is a subscriber of the test kit. The bus gives it the replay that runs beside it.
+type ReplayWatcher interface{ WatchReplay(topic string, r Replay) }

@@ -14,6 +14,8 @@ type Policy struct {
 	// An event waits in the inbox if its delay is longer than ParkAbove, or if its handler has asked
 	// for more than ParkAskedAbove. Zero means never.
 	ParkAbove, ParkAskedAbove time.Duration
+	// ParkFailing also lets an event wait there if it keeps failing, unless many keys fail.
+	ParkFailing bool
 }
 
 // Backoff converts to middleware.RetryPolicy, which describes the fields.

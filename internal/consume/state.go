@@ -43,6 +43,8 @@ type State struct {
 
 	// Parked is set if the inbox replays the event.
 	Parked Parked
+	// Waiting is what the inbox stores about this attempt, if the event waits there afterwards.
+	Waiting *Waiting
 	// Policy is that of the surrounding bus or Retry. It is zero if there is neither.
 	Policy *Policy
 	// Ticket is the permission of the bus's gate for this attempt.

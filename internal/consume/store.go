@@ -55,5 +55,8 @@ func NewCounter[K ~struct{ Group, Source, ID, Topic string }](store Store[K]) *C
 		can.interrupted = func(ctx context.Context, k Key) ([]event.Failure, int, error) { return s.Interrupted(ctx, K(k)) }
 	}
 	_, can.inMemory = store.(interface{ InMemory() })
-	return &Counter{store: can, open: openAttempts{all: make(map[Key]openAttempt)}, owed: recent.New[Key, struct{}](0, MaxCounted)}
+	return &Counter{
+		store: can, open: openAttempts{all: make(map[Key]openAttempt)}, owed: recent.New[Key, struct{}](0, MaxCounted),
+		revisions: recent.New[Key, int](0, MaxCounted),
+	}
 }

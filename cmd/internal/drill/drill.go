@@ -388,6 +388,11 @@ func (p *path) settle(ctx context.Context) error {
 			return err
 		}
 		held := p.broker.held()
+		parked, err := p.in.GroupBacklogs(ctx, inbox.MaxBacklog) // a key that keeps failing moves into the inbox
+		if err != nil {
+			return err
+		}
+		held += parked[Group].Ready + parked[Group].Held
 		if depth == (outbox.Depth{}) && held == 0 && (p.broker.memory != nil || c.Effects >= c.Recorded) {
 			return p.repeats(ctx)
 		}

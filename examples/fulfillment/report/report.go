@@ -112,6 +112,15 @@ func InTransit(ctx context.Context, db *sql.DB, p Places) (n int64, err error) {
 	return n, err
 }
 
+// Retrying counts the keys whose events wait in an inbox and continue without an operator.
+func Retrying(ctx context.Context, db *sql.DB, p Places) (n int64, err error) {
+	err = p.connect(ctx, db, func(conn *sql.Conn, adapt *strings.Replacer) error {
+		return conn.QueryRowContext(ctx, adapt.Replace(`SELECT (SELECT count(*) FROM main.seambus_held WHERE state = 'replay')
+  + (SELECT count(*) FROM service.seambus_held WHERE state = 'replay')`)).Scan(&n)
+	})
+	return n, err
+}
+
 // Query fills in the figures that come from the databases.
 func (r *Report) Query(ctx context.Context, db *sql.DB, p Places) error {
 	return p.connect(ctx, db, func(conn *sql.Conn, adapt *strings.Replacer) error { return r.query(ctx, conn, adapt) })

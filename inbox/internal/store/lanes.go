@@ -197,7 +197,8 @@ WHERE h.grp = $1 AND h.topic = $2 AND h.state = 'held'
 // key are not counted.
 func (s *Store) HeldKeys(ctx context.Context, group string, limit int) (n int, err error) {
 	err = s.Row(ctx, s.db, `SELECT count(*) FROM (SELECT 1 AS one FROM seambus_held
-WHERE grp = $1 AND partition_key <> '' AND substr(partition_key, 1, 1) <> $2 LIMIT $3) n`, group, lanePrefix, limit).Scan(&n)
+WHERE grp = $1 AND partition_key <> '' AND substr(partition_key, 1, 1) <> $3`+unlessShortRetry+` LIMIT $4) n`,
+		group, shortRetry.Microseconds(), lanePrefix, limit).Scan(&n)
 	return n, err
 }
 
@@ -209,6 +210,7 @@ func (s *Store) HeldKeysOf(ctx context.Context) (groups map[string]int, err erro
 		var n int
 		defer func() { groups[group] = n }()
 		return rows.Scan(&group, &n)
-	}, `SELECT grp, count(*) FROM seambus_held WHERE partition_key <> '' AND substr(partition_key, 1, 1) <> $1 GROUP BY grp`, lanePrefix)
+	}, `SELECT grp, count(*) FROM seambus_held WHERE partition_key <> '' AND substr(partition_key, 1, 1) <> $1`+unlessShortRetry+` GROUP BY grp`,
+		lanePrefix, shortRetry.Microseconds())
 	return groups, err
 }

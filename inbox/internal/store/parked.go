@@ -10,11 +10,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/errtext"
 	"github.com/seambus/seambus/internal/metadata"
@@ -34,6 +36,11 @@ type Parked struct {
 	// StaleVersion is the version of a stale event, with 20 digits. It stays while the event is being
 	// applied, and in its dead letter.
 	StaleVersion string
+
+	// Waiting is nil unless the event waits for its next attempt. Attempts and History include it.
+	Waiting *consume.Waiting
+	// Due is the earliest time of its replay, or zero.
+	Due time.Time
 }
 
 // In returns the lane that p is in.
@@ -105,7 +112,7 @@ func (s *Store) Put(ctx context.Context, q dialect.Querier, p *Parked) error {
   after_handled = coalesce(after_handled, `+last+`), stale_version = CASE state WHEN 'stale' THEN '' ELSE stale_version END,
   first_attempt = coalesce(nullif(first_attempt, 0), $17), partition_key = $5, event_type = $6, handler = $7, message_uuid = $8, cause = $19,
   metadata = $9, payload = $10, state = $11, holds = $12, attempts = $13, class = $14, reason = $15, history = $16, parked_at = $18,
-  revision = revision + 1 WHERE `+sameEvent+`$20)`, args...)
+  waiting = NULL, revision = revision + 1 WHERE `+sameEvent+`$20)`, args...)
 		if err != nil || updated {
 			return err
 		}
@@ -221,16 +228,18 @@ func (s *Store) Died(ctx context.Context, q dialect.Querier, e Event) (h []event
 }
 
 const parkedColumns = `seq, grp, topic, partition_key, source, event_id, event_type, handler, message_uuid, metadata, payload,
-  state, holds, attempts, class, reason, history, first_attempt, parked_at, revision, stale_version`
+  state, holds, attempts, class, reason, history, first_attempt, parked_at, revision, stale_version, waiting, ` + laneDue
 
 func scanParked(row interface{ Scan(dest ...any) error }) (p Parked, err error) {
 	var (
 		uuid, metadata, history string
 		payload                 []byte
 		first, parked           int64
+		waiting                 sql.NullString
+		due                     sql.NullInt64
 	)
 	err = row.Scan(&p.Sequence, &p.Group, &p.Topic, &p.Lane, &p.Source, &p.ID, &p.Type, &p.Handler, &uuid, &metadata, &payload,
-		&p.State, &p.Holds, &p.Attempts, &p.Class, &p.Reason, &history, &first, &parked, &p.Revision, &p.StaleVersion)
+		&p.State, &p.Holds, &p.Attempts, &p.Class, &p.Reason, &history, &first, &parked, &p.Revision, &p.StaleVersion, &waiting, &due)
 	if err != nil {
 		return p, err
 	}
@@ -242,7 +251,10 @@ func scanParked(row interface{ Scan(dest ...any) error }) (p Parked, err error) 
 	if p.History, err = decodeHistory(history); err != nil {
 		return p, fmt.Errorf("sequence %d: history: %w", p.Sequence, err)
 	}
-	p.FirstAttempt, p.Time = dialect.Time(first), dialect.Time(parked)
+	p.FirstAttempt, p.Time, p.Due = dialect.Time(first), dialect.Time(parked), dialect.Time(due.Int64)
+	if err := p.addWaiting(waiting); err != nil {
+		return p, fmt.Errorf("sequence %d: waiting: %w", p.Sequence, err)
+	}
 	return p, nil
 }
 
@@ -304,6 +316,9 @@ func (s *Store) Decide(ctx context.Context, tx *sql.Tx, p *Parked, c Change) err
 	}
 	_, err := s.Exec(ctx, tx, `UPDATE seambus_parked SET state = $2, holds = 0, cause = '', revision = revision + 1 WHERE seq = $1`,
 		p.Sequence, string(c.To()))
+	if err == nil && Replay.AllowedIn(c.To()) {
+		return s.wakeFor(ctx, tx, p)
+	}
 	if err != nil || c.To() != StateDiscarded {
 		return err
 	}
@@ -317,7 +332,7 @@ func (s *Store) Decide(ctx context.Context, tx *sql.Tx, p *Parked, c Change) err
 // Erase removes the payload, metadata, reason and history of a discarded letter, and its details in the
 // audit.
 func (s *Store) Erase(ctx context.Context, tx *sql.Tx, p *Parked) error {
-	_, err := s.Exec(ctx, tx, `UPDATE seambus_parked SET payload = $2, metadata = '{}', reason = '', history = '[]'
+	_, err := s.Exec(ctx, tx, `UPDATE seambus_parked SET payload = $2, metadata = '{}', reason = '', history = '[]', waiting = NULL
 WHERE seq = $1 AND `+Erase.allowed(), p.Sequence, []byte{})
 	if err != nil {
 		return err

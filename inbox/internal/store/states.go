@@ -47,6 +47,9 @@ const (
 	Apply                      // an operator lets a stale event reach the handler
 	ApplyAgain                 // an operator redrives the dead letter of such an event
 	Expire                     // the retention of a stale event ends
+	DelayParked                // the replay of the parked event fails, and another attempt follows
+	TryNow                     // an operator ends the delay
+	GiveUpNow                  // an operator ends the attempts
 	Redrive
 	Discard
 	DiscardStale
@@ -72,6 +75,9 @@ var changes = map[Change]struct {
 	ApplyAgain:   {[]State{StateDead, StateHandledAndDead}, StateApplying},
 	Expire:       {[]State{StateStale, StateStaleForgotten}, StateHandled}, // or new, without its id
 	DiscardStale: {[]State{StateStale, StateStaleForgotten}, StateDiscarded},
+	DelayParked:  {[]State{StateHeld, StateReady, StateApplying}, StateReady}, // StateApplying stays
+	TryNow:       {[]State{StateReady, StateApplying}, StateReady},            // StateApplying stays
+	GiveUpNow:    {[]State{StateReady, StateApplying}, StateDead},
 	Redrive:      {[]State{StateDead, StateHandledAndDead}, StateReady},
 	Discard:      {[]State{StateDead, StateHandledAndDead}, StateDiscarded},
 	Erase:        {[]State{StateDiscarded}, StateDiscarded},
@@ -103,7 +109,8 @@ func (c Change) allowed() string {
 // Handle and Replay leave out the second lock, because they keep their locks while the handler runs.
 // Keep is a part of their transaction. Expire takes only the third, because it changes neither id nor lane.
 // Park and AddPast leave out the first, because they only add the event to a queue, and its replay
-// locks the id. The other changes of one event call [Store.Change].
+// locks the id. So does DelayParked, which leaves the event in its queue.
+// The other changes of one event call [Store.Change].
 
 // Record is what the inbox knows about an event.
 type Record struct {

@@ -1,0 +1,190 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/errtext"
+)
+
+// The columns attempts and history of a parked event are those of its dead letters. What has happened
+// since is in the column waiting.
+type waitingColumn struct {
+	consume.Waiting
+
+	Revision int `json:"revision"`
+}
+
+// laneDue selects when the lane of a parked event is replayed next.
+const laneDue = `CASE WHEN state IN ('ready', 'applying') THEN (SELECT {micros not_before} FROM seambus_held h WHERE h.grp = seambus_parked.grp
+  AND h.topic = seambus_parked.topic AND h.partition_key = seambus_parked.partition_key AND h.state = 'replay' AND h.up_to = 0) END`
+
+// decodeWaiting returns nil if the column is empty, or belongs to another revision.
+func decodeWaiting(text sql.NullString, revision int) (w *consume.Waiting, err error) {
+	if text.Valid {
+		var c waitingColumn
+		if err = json.Unmarshal([]byte(text.String), &c); err == nil && c.Revision == revision {
+			w = &c.Waiting
+		}
+	}
+	return w, err
+}
+
+// addWaiting adds the column waiting to the other fields of p.
+func (p *Parked) addWaiting(text sql.NullString) (err error) {
+	if p.Waiting, err = decodeWaiting(text, p.Revision); p.Waiting == nil {
+		return err
+	}
+	w := p.Waiting
+	if w.Due.After(p.Due) {
+		p.Due = w.Due
+	}
+	if !w.Failed() {
+		return nil
+	}
+	p.Attempts, p.Reason, p.Handler = p.Attempts+w.Attempts, w.Last.Reason, w.Handler
+	for _, f := range w.Failures {
+		p.History = consume.AppendFailure(p.History, f)
+	}
+	return nil
+}
+
+// NoteWaiting stores w with a parked event, unless its revision has changed. Its lane must be locked.
+func (s *Store) NoteWaiting(ctx context.Context, tx *sql.Tx, sequence int64, revision int, w *consume.Waiting) error {
+	text, err := json.Marshal(waitingColumn{*w, revision})
+	if err != nil {
+		return err
+	}
+	_, err = s.Exec(ctx, tx, `UPDATE seambus_parked SET waiting = $3, state = CASE state WHEN 'applying' THEN state ELSE $4 END,
+  class = coalesce(nullif($5, ''), class), first_attempt = coalesce(nullif(first_attempt, 0), $6)
+WHERE seq = $1 AND revision = $2 AND `+DelayParked.allowed(),
+		sequence, revision, errtext.ASCIIJSON(text), string(DelayParked.To()), w.Last.Class, dialect.Micros(w.Began))
+	return err
+}
+
+// BySequence returns a parked event, or [sql.ErrNoRows].
+func (s *Store) BySequence(ctx context.Context, tx *sql.Tx, sequence int64) (Parked, error) {
+	return scanParked(s.Row(ctx, tx, `SELECT `+parkedColumns+` FROM seambus_parked WHERE seq = $1`, sequence))
+}
+
+// First is the event that the rest of its lane waits for. It is zero if there is none.
+type First struct {
+	Sequence int64
+	Revision int
+	State    State
+	Hurried  int64
+}
+
+// FirstOf returns the first event of a lane.
+func (s *Store) FirstOf(ctx context.Context, tx *sql.Tx, l Lane) (f First, err error) {
+	var text sql.NullString
+	err = s.Row(ctx, tx, `SELECT seq, revision, state, waiting`+blocksLane+firstInLane, l.Group, l.Topic, l.Key).
+		Scan(&f.Sequence, &f.Revision, &f.State, &text)
+	if errors.Is(err, sql.ErrNoRows) {
+		return f, nil
+	}
+	if err != nil {
+		return f, err
+	}
+	w, err := decodeWaiting(text, f.Revision)
+	f.Hurried = w.Hurry()
+	return f, err
+}
+
+// Wake makes the replay of a locked lane due now. It leaves a lane with a lease to [Store.Wait].
+func (s *Store) Wake(ctx context.Context, tx *sql.Tx, l Lane) error {
+	_, err := s.Exec(ctx, tx, `UPDATE seambus_held SET not_before = `+atOnce+` WHERE `+ofLease, l.Group, l.Topic, l.Key, 0)
+	return err
+}
+
+// wakeFor wakes the lane if p has become its first event. The lane may have waited for a later one.
+func (s *Store) wakeFor(ctx context.Context, tx *sql.Tx, p *Parked) error {
+	if first, err := s.FirstOf(ctx, tx, p.In()); err != nil || first.Sequence != p.Sequence {
+		return err
+	}
+	return s.Wake(ctx, tx, p.In())
+}
+
+// Wait gives a lease back because p must wait for d, and stores w with p if w is not nil. The lane is due at
+// once if p is no longer its first event, or if an operator has hurried p since it was read.
+func (s *Store) Wait(ctx context.Context, tx *sql.Tx, l Lease, p *Parked, w *consume.Waiting, d time.Duration) error {
+	mine, err := s.change(ctx, tx, `UPDATE seambus_held SET touched = touched + 1 WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token)
+	if err != nil || !mine {
+		return err
+	}
+	first, err := s.FirstOf(ctx, tx, l.Lane)
+	if err != nil {
+		return err
+	}
+	same := first.Sequence == p.Sequence && first.Revision == p.Revision
+	hurried := same && first.Hurried != p.Waiting.Hurry()
+	if !same || hurried {
+		d = 0
+	}
+	if w != nil {
+		next := *w
+		if hurried {
+			next.Hurried, next.Due = first.Hurried, time.Time{}
+		}
+		if err := s.NoteWaiting(ctx, tx, p.Sequence, p.Revision, &next); err != nil {
+			return err
+		}
+	}
+	return s.Postpone(ctx, tx, l, d)
+}
+
+// Delay parks a new event that waits for d, and stores w with it. It does nothing for any other event.
+func (s *Store) Delay(ctx context.Context, tx *sql.Tx, p *Parked, w *consume.Waiting, d time.Duration) error {
+	var sequence int64
+	err := s.Change(ctx, tx, p, Delay, func(r Record) (err error) {
+		if !Delay.AllowedIn(r.State) {
+			return nil
+		}
+		if err := s.Append(ctx, tx, p); err != nil {
+			return err
+		}
+		if r, err = s.find(ctx, tx, p.Event(), ""); err != nil {
+			return err
+		}
+		sequence = r.Sequence
+		return s.NoteWaiting(ctx, tx, sequence, 0, w)
+	})
+	if err != nil || sequence == 0 {
+		return err
+	}
+	if first, err := s.FirstOf(ctx, tx, p.In()); err != nil || first.Sequence != sequence {
+		return err
+	}
+	return s.Postpone(ctx, tx, Lease{Lane: p.In()}, d)
+}
+
+// GiveUpWaiting makes a dead letter of a waiting event, and deletes its count. Call it in [Store.Change].
+func (s *Store) GiveUpWaiting(ctx context.Context, tx *sql.Tx, p Parked) error {
+	p.State, p.Holds, p.Time = string(GiveUpNow.To()), p.Waiting.Holds && p.Key != "", time.Now()
+	if err := s.Put(ctx, tx, &p); err != nil {
+		return err
+	}
+	_, err := s.Exec(ctx, tx, `DELETE FROM seambus_attempts WHERE grp = $1 AND source = $2 AND event_id = $3`,
+		p.Group, AttemptsSource(p.Source, p.Topic), p.ID)
+	return err
+}
+
+// PendingLanes counts the lanes of a subscription whose replay is planned or runs.
+func (s *Store) PendingLanes(ctx context.Context, group, topic string) (n int, err error) {
+	err = s.Row(ctx, s.db, `SELECT count(*)`+inReplay+` AND partition_key <> ''`, group, topic).Scan(&n)
+	return n, err
+}
+
+// A key does not count as held while it only waits for ordinary retries: it was parked less than
+// shortRetry ago, and is due within shortRetry. In a busy group there is always such a key.
+const (
+	shortRetry       = 5 * time.Minute
+	unlessShortRetry = ` AND NOT (state = 'replay' AND since > {ago $2} AND (not_before IS NULL OR not_before < {later $2})
+  AND EXISTS (SELECT 1 FROM seambus_parked p {index seambus_parked_key} WHERE p.partition_key = seambus_held.partition_key
+    AND p.grp = seambus_held.grp AND p.topic = seambus_held.topic AND p.waiting IS NOT NULL))`
+)

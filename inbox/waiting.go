@@ -1,0 +1,177 @@
+package inbox
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/seambus/seambus/inbox/internal/store"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/errtext"
+)
+
+// ErrNotWaiting is returned if no event that waits in the inbox for its next attempt matches the request.
+var ErrNotWaiting = errors.New("no such waiting event")
+
+// The reasons for which an order about a waiting event is refused.
+var (
+	errMovedOn      = errors.New("the event was handled or given up meanwhile")
+	errBehindLetter = errors.New("a dead letter holds its key: redrive or discard that letter")
+	errNoFailure    = errors.New("no bus has stored a failure with it, so it is not known whether its letter must hold the key: try it now first")
+)
+
+// TryNow ends the delay of the events that wait in the inbox for their next attempt; see [Parked.Due]. A process
+// that runs the subscription tries each of them once, in the order of its key, also during an outage.
+// The attempt counts as usual. TryNow returns [ErrNotWaiting] if no such event matches.
+func (in *Inbox) TryNow(ctx context.Context, o Order) (Outcome, error) {
+	return in.eachWaiting(ctx, "try-now", &o, store.TryNow)
+}
+
+// GiveUp makes dead letters of the events that wait in the inbox for their next attempt. A letter holds its
+// key if its subscription holds keys; otherwise later events continue. The letters stay in this inbox, also
+// if the subscription has another store for them.
+//
+// If a handler is working on an event, GiveUp waits for the result, and refuses the event after a success. An
+// order with an empty Filter needs All. GiveUp returns [ErrNotWaiting] if no such event matches.
+func (in *Inbox) GiveUp(ctx context.Context, o Order) (Outcome, error) {
+	f := o.Filter
+	if f.UpTo, f.State = 0, ""; !o.All && *f.parked() == (store.Filter{}) {
+		return Outcome{}, errors.New("inbox: give-up: filter is empty: set a field, or All for the waiting events of every group")
+	}
+	return in.eachWaiting(ctx, "give-up", &o, store.GiveUpNow)
+}
+
+// dueOf returns [Parked.Due].
+func dueOf(p *store.Parked) time.Time {
+	switch now := time.Now().UTC(); {
+	case !store.TryNow.AllowedIn(store.State(p.State)), p.Waiting == nil && !p.Due.After(now):
+		return time.Time{}
+	case p.Due.IsZero(): // an operator has hurried it
+		return now
+	}
+	return p.Due
+}
+
+// eachWaiting applies an order to each waiting event, in a transaction that also writes the audit.
+func (in *Inbox) eachWaiting(ctx context.Context, action string, o *Order, c store.Change) (out Outcome, err error) {
+	if !dialect.Signed(o.By, o.Why) {
+		return out, fmt.Errorf("inbox: %s: by is %q and why is %q: both are required for the audit", action, o.By, o.Why)
+	}
+	f, done := o.Filter, make(map[store.Lane]bool)
+	for _, f.State = range []string{StateReady, StateApplying} {
+		err := in.eachParked(ctx, f, func(p *store.Parked) error {
+			// The next event of a key may fail while the order runs. The operator has not seen it.
+			if dueOf(p).IsZero() || done[p.In()] {
+				return nil
+			}
+			done[p.In()] = true
+			return in.move(ctx, c, action, o, p, &out)
+		})
+		if err != nil {
+			return out, fmt.Errorf("inbox: %s: %w", action, err)
+		}
+	}
+	if len(done) == 0 {
+		return out, fmt.Errorf("inbox: %s: %w: %s%s", action, ErrNotWaiting, f.describe(), in.describeOther(ctx, f))
+	}
+	return out, nil
+}
+
+// eachParked calls fn for each event that matches f, up to the one that is the last now.
+func (in *Inbox) eachParked(ctx context.Context, f Filter, fn func(*store.Parked) error) error {
+	choice := f.parked()
+	more, err := in.store.Bound(ctx, choice)
+	for more && err == nil {
+		var page []store.Parked
+		page, err = in.store.List(ctx, choice, f.After, defaultLimit, false)
+		for i := range page {
+			if err := fn(&page[i]); err != nil {
+				return fmt.Errorf("%.80q: %w", page[i].ID, err)
+			}
+			f.After = page[i].Sequence
+		}
+		more = len(page) == defaultLimit
+	}
+	return err
+}
+
+// move applies an order to one waiting event and adds the result to out.
+func (in *Inbox) move(ctx context.Context, c store.Change, action string, o *Order, listed *store.Parked, out *Outcome) error {
+	write := func(clean func(string) string) error {
+		return in.transact(ctx, func(tx *sql.Tx) error {
+			if o.DryRun {
+				return in.mayMove(ctx, tx, c, listed)
+			}
+			return in.store.Change(ctx, tx, listed, c, func(r store.Record) error {
+				if r.Sequence != listed.Sequence || !c.AllowedIn(r.State) {
+					return errMovedOn
+				}
+				p, err := in.store.BySequence(ctx, tx, r.Sequence)
+				if err != nil {
+					return err
+				}
+				p.Reason = clean(p.Reason)
+				return in.writeMove(ctx, tx, c, action, o, &p)
+			})
+		})
+	}
+	err := write(func(reason string) string { return reason })
+	if err != nil && errtext.ASCII(listed.Reason) != listed.Reason && dialect.TroubleOf(err) == dialect.NoTrouble {
+		err = write(errtext.ASCII) // the connection or the column may lack a character
+	}
+	switch {
+	case errors.Is(err, errMovedOn), errors.Is(err, errBehindLetter), errors.Is(err, errNoFailure):
+		out.refuse(listed, err)
+		return nil
+	case err != nil:
+		return err
+	}
+	if out.Done++; o.DryRun {
+		return ctx.Err()
+	}
+	in.wakeAll()
+	return pause(ctx, o.Pause)
+}
+
+func (in *Inbox) mayMove(ctx context.Context, tx *sql.Tx, c store.Change, p *store.Parked) error {
+	if c == store.GiveUpNow && !p.Waiting.Failed() {
+		return errNoFailure
+	}
+	first, err := in.store.FirstOf(ctx, tx, p.In())
+	if first.State == store.StateDead {
+		return errBehindLetter
+	}
+	return err
+}
+
+func (in *Inbox) writeMove(ctx context.Context, tx *sql.Tx, c store.Change, action string, o *Order, p *store.Parked) (err error) {
+	if err := in.mayMove(ctx, tx, c, p); err != nil {
+		return err
+	}
+	if c == store.GiveUpNow {
+		p.DeadLetter = *tidy(&p.DeadLetter)
+		err = in.store.GiveUpWaiting(ctx, tx, *p)
+	} else {
+		var w consume.Waiting
+		if p.Waiting != nil {
+			w = *p.Waiting
+		}
+		w.Due, w.Hurried = time.Time{}, rand.Int64()|1
+		err = in.store.NoteWaiting(ctx, tx, p.Sequence, p.Revision, &w)
+	}
+	if err != nil {
+		return err
+	}
+	if err := in.store.Wake(ctx, tx, p.In()); err != nil {
+		return err
+	}
+	detail := ""
+	if p.Waiting.Failed() {
+		detail = fmt.Sprintf("waited after attempt %d: %s: %s", p.Attempts, p.Class, p.Reason)
+	}
+	return in.store.Note(ctx, tx, o.By, o.Why, action, p.Event(), detail)
+}

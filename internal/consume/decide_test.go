@@ -1,0 +1,38 @@
+package consume_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+)
+
+func TestOnlyAnEventThatKeepsFailingAloneIsParked(t *testing.T) {
+	t.Parallel()
+	err := errors.New("500")
+	for name, c := range map[string]struct {
+		attempt int
+		result  consume.Result
+		want    consume.Action
+	}{
+		"second attempt":       {2, consume.Result{Err: err, Chance: 0.99}, consume.Retry},
+		"third attempt":        {3, consume.Result{Err: err}, consume.Park},
+		"outage":               {9, consume.Result{Err: err, Widespread: true}, consume.Retry},
+		"short delay asked":    {9, consume.Result{Err: event.RetryAfter(err, time.Millisecond)}, consume.Retry},
+		"long delay asked":     {1, consume.Result{Err: event.RetryAfter(err, time.Hour)}, consume.Park},
+		"fifth Unavailable":    {1, consume.Result{Err: event.Unavailable(err), Uncounted: 5}, consume.Retry},
+		"sixth Unavailable":    {1, consume.Result{Err: event.Unavailable(err), Uncounted: 6}, consume.Park},
+		"the inbox's database": {9, consume.Result{Err: consume.Uncounted(err), Uncounted: 100}, consume.Retry},
+	} {
+		p := consume.Policy{Backoff: consume.Backoff{}.Complete()}
+		if got := consume.Decide(&p, c.attempt, c.result).Action; got != consume.Retry {
+			t.Errorf("%s, without an inbox: action %d", name, got)
+		}
+		p.ParkFailing = true
+		if got := consume.Decide(&p, c.attempt, c.result).Action; got != c.want {
+			t.Errorf("%s: action %d, want %d", name, got, c.want)
+		}
+	}
+}
