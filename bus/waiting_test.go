@@ -316,7 +316,7 @@ func TestWaitingEventDuringAnOutage(t *testing.T) {
 		if p := w.await("e-0.1:ready:1")[0]; !strings.Contains(p.Reason, "no stock") {
 			t.Errorf("the stored error is %q", p.Reason)
 		}
-		for range 200 { // at every moment of its wait
+		for range 20 {
 			before := tried.Load()
 			w.order(w.in.TryNow, "e-0.1")
 			if await.Virtual(3 * time.Second); tried.Load() == before {

@@ -17,7 +17,7 @@ import (
 //go:embed pages
 var files embed.FS
 
-var templates = parse("overview", "dead", "stale", "cause", "confirm", "job", "event", "key", "search", "audit", "subscription", "error")
+var templates = parse("overview", "dead", "stale", "cause", "confirm", "job", "event", "key", "search", "audit", "subscription", "waiting", "error")
 
 func parse(names ...string) map[string]*template.Template {
 	all := make(map[string]*template.Template, len(names))
@@ -28,7 +28,7 @@ func parse(names ...string) map[string]*template.Template {
 }
 
 var functions = template.FuncMap{
-	"ago": ago, "number": number, "bounded": bounded, "visible": visible, "span": span, "hourly": hourly,
+	"ago": ago, "due": due, "number": number, "bounded": bounded, "visible": visible, "span": span, "hourly": hourly,
 	"boundedRows": func(n int64) string { return bounded(int(n)) },
 	"letters":     func(n int) string { return plural(n, "dead letter") },
 	"attempts":    func(n int) string { return plural(n, "attempt") },
@@ -41,6 +41,14 @@ func ago(t time.Time) string {
 		return "–"
 	}
 	return span(time.Since(t)) + " ago"
+}
+
+// due returns how long it is until t, for people.
+func due(t time.Time) string {
+	if d := time.Until(t); d >= time.Second {
+		return "in " + span(d)
+	}
+	return "now"
 }
 
 func span(d time.Duration) string {

@@ -157,6 +157,7 @@ type letter struct {
 	Attempts     int               `json:"attempts"`
 	FirstAttempt *time.Time        `json:"first_attempt,omitempty"`
 	Time         time.Time         `json:"time"`
+	Due          time.Time         `json:"due,omitzero"`
 	History      []event.Failure   `json:"history,omitempty"`
 	Metadata     map[string]string `json:"metadata,omitempty"`
 	Payload      *[]byte           `json:"payload,omitempty"` // base64
@@ -165,7 +166,7 @@ type letter struct {
 func letterOf(p *inbox.Parked) letter {
 	l := letter{
 		Sequence: p.Sequence, State: p.State, Holds: p.Holds, Group: p.Group, Topic: p.Topic, Key: p.Key, Type: p.Type, Source: p.Source,
-		ID: p.ID, Handler: p.Handler, Class: p.Class, Reason: p.Reason, Attempts: p.Attempts, Time: p.Time,
+		ID: p.ID, Handler: p.Handler, Class: p.Class, Reason: p.Reason, Attempts: p.Attempts, Time: p.Time, Due: p.Due,
 	}
 	if !p.FirstAttempt.IsZero() {
 		l.FirstAttempt = &p.FirstAttempt
@@ -270,7 +271,7 @@ func (f *letterFlags) decide(c *cobra.Command, drops string, act func(*inbox.Inb
 	f.order.Filter, f.order.All = f.filter, f.all
 	return f.withInbox(c, func(in *inbox.Inbox) error {
 		out, err := act(in)
-		if errors.Is(err, inbox.ErrNotParked) {
+		if errors.Is(err, inbox.ErrNotParked) || errors.Is(err, inbox.ErrNotWaiting) {
 			return err
 		}
 		if err == nil && out.Done == 0 && len(out.Refused) > 0 && !f.order.DryRun {

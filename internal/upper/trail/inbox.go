@@ -24,6 +24,7 @@ func (s *search) readInbox(ctx context.Context, service string, in *inbox.Inbox,
 		}
 	}
 	for _, n := range known.Audits {
+		r.moved(&n)
 		if what, ok := map[string]string{"redrive": Redriven, "discard": Discarded, "apply": Redriven, "expire": Discarded}[n.Action]; ok {
 			e := r.event(n.Topic, n.ID)
 			e.learn("", n.Key, n.Source, "")
@@ -98,7 +99,7 @@ func (r *inboxReader) parked(ctx context.Context, p *inbox.Parked) error {
 		if dead != nil && dead.Sequence < p.Sequence {
 			text += fmt.Sprintf(", but the dead letter %s of the same key comes first: redrive or discard it", dead.ID)
 		}
-		r.add(e, p.Group, time.Time{}, Waiting, text)
+		r.add(e, p.Group, time.Time{}, Waiting, text+nextAttempt(p))
 	}
 	return nil
 }
@@ -246,7 +247,8 @@ func Kept(services []Service) string {
 func missing(e *Event, retention time.Duration) string {
 	for _, s := range e.Steps {
 		if s.What == Published && time.Since(s.Time) < retention {
-			return "no record: it is on its way, or its type is ignored, or it was published before the group subscribed"
+			return "no record: it is on its way, or its type is ignored, or it was published before the group subscribed; " +
+				"it may also wait on the broker, in the first seconds of its retries or during an outage (see /readyz)"
 		}
 	}
 	return "no longer known: ids of handled events are kept for " + long(retention)

@@ -34,6 +34,7 @@ const (
 	Dead      = "dead"
 	Redriven  = "redriven"
 	Retried   = "retried"
+	Stopped   = "stopped"
 	Discarded = "discarded"
 	Unknown   = "unknown"
 )

@@ -1,0 +1,76 @@
+package console
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/upper/trail"
+)
+
+// waitingList is one service's events that wait for an attempt.
+type waitingList struct {
+	Service *trail.Service
+	Events  []inbox.Parked
+	Next    int64 // the event after which the next page begins
+}
+
+// waiting shows the events that wait in the inboxes for an attempt.
+func (c *console) waiting(q *request) error {
+	after, err := q.whole("after", 0)
+	if err != nil {
+		return err
+	}
+	var lists []waitingList
+	for i := range c.services {
+		list := waitingList{Service: &c.services[i]}
+		if list.Service.Inbox == nil || q.Form.Has("s") && list.Service.Name != q.FormValue("s") {
+			continue
+		}
+		if list.Events, err = trail.Ready(q.Context(), list.Service.Inbox, inbox.Filter{After: after, Limit: lettersPerPage}); err != nil {
+			return err
+		}
+		if len(list.Events) == lettersPerPage {
+			list.Next = list.Events[lettersPerPage-1].Sequence
+		}
+		lists = append(lists, list)
+	}
+	return q.render(http.StatusOK, "waiting", "Waiting events", lists)
+}
+
+// move tries one waiting event now, or gives it up.
+func (c *console) move(q *request) error {
+	s, err := q.inbox()
+	if err != nil {
+		return err
+	}
+	n, err := q.whole("n", 0)
+	id := q.PostFormValue("id")
+	if err != nil || n == 0 || id == "" {
+		return wrong("The form does not name a waiting event.")
+	}
+	o := inbox.Order{Filter: inbox.Filter{ID: id, After: n - 1, UpTo: n}, By: q.user.Name, Why: strings.TrimSpace(q.PostFormValue("why"))}
+	if o.Why == "" {
+		return wrong("Enter a reason. The audit keeps it for your colleagues.")
+	}
+	var out inbox.Outcome
+	switch q.PostFormValue("action") {
+	case "try-now":
+		out, err = s.Inbox.TryNow(q.Context(), o)
+	case "give-up":
+		out, err = s.Inbox.GiveUp(q.Context(), o)
+	default:
+		err = wrong("Choose try now or give up now.")
+	}
+	switch {
+	case errors.Is(err, inbox.ErrNotWaiting):
+		return refusal{http.StatusConflict, "This event no longer waits. Nothing was changed."}
+	case err != nil:
+		return err
+	case len(out.Refused) > 0:
+		return refusal{http.StatusConflict, "Nothing was changed: " + out.Refused[0].Reason + "."}
+	}
+	return q.redirect("event?id=" + url.QueryEscape(id))
+}

@@ -1,0 +1,45 @@
+package console_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/transport"
+)
+
+func TestUsersWithTheRightMoveAWaitingEvent(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.has(s.get(http.StatusOK, "waiting"), "No event waits")
+	msg := message.NewMessage("a", nil)
+	msg.Metadata = message.Metadata{event.MetaID: "a", event.MetaType: "order.shipped", event.MetaSource: "shop"}
+	msg.SetContext(transport.WithDelivery(t.Context(), &transport.Delivery{Topic: "orders", Group: "shipping"}))
+	consume.Of(msg).Waiting = &consume.Waiting{Attempts: 3, Last: event.Failure{Class: event.ClassTransient, Reason: "<b>closed"}}
+	if _, err := s.in.Delay(msg, 150*time.Minute); err != nil {
+		t.Fatal(err)
+	}
+	s.has(s.get(http.StatusOK, "waiting"), "in 2 hours", "transient: &lt;b&gt;closed", `<td class="n">3</td>`)
+
+	s.user.Changes = false
+	if strings.Contains(s.get(http.StatusOK, "event?id=a"), "Try now") {
+		t.Error("a reader sees the form")
+	}
+	s.user.Changes = true
+	order := form(s.get(http.StatusOK, "event?id=a"))
+	order.Set("action", "try-now")
+	s.do(http.StatusBadRequest, http.MethodPost, "move", order) // without a reason
+	order.Set("why", "ticket 812")
+	s.do(http.StatusOK, http.MethodPost, "move", order)
+	s.has(s.get(http.StatusOK, "waiting"), ">now</time>")
+	order.Set("action", "give-up")
+	s.do(http.StatusOK, http.MethodPost, "move", order)
+	s.has(s.get(http.StatusOK, "event?id=a"), "Given up after 3 attempts")
+	s.has(s.get(http.StatusOK, "audit"), "try-now", "give-up", "ticket 812")
+	s.has(s.do(http.StatusConflict, http.MethodPost, "move", order), "no longer waits")
+}
