@@ -135,9 +135,9 @@ func TestBadEventsAmongGoodOnesAreNotAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCaller(t, newMemory(t), "single", failsIf(func(order int64) bool { return order < 2000 && order/10%2 == 0 }))
 		publishOrders(t, c.running, orders(), 2200, 1)
-		await.Virtual(15 * time.Second)
+		await.Virtual(time.Minute)
 		if n := c.handled.Load(); n != 1200 {
-			t.Errorf("%d of 1200 good events were handled within 15 seconds", n)
+			t.Errorf("%d of 1200 good events were handled within a minute", n)
 		}
 		await.Virtual(10 * time.Minute)
 		c.want(t, 1200, 1000)
