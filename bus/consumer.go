@@ -50,7 +50,9 @@ func (b *Bus) consumer(s *subscription) message.HandlerFunc {
 		suspects: make(chan struct{}, min(max(places/4, 1), places-1)), // the other places are for new events
 		log:      b.config.logger, surprises: &surprises{log: b.config.logger, sub: s},
 	}
-	policy := consume.Policy{Backoff: consume.Backoff(s.shared.retry).Complete(), ParkFailing: s.shared.inbox != nil}
+	policy := consume.Policy{Backoff: consume.Backoff(s.shared.retry).Complete()}
+	// Without order, an event may fail until another one of its key has come. That one must not wait behind it.
+	policy.ParkFailing = s.shared.inbox != nil && !caps.Unordered
 	if caps.MaxDelay > 0 && s.shared.inbox != nil {
 		policy.ParkAbove, policy.ParkAskedAbove = caps.MaxDelay, caps.LongDelay
 	} else if caps.MaxDelay > 0 {

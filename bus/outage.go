@@ -57,7 +57,11 @@ func atGate(msg *message.Message) outage.Event {
 
 // passGate waits until the event may be tried. After an error the event returns to the broker.
 func (c *consumer) passGate(msg *message.Message, state *consume.State) error {
-	if !c.gate.Used() || state.Parked.Waiting.Hurry() != 0 { // an operator has asked for this attempt
+	if state.Parked.Waiting.Hurry() != 0 { // an operator has asked for this attempt
+		state.Ticket.Alone = true
+		return nil
+	}
+	if !c.gate.Used() {
 		return nil
 	}
 	for ctx, e := msg.Context(), atGate(msg); ; {

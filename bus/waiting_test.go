@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/middleware"
+	"github.com/seambus/seambus/transport"
 )
 
 var errTomorrow = bus.RetryAfter(errNoStock, 24*time.Hour)
@@ -126,6 +127,28 @@ func TestFailingKeyLeavesTheBrokerAndCatchesUp(t *testing.T) {
 		}
 		wantParked(t, w.flow, "")
 		wantEffects(t, w.flow, strings.Join(want, " "))
+	})
+}
+
+type withoutOrder struct{ transport.Transport }
+
+func (w withoutOrder) Capabilities() transport.Capabilities {
+	caps := w.Transport.Capabilities()
+	caps.Unordered = true
+	return caps
+}
+
+func TestFailingEventHoldsNoKeyOnATransportWithoutOrder(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := &waitingRoom{flow: newFlow(t), t: t}
+		b := newBus(t, withoutOrder{w.tr}, bus.WithInbox(w.in), bus.WithAnyOrder())
+		bus.Handle(b, w.topic, "g", failFirst, bus.Ignore[delivered]())
+		w.now = start(t, b)
+		defer w.stop()
+		w.publish(placedEvent(1, 1))
+		await.Virtual(time.Minute)
+		wantParked(t, w.flow, "")
 	})
 }
 
@@ -307,7 +330,7 @@ func TestWaitingEventDuringAnOutage(t *testing.T) {
 			}
 			return errNoStock
 		}}
-		w.restart()
+		w.restart(bus.WithRateLimit(100))
 		defer w.stop()
 		for order := range int64(50) {
 			w.publish(placedEvent(order, 1))
