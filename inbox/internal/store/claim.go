@@ -43,7 +43,7 @@ const (
 
 	withKey     = `WITH claimed AS (` + claimStart + ` WHERE NOT EXISTS (` + heldRow + `)` + unlessKnown + ` RETURNING 1) `
 	withoutKey  = `WITH claimed AS (` + claimStart + unlessKnown + ` RETURNING 1) `
-	fromClaimed = ` FROM claimed WHERE NOT seambus_may_be_parked($1, $4, ARRAY[$2], ARRAY[$3]) `
+	fromClaimed = ` FROM claimed WHERE NOT seambus_one_may_be_parked($1, $4, $2, $3) `
 
 	// claimAndAdvanceText is only for PostgreSQL. It claims the event and then inserts the version.
 	// The insert comes last so that the number of inserted rows shows whether both succeeded. A
@@ -64,9 +64,9 @@ func claimText(name dialect.Name, keyed bool) string {
 	const unlessParked = claimStart + ` WHERE NOT EXISTS (` + parkedRow + `)`
 	switch {
 	case name == dialect.Postgres && keyed:
-		return withKey + `SELECT 1` + fromClaimed
+		return withKey + `SELECT` + fromClaimed
 	case name == dialect.Postgres:
-		return withoutKey + `SELECT 1` + fromClaimed
+		return withoutKey + `SELECT` + fromClaimed
 	case keyed:
 		return unlessParked + ` AND NOT EXISTS (` + heldRow + `)` + unlessKnown
 	}

@@ -4,19 +4,21 @@
 --
 -- The function returns false if none of the events is parked. It may also return true for an event
 -- of another source or topic with the same id.
+--
+-- A session keeps the plan of the query. A plan that was made for an empty table must still be fast
+-- when the table has grown, so the query leaves the planner only the index on event_id. No other
+-- index has the order, which "=" instead of BETWEEN would make needless. coalesce hides group and
+-- topic from their indexes.
 CREATE OR REPLACE FUNCTION seambus_may_be_parked(of_group text, of_topic text, sources text[], ids text[]) RETURNS boolean
-LANGUAGE plpgsql VOLATILE AS $$
+LANGUAGE plpgsql VOLATILE SET enable_seqscan = off AS $$
 DECLARE
 	inserted bigint;
 BEGIN
-	-- At this level each query of a volatile function sees the latest commits. "||" keeps the planner
-	-- from using the indexes on group and topic. The plan for one id is kept; that for a list is not.
+	-- At this level each query of a volatile function sees the latest commits.
 	IF current_setting('transaction_isolation') = 'read committed' THEN
-		IF cardinality(ids) = 1 THEN
-			PERFORM FROM seambus_parked WHERE event_id = ids[1] AND grp || '' = of_group AND topic || '' = of_topic;
-		ELSE
-			PERFORM FROM seambus_parked WHERE event_id = ANY (ids) AND grp || '' = of_group AND topic || '' = of_topic;
-		END IF;
+		PERFORM FROM unnest(ids) AS id, LATERAL (SELECT FROM seambus_parked
+			WHERE event_id BETWEEN id AND id AND coalesce(grp = of_group AND topic = of_topic, false) ORDER BY event_id LIMIT 1) AS parked
+		LIMIT 1;
 		RETURN FOUND;
 	END IF;
 
@@ -36,4 +38,16 @@ BEGIN
 	EXCEPTION WHEN raise_exception THEN
 		RETURN inserted < 2 * cardinality(ids);
 	END;
+END $$;
+
+-- The same for one event, which is faster without arrays.
+CREATE OR REPLACE FUNCTION seambus_one_may_be_parked(of_group text, of_topic text, of_source text, id text) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SET enable_seqscan = off AS $$
+BEGIN
+	IF current_setting('transaction_isolation') <> 'read committed' THEN
+		RETURN seambus_may_be_parked(of_group, of_topic, ARRAY[of_source], ARRAY[id]);
+	END IF;
+	PERFORM FROM seambus_parked
+	WHERE event_id BETWEEN id AND id AND coalesce(grp = of_group AND topic = of_topic, false) ORDER BY event_id LIMIT 1;
+	RETURN FOUND;
 END $$;
