@@ -131,7 +131,7 @@ func TestEventThatIsBeingHandledIsNeitherGivenUpNorDelayed(t *testing.T) {
 
 // The statement of the claim begins before the letter is written, and ends after its commit.
 func TestClaimThatWaitsForADeadLetterSeesIt(t *testing.T) {
-	atEachLevel(t, dialecttest.EachServer, func(t *testing.T, b *bundle) {
+	atEachLevel(t, eachServerClaim, func(t *testing.T, b *bundle) {
 		for _, e := range []event.Envelope{keyed("key", "a"), keyed("no key", ""), versioned("version", "b", 1), keyed("batch", "c")} {
 			var wg sync.WaitGroup
 			noError(t, b.in.PutUntil(t.Context(), dead(e, time.Now()), func() {

@@ -33,7 +33,8 @@ const (
 )
 
 // The claim of a new event is one statement. It must read seambus_parked after it has locked the id.
-// SQLite locks before it reads, PostgreSQL calls a function, and MySQL needs [Store.Confirm].
+// SQLite locks before it reads, PostgreSQL calls a function, MariaDB runs a block of statements, and
+// MySQL needs [Store.Confirm].
 const (
 	heldRow   = `SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $4 AND partition_key IN ($5, '')`
 	parkedRow = `SELECT 1 FROM seambus_parked {index seambus_parked_id} WHERE event_id = $3 AND grp = $1 AND topic = $4 AND source IN ($2, $6)`
@@ -55,6 +56,7 @@ SELECT $1, $4, $5, CAST($6 AS numeric)` + fromClaimed + unlessLater
 VALUES ($1, $2, $3, $4, $5, $6, {now})` + unlessKnown
 
 	advanceStart = `INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ($1, $2, $3, $4) `
+	keepGreatest = `ON DUPLICATE KEY UPDATE version = GREATEST(version, VALUES(version))`
 	unlessLater  = `ON CONFLICT (grp, topic, partition_key) DO UPDATE SET version = excluded.version
   WHERE seambus_versions.version <= excluded.version`
 )
@@ -79,7 +81,7 @@ func (e Event) claimArgs() []any {
 
 func advanceText(name dialect.Name) string {
 	if name == dialect.MySQL { // its upsert has no WHERE; it reports no change for an equal version either
-		return advanceStart + `ON DUPLICATE KEY UPDATE version = GREATEST(version, VALUES(version))`
+		return advanceStart + keepGreatest
 	}
 	return advanceStart + unlessLater
 }
@@ -124,6 +126,8 @@ func (s *Store) claimNew(ctx context.Context, tx *sql.Tx, e Event) (Claim, error
 		return s.claimOnPostgres(ctx, tx, e)
 	case s.LocksGaps():
 		return s.claimBesideGaps(ctx, tx, e)
+	case s.blocks:
+		return s.claimInBlock(ctx, tx, e)
 	}
 	fresh, err := s.change(ctx, tx, claimText(s.Name(), e.Key != ""), e.claimArgs()...)
 	if err != nil || !fresh {
@@ -158,7 +162,7 @@ FROM seambus_inbox WHERE grp = $1 AND topic = $2 AND event_id = $3 AND source = 
 var ErrParked = errors.New("another transaction has parked the event meanwhile")
 
 // MustConfirm reports whether [Store.Confirm] must follow a successful [Store.Claim].
-func (s *Store) MustConfirm() bool { return s.Name() == dialect.MySQL && !s.Raised }
+func (s *Store) MustConfirm() bool { return s.Name() == dialect.MySQL && !s.Raised && !s.blocks }
 
 // Confirm returns [ErrParked] if e was parked while its claim waited for the lock. It also does the
 // work of [Store.Watch], so before the commit of one event it needs no further round trip.

@@ -24,6 +24,7 @@ type Store struct {
 
 	db      *sql.DB
 	confirm string // see [Store.Confirm]
+	blocks  bool   // see claimInBlock
 }
 
 // Lane identifies the events of one partition key in one topic, for one group.
@@ -55,7 +56,10 @@ func Open(ctx context.Context, db *sql.DB, d dialect.Dialect, level sql.Isolatio
 		return nil, err
 	}
 	// These statements run for each event.
-	texts := []string{claimText(d.Name(), true), claimText(d.Name(), false), insertIDText, advanceText(d.Name())}
+	texts := []string{insertIDText, advanceText(d.Name())}
+	if s.blocks = s.prepareBlocks(ctx); !s.blocks {
+		texts = append(texts, claimText(d.Name(), true), claimText(d.Name(), false))
+	}
 	if s.MustConfirm() {
 		s.confirm = confirmText(s.Watch)
 		texts = append(texts, s.confirm)
