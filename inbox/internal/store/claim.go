@@ -36,7 +36,8 @@ const (
 // SQLite locks before it reads, PostgreSQL calls a function, MariaDB runs a block of statements, and
 // MySQL needs [Store.Confirm].
 const (
-	heldRow   = `SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $4 AND partition_key IN ($5, '')`
+	heldKey   = `SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $4 AND partition_key`
+	heldRow   = heldKey + ` IN ($5, '')`
 	parkedRow = `SELECT 1 FROM seambus_parked {index seambus_parked_id} WHERE event_id = $3 AND grp = $1 AND topic = $4 AND source IN ($2, $6)`
 
 	claimStart  = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) SELECT $1, $2, $3, $4, $5, {now} {dual}`
@@ -69,6 +70,8 @@ func claimText(name dialect.Name, keyed bool) string {
 		return withKey + `SELECT` + fromClaimed
 	case name == dialect.Postgres:
 		return withoutKey + `SELECT` + fromClaimed
+	case name == dialect.SQLite && keyed: // for IN, SQLite would build a temporary table at each claim
+		return unlessParked + ` AND NOT EXISTS (` + heldKey + ` = $5) AND NOT EXISTS (` + heldKey + ` = '')` + unlessKnown
 	case keyed:
 		return unlessParked + ` AND NOT EXISTS (` + heldRow + `)` + unlessKnown
 	}
