@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"strings"
 
 	"github.com/seambus/seambus/internal/dialect"
 )
@@ -36,11 +37,14 @@ IF n THEN SELECT 'refused'; ELSE
 	blockWithoutKey  = blockStart + countParked + blockClaim + blockEnd
 	blockWithKey     = blockStart + countHeld + blockClaim + blockEnd
 	blockWithVersion = blockStart + countHeld + blockClaim + blockAdvance + blockEnd
+
+	rolledBack = `seambus: rolled back`
+	blockCheck = `IF NOT @@in_transaction THEN SIGNAL SQLSTATE '25000' SET MESSAGE_TEXT = '` + rolledBack + `'; END IF`
 )
 
 // prepareBlocks reports whether the server accepts the blocks. With sql_mode=ORACLE MariaDB does not.
 func (s *Store) prepareBlocks(ctx context.Context) bool {
-	return s.Name() == dialect.MySQL && s.Prepare(ctx, blockWithoutKey, blockWithKey, blockWithVersion) == nil
+	return s.Name() == dialect.MySQL && s.Prepare(ctx, blockWithoutKey, blockWithKey, blockWithVersion, blockCheck) == nil
 }
 
 // claimInBlock is claimNew for MariaDB.
@@ -64,4 +68,16 @@ func (s *Store) claimInBlock(ctx context.Context, tx *sql.Tx, e Event) (Claim, e
 		return s.markIfLater(ctx, tx, e)
 	}
 	return refused, nil
+}
+
+// CheckOpen is the Check of [Store.Watch]. On MariaDB it is faster, because it reads no row.
+func (s *Store) CheckOpen(ctx context.Context, tx *sql.Tx) error {
+	if !s.blocks {
+		return s.Watch.Check(ctx, tx)
+	}
+	_, err := s.Exec(ctx, tx, blockCheck)
+	if err != nil && strings.Contains(err.Error(), rolledBack) {
+		return dialect.ErrRolledBack
+	}
+	return err
 }
