@@ -139,8 +139,11 @@ func TestBadEventsAmongGoodOnesAreNotAnOutage(t *testing.T) {
 		if n := c.handled.Load(); n != 1200 {
 			t.Errorf("%d of 1200 good events were handled within a minute", n)
 		}
-		await.Virtual(10 * time.Minute)
-		c.want(t, 1200, 1000)
+		for k := range int64(900) { // without further successes, the last bad events would look like an outage
+			must(t, c.Publish(t.Context(), orders(), placedEvent(2200+k, 1)))
+			await.Virtual(time.Second)
+		}
+		c.want(t, 2100, 1000)
 	})
 }
 
