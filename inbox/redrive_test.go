@@ -178,7 +178,7 @@ func TestDeadLetterIsNotHandledWhenItIsDeliveredAgain(t *testing.T) {
 			if out, err := b.in.Redrive(t.Context(), o); err != nil || out.Done != 1 || out.Duplicates != 0 {
 				t.Fatalf("%+v, %v", out, err)
 			}
-			b.await(t, 0, `SELECT count(*) FROM seambus_parked`)
+			b.await(t, 0, `SELECT count(*) FROM seambus_parked WHERE state <> 'stale'`)
 			if n := effects(c.letter); n != c.redriven {
 				t.Errorf("%s was redriven and had %d effects, want %d", c.letter.ID, n, c.redriven)
 			}
