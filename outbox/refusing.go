@@ -1,0 +1,77 @@
+package outbox
+
+import (
+	"errors"
+	"time"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/transport"
+)
+
+// A topic may refuse all rows, for example because a right is missing. Each refusal may take seconds,
+// so its rows could occupy all workers and all room in memory. Therefore such a topic gets one call at
+// a time. Rows that are due during this call fail with the topic's latest error, and wait in the
+// database like any row that has failed.
+const (
+	refusingAfter = publishBatch // rows in a row; fewer may have failed for reasons of their own
+	refusingFor   = time.Minute  // an older error says nothing about the topic
+)
+
+// topicCalls has an entry for each topic with running Publish calls, or whose last call has failed.
+type topicCalls map[string]topicState
+
+type topicState struct {
+	calls   int
+	refused int // rows that failed temporarily since the last accepted one
+	latest  topicFailure
+}
+
+// begin counts a call. If the call must not be made, it returns the error for its rows.
+func (t topicCalls) begin(topic string, now time.Time) error {
+	s := t[topic]
+	if s.calls > 0 && s.refused >= refusingAfter && now.Sub(s.latest.at) < refusingFor {
+		return unsentError{s.latest.err}
+	}
+	s.calls++
+	t[topic] = s
+	return nil
+}
+
+// end notes the results of a call that begin has allowed.
+func (t topicCalls) end(topic string, batch []*item, now time.Time) {
+	s := t[topic]
+	s.calls--
+	for _, it := range batch {
+		if it.err == nil || errors.Is(it.err, transport.ErrUnavailable) || errors.Is(it.err, transport.ErrClosed) {
+			s.refused = 0
+			break
+		}
+		if !errors.Is(it.err, transport.ErrSkipped) && !isPermanent(it.err) {
+			s.refused, s.latest = s.refused+1, topicFailure{it.err, now}
+		}
+	}
+	if t[topic] = s; s.calls+s.refused == 0 {
+		delete(t, topic)
+	}
+}
+
+func isPermanent(err error) bool {
+	return transport.Permanent(err) || errors.Is(err, event.ErrPermanent)
+}
+
+// unsentError is the result of a row that was not sent, because its topic refuses all rows.
+type unsentError struct{ error }
+
+func isUnsent(err error) bool {
+	_, unsent := errors.AsType[unsentError](err)
+	return unsent
+}
+
+// refuse fails the first row of each key with err, and skips the later ones, as a transport would.
+func refuse(batch []*item, err error) {
+	for i, it := range batch {
+		if it.err = err; i > 0 && it.row.Key != "" && it.row.Key == batch[i-1].row.Key {
+			it.err = transport.ErrSkipped
+		}
+	}
+}
