@@ -52,9 +52,8 @@ func (c *config) common() []kgo.Opt {
 	return opts
 }
 
-// classify adds the matching error of package transport to a client's error. Errors that an
-// operator can fix, such as a missing topic or permission, get none, because neither the message
-// nor the broker is the cause.
+// classify adds the matching error of package transport to a client's error. Errors of one topic,
+// such as a missing permission, get none, because neither the message nor the broker is the cause.
 func classify(err error) error {
 	switch {
 	case err == nil:
@@ -85,7 +84,8 @@ func unavailable(err error) bool {
 		return true
 	}
 	if ke, isKafka := errors.AsType[*kerr.Error](err); isKafka {
-		return ke.Retriable && ke != kerr.UnknownTopicOrPartition && ke != kerr.CorruptMessage
+		ofAllTopics := ke == kerr.SaslAuthenticationFailed || ke == kerr.ClusterAuthorizationFailed
+		return ofAllTopics || ke.Retriable && ke != kerr.UnknownTopicOrPartition && ke != kerr.UnknownTopicID && ke != kerr.CorruptMessage
 	}
 	return errors.Is(err, kgo.ErrRecordTimeout) || errors.Is(err, kgo.ErrRecordRetries) || errors.Is(err, net.ErrClosed)
 }

@@ -203,8 +203,14 @@ func (b *batcher) throttle(err error) {
 		return
 	}
 	b.failing.note(err)
-	b.pause = time.Now().Add(backoff(b.failing.times))
+	if !b.failsAtOnce(err) {
+		b.pause = time.Now().Add(backoff(b.failing.times))
+	}
 }
+
+// failsAtOnce reports whether a few more tries are useless. They would only keep the caller from
+// other topics.
+func (b *batcher) failsAtOnce(err error) bool { return b.cfg.tries > 0 && needsOperator(err) }
 
 // ping returns an error if calls fail; see [trouble.of].
 func (b *batcher) ping(what, name string) error {
@@ -223,7 +229,7 @@ func backoff(n int) time.Duration {
 // only this entry. Then all calls wait; see throttle.
 func (b *batcher) sendAgain(it *batchItem, err error, whole, shared bool) bool {
 	switch {
-	case err == nil || it.over || b.closed:
+	case err == nil || it.over || b.closed || b.failsAtOnce(err):
 		return false
 	case errors.Is(err, transport.ErrUnavailable):
 		it.tries++

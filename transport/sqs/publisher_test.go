@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/aws/smithy-go"
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
@@ -210,7 +211,8 @@ func TestThrottlingIsWaitedOut(t *testing.T) {
 func TestOutageIsNotAFaultOfTheMessage(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []error{
-		fakeaws.Error("ExpiredToken", "the security token has expired"), fakeaws.Error("AccessDenied", "no"),
+		fakeaws.Error("ExpiredToken", "the security token has expired"), fakeaws.Error("InvalidClientTokenId", "no"),
+		&smithy.OperationError{ServiceID: "SQS", Err: &smithy.OperationError{ServiceID: "STS", Err: fakeaws.Error("AccessDenied", "not this role")}},
 		fakeaws.Error("InternalFailure", "sorry"), errors.New("connection refused"),
 	} {
 		synctest.Test(t, func(t *testing.T) {
