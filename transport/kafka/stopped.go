@@ -3,42 +3,40 @@ package kafka
 import (
 	"fmt"
 	"log/slog"
-	"time"
+
+	"github.com/seambus/seambus/transport/internal/stall"
 )
 
-// stopLogInterval is how often a partition may log that it has stopped. If several messages stay
-// unfinished, it stops again after each of them.
-const stopLogInterval = 10 * time.Minute
-
-const stopRemedy = "find out why this message is not finished, or raise max_gap"
-
-// behind reports whether the partition is paused because too many messages were read after an
-// unfinished one. It returns the offset of that message.
-func (a *assignment) behind() (offset int64, stopped bool) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	offset, _ = a.mark.Low()
-	return offset, a.paused && a.mark.Gap() >= a.member.transport.cfg.MaxGap
-}
-
-// logStop logs the cause if the partition was paused because of max_gap.
-func (a *assignment) logStop() {
-	offset, stopped := a.behind()
-	if !stopped || time.Since(a.stopLogged) < stopLogInterval {
-		return
+// stopped reports whether a limit keeps the partition from fetching while it makes no progress.
+func (a *assignment) stopped() (stall.Stop, bool) {
+	var s stall.State
+	s.Oldest, _ = a.mark.Low()
+	switch cfg := a.member.transport.cfg; {
+	case !a.full.Load() || a.leaving.Load():
+	case a.mark.Gap() >= cfg.MaxGap:
+		s.MaxGap = cfg.MaxGap
+	default:
+		s.MaxWaiting = cfg.MaxWaiting
 	}
-	a.stopLogged = time.Now()
-	a.member.log(slog.LevelWarn, "partition stopped behind an unfinished message", slog.String("topic", a.stream.topic),
-		slog.Int("partition", int(a.number)), slog.Int64("offset", offset), slog.Int("max_gap", a.member.transport.cfg.MaxGap),
-		slog.String("remedy", stopRemedy))
+	return a.watch.Check(s)
 }
 
-// checkStop returns an error while the partition is paused because of max_gap.
+// logStops logs which partitions have stopped.
+func (m *member) logStops() {
+	for _, a := range m.assignments(nil) {
+		if stop, stopped := a.stopped(); stopped && a.watch.MayLog() {
+			m.log(slog.LevelWarn, "partition stopped behind an unfinished message", slog.String("topic", a.stream.topic),
+				slog.Int("partition", int(a.number)), slog.Int64("offset", stop.Oldest), slog.Int(stop.Limit, stop.Value),
+				slog.String("remedy", stop.Remedy()))
+		}
+	}
+}
+
+// checkStop returns an error while the partition has stopped.
 func (a *assignment) checkStop() error {
-	offset, stopped := a.behind()
+	stop, stopped := a.stopped()
 	if !stopped {
 		return nil
 	}
-	return fmt.Errorf("group %q has stopped in partition %d of topic %q, because the message at offset %d is unfinished and max_gap is %d: %s",
-		a.member.group, a.number, a.stream.topic, offset, a.member.transport.cfg.MaxGap, stopRemedy)
+	return fmt.Errorf("group %q has stopped in partition %d of topic %q, because %s", a.member.group, a.number, a.stream.topic, stop.Reason("offset"))
 }

@@ -76,6 +76,7 @@ func TestStoppedPartitionIsReported(t *testing.T) {
 			}
 			return stopped()
 		})
+		await.That(t, "the log names the partition", func() bool { return log.with("partition stopped") != nil })
 		held.Ack()
 		for ; left > 0; left-- {
 			next(t, out).Ack()
@@ -85,6 +86,26 @@ func TestStoppedPartitionIsReported(t *testing.T) {
 	if got := log.with("partition stopped behind an unfinished message"); len(got) != 1 || !strings.Contains(got[0], "remedy=") {
 		t.Errorf("logged %q, want one line with a remedy", got)
 	}
+}
+
+func TestPartitionThatIsFullOfAFailingKeyIsReported(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	topic := c.mustTopic(t, 1)
+	tr := c.open(t, kafka.WithMaxWaiting(10))
+	_, out := join(t, tr, topic, topic, 4)
+	const queue = 50
+	for i := range queue {
+		publish(t, tr, topic, keyed("bad", fmt.Sprint(i)))
+	}
+	next(t, out).Nack()
+	await.That(t, "Ping names the limit", func() bool {
+		return strings.Contains(fmt.Sprint(tr.Ping(t.Context())), "offset 0 is unfinished and max_waiting is 10")
+	})
+	for range queue {
+		next(t, out).Ack()
+	}
+	await.Success(t, "the partition continues", func() error { return tr.Ping(t.Context()) })
 }
 
 // With an inbox, an event with a long delay waits there. Otherwise the partition would stop after

@@ -123,6 +123,7 @@ func (c claim) Ack() delivery.Claim {
 }
 
 func (c claim) Nack(delay time.Duration) {
+	c.Item.assigned.watch.Nacked()
 	c.Retry(min(delay, brokers.KafkaDelay))
 	c.Item.assigned.left()
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/partition"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/delivery"
+	"github.com/seambus/seambus/transport/internal/stall"
 )
 
 // ownership is the time during which a member has a partition. If the member gets the partition
@@ -25,6 +26,7 @@ type ownership struct {
 	instance int64
 	lane     string // prefix of its lane names: messages must not wait behind those of an earlier ownership
 	mark     partition.Watermark
+	watch    stall.Watch
 
 	next     atomic.Int64 // position to read from
 	more     atomic.Bool  // there may be messages from next on
@@ -38,8 +40,6 @@ type ownership struct {
 	last    string    // id of the message before next, once a message was read
 	missing time.Time // when the message at next was first missing while later ones existed
 	leaveBy time.Time // when running handlers are interrupted
-
-	stopLogged time.Time // when the log last said that the partition has stopped
 }
 
 // newOwnership returns the ownership of a partition that m has just taken. Taking it has raised the
@@ -156,6 +156,7 @@ func (c claim) Ack() delivery.Claim {
 	o := c.Item.of
 	if !o.gone.Load() {
 		o.mark.Done(c.Item.position)
+		o.watch.Acked()
 		if left := int(o.held.Add(-1)); left == o.member.transport.cfg.MaxWaiting/2 && o.more.Load() {
 			signal(o.member.awake)
 		}
@@ -166,6 +167,7 @@ func (c claim) Ack() delivery.Claim {
 }
 
 func (c claim) Nack(delay time.Duration) {
+	c.Item.of.watch.Nacked()
 	c.left()
 	c.Retry(min(delay, maxDelay))
 }

@@ -5,42 +5,40 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
+
+	"github.com/seambus/seambus/transport/internal/stall"
 )
 
-// stopLogInterval is how often a partition may log that it has stopped. If several messages stay
-// unfinished, it stops again after each of them.
-const stopLogInterval = 10 * time.Minute
-
-const stopRemedy = "find out why this message is not finished, or raise max_gap"
-
-// stopped reports whether the partition is not read, because too many messages were read after an
-// unfinished one. It returns the position of that message.
-func (o *ownership) stopped() (position int64, stopped bool) {
-	position, _ = o.mark.Low()
-	return position, o.more.Load() && !o.leaving.Load() && o.mark.Gap() >= o.member.transport.cfg.MaxGap
+// stopped reports whether a limit keeps the partition from reading while it makes no progress.
+func (o *ownership) stopped() (stall.Stop, bool) {
+	var s stall.State
+	s.Oldest, _ = o.mark.Low()
+	switch cfg := o.member.transport.cfg; {
+	case !o.more.Load() || o.leaving.Load():
+	case o.mark.Gap() >= cfg.MaxGap:
+		s.MaxGap = cfg.MaxGap
+	case int(o.held.Load()) > cfg.MaxWaiting/2: // as in room
+		s.MaxWaiting = cfg.MaxWaiting
+	}
+	return o.watch.Check(s)
 }
 
-// logStops logs which partitions have stopped because of max_gap.
+// logStops logs which partitions have stopped.
 func (m *member) logStops() {
 	for _, o := range m.owned {
-		position, stopped := o.stopped()
-		if !stopped || time.Since(o.stopLogged) < stopLogInterval {
-			continue
+		if stop, stopped := o.stopped(); stopped && o.watch.MayLog() {
+			m.transport.cfg.logger.Warn("partition stopped behind an unfinished message", "topic", m.topic.name, "group", m.group,
+				"partition", o.part, "position", stop.Oldest, stop.Limit, stop.Value, "remedy", stop.Remedy())
 		}
-		o.stopLogged = time.Now()
-		m.transport.cfg.logger.Warn("partition stopped behind an unfinished message", "topic", m.topic.name, "group", m.group,
-			"partition", o.part, "position", position, "max_gap", m.transport.cfg.MaxGap, "remedy", stopRemedy)
 	}
 }
 
-// checkStops returns an error for each partition that has stopped because of max_gap.
+// checkStops returns an error for each partition that has stopped.
 func (m *member) checkStops() error {
 	var errs []error
 	for _, o := range slices.SortedFunc(slices.Values(m.ownerships()), func(a, b *ownership) int { return cmp.Compare(a.part, b.part) }) {
-		if position, stopped := o.stopped(); stopped {
-			errs = append(errs, fmt.Errorf("group %q has stopped in partition %d of topic %q, because the message at position %d is unfinished and max_gap is %d: %s",
-				m.group, o.part, m.topic.name, position, m.transport.cfg.MaxGap, stopRemedy))
+		if stop, stopped := o.stopped(); stopped {
+			errs = append(errs, fmt.Errorf("group %q has stopped in partition %d of topic %q, because %s", m.group, o.part, m.topic.name, stop.Reason("position")))
 		}
 	}
 	return errors.Join(errs...)

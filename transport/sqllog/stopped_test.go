@@ -69,6 +69,28 @@ func stops(log *await.Buffer) int {
 	return strings.Count(log.String(), "partition stopped behind an unfinished message")
 }
 
+func TestPartitionThatIsFullOfAFailingKeyIsReported(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		tr, err := sqllog.New(t.Context(), d.Migrated(t, dialect.SetLog), sqllog.WithPartitions(1), sqllog.WithMaxWaiting(10))
+		check(t, err)
+		out := subscribe(t, tr, "orders", "billing")
+		const queue = 50
+		for i := range queue {
+			check(t, tr.Publisher().Publish("orders", newMessage("bad", fmt.Sprint(i))))
+		}
+		next(t, out).Nack()
+		await.That(t, "Ping names the limit", func() bool {
+			return strings.Contains(fmt.Sprint(tr.Ping(t.Context())), "position 0 is unfinished and max_waiting is 10")
+		})
+		for range queue {
+			next(t, out).Ack()
+		}
+		await.Success(t, "the partition continues", func() error { return tr.Ping(t.Context()) })
+		check(t, tr.Close())
+	})
+}
+
 // With an inbox, an event with a long delay waits there. Otherwise the partition would stop after
 // 50 events of other keys.
 func TestLongDelayDoesNotStopOtherKeys(t *testing.T) {
