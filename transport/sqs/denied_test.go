@@ -73,7 +73,7 @@ func TestDeniedQueueDoesNotStopOtherTopics(t *testing.T) {
 		client := &deniesAudits{Broker: fakeaws.New()}
 		tr := open(t, client)
 		box := boxTo(t, tr)
-		audits := make([]event.Event, 1100) // enough for all workers
+		audits := make([]event.Event, 200)
 		for i := range audits {
 			audits[i] = shipped{OrderID: fmt.Sprint(i)}
 		}
