@@ -1,0 +1,20 @@
+package kafka_test
+
+import (
+	"testing"
+
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/upper/outagetest"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/kafka"
+)
+
+func TestOutagesCostNoEvents(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	outagetest.Run(t, func(t *testing.T) outagetest.Stage {
+		return outagetest.Stage{Topic: c.mustTopic(t, 4), DB: dialecttest.Postgres(t).Open(t), Connect: func() (transport.Transport, error) {
+			return kafka.New(t.Context(), c.brokers)
+		}}
+	})
+}

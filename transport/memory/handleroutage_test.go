@@ -1,0 +1,18 @@
+package memory_test
+
+import (
+	"testing"
+
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/upper/outagetest"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+func TestOutagesCostNoEvents(t *testing.T) {
+	t.Parallel()
+	outagetest.RunVirtual(t, func(t *testing.T) outagetest.Stage {
+		tr := memory.New()
+		return outagetest.Stage{Topic: "orders", DB: dialecttest.SQLite(t).Open(t), Connect: func() (transport.Transport, error) { return tr, nil }}
+	})
+}

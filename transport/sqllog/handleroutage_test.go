@@ -1,0 +1,23 @@
+package sqllog_test
+
+import (
+	"testing"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/upper/outagetest"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/sqllog"
+)
+
+func TestOutagesCostNoEvents(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		outagetest.Run(t, func(t *testing.T) outagetest.Stage {
+			db := d.Another(t).Migrated(t, dialect.SetLog)
+			return outagetest.Stage{Topic: "orders", DB: db, Connect: func() (transport.Transport, error) {
+				return sqllog.New(t.Context(), db, sqllog.WithLogger(logger()))
+			}}
+		})
+	})
+}
