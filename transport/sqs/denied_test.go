@@ -80,12 +80,13 @@ func TestDeniedQueueDoesNotStopOtherTopics(t *testing.T) {
 		must(box.InTx(t.Context(), func(tx *sql.Tx) error {
 			return box.Record(t.Context(), tx, event.NewTopic("audits", shipped{}), audits...)
 		}))
-		must(recordShipped(t, box, event.NewTopic(topic, shipped{})))
 		b, err := bus.New(tr, bus.WithOutbox(box))
 		must(err)
 		ended := make(chan error, 1)
 		go func() { ended <- b.Run(t.Context()) }()
 		t.Cleanup(func() { must(<-ended) })
+		await.That(t, "the relay has the answer", func() bool { return box.Stats().Failures > 0 || box.Stats().Paused })
+		must(recordShipped(t, box, event.NewTopic(topic, shipped{})))
 		await.Virtual(200 * time.Millisecond)
 		if s := box.Stats(); s.Published != 1 || s.Paused {
 			t.Errorf("%+v, want the event of the other topic published", s)
