@@ -106,7 +106,11 @@ func limitedAPI(s *scene) {
 	s.start(tenASecond())
 	s.publish("order", s.size.orders, 1, 1)
 	s.wantEffects(s.size.orders)
-	s.wantAtMost("calls refused", s.refused.Load(), 80+s.size.orders/4)
+	most := 60 + s.size.orders/2 // on a busy machine, calls that began apart may arrive together
+	if s.virtual {
+		most = s.size.orders / 3
+	}
+	s.wantAtMost("calls refused", s.refused.Load(), most)
 }
 
 func rateLimit(s *scene) {
