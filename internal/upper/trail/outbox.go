@@ -3,6 +3,7 @@ package trail
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
@@ -38,6 +39,11 @@ func (e *Event) recorded(row *outbox.Row, audit []outbox.Note, step Step) {
 			step.Time, step.What, step.Text = n.Time, what, by(n.By, n.Why)
 			e.add(step)
 			latest = later(latest, n.Time)
+		}
+		// The same id on another topic is another event. The entry names its topic only in Chosen.
+		if n.Action == "drop" && row.State != outbox.StateScheduled && strings.HasPrefix(n.Chosen, fmt.Sprintf("topic %+q,", row.Topic)) {
+			step.Time, step.What, step.Text = n.Time, Dropped, "a scheduled event with the same id ("+n.Chosen+"); this event is not affected"
+			e.add(step)
 		}
 	}
 	if step.Time, step.What, step.Text = standing(row); step.What == Discarded {
