@@ -33,7 +33,7 @@ func negativeSeq(name string) int64 {
 // serialization failure. On MySQL, transactions would deadlock if the row went away while they wait.
 func (s *Store) lock(ctx context.Context, x dialect.Execer, kind, topic, name string) error {
 	const insert = insertOther + `($1, $2, '', '', ` + otherValues + `) ON CONFLICT (seq) DO `
-	if !s.Shared() { // SQLite has one writer at a time
+	if !s.Shared() || s.denied.locks { // SQLite has one writer at a time
 		return nil
 	}
 	seq := negativeSeq(kind + "\x00" + topic + "\x00" + name)

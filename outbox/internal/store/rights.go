@@ -7,8 +7,9 @@ import (
 )
 
 // denied says what the database user may not do. To schedule an event, a user needs rights only to the
-// table that gets its row. So the store leaves out checks and guards that need further rights.
-type denied struct{ readOutbox, readScheduled, guards bool }
+// table that gets its row. To cancel one, it needs only SELECT and DELETE. So the store leaves out checks,
+// guards and locks that need further rights.
+type denied struct{ readOutbox, readScheduled, guards, locks bool }
 
 // probeRights asks in advance, because on PostgreSQL an error ends the caller's transaction. It changes
 // nothing.
@@ -22,6 +23,8 @@ func (s *Store) probeRights(ctx context.Context) (d denied) {
 	}
 	d.readOutbox = refuses(`SELECT event_id, topic FROM seambus_outbox`)
 	d.readScheduled = refuses(`SELECT event_id, topic FROM seambus_outbox_scheduled`)
-	d.guards = s.Name() == dialect.MySQL && (d.readScheduled || refuses(`DELETE FROM seambus_outbox_scheduled`))
+	noInsert := refuses(`INSERT INTO seambus_outbox_scheduled (topic) SELECT '' FROM (SELECT 1 AS one) AS x`)
+	d.guards = s.Name() == dialect.MySQL && (d.readScheduled || noInsert || refuses(`DELETE FROM seambus_outbox_scheduled`))
+	d.locks = noInsert || s.Name() == dialect.MySQL && refuses(`UPDATE seambus_outbox_scheduled SET due_at = 0`)
 	return d
 }
