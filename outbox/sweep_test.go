@@ -100,7 +100,11 @@ func TestRelaysOfOneOutboxUseTheLongestRetention(t *testing.T) {
 			t.Errorf("%d rows are kept, warned: %v; want 20 and a warning", n, warned)
 		}
 		check(t, stop())
-		await.Virtual(10 * time.Second)
+		await.Virtual(9 * time.Minute)
+		if n := count(t, db, "state = 3"); n != 20 {
+			t.Errorf("%d rows are kept while the other relay may be restarting, want 20", n)
+		}
+		await.Virtual(2 * time.Minute)
 		if n := count(t, db, "state = 3"); n != 1 {
 			t.Errorf("%d rows are kept after the other relay has stopped, want only the newest", n)
 		}

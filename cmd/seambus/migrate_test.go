@@ -86,12 +86,12 @@ func TestABreakingStepWaitsForItsFlag(t *testing.T) {
 	}
 	left := dialect.WithFlags(whyLeft, "--dialect", "postgres", "--dsn-env", variable)
 	for _, c := range []struct{ args, want string }{
-		{"up", "outbox: applied 0002_topics\noutbox: applied 0004_scheduled\noutbox: applied 0005_audit\noutbox: left out 0003_breaking_topics, " + left + "\n"},
-		{"up", "outbox: up to date at version 5\noutbox: left out 0003_breaking_topics, " + left + "\n"},
-		{"status", "outbox: version 5 of 5, left out [0003_breaking_topics], " + left + "\n"},
+		{"up", "outbox: applied 0002_topics\noutbox: applied 0004_scheduled\noutbox: applied 0005_audit\noutbox: applied 0006_retentions\noutbox: left out 0003_breaking_topics, " + left + "\n"},
+		{"up", "outbox: up to date at version 6\noutbox: left out 0003_breaking_topics, " + left + "\n"},
+		{"status", "outbox: version 6 of 6, left out [0003_breaking_topics], " + left + "\n"},
 		{"status --json", `"breaking": [`},
 		{"up --breaking", "outbox: applied 0003_breaking_topics\n"},
-		{"status", "outbox: version 5 of 5\n"},
+		{"status", "outbox: version 6 of 6\n"},
 	} {
 		args := append([]string{"migrate", "--dialect", "postgres", "--dsn-env", variable, "--set", "outbox"}, strings.Fields(c.args)...)
 		if code, out, errOut := call(t, args...); code != exitOK || !strings.Contains(out, c.want) {

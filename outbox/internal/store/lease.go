@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
@@ -23,8 +22,6 @@ type Claim struct {
 	// [Store.Leave]. They are dead, or idle and may return. It is always zero except on SQLite,
 	// where idle relays let their lease expire.
 	Absent int
-	// Retention is the longest retention that another live relay has in its name; see [Owner].
-	Retention time.Duration
 	// Server is the [dialect.ServerID] of the server that wrote the leases. It is read in the same
 	// transaction, because a proxy may send other queries to a replica.
 	Server int64
@@ -107,7 +104,6 @@ WHERE expires_at <= {ago $1}{sqlite  OR (ttl > 0 AND expires_at > $0 + 2 * ttl)}
 			c.Absent++
 		default:
 			c.Relays++
-			c.Retention = max(c.Retention, retentionOf(other))
 			if other < owner {
 				rank++
 			}
@@ -134,19 +130,9 @@ ON CONFLICT (owner) DO UPDATE SET expires_at = excluded.expires_at{sqlite , ttl 
 	return err
 }
 
-// Owner returns the name of a relay in the tables. It contains the relay's retention and the name of
-// its broker, so that other relays can compare them with theirs.
-func Owner(id string, retention time.Duration, broker string) string {
-	return fmt.Sprintf("%s/%x %s", id, int64(retention), broker[:min(len(broker), 200)])
-}
-
-// retentionOf returns zero for a relay of v0.2.0 or earlier, whose name has no retention.
-func retentionOf(owner string) time.Duration {
-	name, _, _ := strings.Cut(owner, " ")
-	_, digits, _ := strings.Cut(name, "/")
-	nanos, _ := strconv.ParseInt(digits, 16, 64)
-	return time.Duration(nanos)
-}
+// Owner returns the name of a relay in the tables. It contains the name of the relay's broker, so
+// that other relays can compare it with theirs.
+func Owner(id, broker string) string { return id + " " + broker[:min(len(broker), 200)] }
 
 func brokerOf(owner string) string {
 	_, broker, _ := strings.Cut(owner, " ")
