@@ -9,16 +9,20 @@ import (
 	"github.com/seambus/seambus/outbox/internal/store"
 )
 
+// shareEvery is the minimum time between two writes of the retention. With short leases and a slow
+// database, a write at each renewal could leave no time to publish.
+const shareEvery = 3 * time.Second
+
 // retentions is what a relay knows of the stored retentions. Each relay deletes the rows of all
 // services that share the tables. So each stores its retention under its source, and uses the longest.
 type retentions struct {
 	longer  store.Retention // zero if the relay's own retention is the longest
-	stored  bool            // this relay has stored its own
+	stored  time.Time       // when this relay last stored its own
 	refused time.Time       // when the database refused the table; zero if the last try succeeded
 }
 
 // denied reports whether the database user has never had the rights to the table.
-func (k *retentions) denied() bool { return !k.stored && !k.refused.IsZero() }
+func (k *retentions) denied() bool { return k.stored.IsZero() && !k.refused.IsZero() }
 
 // retention returns how long the relay keeps published rows.
 func (r *relay) retention() time.Duration {
@@ -29,11 +33,11 @@ func (r *relay) retention() time.Duration {
 // alone replaces the earlier retentions of its source.
 func (r *relay) shareRetention(ctx context.Context, alone bool) error {
 	known, cfg := &r.retentions, &r.box.cfg
-	if time.Since(known.refused) < time.Minute { // the server logs each refusal
+	if time.Since(known.stored) < shareEvery || time.Since(known.refused) < time.Minute { // the server logs each refusal
 		return nil
 	}
-	err := r.box.store.SetRetention(ctx, cfg.source, cfg.retention, cfg.leaseTTL)
-	if err == nil && alone && !known.stored {
+	err := r.box.store.SetRetention(ctx, cfg.source, cfg.retention, cfg.leaseTTL+shareEvery)
+	if err == nil && alone && known.stored.IsZero() {
 		err = r.box.store.ForgetRetentions(ctx, cfg.source, cfg.retention)
 	}
 	var longer store.Retention
@@ -42,7 +46,7 @@ func (r *relay) shareRetention(ctx context.Context, alone bool) error {
 	}
 	switch {
 	case err == nil:
-		known.stored, known.refused = true, time.Time{}
+		known.stored, known.refused = time.Now(), time.Time{}
 		r.learnRetention(longer)
 	case dialect.TroubleOf(err).HidesTable():
 		if known.refused.IsZero() {
