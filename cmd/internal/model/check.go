@@ -74,6 +74,7 @@ type story struct {
 	sent    []Time
 	effects []int // places in State.Effects
 	calls   []Call
+	tries   []Try
 	orders  []Order
 	records []Record
 }
@@ -100,6 +101,9 @@ func newChecker(h *History) *checker {
 	}
 	for _, call := range h.Calls {
 		with(call.Group, call.ID, func(s *story) { s.calls = append(s.calls, call) })
+	}
+	for _, try := range h.Tries {
+		with(try.Group, try.ID, func(s *story) { s.tries = append(s.tries, try) })
 	}
 	for _, o := range h.Orders {
 		with(o.Group, o.ID, func(s *story) { s.orders = append(s.orders, o) })
@@ -163,6 +167,11 @@ func (s *story) is(of ...Status) bool {
 
 func (s *story) ordered(of ...Action) int {
 	return count(s.orders, func(o Order) bool { return slices.Contains(of, o.Action) })
+}
+
+// orderedBetween reports whether one of these orders may have taken effect between two times.
+func (s *story) orderedBetween(from, to Time, of ...Action) bool {
+	return slices.ContainsFunc(s.orders, func(o Order) bool { return o.End > from && o.Begin < to && slices.Contains(of, o.Action) })
 }
 
 func (s *story) results(of ...Result) int {

@@ -81,7 +81,55 @@ func cancel(topic string, found int) change {
 	}
 }
 
+func virtual(h *History)    { h.Virtual = true }
+func realTime(h *History)   { h.Virtual = false }
+func dropsStale(h *History) { h.Groups[0].DropsStale = true }
+func keepsA(h *History)     { h.record("a", Stale).Content = true }
+
+func outageWait(d time.Duration) change { return func(h *History) { h.Groups[0].OutageWait = d } }
+
+func try(id string, at Time, r Result) change {
+	return func(h *History) { h.Tries = append(h.Tries, Try{At: at, Group: "g", ID: id, Result: r}) }
+}
+
+// deadOf makes a a dead letter after two attempts with this result.
+func deadOf(r Result) change {
+	return all(virtual, deadA, call("a", 1, r), try("a", 2*time.Second, r), try("a", 3*time.Second, r))
+}
+
+// fiveKeysFail adds events that fail at once, and are applied later.
+func fiveKeysFail(h *History) {
+	for _, id := range strings.Fields("v w x y z") {
+		h.write(25, Event{Name: id, ID: id}).Key = id
+		h.End.Effects = append(h.End.Effects, Effect{At: time.Minute, Group: "g", ID: id})
+		all(try(id, 26, Down), is(id, Handled))(h)
+	}
+}
+
+// delayed lets the first attempt of a ask for a delay of three seconds, and adds the next call.
+func delayed(next Time, attempt int) change {
+	return func(h *History) {
+		h.Virtual, h.Calls = true, []Call{
+			{Begin: 30, End: 40, Group: "g", ID: "a", Attempt: 1, Result: Failed, Delay: 3 * time.Second},
+			{Begin: next, End: next + 1, Group: "g", ID: "a", Attempt: attempt, Result: Fine},
+		}
+	}
+}
+
+// callsEach adds 20 calls to a group that allows one in a second.
+func callsEach(gap Time) change {
+	return func(h *History) {
+		h.Virtual, h.Groups[0].Rate, h.Calls = true, 1, nil
+		for i := range Time(20) {
+			h.Calls = append(h.Calls, Call{Begin: i * gap, Group: "g", ID: "a", Result: Fine})
+		}
+	}
+}
+
 var (
+	droppedA   = all(versions(1, 2), applies("b"), is("a", Dropped))
+	staleA     = all(droppedA, keepsA)
+	outage     = all(deadOf(Down), fiveKeysFail, outageWait(time.Hour))
 	deadA      = all(applies("b"), is("a", Dead))
 	discardedA = all(applies("b"), is("a", Discarded))
 )
@@ -98,7 +146,12 @@ var cases = []struct {
 	{OneState, "applied and also given up", is("a", Dead), deadA},
 	{OneState, "effect without a committed event", applies("a", "b", "c"), func(h *History) { h.write(30, Event{ID: "c"}) }},
 	{OneState, "recorded as handled without an effect", all(applies("a"), is("b", Handled)), nil},
-	{OneState, "dropped without a reason", all(versions(2, 2), applies("a"), is("b", Dropped)), versions(2, 1)},
+	{OneState, "dropped without a reason", all(versions(2, 2), applies("a"), is("b", Dropped), dropsStale), versions(2, 1)},
+	{OneState, "dropped without a reason", all(staleA, versions(2, 2)), staleA},
+	{OneState, "stale event not kept", droppedA, keepsA},
+	{OneState, "stale event not kept", droppedA, dropsStale},
+	{OneState, "stale event without its payload", all(droppedA, is("a", Stale)), staleA},
+	{OneState, "applied and also given up", keepsA, staleA},
 	{OneState, "dropped without a reason", all(versions(1, 2), schedule("x"), send(90), is("timer", Dropped)), applies("a", "b", "timer")},
 	{OneState, "dead letter without its type", all(deadA, func(h *History) { h.Writes[0].Events[0].Type = "paid" }), call("a", 0, Unreadable)},
 	{OneState, "effect overwritten", func(h *History) { h.End.Counters = map[string]int{"g": 1} }, func(h *History) { h.End.Counters["g"]++ }},
@@ -115,6 +168,7 @@ var cases = []struct {
 	{InOrder, "applied out of order", all(applies("b", "a"), order(Redrive, "b")), order(RedriveOutOfOrder, "b")},
 	{InOrder, "applied out of order", all(holds, applies("b", "a"), order(RedriveOutOfOrder)), nil},
 	{InOrder, "older version applied after a newer one", versions(2, 1), versions(2, 2)},
+	{InOrder, "older version applied after a newer one", all(versions(1, 2), applies("b", "a")), order(Apply)},
 	{InOrder, "held key went on", all(holds, deadA), all(discardedA, order(Discard))},
 
 	{WorkEnds, "events stay in transit", func(h *History) { h.End.Unacked = 1 }, nil},
@@ -122,10 +176,24 @@ var cases = []struct {
 	{WorkEnds, "key held without a dead letter", all(holds, applies("a"), func(h *History) { h.End.HeldKeys = map[string]int{"g": 1} }), is("b", Dead)},
 	{WorkEnds, "retention of the outbox not carried out", func(h *History) { h.End.Unswept = 1 }, nil},
 	{WorkEnds, "retention of the inbox not carried out", func(h *History) { h.Groups[0].KeepsIDs = 1 }, forgetsIDs},
+	{WorkEnds, "retention of the inbox not carried out", all(staleA, func(h *History) { h.Groups[0].KeepsStale = 1 }), all(droppedA, is("a", StaleExpired))},
 	{WorkEnds, "shutdown waited without a handler", func(h *History) { h.Shutdowns = []Shutdown{{Begin: 35, End: 65}} }, call("a", 1, Fine)},
 
 	{NoHarm, "call failed without a reason", func(h *History) { h.Errors = []string{"deadlock"} }, nil},
 	{NoHarm, "given up with attempts left", all(deadA, call("a", 1, Failed)), call("a", 2, Failed)},
+	{NoHarm, "given up with attempts left", all(deadA, call("a", 1, Failed)), order(GiveUp)},
+	{NoHarm, "given up with attempts left", deadOf(Unavailable), outageWait(time.Second)},
+	{NoHarm, "given up with attempts left", outage, outageWait(0)},
+	{NoHarm, "given up with attempts left", outage, outageWait(time.Second)},
+	{NoHarm, "given up with attempts left", outage, try("b", time.Second, Fine)},
+	{NoHarm, "given up with attempts left", outage, func(h *History) { h.Tries = h.Tries[:5] }},
+	{NoHarm, "attempts not carried over", delayed(4*time.Second, 1), delayed(4*time.Second, 2)},
+	{NoHarm, "attempts not carried over", delayed(4*time.Second, 1), fiveKeysFail},
+	{NoHarm, "tried before the end of its delay", delayed(time.Second, 2), all(order(TryNow), func(h *History) { h.Orders[0].Of = Waiting })},
+	{NoHarm, "rate limit exceeded", callsEach(time.Second / 2), callsEach(time.Second)},
+	{NoHarm, "rate limit exceeded", callsEach(time.Second / 2), realTime},
+	{NoHarm, "stale event kept against the setting", all(staleA, dropsStale), droppedA},
+	{NoHarm, "stale event expired without a retention", all(droppedA, is("a", StaleExpired)), func(h *History) { h.Groups[0].KeepsStale = 1 }},
 	{NoHarm, "attempt counted without a failure", call("a", 2, Fine), func(h *History) {
 		h.Groups[0].DurableAttempts, h.Disturbances = true, []Disturbance{{What: "crash"}}
 	}},
@@ -140,6 +208,10 @@ var cases = []struct {
 
 	{DecisionsStand, "discarded event came back", order(Discard), discardedA},
 	{DecisionsStand, "discarded event came back", all(deadA, order(Discard)), nil},
+	{DecisionsStand, "discarded event came back", all(staleA, order(Discard)), discardedA},
+	{DecisionsStand, "stale event not applied on order", all(staleA, order(Apply)), applies("b", "a")},
+	{DecisionsStand, "event went on after it was given up", order(GiveUp), deadA},
+	{DecisionsStand, "event went on after it was given up", order(GiveUp), order(Redrive)},
 	{DecisionsStand, "erased content is stored", all(discardedA, order(Erase), func(h *History) { h.record("a", Noted).Content = true }), discardedA},
 }
 

@@ -20,6 +20,7 @@ type History struct {
 	Writes       []Write
 	Sends        []Send
 	Calls        []Call
+	Tries        []Try
 	Orders       []Order
 	Disturbances []Disturbance
 	Shutdowns    []Shutdown
@@ -27,7 +28,10 @@ type History struct {
 	Errors []string
 	// Slack is how long a shutdown may last while no handler runs.
 	Slack time.Duration
-	End   State
+	// Virtual is true if time passes only while all goroutines wait. Rules that a slow machine could
+	// break apply only then.
+	Virtual bool
+	End     State
 }
 
 // Group has the settings of a group. Each group handles all topics.
@@ -41,11 +45,17 @@ type Group struct {
 	DurableAttempts bool
 	// Concurrency limits the calls of single handlers for each process and topic. Zero means no limit.
 	Concurrency int
+	// OutageWait is how long an outage costs no attempts. If it is zero, only Unavailable is free.
+	OutageWait time.Duration
+	// Rate limits the calls of all processes in a second. Zero means no limit.
+	Rate float64
+	// DropsStale is true if stale events are not kept.
+	DropsStale bool
 	// From is set for a group that was added later. It may miss events that were written before.
 	From Time
-	// These are the retentions of handled ids, of dead letters and of discarded letters. Zero means
-	// longer than the history. Other retentions must have been carried out at the end.
-	KeepsIDs, KeepsDead, KeepsDiscarded time.Duration
+	// These are the retentions of handled ids, dead letters, discarded letters and stale events. Zero
+	// means longer than the history. Other retentions must have been carried out at the end.
+	KeepsIDs, KeepsDead, KeepsDiscarded, KeepsStale time.Duration
 }
 
 // Event is an event as its producer wrote it.
@@ -88,6 +98,8 @@ const (
 	Permanent   Result = "permanent"
 	Unreadable  Result = "unreadable" // decoding or validation fails each time, so no handler is called
 	Interrupted Result = "interrupted"
+	Down        Result = "down"        // a called system is down, and the handler returns an ordinary error
+	Unavailable Result = "unavailable" // the handler says that the event is not the cause
 )
 
 // Call is a call of a handler with an event. A batch has one Call for each event.
@@ -98,9 +110,19 @@ type Call struct {
 	// Attempt is the number that the handler was told, or zero.
 	Attempt int
 	Result  Result
+	// Delay is the time after which the handler has asked for the next attempt.
+	Delay time.Duration
 }
 
-// Action is a decision about a dead letter.
+// Try is the result of a whole attempt, as a middleware sees it: after the commit, and after all
+// calls into which a batch was divided. It is Fine, Down, Unavailable, or else Failed.
+type Try struct {
+	At                        Time
+	Group, Process, Topic, ID string
+	Result                    Result
+}
+
+// Action is a decision about a dead letter, a stale event or a waiting event.
 type Action string
 
 // Erase includes Discard.
@@ -109,6 +131,9 @@ const (
 	RedriveOutOfOrder Action = "redrive out of order"
 	Discard           Action = "discard"
 	Erase             Action = "erase"
+	Apply             Action = "apply"
+	TryNow            Action = "try now"
+	GiveUp            Action = "give up"
 )
 
 // Order is an operator's decision that was reported as done.
@@ -116,6 +141,8 @@ type Order struct {
 	Begin, End Time
 	Group, ID  string
 	Action     Action
+	// Of is what the event was: Dead, Stale or Waiting. Empty means Dead.
+	Of Status
 	// Applied has ids of the key whose effects the operator saw before Begin.
 	Applied []string
 }
@@ -162,13 +189,15 @@ type Status string
 
 // An event may have several records, for example Dropped and Discarded.
 const (
-	Handled   Status = "handled"
-	Dropped   Status = "dropped" // its id is remembered, but the handler has not applied it
-	Dead      Status = "dead"
-	Waiting   Status = "waiting" // behind another event, or for its next attempt
-	Discarded Status = "discarded"
-	Expired   Status = "expired" // the audit says that a retention has discarded it
-	Noted     Status = "noted"   // any other trace, such as an operator's entry in the audit
+	Handled      Status = "handled"
+	Dropped      Status = "dropped" // its id is remembered, but the handler has not applied it
+	Dead         Status = "dead"
+	Waiting      Status = "waiting" // behind another event, or for its next attempt
+	Discarded    Status = "discarded"
+	Expired      Status = "expired"           // the audit says that a retention has discarded it
+	Stale        Status = "stale"             // kept for an operator
+	StaleExpired Status = "stale and expired" // the audit says that a retention has deleted it
+	Noted        Status = "noted"             // any other trace, such as an operator's entry in the audit
 )
 
 // Record is what an operator can find out about an event.

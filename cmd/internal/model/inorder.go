@@ -21,6 +21,8 @@ func (c *checker) inOrder() {
 // overtaking returns the rule, if any, that forbids to apply o while s is not applied.
 func overtaking(s, o *story) string {
 	switch {
+	case s.ordered(Apply) > 0: // the operator knows that it is overtaken
+		return ""
 	case s.applied() && o.Due == 0 && o.outdates(s):
 		return "older version applied after a newer one"
 	case !s.before(o), s.discarded(): // promise 5 is about discarded events

@@ -1,5 +1,7 @@
 package model
 
+import "slices"
+
 // noHarm checks promise 4: the failure of one event costs no other event an attempt, and the
 // settings of a service apply to that service and to no other.
 func (c *checker) noHarm() {
@@ -9,11 +11,13 @@ func (c *checker) noHarm() {
 	for _, s := range c.stories {
 		if len(c.Calls) > 0 {
 			c.attempts(s)
+			c.delays(s)
 		}
 		c.retentions(s)
 	}
 	for i := range c.Groups {
 		c.concurrency(&c.Groups[i])
+		c.rate(&c.Groups[i])
 	}
 }
 
@@ -21,7 +25,7 @@ func (c *checker) attempts(s *story) {
 	if s.results(Unreadable) > 0 {
 		return
 	}
-	spent := s.results(Failed, Permanent)
+	spent := s.results(Failed, Permanent) + count(s.tries, func(t Try) bool { return c.mayCount(s.group, t) })
 	if s.group.DurableAttempts {
 		// Deliveries that overlap share the count. Each copy may overlap with a replay from the inbox.
 		spent += len(c.Disturbances) + s.results(Interrupted) + len(s.sent)
@@ -33,15 +37,14 @@ func (c *checker) attempts(s *story) {
 	for _, r := range s.records {
 		counted = max(counted, min(r.Attempts, s.group.Attempts))
 	}
-	givenUp := s.is(Dead, Expired) || len(s.orders) > 0
-	if givenUp && s.results(Permanent) == 0 && spent < s.group.Attempts {
+	if s.wasDead() && s.ordered(GiveUp) == 0 && s.results(Permanent) == 0 && spent < s.group.Attempts {
 		c.blame(s, NoHarm, "given up with attempts left", "own failures: ", spent)
 	} else if counted > spent {
 		c.blame(s, NoHarm, "attempt counted without a failure", counted, " counted, own failures: ", spent)
 	}
 
 	// A batch is divided after an error, so only single calls show a repetition.
-	chances := max(len(s.sent), 1) + s.ordered(Redrive, RedriveOutOfOrder) + len(c.Disturbances)
+	chances := max(len(s.sent), 1) + s.ordered(Redrive, RedriveOutOfOrder, Apply) + len(c.Disturbances)
 	if s.group.From != 0 {
 		chances++ // the backfill has a copy
 	}
@@ -50,10 +53,18 @@ func (c *checker) attempts(s *story) {
 	}
 }
 
+func (s *story) wasDead() bool {
+	return s.is(Dead, Expired) || slices.ContainsFunc(s.orders, func(o Order) bool { return o.Of == "" || o.Of == Dead })
+}
+
 func (c *checker) retentions(s *story) {
 	switch g := s.group; {
 	case g.KeepsDead == 0 && s.is(Expired):
 		c.blame(s, NoHarm, "dead letter expired without a retention")
+	case g.KeepsStale == 0 && s.is(StaleExpired):
+		c.blame(s, NoHarm, "stale event expired without a retention")
+	case g.DropsStale && s.is(Stale, StaleExpired):
+		c.blame(s, NoHarm, "stale event kept against the setting")
 	case g.KeepsIDs == 0 && s.applied() && !s.is(Handled, Dropped):
 		c.blame(s, NoHarm, "id deleted without a retention")
 	case g.KeepsDiscarded == 0 && s.discarded() && !s.is(Discarded, Dead, Waiting):

@@ -18,6 +18,9 @@ func (c *checker) oneState() {
 			if r.Status == Dead && r.Type != s.Type && s.results(Unreadable) == 0 {
 				c.blame(s, OneState, "dead letter without its type")
 			}
+			if r.Status == Stale && !r.Content {
+				c.blame(s, OneState, "stale event without its payload")
+			}
 		}
 	}
 	for _, g := range c.Groups {
@@ -32,7 +35,7 @@ func (c *checker) appliedOnce(s *story) {
 	if len(s.effects) > 1 && !s.outlived(s.group.KeepsIDs, c.End.Effects[s.effects[1]].At) {
 		c.blame(s, OneState, "applied twice")
 	}
-	if s.group.KeepsIDs == 0 && s.is(Dead, Dropped, Discarded, Expired) {
+	if s.group.KeepsIDs == 0 && s.is(Dead, Dropped, Discarded, Expired, Stale, StaleExpired) {
 		c.blame(s, OneState, "applied and also given up")
 	}
 	if c.keyHas(s, func(o *story) bool { return o.contains(s) && o.applied() && o.effects[0] < s.effects[0] }) {
@@ -41,13 +44,17 @@ func (c *checker) appliedOnce(s *story) {
 }
 
 func (c *checker) hasReason(s *story) {
-	stale := c.keyHas(s, func(o *story) bool { return o.contains(s) || o.applied() && o.outdates(s) })
+	inSnapshot := c.keyHas(s, func(o *story) bool { return o.contains(s) })
+	stale := inSnapshot || c.keyHas(s, func(o *story) bool { return o.applied() && o.outdates(s) })
 	switch {
 	case s.is(Handled):
 		c.blame(s, OneState, "recorded as handled without an effect")
 	case s.is(Dead, Waiting), s.discarded(), s.optional():
 	case stale && (s.is(Dropped) || s.group.KeepsIDs > 0):
-	case s.is(Dropped, Discarded):
+		if !inSnapshot && !s.group.DropsStale && !s.is(Stale, StaleExpired) {
+			c.blame(s, OneState, "stale event not kept")
+		}
+	case s.is(Dropped, Discarded, Stale):
 		c.blame(s, OneState, "dropped without a reason")
 	default:
 		c.blame(s, OneState, "lost")

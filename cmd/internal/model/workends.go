@@ -37,7 +37,8 @@ func (c *checker) workEnds() {
 
 func (s *story) unswept() bool {
 	g := s.group
-	return g.KeepsIDs > 0 && s.is(Handled) || g.KeepsDead > 0 && s.is(Dead) || g.KeepsDiscarded > 0 && s.is(Discarded)
+	return g.KeepsIDs > 0 && s.is(Handled) || g.KeepsDead > 0 && s.is(Dead) || g.KeepsDiscarded > 0 && s.is(Discarded) ||
+		g.KeepsStale > 0 && s.is(Stale)
 }
 
 // shutdowns checks that a shutdown waits only for running handlers. Handlers of other processes

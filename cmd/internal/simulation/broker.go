@@ -61,16 +61,36 @@ func (b *broker) messages() []*message.Message {
 	return slices.Clone(b.sent)
 }
 
-// lateCopy sends a message again. OfLetter chooses among the events that fail.
+// lateCopy sends a message again. OfLetter chooses among the events that fail, and those
+// about which an operator has decided.
 type lateCopy struct {
 	Message  int
 	OfLetter bool
 }
 
 func (s lateCopy) run(w *world) {
-	msgs := slices.DeleteFunc(w.broker.messages(), func(m *message.Message) bool { return s.OfLetter && bodyOf(m.Payload).Script.Failure == "" })
+	orders := w.facts().Orders
+	msgs := slices.DeleteFunc(w.broker.messages(), func(m *message.Message) bool {
+		b := bodyOf(m.Payload)
+		return s.OfLetter && b.Script.Failure == "" && !slices.ContainsFunc(orders, func(o model.Order) bool { return o.ID == b.ID })
+	})
 	if len(msgs) > 0 {
 		w.ok("copy", w.broker.send(msgs[s.Message%len(msgs)]))
+	}
+}
+
+// copyDecided sends each event again about which an operator has decided. Random copies seldom follow
+// a decision.
+func (w *world) copyDecided() {
+	decided := map[string]bool{}
+	for _, o := range w.facts().Orders {
+		decided[o.ID] = true
+	}
+	for _, msg := range w.broker.messages() {
+		if id := bodyOf(msg.Payload).ID; decided[id] {
+			delete(decided, id)
+			w.ok("copy", w.broker.send(msg))
+		}
 	}
 }
 

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/cmd/internal/model"
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/middleware"
@@ -21,6 +23,16 @@ const (
 	decoderError  = "decoder-error"
 	decoderPanic  = "decoder-panic"
 )
+
+// These failures move their event into the inbox. After the second one, only an operator continues it.
+const (
+	retryInInbox = "retry-in-inbox"
+	retryOnOrder = "retry-on-order"
+)
+
+// needs has the features without which a failure is not possible. If an event cannot be parked, it waits
+// on the broker, so the broker's delays must be limited.
+var needs = map[string]string{decoderError: "decoders", decoderPanic: "decoders", retryOnOrder: "long-delays"}
 
 // failure is a way in which an event fails. percent is the share of plans that have it.
 type failure struct {
@@ -35,6 +47,10 @@ var failures = []failure{
 	{"permanent", 70, model.Permanent, func(context.Context) error { return bus.Permanent(errScripted) }},
 	{"retry-soon", 30, model.Failed, func(context.Context) error { return bus.RetryAfter(errScripted, longestDelay/4) }},
 	{"retry-later", 40, model.Failed, func(context.Context) error { return bus.RetryAfter(errScripted, 2*longestDelay) }},
+	{retryInInbox, 35, model.Failed, func(context.Context) error { return bus.RetryAfter(errScripted, 3*time.Second) }},
+	{retryOnOrder, 40, model.Failed, func(context.Context) error { return bus.RetryAfter(errScripted, never) }},
+	{"unavailable", 25, model.Unavailable, func(context.Context) error { return errUnavailable }},
+	{"unavailable-for", 25, model.Unavailable, func(context.Context) error { return errUnavailableFor }},
 	{"panic", 30, model.Failed, func(context.Context) error { panic(errScripted) }},
 	{"timeout", 20, model.Failed, hang},
 	{invalid, 20, model.Unreadable, nil},
@@ -54,10 +70,13 @@ func hang(ctx context.Context) error {
 func drawScript(d dice) script {
 	s := script{Work: d.milliseconds(0, 0, 2, 20)}
 	possible := slices.DeleteFunc(slices.Clone(failures), func(f failure) bool {
-		return !d.plan.has(f.name) || !d.plan.has("decoders") && (f.name == decoderError || f.name == decoderPanic)
+		return !d.plan.has(f.name) || needs[f.name] != "" && !d.plan.has(needs[f.name])
 	})
 	if d.chance(d.plan.failing) && len(possible) > 0 {
 		s.Failure, s.Times = oneOf(d, possible...).name, oneOf(d, 1, 2, 4, 999)
+	}
+	if s.failure().result == model.Unavailable {
+		s.Times = min(s.Times, 7) // it costs no attempt, so it must end by itself
 	}
 	return s
 }
@@ -120,24 +139,31 @@ func handler[E scripted](p *process, s style) bus.SubscribeOption {
 }
 
 // handle writes the effect before it fails, so that a missing rollback shows.
-func (p *process) handle(ctx context.Context, b body, s style) error {
+func (p *process) handle(ctx context.Context, b body, s style) (err error) {
 	w := p.world
 	call := model.Call{Begin: w.now(), Group: p.service.Name, Process: p.name, Topic: b.Topic, ID: b.ID, Batch: s != single, Result: model.Fine}
 	if s == single || s == each {
 		call.Attempt = middleware.Attempt(ctx)
 	}
 	defer func() {
-		if call.End = w.now(); call.Result == model.Fine && ctx.Err() != nil {
+		if call.End = w.now(); call.Result != model.Failed && call.Result != model.Permanent && ctx.Err() != nil {
 			call.Result = model.Interrupted
 		}
 		if call.Result == model.Permanent && ctx.Err() != nil { // on a slow machine leases also expire by themselves
 			w.disturbf("%s is interrupted while it gives up %s", p.name, b.ID)
+		}
+		if ctx.Err() == nil {
+			call.Delay, _ = event.Delay(err)
 		}
 		w.note(func(h *model.History) { h.Calls = append(h.Calls, call) })
 	}()
 	await.Work(b.Script.Work)
 	if err := w.apply(ctx, call.Group, b); err != nil {
 		call.Result = model.Interrupted
+		return err
+	}
+	if err := w.callSystem(); err != nil {
+		call.Result = resultOf(err)
 		return err
 	}
 	if f := b.Script.failure(); f.fail != nil && w.failed(call.Group, b.ID) < b.Script.Times {

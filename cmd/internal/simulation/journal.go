@@ -55,7 +55,7 @@ func (j *journal) ok(what string, err error) bool {
 // failed returns how often an event has failed in a group.
 func (j *journal) failed(group, id string) (n int) {
 	for _, c := range j.facts().Calls {
-		if c.ID == id && c.Group == group && c.Result != model.Fine && c.Result != model.Interrupted {
+		if c.ID == id && c.Group == group && c.Result != model.Fine && c.Result != model.Down && c.Result != model.Interrupted {
 			n++
 		}
 	}

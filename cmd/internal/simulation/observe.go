@@ -71,10 +71,13 @@ func (w *world) observeGroups(s *model.State) error {
 
 var statusOf = map[string]model.Status{
 	inbox.StateDead: model.Dead, inbox.StateDiscarded: model.Discarded, inbox.StateHeld: model.Waiting, inbox.StateReady: model.Waiting,
+	inbox.StateStale: model.Stale, inbox.StateApplying: model.Waiting,
 }
 
 func (w *world) observeInbox(s *model.State) error {
 	parked, parkedErr := w.inbox.Parked(w.quiet, inbox.Filter{Limit: all})
+	stale, staleErr := w.inbox.Parked(w.quiet, inbox.Filter{State: inbox.StateStale, Limit: all})
+	parked = append(parked, stale...)
 	for i := range parked {
 		p := &parked[i]
 		s.Records = append(s.Records, model.Record{
@@ -96,10 +99,12 @@ func (w *world) observeInbox(s *model.State) error {
 		r := model.Record{Group: a.Group, ID: a.ID, Status: model.Noted, Content: a.Detail != ""}
 		if a.By != operatorName && a.Action == "discard" {
 			r.Status = model.Expired
+		} else if a.Action == "expire" {
+			r.Status = model.StaleExpired
 		}
 		s.Records = append(s.Records, r)
 	}
-	return errors.Join(parkedErr, handledErr, err)
+	return errors.Join(parkedErr, staleErr, handledErr, err)
 }
 
 func (w *world) effects() (effects []model.Effect, err error) {

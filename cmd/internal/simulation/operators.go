@@ -16,44 +16,91 @@ import (
 
 const operatorName = "operator"
 
-// decision redrives, discards or erases one dead letter of a member's group.
+// decision is an order about one dead letter, stale event or waiting event of a member's group.
 type decision struct {
-	Action         model.Action
-	Member, Letter int
+	Action        model.Action
+	Of            model.Status
+	Member, Event int
 }
 
-func drawDecision(d dice, of ...model.Action) step {
-	return decision{oneOf(d, of...), d.below(60), d.below(60)}
+func drawDecision(d dice, of model.Status, actions ...model.Action) step {
+	return decision{oneOf(d, actions...), of, d.below(60), d.below(60)}
 }
 
 func (s decision) run(w *world) { s.carryOut(w) }
 
 func (s decision) carryOut(w *world) (done bool) {
 	p := w.process(s.Member)
-	letters, err := w.inbox.Parked(w.quiet, inbox.Filter{Group: p.service.Name, State: inbox.StateDead})
-	if w.conflict(err) || !w.ok("list letters", err) || len(letters) == 0 {
-		return false
-	}
-	fact := model.Order{Group: p.service.Name, ID: letters[s.Letter%len(letters)].ID, Action: s.Action}
-	effects, _ := w.effects() // if the operator sees fewer effects, the model allows more
-	for _, e := range effects {
-		if e.Group == fact.Group {
-			fact.Applied = append(fact.Applied, e.ID)
+	events := w.list(p.service.Name, s.Of)
+	return len(events) > 0 && p.order(s.Action, s.Of, events[s.Event%len(events)].ID)
+}
+
+var statesOf = map[model.Status][]string{
+	model.Dead: {inbox.StateDead}, model.Stale: {inbox.StateStale}, model.Waiting: {inbox.StateReady, inbox.StateApplying},
+}
+
+// list returns the events that an order can select. An empty group means all groups.
+func (w *world) list(group string, of model.Status) (events []inbox.Parked) {
+	for _, state := range statesOf[of] {
+		some, err := w.inbox.Parked(w.quiet, inbox.Filter{Group: group, State: state, NoPayload: true, Limit: all})
+		if !w.conflict(err) && w.ok("list events", err) {
+			events = append(events, some...)
 		}
 	}
-	decide := p.inbox.Redrive
-	if s.Action == model.Discard || s.Action == model.Erase {
-		decide = p.inbox.Discard
+	return slices.DeleteFunc(events, func(e inbox.Parked) bool { return of == model.Waiting && e.Due.IsZero() })
+}
+
+func (p *process) order(action model.Action, of model.Status, id string) (found bool) {
+	w := p.world
+	fact := model.Order{Group: p.service.Name, ID: id, Action: action, Of: of}
+	if action == model.Redrive {
+		effects, _ := w.effects() // if the operator sees fewer effects, the model allows more
+		for _, e := range effects {
+			if e.Group == fact.Group {
+				fact.Applied = append(fact.Applied, e.ID)
+			}
+		}
 	}
+	decide := map[model.Action]func(context.Context, inbox.Order) (inbox.Outcome, error){
+		model.Redrive: p.inbox.Redrive, model.RedriveOutOfOrder: p.inbox.Redrive, model.Apply: p.inbox.Redrive,
+		model.Discard: p.inbox.Discard, model.Erase: p.inbox.Discard, model.TryNow: p.inbox.TryNow, model.GiveUp: p.inbox.GiveUp,
+	}[action]
 	fact.Begin = w.now()
 	out, err := decide(w.ctx, inbox.Order{
-		Filter: inbox.Filter{Group: fact.Group, ID: fact.ID}, By: operatorName, Why: "simulation",
-		OutOfOrder: s.Action == model.RedriveOutOfOrder, Erase: s.Action == model.Erase,
+		Filter: inbox.Filter{Group: fact.Group, ID: id}, By: operatorName, Why: "simulation",
+		OutOfOrder: action == model.RedriveOutOfOrder, Erase: action == model.Erase, Stale: of == model.Stale,
 	})
 	if fact.End = w.now(); out.Done > 0 {
 		w.note(func(h *model.History) { h.Orders = append(h.Orders, fact) })
 	}
-	return !errors.Is(err, inbox.ErrNotParked) && w.ok(string(s.Action), err)
+	return !errors.Is(err, inbox.ErrNotParked) && !errors.Is(err, inbox.ErrNotWaiting) && w.ok(string(action), err)
+}
+
+// endLongDelays orders "try now" for each event that would wait too long, until stop is called. Shorter
+// delays must end by themselves.
+func (w *world) endLongDelays() (stop func()) {
+	interval, long := 100*time.Millisecond, time.Second
+	if w.virtual {
+		interval, long = time.Second, time.Hour
+	}
+	done := make(chan struct{})
+	w.operators.Go(func() {
+		for w.plan.has(retryInInbox) || w.plan.has(retryOnOrder) {
+			events, members := w.list("", model.Waiting), *w.members.Load()
+			for i := range events {
+				if e := &events[i]; time.Until(e.Due) > long {
+					member := slices.IndexFunc(members, func(p *process) bool { return p.service.Name == e.Group })
+					members[member].order(model.TryNow, model.Waiting, e.ID)
+				}
+			}
+			select {
+			case <-done:
+				return
+			case <-time.After(interval):
+			}
+		}
+	})
+	return func() { close(done); w.operators.Wait() }
 }
 
 // decideEagerly repeats the plan's decisions as soon as there are letters, like a script of an

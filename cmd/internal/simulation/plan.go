@@ -44,6 +44,9 @@ var features = []struct {
 	{"reused-ids", 50},
 	{"eager-operator", 50},
 	{"serializable", 15},
+	{"outage-wait", 20},
+	{"rate-limit", 25},
+	{"drop-stale", 25},
 }
 
 // retention is the shortest retention that the inbox accepts.
@@ -119,7 +122,14 @@ func drawService(d dice, name string) service {
 	if d.with("concurrency", 80) {
 		s.Concurrency = oneOf(d, 1, 2)
 	}
-	for _, keeps := range []*time.Duration{&s.KeepsIDs, &s.KeepsDead, &s.KeepsDiscarded} {
+	if d.with("outage-wait", 80) || d.with("outages", 75) {
+		s.OutageWait = oneOf(d, 5*time.Second, time.Minute, time.Minute)
+	}
+	if d.with("rate-limit", 80) {
+		s.Rate = oneOf(d, 4.0, 4, 20)
+	}
+	s.DropsStale = d.with("drop-stale", 60)
+	for _, keeps := range []*time.Duration{&s.KeepsIDs, &s.KeepsDead, &s.KeepsDiscarded, &s.KeepsStale} {
 		if d.with("inbox-retention", 40) {
 			*keeps = retention
 		}

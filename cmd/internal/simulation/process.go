@@ -67,11 +67,11 @@ func (w *world) startProcess(s service) *process {
 }
 
 func (s *service) inboxOptions() []inbox.Option {
-	opts := []inbox.Option{inbox.WithDeadLetterRetention(s.KeepsDead), inbox.WithDiscardedRetention(s.KeepsDiscarded)}
+	opts := []inbox.Option{inbox.WithDeadLetterRetention(s.KeepsDead), inbox.WithDiscardedRetention(s.KeepsDiscarded), inbox.WithStaleRetention(s.KeepsStale)}
 	if s.KeepsIDs > 0 {
 		opts = append(opts, inbox.WithRetention(s.KeepsIDs))
 	}
-	if s.KeepsIDs+s.KeepsDead+s.KeepsDiscarded > 0 {
+	if s.KeepsIDs+s.KeepsDead+s.KeepsDiscarded+s.KeepsStale > 0 {
 		opts = append(opts, inbox.WithSweepInterval(retention))
 	}
 	return opts
@@ -87,12 +87,9 @@ func (w *world) outboxOptions() []outbox.Option {
 
 func (p *process) subscription() []bus.SubscribeOption {
 	s, plan := p.service, p.world.plan
-	if !p.world.virtual {
-		s.BatchWait = min(s.BatchWait, 50*time.Millisecond) // each event of a key waits so long
-	}
 	opts := []bus.SubscribeOption{
 		bus.WithRetry(middleware.RetryPolicy{MaxAttempts: s.Attempts, InitialDelay: longestDelay / 8, MaxDelay: longestDelay / 2, Jitter: func() float64 { return 0.9 }}),
-		bus.WithBatchSize(s.BatchSize), bus.WithBatchWait(s.BatchWait),
+		bus.WithBatchSize(s.BatchSize), bus.WithBatchWait(s.BatchWait), bus.WithMiddleware(p.noteTries),
 	}
 	add := func(applies bool, more ...bus.SubscribeOption) {
 		if applies {
@@ -102,6 +99,9 @@ func (p *process) subscription() []bus.SubscribeOption {
 	add(plan.has("versions"), handler[versionedPlaced](p, s.Handlers[0]), handler[versionedPaid](p, s.Handlers[1]))
 	add(!plan.has("versions"), handler[placed](p, s.Handlers[0]), handler[paid](p, s.Handlers[1]))
 	add(plan.has("decoders"), bus.WithDecoder(decode))
+	add(s.OutageWait > 0, bus.WithOutageWait(s.OutageWait))
+	add(s.Rate > 0, bus.WithRateLimit(s.Rate))
+	add(s.DropsStale, bus.WithKeepStale(false))
 	add(s.Holds, bus.WithOnDead(bus.HoldKey))
 	add(s.DurableAttempts, bus.WithDurableAttempts())
 	add(s.Concurrency > 0, bus.WithConcurrency(s.Concurrency))

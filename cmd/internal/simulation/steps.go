@@ -24,8 +24,15 @@ var stepKinds = []struct {
 	{"cancel", 40, 1, func(d dice) step { return drawWrites(d, drawCancel) }},
 	{"postpone", 40, 2, func(d dice) step { return drawWrites(d, drawPostpone) }},
 	{"postpone-at-once", 20, 1, drawRivals},
-	{"redrive", 70, 3, func(d dice) step { return drawDecision(d, model.Redrive, model.Redrive, model.RedriveOutOfOrder) }},
-	{"discard", 50, 2, func(d dice) step { return drawDecision(d, model.Discard, model.Erase) }},
+	{"redrive", 70, 3, func(d dice) step {
+		return drawDecision(d, model.Dead, model.Redrive, model.Redrive, model.RedriveOutOfOrder)
+	}},
+	{"discard", 50, 2, func(d dice) step { return drawDecision(d, model.Dead, model.Discard, model.Erase) }},
+	{"stale-orders", 60, 2, func(d dice) step {
+		return drawDecision(d, model.Stale, model.Apply, model.Apply, model.Discard, model.Erase)
+	}},
+	{"waiting-orders", 50, 2, func(d dice) step { return drawDecision(d, model.Waiting, model.TryNow, model.GiveUp) }},
+	{"outages", 35, 1, drawOutage},
 	{"pause", 25, 1, func(d dice) step { return pause{Member: d.below(60), Everywhere: d.chance(50), Resume: d.chance(40)} }},
 	{"backfill", 35, 1, drawBackfill},
 	{"late-copies", 50, 3, func(d dice) step { return lateCopy{Message: d.below(60), OfLetter: d.chance(60)} }},

@@ -55,6 +55,7 @@ type world struct {
 	operator              *outbox.Operator
 
 	members            atomic.Pointer[[]*process]
+	down               atomic.Pointer[downtime]
 	calm               atomic.Bool // statements have no pauses
 	running, operators sync.WaitGroup
 
@@ -72,7 +73,7 @@ func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 	w.openDatabase(d)
 	w.start, w.broker = time.Now(), newBroker(w)
 	if w.history.Slack = 2 * time.Minute; w.virtual {
-		w.history.Slack = 200 * time.Millisecond
+		w.history.Slack, w.history.Virtual = 200*time.Millisecond, true
 	}
 	var err error
 	w.inbox, err = inbox.New(w.db)
@@ -102,6 +103,9 @@ func (w *world) run(patience time.Duration) *model.History {
 		w.restart()
 	}
 	await.Work(time.Second) // the last events meet faults too
+	if w.plan.has("late-copies") {
+		w.copyDecided()
+	}
 	close(last)
 	w.stopFaults()
 	end := w.settle(patience)
@@ -119,6 +123,13 @@ func (w *world) run(patience time.Duration) *model.History {
 }
 
 func (w *world) startService(s service) {
+	if !w.virtual { // a history must end within seconds
+		s.BatchWait = min(s.BatchWait, 50*time.Millisecond)
+		s.Rate *= 25
+		if s.OutageWait > 0 || w.plan.has("outages") {
+			s.OutageWait = 2 * time.Second
+		}
+	}
 	w.note(func(h *model.History) { h.Groups = append(h.Groups, s.Group) })
 	for _, topic := range w.plan.topics() {
 		w.must(w.broker.addGroup(w.ctx, topic, s.Name))
@@ -162,19 +173,21 @@ func (w *world) stopFaults() {
 // counts only if the next reading is the same. Only the pauses between readings use up patience, so
 // a slow machine gets more time.
 func (w *world) settle(patience time.Duration) (state model.State) {
+	defer w.endLongDelays()()
 	var err error
+	calls := 0 // during an outage only the calls change
 	for unchanged, total := time.Duration(0), time.Duration(0); unchanged < patience && total < 10*patience; {
 		w.restart() // a process may have passed its crash point just before the faults stopped
 		h := w.facts()
 		h.End, err = w.observe()
 		switch {
 		case err != nil:
-		case !reflect.DeepEqual(h.End, state):
-			state, unchanged = h.End, 0
+		case !reflect.DeepEqual(h.End, state) || len(h.Calls) != calls:
+			state, calls, unchanged = h.End, len(h.Calls), 0
 		case model.Finished(h):
 			return state
 		}
-		interval := 300*time.Millisecond + total/8
+		interval := 300*time.Millisecond + min(total/8, 10*time.Second)
 		await.Work(interval)
 		unchanged, total = unchanged+interval, total+interval
 	}

@@ -1,0 +1,89 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/cmd/internal/model"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
+)
+
+// A handler reports an outage with one of these errors.
+var (
+	errDown           = fmt.Errorf("%w: down", errScripted)
+	errUnavailable    = bus.Unavailable(errScripted)
+	errUnavailableFor = bus.RetryAfter(errUnavailable, 2*longestDelay)
+)
+
+// outage makes the system fail that all handlers call, and records healthy events of many keys. The
+// next steps run while it lasts.
+type outage struct {
+	For    time.Duration
+	Err    error
+	Writes writes
+}
+
+func drawOutage(d dice) step {
+	s := outage{For: d.milliseconds(300, 2000, 8000, 30_000), Err: oneOf(d, errDown, errDown, errUnavailable, errUnavailableFor)}
+	topic := oneOf(d, d.plan.topics()...)
+	for i := range oneOf(d, 6, 9, 14) {
+		s.Writes.List = append(s.Writes.List, write{topic: topic, key: fmt.Sprint("k", i), records: true, kind: d.below(2), advance: 1})
+	}
+	return s
+}
+
+// downtime is the latest outage.
+type downtime struct {
+	until model.Time
+	err   error
+}
+
+func (s outage) run(w *world) {
+	if !w.virtual {
+		s.For = min(s.For, time.Second)
+	}
+	w.down.Store(&downtime{w.now() + s.For, s.Err})
+	await.Work(time.Millisecond) // the events are newer than the last success
+	s.Writes.run(w)
+}
+
+func (w *world) callSystem() error {
+	if d := w.down.Load(); d != nil && w.now() < d.until {
+		return d.err
+	}
+	return nil
+}
+
+// noteTries is a middleware that notes the result of each attempt.
+func (p *process) noteTries(next message.HandlerFunc) message.HandlerFunc {
+	return func(msg *message.Message) ([]*message.Message, error) {
+		ctx, b := msg.Context(), bodyOf(msg.Payload)
+		try := model.Try{Group: p.service.Name, Process: p.name, Topic: b.Topic, ID: b.ID, Result: model.Failed}
+		defer func() {
+			try.At = p.world.now()
+			p.world.note(func(h *model.History) { h.Tries = append(h.Tries, try) })
+		}()
+		out, err := next(msg)
+		if err == nil || ctx.Err() == nil { // an interrupted attempt says nothing about an outage
+			try.Result = resultOf(err)
+		}
+		return out, err
+	}
+}
+
+func resultOf(err error) model.Result {
+	switch {
+	case err == nil:
+		return model.Fine
+	case errors.Is(err, event.ErrUnavailable):
+		return model.Unavailable
+	case errors.Is(err, errDown):
+		return model.Down
+	}
+	return model.Failed
+}
