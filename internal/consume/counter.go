@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -19,7 +20,7 @@ type Attempt struct {
 	Key Key
 	// Number counts from 1.
 	Number int
-	// Past has the earlier failures, oldest first.
+	// Past has the earlier failures, oldest first. [Attempt.End] adds that of this attempt.
 	Past []event.Failure
 	// Crashes is how many of the latest attempts have no result. [Counter.Peek] sets it.
 	Crashes int
@@ -78,15 +79,17 @@ func (c *Counter) begin(ctx context.Context, p *Policy, a *Attempt) error {
 	}
 	a.Number, a.counter = n, c
 	c.readPast(ctx, a)
-	if a.begun = p.allows(n); a.begun {
-		if c.store.inMemory && len(a.Past) < event.MaxHistory {
-			a.Number = min(n, len(a.Past)+1) // n also counts other deliveries of the event that are still open
-		}
+	if c.store.inMemory && len(a.Past) < event.MaxHistory {
+		a.Number = min(n, max(len(a.Past), parkedAttempts(ctx))+1) // n also counts other deliveries of the event that are still open
+	}
+	// If no other attempt is open, waiting would never lower n.
+	left := p.allows(a.Number)
+	if a.begun = p.allows(n) || left && a.open; a.begun {
 		return nil
 	}
-	a.Number--
+	a.Number = n - 1
 	c.giveBack(ctx, a.Key)
-	if c.store.inMemory && len(a.Past) < min(p.MaxAttempts, event.MaxHistory) {
+	if left {
 		return Uncounted(errStillRuns)
 	}
 	return &ExhaustedError{Attempts: a.Number, Err: lastFailure(a.Past, p.MaxAttempts)}
@@ -150,7 +153,9 @@ func (a *Attempt) End(ctx context.Context, v Verdict) {
 	case !v.Counts:
 		c.giveBack(ctx, a.Key)
 	case c.store.failed != nil:
-		_ = c.store.failed(context.WithoutCancel(ctx), a.Key, failure(ctx, a.Number, v.Cause)) // only the dead letter needs it
+		f := failure(ctx, a.Number, v.Cause)
+		a.Past = AppendFailure(slices.Clone(a.Past), f)
+		_ = c.store.failed(context.WithoutCancel(ctx), a.Key, f) // only the dead letter needs it
 	}
 }
 
@@ -184,8 +189,9 @@ func (a *Attempt) history(ctx context.Context) (began time.Time, all []event.Fai
 	if s := From(ctx); s != nil && s.Parked.Waiting != nil && !s.Parked.Waiting.Began.IsZero() {
 		began = s.Parked.Waiting.Began
 	}
+	all = a.Past // a copy of the event may have deleted the stored failures meanwhile
 	if store.failures != nil {
-		if found, err := store.failures(ctx, a.Key); err == nil {
+		if found, err := store.failures(ctx, a.Key); err == nil && len(found) >= len(all) {
 			all = found
 		}
 	}

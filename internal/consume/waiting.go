@@ -46,6 +46,14 @@ func (a *Attempt) Waiting(ctx context.Context, v Verdict) *Waiting {
 	return w
 }
 
+// parkedAttempts returns the attempts that the inbox has stored with the event of a replay.
+func parkedAttempts(ctx context.Context) int {
+	if s := From(ctx); s != nil && s.Parked.Waiting != nil {
+		return s.Parked.Waiting.Attempts
+	}
+	return 0
+}
+
 // forgetBeforeRedrive deletes a count in memory that is older than the event's latest redrive. It is
 // left if another process or an operator has written the dead letter.
 func (c *Counter) forgetBeforeRedrive(ctx context.Context, k Key, p *Parked) {

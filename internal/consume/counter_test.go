@@ -1,0 +1,55 @@
+package consume_test
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/middleware"
+)
+
+var (
+	fourAttempts = &consume.Policy{Backoff: consume.Backoff{MaxAttempts: 4}.Complete()}
+	countedEvent = consume.Key{Group: "billing", ID: "41"}
+	failedOnce   = consume.Verdict{Action: consume.Retry, Counts: true, Cause: errors.New("no stock")}
+)
+
+// begin begins an attempt. stored is what the inbox has stored with the event, or nil.
+func begin(t *testing.T, c *consume.Counter, stored *consume.Waiting) *consume.Attempt {
+	t.Helper()
+	msg, a := message.NewMessage("41", nil), &consume.Attempt{Key: countedEvent}
+	consume.Of(msg).Parked.Waiting = stored
+	if err := c.Begin(msg.Context(), fourAttempts, a); err != nil {
+		t.Fatal(err)
+	}
+	return a
+}
+
+func TestACopyDoesNotChangeTheAttemptsOfAParkedEvent(t *testing.T) {
+	t.Parallel()
+	c := consume.NewCounter[middleware.Key](middleware.NewMemoryAttempts())
+	var stored *consume.Waiting
+	for n := 1; n <= 4; n++ {
+		a := begin(t, c, stored)
+		if n == 3 { // the copy is a duplicate, and its end deletes the count
+			begin(t, c, nil).End(t.Context(), consume.Verdict{Action: consume.Ack})
+		}
+		a.End(t.Context(), failedOnce)
+		if stored = a.Waiting(t.Context(), failedOnce); stored.Attempts != n || len(stored.Failures) != n {
+			t.Errorf("after attempt %d: %d attempts and %d failures are stored", n, stored.Attempts, len(stored.Failures))
+		}
+	}
+}
+
+func TestACountWithoutItsFailuresDoesNotStopAnEvent(t *testing.T) {
+	t.Parallel()
+	c := consume.NewCounter[middleware.Key](middleware.NewMemoryAttempts())
+	a := begin(t, c, &consume.Waiting{Attempts: 3})
+	if a.Number != 4 {
+		t.Errorf("the attempt after the third has the number %d", a.Number)
+	}
+	a.End(t.Context(), failedOnce)
+	begin(t, c, nil) // no other attempt is open, so there is nothing to wait for
+}
