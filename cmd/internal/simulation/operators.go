@@ -84,11 +84,13 @@ func (w *world) endLongDelays() (stop func()) {
 		interval, long = time.Second, time.Hour
 	}
 	done := make(chan struct{})
+	hurried := map[[2]string]int{} // orders count as progress, so endless ones would hide a stuck event
 	w.operators.Go(func() {
 		for w.plan.has(retryInInbox) || w.plan.has(retryOnOrder) {
 			events, members := w.list("", model.Waiting), *w.members.Load()
 			for i := range events {
-				if e := &events[i]; time.Until(e.Due) > long {
+				if e := &events[i]; time.Until(e.Due) > long && hurried[[2]string{e.Group, e.ID}] < 100 {
+					hurried[[2]string{e.Group, e.ID}]++
 					member := slices.IndexFunc(members, func(p *process) bool { return p.service.Name == e.Group })
 					members[member].order(model.TryNow, model.Waiting, e.ID)
 				}
