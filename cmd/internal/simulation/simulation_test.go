@@ -25,21 +25,25 @@ var (
 	patience = flag.Duration("patience", 2*time.Minute, "how long unfinished work may stand still")
 )
 
-// database says how many fixed seeds run on a database, and how many at once. Histories on servers
+// database says which fixed seeds run on a database, and how many at once. Histories on servers
 // wait most of the time.
 type database struct {
-	name                  string
-	open                  func(testing.TB) dialecttest.Database
-	first, seeds, workers int
+	name    string
+	open    func(testing.TB) dialecttest.Database
+	seeds   []int
+	workers int
 }
 
 func TestRandomHistoriesKeepThePromises(t *testing.T) {
 	t.Parallel()
 	var wg sync.WaitGroup
 	for _, d := range []database{
-		{"sqlite", dialecttest.SQLite, 1, 12, 1},
-		{"postgres", dialecttest.Postgres, 1001, 9, 3},
-		{"mysql", dialecttest.MySQL, 2001, 9, 3},
+		// Each of these notices a fault that was added on purpose: in the rate limit, stale events, erase,
+		// Unavailable, attempts in the inbox, discard, give up, a shutdown during an outage, try now, and the
+		// outage wait. A change to Plans gives each seed another plan.
+		{"sqlite", dialecttest.SQLite, []int{1, 3, 4, 6, 10, 34, 48, 50, 81, 84}, 1},
+		{"postgres", dialecttest.Postgres, []int{3, 27, 34, 48, 50, 1006}, 3},
+		{"mysql", dialecttest.MySQL, []int{4, 10, 17, 24, 78, 2001}, 3},
 	} {
 		// t.Parallel would run only as many as there are processors.
 		wg.Go(func() { t.Run(d.name, d.test) })
@@ -76,10 +80,10 @@ func (d database) seed(i int, timeLeft, failed bool) (int, bool) {
 		return *seed, i == 0 || timeLeft && !failed
 	case *duration > 0:
 		return 1 + rand.IntN(1e9), timeLeft
-	case testing.Short():
-		return d.first + i, i < d.seeds/4
+	case i >= len(d.seeds), testing.Short() && i >= len(d.seeds)/3:
+		return 0, false
 	}
-	return d.first + i, i < d.seeds
+	return d.seeds[i], true
 }
 
 func (d database) try(t *testing.T, n int) {
