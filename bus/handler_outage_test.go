@@ -147,6 +147,60 @@ func TestBadEventsAmongGoodOnesAreNotAnOutage(t *testing.T) {
 	})
 }
 
+func TestSingleSuccessesDuringAnOutageCostNoEvent(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const waiting, minutes = 20, 30
+		call := downFor(minutes*time.Minute, errDown)
+		c := startCaller(t, newMemory(t), "single", func(ctx context.Context, e placed) error {
+			if e.OrderID >= waiting { // it needs no call
+				return nil
+			}
+			return call(ctx, e)
+		})
+		publishOrders(t, c.running, orders(), waiting, 1)
+		for k := range int64(minutes) {
+			await.Virtual(time.Minute)
+			must(t, c.Publish(t.Context(), orders(), placedEvent(waiting+k, 1)))
+		}
+		await.Virtual(5 * time.Minute)
+		c.want(t, waiting+minutes, 0)
+	})
+}
+
+func TestASystemThatKeepsCrashingCostsNoEvent(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var mu sync.Mutex
+		answers, back := 0, time.Now().Add(time.Minute)
+		c := startCaller(t, newMemory(t), "single", func(context.Context, placed) error {
+			mu.Lock()
+			defer mu.Unlock()
+			if time.Now().Before(back) {
+				return errDown
+			}
+			if answers++; answers%10 == 0 && answers <= 50 {
+				back = time.Now().Add(3 * time.Minute)
+			}
+			return nil
+		})
+		publishOrders(t, c.running, orders(), 80, 1)
+		await.Virtual(25 * time.Minute)
+		c.want(t, 80, 0)
+	})
+}
+
+func TestBadEventsBecomeDeadLettersAfterAnOutage(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		call, check := downFor(time.Minute, errDown), failsIf(func(order int64) bool { return order < 3 })
+		c := startCaller(t, newMemory(t), "single", func(ctx context.Context, e placed) error { return errors.Join(call(ctx, e), check(ctx, e)) })
+		publishOrders(t, c.running, orders(), 30, 1)
+		await.Virtual(15 * time.Minute)
+		c.want(t, 27, 3)
+	})
+}
+
 func TestASubscriptionFindsTheRateThatASystemAccepts(t *testing.T) {
 	t.Parallel()
 	for name, refusal := range map[string]error{"an error": errDown, "RetryAfter": bus.RetryAfter(errDown, time.Second), "Unavailable": bus.Unavailable(errDown)} {

@@ -22,6 +22,11 @@ const (
 	DefaultLimit = 4 * time.Hour
 
 	maxMarks = 100_000
+
+	// A success does not prove that an outage is over: the system may crash again, or the event may have
+	// needed no call. So after a stop of at least longStop, failures are not blamed on events for doubtFor.
+	longStop = 5 * time.Second
+	doubtFor = time.Minute
 )
 
 // Event is an event at the gate.
@@ -53,6 +58,7 @@ type Gate struct {
 	failing   map[string]bool // keys that have failed since the last success; at most Keys
 	stop      *stop           // nil unless the gate is stopped
 	pace      pace
+	doubtEnds time.Time
 }
 
 // NewGate returns an open gate. If limit is zero, only failures that are Unavailable stop it, for at most
@@ -132,7 +138,11 @@ func (g *Gate) Succeeded(now time.Time) {
 	g.successes++
 	clear(g.failing)
 	if g.stop != nil {
-		g.pace.resume(now, now.Sub(g.stop.since))
+		stopped := now.Sub(g.stop.since)
+		if stopped >= longStop && stopped < g.limit {
+			g.doubtEnds = now.Add(doubtFor)
+		}
+		g.pace.resume(now, stopped)
 		g.stop = nil
 	}
 	g.pace.faster()
@@ -159,8 +169,8 @@ func (g *Gate) Failed(now time.Time, t Ticket, e Event, f Failure) Finding {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	m := g.mark(now, e)
-	meanwhile := g.successes - m.successes
-	m.bad = m.bad || m.failed && meanwhile >= Keys
+	meanwhile, doubts := g.successes-m.successes, now.Before(g.doubtEnds)
+	m.bad = m.bad || m.failed && meanwhile >= Keys && !doubts
 	m.failed, m.successes = true, g.successes
 	waits := (g.notices || f.Unavailable) && !g.waitedOut(now, m)
 
@@ -176,7 +186,7 @@ func (g *Gate) Failed(now time.Time, t Ticket, e Event, f Failure) Finding {
 		g.stop.failed(now, t, e, f.Reason)
 	}
 	g.pace.slower(now, t.gap)
-	return Finding{Excused: waits && (g.stop != nil || f.Unavailable), Widespread: widespread}
+	return Finding{Excused: waits && (g.stop != nil || doubts || f.Unavailable), Widespread: widespread}
 }
 
 // Unused gives back the ticket of an attempt that says nothing about an outage, for example that of a
