@@ -37,6 +37,11 @@ func drawOutage(d dice) step {
 	return s
 }
 
+// mayStop reports whether enough keys may be unavailable to stop a subscription.
+func (p *Plan) mayStop() bool {
+	return p.has("outages") || (p.has("unavailable") || p.has("unavailable-for")) && (p.keys >= 5 || p.has("keyless"))
+}
+
 // downtime is the latest outage.
 type downtime struct {
 	until model.Time

@@ -126,7 +126,7 @@ func (w *world) startService(s service) {
 	if !w.virtual { // a history must end within seconds
 		s.BatchWait = min(s.BatchWait, 50*time.Millisecond)
 		s.Rate *= 25
-		if s.OutageWait > 0 || w.plan.has("outages") {
+		if s.OutageWait > 0 || w.plan.mayStop() {
 			s.OutageWait = 2 * time.Second
 		}
 	}
@@ -175,8 +175,12 @@ func (w *world) stopFaults() {
 func (w *world) settle(patience time.Duration) (state model.State) {
 	defer w.endLongDelays()()
 	var err error
+	most := 10 * patience
+	if w.virtual {
+		most *= 5 // a stopped subscription repeats only two failed events in a minute
+	}
 	calls := 0 // during an outage only the calls change
-	for unchanged, total := time.Duration(0), time.Duration(0); unchanged < patience && total < 10*patience; {
+	for unchanged, total := time.Duration(0), time.Duration(0); unchanged < patience && total < most; {
 		w.restart() // a process may have passed its crash point just before the faults stopped
 		h := w.facts()
 		h.End, err = w.observe()
