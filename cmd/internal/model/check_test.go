@@ -86,6 +86,11 @@ func realTime(h *History)   { h.Virtual = false }
 func dropsStale(h *History) { h.Groups[0].DropsStale = true }
 func keepsA(h *History)     { h.record("a", Stale).Content = true }
 
+func tryNow(h *History) {
+	order(TryNow)(h)
+	h.Orders[len(h.Orders)-1].Of = Waiting
+}
+
 func outageWait(d time.Duration) change { return func(h *History) { h.Groups[0].OutageWait = d } }
 
 func try(id string, at Time, r Result) change {
@@ -189,7 +194,11 @@ var cases = []struct {
 	{NoHarm, "given up with attempts left", outage, func(h *History) { h.Tries = h.Tries[:5] }},
 	{NoHarm, "attempts not carried over", delayed(4*time.Second, 1), delayed(4*time.Second, 2)},
 	{NoHarm, "attempts not carried over", delayed(4*time.Second, 1), fiveKeysFail},
-	{NoHarm, "tried before the end of its delay", delayed(time.Second, 2), all(order(TryNow), func(h *History) { h.Orders[0].Of = Waiting })},
+	{NoHarm, "tried before the end of its delay", delayed(time.Second, 2), tryNow},
+	{NoHarm, "tried before the end of its delay", all(delayed(time.Second, 2), tryNow, func(h *History) {
+		h.Groups[0].Attempts, h.Calls[1].Result, h.Calls[1].Delay = 3, Failed, time.Hour
+		h.Calls = append(h.Calls, Call{Begin: time.Minute, Group: "g", ID: "a", Attempt: 3, Result: Fine})
+	}), tryNow},
 	{NoHarm, "rate limit exceeded", callsEach(time.Second / 2), callsEach(time.Second)},
 	{NoHarm, "rate limit exceeded", callsEach(time.Second / 2), realTime},
 	{NoHarm, "stale event kept against the setting", all(staleA, dropsStale), droppedA},

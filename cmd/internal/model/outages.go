@@ -64,12 +64,20 @@ func (s *story) lane() string { return s.write.Topic + "/" + cmp.Or(s.write.Key,
 // delays checks that an event takes its delay and its attempts into the inbox. On the broker, another
 // process would know neither of them.
 func (c *checker) delays(s *story) {
+	// Each order to try now allows one early call. If it comes during a delivery, which may wait long
+	// for the rate limit, it applies to the next delivery.
+	unused := slices.DeleteFunc(slices.Clone(s.orders), func(o Order) bool { return o.Action != TryNow })
 	for i := 1; i < len(s.calls); i++ {
 		a, b := s.calls[i-1], s.calls[i]
+		unused = slices.DeleteFunc(unused, func(o Order) bool { return i > 1 && o.End < s.calls[i-2].End })
 		if !c.moves(s, a) || s.orderedBetween(a.Begin, b.Begin, GiveUp) {
 			continue
 		}
-		if b.Begin < a.End+a.Delay-5*time.Millisecond && !s.orderedBetween(a.Begin-time.Second, b.Begin, TryNow) { // databases round times
+		switch {
+		case b.Begin >= a.End+a.Delay-5*time.Millisecond: // databases round times
+		case len(unused) > 0 && unused[0].Begin < b.Begin:
+			unused = unused[1:]
+		default:
 			c.blame(s, NoHarm, "tried before the end of its delay", "at ", seconds(b.Begin))
 		}
 		if a.Result == Failed && b.Attempt <= a.Attempt {
