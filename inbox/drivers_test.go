@@ -4,7 +4,9 @@ import (
 	"context"
 	"database/sql"
 	"database/sql/driver"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -72,4 +74,15 @@ func handleOne(t *testing.T, in *inbox.Inbox, handle func(context.Context)) {
 	if err != nil || in.Stats().Handled != 1 {
 		t.Errorf("%v, %+v", err, in.Stats())
 	}
+}
+
+// Without interpolateParams, which is the driver's default, each statement with arguments is prepared.
+func TestEventIsDelayedWithPreparedStatementsOnMySQL(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.MySQL(t)
+	d.DSN = strings.Replace(d.DSN, "interpolateParams=true", "interpolateParams=false", 1)
+	in, err := inbox.New(d.Migrated(t, dialect.SetInbox))
+	noError(t, err)
+	_, err = in.Delay(deliver(keyed("e1", "41")), time.Hour)
+	noError(t, err)
 }

@@ -20,7 +20,7 @@ func (s *Store) Locked(ctx context.Context, tx *sql.Tx, all []Event) (bool, erro
 		bySource[e.Source], topics = append(bySource[e.Source], e.ID), append(topics, e.Topic)
 	}
 	q := new(dialect.Query)
-	q.Add(`SELECT 1 FROM seambus_inbox {index seambus_inbox_event} WHERE grp = ? AND `, all[0].Group)
+	q.Add(`SELECT count(*) FROM seambus_inbox {index seambus_inbox_event} WHERE grp = ? AND `, all[0].Group)
 	q.In(`topic`, slices.Compact(topics))
 	or := ` AND (`
 	for _, source := range slices.Sorted(maps.Keys(bySource)) { // one list for all sources would make MySQL search for each id under each source
@@ -31,7 +31,8 @@ func (s *Store) Locked(ctx context.Context, tx *sql.Tx, all []Event) (bool, erro
 	q.Add(`)`)
 	q.Add(` FOR UPDATE NOWAIT`)
 	query := s.Once(q.String())
-	_, err := tx.ExecContext(ctx, query.Text, query.Args(q.Args...)...)
+	// With MariaDB, the driver's Exec of a prepared SELECT may never return.
+	err := tx.QueryRowContext(ctx, query.Text, query.Args(q.Args...)...).Scan(new(int))
 	if dialect.TroubleOf(err) == dialect.Locked {
 		return true, nil
 	}

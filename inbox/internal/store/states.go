@@ -162,8 +162,8 @@ func (s *Store) lockID(ctx context.Context, tx *sql.Tx, e Event, to State) error
 	case s.Name() == dialect.MySQL && Replay.AllowedIn(to):
 		// It is enough to wait, because a replay follows. If the replay found a deleted id, InnoDB
 		// would also lock the ids beside it while the handler runs.
-		_, err := s.Exec(ctx, tx, `SELECT 1 FROM seambus_inbox WHERE `+isEvent+` FOR UPDATE`, e.Group, e.Source, e.ID, e.Topic)
-		return err
+		// The result must be read: with MariaDB, the driver's Exec of a prepared SELECT never returns.
+		return s.Row(ctx, tx, `SELECT count(*) FROM seambus_inbox WHERE `+isEvent+` FOR UPDATE`, e.Group, e.Source, e.ID, e.Topic).Scan(new(int))
 	}
 	if inserted, err := s.insertID(ctx, tx, e, 0); err != nil || !inserted {
 		return err
