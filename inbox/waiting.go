@@ -111,6 +111,9 @@ func (in *Inbox) move(ctx context.Context, c store.Change, action string, o *Ord
 					return errMovedOn
 				}
 				p, err := in.store.BySequence(ctx, tx, r.Sequence)
+				if errors.Is(err, sql.ErrNoRows) { // on MySQL, TryNow does not keep a replay from committing
+					return errMovedOn
+				}
 				if err != nil {
 					return err
 				}
