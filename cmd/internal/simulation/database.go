@@ -21,6 +21,9 @@ import (
 // openDatabase creates all tables, and opens the pool that the processes share.
 func (w *world) openDatabase(d dialecttest.Database) {
 	d.DSN = strings.Replace(d.DSN, "synchronous(NORMAL)", "synchronous(OFF)", 1)
+	if w.plan.pauses%2 == 1 { // MySQL's driver then prepares each statement, as it does by default
+		d.DSN = strings.Replace(d.DSN, "interpolateParams=true", "interpolateParams=false", 1)
+	}
 	plain := d.Migrated(w.tb, "outbox", "inbox")
 	serial := map[dialect.Name]string{dialect.SQLite: "integer", dialect.Postgres: "serial", dialect.MySQL: "integer AUTO_INCREMENT"}[d.Name]
 	_, err := plain.ExecContext(w.ctx, `CREATE TABLE effects (n `+serial+` PRIMARY KEY, written bigint, grp text, id text)`)
