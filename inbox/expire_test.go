@@ -19,6 +19,14 @@ func (b *bundle) again(t *testing.T, opts ...inbox.Option) *inbox.Inbox {
 	return in
 }
 
+// restarted returns the inbox of the same group with other settings.
+func (b *bundle) restarted(t *testing.T, opts ...inbox.Option) *inbox.Inbox {
+	t.Helper()
+	in := b.again(t, opts...)
+	in.Middleware(group)
+	return in
+}
+
 func sweep(t *testing.T, in *inbox.Inbox) {
 	t.Helper()
 	if _, err := in.Sweep(t.Context()); err != nil {
@@ -42,7 +50,7 @@ func TestDeadLettersExpireAfterTheirRetention(t *testing.T) {
 		if got := states(); got != "old dead new dead " {
 			t.Fatalf("by default: %s", got)
 		}
-		sweep(t, b.again(t, inbox.WithDeadLetterRetention(time.Hour)))
+		sweep(t, b.restarted(t, inbox.WithDeadLetterRetention(time.Hour)))
 		if got := states(); got != "old discarded new dead " {
 			t.Fatalf("after an hour: %s", got)
 		}
@@ -53,7 +61,7 @@ func TestDeadLettersExpireAfterTheirRetention(t *testing.T) {
 		if err := b.handle(deliver(keyed("old", "k")), b.effect(t)); err != nil || b.effects(t) != 0 {
 			t.Errorf("%d effects, %v", b.effects(t), err)
 		}
-		soon := b.again(t, inbox.WithDiscardedRetention(time.Second))
+		soon := b.restarted(t, inbox.WithDiscardedRetention(time.Second))
 		await.Success(t, "the record is deleted", func() error {
 			sweep(t, soon)
 			if got := states(); got != "new dead " {
@@ -79,7 +87,7 @@ func TestVersionsOfSilentKeysExpire(t *testing.T) {
 		if n := versions(); n != 3 {
 			t.Fatalf("by default %d versions are left, want 3", n)
 		}
-		sweep(t, b.again(t, inbox.WithVersionExpiry()))
+		sweep(t, b.restarted(t, inbox.WithVersionExpiry()))
 		if n := versions(); n != 2 || one[int](t, b.db, `SELECT count(*) FROM seambus_versions WHERE partition_key = 'silent'`) != 0 {
 			t.Errorf("%d versions are left, want those of the keys dead and live", n)
 		}

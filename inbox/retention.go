@@ -86,6 +86,9 @@ func (in *Inbox) retentions(ctx context.Context, starting bool) (*retentions, er
 	switch services := slices.Collect(maps.Values(known)); {
 	case len(groups) == 0 && !starting && !slices.Contains(services, own): // a program that only cleans up
 		r.others = own
+		if len(known) > 0 && own != defaultRetentions {
+			in.log.Get().WarnContext(ctx, "the retentions of this program do not apply to services that have stored their own: set them in those services")
+		}
 	case r.stored:
 		r.others = longest(append(services, own, defaultRetentions))
 	}
