@@ -118,7 +118,7 @@ func adopt(next message.HandlerFunc) message.HandlerFunc {
 
 // inside puts middleware around fn. The first one is the outermost.
 func inside(fn message.NoPublishHandlerFunc, around ...message.HandlerMiddleware) message.HandlerFunc {
-	h := func(msg *message.Message) ([]*message.Message, error) { return nil, fn(msg) }
+	h := func(msg *message.Message) ([]*message.Message, error) { return nil, fn(msg) } //nolint:unparam // Watermill's signature
 	for _, m := range slices.Backward(around) {
 		h = m(h)
 	}

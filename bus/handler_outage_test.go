@@ -310,3 +310,60 @@ func TestAShutdownDoesNotWaitForAnOutage(t *testing.T) {
 		}
 	})
 }
+
+func TestAFewFailingKeysDoNotHideTheOthersOfTheirPartition(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const bad, queue, good = 6, 180, 30
+		tr := newMemory(t, memory.WithStrict(memory.Kafka), memory.WithPartitions(1))
+		c := startCaller(t, tr, "single", failsIf(func(order int64) bool { return order < bad }), bus.WithInbox(newFlow(t).in))
+		for n := range uint64(queue) {
+			publishOrders(t, c.running, orders(), bad, n+1)
+		}
+		for k := range int64(good) {
+			must(t, c.Publish(t.Context(), orders(), placedEvent(bad+k, 1)))
+		}
+		await.That(t, "the other keys are handled", func() bool { return c.handled.Load() == good })
+	})
+}
+
+// The called system limits its calls, so the subscription keeps up only with whole batches.
+func TestBatchesGrowAgainAfterAnOutage(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const seconds, each = 60, 50
+		b, limit, call := newBus(t, newMemory(t)), rate.NewLimiter(10, 10), downFor(2*time.Second, errDown)
+		var handled atomic.Int64
+		bus.HandleBatch(b, orders(), "search-index", func(ctx context.Context, all []placed) error {
+			if await.Work(5 * time.Millisecond); call(ctx, all[0]) != nil || !limit.Allow() {
+				return errDown
+			}
+			handled.Add(int64(len(all)))
+			return nil
+		}, bus.Ignore[delivered]())
+		r := start(t, b)
+		for n := range uint64(seconds) {
+			publishOrders(t, r, orders(), each, n+1)
+			await.Virtual(time.Second)
+		}
+		if must(t, r.stop()); handled.Load() != seconds*each {
+			t.Errorf("%d of %d events were handled", handled.Load(), seconds*each)
+		}
+	})
+}
+
+func TestAHandlerThatPollsIsNotStoppedForLong(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var polls [300]atomic.Int32
+		c := startCaller(t, newMemory(t), "single", func(_ context.Context, e placed) error {
+			if polls[e.OrderID].Add(1) <= 3 {
+				return bus.RetryAfter(errNoStock, 10*time.Second)
+			}
+			return nil
+		})
+		publishOrders(t, c.running, orders(), len(polls), 1)
+		await.Virtual(5 * time.Minute)
+		c.want(t, int64(len(polls)), 0)
+	})
+}

@@ -120,7 +120,7 @@ var errNoInbox = errors.New("the handler uses inbox.Tx, but the bus has no inbox
 // recover must be deferred. It does what [middleware.Recover] does. Without an inbox, inbox.Tx returns
 // nil, and a statement on it panics. The error then explains this.
 func (c *consumer) recover(err *error) {
-	if v := recover(); v != nil { //nolint:revive // the callers defer this function
+	if v := recover(); v != nil {
 		p := &middleware.PanicError{Value: v, At: consume.PanickedAt(), Stack: debug.Stack()}
 		if *err = p; c.shared.inbox == nil && bytes.Contains(p.Stack, []byte("database/sql.(*Tx).")) {
 			*err = errNoInbox

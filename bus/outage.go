@@ -9,9 +9,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/errtext"
 	"github.com/seambus/seambus/internal/outage"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
@@ -64,7 +62,10 @@ func (c *consumer) passGate(msg *message.Message, state *consume.State) error {
 	if !c.gate.Used() {
 		return nil
 	}
-	for ctx, e := msg.Context(), atGate(msg); ; {
+	ctx, e, policy := msg.Context(), atGate(msg), &c.retrier.Policy
+	e.Batched = c.batcher.gathers(msg)
+	e.Movable = policy.ParkFailing && policy.ParkAskedAbove > 0 && e.Key != "" && state.Parked.Sequence == 0
+	for {
 		answer := c.gate.Ask(time.Now(), e)
 		if answer.Return > 0 {
 			setDelay(msg, answer.Return)
@@ -96,8 +97,7 @@ func (c *consumer) tellGate(msg *message.Message, state *consume.State, r consum
 	now := time.Now()
 	switch {
 	case suspicious:
-		failure := outage.Failure{Reason: errtext.Clean(r.Err), Unavailable: errors.Is(r.Err, event.ErrUnavailable)}
-		r = r.With(c.gate.Failed(now, state.Ticket, atGate(msg), failure))
+		r = r.With(c.gate.Failed(now, state.Ticket, atGate(msg), r.Failure()))
 	case r.Err == nil && state.Outcome == consume.Handled:
 		c.gate.Succeeded(now)
 	default:
@@ -157,7 +157,7 @@ func (s *subscription) outageErr() error {
 		return fmt.Errorf("outage since %s, longer than the outage wait, so attempts count again: %s", since, status.Reason)
 	case outage.Slowed:
 		return errSlowed
-	default:
-		return nil
+	case outage.Open:
 	}
+	return nil
 }

@@ -87,7 +87,7 @@ func (p *Policy) again(v Verdict, r Result, failures int, bound time.Duration) V
 	keepsFailing := max(v.Delay, bound) >= parkAfter/time.Duration(max(failures, 1))
 	tooLong := p.ParkAbove > 0 && v.Delay > p.ParkAbove || p.ParkAskedAbove > 0 && asked > p.ParkAskedAbove
 	v.Action = Retry
-	if tooLong || p.ParkFailing && keepsFailing && !r.Widespread && !IsUncounted(r.Err) {
+	if tooLong || p.ParkFailing && (keepsFailing && !r.Widespread || r.Move) && !IsUncounted(r.Err) {
 		v.Action = Park
 	}
 	return v

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/errtext"
 	"github.com/seambus/seambus/internal/outage"
 	"github.com/seambus/seambus/internal/recent"
 )
@@ -21,6 +22,8 @@ type Result struct {
 	Uncounted int
 	// Widespread is true if many keys fail and none succeeds.
 	Widespread bool
+	// Move is true if the event must wait in the inbox nevertheless.
+	Move bool
 	// Chance is a random number in [0, 1) for the jitter.
 	Chance float64
 }
@@ -52,9 +55,16 @@ func (r Result) MayBeOutage() bool {
 	return errors.Is(r.Err, event.ErrUnavailable) || delay <= longestSlowDown && (asked || r.Uncounted == 0)
 }
 
+// Failure describes the result for the subscription's gate.
+func (r Result) Failure() outage.Failure {
+	delay, _ := event.Delay(r.Err)
+	unavailable := errors.Is(r.Err, event.ErrUnavailable)
+	return outage.Failure{Reason: errtext.Clean(r.Err), Unavailable: unavailable, Polls: delay >= parkAfter && !unavailable && r.Uncounted == 0}
+}
+
 // With adds what the subscription's gate makes of the result.
 func (r Result) With(f outage.Finding) Result {
-	if r.Widespread = f.Widespread; f.Excused {
+	if r.Widespread, r.Move = f.Widespread, f.Move; f.Excused {
 		r.Uncounted = 1
 	}
 	return r

@@ -34,6 +34,10 @@ type Event struct {
 	Source, ID string
 	Key        string // empty if it has none
 	Time       time.Time
+	// Batched is true if the event has a batch handler.
+	Batched bool
+	// Movable is true if the queue of its key can fill a partition, and an inbox can take it.
+	Movable bool
 }
 
 type eventID struct{ source, id string }
@@ -43,6 +47,8 @@ type mark struct {
 	since     time.Time
 	successes uint64 // of the subscription, when the event last failed or began to wait
 	failed    bool
+	moved     bool // it has had a ticket with Move
+	polls     int  // how often in a row it has asked for a delay of its own
 	bad       bool // it failed again after many other events had succeeded
 }
 
@@ -82,6 +88,8 @@ type Answer struct {
 type Ticket struct {
 	// Alone is true if the event must not join a batch, because each call is measured.
 	Alone bool
+	// Move is true if the event must move into the inbox when it fails.
+	Move bool
 
 	gap  time.Duration // of the pace
 	stop *stop         // set for a probe
@@ -96,13 +104,20 @@ func (g *Gate) Ask(now time.Time, e Event) Answer {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.forgetIdleStop(now); g.stop == nil {
-		return g.pace.ask(now)
+		return g.pace.ask(now, e.Batched)
 	}
 	g.stop.active = now
 	m := g.mark(now, e)
 	// If other events have succeeded while e waited, the failures may be those of bad events, and e may
 	// be good. So it is tried, unless too many calls may be the cause of the failures.
 	if g.waitedOut(now, m) || m.successes != g.successes && g.pace.useless(now) {
+		return Answer{Ticket: Ticket{Alone: true}}
+	}
+	if g.stop.hasFewKeys(now, e) && e.Movable && !m.moved { // behind a moved event, no handler is called
+		m.moved = true
+		return Answer{Ticket: Ticket{Alone: true, Move: true}}
+	}
+	if m.polls > 0 && m.polls <= pollsMost && now.Sub(g.stop.since) < pollsFor {
 		return Answer{Ticket: Ticket{Alone: true}}
 	}
 	return g.stop.ask(now, e, m.failed)
@@ -153,6 +168,8 @@ type Failure struct {
 	Reason string
 	// Unavailable is true if the handler has said that the event is not the cause.
 	Unavailable bool
+	// Polls is true if the handler may only wait for something that belongs to its event.
+	Polls bool
 }
 
 // Finding is what the gate makes of a failure.
@@ -161,6 +178,8 @@ type Finding struct {
 	Excused bool
 	// Widespread is true if many keys fail and none succeeds.
 	Widespread bool
+	// Move is true if the event must wait in the inbox nevertheless.
+	Move bool
 }
 
 // Failed notes a failure.
@@ -172,6 +191,9 @@ func (g *Gate) Failed(now time.Time, t Ticket, e Event, f Failure) Finding {
 	meanwhile, doubts := g.successes-m.successes, now.Before(g.doubtEnds)
 	m.bad = m.bad || m.failed && meanwhile >= Keys && !doubts
 	m.failed, m.successes = true, g.successes
+	if m.polls++; !f.Polls {
+		m.polls = 0
+	}
 	waits := (g.notices || f.Unavailable) && !g.waitedOut(now, m)
 
 	sign := meanwhile == 0 && !m.bad
@@ -186,7 +208,7 @@ func (g *Gate) Failed(now time.Time, t Ticket, e Event, f Failure) Finding {
 		g.stop.failed(now, t, e, f.Reason)
 	}
 	g.pace.slower(now, t.gap)
-	return Finding{Excused: waits && (g.stop != nil || doubts || f.Unavailable), Widespread: widespread}
+	return Finding{Excused: waits && (g.stop != nil || doubts || f.Unavailable), Widespread: widespread, Move: t.Move}
 }
 
 // Unused gives back the ticket of an attempt that says nothing about an outage, for example that of a

@@ -28,23 +28,31 @@ type pace struct {
 	until          time.Time
 	slowFailures   int // since the last success
 	restedFailures int
-	uselessUntil   time.Time
+
+	// A call of a batch handler may have batch more events than one. Each success adds one, so batches
+	// double. joining is how many may still join the current call.
+	batch, joining int
+
+	uselessUntil time.Time
 }
 
 func (p *pace) applies(now time.Time) bool { return p.gap > 0 && now.Before(p.until) }
 
 func (p *pace) useless(now time.Time) bool { return now.Before(p.uselessUntil) }
 
-func (p *pace) ask(now time.Time) Answer {
+func (p *pace) ask(now time.Time, batched bool) Answer {
 	switch {
 	case !p.applies(now):
 		p.gap = 0
 		return Answer{}
+	case batched && p.joining > 0 && now.Before(p.due):
+		p.joining--
+		return Answer{Ticket: Ticket{gap: p.gap}}
 	case now.Before(p.due):
 		return Answer{Wait: p.due.Sub(now)}
 	default:
-		p.due = now.Add(p.gap)
-		return Answer{Ticket: Ticket{Alone: true, gap: p.gap}}
+		p.due, p.joining = now.Add(p.gap), p.batch
+		return Answer{Ticket: Ticket{gap: p.gap}}
 	}
 }
 
@@ -57,10 +65,12 @@ func (p *pace) resume(now time.Time, stopped time.Duration) {
 		p.gap = 0
 	}
 	p.gap = max(p.gap, min(stopped, gapFirst), intervalLeast)
+	p.batch, p.joining = 0, 0
 	p.due, p.until, p.uselessUntil = now.Add(p.gap), now.Add(calmFor), time.Time{}
 }
 
 func (p *pace) faster() {
+	p.batch++
 	if p.gap -= p.gap / 20; p.gap < gapLeast {
 		p.gap = 0
 	}
@@ -75,6 +85,7 @@ func (p *pace) slower(now time.Time, gap time.Duration) {
 	if gap == 0 || p.useless(now) {
 		return
 	}
+	p.batch /= 2
 	longer := gap + gap/2
 	if gap > gapFirst {
 		longer = min(2*gap, gapMost)

@@ -36,6 +36,16 @@ const (
 	// These limit the work that returned events cause the broker.
 	returnsAtOnce  = 5000
 	returnsASecond = 60
+
+	// If only fewKeys have come after fewKeysAfter, their queues may fill a partition and hide good
+	// events of other keys. So they move into the inbox.
+	fewKeys      = 20
+	fewKeysAfter = 2 * returnAfter
+
+	// A handler that polls fails for each event at first. So early in a stop, such an event is tried
+	// when it has asked to be.
+	pollsMost = 5
+	pollsFor  = 5 * time.Minute
 )
 
 // stop is the state of a stopped gate.
@@ -47,10 +57,19 @@ type stop struct {
 	newestBack    bool  // it has been returned once, and no newer one has come meanwhile
 	newestTried   bool
 	returns       *rate.Limiter
+	keys          map[string]bool // that have come; at most one more than fewKeys
 }
 
 func newStop(now time.Time) *stop {
-	return &stop{since: now, active: now, returns: rate.NewLimiter(returnsASecond, returnsAtOnce)}
+	return &stop{since: now, active: now, returns: rate.NewLimiter(returnsASecond, returnsAtOnce), keys: make(map[string]bool)}
+}
+
+// hasFewKeys notes the key of e, and reports whether the stop concerns only a few keys.
+func (s *stop) hasFewKeys(now time.Time, e Event) bool {
+	if len(s.keys) <= fewKeys {
+		s.keys[cmp.Or(e.Key, e.ID)] = true
+	}
+	return len(s.keys) <= fewKeys && now.Sub(s.since) >= fewKeysAfter
 }
 
 func (s *stop) ask(now time.Time, e Event, failed bool) Answer {
@@ -75,7 +94,7 @@ func (s *stop) ask(now time.Time, e Event, failed bool) Answer {
 		s.newestBack = true
 		return Answer{Return: time.Second}
 	default:
-		return Answer{Return: returnFor*3/4 + rand.N(returnFor/2)} //nolint:gosec // jitter
+		return Answer{Return: returnFor*3/4 + rand.N(returnFor/2)}
 	}
 }
 

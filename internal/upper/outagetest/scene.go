@@ -135,7 +135,7 @@ func (s *scene) effects() (n int) {
 	last := map[string]uint64{"bad0": uint64(s.dead("bad0"))} // its first events may have used up their attempts
 	rows, err := s.stage.DB.QueryContext(s.t.Context(), `SELECT name, version FROM effects ORDER BY seq`)
 	s.must(err)
-	defer rows.Close()
+	defer func() { _ = rows.Close() }()
 	for ; rows.Next(); n++ {
 		var e changed
 		s.must(rows.Scan(&e.Key, &e.Version))
