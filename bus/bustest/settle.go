@@ -66,6 +66,9 @@ func (k *Kit) left(deadline time.Time) string {
 	ctx, cancel := context.WithTimeout(context.Background(), max(time.Until(deadline), lastCheck))
 	defer cancel()
 	inInbox := k.leftInInbox(ctx) // before the outboxes, because a handler may record events
+	if inInbox != "" && time.Now().Before(deadline) {
+		return inInbox // the outboxes are slow to ask, and only the last check needs to name them
+	}
 	for i, d := range k.watched() {
 		depth, err := d.store.Status(ctx)
 		if err != nil {
