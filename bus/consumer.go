@@ -38,7 +38,7 @@ type consumer struct {
 	traced     message.HandlerFunc // attempt in a span
 	outer      message.HandlerFunc // dispatch in the user's middleware and the deduplication in memory
 	transacted message.HandlerFunc // invoke in the inbox's transaction, for one event
-	inner      message.HandlerFunc // call in the user's inner middleware; nil if there is none
+	inner      message.HandlerFunc // call in the user's inner middleware; nil without such middleware
 }
 
 // consumer returns the function that the router calls for each message of s.

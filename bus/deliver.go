@@ -183,7 +183,7 @@ func (c *consumer) park(msg *message.Message, a consume.Attempt, v consume.Verdi
 // describeWait tells the inbox what to store with the event. If the error is not that of a handler, the
 // event keeps the one that it has.
 func (c *consumer) describeWait(msg *message.Message, a consume.Attempt, v consume.Verdict) {
-	if _, asked := event.Delay(v.Cause); consume.IsUncounted(v.Cause) && !asked && !errors.Is(v.Cause, event.ErrUnavailable) {
+	if !v.FromHandler() {
 		return
 	}
 	w := a.Waiting(msg.Context(), v)

@@ -30,6 +30,13 @@ type Verdict struct {
 	Cause error
 }
 
+// FromHandler reports whether the cause is what a handler has said. Otherwise the inbox's database has
+// failed, or the event had to wait.
+func (v Verdict) FromHandler() bool {
+	_, asked := event.Delay(v.Cause)
+	return !IsUncounted(v.Cause) || asked || errors.Is(v.Cause, event.ErrUnavailable)
+}
+
 // If an attempt does not count, the delay before the next one grows by uncountedStep each time, up to
 // uncountedMost. A broker may have a limit of deliveries, after which it moves the message away. With
 // these delays 1,000 deliveries take seven hours.

@@ -59,7 +59,7 @@ var failures = []failure{
 	{decoderPanic, 30, model.Unreadable, nil},
 }
 
-// hang waits for the timeout. In real time there is none, because a slow machine would pass it.
+// hang waits for the timeout. In real time no timeout is set, because a slow machine would pass it.
 func hang(ctx context.Context) error {
 	if _, limited := ctx.Deadline(); limited {
 		<-ctx.Done()

@@ -72,7 +72,7 @@ func (s *Store) BySequence(ctx context.Context, tx *sql.Tx, sequence int64) (Par
 	return scanParked(s.Row(ctx, tx, `SELECT `+parkedColumns+` FROM seambus_parked WHERE seq = $1`, sequence))
 }
 
-// First is the event that the rest of its lane waits for. It is zero if there is none.
+// First is the event that the rest of its lane waits for. It is zero for an empty lane.
 type First struct {
 	Sequence int64
 	Revision int

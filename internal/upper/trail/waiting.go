@@ -25,7 +25,7 @@ func Ready(ctx context.Context, in *inbox.Inbox, f inbox.Filter) (all []inbox.Pa
 	return all[:min(len(all), f.Limit)], nil
 }
 
-// nextAttempt describes the delay of a ready event. It returns an empty string if there is none.
+// nextAttempt describes the delay of a ready event. Without a delay the result is empty.
 func nextAttempt(p *inbox.Parked) string {
 	if p.Due.IsZero() {
 		return ""
