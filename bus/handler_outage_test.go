@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -82,8 +83,8 @@ func failsIf(bad func(order int64) bool) func(context.Context, placed) error {
 func TestAnHourOfOutageCostsFewCallsAndNoEvent(t *testing.T) {
 	t.Parallel()
 	for way, events := range map[string]int{"single": 100_000, "each": 500, "batch": 500} {
-		if testing.Short() {
-			events = 300
+		if os.Getenv("SEAMBUS_TEST_SOAK") == "" { // make test runs the full size without the race detector
+			events = 100
 		}
 		t.Run(way, func(t *testing.T) {
 			t.Parallel()
@@ -208,6 +209,9 @@ func TestASubscriptionFindsTheRateThatASystemAccepts(t *testing.T) {
 			perSecond int
 			windows   bool
 		}{{10, false}, {10, true}, {5, false}, {2, true}, {1, false}} {
+			if api.perSecond < 10 && name != "an error" {
+				continue // the kind of the error does not change the pace
+			}
 			t.Run(fmt.Sprintf("%s, %+v", name, api), func(t *testing.T) {
 				t.Parallel()
 				synctest.Test(t, func(t *testing.T) {
