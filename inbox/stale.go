@@ -103,16 +103,20 @@ func (in *Inbox) expireStale(ctx context.Context, sub store.Subscription, retent
 		return 0, err
 	}
 	why := fmt.Sprintf("older than the retention of stale events, %v", retention)
-	return int64(len(old)), in.transact(ctx, func(tx *sql.Tx) error {
-		for i := range old {
-			deleted, err := in.store.DeleteStale(ctx, tx, old[i].Sequence)
-			if deleted {
-				err = in.store.Note(ctx, tx, "seambus", why, "expire", old[i].Event(), detailOf(&old[i]))
-			}
-			if err != nil {
-				return err
-			}
+	for i := range old {
+		if err := in.transact(ctx, func(tx *sql.Tx) error { return in.expire(ctx, tx, &old[i], why) }); err != nil {
+			return int64(i), err
 		}
-		return nil
+	}
+	return int64(len(old)), nil
+}
+
+// expire deletes a stale event, unless an operator has decided about it meanwhile.
+func (in *Inbox) expire(ctx context.Context, tx *sql.Tx, p *store.Parked, why string) error {
+	return in.store.Change(ctx, tx, p, store.Expire, func(store.Record) error {
+		if deleted, err := in.store.DeleteStale(ctx, tx, p.Sequence); err != nil || !deleted {
+			return err
+		}
+		return in.store.Note(ctx, tx, "seambus", why, "expire", p.Event(), detailOf(p))
 	})
 }

@@ -2,6 +2,7 @@ package inbox_test
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"strings"
 	"sync"
@@ -220,5 +221,31 @@ func TestForgottenStaleEventStaysUntilItsCopyArrives(t *testing.T) {
 		b.wantStates(t, "b ready, c held")
 		b.wantStale(t, "d")
 		wantStats(t, b.in, inbox.Stats{Handled: 2, Stale: 4, Held: 1})
+	})
+}
+
+func TestAStaleEventEitherExpiresOrIsDiscarded(t *testing.T) {
+	onEach(t, func(t *testing.T, b *bundle) {
+		const events = 30
+		b.receive(t, ofK("newest", events))
+		for n := range uint64(events) {
+			b.receive(t, ofK(fmt.Sprint("old", n), n))
+		}
+		mustExec(t, b.db, `UPDATE seambus_parked SET parked_at = parked_at - 7200000000`)
+		short, swept := b.restarted(t, inbox.WithStaleRetention(time.Hour)), make(chan error, 1)
+		go func() {
+			_, err := short.Sweep(t.Context())
+			swept <- err
+		}()
+		out, err := b.in.Discard(t.Context(), inbox.Order{All: true, Stale: true, By: "ada", Why: "not needed"})
+		must(t, <-swept)
+		if !errors.Is(err, inbox.ErrNotParked) {
+			must(t, err)
+		}
+		notes, err := b.in.Audits(t.Context(), 0, 0)
+		must(t, err)
+		if kept := parked(t, b.in, inbox.Filter{State: inbox.StateDiscarded}); len(notes) != events || len(kept) != out.Done {
+			t.Errorf("%d entries in the audit, %d discarded and %d of them kept; want %d entries, and all kept", len(notes), out.Done, len(kept), events)
+		}
 	})
 }

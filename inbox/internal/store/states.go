@@ -107,7 +107,7 @@ func (c Change) allowed() string {
 //  3. The event's row in seambus_parked.
 //
 // Handle and Replay leave out the second lock, because they keep their locks while the handler runs.
-// Keep is a part of their transaction. Expire takes only the third, because it changes neither id nor lane.
+// Keep is a part of their transaction.
 // Park and AddPast leave out the first, because they only add the event to a queue, and its replay
 // locks the id. So does DelayParked, which leaves the event in its queue.
 // The other changes of one event call [Store.Change].
