@@ -3,6 +3,7 @@ package bus_test
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,8 +11,10 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -61,5 +64,37 @@ func TestBackfillWaitsUntilTheBrokerHasTheSubscription(t *testing.T) {
 		if err := <-done; !errors.Is(err, context.Canceled) {
 			t.Error(err)
 		}
+	})
+}
+
+// The letter of a message that the decoder cannot read has another source than the parked event.
+func TestAnUnreadablePastEventHoldsItsKeyAtItsOwnPlace(t *testing.T) {
+	t.Parallel()
+	onEachDatabase(t, func(t *testing.T, f *flow, _ dialect.Name) {
+		var corrected atomic.Bool
+		b, got := newBus(t, f.tr, bus.WithInbox(f.in), bus.WithOnDead(bus.HoldKey)), new(numbers)
+		bus.Handle(b, event.NewTopic("things", changed{}), "g", func(_ context.Context, e changed) error { got.add(e.N); return nil },
+			bus.WithDecoder(func(msg *message.Message) (*event.Envelope, error) {
+				if msg.UUID == "m1" && !corrected.Load() {
+					return nil, errors.New("garbled")
+				}
+				return event.FromMessage(msg)
+			}))
+		r := start(t, b)
+		history := func(_ context.Context, _ string, add func(*message.Message, string) error) error {
+			return errors.Join(add(foreign("k", 1, `{"n":1}`), "1"), add(foreign("k", 2, `{"n":2}`), "2"))
+		}
+		_, err := f.in.Backfill(t.Context(), inbox.Backfill{Group: "g", Topic: "things", History: history})
+		must(t, err)
+		await.That(t, "the first event is a dead letter", func() bool {
+			n, err := f.in.CountParked(t.Context(), inbox.Filter{State: inbox.StateDead})
+			return err == nil && n == 1
+		})
+		corrected.Store(true)
+		_, err = f.in.Redrive(t.Context(), inbox.Order{By: "ada", Why: "corrected"})
+		must(t, err)
+		await.That(t, "both are handled", func() bool { return f.in.Stats().Handled == 2 })
+		must(t, r.stop())
+		got.want(t, 1, 2)
 	})
 }

@@ -361,3 +361,14 @@ func (s *Store) Overtaken(ctx context.Context, tx *sql.Tx, sequence int64) (over
 	err = s.Row(ctx, tx, text, sequence).Scan(&overtaken)
 	return overtaken, err
 }
+
+// Replace takes a parked event as [Store.Take] does, and gives its sequence to the parked event by.
+// That one gets a higher revision, so the replay does not take it for the old one.
+func (s *Store) Replace(ctx context.Context, tx *sql.Tx, sequence int64, revision int, by Event) error {
+	if taken, err := s.Take(ctx, tx, sequence, revision); err != nil || !taken {
+		return err
+	}
+	_, err := s.Exec(ctx, tx, `UPDATE seambus_parked SET seq = $6, revision = revision + $7 WHERE `+isParkedEvent,
+		append(by.rowArgs(), sequence, revision+1)...)
+	return err
+}
