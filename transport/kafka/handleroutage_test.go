@@ -11,6 +11,9 @@ import (
 
 func TestOutagesCostNoEvents(t *testing.T) {
 	t.Parallel()
+	if testing.Short() {
+		t.Skip("needs PostgreSQL and takes long: make test runs it on the real Kafka")
+	}
 	c := newCluster(t)
 	outagetest.Run(t, func(t *testing.T) outagetest.Stage {
 		return outagetest.Stage{Topic: c.mustTopic(t, 4), DB: dialecttest.Postgres(t).Open(t), Connect: func() (transport.Transport, error) {
