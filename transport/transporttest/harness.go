@@ -69,7 +69,7 @@ type Harness struct {
 	// Crash stops the members that t has in a group, like a crash of their process. Their messages
 	// must be delivered again within Patience.
 	Crash func(t transport.Transport, group string) error
-	// Restart stops the broker and starts it again.
+	// Restart stops the broker and starts it again. No other case of this [Run] runs meanwhile.
 	Restart func(ctx context.Context) error
 	// Faults lists cases that fail because of a bug in an emulator of the broker, with a
 	// description of the bug. These cases are skipped. Leave it empty for the real broker.
@@ -186,7 +186,9 @@ func Run(t *testing.T, h Harness) {
 				t.Skip("the server's fault: " + fault)
 			}
 			if !full.Bubble {
-				t.Parallel()
+				if c.Needs != Restart { // parallel cases begin only after this one has ended
+					t.Parallel()
+				}
 				full.report(t, c)
 				return
 			}
