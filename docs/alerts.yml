@@ -100,6 +100,28 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} handles no events of {{ $labels.topic }}, and {{ $value }} events wait"
           description: "Its handlers do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
+      - alert: SeambusTransportStalled
+        expr: max by (topic, group) (seambus_bus_incident{kind="stall"}) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Events of {{ $labels.topic }} do not flow"
+          description: "Calls to the broker fail or hang. /readyz and the log have the cause."
+      - alert: SeambusEventsLost
+        expr: max by (topic, group) (seambus_bus_incident{kind="loss"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The broker has lost or deleted events of {{ $labels.topic }}"
+          description: "/readyz and the log say which. Publish them again while the outbox has them: seambus outbox replay."
+      - alert: SeambusEventsOutOfOrder
+        expr: max by (topic, group) (seambus_bus_incident{kind="disorder"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Events of {{ $labels.topic }} may be out of order"
+          description: "/readyz and the log have the cause. See seambus deadletter list --stale."
       - alert: SeambusHandlerOutage
         expr: max by (topic, group) (seambus_bus_outage) > 0
         for: 2m

@@ -198,3 +198,33 @@ tests:
             exp_annotations:
               summary: "All handlers of group mail fail on orders"
               description: "Its events wait, and continue when the cause is gone. After outage_wait they become dead letters. /readyz and the log have the error."
+  - interval: 1m
+    input_series: # one incident of each kind
+      - series: seambus_bus_incident{topic="orders",group="stall",kind="stall"}
+        values: 1x3
+      - series: seambus_bus_incident{topic="orders",group="loss",kind="loss"}
+        values: 1x3
+      - series: seambus_bus_incident{topic="orders",group="disorder",kind="disorder"}
+        values: 1x3
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: SeambusTransportStalled
+        exp_alerts:
+          - exp_labels: { severity: warning, topic: orders, group: stall }
+            exp_annotations:
+              summary: "Events of orders do not flow"
+              description: "Calls to the broker fail or hang. /readyz and the log have the cause."
+      - eval_time: 2m
+        alertname: SeambusEventsLost
+        exp_alerts:
+          - exp_labels: { severity: critical, topic: orders, group: loss }
+            exp_annotations:
+              summary: "The broker has lost or deleted events of orders"
+              description: "/readyz and the log say which. Publish them again while the outbox has them: seambus outbox replay."
+      - eval_time: 2m
+        alertname: SeambusEventsOutOfOrder
+        exp_alerts:
+          - exp_labels: { severity: warning, topic: orders, group: disorder }
+            exp_annotations:
+              summary: "Events of orders may be out of order"
+              description: "/readyz and the log have the cause. See seambus deadletter list --stale."

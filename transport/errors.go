@@ -16,6 +16,9 @@ var (
 	// ErrUnavailable means that the broker cannot be reached or is throttling. The message is not
 	// the cause.
 	ErrUnavailable = errors.New("broker unavailable")
+	// ErrTopicUnavailable means that the broker answers, but the topic or the message's partition
+	// takes no messages now. The message is not the cause, and other topics may work.
+	ErrTopicUnavailable = errors.New("topic unavailable")
 	// ErrSkipped means that a message was not sent because an earlier message with the same key
 	// failed.
 	ErrSkipped = errors.New("not sent: an earlier message of the key failed")

@@ -17,6 +17,7 @@ const (
 	LabelType    = "event_type"
 	LabelOutcome = "outcome"
 	LabelClass   = "class"
+	LabelKind    = "kind"
 )
 
 // Unknown is the event type of messages that cannot be read or whose type the topic does not list.
@@ -62,6 +63,7 @@ const (
 	BusLag         = "seambus_bus_lag"
 	BusOutage      = "seambus_bus_outage"
 	BusPaused      = "seambus_bus_paused"
+	BusIncident    = "seambus_bus_incident"
 	BusHandlerTime = "seambus_bus_handler_seconds"
 	BusHandledTime = "seambus_bus_commit_to_handled_seconds"
 )
@@ -117,6 +119,7 @@ func All() []Spec {
 		{BusLag, events, "Events that the group has not finished, in all processes, as reported by the broker.", handled[:2:2]},
 		{BusOutage, "", "1 while events of many keys fail and none succeeds, so that this process tries only single events.", handled[:2:2]},
 		{BusPaused, "", "1 while the subscription is paused, by an operator or by this process.", handled[:2:2]},
+		{BusIncident, "", "1 while the transport is stalled, and for an hour after it has noticed a loss or a possible disorder.", append(handled[:2:2], LabelKind)},
 		{BusHandlerTime, seconds, "Time of one handler call.", append(handled[:3:3], LabelOutcome)},
 		{BusHandledTime, seconds, "Time from recording an event, in its transaction, to the end of its handling.", handled},
 	}

@@ -66,6 +66,9 @@ func TestOutageCostsNoReceiveAndPingReportsIt(t *testing.T) {
 					t.Errorf("%d calls in ten minutes: %v", calls, b.Calls())
 				}
 				wantError(t, tr.Ping(t.Context()), "receive from queue", queue, "delete from queue", "has failed since 20")
+				if got := tr.Incidents(); len(got) != 1 || got[0].Kind != transport.Stall || got[0].Topic != topic || got[0].Group != group {
+					t.Errorf("incidents are %v, want the stall of the subscription", got)
+				}
 				b.Inject(fakeaws.Faults{})
 				publish(t, tr, keyed("a", "a2"))
 				m = receive(msgs, time.Minute)
@@ -80,8 +83,8 @@ func TestOutageCostsNoReceiveAndPingReportsIt(t *testing.T) {
 				if left := b.Left(queue); len(left) > 0 {
 					t.Errorf("queue has %v", left)
 				}
-				if err := tr.Ping(t.Context()); err != nil {
-					t.Errorf("after: %v", err)
+				if err := tr.Ping(t.Context()); err != nil || tr.Incidents() != nil {
+					t.Errorf("after: %v, %v", err, tr.Incidents())
 				}
 			})
 		})

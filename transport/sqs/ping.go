@@ -10,7 +10,14 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-var _ transport.Pinger = (*Transport)(nil)
+var (
+	_ transport.Pinger   = (*Transport)(nil)
+	_ transport.Reporter = (*Transport)(nil)
+)
+
+// Incidents returns a stall for each subscription whose receive calls have failed or hung for 30
+// seconds. See [transport.Reporter].
+func (t *Transport) Incidents() []transport.Incident { return t.board.Incidents() }
 
 // Ping returns nil while the broker answers. Otherwise the error says which calls have failed,
 // since when, and why. Ping makes no call itself, because calls cost money. It only knows about

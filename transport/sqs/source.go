@@ -9,6 +9,7 @@ import (
 	"github.com/seambus/seambus/internal/recent"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/delivery"
+	"github.com/seambus/seambus/transport/internal/stall"
 )
 
 // source receives the messages of one subscription. Receivers fill the lanes, and the
@@ -20,6 +21,7 @@ type source struct {
 	queue  *queue
 	sub    *delivery.Subscription
 	log    *slog.Logger
+	board  *stall.Board
 
 	deletes    *batcher
 	visibility *batcher
@@ -59,7 +61,7 @@ func (t *Transport) open(ctx context.Context, sub *delivery.Subscription) (deliv
 // end.
 func newSource(ctx context.Context, t *Transport, q *queue, sub *delivery.Subscription) *source {
 	s := &source{
-		client: t.client, cfg: &t.cfg, queue: q, sub: sub,
+		client: t.client, cfg: &t.cfg, queue: q, sub: sub, board: t.board,
 		log:     t.cfg.log.With("topic", sub.Topic(), "group", sub.Group(), "queue", q.name),
 		beating: make(chan struct{}), lanes: make(map[string][]*held), held: make(map[string]*held), pollers: 1, idle: make(chan struct{}),
 		done: recent.New[string, struct{}](finishedMemory, maxFinished),

@@ -1,5 +1,5 @@
-// Package stall finds out whether a limit has stopped a partition. A partition also reaches its
-// limits while it works through a backlog, so it counts as stopped only if it makes no progress.
+// Package stall finds out why messages do not flow. A [Watch] notices that a limit has stopped a
+// partition. A [Board] collects the stalls, losses and disorders of a transport.
 package stall
 
 import (
@@ -41,7 +41,10 @@ func (s Stop) Reason(unit string) string {
 	return fmt.Sprintf("the message at %s %d is unfinished and %s is %d: %s", unit, s.Oldest, s.Limit, s.Value, s.Remedy())
 }
 
-// Watch observes one partition. The zero value is ready, and it is safe for concurrent use.
+// Watch observes one partition. A partition also reaches its limits while it works through a
+// backlog, so it counts as stopped only if it makes no progress.
+//
+// The zero value is ready, and it is safe for concurrent use.
 type Watch struct {
 	failing atomic.Pointer[time.Time] // of the first nack since the last ack
 
