@@ -1,6 +1,7 @@
 package consume_test
 
 import (
+	"context"
 	"errors"
 	"testing"
 
@@ -52,4 +53,17 @@ func TestACountWithoutItsFailuresDoesNotStopAnEvent(t *testing.T) {
 	}
 	a.End(t.Context(), failedOnce)
 	begin(t, c, nil) // no other attempt is open, so there is nothing to wait for
+}
+
+// sweptAttempts loses each count at once, as if a sweep or a copy of the event had deleted it.
+type sweptAttempts struct{ middleware.AttemptStore }
+
+func (sweptAttempts) Begin(context.Context, middleware.Key) (int, error) { return 1, nil }
+
+func TestAParkedEventKeepsItsAttemptsIfTheCountIsDeletedWhileItIsRestored(t *testing.T) {
+	t.Parallel()
+	c := consume.NewCounter[middleware.Key](sweptAttempts{})
+	if a := begin(t, c, &consume.Waiting{Attempts: 2}); a.Number != 3 {
+		t.Errorf("the attempt after the second has the number %d", a.Number)
+	}
 }

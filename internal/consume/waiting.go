@@ -90,5 +90,5 @@ func (c *Counter) countOn(ctx context.Context, a *Attempt) (int, error) {
 	for missing := w.Attempts + 1 - n; missing > 0 && err == nil; missing-- {
 		n, err = c.store.begin(ctx, a.Key)
 	}
-	return n, err
+	return max(n, w.Attempts+1), err // the count may have been deleted again meanwhile
 }
