@@ -228,7 +228,7 @@ func TestLogWithoutItsLatestCommitsIsReadAgain(t *testing.T) {
 			}
 			return err
 		})
-		tx, err := db.Begin()
+		tx, err := db.BeginTx(t.Context(), nil)
 		check(t, err)
 		for _, text := range []string{
 			`UPDATE seambus_log_positions SET position = 1`,

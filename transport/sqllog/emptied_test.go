@@ -69,7 +69,7 @@ func TestEmptiedTablesAreFilledAgain(t *testing.T) {
 				}
 				check(t, stopped.Close())
 
-				tx, err := db.Begin()
+				tx, err := db.BeginTx(t.Context(), nil)
 				check(t, err)
 				for _, table := range tables {
 					_, err := tx.Exec(`DELETE FROM ` + table)

@@ -62,8 +62,9 @@ func TestCallsFailTogetherIfTheDatabaseDoesNotAnswer(t *testing.T) {
 		check(t, err)
 		defer func() { check(t, tr.Close()) }()
 		publish := func() error { return tr.Publisher().Publish("orders", newMessage("a", "1")) }
-		check(t, publish())
-		lock, err := db.Begin()
+		await.Success(t, "the topic is created", publish) // a busy machine may pass the timeout
+		await.That(t, "its writer has ended", func() bool { return tr.Waiting("orders") < 0 })
+		lock, err := db.BeginTx(t.Context(), nil)
 		check(t, err)
 		_, err = lock.Exec(`DELETE FROM seambus_log_partitions`)
 		check(t, err)
