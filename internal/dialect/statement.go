@@ -149,14 +149,22 @@ type Execer interface {
 type Runner struct {
 	Dialect
 	Prefix string // prefix of the table names; empty means the default
+	Pool   *Pool  // each statement runs in its Do
 
 	db    *sql.DB
-	known sync.Map // *Statement by text
+	known *sync.Map // *Statement by text
 }
 
-// NewRunner returns a runner for the tables of db with this prefix.
+// NewRunner returns a runner for the tables of db with this prefix. It sets no deadlines.
 func NewRunner(db *sql.DB, d Dialect, prefix string) *Runner {
-	return &Runner{Dialect: d, Prefix: prefix, db: db}
+	return &Runner{Dialect: d, Prefix: prefix, Pool: NewPool(db, d, 0), db: db, known: new(sync.Map)}
+}
+
+// Within returns a runner with the same prepared statements, whose Pool has this patience.
+func (r *Runner) Within(patience time.Duration) *Runner {
+	other := *r
+	other.Pool = NewPool(r.db, r.Dialect, patience)
+	return &other
 }
 
 // Prepare prepares statements once per connection of the pool. It does nothing if the driver
@@ -222,6 +230,14 @@ func (r *Runner) bind(text string, args []any) (string, []any) {
 
 // Exec runs a statement and returns the number of changed rows.
 func (r *Runner) Exec(ctx context.Context, x Execer, text string, args ...any) (changed int64, err error) {
+	err = r.Pool.Do(ctx, func(ctx context.Context) error {
+		changed, err = r.exec(ctx, x, text, args)
+		return err
+	})
+	return changed, err
+}
+
+func (r *Runner) exec(ctx context.Context, x Execer, text string, args []any) (int64, error) {
 	if s := r.statement(text); s.stmt != nil {
 		switch x := x.(type) {
 		case *sql.DB:
@@ -251,21 +267,39 @@ func Changed(res sql.Result, err error) (int64, error) {
 	return res.RowsAffected()
 }
 
-// Row runs a query that returns one row.
-func (r *Runner) Row(ctx context.Context, q Querier, text string, args ...any) *sql.Row {
-	if s := r.statement(text); s.stmt != nil && q == Querier(r.db) {
-		return s.stmt.QueryRowContext(ctx, s.Args(args...)...)
-	}
-	text, args = r.bind(text, args)
-	return q.QueryRowContext(ctx, text, args...)
+// Row is a query that returns one row. It runs when Scan is called.
+type Row struct {
+	runner *Runner
+	ctx    context.Context
+	q      Querier
+	tx     *sql.Tx // set by RowIn
+	text   string
+	args   []any
+}
+
+// Row returns a query for one row.
+func (r *Runner) Row(ctx context.Context, q Querier, text string, args ...any) Row {
+	return Row{runner: r, ctx: ctx, q: q, text: text, args: args}
 }
 
 // RowIn is like Row, but also uses a prepared statement in tx, which must be of the runner's pool.
-func (r *Runner) RowIn(ctx context.Context, tx *sql.Tx, text string, args ...any) *sql.Row {
-	if s := r.statement(text); s.stmt != nil {
-		return tx.StmtContext(ctx, s.stmt).QueryRowContext(ctx, s.Args(args...)...)
-	}
-	return r.Row(ctx, tx, text, args...)
+func (r *Runner) RowIn(ctx context.Context, tx *sql.Tx, text string, args ...any) Row {
+	return Row{runner: r, ctx: ctx, q: tx, tx: tx, text: text, args: args}
+}
+
+// Scan runs the query, and does what [sql.Row.Scan] does.
+func (row Row) Scan(into ...any) error {
+	r := row.runner
+	return r.Pool.Do(row.ctx, func(ctx context.Context) error {
+		switch s := r.statement(row.text); {
+		case s.stmt != nil && row.tx != nil:
+			return row.tx.StmtContext(ctx, s.stmt).QueryRowContext(ctx, s.Args(row.args...)...).Scan(into...)
+		case s.stmt != nil && row.q == Querier(r.db):
+			return s.stmt.QueryRowContext(ctx, s.Args(row.args...)...).Scan(into...)
+		}
+		text, args := r.bind(row.text, row.args)
+		return row.q.QueryRowContext(ctx, text, args...).Scan(into...)
+	})
 }
 
 // ErrEnough is returned by a scan function to make [Runner.Rows] skip the other rows.
@@ -273,6 +307,10 @@ var ErrEnough = errors.New("enough rows")
 
 // Rows runs a query and calls scan for each row.
 func (r *Runner) Rows(ctx context.Context, q Querier, scan func(*sql.Rows) error, text string, args ...any) error {
+	return r.Pool.Do(ctx, func(ctx context.Context) error { return r.rows(ctx, q, scan, text, args) })
+}
+
+func (r *Runner) rows(ctx context.Context, q Querier, scan func(*sql.Rows) error, text string, args []any) error {
 	rows, err := r.query(ctx, q, text, args)
 	if err != nil {
 		return err

@@ -39,6 +39,9 @@ func TroubleOf(err error) Trouble {
 	if err == nil {
 		return NoTrouble
 	}
+	if errors.Is(err, ErrNoAnswer) {
+		return Unanswered
+	}
 	text := err.Error()
 	var state interface{ SQLState() string }
 	if errors.As(err, &state) {
@@ -71,7 +74,7 @@ func ofState(state string) Trouble {
 		return Denied
 	case strings.HasPrefix(state, "57P"):
 		return NotYet
-	case strings.HasPrefix(state, "08"):
+	case strings.HasPrefix(state, "08"), state == "25P03": // the server has ended an idle transaction
 		return Unreachable
 	case strings.HasPrefix(state, "58"), strings.HasPrefix(state, "XX"):
 		return Faulty

@@ -83,7 +83,14 @@ func (p *Proxy) accept() {
 }
 
 func (p *Proxy) carry(to, from, client net.Conn) {
-	defer func() { _, _ = to.Close(), from.Close() }()
+	defer func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		_ = from.Close()
+		if _, silent := p.silent[client]; !silent { // otherwise the other side learns nothing
+			_ = to.Close()
+		}
+	}()
 	buf := make([]byte, 1<<16)
 	for {
 		n, err := from.Read(buf)

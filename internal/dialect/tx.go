@@ -1,0 +1,204 @@
+package dialect
+
+import (
+	"context"
+	"database/sql"
+	"database/sql/driver"
+	"errors"
+	"reflect"
+	"sync"
+	"time"
+)
+
+// Tx is a transaction for code that needs a [sql.Tx], such as a handler. BEGIN, COMMIT and ROLLBACK
+// have the deadline of the [Pool]. The caller must call [Tx.End].
+type Tx struct {
+	SQL  *sql.Tx
+	Conn *sql.Conn // nil on SQLite
+
+	pool   *Pool
+	ctx    context.Context    // the caller's
+	own    context.Context    // the context of SQL
+	cancel context.CancelFunc // ends own
+	stop   func() bool        // on MySQL: after it, the end of ctx no longer ends the transaction
+	raw    any                // on MySQL: the driver's connection
+
+	mu      sync.Mutex
+	idle    time.Duration // the limit that the server has
+	done    bool          // SQL is committed or rolled back
+	discard bool          // Conn must not be used again
+	ended   bool
+}
+
+// beginsMost is on how many closed connections Begin tries, as [sql.DB.BeginTx] does.
+const beginsMost = 3
+
+// Begin starts a transaction that is rolled back when ctx ends. While all connections of the pool
+// are in use, it waits without a deadline.
+func (p *Pool) Begin(ctx context.Context, level sql.IsolationLevel) (t *Tx, err error) {
+	options := &sql.TxOptions{Isolation: level}
+	if !p.dialect.Shared() {
+		t = &Tx{pool: p, ctx: ctx}
+		t.SQL, err = p.db.BeginTx(ctx, options)
+		return t, err
+	}
+	for tries := 1; ; tries++ {
+		t = &Tx{pool: p, ctx: ctx}
+		if t.Conn, err = p.Take(ctx); errors.Is(err, ErrNoAnswer) && p.full() {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		if err = t.begin(options); err == nil {
+			return t, nil
+		}
+		t.End(err)
+		if tries >= beginsMost || !errors.Is(err, driver.ErrBadConn) || errors.Is(err, ErrNoAnswer) {
+			return nil, err
+		}
+	}
+}
+
+func (p *Pool) full() bool {
+	s := p.db.Stats()
+	return s.MaxOpenConnections > 0 && s.InUse >= s.MaxOpenConnections
+}
+
+func (t *Tx) begin(options *sql.TxOptions) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.pool.dialect.name == MySQL {
+		// When ctx ends, database/sql would roll back without a deadline, and not restore the session.
+		t.own, t.cancel = context.WithCancel(context.WithoutCancel(t.ctx))
+		t.stop = context.AfterFunc(t.ctx, func() { t.End(nil) })
+		defer context.AfterFunc(t.ctx, t.cancel)() // only during BEGIN
+		_ = t.Conn.Raw(func(raw any) error { t.raw = raw; return nil })
+	} else {
+		t.own, t.cancel = context.WithCancel(t.ctx)
+	}
+	err := t.within(t.pool.patience, func() (err error) {
+		t.SQL, err = t.Conn.BeginTx(t.own, options)
+		return err
+	})
+	if err != nil && t.ctx.Err() != nil {
+		err = t.ctx.Err()
+	}
+	t.done = t.SQL == nil
+	return err
+}
+
+// within is [Pool.Do] for calls that have no context of their own.
+func (t *Tx) within(patience time.Duration, call func() error) error {
+	if t.Conn == nil || t.pool.patience == 0 {
+		return call()
+	}
+	interrupted := make(chan struct{})
+	timer := time.AfterFunc(patience, func() {
+		defer close(interrupted)
+		t.cancel()
+		closeSocket(reflect.ValueOf(t.raw), wrappersMost)
+	})
+	err := call()
+	if !timer.Stop() {
+		<-interrupted
+		if t.discard = true; err != nil {
+			err = noAnswer(patience, err)
+		}
+	}
+	t.pool.clean(t.ctx, err)
+	return err
+}
+
+// LimitIdle makes the server end the transaction if it is idle for so long. Zero means no limit. It
+// costs one round trip on PostgreSQL, and two on MySQL and MariaDB.
+func (t *Tx) LimitIdle(limit time.Duration) error {
+	if t.Conn == nil || IdleSeconds(limit) == 0 {
+		return nil
+	}
+	t.ExpectIdle(limit)
+	return t.pool.Do(t.ctx, func(ctx context.Context) error {
+		_, err := t.SQL.ExecContext(ctx, t.pool.dialect.idleText(limit))
+		return err
+	})
+}
+
+// ExpectIdle is [Tx.LimitIdle] for a caller that saves the round trip: its next statement contains
+// [IdleOnPostgres] or [IdleOnMySQL].
+func (t *Tx) ExpectIdle(limit time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.idle = limit
+}
+
+// Commit commits. Deferred triggers may make it slow, so it may also take as long as the
+// transaction may be idle.
+func (t *Tx) Commit() error { return t.CommitBy(nil) }
+
+// CommitBy is [Tx.Commit] for a caller that saves a round trip on MariaDB: block runs its last
+// statement together with COMMIT and [RestoreOnMySQL].
+func (t *Tx) CommitBy(block func(ctx context.Context) error) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if err := t.ctx.Err(); err != nil && t.Conn != nil {
+		return err
+	}
+	patience := max(t.pool.patience, t.idle)
+	if block == nil {
+		return t.finish(patience, t.SQL.Commit)
+	}
+	if err := t.within(patience, func() error { return block(t.own) }); err != nil {
+		return err
+	}
+	t.idle = 0
+	_ = t.finish(t.pool.patience, t.SQL.Commit) // only tells database/sql
+	return nil
+}
+
+// Rollback rolls back. It returns [sql.ErrTxDone] if the transaction has ended before.
+func (t *Tx) Rollback() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.finish(t.pool.patience, t.SQL.Rollback)
+}
+
+func (t *Tx) finish(patience time.Duration, call func() error) error {
+	if t.done {
+		return sql.ErrTxDone
+	}
+	t.done = true
+	return t.within(patience, call)
+}
+
+// End rolls the transaction back if it is still open, and gives up the connection. cause is why the
+// transaction has failed, or nil. Later calls have no effect.
+func (t *Tx) End(cause error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	_ = t.finish(t.pool.patience, t.SQL.Rollback) // if the connection is lost, the server rolls back
+	if t.ended || t.Conn == nil {
+		return
+	}
+	t.ended = true
+	defer t.cancel()
+	if t.stop != nil {
+		t.stop()
+	}
+	if TroubleOf(cause) == ReadOnly {
+		t.discard = true
+		defer t.pool.clean(t.ctx, cause)
+	}
+	limited := t.pool.dialect.name == MySQL && t.idle > 0
+	if limited && !t.discard {
+		t.discard = t.pool.Do(t.own, t.restore) != nil
+	}
+	// If own has ended, database/sql may be closing the connection right now.
+	if t.discard && (limited || t.own.Err() == nil) {
+		Discard(t.Conn)
+	}
+	_ = t.Conn.Close() // fails only if it is closed already
+}
+
+func (t *Tx) restore(ctx context.Context) error {
+	_, err := t.Conn.ExecContext(ctx, RestoreOnMySQL)
+	return err
+}

@@ -1,0 +1,57 @@
+// Package stall notices that some work has done nothing but fail for a while.
+package stall
+
+import (
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// After is how long work must fail before it is stalled.
+	After = 30 * time.Second
+	// forget is longer than the longest pause between two tries, plus the time of one. If nothing has
+	// failed for so long, the work has gone elsewhere, for example to another process.
+	forget = time.Minute
+)
+
+// ErrStalled is wrapped by the error of [Watch.Err].
+var ErrStalled = errors.New("stalled")
+
+// Watch follows the tries of one kind of work. The zero value is ready, and safe for concurrent use.
+type Watch struct{ failing atomic.Pointer[failures] }
+
+type failures struct {
+	since, latest time.Time
+	cause         error
+}
+
+// Failed notes the failure of a try that began at this time.
+func (w *Watch) Failed(began time.Time, cause error) {
+	for {
+		old, next := w.failing.Load(), &failures{since: began, latest: time.Now(), cause: cause}
+		if old != nil && began.Sub(old.latest) < forget {
+			next.since = old.since
+		}
+		if w.failing.CompareAndSwap(old, next) {
+			return
+		}
+	}
+}
+
+// Worked ends the stall.
+func (w *Watch) Worked() {
+	if w.failing.Load() != nil { // the usual case writes no shared memory
+		w.failing.Store(nil)
+	}
+}
+
+// Err returns the latest cause if the work is stalled, and otherwise nil.
+func (w *Watch) Err() error {
+	f := w.failing.Load()
+	if f == nil || f.latest.Sub(f.since) < After || time.Since(f.latest) > forget {
+		return nil
+	}
+	return fmt.Errorf("%w for %v: %w", ErrStalled, time.Since(f.since).Round(time.Second), f.cause)
+}
