@@ -14,6 +14,7 @@ import (
 
 	"github.com/seambus/seambus/inbox/internal/store"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/failover"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -221,7 +222,7 @@ func (r *replay) step(lease store.Lease, renew <-chan time.Time) (more bool, err
 	}
 	// If the subscription ignores this type of event, the message was acknowledged without the
 	// middleware, and the event is still parked.
-	_, err = r.in.store.Take(context.WithoutCancel(r.taking), r.in.db, head.Sequence, head.Revision)
+	_, err = r.in.store.Take(context.WithoutCancel(r.taking), r.in.db, head.Sequence, head.Revision, head.Server)
 	return true, err
 }
 
@@ -244,8 +245,9 @@ func (r *replay) deliver(lease store.Lease, p *store.Parked, renew <-chan time.T
 	ctx, cancel := context.WithCancelCause(r.live)
 	defer cancel(context.Canceled)
 	r.running.Store(lease.Key, cancel)
+	fence := failover.NewFence(r.in.db, p.Server, func() { cancel(transport.ErrLeaseLost) })
 	msg := p.Message
-	msg.SetContext(transport.WithDelivery(ctx, d))
+	msg.SetContext(transport.WithDelivery(context.WithValue(ctx, failover.Delivered, fence), d))
 	state := consume.Of(msg)
 	state.Parked = consume.Parked{
 		Sequence: p.Sequence, Revision: p.Revision, Source: p.Source, ID: p.ID, Applying: p.State == StateApplying, Waiting: p.Waiting,

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -57,24 +56,15 @@ func TestRowsAreSentAgainIfADatabaseMayHaveLostThem(t *testing.T) {
 // A pooler may keep its connections while another server takes over, so no statement fails.
 func TestRowsAreSentAgainIfAnotherServerTookOverBehindAPooler(t *testing.T) {
 	t.Parallel()
-	d := dialecttest.Postgres(t)
-	d.DSN = strings.Replace(d.DSN, "search_path="+d.Schema(), "search_path="+d.Schema()+"%2Cpg_catalog", 1) // so that the function of this test comes first
+	d, failOver := dialecttest.Replaceable(t, dialecttest.Postgres(t))
 	db := d.Migrated(t, dialect.SetOutbox)
-	for _, text := range []string{
-		`CREATE TABLE servers AS SELECT pg_postmaster_start_time() AS started`,
-		`CREATE FUNCTION pg_postmaster_start_time() RETURNS timestamptz LANGUAGE sql STABLE AS 'SELECT started FROM servers'`,
-	} {
-		_, err := db.ExecContext(t.Context(), text)
-		check(t, err)
-	}
 	f, calls := newFake(), 0
 	f.inDB = true
 	f.onCall = func(context.Context, string, []*message.Message) error {
 		if calls++; calls > 1 {
 			return nil
 		}
-		_, err := db.ExecContext(t.Context(), `UPDATE servers SET started = now()`)
-		return err
+		return failOver()
 	}
 	wantSent(t, db, db, f, twice)
 }

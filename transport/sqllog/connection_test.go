@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -148,32 +147,12 @@ func TestMessagesAreReadAgainIfTheirStoredPositionIsLost(t *testing.T) {
 	})
 }
 
-// A pooler's connection does not break when the server behind it is replaced. The pool of this test
-// has one connection, whose server then seems to be another one.
+// A pooler's connection does not break when the server behind it is replaced.
 func TestMessagesAreReadAgainFromAnotherServerBehindAPooler(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		replace := `SET SESSION server_id = 4711`
-		if d.Name == dialect.Postgres {
-			replace = `UPDATE servers SET started = now()`
-			d.DSN = strings.Replace(d.DSN, "search_path="+d.Schema(), "search_path="+d.Schema()+"%2Cpg_catalog", 1) // so that the function of this test comes first
-		}
+		d, failOver := dialecttest.Replaceable(t, d)
 		db := d.Migrated(t, dialect.SetLog)
-		db.SetMaxOpenConns(1)
-		var version string
-		check(t, db.QueryRow(`SELECT version()`).Scan(&version))
-		if d.Name == dialect.MySQL && !strings.Contains(version, "MariaDB") {
-			t.Skip("on MySQL a session cannot change its server_id")
-		}
-		if d.Name == dialect.Postgres {
-			for _, text := range []string{
-				`CREATE TABLE servers AS SELECT pg_postmaster_start_time() AS started`,
-				`CREATE FUNCTION pg_postmaster_start_time() RETURNS timestamptz LANGUAGE sql STABLE AS 'SELECT started FROM servers'`,
-			} {
-				_, err := db.Exec(text)
-				check(t, err)
-			}
-		}
 		tr, err := sqllog.New(t.Context(), db, sqllog.WithPartitions(1), sqllog.WithPoll(10*time.Millisecond), sqllog.WithCommitInterval(10*time.Millisecond), sqllog.WithLogger(logger()))
 		check(t, err)
 		defer func() { check(t, tr.Close()) }()
@@ -182,8 +161,7 @@ func TestMessagesAreReadAgainFromAnotherServerBehindAPooler(t *testing.T) {
 		first := next(t, out) // while it is not acked, the position cannot be stored
 		check(t, tr.Publisher().Publish("orders", newMessage("b", "2")))
 		receive(t, out, "2")
-		_, err = db.Exec(replace)
-		check(t, err)
+		check(t, failOver())
 		first.Ack()
 		again := map[string]bool{}
 		for range 2 {

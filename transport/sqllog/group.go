@@ -129,6 +129,8 @@ func (m *member) keepShare(all []position, share int) (kept int) {
 		o := m.owned[p.part]
 		switch {
 		case o == nil:
+		case o.fence.Broken():
+			m.lose(o)
 		case p.owner != m.name || p.token != o.token || p.position < o.stored || p.end < o.next.Load(): // the last two hold if the database has lost commits
 			m.lose(o)
 		case o.leaving.Load():
@@ -207,7 +209,7 @@ func (m *member) handOver(ctx context.Context) error {
 	var ready []*ownership
 	for _, part := range slices.Sorted(maps.Keys(m.owned)) {
 		o := m.owned[part]
-		if o.leaving.Load() && (o.inFlight.Load() == 0 || time.Now().After(o.leaveBy)) {
+		if o.leaving.Load() && !o.fence.Broken() && (o.inFlight.Load() == 0 || time.Now().After(o.leaveBy)) {
 			ready = append(ready, o)
 		}
 	}

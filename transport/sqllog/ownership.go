@@ -7,6 +7,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/failover"
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/partition"
 	"github.com/seambus/seambus/transport"
@@ -20,13 +21,10 @@ type ownership struct {
 	member *member
 	part   int
 	token  int64
-	// instance is the database server that gave the partition to the member. If another server stores
-	// the positions, it may lack commits of this one. The member's connection usually breaks then, but
-	// the connection to a pooler does not.
-	instance int64
-	lane     string // prefix of its lane names: messages must not wait behind those of an earlier ownership
-	mark     partition.Watermark
-	watch    stall.Watch
+	fence  *failover.Fence // of the server that gave the partition to the member
+	lane   string          // prefix of its lane names: messages must not wait behind those of an earlier ownership
+	mark   partition.Watermark
+	watch  stall.Watch
 
 	next     atomic.Int64 // position to read from
 	more     atomic.Bool  // there may be messages from next on
@@ -46,7 +44,8 @@ type ownership struct {
 // token.
 func newOwnership(m *member, p position, instance int64) *ownership {
 	m.taken++
-	o := &ownership{member: m, part: p.part, token: p.token + 1, instance: instance, lane: strconv.Itoa(m.taken) + "/", stored: p.position}
+	o := &ownership{member: m, part: p.part, token: p.token + 1, lane: strconv.Itoa(m.taken) + "/", stored: p.position}
+	o.fence = failover.NewFence(m.log.db, instance, o.abandon)
 	o.next.Store(p.position)
 	o.more.Store(true)
 	return o
@@ -59,6 +58,7 @@ type entry struct {
 	id, key, metadata string
 	payload           []byte
 	deliveries        int
+	failed            bool // it was nacked, and the member has not confirmed the retry
 }
 
 // room returns how many messages may be read now.
@@ -168,6 +168,7 @@ func (c claim) Ack() delivery.Claim {
 
 func (c claim) Nack(delay time.Duration) {
 	c.Item.of.watch.Nacked()
+	c.Item.failed = c.Item.of.fence != nil
 	c.left()
 	c.Retry(min(delay, maxDelay))
 }

@@ -15,7 +15,7 @@ import (
 //
 //	{end}       the position after the newest message of partition p
 //	{by key}    finds the rows to change by the primary key, so that MySQL locks no others
-//	{instance}  a number that another server does not have, see [ownership]
+//	{instance}  a number that another server does not have, see [dialect.ServerID]
 type store struct {
 	*dialect.Runner
 

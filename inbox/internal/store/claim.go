@@ -43,15 +43,15 @@ const (
 	claimStart  = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) SELECT $1, $2, $3, $4, $5, {now} {dual}`
 	unlessKnown = ` ON CONFLICT (grp, source, event_id, topic) DO NOTHING`
 
-	withKey     = `WITH claimed AS (` + claimStart + ` WHERE NOT EXISTS (` + heldRow + `)` + unlessKnown + ` RETURNING 1) `
-	withoutKey  = `WITH claimed AS (` + claimStart + unlessKnown + ` RETURNING 1) `
+	withKey     = `WITH claimed AS (` + claimStart + ` WHERE $6` + answers + ` AND NOT EXISTS (` + heldRow + `)` + unlessKnown + ` RETURNING 1) `
+	withoutKey  = `WITH claimed AS (` + claimStart + ` WHERE $6` + answers + unlessKnown + ` RETURNING 1) `
 	fromClaimed = ` FROM claimed WHERE NOT seambus_one_may_be_parked($1, $4, $2, $3) `
 
 	// claimAndAdvanceText is only for PostgreSQL. It claims the event and then inserts the version.
 	// The insert comes last so that the number of inserted rows shows whether both succeeded. A
 	// SELECT over both results takes a fifth longer.
 	claimAndAdvanceText = withKey + `INSERT INTO seambus_versions (grp, topic, partition_key, version)
-SELECT $1, $4, $5, CAST($6 AS numeric)` + fromClaimed + unlessLater
+SELECT $1, $4, $5, CAST($7 AS numeric)` + fromClaimed + unlessLater
 
 	insertIDText = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, place, handled_at)
 VALUES ($1, $2, $3, $4, $5, $6, {now})` + unlessKnown
@@ -64,7 +64,7 @@ VALUES ($1, $2, $3, $4, $5, $6, {now})` + unlessKnown
 
 // claimText returns the statement that claims a new event. An event without a key is never held.
 func claimText(name dialect.Name, keyed bool) string {
-	const unlessParked = claimStart + ` WHERE NOT EXISTS (` + parkedRow + `)`
+	const unlessParked = claimStart + ` WHERE $7` + answers + ` AND NOT EXISTS (` + parkedRow + `)`
 	switch {
 	case name == dialect.Postgres && keyed:
 		return withKey + `SELECT` + fromClaimed
@@ -79,7 +79,7 @@ func claimText(name dialect.Name, keyed bool) string {
 }
 
 func (e Event) claimArgs() []any {
-	return []any{e.Group, e.Source, e.ID, e.Topic, e.Key, sourceFor(e.Source, e.Topic)}
+	return []any{e.Group, e.Source, e.ID, e.Topic, e.Key, sourceFor(e.Source, e.Topic), e.Server}
 }
 
 func advanceText(name dialect.Name) string {
@@ -107,7 +107,11 @@ func (s *Store) Claim(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
 			return Waiting, nil
 		case !Handle.AllowedIn(r.State):
 			return Duplicate, nil
-		case e.Key == "" && r.State == StateNew:
+		}
+		if err := s.CheckServer(ctx, tx, e.Server); err != nil {
+			return refused, err
+		}
+		if e.Key == "" && r.State == StateNew {
 			continue
 		}
 		if held, err := s.LockHeld(ctx, tx, e.Lane); err != nil || held {
@@ -140,7 +144,7 @@ func (s *Store) claimNew(ctx context.Context, tx *sql.Tx, e Event) (Claim, error
 }
 
 func (s *Store) claimOnPostgres(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
-	text, args := claimText(s.Name(), e.Key != ""), append(make([]any, 0, 6), e.Group, e.Source, e.ID, e.Topic, e.Key)
+	text, args := claimText(s.Name(), e.Key != ""), append(make([]any, 0, 7), e.Group, e.Source, e.ID, e.Topic, e.Key, e.Server)
 	if e.Version.Known && e.Key != "" {
 		text, args = claimAndAdvanceText, append(args, s.version(e.Version))
 	}
@@ -151,7 +155,7 @@ func (s *Store) claimOnPostgres(ctx context.Context, tx *sql.Tx, e Event) (Claim
 	err := s.Row(ctx, tx, `SELECT xmin = CAST(pg_current_xact_id() AS xid), EXISTS (SELECT 1 FROM seambus_parked WHERE `+isParkedEvent+`)
 FROM seambus_inbox WHERE grp = $1 AND topic = $2 AND event_id = $3 AND source = $4`, e.rowArgs()...).Scan(&mine, &parked)
 	switch {
-	case errors.Is(err, sql.ErrNoRows): // the key is held
+	case errors.Is(err, sql.ErrNoRows): // the key is held, or the server is another one
 		return refused, nil
 	case err != nil || !mine:
 		return Duplicate, err
@@ -194,7 +198,10 @@ func (s *Store) ClaimParked(ctx context.Context, tx *sql.Tx, e Event, p consume.
 	if err != nil {
 		return refused, err
 	}
-	allowed, err := s.Take(ctx, tx, p.Sequence, p.Revision)
+	allowed, err := s.Take(ctx, tx, p.Sequence, p.Revision, e.Server)
+	if err == nil && !allowed {
+		err = s.CheckServer(ctx, tx, e.Server)
+	}
 	if allowed && (p.ID != e.ID || p.Source != e.Source) { // a decoder has given it the id of an event that may be parked too
 		err = s.Row(ctx, tx, `SELECT NOT EXISTS (SELECT 1 FROM seambus_parked WHERE `+isParkedEvent+` AND NOT (`+Replay.allowed()+`)`+s.latest()+`)`,
 			e.rowArgs()...).Scan(&allowed)

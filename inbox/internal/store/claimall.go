@@ -22,7 +22,8 @@ func (s *Store) ClaimAll(ctx context.Context, tx *sql.Tx, all []Event) (bool, er
 	}
 	lane, keys := all[0].Lane, make(map[string]bool)
 	for _, e := range all {
-		if e.Group != lane.Group || e.Topic != lane.Topic || e.Key != "" && keys[e.Key] || !utf8.ValidString(e.Source+e.ID+e.Key) {
+		if e.Group != lane.Group || e.Topic != lane.Topic || e.Server != all[0].Server ||
+			e.Key != "" && keys[e.Key] || !utf8.ValidString(e.Source+e.ID+e.Key) {
 			return false, nil // one statement cannot raise a key's version twice, and JSON can contain only valid text
 		}
 		keys[e.Key] = true
@@ -42,6 +43,7 @@ func (s *Store) ClaimAll(ctx context.Context, tx *sql.Tx, all []Event) (bool, er
 // raised. The function runs after the count, and so after all ids are locked.
 const claimAllText = `WITH wanted AS MATERIALIZED (
   SELECT source, id, key, version FROM json_to_recordset(CAST($3 AS json)) AS e (source text, id text, key text, version numeric)
+  WHERE $4` + answers + `
 ), claimed AS (
   INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at)
   SELECT $1, w.source, w.id, $2, w.key, {now} FROM wanted w WHERE NOT EXISTS (
@@ -73,7 +75,7 @@ func (s *Store) claimJSON(ctx context.Context, tx *sql.Tx, lane Lane, all []Even
 		return false, err
 	}
 	var done int64
-	err = s.Row(ctx, tx, claimAllText, lane.Group, lane.Topic, string(text)).Scan(&done)
+	err = s.Row(ctx, tx, claimAllText, lane.Group, lane.Topic, string(text), all[0].Server).Scan(&done)
 	return done == want, err
 }
 
@@ -102,6 +104,7 @@ func (s *Store) claimRows(ctx context.Context, tx *sql.Tx, lane Lane, all []Even
 	}
 	refusals := `EXISTS (SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key IN ('', ` + strings.Join(keys, ", ") + `))`
 	refusals += ` OR EXISTS (SELECT 1 FROM seambus_parked {index seambus_parked_id} WHERE event_id IN (` + strings.Join(ids, ", ") + `) AND grp = $1 AND topic = $2)`
+	refusals += ` OR NOT (` + param(all[0].Server) + answers + `)`
 	if len(versions) > 0 {
 		raise := s.Statement(strings.Replace(advanceText(s.Name()), "($1, $2, $3, $4)", strings.Join(versions, ", "), 1))
 		if _, err := tx.ExecContext(ctx, raise.Text, raise.Args(args...)...); err != nil {

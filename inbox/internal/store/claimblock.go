@@ -23,13 +23,13 @@ const (
     WHERE event_id = $3 AND grp = $1 AND topic = $4 AND source IN ($2, $6); `
 
 	blockClaim = `
-IF n THEN SELECT 'refused'; ELSE
+IF n OR NOT ($7` + answers + `) THEN SELECT 'refused'; ELSE
   INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) VALUES ($1, $2, $3, $4, $5, {now})` + unlessKnown + `;
   IF ROW_COUNT() = 0 THEN SELECT 'refused'; ELSE
     ` + countParked + `
     IF n THEN SELECT 'parked'; `
 	blockAdvance = `ELSE
-      INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ($1, $4, $5, $7) ` + keepGreatest + `;
+      INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ($1, $4, $5, $8) ` + keepGreatest + `;
       IF ROW_COUNT() = 0 THEN SELECT 'not raised'; END IF; `
 	blockEnd = `END IF; END IF; END IF; END`
 

@@ -73,9 +73,15 @@ func (s *Store) claimBesideGaps(ctx context.Context, tx *sql.Tx, e Event) (Claim
 			q, lock = conn, ""
 		}
 	}
-	var parked, held bool
-	if err := s.Row(ctx, q, `SELECT EXISTS (`+parkedRow+lock+`), EXISTS (`+heldRow+lock+`)`, e.claimArgs()...).Scan(&parked, &held); err != nil {
+	var parked, held, same bool
+	text := `SELECT EXISTS (` + parkedRow + lock + `), EXISTS (` + heldRow + lock + `), $7` + answers
+	if err := s.Row(ctx, q, text, e.claimArgs()...).Scan(&parked, &held, &same); err != nil {
 		return refused, err
+	}
+	if !same { // the second connection may lead to a replica
+		if err := s.CheckServer(ctx, tx, e.Server); err != nil {
+			return refused, err
+		}
 	}
 	if parked || held && e.Key != "" {
 		return refused, s.deleteID(ctx, tx, e)

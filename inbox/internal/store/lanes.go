@@ -142,9 +142,12 @@ const (
 // Head returns the first event in a lane that the rest of the lane waits for. It returns false if
 // the lane has no such event, or if the lease is lost. While a backfill runs, it returns no live events.
 func (s *Store) Head(ctx context.Context, q dialect.Querier, l Lease) (p Parked, ok bool, err error) {
-	p, err = scanParked(s.Row(ctx, q, `SELECT `+parkedColumns+blocksLane+` AND EXISTS (SELECT 1 FROM seambus_held WHERE `+ofLease+`)
+	row := s.Row(ctx, q, `SELECT `+parkedColumns+`, `+dialect.ServerID+blocksLane+` AND EXISTS (SELECT 1 FROM seambus_held WHERE `+ofLease+`)
   AND seq <= coalesce((SELECT up_to FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key = ''), 9223372036854775807)`+firstInLane,
-		l.Group, l.Topic, l.Key, l.token))
+		l.Group, l.Topic, l.Key, l.token)
+	var server int64
+	p, err = scanParked(withServer{row, &server})
+	p.Server = server
 	if errors.Is(err, sql.ErrNoRows) {
 		return p, false, nil
 	}
@@ -152,9 +155,11 @@ func (s *Store) Head(ctx context.Context, q dialect.Querier, l Lease) (p Parked,
 }
 
 // Take deletes a parked event that is being handled. It returns false if another process has
-// handled it or an operator has changed its state.
-func (s *Store) Take(ctx context.Context, q dialect.Querier, sequence int64, revision int) (bool, error) {
-	return s.change(ctx, q, `DELETE FROM seambus_parked WHERE seq = $1 AND revision = $2 AND `+Replay.allowed(), sequence, revision)
+// handled it or an operator has changed its state. It also does on another server than the given one,
+// where the sequence may belong to another event.
+func (s *Store) Take(ctx context.Context, q dialect.Querier, sequence int64, revision int, server int64) (bool, error) {
+	return s.change(ctx, q, `DELETE FROM seambus_parked WHERE seq = $1 AND revision = $2 AND $3`+answers+` AND `+Replay.allowed(),
+		sequence, revision, server)
 }
 
 // EndReplay gives a lease back, and releases or holds the lane. If an event was parked or redriven

@@ -41,6 +41,8 @@ type Parked struct {
 	Waiting *consume.Waiting
 	// Due is the earliest time of its replay, or zero.
 	Due time.Time
+	// Server is the [dialect.ServerID] from which [Store.Head] has read the event.
+	Server int64
 }
 
 // In returns the lane that p is in.
@@ -365,7 +367,7 @@ func (s *Store) Overtaken(ctx context.Context, tx *sql.Tx, sequence int64) (over
 // Replace takes a parked event as [Store.Take] does, and gives its sequence to the parked event by.
 // That one gets a higher revision, so the replay does not take it for the old one.
 func (s *Store) Replace(ctx context.Context, tx *sql.Tx, sequence int64, revision int, by Event) error {
-	if taken, err := s.Take(ctx, tx, sequence, revision); err != nil || !taken {
+	if taken, err := s.Take(ctx, tx, sequence, revision, 0); err != nil || !taken {
 		return err
 	}
 	_, err := s.Exec(ctx, tx, `UPDATE seambus_parked SET seq = $6, revision = revision + $7 WHERE `+isParkedEvent,

@@ -41,6 +41,8 @@ type Event struct {
 
 	Source, ID string
 	Version    Version
+	// Server is the only [dialect.ServerID] on which the event may be claimed. Zero allows all.
+	Server int64
 }
 
 // Version is the aggregate version of an event, if it has one.

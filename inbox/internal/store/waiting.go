@@ -127,6 +127,9 @@ func (s *Store) Wait(ctx context.Context, tx *sql.Tx, l Lease, p *Parked, w *con
 		d = 0
 	}
 	if w != nil {
+		if err := s.CheckServer(ctx, tx, p.Server); err != nil {
+			return err
+		}
 		next := *w
 		if hurried {
 			next.Hurried, next.Due = first.Hurried, time.Time{}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/failover"
 )
 
 // Claim is the result of [Store.Renew] for one relay.
@@ -25,6 +26,11 @@ type Claim struct {
 	// Server is the [dialect.ServerID] of the server that wrote the leases. It is read in the same
 	// transaction, because a proxy may send other queries to a replica.
 	Server int64
+}
+
+// Fence returns the fence for rows that are read under c.
+func (s *Store) Fence(c Claim, onBreak func()) *failover.Fence {
+	return failover.NewFence(s.db, c.Server, onBreak)
 }
 
 // absence is how long SQLite's table keeps a relay after its lease has expired. It is three times

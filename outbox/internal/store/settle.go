@@ -19,24 +19,22 @@ const (
   >> (shard >> 6)) & 1 = 1`
 	leased = inLease + ` {all}`
 
-	// sameServer is a condition: the server is the one with the number $3, or $3 is zero.
-	sameServer = ` AND $3 IN (0, ` + dialect.ServerID + `)`
-
 	markText = `UPDATE seambus_outbox ` + byNumber + ` SET state = 3, published_at = {now}, ` + attempted + `, error_class = '', last_error = ''` + unblock + `
-WHERE seq {in $2} AND state IN (0, 1)` + sameServer + leased
+WHERE seq {in $2} AND state IN (0, 1)` + leased
 )
 
 // fenced runs fn in a transaction. Until it commits, no other relay can claim the ranges that are
 // held under token. So either the ranges' next owner sees the changes of fn, or fn changes nothing.
 // The argument fence of fn is the parameter $1 of the condition leased. On a server, fenced does
-// not call fn if no range is held under token.
-func (s *Store) fenced(ctx context.Context, token int64, fn func(ctx context.Context, tx dialect.Querier, fence int64) error) error {
+// not call fn if no range is held under token, or if another server answers than the one of the
+// [Claim]. That one may have given the same numbers to other rows. A server of zero allows all.
+func (s *Store) fenced(ctx context.Context, token, server int64, fn func(ctx context.Context, tx dialect.Querier, fence int64) error) error {
 	return s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
 		if !s.Shared() { // SQLite has one writer at a time, so each statement checks the token itself
 			return fn(ctx, tx, token)
 		}
 		ranges, err := dialect.Collect(ctx, s.Runner, tx, dialect.Column[int], `SELECT range_id FROM seambus_outbox_leases
-WHERE token = $1 AND owner <> '' ORDER BY range_id {postgres FOR SHARE}{mysql LOCK IN SHARE MODE}`, token)
+WHERE token = $1 AND owner <> '' AND $2 IN (0, `+dialect.ServerID+`) ORDER BY range_id {postgres FOR SHARE}{mysql LOCK IN SHARE MODE}`, token, server)
 		if err != nil || ranges == nil {
 			return err
 		}
@@ -49,12 +47,12 @@ WHERE token = $1 AND owner <> '' ORDER BY range_id {postgres FOR SHARE}{mysql LO
 }
 
 // change runs a statement on rows that were read under a token.
-func (s *Store) change(ctx context.Context, token int64, text string, seqs []int64, more ...any) (n int64, err error) {
+func (s *Store) change(ctx context.Context, token, server int64, text string, seqs []int64) (n int64, err error) {
 	if !s.Shared() {
-		return s.Exec(ctx, s.db, text, append([]any{token, dialect.List(seqs)}, more...)...)
+		return s.Exec(ctx, s.db, text, token, dialect.List(seqs))
 	}
-	err = s.fenced(ctx, token, func(ctx context.Context, tx dialect.Querier, fence int64) error {
-		n, err = s.Exec(ctx, tx, text, append([]any{fence, dialect.List(seqs)}, more...)...)
+	err = s.fenced(ctx, token, server, func(ctx context.Context, tx dialect.Querier, fence int64) error {
+		n, err = s.Exec(ctx, tx, text, fence, dialect.List(seqs))
 		return err
 	})
 	return n, err
@@ -77,16 +75,16 @@ WHERE seq = $3 AND shard < 0 {all}`, r.Shard, r.Source, r.Seq)
 
 // Mark marks rows as published, and returns the number of changed rows. If remove is true, it
 // deletes them instead. On SQLite it then keeps the newest row, because SQLite would use its number
-// again. If server is not zero, Mark changes nothing on another server; see [Claim].
+// again.
 func (s *Store) Mark(ctx context.Context, token, server int64, seqs []int64, remove bool) (n int64, err error) {
 	switch {
 	case !remove:
-		return s.change(ctx, token, markText, seqs, server)
+		return s.change(ctx, token, server, markText, seqs)
 	case s.Shared():
-		return s.change(ctx, token, s.deleteText(`seambus_outbox`, `$2`)+` AND state IN (0, 1)`+sameServer+inLease, seqs, server)
+		return s.change(ctx, token, server, s.deleteText(`seambus_outbox`, `$2`)+` AND state IN (0, 1)`+inLease, seqs)
 	}
-	err = s.fenced(ctx, token, func(ctx context.Context, tx dialect.Querier, fence int64) error {
-		if n, err = s.Exec(ctx, tx, markText, fence, dialect.List(seqs), server); err == nil {
+	err = s.fenced(ctx, token, server, func(ctx context.Context, tx dialect.Querier, fence int64) error {
+		if n, err = s.Exec(ctx, tx, markText, fence, dialect.List(seqs)); err == nil {
 			_, err = s.Exec(ctx, tx, `DELETE FROM seambus_outbox WHERE seq {in $1} AND state = 3`+notNewest, dialect.List(seqs))
 		}
 		return err
@@ -107,8 +105,8 @@ STRAIGHT_JOIN ` + table + ` t {index PRIMARY} WHERE t.seq = wanted.n`
 }
 
 // Hold changes pending rows to held.
-func (s *Store) Hold(ctx context.Context, token int64, seqs []int64) error {
-	_, err := s.change(ctx, token, `UPDATE seambus_outbox `+byNumber+` SET state = 1`+block+` WHERE seq {in $2} AND state = 0`+leased, seqs)
+func (s *Store) Hold(ctx context.Context, token, server int64, seqs []int64) error {
+	_, err := s.change(ctx, token, server, `UPDATE seambus_outbox `+byNumber+` SET state = 1`+block+` WHERE seq {in $2} AND state = 0`+leased, seqs)
 	return err
 }
 
@@ -122,9 +120,9 @@ type Failure struct {
 }
 
 // Fail stores failed attempts.
-func (s *Store) Fail(ctx context.Context, token int64, failures []Failure) error {
+func (s *Store) Fail(ctx context.Context, token, server int64, failures []Failure) error {
 	failures = slices.SortedFunc(slices.Values(failures), func(a, b Failure) int { return int(a.Seq - b.Seq) }) // a fixed order prevents deadlocks
-	return s.fenced(ctx, token, func(ctx context.Context, tx dialect.Querier, fence int64) error {
+	return s.fenced(ctx, token, server, func(ctx context.Context, tx dialect.Querier, fence int64) error {
 		for _, f := range failures {
 			_, err := s.Exec(ctx, tx, `UPDATE seambus_outbox SET state = $3, available_at = {later $4}, `+attempted+`, error_class = $5, last_error = $6`+block+`
 WHERE seq = $2 AND state IN (0, 1)`+leased, fence, f.Seq, int64(f.State), until(f.Retry), f.Class, f.Text)

@@ -178,7 +178,7 @@ func TestFenceDelaysTheNextClaim(t *testing.T) {
 			return len(b.Tokens) >= store.Ranges
 		})
 		for token, want := range map[int64]int64{a.Tokens[0]: 0, b.Tokens[0]: 1} {
-			check(t, o.Hold(t.Context(), token, []int64{99}))
+			check(t, o.Hold(t.Context(), token, 0, []int64{99}))
 			if n, err := o.Mark(t.Context(), token, 0, []int64{1}, false); err != nil || n != want {
 				t.Errorf("a mark under token %d changed %d rows, %v; want %d", token, n, err, want)
 			}
