@@ -1,0 +1,121 @@
+package clusters
+
+import (
+	"fmt"
+	"time"
+)
+
+// Events must flow again within recovery after the infrastructure is back. A case may add the
+// other two, which are default settings.
+const (
+	recovery       = 30 * time.Second
+	handlerTimeout = 30 * time.Second
+	sessionTimeout = 45 * time.Second
+)
+
+// fault says what happens to the infrastructure, and what may follow from it.
+type fault struct {
+	name string
+	// cause returns when the infrastructure is back, or calls world.isBack at that time.
+	cause func(*world)
+	round round
+
+	replica bool
+	// only is the role whose database has the fault. Default: both roles share one database.
+	only role
+	// release is the commit whose processes run at first. Default: this version.
+	release string
+
+	// grace is added to recovery.
+	grace                   time.Duration
+	lost, orphans, disorder harm
+	// health is a regular expression for what Bus.Health must report.
+	health string
+}
+
+// harm says whether something that Seambus cannot prevent follows from a fault.
+type harm int
+
+const (
+	never harm = iota
+	possible
+	certain
+)
+
+// The cases of a round run side by side.
+type round int
+
+const (
+	ordinary round = iota
+	large          // these keep the processors busy
+	last           // these measure short waits, or disturb the Kafka cluster
+)
+
+type layout struct {
+	engine    *engine
+	transport string
+	pooler    bool
+}
+
+var (
+	postgresSQL   = layout{engine: postgres, transport: "sql"}
+	postgresKafka = layout{engine: postgres, transport: "Kafka"}
+	postgresSQS   = layout{engine: postgres, transport: "SQS"}
+	pgbouncerSQL  = layout{engine: postgres, transport: "sql", pooler: true}
+	mariadbSQL    = layout{engine: mariadb, transport: "sql"}
+	mariadbKafka  = layout{engine: mariadb, transport: "Kafka"}
+	mariadbSQS    = layout{engine: mariadb, transport: "SQS"}
+)
+
+func (l layout) parts() string {
+	if l.pooler {
+		return "PgBouncer, " + l.transport
+	}
+	return l.engine.name + ", " + l.transport
+}
+
+type testCase struct {
+	fault
+	layout
+}
+
+func (c testCase) String() string { return fmt.Sprint(c.name, ": ", c.parts()) }
+
+func allCases() (all []testCase) {
+	add := func(f fault, layouts ...layout) {
+		for _, l := range layouts {
+			all = append(all, testCase{f, l})
+		}
+	}
+	add(fault{name: "database connections go silent", cause: silenceConnections, grace: handlerTimeout},
+		postgresSQL, postgresKafka, mariadbSQL, mariadbSQS)
+	add(fault{name: "the former primary is read-only", cause: switchOver, replica: true, health: "(?i)read.only"},
+		postgresSQL, postgresSQS, mariadbSQL, mariadbKafka)
+
+	add(fault{name: "a consumer freezes in a handler", cause: freezeInHandler, grace: handlerTimeout},
+		postgresSQL, pgbouncerSQL, mariadbSQL, mariadbSQS)
+	add(fault{name: "a consumer freezes in a handler", cause: freezeInHandler, grace: handlerTimeout + sessionTimeout}, postgresKafka)
+	add(fault{name: "a consumer freezes while it renews its lease", cause: freezeInMembership, grace: handlerTimeout}, postgresSQL, mariadbSQL)
+	add(fault{name: "a relay freezes while it renews its lease", cause: freezeInLease}, postgresKafka, mariadbSQS)
+	add(fault{name: "a relay freezes while it publishes", cause: freezeInPublish}, postgresSQL, mariadbSQL)
+
+	add(fault{name: "synchronous failover", cause: failOverWithoutLoss, replica: true}, postgresSQS, mariadbKafka)
+	add(fault{name: "a failover loses commits", cause: failOverWithLoss, replica: true}, postgresSQL, pgbouncerSQL, mariadbSQL)
+	add(fault{name: "a failover loses commits of the consumer", cause: failOverWithLoss, replica: true, only: consumer, lost: certain},
+		postgresKafka, mariadbSQS)
+	add(fault{name: "a failover loses commits of the producer", cause: failOverWithLoss, replica: true, only: producer, orphans: certain},
+		postgresKafka, mariadbKafka)
+
+	add(fault{name: "the leader of a partition is killed", cause: killLeader, grace: sessionTimeout, round: last}, postgresKafka)
+	add(fault{name: "retention overtakes the groups", cause: expireUnread, lost: certain, health: "loss: "}, postgresKafka)
+	add(fault{name: "the topic is created again", cause: createTopicAgain, lost: possible, health: "loss: "}, mariadbKafka)
+	add(fault{name: "partitions are added under load", cause: addPartitions, disorder: possible, health: "disorder: "}, postgresKafka)
+	add(fault{name: "partitions are added as documented", cause: addPartitionsSafely}, postgresKafka)
+
+	add(fault{name: "migration from v0.1.0 with a million rows", cause: migrateLargeTables, release: firstRelease, round: large},
+		postgresKafka, mariadbKafka)
+	add(fault{name: "migration from v0.2.0 behind a reader", cause: migrateBehindReaders, release: secondRelease, round: last},
+		postgresSQL, mariadbSQL)
+	add(fault{name: "migration from v0.2.0 with another search_path", cause: migrateWithSearchPath, release: secondRelease}, postgresSQL)
+	return all
+}

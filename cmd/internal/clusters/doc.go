@@ -1,0 +1,10 @@
+// Package clusters tests the promises of Seambus on replicated databases, a connection pooler and
+// a Kafka cluster. `make test-clusters` runs it and writes the results into docs/guarantees.md.
+//
+// Each case has its own database servers, two producers and two consumers. These are processes of
+// the program in service, with default settings. The case causes a fault under load, and fails
+// unless it sees that the fault has happened. Package model then compares what the producers have
+// committed with what the handlers have committed, and `seambus verify` must agree with it.
+//
+// To add a case, write its fault and list it in cases_test.go.
+package clusters

@@ -1,0 +1,86 @@
+package clusters
+
+import (
+	"fmt"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/seambus/seambus/internal/await"
+)
+
+// silenceConnections forwards nothing more on the open connections, some of which have a handler's
+// transaction. New connections work at once.
+func silenceConnections(w *world) {
+	unlock := w.blockHandlers()
+	w.db.proxy.Silence()
+	unlock()
+	w.isBack()
+	await.Work(2 * time.Second)
+	if !slices.ContainsFunc(w.running(consumer), w.idleWithLocks) {
+		w.t.Fatal("no transaction is left on a silent connection")
+	}
+}
+
+func freezeInHandler(w *world)    { w.freeze(consumer, "effects") }
+func freezeInMembership(w *world) { w.freeze(consumer, "seambus_log_members") }
+func freezeInLease(w *world)      { w.freeze(producer, "seambus_outbox_leases") }
+func freezeInPublish(w *world)    { w.freeze(producer, "seambus_log") }
+
+// freeze stops a process in a transaction that writes to a table. The other process must take over.
+// Then the frozen one continues with what it was doing.
+func (w *world) freeze(r role, table string) {
+	var p *process
+	w.await("a "+string(r)+" is frozen in a transaction", func() bool {
+		unlock := w.lock(table)
+		p = w.awaitBlocked(r)
+		check(w.t, p.cmd.Process.Signal(syscall.SIGSTOP))
+		w.beginFault()
+		unlock()
+		await.Work(500 * time.Millisecond)
+		if p.frozen = w.idleWithLocks(p); !p.frozen {
+			check(w.t, p.cmd.Process.Signal(syscall.SIGCONT))
+		}
+		return p.frozen
+	})
+	w.back = w.began
+	w.notef("%s is frozen and has locks", p.name)
+	w.awaitFlow()
+	check(w.t, p.cmd.Process.Signal(syscall.SIGCONT))
+	p.frozen = false
+}
+
+// blockHandlers returns when handlers wait in their transactions.
+func (w *world) blockHandlers() (unlock func()) {
+	unlock = w.lock("effects")
+	w.awaitBlocked(consumer)
+	await.Work(time.Second) // more handlers begin, and the pools grow
+	return unlock
+}
+
+// lock makes writers of a table wait.
+func (w *world) lock(table string) (unlock func()) {
+	conn, err := w.db.primary.db.Conn(w.t.Context())
+	check(w.t, err)
+	w.t.Cleanup(func() { _ = conn.Close() })
+	_, err = conn.ExecContext(w.t.Context(), fmt.Sprintf(w.engine.lock, table))
+	check(w.t, err)
+	return func() {
+		_, err := conn.ExecContext(w.t.Context(), w.engine.unlock)
+		check(w.t, err)
+		check(w.t, conn.Close())
+	}
+}
+
+func (w *world) awaitBlocked(r role) *process {
+	all, i := w.running(r), -1
+	w.await("a "+string(r)+" waits for the lock", func() bool {
+		i = slices.IndexFunc(all, func(p *process) bool { return w.db.primary.count(w.engine.waiting, p.name) > 0 })
+		return i >= 0
+	})
+	return all[i]
+}
+
+func (w *world) idleWithLocks(p *process) bool {
+	return w.db.primary.count(w.engine.idleWithLocks, p.name) > 0
+}

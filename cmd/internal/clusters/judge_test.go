@@ -1,0 +1,139 @@
+package clusters
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seambus/seambus/cmd/internal/model"
+)
+
+const (
+	probePeriod = 10 * time.Second
+	// maxWarnings limits the warnings and errors that all processes of a case log.
+	maxWarnings = 1000
+)
+
+// findings has the checker's violations. Each entry is group/id.
+type findings struct{ lost, doubled, disordered, orphans []string }
+
+// result is a row of the table.
+type result struct {
+	findings
+
+	judged   bool
+	stall    time.Duration
+	reported []string
+}
+
+func (w *world) judge() result {
+	complete := time.Unix(0, 0)
+	if w.lost != never {
+		complete = w.back
+	}
+	h := w.finalHistory(complete)
+	r := result{findings: w.find(h), judged: true, stall: longestWait(h, w.back)}
+	w.expect("lost", w.lost, r.lost)
+	w.expect("doubled", never, r.doubled)
+	w.expect("out of order", w.disorder, r.disordered)
+	w.expect("applied but unknown to the producer", w.orphans, r.orphans)
+	if limit := recovery + w.grace; r.stall > limit {
+		w.t.Errorf("an event waited %v after the infrastructure was back, want at most %v", r.stall, limit)
+	}
+	r.reported = w.judgeReports(longestWait(h, w.began))
+	w.notef("%d events, %d lost, stall %v", len(h.Writes), len(r.lost), r.stall.Round(time.Millisecond))
+	return r
+}
+
+// The detail of a violation is "ID of TOPIC/KEY in GROUP" or "ID in GROUP".
+var blamed = regexp.MustCompile(`^(\w+) (?:of \S+ )?in (\w+).*`)
+
+func (w *world) find(h *model.History) (f findings) {
+	lists := map[string]*[]string{
+		"lost": &f.lost, "applied twice": &f.doubled, "applied out of order": &f.disordered, "effect without a committed event": &f.orphans,
+	}
+	var others []string
+	for _, v := range model.Check(h) {
+		if list := lists[v.Rule]; list != nil {
+			*list = append(*list, blamed.ReplaceAllString(v.Detail, "$2/$1"))
+		} else {
+			others = append(others, v.String())
+		}
+	}
+	w.expect("against another rule", never, others)
+	return f
+}
+
+func (w *world) expect(what string, h harm, events []string) {
+	w.t.Helper()
+	switch {
+	case h == never && len(events) > 0:
+		w.t.Errorf("%d events are %s, for example %q", len(events), what, events[:min(len(events), 5)])
+	case h == certain && len(events) == 0:
+		w.t.Errorf("no event is %s, so the fault has not happened", what)
+	}
+}
+
+// longestWait returns the longest time after since that an event has waited for an effect, or that
+// passed without any committed event.
+func longestWait(h *model.History, since time.Time) (longest time.Duration) {
+	from, written := timeOf(since), map[string]model.Time{}
+	previous := from
+	for _, w := range h.Writes {
+		written[w.Events[0].ID] = w.Begin
+		longest, previous = max(longest, w.Begin-previous), max(previous, w.Begin)
+	}
+	for _, e := range h.End.Effects {
+		if at, known := written[e.ID]; known {
+			longest = max(longest, e.At-max(at, from))
+		}
+	}
+	return longest
+}
+
+// judgeReports returns where the processes have reported the fault.
+func (w *world) judgeReports(stall time.Duration) (places []string) {
+	if want := regexp.MustCompile(w.health); w.health != "" && !eventually(func() bool { return slices.ContainsFunc(w.problems(), want.MatchString) }) {
+		w.t.Errorf("Health has not reported %q", w.health)
+	}
+	if problems := w.problems(); len(problems) > 0 {
+		places = append(places, "Health")
+		w.notef("Health has reported %.200q", problems[:min(len(problems), 6)])
+	} else if stall > recovery+probePeriod {
+		w.t.Errorf("Health has not reported a stall of %v", stall)
+	}
+	warnings := slices.DeleteFunc(w.lines(w.began, w.processes...), func(l line) bool { return l.Level == "INFO" })
+	if len(warnings) > 0 {
+		places = append(places, "log")
+	}
+	if len(warnings) > maxWarnings {
+		w.t.Errorf("the processes have logged %d warnings, want at most %d", len(warnings), maxWarnings)
+	}
+	w.awaitHealth()
+	return places
+}
+
+// problems returns what Bus.Health has reported since the fault began.
+func (w *world) problems() (all []string) {
+	for _, l := range w.lines(w.began, w.processes...) {
+		if l.Msg == "service: unhealthy" {
+			all = append(all, l.Part+": "+l.Error)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// awaitHealth waits until the latest probe of each process has found no problem. Reports of loss
+// and disorder stay, so they are allowed if the fault can have that effect.
+func (w *world) awaitHealth() {
+	for _, p := range slices.Concat(w.running(producer), w.running(consumer)) {
+		w.await(p.name+" is healthy again", func() bool {
+			return !slices.ContainsFunc(w.lines(time.Now().Add(-probePeriod-2*time.Second), p), func(l line) bool {
+				stays := w.lost != never && strings.HasPrefix(l.Error, "loss: ") || w.disorder != never && strings.HasPrefix(l.Error, "disorder: ")
+				return l.Msg == "service: unhealthy" && !stays
+			})
+		})
+	}
+}

@@ -1,0 +1,112 @@
+package clusters
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"time"
+)
+
+// process is one run of the program in service.
+type process struct {
+	role      role
+	name, log string
+	cmd       *exec.Cmd
+	input     io.WriteCloser
+	frozen    bool
+}
+
+// startAll starts the consumers first, because SNS drops events of groups that it does not know.
+func (w *world) startAll(release string) {
+	var inbox, outbox []string
+	if release != "" { // a release creates its own tables
+		inbox, outbox = []string{"SEAMBUS_INBOX_MIGRATE=true"}, []string{"SEAMBUS_OUTBOXES_DEFAULT_MIGRATE=true"}
+		if w.transport == "sql" {
+			inbox = append(inbox, "SEAMBUS_TRANSPORT=sql://main?migrate=true")
+		}
+	}
+	w.start(consumer, release, inbox...)
+	w.start(producer, release, outbox...)
+}
+
+// start starts two processes and waits until they are ready.
+func (w *world) start(r role, release string, settings ...string) {
+	for n := range 2 {
+		p := &process{role: r, name: fmt.Sprint(r, n+1)}
+		p.log = filepath.Join(w.dir, fmt.Sprintf("%s-%d.log", p.name, len(w.processes)))
+		log, err := os.Create(p.log)
+		check(w.t, err)
+		p.cmd = exec.CommandContext(w.t.Context(), w.services[release], p.name, w.file(r))
+		p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = append(w.environment(p.name), settings...), log, log
+		p.input, err = p.cmd.StdinPipe()
+		check(w.t, err)
+		check(w.t, p.cmd.Start())
+		check(w.t, log.Close())
+		w.t.Cleanup(func() { _ = p.cmd.Wait() }) // after a failure, the end of the context kills the process
+		w.processes = append(w.processes, p)
+		w.awaitLine(p, "service: ready")
+	}
+}
+
+func (w *world) running(r role) []*process {
+	return slices.DeleteFunc(slices.Clone(w.processes), func(p *process) bool { return p.role != r || p.frozen || p.cmd.ProcessState != nil })
+}
+
+func (w *world) endLoad() {
+	for _, p := range w.running(producer) {
+		_, err := fmt.Fprintln(p.input)
+		check(w.t, err)
+	}
+	for _, p := range w.running(producer) {
+		w.awaitLine(p, "service: load ended")
+	}
+}
+
+func (w *world) stop(r role) {
+	for _, p := range w.running(r) {
+		check(w.t, p.input.Close())
+	}
+	for _, p := range w.running(r) {
+		timer := time.AfterFunc(2*time.Minute, func() { _ = p.cmd.Process.Kill() })
+		if err := p.cmd.Wait(); err != nil {
+			w.t.Errorf("%s did not shut down: %v", p.name, err)
+		}
+		timer.Stop()
+	}
+}
+
+// line is a line of a process's log.
+type line struct {
+	Time                    time.Time
+	Level, Msg, Part, Error string
+	Waited                  time.Duration
+}
+
+func (w *world) lines(since time.Time, processes ...*process) (all []line) {
+	for _, p := range processes {
+		log, err := os.ReadFile(p.log)
+		check(w.t, err)
+		for text := range bytes.Lines(log) {
+			var l line
+			_ = json.Unmarshal(text, &l) // a line without a time is incomplete, or from MySQL's driver
+			if l.Msg == "service: failed" || bytes.HasPrefix(text, []byte("panic: ")) {
+				w.t.Fatalf("%s has ended: %s", p.name, text)
+			}
+			if l.Time.After(since) {
+				all = append(all, l)
+			}
+		}
+	}
+	return all
+}
+
+func (w *world) awaitLine(p *process, msg string) {
+	w.await(p.name+" logs "+msg, func() bool {
+		return slices.ContainsFunc(w.lines(time.Time{}, p), func(l line) bool { return l.Msg == msg })
+	})
+}

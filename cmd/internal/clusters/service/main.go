@@ -1,0 +1,165 @@
+// Command service is a producer or a consumer in the tests of package clusters.
+//
+// `service NAME FILE` runs the bus of a configuration file until its standard input ends. With an
+// outbox it records events until it reads a line. With an inbox it handles them in two groups. It
+// logs JSON to its standard output.
+//
+// The tests also build it with earlier releases. What v0.1.0 lacks is in recent.go.
+package main
+
+import (
+	"bufio"
+	"context"
+	"crypto/rand"
+	"database/sql"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+	_ "github.com/go-sql-driver/mysql"
+	_ "github.com/jackc/pgx/v5/stdlib"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
+)
+
+const (
+	keys           = 16
+	pace           = 200 * time.Millisecond // between two transactions of a producer
+	requestTimeout = 5 * time.Second
+	probePeriod    = 10 * time.Second // as in Kubernetes; frequent probes would clear the pool of bad connections
+)
+
+// changed has no version, so that the inbox cannot hide a wrong order.
+type changed struct {
+	ID  string `json:"id"`
+	Key string `json:"key"`
+}
+
+func (changed) EventType() string      { return "order.changed" }
+func (e changed) EventID() string      { return e.ID }
+func (e changed) PartitionKey() string { return e.Key }
+
+var (
+	orders = event.NewTopic("orders", changed{})
+	log    = slog.New(slog.NewJSONHandler(os.Stdout, nil))
+)
+
+func main() {
+	if err := run(os.Args[1], os.Args[2]); err != nil {
+		log.Error("service: failed", "error", err)
+		os.Exit(1)
+	}
+}
+
+func run(name, file string) error {
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	cfg, err := config.Load(file, config.WithDrivers(drivers...), config.WithLogger(log))
+	if err != nil {
+		return err
+	}
+	stack, err := config.Open(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	load, rest := context.WithCancel(ctx)
+	defer rest()
+	go func() {
+		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+			rest()
+		}
+		stop()
+	}()
+	if stack.Inbox() == nil {
+		go produce(load, stack, name)
+	} else {
+		bus.Handle(stack.Bus(), orders, "single", func(ctx context.Context, e changed) error {
+			return apply(ctx, "single", e)
+		}, bus.WithMiddleware(timeHandler))
+		handleBatches(stack.Bus())
+	}
+	go probe(ctx, stack.Bus())
+	return errors.Join(stack.Run(ctx), stack.Close())
+}
+
+// produce has one goroutine for each key. So the order of a key's rows is that of their commits.
+func produce(load context.Context, stack *config.Stack, name string) {
+	var writers sync.WaitGroup
+	for k := range keys {
+		writers.Go(func() {
+			for ticks := time.Tick(keys * pace); load.Err() == nil; <-ticks {
+				if err := write(stack, fmt.Sprint(name, "-", k)); err != nil {
+					log.Info("service: write failed", "error", err)
+				}
+			}
+		})
+		time.Sleep(pace)
+	}
+	writers.Wait()
+	log.Info("service: load ended")
+}
+
+func write(stack *config.Stack, key string) error {
+	defer logWait(time.Now())
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	box, a, b := stack.Outbox("default"), changed{rand.Text(), key}, changed{rand.Text(), key}
+	return box.InTx(ctx, func(tx *sql.Tx) error {
+		if err := insert(ctx, tx, "writes", key, a, b); err != nil {
+			return err
+		}
+		return box.Record(ctx, tx, orders, a, b)
+	})
+}
+
+func apply(ctx context.Context, group string, events ...changed) error {
+	return insert(ctx, inbox.Tx(ctx), "effects", group, events...)
+}
+
+func insert(ctx context.Context, tx *sql.Tx, table, owner string, events ...changed) error {
+	for _, e := range events {
+		//nolint:gosec // placeholders differ between databases, and this program has made all values
+		text := fmt.Sprintf(`INSERT INTO %s (owner, id, micros) VALUES ('%s', '%s', %d)`, table, owner, e.ID, time.Now().UnixMicro())
+		if _, err := tx.ExecContext(ctx, text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// timeHandler measures the inbox's whole transaction.
+func timeHandler(next message.HandlerFunc) message.HandlerFunc {
+	return func(msg *message.Message) ([]*message.Message, error) {
+		defer logWait(time.Now())
+		return next(msg)
+	}
+}
+
+func logWait(began time.Time) {
+	if took := time.Since(began); took > 100*time.Millisecond {
+		log.Info("service: waited", "waited", took)
+	}
+}
+
+func probe(ctx context.Context, b *bus.Bus) {
+	<-b.Ready()
+	log.InfoContext(ctx, "service: ready")
+	for range time.Tick(probePeriod) {
+		limited, cancel := context.WithTimeout(ctx, 800*time.Millisecond) // as /readyz does
+		problems := b.Health(limited)
+		cancel()
+		if ctx.Err() != nil {
+			return
+		}
+		for _, p := range problems {
+			log.InfoContext(ctx, "service: unhealthy", "part", p.Part, "error", p.Err)
+		}
+	}
+}

@@ -1,0 +1,19 @@
+package main
+
+import (
+	"context"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/kafka"
+	"github.com/seambus/seambus/transport/sqllog"
+	"github.com/seambus/seambus/transport/sqs"
+)
+
+var drivers = []transport.Driver{kafka.Driver, sqs.Driver, sqllog.Driver}
+
+func handleBatches(b *bus.Bus) {
+	bus.HandleBatch(b, orders, "batch", func(ctx context.Context, events []changed) error {
+		return apply(ctx, "batch", events...)
+	}, bus.WithMiddleware(timeHandler))
+}
