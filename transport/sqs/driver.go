@@ -20,8 +20,9 @@ type Settings struct {
 	Endpoint     string                   `config:"endpoint" doc:"URL of SQS and SNS, for emulators and private endpoints. Default: AWS in this region."`
 	Profile      string                   `config:"profile" doc:"Profile in the shared configuration of the AWS SDK. Default: the one that the SDK chooses."`
 	SoleGroup    string                   `config:"sole_group" doc:"The group for all other topics: those that are not listed in queues and do not go through SNS. Default: the group of the topic's subscription in this file."`
-	Fanout       string                   `config:"fanout" enum:"sns" doc:"With sns, messages go through an SNS FIFO topic, so several groups can receive them. A message can then have at most 256KiB. Default: messages go directly to the queue of the only group."`
+	Fanout       string                   `config:"fanout" enum:"sns" doc:"With sns, messages go through an SNS FIFO topic, so several groups can receive them. Default: messages go directly to the queue of the only group."`
 	FanoutTopics []string                 `config:"fanout_topics" doc:"Topics that go through SNS if fanout is set. Default: all."`
+	TopicARNs    map[string]string        `config:"topic_arns" doc:"ARNs of SNS topics, by topic, for those with another account, region or name. Seambus never creates them. Default: <topic>.fifo in this account."`
 	Queues       map[string]QueueSettings `config:"queues" doc:"Settings of single queues, by topic/group."`
 	Prefix       string                   `config:"prefix" doc:"Prefix of the names of queues and SNS topics, for example staging-. Several environments can then share an account. It is not added to names that you set in queues."`
 	Create       bool                     `config:"create" doc:"Create missing queues, SNS topics and SNS subscriptions. Default: a missing one is an error."`
@@ -30,7 +31,7 @@ type Settings struct {
 	Linger       time.Duration            `config:"linger" min:"0s" max:"1m" doc:"How long a message waits for other messages, so that one call sends or deletes several."`
 	LongPoll     time.Duration            `config:"long_poll" min:"0s" max:"20s" doc:"How long a receive call waits for messages, in whole seconds."`
 	Receivers    int                      `config:"receivers" min:"1" max:"100" doc:"Maximum number of receive calls that a subscription makes at the same time."`
-	MessageBytes *int                     `config:"message_bytes,size" min:"1KiB" max:"1MiB" doc:"Size of the largest message, including attributes. It is an error if a queue has a lower limit. Default: the limit of each queue, at most 1MiB, or 256KiB behind SNS."`
+	MessageBytes *int                     `config:"message_bytes,size" min:"1KiB" max:"1MiB" doc:"Size of the largest message, including attributes. It is an error if a queue or SNS topic has a lower limit. Default: the limit of each queue, at most 1MiB, or 256KiB behind SNS."`
 
 	// Client and TopicClient are used instead of new clients if a program sets them.
 	Client      Client
@@ -62,7 +63,7 @@ func (s *Settings) Capabilities() transport.Capabilities {
 	return (&Transport{cfg: cfg}).Capabilities()
 }
 
-func (s *Settings) mostBytes() int {
+func (s *Settings) defaultBytes() int {
 	if s.Fanout != "" {
 		return FanoutMessageBytes
 	}
@@ -78,9 +79,6 @@ func (s *Settings) Check() error {
 	}
 	if len(s.FanoutTopics) > 0 && s.Fanout == "" {
 		bad("fanout_topics", "has no effect without fanout", "add fanout: sns")
-	}
-	if s.MessageBytes != nil && *s.MessageBytes > s.mostBytes() {
-		bad("message_bytes", "is more than SNS accepts", "256KiB at most with fanout: sns")
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Queues)) {
 		if topic, group, ok := strings.Cut(name, "/"); !ok || topic == "" || group == "" {

@@ -27,7 +27,7 @@ func sendToTopic(client TopicClient, arn string) callFunc {
 		}, nil
 	}
 	return batchCall(entry, func(ctx context.Context, entries []snstypes.PublishBatchRequestEntry, answer batchAnswer) error {
-		out, err := client.PublishBatch(ctx, &awssns.PublishBatchInput{TopicArn: &arn, PublishBatchRequestEntries: entries})
+		out, err := client.PublishBatch(ctx, &awssns.PublishBatchInput{TopicArn: &arn, PublishBatchRequestEntries: entries}, inRegionOf(arn))
 		if err != nil {
 			return err
 		}
@@ -60,57 +60,6 @@ func withoutLabel(dataType string) string {
 	return kind
 }
 
-// topicARN finds the SNS topic of a topic. It creates a missing one if that is configured. The
-// caller must have the lock of resolve.
-func (t *Transport) topicARN(ctx context.Context, topic string) (string, error) {
-	t.mu.Lock()
-	arn := t.arns[topic]
-	t.mu.Unlock()
-	if arn != "" {
-		return arn, nil
-	}
-	name := t.cfg.Prefix + topic + ".fifo"
-	arn, err := t.findTopic(ctx, name)
-	if err == nil && arn == "" {
-		arn, err = t.createTopic(ctx, name)
-	}
-	if err != nil {
-		return "", err
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.arns[topic] = arn
-	return arn, nil
-}
-
-func (t *Transport) findTopic(ctx context.Context, name string) (string, error) {
-	for pages := awssns.NewListTopicsPaginator(t.cfg.TopicClient, nil); pages.HasMorePages(); {
-		out, err := pages.NextPage(ctx)
-		if err != nil {
-			return "", fmt.Errorf("look up SNS topic %q: %w", name, ofCall(err))
-		}
-		for _, found := range out.Topics {
-			if arn := aws.ToString(found.TopicArn); strings.HasSuffix(arn, ":"+name) {
-				return arn, nil
-			}
-		}
-	}
-	return "", nil
-}
-
-func (t *Transport) createTopic(ctx context.Context, name string) (string, error) {
-	if !t.cfg.Create {
-		return "", fmt.Errorf("SNS topic %q %w", name, errMissing)
-	}
-	out, err := t.cfg.TopicClient.CreateTopic(ctx, &awssns.CreateTopicInput{
-		Name: &name, Attributes: map[string]string{"FifoTopic": "true", "FifoThroughputScope": "MessageGroup"},
-	})
-	if err != nil {
-		return "", fmt.Errorf("create SNS topic %q: %w", name, ofCall(err))
-	}
-	return aws.ToString(out.TopicArn), nil
-}
-
 // feed makes sure that the queue receives the topic's messages. The queue's policy must allow the
 // topic, and the queue must be subscribed.
 func (t *Transport) feed(ctx context.Context, tg topicGroup, q *queue) error {
@@ -121,8 +70,17 @@ func (t *Transport) feed(ctx context.Context, tg topicGroup, q *queue) error {
 	if err := t.letIn(ctx, q, arn); err != nil {
 		return err
 	}
+	if !t.cfg.dry { // Examine reports these itself
+		wrong, _ := t.obstacles(ctx, q, arn, q.attrs["Policy"])
+		for _, err := range wrong {
+			t.cfg.log.WarnContext(ctx, "SNS cannot deliver to the queue and drops events", "queue", q.name, "sns_topic", arn, "error", err)
+		}
+	}
 	return t.attach(ctx, q, arn, t.cfg.queues[tg].Types)
 }
+
+// changesPolicy reports whether the transport may add to the policy of a queue.
+func (s *Settings) changesPolicy(q *queue) bool { return q.ours && (s.Alter || s.Create) }
 
 // policyTries is how often letIn tries to add its statement while others change the policy.
 const policyTries = 7
@@ -138,11 +96,7 @@ func (t *Transport) letIn(ctx context.Context, q *queue, arn string) error {
 			return fmt.Errorf("policy of queue %q: %w", q.name, err)
 		case merged == "":
 			return nil
-		case !q.ours || !t.cfg.Alter && !t.cfg.Create:
-			t.cfg.log.WarnContext(ctx, "the queue's policy has no statement for its SNS topic", "queue", q.name, "sns_topic", arn)
-			return nil
-		}
-		if t.cfg.dry {
+		case !t.cfg.changesPolicy(q), t.cfg.dry:
 			return nil
 		}
 		if try > 0 && !pause(ctx, time.Second<<(try-1)) { // SQS may return the old policy for up to a minute
@@ -170,12 +124,6 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-type policy struct {
-	Version   string            `json:"Version"`
-	ID        string            `json:"Id,omitempty"`
-	Statement []json.RawMessage `json:"Statement"`
-}
-
 // mergePolicy returns the policy with a statement for the topic. It returns "" if the policy
 // already has one.
 func mergePolicy(current, queueARN, topicARN string) (string, error) {
@@ -184,6 +132,9 @@ func mergePolicy(current, queueARN, topicARN string) (string, error) {
 		if err := json.Unmarshal([]byte(current), &p); err != nil {
 			return "", fmt.Errorf("is not understood, and must not be overwritten: %w", err)
 		}
+	}
+	if allows, _ := p.judge(queueARN, topicARN); allows == yes {
+		return "", nil
 	}
 	sid := "seambus" + hash(topicARN)[:16]
 	for _, raw := range p.Statement {
@@ -214,6 +165,9 @@ func (t *Transport) attach(ctx context.Context, q *queue, arn string, types []st
 	if err != nil {
 		return err
 	}
+	if found == "PendingConfirmation" {
+		return fmt.Errorf("the subscription of queue %q to %q is not confirmed, so SNS drops its events: confirm it, or subscribe from the queue's account", q.name, arn)
+	}
 	if found != "" {
 		return t.checkSubscription(ctx, q, found, types)
 	}
@@ -226,7 +180,7 @@ func (t *Transport) attach(ctx context.Context, q *queue, arn string, types []st
 	}
 	_, err = t.cfg.TopicClient.Subscribe(ctx, &awssns.SubscribeInput{
 		TopicArn: &arn, Protocol: aws.String("sqs"), Endpoint: &q.arn, Attributes: want, ReturnSubscriptionArn: true,
-	})
+	}, inRegionOf(arn))
 	if err != nil {
 		return fmt.Errorf("subscribe queue %q to %q: %w", q.name, arn, ofCall(err))
 	}
@@ -297,7 +251,7 @@ func addTypes(before json.RawMessage, types []string) (json.RawMessage, error) {
 func (t *Transport) findSubscription(ctx context.Context, q *queue, arn string) (string, error) {
 	in := &awssns.ListSubscriptionsByTopicInput{TopicArn: &arn}
 	for pages := awssns.NewListSubscriptionsByTopicPaginator(t.cfg.TopicClient, in); pages.HasMorePages(); {
-		out, err := pages.NextPage(ctx)
+		out, err := pages.NextPage(ctx, inRegionOf(arn))
 		if err != nil {
 			return "", fmt.Errorf("list the subscriptions of %q: %w", arn, ofCall(err))
 		}
@@ -313,7 +267,7 @@ func (t *Transport) findSubscription(ctx context.Context, q *queue, arn string) 
 // checkSubscription corrects or reports a subscription with wrong attributes. Without raw delivery,
 // SNS would wrap every message.
 func (t *Transport) checkSubscription(ctx context.Context, q *queue, subscription string, types []string) error {
-	out, err := t.cfg.TopicClient.GetSubscriptionAttributes(ctx, &awssns.GetSubscriptionAttributesInput{SubscriptionArn: &subscription})
+	out, err := t.cfg.TopicClient.GetSubscriptionAttributes(ctx, &awssns.GetSubscriptionAttributesInput{SubscriptionArn: &subscription}, inRegionOf(subscription))
 	if err != nil {
 		return fmt.Errorf("read the subscription of queue %q: %w", q.name, ofCall(err))
 	}
@@ -335,7 +289,7 @@ func (t *Transport) checkSubscription(ctx context.Context, q *queue, subscriptio
 		case t.cfg.Alter && q.ours:
 			_, err := t.cfg.TopicClient.SetSubscriptionAttributes(ctx, &awssns.SetSubscriptionAttributesInput{
 				SubscriptionArn: &subscription, AttributeName: &name, AttributeValue: aws.String(want[name]),
-			})
+			}, inRegionOf(subscription))
 			if err != nil {
 				errs = append(errs, fmt.Errorf("alter the subscription of queue %q: %w", q.name, ofCall(err)))
 			} else if name == filterPolicy {

@@ -1,11 +1,13 @@
 package fakeaws
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -16,7 +18,7 @@ import (
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 )
 
-// maxPublish is the largest size of one call that SNS accepts, in bytes.
+// maxPublish is the largest size of one call that a topic accepts by default, in bytes.
 const maxPublish = 256 << 10
 
 type topic struct {
@@ -48,13 +50,31 @@ func (s SNS) CreateTopic(ctx context.Context, in *sns.CreateTopicInput, _ ...fun
 	})
 }
 
-// ListTopics returns all topics, two to a page.
+// AddTopic creates a topic in any account and region.
+func (b *Broker) AddTopic(arn string, attrs map[string]string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.topics[arn] = &topic{arn: arn, attrs: attrs}
+}
+
+// GetTopicAttributes returns the attributes that were set.
+func (s SNS) GetTopicAttributes(ctx context.Context, in *sns.GetTopicAttributesInput, _ ...func(*sns.Options)) (*sns.GetTopicAttributesOutput, error) {
+	return call(ctx, s.Broker, "GetTopicAttributes", func() (*sns.GetTopicAttributesOutput, error) {
+		t, err := s.topic(in.TopicArn)
+		if err != nil {
+			return nil, err
+		}
+		return &sns.GetTopicAttributesOutput{Attributes: maps.Clone(t.attrs)}, nil
+	})
+}
+
+// ListTopics returns the topics of this account and region, two to a page.
 func (s SNS) ListTopics(ctx context.Context, in *sns.ListTopicsInput, _ ...func(*sns.Options)) (*sns.ListTopicsOutput, error) {
 	return call(ctx, s.Broker, "ListTopics", func() (*sns.ListTopicsOutput, error) {
 		out := &sns.ListTopicsOutput{}
 		after := aws.ToString(in.NextToken)
 		for _, arn := range slices.Sorted(maps.Keys(s.topics)) {
-			if arn <= after {
+			if arn <= after || !strings.Contains(arn, region+":"+account) {
 				continue
 			}
 			if len(out.Topics) == 2 {
@@ -89,7 +109,7 @@ func (s SNS) PublishBatch(ctx context.Context, in *sns.PublishBatchInput, _ ...f
 		for _, e := range in.PublishBatchRequestEntries {
 			total += size(aws.ToString(e.Message), toSQS(e.MessageAttributes))
 		}
-		if total > maxPublish {
+		if limit, _ := strconv.Atoi(t.attrs["MaximumMessageSize"]); total > cmp.Or(limit, maxPublish) {
 			return nil, Error("BatchRequestTooLong", "%d bytes in all", total)
 		}
 		out := &sns.PublishBatchOutput{}

@@ -1,0 +1,168 @@
+package sqs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awsarn "github.com/aws/aws-sdk-go-v2/aws/arn"
+	awssns "github.com/aws/aws-sdk-go-v2/service/sns"
+
+	"github.com/seambus/seambus/transport"
+)
+
+// WithTopicARN names the SNS FIFO topic of a topic that has [WithFanout]. It may belong to another
+// account or region, and the transport never creates it. By default the transport looks for
+// <topic>.fifo in its own account.
+func WithTopicARN(topic, arn string) Option {
+	return option(func(c *config) {
+		if c.TopicARNs == nil {
+			c.TopicARNs = make(map[string]string)
+		}
+		c.TopicARNs[topic] = arn
+	})
+}
+
+var fifoTopicARN = regexp.MustCompile(`^arn:[a-z-]+:sns:[a-z0-9-]+:\d{12}:[A-Za-z0-9_-]{1,251}\.fifo$`)
+
+func (c *config) checkTopicARNs() (errs []error) {
+	topics := make(map[string]string) // by ARN
+	for _, topic := range slices.Sorted(maps.Keys(c.TopicARNs)) {
+		bad := func(problem, remedy string) {
+			errs = append(errs, &transport.SettingError{Key: "topic_arns", Problem: fmt.Sprintf("topic %.60q %s", topic, problem), Remedy: remedy})
+		}
+		arn := c.TopicARNs[topic]
+		if !fifoTopicARN.MatchString(arn) {
+			bad(fmt.Sprintf("has %.100q, which is not the ARN of an SNS FIFO topic", arn), "write arn:aws:sns:region:account:name.fifo")
+		}
+		if !c.fansOut(topic) {
+			bad("does not go through SNS", "use WithFanout, or fanout in the configuration")
+		}
+		if other, taken := topics[arn]; taken {
+			bad(fmt.Sprintf("has the same ARN as %.60q", other), "give each its own SNS topic")
+		}
+		topics[arn] = topic
+	}
+	return errs
+}
+
+// inRegionOf sends a call to the region of a topic or subscription.
+func inRegionOf(arn string) func(*awssns.Options) {
+	parsed, _ := awsarn.Parse(arn) // an invalid ARN has no region
+	return func(o *awssns.Options) { o.Region = cmp.Or(parsed.Region, o.Region) }
+}
+
+// topicARN finds the SNS topic of a topic. It creates a missing one if that is configured. The
+// caller must have the lock of resolve.
+func (t *Transport) topicARN(ctx context.Context, topic string) (string, error) {
+	t.mu.Lock()
+	arn := cmp.Or(t.cfg.TopicARNs[topic], t.arns[topic])
+	t.mu.Unlock()
+	if arn != "" {
+		return arn, nil
+	}
+	name := t.cfg.Prefix + topic + ".fifo"
+	arn, err := t.findTopic(ctx, name)
+	if err == nil && arn == "" {
+		arn, err = t.createTopic(ctx, name)
+	}
+	if err != nil {
+		return "", err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.arns[topic] = arn
+	return arn, nil
+}
+
+func (t *Transport) findTopic(ctx context.Context, name string) (string, error) {
+	for pages := awssns.NewListTopicsPaginator(t.cfg.TopicClient, nil); pages.HasMorePages(); {
+		out, err := pages.NextPage(ctx)
+		if err != nil {
+			return "", fmt.Errorf("look up SNS topic %q: %w", name, ofCall(err))
+		}
+		for _, found := range out.Topics {
+			if arn := aws.ToString(found.TopicArn); strings.HasSuffix(arn, ":"+name) {
+				return arn, nil
+			}
+		}
+	}
+	return "", nil
+}
+
+func (t *Transport) createTopic(ctx context.Context, name string) (string, error) {
+	if !t.cfg.Create {
+		return "", fmt.Errorf("SNS topic %q %w", name, errMissing)
+	}
+	attrs := map[string]string{"FifoTopic": "true", "FifoThroughputScope": "MessageGroup"}
+	if t.cfg.messageBytes > FanoutMessageBytes {
+		attrs["MaximumMessageSize"] = strconv.Itoa(t.cfg.messageBytes)
+	}
+	out, err := t.cfg.TopicClient.CreateTopic(ctx, &awssns.CreateTopicInput{Name: &name, Attributes: attrs})
+	if err != nil {
+		return "", fmt.Errorf("create SNS topic %q: %w", name, ofCall(err))
+	}
+	return aws.ToString(out.TopicArn), nil
+}
+
+// topicReader is not part of TopicClient, because released programs implement that interface.
+type topicReader interface {
+	GetTopicAttributes(ctx context.Context, in *awssns.GetTopicAttributesInput, opts ...func(*awssns.Options)) (*awssns.GetTopicAttributesOutput, error)
+}
+
+var _ topicReader = (*awssns.Client)(nil)
+
+// topicBytes returns the largest message, and the largest batch, that an SNS topic accepts.
+func (t *Transport) topicBytes(ctx context.Context, arn string) (int, error) {
+	client, ok := t.cfg.TopicClient.(topicReader)
+	if !ok {
+		return 0, errors.New("the client has no method GetTopicAttributes")
+	}
+	ctx, cancel := context.WithTimeout(ctx, t.cfg.timeout)
+	defer cancel()
+	out, err := client.GetTopicAttributes(ctx, &awssns.GetTopicAttributesInput{TopicArn: &arn}, inRegionOf(arn))
+	if err != nil {
+		return 0, err
+	}
+	if size := out.Attributes["MaximumMessageSize"]; size != "" { // SNS returns it only if it was set
+		return strconv.Atoi(size)
+	}
+	return FanoutMessageBytes, nil
+}
+
+func unknownLimit(arn string, err error) string {
+	return fmt.Sprintf("size limit of SNS topic %q is unknown (%v): allow sns:GetTopicAttributes", arn, err)
+}
+
+// errSmallTopic is the error for an SNS topic that refuses messages which the transport accepts. The
+// transport never raises the limit: SNS would drop large messages for the queues of other programs.
+var errSmallTopic = errors.New("raise MaximumMessageSize of all its queues and then of the topic, or lower message_bytes (WithMessageBytes)")
+
+// routeToTopic returns the route to an SNS topic. With the default size it does not read the topic's
+// limit, which needs a further right.
+func (t *Transport) routeToTopic(ctx context.Context, arn string) (route, error) {
+	r := route{call: sendToTopic(t.cfg.TopicClient, arn), bytes: FanoutMessageBytes, tries: sendTries, snsTopic: arn}
+	if t.cfg.MessageBytes == nil && !t.cfg.dry {
+		return r, nil
+	}
+	switch limit, err := t.topicBytes(ctx, arn); {
+	case notFound(err):
+		return r, fmt.Errorf("SNS topic %q does not exist; %w: %w", arn, errExternal, ofCall(err))
+	case err != nil && t.cfg.messageBytes > FanoutMessageBytes:
+		return r, fmt.Errorf("read the size limit of SNS topic %q with sns:GetTopicAttributes: %w", arn, ofCall(err))
+	case err != nil:
+		t.cfg.unknown(unknownLimit(arn, err))
+	case limit < t.cfg.messageBytes:
+		return r, fmt.Errorf("SNS topic %q accepts messages of up to %d bytes, but this transport may send %d: %w", arn, limit, t.cfg.messageBytes, errSmallTopic)
+	default:
+		r.bytes = limit
+	}
+	return r, nil
+}
