@@ -12,7 +12,8 @@ import (
 func (db Database) Open(ctx context.Context) (*sql.DB, error) { return db.open(ctx) }
 
 // DataSource returns the database/sql driver and the data source name that [Database.Open] uses,
-// for tools that connect themselves. The name contains the password.
+// for tools that connect themselves. The name contains the password that [Load] has read; for
+// rotated passwords and for tokens use [Database.Connector].
 func (l Link) DataSource() (driver string, name transport.Secret) {
 	return sqlDrivers()[l.Scheme].name, transport.NewSecret(l.dataSource())
 }

@@ -23,6 +23,7 @@ type Link struct {
 	user     string
 	password transport.Secret
 	query    map[string][]transport.Secret
+	reload   func() Link // returns the link with the current credentials; nil if it refers to no file
 }
 
 // String returns the link without user, password and parameters.
@@ -105,6 +106,9 @@ func takeApart(text string) (parts, error) {
 
 // secretName reports whether a parameter of a database URL contains a secret.
 func secretName(name string) bool {
+	if slices.Contains([]string{"allowCleartextPasswords", "allowNativePasswords", "allowOldPasswords"}, name) { // switches of MySQL's driver
+		return false
+	}
 	name = strings.ToLower(name)
 	return strings.Contains(name, "password") || strings.Contains(name, "passwd") || strings.Contains(name, "secret") || strings.Contains(name, "token")
 }

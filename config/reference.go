@@ -16,6 +16,7 @@ var reference = regexp.MustCompile(`\$\$\{|\$\{[^{}]*\}|\$\{`)
 type resolver struct {
 	env     map[string]string
 	secrets []string
+	files   bool // whether a file was read
 }
 
 // expand returns text with its references resolved, and whether it had any.
@@ -56,6 +57,7 @@ func (r *resolver) follow(ref string) (string, error) {
 		}
 		return "", fmt.Errorf("refers to the environment variable %s, which is not set: set it", name)
 	case "file":
+		r.files = true
 		return readSecret(name)
 	default:
 		return "", fmt.Errorf("refers to %s, which is neither env nor file: write ${env:NAME} or ${file:/path}", shown(from))

@@ -54,6 +54,10 @@ type Needs struct {
 	// close it. During [Examiner] Examine it returns nil and no error if the database is a file
 	// that does not exist yet. Database is nil outside package config.
 	Database func(name string) (*sql.DB, error)
+	// Reload returns the transport's settings with the current content of the files that they refer
+	// to. Call it for each new connection, to get rotated credentials. It is safe for concurrent
+	// use. It may be nil.
+	Reload func() Settings
 	// Found reports to the operator what Examine has checked successfully. It may be nil.
 	Found func(text string)
 	// Warn reports to the operator what Examine has found that does not prevent the use, but needs

@@ -14,10 +14,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-sql-driver/mysql"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/config/rdsiam"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/transport/sqllog"
@@ -48,9 +50,10 @@ var errNoDatabase = errors.New("no database: name a configuration with --config 
 // place is a database that the user has named.
 type place struct {
 	dialect dialect.Dialect
-	source  string // in the driver's form; it may contain the password and is never shown
-	file    string // of SQLite, unless it is in memory
-	where   string // its name in errors
+	source  string           // in the driver's form; it may contain the password and is never shown
+	file    string           // of SQLite, unless it is in memory
+	where   string           // its name in errors
+	server  *config.Database // set for a configured server, whose credentials may change
 }
 
 // given returns the database that the flags name if there is no configuration.
@@ -124,14 +127,19 @@ func (f *connection) load(c *cobra.Command) (*config.Config, error) {
 			return nil, fmt.Errorf("%w: --%s cannot be used with --config: %s sets it already", errUsage, name, f.config)
 		}
 	}
-	cfg, err := config.Load(f.config)
+	cfg, err := loadConfig(f.config)
 	if err == nil && cfg.Transport.Name == logTransport {
-		cfg, err = config.Load(f.config, config.WithDrivers(sqllog.Driver)) // this transport's settings name its tables
+		cfg, err = loadConfig(f.config, config.WithDrivers(sqllog.Driver)) // this transport's settings name its tables
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errUsage, err)
 	}
 	return cfg, nil
+}
+
+// loadConfig reads a configuration whose databases may use every way to log in.
+func loadConfig(file string, opts ...config.Option) (*config.Config, error) {
+	return config.Load(file, append(opts, config.WithRDSIAM(rdsiam.Tokens(nil)), config.WithMySQLCertificates(mysql.RegisterTLSConfig))...)
 }
 
 // configured returns a database of the configuration.
@@ -145,6 +153,8 @@ func (f *connection) configured(cfg *config.Config, name string) (place, error) 
 	p := place{dialect: d, source: source.Reveal(), where: "databases." + name + " of " + f.config}
 	if d.Name() == dialect.SQLite {
 		p.file = link.Name
+	} else {
+		p.server = new(cfg.Databases[name])
 	}
 	return p, nil
 }
@@ -205,6 +215,13 @@ func (p place) driver() string {
 
 // connect returns a handle. It does not connect to the database yet.
 func (p place) connect() (*sql.DB, error) {
+	if p.server != nil {
+		connector, err := p.server.Connector()
+		if err != nil {
+			return nil, fmt.Errorf("open the database in %s: %w", p.where, err)
+		}
+		return sql.OpenDB(connector), nil
+	}
 	db, err := sql.Open(p.driver(), p.source)
 	if err != nil {
 		return nil, fmt.Errorf("open the database in %s: %w", p.where, err)

@@ -17,14 +17,14 @@ import (
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/transport/kafka"
+	"github.com/seambus/seambus/transport/kafka/mskiam"
 	"github.com/seambus/seambus/transport/memory"
 	"github.com/seambus/seambus/transport/sqllog"
 	"github.com/seambus/seambus/transport/sqs"
 )
 
 func drivers() []transport.Driver {
-	return []transport.Driver{memory.Driver, kafka.Driver, sqs.Driver, sqllog.Driver}
+	return []transport.Driver{memory.Driver, mskiam.Driver, sqs.Driver, sqllog.Driver}
 }
 
 // configFlags name a configuration file and the keys to override.
@@ -38,7 +38,7 @@ func (f *configFlags) load(opts ...config.Option) (*config.Config, error) {
 	if f.file == "" {
 		return nil, fmt.Errorf("%w: --config FILE is required", errUsage)
 	}
-	cfg, err := config.Load(f.file, append(opts, config.WithSet(f.set), config.WithDrivers(drivers()...))...)
+	cfg, err := loadConfig(f.file, append(opts, config.WithSet(f.set), config.WithDrivers(drivers()...))...)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errUsage, err)
 	}

@@ -49,7 +49,7 @@ func (c *config) common() []kgo.Opt {
 	case c.tls != nil:
 		opts = append(opts, kgo.DialTLSConfig(c.tls))
 	}
-	return opts
+	return append(opts, c.clientOptions()...)
 }
 
 // classify adds the matching error of package transport to a client's error. Errors of one topic,

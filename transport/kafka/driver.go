@@ -2,13 +2,12 @@ package kafka
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/seambus/seambus/transport"
 )
@@ -16,37 +15,29 @@ import (
 // Settings are the configuration of a Kafka cluster. See [transport.Settings]. They correspond to
 // the options of [New].
 type Settings struct {
-	Brokers         []string       `config:"brokers,host,required" doc:"Addresses of one or more brokers, host:port each."`
-	TLS             *TLSSettings   `config:"tls" doc:"Connect with TLS. An empty block trusts the system's certificate authorities. Default: no TLS."`
-	SASL            *SASLSettings  `config:"sasl" doc:"SASL authentication. Default: none."`
-	ProtocolVersion string         `config:"protocol_version" doc:"Newest Kafka release whose protocol is used, for example 2.8. Default: the newest that both sides support."`
-	ClientID        string         `config:"client_id" doc:"Names this process in the broker's logs and quotas."`
-	InstanceID      string         `config:"instance_id" doc:"Makes this process a static member of its groups. Each process of a group needs its own value, and must keep it after a restart."`
-	Create          *TopicSettings `config:"create" doc:"Create missing topics with these settings. Default: a missing topic is an error."`
-	RequiredTopics  []string       `config:"required_topics" doc:"Topics that must exist and be writable at the start, for example those that an outbox publishes to."`
-	Prefix          string         `config:"prefix" doc:"Prefix of topic and group names on the cluster, for example staging-. Several environments can then share one cluster."`
-	MaxMessageBytes int            `config:"max_message_bytes,size" min:"1000B" max:"256MiB" doc:"Largest message, payload and metadata together."`
-	SessionTimeout  time.Duration  `config:"session_timeout" min:"100ms" max:"1h" doc:"How long the group waits for a member that no longer responds."`
-	CommitInterval  time.Duration  `config:"commit_interval" min:"1ms" max:"1h" doc:"How often offsets are committed. After a crash, messages that were finished after the last commit are delivered again."`
-	RevokeGrace     time.Duration  `config:"revoke_grace" min:"0s" max:"1h" doc:"How long the handlers of a revoked partition may take to finish."`
-	DeliveryTimeout time.Duration  `config:"delivery_timeout" min:"1s" max:"1h" doc:"How long a message may wait for the broker's acknowledgement."`
-	MaxWaiting      int            `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number the process stops reading the partition until some are finished."`
-	MaxGap          int            `config:"max_gap" min:"1" doc:"How many messages beyond the oldest unfinished one the process may read in a partition. After a crash they may be delivered again."`
-}
+	Brokers         []string        `config:"brokers,host,required" doc:"Addresses of one or more brokers, host:port each."`
+	TLS             *TLSSettings    `config:"tls" doc:"Connect with TLS. An empty block trusts the system's certificate authorities. Default: no TLS."`
+	SASL            *SASLSettings   `config:"sasl" doc:"SASL authentication. Default: none."`
+	ProtocolVersion string          `config:"protocol_version" doc:"Newest Kafka release whose protocol is used, for example 2.8. Default: the newest that both sides support."`
+	ClientID        string          `config:"client_id" doc:"Names this process in the broker's logs and quotas."`
+	InstanceID      string          `config:"instance_id" doc:"Makes this process a static member of its groups. Each process of a group needs its own value, and must keep it after a restart."`
+	Create          *TopicSettings  `config:"create" doc:"Create missing topics with these settings. Default: a missing topic is an error."`
+	RequiredTopics  []string        `config:"required_topics" doc:"Topics that must exist and be writable at the start, for example those that an outbox publishes to."`
+	Prefix          string          `config:"prefix" doc:"Prefix of topic and group names on the cluster, for example staging-. Several environments can then share one cluster."`
+	MaxMessageBytes int             `config:"max_message_bytes,size" min:"1000B" max:"256MiB" doc:"Largest message, payload and metadata together."`
+	SessionTimeout  time.Duration   `config:"session_timeout" min:"100ms" max:"1h" doc:"How long the group waits for a member that no longer responds."`
+	CommitInterval  time.Duration   `config:"commit_interval" min:"1ms" max:"1h" doc:"How often offsets are committed. After a crash, messages that were finished after the last commit are delivered again."`
+	RevokeGrace     time.Duration   `config:"revoke_grace" min:"0s" max:"1h" doc:"How long the handlers of a revoked partition may take to finish."`
+	DeliveryTimeout time.Duration   `config:"delivery_timeout" min:"1s" max:"1h" doc:"How long a message may wait for the broker's acknowledgement."`
+	MaxWaiting      int             `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number the process stops reading the partition until some are finished."`
+	MaxGap          int             `config:"max_gap" min:"1" doc:"How many messages beyond the oldest unfinished one the process may read in a partition. After a crash they may be delivered again."`
+	Compression     string          `config:"compression" enum:"none|gzip|snappy|lz4|zstd" doc:"Compression of published batches. Azure Event Hubs refuses snappy."`
+	Client          *ClientSettings `config:"client" doc:"Options of the client library franz-go."`
 
-// TLSSettings configure a TLS connection.
-type TLSSettings struct {
-	CA         string `config:"ca" doc:"PEM file of the certificate authorities to trust. Default: the system's."`
-	Cert       string `config:"cert" doc:"PEM file of this client's certificate."`
-	Key        string `config:"key" doc:"PEM file of this client's private key."`
-	ServerName string `config:"server_name" doc:"Name in the brokers' certificates. Default: the broker's host name."`
-}
-
-// SASLSettings configure SASL authentication.
-type SASLSettings struct {
-	Mechanism string           `config:"mechanism" enum:"plain|scram256|scram512" doc:"SASL mechanism. With plain the password is sent unencrypted unless tls is set."`
-	User      string           `config:"user,user,required" doc:"The user's name."`
-	Password  transport.Secret `config:"password,password,required" doc:"The password."`
+	// ClientOptions are those of [WithClientOptions]. A program can set them in a driver of its own.
+	ClientOptions []kgo.Opt
+	// IAMToken signs a token for the mechanism msk_iam. mskiam.Driver sets it.
+	IAMToken func(ctx context.Context, region string) (string, error)
 }
 
 // TopicSettings describe topics that the transport creates.
@@ -64,7 +55,7 @@ func defaults() *Settings {
 	return &Settings{
 		ClientID: "seambus", MaxMessageBytes: DefaultMaxMessageBytes, SessionTimeout: DefaultSessionTimeout,
 		CommitInterval: DefaultCommitInterval, RevokeGrace: DefaultRevokeGrace, DeliveryTimeout: DefaultDeliveryTimeout,
-		MaxWaiting: DefaultMaxWaiting, MaxGap: DefaultMaxGap,
+		MaxWaiting: DefaultMaxWaiting, MaxGap: DefaultMaxGap, Compression: "snappy",
 	}
 }
 
@@ -76,16 +67,14 @@ func (s *Settings) Capabilities() transport.Capabilities {
 	return (&Transport{cfg: &config{Settings: *s}}).Capabilities()
 }
 
-// Check returns an error if a certificate lacks its key, if the SASL mechanism is missing, or if
-// [New] would refuse the settings.
+// Check returns an error if a certificate lacks its key, if the SASL settings do not fit their
+// mechanism, or if [New] would refuse the settings.
 func (s *Settings) Check() error {
 	var errs []error
 	if s.TLS != nil && (s.TLS.Cert == "") != (s.TLS.Key == "") {
 		errs = append(errs, &transport.SettingError{Key: "tls", Problem: "a certificate needs its key, and a key its certificate", Remedy: "set both cert and key"})
 	}
-	if s.SASL != nil && s.SASL.Mechanism == "" {
-		errs = append(errs, &transport.SettingError{Key: "sasl", Problem: "mechanism is missing", Remedy: "set it to plain, scram256 or scram512"})
-	}
+	errs = append(errs, s.checkLogin()...)
 	return errors.Join(append(errs, s.config().validate())...)
 }
 
@@ -97,51 +86,26 @@ func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 	}
 	cfg := s.config(WithLogger(needs.Logger), WithRequiredTopics(needs.Publishes...), WithRequiredTopics(needs.DeadLetters...))
 	if s.TLS != nil {
-		c, err := s.TLS.load()
+		dial, err := s.TLS.dialer(cfg.logger)
 		if err != nil {
 			return nil, fmt.Errorf("kafka: tls: %w", err)
 		}
-		cfg.tls = c
+		cfg.dialer = dial
+	}
+	if s.SASL != nil {
+		cfg.sasl = s.login(needs.Reload)
 	}
 	return connect(ctx, cfg)
 }
 
-// config returns the configuration of a transport with these settings and options, without TLS.
+// config returns the configuration of a transport with these settings and options, without TLS and
+// SASL.
 func (s *Settings) config(opts ...Option) *config {
 	c := &config{Settings: *s, logger: slog.New(slog.DiscardHandler)}
-	if s.SASL != nil {
-		with := map[string]func(string, string) Option{"plain": WithPlain, "scram256": WithSCRAM256, "scram512": WithSCRAM512}
-		if mechanism := with[s.SASL.Mechanism]; mechanism != nil {
-			mechanism(s.SASL.User, s.SASL.Password.Reveal()).apply(c)
-		}
-	}
 	for _, o := range opts {
 		if o != nil {
 			o.apply(c)
 		}
 	}
 	return c
-}
-
-// load reads the certificate files.
-func (s *TLSSettings) load() (*tls.Config, error) {
-	c := &tls.Config{ServerName: s.ServerName, MinVersion: tls.VersionTLS12}
-	if s.CA != "" {
-		pem, err := os.ReadFile(s.CA)
-		if err != nil {
-			return nil, fmt.Errorf("ca: %w", err)
-		}
-		c.RootCAs = x509.NewCertPool()
-		if !c.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("ca: %s contains no certificate in PEM format", s.CA)
-		}
-	}
-	if s.Cert != "" {
-		pair, err := tls.LoadX509KeyPair(s.Cert, s.Key)
-		if err != nil {
-			return nil, fmt.Errorf("cert: %w", err)
-		}
-		c.Certificates = []tls.Certificate{pair}
-	}
-	return c, nil
 }

@@ -33,7 +33,8 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	}
 	writes := slices.Concat(needs.Publishes, needs.DeadLetters, s.RequiredTopics)
 	slices.Sort(writes)
-	for _, topic := range slices.Compact(writes) {
+	writes = slices.Compact(writes)
+	for _, topic := range writes {
 		checks = append(checks, func() error {
 			if err := t.checkTopic(ctx, s.Prefix+topic, rightWrite); err != nil {
 				return err
@@ -51,6 +52,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 		})
 	}
 	wg.Wait()
+	t.warnOfHiddenSettings(ctx, needs, writes)
 	return errors.Join(errors.Join(errs...), t.Close())
 }
 

@@ -111,7 +111,7 @@ func TestMissingRightsAreNamedAtStart(t *testing.T) {
 	})
 }
 
-// A process can publish and consume with exactly the rights that docs/kafka.md lists.
+// A process can publish and consume with only Read and Write.
 func TestDocumentedRightsAreEnough(t *testing.T) {
 	t.Parallel()
 	eachSecured(t, func(t *testing.T, c *secured) {

@@ -1,0 +1,73 @@
+package config
+
+import (
+	"crypto/sha256"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/seambus/seambus/internal/tlsfiles"
+	"github.com/seambus/seambus/transport"
+)
+
+// WithMySQLCertificates lets URLs of MySQL name PEM files like those of PostgreSQL: sslrootcert,
+// sslcert and sslkey. Give it mysql.RegisterTLSConfig. Each new connection reads the files, uses
+// TLS and verifies the server. By default these parameters are reported as a problem.
+func WithMySQLCertificates(register func(name string, c *tls.Config) error) Option {
+	return option(func(c *options) { c.logins.registerTLS = register })
+}
+
+var certificateParameters = [3]string{"sslrootcert", "sslcert", "sslkey"}
+
+// certificates returns the values of certificateParameters in a URL of MySQL. PostgreSQL's driver
+// reads the files itself.
+func (l Link) certificates() (files [3]string, found bool) {
+	for i, name := range certificateParameters {
+		if values := l.query[name]; len(values) > 0 && l.Scheme == mysqlScheme {
+			files[i], found = values[0].Reveal(), true
+		}
+	}
+	return files, found
+}
+
+func (c *Config) checkCertificates(d *decoder, name string) {
+	db := c.Databases[name]
+	files, found := db.URL.certificates()
+	if !found || c.in().databases[name] != nil {
+		return
+	}
+	bad := func(text, remedy string) { c.wrong(d, text, remedy, "databases", name, "url") }
+	if db.logins.registerTLS == nil {
+		bad("names certificate files, which this program cannot give to the driver", "pass config.WithMySQLCertificates(mysql.RegisterTLSConfig) to config.Load")
+	}
+	if (files[1] == "") != (files[2] == "") {
+		bad("has only one of sslcert and sslkey", "set both")
+	}
+	if mode := db.URL.query["tls"]; len(mode) > 0 && mode[0].Reveal() != "true" {
+		bad("has certificate files and tls="+shown(mode[0].Reveal()), "leave tls out")
+	}
+}
+
+// withCertificates gives the content of l's files to MySQL's driver, and returns a link that uses it.
+func (db Database) withCertificates(l Link) (Link, error) {
+	files, found := l.certificates()
+	if !found {
+		return l, nil
+	}
+	if db.logins.registerTLS == nil {
+		return l, errors.New("certificate files need config.WithMySQLCertificates")
+	}
+	c, err := tlsfiles.Load(files[0], files[1], files[2], "")
+	if err != nil {
+		return l, fmt.Errorf("tls: %w", err)
+	}
+	name := fmt.Sprintf("seambus%x", sha256.Sum256(fmt.Appendf(nil, "%q", files))) // the same files replace their entry in the driver's registry
+	l.query = maps.Clone(l.query)
+	maps.DeleteFunc(l.query, func(parameter string, _ []transport.Secret) bool {
+		return slices.Contains(certificateParameters[:], parameter)
+	})
+	l.query["tls"] = []transport.Secret{transport.NewSecret(name)}
+	return l, db.logins.registerTLS(name, c)
+}

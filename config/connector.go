@@ -1,0 +1,63 @@
+package config
+
+import (
+	"context"
+	"crypto/tls"
+	"database/sql"
+	"database/sql/driver"
+	"fmt"
+)
+
+// logins are functions of libraries that this package does not import, so that only programs that
+// need them link them.
+type logins struct {
+	token       func(ctx context.Context, region, address, user string) (string, error)
+	registerTLS func(name string, c *tls.Config) error
+}
+
+// Connector returns a connector for sql.OpenDB, and does not connect. For each new connection the
+// connector reads the files that the URL refers to, or signs a token. Connector returns an error if
+// the program has not imported the driver, or if the driver refuses the URL.
+func (db Database) Connector() (driver.Connector, error) {
+	named := sqlDrivers()[db.URL.Scheme]
+	if err := named.among(sql.Drivers()); err != nil {
+		return nil, err
+	}
+	unused, err := sql.Open(named.name, db.URL.dataSource()) // the only way to find a driver by its name
+	if err != nil {
+		return nil, fmt.Errorf("%s cannot be opened: %w", db.URL, err)
+	}
+	return &connector{db, unused.Driver()}, unused.Close()
+}
+
+type connector struct {
+	db     Database
+	driver driver.Driver
+}
+
+func (c *connector) Driver() driver.Driver { return c.driver }
+
+func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
+	link := c.db.URL
+	if link.reload != nil {
+		link = link.reload()
+	}
+	link, err := c.db.withCertificates(link)
+	if err != nil {
+		return nil, err
+	}
+	if c.db.Auth == rdsIAM {
+		if link, err = c.db.withToken(ctx, link); err != nil {
+			return nil, err
+		}
+	}
+	withContext, ok := c.driver.(driver.DriverContext)
+	if !ok {
+		return c.driver.Open(link.dataSource())
+	}
+	once, err := withContext.OpenConnector(link.dataSource())
+	if err != nil {
+		return nil, err
+	}
+	return once.Connect(ctx)
+}

@@ -1,0 +1,77 @@
+package config
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/seambus/seambus/transport"
+)
+
+const rdsIAM = "rds_iam"
+
+// WithRDSIAM sets the function that signs tokens for databases with auth: rds_iam. Give it
+// rdsiam.Tokens(nil). It is called for each new connection. By default such a database is reported
+// as a problem.
+func WithRDSIAM(token func(ctx context.Context, region, address, user string) (string, error)) Option {
+	return option(func(c *options) { c.logins.token = token })
+}
+
+// checkIAM reports the settings of a database that do not fit its way to log in.
+func (c *Config) checkIAM(d *decoder, name string) {
+	db := c.Databases[name]
+	bad := func(key, text, remedy string) { c.wrong(d, text, remedy, "databases", name, key) }
+	if db.Auth != rdsIAM && db.Region != "" {
+		bad("region", "has no effect", "add auth: rds_iam, or leave it out")
+	}
+	l := db.URL
+	if db.Auth != rdsIAM || l.Scheme == "" || c.in().databases[name] != nil {
+		return
+	}
+	if l.Scheme == sqliteScheme {
+		bad("auth", "is rds_iam, but the database is SQLite", "leave it out")
+		return
+	}
+	if db.logins.token == nil {
+		bad("auth", "is rds_iam, which this program does not include", "pass config.WithRDSIAM(rdsiam.Tokens(nil)) to config.Load")
+	}
+	if l.user == "" || l.Host == "" || strings.Contains(l.Host, ",") || l.query["host"] != nil || l.query["port"] != nil || l.query["user"] != nil {
+		bad("url", "must name one user and one host for rds_iam", "write "+l.Scheme+"://user@host:port/name")
+	}
+	if l.password.Reveal() != "" || l.query["password"] != nil {
+		bad("url", "has a password, which rds_iam does not use", "leave it out")
+	}
+	unencrypted := map[string][]string{
+		"sslmode": {"", "disable", "allow", "prefer"}, "tls": {"", "false", "0", "preferred"}, "allowFallbackToPlaintext": {"true", "1"},
+	}
+	for _, parameter := range slices.Sorted(maps.Keys(unencrypted)) {
+		for _, value := range l.query[parameter] {
+			if slices.Contains(unencrypted[parameter], strings.ToLower(value.Reveal())) {
+				bad("url", fmt.Sprintf("has %s=%s, so the token could be sent without TLS", parameter, value.Reveal()), "leave the parameter out")
+			}
+		}
+	}
+}
+
+// withToken returns l with a new token as its password. The server needs the token itself and not
+// a hash, so by default the server's certificate is verified.
+func (db Database) withToken(ctx context.Context, l Link) (Link, error) {
+	if db.logins.token == nil {
+		return l, errors.New("rds_iam needs config.WithRDSIAM")
+	}
+	token, err := db.logins.token(ctx, db.Region, l.address(), l.user)
+	if err != nil {
+		return l, fmt.Errorf("sign a token for rds_iam: %w", err)
+	}
+	query := map[string][]transport.Secret{"sslmode": {transport.NewSecret("verify-full")}}
+	if l.Scheme == mysqlScheme {
+		on := []transport.Secret{transport.NewSecret("true")}
+		query = map[string][]transport.Secret{"tls": on, "allowCleartextPasswords": on}
+	}
+	maps.Copy(query, l.query)
+	l.Host, l.password, l.query = l.address(), transport.NewSecret(token), query
+	return l, nil
+}

@@ -1,0 +1,77 @@
+package config
+
+import (
+	"errors"
+	"log/slog"
+	"maps"
+	"reflect"
+	"strings"
+	"sync"
+
+	"github.com/seambus/seambus/transport"
+)
+
+// reloading returns a function that calls read. A file may be missing or empty while it is being
+// replaced. So if read fails, the function logs that and returns the last good value.
+func reloading[T any](last T, log *slog.Logger, key string, read func() (T, error)) func() T {
+	var mu sync.Mutex
+	return func() T {
+		mu.Lock()
+		defer mu.Unlock()
+		if fresh, err := read(); err != nil {
+			log.Warn("credentials cannot be read again, using the previous ones", "key", key, "error", err)
+		} else {
+			last = fresh
+		}
+		return last
+	}
+}
+
+// reloadLink returns a function that returns l with the credentials that are now in the files that
+// n refers to. Nothing else changes, because all connections of a pool must see the same tables.
+func (d *decoder) reloadLink(l Link, n *node, key string) func() Link {
+	if l.Scheme == sqliteScheme || !strings.Contains(n.text, "${file:") {
+		return nil
+	}
+	return reloading(l, d.logger, key, func() (Link, error) {
+		fresh, err := (&resolver{env: d.env}).link(n.text, n.at.trusted)
+		if err != nil {
+			return l, err
+		}
+		if fresh.String() != l.String() {
+			return l, errors.New("names another server or database now: restart the program to use it")
+		}
+		query := maps.Clone(l.query)
+		for name, values := range fresh.query {
+			if secretName(name) || name == "user" {
+				query[name] = values
+			}
+		}
+		fresh.query = query
+		return fresh, fresh.check()
+	})
+}
+
+// reloadTransport returns the function for [transport.Needs] Reload, or nil if the configuration
+// refers to no file.
+func (c *Config) reloadTransport() func() transport.Settings {
+	in := c.in()
+	if !in.resolver.files {
+		return nil
+	}
+	return reloading(c.Transport.Settings, in.logger, "transport", func() (transport.Settings, error) {
+		// The text is parsed again, because in.root has lost a reference that stands for a whole URL.
+		d := &decoder{resolver: &resolver{env: in.env}, text: in.text, named: in.names(), drivers: in.drivers, logger: in.logger}
+		root := parse(in.name, in.text, d.report)
+		d.apply(root, in.set)
+		var t Transport
+		d.decode(root.child("transport"), reflect.ValueOf(&t).Elem(), "transport", field{})
+		switch {
+		case len(d.problems) > 0:
+			return nil, sorted(in.name, d.problems)
+		case t.Name != c.Transport.Name:
+			return nil, errors.New("names another transport now: restart the program to use it")
+		}
+		return t.Settings, nil
+	})
+}
