@@ -6,6 +6,11 @@ import (
 	"database/sql"
 	"database/sql/driver"
 	"fmt"
+	"maps"
+	"os"
+	"time"
+
+	"github.com/seambus/seambus/transport"
 )
 
 // logins are functions of libraries that this package does not import, so that only programs that
@@ -51,6 +56,8 @@ func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
 			return nil, err
 		}
 	}
+	ctx, cancel := link.limitConnecting(ctx)
+	defer cancel()
 	withContext, ok := c.driver.(driver.DriverContext)
 	if !ok {
 		return c.driver.Open(link.dataSource())
@@ -60,4 +67,27 @@ func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
 		return nil, err
 	}
 	return once.Connect(ctx)
+}
+
+// connectTimeout is needed because database/sql opens connections for all waiting callers in one
+// goroutine, without a deadline. One silent handshake would stop a full pool forever.
+const connectTimeout = 10 * time.Second
+
+// limitConnecting puts a timeout into l or into the context. A timeout that the user has set wins.
+func (l *Link) limitConnecting(ctx context.Context) (context.Context, context.CancelFunc) {
+	switch {
+	case l.Scheme == mysqlScheme: // the driver's own timeout does not cover the handshake
+		limit := connectTimeout
+		for _, value := range l.query["timeout"] {
+			if d, err := time.ParseDuration(value.Reveal()); err == nil && d > 0 {
+				limit = d
+			}
+		}
+		return context.WithTimeout(ctx, limit)
+	case l.Scheme == postgresScheme && os.Getenv("PGCONNECT_TIMEOUT") == "": // it applies to each host, so the next host is tried
+		query := map[string][]transport.Secret{"connect_timeout": {transport.NewSecret(fmt.Sprint(connectTimeout.Seconds()))}}
+		maps.Copy(query, l.query)
+		l.query = query
+	}
+	return ctx, func() {}
 }

@@ -62,6 +62,8 @@ func (db Database) withToken(ctx context.Context, l Link) (Link, error) {
 	if db.logins.token == nil {
 		return l, errors.New("rds_iam needs config.WithRDSIAM")
 	}
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
 	token, err := db.logins.token(ctx, db.Region, l.address(), l.user)
 	if err != nil {
 		return l, fmt.Errorf("sign a token for rds_iam: %w", err)
