@@ -10,3 +10,10 @@ func (p *Pool) WithoutBlocks() { p.blocks.Store(new(false)) }
 
 // SetPatience changes the deadline of later calls.
 func (p *Pool) SetPatience(d time.Duration) { p.patience = d }
+
+// Parts of the migrator.
+var (
+	Statements = statements
+	Additions  = additions
+	RetryLocks = retryLocks
+)

@@ -6,7 +6,6 @@ import (
 	"embed"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"io/fs"
 	"path"
 	"slices"
@@ -169,18 +168,14 @@ func (d Dialect) apply(ctx context.Context, db *sql.DB, steps []Migration, set, 
 	if err := CheckPrefix(prefix); err != nil {
 		return err
 	}
-	conn, err := db.Conn(ctx)
-	if err != nil {
-		return fmt.Errorf("dialect: migrate %q: %w", set, err)
-	}
-	// A step locks whole tables, one after the other. Running relays and services lock them in other orders.
-	err = RetryDeadlocks(ctx, func() error { return d.migrate(ctx, conn, steps, set, prefix, breaking) })
+	m := migrator{Dialect: d, db: db, steps: steps, set: set, prefix: prefix, breaking: breaking}
+	err := m.run(ctx)
 	if tableExists(err) {
-		if versions, versionsErr := d.versions(ctx, conn, set, prefix); versionsErr != nil || len(versions) == 0 {
+		if versions, versionsErr := d.versions(ctx, db, set, prefix); versionsErr != nil || len(versions) == 0 {
 			err = fmt.Errorf("%w: %w", errEmptied, err)
 		}
 	}
-	if err = errors.Join(err, conn.Close()); err != nil {
+	if err != nil {
 		return fmt.Errorf("dialect: migrate %q: %w", set, err)
 	}
 	if err := d.serves(ctx, db, len(steps), set, prefix); err != nil {
@@ -227,102 +222,6 @@ func (d Dialect) serves(ctx context.Context, db *sql.DB, known int, set, prefix 
 			known, ErrNewer)
 	}
 	return nil
-}
-
-const migrationsTable = `CREATE TABLE IF NOT EXISTS seambus_migrations (
-	set_name VARCHAR(64) NOT NULL, version INTEGER NOT NULL, name VARCHAR(255) NOT NULL,
-	applied_at {sqlite INTEGER}{postgres timestamptz DEFAULT clock_timestamp()}{mysql DATETIME(6) DEFAULT (UTC_TIMESTAMP(6))} NOT NULL,
-	PRIMARY KEY (set_name, version))`
-
-// migrate applies the missing steps under a lock that all processes share. MySQL commits each
-// statement of a step separately, so the statements can be repeated. The other databases run all
-// steps in one transaction.
-func (d Dialect) migrate(ctx context.Context, conn *sql.Conn, steps []Migration, set, prefix string, breaking bool) error {
-	if versions, err := d.versions(ctx, conn, set, prefix); err == nil && len(d.missing(steps, versions, breaking)) == 0 {
-		return nil // usually no step is missing, and no lock is needed
-	}
-	return d.locked(ctx, conn, prefix, func() error {
-		r := NewRunner(nil, d, prefix)
-		if _, err := r.Exec(ctx, conn, migrationsTable); err != nil {
-			return err
-		}
-		versions, err := d.versions(ctx, conn, set, prefix)
-		if err != nil {
-			return err
-		}
-		for _, step := range d.missing(steps, versions, breaking) {
-			for _, statement := range statements(step.SQL) {
-				if _, err := conn.ExecContext(ctx, statement); err != nil {
-					return fmt.Errorf("%s: %w", step.Name, err)
-				}
-			}
-			if _, err := r.Exec(ctx, conn, `INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ($1, $2, $3, {now})`,
-				set, step.Version, step.Name); err != nil {
-				return fmt.Errorf("%s: %w", step.Name, err)
-			}
-		}
-		return nil
-	})
-}
-
-var errMigrationLock = errors.New("another process holds the migration lock for more than 60 s")
-
-// locked runs fn while no other process migrates tables with this prefix. Except on MySQL, it runs
-// fn in a transaction.
-func (d Dialect) locked(ctx context.Context, conn *sql.Conn, prefix string, fn func() error) error {
-	var begin, lock, end string
-	switch d.name {
-	case SQLite:
-		begin, lock = `BEGIN IMMEDIATE`, `SELECT 1`
-	case Postgres:
-		h := fnv.New64a()
-		_, _ = h.Write([]byte("seambus migrate " + prefix)) // never fails
-		begin, lock = `BEGIN ISOLATION LEVEL READ COMMITTED`, fmt.Sprintf(`SELECT pg_advisory_xact_lock(%d) IS NOT NULL`, int64(h.Sum64()))
-	case MySQL: // named locks belong to the whole server, so the name includes the database; it may have 64 characters
-		name := `(sha2(concat('seambus', database(), '` + prefix + `'), 256)`
-		lock, end = `SELECT coalesce(GET_LOCK`+name+`, 60), 0)`, `DO RELEASE_LOCK`+name+`)`
-	}
-	if begin != "" {
-		if _, err := conn.ExecContext(ctx, begin); err != nil {
-			return err
-		}
-	}
-	var got bool
-	err := conn.QueryRowContext(ctx, lock).Scan(&got)
-	if err == nil && !got {
-		err = errMigrationLock
-	}
-	if err == nil {
-		err = fn()
-	}
-	if end == "" && err == nil {
-		end = `COMMIT`
-	} else if end == "" {
-		end = `ROLLBACK`
-	}
-	_, endErr := conn.ExecContext(context.WithoutCancel(ctx), end)
-	return errors.Join(err, endErr)
-}
-
-// statements splits a migration file. A statement ends with a semicolon at the end of a line.
-// Comments are on separate lines.
-func statements(text string) (all []string) {
-	var b strings.Builder
-	for line := range strings.Lines(text) {
-		trimmed := strings.TrimSpace(line)
-		if trimmed == "" || strings.HasPrefix(trimmed, "--") {
-			continue
-		}
-		b.WriteString(line)
-		if strings.HasSuffix(trimmed, ";") && strings.Count(b.String(), "$$")%2 == 0 { // not in the body of a function
-			all = append(all, strings.TrimSuffix(strings.TrimSpace(b.String()), ";"))
-			b.Reset()
-		}
-	}
-	if rest := strings.TrimSpace(b.String()); rest != "" {
-		all = append(all, rest)
-	}
-	return all
 }
 
 // Micros converts t to the format in the databases: microseconds since 1970, or zero for the zero
