@@ -40,8 +40,11 @@ func (d Dialect) Check(ctx context.Context, db *sql.DB, set, prefix string) erro
 	}
 	if set != SetOutbox && d.name == MySQL {
 		n, err := NewRunner(db, d, prefix).Exec(ctx, db, `UPDATE seambus_migrations SET name = name WHERE set_name = $1`, set)
-		if err != nil || n != 0 {
-			return errors.Join(fmt.Errorf("dialect: %s: %w", set, errFoundRows), err)
+		if err == nil && n != 0 {
+			err = errFoundRows
+		}
+		if err != nil {
+			return fmt.Errorf("dialect: %s: %w", set, err)
 		}
 	}
 	// A process that only records may have no right to insert leases. A relay reports this error

@@ -10,49 +10,6 @@ import (
 	"strings"
 )
 
-// Use says what a process does with a set of tables.
-type Use int
-
-// The uses that [Dialect.Rights] knows.
-const (
-	// Full is for relays and inboxes.
-	Full Use = iota
-	// RecordOnly is for processes that only record events in an outbox.
-	RecordOnly
-	// Restore is for processes that insert the rows that [Dialect.Seeded] reports.
-	Restore
-)
-
-// need says what the library's statements do with a table. column is any text column.
-type need struct {
-	table, column string
-	does          string // letters for read, insert, update and delete
-}
-
-func needs(set string, use Use) []need {
-	switch {
-	case set == SetInbox:
-		return []need{
-			{"seambus_inbox", "topic", "riud"}, {"seambus_versions", "topic", "riud"}, {"seambus_attempts", "source", "riud"},
-			{"seambus_parked", "topic", "riud"}, {"seambus_held", "topic", "riud"}, {"seambus_pauses", "topic", "r"},
-		}
-	case set == SetLog:
-		return []need{
-			{"seambus_log", "topic", "rid"}, {"seambus_log_partitions", "topic", "riu"}, {"seambus_log_groups", "topic", "riu"},
-			{"seambus_log_positions", "topic", "riu"}, {"seambus_log_members", "topic", "riud"},
-		}
-	case use == RecordOnly:
-		return []need{{"seambus_outbox", "topic", "i"}}
-	case use == Restore:
-		return []need{{"seambus_outbox_leases", "owner", "i"}, {"seambus_outbox_locks", "name", "i"}}
-	default:
-		return []need{
-			{"seambus_outbox", "topic", "riud"}, {"seambus_outbox_leases", "owner", "ru"}, {"seambus_outbox_relays", "owner", "riud"},
-			{"seambus_outbox_locks", "name", "ru"},
-		}
-	}
-}
-
 // These statements affect no rows. A database checks the rights before it looks for rows.
 var rightProbes = []struct {
 	does rune
@@ -65,33 +22,101 @@ var rightProbes = []struct {
 	{'d', "delete", "DELETE FROM {table} WHERE 1 = 0"},
 }
 
-// Rights returns an error for each table of a set for which the user lacks a necessary right. It
-// changes nothing. The tables must exist.
+var errReadOnly = errors.New(string(ReadOnly) + ": connect to the primary server, or turn off the read-only setting")
+
+// Rights returns an error for each table and function of a set for which the user lacks a necessary
+// right. For a read-only database it returns one error that says so. It changes nothing. The tables must
+// exist.
 func (d Dialect) Rights(ctx context.Context, db *sql.DB, set, prefix string, use Use) error {
 	if err := CheckPrefix(prefix); err != nil {
 		return err
 	}
+	all := needs(set, use)
+	if set != SetOutbox && d.name == MySQL { // for the test of clientFoundRows in Check
+		all = append(all, need{"seambus_migrations", "name", "u"})
+	}
 	var errs []error
-	for _, n := range needs(set, use) {
-		var refused []string
-		var cause error
-		for _, p := range rightProbes {
-			if !strings.ContainsRune(n.does, p.does) {
-				continue
-			}
-			_, err := db.ExecContext(ctx, named(strings.NewReplacer("{table}", n.table, "{column}", n.column).Replace(p.text), prefix))
-			if ctx.Err() != nil {
-				return fmt.Errorf("dialect: rights on %q: %w", set, ctx.Err())
-			}
-			if err != nil && !strings.Contains(err.Error(), "Error 1364") { // MySQL reports missing columns only after it has checked the rights
-				refused, cause = append(refused, p.name), err
-			}
+	for _, n := range all {
+		err := n.probe(ctx, db, prefix)
+		if err != nil && !TroubleOf(err).HidesTable() {
+			return errors.Join(err, d.session(ctx, db))
 		}
-		if refused != nil {
-			errs = append(errs, fmt.Errorf("this user may not %s in %s: %w", strings.Join(refused, ", "), named(n.table, prefix), cause))
+		errs = append(errs, err)
+	}
+	return errors.Join(append(errs, d.functionRights(ctx, db, set, prefix), d.session(ctx, db), d.hidden(ctx, db, prefix, all...))...)
+}
+
+// FeatureRights describes the missing rights on tables and sequences that only some features need, and
+// what happens without them. It changes nothing.
+func (d Dialect) FeatureRights(ctx context.Context, db *sql.DB, set, prefix string, use Use) (missing []string, _ error) {
+	for _, n := range d.featureNeeds(set, use) {
+		err := n.probe(ctx, db, prefix)
+		if err != nil && TroubleOf(err) != Denied {
+			return missing, err
+		}
+		if err == nil {
+			err = d.hidden(ctx, db, prefix, n.need)
+		}
+		if err != nil {
+			missing = append(missing, n.otherwise+": "+err.Error())
 		}
 	}
-	return errors.Join(append(errs, d.session(ctx, db), d.hidden(ctx, db, prefix, needs(set, use)...))...)
+	if d.name != Postgres || use == RecordOnly {
+		return missing, nil
+	}
+	var sequences string
+	err := db.QueryRowContext(ctx, `SELECT coalesce(string_agg(s, ', '), '')
+FROM unnest(string_to_array($1, ',')) AS t, pg_get_serial_sequence(t, 'seq') AS s
+WHERE NOT (has_sequence_privilege(s, 'SELECT') AND has_sequence_privilege(s, 'UPDATE'))`, named(strings.Join(numbered[set], ","), prefix)).Scan(&sequences)
+	if sequences != "" {
+		missing = append(missing, "after a restore the program cannot repair the numbers of new rows: this user may not read and update the sequences "+sequences)
+	}
+	return missing, err
+}
+
+// probe returns an error that names what the database refuses.
+func (n need) probe(ctx context.Context, db *sql.DB, prefix string) error {
+	var refused []string
+	var cause error
+	for _, p := range rightProbes {
+		if !strings.ContainsRune(n.does, p.does) {
+			continue
+		}
+		_, err := db.ExecContext(ctx, named(strings.NewReplacer("{table}", n.table, "{column}", n.column).Replace(p.text), prefix))
+		switch trouble := TroubleOf(err); {
+		case err == nil, passedRights.MatchString(err.Error()):
+		case trouble == Denied:
+			refused, cause = append(refused, p.name), err
+		case trouble == ReadOnly:
+			return fmt.Errorf("%w: %w", errReadOnly, err)
+		default:
+			return fmt.Errorf("test the rights on %s: %w", named(n.table, prefix), err)
+		}
+	}
+	if refused == nil {
+		return nil
+	}
+	return fmt.Errorf("this user may not %s in %s: %w", strings.Join(refused, ", "), named(n.table, prefix), cause)
+}
+
+// MySQL reports missing columns and sql_safe_updates only after it has checked the rights.
+var passedRights = regexp.MustCompile(`Error (1364|1175)`)
+
+var createFunction = regexp.MustCompile(`(?m)^CREATE (?:OR REPLACE )?FUNCTION ([a-z0-9_]+)`)
+
+// functionRights returns an error for the functions of a set that the user cannot call.
+func (d Dialect) functionRights(ctx context.Context, db *sql.DB, set, prefix string) error {
+	functions, err := d.created(createFunction, set, prefix)
+	if err != nil || functions == nil {
+		return err
+	}
+	var refused string
+	err = db.QueryRowContext(ctx, `SELECT coalesce(string_agg(f, ', '), '') FROM unnest(string_to_array($1, ',')) AS f
+WHERE has_function_privilege(to_regproc(f), 'EXECUTE') IS NOT TRUE`, strings.Join(functions, ",")).Scan(&refused)
+	if refused != "" {
+		return fmt.Errorf("this user may not call the functions %s, or they are missing: grant EXECUTE on them", refused)
+	}
+	return err
 }
 
 // Room contains the limits of a database server.
@@ -128,17 +153,22 @@ var createTable = regexp.MustCompile(`(?m)^CREATE TABLE (?:IF NOT EXISTS )?([a-z
 
 // Tables returns the names of a set's tables, in the order in which they are created.
 func (d Dialect) Tables(set, prefix string) ([]string, error) {
+	return d.created(createTable, set, prefix)
+}
+
+// created returns the names that create finds in the steps of a set.
+func (d Dialect) created(create *regexp.Regexp, set, prefix string) ([]string, error) {
 	steps, err := d.Migrations(set, prefix)
 	if err != nil {
 		return nil, err
 	}
-	var tables []string
+	var names []string
 	for _, s := range steps {
-		for _, m := range createTable.FindAllStringSubmatch(s.SQL, -1) {
-			if !slices.Contains(tables, m[1]) { // a step may create a table again
-				tables = append(tables, m[1])
+		for _, m := range create.FindAllStringSubmatch(s.SQL, -1) {
+			if !slices.Contains(names, m[1]) { // a step may create a table again
+				names = append(names, m[1])
 			}
 		}
 	}
-	return tables, nil
+	return names, nil
 }

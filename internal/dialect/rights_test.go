@@ -2,51 +2,15 @@ package dialect_test
 
 import (
 	"fmt"
-	"net/url"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/go-sql-driver/mysql"
-
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 )
-
-// limited returns connections of a user who has only these rights.
-func limited(t *testing.T, d dialecttest.Database, grants ...string) dialecttest.Database {
-	t.Helper()
-	admin, user := d.Open(t), "limited_"+d.Schema()[len(d.Schema())-12:]
-	each := func(statements ...string) {
-		for _, s := range statements {
-			if _, err := admin.Exec(s); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	if d.Name == dialect.Postgres {
-		each("CREATE ROLE "+user, "GRANT USAGE ON SCHEMA "+d.Schema()+" TO "+user)
-		t.Cleanup(func() { each("DROP OWNED BY "+user, "DROP ROLE "+user) })
-		u, err := url.Parse(d.DSN)
-		check(t, err)
-		q := u.Query()
-		q.Set("role", user)
-		u.RawQuery = q.Encode()
-		d.DSN = u.String()
-	} else {
-		each("CREATE USER " + user + " IDENTIFIED BY 'only-for-tests'")
-		t.Cleanup(func() { each("DROP USER " + user) })
-		cfg, err := mysql.ParseDSN(d.DSN)
-		check(t, err)
-		cfg.User, cfg.Passwd = user, "only-for-tests"
-		d.DSN = cfg.FormatDSN()
-	}
-	for _, g := range grants {
-		each(fmt.Sprintf("GRANT %s TO %s", g, user))
-	}
-	return d
-}
 
 // The error must name the missing rights of each table. The check must not change anything.
 func TestMissingRightsAreNamed(t *testing.T) {
@@ -58,7 +22,7 @@ func TestMissingRightsAreNamed(t *testing.T) {
 		for _, set := range []string{dialect.SetOutbox, dialect.SetInbox} {
 			check(t, of.Rights(t.Context(), db, set, dialect.DefaultPrefix, dialect.Full))
 		}
-		less := limited(t, d, "SELECT, INSERT ON seambus_outbox", "SELECT, UPDATE ON seambus_outbox_leases",
+		less := d.Limited(t, "SELECT, INSERT ON seambus_outbox", "SELECT, UPDATE ON seambus_outbox_leases",
 			"SELECT, INSERT, DELETE ON seambus_outbox_relays", "SELECT, UPDATE ON seambus_outbox_locks").Open(t)
 		check(t, of.Rights(t.Context(), less, dialect.SetOutbox, dialect.DefaultPrefix, dialect.RecordOnly))
 		err = of.Rights(t.Context(), less, dialect.SetOutbox, dialect.DefaultPrefix, dialect.Full)
@@ -86,7 +50,7 @@ func TestProgramsStartWithTheRightsTheyNeed(t *testing.T) {
 	t.Parallel()
 	d := dialecttest.Postgres(t)
 	d.Migrated(t, dialect.SetOutbox, dialect.SetInbox)
-	db := limited(t, d, "SELECT ON seambus_migrations", "INSERT ON seambus_outbox",
+	db := d.Limited(t, "SELECT ON seambus_migrations", "INSERT ON seambus_outbox",
 		"SELECT, INSERT, UPDATE, DELETE ON seambus_inbox, seambus_versions, seambus_attempts, seambus_parked, seambus_held").Open(t)
 	of, err := dialect.For(db)
 	check(t, err)
@@ -105,7 +69,7 @@ func TestReadOnlyFileIsFound(t *testing.T) {
 	file, _, _ := strings.Cut(d.DSN, "?")
 	d.DSN = file + "?mode=ro"
 	if err := of.Rights(t.Context(), d.Open(t), dialect.SetInbox, dialect.DefaultPrefix, dialect.Full); err == nil ||
-		!strings.Contains(err.Error(), "may not insert, update, delete in seambus_inbox: ") {
+		!strings.Contains(err.Error(), "the database is read-only: ") {
 		t.Errorf("%s: %v", filepath.Base(file), err)
 	}
 }
@@ -121,4 +85,51 @@ func TestTablesAreThoseOfTheMigrations(t *testing.T) {
 			t.Errorf("%s: %v, want %v", name, outbox, want)
 		}
 	}
+}
+
+// The names come from the server, so this test fails if a migration adds something that no check knows.
+func TestRightsOnEachTableSequenceAndFunctionAreChecked(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		owner := d.Migrated(t, allSets...)
+		of, err := dialect.For(owner)
+		check(t, err)
+		if d.Name == dialect.Postgres {
+			execAll(t, owner, "REVOKE ALL ON ALL FUNCTIONS IN SCHEMA "+d.Schema()+" FROM PUBLIC")
+		}
+		db := d.Limited(t, "SELECT ON seambus_migrations").Open(t)
+		said := "seambus_migrations seambus_notes " // only operators use the notes
+		for _, set := range allSets {
+			missing, err := of.FeatureRights(t.Context(), db, set, dialect.DefaultPrefix, dialect.Full)
+			check(t, err)
+			said += fmt.Sprintln(missing, of.Rights(t.Context(), db, set, dialect.DefaultPrefix, dialect.Full))
+		}
+		names, err := dialect.Collect(t.Context(), dialect.NewRunner(nil, of, dialect.DefaultPrefix), owner, dialect.Column[string],
+			`SELECT table_name FROM information_schema.tables WHERE table_schema = $1
+UNION SELECT routine_name FROM information_schema.routines WHERE routine_schema = $1
+{postgres UNION SELECT sequencename FROM pg_sequences WHERE schemaname = $1}`, d.Schema())
+		if err != nil || len(names) < 20 {
+			t.Fatalf("found %v, %v", names, err)
+		}
+		for _, name := range names {
+			if !regexp.MustCompile(name + `\b`).MatchString(said) {
+				t.Errorf("no check names %s: add it to needs.go and docs/databases.md", name)
+			}
+		}
+	})
+}
+
+func TestAReadOnlyServerIsNotTakenForMissingRights(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		of, err := dialect.For(d.Migrated(t, dialect.SetLog))
+		check(t, err)
+		db := d.Open(t)
+		db.SetMaxOpenConns(1)
+		execAll(t, db, of.Statement("SET SESSION {postgres CHARACTERISTICS AS} TRANSACTION READ ONLY").Text)
+		got := fmt.Sprint(of.Rights(t.Context(), db, dialect.SetLog, dialect.DefaultPrefix, dialect.Full))
+		if strings.Count(got, "the database is read-only") != 1 || strings.Contains(got, "may not") {
+			t.Errorf("got %s, want one error that says read-only", got)
+		}
+	})
 }

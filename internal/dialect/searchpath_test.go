@@ -40,6 +40,6 @@ func TestTablesBehindAnEarlierSchemaAreNamed(t *testing.T) {
 	if err := o.of.Shadowed(t.Context(), db, dialect.SetOutbox, dialect.DefaultPrefix); !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}
-	stranger := limited(t, behind(shop, o.Database), "USAGE ON SCHEMA "+shop.Schema()).Open(t)
+	stranger := behind(shop, o.Database).Limited(t, "USAGE ON SCHEMA "+shop.Schema()).Open(t)
 	check(t, o.of.Shadowed(t.Context(), stranger, dialect.SetOutbox, dialect.DefaultPrefix))
 }

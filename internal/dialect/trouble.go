@@ -107,6 +107,7 @@ var troubleTexts = []struct {
 	{"Error 1044", Denied},
 	{"Error 1045", Denied},
 	{"Error 1142", Denied},
+	{"Error 1143", Denied}, // for a column
 	{"Error 1203", Crowded},
 	{"Error 1226", Crowded},
 	{"Error 1047", NotYet}, // a node of a Galera cluster that has not joined it
