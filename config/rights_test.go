@@ -98,7 +98,7 @@ func TestTheDocumentedRightsSuffice(t *testing.T) {
 		}
 		s := openAs(t, `transport: sql://main
 outboxes: {default: {}}
-inbox: {retention: 30d, dead_letter_retention: 1ms, discarded_retention: 1ms, stale_retention: 1ms, expire_versions: true}
+inbox: {retention: 30d, dead_letter_retention: 1s, discarded_retention: 1s, stale_retention: 1s, expire_versions: true}
 defaults: {rate_limit: 1000, durable_attempts: true, keep_stale: true, on_dead: hold}
 `, "relay", "inbox", "log")
 		var later atomic.Bool

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -218,7 +219,7 @@ func (f *migrateFlags) up(c *cobra.Command, all []store) error {
 			migrate = s.dialect.MigrateBreaking
 			before.Pending, before.Breaking = append(before.Pending, before.Breaking...), nil
 		}
-		if err := migrate(c.Context(), db, s.set, s.prefix); err != nil {
+		if err := sayIfSlow(c.ErrOrStderr(), before.label(), func() error { return migrate(c.Context(), db, s.set, s.prefix) }); err != nil {
 			return err
 		}
 		if len(before.Pending) == 0 {
@@ -232,6 +233,20 @@ func (f *migrateFlags) up(c *cobra.Command, all []store) error {
 		}
 		return nil
 	})
+}
+
+// sayIfSlow runs migrate, and says twice a minute why it may take long.
+func sayIfSlow(w io.Writer, label string, migrate func() error) error {
+	done := make(chan error)
+	go func() { done <- migrate() }()
+	for {
+		select {
+		case err := <-done:
+			return err
+		case <-time.After(30 * time.Second):
+			sayf(w, "%s: still building indexes or waiting for open transactions; it is safe to interrupt the command and run it again\n", label)
+		}
+	}
 }
 
 func (f *migrateFlags) status(c *cobra.Command, all []store) error {

@@ -138,7 +138,7 @@ func (o *oldTables) reader(t *testing.T, table string) *sql.Tx {
 // waitsFor reports whether a migration waits for the lock on a table.
 func (o *oldTables) waitsFor(t *testing.T, table string) (waits bool) {
 	t.Helper()
-	query := `SELECT count(*) > 0 FROM pg_locks WHERE NOT granted AND relation = to_regclass('` + table + `')`
+	query := `SELECT count(*) > 0 FROM pg_locks WHERE NOT granted AND mode = 'AccessExclusiveLock' AND relation = to_regclass('` + table + `')`
 	if o.Name == dialect.MySQL {
 		query = `SELECT count(*) > 0 FROM information_schema.processlist
 WHERE db = database() AND state = 'Waiting for table metadata lock' AND info LIKE 'ALTER TABLE ` + table + `%'`
@@ -332,6 +332,9 @@ func TestMySQLStepsLetOthersWrite(t *testing.T) {
 		steps := stepsOf(t, dialect.MySQL, set)
 		for i := range steps {
 			steps[i].SQL = alter.ReplaceAllString(steps[i].SQL, "$0 LOCK = NONE,")
+			if steps[i].Name == "0005_causes" { // MySQL copies the audit, which only operators wrote before this step
+				steps[i].SQL = strings.Replace(steps[i].SQL, "seambus_audit LOCK = NONE,", "seambus_audit", 1)
+			}
 		}
 		check(t, o.of.Apply(t.Context(), o.db, steps, set, dialect.DefaultPrefix))
 	}
