@@ -1,12 +1,14 @@
 package outbox
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/seambus/seambus/internal/stall"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -14,6 +16,19 @@ import (
 type topicFailure struct {
 	err error
 	at  time.Time
+}
+
+// stalls watches the relay's kinds of statements. One kind may fail while the others work.
+type stalls struct{ rounds, marks, failures, schedule stall.Watch }
+
+func (s *stalls) err() error {
+	return cmp.Or(s.rounds.Err(), s.marks.Err(), s.failures.Err(), s.schedule.Err())
+}
+
+func (s *stalls) clear() {
+	for _, w := range []*stall.Watch{&s.rounds, &s.marks, &s.failures, &s.schedule} {
+		w.Worked()
+	}
 }
 
 // checkTopic returns an error if the transport knows that it cannot publish to topic. An empty name
@@ -29,6 +44,8 @@ func (o *Outbox) checkTopic(topic string) error {
 // publish, for example because the topic does not exist. It returns nil while the broker is
 // unavailable: see [Stats]. An error is forgotten when the topic accepts an event, or when no
 // attempt has failed for twice the longest delay of [WithBackoff].
+//
+// Failing also returns the database's error if statements of the relay have failed for 30 seconds.
 func (o *Outbox) Failing() error {
 	failing := make(map[string]error)
 	for topic, value := range o.failing.Range {
@@ -36,7 +53,7 @@ func (o *Outbox) Failing() error {
 			failing[topic.(string)] = f.err
 		}
 	}
-	var errs []error
+	errs := []error{o.stalls.err()}
 	for _, topic := range slices.Sorted(maps.Keys(failing)) {
 		errs = append(errs, fmt.Errorf("events of topic %q are not published: %w", topic, failing[topic]))
 	}

@@ -2,12 +2,14 @@ package outbox
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/stall"
 )
 
 const (
@@ -21,6 +23,7 @@ const (
 type dbRetry struct {
 	log      *slog.Logger
 	failure  string // the log message
+	stall    *stall.Watch
 	since    time.Time
 	loggedAt time.Time
 	why      dialect.Trouble
@@ -35,6 +38,7 @@ func (d *dbRetry) failed(err error) (pause time.Duration) {
 		d.since = now
 	}
 	d.attempts++
+	d.stall.Failed(dialect.Began(err), fmt.Errorf("%s: %w", d.failure, dialect.Explain(err)))
 	if d.attempts == 1 || why != d.why || now.Sub(d.loggedAt) >= dbLogEvery {
 		d.why, d.loggedAt = why, now
 		args := []any{"error", errtext.Clean(err), "attempt", d.attempts}
@@ -53,6 +57,7 @@ func (d *dbRetry) succeeded() {
 	}
 	d.log.Info("outbox database available again", "after", time.Since(d.since).Round(time.Millisecond), "attempts", d.attempts)
 	d.attempts = 0
+	d.stall.Worked()
 }
 
 // backoff returns the delay after the nth attempt.

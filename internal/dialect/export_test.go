@@ -3,7 +3,7 @@ package dialect
 import "time"
 
 // SavepointWatch is the check for rollbacks on MySQL. Tests use it on MariaDB too.
-var SavepointWatch = savepointWatch
+var SavepointWatch = savepointWatch(&Pool{dialect: Dialect{name: SQLite}}) // without deadlines
 
 // WithoutBlocks makes p treat MariaDB like MySQL.
 func (p *Pool) WithoutBlocks() { p.blocks.Store(new(false)) }

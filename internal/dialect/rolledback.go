@@ -17,7 +17,10 @@ var ErrRolledBack = errors.New("the database rolled the transaction back before 
 // TxWatch detects whether a transaction is still open. The zero value does nothing. PostgreSQL and
 // SQLite need no watch: PostgreSQL refuses statements after an error, and SQLite refuses the
 // commit.
-type TxWatch struct{ begin, end string }
+type TxWatch struct {
+	begin, end string
+	pool       *Pool
+}
 
 // WatchTx returns the watch for db. It costs each transaction one round trip on MariaDB. On MySQL
 // it costs two, because MySQL has no variable that shows an open transaction.
@@ -26,15 +29,18 @@ func (d Dialect) WatchTx(ctx context.Context, db *sql.DB) TxWatch {
 		return TxWatch{}
 	}
 	const state = `SELECT @@in_transaction`
+	pool := NewPool(db, d, Patience)
 	var open bool
 	if db.QueryRowContext(ctx, state).Scan(&open) == nil {
-		return TxWatch{end: state}
+		return TxWatch{end: state, pool: pool}
 	}
-	return savepointWatch
+	return savepointWatch(pool)
 }
 
 // savepointWatch uses a savepoint, because a rollback deletes the savepoints of its transaction.
-var savepointWatch = TxWatch{begin: `SAVEPOINT seambus_watch`, end: `RELEASE SAVEPOINT seambus_watch`}
+func savepointWatch(p *Pool) TxWatch {
+	return TxWatch{begin: `SAVEPOINT seambus_watch`, end: `RELEASE SAVEPOINT seambus_watch`, pool: p}
+}
 
 // Condition returns an expression that is true while the transaction is open. It is empty if the
 // database has none.
@@ -50,17 +56,23 @@ func (w TxWatch) Begin(ctx context.Context, tx *sql.Tx) error {
 	if w.begin == "" {
 		return nil
 	}
-	_, err := tx.ExecContext(ctx, w.begin)
-	return err
+	return w.pool.Do(ctx, func(ctx context.Context) error {
+		_, err := tx.ExecContext(ctx, w.begin)
+		return err
+	})
 }
 
 // Check must be called before the commit. Its error wraps [ErrRolledBack] if the transaction is no
 // longer open.
 func (w TxWatch) Check(ctx context.Context, tx *sql.Tx) error {
-	switch {
-	case w.end == "":
+	if w.end == "" {
 		return nil
-	case w.begin != "":
+	}
+	return w.pool.Do(ctx, func(ctx context.Context) error { return w.check(ctx, tx) })
+}
+
+func (w TxWatch) check(ctx context.Context, tx *sql.Tx) error {
+	if w.begin != "" {
 		_, err := tx.ExecContext(ctx, w.end)
 		if err != nil && strings.Contains(err.Error(), "Error 1305") {
 			return fmt.Errorf("%w: %w", ErrRolledBack, err)

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"database/sql/driver"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"strings"
@@ -62,6 +63,14 @@ func TroubleOf(err error) Trouble {
 		return Unreachable
 	}
 	return NoTrouble
+}
+
+// Explain puts the reason before err, if err shows one.
+func Explain(err error) error {
+	if t := TroubleOf(err); t != NoTrouble && !errors.Is(err, ErrNoAnswer) {
+		return fmt.Errorf("%s: %w", t, err)
+	}
+	return err
 }
 
 // noConnection is part of pgx's text if it gets no connection. The server may have refused it with any

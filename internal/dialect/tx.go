@@ -130,8 +130,8 @@ func (t *Tx) ExpectIdle(limit time.Duration) {
 	t.idle = limit
 }
 
-// Commit commits. Deferred triggers may make it slow, so it may also take as long as the
-// transaction may be idle.
+// Commit commits, unless the context of Begin has ended. Deferred triggers may make it slow, so it
+// may also take as long as the transaction may be idle.
 func (t *Tx) Commit() error { return t.CommitBy(nil) }
 
 // CommitBy is [Tx.Commit] for a caller that saves a round trip on MariaDB: block runs its last
@@ -139,8 +139,8 @@ func (t *Tx) Commit() error { return t.CommitBy(nil) }
 func (t *Tx) CommitBy(block func(ctx context.Context) error) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if err := t.ctx.Err(); err != nil && t.Conn != nil {
-		return err
+	if t.ctx.Err() != nil {
+		return context.Cause(t.ctx)
 	}
 	patience := max(t.pool.patience, t.idle)
 	if block == nil {

@@ -98,7 +98,7 @@ func (p *Proxy) carry(to, from, client net.Conn) {
 			return
 		}
 		p.mu.Lock()
-		if from == client && p.silenceAt != nil && bytes.Contains(buf[:n], p.silenceAt) {
+		if from == client && p.silenceAt != nil && sends(buf[:n], p.silenceAt) {
 			p.silent[client], p.silenceAt = struct{}{}, nil
 		}
 		_, silent := p.silent[client]
@@ -110,6 +110,11 @@ func (p *Proxy) carry(to, from, client net.Conn) {
 			return
 		}
 	}
+}
+
+// sends reports whether a packet contains text. A BEGIN with its isolation level is not a COMMIT.
+func sends(packet, text []byte) bool {
+	return bytes.Contains(bytes.ReplaceAll(packet, []byte("COMMITTED"), nil), text)
 }
 
 // Cut ends every connection, and refuses new ones until [Proxy.Restore].

@@ -63,7 +63,8 @@ func (s *Store) lockLeases(ctx context.Context, tx dialect.Querier) ([]lease, er
 // share.
 func (s *Store) Renew(ctx context.Context, owner string, ttl time.Duration) (c Claim, err error) {
 	if !s.visible.Load() {
-		if err := s.HiddenFromRelay(ctx, s.db, s.prefix); err != nil {
+		hidden := func(ctx context.Context) error { return s.HiddenFromRelay(ctx, s.db, s.prefix) }
+		if err := s.bounded.Pool.Do(ctx, hidden); err != nil {
 			return c, err
 		}
 		s.visible.Store(true)

@@ -32,9 +32,7 @@ const (
 // read calls yield for each row of a query until yield returns false. It returns the number of
 // rows.
 func (s *Store) read(ctx context.Context, yield func(*Row) bool, text string, args ...any) (n int, err error) {
-	ctx, cancel := s.bounded(ctx)
-	defer cancel()
-	return n, s.Rows(ctx, s.db, func(rows *sql.Rows) error {
+	return n, s.bounded.Rows(ctx, s.db, func(rows *sql.Rows) error {
 		r, err := scanRow(rows)
 		if n++; err == nil && !yield(r) {
 			err = dialect.ErrEnough

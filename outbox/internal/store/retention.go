@@ -43,9 +43,7 @@ WHERE (source = $1 AND retention <> $2) OR runs_until + retention / 1000 < `+now
 // LongerRetention returns the longest stored retention that applies to a relay of a source. It
 // returns the zero value if none is longer than own.
 func (s *Store) LongerRetention(ctx context.Context, source string, own time.Duration) (longest Retention, err error) {
-	ctx, cancel := s.bounded(ctx)
-	defer cancel()
-	err = s.Rows(ctx, s.db, func(rows *sql.Rows) error {
+	err = s.bounded.Rows(ctx, s.db, func(rows *sql.Rows) error {
 		var r Retention
 		var runs sql.NullInt64
 		err := rows.Scan(&r.Source, &r.Length, &runs)

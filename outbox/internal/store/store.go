@@ -5,8 +5,6 @@ package store
 import (
 	"context"
 	"database/sql"
-	"database/sql/driver"
-	"errors"
 	"math"
 	"strings"
 	"sync/atomic"
@@ -18,18 +16,16 @@ import (
 // Store runs the outbox's statements. It is safe for concurrent use. Times come from the server's
 // clock, which all processes share. On SQLite they come from this process's clock.
 type Store struct {
-	*dialect.Runner
+	*dialect.Runner // without deadlines: for callers' transactions and operators' lists
 
-	db       *sql.DB
-	prefix   string
-	patience time.Duration
-	visible  atomic.Bool // a relay may read and mark all rows
-	denied   denied      // set by Prepare
+	bounded *dialect.Runner // with the patience of Open
+	db      *sql.DB
+	prefix  string
+	visible atomic.Bool // a relay may read and mark all rows
+	denied  denied      // set by Prepare
 }
 
-// Patience is the default timeout of one statement on a server. A firewall may drop a connection
-// without an error. Without a timeout a statement would then wait for a quarter of an hour, until
-// the kernel closes the connection.
+// Patience is the timeout of an operator's statements on a server.
 const Patience = time.Minute
 
 // Open returns a Store for the tables of db whose names begin with prefix. The tables must exist.
@@ -43,7 +39,8 @@ func Open(ctx context.Context, db *sql.DB, prefix string, patience time.Duration
 	if err := d.Check(ctx, db, dialect.SetOutbox, prefix); err != nil {
 		return nil, err
 	}
-	return &Store{Runner: dialect.NewRunner(db, d, prefix), db: db, prefix: prefix, patience: patience}, nil
+	r := dialect.NewRunner(db, d, prefix)
+	return &Store{Runner: r, bounded: r.Within(patience), db: db, prefix: prefix}, nil
 }
 
 // Prepare prepares the statements that run for each event and each poll. It ignores errors, because
@@ -60,76 +57,19 @@ func (s *Store) Prepare(ctx context.Context) {
 	}
 }
 
-// bounded adds the timeout of one statement on a server.
-func (s *Store) bounded(ctx context.Context) (context.Context, context.CancelFunc) {
-	if !s.Shared() {
-		return ctx, func() {}
-	}
-	return context.WithTimeout(ctx, s.patience)
-}
-
 // row runs a query for one row.
 func (s *Store) row(ctx context.Context, text string, args []any, into ...any) error {
-	ctx, cancel := s.bounded(ctx)
-	defer cancel()
-	return s.Row(ctx, s.db, text, args...).Scan(into...)
+	return s.bounded.Row(ctx, s.db, text, args...).Scan(into...)
 }
 
 // collect returns the result of scan for each row of a query.
 func collect[T any](ctx context.Context, s *Store, scan func(*sql.Rows) (T, error), text string, args ...any) ([]T, error) {
-	ctx, cancel := s.bounded(ctx)
-	defer cancel()
-	return dialect.Collect(ctx, s.Runner, s.db, scan, text, args...)
+	return dialect.Collect(ctx, s.bounded, s.db, scan, text, args...)
 }
 
-// begin has the statements that start a transaction. Its isolation level is always read committed,
-// because the database may have another default. On SQLite the transaction takes the write lock at
-// once: if it read first and another process wrote meanwhile, SQLite would refuse the lock.
-var begin = map[dialect.Name][]string{
-	dialect.SQLite:   {`BEGIN IMMEDIATE`},
-	dialect.Postgres: {`BEGIN ISOLATION LEVEL READ COMMITTED`},
-	dialect.MySQL:    {`SET TRANSACTION ISOLATION LEVEL READ COMMITTED`, `START TRANSACTION`},
-}
-
-// tx runs fn in a transaction. It does not use sql.Tx, whose Commit and Rollback have no context:
-// on a dropped connection they would wait until the kernel closes it. Here each statement has a
-// timeout, BEGIN and COMMIT too. tx closes a server's connection if BEGIN, COMMIT or ROLLBACK
-// failed on it, or if it is read-only. A read-only connection may lead to a former primary, or it
-// may keep a session default that new sessions no longer have.
+// tx runs fn in a short transaction.
 func (s *Store) tx(ctx context.Context, fn func(ctx context.Context, tx dialect.Querier) error) error {
-	within, cancel := s.bounded(ctx)
-	defer cancel()
-	conn, err := s.db.Conn(within)
-	if err != nil {
-		return err
-	}
-	for _, text := range begin[s.Name()] {
-		if err == nil {
-			_, err = conn.ExecContext(within, text)
-		}
-	}
-	doubt := err != nil
-	if err == nil {
-		err = fn(within, conn)
-	}
-	if err == nil {
-		_, err = conn.ExecContext(within, `COMMIT`)
-		doubt = err != nil
-	}
-	if err != nil && !s.Shared() {
-		within = context.WithoutCancel(ctx) // SQLite's file always answers, so ROLLBACK needs no timeout
-	}
-	if err != nil {
-		_, failed := conn.ExecContext(within, `ROLLBACK`)
-		doubt = doubt || failed != nil || dialect.TroubleOf(err) == dialect.ReadOnly
-	}
-	if doubt && s.Shared() {
-		_ = conn.Raw(func(any) error { return driver.ErrBadConn }) // closes it
-	}
-	if closeErr := conn.Close(); err == nil && !errors.Is(closeErr, sql.ErrConnDone) {
-		err = closeErr
-	}
-	return err
+	return s.bounded.Pool.Short(ctx, fn)
 }
 
 // in converts microseconds from now, by the database's clock, to a time by this process's clock. It
@@ -167,7 +107,7 @@ func (s *Store) Notify(ctx context.Context) error {
 	if s.Channel() == "" {
 		return nil
 	}
-	_, err := s.db.ExecContext(ctx, `SELECT pg_notify($1, '')`, s.Channel())
+	_, err := s.Exec(ctx, s.db, `SELECT pg_notify($1, '')`, s.Channel())
 	return err
 }
 
