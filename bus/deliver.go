@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/tracing"
 	"github.com/seambus/seambus/transport"
 )
@@ -32,7 +33,7 @@ func (c *consumer) deliver(msg *message.Message) (err error) {
 	}
 	event.Attach(msg, c.decoder)
 	state := consume.Of(msg)
-	state.Policy, state.GivesUp = &c.retrier.Policy, true
+	state.Policy, state.GivesUp, state.Timeout = &c.retrier.Policy, true, c.shared.timeout
 	state.Outcome = consume.Skipped // it remains if a user's middleware drops the event
 	if c.meters != nil {
 		c.meters.Taken(state, 1)
@@ -85,7 +86,21 @@ func (c *consumer) attempt(msg *message.Message) error {
 	result := c.tellGate(msg, state, consume.ResultOf(ctx, err))
 	verdict := consume.Decide(&c.retrier.Policy, a.Number, c.retrier.Complete(ctx, a.Key, result))
 	a.End(ctx, verdict)
-	return c.apply(msg, a, verdict)
+	err = c.apply(msg, a, verdict)
+	c.watchStall(verdict, err)
+	return err
+}
+
+// watchStall notes for [Bus.Health] whether the delivery has failed for a reason that is not the
+// handler's. No limit of attempts ends such failures. err is the result of apply.
+func (c *consumer) watchStall(v consume.Verdict, err error) {
+	switch {
+	case v.Action == consume.Release, errors.Is(err, errNoPermit), errors.Is(err, errPostponed): // nothing was tried
+	case err != nil && (v.Action == consume.GiveUp || !v.FromHandler()):
+		c.stall.Failed(dialect.Began(err), dialect.Explain(err))
+	default:
+		c.stall.Worked()
+	}
 }
 
 // turn has a function for each limited thing that an attempt occupies.

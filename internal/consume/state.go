@@ -3,6 +3,7 @@ package consume
 import (
 	"context"
 	"sync/atomic"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -47,6 +48,8 @@ type State struct {
 	Waiting *Waiting
 	// Policy is that of the surrounding bus or Retry. It is zero if there is neither.
 	Policy *Policy
+	// Timeout is that of the bus's handler. It is zero if there is none.
+	Timeout time.Duration
 	// Ticket is the permission of the bus's gate for this attempt.
 	Ticket outage.Ticket
 	// Permit is set if the group has a rate limit.

@@ -1,0 +1,81 @@
+package bus_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/outbox"
+)
+
+// A read-only database answers each ping, so only the failures of the work show the problem.
+func TestStallShowsInHealthWithItsCause(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ok := func(err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		db, broker := dialecttest.SQLite(t).Open(t), newMemory(t)
+		db.SetMaxOpenConns(1)
+		in, err := inbox.New(db)
+		ok(err)
+		box, err := outbox.New(db, broker)
+		ok(err)
+		b := newBus(t, broker, bus.WithInbox(in), bus.WithOutbox(box))
+		var calls atomic.Int32
+		bus.Handle(b, orders(), "billing", func(context.Context, placed) error {
+			if calls.Add(1) == 1 { // the inbox parks it
+				return event.RetryAfter(errors.New("not yet"), 4*time.Second)
+			}
+			return nil
+		}, bus.Ignore[delivered]())
+		r := start(t, b)
+		after := func(d time.Duration, want ...string) {
+			t.Helper()
+			await.Virtual(d)
+			var parts []string
+			for _, p := range b.Health(t.Context()) {
+				parts = append(parts, p.Part)
+				if !p.Blocks || !strings.Contains(p.Err.Error(), "the database is read-only") {
+					t.Errorf("problem: %+v", p)
+				}
+			}
+			if diff := cmp.Diff(want, parts); diff != "" {
+				t.Errorf("after %v more: %s", d, diff)
+			}
+		}
+		ok(b.Publish(t.Context(), orders(), placedEvent(1, 1)))
+		after(time.Second)
+
+		conn, err := db.Conn(t.Context()) // the relay gets it only when it is read-only
+		ok(err)
+		tx, err := conn.BeginTx(t.Context(), nil)
+		ok(err)
+		ok(errors.Join(box.Record(t.Context(), tx, orders(), placedEvent(2, 1)), tx.Commit()))
+		_, err = conn.ExecContext(t.Context(), `PRAGMA query_only = 1`)
+		ok(errors.Join(err, conn.Close(), b.Publish(t.Context(), orders(), placedEvent(3, 1))))
+		after(29 * time.Second)
+		after(6*time.Second, "outbox "+box.Name(), "inbox", "subscription orders/billing")
+
+		dialecttest.OnConnections(t, db, 1, `PRAGMA query_only = 0`)
+		after(30 * time.Second)
+		if n := in.Stats().Handled; n != 3 {
+			t.Errorf("%d events were handled, want 3", n)
+		}
+		ok(r.stop())
+	})
+}
