@@ -66,7 +66,7 @@ func (p *Pool) Do(ctx context.Context, fn func(ctx context.Context) error) error
 var errPatience = fmt.Errorf("%w", context.DeadlineExceeded) // differs from a caller's deadline
 
 func noAnswer(patience time.Duration, err error) error {
-	return fmt.Errorf("%w within %v (a silent connection, a lock or a slow statement): %w", ErrNoAnswer, patience, err)
+	return fmt.Errorf("%w within %v (a silent connection, a full pool, a lock or a slow statement): %w", ErrNoAnswer, patience, err)
 }
 
 // Began estimates when the call began that has just returned err.
@@ -145,13 +145,13 @@ func (p *Pool) clean(ctx context.Context, err error) {
 // closeIdle takes all idle connections at the same time. It closes all of them, or only those that
 // do not answer. SetMaxIdleConns(0) would close them too, but its former value cannot be read.
 func (p *Pool) closeIdle(ctx context.Context, all bool) {
-	ctx, cancel := context.WithTimeout(ctx, pingPatience)
-	defer cancel()
 	var taken, done sync.WaitGroup
 	idle := p.db.Stats().Idle
 	taken.Add(idle)
 	for range idle {
 		done.Go(func() {
+			ctx, cancel := context.WithTimeout(ctx, pingPatience)
+			defer cancel()
 			c, err := p.db.Conn(ctx)
 			taken.Done()
 			if err != nil {

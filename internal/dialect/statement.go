@@ -289,17 +289,15 @@ func (r *Runner) RowIn(ctx context.Context, tx *sql.Tx, text string, args ...any
 
 // Scan runs the query, and does what [sql.Row.Scan] does.
 func (row Row) Scan(into ...any) error {
-	r := row.runner
-	return r.Pool.Do(row.ctx, func(ctx context.Context) error {
-		switch s := r.statement(row.text); {
-		case s.stmt != nil && row.tx != nil:
-			return row.tx.StmtContext(ctx, s.stmt).QueryRowContext(ctx, s.Args(row.args...)...).Scan(into...)
-		case s.stmt != nil && row.q == Querier(r.db):
-			return s.stmt.QueryRowContext(ctx, s.Args(row.args...)...).Scan(into...)
-		}
-		text, args := r.bind(row.text, row.args)
-		return row.q.QueryRowContext(ctx, text, args...).Scan(into...)
+	found := false
+	err := row.each(func(rows *sql.Rows) error {
+		found = true
+		return cmp.Or(rows.Scan(into...), ErrEnough)
 	})
+	if err == nil && !found {
+		return sql.ErrNoRows
+	}
+	return err
 }
 
 // ErrEnough is returned by a scan function to make [Runner.Rows] skip the other rows.
@@ -307,31 +305,41 @@ var ErrEnough = errors.New("enough rows")
 
 // Rows runs a query and calls scan for each row.
 func (r *Runner) Rows(ctx context.Context, q Querier, scan func(*sql.Rows) error, text string, args ...any) error {
-	return r.Pool.Do(ctx, func(ctx context.Context) error { return r.rows(ctx, q, scan, text, args) })
+	return r.Row(ctx, q, text, args...).each(scan)
 }
 
-func (r *Runner) rows(ctx context.Context, q Querier, scan func(*sql.Rows) error, text string, args []any) error {
-	rows, err := r.query(ctx, q, text, args)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = rows.Close() }() // rows.Err returns the error
-	for rows.Next() {
-		if err := scan(rows); errors.Is(err, ErrEnough) {
-			return rows.Close()
-		} else if err != nil {
+func (row Row) each(scan func(*sql.Rows) error) error {
+	return row.runner.Pool.Do(row.ctx, func(ctx context.Context) error {
+		rows, err := row.query(ctx)
+		if err != nil {
 			return err
 		}
-	}
-	return rows.Err()
+		defer func() { _ = rows.Close() }() // after an error of scan
+		for rows.Next() {
+			if err := scan(rows); errors.Is(err, ErrEnough) {
+				break
+			} else if err != nil {
+				return err
+			}
+		}
+		// MySQL's driver would read the rest in Close, where it ignores the deadline.
+		for more := row.runner.name == MySQL; more; {
+			more = rows.Next() || rows.NextResultSet()
+		}
+		return cmp.Or(rows.Err(), rows.Close())
+	})
 }
 
-func (r *Runner) query(ctx context.Context, q Querier, text string, args []any) (*sql.Rows, error) {
-	if s := r.statement(text); s.stmt != nil && q == Querier(r.db) {
-		return s.stmt.QueryContext(ctx, s.Args(args...)...)
+func (row Row) query(ctx context.Context) (*sql.Rows, error) {
+	r := row.runner
+	switch s := r.statement(row.text); {
+	case s.stmt != nil && row.tx != nil:
+		return row.tx.StmtContext(ctx, s.stmt).QueryContext(ctx, s.Args(row.args...)...)
+	case s.stmt != nil && row.q == Querier(r.db):
+		return s.stmt.QueryContext(ctx, s.Args(row.args...)...)
 	}
-	text, args = r.bind(text, args)
-	return q.QueryContext(ctx, text, args...)
+	text, args := r.bind(row.text, row.args)
+	return row.q.QueryContext(ctx, text, args...)
 }
 
 // Collect returns the results of scan for all rows of a query.

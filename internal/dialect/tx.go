@@ -82,6 +82,8 @@ func (t *Tx) begin(options *sql.TxOptions) error {
 	})
 	if err != nil && t.ctx.Err() != nil {
 		err = t.ctx.Err()
+	} else if err == nil && t.discard { // the answer came just too late
+		err = noAnswer(t.pool.patience, context.DeadlineExceeded)
 	}
 	t.done = t.SQL == nil
 	return err
