@@ -45,8 +45,19 @@ func (b *batch) sort(err error) error {
 // disconnected rolls the transaction back, and reports whether this failed because the connection was
 // lost. The server then rolls the transaction back itself.
 func (b *batch) disconnected() bool {
-	err := b.tx.Rollback()
+	err := b.open.Rollback()
 	return b.in.store.Shared() && err != nil && !errors.Is(err, sql.ErrTxDone)
+}
+
+// readOnlyIn returns the error of an event that has found the database read-only, and otherwise err.
+func readOnlyIn(err error) error {
+	named, _ := errors.AsType[event.BatchError](err)
+	for _, cause := range named {
+		if dialect.TroubleOf(cause) == dialect.ReadOnly {
+			return cause
+		}
+	}
+	return err
 }
 
 // sortHandlers marks the error of a handler. If it names events, it marks the error of each.

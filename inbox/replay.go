@@ -14,7 +14,9 @@ import (
 
 	"github.com/seambus/seambus/inbox/internal/store"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/failover"
+	"github.com/seambus/seambus/internal/stall"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -71,6 +73,8 @@ type replay struct {
 	ended      chan struct{} // closed after loop and all keys have ended
 	inFlight   atomic.Int64  // messages that a handler is working on
 	filling    bool          // loop has found a backfill
+
+	polls, steps stall.Watch // for [Inbox.Check]
 }
 
 // Subscribe starts the replay.
@@ -92,7 +96,9 @@ func (r *replay) Subscribe(ctx context.Context, topic string) (<-chan *message.M
 	r.taking, r.stop = context.WithCancel(ctx)
 	r.live, r.cancelLive = context.WithCancelCause(context.WithoutCancel(ctx))
 	go func() {
+		r.in.replays.Store(r, nil)
 		r.loop()
+		r.in.replays.Delete(r)
 		r.keys.Wait()
 		r.in.unlisten(r.wake)
 		close(r.out)
@@ -109,6 +115,7 @@ func (r *replay) loop() {
 	idle := replayPollMin
 	for r.taking.Err() == nil {
 		started, full, err := r.startDue()
+		watch(&r.polls, err)
 		next := idle
 		switch {
 		case r.taking.Err() != nil:
@@ -132,6 +139,14 @@ func (r *replay) loop() {
 		case <-time.After(next):
 		case <-r.taking.Done():
 		}
+	}
+}
+
+func watch(w *stall.Watch, err error) {
+	if err == nil {
+		w.Worked()
+	} else {
+		w.Failed(dialect.Began(err), dialect.Explain(err))
 	}
 }
 
@@ -185,6 +200,7 @@ func (r *replay) run(lease store.Lease) {
 	defer renew.Stop()
 	for {
 		more, err := r.step(lease, renew.C)
+		watch(&r.steps, err)
 		var delay time.Duration
 		switch {
 		case err != nil && r.taking.Err() == nil:

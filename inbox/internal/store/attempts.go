@@ -23,7 +23,7 @@ func (s *Store) BeginAttempt(ctx context.Context, group, source, id string) (n i
 		return n, err
 	}
 	text := s.Statement(beginAttempt + `LAST_INSERT_ID(attempts + 1)`)
-	res, err := s.db.ExecContext(ctx, text.Text, text.Args(group, source, id)...)
+	res, err := s.execOnce(ctx, s.db, text, group, source, id)
 	if err != nil {
 		return 0, err
 	}

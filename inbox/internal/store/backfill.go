@@ -185,12 +185,12 @@ func (s *Store) EndBackfill(ctx context.Context, tx *sql.Tx, group, topic string
 	if err != nil || !ended {
 		return false, err
 	}
-	if _, err := s.Exec(ctx, tx, `DELETE FROM seambus_held WHERE `+ofLane, group, topic, everyKey); err != nil {
+	if _, err := s.slow.Exec(ctx, tx, `DELETE FROM seambus_held WHERE `+ofLane, group, topic, everyKey); err != nil {
 		return false, err
 	}
 	// This statement must not depend on the lane's state, because a replay that ends at the same
 	// time changes the state.
-	_, err = s.Exec(ctx, tx, `UPDATE seambus_held SET not_before = CASE state WHEN 'replay' THEN not_before ELSE `+atOnce+` END, state = 'replay',
+	_, err = s.slow.Exec(ctx, tx, `UPDATE seambus_held SET not_before = CASE state WHEN 'replay' THEN not_before ELSE `+atOnce+` END, state = 'replay',
   touched = touched + 1 WHERE grp = $1 AND topic = $2 {all}`, group, topic)
 	return true, err
 }
@@ -211,7 +211,7 @@ ON CONFLICT (grp, topic, partition_key) DO UPDATE SET touched = seambus_held.tou
 
 // HandlesKeys reports whether a group has handled events with a key on a topic.
 func (s *Store) HandlesKeys(ctx context.Context, q dialect.Querier, group, topic string) (handles bool, err error) {
-	err = s.Row(ctx, q, `SELECT EXISTS (SELECT 1 FROM seambus_versions WHERE grp = $1 AND topic = $2)
+	err = s.slow.Row(ctx, q, `SELECT EXISTS (SELECT 1 FROM seambus_versions WHERE grp = $1 AND topic = $2)
   OR EXISTS (SELECT 1 FROM seambus_inbox WHERE grp = $1 AND topic = $2 AND partition_key <> '')`, group, topic).Scan(&handles)
 	return handles, err
 }

@@ -61,7 +61,7 @@ ON CONFLICT (cause) DO UPDATE SET who = excluded.who, note = excluded.note, link
 // notesFrom returns the notes about the causes from first to last.
 func (s *Store) notesFrom(ctx context.Context, first, last string) (map[string]CauseNote, error) {
 	notes := make(map[string]CauseNote)
-	err := s.Rows(ctx, s.db, func(rows *sql.Rows) error {
+	err := s.slow.Rows(ctx, s.db, func(rows *sql.Rows) error {
 		var id string
 		var n CauseNote
 		var at int64
@@ -149,7 +149,7 @@ func (s *Store) Cause(ctx context.Context, id string, since time.Time, most int)
 // firstSince returns the sequence number of the first event that was parked since a time. Events
 // that were parked later have higher numbers. The result is null if no event was.
 func (s *Store) firstSince(ctx context.Context, since time.Time) (first sql.NullInt64, err error) {
-	err = s.Row(ctx, s.db, `SELECT seq FROM seambus_parked {index seambus_parked_time} WHERE parked_at >= $1 ORDER BY parked_at, seq LIMIT 1`,
+	err = s.slow.Row(ctx, s.db, `SELECT seq FROM seambus_parked {index seambus_parked_time} WHERE parked_at >= $1 ORDER BY parked_at, seq LIMIT 1`,
 		dialect.Micros(since)).Scan(&first)
 	if errors.Is(err, sql.ErrNoRows) {
 		err = nil
@@ -173,7 +173,7 @@ FROM (SELECT seq` + lastOnes + `$2) n`
 func (s *Store) countCause(ctx context.Context, id string, recent sql.NullInt64, most int) (c Cause, next string, err error) {
 	var first, last sql.NullInt64
 	var following sql.NullString
-	err = s.Row(ctx, s.db, countCause, id, most, recent.Int64).Scan(&c.Count, &c.Recent, &last, &first, &following)
+	err = s.slow.Row(ctx, s.db, countCause, id, most, recent.Int64).Scan(&c.Count, &c.Recent, &last, &first, &following)
 	c.ID, c.First.Sequence, c.Last.Sequence = id, first.Int64, last.Int64
 	if !recent.Valid {
 		c.Recent = 0
@@ -234,7 +234,7 @@ func (s *Store) correctTimes(ctx context.Context, all []Cause, since time.Time) 
 FROM seambus_parked {index seambus_parked_cause} WHERE state = 'dead' AND `, dialect.Micros(since))
 	q.In(`cause`, slices.Sorted(maps.Keys(few)))
 	q.Add(` GROUP BY cause`)
-	return s.Rows(ctx, s.db, func(rows *sql.Rows) error {
+	return s.slow.Rows(ctx, s.db, func(rows *sql.Rows) error {
 		var id string
 		var oldest, latest int64
 		var recent int
@@ -249,7 +249,7 @@ FROM seambus_parked {index seambus_parked_cause} WHERE state = 'dead' AND `, dia
 // FindCauses sets the cause of events that an earlier release has parked, at most limit of them. It
 // returns their number.
 func (s *Store) FindCauses(ctx context.Context, limit int) (int64, error) {
-	found, err := dialect.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (p Parked, err error) {
+	found, err := dialect.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (p Parked, err error) {
 		err = rows.Scan(&p.Sequence, &p.Revision, &p.State, &p.Group, &p.Topic, &p.Type, &p.Class, &p.Reason)
 		return p, err
 	}, `SELECT seq, revision, state, grp, topic, event_type, class, reason FROM seambus_parked {index seambus_parked_cause} WHERE cause IS NULL LIMIT $1`, limit)

@@ -43,15 +43,7 @@ const (
 	claimStart  = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) SELECT $1, $2, $3, $4, $5, {now} {dual}`
 	unlessKnown = ` ON CONFLICT (grp, source, event_id, topic) DO NOTHING`
 
-	withKey     = `WITH claimed AS (` + claimStart + ` WHERE $6` + answers + ` AND NOT EXISTS (` + heldRow + `)` + unlessKnown + ` RETURNING 1) `
-	withoutKey  = `WITH claimed AS (` + claimStart + ` WHERE $6` + answers + unlessKnown + ` RETURNING 1) `
 	fromClaimed = ` FROM claimed WHERE NOT seambus_one_may_be_parked($1, $4, $2, $3) `
-
-	// claimAndAdvanceText is only for PostgreSQL. It claims the event and then inserts the version.
-	// The insert comes last so that the number of inserted rows shows whether both succeeded. A
-	// SELECT over both results takes a fifth longer.
-	claimAndAdvanceText = withKey + `INSERT INTO seambus_versions (grp, topic, partition_key, version)
-SELECT $1, $4, $5, CAST($7 AS numeric)` + fromClaimed + unlessLater
 
 	insertIDText = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, place, handled_at)
 VALUES ($1, $2, $3, $4, $5, $6, {now})` + unlessKnown
@@ -62,14 +54,29 @@ VALUES ($1, $2, $3, $4, $5, $6, {now})` + unlessKnown
   WHERE seambus_versions.version <= excluded.version`
 )
 
+// The claims for PostgreSQL. CASE makes the server set the idle limit also if it claims nothing.
+var (
+	withLimit = `WITH claimed AS (` + claimStart + ` WHERE CASE WHEN ` + dialect.IdleOnPostgres(`$7`) + ` IS NOT NULL THEN $6` + answers
+	withKey   = withLimit + ` AND NOT EXISTS (` + heldRow + `) END` + unlessKnown + ` RETURNING 1) `
+
+	claimWithKeyText    = withKey + `SELECT` + fromClaimed
+	claimWithoutKeyText = withLimit + ` END` + unlessKnown + ` RETURNING 1) SELECT` + fromClaimed
+
+	// claimAndAdvanceText claims the event and then inserts the version. The insert comes last so
+	// that the number of inserted rows shows whether both succeeded. A SELECT over both results
+	// takes a fifth longer.
+	claimAndAdvanceText = withKey + `INSERT INTO seambus_versions (grp, topic, partition_key, version)
+SELECT $1, $4, $5, CAST($8 AS numeric)` + fromClaimed + unlessLater
+)
+
 // claimText returns the statement that claims a new event. An event without a key is never held.
 func claimText(name dialect.Name, keyed bool) string {
 	const unlessParked = claimStart + ` WHERE $7` + answers + ` AND NOT EXISTS (` + parkedRow + `)`
 	switch {
 	case name == dialect.Postgres && keyed:
-		return withKey + `SELECT` + fromClaimed
+		return claimWithKeyText
 	case name == dialect.Postgres:
-		return withoutKey + `SELECT` + fromClaimed
+		return claimWithoutKeyText
 	case name == dialect.SQLite && keyed: // for IN, SQLite would build a temporary table at each claim
 		return unlessParked + ` AND NOT EXISTS (` + heldKey + ` = $5) AND NOT EXISTS (` + heldKey + ` = '')` + unlessKnown
 	case keyed:
@@ -92,10 +99,10 @@ func advanceText(name dialect.Name) string {
 // Claim records that e is handled and raises the version of its key, if e is new and its key is not
 // held. It must be the first statement of the transaction, so that the transaction gets SQLite's
 // write lock. If another transaction has locked the event, Claim waits until that transaction ends.
-// A transaction must not claim an event twice.
-func (s *Store) Claim(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
+// A transaction must not claim an event twice. For idle see [Store.ClaimLimitsIdle].
+func (s *Store) Claim(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
 	for {
-		c, err := s.claimNew(ctx, tx, e)
+		c, err := s.claimNew(ctx, tx, e, idle)
 		if err != nil || c != refused {
 			return c, err
 		}
@@ -127,14 +134,20 @@ func (s *Store) Claim(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
 	}
 }
 
-func (s *Store) claimNew(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
+// ClaimLimitsIdle reports whether [Store.Claim] can also tell the server for how many seconds the
+// transaction may be idle. Zero changes nothing.
+func (s *Store) ClaimLimitsIdle() bool {
+	return s.Name() == dialect.Postgres || s.blocks && !s.LocksGaps()
+}
+
+func (s *Store) claimNew(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
 	switch {
 	case s.Name() == dialect.Postgres:
-		return s.claimOnPostgres(ctx, tx, e)
+		return s.claimOnPostgres(ctx, tx, e, idle)
 	case s.LocksGaps():
 		return s.claimBesideGaps(ctx, tx, e)
 	case s.blocks:
-		return s.claimInBlock(ctx, tx, e)
+		return s.claimInBlock(ctx, tx, e, idle)
 	}
 	fresh, err := s.change(ctx, tx, claimText(s.Name(), e.Key != ""), e.claimArgs()...)
 	if err != nil || !fresh {
@@ -143,8 +156,8 @@ func (s *Store) claimNew(ctx context.Context, tx *sql.Tx, e Event) (Claim, error
 	return s.advanceTo(ctx, tx, e)
 }
 
-func (s *Store) claimOnPostgres(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
-	text, args := claimText(s.Name(), e.Key != ""), append(make([]any, 0, 7), e.Group, e.Source, e.ID, e.Topic, e.Key, e.Server)
+func (s *Store) claimOnPostgres(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
+	text, args := claimText(s.Name(), e.Key != ""), append(make([]any, 0, 8), e.Group, e.Source, e.ID, e.Topic, e.Key, e.Server, idle)
 	if e.Version.Known && e.Key != "" {
 		text, args = claimAndAdvanceText, append(args, s.version(e.Version))
 	}

@@ -99,7 +99,7 @@ func (s *Store) claimRows(ctx context.Context, tx *sql.Tx, lane Lane, all []Even
 	}
 	insert := s.Statement(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) VALUES ` +
 		strings.Join(events, ", ") + ` ON CONFLICT (grp, source, event_id, topic) DO NOTHING`)
-	if n, err := dialect.Changed(tx.ExecContext(ctx, insert.Text, insert.Args(args...)...)); err != nil || n != int64(len(all)) {
+	if n, err := dialect.Changed(s.execOnce(ctx, tx, insert, args...)); err != nil || n != int64(len(all)) {
 		return false, err
 	}
 	refusals := `EXISTS (SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key IN ('', ` + strings.Join(keys, ", ") + `))`
@@ -107,13 +107,13 @@ func (s *Store) claimRows(ctx context.Context, tx *sql.Tx, lane Lane, all []Even
 	refusals += ` OR NOT (` + param(all[0].Server) + answers + `)`
 	if len(versions) > 0 {
 		raise := s.Statement(strings.Replace(advanceText(s.Name()), "($1, $2, $3, $4)", strings.Join(versions, ", "), 1))
-		if _, err := tx.ExecContext(ctx, raise.Text, raise.Args(args...)...); err != nil {
+		if _, err := s.execOnce(ctx, tx, raise, args...); err != nil {
 			return false, err
 		}
 		refusals += ` OR EXISTS (SELECT 1 FROM seambus_versions WHERE grp = $1 AND topic = $2 AND (` + strings.Join(later, " OR ") + `))`
 	}
 	var refused bool
 	check := s.Statement(`SELECT ` + refusals)
-	err := tx.QueryRowContext(ctx, check.Text, check.Args(args...)...).Scan(&refused)
+	err := s.scanOnce(ctx, tx, check, args, &refused)
 	return !refused, err
 }

@@ -17,7 +17,6 @@ import (
 // A block returns a row only if something is left to do. It reads with SELECT ... INTO, because a
 // subquery of IF or VALUES would lock the rows that it finds.
 const (
-	blockStart  = `BEGIN NOT ATOMIC DECLARE n INT; `
 	countHeld   = `SELECT count(*) INTO n FROM seambus_held {index PRIMARY} WHERE grp = $1 AND topic = $4 AND partition_key IN ($5, ''); `
 	countParked = `SELECT count(*) INTO n FROM seambus_parked {index seambus_parked_id}
     WHERE event_id = $3 AND grp = $1 AND topic = $4 AND source IN ($2, $6); `
@@ -29,27 +28,32 @@ IF n OR NOT ($7` + answers + `) THEN SELECT 'refused'; ELSE
     ` + countParked + `
     IF n THEN SELECT 'parked'; `
 	blockAdvance = `ELSE
-      INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ($1, $4, $5, $8) ` + keepGreatest + `;
+      INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ($1, $4, $5, $9) ` + keepGreatest + `;
       IF ROW_COUNT() = 0 THEN SELECT 'not raised'; END IF; `
 	blockEnd = `END IF; END IF; END IF; END`
+
+	rolledBack  = `seambus: rolled back`
+	blockCommit = `IF @@in_transaction THEN COMMIT; ` + dialect.RestoreOnMySQL + `;
+ELSE SIGNAL SQLSTATE '25000' SET MESSAGE_TEXT = '` + rolledBack + `'; END IF`
+)
+
+var (
+	blockStart = `BEGIN NOT ATOMIC DECLARE n INT; IF $8 THEN ` + dialect.IdleOnMySQL(`$8`) + `; END IF; `
 
 	// The first count keeps the copy of a waiting event from locking the id that the replay needs.
 	blockWithoutKey  = blockStart + countParked + blockClaim + blockEnd
 	blockWithKey     = blockStart + countHeld + blockClaim + blockEnd
 	blockWithVersion = blockStart + countHeld + blockClaim + blockAdvance + blockEnd
-
-	rolledBack = `seambus: rolled back`
-	blockCheck = `IF NOT @@in_transaction THEN SIGNAL SQLSTATE '25000' SET MESSAGE_TEXT = '` + rolledBack + `'; END IF`
 )
 
 // prepareBlocks reports whether the server accepts the blocks. With sql_mode=ORACLE MariaDB does not.
 func (s *Store) prepareBlocks(ctx context.Context) bool {
-	return s.Name() == dialect.MySQL && s.Prepare(ctx, blockWithoutKey, blockWithKey, blockWithVersion, blockCheck) == nil
+	return s.Name() == dialect.MySQL && s.Prepare(ctx, blockWithoutKey, blockWithKey, blockWithVersion, blockCommit) == nil
 }
 
 // claimInBlock is claimNew for MariaDB.
-func (s *Store) claimInBlock(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
-	text, args := blockWithKey, e.claimArgs()
+func (s *Store) claimInBlock(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
+	text, args := blockWithKey, append(e.claimArgs(), idle)
 	switch {
 	case e.Key == "":
 		text = blockWithoutKey
@@ -70,12 +74,19 @@ func (s *Store) claimInBlock(ctx context.Context, tx *sql.Tx, e Event) (Claim, e
 	return refused, nil
 }
 
-// CheckOpen is the Check of [Store.Watch]. On MariaDB it is faster, because it reads no row.
-func (s *Store) CheckOpen(ctx context.Context, tx *sql.Tx) error {
+// CommitIfOpen runs the Check of [Store.Watch], and commits. On MariaDB one block does both, and
+// also restores the session.
+func (s *Store) CommitIfOpen(ctx context.Context, tx *dialect.Tx) error {
 	if !s.blocks {
-		return s.Watch.Check(ctx, tx)
+		if err := s.Watch.Check(ctx, tx.SQL); err != nil {
+			return err
+		}
+		return tx.Commit()
 	}
-	_, err := s.Exec(ctx, tx, blockCheck)
+	err := tx.CommitBy(func(ctx context.Context) error {
+		_, err := s.Exec(ctx, tx.SQL, blockCommit)
+		return err
+	})
 	if err != nil && strings.Contains(err.Error(), rolledBack) {
 		return dialect.ErrRolledBack
 	}

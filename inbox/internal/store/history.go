@@ -64,7 +64,7 @@ func (s *Store) LatestHandled(ctx context.Context, key, topic string, after, upT
 }
 
 func (s *Store) handled(ctx context.Context, text string, args ...any) ([]Handled, error) {
-	return dialect.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (h Handled, err error) {
+	return dialect.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (h Handled, err error) {
 		var at int64
 		err = rows.Scan(&h.Sequence, &h.Group, &h.Source, &h.ID, &h.Topic, &h.Key, &at, &h.Stale, &h.Place)
 		h.At = dialect.Time(at)
@@ -80,7 +80,7 @@ func (s *Store) eachPair(ctx context.Context, table, column string, fn func(grou
 UNION ALL SELECT grp, @ FROM (SELECT grp, @ FROM # WHERE grp > $1 ORDER BY grp, @ LIMIT 1) later) n ORDER BY grp, @ LIMIT 1`
 	text := strings.NewReplacer("@", column, "#", table).Replace(next)
 	for group, value := "", ""; ; {
-		err := s.Row(ctx, s.db, text, group, value).Scan(&group, &value)
+		err := s.slow.Row(ctx, s.db, text, group, value).Scan(&group, &value)
 		if errors.Is(err, sql.ErrNoRows) {
 			return nil
 		}
@@ -107,7 +107,7 @@ func (s *Store) AttemptsOf(ctx context.Context, ids []string) ([]Attempts, error
 	q := new(dialect.Query)
 	q.Add(`SELECT grp, source, event_id, attempts, {micros began_at}, history FROM seambus_attempts WHERE attempts > 0 AND `)
 	q.In(`event_id`, ids)
-	return dialect.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (a Attempts, err error) {
+	return dialect.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (a Attempts, err error) {
 		var began int64
 		var history string
 		if err := rows.Scan(&a.Group, &a.Source, &a.ID, &a.Count, &began, &history); err != nil {

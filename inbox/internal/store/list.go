@@ -160,7 +160,7 @@ func (*Store) selectParked(index string, payload bool) *dialect.Query {
 }
 
 func (s *Store) list(ctx context.Context, q *dialect.Query) ([]Parked, error) {
-	return dialect.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (Parked, error) { return scanParked(rows) }, q.String(), q.Args...)
+	return dialect.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (Parked, error) { return scanParked(rows) }, q.String(), q.Args...)
 }
 
 // Bound sets First and Last of f to the first and last sequence within its time range. If f has no
@@ -178,7 +178,7 @@ func (s *Store) Bound(ctx context.Context, f *Filter) (some bool, err error) {
 			q.Add(` AND parked_at < ?`, dialect.Micros(f.Until))
 		}
 	}
-	err = s.Row(ctx, s.db, q.String(), q.Args...).Scan(&first, &last)
+	err = s.slow.Row(ctx, s.db, q.String(), q.Args...).Scan(&first, &last)
 	f.First = first.Int64
 	if f.Last == 0 || f.Last > last.Int64 {
 		f.Last = last.Int64
@@ -191,7 +191,7 @@ func (s *Store) Count(ctx context.Context, f *Filter) (n int, err error) {
 	q := new(dialect.Query)
 	q.Add(`SELECT count(*) FROM seambus_parked WHERE seq > 0`)
 	f.where(q, everyColumn, "")
-	err = s.Row(ctx, s.db, q.String(), q.Args...).Scan(&n)
+	err = s.slow.Row(ctx, s.db, q.String(), q.Args...).Scan(&n)
 	return n, err
 }
 
@@ -222,12 +222,12 @@ func (s *Store) classes(ctx context.Context, group, state string, limit int) (al
 	for compare, last := ">=", ""; ; compare = ">" {
 		c := Class{Group: group, State: state}
 		var oldest int64
-		err := s.Row(ctx, s.db, `SELECT class, parked_at`+which+compare+` $3 ORDER BY class, parked_at LIMIT 1`, state, group, last).Scan(&c.Name, &oldest)
+		err := s.slow.Row(ctx, s.db, `SELECT class, parked_at`+which+compare+` $3 ORDER BY class, parked_at LIMIT 1`, state, group, last).Scan(&c.Name, &oldest)
 		if errors.Is(err, sql.ErrNoRows) {
 			return all, nil
 		}
 		if err == nil {
-			err = s.Row(ctx, s.db, `SELECT count(*) FROM (SELECT 1 AS one`+which+`= $3 LIMIT $4) n`, state, group, c.Name, limit).Scan(&c.Count)
+			err = s.slow.Row(ctx, s.db, `SELECT count(*) FROM (SELECT 1 AS one`+which+`= $3 LIMIT $4) n`, state, group, c.Name, limit).Scan(&c.Count)
 		}
 		if err != nil {
 			return all, err
@@ -241,7 +241,7 @@ func (s *Store) classes(ctx context.Context, group, state string, limit int) (al
 
 // Backlogs counts all parked events except discarded ones, by group, state and error class.
 func (s *Store) Backlogs(ctx context.Context) ([]Class, error) {
-	return dialect.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (c Class, err error) {
+	return dialect.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (c Class, err error) {
 		var oldest int64
 		err = rows.Scan(&c.Group, &c.State, &c.Name, &c.Count, &oldest)
 		c.Oldest = dialect.Time(oldest)

@@ -32,7 +32,7 @@ func (s *Store) Locked(ctx context.Context, tx *sql.Tx, all []Event) (bool, erro
 	q.Add(` FOR UPDATE NOWAIT`)
 	query := s.Once(q.String())
 	// With MariaDB, the driver's Exec of a prepared SELECT may never return.
-	err := tx.QueryRowContext(ctx, query.Text, query.Args(q.Args...)...).Scan(new(int))
+	err := s.scanOnce(ctx, tx, query, q.Args, new(int))
 	if dialect.TroubleOf(err) == dialect.Locked {
 		return true, nil
 	}

@@ -43,7 +43,7 @@ const forgotten = `grp = $1 AND ($2 = '' OR partition_key = $2) AND {micros hand
 // CountHandled counts the events that a group has handled since the given time. An empty key means
 // all keys.
 func (s *Store) CountHandled(ctx context.Context, tx *sql.Tx, group, key string, since time.Time) (n int64, err error) {
-	err = s.Row(ctx, tx, `SELECT count(*) FROM seambus_inbox WHERE `+forgotten, group, key, dialect.Micros(since)).Scan(&n)
+	err = s.slow.Row(ctx, tx, `SELECT count(*) FROM seambus_inbox WHERE `+forgotten, group, key, dialect.Micros(since)).Scan(&n)
 	return n, err
 }
 
@@ -51,13 +51,13 @@ func (s *Store) CountHandled(ctx context.Context, tx *sql.Tx, group, key string,
 // of these events. It also deletes their discarded letters, which may be kept for longer than the ids.
 func (s *Store) ForgetHandled(ctx context.Context, tx *sql.Tx, group, key string, since time.Time) (n int64, err error) {
 	args := []any{group, key, dialect.Micros(since)}
-	if _, err := s.Exec(ctx, tx, `DELETE FROM seambus_versions WHERE (grp, topic, partition_key) IN (
+	if _, err := s.slow.Exec(ctx, tx, `DELETE FROM seambus_versions WHERE (grp, topic, partition_key) IN (
   SELECT grp, topic, partition_key FROM seambus_inbox WHERE `+forgotten+`) {all}`, args...); err != nil {
 		return 0, err
 	}
-	if _, err := s.Exec(ctx, tx, `DELETE FROM seambus_parked WHERE grp = $1 AND ($2 = '' OR partition_key = $2) AND `+Forget.allowed()+`
+	if _, err := s.slow.Exec(ctx, tx, `DELETE FROM seambus_parked WHERE grp = $1 AND ($2 = '' OR partition_key = $2) AND `+Forget.allowed()+`
   AND (parked_at >= $3 OR seq IN (SELECT place FROM seambus_inbox WHERE place > 0 AND `+forgotten+`)) {all}`, args...); err != nil {
 		return 0, err
 	}
-	return s.Exec(ctx, tx, `DELETE FROM seambus_inbox WHERE `+forgotten+` {all}`, args...)
+	return s.slow.Exec(ctx, tx, `DELETE FROM seambus_inbox WHERE `+forgotten+` {all}`, args...)
 }

@@ -75,7 +75,7 @@ func (s *Store) ProbePastKeys(ctx context.Context) error {
 // ForgetPastKeys lets a group handle the events again that backfills have made stale. It selects the
 // same keys as [Store.ForgetHandled], and must be called before it.
 func (s *Store) ForgetPastKeys(ctx context.Context, tx *sql.Tx, group, key string, since time.Time) error {
-	_, err := s.Exec(ctx, tx, `DELETE FROM seambus_past_keys WHERE partition_key <> '' AND (grp, topic, partition_key) IN (
+	_, err := s.slow.Exec(ctx, tx, `DELETE FROM seambus_past_keys WHERE partition_key <> '' AND (grp, topic, partition_key) IN (
   SELECT grp, topic, partition_key FROM seambus_inbox WHERE `+forgotten+`) {all}`, group, key, dialect.Micros(since))
 	return err
 }

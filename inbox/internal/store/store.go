@@ -23,8 +23,9 @@ type Store struct {
 	Watch dialect.TxWatch
 
 	db      *sql.DB
-	confirm string // see [Store.Confirm]
-	blocks  bool   // see claimInBlock
+	slow    *dialect.Runner // for statements that may read a whole table
+	confirm string          // see [Store.Confirm]
+	blocks  bool            // see claimInBlock
 }
 
 // Lane identifies the events of one partition key in one topic, for one group.
@@ -53,7 +54,8 @@ type Version struct {
 
 // Open prepares the statements for db. The tables must exist. level is the isolation level for handlers.
 func Open(ctx context.Context, db *sql.DB, d dialect.Dialect, level sql.IsolationLevel) (*Store, error) {
-	s := &Store{Runner: dialect.NewRunner(db, d, dialect.DefaultPrefix), db: db, Watch: d.WatchTx(ctx, db)}
+	s := &Store{Runner: dialect.NewRunner(db, d, dialect.DefaultPrefix).Within(dialect.Patience), db: db, Watch: d.WatchTx(ctx, db)}
+	s.slow = s.Within(dialect.LongPatience)
 	if err := s.chooseLevels(ctx, level); err != nil {
 		return nil, err
 	}
@@ -67,6 +69,21 @@ func Open(ctx context.Context, db *sql.DB, d dialect.Dialect, level sql.Isolatio
 		texts = append(texts, s.confirm)
 	}
 	return s, s.Prepare(ctx, texts...)
+}
+
+// execOnce and scanOnce run a text that differs from call to call, and is not kept in memory.
+func (s *Store) execOnce(ctx context.Context, x dialect.Execer, st *dialect.Statement, args ...any) (res sql.Result, err error) {
+	err = s.Pool.Do(ctx, func(ctx context.Context) error {
+		res, err = x.ExecContext(ctx, st.Text, st.Args(args...)...)
+		return err
+	})
+	return res, err
+}
+
+func (s *Store) scanOnce(ctx context.Context, tx *sql.Tx, st *dialect.Statement, args []any, into any) error {
+	return s.Pool.Do(ctx, func(ctx context.Context) error {
+		return tx.QueryRowContext(ctx, st.Text, st.Args(args...)...).Scan(into)
+	})
 }
 
 // change runs a statement and reports whether it changed a row.
