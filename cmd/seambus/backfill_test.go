@@ -255,7 +255,7 @@ func TestBackfillSaysWhatWaitsForAnOperator(t *testing.T) {
 	if err := in.Hold().Put(t.Context(), &event.DeadLetter{Message: env.Message(), Group: "search", Topic: "orders", ID: env.ID, Key: "k0"}); err != nil {
 		t.Fatal(err)
 	}
-	s.command(exitOK, "inbox", "pause", "--group", "search", "--topic", "orders", "--by", "ann", "--why", "the index is down")
+	s.command(exitOK, "inbox", "pause", "--force", "--group", "search", "--topic", "orders", "--by", "ann", "--why", "the index is down")
 	s.join("search")
 	out := s.command(exitOK, "backfill", "--group", "search", "--topic", "orders")
 	for _, want := range []string{"ann has paused the group: the index is down; ", "done: 200 past events, of which 180 wait for their handlers, and 20 behind dead letters, until you "} {

@@ -311,7 +311,11 @@ func (f *connection) inbox(c *cobra.Command) (place, error) {
 		return place{}, err
 	}
 	if cfg.Inbox == nil {
-		return place{}, fmt.Errorf("%w: %s has no inbox: dead letters are on the dead-letter topics", errUsage, f.config)
+		remedy := "use the configuration of the group's service"
+		if c.Parent().Name() == "deadletter" {
+			remedy = "dead letters are on the dead-letter topics"
+		}
+		return place{}, fmt.Errorf("%w: %s has no inbox: %s", errUsage, f.config, remedy)
 	}
 	return f.configured(cfg, cfg.InboxDatabase())
 }

@@ -70,6 +70,7 @@ func (f *consoleFlags) run(c *cobra.Command, _ []string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.close()) }()
+	s.all = s.distinct()
 	services := make([]console.Service, len(s.all))
 	for i := range s.all {
 		services[i] = console.Service(s.all[i])

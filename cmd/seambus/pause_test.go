@@ -36,9 +36,13 @@ func TestPauseAndResumeARunningService(t *testing.T) {
 		t.Errorf("%d dead letters, want none", n)
 	}
 
-	wantText(t, i.command(exitOK, "inbox", "pause", "--group", "shippers", "--topic", "orders", "--by", "ann", "--why", "x"), "are both names correct?")
+	wantText(t, i.command(exitNoRow, words("inbox pause --group shippers --topic orders --by ann --why x")...), `knows no group "shippers"`)
+	wantText(t, i.command(exitNoRow, words("inbox pause --group shipping --topic order --by ann --why x")...), "choose from: orders;")
+	wantText(t, i.command(exitUsage, words("inbox pause --group shippers --force --by ann --why x")...), "--force needs --topic")
+	wantText(t, i.command(exitOK, words("inbox pause --group shippers --topic orders --force --by ann --why x")...), "orders/shippers is paused")
+	wantText(t, i.command(exitOK, words("inbox resume --group shippers --by ann --why x")...), "orders/shippers is resumed")
 	wantText(t, i.command(exitUsage, "inbox", "pause", "--group", "shipping", "--topic", "orders"), "--by and --why are required")
-	wantText(t, i.command(exitUsage, "inbox", "resume", "--by", "ann", "--why", "x"), "--group and --topic are required")
+	wantText(t, i.command(exitUsage, "inbox", "resume", "--by", "ann", "--why", "x"), "--group is required")
 }
 
 func wantText(t *testing.T, text string, wants ...string) {

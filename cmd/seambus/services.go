@@ -33,6 +33,8 @@ func (f *serviceFlags) bind(flags *pflag.FlagSet) {
 type services struct {
 	all []trail.Service
 	dbs []*sql.DB
+
+	identities map[any]string // of the tables of each inbox and outbox
 }
 
 func (s *services) close() error {
@@ -45,7 +47,7 @@ func (s *services) close() error {
 
 // open connects to everything that the flags name.
 func (f *serviceFlags) open(c *cobra.Command) (_ *services, err error) {
-	s := new(services)
+	s := &services{identities: make(map[any]string)}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.close())
@@ -65,6 +67,7 @@ func (f *serviceFlags) open(c *cobra.Command) (_ *services, err error) {
 		if err != nil {
 			return s, err
 		}
+		stores = slices.DeleteFunc(stores, func(s store) bool { return s.set == dialect.SetLog })
 		if len(stores) == 0 {
 			return s, fmt.Errorf("%w: %s has neither outboxes nor an inbox", errUsage, file)
 		}
@@ -77,6 +80,7 @@ func (f *serviceFlags) open(c *cobra.Command) (_ *services, err error) {
 		}
 		for i := range stores {
 			if err := s.add(c.Context(), &service, &stores[i], inboxOptions(cfg)...); err != nil {
+				f.files = []string{file} // run adds this flag to a command that the error recommends
 				return s, err
 			}
 		}
@@ -136,10 +140,15 @@ func (s *services) add(ctx context.Context, to *trail.Service, of *store, opts .
 	}
 	s.dbs = append(s.dbs, db)
 	if of.set == dialect.SetInbox {
-		to.Inbox, err = inbox.New(db, opts...)
+		if to.Inbox, err = inbox.New(db, opts...); err == nil {
+			s.identities[to.Inbox], err = of.identity(ctx, db)
+		}
 		return err
 	}
 	op, err := outbox.NewOperator(db, outbox.WithTablePrefix(of.prefix), outbox.WithRetention(of.retention), outbox.WithName(of.name))
 	to.Outboxes = append(to.Outboxes, op)
+	if err == nil {
+		s.identities[op], err = of.identity(ctx, db)
+	}
 	return err
 }

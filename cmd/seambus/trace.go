@@ -54,6 +54,7 @@ func (f *traceFlags) run(c *cobra.Command, args []string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.close()) }()
+	s.all = s.distinct()
 	what := fmt.Sprintf("key %q", f.key)
 	find := func(scope trail.Scope) (trail.Result, error) {
 		return trail.ByKey(c.Context(), s.all, f.key, f.topic, scope)
