@@ -186,8 +186,19 @@ func TestWritersPassAMigrationThatWaitsForAReader(t *testing.T) {
 		for _, table := range tables {
 			readers = append(readers, o.reader(t, table))
 		}
-		go func() { done <- o.migrate(t.Context(), o.db) }()
+		var ended atomic.Bool
+		db := sql.OpenDB(stopper{o.db.Driver(), o.DSN, func(statement string) error {
+			ended.CompareAndSwap(false, strings.HasPrefix(statement, "KILL"))
+			return nil
+		}})
+		defer db.Close()
+		go func() { done <- o.migrate(t.Context(), db) }()
 		for i, table := range tables {
+			if d.Name == dialect.MySQL && i == 0 {
+				await.That(t, "the migrator ends its wait before the server does", ended.Load)
+				db.SetMaxIdleConns(0)
+				db.SetMaxOpenConns(1) // from now on it cannot, as if it were frozen
+			}
 			await.That(t, "the migration waits for "+table, func() bool { return o.waitsFor(t, table) })
 			written := make(chan error, 1)
 			go func() { written <- o.insert(t.Context(), o.db, table, 1) }()
