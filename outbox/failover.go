@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/failover"
 )
 
 // After a crash or a failover the database may lack its latest commits. Rows that the relay has marked
@@ -30,15 +30,10 @@ func (r *relay) startAgainInDoubt(ctx context.Context) error {
 // doubtMessages handles an error of the outbox's database.
 func (r *relay) doubtMessages(err error) {
 	switch {
-	case !r.box.store.Shared() || !mayHaveStopped(err):
+	case !r.box.store.Shared() || !failover.MayHaveStopped(err):
 	case r.box.caps.InDatabase: // a server may lose commits in a crash, and keep its number
 		r.lease.from.Break()
 	default: // the renewal shows whether the server is another one
 		r.lease.until = time.Time{}
 	}
-}
-
-func mayHaveStopped(err error) bool {
-	trouble := dialect.TroubleOf(err)
-	return trouble == dialect.Unreachable || trouble == dialect.NotYet || trouble == dialect.ReadOnly
 }

@@ -33,14 +33,6 @@ func (d Dialect) Isolation(ctx context.Context, db *sql.DB) (sql.IsolationLevel,
 	return 0, fmt.Errorf("the isolation level %q is unknown", name)
 }
 
-// ReadsCommitted reports whether the isolation level of new transactions is READ COMMITTED. Setting
-// the level would cost a round trip per transaction on MySQL, and on PostgreSQL a check of all
-// settings at the end of each transaction.
-func (d Dialect) ReadsCommitted(ctx context.Context, db *sql.DB) bool {
-	level, err := d.Isolation(ctx, db)
-	return err == nil && level == sql.LevelReadCommitted
-}
-
 // SlowDeadlock reports whether err is a deadlock on PostgreSQL. The server finds it only after
 // deadlock_timeout, one second by default. It reports other conflicts at once, and MySQL all.
 func SlowDeadlock(err error) bool {

@@ -26,6 +26,7 @@ const (
 	Crowded     Trouble = "the database takes no more connections"
 	Locked      Trouble = "another transaction holds a lock for too long"
 	Faulty      Trouble = "the database server has an internal error"
+	Pooled      Trouble = "a connection pooler does not keep prepared statements: add default_query_exec_mode=exec to the URL"
 	NotYet      Trouble = "the database is starting or stopping"
 	Unanswered  Trouble = "the database did not answer in time"
 	Unreachable Trouble = "the database cannot be reached"
@@ -90,7 +91,7 @@ func ofState(state string) Trouble {
 	}
 	return map[string]Trouble{
 		"25006": ReadOnly, "53100": DiskFull, "40P01": Deadlock, "42P01": NoTables, "53300": Crowded, "42501": Denied,
-		"40001": Deadlock, "53200": Faulty, "55P03": Locked, "57014": Unanswered,
+		"40001": Deadlock, "53200": Faulty, "55P03": Locked, "57014": Unanswered, "42P05": Pooled, "26000": Pooled,
 	}[state]
 }
 

@@ -21,6 +21,12 @@ import (
 // ErrOtherServer is the error of a write that a [Fence] has refused.
 var ErrOtherServer = errors.New("the database server has restarted or another one has taken over, so the event is read again")
 
+// MayHaveStopped reports whether err may come from a crash or a failover.
+func MayHaveStopped(err error) bool {
+	trouble := dialect.TroubleOf(err)
+	return trouble == dialect.Unreachable || trouble == dialect.NotYet || trouble == dialect.ReadOnly
+}
+
 // Fence belongs to events that were read from one server. Their reader creates it, and passes it in
 // the context of each message. A writer that finds another server breaks it, and the reader then
 // starts again from what the database has stored. A nil Fence allows every write.

@@ -108,7 +108,7 @@ func (b *bench) listening(t *testing.T, what string) {
 	t.Helper()
 	await.That(t, "the relay listens: "+what, func() bool {
 		var n int
-		check(t, b.db.QueryRow("SELECT "+what+` FROM pg_stat_activity WHERE query LIKE 'LISTEN seambus_outbox%'
+		check(t, b.db.QueryRow("SELECT "+what+` FROM pg_stat_activity WHERE query LIKE 'LISTEN "seambus_outbox%'
 			AND application_name = current_setting('application_name')`).Scan(&n))
 		return n > 0
 	})

@@ -3,9 +3,7 @@ package sqllog
 import (
 	"context"
 	"database/sql"
-	"database/sql/driver"
 	"math"
-	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
 )
@@ -27,30 +25,23 @@ func keepConnection(db *sql.DB, broken func()) *connection {
 	return &connection{db: db, broken: broken, release: dialect.KeepConn(db)}
 }
 
-// pingTimeout bounds the test of a connection after an error.
-const pingTimeout = time.Second
-
-func (c *connection) use(ctx context.Context, fn func(c *sql.Conn) error) (err error) {
+// use runs fn on the connection. After an error it keeps the connection only if a lock was the cause.
+func (c *connection) use(ctx context.Context, fn func(ctx context.Context, c *sql.Conn) error) (err error) {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
 	if c.conn == nil {
 		if c.conn, err = c.db.Conn(ctx); err != nil {
 			return err
 		}
 	}
-	if err = fn(c.conn); err != nil && !c.works(ctx, err) {
-		discard(c.conn)
-		_ = c.conn.Close() // the pool has already closed it
+	err = fn(ctx, c.conn)
+	if trouble := dialect.TroubleOf(err); err != nil && trouble != dialect.Deadlock && trouble != dialect.Locked {
+		dialect.Discard(c.conn)
 		c.conn = nil
 		c.broken()
 	}
 	return err
-}
-
-// works reports whether the connection can still be used after err. A read-only server may be the
-// former primary.
-func (c *connection) works(ctx context.Context, err error) bool {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), pingTimeout)
-	defer cancel()
-	return dialect.TroubleOf(err) != dialect.ReadOnly && c.conn.PingContext(ctx) == nil
 }
 
 // end gives the connection back to the pool. A nil connection has nothing to give back.
@@ -64,9 +55,6 @@ func (c *connection) end() {
 	}
 	c.release()
 }
-
-// discard makes the pool close c instead of using it again.
-func discard(c *sql.Conn) { _ = c.Raw(func(any) error { return driver.ErrBadConn }) }
 
 // keptConnections returns how many members of a process may keep a connection if the pool has at
 // most open connections. The other members take connections from the pool, as handlers do. Half of

@@ -24,6 +24,9 @@
 // from the stored positions. An inbox that uses the same pool runs fewer handlers at once because of
 // these connections, so that publishers and relays still get one.
 //
+// After a failover, neither an inbox nor a relay continues with what was read from the former server.
+// [Transport.Incidents] reports messages that the database has lost.
+//
 // # Wake-up
 //
 // Publishers wake the members of their own process directly. On PostgreSQL they wake other

@@ -241,5 +241,6 @@ func TestLogWithoutItsLatestCommitsIsReadAgain(t *testing.T) {
 		check(t, tr.Publisher().Publish("orders", newMessage("a", "newer")))
 		receive(t, out, "new")
 		receive(t, out, "newer")
+		awaitLoss(t, tr, "billing", `"lost" at position 1`)
 	})
 }

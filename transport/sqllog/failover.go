@@ -2,8 +2,8 @@ package sqllog
 
 import (
 	"context"
-	"database/sql"
 
+	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/failover"
 )
 
@@ -53,7 +53,7 @@ func (m *member) confirmRetries(ctx context.Context) error {
 		return nil
 	}
 	var server int64
-	err := m.log.tx(ctx, func(tx *sql.Tx) error {
+	err := m.log.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
 		return m.log.Row(ctx, tx, m.log.words.Replace(`SELECT {instance}`)).Scan(&server)
 	})
 	for _, o := range m.owned {

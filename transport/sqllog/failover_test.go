@@ -117,6 +117,9 @@ func TestInboxWritesNothingThatWasReadBeforeAFailover(t *testing.T) {
 				if again := []string{next(t, out).UUID, next(t, out).UUID}; !slices.Contains(again, "1") {
 					t.Errorf("got %q again, want 1 and 3", again)
 				}
+				if got := losses(tr); got != nil {
+					t.Errorf("nothing is lost, but the transport reports %v", got)
+				}
 			})
 		}
 	})

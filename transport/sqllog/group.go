@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/seambus/seambus/internal/dialect"
 )
 
 const (
@@ -156,7 +158,7 @@ func (m *member) takeShare(ctx context.Context, all []position, alive []string, 
 		return nil
 	}
 	var taken []*ownership
-	err := m.log.tx(ctx, func(tx *sql.Tx) error {
+	err := m.log.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
 		taken = nil
 		for _, p := range free {
 			o, err := m.take(ctx, tx, p)
@@ -184,7 +186,7 @@ func (m *member) takeShare(ctx context.Context, all []position, alive []string, 
 
 // take takes one partition. It returns nil if the members have to look at the partitions again
 // first.
-func (m *member) take(ctx context.Context, tx *sql.Tx, p position) (*ownership, error) {
+func (m *member) take(ctx context.Context, tx dialect.Querier, p position) (*ownership, error) {
 	s := m.log
 	if p.position > p.end { // the table was truncated, or an earlier log was restored
 		_, err := s.Exec(ctx, tx, rewind, m.topic.name, m.group, p.part, p.token, p.end)
@@ -220,7 +222,7 @@ func (m *member) handOver(ctx context.Context) error {
 		return err
 	}
 	m.lose(ready...)
-	err := m.log.tx(ctx, func(tx *sql.Tx) error {
+	err := m.log.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
 		for _, o := range ready {
 			if _, err := m.log.Exec(ctx, tx, release, m.topic.name, m.group, o.part, o.token); err != nil {
 				return err

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/seambus/seambus/internal/dialect"
 )
 
 // AbandonedAfter is how long a group may have no member before `seambus check` and the alerts report
@@ -56,7 +58,7 @@ func (s *Settings) tables(db *sql.DB, opts ...Option) (*store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newStore(db, cfg.Prefix)
+	return newStore(db, cfg.Prefix, cfg.patience)
 }
 
 func (s *store) groups(ctx context.Context) (groups []Group, err error) {
@@ -128,6 +130,7 @@ func RemoveTopic(ctx context.Context, db *sql.DB, topic string, opts ...Option) 
 func removal(db *sql.DB, opts []Option, what string, remove func(*store) error) error {
 	s, err := defaults().tables(db, opts...)
 	if err == nil {
+		s.Runner = s.Within(dialect.LongPatience) // a topic may have millions of messages
 		err = remove(s)
 	}
 	if err != nil {
@@ -147,7 +150,7 @@ AND NOT EXISTS (SELECT 1 FROM seambus_log_members m WHERE m.topic = $1 AND m.exp
 
 // removeGroup deletes a group. If discard is false, the group must have handled all messages.
 func (s *store) removeGroup(ctx context.Context, topic, group string, discard bool) error {
-	return s.tx(ctx, func(tx *sql.Tx) error {
+	return s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
 		if err := s.Rows(ctx, tx, func(*sql.Rows) error { return nil }, lockTopic, topic); err != nil {
 			return err
 		}
@@ -168,7 +171,7 @@ func (s *store) removeGroup(ctx context.Context, topic, group string, discard bo
 }
 
 // nothingLeft returns an error if the query counts messages.
-func (s *store) nothingLeft(ctx context.Context, tx *sql.Tx, count string, args ...any) error {
+func (s *store) nothingLeft(ctx context.Context, tx dialect.Querier, count string, args ...any) error {
 	var left int64
 	if err := s.Row(ctx, tx, s.words.Replace(count), args...).Scan(&left); err != nil {
 		return err
@@ -179,7 +182,7 @@ func (s *store) nothingLeft(ctx context.Context, tx *sql.Tx, count string, args 
 	return nil
 }
 
-func (s *store) deleteGroup(ctx context.Context, tx *sql.Tx, topic, group string) error {
+func (s *store) deleteGroup(ctx context.Context, tx dialect.Querier, topic, group string) error {
 	var removed int64
 	for _, table := range []string{"seambus_log_positions", "seambus_log_groups"} {
 		n, err := s.Exec(ctx, tx, `DELETE FROM `+table+` WHERE topic = $1 AND grp = $2`, topic, group)
@@ -202,7 +205,7 @@ func (s *store) deleteGroup(ctx context.Context, tx *sql.Tx, topic, group string
 // removeTopic deletes a topic. If discard is false, the topic must have no messages for a new
 // group.
 func (s *store) removeTopic(ctx context.Context, topic string, discard bool) error {
-	return s.tx(ctx, func(tx *sql.Tx) error {
+	return s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
 		// Publishers lock the partitions, so they wait until the topic is deleted.
 		partitions, err := s.Exec(ctx, tx, `DELETE FROM seambus_log_partitions WHERE topic = $1`, topic)
 		if err != nil {

@@ -74,7 +74,7 @@ func (o *ownership) room() int {
 const missingFor = time.Second
 
 // add puts messages into the member's lanes. It stops before a missing position, and then returns
-// false. If the message is still missing after missingFor, it was deleted, and add skips it.
+// false. If the message is still missing after missingFor, it was deleted, and add reports and skips it.
 func (o *ownership) add(msgs []*entry) (complete bool) {
 	batch := make([]partition.Keyed[*entry], 0, len(msgs))
 	for _, e := range msgs {
@@ -85,6 +85,7 @@ func (o *ownership) add(msgs []*entry) (complete bool) {
 			if time.Since(o.missing) < missingFor {
 				break
 			}
+			o.reportSkipped(e.position)
 		}
 		o.missing = time.Time{}
 		o.next.Store(e.position + 1)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
 )
@@ -19,10 +20,9 @@ import (
 type store struct {
 	*dialect.Runner
 
-	db        *sql.DB
-	isolation sql.IsolationLevel // that transactions ask for
-	words     *strings.Replacer
-	kept      *connection // runs all statements; if it is nil, each call takes a connection from the pool
+	db    *sql.DB
+	words *strings.Replacer
+	kept  *connection // runs all statements; if it is nil, each call takes a connection from the pool
 }
 
 // newestEnd looks at the messages, because the rows of seambus_log_partitions do not change on
@@ -31,12 +31,12 @@ type store struct {
 const newestEnd = `coalesce((SELECT l.position + 1 FROM seambus_log l WHERE l.topic = p.topic AND l.part = p.part ORDER BY l.position DESC LIMIT 1),
   (SELECT max(h.position) FROM seambus_log_positions h WHERE h.topic = p.topic AND h.part = p.part), 0)`
 
-func newStore(db *sql.DB, prefix string) (*store, error) {
+func newStore(db *sql.DB, prefix string, patience time.Duration) (*store, error) {
 	d, err := dialect.For(db)
 	if err != nil {
 		return nil, err
 	}
-	s := &store{Runner: dialect.NewRunner(db, d, prefix), db: db}
+	s := &store{Runner: dialect.NewRunner(db, d, prefix).Within(patience), db: db}
 	switch d.Name() {
 	case dialect.Postgres:
 		s.words = strings.NewReplacer("{end}", newestEnd, "{by key}", "", "{instance}", dialect.ServerID)
@@ -48,8 +48,7 @@ func newStore(db *sql.DB, prefix string) (*store, error) {
 	return s, nil
 }
 
-// open checks the tables, or creates them. It also finds out which isolation level transactions
-// must ask for.
+// open checks the tables, or creates them.
 func (s *store) open(ctx context.Context, migrate bool) error {
 	if migrate || s.CreatesTables() {
 		if err := s.MigrateAs(ctx, s.db, dialect.SetLog, s.Prefix); err != nil {
@@ -60,9 +59,6 @@ func (s *store) open(ctx context.Context, migrate bool) error {
 		return fmt.Errorf("tables of --set log: %w", err)
 	} else if err != nil {
 		return err
-	}
-	if s.Shared() && !s.ReadsCommitted(ctx, s.db) {
-		s.isolation = sql.LevelReadCommitted
 	}
 	return s.checkDriver(ctx)
 }
@@ -80,46 +76,22 @@ func (s *store) checkDriver(ctx context.Context) error {
 	return nil
 }
 
-// conn runs fn on one connection. A connection that turns out to be read-only is closed: it may
-// lead to a server that was the primary before a failover.
-func (s *store) conn(ctx context.Context, fn func(c *sql.Conn) error) error {
-	if s.kept != nil {
-		return s.kept.use(ctx, fn)
+// conn runs fn on one connection.
+func (s *store) conn(ctx context.Context, fn func(ctx context.Context, c *sql.Conn) error) error {
+	if s.kept == nil {
+		return s.Pool.Conn(ctx, fn)
 	}
-	c, err := s.db.Conn(ctx)
-	if err != nil {
-		return err
-	}
-	err = fn(c)
-	if dialect.TroubleOf(err) == dialect.ReadOnly {
-		discard(c)
-	}
-	if closeErr := c.Close(); !errors.Is(closeErr, sql.ErrConnDone) {
-		err = errors.Join(err, closeErr)
-	}
-	return err
+	return s.Pool.Do(ctx, func(ctx context.Context) error { return s.kept.use(ctx, fn) })
 }
 
-// tx runs fn in a transaction.
-func (s *store) tx(ctx context.Context, fn func(tx *sql.Tx) error) error {
-	return s.conn(ctx, func(c *sql.Conn) error {
-		tx, err := c.BeginTx(ctx, &sql.TxOptions{Isolation: s.isolation})
-		if err != nil {
-			return err
-		}
-		if err := fn(tx); err != nil {
-			if rollbackErr := tx.Rollback(); !errors.Is(rollbackErr, sql.ErrTxDone) {
-				err = errors.Join(err, rollbackErr)
-			}
-			return err
-		}
-		return tx.Commit()
-	})
+// tx runs fn in a transaction; see [dialect.Pool.Short].
+func (s *store) tx(ctx context.Context, fn func(ctx context.Context, tx dialect.Querier) error) error {
+	return s.conn(ctx, func(ctx context.Context, c *sql.Conn) error { return s.Pool.ShortOn(ctx, c, fn) })
 }
 
 // exec runs one statement by itself and returns how many rows it changed.
 func (s *store) exec(ctx context.Context, text string, args ...any) (changed int64, err error) {
-	err = s.conn(ctx, func(c *sql.Conn) error {
+	err = s.conn(ctx, func(ctx context.Context, c *sql.Conn) error {
 		changed, err = s.Exec(ctx, c, text, args...)
 		return err
 	})
@@ -132,7 +104,7 @@ func (s *store) rows(ctx context.Context, scan func(*sql.Rows) error, text strin
 	if s.kept == nil {
 		return s.Rows(ctx, s.db, scan, text, args...) // the pool replaces a broken connection and runs the query again
 	}
-	return s.conn(ctx, func(c *sql.Conn) error { return s.Rows(ctx, c, scan, text, args...) })
+	return s.conn(ctx, func(ctx context.Context, c *sql.Conn) error { return s.Rows(ctx, c, scan, text, args...) })
 }
 
 // liveMembers returns the names of a group's members whose leases have not ended, in order.

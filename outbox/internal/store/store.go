@@ -6,7 +6,6 @@ import (
 	"context"
 	"database/sql"
 	"math"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -109,9 +108,4 @@ func (s *Store) Notify(ctx context.Context) error {
 	}
 	_, err := s.Exec(ctx, s.db, `SELECT pg_notify($1, '')`, s.Channel())
 	return err
-}
-
-// ListenQuery returns the LISTEN statement for a channel that [Store.Channel] returned.
-func ListenQuery(channel string) (string, error) {
-	return `LISTEN ` + channel, dialect.CheckPrefix(strings.TrimSuffix(channel, "outbox"))
 }

@@ -1,0 +1,77 @@
+package sqllog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/transport"
+)
+
+// Incidents returns the stalls of over 30 seconds, and the losses of the last hour that this process
+// has seen; see [transport.Reporter].
+func (t *Transport) Incidents() []transport.Incident { return t.board.Incidents() }
+
+// sighting is a message that this process has written or read. A failover loses the latest commits,
+// so the latest sighting shows whether messages are gone.
+type sighting struct {
+	part     int
+	position int64
+	id       string
+	server   int64
+}
+
+// stillThere accepts a missing message if later ones exist, because the retention may have deleted it.
+const stillThere = `SELECT {instance}, EXISTS (SELECT 1 FROM seambus_log_partitions p WHERE p.topic = $1 AND p.part = $2 AND {end} > $3)
+AND NOT EXISTS (SELECT 1 FROM seambus_log WHERE topic = $1 AND part = $2 AND position = $3 AND message_uuid <> $4)`
+
+// checkSighting reports a loss if the message is gone. It returns the server that has answered.
+func (t *Transport) checkSighting(ctx context.Context, s *store, topic, group string, seen sighting) (server int64, err error) {
+	var there bool
+	err = s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
+		return s.Row(ctx, tx, s.words.Replace(stillThere), topic, seen.part, seen.position, seen.id).Scan(&server, &there)
+	})
+	if err == nil && !there {
+		t.board.Lost(topic, group, fmt.Errorf("the database has lost its latest messages, among them %.80q at position %d of partition %d, "+
+			"for example in a failover; an outbox in the same database sends the rows that it still has: send other events again",
+			seen.id, seen.position, seen.part))
+	}
+	return server, err
+}
+
+// checkWritten remembers a message of b. If another server has written b, it first looks for the
+// message that it remembered before.
+func (t *Transport) checkWritten(ctx context.Context, tp *topic, b *batch) {
+	if tp.written.server != 0 && tp.written.server != b.server {
+		if _, err := t.checkSighting(ctx, t.store, tp.name, "", tp.written); err != nil {
+			return // the next batch looks again
+		}
+	}
+	tp.written = sighting{b.rows[0].partition, b.first, b.rows[0].id, b.server}
+}
+
+var errInboxServer = errors.New("the inbox is on another database server than the log, and that server has restarted or was replaced; " +
+	"if it has lost commits, effects from before the group's stored positions do not happen again: send these events again")
+
+// checkDropped looks for the last message of each partition that the member has dropped.
+func (m *member) checkDropped(ctx context.Context) error {
+	for ; len(m.dropped) > 0; m.dropped = m.dropped[1:] {
+		o := m.dropped[0]
+		server, err := m.transport.checkSighting(ctx, m.log, m.topic.name, m.group, sighting{part: o.part, position: o.next.Load() - 1, id: o.last})
+		if err != nil {
+			return err
+		}
+		if o.fence.Broken() && o.fence.Server() == server {
+			m.transport.board.Lost(m.topic.name, m.group, errInboxServer)
+		}
+	}
+	return nil
+}
+
+// reportSkipped reports that the messages from the next position up to before found are missing.
+func (o *ownership) reportSkipped(found int64) {
+	m := o.member
+	m.transport.board.Lost(m.topic.name, m.group, fmt.Errorf("the messages at positions %d to %d of partition %d were deleted before "+
+		"the group read them: send these events again", o.next.Load(), found-1, o.part))
+}

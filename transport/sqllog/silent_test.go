@@ -1,0 +1,59 @@
+package sqllog_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/sqllog"
+)
+
+// Each call under this patience is repeated until it succeeds, because a busy machine may miss it.
+const shortPatience = 1500 * time.Millisecond
+
+// The lease is an hour, so only the pool's deadline ends the member's statement. On PostgreSQL the
+// polls are rare then, so the listener must notice the silence too.
+func TestSubscriptionContinuesAfterItsConnectionsWentSilent(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		publisher := openQuiet(t, d.Migrated(t, dialect.SetLog)).Publisher()
+		check(t, publisher.Publish("orders", newMessage("a", "1")))
+		behind, proxy := dialecttest.Behind(t, d)
+		tr := openQuiet(t, behind.Open(t), sqllog.WithPatience(shortPatience))
+		defer proxy.Cut()
+		var out <-chan *message.Message
+		await.Success(t, "the group subscribes", func() error {
+			sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing"})
+			check(t, err)
+			out, err = sub.Subscribe(t.Context(), "orders")
+			return err
+		})
+		receive(t, out, "1")
+		proxy.Silence()
+		check(t, publisher.Publish("orders", newMessage("a", "2")))
+		receiveUntil(t, out, "2")
+	})
+}
+
+// The process has locked the partition, and its INSERT never arrives. All transactions of the
+// transport begin in the same way.
+func TestFrozenPublisherDoesNotStopOthers(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		healthy := openQuiet(t, d.Migrated(t, dialect.SetLog)).Publisher()
+		check(t, healthy.Publish("orders", newMessage("a", "1")))
+		behind, proxy := dialecttest.Behind(t, d)
+		frozen := openQuiet(t, behind.Open(t), sqllog.WithPatience(shortPatience)).Publisher()
+		defer proxy.Cut()
+		proxy.SilenceOn("the frozen one")
+		await.That(t, "the publisher is frozen", func() bool {
+			return frozen.Publish("orders", newMessage("a", "the frozen one")) != nil && proxy.IsSilent()
+		})
+		await.Success(t, "another one publishes", func() error { return healthy.Publish("orders", newMessage("a", "2")) })
+	})
+}
