@@ -1,0 +1,32 @@
+package outbox
+
+import (
+	"errors"
+	"time"
+
+	"github.com/seambus/seambus/outbox/internal/store"
+	"github.com/seambus/seambus/transport"
+)
+
+// retryDelay returns the time until the next attempt of a row. The rows of an unavailable topic are
+// tried as often as an unavailable broker, so that they continue soon after the topic is back.
+func (r *relay) retryDelay(row *store.Row, err error) time.Duration {
+	longest := r.box.cfg.backoffTo
+	if errors.Is(err, transport.ErrTopicUnavailable) {
+		longest = min(longest, longestProbe)
+	}
+	return backoff(row.Attempts+1, min(r.box.cfg.backoff, longest), longest)
+}
+
+// worthLogging reports whether the failure of a row gets a line in the log. All unavailable topics
+// together get one line for each round of attempts.
+func (r *relay) worthLogging(err error, now time.Time) bool {
+	if !errors.Is(err, transport.ErrTopicUnavailable) {
+		return !isUnsent(err)
+	}
+	if now.Sub(r.outcomes.warned) < longestProbe {
+		return false
+	}
+	r.outcomes.warned = now
+	return true
+}

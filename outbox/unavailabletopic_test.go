@@ -1,0 +1,53 @@
+package outbox_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
+)
+
+func TestUnavailableTopicPausesNoOtherAndContinuesSoon(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const keys, outage = 8, 130 * time.Second
+		f, log, back := newFake(), new(await.Buffer), time.Now().Add(outage)
+		f.onCall = func(_ context.Context, topic string, msgs []*message.Message) error {
+			if topic != bills.Name() || time.Now().After(back) {
+				return nil
+			}
+			err := &transport.PublishError{Topic: topic}
+			for i := range msgs {
+				err.Failures = append(err.Failures, transport.Failure{Index: i, Err: transport.ErrTopicUnavailable})
+			}
+			return err
+		}
+		box := newBox(t, openDB(t), f, outbox.WithLogger(slog.New(slog.NewTextHandler(log, nil))), outbox.WithBackoff(500*time.Millisecond, 5*time.Minute))
+		for i := range keys {
+			check(t, recordIn(t, box, bills, note{Key: fmt.Sprint(i), ID: fmt.Sprint(i)}))
+		}
+		start(t, t.Context(), box)
+		await.Virtual(outage / 2)
+		record(t, box, keyed("other", 1)...)
+		await.Virtual(outage / 2)
+		if len(f.all()) != 1 || box.Stats().Paused || box.Failing() == nil {
+			t.Errorf("sent %v; Stats returns %+v, and Failing %v", f.ids(), box.Stats(), box.Failing())
+		}
+		await.Virtual(15 * time.Second)
+		if len(f.all()) != 1+keys {
+			t.Errorf("sent only %v", f.ids())
+		}
+		if n := strings.Count(log.String(), "was not published"); n == 0 || n > 14 {
+			t.Errorf("%d warnings, want at most one in ten seconds", n)
+		}
+	})
+}
