@@ -58,8 +58,12 @@ func clients(ctx context.Context, region, profile, endpoint string) (*awssqs.Cli
 	if endpoint != "" {
 		at = &endpoint
 	}
-	return awssqs.NewFromConfig(cfg, func(o *awssqs.Options) { o.BaseEndpoint = cmp.Or(at, o.BaseEndpoint) }),
-		awssns.NewFromConfig(cfg, func(o *awssns.Options) { o.BaseEndpoint = cmp.Or(at, o.BaseEndpoint) }), nil
+	return awssqs.NewFromConfig(cfg, func(o *awssqs.Options) {
+			o.BaseEndpoint, o.HTTPClient = cmp.Or(at, o.BaseEndpoint), renewing(o.HTTPClient)
+		}),
+		awssns.NewFromConfig(cfg, func(o *awssns.Options) {
+			o.BaseEndpoint, o.HTTPClient = cmp.Or(at, o.BaseEndpoint), renewing(o.HTTPClient)
+		}), nil
 }
 
 func isLoopback(endpoint string) bool {
