@@ -98,8 +98,7 @@ func (c *call) publishChunk(todo []int) {
 func (c *call) send(which []int, shared bool) {
 	t := c.transport
 	if shared {
-		sending := c.produce(t.producers.shared, nil, which, true)
-		c.await(sending.Wait)
+		c.sendShared(which)
 		return
 	}
 	client, err := t.exclusiveProducer(c.done)
@@ -110,15 +109,47 @@ func (c *call) send(which []int, shared bool) {
 		return
 	}
 	client.unplaced.reset()
-	sending := c.produce(client.Client, client.unplaced, which, len(which) > 1)
+	sending := c.produce(client.Client, client.unplaced, which, (*message.Message).Context)
+	interrupted, drop := context.WithCancel(context.Background())
+	defer c.onFault(drop)()
 	c.await(func() {
-		t.returnProducer(client, t.flush(client))
+		t.returnProducer(client, t.flush(interrupted, client))
 		sending.Wait()
 	})
 }
 
+// sendShared sends the only message of the call.
+func (c *call) sendShared(which []int) {
+	client, err := c.transport.sharedProducer()
+	if err != nil {
+		c.settle(0, err)
+		return
+	}
+	defer client.calls.Done()
+	ctx, drop := context.WithCancel(c.msgs[0].Context())
+	defer drop()
+	sending := c.produce(client.Client, nil, which, func(*message.Message) context.Context { return ctx })
+	defer c.onFault(drop)()
+	c.await(sending.Wait)
+}
+
+// onFault ends the call if the topic gets a new fault before stop is called. The client would try
+// until the delivery timeout, and the caller could not serve other topics meanwhile. drop must remove
+// the records from the client.
+func (c *call) onFault(drop func()) (stop func() bool) {
+	calls := context.Background()
+	if c.info != nil {
+		calls = c.info.calls
+	}
+	return context.AfterFunc(calls, func() {
+		c.abandon(func(context.Context) error { return context.Cause(calls) })
+		drop()
+	})
+}
+
 // produce passes messages to a client in order.
-func (c *call) produce(client *kgo.Client, unplaced *unplacedRecords, which []int, amongOthers bool) *sync.WaitGroup {
+func (c *call) produce(client *kgo.Client, unplaced *unplacedRecords, which []int, contextOf func(*message.Message) context.Context) *sync.WaitGroup {
+	amongOthers := unplaced == nil || len(which) > 1
 	sending := new(sync.WaitGroup)
 	for _, i := range which {
 		rec, err := c.prepare(i)
@@ -130,7 +161,7 @@ func (c *call) produce(client *kgo.Client, unplaced *unplacedRecords, which []in
 		if unplaced != nil {
 			unplaced.add(rec)
 		}
-		client.Produce(c.msgs[i].Context(), rec, func(rec *kgo.Record, err error) {
+		client.Produce(contextOf(c.msgs[i]), rec, func(rec *kgo.Record, err error) {
 			c.produced(i, err, amongOthers)
 			if unplaced != nil {
 				unplaced.remove(rec)
@@ -179,7 +210,7 @@ func (c *call) prepare(i int) (*kgo.Record, error) {
 		limit := fmt.Sprintf("record bytes of topic %q", c.topic)
 		return nil, &transport.LimitError{ID: msg.UUID, Limit: limit, Max: info.maxBytes, Got: n}
 	}
-	return rec, nil
+	return rec, info.fault(rec.Key)
 }
 
 // known returns information about the topic. It asks the broker only once per call, unless the
@@ -189,6 +220,9 @@ func (c *call) known(ctx context.Context) (*topicInfo, error) {
 		return c.info, c.infoErr
 	}
 	info, err := c.transport.topic(ctx, c.topic)
+	if err == nil {
+		info.published.Store(true)
+	}
 	if ctx.Err() == nil {
 		c.info, c.infoErr = info, err
 	}
@@ -218,6 +252,9 @@ func (c *call) produced(i int, err error, amongOthers bool) {
 		c.settleLocked(i, errors.Join(transport.ErrTooLarge, err))
 	case refused:
 		c.settleLocked(i, errors.Join(transport.ErrRefused, err))
+	case isUnknownTopic(err):
+		c.transport.producers.outdated.Store(true)
+		c.settleLocked(i, topicUnavailable(err))
 	default:
 		c.settleLocked(i, classify(err))
 	}
@@ -292,4 +329,18 @@ func (c *call) failures() (failures []transport.Failure) {
 		}
 	}
 	return failures
+}
+
+// trouble returns the reason why the topic or the broker did not work for this call, or nil. A fault
+// of any partition counts, so that calls for other partitions do not hide it.
+func (c *call) trouble(failures []transport.Failure) error {
+	for _, f := range failures {
+		if !transport.Permanent(f.Err) && !errors.Is(f.Err, transport.ErrSkipped) {
+			return f.Err
+		}
+	}
+	if c.info == nil {
+		return nil
+	}
+	return c.info.fault(nil)
 }

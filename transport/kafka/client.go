@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -32,10 +33,11 @@ func (c *config) common() []kgo.Opt {
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(c.Brokers...),
 		kgo.ClientID(c.ClientID),
-		kgo.WithLogger(clientLogger{c.logger}),
+		kgo.WithLogger(clientLogger{c.logger, &c.warnings}),
 		kgo.RetryTimeout(requestTimeout),
 		kgo.DialTimeout(dialTimeout),
 		kgo.MetadataMinAge(250 * time.Millisecond),
+		kgo.MetadataMaxAge(max(2*cmp.Or(c.watchInterval, watchInterval), 250*time.Millisecond)), // new partitions wait for it, and so do those of a frozen leader
 	}
 	if c.sasl != nil {
 		opts = append(opts, kgo.SASL(c.sasl))
@@ -90,8 +92,12 @@ func unavailable(err error) bool {
 	return errors.Is(err, kgo.ErrRecordTimeout) || errors.Is(err, kgo.ErrRecordRetries) || errors.Is(err, net.ErrClosed)
 }
 
-// clientLogger logs the client's messages. The client's level info becomes debug.
-type clientLogger struct{ log *slog.Logger }
+// clientLogger logs the client's messages. The client's level info becomes debug, and so do repeated
+// warnings.
+type clientLogger struct {
+	log      *slog.Logger
+	warnings *repeats
+}
 
 func (l clientLogger) Level() kgo.LogLevel {
 	switch ctx := context.Background(); {
@@ -111,7 +117,9 @@ func (l clientLogger) Log(level kgo.LogLevel, msg string, keyvals ...any) {
 	case kgo.LogLevelError:
 		to = slog.LevelError
 	case kgo.LogLevelWarn:
-		to = slog.LevelWarn
+		if l.warnings.first(msg) {
+			to = slog.LevelWarn
+		}
 	case kgo.LogLevelNone, kgo.LogLevelInfo, kgo.LogLevelDebug:
 	}
 	l.log.Log(context.Background(), to, "kafka: "+msg, keyvals...)

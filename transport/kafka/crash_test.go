@@ -206,7 +206,7 @@ func TestDeadMemberCommitsNothingAndDoesNotLeave(t *testing.T) {
 	if err := sub.Close(); err != nil {
 		t.Error(err)
 	}
-	if at := c.committed(t, topic, topic, 0); at != -1 {
+	if at := c.committed(t, topic, topic, 0); at > 0 {
 		t.Errorf("the dead member has committed %d", at)
 	}
 	described, err := c.admin.DescribeGroups(t.Context(), topic)

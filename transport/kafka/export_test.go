@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/seambus/seambus/partition"
 )
@@ -142,3 +143,11 @@ func (t *Transport) Generation(group string) int32 {
 
 // Classify converts an error of the client into one of package transport.
 var Classify = classify
+
+// WithWatchInterval sets how often topics and partitions are checked.
+func WithWatchInterval(d time.Duration) Option {
+	return option(func(c *config) { c.watchInterval = d })
+}
+
+// SetStallLimit sets the time after which calls count as stalled.
+func (t *Transport) SetStallLimit(d time.Duration) { t.board.SetLimit(d) }

@@ -3,9 +3,12 @@ package kafka
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/seambus/seambus/transport"
 )
 
 const (
@@ -17,11 +20,64 @@ const (
 
 // producers holds the clients for publishing.
 type producers struct {
-	shared *kgo.Client
-	slots  chan struct{}           // a token for each exclusive producer in use
-	idle   chan *exclusiveProducer // exclusive producers that are not in use
-	ctx    context.Context         // ends when the transport is closed
-	end    context.CancelFunc
+	slots chan struct{}           // a token for each exclusive producer in use
+	idle  chan *exclusiveProducer // exclusive producers that are not in use
+	ctx   context.Context         // ends when the transport is closed
+	end   context.CancelFunc
+
+	generation atomic.Int64   // number of renewals
+	outdated   atomic.Bool    // a client has used an id that its topic no longer has
+	retiring   sync.WaitGroup // shared producers that are not closed yet
+
+	mu     sync.Mutex
+	shared *sharedProducer // nil until a call needs it
+}
+
+// sharedProducer is the producer for calls with one message.
+type sharedProducer struct {
+	*kgo.Client
+	calls sync.WaitGroup
+}
+
+// sharedProducer returns the shared producer. The caller must call Done of its calls.
+func (t *Transport) sharedProducer() (*sharedProducer, error) {
+	p := &t.producers
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.ctx.Err() != nil {
+		return nil, transport.ErrClosed
+	}
+	if p.shared == nil {
+		client, err := t.newProducer(nil)
+		if err != nil {
+			return nil, err
+		}
+		p.shared = &sharedProducer{Client: client}
+	}
+	p.shared.calls.Add(1)
+	return p.shared, nil
+}
+
+// renewProducers makes later calls use new clients. Running calls finish with the old ones.
+//
+// Purging a topic from a client is not safe. Its sequence numbers would begin again, and if it has
+// already written to the new topic, the broker would drop the next records as duplicates.
+func (t *Transport) renewProducers() {
+	p := &t.producers
+	p.generation.Add(1)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	old := p.shared
+	if old == nil {
+		return
+	}
+	p.shared = nil
+	p.retiring.Go(func() {
+		closeOld := sync.OnceFunc(old.Close)
+		defer context.AfterFunc(p.ctx, closeOld)()
+		old.calls.Wait()
+		closeOld()
+	})
 }
 
 // newProducer returns a client for publishing. If unplaced is not nil, it is an exclusive producer,
@@ -55,9 +111,13 @@ func (t *Transport) exclusiveProducer(done <-chan struct{}) (*exclusiveProducer,
 	case <-done:
 		return nil, nil
 	}
+	generation := t.producers.generation.Load()
 	select {
 	case client := <-t.producers.idle:
-		return client, nil
+		if client.generation == generation {
+			return client, nil
+		}
+		client.Close()
 	default:
 	}
 	unplaced := new(unplacedRecords)
@@ -66,14 +126,16 @@ func (t *Transport) exclusiveProducer(done <-chan struct{}) (*exclusiveProducer,
 		<-t.producers.slots
 		return nil, err
 	}
-	return &exclusiveProducer{client, unplaced}, nil
+	return &exclusiveProducer{client, unplaced, generation}, nil
 }
 
 // flush sends all records of the producer and waits for their results. It returns an error if this
-// takes longer than the delivery timeout plus backstop, or if the transport is closed.
-func (t *Transport) flush(client *exclusiveProducer) error {
+// takes longer than the delivery timeout plus backstop, if interrupted ends, or if the transport is
+// closed.
+func (t *Transport) flush(interrupted context.Context, client *exclusiveProducer) error {
 	ctx, cancel := context.WithTimeout(t.producers.ctx, t.cfg.DeliveryTimeout+backstop)
 	defer cancel()
+	defer context.AfterFunc(interrupted, cancel)()
 	select {
 	case <-client.unplaced.none():
 	case <-ctx.Done():
@@ -103,10 +165,10 @@ func (t *Transport) returnProducer(client *exclusiveProducer, failed error) {
 	<-t.producers.slots
 }
 
-// closeProducers cancels the calls that are sending, and waits for them.
+// closeProducers waits for the calls that are sending. The producers' context must have ended.
 func (t *Transport) closeProducers() {
-	t.producers.end()
-	t.producers.shared.Close()
+	t.renewProducers()
+	t.producers.retiring.Wait()
 	for range maxExclusive { // when all slots are taken, no call uses a producer
 		t.producers.slots <- struct{}{}
 	}
@@ -123,7 +185,8 @@ func (t *Transport) closeProducers() {
 // exclusiveProducer is a producer that only one call uses at a time. It sends only during a flush.
 type exclusiveProducer struct {
 	*kgo.Client
-	unplaced *unplacedRecords
+	unplaced   *unplacedRecords
+	generation int64
 }
 
 // unplacedRecords holds the records of a call that the client has not yet assigned to a partition.

@@ -29,8 +29,11 @@ func (p *publisher) Publish(topic string, msgs ...*message.Message) error {
 		transport: p.transport, topic: p.transport.cfg.Prefix + topic, msgs: msgs, done: make(chan struct{}),
 		results: make([]result, len(msgs)), left: len(msgs),
 	}
+	done := p.transport.board.Try(topic, "", "publish")
 	c.publish()
-	if failures := c.failures(); failures != nil {
+	failures := c.failures()
+	done(c.trouble(failures))
+	if failures != nil {
 		return &transport.PublishError{Topic: topic, Failures: failures}
 	}
 	return nil

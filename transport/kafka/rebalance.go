@@ -8,10 +8,14 @@ import (
 )
 
 func (m *member) onAssigned(parts map[string][]int32) {
+	kept := m.keptAfterExpulsion()
 	for topic, numbers := range parts {
 		for _, n := range numbers {
 			m.assign(topic, n)
 		}
+	}
+	for st := range kept {
+		m.lose(st)
 	}
 	if len(parts) > 0 {
 		m.log(slog.LevelDebug, "partitions assigned", slog.Any("partitions", parts))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -32,10 +33,24 @@ func (r right) String() string {
 // unknownPatience is how long a topic may be unknown to a broker before it counts as missing.
 const unknownPatience = 2 * time.Second
 
-// topicInfo describes an existing topic.
+// noID is the id of every topic before Kafka 2.8.
+var noID [16]byte
+
+// topicInfo describes a topic that exists or has existed. A stored value is replaced, not changed.
 type topicInfo struct {
-	maxBytes int // largest batch
-	rights   int32
+	cluster      string
+	id, formerID [16]byte
+	partitions   int
+	rights       int32
+	maxBytes     int // largest batch
+	minInSync    int // zero if this user may not read the topic's settings
+
+	absent map[int32]time.Time // since when a partition has no leader, or the whole topic is unknown
+	faults map[int32]error     // why partitions take no records
+
+	published *atomic.Bool    // whether this transport is a publisher of the topic
+	calls     context.Context // ends at the next new fault
+	interrupt context.CancelCauseFunc
 }
 
 func (i *topicInfo) allows(r right) bool { return i.rights == unknownSet || right(i.rights)&r != 0 }
@@ -43,8 +58,8 @@ func (i *topicInfo) allows(r right) bool { return i.rights == unknownSet || righ
 // topic returns information about a topic. It asks the broker at the first call. If the settings
 // allow it, a missing topic is created.
 func (t *Transport) topic(ctx context.Context, name string) (*topicInfo, error) {
-	if info, ok := t.topics.Load(name); ok {
-		return info.(*topicInfo), nil
+	if info := t.knownTopic(name); info != nil {
+		return info, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -67,16 +82,30 @@ func (t *Transport) topic(ctx context.Context, name string) (*topicInfo, error) 
 		}
 		return nil, fmt.Errorf("topic %q: %w", name, classify(err))
 	}
-	t.topics.Store(name, info)
-	return info, nil
+	t.topics.LoadOrStore(name, info)
+	return t.knownTopic(name), nil
+}
+
+// knownTopic returns the stored information about a topic, or nil.
+func (t *Transport) knownTopic(name string) *topicInfo {
+	stored, _ := t.topics.Load(name)
+	info, _ := stored.(*topicInfo)
+	return info
+}
+
+func metadataRequest(names ...string) *kmsg.MetadataRequest {
+	req := kmsg.NewPtrMetadataRequest()
+	for _, name := range names {
+		topic := kmsg.NewMetadataRequestTopic()
+		topic.Topic = &name
+		req.Topics = append(req.Topics, topic)
+	}
+	return req
 }
 
 func (t *Transport) describe(ctx context.Context, name string) (*topicInfo, error) {
-	req := kmsg.NewPtrMetadataRequest()
+	req := metadataRequest(name)
 	req.IncludeTopicAuthorizedOperations = true
-	topic := kmsg.NewMetadataRequestTopic()
-	topic.Topic = &name
-	req.Topics = append(req.Topics, topic)
 	resp, err := req.RequestWith(ctx, t.client)
 	if err != nil {
 		return nil, err
@@ -87,28 +116,35 @@ func (t *Transport) describe(ctx context.Context, name string) (*topicInfo, erro
 	if err := kerr.ErrorForCode(resp.Topics[0].ErrorCode); err != nil {
 		return nil, err
 	}
-	return &topicInfo{maxBytes: t.batchLimit(ctx, name), rights: resp.Topics[0].AuthorizedOperations}, nil
+	topic := &resp.Topics[0]
+	info := &topicInfo{
+		id: topic.TopicID, partitions: len(topic.Partitions), rights: topic.AuthorizedOperations,
+		maxBytes: t.cfg.MaxMessageBytes + batchRoom, published: new(atomic.Bool),
+	}
+	if resp.ClusterID != nil {
+		info.cluster = *resp.ClusterID
+	}
+	info.calls, info.interrupt = context.WithCancelCause(context.Background())
+	t.readLimits(ctx, name, info)
+	return info, nil
 }
 
-// batchLimit returns the topic's limit for a batch. If that is unknown or higher than the
-// transport's limit, it returns the transport's limit.
-func (t *Transport) batchLimit(ctx context.Context, name string) int {
-	limit := t.cfg.MaxMessageBytes + batchRoom
+// readLimits copies the topic's settings to info, if the broker tells them.
+func (t *Transport) readLimits(ctx context.Context, name string, info *topicInfo) {
 	configs, err := kadm.NewClient(t.client).DescribeTopicConfigs(ctx, name)
 	if err != nil {
-		return limit
+		return
 	}
 	for _, rc := range configs {
 		for _, c := range rc.Configs {
-			if c.Key != "max.message.bytes" || c.Value == nil {
-				continue
-			}
-			if n, err := strconv.Atoi(*c.Value); err == nil && n >= 512 {
-				limit = min(limit, n)
+			switch n, _ := strconv.Atoi(c.MaybeValue()); {
+			case c.Key == "max.message.bytes" && n >= 512:
+				info.maxBytes = min(n, t.cfg.MaxMessageBytes+batchRoom)
+			case c.Key == "min.insync.replicas":
+				info.minInSync = n
 			}
 		}
 	}
-	return limit
 }
 
 func (t *Transport) createTopic(ctx context.Context, name string) error {

@@ -31,6 +31,7 @@ type Board struct {
 	log *slog.Logger
 
 	mu    sync.Mutex
+	limit time.Duration
 	calls map[subject]*calls
 	past  map[subject][]report
 }
@@ -53,7 +54,14 @@ type report struct {
 
 // NewBoard returns an empty board.
 func NewBoard(log *slog.Logger) *Board {
-	return &Board{log: log, calls: make(map[subject]*calls), past: make(map[subject][]report)}
+	return &Board{log: log, limit: stalledAfter, calls: make(map[subject]*calls), past: make(map[subject][]report)}
+}
+
+// SetLimit changes the time after which calls are stalled. It is for tests.
+func (b *Board) SetLimit(d time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.limit = d
 }
 
 // Try notes that a call to the broker begins. what is a verb, such as "receive". The caller must
@@ -101,7 +109,7 @@ func (b *Board) stall(s subject, c *calls) error {
 	if c.running > 0 {
 		until = time.Now()
 	}
-	if c.forgotten() || until.Sub(c.since) < stalledAfter {
+	if c.forgotten() || until.Sub(c.since) < b.limit {
 		return nil
 	}
 	err := fmt.Errorf("cannot %s since %s: %w", s.what, c.since.UTC().Format(time.RFC3339), cmp.Or(c.err, errNoAnswer))
