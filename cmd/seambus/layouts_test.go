@@ -164,6 +164,8 @@ func (l layout) transport(t *testing.T, broker string) string {
 		} else if !found {
 			t.Skip("no SEAMBUS_TEST_SQS_ENDPOINT: scripts/services up sqs")
 		}
+		// The SDK keeps idle connections for 90 s, and has no call that closes them. The wire does.
+		endpoint = "http://" + newWire(t, strings.TrimPrefix(endpoint, "http://")).address
 		return fmt.Sprintf("sqs://us-east-1?create=true&long_poll=1s&sole_group=shipping&prefix=l%d-&endpoint=%s", rand.Uint32(), endpoint)
 	}
 	return broker
