@@ -79,3 +79,30 @@ func TestStallShowsInHealthWithItsCause(t *testing.T) {
 		ok(r.stop())
 	})
 }
+
+func TestTimeoutLimitsTheIdleTimeOfAHandlersTransaction(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		in, err := inbox.New(d.Open(t), inbox.WithMigrate())
+		if err != nil {
+			t.Fatal(err)
+		}
+		b := newBus(t, newMemory(t), bus.WithInbox(in), bus.WithTimeout(time.Minute))
+		handle := func(ctx context.Context, _ placed) error {
+			if got := d.IdleLimit(t, inbox.Tx(ctx)); got != 70 {
+				t.Errorf("the limit is %d s, want 70 s", got)
+			}
+			return nil
+		}
+		bus.Handle(b, orders(), "single", handle, bus.Ignore[delivered]())
+		bus.HandleBatch(b, orders(), "batch", bus.Each(handle), bus.Ignore[delivered]())
+		r := start(t, b)
+		if err := b.Publish(t.Context(), orders(), placedEvent(1, 1)); err != nil {
+			t.Fatal(err)
+		}
+		await.That(t, "both have handled it", func() bool { return in.Stats().Handled == 2 })
+		if err := r.stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}

@@ -3,6 +3,7 @@ package dialect_test
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"io"
 	"testing"
@@ -178,4 +179,28 @@ func TestShortTransactionReadsCommittedRowsAndRollsBack(t *testing.T) {
 			t.Errorf("sums: %v", sums)
 		}
 	})
+}
+
+// wrapping stands for a driver that adds traces to another one.
+type wrapping struct{ driver.Connector }
+
+func (w wrapping) Connect(ctx context.Context) (driver.Conn, error) {
+	c, err := w.Connector.Connect(ctx)
+	return struct{ driver.Conn }{c}, err
+}
+
+func TestSilentCommitEndsBehindAWrappingDriver(t *testing.T) {
+	t.Parallel()
+	d, proxy := dialecttest.Behind(t, dialecttest.MySQL(t))
+	connector, err := d.Open(t).Driver().(driver.DriverContext).OpenConnector(d.DSN)
+	wantErr(t, err, nil)
+	db := sql.OpenDB(wrapping{connector})
+	defer db.Close()
+	p := poolWithTable(t, db)
+	tx, err := p.Begin(t.Context(), sql.LevelDefault)
+	wantErr(t, err, nil)
+	defer tx.End(nil)
+	proxy.Silence()
+	p.SetPatience(brief)
+	wantErr(t, tx.Commit(), dialect.ErrNoAnswer)
 }
