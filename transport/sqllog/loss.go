@@ -26,26 +26,29 @@ type sighting struct {
 const stillThere = `SELECT {instance}, EXISTS (SELECT 1 FROM seambus_log_partitions p WHERE p.topic = $1 AND p.part = $2 AND {end} > $3)
 AND NOT EXISTS (SELECT 1 FROM seambus_log WHERE topic = $1 AND part = $2 AND position = $3 AND message_uuid <> $4)`
 
-// checkSighting reports a loss if the message is gone. It returns the server that has answered.
-func (t *Transport) checkSighting(ctx context.Context, s *store, topic, group string, seen sighting) (server int64, err error) {
-	var there bool
+// find reports whether the database has kept the message, and which server has answered.
+func (s *store) find(ctx context.Context, topic string, seen sighting) (kept bool, server int64, err error) {
 	err = s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
-		return s.Row(ctx, tx, s.words.Replace(stillThere), topic, seen.part, seen.position, seen.id).Scan(&server, &there)
+		return s.Row(ctx, tx, s.words.Replace(stillThere), topic, seen.part, seen.position, seen.id).Scan(&server, &kept)
 	})
-	if err == nil && !there {
-		t.board.Lost(topic, group, fmt.Errorf("the database has lost its latest messages, among them %.80q at position %d of partition %d, "+
-			"for example in a failover; an outbox in the same database sends the rows that it still has: send other events again",
-			seen.id, seen.position, seen.part))
-	}
-	return server, err
+	return kept, server, err
+}
+
+func (s sighting) lost() error {
+	return fmt.Errorf("the database has lost its latest messages, among them %.80q at position %d of partition %d, for example in a failover; "+
+		"an outbox in the same database sends the rows that it still has: send other events again", s.id, s.position, s.part)
 }
 
 // checkWritten remembers a message of b. If another server has written b, it first looks for the
 // message that it remembered before.
 func (t *Transport) checkWritten(ctx context.Context, tp *topic, b *batch) {
 	if tp.written.server != 0 && tp.written.server != b.server {
-		if _, err := t.checkSighting(ctx, t.store, tp.name, "", tp.written); err != nil {
+		kept, _, err := t.store.find(ctx, tp.name, tp.written)
+		if err != nil {
 			return // the next batch looks again
+		}
+		if !kept {
+			t.board.Lost(tp.name, "", tp.written.lost())
 		}
 	}
 	tp.written = sighting{b.rows[0].partition, b.first, b.rows[0].id, b.server}
@@ -54,17 +57,24 @@ func (t *Transport) checkWritten(ctx context.Context, tp *topic, b *batch) {
 var errInboxServer = errors.New("the inbox is on another database server than the log, and that server has restarted or was replaced; " +
 	"if it has lost commits, effects from before the group's stored positions do not happen again: send these events again")
 
-// checkDropped looks for the last message of each partition that the member has dropped.
+// checkDropped looks for the last message of each partition that the member has dropped. It makes one
+// report for all of them.
 func (m *member) checkDropped(ctx context.Context) error {
-	for ; len(m.dropped) > 0; m.dropped = m.dropped[1:] {
-		o := m.dropped[0]
-		server, err := m.transport.checkSighting(ctx, m.log, m.topic.name, m.group, sighting{part: o.part, position: o.next.Load() - 1, id: o.last})
-		if err != nil {
+	var messages, effects error
+	for _, o := range m.dropped {
+		seen := sighting{o.part, o.next.Load() - 1, o.last, o.fence.Server()}
+		switch kept, server, err := m.log.find(ctx, m.topic.name, seen); {
+		case err != nil:
 			return err
+		case !kept:
+			messages = seen.lost()
+		case o.fence.Broken() && seen.server == server:
+			effects = errInboxServer
 		}
-		if o.fence.Broken() && o.fence.Server() == server {
-			m.transport.board.Lost(m.topic.name, m.group, errInboxServer)
-		}
+	}
+	m.dropped = nil
+	if loss := errors.Join(messages, effects); loss != nil {
+		m.transport.board.Lost(m.topic.name, m.group, loss)
 	}
 	return nil
 }
