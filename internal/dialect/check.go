@@ -25,6 +25,8 @@ func (d Dialect) Check(ctx context.Context, db *sql.DB, set, prefix string) erro
 	versions, err := d.versions(ctx, db, set, prefix)
 	missing := d.missing(steps, versions, false)
 	switch {
+	case TroubleOf(err) == Pooled:
+		return fmt.Errorf("dialect: %s: %w", Pooled, err)
 	case err != nil && ctx.Err() == nil && db.PingContext(ctx) == nil:
 		return fmt.Errorf("dialect: %s tables are not there: %w: %w", set, ErrSchema, err)
 	case err != nil:

@@ -51,3 +51,16 @@ func TestEventsFlowBehindPgBouncerAndLeaveNoNotifications(t *testing.T) {
 		}
 	}
 }
+
+// The test's connection forgets its prepared statements, as if a pooler had given it another session.
+func TestPoolerWithoutPreparedStatementsIsNamed(t *testing.T) {
+	t.Parallel()
+	db := dialecttest.Postgres(t).Migrated(t, dialect.SetLog)
+	db.SetMaxOpenConns(1)
+	openQuiet(t, db)
+	_, err := db.ExecContext(t.Context(), `DEALLOCATE ALL`)
+	check(t, err)
+	if _, err := sqllog.New(t.Context(), db); err == nil || !strings.Contains(err.Error(), "default_query_exec_mode=exec") {
+		t.Errorf("got %v, want the remedy", err)
+	}
+}
