@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/seambus/seambus/transport"
 )
@@ -17,36 +18,40 @@ var _ transport.Lagger = (*Transport)(nil)
 // partitions; see [transport.Lagger]. The marker that ends a producer's transaction counts as one
 // offset until the group has passed it.
 func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error) {
-	n, err := t.lag(ctx, t.cfg.Prefix+topic, t.cfg.Prefix+group)
+	n, _, err := t.lag(ctx, t.cfg.Prefix+topic, t.cfg.Prefix+group)
 	if err != nil {
 		return 0, fmt.Errorf("kafka: lag of group %q on topic %q: %w", group, topic, classify(err))
 	}
 	return n, nil
 }
 
-func (t *Transport) lag(ctx context.Context, topic, group string) (int64, error) {
+// lag also returns the next offset of each partition in which the group is behind.
+func (t *Transport) lag(ctx context.Context, topic, group string) (int64, map[int32]kgo.Offset, error) {
 	admin := kadm.NewClient(t.client)
 	committed, err := admin.FetchOffsetsForTopics(ctx, group, topic)
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) { // such a group has committed nothing
-		return 0, err
+		return 0, nil, err
 	}
 	starts, err := listed(admin.ListStartOffsets(ctx, topic))
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	ends, err := listed(admin.ListCommittedOffsets(ctx, topic)) // read last, so that no commit is higher
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
-	lag := int64(0)
+	lag, next := int64(0), make(map[int32]kgo.Offset)
 	for number, end := range ends[topic] {
 		from := starts[topic][number].Offset // for groups without a commit, and for those whose next records were deleted
 		if c, ok := committed.Lookup(topic, number); ok {
 			from = max(from, c.At)
 		}
-		lag += max(end.Offset-from, 0)
+		if end.Offset > from {
+			lag += end.Offset - from
+			next[number] = kgo.NewOffset().At(from)
+		}
 	}
-	return lag, nil
+	return lag, next, nil
 }
 
 // listed returns an error if any partition has one. A sum without that partition would be too

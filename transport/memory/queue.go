@@ -20,6 +20,8 @@ type queue interface {
 	// open makes the source of a new member.
 	open(sub *delivery.Subscription) delivery.Source
 	held() int
+	// earliest returns the second in which the oldest message was published, at most now.
+	earliest(now int64) int64
 	close()
 	// rebalance takes every partition from its member and assigns all of them again. It returns how
 	// many there were.
@@ -48,6 +50,7 @@ func (source) Crash()                      {}
 // live members never end.
 type direct struct {
 	source
+	ages
 	cfg   *config
 	lanes *partition.Lanes[entry]
 }
@@ -64,7 +67,7 @@ func newDirect(cfg *config) *direct {
 }
 
 func (q *direct) add(ctx context.Context, s *stored) error {
-	return q.lanes.Add(ctx, s.key, entry{stored: s, queue: q})
+	return q.added(s, q.lanes.Add(ctx, s.key, entry{stored: s, queue: q}))
 }
 
 func (q *direct) open(*delivery.Subscription) delivery.Source { return q }
@@ -96,7 +99,9 @@ func (c directClaim) Message(d *transport.Delivery) *message.Message {
 func (c directClaim) Begin() bool { return true }
 
 func (c directClaim) Ack() delivery.Claim {
-	c.Done()
+	if c.Done() {
+		c.Item.queue.count(c.Item.stored, -1)
+	}
 	c.Item.settle.groupDone()
 	return nil
 }

@@ -45,6 +45,9 @@ func newSubscription(ctx context.Context, s *Subscriber, topic string) *Subscrip
 	return sub
 }
 
+// Receives reports whether the subscription still takes messages.
+func (sub *Subscription) Receives() bool { return sub.taking.Err() == nil }
+
 // Topic returns the subscribed topic.
 func (sub *Subscription) Topic() string { return sub.topic }
 

@@ -1,0 +1,46 @@
+package kafka_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/transport"
+)
+
+func TestInspectFindsTheAgeOfTheFirstUnfinishedRecord(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	topic, other := c.mustTopic(t, 1), c.mustTopic(t, 1)
+	producer, err := kgo.NewClient(kgo.SeedBrokers(c.brokers...), kgo.DefaultProduceTopic(topic))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer producer.Close()
+	for _, age := range []time.Duration{2 * time.Hour, time.Hour} {
+		rec := &kgo.Record{Key: []byte("k"), Value: []byte("a"), Timestamp: time.Now().Add(-age)}
+		rec.Headers = []kgo.RecordHeader{{Key: "_watermill_message_uuid", Value: rec.Value}}
+		if err := producer.ProduceSync(t.Context(), rec).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	tr := c.open(t)
+	becomes := func(of string, want transport.GroupState) {
+		t.Helper()
+		await.Success(t, fmt.Sprint(want), func() error {
+			got, err := tr.Inspect(t.Context(), of, "g-"+topic)
+			if got.Oldest = got.Oldest.Truncate(time.Hour); err != nil || got != want {
+				return fmt.Errorf("got %v, %v", got, err)
+			}
+			return nil
+		})
+	}
+	becomes(topic, transport.GroupState{Lag: 2, Oldest: 2 * time.Hour})
+	_, msgs := join(t, tr, topic, "g-"+topic, 1)
+	expect(t, msgs, "a").Ack()
+	becomes(topic, transport.GroupState{Lag: 1, Oldest: time.Hour, Members: 1})
+	becomes(other, transport.GroupState{})
+}
