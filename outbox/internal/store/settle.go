@@ -63,7 +63,7 @@ func (s *Store) change(ctx context.Context, token, server int64, text string, se
 func (s *Store) Adopt(ctx context.Context, rows []*Row) error {
 	return s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
 		for _, r := range rows {
-			_, err := s.Exec(ctx, tx, `UPDATE seambus_outbox SET shard = $1, source = $2{sqlite , created_at = max(created_at, $0)}
+			_, err := s.Exec(ctx, tx, `UPDATE seambus_outbox SET shard = $1, source = $2{sqlite , created_at = min(coalesce(nullif(created_at, 0), $0), $0)}
 WHERE seq = $3 AND shard < 0 {all}`, r.Shard, r.Source, r.Seq)
 			if err != nil {
 				return err
