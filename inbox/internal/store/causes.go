@@ -3,28 +3,14 @@ package store
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"database/sql"
-	"encoding/hex"
 	"errors"
 	"maps"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
 )
-
-// numbered matches a word with a digit: a number, an id, or a part of one.
-var numbered = regexp.MustCompile(`[\pL\pN_-]*\pN[\pL\pN_-]*`)
-
-// causeOf returns the id of a cause. Dead letters have the same cause if they differ only in the
-// numbers in their reasons.
-func causeOf(group, topic, kind, class, reason string) string {
-	sum := sha256.Sum256([]byte(strings.Join([]string{group, topic, kind, class, numbered.ReplaceAllString(reason, "#")}, "\x00")))
-	return hex.EncodeToString(sum[:8])
-}
 
 // Cause is a group of dead letters with the same cause.
 type Cause struct {
@@ -91,6 +77,29 @@ func (s *Store) Causes(ctx context.Context, after string, since time.Time, limit
 		return all, err
 	}
 	return s.describeCauses(ctx, all, since)
+}
+
+// LargestCauses returns the causes with the most letters among the latest dead letters, largest first.
+func (s *Store) LargestCauses(ctx context.Context, since time.Time, latest, limit, most int) ([]Cause, error) {
+	recent, err := s.firstSince(ctx, since)
+	if err != nil {
+		return nil, err
+	}
+	ids, err := dialect.Collect(ctx, s.Runner, s.db, dialect.Column[string], `SELECT cause FROM (SELECT cause FROM seambus_parked {index seambus_parked_state}
+  WHERE {postgres state >= 'dead' AND state <= 'dead'}{mysql state = 'dead'}{sqlite state = 'dead'} ORDER BY state DESC, seq DESC LIMIT $1) n
+WHERE cause <> '' GROUP BY cause ORDER BY count(*) DESC, cause LIMIT $2`, latest, limit)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]Cause, len(ids))
+	for i, id := range slices.Sorted(slices.Values(ids)) { // describeCauses needs this order
+		if all[i], _, err = s.countCause(ctx, id, recent, most); err != nil {
+			return nil, err
+		}
+	}
+	all, err = s.describeCauses(ctx, all, since)
+	slices.SortFunc(all, func(a, b Cause) int { return cmp.Or(b.Count-a.Count, slices.Index(ids, a.ID)-slices.Index(ids, b.ID)) })
+	return all, err
 }
 
 // LatestLetters returns the latest dead letters, newest first, and then the latest letter of each of the

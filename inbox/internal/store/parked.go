@@ -36,6 +36,8 @@ type Parked struct {
 	// StaleVersion is the version of a stale event, with 20 digits. It stays while the event is being
 	// applied, and in its dead letter.
 	StaleVersion string
+	// StoredCause is the cause in the row of a dead letter. An earlier release may have computed it differently.
+	StoredCause string
 
 	// Waiting is nil unless the event waits for its next attempt. Attempts and History include it.
 	Waiting *consume.Waiting
@@ -230,7 +232,8 @@ func (s *Store) Died(ctx context.Context, q dialect.Querier, e Event) (h []event
 }
 
 const parkedColumns = `seq, grp, topic, partition_key, source, event_id, event_type, handler, message_uuid, metadata, payload,
-  state, holds, attempts, class, reason, history, first_attempt, parked_at, revision, stale_version, waiting, ` + laneDue
+  state, holds, attempts, class, reason, history, first_attempt, parked_at, revision, stale_version, waiting,
+  CASE WHEN state = 'dead' THEN coalesce(cause, '') ELSE '' END, ` + laneDue
 
 func scanParked(row interface{ Scan(dest ...any) error }) (p Parked, err error) {
 	var (
@@ -241,7 +244,7 @@ func scanParked(row interface{ Scan(dest ...any) error }) (p Parked, err error) 
 		due                     sql.NullInt64
 	)
 	err = row.Scan(&p.Sequence, &p.Group, &p.Topic, &p.Lane, &p.Source, &p.ID, &p.Type, &p.Handler, &uuid, &metadata, &payload,
-		&p.State, &p.Holds, &p.Attempts, &p.Class, &p.Reason, &history, &first, &parked, &p.Revision, &p.StaleVersion, &waiting, &due)
+		&p.State, &p.Holds, &p.Attempts, &p.Class, &p.Reason, &history, &first, &parked, &p.Revision, &p.StaleVersion, &waiting, &p.StoredCause, &due)
 	if err != nil {
 		return p, err
 	}

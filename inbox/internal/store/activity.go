@@ -1,0 +1,45 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"time"
+
+	"github.com/seambus/seambus/internal/dialect"
+)
+
+// ParkedByTopic calls fn for each subscription and state with parked events. It reads at most limit
+// events of a group in one state, and returns the groups that have reached the limit.
+func (s *Store) ParkedByTopic(ctx context.Context, limit int, fn func(sub Subscription, state string, n int, oldest time.Time)) (cut []string, err error) {
+	err = s.eachPair(ctx, "seambus_parked", "state", func(group, state string) error {
+		if state == "discarded" {
+			return nil
+		}
+		total := 0
+		return s.Rows(ctx, s.db, func(rows *sql.Rows) error {
+			sub := Subscription{Group: group}
+			var n int
+			var oldest int64
+			err := rows.Scan(&sub.Topic, &n, &oldest)
+			fn(sub, state, n, dialect.Time(oldest))
+			if total += n; total == limit {
+				cut = append(cut, group)
+			}
+			return err
+		}, `SELECT topic, count(*), min(parked_at) FROM (SELECT topic, parked_at FROM seambus_parked {index seambus_parked_groups}
+  WHERE grp = $1 AND state = $2 ORDER BY class, parked_at LIMIT $3) n GROUP BY topic`, group, state, limit)
+	})
+	return cut, err
+}
+
+// LastHandled calls fn for each subscription that has handled any of the latest events.
+func (s *Store) LastHandled(ctx context.Context, fn func(sub Subscription, ago time.Duration)) error {
+	return s.Rows(ctx, s.db, func(rows *sql.Rows) error {
+		var sub Subscription
+		var until int64
+		err := rows.Scan(&sub.Group, &sub.Topic, &until)
+		fn(sub, -time.Duration(until)*time.Microsecond)
+		return err
+	}, `SELECT grp, topic, {until max(handled_at)} FROM (SELECT grp, topic, handled_at FROM seambus_inbox ORDER BY seq DESC LIMIT $1) latest
+GROUP BY grp, topic`, dialect.RateRows)
+}

@@ -1,0 +1,27 @@
+package store
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"regexp"
+	"strings"
+)
+
+// varying matches the parts of a reason that differ between the letters of one cause.
+var varying = regexp.MustCompile(strings.Join([]string{
+	`"(?:[^"\\]|\\.)*"|\B'[^']*'\B|“[^”]*”|` + "`[^`]*`", // a quoted value; an apostrophe begins none
+	`=\([^()]*\)`,                       // a value in an error of PostgreSQL
+	`\b[a-z][a-z0-9+]*://\S*[^\s:,;.)]`, // a URL
+	`[\pL\pN._+-]+@[\pL\pN.-]*[\pL\pN]`, // a mail address
+	`(?:\[[\w:.%]+\]|[\w.-]+):\d+\b`,    // a host with a port
+	`\b(?:\d+\.){3}\d+\b|(?:\b[0-9a-f]{1,4}|\B)(?::[0-9a-f]{0,4}){1,6}:[0-9a-f]{1,4}\b`, // an IP address
+	`\b(?:[a-z0-9-]+\.)+(?:com|net|org|io|internal|local|svc|example|test)\b`,           // a host; other words with dots may be fields
+	`\blookup [\w.-]+(?::| on )`, // a host in an error of package net
+	`[\pL\pN_-]*\pN[\pL\pN_-]*`,  // a word with a digit: a number, an id, or a part of one
+}, "|"))
+
+// causeOf returns the id of a cause.
+func causeOf(group, topic, kind, class, reason string) string {
+	sum := sha256.Sum256([]byte(strings.Join([]string{group, topic, kind, class, varying.ReplaceAllString(reason, "#")}, "\x00")))
+	return hex.EncodeToString(sum[:8])
+}
