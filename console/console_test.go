@@ -51,15 +51,24 @@ func newSite(t *testing.T, opts ...console.Option) *site {
 
 func newSiteOn(t *testing.T, db *sql.DB, opts ...console.Option) *site {
 	t.Helper()
-	s := newSiteWithoutServer(t, db, opts...)
+	return newSiteWithoutServer(t, db, opts...).served()
+}
+
+func (s *site) served() *site {
 	server := httptest.NewServer(s.pages)
-	t.Cleanup(server.Close)
+	s.t.Cleanup(server.Close)
 	s.url, s.transport = server.URL+prefix+"/", server.Client().Transport
 	return s
 }
 
 // newSiteWithoutServer returns a site that uses no network, so it works in a synctest bubble.
 func newSiteWithoutServer(t *testing.T, db *sql.DB, opts ...console.Option) *site {
+	t.Helper()
+	return newSiteOf(t, db, console.Service{}, opts...)
+}
+
+// newSiteOf adds the tables in db to a service.
+func newSiteOf(t *testing.T, db *sql.DB, service console.Service, opts ...console.Option) *site {
 	t.Helper()
 	s := &site{t: t, db: db, user: console.User{Name: "ada", Reads: true, Changes: true}}
 	var err error
@@ -73,7 +82,8 @@ func newSiteWithoutServer(t *testing.T, db *sql.DB, opts ...console.Option) *sit
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(cancel)
 	opts = append([]console.Option{console.WithUsers(func(*http.Request) console.User { return s.user })}, opts...)
-	pages, err := console.Handler(ctx, []console.Service{{Inbox: s.in, Outboxes: []*outbox.Operator{op}}}, opts...)
+	service.Inbox, service.Outboxes = s.in, []*outbox.Operator{op}
+	pages, err := console.Handler(ctx, []console.Service{service}, opts...)
 	if err != nil {
 		t.Fatal(err)
 	}

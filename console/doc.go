@@ -4,7 +4,7 @@
 //
 // Mount the handler in an admin service, behind its login:
 //
-//	pages, err := console.Handler(ctx, []console.Service{{Inbox: in, Outboxes: []*outbox.Operator{op}}},
+//	pages, err := console.Handler(ctx, []console.Service{{Inbox: in, Outboxes: []*outbox.Operator{op}, Broker: t}},
 //		console.WithUsers(func(r *http.Request) console.User {
 //			who := session(r) // your own login
 //			return console.User{Name: who.Name, Reads: true, Changes: who.OnCall}

@@ -42,7 +42,7 @@ func TestPagesWithManyEvents(t *testing.T) {
 			s := newSiteOn(t, db)
 			for _, page := range []string{
 				"./", "dead", "cause?id=7", fmt.Sprintf("event?id=%d", rows/2), "key?key=7", "key?key=7&topic=orders", "search?q=7", "search?q=nothing",
-				"audit",
+				"audit", "scheduled", "stale", "waiting",
 			} {
 				times := make([]time.Duration, 1)
 				if timed {

@@ -17,7 +17,7 @@ import (
 //go:embed pages
 var files embed.FS
 
-var templates = parse("overview", "dead", "stale", "cause", "confirm", "job", "event", "key", "search", "audit", "subscription", "waiting", "error")
+var templates = parse("overview", "dead", "stale", "cause", "confirm", "job", "event", "key", "search", "audit", "subscription", "waiting", "scheduled", "error")
 
 func parse(names ...string) map[string]*template.Template {
 	all := make(map[string]*template.Template, len(names))
@@ -28,7 +28,7 @@ func parse(names ...string) map[string]*template.Template {
 }
 
 var functions = template.FuncMap{
-	"ago": ago, "due": due, "number": number, "bounded": bounded, "visible": visible, "span": span, "hourly": hourly,
+	"ago": ago, "due": due, "number": number, "bounded": bounded, "visible": visible, "span": span, "hourly": hourly, "tone": tone, "count": count,
 	"boundedRows": func(n int64) string { return bounded(int(n)) },
 	"letters":     func(n int) string { return plural(n, "dead letter") },
 	"attempts":    func(n int) string { return plural(n, "attempt") },
@@ -77,6 +77,14 @@ func number(n int) string {
 		text = text[:i] + "," + text[i:]
 	}
 	return text
+}
+
+// count writes a number that is negative if it is unknown.
+func count(n int64) string {
+	if n < 0 {
+		return "unknown"
+	}
+	return number(int(n))
 }
 
 // bounded writes a count that ends at [inbox.MaxCause], as all counts of the console do.

@@ -31,7 +31,7 @@ func (s *site) handle(id string) {
 
 func TestOverviewCountsTheLastHour(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newCalmSite(t)
 	for n := range 7 {
 		s.handle(fmt.Sprint("a", n))
 	}
@@ -45,12 +45,12 @@ func TestOverviewCountsTheLastHour(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.has(s.get(http.StatusOK, "./"), `<td>orders</td><td class="n">5</td>`, `<td class="n">2</td>`, "No problems.")
+	s.has(s.get(http.StatusOK, "./"), `"Handled per hour">5</td>`, `"Recorded per hour">2</td>`, "No problems.")
 }
 
 func TestUsersWithTheRightPauseAndResumeASubscription(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newCalmSite(t)
 	s.handle("a")
 	s.has(s.get(http.StatusOK, "./"), `<a href="subscription?s=&amp;group=shipping&amp;topic=orders">Pause …</a>`)
 	page := "subscription?group=shipping&topic=orders"
@@ -127,7 +127,7 @@ func (s *site) pause() *inbox.Pause {
 func TestBrowserPausesAndResumesASubscription(t *testing.T) {
 	for name, width := range map[string]int64{"desk": 1200, "phone": 390} {
 		t.Run(name, func(t *testing.T) {
-			s := newSite(t)
+			s := newCalmSite(t)
 			s.user = console.User{Name: "ada", Reads: true, Changes: true}
 			s.handle("a")
 			b := openBrowser(t, width)

@@ -2,6 +2,38 @@
 groups:
   - name: seambus
     rules:
+      - alert: SeambusGroupStopped
+        expr: max by (service_name, topic, group) (seambus_status_problem{problem=~"stopped|stalled"})
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Group {{ $labels.group }} does not handle {{ $labels.topic }}"
+          description: "No process of the group runs, or its events wait without progress. See seambus status."
+      - alert: SeambusGroupLate
+        expr: max by (service_name, topic, group) (seambus_status_problem{problem=~"behind|retrying"})
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Group {{ $labels.group }} is late with {{ $labels.topic }}"
+          description: "It is too slow, or events wait in the inbox. See seambus status and seambus waiting list."
+      - alert: SeambusUnreachable
+        expr: max by (service_name) (seambus_status_problem{problem="unreachable"})
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The broker or a database of {{ $labels.service_name }} cannot be read"
+          description: "Meanwhile no alert says whether its groups run. seambus status has the error."
+      - alert: SeambusStatusUnknown
+        expr: max(seambus_status_problem{problem="unknown"}) or absent(seambus_status_level)
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "It is unknown whether all groups work"
+          description: "Run seambus metrics with the --config of each service. seambus status says what is unknown."
       - alert: SeambusOutboxStalled
         expr: seambus_outbox_oldest_unpublished_seconds > 60
         for: 5m
@@ -89,17 +121,20 @@ groups:
           summary: "Group {{ $labels.group }} gives up events of {{ $labels.topic }}: {{ $labels.class }}"
           description: "See seambus deadletter list. Without an inbox the events are on the dead-letter topic, and no other alert fires."
       - alert: SeambusGroupStandsStill
-        # Ignored events are not counted, but they reduce the lag.
+        # Ignored events are not counted, but they reduce the lag. Parking an event for a retry reduces it too.
         expr: |
           max by (topic, group) (seambus_bus_lag) > 0
-          unless sum by (topic, group) (increase(seambus_bus_events_total[15m])) > 0
-          unless max by (topic, group) (resets(seambus_bus_lag[15m])) > 0
+          unless sum by (topic, group) (increase(seambus_bus_events_total{outcome!~"retried|released"}[15m])) > 0
+          unless (
+            max by (topic, group) (resets(seambus_bus_lag[15m])) > 0
+            unless sum by (topic, group) (increase(seambus_bus_events_total{outcome="retried"}[15m])) > 0
+          )
         for: 15m
         labels:
           severity: warning
         annotations:
           summary: "Group {{ $labels.group }} handles no events of {{ $labels.topic }}, and {{ $value }} events wait"
-          description: "Its handlers do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
+          description: "Its handlers fail or do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
       - alert: SeambusTransportStalled
         expr: max by (topic, group) (seambus_bus_incident{kind="stall"}) > 0
         for: 1m
@@ -131,7 +166,7 @@ groups:
           summary: "All handlers of group {{ $labels.group }} fail on {{ $labels.topic }}"
           description: "Its events wait, and continue when the cause is gone. After outage_wait they become dead letters. /readyz and the log have the error."
       - alert: SeambusSubscriptionPaused
-        expr: max by (topic, group) (seambus_bus_paused) > 0
+        expr: max by (topic, group) (seambus_bus_paused or seambus_status_problem{problem="paused"}) > 0
         for: 1h
         labels:
           severity: warning

@@ -3,6 +3,80 @@ rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
   - interval: 1m
+    input_series: # at minute 0 mail is killed and audit hangs; billing only restarts
+      - series: seambus_status_level
+        values: 3x20
+      - series: seambus_status_problem{service_name="shop",topic="orders",group="mail",problem="stopped"}
+        values: _ _ 1x18
+      - series: seambus_status_problem{service_name="shop",topic="orders",group="audit",problem="stalled"}
+        values: _ _ _ _ 1x16
+      - series: seambus_status_problem{service_name="shop",topic="orders",group="billing",problem="stopped"}
+        values: _ _ 1 stale
+      - series: seambus_status_problem{service_name="shop",topic="orders",group="search",problem="retrying"}
+        values: 1x20
+      - series: seambus_status_problem{service_name="shop",topic="orders",group="stock",problem="unreachable"}
+        values: 1x20
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: SeambusGroupStopped
+        exp_alerts:
+          - exp_labels: {severity: critical, service_name: shop, topic: orders, group: mail}
+            exp_annotations:
+              summary: "Group mail does not handle orders"
+              description: "No process of the group runs, or its events wait without progress. See seambus status."
+      - eval_time: 5m
+        alertname: SeambusGroupStopped
+        exp_alerts:
+          - exp_labels: {severity: critical, service_name: shop, topic: orders, group: mail}
+            exp_annotations:
+              summary: "Group mail does not handle orders"
+              description: "No process of the group runs, or its events wait without progress. See seambus status."
+          - exp_labels: {severity: critical, service_name: shop, topic: orders, group: audit}
+            exp_annotations:
+              summary: "Group audit does not handle orders"
+              description: "No process of the group runs, or its events wait without progress. See seambus status."
+      - eval_time: 14m
+        alertname: SeambusGroupLate
+        exp_alerts: []
+      - eval_time: 15m
+        alertname: SeambusGroupLate
+        exp_alerts:
+          - exp_labels: {severity: warning, service_name: shop, topic: orders, group: search}
+            exp_annotations:
+              summary: "Group search is late with orders"
+              description: "It is too slow, or events wait in the inbox. See seambus status and seambus waiting list."
+      - eval_time: 2m
+        alertname: SeambusUnreachable
+        exp_alerts:
+          - exp_labels: {severity: critical, service_name: shop}
+            exp_annotations:
+              summary: "The broker or a database of shop cannot be read"
+              description: "Meanwhile no alert says whether its groups run. seambus status has the error."
+      - eval_time: 20m
+        alertname: SeambusStatusUnknown
+        exp_alerts: []
+  - interval: 1m
+    input_series: # mail only retries, and nothing reports a status
+      - series: seambus_bus_lag{topic="orders",group="mail"}
+        values: 25-1x20
+      - series: seambus_bus_events_total{topic="orders",group="mail",outcome="retried"}
+        values: 0+10x20
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: SeambusGroupStandsStill
+        exp_alerts:
+          - exp_labels: {severity: warning, topic: orders, group: mail}
+            exp_annotations:
+              summary: "Group mail handles no events of orders, and 5 events wait"
+              description: "Its handlers fail or do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
+      - eval_time: 15m
+        alertname: SeambusStatusUnknown
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "It is unknown whether all groups work"
+              description: "Run seambus metrics with the --config of each service. seambus status says what is unknown."
+  - interval: 1m
     input_series:
       - series: seambus_outbox_oldest_unpublished_seconds{outbox="seambus"}
         values: 0x5 61+60x10
@@ -144,7 +218,7 @@ tests:
           - exp_labels: {severity: warning, topic: orders, group: mail}
             exp_annotations:
               summary: "Group mail handles no events of orders, and 5 events wait"
-              description: "Its handlers do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
+              description: "Its handlers fail or do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
   - interval: 1m
     input_series: # audit ignores nearly all that comes, which is not counted, and keeps up
       - series: seambus_bus_lag{topic="orders",group="audit",instance="a"}

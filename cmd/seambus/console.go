@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -11,10 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/console"
+	"github.com/seambus/seambus/internal/upper/trail"
 )
 
 type consoleFlags struct {
-	serviceFlags
+	watchFlags
 	address    string
 	passwords  string
 	userHeader string
@@ -28,7 +30,7 @@ func consoleCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "console", Short: "Serve web pages that show events and dead letters, and redrive them", Args: usage(cobra.NoArgs),
 		Long: `Serves web pages that show where an event is and why events became dead letters. Users can redrive and discard dead letters there. The
-command needs only the databases. Give --config once for each service.
+command needs the databases, and asks the brokers for the lag. Give --config once for each service.
 
 By default the console listens on loopback, needs no login, and writes your user name to the audit. To listen on another address, add
 --password-file, or --user-header if a proxy logs users in. These users can read. To let some of them redrive and discard events, name them with
@@ -70,16 +72,18 @@ func (f *consoleFlags) run(c *cobra.Command, _ []string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.close()) }()
-	s.all = s.distinct()
-	services := make([]console.Service, len(s.all))
-	for i := range s.all {
-		services[i] = console.Service(s.all[i])
+	w, err := f.watch(c)
+	if err != nil {
+		return err
 	}
+	defer func() { err = errors.Join(err, w.close()) }()
+	ctx, cancel := context.WithCancel(c.Context())
+	defer cancel()
 	opts := []console.Option{console.WithUsers(userOf)}
 	if f.noPayloads {
 		opts = append(opts, console.WithoutPayloads())
 	}
-	pages, err := console.Handler(c.Context(), services, opts...)
+	pages, err := console.Handler(ctx, consoleServices(s, w), opts...)
 	if err != nil {
 		return err
 	}
@@ -88,6 +92,23 @@ func (f *consoleFlags) run(c *cobra.Command, _ []string) (err error) {
 	}
 	sayf(c.ErrOrStderr(), "seambus: console on http://%s/\n", l.Addr())
 	return serve(c.Context(), l, guard(logged, pages))
+}
+
+// consoleServices gives each service its broker. Without configurations w is empty.
+func consoleServices(s *services, w *watched) []console.Service {
+	all := make([]console.Service, len(s.all))
+	for i, one := range s.merged() {
+		all[i] = console.Service{Name: one.Name, Outboxes: one.Outboxes, Inbox: one.Inbox}
+	}
+	for i := range w.services {
+		from, owner := &w.services[i], i
+		if in := s.all[i].Inbox; in != nil { // groups stay with their inbox
+			owner = slices.IndexFunc(s.all, func(other trail.Service) bool { return s.identities[other.Inbox] == s.identities[in] })
+		}
+		all[i].Broker, all[i].Retired = from.Broker, from.Retired
+		all[owner].Subscriptions = append(all[owner].Subscriptions, from.Declared...)
+	}
+	return slices.DeleteFunc(all, func(s console.Service) bool { return s.Inbox == nil && len(s.Outboxes)+len(s.Subscriptions) == 0 })
 }
 
 // user returns a user with the rights that the flags give.

@@ -36,6 +36,7 @@ var layoutCommands = []layoutCommand{
 	{"check --timeout 2m", "", exitOK, ""},
 	{"describe", "", exitOK, "service s"},
 	{"metrics", "", exitOK, ""},
+	{"status --retired orders/shipping,returns/shipping", "", exitUnknown, "No group is known"},
 	{"trace e1", "", exitOK, "e1, topic orders"},
 	{"trace --key 2", "", exitOK, "e2, topic orders"},
 	{"console --listen 127.0.0.1:0", "", exitOK, "console on"},

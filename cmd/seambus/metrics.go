@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,10 +17,11 @@ import (
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/metrics"
 )
 
 type metricsFlags struct {
-	connection
+	watchFlags
 	prefixes []string
 	listen   string
 	every    time.Duration
@@ -32,12 +34,14 @@ func metricsCommand() *cobra.Command {
 		Long: `Reads the database and prints gauges in Prometheus's text format, for node_exporter's textfile collector. With --listen it
 serves them on /metrics. /healthz answers while this process runs. /readyz answers 503 with the reason while the database cannot be read.
 While the database does not answer, seambus_outbox_reader_up and seambus_inbox_reader_up are 0 and all other metrics are absent.
-docs/monitoring.md explains each metric.`,
+With --config it also asks the broker, and reports the judgement of seambus status. docs/monitoring.md explains each metric.`,
 		Example: `  seambus metrics --config seambus.yaml --listen 127.0.0.1:9464
   SEAMBUS_DSN=postgres://shop@db/shop seambus metrics --prefix seambus_,mail_`,
 		RunE: f.run,
 	}
-	f.bind(c.Flags())
+	c.Flags().Var((*fileList)(&f.files), "config", "the configuration `FILE` of a service, see docs/configuration.md; repeat it for several services")
+	f.bindSource(c.Flags())
+	f.bindRetired(c.Flags())
 	c.Flags().StringSliceVar(&f.prefixes, "prefix", []string{dialect.DefaultPrefix},
 		"without --config: prefixes of the outboxes' table names; write prefix=name if the outbox has a name (outbox.WithName)")
 	c.Flags().StringVar(&f.listen, "listen", "", "serve on this address instead of printing once, 127.0.0.1:9464 for example; without a host, on loopback only")
@@ -45,40 +49,70 @@ docs/monitoring.md explains each metric.`,
 	return c
 }
 
-func (f *metricsFlags) run(c *cobra.Command, _ []string) error {
+// fileList is a flag that was released for one file, and may now be repeated.
+type fileList []string
+
+func (*fileList) Type() string     { return "string" }
+func (l *fileList) String() string { return strings.Join(*l, ",") }
+
+func (l *fileList) Set(file string) error {
+	if file != "" {
+		*l = append(*l, file)
+	}
+	return nil
+}
+
+func (f *metricsFlags) run(c *cobra.Command, _ []string) (err error) {
 	if f.every < time.Second {
 		return fmt.Errorf("%w: --every is %v, want 1s or more", errUsage, f.every)
 	}
-	all, err := f.tables(c)
+	w, err := f.watch(c)
 	if err != nil {
 		return err
 	}
-	e, err := newExposition(all, f.every, c.ErrOrStderr())
+	e := &exposition{databases: make(map[string]*sql.DB), registry: prometheus.NewRegistry(), errOut: c.ErrOrStderr()}
+	defer func() { err = errors.Join(err, e.close(), w.close()) }()
+	if err := f.addTables(c, e, w); err != nil {
+		return err
+	}
+	stop, err := e.addStatus(c.Context(), w.services, f.every, f.listen == "")
+	defer stop()
 	if err != nil {
 		return err
 	}
 	if f.listen == "" {
-		err = e.print(c.Context(), c.OutOrStdout())
-	} else {
-		err = e.serve(c.Context(), f.listen)
+		return e.print(c.Context(), c.OutOrStdout())
 	}
-	return errors.Join(err, e.close())
+	return e.serve(c.Context(), f.listen)
 }
 
-// tables returns the outboxes and the inbox to report. Those that the flags do not name need not
-// exist.
-func (f *metricsFlags) tables(c *cobra.Command) ([]store, error) {
-	if f.config != "" {
-		cfg, err := f.load(c)
-		if err != nil {
-			return nil, err
-		}
-		all, err := f.stores(cfg)
-		if err == nil && len(all) == 0 {
-			err = fmt.Errorf("%w: %s has neither an outbox nor an inbox", errUsage, f.config)
-		}
-		return all, err
+// addTables adds the metrics of all tables. With several services they get the service's name as a label.
+func (f *metricsFlags) addTables(c *cobra.Command, e *exposition, w *watched) (err error) {
+	if e.provider, err = e.newProvider(nil); err != nil {
+		return err
 	}
+	switch len(w.services) {
+	case 0:
+		all, err := f.tables(c)
+		return errors.Join(err, e.add(e.provider, all, f.every))
+	case 1:
+		return e.add(e.provider, w.stores[0], f.every)
+	}
+	for i, all := range w.stores {
+		p, err := e.newProvider(prometheus.Labels{metrics.LabelService: w.services[i].Name})
+		if err == nil {
+			err = e.add(p, all, f.every)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// tables returns the outboxes and the inbox to report without a configuration. Those that the flags do
+// not name need not exist.
+func (f *metricsFlags) tables(c *cobra.Command) ([]store, error) {
 	if len(f.prefixes) == 0 {
 		return nil, fmt.Errorf("%w: %w", errUsage, errNoPrefix)
 	}
@@ -105,37 +139,52 @@ type exposition struct {
 	databases map[string]*sql.DB // by data source name
 	registry  *prometheus.Registry
 	provider  *sdkmetric.MeterProvider
+	providers []*sdkmetric.MeterProvider // provider, and those that add the name of a service
+	stores    []store
 	sources   []*source
 	errOut    io.Writer
 }
 
-func newExposition(all []store, every time.Duration, errOut io.Writer) (*exposition, error) {
-	e := &exposition{databases: make(map[string]*sql.DB), registry: prometheus.NewRegistry(), errOut: errOut}
-	exporter, err := otelprom.New(otelprom.WithRegisterer(e.registry), otelprom.WithoutScopeInfo(), otelprom.WithoutTargetInfo())
+func (e *exposition) newProvider(labels prometheus.Labels) (*sdkmetric.MeterProvider, error) {
+	to := prometheus.WrapRegistererWith(labels, e.registry)
+	exporter, err := otelprom.New(otelprom.WithRegisterer(to), otelprom.WithoutScopeInfo(), otelprom.WithoutTargetInfo())
 	if err != nil {
 		return nil, err
 	}
-	e.provider = sdkmetric.NewMeterProvider(sdkmetric.WithReader(exporter))
+	p := sdkmetric.NewMeterProvider(sdkmetric.WithReader(exporter))
+	e.providers = append(e.providers, p)
+	return p, nil
+}
+
+// add adds the metrics of tables. Tables that services share are reported once.
+func (e *exposition) add(p *sdkmetric.MeterProvider, all []store, every time.Duration) (err error) {
 	for _, s := range all {
+		if slices.ContainsFunc(e.stores, func(o store) bool { return o.source == s.source && o.set == s.set && o.prefix == s.prefix }) {
+			continue
+		}
+		e.stores = append(e.stores, s)
 		db := e.databases[s.source]
 		if db == nil {
 			if db, err = s.connect(); err != nil {
-				return nil, errors.Join(err, e.close())
+				return err
 			}
 			e.databases[s.source] = db
 		}
-		add := map[string]func(*sql.DB, store, time.Duration) error{
+		add := map[string]func(*sdkmetric.MeterProvider, *sql.DB, store, time.Duration) error{
 			dialect.SetOutbox: e.addOutbox, dialect.SetInbox: e.addInbox, dialect.SetLog: e.addLog,
 		}[s.set]
-		if err := add(db, s, every); err != nil {
-			return nil, errors.Join(err, e.close())
+		if err := add(p, db, s, every); err != nil {
+			return err
 		}
 	}
-	return e, nil
+	return nil
 }
 
 func (e *exposition) close() error {
-	errs := []error{e.provider.Shutdown(context.Background())}
+	var errs []error
+	for _, p := range e.providers {
+		errs = append(errs, p.Shutdown(context.Background()))
+	}
 	for _, s := range e.sources {
 		s.wait()
 	}

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
+
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/errtext"
@@ -28,7 +30,7 @@ type source struct {
 
 // addOutbox adds the metrics of an outbox. The database may start after this process, so the first
 // read opens everything.
-func (e *exposition) addOutbox(db *sql.DB, at store, every time.Duration) error {
+func (e *exposition) addOutbox(p *sdkmetric.MeterProvider, db *sql.DB, at store, every time.Duration) error {
 	var op *outbox.Operator // created by the first read; the Reader makes one call at a time
 	s := &source{what: "outbox " + at.name}
 	reader := metrics.NewReader(every, func(ctx context.Context) (metrics.Unpublished, error) {
@@ -48,12 +50,12 @@ func (e *exposition) addOutbox(db *sql.DB, at store, every time.Duration) error 
 	s.read = func(ctx context.Context) error { _, err := reader.Read(ctx); return err }
 	s.wait = reader.Wait
 	e.sources = append(e.sources, s)
-	_, err := metrics.ObserveOutbox(e.provider, at.name, reader.Last)
+	_, err := metrics.ObserveOutbox(p, at.name, reader.Last)
 	return err
 }
 
 // addInbox adds the metrics of the inbox, if there is an inbox.
-func (e *exposition) addInbox(db *sql.DB, at store, every time.Duration) error {
+func (e *exposition) addInbox(p *sdkmetric.MeterProvider, db *sql.DB, at store, every time.Duration) error {
 	var in *inbox.Inbox
 	s := &source{what: "inbox"}
 	reader := metrics.NewReader(every, func(ctx context.Context) (map[string]metrics.Parked, error) {
@@ -73,12 +75,12 @@ func (e *exposition) addInbox(db *sql.DB, at store, every time.Duration) error {
 	s.read = func(ctx context.Context) error { _, err := reader.Read(ctx); return err }
 	s.wait = reader.Wait
 	e.sources = append(e.sources, s)
-	_, err := metrics.ObserveInbox(e.provider, reader.Last)
+	_, err := metrics.ObserveInbox(p, reader.Last)
 	return err
 }
 
 // addLog adds the metric of the transport sql: how long each group has had no running process.
-func (e *exposition) addLog(db *sql.DB, at store, every time.Duration) error {
+func (e *exposition) addLog(p *sdkmetric.MeterProvider, db *sql.DB, at store, every time.Duration) error {
 	s := &source{what: "tables of the transport sql"}
 	reader := metrics.NewReader(every, func(ctx context.Context) (map[metrics.GroupID]time.Duration, error) {
 		var groups []sqllog.Group
@@ -95,7 +97,7 @@ func (e *exposition) addLog(db *sql.DB, at store, every time.Duration) error {
 	s.read = func(ctx context.Context) error { _, err := reader.Read(ctx); return err }
 	s.wait = reader.Wait
 	e.sources = append(e.sources, s)
-	_, err := metrics.ObserveLog(e.provider, reader.Last)
+	_, err := metrics.ObserveLog(p, reader.Last)
 	return err
 }
 

@@ -29,7 +29,7 @@ func (v *watchedValue) Set(text string) error {
 // watchRepeats prepares the selectors of c and of all commands below it for [repeated].
 func watchRepeats(c *cobra.Command) {
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Value.Type() == "string" && slices.Contains(selectors, f.Name) {
+		if _, list := f.Value.(*fileList); !list && f.Value.Type() == "string" && slices.Contains(selectors, f.Name) {
 			f.Value = &watchedValue{Value: f.Value}
 		}
 	})

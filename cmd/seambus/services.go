@@ -68,7 +68,7 @@ func (f *serviceFlags) open(c *cobra.Command) (_ *services, err error) {
 			return s, err
 		}
 		stores = slices.DeleteFunc(stores, func(s store) bool { return s.set == dialect.SetLog })
-		if len(stores) == 0 {
+		if len(stores) == 0 && len(cfg.Subscriptions) == 0 {
 			return s, fmt.Errorf("%w: %s has neither outboxes nor an inbox", errUsage, file)
 		}
 		service := trail.Service{}

@@ -28,6 +28,11 @@ FROM seambus_migrations WHERE set_name = $1 AND version = 1`, s.set).Scan(&id)
 // distinct returns the services so that each set of tables occurs once. Otherwise the events of shared
 // tables would be shown twice. These tables stay with the first service, which also gets the others' names.
 func (s *services) distinct() []trail.Service {
+	return slices.DeleteFunc(s.merged(), func(s trail.Service) bool { return s.Inbox == nil && len(s.Outboxes) == 0 })
+}
+
+// merged is like distinct, but keeps the services that have no tables left.
+func (s *services) merged() []trail.Service {
 	all, owners := slices.Clone(s.all), make(map[string]int)
 	for i := range all {
 		service, named := &all[i], map[int]bool{i: true}
@@ -45,5 +50,5 @@ func (s *services) distinct() []trail.Service {
 			service.Inbox = nil
 		}
 	}
-	return slices.DeleteFunc(all, func(s trail.Service) bool { return s.Inbox == nil && len(s.Outboxes) == 0 })
+	return all
 }

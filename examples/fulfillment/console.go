@@ -22,6 +22,7 @@ import (
 	"github.com/seambus/seambus/examples/internal/web"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
 )
 
 const (
@@ -76,9 +77,10 @@ func (a *app) pages(ctx context.Context) (http.Handler, error) {
 	if err = errors.Join(leftErr, rightErr, err); err != nil {
 		return nil, err
 	}
+	broker, _ := a.broker.(transport.Inspector)
 	return console.Handler(ctx, []console.Service{
-		{Name: "monolith", Outboxes: []*outbox.Operator{left}, Inbox: in},
-		{Name: "fulfillment", Outboxes: []*outbox.Operator{right}, Inbox: a.service.Inbox()},
+		{Name: "monolith", Outboxes: []*outbox.Operator{left}, Inbox: in, Broker: broker},
+		{Name: "fulfillment", Outboxes: []*outbox.Operator{right}, Inbox: a.service.Inbox(), Broker: broker},
 	}, console.WithUsers(func(*http.Request) console.User {
 		return console.User{Name: "you", Reads: true, Changes: true} // only this machine can reach it
 	}))

@@ -11,6 +11,8 @@ const Scope = "github.com/seambus/seambus"
 // Labels. Their values come only from the configuration and from the types that topics list, so
 // their number is limited.
 const (
+	LabelService = "service_name" // many scrapers set the label "service" themselves
+	LabelProblem = "problem"
 	LabelOutbox  = "outbox"
 	LabelTopic   = "topic"
 	LabelGroup   = "group"
@@ -27,9 +29,15 @@ const (
 	Other   = "other"
 )
 
-// Names of metrics. The first two groups come from a reader of the database, the third from an
+// Names of metrics. The first groups come from a reader of databases and brokers, the next from an
 // outbox's process, and the last from a bus.
 const (
+	StatusLevel   = "seambus_status_level"
+	StatusProblem = "seambus_status_problem"
+	GroupLag      = "seambus_group_lag"
+	GroupOldest   = "seambus_group_oldest_waiting_seconds"
+	GroupMembers  = "seambus_group_members"
+
 	OutboxOldest      = "seambus_outbox_oldest_unpublished_seconds"
 	OutboxUnpublished = "seambus_outbox_unpublished"
 	OutboxHeld        = "seambus_outbox_held"
@@ -85,7 +93,14 @@ const (
 func All() []Spec {
 	outbox, parked := []string{LabelOutbox}, []string{LabelGroup}
 	handled := []string{LabelTopic, LabelGroup, LabelType}
+	group := []string{LabelService, LabelTopic, LabelGroup}
 	return []Spec{
+		{StatusLevel, "", "The worst problem: 0 fine, 1 warning, 2 unknown, 3 critical.", nil},
+		{StatusProblem, "", "1 for each problem.", append(group[:3:3], LabelOutbox, LabelProblem)},
+		{GroupLag, events, "Events that wait for the group, on the broker and in the inbox.", group},
+		{GroupOldest, seconds, "Age of the oldest event that waits for the group.", group},
+		{GroupMembers, "{member}", "Live members of the group.", group},
+
 		{OutboxOldest, seconds, "Age of the oldest row that is pending or held; 0 without such a row.", outbox},
 		{OutboxUnpublished, events, "Rows that are pending or held.", outbox},
 		{OutboxHeld, events, "Rows that wait for their next attempt or behind an earlier row of their key.", outbox},

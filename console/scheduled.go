@@ -1,0 +1,38 @@
+package console
+
+import (
+	"net/http"
+
+	"github.com/seambus/seambus/outbox"
+)
+
+// scheduledList is the scheduled events of one outbox.
+type scheduledList struct {
+	Service, Outbox string
+	Events          []outbox.Row
+	Next            int64
+}
+
+func (c *console) scheduled(q *request) error {
+	after, err := q.whole("after", 0)
+	if err != nil {
+		return err
+	}
+	var lists []scheduledList
+	for _, s := range c.services {
+		for _, box := range s.Outboxes {
+			list := scheduledList{Service: s.Name, Outbox: box.Name()}
+			if q.Form.Has("of") && (s.Name != q.FormValue("s") || box.Name() != q.FormValue("of")) {
+				continue
+			}
+			if list.Events, err = box.Rows(q.Context(), outbox.Filter{State: outbox.StateScheduled, After: after, Limit: lettersPerPage}); err != nil {
+				return err
+			}
+			if len(list.Events) == lettersPerPage {
+				list.Next = list.Events[lettersPerPage-1].Sequence
+			}
+			lists = append(lists, list)
+		}
+	}
+	return q.render(http.StatusOK, "scheduled", "Scheduled events", lists)
+}

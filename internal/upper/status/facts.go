@@ -1,0 +1,96 @@
+// Package status judges the health of services from outside their processes. A [Watcher] reads
+// [Facts], and the pure function [Judge] makes a [Report] of them. The console, `seambus status` and
+// `seambus metrics` only show reports.
+package status
+
+import (
+	"time"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
+)
+
+// Facts are what was read about one service.
+type Facts struct {
+	Service           string
+	Declared, Retired []transport.Subscription
+	Outboxes          []OutboxFacts
+	Inbox             []inbox.Activity
+	InboxErr          error
+	Broker            BrokerFacts
+}
+
+// OutboxFacts are what was read from an outbox.
+type OutboxFacts struct {
+	outbox.Status
+	Name     string
+	Err      error
+	Topics   []string // of its latest rows
+	Untimed  bool     // a pending row has no time
+	Recorded int      // in the time Within
+	Within   time.Duration
+}
+
+// BrokerFacts are what a service's broker has answered.
+type BrokerFacts struct {
+	Pending bool // there is no recent answer
+	Err     error
+	Groups  map[transport.Subscription]GroupFacts
+}
+
+// GroupFacts are what is known about a group's events before they reach the inbox.
+type GroupFacts struct {
+	transport.GroupState
+	Err error
+	// Estimate is taken from the outboxes for what the broker does not say. It may be nil.
+	Estimate *transport.GroupState
+	// At is the time of the answer. Events have been waiting in each answer since Since. Advanced is when
+	// the lag last fell or the oldest event changed.
+	At, Since, Advanced time.Time
+}
+
+var unknownState = transport.GroupState{Lag: -1, Oldest: -1, Members: -1}
+
+// follow sets Since and Advanced from the previous answer.
+func (g *GroupFacts) follow(before *GroupFacts) {
+	g.Since, g.Advanced = g.At, before.Advanced
+	if before.Lag <= 0 || g.Lag < 0 {
+		return
+	}
+	g.Since = before.Since
+	// The age of an event that stays grows with the time. Half of it allows for slow answers.
+	if g.Lag < before.Lag || g.Oldest > 0 && g.Oldest < before.Oldest+g.At.Sub(before.At)/2-time.Second {
+		g.Advanced = g.At
+	}
+}
+
+// activity returns nil if the inbox does not know the subscription.
+func (f *Facts) activity(sub transport.Subscription) *inbox.Activity {
+	for i := range f.Inbox {
+		if a := &f.Inbox[i]; a.Topic == sub.Topic && a.Group == sub.Group {
+			return a
+		}
+	}
+	return nil
+}
+
+// subscriptions returns the set of those that the configuration or the inbox names.
+func (f *Facts) subscriptions() map[transport.Subscription]bool {
+	all := make(map[transport.Subscription]bool)
+	for _, sub := range f.Declared {
+		all[sub] = true
+	}
+	for i := range f.Inbox {
+		all[transport.Subscription{Topic: f.Inbox[i].Topic, Group: f.Inbox[i].Group}] = true
+	}
+	return all
+}
+
+// Waiting returns the number of rows that are pending or held, or -1.
+func (f *OutboxFacts) Waiting() int64 {
+	if f.Err != nil {
+		return -1
+	}
+	return f.Pending + f.Held
+}

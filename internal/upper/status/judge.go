@@ -1,0 +1,203 @@
+package status
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/transport"
+)
+
+// How long an event may wait in an outbox, and for a group. An alert adds a minute to groupLimit, and
+// must fire within five.
+const (
+	outboxLimit = time.Minute
+	groupLimit  = 3 * time.Minute
+)
+
+// Judge decides what is wrong. Only what was seen can be fine.
+func Judge(services []Facts, now time.Time) *Report {
+	r := new(Report)
+	var groups []*Group
+	for i := range services {
+		f := &services[i]
+		r.judgeService(f)
+		for j := range f.Outboxes {
+			box := judgeOutbox(f.Service, &f.Outboxes[j])
+			r.Outboxes = append(r.Outboxes, box)
+			r.Add(box.Problems...)
+		}
+		subs := f.subscriptions()
+		for sub := range f.Broker.Groups {
+			subs[sub] = true
+		}
+		for sub := range subs {
+			if !slices.Contains(f.Retired, sub) {
+				groups = append(groups, judgeGroup(f, sub, now))
+			}
+		}
+	}
+	r.Groups = withoutRepeats(groups)
+	slices.SortStableFunc(r.Outboxes, func(a, b *Outbox) int { return cmp.Compare(b.Level, a.Level) })
+	slices.SortStableFunc(r.Groups, func(a, b *Group) int {
+		return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(a.Where(), b.Where()))
+	})
+	for _, g := range r.Groups {
+		r.Add(g.Problems...)
+	}
+	if len(r.Groups) == 0 {
+		r.Add(Problem{Place{}, Unknown, "unknown", "No group is known, so nothing shows that events are handled. Add the configurations of the consumers."})
+	}
+	return r
+}
+
+func (r *Report) judgeService(f *Facts) {
+	at := Place{Service: f.Service}
+	if f.InboxErr != nil {
+		r.Add(unreachable(at, "The inbox", f.InboxErr))
+	}
+	if f.Broker.Err != nil {
+		r.Add(unreachable(at, "The broker", f.Broker.Err))
+	}
+	if f.Broker.Pending {
+		r.Add(Problem{at, Unknown, "unknown", "The broker has not answered yet."})
+	}
+}
+
+func unreachable(at Place, what string, err error) Problem {
+	return Problem{at, Critical, "unreachable", what + " cannot be read: " + errtext.Clean(err)}
+}
+
+func judgeOutbox(service string, f *OutboxFacts) *Outbox {
+	o := &Outbox{Place: Place{Service: service, Outbox: f.Name}, OutboxFacts: *f}
+	switch {
+	case f.Err != nil:
+		o.Add(unreachable(o.Place, "The outbox", f.Err))
+	case f.Oldest > outboxLimit:
+		o.Add(Problem{o.Place, Critical, "unpublished", "Events are not published. Check that a relay runs and reaches the broker."})
+	case f.Untimed:
+		o.Add(Problem{o.Place, Unknown, "unknown", "A row without a time waits. Check that a relay runs."})
+	}
+	if f.Failed > 0 {
+		o.Add(Problem{o.Place, Critical, "refused", "The broker refused events. See seambus outbox list --state failed."})
+	}
+	return o
+}
+
+func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
+	g := &Group{Place: Place{Service: f.Service, Topic: sub.Topic, Group: sub.Group}, Inbox: f.activity(sub), declared: slices.Contains(f.Declared, sub)}
+	in := cmp.Or(g.Inbox, new(inbox.Activity))
+	broker, asked := f.Broker.Groups[sub]
+	if !asked || broker.Err != nil {
+		broker.GroupState = unknownState
+	}
+	if broker.Err != nil {
+		g.Add(unreachable(g.Place, "The broker", broker.Err))
+	}
+	g.measure(&broker, in)
+	// With an inbox, only a handled event is progress. The lag also falls if an event is parked for a retry.
+	progress := in.LastHandled
+	if g.Inbox == nil {
+		progress = broker.Advanced
+	}
+	g.judgeFlow(in, now.Sub(progress) <= groupLimit)
+	g.addInbox(in)
+	if f.InboxErr != nil {
+		g.Lag, g.Oldest = -1, -1
+	}
+	if g.Level < Unknown {
+		g.judgeGaps(in)
+	}
+	return g
+}
+
+// measure takes each figure from the best source: the broker, heartbeats, the outboxes, or earlier answers.
+func (g *Group) measure(broker *GroupFacts, in *inbox.Activity) {
+	g.GroupState = broker.GroupState
+	if r := in.Reported; r != nil && g.Members < 0 {
+		if g.Members = r.Members; g.Lag < 0 && r.Members > 0 {
+			g.GroupState = *r
+		}
+	}
+	if g.Oldest >= 0 {
+		return
+	}
+	if e := broker.Estimate; e != nil {
+		g.Lag, g.Oldest = e.Lag, e.Oldest
+	}
+	moved := slices.MaxFunc([]time.Time{broker.Since, broker.Advanced, in.LastHandled}, time.Time.Compare)
+	if still := broker.At.Sub(moved); broker.Lag > 0 && still > groupLimit {
+		g.Oldest = max(g.Oldest, still)
+	}
+	g.Estimated = g.Oldest > 0
+}
+
+func (g *Group) note(level Level, kind, text string) { g.Add(Problem{g.Place, level, kind, text}) }
+
+func (g *Group) judgeFlow(in *inbox.Activity, progresses bool) {
+	switch {
+	case in.Pause != nil:
+		g.note(Warning, "paused", "An operator has paused it.")
+	case g.Members == 0:
+		g.note(Critical, "stopped", "No process of the group runs. Start its service.")
+	case g.Oldest > groupLimit && progresses:
+		g.note(Warning, "behind", "It handles events, but some have waited for more than 3 minutes.")
+	case g.Oldest > groupLimit:
+		g.note(Critical, "stalled", "Events have waited for more than 3 minutes, and no progress was seen. See /readyz and the log of its service.")
+	case in.Oldest > groupLimit && in.Dead == 0:
+		g.note(Warning, "retrying", "Events have waited in the inbox for more than 3 minutes: for a retry, a delay or a backfill.")
+	}
+}
+
+func (g *Group) addInbox(in *inbox.Activity) {
+	if g.Lag >= 0 {
+		g.Lag += int64(in.Waiting)
+	}
+	if g.Oldest >= 0 {
+		g.Oldest = max(g.Oldest, in.Oldest)
+	}
+	if in.Dead > 0 {
+		g.note(Critical, "dead", "It has given up events. Redrive or discard the dead letters.")
+	}
+	if in.Stale > 0 {
+		g.note(Warning, "stale", "It keeps stale events that it has not handled. Apply or discard them.")
+	}
+}
+
+func (g *Group) judgeGaps(in *inbox.Activity) {
+	switch {
+	case g.Lag < 0:
+		g.note(Unknown, "unknown", "Its lag is unknown, because its broker or its inbox was not read.")
+	case g.Members < 0:
+		g.note(Unknown, "unknown", "Its members are unknown. On this broker they need an inbox and bus.WithHeartbeat.")
+	case g.Oldest < 0:
+		g.note(Unknown, "unknown", "The age of its events is unknown. On SQS, add the producer's configuration; on Kafka, allow reading the topic.")
+	case in.Partial && g.Level == Fine:
+		g.note(Unknown, "unknown", "The group has too many events in the inbox to check them all.")
+	}
+}
+
+// withoutRepeats drops a group that a service only sees because it shares tables or a broker with the
+// group's own service. A group with a problem that the other line lacks stays.
+func withoutRepeats(all []*Group) (kept []*Group) {
+	rank := func(g *Group) int { return slices.Index([]bool{g.declared, g.Inbox != nil, true}, true) }
+	slices.SortStableFunc(all, func(a, b *Group) int { return rank(a) - rank(b) })
+	for _, g := range all {
+		if g.declared || !slices.ContainsFunc(kept, g.repeats) {
+			kept = append(kept, g)
+		}
+	}
+	return kept
+}
+
+func (g *Group) repeats(other *Group) bool {
+	if g.Topic != other.Topic || g.Group != other.Group {
+		return false
+	}
+	if g.Inbox == nil { // only the broker names it, and a broker knows no pauses
+		return g.Level == Fine || other.Level != Fine
+	}
+	return slices.EqualFunc(g.Problems, other.Problems, func(a, b Problem) bool { return a.Kind == b.Kind })
+}

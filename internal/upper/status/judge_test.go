@@ -1,0 +1,87 @@
+package status
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/transport"
+)
+
+var mail = transport.Subscription{Topic: "orders", Group: "mail"}
+
+// summary returns the level, the problems, and lag, age and members of each group.
+func summary(r *Report) string {
+	text := r.Level.String()
+	for _, p := range r.Problems {
+		text += " " + p.Kind
+	}
+	for _, g := range r.Groups {
+		text += fmt.Sprint(" ", g.GroupState)
+	}
+	return text
+}
+
+func TestOnlyWhatWasSeenToWorkIsFine(t *testing.T) {
+	t.Parallel()
+	now, broken := time.Now(), errors.New("broken")
+	const long = 4 * time.Minute
+	var f Facts
+	var g GroupFacts
+	var a *inbox.Activity
+	for _, c := range []struct {
+		want   string
+		change func()
+	}{
+		{"fine {5 1s 1}", func() {}},
+		{"critical stopped {5 1s 0}", func() { g.Members = 0 }},
+		{"critical stalled {5 4m0s 1}", func() { g.Oldest, g.Advanced = long, now }}, // retries have lowered the lag
+		{"warning behind {5 4m0s 1}", func() { g.Oldest, a.LastHandled = long, now }},
+		{"warning behind {5 4m0s 1}", func() { g.Oldest, g.Advanced, f.Inbox = long, now, nil }},
+		{"warning paused {5 4m0s 1}", func() { g.Oldest, a.Pause = long, new(inbox.Pause) }},
+		{"warning retrying {7 4m0s 1}", func() { a.Waiting, a.Oldest = 2, long }},
+		{"critical dead stale {5 1s 1}", func() { a.Dead, a.Stale = 1, 1 }},
+		{"unknown unknown {5 1s 1}", func() { a.Partial = true }},
+		{"unknown unknown {5 1s -1}", func() { g.Members = -1 }},
+		{"unknown unknown {5 -1ns 1}", func() { g.Oldest = -1 }},
+		{"critical stalled {5 4m0s -1}", func() { g.Oldest, g.Members, g.Since = -1, -1, now.Add(-long) }},
+		{"fine {5 1s 2}", func() { g.Members, a.Reported = -1, &transport.GroupState{Lag: -1, Members: 2} }},
+		{"fine {3 0s 2}", func() { g.GroupState, a.Reported = unknownState, &transport.GroupState{Lag: 3, Members: 2} }},
+		{"critical unreachable {-1 -1ns -1}", func() { g.Err = broken }},
+		{"critical unreachable unknown {-1 -1ns 1}", func() { f.Inbox, f.InboxErr = nil, broken }},
+		{"critical unreachable {5 1s 1}", func() { f.Outboxes[0].Err = broken }},
+		{"critical unpublished refused {5 1s 1}", func() { f.Outboxes[0].Oldest, f.Outboxes[0].Failed = long, 1 }},
+		{"unknown unknown {5 1s 1}", func() { f.Outboxes[0].Untimed = true }},
+		{"unknown unknown", func() { g.Members, f.Retired = 0, []transport.Subscription{mail} }},
+	} {
+		f = Facts{Outboxes: make([]OutboxFacts, 1), Inbox: []inbox.Activity{{Subscription: inbox.Subscription{Topic: "orders", Group: "mail"}}}}
+		g, a = GroupFacts{GroupState: transport.GroupState{Lag: 5, Oldest: time.Second, Members: 1}, At: now, Since: now}, &f.Inbox[0]
+		c.change()
+		f.Broker.Groups = map[transport.Subscription]GroupFacts{mail: g}
+		if got := summary(Judge([]Facts{f}, now)); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestAGroupThatSeveralServicesSeeIsShownOnce(t *testing.T) {
+	t.Parallel()
+	broker := BrokerFacts{Groups: map[transport.Subscription]GroupFacts{mail: {}}}
+	r := Judge([]Facts{{Service: "shop", Broker: broker}, {Service: "post", Broker: broker, Declared: []transport.Subscription{mail}}}, time.Now())
+	if len(r.Problems) != 1 || r.Problems[0].Service != "post" {
+		t.Errorf("got %v", r.Problems)
+	}
+}
+
+func TestHistoryKeepsTheWorstOfEachMinuteForAnHour(t *testing.T) {
+	t.Parallel()
+	h := make(history)
+	for n := range int64(200) {
+		h.add(&Report{Groups: []*Group{{GroupState: transport.GroupState{Lag: 200 - n}}}}, time.Unix(30*n, 0))
+	}
+	if len(h) != 60 || h[99][Place{}].Waiting != 2 {
+		t.Errorf("%d minutes, the last is %v", len(h), h[99])
+	}
+}

@@ -1,0 +1,85 @@
+package status
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
+)
+
+// topicRows is how many of an outbox's latest rows a reading searches for topics.
+const topicRows = 200
+
+func (f *OutboxFacts) read(ctx context.Context, source OutboxSource) error {
+	op, err := source.Open(ctx)
+	if err != nil {
+		return err
+	}
+	if f.Status, err = op.StatusUpTo(ctx, inbox.MaxCause); err != nil {
+		return err
+	}
+	if f.Recorded, f.Within, err = op.Rate(ctx); err != nil {
+		return err
+	}
+	rows, err := op.Rows(ctx, outbox.Filter{Newest: true, Limit: topicRows})
+	for i := range rows {
+		f.Untimed = f.Untimed || rows[i].State == outbox.StatePending && rows[i].Recorded.IsZero()
+		if !slices.Contains(f.Topics, rows[i].Topic) {
+			f.Topics = append(f.Topics, rows[i].Topic)
+		}
+	}
+	return err
+}
+
+func (f *Facts) readInbox(ctx context.Context, s *Service) error {
+	f.Inbox = nil
+	in, err := s.Inbox(ctx)
+	if err == nil {
+		f.Inbox, err = in.Activities(ctx)
+	}
+	return err
+}
+
+// askBroker asks about all groups of a service at once. f.Broker has the previous answers.
+func askBroker(ctx context.Context, broker transport.Inspector, f *Facts) BrokerFacts {
+	b := BrokerFacts{Groups: make(map[transport.Subscription]GroupFacts)}
+	if broker == nil {
+		return b
+	}
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	subs := f.subscriptions()
+	if c, ok := broker.(Connector); ok {
+		var listed []transport.Subscription
+		if listed, b.Err = c.Connect(ctx); b.Err != nil {
+			return b
+		}
+		for _, sub := range listed {
+			subs[sub] = true
+		}
+	}
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	for sub := range subs {
+		if sub.Topic == "" || slices.Contains(f.Retired, sub) {
+			continue
+		}
+		wg.Go(func() {
+			state, err := broker.Inspect(ctx, sub.Topic, sub.Group)
+			if err != nil {
+				state = unknownState
+			}
+			g, before := GroupFacts{GroupState: state, Err: err, At: time.Now()}, f.Broker.Groups[sub]
+			g.follow(&before)
+			mu.Lock()
+			defer mu.Unlock()
+			b.Groups[sub] = g
+		})
+	}
+	wg.Wait()
+	return b
+}

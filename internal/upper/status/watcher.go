@@ -1,0 +1,141 @@
+package status
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
+)
+
+const (
+	// Every is the usual time between two readings.
+	Every = 15 * time.Second
+	// patience is how long a database or a broker may take for its part of a reading.
+	patience = 20 * time.Second
+)
+
+// Service says where the facts about a program are. Functions return its tables, because a database
+// may be down at first.
+type Service struct {
+	Name              string
+	Declared, Retired []transport.Subscription
+	Outboxes          []OutboxSource
+	Inbox             func(context.Context) (*inbox.Inbox, error) // may be nil
+	Broker            transport.Inspector                         // may be nil
+}
+
+// OutboxSource is an outbox of a [Service].
+type OutboxSource struct {
+	Name string
+	Open func(context.Context) (*outbox.Operator, error)
+}
+
+// Connector may be implemented by a service's broker. Each reading calls Connect before Inspect.
+type Connector interface {
+	// Connect checks the connection, and returns the subscriptions that the broker can list.
+	Connect(ctx context.Context) ([]transport.Subscription, error)
+}
+
+// Watcher reads facts, and remembers the last hour. Only one goroutine may call Look or Run. The other
+// methods are safe for concurrent use.
+type Watcher struct {
+	services []Service
+
+	mu      sync.Mutex
+	facts   []Facts // replaced by each reading, never changed
+	last    *Report
+	began   time.Time // of the reading that runs, or zero
+	history history
+}
+
+// NewWatcher returns a Watcher that has read nothing yet.
+func NewWatcher(services []Service) *Watcher {
+	w := &Watcher{services: services, history: make(history)}
+	for i := range services {
+		s := &services[i]
+		w.facts = append(w.facts, Facts{
+			Service: s.Name, Declared: s.Declared, Retired: s.Retired, Outboxes: make([]OutboxFacts, len(s.Outboxes)), Broker: BrokerFacts{Pending: s.Broker != nil},
+		})
+	}
+	return w
+}
+
+// Run calls Look until ctx ends.
+func (w *Watcher) Run(ctx context.Context, every time.Duration) {
+	for ctx.Err() == nil {
+		w.Look(ctx)
+		select {
+		case <-ctx.Done():
+		case <-time.After(every):
+		}
+	}
+}
+
+// Look reads all databases and brokers.
+func (w *Watcher) Look(ctx context.Context) *Report {
+	w.mu.Lock()
+	w.began = time.Now()
+	w.mu.Unlock()
+	facts := w.readTables(ctx, true)
+	var wg sync.WaitGroup
+	for i := range facts {
+		wg.Go(func() { facts[i].Broker = askBroker(ctx, w.services[i].Broker, &facts[i]) })
+	}
+	wg.Wait()
+	w.estimate(ctx, facts)
+	r := Judge(facts, time.Now())
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.facts, w.last, w.began = facts, r, time.Time{}
+	w.history.add(r, time.Now())
+	return r
+}
+
+// Last returns the latest result of Look, or nil. The caller must not change it.
+func (w *Watcher) Last() *Report {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.hangs() {
+		return nil
+	}
+	return w.last
+}
+
+// hangs reports whether a reading ignores its deadlines. Old answers then count no longer.
+func (w *Watcher) hangs() bool { return !w.began.IsZero() && time.Since(w.began) > 4*patience }
+
+// Glance is a fast Look. For brokers, and for databases that have failed, it uses the latest reading.
+func (w *Watcher) Glance(ctx context.Context) *Report {
+	return Judge(w.readTables(ctx, false), time.Now())
+}
+
+func (w *Watcher) readTables(ctx context.Context, failedToo bool) []Facts {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	w.mu.Lock()
+	facts, hangs := slices.Clone(w.facts), w.hangs()
+	w.mu.Unlock()
+	var wg sync.WaitGroup
+	for i := range facts {
+		s, f := &w.services[i], &facts[i]
+		if hangs {
+			f.Broker = BrokerFacts{Pending: true}
+		}
+		f.Outboxes = slices.Clone(f.Outboxes)
+		for j, source := range s.Outboxes {
+			if box := &f.Outboxes[j]; box.Err == nil || failedToo {
+				*box = OutboxFacts{Name: source.Name, Topics: slices.Clone(box.Topics)}
+				wg.Go(func() { box.Err = box.read(ctx, source) })
+			}
+		}
+		if s.Inbox != nil && (f.InboxErr == nil || failedToo) {
+			wg.Go(func() { f.InboxErr = f.readInbox(ctx, s) })
+		}
+	}
+	wg.Wait()
+	return facts
+}

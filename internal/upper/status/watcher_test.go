@@ -1,0 +1,107 @@
+package status
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+	_ "modernc.org/sqlite" // the driver
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+// countOnly is a broker that knows as little as SQS.
+type countOnly struct {
+	lag  int64
+	hang chan struct{}
+}
+
+func (c *countOnly) Inspect(context.Context, string, string) (transport.GroupState, error) {
+	if c.hang != nil {
+		<-c.hang
+	}
+	return transport.GroupState{Lag: c.lag, Oldest: -1, Members: -1}, nil
+}
+
+func TestALagThatNeverFallsIsCriticalWithinFourMinutes(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		broker := new(countOnly)
+		w := NewWatcher([]Service{{Declared: []transport.Subscription{mail}, Broker: broker}})
+		for range 14 {
+			broker.lag++
+			await.Virtual(Every)
+			w.Look(t.Context())
+		}
+		if got := summary(w.Last()); got != "critical stalled {14 3m15s -1}" {
+			t.Error(got)
+		}
+		broker.lag--
+		if got := summary(w.Look(t.Context())); got != "unknown unknown {13 -1ns -1}" {
+			t.Error(got)
+		}
+	})
+}
+
+func TestEventsThatWaitInTheInboxCountAsLag(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		in, err := inbox.New(dialecttest.SQLite(t).Migrated(t, dialect.SetInbox))
+		tr := memory.New()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer tr.Close()
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go in.Heartbeat(ctx, "orders", "mail", tr)
+		synctest.Wait()
+		msg := (&event.Envelope{ID: "1", Source: "shop", Type: "order.placed", PartitionKey: "41"}).Message()
+		msg.SetContext(transport.WithDelivery(ctx, &transport.Delivery{Topic: "orders", Group: "mail", Key: "41"}))
+		if parked, err := in.Delay(msg, time.Hour); !parked {
+			t.Fatal(err)
+		}
+		w := NewWatcher([]Service{{Inbox: func(context.Context) (*inbox.Inbox, error) { return in, nil }}})
+		after := func(d time.Duration, want string) {
+			t.Helper()
+			await.Virtual(d)
+			synctest.Wait()
+			if got := summary(w.Look(t.Context())); got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+		after(4*time.Minute, "warning retrying {1 4m0s 1}")
+		if err := tr.Publisher().Publish("orders", message.NewMessage("2", nil)); err != nil {
+			t.Fatal(err)
+		}
+		after(4*time.Minute, "critical stalled {2 8m0s 1}")
+		tr.Close() // now heartbeats fail, like those of a killed process
+		after(90*time.Second, "critical stopped {1 9m30s 0}")
+		stop()
+		synctest.Wait()
+	})
+}
+
+func TestOldAnswersDoNotCountWhileAReadingHangs(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		broker := new(countOnly)
+		w := NewWatcher([]Service{{Declared: []transport.Subscription{mail}, Broker: broker}})
+		w.Look(t.Context())
+		broker.hang = make(chan struct{})
+		defer close(broker.hang)
+		go w.Look(t.Context())
+		await.Virtual(2 * time.Minute)
+		if r := w.Glance(t.Context()); w.Last() != nil || r.Groups[0].Lag >= 0 {
+			t.Error(summary(r))
+		}
+	})
+}
