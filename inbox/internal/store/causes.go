@@ -86,7 +86,7 @@ func (s *Store) LargestCauses(ctx context.Context, since time.Time, latest, limi
 		return nil, err
 	}
 	ids, err := dialect.Collect(ctx, s.Runner, s.db, dialect.Column[string], `SELECT cause FROM (SELECT cause FROM seambus_parked {index seambus_parked_state}
-  WHERE {postgres state >= 'dead' AND state <= 'dead'}{mysql state = 'dead'}{sqlite state = 'dead'} ORDER BY state DESC, seq DESC LIMIT $1) n
+  WHERE state >= 'dead' AND state <= 'dead' ORDER BY state DESC, seq DESC LIMIT $1) n
 WHERE cause <> '' GROUP BY cause ORDER BY count(*) DESC, cause LIMIT $2`, latest, limit)
 	if err != nil {
 		return nil, err
