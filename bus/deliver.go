@@ -98,6 +98,9 @@ func (c *consumer) watchStall(v consume.Verdict, err error) {
 	case v.Action == consume.Release, errors.Is(err, errNoPermit), errors.Is(err, errPostponed): // nothing was tried
 	case err != nil && (v.Action == consume.GiveUp || !v.FromHandler()):
 		c.stall.Failed(dialect.Began(err), dialect.Explain(err))
+		if errors.Is(err, dialect.ErrNoAnswer) {
+			c.stall.Hung(err)
+		}
 	default:
 		c.stall.Worked()
 	}

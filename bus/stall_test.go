@@ -15,6 +15,8 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
 )
@@ -77,6 +79,36 @@ func TestStallShowsInHealthWithItsCause(t *testing.T) {
 			t.Errorf("%d events were handled, want 3", n)
 		}
 		ok(r.stop())
+	})
+}
+
+// The locks of a frozen process stop some keys while the others succeed.
+func TestEventThatWaitsForALockShowsInHealth(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := newBus(t, newMemory(t))
+		var calls atomic.Int32
+		bus.Handle(b, orders(), "billing", func(context.Context, placed) error {
+			if calls.Add(1) == 1 {
+				return consume.Uncounted(dialect.ErrNoAnswer) // as the inbox's claim does
+			}
+			return nil
+		}, bus.Ignore[delivered]())
+		r := start(t, b)
+		if err := b.Publish(t.Context(), orders(), placedEvent(1, 1), placedEvent(2, 1)); err != nil {
+			t.Fatal(err)
+		}
+		await.Virtual(dialect.Patience)
+		if p := b.Health(t.Context()); len(p) != 1 || p[0].Blocks || !errors.Is(p[0].Err, dialect.ErrNoAnswer) {
+			t.Errorf("problems: %+v, want one that names the cause and does not block", p)
+		}
+		await.Virtual(dialect.Patience)
+		if p := b.Health(t.Context()); len(p) > 0 {
+			t.Errorf("problems after the wait has ended: %+v", p)
+		}
+		if err := r.stop(); err != nil {
+			t.Error(err)
+		}
 	})
 }
 

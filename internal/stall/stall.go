@@ -14,13 +14,15 @@ const (
 	// forget is longer than the longest pause between two tries, plus the time of one. If nothing has
 	// failed for so long, the work has gone elsewhere, for example to another process.
 	forget = time.Minute
+	// hangShown is longer than a try may hang, so tries that hang in a row are shown without a gap.
+	hangShown = 20 * time.Second
 )
 
 // ErrStalled is wrapped by the error of [Watch.Err].
 var ErrStalled = errors.New("stalled")
 
 // Watch follows the tries of one kind of work. The zero value is ready, and safe for concurrent use.
-type Watch struct{ failing atomic.Pointer[failures] }
+type Watch struct{ failing, hung atomic.Pointer[failures] }
 
 type failures struct {
 	since, latest time.Time
@@ -40,6 +42,10 @@ func (w *Watch) Failed(began time.Time, cause error) {
 	}
 }
 
+// Hung notes a try that has waited until its deadline. It is shown for a while even if other tries
+// work, because the locks of a frozen process stop only some keys.
+func (w *Watch) Hung(cause error) { w.hung.Store(&failures{latest: time.Now(), cause: cause}) }
+
 // Worked ends the stall.
 func (w *Watch) Worked() {
 	if w.failing.Load() != nil { // the usual case writes no shared memory
@@ -49,9 +55,11 @@ func (w *Watch) Worked() {
 
 // Err returns the latest cause if the work is stalled, and otherwise nil.
 func (w *Watch) Err() error {
-	f := w.failing.Load()
-	if f == nil || f.latest.Sub(f.since) < After || time.Since(f.latest) > forget {
-		return nil
+	if f := w.failing.Load(); f != nil && f.latest.Sub(f.since) >= After && time.Since(f.latest) <= forget {
+		return fmt.Errorf("%w for %v: %w", ErrStalled, time.Since(f.since).Round(time.Second), f.cause)
 	}
-	return fmt.Errorf("%w for %v: %w", ErrStalled, time.Since(f.since).Round(time.Second), f.cause)
+	if f := w.hung.Load(); f != nil && time.Since(f.latest) < hangShown {
+		return fmt.Errorf("partly %w: %w", ErrStalled, f.cause)
+	}
+	return nil
 }
