@@ -100,7 +100,7 @@ func allCases() (all []testCase) {
 	add(fault{name: "a relay freezes while it publishes", cause: freezeInPublish}, postgresSQL, mariadbSQL)
 
 	add(fault{name: "synchronous failover", cause: failOverWithoutLoss, replica: true}, postgresSQS, mariadbKafka)
-	add(fault{name: "a failover loses commits", cause: failOverWithLoss, replica: true}, postgresSQL, pgbouncerSQL, mariadbSQL)
+	add(fault{name: "a failover loses commits", cause: failOverWithLoss, replica: true, health: "loss: "}, postgresSQL, pgbouncerSQL, mariadbSQL)
 	add(fault{name: "a failover loses commits of the consumer", cause: failOverWithLoss, replica: true, only: consumer, lost: certain},
 		postgresKafka, mariadbSQS)
 	add(fault{name: "a failover loses commits of the producer", cause: failOverWithLoss, replica: true, only: producer, orphans: certain},

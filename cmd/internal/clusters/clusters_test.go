@@ -31,7 +31,7 @@ func TestPromisesHoldOnClusters(t *testing.T) {
 				if c.round == round(r) {
 					t.Run(c.String(), func(t *testing.T) {
 						t.Parallel()
-						results[i] = runCase(t, shared, c)
+						runCase(t, shared, c, &results[i])
 					})
 				}
 			}
@@ -73,7 +73,7 @@ func prepare(t *testing.T, cases []testCase) *shared {
 	return s
 }
 
-func runCase(t *testing.T, s *shared, c testCase) result {
+func runCase(t *testing.T, s *shared, c testCase, r *result) {
 	w := newWorld(t, s, c)
 	w.startAll(c.release)
 	w.awaitFlow()
@@ -82,11 +82,10 @@ func runCase(t *testing.T, s *shared, c testCase) result {
 	w.isBack()
 	w.awaitFlow()
 	w.endLoad()
-	r := w.judge()
-	w.verifyAndRepair(&r)
+	*r = w.judge()
+	w.verifyAndRepair(r)
 	w.stop(producer)
 	w.stop(consumer)
-	return r
 }
 
 func check(t *testing.T, err error) {

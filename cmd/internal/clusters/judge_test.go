@@ -126,12 +126,12 @@ func (w *world) problems() (all []string) {
 }
 
 // awaitHealth waits until the latest probe of each process has found no problem. Reports of loss
-// and disorder stay, so they are allowed if the fault can have that effect.
+// and disorder stay, so they are allowed if the case expects them.
 func (w *world) awaitHealth() {
 	for _, p := range slices.Concat(w.running(producer), w.running(consumer)) {
 		w.await(p.name+" is healthy again", func() bool {
 			return !slices.ContainsFunc(w.lines(time.Now().Add(-probePeriod-2*time.Second), p), func(l line) bool {
-				stays := w.lost != never && strings.HasPrefix(l.Error, "loss: ") || w.disorder != never && strings.HasPrefix(l.Error, "disorder: ")
+				stays := (w.health == "loss: " || w.health == "disorder: ") && strings.HasPrefix(l.Error, w.health)
 				return l.Msg == "service: unhealthy" && !stays
 			})
 		})
