@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/stall"
 	"github.com/seambus/seambus/internal/tracing"
 	"github.com/seambus/seambus/transport"
 )
@@ -79,8 +80,10 @@ func (c *consumer) attempt(msg *message.Message) error {
 		state.SetAttempt(a)
 	}
 	if err == nil {
+		began := time.Now()
 		_, err = c.outer(msg) // calls dispatch
 		msg.SetContext(ctx)
+		c.watchHang(began, err)
 	}
 
 	result := c.tellGate(msg, state, consume.ResultOf(ctx, err))
@@ -91,6 +94,17 @@ func (c *consumer) attempt(msg *message.Message) error {
 	return err
 }
 
+// watchHang notes for [Bus.Health] an attempt that has waited in vain: for the inbox's database, or
+// for something that the handler calls.
+func (c *consumer) watchHang(began time.Time, err error) {
+	switch {
+	case errors.Is(err, dialect.ErrNoAnswer):
+		c.stall.Hung(err)
+	case errors.Is(err, context.DeadlineExceeded) && time.Since(began) >= stall.After:
+		c.stall.Hung(fmt.Errorf("an attempt has timed out after %v: %w", time.Since(began).Round(time.Second), context.DeadlineExceeded))
+	}
+}
+
 // watchStall notes for [Bus.Health] whether the delivery has failed for a reason that is not the
 // handler's. No limit of attempts ends such failures. err is the result of apply.
 func (c *consumer) watchStall(v consume.Verdict, err error) {
@@ -98,9 +112,6 @@ func (c *consumer) watchStall(v consume.Verdict, err error) {
 	case v.Action == consume.Release, errors.Is(err, errNoPermit), errors.Is(err, errPostponed): // nothing was tried
 	case err != nil && (v.Action == consume.GiveUp || !v.FromHandler()):
 		c.stall.Failed(dialect.Began(err), dialect.Explain(err))
-		if errors.Is(err, dialect.ErrNoAnswer) {
-			c.stall.Hung(err)
-		}
 	default:
 		c.stall.Worked()
 	}

@@ -82,34 +82,37 @@ func TestStallShowsInHealthWithItsCause(t *testing.T) {
 	})
 }
 
-// The locks of a frozen process stop some keys while the others succeed.
-func TestEventThatWaitsForALockShowsInHealth(t *testing.T) {
+// A silent connection or the locks of a frozen process stop some keys while the others succeed.
+func TestEventThatHangsShowsInHealth(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		b := newBus(t, newMemory(t))
-		var calls atomic.Int32
-		bus.Handle(b, orders(), "billing", func(context.Context, placed) error {
-			if calls.Add(1) == 1 {
-				return consume.Uncounted(dialect.ErrNoAnswer) // as the inbox's claim does
+	for _, cause := range []error{consume.Uncounted(dialect.ErrNoAnswer), context.DeadlineExceeded} { // of a claim, of a handler
+		synctest.Test(t, func(t *testing.T) {
+			b := newBus(t, newMemory(t))
+			var calls atomic.Int32
+			bus.Handle(b, orders(), "billing", func(context.Context, placed) error {
+				if calls.Add(1) > 1 {
+					return nil
+				}
+				await.Work(30 * time.Second)
+				return cause
+			}, bus.Ignore[delivered](), bus.WithTimeout(time.Minute))
+			r := start(t, b)
+			if err := b.Publish(t.Context(), orders(), placedEvent(1, 1), placedEvent(2, 1)); err != nil {
+				t.Fatal(err)
 			}
-			return nil
-		}, bus.Ignore[delivered]())
-		r := start(t, b)
-		if err := b.Publish(t.Context(), orders(), placedEvent(1, 1), placedEvent(2, 1)); err != nil {
-			t.Fatal(err)
-		}
-		await.Virtual(dialect.Patience)
-		if p := b.Health(t.Context()); len(p) != 1 || p[0].Blocks || !errors.Is(p[0].Err, dialect.ErrNoAnswer) {
-			t.Errorf("problems: %+v, want one that names the cause and does not block", p)
-		}
-		await.Virtual(dialect.Patience)
-		if p := b.Health(t.Context()); len(p) > 0 {
-			t.Errorf("problems after the wait has ended: %+v", p)
-		}
-		if err := r.stop(); err != nil {
-			t.Error(err)
-		}
-	})
+			await.Virtual(45 * time.Second)
+			if p := b.Health(t.Context()); len(p) != 1 || p[0].Blocks || !errors.Is(p[0].Err, cause) {
+				t.Errorf("problems: %+v, want one that says %q and does not block", p, cause)
+			}
+			await.Virtual(10 * time.Second)
+			if p := b.Health(t.Context()); len(p) > 0 {
+				t.Errorf("problems after the wait has ended: %+v", p)
+			}
+			if err := r.stop(); err != nil {
+				t.Error(err)
+			}
+		})
+	}
 }
 
 func TestTimeoutLimitsTheIdleTimeOfAHandlersTransaction(t *testing.T) {
