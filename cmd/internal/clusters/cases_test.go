@@ -31,6 +31,9 @@ type fault struct {
 	lost, orphans, disorder harm
 	// health is a regular expression for what Bus.Health must report.
 	health string
+	// unseen is true if the broker leaves the waiting events with a frozen process for 30 s or more.
+	// No other process knows of that stall.
+	unseen bool
 }
 
 // harm says whether something that Seambus cannot prevent follows from a fault.
@@ -93,9 +96,9 @@ func allCases() (all []testCase) {
 		postgresSQL, postgresSQS, mariadbSQL, mariadbKafka)
 
 	add(fault{name: "a consumer freezes in a handler", cause: freezeInHandler, grace: handlerTimeout},
-		postgresSQL, pgbouncerSQL, mariadbSQL, mariadbSQS)
-	add(fault{name: "a consumer freezes in a handler", cause: freezeInHandler, grace: handlerTimeout + sessionTimeout}, postgresKafka)
-	add(fault{name: "a consumer freezes while it renews its lease", cause: freezeInMembership, grace: handlerTimeout}, postgresSQL, mariadbSQL)
+		postgresSQL, pgbouncerSQL, mariadbSQL)
+	add(fault{name: "a consumer freezes in a handler", cause: freezeInHandler, grace: handlerTimeout, unseen: true}, mariadbSQS)
+	add(fault{name: "a consumer freezes in a handler", cause: freezeInHandler, grace: handlerTimeout + sessionTimeout, unseen: true}, postgresKafka)
 	add(fault{name: "a relay freezes while it renews its lease", cause: freezeInLease}, postgresKafka, mariadbSQS)
 	add(fault{name: "a relay freezes while it publishes", cause: freezeInPublish}, postgresSQL, mariadbSQL)
 

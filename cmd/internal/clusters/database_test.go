@@ -19,8 +19,8 @@ type engine struct {
 	dsn, system, url string
 
 	lock, unlock string
-	// These count sessions of the process with a name: those that wait for a table, and those that are
-	// idle in a transaction that has locked something.
+	// waiting returns a session of a process that waits for a table, or zero. idleWithLocks returns 1
+	// if a session is idle in a transaction that has locked something.
 	waiting, idleWithLocks string
 
 	synchronize, detach, promote []string
@@ -34,9 +34,9 @@ var postgres = &engine{
 	dsn: "postgres://seambus@%s/%s?sslmode=disable", system: "postgres",
 	url:  "postgres://seambus@%[2]s/shop?sslmode=disable&application_name=%[1]s",
 	lock: `BEGIN; LOCK TABLE %s IN SHARE MODE`, unlock: `COMMIT`,
-	waiting: `SELECT count(*) FROM pg_stat_activity WHERE application_name = $1 AND wait_event = 'relation'`,
+	waiting: `SELECT coalesce(min(pid), 0) FROM pg_stat_activity WHERE application_name = $1 AND wait_event = 'relation'`,
 	idleWithLocks: `SELECT count(*) FROM pg_stat_activity
-		WHERE application_name = $1 AND state = 'idle in transaction' AND backend_xid IS NOT NULL`,
+		WHERE pid = $1 AND state = 'idle in transaction' AND backend_xid IS NOT NULL`,
 	synchronize: []string{`ALTER SYSTEM SET synchronous_standby_names = '*'`, `SELECT pg_reload_conf()`},
 	synchronous: `SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'`,
 	detach:      []string{`ALTER SYSTEM SET primary_conninfo = ''`, `SELECT pg_reload_conf()`},
@@ -49,9 +49,9 @@ var mariadb = &engine{
 	name: "MariaDB", server: "mariadb", driver: "mysql", dialect: dialect.MySQL,
 	dsn: "root@tcp(%s)/%s?interpolateParams=true", system: "mysql", url: "mysql://%s@%s/shop",
 	lock: `LOCK TABLES %s READ`, unlock: `UNLOCK TABLES`,
-	waiting: `SELECT count(*) FROM information_schema.processlist WHERE user = ? AND state LIKE 'Waiting for table%'`,
+	waiting: `SELECT coalesce(min(id), 0) FROM information_schema.processlist WHERE user = ? AND state LIKE 'Waiting for table%'`,
 	idleWithLocks: `SELECT count(*) FROM information_schema.processlist JOIN information_schema.innodb_trx ON trx_mysql_thread_id = id
-		WHERE user = ? AND command = 'Sleep' AND trx_rows_locked + trx_rows_modified > 0`,
+		WHERE id = ? AND command = 'Sleep' AND trx_rows_locked + trx_rows_modified > 0`,
 	synchronize: []string{
 		`SET GLOBAL rpl_semi_sync_master_wait_point = AFTER_SYNC`, `SET GLOBAL rpl_semi_sync_master_timeout = 600000`,
 		`SET GLOBAL rpl_semi_sync_master_enabled = ON`,

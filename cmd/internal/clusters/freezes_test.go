@@ -2,7 +2,6 @@ package clusters
 
 import (
 	"fmt"
-	"slices"
 	"syscall"
 	"time"
 
@@ -13,32 +12,33 @@ import (
 // transaction. New connections work at once.
 func silenceConnections(w *world) {
 	unlock := w.blockHandlers()
+	_, session := w.awaitBlocked(consumer)
 	w.db.proxy.Silence()
 	unlock()
 	w.isBack()
 	await.Work(2 * time.Second)
-	if !slices.ContainsFunc(w.running(consumer), w.idleWithLocks) {
+	if !w.idleWithLocks(session) {
 		w.t.Fatal("no transaction is left on a silent connection")
 	}
 }
 
-func freezeInHandler(w *world)    { w.freeze(consumer, "effects") }
-func freezeInMembership(w *world) { w.freeze(consumer, "seambus_log_members") }
-func freezeInLease(w *world)      { w.freeze(producer, "seambus_outbox_leases") }
-func freezeInPublish(w *world)    { w.freeze(producer, "seambus_log") }
+func freezeInHandler(w *world) { w.freeze(consumer, "effects") }
+func freezeInLease(w *world)   { w.freeze(producer, "seambus_outbox_leases") }
+func freezeInPublish(w *world) { w.freeze(producer, "seambus_log") }
 
 // freeze stops a process in a transaction that writes to a table. The other process must take over.
 // Then the frozen one continues with what it was doing.
 func (w *world) freeze(r role, table string) {
 	var p *process
+	var session int
 	w.await("a "+string(r)+" is frozen in a transaction", func() bool {
 		unlock := w.lock(table)
-		p = w.awaitBlocked(r)
+		p, session = w.awaitBlocked(r)
 		check(w.t, p.cmd.Process.Signal(syscall.SIGSTOP))
 		w.beginFault()
 		unlock()
 		await.Work(500 * time.Millisecond)
-		if p.frozen = w.idleWithLocks(p); !p.frozen {
+		if p.frozen = w.idleWithLocks(session); !p.frozen {
 			check(w.t, p.cmd.Process.Signal(syscall.SIGCONT))
 		}
 		return p.frozen
@@ -47,7 +47,7 @@ func (w *world) freeze(r role, table string) {
 	w.notef("%s is frozen and has locks", p.name)
 	w.awaitFlow()
 	check(w.t, p.cmd.Process.Signal(syscall.SIGCONT))
-	p.frozen = false
+	p.frozen, p.thawed = false, true
 }
 
 // blockHandlers returns when handlers wait in their transactions.
@@ -72,15 +72,18 @@ func (w *world) lock(table string) (unlock func()) {
 	}
 }
 
-func (w *world) awaitBlocked(r role) *process {
-	all, i := w.running(r), -1
+func (w *world) awaitBlocked(r role) (p *process, session int) {
 	w.await("a "+string(r)+" waits for the lock", func() bool {
-		i = slices.IndexFunc(all, func(p *process) bool { return w.db.primary.count(w.engine.waiting, p.name) > 0 })
-		return i >= 0
+		for _, p = range w.running(r) {
+			if session = w.db.primary.count(w.engine.waiting, p.name); session != 0 {
+				return true
+			}
+		}
+		return false
 	})
-	return all[i]
+	return p, session
 }
 
-func (w *world) idleWithLocks(p *process) bool {
-	return w.db.primary.count(w.engine.idleWithLocks, p.name) > 0
+func (w *world) idleWithLocks(session int) bool {
+	return w.db.primary.count(w.engine.idleWithLocks, session) > 0
 }

@@ -100,10 +100,10 @@ func (w *world) judgeReports(stall time.Duration) (places []string) {
 	if problems := w.problems(); len(problems) > 0 {
 		places = append(places, "Health")
 		w.notef("Health has reported %.200q", problems[:min(len(problems), 6)])
-	} else if stall > recovery+probePeriod {
+	} else if stall > recovery+probePeriod && !w.unseen {
 		w.t.Errorf("Health has not reported a stall of %v", stall)
 	}
-	warnings := slices.DeleteFunc(w.lines(w.began, w.processes...), func(l line) bool { return l.Level == "INFO" })
+	warnings := slices.DeleteFunc(w.reports(), func(l line) bool { return l.Level == "INFO" })
 	if len(warnings) > 0 {
 		places = append(places, "log")
 	}
@@ -114,9 +114,14 @@ func (w *world) judgeReports(stall time.Duration) (places []string) {
 	return places
 }
 
+// reports leaves out a process that was frozen, because its reports come too late.
+func (w *world) reports() []line {
+	return w.lines(w.began, slices.DeleteFunc(slices.Clone(w.processes), func(p *process) bool { return p.thawed })...)
+}
+
 // problems returns what Bus.Health has reported since the fault began.
 func (w *world) problems() (all []string) {
-	for _, l := range w.lines(w.began, w.processes...) {
+	for _, l := range w.reports() {
 		if l.Msg == "service: unhealthy" {
 			all = append(all, l.Part+": "+l.Error)
 		}

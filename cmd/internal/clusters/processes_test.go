@@ -19,6 +19,7 @@ type process struct {
 	cmd       *exec.Cmd
 	input     io.WriteCloser
 	frozen    bool
+	thawed    bool
 }
 
 // startAll starts the consumers first, because SNS drops events of groups that it does not know.
