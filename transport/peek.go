@@ -1,0 +1,17 @@
+package transport
+
+import (
+	"context"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+)
+
+// Peeker may be implemented by a [Transport] that can read a group's waiting messages without taking
+// them. Package verify uses it to tell a lost event from one that is on its way.
+type Peeker interface {
+	// Peek calls see for the messages of topic that a new member of the group would receive, one at
+	// a time and in any order. Payloads may be left out. If Peek returns nil, each message that the
+	// broker had before the call was passed to see, or the group has finished it. Peek must end even
+	// if messages keep coming, must not change anything, and must return when ctx ends.
+	Peek(ctx context.Context, topic, group string, see func(*message.Message)) error
+}
