@@ -46,6 +46,7 @@ func (f *backfill) limitOf(p *store.Parked, env *event.Envelope) (k store.PastKe
 func withoutNotes(md message.Metadata) message.Metadata {
 	md = maps.Clone(md)
 	delete(md, metadata.Snapshot)
+	delete(md, metadata.Overtaken)
 	delete(md, metadata.HistoryBegins)
 	return md
 }

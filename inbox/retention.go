@@ -20,6 +20,7 @@ import (
 // empty if it is not known.
 type served struct {
 	all   sync.Map // keys are store.Subscription
+	types sync.Map // consume.Types by store.Subscription
 	once  sync.Once
 	grown chan struct{}
 }

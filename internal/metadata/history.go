@@ -6,4 +6,9 @@ const (
 	HistoryBegins = "seambus_history_begins"
 	// Snapshot is set if the event contains all changes of its key, up to and including its version.
 	Snapshot = "seambus_snapshot"
+	// Overtaken is set if a repair lets the event reach the handler although its version may be old.
+	Overtaken = "seambus_overtaken"
 )
+
+// RepairPosition is the stored position of a backfill that is a repair.
+const RepairPosition = "repair"

@@ -150,7 +150,13 @@ func (s *Store) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, events []
 	}
 	for i, p := range events {
 		p.Sequence = b.Next + int64(i)
-		if err := s.Append(ctx, tx, p); err != nil {
+		var err error
+		if p.StaleVersion == "" {
+			err = s.Append(ctx, tx, p)
+		} else { // a repair out of order
+			err = s.appendStale(ctx, tx, p)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"time"
+
+	"github.com/seambus/seambus/internal/dialect"
 )
 
 // Subscription is a group with one of its topics. An empty topic stands for all topics of the group.
@@ -28,14 +30,21 @@ func (s *Store) Retentions(ctx context.Context) (map[Subscription]Retention, err
 	return all, err
 }
 
+// keptFrom is the time before which the retentions so far may have deleted ids. It must be assigned before
+// ids, because MySQL would use the new value.
+const keptFrom = `CASE seambus_retentions.ids WHEN 0 THEN seambus_retentions.kept_from
+  ELSE {server greatest}{sqlite max}(seambus_retentions.kept_from, excluded.began_at - seambus_retentions.ids / 1000) END`
+
 // SetRetention stores the retention of a subscription.
 func (s *Store) SetRetention(ctx context.Context, sub Subscription, r Retention) error {
 	expire := 0
 	if r.ExpireVersions {
 		expire = 1
 	}
-	_, err := s.Exec(ctx, s.db, `INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, stale) VALUES ($1, $2, $3, $4, $5, $6, $7)
-ON CONFLICT (grp, topic) DO UPDATE SET ids = excluded.ids, dead = excluded.dead, discarded = excluded.discarded, stale = excluded.stale,
+	_, err := s.Exec(ctx, s.db, `INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, stale, began_at)
+VALUES ($1, $2, $3, $4, $5, $6, $7, `+dialect.NowMicros+`)
+ON CONFLICT (grp, topic) DO UPDATE SET kept_from = `+keptFrom+`,
+  ids = excluded.ids, dead = excluded.dead, discarded = excluded.discarded, stale = excluded.stale,
   expire_versions = excluded.expire_versions, swept_seq = 0`, sub.Group, sub.Topic, int64(r.IDs), int64(r.Dead), int64(r.Discarded), expire, int64(r.Stale))
 	return err
 }

@@ -21,3 +21,11 @@ func (s *Store) Migrated(ctx context.Context) (micros int64, err error) {
 	err = s.row(ctx, `SELECT {micros applied_at} FROM seambus_migrations WHERE set_name = 'outbox' AND version = 1`, nil, &micros)
 	return micros, err
 }
+
+// BySequence returns the rows with these numbers.
+func (s *Store) BySequence(ctx context.Context, seqs dialect.List) ([]*Row, error) {
+	if len(seqs) == 0 {
+		return nil, nil
+	}
+	return collect(ctx, s, scanRow, `SELECT `+columns+` FROM seambus_outbox `+byNumber+` WHERE seq {in $1}`, seqs)
+}

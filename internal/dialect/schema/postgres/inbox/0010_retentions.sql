@@ -1,6 +1,9 @@
 -- The retentions of each subscription, in nanoseconds; 0 means forever. An empty topic stands for
 -- all topics of the group. The subscription has no ids up to the row swept_seq of seambus_inbox,
 -- which was written at swept_at. Times are microseconds since 1970.
+--
+-- `seambus verify` reads the other columns. began_at is when the row was inserted. An earlier retention
+-- may have deleted ids from before kept_from. types says as JSON which events leave no id.
 CREATE TABLE seambus_retentions (
 	grp             text   NOT NULL,
 	topic           text   NOT NULL,
@@ -10,6 +13,9 @@ CREATE TABLE seambus_retentions (
 	expire_versions bigint NOT NULL,
 	swept_seq       bigint NOT NULL DEFAULT 0,
 	swept_at        bigint NOT NULL DEFAULT 0,
+	began_at        bigint NOT NULL DEFAULT 0,
+	kept_from       bigint NOT NULL DEFAULT 0,
+	types           text,
 	PRIMARY KEY (grp, topic)
 );
 

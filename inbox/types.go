@@ -1,0 +1,25 @@
+package inbox
+
+import (
+	"context"
+	"errors"
+
+	"github.com/seambus/seambus/inbox/internal/store"
+	"github.com/seambus/seambus/internal/consume"
+)
+
+// StoreTypes implements [consume.TypesStorer].
+func (r *replay) StoreTypes(topic string, t consume.Types) {
+	r.in.served.types.Store(store.Subscription{Group: r.group, Topic: topic}, t)
+}
+
+// storeTypes stores the types of the subscriptions that have a row among the retentions.
+func (in *Inbox) storeTypes(ctx context.Context, r *retentions) (err error) {
+	if !r.stored {
+		return nil
+	}
+	for sub, t := range in.served.types.Range {
+		err = errors.Join(err, in.store.SetTypes(ctx, sub.(store.Subscription), t.(consume.Types)))
+	}
+	return err
+}

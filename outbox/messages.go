@@ -1,0 +1,24 @@
+package outbox
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+)
+
+// Messages returns the rows with these numbers ([Row] Sequence) as the messages that a relay sends. It
+// leaves out rows that the outbox does not have.
+func (op *Operator) Messages(ctx context.Context, sequences ...int64) (map[int64]*message.Message, error) {
+	rows, err := op.store.BySequence(ctx, sequences)
+	if err != nil {
+		return nil, fmt.Errorf("outbox: messages: %w", err)
+	}
+	all := make(map[int64]*message.Message, len(rows))
+	for _, row := range rows {
+		if all[row.Seq], err = messageOf(row); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
