@@ -181,6 +181,30 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }}: {{ $value }} keys wait behind a dead letter, a long delay or a backfill"
           description: "See seambus deadletter list --all, then redrive or discard the dead letter."
+      - alert: SeambusEventsMissing
+        expr: max by (topic, group) (seambus_verify_missing_events) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Group {{ $labels.group }} lacks {{ $value }} events of {{ $labels.topic }}"
+          description: "Run seambus verify, and repair before the outbox deletes the events."
+      - alert: SeambusProducerLostEvents
+        expr: max by (topic, group) (seambus_verify_orphan_events) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Group {{ $labels.group }} has applied {{ $value }} events of {{ $labels.topic }} that their producer has lost"
+          description: "seambus verify lists their keys. See docs/verify.md."
+      - alert: SeambusNotVerified
+        expr: seambus_verify_unknown == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "It is unknown whether all events have arrived"
+          description: "seambus verify says what cannot be checked."
       - alert: SeambusParkedTooLong
         expr: seambus_inbox_oldest_parked_seconds > 86400
         for: 15m

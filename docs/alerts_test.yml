@@ -78,6 +78,38 @@ tests:
               description: "Run seambus metrics with the --config of each service. seambus status says what is unknown."
   - interval: 1m
     input_series:
+      - series: 'seambus_verify_missing_events{topic="orders",group="billing"}'
+        values: "205x70"
+      - series: 'seambus_verify_missing_events{topic="orders",group="mail"}'
+        values: "0x70"
+      - series: 'seambus_verify_orphan_events{topic="orders",group="billing"}'
+        values: "2x70"
+      - series: seambus_verify_unknown
+        values: "1x70"
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: SeambusEventsMissing
+        exp_alerts:
+          - exp_labels: { severity: critical, topic: orders, group: billing }
+            exp_annotations:
+              summary: "Group billing lacks 205 events of orders"
+              description: "Run seambus verify, and repair before the outbox deletes the events."
+      - eval_time: 2m
+        alertname: SeambusProducerLostEvents
+        exp_alerts:
+          - exp_labels: { severity: critical, topic: orders, group: billing }
+            exp_annotations:
+              summary: "Group billing has applied 2 events of orders that their producer has lost"
+              description: "seambus verify lists their keys. See docs/verify.md."
+      - eval_time: 62m
+        alertname: SeambusNotVerified
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: "It is unknown whether all events have arrived"
+              description: "seambus verify says what cannot be checked."
+  - interval: 1m
+    input_series:
       - series: seambus_outbox_oldest_unpublished_seconds{outbox="seambus"}
         values: 0x5 61+60x10
       - series: seambus_outbox_failed{outbox="seambus"}

@@ -37,6 +37,7 @@ var layoutCommands = []layoutCommand{
 	{"describe", "", exitOK, "service s"},
 	{"metrics", "", exitOK, ""},
 	{"status --retired orders/shipping,returns/shipping", "", exitUnknown, "No group is known"},
+	{"verify --group shipping --group search", "", exitUnknown, `group "search" was not found`},
 	{"trace e1", "", exitOK, "e1, topic orders"},
 	{"trace --key 2", "", exitOK, "e2, topic orders"},
 	{"console --listen 127.0.0.1:0", "", exitOK, "console on"},
@@ -134,6 +135,7 @@ func (l layout) test(t *testing.T, broker string) {
 	for _, once := range []string{" recorded ", " handled "} {
 		layoutCommand{line: "trace e1", once: once}.run(t, all...)
 	}
+	layoutCommand{line: "verify --topic orders --json", once: `"dead": 2,`}.run(t, all...)
 	layoutCommand{line: "console --listen 127.0.0.1:0"}.run(t, all...)
 	for i, parts := range slices.Compact(l.services) {
 		has := map[string]bool{"": true, "outbox": strings.Contains(parts, "outbox"), "inbox": strings.Contains(parts, "inbox"), "log": broker == "sql"}

@@ -22,6 +22,7 @@ import (
 
 type metricsFlags struct {
 	watchFlags
+	verify   verifyWatch
 	prefixes []string
 	listen   string
 	every    time.Duration
@@ -42,6 +43,7 @@ With --config it also asks the broker, and reports the judgement of seambus stat
 	c.Flags().Var((*fileList)(&f.files), "config", "the configuration `FILE` of a service, see docs/configuration.md; repeat it for several services")
 	f.bindSource(c.Flags())
 	f.bindRetired(c.Flags())
+	f.verify.bind(c.Flags())
 	c.Flags().StringSliceVar(&f.prefixes, "prefix", []string{dialect.DefaultPrefix},
 		"without --config: prefixes of the outboxes' table names; write prefix=name if the outbox has a name (outbox.WithName)")
 	c.Flags().StringVar(&f.listen, "listen", "", "serve on this address instead of printing once, 127.0.0.1:9464 for example; without a host, on loopback only")
@@ -80,7 +82,13 @@ func (f *metricsFlags) run(c *cobra.Command, _ []string) (err error) {
 	if err != nil {
 		return err
 	}
+	stopVerify, err := f.verify.start(c, f.files, e.provider)
+	if err != nil {
+		return err
+	}
+	defer stopVerify()
 	if f.listen == "" {
+		f.verify.first.Wait()
 		return e.print(c.Context(), c.OutOrStdout())
 	}
 	return e.serve(c.Context(), f.listen)

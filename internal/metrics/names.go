@@ -56,6 +56,10 @@ const (
 	LogIdle     = "seambus_log_group_idle_seconds"
 	LogReaderUp = "seambus_log_reader_up"
 
+	VerifyMissing = "seambus_verify_missing_events"
+	VerifyOrphans = "seambus_verify_orphan_events"
+	VerifyUnknown = "seambus_verify_unknown"
+
 	OutboxRecorded    = "seambus_outbox_recorded_total"
 	OutboxPublished   = "seambus_outbox_published_total"
 	OutboxAttempts    = "seambus_outbox_attempts_total"
@@ -118,6 +122,10 @@ func All() []Spec {
 
 		{LogIdle, seconds, "Time since a group last had a member, while events are kept for it; 0 if it has one.", []string{LabelTopic, LabelGroup}},
 		{LogReaderUp, "", "1 if the tables of the transport sql could be read, 0 if not.", nil},
+
+		{VerifyMissing, events, "Published events that neither the broker nor the group has.", []string{LabelTopic, LabelGroup}},
+		{VerifyOrphans, events, "Events that the group has applied, and that their producer has lost.", []string{LabelTopic, LabelGroup}},
+		{VerifyUnknown, "", "1 if the latest comparison of outboxes and inboxes could not check everything, or is overdue.", nil},
 
 		{OutboxRecorded, events, "Rows written, including those of transactions that were rolled back.", outbox},
 		{OutboxPublished, events, "Rows marked as published.", outbox},

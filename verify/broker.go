@@ -1,0 +1,119 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"hash/maphash"
+	"slices"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/verify/internal/tables"
+)
+
+const (
+	// countDelay is how long a broker may take to include a message in its count. SQS needs a minute.
+	countDelay = time.Minute
+	countPoll  = time.Second
+)
+
+// answer is what the broker says about the suspects.
+type answer struct {
+	exact bool   // the broker has none of them
+	doubt string // why the answer is not exact
+
+	// These fields are for a broker that only counts its messages.
+	counter transport.Lagger
+	counted time.Time // the count includes the events that were published until then
+	empty   bool
+}
+
+func (a *answer) young(row *tables.Row) bool {
+	return !a.counted.IsZero() && row.Published.After(a.counted)
+}
+
+func noAnswer(err error) answer { return answer{doubt: "the broker cannot be asked: " + err.Error()} }
+
+// askBroker removes the suspects that the broker still has for the group.
+func (c *comparison) askBroker(ctx context.Context) answer {
+	t := c.service.Transport
+	if t == nil {
+		return answer{doubt: "the broker cannot be asked: there is no connection"}
+	}
+	if p, ok := t.(transport.Peeker); ok {
+		if err := c.peek(ctx, p); err != nil {
+			return noAnswer(err)
+		}
+		return answer{exact: true}
+	}
+	if !t.Capabilities().Durable { // a row is published when all groups have acknowledged it
+		return answer{exact: true}
+	}
+	counter, _ := t.(transport.Lagger)
+	return answer{counter: counter, doubt: "the broker does not show which events wait: compare again when the group has caught up, or repair"}
+}
+
+func (c *comparison) peek(ctx context.Context, p transport.Peeker) error {
+	const waits = 0 // takes the place of a suspect's number
+	for _, s := range c.sides {
+		slices.SortFunc(s.suspects, func(a, b suspect) int { return cmp.Compare(a.hash, b.hash) })
+	}
+	err := p.Peek(ctx, c.Topic, c.Group, func(msg *message.Message) {
+		hash := maphash.Comparable(c.seed, tables.Identity{Source: msg.Metadata[event.MetaSource], ID: msg.Metadata[event.MetaID]})
+		for _, s := range c.sides {
+			i, found := slices.BinarySearchFunc(s.suspects, hash, func(a suspect, hash uint64) int { return cmp.Compare(a.hash, hash) })
+			if found && s.suspects[i].seq != waits {
+				s.suspects[i].seq = waits
+				c.result.OnItsWay++
+			}
+		}
+	})
+	for _, s := range c.sides {
+		s.suspects = slices.DeleteFunc(s.suspects, func(a suspect) bool { return a.seq == waits })
+		slices.SortFunc(s.suspects, func(a, b suspect) int { return cmp.Compare(a.seq, b.seq) })
+	}
+	return err
+}
+
+// awaitCount waits until the broker counts enough messages to explain the young suspects. At the latest
+// this is so when none of them is young any more.
+func (c *comparison) awaitCount(ctx context.Context, a *answer) error {
+	for began := time.Now(); ; {
+		a.counted = time.Now().Add(-countDelay)
+		lag, err := c.lag(ctx, a.counter)
+		if err != nil {
+			*a = noAnswer(err)
+			return nil
+		}
+		a.empty = lag == 0
+		err = c.recheck(ctx, func(s *side, row *tables.Row, _ uint64) bool {
+			if a.young(row) && !c.passed(s, row) {
+				lag--
+			}
+			return true
+		})
+		if err != nil || lag >= 0 || a.counted.After(began) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(countPoll):
+		}
+	}
+}
+
+// lag returns the broker's count. The count is approximate, so zero must be read three times.
+func (c *comparison) lag(ctx context.Context, counter transport.Lagger) (n int64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, countDelay)
+	defer cancel()
+	for range 3 {
+		if n, err = counter.Lag(ctx, c.Topic, c.Group); err != nil || n > 0 {
+			break
+		}
+	}
+	return n, err
+}

@@ -1,0 +1,242 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"hash/maphash"
+	"slices"
+	"time"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/verify/internal/tables"
+)
+
+const defaultMaxIDs = 1000
+
+// comparison compares one subscription with its producers.
+type comparison struct {
+	*subscription
+
+	options *Options
+	seed    maphash.Seed
+	sides   []*side
+	known   knowledge
+	result  Group
+
+	done, total int64
+}
+
+// side is one producer in a comparison.
+type side struct {
+	*producer
+
+	suspects []suspect
+	latest   map[uint64]latest // by the hash of a key
+}
+
+// suspect is a published event of which the group had no record. A stopped group may have millions, so the
+// rest of the row is read again when it is needed.
+type suspect struct {
+	seq  int64
+	hash uint64 // of the identity; after [comparison.recheck], of the key
+}
+
+func newComparison(s *subscription, o *Options) *comparison {
+	c := &comparison{subscription: s, options: o, seed: maphash.MakeSeed(), result: Group{Service: s.service.Name, Topic: s.Topic, Group: s.Group}}
+	for _, p := range s.producers {
+		c.sides, c.total = append(c.sides, &side{producer: p}), c.total+p.Spans[s.Topic].Rows
+	}
+	return c
+}
+
+func (c *comparison) run(ctx context.Context) error {
+	if c.inbox == nil {
+		c.result.Unknown = c.total
+		return c.noInbox
+	}
+	c.total += c.inbox.Span.Rows
+	c.known = knowledge{began: c.inbox.Began, types: make(map[string]bool)}
+	c.doubtProducers()
+	for _, s := range c.sides {
+		if err := s.Walk(ctx, c.Topic, s.Spans[c.Topic], func(rows []tables.Row) error { return c.match(ctx, s, rows) }); err != nil {
+			return err
+		}
+	}
+	if c.suspects() > 0 {
+		if err := c.judge(ctx); err != nil {
+			return err
+		}
+	}
+	return c.findOrphans(ctx)
+}
+
+// match counts the rows whose state is clear. The others become suspects.
+func (c *comparison) match(ctx context.Context, s *side, rows []tables.Row) error {
+	rows = slices.DeleteFunc(rows, func(r tables.Row) bool { return r.State >= tables.Published && r.Published.Before(c.options.Since) })
+	records, err := c.inbox.Records(ctx, rows)
+	if err != nil {
+		return err
+	}
+	for i := range rows {
+		row := &rows[i]
+		record := records[row.Identity]
+		c.known.learn(row, record)
+		if !c.tooLate(row.Recorded) && !c.count(row, record) {
+			s.suspects = append(s.suspects, suspect{row.Seq, maphash.Comparable(c.seed, row.Identity)})
+		}
+	}
+	c.progress(len(rows))
+	return nil
+}
+
+func (c *comparison) tooLate(t time.Time) bool {
+	return !c.options.Until.IsZero() && !t.Before(c.options.Until)
+}
+
+// count adds an event to the result. It returns false if the two tables do not say where the event is.
+func (c *comparison) count(row *tables.Row, record tables.Record) bool {
+	ignored, _ := c.inbox.Ignores(row.Type)
+	switch g := &c.result; {
+	case record.State == tables.Applied:
+		g.Applied++
+	case record.State == inbox.StateDead:
+		g.Dead++
+	case record.State == inbox.StateHeld:
+		g.Held++
+	case record.State == inbox.StateStale:
+		g.Stale++
+	case record.State == inbox.StateDiscarded:
+		g.Discarded++
+	case record.State != "":
+		g.OnItsWay++
+	case ignored:
+		g.Ignored++
+	case row.State == tables.Discarded:
+		g.Discarded++
+	case row.State == tables.Failed:
+		g.Failed++
+	case row.State != tables.Published:
+		g.OnItsWay++
+	default:
+		return false
+	}
+	return true
+}
+
+// judge decides about the suspects. Those that a repair may give to the group stay in the list.
+func (c *comparison) judge(ctx context.Context) error {
+	answer := c.askBroker(ctx)
+	if err := c.recheck(ctx, c.unexplained); err != nil || c.suspects() == 0 {
+		return err
+	}
+	if err := c.findLatest(ctx, func(*side, *tables.Row, uint64) {}); err != nil {
+		return err
+	}
+	if answer.counter != nil {
+		if err := c.awaitCount(ctx, &answer); err != nil {
+			return err
+		}
+	}
+	return c.recheck(ctx, func(s *side, row *tables.Row, version uint64) bool {
+		if !c.unexplained(s, row, version) { // a sweep may have run meanwhile
+			return false
+		}
+		switch {
+		case answer.exact || c.passed(s, row) || answer.empty && !answer.young(row):
+			e := eventOf(row)
+			if e.Overtaken = c.overtaken(s, row, version); e.Overtaken {
+				c.result.Overtaken++
+			}
+			c.result.Missing++
+			c.list(&c.result.MissingEvents, e)
+		case answer.young(row):
+			c.result.OnItsWay++
+			return false
+		default:
+			c.unknown(row, answer.doubt)
+		}
+		return true
+	})
+}
+
+// recheck reads the suspects and their records again, and counts those that are clear now. Each other one
+// stays a suspect if keep returns true. version is the latest one of its key that the group has handled.
+func (c *comparison) recheck(ctx context.Context, keep func(s *side, row *tables.Row, version uint64) bool) error {
+	for _, s := range c.sides {
+		kept := s.suspects[:0]
+		for page := range slices.Chunk(s.suspects, tables.Page) {
+			seqs := make([]int64, len(page))
+			for i := range page {
+				seqs[i] = page[i].seq
+			}
+			rows, err := s.Rows(ctx, seqs)
+			if err != nil {
+				return err
+			}
+			records, versions, err := c.read(ctx, rows)
+			if err != nil {
+				return err
+			}
+			if gone := len(page) - len(rows); gone > 0 {
+				c.result.Unknown += int64(gone)
+				c.doubt("the outbox deleted events during the comparison")
+			}
+			for i := range rows {
+				if row := &rows[i]; !c.count(row, records[row.Identity]) && keep(s, row, versions[row.Key]) {
+					kept = append(kept, suspect{row.Seq, c.keyOf(row)})
+				}
+			}
+			c.progress(0)
+		}
+		s.suspects = kept
+	}
+	return nil
+}
+
+// read returns what the group has of these rows. It reads the audit last, so that it knows of each id
+// that an operator has removed before.
+func (c *comparison) read(ctx context.Context, rows []tables.Row) (records map[tables.Identity]tables.Record, versions map[string]uint64, err error) {
+	if versions, err = c.inbox.Versions(ctx, rows); err != nil {
+		return nil, nil, err
+	}
+	if records, err = c.inbox.Records(ctx, rows); err != nil {
+		return nil, nil, err
+	}
+	c.known.forgotten, err = c.inbox.Forgotten(ctx)
+	return records, versions, err
+}
+
+func (c *comparison) suspects() (n int) {
+	for _, s := range c.sides {
+		n += len(s.suspects)
+	}
+	return n
+}
+
+func (c *comparison) unknown(row *tables.Row, why string) {
+	c.result.Unknown++
+	c.list(&c.result.UnknownEvents, eventOf(row))
+	c.doubt(why)
+}
+
+func (c *comparison) doubt(why string) {
+	if !slices.Contains(c.result.Doubts, why) { // saves formatting it for each event
+		c.result.Doubts = doubt(c.result.Doubts, "%s", why)
+	}
+}
+
+func (c *comparison) list(to *[]Event, e Event) {
+	if len(*to) < cmp.Or(c.options.MaxIDs, defaultMaxIDs) {
+		*to = append(*to, e)
+	}
+}
+
+func eventOf(row *tables.Row) Event {
+	return Event{ID: row.ID, Source: row.Source, Key: row.Key, Type: row.Type}
+}
+
+func (c *comparison) progress(rows int) {
+	if c.done += int64(rows); c.options.Progress != nil {
+		c.options.Progress(c.Topic, c.Group, min(c.done, c.total), c.total)
+	}
+}

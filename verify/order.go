@@ -1,0 +1,99 @@
+package verify
+
+import (
+	"context"
+	"hash/maphash"
+	"slices"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/verify/internal/tables"
+)
+
+// latest describes the last event of a key and a producer that the group has applied, or has parked
+// where a repair cannot pass it. Times are in microseconds since 1970.
+type latest struct {
+	seq, recorded int64
+	// live is when the last event was recorded that the group has applied straight from the broker.
+	live int64
+}
+
+// keyOf returns the hash of an event's key. An event without a key has no order, so it gets its own.
+func (c *comparison) keyOf(row *tables.Row) uint64 {
+	if row.Key == "" {
+		return maphash.Comparable(c.seed, row.Identity)
+	}
+	return maphash.String(c.seed, row.Key)
+}
+
+// findLatest reads all events of the suspects' keys, and notes the latest one that the group has. It calls
+// absent for each event that the group does not have, or that only waits for a repair to end.
+func (c *comparison) findLatest(ctx context.Context, absent func(s *side, row *tables.Row, version uint64)) error {
+	keys := make([]uint64, 0, c.suspects())
+	for _, s := range c.sides {
+		for _, e := range s.suspects {
+			keys = append(keys, e.hash)
+		}
+	}
+	slices.Sort(keys)
+	otherKey := func(row tables.Row) bool {
+		_, found := slices.BinarySearch(keys, c.keyOf(&row))
+		return !found
+	}
+	_, upTo, err := c.inbox.Repairing(ctx)
+	if err != nil {
+		return err
+	}
+	for _, s := range c.sides {
+		span := s.Spans[c.Topic]
+		if span.Last, err = s.Top(ctx); err != nil {
+			return err
+		}
+		s.latest = make(map[uint64]latest)
+		err = s.Walk(ctx, c.Topic, span, func(rows []tables.Row) error {
+			rows = slices.DeleteFunc(rows, otherKey)
+			records, versions, err := c.read(ctx, rows)
+			for i := 0; i < len(rows) && err == nil; i++ {
+				if r := records[rows[i].Identity]; r.State == "" || r.State == inbox.StateHeld && r.Place > upTo {
+					absent(s, &rows[i], versions[rows[i].Key])
+				} else {
+					s.note(c.keyOf(&rows[i]), &rows[i], r)
+				}
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *side) note(key uint64, row *tables.Row, r tables.Record) {
+	if r.State == inbox.StateStale || r.State == inbox.StateDiscarded { // no effect
+		return
+	}
+	l := s.latest[key]
+	if l.seq, l.recorded = row.Seq, row.Recorded.UnixMicro(); r.Place == 0 {
+		l.live = l.recorded
+	}
+	s.latest[key] = l
+}
+
+// overtaken reports whether an event would be handled after a later one of its key.
+func (c *comparison) overtaken(s *side, row *tables.Row, version uint64) bool {
+	return oldVersion(row, version) || c.hasLater(s, c.keyOf(row), row.Seq, row.Recorded.UnixMicro())
+}
+
+func oldVersion(row *tables.Row, version uint64) bool { return row.HasVersion && row.Version < version }
+
+// hasLater compares the events of one outbox by their numbers, and those of different outboxes by time.
+func (c *comparison) hasLater(s *side, key uint64, seq, recorded int64) bool {
+	return s.latest[key].seq > seq || slices.ContainsFunc(c.sides, func(t *side) bool { return t != s && t.latest[key].recorded > recorded })
+}
+
+// passed reports whether the broker has delivered an event of the key that was recorded after this one was
+// published. A broker that keeps order will then not deliver this one.
+func (c *comparison) passed(s *side, row *tables.Row) bool {
+	t := c.service.Transport
+	return t != nil && !t.Capabilities().Unordered && s.latest[c.keyOf(row)].live > row.Published.UnixMicro()
+}

@@ -1,0 +1,92 @@
+package verify
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/seambus/seambus/verify/internal/tables"
+)
+
+// findOrphans looks for each applied event in the outboxes.
+func (c *comparison) findOrphans(ctx context.Context) error {
+	if c.partial || len(c.sides) == 0 { // the events may be in an outbox that was not read
+		return nil
+	}
+	var reached time.Time // when the last event was recorded that the group has applied and an outbox has
+	return c.inbox.Effects(ctx, func(page []tables.Effect) error {
+		recorded, err := c.findEvents(ctx, page)
+		if err != nil {
+			return err
+		}
+		for i := range page {
+			e := &page[i]
+			if at, found := recorded[e.Identity]; found {
+				reached = at
+			} else if !e.Past && !e.Handled.Before(c.options.Since) && !c.tooLate(e.Handled) {
+				c.judgeEffect(e, reached)
+			}
+		}
+		c.progress(len(page))
+		return nil
+	})
+}
+
+func (c *comparison) findEvents(ctx context.Context, page []tables.Effect) (map[tables.Identity]time.Time, error) {
+	ids := make([]string, len(page))
+	for i := range page {
+		ids[i] = page[i].ID
+	}
+	recorded := make(map[tables.Identity]time.Time, len(page))
+	for _, s := range c.sides {
+		if err := s.Find(ctx, c.Topic, ids, recorded); err != nil {
+			return nil, err
+		}
+	}
+	if !slices.ContainsFunc(page, func(e tables.Effect) bool { return recorded[e.Identity].IsZero() }) {
+		return recorded, nil
+	}
+	for _, s := range c.sides { // a sweep may have run since the comparison began
+		if err := s.ReadRetention(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return recorded, nil
+}
+
+// judgeEffect decides about an applied event that no outbox has.
+func (c *comparison) judgeEffect(e *tables.Effect, reached time.Time) {
+	owners := slices.DeleteFunc(slices.Clone(c.sides), func(s *side) bool { return !slices.Contains(s.Sources[c.Topic], e.Source) })
+	swept := func(s *side) bool { return s.mayHaveSwept(e, reached) }
+	switch {
+	case len(owners) > 0 && !slices.ContainsFunc(owners, swept):
+		c.result.Orphans++
+		c.list(&c.result.OrphanEvents, Event{ID: e.ID, Source: e.Source, Key: e.Key})
+	case len(owners) == 0 && slices.ContainsFunc(c.sides, func(s *side) bool { return e.Handled.After(s.DeletedBefore) }):
+		c.doubt(fmt.Sprintf("the group also gets events from %q, which no given outbox has: also name that service", e.Source))
+	}
+}
+
+// idSkew is how far the clock of a producer, which is in its ids, may be ahead.
+const idSkew = time.Minute
+
+// mayHaveSwept reports whether the event may be older than all that the outbox keeps. The inbox does not
+// know when an event was recorded, and a group may handle it days later. A generated id contains the time.
+// For other ids, the group must have reached the younger half of what the outbox keeps.
+func (p *producer) mayHaveSwept(e *tables.Effect, reached time.Time) bool {
+	if p.KeptFrom.IsZero() {
+		return false
+	}
+	if id, err := uuid.Parse(e.ID); err == nil && id.Version() == 7 {
+		if made := time.Unix(id.Time().UnixTime()); made.Before(e.Handled.Add(idSkew)) { // otherwise the producer's clock is wrong
+			return !made.After(p.KeptFrom) || made.Before(p.DeletedBefore.Add(idSkew))
+		}
+	}
+	if p.DeletedBefore.IsZero() {
+		return reached.Before(p.KeptFrom)
+	}
+	return reached.Before(p.KeptFrom.Add(time.Since(p.KeptFrom) / 2))
+}

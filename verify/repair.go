@@ -1,0 +1,186 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/verify/internal/tables"
+)
+
+// Order is an operator's request for a repair.
+type Order struct {
+	// By and Why say who gives the order, and the reason. They are required unless DryRun is set.
+	By, Why string
+	// DryRun counts the events and changes nothing.
+	DryRun bool
+	// OutOfOrder also repairs keys of which the group already has a later event. The missing events then
+	// reach the handler whatever their versions, and may overwrite newer data with older data.
+	OutOfOrder bool
+}
+
+// Repair is like [Compare], and then parks the missing events in the inbox of their group. The group handles
+// them once, and before further events of their keys. It need not be running. The report shows the state
+// before the repair.
+//
+// Repair includes events that are unknown only because the broker does not say whether it has them. If it
+// does have them, the inbox drops its copies.
+//
+// If the repair of a group fails, Repair continues with the others, and returns the report with the error.
+// Live events of that group may then wait until Repair is called again; see [inbox.Inbox.Repair].
+func Repair(ctx context.Context, services []Service, o Options, order Order) (*Report, error) {
+	err := check(services, &o)
+	if !order.DryRun && !dialect.Signed(order.By, order.Why) {
+		err = errors.Join(err, fmt.Errorf("by is %q and why is %q: both are required for the audit", order.By, order.Why))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("verify: %w", err)
+	}
+	var failed error
+	r, err := compare(ctx, services, &o, func(c *comparison) {
+		if err := c.repair(ctx, order); err != nil {
+			c.result.Repaired = 0
+			failed = errors.Join(failed, fmt.Errorf("verify: %w; live events of group %q may wait until you repeat the repair", err, c.Group))
+		}
+	})
+	return r, cmp.Or(failed, err)
+}
+
+func (c *comparison) repair(ctx context.Context, order Order) error {
+	steps, err := c.plan(ctx, order)
+	if err != nil || order.DryRun {
+		return err
+	}
+	if unfinished, _, err := c.inbox.Repairing(ctx); err != nil || len(steps) == 0 && !unfinished {
+		return err
+	}
+	in, err := inbox.New(c.service.Inbox)
+	if err != nil {
+		return err
+	}
+	return in.Repair(ctx, c.Group, c.Topic, func(ctx context.Context, _ string, add func(*message.Message, string) error) error {
+		// Live events wait now. Until a moment ago they could overtake the missing ones.
+		steps, err := c.plan(ctx, order)
+		if err != nil {
+			return err
+		}
+		return c.give(ctx, steps, add)
+	}, order.By, order.Why)
+}
+
+// step is an event that a repair gives to the group.
+type step struct {
+	from          *side
+	seq, recorded int64
+	turn          int64 // orders the steps of several outboxes
+	key           uint64
+	suspect       bool
+	overtaken     bool
+}
+
+// plan returns the steps in order, and counts them in the result. An earlier event of a missing one's key
+// may still be on its way. It is a step too, because it would otherwise be handled later.
+func (c *comparison) plan(ctx context.Context, order Order) ([]step, error) {
+	if c.suspects() == 0 {
+		return nil, nil
+	}
+	steps, err := c.absentEvents(ctx)
+	if err != nil {
+		return nil, err
+	}
+	last, refused := make(map[uint64]int), make(map[uint64]bool)
+	for i := range steps {
+		s := &steps[i]
+		if s.suspect {
+			last[s.key] = i + 1
+		}
+		if s.overtaken = s.overtaken || c.hasLater(s.from, s.key, s.seq, s.recorded); s.overtaken && !order.OutOfOrder {
+			refused[s.key] = true // also the key's other events, so that they do not overtake this one
+		}
+	}
+	c.result.Repaired, c.result.Refused = 0, 0
+	kept := steps[:0]
+	for i, s := range steps {
+		if s.suspect && refused[s.key] {
+			c.result.Refused++
+		} else if s.suspect {
+			c.result.Repaired++
+		}
+		if i < last[s.key] && !refused[s.key] {
+			kept = append(kept, s)
+		}
+	}
+	return kept, nil
+}
+
+// absentEvents returns the events of the suspects' keys that were published and that the group lacks.
+func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error) {
+	turns := make(map[*side]int64)
+	err = c.findLatest(ctx, func(s *side, row *tables.Row, version uint64) {
+		if row.State != tables.Published || c.ignored(row) || c.explain(s, row) != "" {
+			return
+		}
+		_, found := slices.BinarySearchFunc(s.suspects, row.Seq, func(a suspect, seq int64) int { return cmp.Compare(a.seq, seq) })
+		recorded := row.Recorded.UnixMicro()
+		turns[s] = max(turns[s], recorded) // a clock that went back must not reorder the rows of one outbox
+		steps = append(steps, step{s, row.Seq, recorded, turns[s], c.keyOf(row), found, oldVersion(row, version)})
+	})
+	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.turn, b.turn) })
+	return steps, err
+}
+
+// payloadPage is how many events with their payloads are read at once.
+const payloadPage = 100
+
+func (c *comparison) give(ctx context.Context, steps []step, add func(*message.Message, string) error) (err error) {
+	operators := make(map[*side]*outbox.Operator)
+	for _, s := range c.sides {
+		if operators[s], err = outbox.NewOperator(s.given.DB, outbox.WithTablePrefix(s.given.Prefix)); err != nil {
+			return err
+		}
+	}
+	c.total += int64(len(steps))
+	for page := range slices.Chunk(steps, payloadPage) {
+		msgs, err := load(ctx, operators, page)
+		for i := 0; i < len(msgs) && err == nil; i++ {
+			err = add(msgs[i], "")
+		}
+		if err != nil {
+			return err
+		}
+		c.progress(len(page))
+	}
+	return nil
+}
+
+// load returns the message of each step.
+func load(ctx context.Context, operators map[*side]*outbox.Operator, steps []step) (all []*message.Message, err error) {
+	seqs, msgs := make(map[*side][]int64), make(map[*side]map[int64]*message.Message)
+	for _, s := range steps {
+		seqs[s.from] = append(seqs[s.from], s.seq)
+	}
+	for from := range seqs {
+		if msgs[from], err = operators[from].Messages(ctx, seqs[from]...); err != nil {
+			return nil, err
+		}
+	}
+	for _, s := range steps {
+		msg := msgs[s.from][s.seq]
+		if msg == nil {
+			return nil, fmt.Errorf("the outbox of %s has just deleted row %d: increase its retention", s.from.service.Name, s.seq)
+		}
+		if delete(msg.Metadata, metadata.Overtaken); s.overtaken {
+			msg.Metadata[metadata.Overtaken] = "true"
+		}
+		all = append(all, msg)
+	}
+	return all, nil
+}

@@ -1,0 +1,120 @@
+package verify
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seambus/seambus/internal/errtext"
+)
+
+// Status sums up a group or a report. The worst one that applies counts.
+type Status string
+
+// The statuses, from best to worst.
+const (
+	// Complete means that each event is applied, stale, discarded or ignored.
+	Complete Status = "complete"
+	// Waiting means that nothing is lost, but events are on their way, failed, dead or held.
+	Waiting Status = "waiting"
+	// Unknown means that something could not be checked.
+	Unknown Status = "unknown"
+	// Missing means that a group lacks events, or that a producer lacks events that a group has applied.
+	Missing Status = "missing"
+)
+
+// Report is the result of a comparison.
+type Report struct {
+	Status Status `json:"status"`
+	// At is when the comparison began.
+	At time.Time `json:"at"`
+	// Groups are ordered by topic and group.
+	Groups []Group `json:"groups"`
+	// UnreadTopics have events, but no group in the given services. They make the status [Unknown].
+	UnreadTopics []string `json:"unread_topics,omitempty"`
+	// Doubts say for people what could not be checked, apart from the doubts of each group.
+	Doubts []string `json:"doubts,omitempty"`
+}
+
+// Group is the result for one group and topic. Each event is in one of the counts from Applied to Unknown.
+// Scheduled events count when a relay has found them due.
+type Group struct {
+	Service string `json:"service"`
+	Topic   string `json:"topic"`
+	Group   string `json:"group"`
+	Status  Status `json:"status"`
+
+	Applied   int64 `json:"applied"`
+	OnItsWay  int64 `json:"on_its_way"` // in the outbox, on the broker, or in the inbox before an attempt
+	Failed    int64 `json:"failed"`     // in the outbox, refused by the broker
+	Dead      int64 `json:"dead"`
+	Held      int64 `json:"held"`      // in the inbox, behind another event of the key
+	Stale     int64 `json:"stale"`     // came after a later version
+	Discarded int64 `json:"discarded"` // by an operator, in the outbox or the inbox
+	Ignored   int64 `json:"ignored"`   // the group does not handle the type
+	Missing   int64 `json:"missing"`
+	Unknown   int64 `json:"unknown"` // Doubts has the reasons
+
+	// Orphans counts applied events that their producer's outbox should still have, but does not.
+	Orphans int64 `json:"orphans"`
+	// Overtaken counts the missing events that can no longer be handled in order.
+	Overtaken int64 `json:"overtaken"`
+	// Repaired counts the events that [Repair] has given to the group, or would give in a dry run. Refused
+	// counts those that need [Order] OutOfOrder.
+	Repaired int64 `json:"repaired"`
+	Refused  int64 `json:"refused"`
+
+	// Each list has at most [Options] MaxIDs events.
+	MissingEvents []Event `json:"missing_events,omitempty"`
+	UnknownEvents []Event `json:"unknown_events,omitempty"`
+	OrphanEvents  []Event `json:"orphan_events,omitempty"`
+	// Doubts say for people what could not be checked.
+	Doubts []string `json:"doubts,omitempty"`
+}
+
+// Event names an event in a report.
+type Event struct {
+	ID     string `json:"id"`
+	Source string `json:"source"`
+	Key    string `json:"key"`
+	// Type is empty for an orphan.
+	Type string `json:"type,omitempty"`
+	// Overtaken is true if the group has applied or parked a later event of the key.
+	Overtaken bool `json:"overtaken,omitempty"`
+}
+
+func (g *Group) status() Status {
+	switch {
+	case g.Missing+g.Orphans > 0:
+		return Missing
+	case len(g.Doubts) > 0:
+		return Unknown
+	case g.OnItsWay+g.Failed+g.Dead+g.Held > 0:
+		return Waiting
+	}
+	return Complete
+}
+
+func (r *Report) status() Status {
+	found := map[Status]bool{Unknown: len(r.Doubts)+len(r.UnreadTopics) > 0}
+	for i := range r.Groups {
+		found[r.Groups[i].Status] = true
+	}
+	for _, s := range []Status{Missing, Unknown, Waiting} {
+		if found[s] {
+			return s
+		}
+	}
+	return Complete
+}
+
+// maxDoubts limits a list of doubts, because producers choose the sources that doubts name.
+const maxDoubts = 50
+
+// doubt adds a sentence to a list, once.
+func doubt(list []string, format string, args ...any) []string {
+	if text := errtext.Clean(fmt.Errorf(format, args...)); len(list) < maxDoubts && !slices.Contains(list, text) {
+		return append(list, text)
+	}
+	return list
+}

@@ -1,0 +1,87 @@
+package verify
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/verify/internal/tables"
+)
+
+// A group may lack the record of an event that was not lost. This file lists the reasons. A repair leaves
+// such events alone, because it could apply them a second time.
+
+// knowledge is what a comparison has learned about the group.
+type knowledge struct {
+	began     time.Time            // the group should have all events that were published since then
+	types     map[string]bool      // of which the group has a record
+	forgotten map[string]time.Time // see [tables.Subscription.Forgotten]
+}
+
+func (k *knowledge) learn(row *tables.Row, record tables.Record) {
+	if record.State == "" {
+		return
+	}
+	k.types[row.Type] = true
+	// Only an event that came straight from the broker shows since when the broker serves the group.
+	if record.Place == 0 && row.State == tables.Published && (k.began.IsZero() || row.Published.Before(k.began)) {
+		k.began = row.Published
+	}
+}
+
+// unexplained returns true if the group should have a record of the event. Otherwise it counts the event.
+func (c *comparison) unexplained(s *side, row *tables.Row, _ uint64) bool {
+	if c.ignored(row) {
+		c.result.Ignored++
+		return false
+	}
+	why := c.explain(s, row)
+	if why != "" {
+		c.unknown(row, why)
+	}
+	return why == ""
+}
+
+// ignored reports whether the group ignores the event's type, or did when the event was recorded.
+func (c *comparison) ignored(row *tables.Row) bool {
+	now, until := c.inbox.Ignores(row.Type)
+	return now || row.Recorded.Before(until)
+}
+
+// explain returns why the group may have no record of an event, or nothing.
+func (c *comparison) explain(s *side, row *tables.Row) string {
+	k, types := &c.known, &c.inbox.Types
+	from, to := s.service.Broker, c.service.Broker
+	switch {
+	case from != to && from != "" && to != "":
+		return fmt.Sprintf("%s publishes to %s, but the group reads from %s", s.service.Name, from, to)
+	case row.Recorded.Before(c.inbox.KeptFrom) || time.Since(row.Recorded) > cmp.Or(c.inbox.Retention, inbox.DefaultRetention):
+		return "events are older than the inbox's retention, so their ids may be deleted: compare a shorter time"
+	case k.began.IsZero() || row.Published.Before(k.began):
+		return "events were published before the group began: compare a shorter time, or give them to the group with `seambus backfill`"
+	case !row.Recorded.After(k.forgotten[""]) || !row.Recorded.After(k.forgotten[row.Key]):
+		return "an operator has made the group forget ids, so events may have been applied"
+	case types.OwnLetters:
+		return "the group keeps its dead letters outside the inbox: look for the events there"
+	case !k.types[row.Type] && (types.Ignored == nil || types.Decoder || row.Published.Before(c.inbox.Began)):
+		return fmt.Sprintf("the group has no record of any event of type %q: it may ignore the type, or decode it with other ids", row.Type)
+	}
+	return ""
+}
+
+// doubtProducers notes if the group may lack events that the comparison does not see.
+func (c *comparison) doubtProducers() {
+	switch {
+	case c.partial:
+		c.doubt("an outbox that may have events of the topic was not compared")
+	case len(c.sides) == 0:
+		c.doubt("no given outbox has events of the topic: also name the service that publishes it")
+	}
+	for _, s := range c.sides {
+		if since := c.options.Since; !since.IsZero() && since.Before(s.DeletedBefore) {
+			c.doubt(fmt.Sprintf("the outbox of %s keeps no events from before %s: compare a shorter time",
+				s.service.Name, s.DeletedBefore.UTC().Format(time.RFC3339)))
+		}
+	}
+}

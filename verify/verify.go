@@ -1,0 +1,115 @@
+// Package verify answers the question "did everything arrive?". [Compare] checks the events in outboxes
+// against the records in inboxes, while the services run or are stopped. [Repair] gives a group the events
+// that it has missed. The command `seambus verify` calls both; see docs/verify.md.
+//
+// An event is missing if these facts were read in this order: the outbox has published it, the broker
+// does not have it for the group, and the group has no record of it. A group writes its record before it
+// acknowledges an event, so an event that moves on meanwhile is found in one of these places.
+package verify
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/transport"
+)
+
+// Service is a producer, a consumer, or both. Services may share tables.
+type Service struct {
+	// Name is the service's name in the report.
+	Name     string
+	Outboxes []Outbox
+	// Inbox is the database of the service's inbox, or nil.
+	Inbox *sql.DB
+	// Transport is asked what still waits for the service's groups. If it is nil, published events that
+	// have not arrived are unknown.
+	Transport transport.Transport
+	// Broker is an optional name for the broker and the prefix of its topics. If a producer and a
+	// consumer have different names, events that have not arrived are unknown and are not repaired.
+	Broker string
+	// Subscriptions are compared in addition to those that the inbox knows. Name those that have no
+	// inbox or may never have run.
+	Subscriptions []transport.Subscription
+}
+
+// Outbox names the tables of an outbox.
+type Outbox struct {
+	DB *sql.DB
+	// Prefix is the prefix of the tables. Default: "seambus_".
+	Prefix string
+}
+
+// Options select what is compared. The zero value selects all that the outboxes still have.
+type Options struct {
+	// Since leaves out events that were published before it. Until leaves out events that were recorded
+	// at that time or later. For orphans, both apply to the time of the effect.
+	Since, Until time.Time
+	// Topics and Groups select by name. Default: all.
+	Topics, Groups []string
+	// MaxIDs limits each list of events in the report, but no count and no repair. Default: 1,000.
+	MaxIDs int
+	// Progress is called after each page of rows, from the calling goroutine. It may be nil.
+	Progress func(topic, group string, done, total int64)
+}
+
+// Compare reports what each group has done with the events of the outboxes. It changes nothing. It returns
+// an error only if the arguments are invalid or ctx ends: what it cannot read is [Unknown] in the report.
+//
+// If a durable transport is not a [transport.Peeker], Compare may wait for a minute for each group.
+func Compare(ctx context.Context, services []Service, o Options) (*Report, error) {
+	if err := check(services, &o); err != nil {
+		return nil, fmt.Errorf("verify: %w", err)
+	}
+	return compare(ctx, services, &o, func(*comparison) {})
+}
+
+// compare calls then for each subscription that it could compare.
+func compare(ctx context.Context, services []Service, o *Options, then func(*comparison)) (*Report, error) {
+	r := &Report{At: time.Now().UTC(), Groups: []Group{}}
+	for _, sub := range survey(ctx, services, o, r) {
+		c := newComparison(sub, o)
+		if err := c.run(ctx); err != nil {
+			c.result.Doubts = doubt(c.result.Doubts, "not compared completely: %v", err)
+		} else {
+			then(c)
+		}
+		c.result.Status = c.result.status()
+		r.Groups = append(r.Groups, c.result)
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, fmt.Errorf("verify: %w", err)
+	}
+	r.Status = r.status()
+	return r, nil
+}
+
+func check(services []Service, o *Options) error {
+	var errs []error
+	if len(services) == 0 {
+		errs = append(errs, errors.New("no service is given: name the producers and the consumers"))
+	}
+	for _, s := range services {
+		for i, box := range s.Outboxes {
+			if box.DB == nil {
+				errs = append(errs, fmt.Errorf("service %q: the DB of outbox %d is nil", s.Name, i))
+			}
+			if box.Prefix != "" {
+				errs = append(errs, dialect.CheckPrefix(box.Prefix))
+			}
+		}
+	}
+	if o.Since.After(time.Now()) {
+		errs = append(errs, fmt.Errorf("since is %s, want a time in the past", o.Since.Format(time.RFC3339)))
+	}
+	if !o.Until.IsZero() && !o.Until.After(o.Since) {
+		errs = append(errs, fmt.Errorf("until is %s, want a time after since", o.Until.Format(time.RFC3339)))
+	}
+	if o.MaxIDs < 0 {
+		errs = append(errs, fmt.Errorf("MaxIDs is %d, want zero for the default or more", o.MaxIDs))
+	}
+	return errors.Join(errs...)
+}
