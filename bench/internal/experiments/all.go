@@ -15,7 +15,7 @@ func All() []frame.Experiment {
 		drain(), relays(), growth(), insert(), orderPath(), latency(), afterDrain(), poll(), failingKey(), relayKill(), outage(),
 		lanes(), router(), chain(), links(), hotKeys(), inboxCost(), batches(), parkedPage(), consolePages(),
 		kafkaConsume(), kafkaPublish(), kafkaLag(), sqsEndToEnd(), mainJob(),
-		sqlLog(), sqlLogIdle(), sqlLogOld(),
+		sqlLog(), sqlLogIdle(), sqlLogOld(), verifyAll(),
 	}
 }
 

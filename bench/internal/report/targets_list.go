@@ -37,6 +37,7 @@ func targets() (all []Target) {
 		})
 	}
 	all = append(all, sqlTransport()...)
+	all = append(all, verification()...)
 	all = append(all, Target{
 		Text: "handling in batches relative to single events, postgres", Experiment: "batches", Side: "batches", By: "single events",
 		Metric: frame.Rate, Least: 8,
@@ -223,5 +224,17 @@ func brokerTargets() []Target {
 			Metric: frame.Rate, Least: 20,
 		},
 		{Text: "SQS calls per event", Experiment: "sqs", Side: "seambus", Metric: frame.Calls, Most: 0.4},
+	}
+}
+
+func verification() []Target {
+	const name, side = "verify", "seambus"
+	return []Target{
+		{Text: "verify a million events in a minute, events/s", Experiment: name, Case: frame.Postgres, Side: side, Metric: frame.Rate, Least: 16_667},
+		{Text: "resident memory while verifying the most events, MiB", Experiment: name, Case: frame.Postgres, Side: side, Metric: frame.RSS, Most: 100},
+		{
+			Text: "rate of verify with the most events relative to the fewest", Experiment: name, Case: frame.Postgres, Side: side,
+			By: side, ByCase: frame.Postgres, Metric: frame.Rate, Least: 0.77,
+		},
 	}
 }
