@@ -17,6 +17,7 @@ import (
 
 type consoleFlags struct {
 	watchFlags
+	verify     verifyWatch
 	address    string
 	passwords  string
 	userHeader string
@@ -40,6 +41,7 @@ By default the console listens on loopback, needs no login, and writes your user
 	}
 	f.bind(c.Flags())
 	flags := c.Flags()
+	f.verify.bind(flags)
 	flags.StringVar(&f.address, "listen", "127.0.0.1:8085", "serve on this address; without a host, on loopback")
 	flags.StringVar(&f.passwords, "password-file", "", "users log in with the names and passwords in this `FILE`, in the format of htpasswd -B")
 	flags.StringVar(&f.userHeader, "user-header", "", "a proxy logs users in, and sends their names in this header; only the proxy may reach the address")
@@ -80,6 +82,14 @@ func (f *consoleFlags) run(c *cobra.Command, _ []string) (err error) {
 	ctx, cancel := context.WithCancel(c.Context())
 	defer cancel()
 	opts := []console.Option{console.WithUsers(userOf)}
+	stop, err := f.verify.start(c, f.files, nil)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	if f.verify.every > 0 {
+		opts = append(opts, console.WithVerification(f.verify.last))
+	}
 	if f.noPayloads {
 		opts = append(opts, console.WithoutPayloads())
 	}

@@ -1,0 +1,29 @@
+package console
+
+import (
+	"net/http"
+
+	"github.com/seambus/seambus/verify"
+)
+
+// WithVerification shows the latest result of [verify.Compare], and makes missing events a problem of
+// the overview. latest must not block, and returns nil before the first result. A nil latest is ignored.
+func WithVerification(latest func() *verify.Report) Option {
+	return option(func(c *console) error {
+		c.verified = latest
+		return nil
+	})
+}
+
+type verifyPage struct {
+	On     bool
+	Report *verify.Report
+}
+
+func (c *console) verification(q *request) error {
+	p := verifyPage{On: c.verified != nil}
+	if p.On {
+		p.Report = c.verified()
+	}
+	return q.render(http.StatusOK, "verify", "Did everything arrive?", p)
+}

@@ -1,0 +1,23 @@
+package console_test
+
+import (
+	"net/http"
+	"sync/atomic"
+	"testing"
+
+	"github.com/seambus/seambus/console"
+	"github.com/seambus/seambus/verify"
+)
+
+func TestMissingEventsMakeTheOverviewRed(t *testing.T) {
+	t.Parallel()
+	var latest atomic.Pointer[verify.Report]
+	s := newSite(t, console.WithVerification(latest.Load))
+	s.has(s.get(http.StatusOK, "verify"), "still runs")
+	s.has(s.get(http.StatusOK, "./"), "cannot tell")
+	latest.Store(&verify.Report{Status: verify.Missing, Groups: []verify.Group{
+		{Topic: "orders", Group: "shipping", Status: verify.Missing, Missing: 205, MissingEvents: []verify.Event{{ID: "<b>"}}},
+	}})
+	s.has(s.get(http.StatusOK, "./"), "Status: critical", "lacks events")
+	s.has(s.get(http.StatusOK, "verify"), "205 missing", "&lt;b&gt;")
+}

@@ -1,0 +1,29 @@
+package status
+
+import (
+	"slices"
+
+	"github.com/seambus/seambus/verify"
+)
+
+// AddComparison adds what package verify has found. v is nil before its first result.
+func (r *Report) AddComparison(v *verify.Report) {
+	if v == nil || v.Status == verify.Unknown {
+		r.Add(Problem{Place{}, Unknown, "unknown", "The comparison cannot tell whether all events have arrived."})
+		return
+	}
+	for i := range v.Groups {
+		found := &v.Groups[i]
+		if found.Status != verify.Missing {
+			continue
+		}
+		p := Problem{Place{Service: found.Service, Topic: found.Topic, Group: found.Group}, Critical, "missing", "The group or its producer lacks events."}
+		r.Add(p)
+		for _, g := range r.Groups {
+			if g.Topic == p.Topic && g.Group == p.Group {
+				g.Add(p)
+			}
+		}
+	}
+	slices.SortStableFunc(r.Groups, func(a, b *Group) int { return int(b.Level - a.Level) })
+}
