@@ -2,6 +2,7 @@ package bus_test
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"strings"
 	"sync/atomic"
@@ -9,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seambus/seambus/bus"
@@ -19,6 +21,7 @@ import (
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
 )
 
 // A read-only database answers each ping, so only the failures of the work show the problem.
@@ -113,6 +116,38 @@ func TestEventThatHangsShowsInHealth(t *testing.T) {
 			}
 		})
 	}
+}
+
+// cutOff is a transport whose publisher never reaches the broker.
+type cutOff struct{ transport.Transport }
+
+func (c cutOff) Publisher() message.Publisher            { return c }
+func (cutOff) Publish(string, ...*message.Message) error { return transport.ErrUnavailable }
+
+func TestPausedRelayIsAProblemOnlyWhileRowsWait(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		db, broker := dialecttest.SQLite(t).Open(t), cutOff{newMemory(t)}
+		db.SetMaxOpenConns(1)
+		box, err := outbox.New(db, broker)
+		if err != nil {
+			t.Fatal(err)
+		}
+		b := newBus(t, broker, bus.WithOutbox(box))
+		r := start(t, b)
+		err = box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, orders(), placedEvent(1, 1)) })
+		await.Virtual(time.Second)
+		if p := b.Health(t.Context()); err != nil || len(p) != 1 {
+			t.Errorf("while a row waits: %+v, %v, want one problem", p, err)
+		}
+		_, err = db.Exec(`DELETE FROM seambus_outbox`) // another relay has published the row
+		if p := b.Health(t.Context()); err != nil || len(p) > 0 {
+			t.Errorf("without rows: %+v, %v, want no problem", p, err)
+		}
+		if err := r.stop(); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestTimeoutLimitsTheIdleTimeOfAHandlersTransaction(t *testing.T) {
