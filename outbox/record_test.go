@@ -186,7 +186,7 @@ func TestNewReportsEveryProblem(t *testing.T) {
 
 func begin(t *testing.T, db *sql.DB) *sql.Tx {
 	t.Helper()
-	tx, err := db.Begin()
+	tx, err := db.BeginTx(t.Context(), nil)
 	check(t, err)
 	return tx
 }

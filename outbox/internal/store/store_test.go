@@ -141,7 +141,7 @@ func TestOneSweeperAtATime(t *testing.T) {
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		db, o := newOutbox(t, d)
 		published(t, db, o, 10)
-		tx, err := db.Begin() // another sweeper
+		tx, err := db.BeginTx(t.Context(), nil) // another sweeper
 		check(t, err)
 		var name string
 		check(t, tx.QueryRow("SELECT name FROM seambus_outbox_locks WHERE name = 'sweep' FOR UPDATE").Scan(&name))
