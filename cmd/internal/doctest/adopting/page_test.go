@@ -68,6 +68,7 @@ func TestConfigurationOfThePageRunsItsProgram(t *testing.T) {
 	if cents != 990 {
 		t.Errorf("charged %d, want 990", cents)
 	}
+	<-stack.Bus().Ready() // handlers begin a moment earlier
 	answer := httptest.NewRecorder()
 	health.Handler(stack.Bus()).ServeHTTP(answer, httptest.NewRequest(http.MethodGet, health.ReadyPath, nil))
 	if answer.Code != http.StatusOK {
