@@ -1,0 +1,29 @@
+package pgxoutbox_test
+
+import (
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/outbox/pgxoutbox"
+)
+
+func TestInTxReplacesReadOnlyConnections(t *testing.T) {
+	t.Parallel()
+	pool, err := pgxpool.New(t.Context(), dialecttest.Postgres(t).DSN+"&pool_max_conns=1")
+	check(t, err)
+	defer pool.Close()
+	_, err = pool.Exec(t.Context(), `SET default_transaction_read_only = on`)
+	check(t, err)
+	write := func(tx pgx.Tx) error {
+		_, err := tx.Exec(t.Context(), `CREATE TABLE orders (id int)`)
+		return err
+	}
+	if err := pgxoutbox.InTx(t.Context(), nil, pool, write); dialect.TroubleOf(err) != dialect.ReadOnly {
+		t.Fatalf("InTx on a read-only connection = %v", err)
+	}
+	check(t, pgx.BeginFunc(t.Context(), pool, write))
+}
