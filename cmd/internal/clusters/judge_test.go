@@ -107,6 +107,10 @@ func (w *world) judgeReports(stall time.Duration) (places []string) {
 	if len(warnings) > 0 {
 		places = append(places, "log")
 	}
+	namesLoss := func(l line) bool { return strings.Contains(l.Msg, "may be lost") }
+	if w.lost == certain && !eventually(func() bool { return slices.ContainsFunc(w.reports(), namesLoss) }) {
+		w.t.Error("no process has logged the loss")
+	}
 	if len(warnings) > maxWarnings {
 		w.t.Errorf("the processes have logged %d warnings, want at most %d", len(warnings), maxWarnings)
 	}

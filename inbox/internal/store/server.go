@@ -12,6 +12,12 @@ import (
 // write the event.
 const answers = ` IN (0, ` + dialect.ServerID + `)`
 
+// Server returns the [dialect.ServerID] of the server that answers.
+func (s *Store) Server(ctx context.Context) (server int64, err error) {
+	err = s.Row(ctx, s.db, `SELECT `+dialect.ServerID).Scan(&server)
+	return server, err
+}
+
 // CheckServer returns [failover.ErrOtherServer] unless tx runs on server, or server is zero. Claims
 // have this condition in their statements, and call CheckServer only if they were refused.
 func (s *Store) CheckServer(ctx context.Context, tx *sql.Tx, server int64) error {
