@@ -222,6 +222,9 @@ func (f *migrateFlags) up(c *cobra.Command, all []store) error {
 		if err := sayIfSlow(c.ErrOrStderr(), before.label(), func() error { return migrate(c.Context(), db, s.set, s.prefix) }); err != nil {
 			return err
 		}
+		if err := s.dialect.Shadowed(c.Context(), db, s.set, s.prefix); err != nil {
+			sayf(c.ErrOrStderr(), "%s: warning: %v\n", before.label(), err)
+		}
 		if len(before.Pending) == 0 {
 			sayf(c.OutOrStdout(), "%s: up to date at version %d\n", before.label(), before.Applied)
 		}
