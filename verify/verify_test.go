@@ -204,6 +204,15 @@ func TestALaterEventWithoutAVersionOvertakesToo(t *testing.T) {
 	})
 }
 
+func TestASnapshotOvertakesTheEventOfItsVersion(t *testing.T) {
+	bubble(t, func(s *scene) {
+		s.start()
+		s.publish("a1 a2!")
+		s.exec(`INSERT INTO seambus_past_keys (grp, topic, partition_key, source, stale_before, version) VALUES ('billing', 'orders', 'a', '', 0, '00000000000000000002')`)
+		s.repair(signed, "missing Applied=1 Missing=1 Overtaken=1 Refused=1 a2<")
+	})
+}
+
 func TestAnInterruptedRepairKeepsTheOrderAndCanBeRepeated(t *testing.T) {
 	bubble(t, func(s *scene) {
 		fail := func(context.Context, string, func(*message.Message, string) error) error { return errors.New("killed") }

@@ -135,7 +135,7 @@ func (f *verifyFlags) verdict(r *verify.Report) error {
 			"if its handlers accept older events after newer ones, add --out-of-order", errMissing, refused)
 	case missing > 0 && !repaired:
 		return fmt.Errorf("%w: %d; give them to their groups with --repair --by NAME --why REASON", errMissing, missing)
-	case orphans > 0 && !repaired:
+	case orphans > 0:
 		return fmt.Errorf("%w in their producers' outboxes, although groups have applied them: %d; see docs/verify.md", errMissing, orphans)
 	case doubts > 0:
 		return errUnverified

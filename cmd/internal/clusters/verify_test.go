@@ -20,7 +20,12 @@ func (w *world) verifyAndRepair(r *result) {
 		r.reported = append(r.reported, "verify")
 	}
 	for range 2 { // the second repair, and one without a loss, must change nothing
-		run(w.t, w.seambus(w.verifyArgs("--repair", "--out-of-order", "--by", operator, "--why", w.name)...))
+		repair := w.seambus(w.verifyArgs("--repair", "--out-of-order", "--by", operator, "--why", w.name)...)
+		if len(r.orphans) == 0 {
+			run(w.t, repair)
+		} else if out, err := repair.CombinedOutput(); repair.ProcessState.ExitCode() != 5 {
+			w.t.Errorf("a repair that leaves orphans: %v, want exit status 5\n%s", err, out)
+		}
 	}
 	after := w.find(w.finalHistory(time.Unix(0, 0)))
 	w.expect("lost after the repair", never, after.lost)

@@ -141,7 +141,7 @@ func sameSource(stored, source string) bool {
 	return plain == source || marked && len(plain) > 1000 && strings.HasPrefix(source, plain)
 }
 
-// Versions returns the latest handled versions of the keys of those rows that have a version.
+// Versions returns the lowest versions that are not stale, for the keys of those rows that have a version.
 func (s *Subscription) Versions(ctx context.Context, rows []Row) (map[string]uint64, error) {
 	var keys []string
 	for i := range rows {
@@ -157,7 +157,13 @@ func (s *Subscription) Versions(ctx context.Context, rows []Row) (map[string]uin
 	all := make(map[string]uint64)
 	var key string
 	var version uint64
-	return all, s.each(ctx, q.String(), q.Args, []any{&key, &version}, func() { all[key] = version })
+	if err := s.each(ctx, q.String(), q.Args, []any{&key, &version}, func() { all[key] = version }); err != nil {
+		return nil, err
+	}
+	// Other events may share a version, but a snapshot contains all events of its own version.
+	q = new(dialect.Query)
+	s.lookUp(q, `partition_key`, keys, `SELECT partition_key, version FROM seambus_past_keys WHERE grp = ? AND topic = ? AND version IS NOT NULL`, s.Group, s.Topic)
+	return all, s.each(ctx, q.String(), q.Args, []any{&key, &version}, func() { all[key] = max(all[key], version+1) })
 }
 
 // Forgotten returns when an operator last made the group forget ids, by key. The empty key stands for all.
