@@ -56,7 +56,7 @@ func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
 			return nil, err
 		}
 	}
-	ctx, cancel := link.limitConnecting(ctx)
+	ctx, cancel := limitConnecting(ctx, &link)
 	defer cancel()
 	withContext, ok := c.driver.(driver.DriverContext)
 	if !ok {
@@ -74,7 +74,7 @@ func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
 const connectTimeout = 10 * time.Second
 
 // limitConnecting puts a timeout into l or into the context. A timeout that the user has set wins.
-func (l *Link) limitConnecting(ctx context.Context) (context.Context, context.CancelFunc) {
+func limitConnecting(ctx context.Context, l *Link) (context.Context, context.CancelFunc) {
 	switch {
 	case l.Scheme == mysqlScheme: // the driver's own timeout does not cover the handshake
 		limit := connectTimeout

@@ -121,7 +121,7 @@ func (d *database) lookUp(q *dialect.Query, column string, values []string, text
 	switch d.run.Name() {
 	case dialect.Postgres:
 		// A restored database has no statistics. OFFSET makes the planner search for each value anyway.
-		q.Add(`SELECT found.* FROM json_array_elements_text(CAST(CAST(? AS text) AS json)) AS wanted, LATERAL (`, list())
+		q.Add(`SELECT found.* FROM json_array_elements_text(CAST(CAST(? AS text) AS json)) AS wanted, LATERAL (`, list()) //nolint:unqueryvet // text names the columns
 		q.Add(text+` AND `+column+` = wanted OFFSET 0) found`, args...)
 	case dialect.SQLite:
 		q.Add(text, args...)

@@ -127,7 +127,7 @@ func insert(ctx context.Context, tx *sql.Tx, table, owner string, events ...chan
 	for _, e := range events {
 		//nolint:gosec // placeholders differ between databases, and this program has made all values
 		text := fmt.Sprintf(`INSERT INTO %s (owner, id, micros) VALUES ('%s', '%s', %d)`, table, owner, e.ID, time.Now().UnixMicro())
-		if _, err := tx.ExecContext(ctx, text); err != nil {
+		if _, err := tx.ExecContext(ctx, text); err != nil { //nolint:gosec // see above
 			return err
 		}
 	}
