@@ -48,7 +48,7 @@ type State struct {
 	Waiting *Waiting
 	// Policy is that of the surrounding bus or Retry. It is zero if there is neither.
 	Policy *Policy
-	// Timeout is that of the bus's handler. It is zero if there is none.
+	// Timeout limits the bus's handler. Zero means no limit.
 	Timeout time.Duration
 	// Ticket is the permission of the bus's gate for this attempt.
 	Ticket outage.Ticket

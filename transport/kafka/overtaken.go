@@ -7,7 +7,7 @@ import "fmt"
 type cursor struct {
 	started bool  // the group's commit was fetched
 	next    int64 // offset of the next record; negative if the group has no commit and no record came yet
-	floor   int64 // offset that may be committed although no record came; -1 if there is none
+	floor   int64 // offset that may be committed although no record came, or -1
 	behind  bool  // next was below the start of the log at the last check, and no record came since
 }
 

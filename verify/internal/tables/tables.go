@@ -91,7 +91,7 @@ func (d *database) each(ctx context.Context, text string, args, dest []any, fn f
 	}, text, args...)
 }
 
-// one scans the only row of a query. If there is none, dest is not changed.
+// one scans the only row of a query. An empty result leaves dest unchanged.
 func (d *database) one(ctx context.Context, text string, args []any, dest ...any) error {
 	return d.each(ctx, text, args, dest, func() {})
 }
