@@ -1,0 +1,255 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/outbox"
+)
+
+// backfillFlags are the flags of the command backfill.
+type backfillFlags struct {
+	connection
+	from, name string
+	since      string
+	end        bool
+	skip       bool
+	past       inbox.Backfill
+}
+
+func backfillCommand() *cobra.Command {
+	f := new(backfillFlags)
+	c := &cobra.Command{
+		Use: "backfill", Short: "Let a new group handle the past events of a topic", Args: usage(cobra.NoArgs),
+		Long: `Lets a new group handle the events that an outbox has already published. No other group gets them.
+
+Start this command before the group's service runs for the first time, then start the service. The group first handles the past events, each
+key in its order. Its live events wait meanwhile. An event that is in the outbox and also arrives live is handled once. The command ends when all past
+events are in the inbox's database. If it is interrupted, start it again: it continues where it stopped.
+
+The group needs an inbox. On Kafka, and with the transport sql, a new group gets all events that the topic still has without this command.`,
+		Example: "  seambus backfill --config search.yaml --from shop.yaml --group search --topic orders --since 2026-01-31T00:00:00Z",
+		RunE:    f.run,
+	}
+	flags := c.Flags()
+	f.bind(flags)
+	flags.Lookup("config").Usage = "configuration `FILE` of the group's service, whose inbox gets the events"
+	flags.StringVar(&f.from, "from", "", "configuration `FILE` of the service that publishes the events (default: that of --config)")
+	flags.StringVar(&f.name, "outbox", "", "name of the outbox in the configuration (default: the only one)")
+	flags.StringVar(&f.past.Group, "group", "", "the new group; required")
+	flags.StringVar(&f.past.Topic, "topic", "", "the topic; required")
+	flags.StringVar(&f.since, "since", "", "only events that were recorded at this time or later: RFC 3339, or a duration before now, for example 48h (default: all that the outbox still has)")
+	flags.Float64Var(&f.past.Rate, "rate", 0, "maximum number of events a second (default: no limit)")
+	flags.BoolVar(&f.past.OutOfOrder, "out-of-order", false, "do this even if the group has already handled newer events of the topic")
+	flags.BoolVar(&f.skip, "skip-deleted", false, "continue if the outbox has deleted past events before they were read; the group does not get them")
+	flags.BoolVar(&f.end, "end", false, "end an unfinished backfill: the group continues with its live events, without the rest of the past ones")
+	return c
+}
+
+func (f *backfillFlags) run(c *cobra.Command, _ []string) error {
+	since, err := parseTime(f.since, time.Now())
+	if err != nil {
+		err = fmt.Errorf("--since: %w", err)
+	}
+	if f.past.Group == "" || f.past.Topic == "" {
+		err = errors.Join(err, errors.New("--group and --topic are required"))
+	}
+	if math.IsNaN(f.past.Rate) || f.past.Rate < 0 {
+		err = errors.Join(err, fmt.Errorf("--rate is %v, want 0 or more", f.past.Rate))
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", errUsage, err)
+	}
+	if err := f.checkConfig(c); err != nil {
+		return err
+	}
+	if f.end {
+		return f.withInbox(c, func(in *inbox.Inbox) error { return f.stop(c, in) })
+	}
+	return f.withSource(c, func(op *outbox.Operator) error {
+		if oldest := time.Now().Add(-op.Retention()); since.Before(oldest) {
+			c.PrintErrf("the outbox keeps published events for %.0f hours: older ones are not in the history\n", op.Retention().Hours())
+		}
+		if failed, err := op.Rows(c.Context(), outbox.Filter{State: outbox.StateFailed, Topic: f.past.Topic, Limit: 1}); err != nil {
+			return err
+		} else if len(failed) > 0 {
+			c.PrintErrf("the outbox has failed events of %s, such as %s: the group gets them only after an operator retries them\n", f.past.Topic, printable(failed[0].ID))
+		}
+		if some, err := op.Rows(c.Context(), outbox.Filter{Topic: f.past.Topic, Limit: 1}); err != nil {
+			return err
+		} else if len(some) == 0 {
+			c.PrintErrf("the outbox has no events of topic %s; if the name is wrong, interrupt this command, and run it with --end instead\n", printable(f.past.Topic))
+		}
+		f.past.History = f.skipping(c, op.History(f.past.Topic, since))
+		return f.withInbox(c, func(in *inbox.Inbox) error {
+			if err := f.resume(c, in); err != nil {
+				return err
+			}
+			return f.fill(c, in)
+		})
+	})
+}
+
+// resume checks that an unfinished backfill continues with the same --since.
+func (f *backfillFlags) resume(c *cobra.Command, in *inbox.Inbox) error {
+	s, found, err := in.BackfillStatus(c.Context(), f.past.Group, f.past.Topic)
+	if err != nil || !found || !s.Finished.IsZero() || s.Position == "" {
+		return err
+	}
+	began, _, err := outbox.HistoryProgress(s.Position)
+	if err != nil {
+		return err
+	}
+	since, err := parseTime(f.since, s.Began) // a duration counts back from the time at which the backfill began
+	if err != nil {
+		return err
+	}
+	flag := "without --since"
+	if !began.IsZero() {
+		flag = "with --since " + began.Format(time.RFC3339Nano)
+	}
+	// The command was started a little before the backfill began.
+	if since.Sub(began).Abs() > time.Minute {
+		return fmt.Errorf("%w: an unfinished backfill of this group began %s, and has read %d events: start the command %s to continue it; "+
+			"or end it with --end, and begin another one with --out-of-order", errUsage, flag, s.Events, flag)
+	}
+	c.PrintErrf("continues the backfill that began %s, after %d events\n", flag, s.Events)
+	return nil
+}
+
+// skipping returns a history that continues after a gap if the operator has allowed it.
+func (f *backfillFlags) skipping(c *cobra.Command, read inbox.History) inbox.History {
+	return func(ctx context.Context, after string, add func(*message.Message, string) error) error {
+		for {
+			err := read(ctx, after, add)
+			gap, found := errors.AsType[*outbox.HistoryGapError](err)
+			if !found || !f.skip {
+				return err
+			}
+			c.PrintErrf("%v; the group does not get them\n", gap)
+			after = gap.Position
+		}
+	}
+}
+
+// checkConfig returns an error if the configuration lacks what a backfill needs. It warns if the
+// configuration has settings for subscriptions, but not for this one.
+func (f *backfillFlags) checkConfig(c *cobra.Command) error {
+	if f.config == "" {
+		return nil
+	}
+	cfg, err := f.load(c)
+	switch {
+	case err != nil:
+		return err
+	case cfg.Inbox == nil:
+		return fmt.Errorf("%w: %s has no inbox, and a backfill needs one: add the section inbox, and run `%s`", errUsage, f.config, migrateUp)
+	case f.end:
+		return nil
+	case f.from == "" && len(cfg.Outboxes) == 0:
+		return fmt.Errorf("%w: %s has no outboxes: name the configuration of the service that publishes the events with --from", errUsage, f.config)
+	}
+	name := f.past.Topic + "/" + f.past.Group
+	if _, known := cfg.Subscriptions[name]; !known && len(cfg.Subscriptions) > 0 {
+		c.PrintErrf("%s has no subscription %s, but %s; if the name is wrong, interrupt this command, and run it with --end instead\n",
+			f.config, printable(name), strings.Join(slices.Sorted(maps.Keys(cfg.Subscriptions)), ", "))
+	}
+	return nil
+}
+
+// withSource runs fn on the outbox that has the past events.
+func (f *backfillFlags) withSource(c *cobra.Command, fn func(*outbox.Operator) error) error {
+	source := outboxFlags{connection: f.connection, prefixes: []string{"seambus_"}}
+	if f.from != "" {
+		source.connection = connection{config: f.from}
+	}
+	if f.name != "" {
+		source.names = []string{f.name}
+	}
+	opened := false
+	err := source.onOne(c, func(_ *cobra.Command, op *outbox.Operator) error { opened = true; return fn(op) })
+	if err != nil && !opened && f.from != "" {
+		_ = c.Flags().Set("config", f.from) // run adds this flag to a command that the error recommends
+	}
+	return err
+}
+
+func (f *backfillFlags) stop(c *cobra.Command, in *inbox.Inbox) error {
+	s, _, err := in.BackfillStatus(c.Context(), f.past.Group, f.past.Topic)
+	if err != nil {
+		return err
+	}
+	ended, err := in.EndBackfill(c.Context(), f.past.Group, f.past.Topic)
+	if err == nil && !ended {
+		c.Println("no backfill of this group and topic is unfinished")
+	} else if err == nil {
+		c.Printf("ended after %d%s past events: the group continues with its live events\n", s.Events, total(s))
+	}
+	return err
+}
+
+// backfillNews is how often the command prints its progress.
+const backfillNews = 5 * time.Second
+
+// total returns " of about" and the number of past events, or nothing if it is unknown.
+func total(s inbox.BackfillStatus) string {
+	_, left, err := outbox.HistoryProgress(s.Position)
+	if err != nil || left == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" of about %d", s.Events+left)
+}
+
+// waiting says what the past events wait for that are not handled yet.
+func waiting(s inbox.BackfillStatus) string {
+	text := fmt.Sprintf("%d wait for their handlers", s.Waiting-s.Held)
+	if s.Held > 0 {
+		text += fmt.Sprintf(", and %d behind dead letters, until you redrive or discard these with `seambus deadletter`", s.Held)
+	}
+	return text
+}
+
+func (f *backfillFlags) fill(c *cobra.Command, in *inbox.Inbox) error {
+	var told time.Time
+	var subscribed bool
+	f.past.Progress = func(s inbox.BackfillStatus) {
+		switch {
+		case !told.IsZero() && time.Since(told) < backfillNews && s.Subscribed == subscribed:
+			return
+		case !s.Subscribed && told.IsZero():
+			c.PrintErrf("live events of group %s now wait; start its service, which has to subscribe to %s\n", f.past.Group, f.past.Topic)
+		case s.Subscribed && !subscribed:
+			c.PrintErrf("group %s has subscribed\n", f.past.Group)
+		case s.Subscribed:
+			c.PrintErrf("read %d%s events, of which %s\n", s.Events, total(s), waiting(s))
+		}
+		if p, paused, _ := in.Paused(c.Context(), f.past.Topic, f.past.Group); paused && s.Subscribed { // the backfill reports errors of the database
+			c.PrintErrf("%s has paused the group: %s; it continues after `seambus inbox resume`\n", printable(p.By), printable(p.Why))
+		}
+		told, subscribed = time.Now(), s.Subscribed
+	}
+	s, err := in.Backfill(c.Context(), f.past)
+	switch {
+	case errors.Is(err, context.Canceled):
+		return fmt.Errorf("interrupted after %d events: start the command again to continue, or add --end; until then live events of the group wait", s.Events)
+	case errors.Is(err, inbox.ErrNotNew):
+		return fmt.Errorf("%w; with --out-of-order it handles the past events anyway, older events after newer ones", err)
+	case errors.As(err, new(*outbox.HistoryGapError)):
+		return fmt.Errorf("%w; increase the outbox's retention to keep the others, and start the command again with --skip-deleted; "+
+			"until then live events of the group wait", err)
+	case err != nil:
+		return err
+	}
+	c.Printf("done: %d past events, of which %s; live events follow\n", s.Events, waiting(s))
+	return nil
+}

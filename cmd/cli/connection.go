@@ -1,0 +1,321 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-sql-driver/mysql"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/config/rdsiam"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/transport/sqllog"
+)
+
+// connection names a command's database: either by a configuration, or by --dialect and an
+// environment variable.
+type connection struct {
+	config  string
+	dialect string
+	dsnEnv  string
+}
+
+func (f *connection) bind(flags *pflag.FlagSet) {
+	flags.StringVar(&f.config, "config", "", "take database, dialect and table prefix from this configuration `FILE`, see docs/configuration.md")
+	f.bindSource(flags)
+}
+
+// bindSource binds the flags that name a database without a configuration.
+func (f *connection) bindSource(flags *pflag.FlagSet) {
+	flags.StringVar(&f.dialect, "dialect", "", "postgres, mysql (MariaDB too) or sqlite (default: detected from the data source name)")
+	flags.StringVar(&f.dsnEnv, "dsn-env", "SEAMBUS_DSN", "environment variable with the data source name, in the Go driver's form; there is no flag for the name itself, because other users could read its password")
+}
+
+// errNoDatabase names every way to choose a database.
+var errNoDatabase = errors.New("no database: name a configuration with --config seambus.yaml, or put a data source name into SEAMBUS_DSN and set --dialect")
+
+// place is a database that the user has named.
+type place struct {
+	dialect dialect.Dialect
+	source  string           // in the driver's form; it may contain the password and is never shown
+	file    string           // of SQLite, unless it is in memory
+	where   string           // its name in errors
+	server  *config.Database // set for a configured server, whose credentials may change
+}
+
+// given returns the database that the flags name if there is no configuration.
+func (f *connection) given() (place, error) {
+	p := place{where: f.dsnEnv}
+	if !variableName.MatchString(f.dsnEnv) {
+		return p, fmt.Errorf("%w: --dsn-env is not the name of an environment variable; it is not shown, since it may be a data source with its password", errUsage)
+	}
+	p.source = os.Getenv(f.dsnEnv)
+	if f.dialect == "" && p.source == "" {
+		return p, fmt.Errorf("%w: %w", errUsage, errNoDatabase)
+	}
+	d, err := dialect.Named(cmp.Or(f.dialect, dialectOf(p.source)))
+	switch {
+	case err != nil && f.dialect == "":
+		return p, fmt.Errorf("%w: --dialect is required: %s does not say whether it is postgres, mysql or sqlite", errUsage, f.dsnEnv)
+	case err != nil:
+		return p, fmt.Errorf("%w: --dialect: %w", errUsage, err)
+	}
+	p.dialect = d
+	if p.source == "" {
+		return p, fmt.Errorf("%w: environment variable %s is empty: put the data source name there, or name another variable with --dsn-env, or a configuration with --config",
+			errUsage, f.dsnEnv)
+	}
+	if form := driversForm(p.source); form != "" {
+		return p, fmt.Errorf("%w: %s contains a URL as in a configuration file: write it in the form of the Go driver, %s", errUsage, f.dsnEnv, form)
+	}
+	if path, _, _ := strings.Cut(strings.TrimPrefix(p.source, "file:"), "?"); d.Name() == dialect.SQLite && !strings.Contains(p.source, "mode=memory") {
+		p.file = path
+	}
+	return p, nil
+}
+
+var (
+	variableName  = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	postgresWords = regexp.MustCompile(`^postgres(ql)?://|(^|\s)(host|dbname|user|service)\s*=`)
+	mysqlAddress  = regexp.MustCompile(`^mysql://|(^|@)(tcp|unix)\(|@/`)
+	sqliteFile    = regexp.MustCompile(`^(file:|sqlite://|:memory:)|\.(db|sqlite3?)(\?|$)`)
+)
+
+// dialectOf detects the dialect from the form of a data source name. It returns an empty string if
+// it cannot.
+func dialectOf(source string) string {
+	switch {
+	case postgresWords.MatchString(source):
+		return string(dialect.Postgres)
+	case mysqlAddress.MatchString(source):
+		return string(dialect.MySQL)
+	case sqliteFile.MatchString(source):
+		return string(dialect.SQLite)
+	}
+	return ""
+}
+
+// driversForm returns the form that a driver reads, if dsn is a URL in the form of a configuration.
+func driversForm(dsn string) string {
+	switch scheme, _, _ := strings.Cut(dsn, "://"); scheme {
+	case "mysql":
+		return "user:password@tcp(host:3306)/name"
+	case "sqlite":
+		return "/path/to/file.db"
+	}
+	return ""
+}
+
+// load reads the configuration without the settings of its transport, which these commands do not
+// need.
+func (f *connection) load(c *cobra.Command) (*config.Config, error) {
+	for _, name := range []string{"dialect", "dsn-env", "prefix"} {
+		if flag := c.Flags().Lookup(name); flag != nil && flag.Changed {
+			return nil, fmt.Errorf("%w: --%s cannot be used with --config: %s sets it already", errUsage, name, f.config)
+		}
+	}
+	cfg, err := loadConfig(f.config)
+	if err == nil && cfg.Transport.Name == logTransport {
+		cfg, err = loadConfig(f.config, config.WithDrivers(sqllog.Driver)) // this transport's settings name its tables
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errUsage, err)
+	}
+	return cfg, nil
+}
+
+// loadConfig reads a configuration whose databases may use every way to log in.
+func loadConfig(file string, opts ...config.Option) (*config.Config, error) {
+	return config.Load(file, append(opts, config.WithRDSIAM(rdsiam.Tokens(nil)), config.WithMySQLCertificates(mysql.RegisterTLSConfig))...)
+}
+
+// configured returns a database of the configuration.
+func (f *connection) configured(cfg *config.Config, name string) (place, error) {
+	link := cfg.Databases[name].URL
+	d, err := dialect.Named(link.Scheme)
+	if err != nil {
+		return place{}, fmt.Errorf("%w: databases.%s of %s: %w", errUsage, name, f.config, err)
+	}
+	_, source := link.DataSource()
+	p := place{dialect: d, source: source.Reveal(), where: "databases." + name + " of " + f.config}
+	if d.Name() == dialect.SQLite {
+		p.file = link.Name
+	} else {
+		p.server = new(cfg.Databases[name])
+	}
+	return p, nil
+}
+
+// store names the tables of one outbox, of the inbox, or of the transport.
+type store struct {
+	place
+	set       string
+	prefix    string
+	name      string        // of the outbox, in logs and metrics
+	retention time.Duration // of the outbox
+	optional  bool          // may be missing, because the flags do not name it
+}
+
+// defaultRetention is the retention of an outbox whose configuration does not set it.
+const defaultRetention = 7 * 24 * time.Hour
+
+// logTransport is the transport that keeps its messages in a database.
+var logTransport = sqllog.Driver().Scheme()
+
+// stores returns the configuration's outboxes in the order of their names, then the inbox, then the
+// transport's log.
+func (f *connection) stores(cfg *config.Config) ([]store, error) {
+	var all []store
+	for _, name := range slices.Sorted(maps.Keys(cfg.Outboxes)) {
+		p, err := f.configured(cfg, cfg.OutboxDatabase(name))
+		if err != nil {
+			return nil, err
+		}
+		box := cfg.Outboxes[name]
+		s := store{place: p, set: dialect.SetOutbox, prefix: cmp.Or(box.Prefix, dialect.DefaultPrefix), name: name, retention: defaultRetention}
+		if box.Retention != nil {
+			s.retention = *box.Retention
+		}
+		all = append(all, s)
+	}
+	if cfg.Inbox != nil {
+		p, err := f.configured(cfg, cfg.InboxDatabase())
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, store{place: p, set: dialect.SetInbox, prefix: dialect.DefaultPrefix})
+	}
+	if at, prefix, ok := cfg.TransportTables(); ok {
+		p, err := f.configured(cfg, at)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, store{place: p, set: dialect.SetLog, prefix: prefix})
+	}
+	return all, nil
+}
+
+// driver returns the name under which database/sql knows the dialect's driver.
+func (p place) driver() string {
+	return map[dialect.Name]string{dialect.Postgres: "pgx", dialect.MySQL: "mysql", dialect.SQLite: "sqlite"}[p.dialect.Name()]
+}
+
+// connect returns a handle. It does not connect to the database yet.
+func (p place) connect() (*sql.DB, error) {
+	if p.server != nil {
+		connector, err := p.server.Connector()
+		if err != nil {
+			return nil, fmt.Errorf("open the database in %s: %w", p.where, err)
+		}
+		return sql.OpenDB(connector), nil
+	}
+	db, err := sql.Open(p.driver(), p.source)
+	if err != nil {
+		return nil, fmt.Errorf("open the database in %s: %w", p.where, err)
+	}
+	return db, nil
+}
+
+// open connects to the database.
+func (p place) open(ctx context.Context) (*sql.DB, error) {
+	db, err := p.connect()
+	if err != nil {
+		return nil, err
+	}
+	if err := p.reach(ctx, db); err != nil {
+		return nil, errors.Join(fmt.Errorf("reach the database in %s: %w", p.where, err), db.Close())
+	}
+	return db, nil
+}
+
+// reach checks that the database answers. For a SQLite file it returns the cause, which the driver
+// does not know.
+func (p place) reach(ctx context.Context, db *sql.DB) error {
+	err := dialect.Reach(ctx, db)
+	if err != nil && p.inFile() {
+		if _, why := dialect.CheckFile(p.file); why != nil {
+			return why
+		}
+	}
+	return err
+}
+
+func (p place) inFile() bool { return p.file != "" && !strings.HasPrefix(p.file, ":memory:") }
+
+// missing reports whether the database is a SQLite file that does not exist.
+func (p place) missing() bool {
+	_, err := os.Stat(p.file)
+	return p.inFile() && errors.Is(err, fs.ErrNotExist)
+}
+
+// exists returns an error for a SQLite file that does not exist. The driver would create an empty
+// file, even for a mistyped name.
+func (p place) exists() error {
+	if !p.missing() {
+		return nil
+	}
+	if _, err := dialect.CheckFile(p.file); err != nil {
+		return fmt.Errorf("%w: %s names a file that cannot be created: %w", errUsage, p.where, err)
+	}
+	return fmt.Errorf("%w: %s names a file that does not exist: %s; to create it, %w", errUsage, p.where, p.file, dialect.ErrSchema)
+}
+
+// with runs fn on the database.
+func (p place) with(ctx context.Context, fn func(*sql.DB) error) (err error) {
+	if err := p.exists(); err != nil {
+		return err
+	}
+	db, err := p.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	return fn(db)
+}
+
+// withInbox runs fn on the inbox.
+func (f *connection) withInbox(c *cobra.Command, fn func(*inbox.Inbox) error) error {
+	p, err := f.inbox(c)
+	if err != nil {
+		return err
+	}
+	return p.with(c.Context(), func(db *sql.DB) error {
+		in, err := inbox.New(db)
+		if err != nil {
+			return err
+		}
+		return fn(in)
+	})
+}
+
+// inbox returns the database that the inbox is in.
+func (f *connection) inbox(c *cobra.Command) (place, error) {
+	if f.config == "" {
+		return f.given()
+	}
+	cfg, err := f.load(c)
+	if err != nil {
+		return place{}, err
+	}
+	if cfg.Inbox == nil {
+		remedy := "use the configuration of the group's service"
+		if c.Parent().Name() == "deadletter" {
+			remedy = "dead letters are on the dead-letter topics"
+		}
+		return place{}, fmt.Errorf("%w: %s has no inbox: %s", errUsage, f.config, remedy)
+	}
+	return f.configured(cfg, cfg.InboxDatabase())
+}

@@ -1,0 +1,142 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/console"
+	"github.com/seambus/seambus/internal/upper/trail"
+)
+
+type consoleFlags struct {
+	watchFlags
+	verify     verifyWatch
+	address    string
+	passwords  string
+	userHeader string
+	changers   []string
+	readOnly   bool
+	noPayloads bool
+}
+
+func consoleCommand() *cobra.Command {
+	f := new(consoleFlags)
+	c := &cobra.Command{
+		Use: "console", Short: "Serve web pages that show events and dead letters, and redrive them", Args: usage(cobra.NoArgs),
+		Long: `Serves web pages that show where an event is and why events became dead letters. Users can redrive and discard dead letters there. The
+command needs the databases, and asks the brokers for the lag. Give --config once for each service.
+
+By default the console listens on loopback, needs no login, and writes your user name to the audit. To listen on another address, add
+--password-file, or --user-header if a proxy logs users in. These users can read. To let some of them redrive and discard events, name them with
+--changers. The console does not encrypt passwords: use a proxy with TLS.`,
+		Example: "  seambus console --config seambus.yaml\n  seambus console --config seambus.yaml --listen 0.0.0.0:8085 --password-file users --changers ann,bob",
+		RunE:    f.run,
+	}
+	f.bind(c.Flags())
+	flags := c.Flags()
+	f.verify.bind(flags)
+	flags.StringVar(&f.address, "listen", "127.0.0.1:8085", "serve on this address; without a host, on loopback")
+	flags.StringVar(&f.passwords, "password-file", "", "users log in with the names and passwords in this `FILE`, in the format of htpasswd -B")
+	flags.StringVar(&f.userHeader, "user-header", "", "a proxy logs users in, and sends their names in this header; only the proxy may reach the address")
+	flags.StringSliceVar(&f.changers, "changers", nil, "users who may redrive and discard, if users log in (default: none)")
+	flags.BoolVar(&f.readOnly, "read-only", false, "allow no changes")
+	flags.BoolVar(&f.noPayloads, "no-payloads", false, "show no payloads")
+	return c
+}
+
+func (f *consoleFlags) run(c *cobra.Command, _ []string) (err error) {
+	logged, err := f.login()
+	if err != nil {
+		return err
+	}
+	if logged == nil && !isLoopback(f.address) {
+		return fmt.Errorf("%w: --listen %s can be reached from other machines: add --password-file or --user-header, or leave it out to listen on loopback",
+			errUsage, f.address)
+	}
+	l, err := listen(c.Context(), f.address)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if closeErr := l.Close(); !errors.Is(closeErr, net.ErrClosed) {
+			err = errors.Join(err, closeErr)
+		}
+	}()
+	s, err := f.open(c)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.close()) }()
+	w, err := f.watch(c)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, w.close()) }()
+	ctx, cancel := context.WithCancel(c.Context())
+	defer cancel()
+	opts := []console.Option{console.WithUsers(userOf)}
+	stop, err := f.verify.start(c, f.files, nil)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	if f.verify.every > 0 {
+		opts = append(opts, console.WithVerification(f.verify.last))
+	}
+	if f.noPayloads {
+		opts = append(opts, console.WithoutPayloads())
+	}
+	pages, err := console.Handler(ctx, consoleServices(s, w), opts...)
+	if err != nil {
+		return err
+	}
+	if logged == nil {
+		logged = local{f.user(cmp.Or(os.Getenv("USER"), os.Getenv("USERNAME"), "console"), true)}
+	}
+	sayf(c.ErrOrStderr(), "seambus: console on http://%s/\n", l.Addr())
+	return serve(c.Context(), l, guard(logged, pages))
+}
+
+// consoleServices gives each service its broker. Without configurations w is empty.
+func consoleServices(s *services, w *watched) []console.Service {
+	all := make([]console.Service, len(s.all))
+	for i, one := range s.merged() {
+		all[i] = console.Service{Name: one.Name, Outboxes: one.Outboxes, Inbox: one.Inbox}
+	}
+	for i := range w.services {
+		from, owner := &w.services[i], i
+		if in := s.all[i].Inbox; in != nil { // groups stay with their inbox
+			owner = slices.IndexFunc(s.all, func(other trail.Service) bool { return s.identities[other.Inbox] == s.identities[in] })
+		}
+		all[i].Broker, all[i].Retired = from.Broker, from.Retired
+		all[owner].Subscriptions = append(all[owner].Subscriptions, from.Declared...)
+	}
+	return slices.DeleteFunc(all, func(s console.Service) bool { return s.Inbox == nil && len(s.Outboxes)+len(s.Subscriptions) == 0 })
+}
+
+// user returns a user with the rights that the flags give.
+func (f *consoleFlags) user(name string, owner bool) console.User {
+	return console.User{Name: name, Reads: true, Changes: !f.readOnly && (owner || slices.Contains(f.changers, name))}
+}
+
+// login returns how users log in. It returns nil if they do not.
+func (f *consoleFlags) login() (login, error) {
+	switch {
+	case f.passwords != "" && f.userHeader != "":
+		return nil, fmt.Errorf("%w: choose one of --password-file and --user-header", errUsage)
+	case f.passwords != "":
+		return readPasswords(f.passwords, func(name string) console.User { return f.user(name, false) })
+	case f.userHeader != "":
+		return proxied{f.userHeader, func(name string) console.User { return f.user(name, false) }}, nil
+	case len(f.changers) > 0:
+		return nil, fmt.Errorf("%w: --changers needs a login: add --password-file or --user-header", errUsage)
+	}
+	return nil, nil //nolint:nilnil // nil means no login
+}

@@ -1,0 +1,133 @@
+package cli
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"golang.org/x/crypto/bcrypt"
+
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+)
+
+// serveConsole runs the command and returns its address.
+func serveConsole(t *testing.T, args ...string) string {
+	t.Helper()
+	d := dialecttest.SQLite(t)
+	d.Migrated(t, dialect.SetInbox, dialect.SetOutbox)
+	t.Setenv(variable, d.DSN)
+	ctx, cancel := context.WithCancel(context.Background())
+	out, ended := new(await.Buffer), make(chan int, 1)
+	go func() {
+		ended <- run(ctx, append([]string{"console", "--dsn-env", variable, "--dialect", "sqlite", "--listen", "127.0.0.1:0"}, args...), io.Discard, out)
+	}()
+	t.Cleanup(func() {
+		http.DefaultClient.CloseIdleConnections()
+		cancel()
+		if code := <-ended; code != exitOK {
+			t.Errorf("exit %d: %s", code, out)
+		}
+	})
+	address := regexp.MustCompile(`http://\S+`)
+	await.That(t, "the console says where it is", func() bool { return address.MatchString(out.String()) })
+	return address.FindString(out.String())
+}
+
+func fetch(t *testing.T, address string, change func(*http.Request)) (status int, text string) {
+	t.Helper()
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, address, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	change(r)
+	resp, err := http.DefaultClient.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return resp.StatusCode, string(body)
+}
+
+func TestConsoleOnLoopbackUsesTheNameOfTheLocalUser(t *testing.T) {
+	t.Setenv("USER", "ann")
+	address := serveConsole(t)
+	if status, text := fetch(t, address, func(*http.Request) {}); status != http.StatusOK || !strings.Contains(text, `<p class="user">ann</p>`) {
+		t.Errorf("status %d: %s", status, text)
+	}
+	if status, _ := fetch(t, address, func(r *http.Request) { r.Host = "rebound.example" }); status != http.StatusMisdirectedRequest {
+		t.Errorf("a foreign host's name: status %d", status)
+	}
+}
+
+func TestConsoleWithPasswords(t *testing.T) {
+	hash, err := bcrypt.GenerateFromPassword([]byte("correct horse"), bcrypt.MinCost)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(t.TempDir(), "users")
+	if err := os.WriteFile(file, []byte("\ufeffann:"+string(hash)+"\nbob:"+string(hash)+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	address := serveConsole(t, "--password-file", file, "--changers", "ann")
+	for _, tc := range []struct {
+		name, password string
+		status         int
+		has            string
+	}{
+		{"ann", "correct horse", http.StatusOK, `<p class="user">ann</p>`},
+		{"ann", "correct horse", http.StatusOK, `<p class="user">ann</p>`}, // again
+		{"bob", "correct horse", http.StatusOK, `bob <span class="tag">read only</span>`},
+		{"ann", "wrong", http.StatusUnauthorized, "Log in"},
+		{"eve", "correct horse", http.StatusUnauthorized, "Log in"},
+		{"", "", http.StatusUnauthorized, "Log in"},
+	} {
+		status, text := fetch(t, address, func(r *http.Request) {
+			if tc.name != "" {
+				r.SetBasicAuth(tc.name, tc.password)
+			}
+		})
+		if status != tc.status || !strings.Contains(text, tc.has) {
+			t.Errorf("%s with %q: status %d: %s", tc.name, tc.password, status, text)
+		}
+	}
+}
+
+func TestConsoleBehindAProxy(t *testing.T) {
+	address := serveConsole(t, "--user-header", "X-Forwarded-User", "--changers", "ann", "--read-only")
+	if status, _ := fetch(t, address, func(*http.Request) {}); status != http.StatusUnauthorized {
+		t.Errorf("without a name: status %d", status)
+	}
+	status, text := fetch(t, address, func(r *http.Request) { r.Header.Set("X-Forwarded-User", "ann") })
+	if status != http.StatusOK || !strings.Contains(text, `ann <span class="tag">read only</span>`) {
+		t.Errorf("status %d: %s", status, text)
+	}
+}
+
+func TestConsoleRefusesAnAddressForAllWithoutALogin(t *testing.T) {
+	bad := filepath.Join(t.TempDir(), "users")
+	if err := os.WriteFile(bad, []byte("ann:secret\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for want, args := range map[string][]string{
+		"can be reached from other machines: add --password-file or --user-header": {"--listen", "0.0.0.0:0"},
+		"choose one of":                      {"--password-file", bad, "--user-header", "X"},
+		"line 1 is not name:hash":            {"--password-file", bad},
+		"--changers needs a login":           {"--changers", "ann"},
+		`--listen is "8085", want host:port`: {"--listen", "8085", "--user-header", "X"},
+	} {
+		if code, _, errOut := call(t, append([]string{"console"}, args...)...); code != exitUsage || !strings.Contains(errOut, want) || strings.Contains(errOut, "secret") {
+			t.Errorf("%v: exit %d, %s, want %q", args, code, errOut, want)
+		}
+	}
+}

@@ -1,0 +1,333 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/upper/trail"
+)
+
+// letterFlags are the flags of the deadletter commands.
+type letterFlags struct {
+	connection
+	filter       inbox.Filter
+	since, until string
+	all          bool
+	asJSON       bool
+	payload      bool
+	order        inbox.Order
+	rate         float64
+}
+
+func deadLetterCommand() *cobra.Command {
+	f := new(letterFlags)
+	group := &cobra.Command{
+		Use: "deadletter", Short: "List, redrive and discard dead letters", Args: usage(cobra.NoArgs),
+		RunE: func(*cobra.Command, []string) error {
+			return fmt.Errorf("%w: deadletter needs a subcommand: list, show, redrive, discard or audit", errUsage)
+		},
+	}
+	f.bind(group.PersistentFlags())
+	flags := group.PersistentFlags()
+	flags.StringVar(&f.filter.Group, "group", "", "only of this group")
+	flags.StringVar(&f.filter.Topic, "topic", "", "only of this topic")
+	flags.StringVar(&f.filter.Type, "type", "", "only events of this type")
+	flags.StringVar(&f.filter.Key, "key", "", "only of this partition key")
+	flags.StringVar(&f.filter.Class, "class", "", "only of this error class: contract, permanent, transient, timeout, panic")
+	flags.StringVar(&f.filter.ID, "id", "", "only the event of this id")
+	flags.StringVar(&f.since, "since", "", "only events that were parked at this time or later: RFC 3339, or a duration before now, for example 2h")
+	flags.StringVar(&f.until, "until", "", "only events that were parked before this time")
+	flags.BoolVar(&f.asJSON, "json", false, "print JSON")
+
+	list := &cobra.Command{Use: "list", Example: "  seambus deadletter list --config seambus.yaml --group shipping --since 24h", Short: "List dead letters, oldest first", Args: usage(cobra.NoArgs), RunE: f.list}
+	list.Flags().BoolVar(&f.all, "all", false, "also list held, ready and discarded events")
+	list.Flags().IntVar(&f.filter.Limit, "limit", 100, "maximum length of the list")
+	list.Flags().Int64Var(&f.filter.After, "after", 0, "only after this sequence number, to continue a list")
+	show := &cobra.Command{Use: "show", Example: "  seambus deadletter show --config seambus.yaml --id 41-2", Short: "Show everything about one event: reason, every attempt, metadata", Args: usage(cobra.NoArgs), RunE: f.show}
+	show.Flags().BoolVar(&f.payload, "payload", false, "also show the payload")
+	redrive := &cobra.Command{
+		Use: "redrive", Example: "  seambus deadletter redrive --config seambus.yaml --key 41 --by ann --why 'warehouse is back'", Short: "Let the group handle its dead letters again, each key in its order", Args: usage(cobra.NoArgs),
+		RunE: f.redrive,
+	}
+	redrive.Flags().BoolVar(&f.order.OutOfOrder, "out-of-order", false, "also redrive letters if the group has handled later events of their key")
+	discard := &cobra.Command{Use: "discard", Example: "  seambus deadletter discard --config seambus.yaml --id 41-2 --by ann --why 'test data'", Short: "Discard dead letters: the group never handles them", Args: usage(cobra.NoArgs), RunE: f.discard}
+	bindErase(discard, &f.order.Erase, "erase payload, metadata, reason and history; with --id or --key also of stale events, and of letters that were discarded before; the audit stays")
+	for _, c := range []*cobra.Command{redrive, discard} {
+		c.Flags().BoolVar(&f.all, "all", false, "all dead letters; required if no other flag selects any")
+		c.Flags().StringVar(&f.order.By, "by", "", "your name, for the audit; required")
+		c.Flags().StringVar(&f.order.Why, "why", "", "the reason, for the audit; required")
+		c.Flags().BoolVar(&f.order.DryRun, "dry-run", false, "change nothing; show how many letters match, and how many of them the group would drop")
+		c.Flags().Float64Var(&f.rate, "rate", 0, "maximum number of letters a second (default: no limit)")
+	}
+	list.Flags().BoolVar(&f.order.Stale, "stale", false, "list stale events instead: they were not handled, because a later version of their key came first")
+	redrive.Flags().BoolVar(&f.order.Stale, "stale", false, "apply stale events instead; the handler gets them after later versions, and may overwrite newer data")
+	discard.Flags().BoolVar(&f.order.Stale, "stale", false, "discard stale events instead")
+	audit := &cobra.Command{Use: "audit", Example: "  seambus deadletter audit --config seambus.yaml", Short: "List the changes that operators made to dead letters and inboxes, oldest first", Args: usage(cobra.NoArgs), RunE: f.audit}
+	audit.Flags().IntVar(&f.filter.Limit, "limit", 100, "maximum length of the list")
+	audit.Flags().Int64Var(&f.filter.After, "after", 0, "only after this sequence number, to continue a list")
+	group.AddCommand(list, show, redrive, discard, audit)
+	return group
+}
+
+// bindErase adds the flag --erase to discard. The flag's deprecated name is --payload, which has
+// another meaning in show.
+func bindErase(discard *cobra.Command, erase *bool, help string) {
+	flags := discard.Flags()
+	flags.BoolVar(erase, "erase", false, help)
+	flags.BoolVar(erase, "payload", false, "Deprecated: use --erase")
+	flags.Lookup("payload").Hidden = true
+	discard.PreRun = func(c *cobra.Command, _ []string) {
+		if flags.Changed("payload") {
+			c.PrintErrln("seambus: --payload is deprecated: use --erase, which does the same")
+		}
+	}
+}
+
+// check parses the flags, and returns an error that names every invalid one.
+func (f *letterFlags) check() error {
+	var errs []error
+	now := time.Now()
+	for _, t := range []struct {
+		name, text string
+		into       *time.Time
+	}{{"--since", f.since, &f.filter.Since}, {"--until", f.until, &f.filter.Until}} {
+		at, err := parseTime(t.text, now)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", t.name, err))
+		}
+		*t.into = at
+	}
+	if c := f.filter.Class; c != "" && !slices.Contains(event.Classes(), c) {
+		errs = append(errs, fmt.Errorf("--class is %.40q, want one of %s", c, strings.Join(event.Classes(), ", ")))
+	}
+	if math.IsNaN(f.rate) || f.rate < 0 || f.rate > 1e6 {
+		errs = append(errs, fmt.Errorf("--rate is %v, want 0 to 1000000", f.rate))
+	} else if f.rate > 0 {
+		f.order.Pause = time.Duration(float64(time.Second) / f.rate)
+	}
+	if f.filter.Limit < 0 || f.filter.Limit > 10_000 {
+		errs = append(errs, fmt.Errorf("--limit is %d, want 0 to 10000", f.filter.Limit))
+	}
+	if err := errors.Join(errs...); err != nil {
+		return fmt.Errorf("%w: %w", errUsage, err)
+	}
+	return nil
+}
+
+// parseTime parses a time, or a duration before now.
+func parseTime(text string, now time.Time) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	if d, err := time.ParseDuration(text); err == nil {
+		return now.Add(-d), nil
+	}
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return at, fmt.Errorf("%.40q is neither a time in RFC 3339 nor a duration; write 2026-01-31T08:00:00Z or 2h", text)
+	}
+	return at, nil
+}
+
+// letter is the output of list and show.
+type letter struct {
+	Sequence     int64             `json:"sequence"`
+	State        string            `json:"state"`
+	Holds        bool              `json:"holds"`
+	Group        string            `json:"group"`
+	Topic        string            `json:"topic"`
+	Key          string            `json:"key"`
+	Type         string            `json:"type"`
+	Source       string            `json:"source"`
+	ID           string            `json:"id"`
+	Handler      string            `json:"handler"`
+	Class        string            `json:"class"`
+	Reason       string            `json:"reason"`
+	Attempts     int               `json:"attempts"`
+	FirstAttempt *time.Time        `json:"first_attempt,omitempty"`
+	Time         time.Time         `json:"time"`
+	Due          time.Time         `json:"due,omitzero"`
+	History      []event.Failure   `json:"history,omitempty"`
+	Metadata     map[string]string `json:"metadata,omitempty"`
+	Payload      *[]byte           `json:"payload,omitempty"` // base64
+}
+
+func letterOf(p *inbox.Parked) letter {
+	l := letter{
+		Sequence: p.Sequence, State: p.State, Holds: p.Holds, Group: p.Group, Topic: p.Topic, Key: p.Key, Type: p.Type, Source: p.Source,
+		ID: p.ID, Handler: p.Handler, Class: p.Class, Reason: p.Reason, Attempts: p.Attempts, Time: p.Time, Due: p.Due,
+	}
+	if !p.FirstAttempt.IsZero() {
+		l.FirstAttempt = &p.FirstAttempt
+	}
+	return l
+}
+
+func (f *letterFlags) list(c *cobra.Command, _ []string) error {
+	if err := f.check(); err != nil {
+		return err
+	}
+	if !f.all {
+		f.filter.State = inbox.StateDead
+	}
+	if f.order.Stale {
+		f.filter.State = inbox.StateStale
+	}
+	f.filter.NoPayload = true
+	return f.withInbox(c, func(in *inbox.Inbox) error {
+		parked, err := in.Parked(c.Context(), f.filter)
+		if err != nil {
+			return err
+		}
+		letters := make([]letter, len(parked))
+		for i := range parked {
+			letters[i] = letterOf(&parked[i])
+		}
+		if f.asJSON {
+			return printJSON(c.OutOrStdout(), letters)
+		}
+		return printTable(c.OutOrStdout(), letters)
+	})
+}
+
+func printTable(out io.Writer, letters []letter) error {
+	var t table
+	t.row("SEQ", "STATE", "GROUP", "TOPIC", "KEY", "TYPE", "ID", "CLASS", "ATTEMPTS", "TIME", "REASON")
+	for i := range letters {
+		l := &letters[i]
+		state := l.State
+		if l.Holds {
+			state += ", holds"
+		}
+		t.row(l.Sequence, state, l.Group, l.Topic, l.Key, l.Type, l.ID, l.Class, l.Attempts, l.Time.Format(time.RFC3339),
+			shortened(l.Reason))
+	}
+	return t.print(out)
+}
+
+func (f *letterFlags) show(c *cobra.Command, _ []string) error {
+	if err := f.check(); err != nil {
+		return err
+	}
+	if f.filter.ID == "" {
+		return fmt.Errorf("%w: --id is required", errUsage)
+	}
+	return f.withInbox(c, func(in *inbox.Inbox) error {
+		parked, err := trail.Parked(c.Context(), in, f.filter)
+		if err != nil {
+			return err
+		}
+		if len(parked) == 0 {
+			return fmt.Errorf("%w: id %q", inbox.ErrNotParked, f.filter.ID)
+		}
+		letters := make([]letter, len(parked))
+		for i := range parked {
+			letters[i] = letterOf(&parked[i])
+			letters[i].History, letters[i].Metadata = parked[i].History, parked[i].Message.Metadata
+			if f.payload {
+				letters[i].Payload = (*[]byte)(&parked[i].Message.Payload)
+			}
+		}
+		return printJSON(c.OutOrStdout(), letters)
+	})
+}
+
+func (f *letterFlags) redrive(c *cobra.Command, _ []string) error {
+	drops := "; of these the group drops %d duplicates and %d stale events"
+	if f.order.Stale {
+		drops = ""
+	}
+	return f.decide(c, drops, func(in *inbox.Inbox) (inbox.Outcome, error) { return in.Redrive(c.Context(), f.order) })
+}
+
+func (f *letterFlags) discard(c *cobra.Command, _ []string) error {
+	return f.decide(c, "", func(in *inbox.Inbox) (inbox.Outcome, error) { return in.Discard(c.Context(), f.order) })
+}
+
+// decide runs an order and prints its result. drops is the format for the numbers of duplicates and
+// stale events; it may be empty.
+func (f *letterFlags) decide(c *cobra.Command, drops string, act func(*inbox.Inbox) (inbox.Outcome, error)) error {
+	if err := f.check(); err != nil {
+		return err
+	}
+	if !dialect.Signed(f.order.By, f.order.Why) {
+		return fmt.Errorf("%w: %w", errUsage, errAudit)
+	}
+	f.filter.Limit = 0
+	if f.filter == (inbox.Filter{}) && !f.all {
+		return fmt.Errorf("%w: select dead letters with flags, or set --all", errUsage)
+	}
+	f.order.Filter, f.order.All = f.filter, f.all
+	return f.withInbox(c, func(in *inbox.Inbox) error {
+		out, err := act(in)
+		if errors.Is(err, inbox.ErrNotParked) || errors.Is(err, inbox.ErrNotWaiting) {
+			return err
+		}
+		if err == nil && out.Done == 0 && len(out.Refused) > 0 && !f.order.DryRun {
+			err = errRefused
+		}
+		if f.asJSON {
+			return errors.Join(printJSON(c.OutOrStdout(), out), err)
+		}
+		what := "done"
+		if f.order.DryRun {
+			what = "would " + c.Name()
+		}
+		if drops != "" {
+			drops = fmt.Sprintf(drops, out.Duplicates, out.Stale)
+		}
+		c.Printf("%s: %d%s\n", what, out.Done, drops)
+		if out.Stale > 0 && drops != "" {
+			c.Println("stale events are kept, unless keep_stale is false: see list --stale, and apply them with redrive --stale")
+		}
+		for _, r := range out.Refused {
+			c.Printf("refused: %s (key %q): %s\n", printable(r.ID), r.Key, r.Reason)
+		}
+		if out.RefusedMore > 0 {
+			c.Printf("refused: %d more\n", out.RefusedMore)
+		}
+		if slices.ContainsFunc(out.Refused, func(r inbox.Refusal) bool { return r.Reason == inbox.ErrOvertaken.Error() }) {
+			c.Println("redrive --out-of-order also handles events that were overtaken by later ones of their key")
+		}
+		return err
+	})
+}
+
+func (f *letterFlags) audit(c *cobra.Command, _ []string) error {
+	if err := f.check(); err != nil {
+		return err
+	}
+	return f.withInbox(c, func(in *inbox.Inbox) error {
+		notes, err := in.Audits(c.Context(), f.filter.After, f.filter.Limit)
+		if err != nil {
+			return err
+		}
+		if f.asJSON {
+			return printJSON(c.OutOrStdout(), notes)
+		}
+		var t table
+		t.row("SEQ", "TIME", "BY", "WHY", "ACTION", "GROUP", "TOPIC", "KEY", "ID")
+		for i := range notes {
+			n := &notes[i]
+			t.row(n.Sequence, n.At.Format(time.RFC3339), n.By, n.Why, n.Action, n.Group, n.Topic, n.Key, n.ID)
+		}
+		return t.print(c.OutOrStdout())
+	})
+}
+
+func printJSON(w io.Writer, v any) error {
+	enc := json.NewEncoder(w)
+	enc.SetIndent("", "  ")
+	return enc.Encode(v)
+}

@@ -1,0 +1,170 @@
+package cli
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/transport/sqllog"
+)
+
+type logFlags struct {
+	connection
+	prefix       string
+	asJSON       bool
+	topic, group string
+	discard      bool
+}
+
+func logCommand() *cobra.Command {
+	f := new(logFlags)
+	group := &cobra.Command{
+		Use: "log", Short: "Show or remove the groups of the transport sql, which uses a database as the broker", Args: usage(cobra.NoArgs),
+		RunE: func(*cobra.Command, []string) error {
+			return fmt.Errorf("%w: log needs a subcommand: groups, remove or remove-topic", errUsage)
+		},
+	}
+	f.bind(group.PersistentFlags())
+	group.PersistentFlags().StringVar(&f.prefix, "prefix", dialect.DefaultPrefix, "without --config: prefix of the table names")
+	groups := &cobra.Command{
+		Use: "groups", Short: "List the groups of all topics, the number of events that each has not handled, and how long no process of it has been running", Args: usage(cobra.NoArgs),
+		Long: `Lists the groups of all topics, the number of events that each has not handled, its members, and how long no process of it has been running.
+
+A process that was killed counts as a member until its lease is over, by default for 15 seconds. A running group stores every second which
+events it has handled, so the number may be a second old.`,
+		Example: "  seambus log groups --config seambus.yaml",
+		RunE: func(c *cobra.Command, _ []string) error {
+			return f.with(c, func(ctx context.Context, db *sql.DB, prefix sqllog.Option) error { return f.list(ctx, c, db, prefix) })
+		},
+	}
+	groups.Flags().BoolVar(&f.asJSON, "json", false, "print JSON")
+	remove := &cobra.Command{
+		Use: "remove", Short: "Remove a group that no program uses any more, so that no events are kept for it", Args: usage(cobra.NoArgs),
+		Example: "  seambus log remove --config seambus.yaml --topic orders --group billing",
+		RunE: func(c *cobra.Command, _ []string) error {
+			if f.topic == "" || f.group == "" {
+				return fmt.Errorf("%w: --topic and --group are required", errUsage)
+			}
+			return f.with(c, func(ctx context.Context, db *sql.DB, prefix sqllog.Option) error {
+				return f.remove(ctx, c, db, prefix)
+			})
+		},
+	}
+	remove.Flags().StringVar(&f.topic, "topic", "", "the topic; required")
+	remove.Flags().StringVar(&f.group, "group", "", "the group; required")
+	removeTopic := &cobra.Command{
+		Use: "remove-topic", Short: "Delete a topic that has no groups, with all its events", Args: usage(cobra.NoArgs),
+		Example: "  seambus log remove-topic --config seambus.yaml --topic orders",
+		RunE: func(c *cobra.Command, _ []string) error {
+			if f.topic == "" {
+				return fmt.Errorf("%w: --topic is required", errUsage)
+			}
+			return f.with(c, func(ctx context.Context, db *sql.DB, prefix sqllog.Option) error {
+				return f.removeTopic(ctx, c, db, prefix)
+			})
+		},
+	}
+	removeTopic.Flags().StringVar(&f.topic, "topic", "", "the topic; required")
+	remove.Flags().BoolVar(&f.discard, "discard", false, "also remove a group that has not handled all events; it never gets the others")
+	removeTopic.Flags().BoolVar(&f.discard, "discard", false, "also delete events that no group has handled")
+	group.AddCommand(groups, remove, removeTopic)
+	return group
+}
+
+func (f *logFlags) remove(ctx context.Context, c *cobra.Command, db *sql.DB, prefix sqllog.Option) error {
+	lost, err := f.orDiscard(sqllog.RemoveFinishedGroup(ctx, db, f.topic, f.group, prefix), "start the group's service to handle them",
+		func() error { return sqllog.RemoveGroup(ctx, db, f.topic, f.group, prefix) })
+	if errors.Is(err, sqllog.ErrNoGroup) {
+		return fmt.Errorf("%w: %w: seambus log groups lists them", errUsage, err)
+	}
+	if err == nil {
+		c.Printf("removed group %s of topic %s; events that it had not handled: %d\n", f.group, f.topic, lost)
+	}
+	return err
+}
+
+func (f *logFlags) removeTopic(ctx context.Context, c *cobra.Command, db *sql.DB, prefix sqllog.Option) error {
+	lost, err := f.orDiscard(sqllog.RemoveFinishedTopic(ctx, db, f.topic, prefix), "the first group that subscribes gets them",
+		func() error { return sqllog.RemoveTopic(ctx, db, f.topic, prefix) })
+	if err == nil {
+		c.Printf("deleted topic %s; events that no group had handled: %d\n", f.topic, lost)
+	}
+	return err
+}
+
+// orDiscard returns err. But if events are not handled and --discard is set, it calls discard and
+// returns how many these were.
+func (f *logFlags) orDiscard(err error, remedy string, discard func() error) (lost int64, _ error) {
+	left, found := errors.AsType[*sqllog.NotHandledError](err)
+	switch {
+	case !found:
+		return 0, err
+	case f.discard:
+		return left.Messages, discard()
+	default:
+		return 0, fmt.Errorf("%w, so nothing was removed: %s; add --discard to lose them", err, remedy)
+	}
+}
+
+// with runs fn on the database of the log.
+func (f *logFlags) with(c *cobra.Command, fn func(ctx context.Context, db *sql.DB, prefix sqllog.Option) error) error {
+	p, prefix, err := f.tables(c)
+	if err != nil {
+		return err
+	}
+	return p.with(c.Context(), func(db *sql.DB) error { return fn(c.Context(), db, sqllog.WithTablePrefix(prefix)) })
+}
+
+func (f *logFlags) tables(c *cobra.Command) (place, string, error) {
+	if f.config == "" {
+		if err := dialect.CheckPrefix(f.prefix); err != nil {
+			return place{}, "", fmt.Errorf("%w: --prefix: %w", errUsage, err)
+		}
+		p, err := f.given()
+		return p, f.prefix, err
+	}
+	cfg, err := f.load(c)
+	if err != nil {
+		return place{}, "", err
+	}
+	at, prefix, ok := cfg.TransportTables()
+	if !ok {
+		return place{}, "", fmt.Errorf("%w: the transport of %s is %s, which has no tables", errUsage, f.config, cfg.Transport.Name)
+	}
+	p, err := f.configured(cfg, at)
+	return p, prefix, err
+}
+
+func (f *logFlags) list(ctx context.Context, c *cobra.Command, db *sql.DB, prefix sqllog.Option) error {
+	groups, err := sqllog.Groups(ctx, db, prefix)
+	if err != nil {
+		return err
+	}
+	if f.asJSON {
+		type group struct {
+			sqllog.Group
+
+			IdleSeconds float64 `json:"idle_seconds"`
+		}
+		all := make([]group, len(groups))
+		for i, g := range groups {
+			all[i] = group{g, g.Idle.Seconds()}
+		}
+		return printJSON(c.OutOrStdout(), all)
+	}
+	var t table
+	t.row("TOPIC", "GROUP", "NOT HANDLED", "MEMBERS", "WITHOUT MEMBERS FOR")
+	for _, g := range groups {
+		idle := "-"
+		if g.Members == 0 {
+			idle = g.Idle.Round(time.Second).String()
+		}
+		t.row(g.Topic, g.Name, g.Lag, g.Members, idle)
+	}
+	return t.print(c.OutOrStdout())
+}

@@ -1,0 +1,199 @@
+// Package cli is the command seambus as a library.
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+
+	_ "github.com/go-sql-driver/mysql" // registers the driver mysql
+	_ "github.com/jackc/pgx/v5/stdlib" // registers the driver pgx
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	_ "modernc.org/sqlite" // registers the driver sqlite
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/outbox"
+)
+
+// Exit codes, as the comment of the command seambus documents them.
+const (
+	exitOK      = 0
+	exitFailed  = 1
+	exitUsage   = 2
+	exitPending = 3
+	exitNoRow   = 4
+	exitBroken  = 5
+	exitWrong   = 6
+	exitUnknown = 7
+)
+
+var (
+	errUsage   = errors.New("wrong usage")
+	errAudit   = errors.New("--by and --why are required, for the audit")
+	errRefused = errors.New("nothing was done: every dead letter was refused")
+	errPending = errors.New("migrations are not applied: run `" + migrateUp + "`")
+)
+
+// Main runs the command with the arguments of the process, and then ends the process.
+func Main() {
+	ctx, stop := signals()
+	code := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
+	stop()
+	os.Exit(code)
+}
+
+// signals returns a context that ends with the first signal to stop. The second one ends the
+// process at once.
+func signals() (context.Context, context.CancelFunc) {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(ctx, stop)
+	return ctx, stop
+}
+
+// run executes one command line and returns its exit code.
+func run(ctx context.Context, args []string, out, errOut io.Writer) int {
+	root := newRoot()
+	watchRepeats(root)
+	root.SetArgs(args)
+	root.SetOut(&plainWriter{w: out})
+	root.SetErr(&plainWriter{w: errOut})
+	c, err := root.ExecuteContextC(ctx)
+	if err != nil && !errors.Is(err, errWrong) { // check has already printed its problems
+		text := err.Error()
+		if dialect.TroubleOf(err) == dialect.NoTables && !strings.Contains(text, migrateUp) {
+			text += ": " + string(dialect.NoTables)
+		}
+		root.PrintErrln("seambus:", withMigrateFlags(c, text))
+	}
+	return exitCode(err)
+}
+
+// newRoot returns the command with all commands below it.
+func newRoot() *cobra.Command {
+	root := &cobra.Command{
+		Use: "seambus", Short: "Operate Seambus outboxes and inboxes", SilenceUsage: true, SilenceErrors: true, Version: build().version,
+		Example: "  seambus check --config seambus.yaml\n  seambus outbox status --config seambus.yaml\n  seambus deadletter list --config seambus.yaml",
+		Args:    cobra.NoArgs, PersistentPreRunE: func(c *cobra.Command, _ []string) error { return errors.Join(chosen(c), repeated(c)) },
+	}
+	root.CompletionOptions.DisableDefaultCmd = true
+	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
+		if err.Error() == "unknown flag: --dsn" {
+			return errSource
+		}
+		return fmt.Errorf("%w: %w", errUsage, err)
+	})
+	root.AddCommand(statusCommand(), migrateCommand(), backfillCommand(), deadLetterCommand(), waitingCommand(), inboxCommand(), logCommand(), outboxCommand(), drillCommand(), metricsCommand(), relayCommand(),
+		bridgeCommand(), checkCommand(), describeCommand(), traceCommand(), consoleCommand(), contractCommand(), verifyCommand(), versionCommand())
+	for _, group := range root.Commands() {
+		if group.HasSubCommands() {
+			group.Example = examplesOf(group)
+		}
+	}
+	return root
+}
+
+// examplesOf returns the first example of each command of a group.
+func examplesOf(group *cobra.Command) string {
+	var all []string
+	for _, c := range group.Commands() {
+		for line := range strings.SplitSeq(c.Example, "\n") {
+			if strings.Contains(line, c.CommandPath()) { // other lines only prepare it
+				all = append(all, line)
+				break
+			}
+		}
+	}
+	return strings.Join(all, "\n")
+}
+
+func exitCode(err error) int {
+	switch {
+	case err == nil:
+		return exitOK
+	case errors.Is(err, errPending):
+		return exitPending
+	case errors.Is(err, outbox.ErrNoRow), errors.Is(err, inbox.ErrNotParked), errors.Is(err, errRefused),
+		errors.Is(err, errUnknownEvent), errors.Is(err, inbox.ErrNotWaiting), errors.Is(err, errNoneMoved), errors.Is(err, errNoSubscription):
+		return exitNoRow
+	case errors.Is(err, errBroken), errors.Is(err, errBreaks), errors.Is(err, errMissing):
+		return exitBroken
+	case errors.Is(err, errWrong), errors.Is(err, errCritical):
+		return exitWrong
+	case errors.Is(err, errStatusUnknown), errors.Is(err, errUnverified):
+		return exitUnknown
+	case errors.Is(err, errUsage):
+		return exitUsage
+	default:
+		return exitFailed
+	}
+}
+
+// migrateUp is the command that errors of the library recommend. The library does not know the
+// flags that reach the database.
+const migrateUp = dialect.MigrateUp
+
+// withMigrateFlags adds the flags of the failed command to migrateUp in an error, so that users can
+// paste the command.
+func withMigrateFlags(c *cobra.Command, text string) string {
+	var flags []string
+	for _, name := range []string{"config", "dialect", "dsn-env", "prefix", "database"} {
+		f := c.Flags().Lookup(name)
+		if f == nil || !f.Changed {
+			continue
+		}
+		value := f.Value.String()
+		if list, ok := f.Value.(pflag.SliceValue); ok && len(list.GetSlice()) > 0 {
+			value, _, _ = strings.Cut(list.GetSlice()[0], "=") // metrics accepts prefix=name
+		}
+		flags = append(flags, "--"+name, value)
+	}
+	return dialect.WithFlags(text, flags...)
+}
+
+// chosen returns an error for a filter flag with an empty value, for example from a shell variable
+// that is not set. An empty value would select every row.
+func chosen(c *cobra.Command) error {
+	var errs []error
+	for _, name := range []string{"group", "topic", "type", "key", "class", "id", "state", "since", "until"} {
+		f := c.Flags().Lookup(name)
+		switch {
+		case f == nil || !f.Changed || f.Value.String() != "":
+		case strings.HasSuffix(f.Usage, "; required"):
+			errs = append(errs, fmt.Errorf("%w: --%s is empty, but required", errUsage, name))
+		default:
+			errs = append(errs, fmt.Errorf("%w: --%s is empty: leave it out to select every value", errUsage, name))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// errSource is the error for a data source name on the command line, where other users could read
+// its password.
+var errSource = fmt.Errorf("%w: put the data source name into the environment variable SEAMBUS_DSN, or use --config", errUsage)
+
+// usage wraps the error of an argument check, so that it has the exit code of wrong usage.
+func usage(check cobra.PositionalArgs) cobra.PositionalArgs {
+	return func(c *cobra.Command, args []string) error {
+		err := check(c, args)
+		switch {
+		case err == nil:
+			return nil
+		case slices.ContainsFunc(args, func(arg string) bool { return strings.Contains(arg, "://") || strings.Contains(arg, "@tcp(") }):
+			return errSource // the other error would print the argument with its password
+		default:
+			return fmt.Errorf("%w: %w", errUsage, err)
+		}
+	}
+}
+
+// sayf writes text for people. It ignores errors: if the output is broken, a later write that is
+// checked fails too.
+func sayf(w io.Writer, format string, args ...any) { _, _ = fmt.Fprintf(w, format, args...) }

@@ -1,0 +1,221 @@
+package cli
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/common/expfmt"
+	"github.com/spf13/cobra"
+	otelprom "go.opentelemetry.io/otel/exporters/prometheus"
+	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/metrics"
+)
+
+type metricsFlags struct {
+	watchFlags
+	verify   verifyWatch
+	prefixes []string
+	listen   string
+	every    time.Duration
+}
+
+func metricsCommand() *cobra.Command {
+	f := new(metricsFlags)
+	c := &cobra.Command{
+		Use: "metrics", Short: "Export metrics of outboxes and inbox for Prometheus; it needs no relay", Args: usage(cobra.NoArgs),
+		Long: `Reads the database and prints gauges in Prometheus's text format, for node_exporter's textfile collector. With --listen it
+serves them on /metrics. /healthz answers while this process runs. /readyz answers 503 with the reason while the database cannot be read.
+While the database does not answer, seambus_outbox_reader_up and seambus_inbox_reader_up are 0 and all other metrics are absent.
+With --config it also asks the broker, and reports the judgement of seambus status. docs/monitoring.md explains each metric.`,
+		Example: `  seambus metrics --config seambus.yaml --listen 127.0.0.1:9464
+  SEAMBUS_DSN=postgres://shop@db/shop seambus metrics --prefix seambus_,mail_`,
+		RunE: f.run,
+	}
+	c.Flags().Var((*fileList)(&f.files), "config", "the configuration `FILE` of a service, see docs/configuration.md; repeat it for several services")
+	f.bindSource(c.Flags())
+	f.bindRetired(c.Flags())
+	f.verify.bind(c.Flags())
+	c.Flags().StringSliceVar(&f.prefixes, "prefix", []string{dialect.DefaultPrefix},
+		"without --config: prefixes of the outboxes' table names; write prefix=name if the outbox has a name (outbox.WithName)")
+	c.Flags().StringVar(&f.listen, "listen", "", "serve on this address instead of printing once, 127.0.0.1:9464 for example; without a host, on loopback only")
+	c.Flags().DurationVar(&f.every, "every", 5*time.Second, "shortest time between two reads of the database, however often Prometheus asks")
+	return c
+}
+
+// fileList is a flag that was released for one file, and may now be repeated.
+type fileList []string
+
+func (*fileList) Type() string     { return "string" }
+func (l *fileList) String() string { return strings.Join(*l, ",") }
+
+func (l *fileList) Set(file string) error {
+	if file != "" {
+		*l = append(*l, file)
+	}
+	return nil
+}
+
+func (f *metricsFlags) run(c *cobra.Command, _ []string) (err error) {
+	if f.every < time.Second {
+		return fmt.Errorf("%w: --every is %v, want 1s or more", errUsage, f.every)
+	}
+	w, err := f.watch(c)
+	if err != nil {
+		return err
+	}
+	e := &exposition{databases: make(map[string]*sql.DB), registry: prometheus.NewRegistry(), errOut: c.ErrOrStderr()}
+	defer func() { err = errors.Join(err, e.close(), w.close()) }()
+	if err := f.addTables(c, e, w); err != nil {
+		return err
+	}
+	stop, err := e.addStatus(c.Context(), w.services, f.every, f.listen == "")
+	defer stop()
+	if err != nil {
+		return err
+	}
+	stopVerify, err := f.verify.start(c, f.files, e.provider)
+	if err != nil {
+		return err
+	}
+	defer stopVerify()
+	if f.listen == "" {
+		f.verify.first.Wait()
+		return e.print(c.Context(), c.OutOrStdout())
+	}
+	return e.serve(c.Context(), f.listen)
+}
+
+// addTables adds the metrics of all tables. With several services they get the service's name as a label.
+func (f *metricsFlags) addTables(c *cobra.Command, e *exposition, w *watched) (err error) {
+	if e.provider, err = e.newProvider(nil); err != nil {
+		return err
+	}
+	switch len(w.services) {
+	case 0:
+		all, err := f.tables(c)
+		return errors.Join(err, e.add(e.provider, all, f.every))
+	case 1:
+		return e.add(e.provider, w.stores[0], f.every)
+	}
+	for i, all := range w.stores {
+		p, err := e.newProvider(prometheus.Labels{metrics.LabelService: w.services[i].Name})
+		if err == nil {
+			err = e.add(p, all, f.every)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// tables returns the outboxes and the inbox to report without a configuration. Those that the flags do
+// not name need not exist.
+func (f *metricsFlags) tables(c *cobra.Command) ([]store, error) {
+	if len(f.prefixes) == 0 {
+		return nil, fmt.Errorf("%w: %w", errUsage, errNoPrefix)
+	}
+	p, err := f.given()
+	if err != nil {
+		return nil, err
+	}
+	all := make([]store, 0, len(f.prefixes)+1)
+	for _, text := range f.prefixes {
+		prefix, name, named := strings.Cut(text, "=")
+		if !named {
+			name = strings.TrimSuffix(prefix, "_")
+		}
+		if err := dialect.CheckPrefix(prefix); err != nil {
+			return nil, fmt.Errorf("%w: --prefix: %w", errUsage, err)
+		}
+		all = append(all, store{place: p, set: dialect.SetOutbox, prefix: prefix, name: name, optional: !c.Flags().Changed("prefix")})
+	}
+	return append(all, store{place: p, set: dialect.SetInbox, prefix: dialect.DefaultPrefix}), nil
+}
+
+// exposition contains the metrics and reads them.
+type exposition struct {
+	databases map[string]*sql.DB // by data source name
+	registry  *prometheus.Registry
+	provider  *sdkmetric.MeterProvider
+	providers []*sdkmetric.MeterProvider // provider, and those that add the name of a service
+	stores    []store
+	sources   []*source
+	errOut    io.Writer
+}
+
+func (e *exposition) newProvider(labels prometheus.Labels) (*sdkmetric.MeterProvider, error) {
+	to := prometheus.WrapRegistererWith(labels, e.registry)
+	exporter, err := otelprom.New(otelprom.WithRegisterer(to), otelprom.WithoutScopeInfo(), otelprom.WithoutTargetInfo())
+	if err != nil {
+		return nil, err
+	}
+	p := sdkmetric.NewMeterProvider(sdkmetric.WithReader(exporter))
+	e.providers = append(e.providers, p)
+	return p, nil
+}
+
+// add adds the metrics of tables. Tables that services share are reported once.
+func (e *exposition) add(p *sdkmetric.MeterProvider, all []store, every time.Duration) (err error) {
+	for _, s := range all {
+		if slices.ContainsFunc(e.stores, func(o store) bool { return o.source == s.source && o.set == s.set && o.prefix == s.prefix }) {
+			continue
+		}
+		e.stores = append(e.stores, s)
+		db := e.databases[s.source]
+		if db == nil {
+			if db, err = s.connect(); err != nil {
+				return err
+			}
+			e.databases[s.source] = db
+		}
+		add := map[string]func(*sdkmetric.MeterProvider, *sql.DB, store, time.Duration) error{
+			dialect.SetOutbox: e.addOutbox, dialect.SetInbox: e.addInbox, dialect.SetLog: e.addLog,
+		}[s.set]
+		if err := add(p, db, s, every); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (e *exposition) close() error {
+	var errs []error
+	for _, p := range e.providers {
+		errs = append(errs, p.Shutdown(context.Background()))
+	}
+	for _, s := range e.sources {
+		s.wait()
+	}
+	for _, db := range e.databases {
+		errs = append(errs, db.Close())
+	}
+	return errors.Join(errs...)
+}
+
+// print writes the metrics once. If one cannot be read, it writes none and returns an error.
+func (e *exposition) print(ctx context.Context, out io.Writer) error {
+	e.errOut = io.Discard // errors are returned instead
+	if err := e.refresh(ctx); err != nil {
+		return err
+	}
+	families, err := e.registry.Gather()
+	if err != nil {
+		return err
+	}
+	for _, family := range families {
+		if _, err := expfmt.MetricFamilyToText(out, family); err != nil {
+			return err
+		}
+	}
+	return nil
+}

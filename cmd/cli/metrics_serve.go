@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/seambus/seambus/internal/errtext"
+)
+
+// serve answers until ctx ends.
+func (e *exposition) serve(ctx context.Context, address string) error {
+	l, err := listen(ctx, address)
+	if err != nil {
+		return err
+	}
+	sayf(e.errOut, "seambus: metrics on http://%s/metrics\n", l.Addr())
+	return serve(ctx, l, e.handler())
+}
+
+func (e *exposition) handler() http.Handler {
+	mux := http.NewServeMux()
+	figures := promhttp.HandlerFor(e.registry, promhttp.HandlerOpts{MaxRequestsInFlight: 10})
+	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
+		_ = e.refresh(context.WithoutCancel(r.Context())) // the metrics reader_up show errors
+		figures.ServeHTTP(w, r)
+	})
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { sayf(w, "ok\n") })
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
+		if err := e.refresh(context.WithoutCancel(r.Context())); err != nil {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			sayf(w, "%s\n", errtext.Clean(err))
+			return
+		}
+		sayf(w, "ok\n")
+	})
+	return mux
+}

@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/seambus/seambus/internal/metrics"
+	"github.com/seambus/seambus/internal/upper/status"
+)
+
+// addStatus adds the judgement of health. It is read in the background, so that a silent broker does
+// not delay a scrape. If once is true, it is read now and never again.
+func (e *exposition) addStatus(ctx context.Context, services []status.Service, every time.Duration, once bool) (stop func(), err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	w := status.NewWatcher(services)
+	switch {
+	case len(services) == 0:
+	case once:
+		w.Look(ctx)
+	default:
+		wg.Go(func() { w.Run(ctx, max(every, status.Every)) })
+	}
+	_, err = metrics.ObserveStatus(e.provider, func() *metrics.Status { return statusFigures(w.Last()) })
+	return func() { cancel(); wg.Wait() }, err
+}
+
+func statusFigures(r *status.Report) *metrics.Status {
+	if r == nil {
+		return nil
+	}
+	s := &metrics.Status{Level: int(r.Level), Groups: make(map[metrics.Place]metrics.GroupState), Problems: make(map[metrics.Problem]bool)}
+	for _, g := range r.Groups {
+		s.Groups[metrics.Place(g.Place)] = metrics.GroupState(g.GroupState)
+	}
+	for _, p := range r.Problems {
+		s.Problems[metrics.Problem{Place: metrics.Place(p.Place), Kind: p.Kind}] = true
+	}
+	return s
+}

@@ -1,0 +1,172 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+func call(t *testing.T, args ...string) (code int, out, errOut string) {
+	t.Helper()
+	var o, e bytes.Buffer
+	code = run(context.Background(), args, &o, &e)
+	return code, o.String(), e.String()
+}
+
+const variable = "SEAMBUS_COMMAND_TEST_DSN"
+
+func TestMigrate(t *testing.T) {
+	databases := map[string]func(testing.TB) dialecttest.Database{
+		"sqlite": dialecttest.SQLite, "postgres": dialecttest.Postgres, "mysql": dialecttest.MySQL,
+	}
+	for name, database := range databases {
+		t.Run(name, func(t *testing.T) {
+			d := database(t)
+			t.Setenv(variable, d.DSN)
+			migrate := func(what ...string) []string {
+				return append([]string{"migrate", "--dialect", name, "--dsn-env", variable, "--set", "outbox"}, what...)
+			}
+			if code, out, _ := call(t, migrate("status", "--json")...); code != exitPending || !strings.Contains(out, `"0001_init"`) {
+				t.Errorf("status before: exit %d, %s", code, out)
+			}
+			of, err := dialect.Named(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			steps, err := of.Migrations(dialect.SetOutbox, dialect.DefaultPrefix)
+			if err != nil {
+				t.Fatal(err)
+			}
+			applied := ""
+			for _, step := range steps {
+				applied += "outbox: applied " + step.Name + "\n"
+			}
+			if code, out, errOut := call(t, migrate("up")...); code != exitOK || out != applied {
+				t.Fatalf("up: exit %d, %s%s", code, out, errOut)
+			}
+			if code, out, _ := call(t, migrate("up")...); code != exitOK || out != fmt.Sprintf("outbox: up to date at version %d\n", len(steps)) {
+				t.Errorf("up again: exit %d, %s", code, out)
+			}
+			if code, out, _ := call(t, migrate("status")...); code != exitOK || out != fmt.Sprintf("outbox: version %[1]d of %[1]d\n", len(steps)) {
+				t.Errorf("status after: exit %d, %s", code, out)
+			}
+			db := d.Open(t)
+			if _, err := outbox.New(db, memory.New()); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+// `migrate up` applies all steps to the first release's tables except the breaking one, which needs
+// its flag.
+func TestABreakingStepWaitsForItsFlag(t *testing.T) {
+	d := dialecttest.Postgres(t)
+	t.Setenv(variable, d.DSN)
+	db := d.Open(t)
+	of, err := dialect.For(db)
+	if err != nil {
+		t.Fatal(err)
+	}
+	steps, err := of.Migrations(dialect.SetOutbox, dialect.DefaultPrefix)
+	if err == nil {
+		err = of.Apply(t.Context(), db, steps[:1], dialect.SetOutbox, dialect.DefaultPrefix)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	left := dialect.WithFlags(whyLeft, "--dialect", "postgres", "--dsn-env", variable)
+	for _, c := range []struct{ args, want string }{
+		{"up", "outbox: applied 0002_topics\noutbox: applied 0004_scheduled\noutbox: applied 0005_audit\noutbox: applied 0006_retentions\noutbox: left out 0003_breaking_topics, " + left + "\n"},
+		{"up", "outbox: up to date at version 6\noutbox: left out 0003_breaking_topics, " + left + "\n"},
+		{"status", "outbox: version 6 of 6, left out [0003_breaking_topics], " + left + "\n"},
+		{"status --json", `"breaking": [`},
+		{"up --breaking", "outbox: applied 0003_breaking_topics\n"},
+		{"status", "outbox: version 6 of 6\n"},
+	} {
+		args := append([]string{"migrate", "--dialect", "postgres", "--dsn-env", variable, "--set", "outbox"}, strings.Fields(c.args)...)
+		if code, out, errOut := call(t, args...); code != exitOK || !strings.Contains(out, c.want) {
+			t.Errorf("%s: exit %d, %s%s, want %s", c.args, code, out, errOut, c.want)
+		}
+	}
+}
+
+// TestPrintedSQLIsWhatUpApplies runs the printed SQL with the server's own client.
+func TestPrintedSQLIsWhatUpApplies(t *testing.T) {
+	d := dialecttest.Postgres(t)
+	code, text, errOut := call(t, "migrate", "print", "--dialect", "postgres", "--prefix", "shop_", "--set", "outbox")
+	if code != exitOK || !strings.Contains(text, "CREATE TABLE shop_outbox") || strings.Contains(text, "seambus_") {
+		t.Fatalf("exit %d, %s%s", code, text, errOut)
+	}
+	if _, err := d.Open(t).Exec(text); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestWrongUsage(t *testing.T) {
+	t.Setenv(variable, "")
+	t.Setenv("SEAMBUS_DSN", "")
+	for _, c := range []struct{ args, want string }{
+		{"migrate", "up, status or print"},
+		{"migrate up", "--dialect"},
+		{"migrate up --dialect oracle --prefix A", "--prefix"},
+		{"migrate up --dialect postgres --set mail", `postgres has no tables "mail", choose from: inbox, log, outbox`},
+		{"migrate up --dialect postgres --dsn-env " + variable, variable + " is empty"},
+		{"migrate up now --dialect postgres", "unknown command"},
+		{"migrate up --no-such-flag", "no-such-flag"},
+		{"outbox status --dialect sqlite --prefix=", "--prefix is empty"},
+		{"metrics --dialect sqlite --prefix=", "--prefix is empty"},
+		{"outbox status", "set --dialect"},
+		{"deadletter discard --dialect sqlite --group g --key= --by ann --why x", "--key is empty: leave it out"},
+		{"deadletter list --dialect sqlite --class bogus", `--class is "bogus", want one of contract, permanent`},
+		{"deadletter redrive --dialect sqlite --all --by ann --why x --rate NaN", "--rate is NaN"},
+		{"outbox status --dialect postgres --dsn-env app:p4ss@tcp(db)/x", "--dsn-env is not the name"},
+	} {
+		if code, _, errOut := call(t, strings.Fields(c.args)...); code != exitUsage || !strings.Contains(errOut, c.want) || strings.Contains(errOut, "p4ss") {
+			t.Errorf("%s: exit %d, %q; want %d and %q", c.args, code, errOut, exitUsage, c.want)
+		}
+	}
+}
+
+func TestURLOfAConfigurationIsRefusedAsADataSourceName(t *testing.T) {
+	for name, c := range map[string]struct{ url, want string }{
+		"sqlite": {"sqlite:///tmp/shop.db", "/path/to/file.db"},
+		"mysql":  {"mysql://shop:secret@db/shop", "@tcp(host:3306)/name"},
+	} {
+		t.Setenv(variable, c.url)
+		code, _, errOut := call(t, "outbox", "status", "--dialect", name, "--dsn-env", variable)
+		if code != exitUsage || !strings.Contains(errOut, c.want) || strings.Contains(errOut, "secret") {
+			t.Errorf("%s: exit %d, %q; want %d and %q", name, code, errOut, exitUsage, c.want)
+		}
+	}
+}
+
+func TestUnreachableDatabase(t *testing.T) {
+	t.Setenv(variable, "postgres://nobody:secret@127.0.0.1:1/x?sslmode=disable")
+	code, _, errOut := call(t, "migrate", "up", "--dialect", "postgres", "--dsn-env", variable)
+	if code != exitFailed || !strings.Contains(errOut, "reach the database in "+variable) || strings.Contains(errOut, "secret") {
+		t.Errorf("exit %d, %s", code, errOut)
+	}
+}
+
+func TestTheBinaryExitsWithItsCode(t *testing.T) {
+	if os.Getenv("SEAMBUS_TEST_MAIN") != "" {
+		os.Args = []string{"seambus", "migrate", "up"}
+		Main()
+	}
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestTheBinaryExitsWithItsCode$")
+	cmd.Env = append(os.Environ(), "SEAMBUS_TEST_MAIN=1")
+	_ = cmd.Run()
+	if code := cmd.ProcessState.ExitCode(); code != exitUsage {
+		t.Errorf("exit code %d, want %d", code, exitUsage)
+	}
+}

@@ -1,0 +1,170 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dialect"
+)
+
+var errNoSubscription = errors.New("nothing was changed")
+
+// pauseFlags are the flags of `inbox pause` or `inbox resume`, and what the command does.
+type pauseFlags struct {
+	*connection
+	order     inbox.Pause
+	force     bool
+	give      func(*inbox.Inbox, context.Context, inbox.Pause) (bool, error)
+	done, not string
+}
+
+// pauseCommands returns the commands that pause, resume and list subscriptions.
+func pauseCommands(f *connection) []*cobra.Command {
+	pausing := &pauseFlags{connection: f, give: (*inbox.Inbox).Pause, done: "is paused", not: "was paused already"}
+	pause := pausing.command(&cobra.Command{
+		Use: "pause", Short: "Let a group handle no events, in all its processes, until it is resumed",
+		Long: `Lets a group handle no events, in all its processes, until it is resumed. The processes stop within about a second, and remain
+paused after a restart. The events wait at the broker, which deletes them if the pause is longer than its retention.
+
+The exit code is 4 if neither the inbox nor the configuration knows the subscription.`,
+		Example: "  seambus inbox pause --config seambus.yaml --group shipping --topic orders --by ann --why 'the warehouse is down'",
+	})
+	pause.Flags().BoolVar(&pausing.force, "force", false, "also pause a subscription that has never run; needs --topic")
+	resuming := &pauseFlags{connection: f, give: (*inbox.Inbox).Resume, done: "is resumed", not: "was not paused"}
+	resume := resuming.command(&cobra.Command{
+		Use: "resume", Short: "Let a paused group handle events again",
+		Example: "  seambus inbox resume --config seambus.yaml --group shipping --topic orders --by ann --why 'the warehouse is back'",
+	})
+	return []*cobra.Command{pause, resume, pausesCommand(f)}
+}
+
+func (f *pauseFlags) command(c *cobra.Command) *cobra.Command {
+	c.Args, c.RunE = usage(cobra.NoArgs), f.run
+	c.Flags().StringVar(&f.order.Group, "group", "", "the group; required")
+	c.Flags().StringVar(&f.order.Topic, "topic", "", "only this topic (default: all topics that the group has now)")
+	c.Flags().StringVar(&f.order.By, "by", "", "your name, for the audit; required")
+	c.Flags().StringVar(&f.order.Why, "why", "", "the reason, for the audit; required")
+	return c
+}
+
+func (f *pauseFlags) run(c *cobra.Command, _ []string) (err error) {
+	if f.order.Group == "" {
+		err = errors.New("--group is required")
+	}
+	if f.force && f.order.Topic == "" {
+		err = errors.Join(err, errors.New("--force needs --topic"))
+	}
+	if !dialect.Signed(f.order.By, f.order.Why) {
+		err = errors.Join(err, errAudit)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", errUsage, err)
+	}
+	return f.withInbox(c, func(in *inbox.Inbox) error {
+		topics, err := f.topics(c, in)
+		if err != nil {
+			return err
+		}
+		p := f.order
+		for _, p.Topic = range topics {
+			changed, err := f.give(in, c.Context(), p)
+			if err != nil {
+				return err
+			}
+			text := f.not
+			if changed {
+				text = f.done
+			}
+			c.Printf("%s/%s %s\n", p.Topic, p.Group, text)
+		}
+		return nil
+	})
+}
+
+// topics returns the topics that the order is for. It refuses an unknown subscription, because an order
+// in another service's database would have no effect.
+func (f *pauseFlags) topics(c *cobra.Command, in *inbox.Inbox) ([]string, error) {
+	known, err := f.known(c, in)
+	switch {
+	case err != nil:
+		return nil, err
+	case f.force || slices.Contains(known, f.order.Topic):
+		return []string{f.order.Topic}, nil
+	case f.order.Topic == "" && len(known) > 0:
+		return known, nil
+	}
+	text := fmt.Sprintf("the inbox of %s knows no group %q: check the name, and use the configuration of the group's service",
+		cmp.Or(f.config, f.dsnEnv), f.order.Group)
+	if len(known) > 0 {
+		text = fmt.Sprintf("group %q has no topic %q, choose from: %s", f.order.Group, f.order.Topic, strings.Join(known, ", "))
+	}
+	if c.Flags().Lookup("force") != nil {
+		text += "; if the subscription has never run, add --force"
+	}
+	return nil, fmt.Errorf("%w: %s", errNoSubscription, text)
+}
+
+// known returns the group's topics in the inbox and in the configuration.
+func (f *pauseFlags) known(c *cobra.Command, in *inbox.Inbox) ([]string, error) {
+	topics, err := in.Topics(c.Context(), f.order.Group)
+	if err != nil || f.config == "" {
+		return topics, err
+	}
+	cfg, err := f.load(c)
+	if err != nil {
+		return nil, err
+	}
+	for name := range cfg.Subscriptions {
+		if topic, found := strings.CutSuffix(name, "/"+f.order.Group); found {
+			topics = append(topics, topic)
+		}
+	}
+	slices.Sort(topics)
+	return slices.Compact(topics), nil
+}
+
+// pauseLine is the output of `inbox pauses --json`.
+type pauseLine struct {
+	Topic string    `json:"topic"`
+	Group string    `json:"group"`
+	By    string    `json:"by"`
+	Why   string    `json:"why"`
+	At    time.Time `json:"at"`
+}
+
+func pausesCommand(f *connection) *cobra.Command {
+	asJSON := false
+	c := &cobra.Command{
+		Use: "pauses", Short: "List the paused groups", Args: usage(cobra.NoArgs),
+		Example: "  seambus inbox pauses --config seambus.yaml",
+		RunE: func(c *cobra.Command, _ []string) error {
+			return f.withInbox(c, func(in *inbox.Inbox) error {
+				all, err := in.Pauses(c.Context())
+				if err != nil {
+					return err
+				}
+				lines := make([]pauseLine, len(all))
+				var t table
+				t.row("TOPIC", "GROUP", "SINCE", "BY", "WHY")
+				for i, p := range all {
+					lines[i] = pauseLine{p.Topic, p.Group, p.By, p.Why, p.At}
+					t.row(p.Topic, p.Group, p.At.Format(time.RFC3339), p.By, p.Why)
+				}
+				if asJSON {
+					return printJSON(c.OutOrStdout(), lines)
+				}
+				return t.print(c.OutOrStdout())
+			})
+		},
+	}
+	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	return c
+}

@@ -1,0 +1,132 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/outbox/pgxoutbox"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/kafka/mskiam"
+	"github.com/seambus/seambus/transport/memory"
+	"github.com/seambus/seambus/transport/sqllog"
+	"github.com/seambus/seambus/transport/sqs"
+)
+
+func drivers() []transport.Driver {
+	return []transport.Driver{memory.Driver, mskiam.Driver, sqs.Driver, sqllog.Driver}
+}
+
+// configFlags name a configuration file and the keys to override.
+type configFlags struct {
+	file string
+	set  config.Set
+}
+
+// load reads the file. Its errors count as wrong usage.
+func (f *configFlags) load(opts ...config.Option) (*config.Config, error) {
+	if f.file == "" {
+		return nil, fmt.Errorf("%w: --config FILE is required", errUsage)
+	}
+	cfg, err := loadConfig(f.file, append(opts, config.WithSet(f.set), config.WithDrivers(drivers()...))...)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errUsage, err)
+	}
+	return cfg, nil
+}
+
+type relayFlags struct {
+	configFlags
+	outboxes []string
+}
+
+func relayCommand() *cobra.Command {
+	f := new(relayFlags)
+	c := &cobra.Command{
+		Use: "relay", Short: "Publish the events of outboxes until interrupted", Args: usage(cobra.NoArgs),
+		Long: `Runs the relays of a configuration's outboxes in a separate process. Relays inside the services may run at the same time. To turn those
+off, set relay: false in the services' configuration. Any number of relays may run. They share the work by leases; if one dies, the others
+take over its work when its leases expire. Logs go to standard error as JSON. On SIGINT or SIGTERM the relay first marks the events that it
+has published.`,
+		Example: "  seambus relay --config seambus.yaml\n  seambus relay --config seambus.yaml --outbox default --set outboxes.default.batch=500",
+		RunE:    func(c *cobra.Command, _ []string) error { return f.run(c.Context(), c.ErrOrStderr()) },
+	}
+	c.Flags().StringVar(&f.file, "config", "", "the configuration `FILE`, see docs/configuration.md")
+	c.Flags().Var(&f.set, "set", "set a key of the configuration, for example outboxes.default.batch=1000")
+	c.Flags().StringSliceVar(&f.outboxes, "outbox", nil, "only these outboxes (default: all of the configuration)")
+	return c
+}
+
+func (f *relayFlags) run(ctx context.Context, errOut io.Writer) (err error) {
+	log := slog.New(slog.NewJSONHandler(errOut, nil))
+	cfg, err := f.load(config.WithLogger(log), config.WithListener(pgxoutbox.Listen))
+	if err != nil {
+		return err
+	}
+	names, err := f.names(cfg)
+	if err != nil {
+		return err
+	}
+	stack, err := config.Open(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, stack.Close()) }()
+	caps := stack.Transport().Capabilities()
+	if !caps.Durable {
+		return fmt.Errorf("%w: transport %s delivers within one process only: run the relay inside the service, or configure another transport",
+			errUsage, caps.Name)
+	}
+	boxes := make([]*outbox.Outbox, len(names))
+	for i, name := range names {
+		boxes[i] = stack.Outbox(name)
+	}
+	log.Info("relaying", "outboxes", names, "transport", caps.Name)
+	err = runAll(ctx, boxes)
+	log.Info("stopped", "outboxes", names)
+	return err
+}
+
+// names returns the outboxes to relay. It returns an error for a name that the configuration does
+// not have.
+func (f *relayFlags) names(cfg *config.Config) ([]string, error) {
+	all := slices.Sorted(maps.Keys(cfg.Outboxes))
+	if len(all) == 0 {
+		return nil, fmt.Errorf("%w: %s has no outboxes", errUsage, f.file)
+	}
+	if f.outboxes == nil {
+		return all, nil
+	}
+	for _, name := range f.outboxes {
+		if !slices.Contains(all, name) {
+			return nil, fmt.Errorf("%w: --outbox: %s has no outbox %.60q, choose from: %s", errUsage, f.file, name, strings.Join(all, ", "))
+		}
+	}
+	return f.outboxes, nil
+}
+
+// runAll runs the relays until ctx ends or one of them fails.
+func runAll(ctx context.Context, boxes []*outbox.Outbox) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	errs := make([]error, len(boxes))
+	var wg sync.WaitGroup
+	for i, box := range boxes {
+		wg.Go(func() {
+			defer stop()
+			errs[i] = box.Run(ctx)
+		})
+	}
+	wg.Wait()
+	return errors.Join(errs...)
+}

@@ -1,0 +1,138 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/upper/status"
+)
+
+var (
+	errCritical      = errors.New("the status is critical")
+	errStatusUnknown = errors.New("the status is unknown")
+)
+
+type statusFlags struct {
+	watchFlags
+	asJSON bool
+}
+
+func statusCommand() *cobra.Command {
+	f := new(statusFlags)
+	c := &cobra.Command{
+		Use: "status", Short: "Show whether events flow: lag, age and members of each group, and all problems", Args: usage(cobra.NoArgs),
+		Long: `Reads the databases and brokers of services, and judges them as the console and seambus metrics do. It changes nothing, and works while
+the services are down. docs/monitoring.md explains each problem.
+
+The exit code is 0 if all is fine or there are only warnings, 6 if a problem is critical, and otherwise 7 if something is unknown.`,
+		Example: "  seambus status --config seambus.yaml\n  seambus status --config shop.yaml --config billing.yaml --json",
+		RunE:    f.run,
+	}
+	c.Flags().StringArrayVar(&f.files, "config", nil, "the configuration `FILE` of a service; repeat it for several services")
+	c.Flags().BoolVar(&f.asJSON, "json", false, "print JSON")
+	f.bindRetired(c.Flags())
+	return c
+}
+
+func (f *statusFlags) run(c *cobra.Command, _ []string) error {
+	if len(f.files) == 0 {
+		return fmt.Errorf("%w: --config FILE is required", errUsage)
+	}
+	w, err := f.watch(c)
+	if err != nil {
+		return err
+	}
+	r := status.NewWatcher(w.services).Look(c.Context())
+	if err := errors.Join(c.Context().Err(), w.close()); err != nil {
+		return err
+	}
+	if f.asJSON {
+		err = printJSON(c.OutOrStdout(), statusOf(r))
+	} else {
+		err = printStatus(c.OutOrStdout(), r)
+	}
+	return errors.Join(err, map[status.Level]error{status.Critical: errCritical, status.Unknown: errStatusUnknown}[r.Level])
+}
+
+// statusOutput is the JSON form of a report.
+type statusOutput struct {
+	Status   status.Level     `json:"status"`
+	Problems []status.Problem `json:"problems"`
+	Outboxes []statusLine     `json:"outboxes"`
+	Groups   []statusLine     `json:"groups"`
+}
+
+// statusLine is an outbox or a group. Unknown figures are null.
+type statusLine struct {
+	status.Place
+	Status    status.Level `json:"status"`
+	Waiting   *int64       `json:"waiting"`
+	Partial   bool         `json:"more_may_wait,omitempty"`
+	Oldest    *float64     `json:"oldest_waiting_seconds"`
+	Estimated bool         `json:"estimated,omitempty"`
+	Members   *int         `json:"members"`
+}
+
+func statusOf(r *status.Report) statusOutput {
+	out := statusOutput{r.Level, append([]status.Problem{}, r.Problems...), []statusLine{}, []statusLine{}}
+	for _, o := range r.Outboxes {
+		line := statusLine{Place: o.Place, Status: o.Level, Waiting: ifKnown(o.Waiting()), Partial: o.Waiting() >= inbox.MaxCause}
+		if o.Err == nil && !o.Untimed {
+			line.Oldest = new(o.Oldest.Seconds())
+		}
+		out.Outboxes = append(out.Outboxes, line)
+	}
+	for _, g := range r.Groups {
+		out.Groups = append(out.Groups, statusLine{
+			g.Place, g.Level, ifKnown(g.Lag), g.Inbox != nil && g.Inbox.Partial, ifKnown(g.Oldest.Seconds()), g.Estimated, ifKnown(g.Members),
+		})
+	}
+	return out
+}
+
+func ifKnown[T int | int64 | float64](v T) *T {
+	if v < 0 {
+		return nil
+	}
+	return &v
+}
+
+func printStatus(out io.Writer, r *status.Report) error {
+	var t table
+	t.row("STATUS", "WHERE", "WAITING", "OLDEST", "MEMBERS")
+	all := statusOf(r)
+	for _, l := range append(all.Outboxes, all.Groups...) {
+		waiting, oldest, members := orUnknown(l.Waiting), "unknown", orUnknown(l.Members)
+		if l.Partial && l.Waiting != nil {
+			waiting += "+"
+		}
+		if l.Oldest != nil {
+			oldest = (time.Duration(*l.Oldest) * time.Second).String()
+		}
+		if l.Estimated {
+			oldest = "about " + oldest
+		}
+		if l.Outbox != "" {
+			members = "-"
+		}
+		t.row(l.Status, l.Where(), waiting, oldest, members)
+	}
+	err := t.print(out)
+	for _, p := range r.Problems {
+		sayf(out, "\n%s: %s\n", p.Level, printable(strings.TrimPrefix(p.Where()+": "+p.Text, ": ")))
+	}
+	return err
+}
+
+func orUnknown[T any](v *T) string {
+	if v == nil {
+		return "unknown"
+	}
+	return fmt.Sprint(*v)
+}

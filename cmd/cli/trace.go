@@ -1,0 +1,145 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/internal/upper/trail"
+)
+
+type traceFlags struct {
+	serviceFlags
+	key, topic  string
+	all, asJSON bool
+}
+
+func traceCommand() *cobra.Command {
+	f := new(traceFlags)
+	c := &cobra.Command{
+		Use: "trace [EVENT-ID]", Short: "Show where an event is, and what happened to it", Args: usage(cobra.MaximumNArgs(1)),
+		Long: `Prints the history of an event, and of the events that it caused: when it was recorded and published, and what happened to it in each
+group. With --key it prints the latest events of a partition key instead. Give --config once for each service, to follow an event from one
+service to the next. The command reads only the databases. It also reports records that are missing or already deleted.
+
+A search by key, and the search for caused events, have no index. So they end after a second: they read only the latest events of the key, or
+the events that were recorded while the event was handled. The command then says which rows it has not searched. --all searches all rows,
+which takes seconds for a million.`,
+		Example: "  seambus trace 41-2 --config monolith.yaml --config shipping.yaml\n  seambus trace --key 41 --topic orders --config shipping.yaml",
+		RunE:    f.run,
+	}
+	f.bind(c.Flags())
+	c.Flags().StringVar(&f.key, "key", "", "the latest events of this partition key")
+	c.Flags().StringVar(&f.topic, "topic", "", "only of this topic")
+	c.Flags().BoolVar(&f.all, "all", false, "search all rows, however long it takes")
+	c.Flags().BoolVar(&f.asJSON, "json", false, "print JSON; the search has no time limit")
+	return c
+}
+
+// errUnknownEvent is the error for an event that the databases have no record of.
+var errUnknownEvent = errors.New("unknown")
+
+func (f *traceFlags) run(c *cobra.Command, args []string) (err error) {
+	switch {
+	case len(args) == 1 && (f.key != "" || f.topic != ""):
+		return fmt.Errorf("%w: give an event's id, or --key with --topic, not both", errUsage)
+	case len(args) == 0 && f.key == "", len(args) == 1 && args[0] == "":
+		return fmt.Errorf("%w: give the event's id, or --key", errUsage)
+	}
+	s, err := f.open(c)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.close()) }()
+	s.all = s.distinct()
+	what := fmt.Sprintf("key %q", f.key)
+	find := func(scope trail.Scope) (trail.Result, error) {
+		return trail.ByKey(c.Context(), s.all, f.key, f.topic, scope)
+	}
+	if f.key == "" {
+		what = fmt.Sprintf("event %q", args[0])
+		find = func(scope trail.Scope) (trail.Result, error) { return trail.ByID(c.Context(), s.all, args[0], scope) }
+	}
+	r, err := find(f.scope())
+	if err == nil && len(r.Events) == 0 && len(r.Unread) > 0 {
+		r, err = find(trail.Everything) // otherwise the exit code would be wrong
+	}
+	if err != nil {
+		return err
+	}
+	if len(r.Events) == 0 {
+		return fmt.Errorf("%s: %w: it was never recorded or received here, or its records have been deleted: %s", what, errUnknownEvent, trail.Kept(s.all))
+	}
+	if f.asJSON {
+		return printJSON(c.OutOrStdout(), r.Events)
+	}
+	if err := printEvents(c.OutOrStdout(), r.Events); err != nil {
+		return err
+	}
+	sayUnread(c.ErrOrStderr(), &r)
+	return nil
+}
+
+// scope returns how much the searches without an index may read. JSON has no place for a note about
+// what was not searched.
+func (f *traceFlags) scope() trail.Scope {
+	switch {
+	case f.all:
+		return trail.Everything
+	case f.asJSON:
+		return trail.Scope{}
+	}
+	return trail.Patient
+}
+
+// sayUnread says what the output does not contain.
+func sayUnread(out io.Writer, r *trail.Result) {
+	for _, text := range r.Unread {
+		sayf(out, "%s\n", printable(text))
+	}
+	if r.Unread != nil {
+		sayf(out, "To search all rows, add --all.\n")
+	}
+	if r.Cut {
+		sayf(out, "There are more events. At most %d are shown.\n", trail.MaxEvents)
+	}
+}
+
+func printEvents(out io.Writer, found []*trail.Event) error {
+	for i, e := range found {
+		if i > 0 {
+			sayf(out, "\n")
+		}
+		if err := printEvent(out, e, ""); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// printEvent prints an event's steps, and below them the events that it caused.
+func printEvent(out io.Writer, e *trail.Event, indent string) error {
+	sayf(out, "%s%s\n", indent, printable(e.Title()))
+	var t table
+	for i := range e.Steps {
+		s := &e.Steps[i]
+		at := "-"
+		if !s.Time.IsZero() {
+			at = s.Time.UTC().Format("2006-01-02T15:04:05.000Z07:00")
+		}
+		t.row(indent+"  "+at, s.Where(), s.What, s.Text)
+	}
+	if err := t.print(out); err != nil {
+		return err
+	}
+	for _, caused := range e.Caused {
+		sayf(out, "\n%s  it caused\n", indent)
+		if err := printEvent(out, caused, indent+strings.Repeat(" ", 2)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

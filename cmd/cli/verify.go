@@ -1,0 +1,196 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/verify"
+)
+
+var (
+	errMissing    = errors.New("events are missing")
+	errUnverified = errors.New("it is unknown whether everything has arrived")
+)
+
+type verifyFlags struct {
+	files        []string
+	since        string
+	json, repair bool
+	options      verify.Options
+	order        verify.Order
+}
+
+func verifyCommand() *cobra.Command {
+	f := new(verifyFlags)
+	c := &cobra.Command{
+		Use: "verify", Short: "Check that each group has got all published events, and repair what is missing", Args: usage(cobra.NoArgs),
+		Long: `Compares the events in the outboxes with what each group has done. Name the configurations of the producers and of the consumers. The services
+may be running or stopped. Without --repair the command changes nothing. docs/verify.md has the steps after a restore or a failover.
+
+Exit codes: 0 nothing is lost, 5 events are missing, 7 something could not be checked.`,
+		Example: `  seambus verify --config shop.yaml --config billing.yaml --since 24h
+  seambus verify --config shop.yaml --config billing.yaml --repair --by ada --why "billing was restored"`,
+		RunE: f.run,
+	}
+	flags := c.Flags()
+	flags.StringArrayVar(&f.files, "config", nil, "configuration `FILE` of a service; repeat it for each producer and consumer")
+	flags.StringVar(&f.since, "since", "", "leave out events that were published before this time: RFC 3339, or a duration before now, for example 48h")
+	flags.StringArrayVar(&f.options.Topics, "topic", nil, "only this topic; may be repeated")
+	flags.StringArrayVar(&f.options.Groups, "group", nil, "only this group; may be repeated")
+	flags.IntVar(&f.options.MaxIDs, "ids", 0, "maximum number of events in each list (default: 20, and 1000 with --json)")
+	flags.BoolVar(&f.json, "json", false, "print JSON")
+	flags.BoolVar(&f.repair, "repair", false, "give the missing events to the groups that lack them")
+	flags.BoolVar(&f.order.DryRun, "dry-run", false, "with --repair: count the events and change nothing")
+	flags.BoolVar(&f.order.OutOfOrder, "out-of-order", false, "with --repair: also if the group has a later event of the key; older data may overwrite newer data")
+	flags.StringVar(&f.order.By, "by", "", "with --repair: who you are, for the audit")
+	flags.StringVar(&f.order.Why, "why", "", "with --repair: the reason, for the audit")
+	return c
+}
+
+func (f *verifyFlags) run(c *cobra.Command, _ []string) (err error) {
+	if err := f.check(); err != nil {
+		return fmt.Errorf("%w: %w", errUsage, err)
+	}
+	if f.options.MaxIDs == 0 && !f.json {
+		f.options.MaxIDs = 20
+	}
+	f.options.Progress = progressTo(c.ErrOrStderr())
+	all, err := loadCompared(c, f.files)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, all.close()) }()
+	r, err := all.with(c.Context(), func(services []verify.Service) (*verify.Report, error) {
+		if f.repair {
+			return verify.Repair(c.Context(), services, f.options, f.order)
+		}
+		return verify.Compare(c.Context(), services, f.options)
+	})
+	switch {
+	case r == nil:
+	case f.json:
+		err = errors.Join(err, printJSON(c.OutOrStdout(), r))
+	default:
+		err = errors.Join(err, f.print(c.OutOrStdout(), r))
+	}
+	if err != nil {
+		return err
+	}
+	return f.verdict(r)
+}
+
+func (f *verifyFlags) check() (err error) {
+	var errs []error
+	if len(f.files) == 0 {
+		errs = append(errs, errors.New("--config FILE is required, for each producer and consumer"))
+	}
+	if f.options.Since, err = parseTime(f.since, time.Now()); err != nil {
+		errs = append(errs, fmt.Errorf("--since: %w", err))
+	} else if f.options.Since.After(time.Now()) {
+		errs = append(errs, fmt.Errorf("--since is %.40q, want a time in the past", f.since))
+	}
+	if slices.Contains(f.options.Topics, "") || slices.Contains(f.options.Groups, "") {
+		errs = append(errs, errors.New("--topic or --group is empty: leave it out to select every value"))
+	}
+	if f.options.MaxIDs < 0 {
+		errs = append(errs, fmt.Errorf("--ids is %d, want 1 or more", f.options.MaxIDs))
+	}
+	if !f.repair && f.order != (verify.Order{}) {
+		errs = append(errs, errors.New("--dry-run, --out-of-order, --by and --why need --repair"))
+	}
+	if f.repair && !f.order.DryRun && !dialect.Signed(f.order.By, f.order.Why) {
+		errs = append(errs, errAudit)
+	}
+	return errors.Join(errs...)
+}
+
+// progressTo returns a function that prints a line every five seconds.
+func progressTo(w io.Writer) func(topic, group string, done, total int64) {
+	told := time.Now()
+	return func(topic, group string, done, total int64) {
+		if time.Since(told) >= backfillNews {
+			told = time.Now()
+			sayf(w, "%s: read %d of %d rows\n", printable(topic+"/"+group), done, total)
+		}
+	}
+}
+
+// verdict returns the error that decides the exit code. After a repair it describes what is left to repair.
+func (f *verifyFlags) verdict(r *verify.Report) error {
+	var missing, orphans, refused int64
+	doubts := len(r.Doubts) + len(r.UnreadTopics)
+	for i := range r.Groups {
+		g := &r.Groups[i]
+		missing, orphans, refused, doubts = missing+g.Missing, orphans+g.Orphans, refused+g.Refused, doubts+len(g.Doubts)
+	}
+	switch repaired := f.repair && !f.order.DryRun; {
+	case refused > 0:
+		return fmt.Errorf("%w: %d cannot be repaired in order, because the group has later events of their keys; "+
+			"if its handlers accept older events after newer ones, add --out-of-order", errMissing, refused)
+	case missing > 0 && !repaired:
+		return fmt.Errorf("%w: %d; give them to their groups with --repair --by NAME --why REASON", errMissing, missing)
+	case orphans > 0:
+		return fmt.Errorf("%w in their producers' outboxes, although groups have applied them: %d; see docs/verify.md", errMissing, orphans)
+	case doubts > 0:
+		return errUnverified
+	}
+	return nil
+}
+
+func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
+	var t table
+	t.row("TOPIC", "GROUP", "STATUS", "APPLIED", "ON ITS WAY", "FAILED", "DEAD", "HELD", "STALE", "DISCARDED", "IGNORED", "UNKNOWN", "MISSING", "ORPHANS")
+	for i := range r.Groups {
+		g := &r.Groups[i]
+		t.row(g.Topic, g.Group, g.Status, g.Applied, g.OnItsWay, g.Failed, g.Dead, g.Held, g.Stale, g.Discarded, g.Ignored, g.Unknown, g.Missing, g.Orphans)
+	}
+	err := t.print(out)
+	for i := range r.Groups {
+		g := &r.Groups[i]
+		name := printable(g.Topic + "/" + g.Group)
+		printIDs(out, name+": missing", g.MissingEvents, g.Missing)
+		printIDs(out, name+": applied, but the producer does not have them", g.OrphanEvents, g.Orphans)
+		printIDs(out, name+": unknown", g.UnknownEvents, g.Unknown)
+		for _, doubt := range g.Doubts {
+			sayf(out, "unknown: %s: %s\n", name, printable(doubt))
+		}
+		if g.Repaired > 0 && f.order.DryRun {
+			sayf(out, "%s: would repair %d\n", name, g.Repaired)
+		} else if g.Repaired > 0 {
+			sayf(out, "%s: repaired %d; they wait in the inbox for the group\n", name, g.Repaired)
+		}
+	}
+	for _, topic := range r.UnreadTopics {
+		sayf(out, "unknown: no group of these services reads topic %s\n", printable(topic))
+	}
+	for _, doubt := range r.Doubts {
+		sayf(out, "unknown: %s\n", printable(doubt))
+	}
+	return err
+}
+
+func printIDs(out io.Writer, title string, events []verify.Event, total int64) {
+	if len(events) == 0 {
+		return
+	}
+	sayf(out, "\n%s:\n", title)
+	for _, e := range events {
+		line := fmt.Sprintf("%s  key %q", printable(e.ID), e.Key)
+		if e.Type != "" {
+			line += "  " + printable(e.Type)
+		}
+		if e.Overtaken {
+			line += "  (the group has a later event of this key)"
+		}
+		sayf(out, "  %s\n", line)
+	}
+	if more := total - int64(len(events)); more > 0 {
+		sayf(out, "  and %d more; list them with --ids %d\n", more, total)
+	}
+}

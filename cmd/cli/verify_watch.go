@@ -1,0 +1,113 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"go.opentelemetry.io/otel/metric"
+
+	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/metrics"
+	"github.com/seambus/seambus/verify"
+)
+
+// verifyWatch repeats the comparison of `seambus verify` in the background of another command.
+type verifyWatch struct {
+	every, since time.Duration
+	topics       []string
+	report       atomic.Pointer[verify.Report]
+	first        sync.WaitGroup // done after the first comparison
+}
+
+func (w *verifyWatch) bind(flags *pflag.FlagSet) {
+	flags.DurationVar(&w.every, "verify-every", 0, "compare outboxes and inboxes like seambus verify, with this pause between two runs, for example 10m (default: never)")
+	flags.DurationVar(&w.since, "verify-since", 24*time.Hour, "with --verify-every: compare the events of this time before now")
+	flags.StringArrayVar(&w.topics, "verify-topic", nil, "with --verify-every: only this topic; may be repeated")
+}
+
+// last returns the latest report, or nil.
+func (w *verifyWatch) last() *verify.Report { return w.report.Load() }
+
+// start does nothing without --verify-every. meters may be nil.
+func (w *verifyWatch) start(c *cobra.Command, files []string, meters metric.MeterProvider) (stop func(), err error) {
+	if w.every == 0 && !c.Flags().Changed("verify-since") && w.topics == nil {
+		return func() {}, nil
+	}
+	if err := w.check(files); err != nil {
+		return nil, fmt.Errorf("%w: %w", errUsage, err)
+	}
+	if meters != nil {
+		if err := metrics.ObserveVerify(meters, w.figures); err != nil {
+			return nil, err
+		}
+	}
+	all, err := loadCompared(c, files)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(c.Context())
+	var running sync.WaitGroup
+	w.first.Go(func() { w.compare(ctx, all) })
+	running.Go(func() {
+		for w.first.Wait(); ; w.compare(ctx, all) {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(w.every):
+			}
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+		_ = all.close() // nothing was written
+	}, nil
+}
+
+func (w *verifyWatch) check(files []string) (err error) {
+	if w.every < time.Second {
+		err = fmt.Errorf("--verify-every is %v, want 1s or more", w.every)
+	}
+	if w.since < 2*w.every {
+		err = errors.Join(err, fmt.Errorf("--verify-since is %v, want at least twice --verify-every, so that each event is compared", w.since))
+	}
+	if len(files) == 0 {
+		err = errors.Join(err, errors.New("--verify-every needs --config, for each producer and consumer"))
+	}
+	return err
+}
+
+func (w *verifyWatch) compare(ctx context.Context, all *compared) {
+	r, err := all.with(ctx, func(services []verify.Service) (*verify.Report, error) {
+		return verify.Compare(ctx, services, verify.Options{Since: time.Now().Add(-w.since), Topics: w.topics, MaxIDs: 100})
+	})
+	if r == nil {
+		r = &verify.Report{Status: verify.Unknown, At: time.Now(), Doubts: []string{errtext.Clean(err)}}
+	}
+	w.report.Store(r)
+}
+
+// verifyOverdue is how long a comparison may take before the one before it no longer counts.
+const verifyOverdue = time.Hour
+
+func (w *verifyWatch) figures() (groups map[metrics.GroupID]metrics.Verified, certain bool) {
+	r := w.last()
+	if r == nil {
+		return nil, false
+	}
+	groups = make(map[metrics.GroupID]metrics.Verified)
+	certain = len(r.Doubts)+len(r.UnreadTopics) == 0 && time.Since(r.At) < w.every+verifyOverdue
+	for i := range r.Groups {
+		g := &r.Groups[i]
+		id := metrics.GroupID{Topic: g.Topic, Group: g.Group}
+		groups[id] = metrics.Verified{Missing: groups[id].Missing + g.Missing, Orphans: groups[id].Orphans + g.Orphans}
+		certain = certain && len(g.Doubts) == 0
+	}
+	return groups, certain
+}

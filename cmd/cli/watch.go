@@ -1,0 +1,191 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/upper/status"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/sqllog"
+)
+
+// watchFlags name the services whose health a command judges.
+type watchFlags struct {
+	serviceFlags
+	retired []string
+}
+
+func (f *watchFlags) bind(flags *pflag.FlagSet) {
+	f.serviceFlags.bind(flags)
+	f.bindRetired(flags)
+}
+
+func (f *watchFlags) bindRetired(flags *pflag.FlagSet) {
+	flags.StringSliceVar(&f.retired, "retired", nil, "do not judge this `TOPIC/GROUP`, because it will not run again")
+}
+
+// watched has a service for each configuration. They connect when they are first read.
+type watched struct {
+	services []status.Service
+	stores   [][]store // by service
+	closers  []func() error
+}
+
+func (w *watched) close() (err error) {
+	for _, closeIt := range w.closers {
+		err = errors.Join(err, closeIt())
+	}
+	return err
+}
+
+func (f *watchFlags) watch(c *cobra.Command) (*watched, error) {
+	var retired []transport.Subscription
+	var errs []error
+	for _, name := range f.retired {
+		topic, group, _ := strings.Cut(name, "/")
+		if topic == "" || group == "" || len(f.files) == 0 {
+			errs = append(errs, fmt.Errorf("%w: --retired is %.80q, want topic/group together with --config", errUsage, name))
+		}
+		retired = append(retired, transport.Subscription{Topic: topic, Group: group})
+	}
+	w := new(watched)
+	for _, file := range f.files {
+		errs = append(errs, f.addService(c, w, file, retired))
+	}
+	if err := errors.Join(errs...); err != nil {
+		return nil, errors.Join(err, w.close())
+	}
+	return w, nil
+}
+
+func (f *watchFlags) addService(c *cobra.Command, w *watched, file string, retired []transport.Subscription) error {
+	one := f.connection
+	one.config = file
+	cfg, err := one.load(c)
+	if err != nil {
+		return err
+	}
+	stores, err := one.stores(cfg)
+	if err != nil {
+		return err
+	}
+	s := status.Service{Name: cmp.Or(cfg.Service, file), Declared: subscriptionsIn(cfg), Retired: retired}
+	if len(stores) == 0 && len(s.Declared) == 0 {
+		return fmt.Errorf("%w: %s has neither an outbox nor an inbox, and no subscriptions", errUsage, file)
+	}
+	for name := file; slices.ContainsFunc(w.services, func(other status.Service) bool { return other.Name == s.Name }); name += " again" {
+		s.Name = name
+	}
+	if cfg.Transport.Name != "memory" {
+		b := &remoteBroker{file: file}
+		s.Broker, w.closers = b, append(w.closers, b.close)
+	}
+	for i := range stores {
+		err = errors.Join(err, w.addStore(&s, &stores[i]))
+	}
+	w.services, w.stores = append(w.services, s), append(w.stores, stores)
+	return err
+}
+
+func (w *watched) addStore(s *status.Service, at *store) error {
+	if at.set == dialect.SetLog {
+		return nil
+	}
+	db, err := at.connect()
+	if err != nil {
+		return err
+	}
+	w.closers = append(w.closers, db.Close)
+	usable := func(ctx context.Context) error { return at.usable(ctx, db) }
+	if at.set == dialect.SetInbox {
+		s.Inbox = openWhen(usable, func() (*inbox.Inbox, error) { return inbox.New(db) })
+		return nil
+	}
+	s.Outboxes = append(s.Outboxes, status.OutboxSource{Name: at.name, Open: openWhen(usable, func() (*outbox.Operator, error) {
+		return outbox.NewOperator(db, outbox.WithTablePrefix(at.prefix), outbox.WithRetention(at.retention))
+	})})
+	return nil
+}
+
+// openWhen returns a function that calls open once usable succeeds, and keeps the result.
+func openWhen[T any](usable func(context.Context) error, open func() (*T, error)) func(context.Context) (*T, error) {
+	var mu sync.Mutex
+	var opened *T
+	return func(ctx context.Context) (_ *T, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if opened == nil {
+			if err = usable(ctx); err == nil {
+				opened, err = open()
+			}
+		}
+		return opened, err
+	}
+}
+
+// remoteBroker is the broker of a configuration. After an error it reads the file and connects again,
+// because a password may have changed.
+type remoteBroker struct {
+	file   string
+	failed atomic.Bool
+
+	mu      sync.RWMutex
+	opened  transport.Transport
+	closeIt func() error // nil while it is not open
+}
+
+var _ status.Connector = (*remoteBroker)(nil)
+
+func (b *remoteBroker) Connect(ctx context.Context) (subs []transport.Subscription, err error) {
+	if b.failed.Load() {
+		_ = b.close() // the connection has already failed
+	}
+	defer func() { b.failed.Store(err != nil) }()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.closeIt == nil {
+		if b.opened, b.closeIt, err = openToRead(ctx, b.file); err != nil {
+			return nil, err
+		}
+	}
+	switch t := b.opened.(type) {
+	case listedLog:
+		groups, err := sqllog.Groups(ctx, t.db, t.prefix)
+		for _, g := range groups {
+			subs = append(subs, transport.Subscription{Topic: g.Topic, Group: g.Name})
+		}
+		return subs, err
+	case transport.Pinger:
+		return nil, t.Ping(ctx)
+	}
+	return nil, nil
+}
+
+func (b *remoteBroker) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	state, err := b.opened.(transport.Inspector).Inspect(ctx, topic, group)
+	b.failed.CompareAndSwap(false, err != nil)
+	return state, err
+}
+
+func (b *remoteBroker) close() (err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.closeIt != nil {
+		err, b.closeIt = b.closeIt(), nil
+	}
+	return err
+}
