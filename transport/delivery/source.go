@@ -1,0 +1,80 @@
+package delivery
+
+import (
+	"context"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/transport"
+	core "github.com/seambus/seambus/transport/internal/delivery"
+)
+
+// Source provides the messages of one subscription. Its methods must be safe for concurrent use.
+type Source interface {
+	// Next blocks until a message may be handled. It must not return a message while an earlier one
+	// of its key is unfinished; partition.Lanes does that. Next must return an error when ctx ends,
+	// and only then: an error ends the worker.
+	Next(ctx context.Context) (Claim, error)
+	// Flush tells the broker all outstanding acks and nacks. Drain calls it after the workers have
+	// ended. ctx is the drain's context and may have ended.
+	Flush(ctx context.Context) error
+	// Leave gives unfinished messages back and leaves the group. It is called once, after the
+	// workers have ended, with or without an earlier Flush.
+	Leave()
+	// Crash stops the member like a killed process, for tests and drills. From then on the source
+	// must tell the broker nothing, also in Flush and Leave. Crash may be called more than once.
+	Crash()
+}
+
+// Claim is a message that a worker handles. The worker calls Message and then Begin. If Begin
+// returns true, the worker calls exactly one of Ack, Nack and Return.
+type Claim interface {
+	// Message returns a new message for each delivery. It sets Key, Partition and Deliveries of d.
+	Message(d *transport.Delivery) *message.Message
+	// Begin reports whether the message may still be handled. From this call on,
+	// [Subscription.Revoke] finds the claim.
+	Begin() bool
+	// Ack reports that the message was handled.
+	Ack()
+	// Nack reports that the message must be delivered again after delay.
+	Nack(delay time.Duration)
+	// Return gives back a message that a shutdown, a crash or [Subscription.Revoke] has interrupted.
+	Return(cause error)
+}
+
+// Subscription is one call of Subscribe. A [Source] may keep it.
+type Subscription struct {
+	Topic, Group string
+	// Concurrency is the number of workers.
+	Concurrency int
+
+	core *core.Subscription
+}
+
+// Revoke interrupts the messages in flight for which lost returns true, because another member may
+// receive them. Their contexts end with [transport.ErrLeaseLost], and their acks are ignored. lost
+// must not block.
+func (s *Subscription) Revoke(lost func(Claim) bool) {
+	s.core.Revoke(transport.ErrLeaseLost, func(c core.Claim) bool { return lost(c.(claim).Claim) })
+}
+
+// source and claim fill in the parts of the inner interfaces that only brokers like SQS need.
+type source struct{ Source }
+
+func (source) Release() {}
+
+func (s source) Next(ctx context.Context) (core.Claim, error) {
+	c, err := s.Source.Next(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return claim{c}, nil
+}
+
+type claim struct{ Claim }
+
+func (c claim) Ack() core.Claim {
+	c.Claim.Ack()
+	return nil
+}
