@@ -47,6 +47,9 @@ type Needs struct {
 	// DeadLetters are the topics for dead letters of Subscriptions. It is empty if an inbox stores
 	// them.
 	DeadLetters []string
+	// ReadOnly is true if the program only looks at the broker, like `seambus status`. Then Open must
+	// not create or change anything, and must not require the right to do so.
+	ReadOnly bool
 	// Logger is never nil.
 	Logger *slog.Logger
 	// Database returns the configured database with this name. An empty name means the only

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -12,34 +13,84 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/sqllog"
-	"github.com/seambus/seambus/transport/sqs"
 )
 
 var errInProcess = errors.New("the broker runs in the service's own process")
 
 // openToRead connects to the transport of a configuration. It creates no topic, queue or table.
-func openToRead(ctx context.Context, file string) (t transport.Transport, closeIt func() error, err error) {
-	cfg, err := (&configFlags{file: file}).load()
+func openToRead(ctx context.Context, file string, own ownDrivers) (t transport.Transport, closeIt func() error, err error) {
+	cfg, err := (&configFlags{file: file, own: own}).load()
 	if err != nil {
 		return nil, nil, err
 	}
-	switch s := cfg.Transport.Settings.(type) {
-	case *kafka.Settings:
-		s.Create, s.RequiredTopics = nil, nil
-	case *sqs.Settings:
-		s.Create = false
-	case *sqllog.Settings:
+	if _, ok := cfg.Transport.Settings.(*sqllog.Settings); ok {
 		return openLogToRead(ctx, file, cfg)
-	default:
-		return nil, nil, errInProcess
 	}
-	t, err = cfg.Transport.Settings.Open(ctx, transport.Needs{Subscriptions: subscriptionsIn(cfg), Logger: slog.New(slog.DiscardHandler)})
+	t, closeIt, err = openTransport(ctx, file, cfg, transport.Needs{ReadOnly: true, Subscriptions: subscriptionsIn(cfg)})
+	if _, ok := t.(transport.InProcess); ok {
+		return nil, nil, errors.Join(errInProcess, closeIt())
+	}
+	return t, closeIt, err
+}
+
+// openTransport opens the transport of a configuration, and the databases that it asks for.
+func openTransport(ctx context.Context, file string, cfg *config.Config, needs transport.Needs) (transport.Transport, func() error, error) {
+	var dbs []*sql.DB
+	closeDatabases := func() (err error) {
+		for _, db := range dbs {
+			err = errors.Join(err, db.Close())
+		}
+		return err
+	}
+	needs.Logger = slog.New(slog.DiscardHandler)
+	needs.Database = func(name string) (*sql.DB, error) {
+		db, err := openDatabase(ctx, file, cfg, name, needs.ReadOnly)
+		if err == nil {
+			dbs = append(dbs, db)
+		}
+		return db, err
+	}
+	t, err := cfg.Transport.Settings.Open(ctx, needs)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, errors.Join(err, closeDatabases())
 	}
-	return t, t.Close, nil
+	return t, func() error { return errors.Join(t.Close(), closeDatabases()) }, nil
+}
+
+func openDatabase(ctx context.Context, file string, cfg *config.Config, name string, mustExist bool) (*sql.DB, error) {
+	names := slices.Sorted(maps.Keys(cfg.Databases))
+	if name == "" && len(names) == 1 {
+		name = names[0]
+	}
+	if !slices.Contains(names, name) {
+		return nil, fmt.Errorf("%s has no database %q: name one of %q", file, name, names)
+	}
+	p, err := (&connection{config: file}).configured(cfg, name)
+	if err == nil && mustExist {
+		err = p.exists()
+	}
+	if err != nil {
+		return nil, err
+	}
+	db, err := cfg.Databases[name].Open(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("%s %w", p.where, err)
+	}
+	return db, nil
+}
+
+// inspect returns what t can tell about a group. The rest is unknown.
+func inspect(ctx context.Context, t transport.Transport, topic, group string) (state transport.GroupState, err error) {
+	state = transport.GroupState{Lag: -1, Oldest: -1, Members: -1}
+	switch t := t.(type) {
+	case transport.Inspector:
+		return t.Inspect(ctx, topic, group)
+	case transport.Lagger:
+		state.Lag, err = t.Lag(ctx, topic, group)
+		return state, err
+	}
+	return state, fmt.Errorf("the transport %s cannot tell the lag of a group", t.Capabilities().Name)
 }
 
 func subscriptionsIn(cfg *config.Config) (all []transport.Subscription) {

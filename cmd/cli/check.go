@@ -22,8 +22,9 @@ type checkFlags struct {
 	timeout time.Duration
 }
 
-func checkCommand() *cobra.Command {
+func checkCommand(own ownDrivers) *cobra.Command {
 	f := new(checkFlags)
+	f.own = own
 	c := &cobra.Command{
 		Use: "check", Short: "Check a configuration, its databases and its broker, and change nothing", Args: usage(cobra.NoArgs),
 		Long: `Reads a configuration as a service would, with the same environment variables, and checks it: Do databases and broker answer? Are the

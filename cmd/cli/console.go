@@ -26,8 +26,9 @@ type consoleFlags struct {
 	noPayloads bool
 }
 
-func consoleCommand() *cobra.Command {
+func consoleCommand(own ownDrivers) *cobra.Command {
 	f := new(consoleFlags)
+	f.own, f.verify.own = own, own
 	c := &cobra.Command{
 		Use: "console", Short: "Serve web pages that show events and dead letters, and redrive them", Args: usage(cobra.NoArgs),
 		Long: `Serves web pages that show where an event is and why events became dead letters. Users can redrive and discard dead letters there. The

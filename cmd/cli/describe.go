@@ -17,8 +17,9 @@ type describeFlags struct {
 	publishes                 []string
 }
 
-func describeCommand() *cobra.Command {
+func describeCommand(own ownDrivers) *cobra.Command {
 	f := new(describeFlags)
+	f.own = own
 	c := &cobra.Command{
 		Use: "describe", Short: "Show the parts of a configuration and their connections: topics, groups, middleware, tables, queues", Args: usage(cobra.NoArgs),
 		Long: `Shows the parts of a configuration and their connections. The command connects to nothing. It cannot show handlers, or subscriptions that

@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -33,8 +32,9 @@ type drillFlags struct {
 	asJSON        bool
 }
 
-func drillCommand() *cobra.Command {
+func drillCommand(own ownDrivers) *cobra.Command {
 	f := new(drillFlags)
+	f.config.own = own
 	what := append(drill.Names(), "all")
 	c := &cobra.Command{
 		Use: "drill " + strings.Join(what, "|"), Short: "Cause one failure on purpose, and check that no event is lost or takes effect twice",
@@ -131,28 +131,14 @@ func (f *drillFlags) broker(ctx context.Context) (t transport.Transport, closeAl
 	if err != nil || cfg.Transport.Name == "memory" {
 		return nil, nothing, err
 	}
-	var db *sql.DB
-	if at, _, ok := cfg.TransportTables(); ok {
-		if db, err = cfg.Databases[at].Open(ctx); err != nil {
-			return nil, nothing, fmt.Errorf("databases.%s of %s %w", at, f.config.file, err)
-		}
-	}
-	closeDatabase := func() error {
-		if db == nil {
-			return nil
-		}
-		return db.Close()
-	}
-	t, err = cfg.Transport.Settings.Open(ctx, transport.Needs{
+	t, closeAll, err = openTransport(ctx, f.config.file, cfg, transport.Needs{
 		Subscriptions: []transport.Subscription{{Topic: drill.Topic, Group: drill.Group}},
 		Publishes:     []string{drill.Topic},
-		Logger:        slog.New(slog.DiscardHandler),
-		Database:      func(string) (*sql.DB, error) { return db, nil },
 	})
 	if err != nil {
-		return nil, nothing, errors.Join(err, closeDatabase())
+		return nil, nothing, err
 	}
-	return t, func() error { return errors.Join(t.Close(), closeDatabase()) }, nil
+	return t, closeAll, nil
 }
 
 // one runs one drill in its own database.

@@ -1,4 +1,6 @@
-// Package cli is the command seambus as a library.
+// Package cli is the command seambus as a library. A team builds the command with its own transports:
+//
+//	func main() { cli.Main(rabbit.Driver) }
 package cli
 
 import (
@@ -21,6 +23,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
 )
 
 // Exit codes, as the comment of the command seambus documents them.
@@ -43,9 +46,12 @@ var (
 )
 
 // Main runs the command with the arguments of the process, and then ends the process.
-func Main() {
+//
+// Configuration files may name the transports of Seambus and those of drivers. A driver replaces
+// that of Seambus with the same scheme. Nil drivers are ignored.
+func Main(drivers ...transport.Driver) {
 	ctx, stop := signals()
-	code := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
+	code := run(ctx, os.Args[1:], os.Stdout, os.Stderr, drivers...)
 	stop()
 	os.Exit(code)
 }
@@ -59,8 +65,8 @@ func signals() (context.Context, context.CancelFunc) {
 }
 
 // run executes one command line and returns its exit code.
-func run(ctx context.Context, args []string, out, errOut io.Writer) int {
-	root := newRoot()
+func run(ctx context.Context, args []string, out, errOut io.Writer, own ...transport.Driver) int {
+	root := newRoot(own...)
 	watchRepeats(root)
 	root.SetArgs(args)
 	root.SetOut(&plainWriter{w: out})
@@ -77,7 +83,7 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 }
 
 // newRoot returns the command with all commands below it.
-func newRoot() *cobra.Command {
+func newRoot(own ...transport.Driver) *cobra.Command {
 	root := &cobra.Command{
 		Use: "seambus", Short: "Operate Seambus outboxes and inboxes", SilenceUsage: true, SilenceErrors: true, Version: build().version,
 		Example: "  seambus check --config seambus.yaml\n  seambus outbox status --config seambus.yaml\n  seambus deadletter list --config seambus.yaml",
@@ -90,8 +96,8 @@ func newRoot() *cobra.Command {
 		}
 		return fmt.Errorf("%w: %w", errUsage, err)
 	})
-	root.AddCommand(statusCommand(), migrateCommand(), backfillCommand(), deadLetterCommand(), waitingCommand(), inboxCommand(), logCommand(), outboxCommand(), drillCommand(), metricsCommand(), relayCommand(),
-		bridgeCommand(), checkCommand(), describeCommand(), traceCommand(), consoleCommand(), contractCommand(), verifyCommand(), versionCommand())
+	root.AddCommand(statusCommand(own), migrateCommand(), backfillCommand(), deadLetterCommand(), waitingCommand(), inboxCommand(), logCommand(), outboxCommand(), drillCommand(own), metricsCommand(own), relayCommand(own),
+		bridgeCommand(), checkCommand(own), describeCommand(own), traceCommand(), consoleCommand(own), contractCommand(), verifyCommand(own), versionCommand())
 	for _, group := range root.Commands() {
 		if group.HasSubCommands() {
 			group.Example = examplesOf(group)

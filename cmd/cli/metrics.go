@@ -28,8 +28,9 @@ type metricsFlags struct {
 	every    time.Duration
 }
 
-func metricsCommand() *cobra.Command {
+func metricsCommand(own ownDrivers) *cobra.Command {
 	f := new(metricsFlags)
+	f.own, f.verify.own = own, own
 	c := &cobra.Command{
 		Use: "metrics", Short: "Export metrics of outboxes and inbox for Prometheus; it needs no relay", Args: usage(cobra.NoArgs),
 		Long: `Reads the database and prints gauges in Prometheus's text format, for node_exporter's textfile collector. With --listen it

@@ -16,21 +16,13 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
-	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/transport/kafka/mskiam"
-	"github.com/seambus/seambus/transport/memory"
-	"github.com/seambus/seambus/transport/sqllog"
-	"github.com/seambus/seambus/transport/sqs"
 )
-
-func drivers() []transport.Driver {
-	return []transport.Driver{memory.Driver, mskiam.Driver, sqs.Driver, sqllog.Driver}
-}
 
 // configFlags name a configuration file and the keys to override.
 type configFlags struct {
 	file string
 	set  config.Set
+	own  ownDrivers
 }
 
 // load reads the file. Its errors count as wrong usage.
@@ -38,7 +30,7 @@ func (f *configFlags) load(opts ...config.Option) (*config.Config, error) {
 	if f.file == "" {
 		return nil, fmt.Errorf("%w: --config FILE is required", errUsage)
 	}
-	cfg, err := loadConfig(f.file, append(opts, config.WithSet(f.set), config.WithDrivers(drivers()...))...)
+	cfg, err := loadConfig(f.file, append(opts, config.WithSet(f.set), config.WithDrivers(drivers(f.own...)...))...)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errUsage, err)
 	}
@@ -50,8 +42,9 @@ type relayFlags struct {
 	outboxes []string
 }
 
-func relayCommand() *cobra.Command {
+func relayCommand(own ownDrivers) *cobra.Command {
 	f := new(relayFlags)
+	f.own = own
 	c := &cobra.Command{
 		Use: "relay", Short: "Publish the events of outboxes until interrupted", Args: usage(cobra.NoArgs),
 		Long: `Runs the relays of a configuration's outboxes in a separate process. Relays inside the services may run at the same time. To turn those

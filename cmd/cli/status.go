@@ -23,8 +23,9 @@ type statusFlags struct {
 	asJSON bool
 }
 
-func statusCommand() *cobra.Command {
+func statusCommand(own ownDrivers) *cobra.Command {
 	f := new(statusFlags)
+	f.own = own
 	c := &cobra.Command{
 		Use: "status", Short: "Show whether events flow: lag, age and members of each group, and all problems", Args: usage(cobra.NoArgs),
 		Long: `Reads the databases and brokers of services, and judges them as the console and seambus metrics do. It changes nothing, and works while

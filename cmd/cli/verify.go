@@ -19,6 +19,7 @@ var (
 )
 
 type verifyFlags struct {
+	own          ownDrivers
 	files        []string
 	since        string
 	json, repair bool
@@ -26,8 +27,9 @@ type verifyFlags struct {
 	order        verify.Order
 }
 
-func verifyCommand() *cobra.Command {
+func verifyCommand(own ownDrivers) *cobra.Command {
 	f := new(verifyFlags)
+	f.own = own
 	c := &cobra.Command{
 		Use: "verify", Short: "Check that each group has got all published events, and repair what is missing", Args: usage(cobra.NoArgs),
 		Long: `Compares the events in the outboxes with what each group has done. Name the configurations of the producers and of the consumers. The services
@@ -61,7 +63,7 @@ func (f *verifyFlags) run(c *cobra.Command, _ []string) (err error) {
 		f.options.MaxIDs = 20
 	}
 	f.options.Progress = progressTo(c.ErrOrStderr())
-	all, err := loadCompared(c, f.files)
+	all, err := loadCompared(c, f.files, f.own)
 	if err != nil {
 		return err
 	}

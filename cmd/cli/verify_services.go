@@ -21,6 +21,7 @@ import (
 
 // compared are the services of a comparison.
 type compared struct {
+	own      ownDrivers
 	files    []string
 	services []verify.Service   // one for each file, without transports
 	dbs      map[string]*sql.DB // by data source name
@@ -28,8 +29,8 @@ type compared struct {
 }
 
 // loadCompared reads the files. It does not connect, because what cannot be reached belongs in the report.
-func loadCompared(c *cobra.Command, files []string) (*compared, error) {
-	all := &compared{files: files, dbs: make(map[string]*sql.DB)}
+func loadCompared(c *cobra.Command, files []string, own ownDrivers) (*compared, error) {
+	all := &compared{own: own, files: files, dbs: make(map[string]*sql.DB)}
 	var err error
 	for _, file := range files {
 		err = errors.Join(err, all.add(c, file))
@@ -50,7 +51,7 @@ func (all *compared) add(c *cobra.Command, file string) error {
 	if err != nil {
 		return err
 	}
-	s := verify.Service{Name: cmp.Or(cfg.Service, file), Broker: brokerName(file), Subscriptions: subscriptionsIn(cfg)}
+	s := verify.Service{Name: cmp.Or(cfg.Service, file), Broker: brokerName(file, all.own), Subscriptions: subscriptionsIn(cfg)}
 	for i := range stores {
 		at := &stores[i]
 		if at.set == dialect.SetLog {
@@ -76,8 +77,8 @@ func (all *compared) add(c *cobra.Command, file string) error {
 // brokerName returns the kind of a file's broker with its prefix, or nothing if the settings cannot be read.
 // It leaves out addresses, because services may reach one broker by different ones. On SQS, queues with
 // different prefixes may subscribe to one topic.
-func brokerName(file string) string {
-	cfg, err := (&configFlags{file: file}).load()
+func brokerName(file string, own ownDrivers) string {
+	cfg, err := (&configFlags{file: file, own: own}).load()
 	if err != nil {
 		return ""
 	}
@@ -108,7 +109,7 @@ func (all *compared) with(ctx context.Context, fn func([]verify.Service) (*verif
 		if services[i].Inbox == nil {
 			continue
 		}
-		switch t, closeIt, err := openToRead(ctx, all.files[i]); {
+		switch t, closeIt, err := openToRead(ctx, all.files[i], all.own); {
 		case errors.Is(err, errInProcess): // verify needs only its capabilities
 			services[i].Transport = memory.New()
 			closers = append(closers, services[i].Transport.Close)

@@ -19,6 +19,7 @@ import (
 
 // verifyWatch repeats the comparison of `seambus verify` in the background of another command.
 type verifyWatch struct {
+	own          ownDrivers
 	every, since time.Duration
 	topics       []string
 	report       atomic.Pointer[verify.Report]
@@ -47,7 +48,7 @@ func (w *verifyWatch) start(c *cobra.Command, files []string, meters metric.Mete
 			return nil, err
 		}
 	}
-	all, err := loadCompared(c, files)
+	all, err := loadCompared(c, files, w.own)
 	if err != nil {
 		return nil, err
 	}

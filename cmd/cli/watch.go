@@ -25,6 +25,7 @@ import (
 type watchFlags struct {
 	serviceFlags
 	retired []string
+	own     ownDrivers
 }
 
 func (f *watchFlags) bind(flags *pflag.FlagSet) {
@@ -89,7 +90,7 @@ func (f *watchFlags) addService(c *cobra.Command, w *watched, file string, retir
 		s.Name = name
 	}
 	if cfg.Transport.Name != "memory" {
-		b := &remoteBroker{file: file}
+		b := &remoteBroker{file: file, own: f.own}
 		s.Broker, w.closers = b, append(w.closers, b.close)
 	}
 	for i := range stores {
@@ -139,6 +140,7 @@ func openWhen[T any](usable func(context.Context) error, open func() (*T, error)
 // because a password may have changed.
 type remoteBroker struct {
 	file   string
+	own    ownDrivers
 	failed atomic.Bool
 
 	mu      sync.RWMutex
@@ -156,7 +158,7 @@ func (b *remoteBroker) Connect(ctx context.Context) (subs []transport.Subscripti
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closeIt == nil {
-		if b.opened, b.closeIt, err = openToRead(ctx, b.file); err != nil {
+		if b.opened, b.closeIt, err = openToRead(ctx, b.file, b.own); err != nil {
 			return nil, err
 		}
 	}
@@ -176,7 +178,7 @@ func (b *remoteBroker) Connect(ctx context.Context) (subs []transport.Subscripti
 func (b *remoteBroker) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
-	state, err := b.opened.(transport.Inspector).Inspect(ctx, topic, group)
+	state, err := inspect(ctx, b.opened, topic, group)
 	b.failed.CompareAndSwap(false, err != nil)
 	return state, err
 }

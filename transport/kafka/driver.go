@@ -85,6 +85,9 @@ func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 		return nil, fmt.Errorf("kafka: %w", err)
 	}
 	cfg := s.config(WithLogger(needs.Logger), WithRequiredTopics(needs.Publishes...), WithRequiredTopics(needs.DeadLetters...))
+	if needs.ReadOnly {
+		cfg.Create, cfg.RequiredTopics = nil, nil
+	}
 	if s.TLS != nil {
 		dial, err := s.TLS.dialer(cfg.logger)
 		if err != nil {

@@ -111,6 +111,7 @@ func (s *Settings) CheckNeeds(needs transport.Needs) error {
 
 // Open creates the clients and the transport. Like [New], it does not call the broker.
 func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
+	s.Create = s.Create && !needs.ReadOnly
 	if err := s.CheckNeeds(needs); err != nil {
 		return nil, err
 	}
