@@ -230,11 +230,22 @@ func (r *Runner) bind(text string, args []any) (string, []any) {
 
 // Exec runs a statement and returns the number of changed rows.
 func (r *Runner) Exec(ctx context.Context, x Execer, text string, args ...any) (changed int64, err error) {
-	err = r.Pool.Do(ctx, func(ctx context.Context) error {
-		changed, err = r.exec(ctx, x, text, args)
-		return err
+	err = repeat(ctx, x, func() error {
+		return r.Pool.Do(ctx, func(ctx context.Context) error {
+			changed, err = r.exec(ctx, x, text, args)
+			return err
+		})
 	})
 	return changed, err
+}
+
+// repeat runs a statement. Outside a transaction the statement has the database's own isolation
+// level, so even a query may have a serialization failure. It then runs again.
+func repeat(ctx context.Context, x Execer, run func() error) error {
+	if _, alone := x.(*sql.DB); alone {
+		return RetryDeadlocks(ctx, run)
+	}
+	return run()
 }
 
 func (r *Runner) exec(ctx context.Context, x Execer, text string, args []any) (int64, error) {
@@ -290,9 +301,12 @@ func (r *Runner) RowIn(ctx context.Context, tx *sql.Tx, text string, args ...any
 // Scan runs the query, and does what [sql.Row.Scan] does.
 func (row Row) Scan(into ...any) error {
 	found := false
-	err := row.each(func(rows *sql.Rows) error {
-		found = true
-		return cmp.Or(rows.Scan(into...), ErrEnough)
+	err := repeat(row.ctx, row.q, func() error {
+		found = false
+		return row.each(func(rows *sql.Rows) error {
+			found = true
+			return cmp.Or(rows.Scan(into...), ErrEnough)
+		})
 	})
 	if err == nil && !found {
 		return sql.ErrNoRows
@@ -305,7 +319,15 @@ var ErrEnough = errors.New("enough rows")
 
 // Rows runs a query and calls scan for each row.
 func (r *Runner) Rows(ctx context.Context, q Querier, scan func(*sql.Rows) error, text string, args ...any) error {
-	return r.Row(ctx, q, text, args...).each(scan)
+	var err error
+	_ = repeat(ctx, q, func() error {
+		scanned := false
+		if err = r.Row(ctx, q, text, args...).each(func(rows *sql.Rows) error { scanned = true; return scan(rows) }); scanned {
+			return nil // scan must not get a row twice
+		}
+		return err
+	})
+	return err
 }
 
 func (row Row) each(scan func(*sql.Rows) error) error {
@@ -344,11 +366,14 @@ func (row Row) query(ctx context.Context) (*sql.Rows, error) {
 
 // Collect returns the results of scan for all rows of a query.
 func Collect[T any](ctx context.Context, r *Runner, q Querier, scan func(*sql.Rows) (T, error), text string, args ...any) (all []T, err error) {
-	err = r.Rows(ctx, q, func(rows *sql.Rows) error {
-		one, err := scan(rows)
-		all = append(all, one)
-		return err
-	}, text, args...)
+	err = repeat(ctx, q, func() error {
+		all = nil
+		return r.Row(ctx, q, text, args...).each(func(rows *sql.Rows) error {
+			one, err := scan(rows)
+			all = append(all, one)
+			return err
+		})
+	})
 	return all, err
 }
 

@@ -43,7 +43,7 @@ var statesOf = map[model.Status][]string{
 func (w *world) list(group string, of model.Status) (events []inbox.Parked) {
 	for _, state := range statesOf[of] {
 		some, err := w.inbox.Parked(w.quiet, inbox.Filter{Group: group, State: state, NoPayload: true, Limit: all})
-		if !w.conflict(err) && w.ok("list events", err) {
+		if w.ok("list events", err) {
 			events = append(events, some...)
 		}
 	}

@@ -91,16 +91,3 @@ func (s *Store) change(ctx context.Context, q dialect.Querier, text string, args
 	n, err := s.Exec(ctx, q, text, args...)
 	return n > 0, err
 }
-
-// Exec runs a statement and returns the number of changed rows. Outside a transaction the statement
-// has the database's own isolation level, so Exec repeats it after a serialization failure.
-func (s *Store) Exec(ctx context.Context, x dialect.Execer, text string, args ...any) (n int64, err error) {
-	if x != dialect.Execer(s.db) {
-		return s.Runner.Exec(ctx, x, text, args...)
-	}
-	err = dialect.RetryDeadlocks(ctx, func() (err error) {
-		n, err = s.Runner.Exec(ctx, x, text, args...)
-		return err
-	})
-	return n, err
-}
