@@ -152,3 +152,26 @@ func TestBackfillDoesNotWaitForARunningHandler(t *testing.T) {
 		}
 	})
 }
+
+// A rate limit delays an event, and a middleware may refuse it, before its claim finds the backfill.
+func TestLiveCopyThatIsDelayedOrDeadMovesToItsPlaceInTheHistory(t *testing.T) {
+	onEach(t, func(t *testing.T, b *bundle) {
+		o := new(order)
+		_, err := b.in.Backfill(t.Context(), inbox.Backfill{
+			Group: group, Topic: "orders", Progress: b.subscribe(t),
+			History: func(ctx context.Context, after string, add func(*message.Message, string) error) error {
+				_, err := b.in.Delay(deliver(keyed("a1", "a")), 0)
+				noError(t, err)
+				b.hold(t, keyed("b2", "b"))
+				return past(keyed("a1", "a"), keyed("a2", "a"), keyed("b1", "b"), keyed("b2", "b"), keyed("b3", "b"))(ctx, after, add)
+			},
+		})
+		noError(t, err)
+		b.wantStates(t, "a1 ready, a2 ready, b1 ready, b2 dead, b3 ready")
+		b.replaying(t, o.handle)
+		b.await(t, 0, `SELECT count(*) FROM seambus_held WHERE state = 'replay'`)
+		if got := o.of("a") + ", " + o.of("b"); got != "a1 a2, b1" {
+			t.Errorf("handled %s", got)
+		}
+	})
+}

@@ -136,7 +136,7 @@ WHERE grp = $1 AND topic = $2 AND next_seq = $3 AND finished_at = 0
 }
 
 // ParkPast parks past events, which have the numbers from b.Next on. If an event has also arrived
-// live, and waits, it moves to this place. An event that is parked for another reason stays there.
+// live and is parked, it moves to this place. An event that was parked before the backfill stays.
 func (s *Store) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, events []*Parked) error {
 	lanes := make([]Lane, len(events))
 	for i, p := range events {

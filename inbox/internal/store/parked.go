@@ -145,7 +145,8 @@ ON CONFLICT (grp, source, event_id) DO NOTHING`, args...)
 
 // Append parks an event at the end of its lane, unless it is already parked.
 //
-// If p has a sequence, the event gets this place. A held copy that stands behind it is replaced.
+// If p has a sequence, the event gets this place. A held copy that stands behind it is replaced. A
+// copy that was delayed or given up moves here and keeps its state.
 func (s *Store) Append(ctx context.Context, q dialect.Querier, p *Parked) error {
 	args, err := p.args()
 	if err != nil {
@@ -174,6 +175,9 @@ func (s *Store) Append(ctx context.Context, q dialect.Querier, p *Parked) error 
 			if _, err := s.Exec(ctx, q, `DELETE FROM seambus_parked WHERE seq = $1`, sequence); err != nil {
 				return err
 			}
+		case p.Sequence != 0 && p.Sequence < sequence && state != StateDiscarded:
+			_, err := s.Exec(ctx, q, `UPDATE seambus_parked SET seq = $2 WHERE seq = $1`, sequence, p.Sequence)
+			return err
 		default:
 			return nil
 		}
