@@ -129,6 +129,51 @@ func TestEventThatIsBeingHandledIsNeitherGivenUpNorDelayed(t *testing.T) {
 	})
 }
 
+// The claim begins after the delay has looked for the id, and before it commits.
+func TestDelayThatIsOvertakenByAClaimDoesNotStopTheKey(t *testing.T) {
+	t.Parallel()
+	db := dialecttest.MySQL(t).Migrated(t, dialect.SetInbox)
+	mustExec(t, db, `CREATE TABLE effects (id VARCHAR(255) NOT NULL)`)
+	mustExec(t, db, `CREATE TRIGGER slow BEFORE UPDATE ON seambus_parked FOR EACH ROW DO GET_LOCK(database(), 600), RELEASE_LOCK(database())`)
+	in, err := inbox.New(db)
+	conn, connErr := db.Conn(t.Context())
+	if err != nil || connErr != nil {
+		t.Fatal(err, connErr)
+	}
+	defer conn.Close()
+	b := &bundle{db: db, in: in}
+	noError(t, conn.QueryRowContext(t.Context(), `SELECT GET_LOCK(database(), 0)`).Scan(new(int)))
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		_, err := in.Delay(deliver(keyed("e1", "k")), time.Hour)
+		noError(t, err)
+	})
+	b.await(t, 1, `SELECT count(*) FROM information_schema.processlist WHERE db = database() AND state = 'User lock'`)
+	noError(t, b.handle(deliver(keyed("e1", "k")), b.effect(t)))
+	noError(t, conn.QueryRowContext(t.Context(), `SELECT RELEASE_LOCK(database())`).Scan(new(int)))
+	wg.Wait()
+	noError(t, b.handle(deliver(keyed("e2", "k")), b.effect(t)))
+	if b.wantStates(t, ""); b.effects(t) != 2 {
+		t.Errorf("%d events are applied, want both", b.effects(t))
+	}
+}
+
+func TestTryNowEndsTheDelayOfACopyOfAHandledEvent(t *testing.T) {
+	onEach(t, func(t *testing.T, b *bundle) {
+		noError(t, b.handle(deliver(keyed("other", "k")), b.effect(t)))
+		_, err := b.in.Delay(deliver(keyed("e1", "k")), time.Hour)
+		noError(t, err)
+		mustExec(t, b.db, `UPDATE seambus_inbox SET event_id = 'e1'`)
+		if out, err := b.in.TryNow(t.Context(), fixed); err != nil || out.Done != 1 {
+			t.Fatalf("%+v, %v", out, err)
+		}
+		b.replaying(t, b.effect(t))
+		if b.await(t, 0, `SELECT count(*) FROM seambus_held`); b.effects(t) != 1 {
+			t.Error("the copy was applied")
+		}
+	})
+}
+
 // The statement of the claim begins before the letter is written, and ends after its commit.
 func TestClaimThatWaitsForADeadLetterSeesIt(t *testing.T) {
 	atEachLevel(t, eachServerClaim, func(t *testing.T, b *bundle) {

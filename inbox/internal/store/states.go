@@ -75,8 +75,8 @@ var changes = map[Change]struct {
 	ApplyAgain:   {[]State{StateDead, StateHandledAndDead}, StateApplying},
 	Expire:       {[]State{StateStale, StateStaleForgotten}, StateHandled}, // or new, without its id
 	DiscardStale: {[]State{StateStale, StateStaleForgotten}, StateDiscarded},
-	DelayParked:  {[]State{StateHeld, StateReady, StateApplying}, StateReady}, // StateApplying stays
-	TryNow:       {[]State{StateReady, StateApplying}, StateReady},            // StateApplying stays
+	DelayParked:  {[]State{StateHeld, StateReady, StateApplying}, StateReady},    // StateApplying stays
+	TryNow:       {[]State{StateReady, StateApplying, StateHandled}, StateReady}, // each state stays; a handled event may have a copy that waits
 	GiveUpNow:    {[]State{StateReady, StateApplying}, StateDead},
 	Redrive:      {[]State{StateDead, StateHandledAndDead}, StateReady},
 	Discard:      {[]State{StateDead, StateHandledAndDead}, StateDiscarded},
@@ -161,7 +161,7 @@ func (s *Store) lockID(ctx context.Context, tx *sql.Tx, e Event, to State) error
 		return nil
 	case s.Name() == dialect.MySQL && Replay.AllowedIn(to):
 		// It is enough to wait, because a replay follows. If the replay found a deleted id, InnoDB
-		// would also lock the ids beside it while the handler runs.
+		// would also lock the ids beside it while the handler runs. See also [Store.Overtook].
 		// The result must be read: with MariaDB, the driver's Exec of a prepared SELECT never returns.
 		return s.Row(ctx, tx, `SELECT count(*) FROM seambus_inbox WHERE `+isEvent+` FOR UPDATE`, e.Group, e.Source, e.ID, e.Topic).Scan(new(int))
 	}

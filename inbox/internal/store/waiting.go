@@ -166,6 +166,28 @@ func (s *Store) Delay(ctx context.Context, tx *sql.Tx, p *Parked, w *consume.Wai
 	return s.Postpone(ctx, tx, Lease{Lane: p.In()}, d)
 }
 
+// Overtook reports whether a claim has handled e while [Store.Delay] parked it. Only MySQL allows this;
+// see lockID. Call it after the commit: later claims find the parked event, and it waits for earlier ones.
+func (s *Store) Overtook(ctx context.Context, e Event) (handled bool, err error) {
+	if s.Name() == dialect.MySQL {
+		err = s.Row(ctx, s.db, `SELECT count(*) FROM seambus_inbox WHERE `+isEvent+` FOR UPDATE`, e.Group, e.Source, e.ID, e.Topic).Scan(&handled)
+	}
+	return handled, err
+}
+
+// DropCopy deletes the waiting copy of a handled event, so that its key does not wait for its delay.
+func (s *Store) DropCopy(ctx context.Context, tx *sql.Tx, p *Parked) error {
+	return s.Change(ctx, tx, p, Delay, func(r Record) error {
+		if r.State != StateHandled || r.Sequence == 0 {
+			return nil
+		}
+		if _, err := s.Exec(ctx, tx, `DELETE FROM seambus_parked WHERE seq = $1`, r.Sequence); err != nil {
+			return err
+		}
+		return s.Wake(ctx, tx, p.In())
+	})
+}
+
 // GiveUpWaiting makes a dead letter of a waiting event, and deletes its count. Call it in [Store.Change].
 func (s *Store) GiveUpWaiting(ctx context.Context, tx *sql.Tx, p Parked) error {
 	p.State, p.Holds, p.Time = string(GiveUpNow.To()), p.Waiting.Holds && p.Key != "", time.Now()
