@@ -70,6 +70,7 @@ func (d Dialect) featureNeeds(set string, use Use) []featureNeed {
 			{need{"seambus_past_keys", "topic", "rd"}, backfill},
 			{need{"seambus_backfills", "topic", "r"}, backfill},
 			{need{"seambus_members", "topic", "riud"}, "the members of groups on SQS and memory are unknown"},
+			{need{"seambus_sagas", "state", "riud"}, "the steps of sagas fail"},
 			{rates, "a group with a rate limit does not start"},
 		}
 	case set == SetLog:

@@ -1,0 +1,77 @@
+// Package sagastore has the SQL of the table seambus_sagas. It does not know the types of states.
+// Package saga changes instances with a [Writer]. The inbox's sweep and the operator's tools use a
+// [Store].
+package sagastore
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/seambus/seambus/event"
+)
+
+// Status says how far an instance is.
+type Status string
+
+// An instance passes these in this order.
+const (
+	Waiting  Status = "waiting" // no event has started the instance yet
+	Open     Status = "open"
+	Finished Status = "finished"
+)
+
+// Instance is one row.
+type Instance struct {
+	Details
+
+	Saga, ID string
+	Status   Status
+	State    json.RawMessage // null while the instance is waiting
+	// After Due a finished instance is deleted, and any other one is overdue. [Writer.Lock] does not
+	// read the times.
+	Created, Updated, Due time.Time
+}
+
+// Details is what an instance keeps beside the user's state.
+type Details struct {
+	Deadlines map[string]Deadline `json:"deadlines,omitempty"`
+	Early     []Early             `json:"early,omitempty"`
+	Skipped   []Skipped           `json:"skipped,omitempty"`
+}
+
+// Deadline is a deadline that is set. Only a scheduled event with this token is valid.
+type Deadline struct {
+	At    time.Time `json:"at"`
+	Token string    `json:"token"`
+}
+
+// Early is an event that waits for the start of its instance.
+type Early struct {
+	Topic    string          `json:"topic"`
+	Envelope *event.Envelope `json:"envelope"`
+}
+
+// Skipped records an event for which no step was called.
+type Skipped struct {
+	Topic   string    `json:"topic"`
+	Type    string    `json:"type"`
+	EventID string    `json:"eventId"`
+	Reason  string    `json:"reason"`
+	At      time.Time `json:"at"`
+}
+
+// content are the columns that a step reads.
+const content = `status, state, details`
+
+// scan reads the columns of content, and then more.
+func (i *Instance) scan(scan func(...any) error, more ...any) error {
+	var details []byte
+	if err := scan(append([]any{(*string)(&i.Status), (*[]byte)(&i.State), &details}, more...)...); err != nil {
+		return err
+	}
+	if err := json.Unmarshal(details, &i.Details); err != nil { //nolint:musttag // the names of Envelope's fields are released API
+		return fmt.Errorf("read the column details: %w", err)
+	}
+	return nil
+}
