@@ -89,7 +89,7 @@ func (c *comparison) awaitCount(ctx context.Context, a *answer) error {
 			return nil
 		}
 		a.empty = lag == 0
-		err = c.recheck(ctx, func(s *side, row *tables.Row, _ uint64) bool {
+		err = c.recheck(ctx, func(s *side, row *tables.Row, _ tables.Version) bool {
 			if a.young(row) && !c.passed(s, row) {
 				lag--
 			}

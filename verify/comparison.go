@@ -21,6 +21,7 @@ type comparison struct {
 	seed    maphash.Seed
 	sides   []*side
 	known   knowledge
+	matched numbers // of the inbox's ids whose events were found in an outbox
 	result  Group
 
 	done, total int64
@@ -56,12 +57,16 @@ func (c *comparison) run(ctx context.Context) error {
 	}
 	c.total += c.inbox.Span.Rows
 	c.known = knowledge{began: c.inbox.Began, types: make(map[string]bool)}
-	c.doubtProducers()
+	c.matched = make(numbers)
 	for _, s := range c.sides {
 		if err := s.Walk(ctx, c.Topic, s.Spans[c.Topic], func(rows []tables.Row) error { return c.match(ctx, s, rows) }); err != nil {
 			return err
 		}
+		if err := s.ReadRetention(ctx); err != nil { // a sweep may have run ahead of the walk
+			return err
+		}
 	}
+	c.doubtProducers()
 	if c.suspects() > 0 {
 		if err := c.judge(ctx); err != nil {
 			return err
@@ -81,6 +86,7 @@ func (c *comparison) match(ctx context.Context, s *side, rows []tables.Row) erro
 		row := &rows[i]
 		record := records[row.Identity]
 		c.known.learn(row, record)
+		c.matched.add(record.Seq)
 		if !c.tooLate(row.Recorded) && !c.count(row, record) {
 			s.suspects = append(s.suspects, suspect{row.Seq, maphash.Comparable(c.seed, row.Identity)})
 		}
@@ -129,7 +135,7 @@ func (c *comparison) judge(ctx context.Context) error {
 	if err := c.recheck(ctx, c.unexplained); err != nil || c.suspects() == 0 {
 		return err
 	}
-	if err := c.findLatest(ctx, func(*side, *tables.Row, uint64) {}); err != nil {
+	if err := c.findLatest(ctx, false, func(*side, *tables.Row, tables.Version) {}); err != nil {
 		return err
 	}
 	if answer.counter != nil {
@@ -137,7 +143,7 @@ func (c *comparison) judge(ctx context.Context) error {
 			return err
 		}
 	}
-	return c.recheck(ctx, func(s *side, row *tables.Row, version uint64) bool {
+	return c.recheck(ctx, func(s *side, row *tables.Row, version tables.Version) bool {
 		if !c.unexplained(s, row, version) { // a sweep may have run meanwhile
 			return false
 		}
@@ -160,8 +166,8 @@ func (c *comparison) judge(ctx context.Context) error {
 }
 
 // recheck reads the suspects and their records again, and counts those that are clear now. Each other one
-// stays a suspect if keep returns true. version is the latest one of its key that the group has handled.
-func (c *comparison) recheck(ctx context.Context, keep func(s *side, row *tables.Row, version uint64) bool) error {
+// stays a suspect if keep returns true.
+func (c *comparison) recheck(ctx context.Context, keep func(s *side, row *tables.Row, version tables.Version) bool) error {
 	for _, s := range c.sides {
 		kept := s.suspects[:0]
 		for page := range slices.Chunk(s.suspects, tables.Page) {
@@ -195,7 +201,7 @@ func (c *comparison) recheck(ctx context.Context, keep func(s *side, row *tables
 
 // read returns what the group has of these rows. It reads the audit last, so that it knows of each id
 // that an operator has removed before.
-func (c *comparison) read(ctx context.Context, rows []tables.Row) (records map[tables.Identity]tables.Record, versions map[string]uint64, err error) {
+func (c *comparison) read(ctx context.Context, rows []tables.Row) (records map[tables.Identity]tables.Record, versions map[string]tables.Version, err error) {
 	if versions, err = c.inbox.Versions(ctx, rows); err != nil {
 		return nil, nil, err
 	}

@@ -26,8 +26,9 @@ func (c *comparison) keyOf(row *tables.Row) uint64 {
 }
 
 // findLatest reads all events of the suspects' keys, and notes the latest one that the group has. It calls
-// absent for each event that the group does not have, or that only waits for a repair to end.
-func (c *comparison) findLatest(ctx context.Context, absent func(s *side, row *tables.Row, version uint64)) error {
+// absent for each event that the group does not have, or that only waits for a repair to end. If whole is
+// true, it also reads the events before [Options] Since.
+func (c *comparison) findLatest(ctx context.Context, whole bool, absent func(s *side, row *tables.Row, version tables.Version)) error {
 	keys := make([]uint64, 0, c.suspects())
 	for _, s := range c.sides {
 		for _, e := range s.suspects {
@@ -35,22 +36,13 @@ func (c *comparison) findLatest(ctx context.Context, absent func(s *side, row *t
 		}
 	}
 	slices.Sort(keys)
-	otherKey := func(row tables.Row) bool {
-		_, found := slices.BinarySearch(keys, c.keyOf(&row))
-		return !found
-	}
 	_, upTo, err := c.inbox.Repairing(ctx)
 	if err != nil {
 		return err
 	}
 	for _, s := range c.sides {
-		span := s.Spans[c.Topic]
-		if span.Last, err = s.Top(ctx); err != nil {
-			return err
-		}
 		s.latest = make(map[uint64]latest)
-		err = s.Walk(ctx, c.Topic, span, func(rows []tables.Row) error {
-			rows = slices.DeleteFunc(rows, otherKey)
+		err := c.walkKeys(ctx, s, whole, keys, func(rows []tables.Row) error {
 			records, versions, err := c.read(ctx, rows)
 			for i := 0; i < len(rows) && err == nil; i++ {
 				if r := records[rows[i].Identity]; r.State == "" || r.State == inbox.StateHeld && r.Place > upTo {
@@ -68,6 +60,37 @@ func (c *comparison) findLatest(ctx context.Context, absent func(s *side, row *t
 	return nil
 }
 
+// walkKeys calls fn with the events of the sorted keys, up to the newest. It fills each page, because few
+// rows may have these keys.
+func (c *comparison) walkKeys(ctx context.Context, s *side, whole bool, keys []uint64, fn func([]tables.Row) error) (err error) {
+	span := s.Spans[c.Topic]
+	if whole {
+		span.First = 1
+	}
+	if span.Last, err = s.Top(ctx); err != nil {
+		return err
+	}
+	var page []tables.Row
+	err = s.Walk(ctx, c.Topic, span, func(rows []tables.Row) error {
+		c.progress(0)
+		for i := range rows {
+			if _, found := slices.BinarySearch(keys, c.keyOf(&rows[i])); found {
+				page = append(page, rows[i])
+			}
+		}
+		if len(page) < tables.Page {
+			return nil
+		}
+		full := page[:tables.Page]
+		page = page[tables.Page:]
+		return fn(full)
+	})
+	if err != nil {
+		return err
+	}
+	return fn(page)
+}
+
 func (s *side) note(key uint64, row *tables.Row, r tables.Record) {
 	if r.State == inbox.StateStale || r.State == inbox.StateDiscarded { // no effect
 		return
@@ -80,11 +103,9 @@ func (s *side) note(key uint64, row *tables.Row, r tables.Record) {
 }
 
 // overtaken reports whether an event would be handled after a later one of its key.
-func (c *comparison) overtaken(s *side, row *tables.Row, version uint64) bool {
-	return oldVersion(row, version) || c.hasLater(s, c.keyOf(row), row.Seq, row.Recorded.UnixMicro())
+func (c *comparison) overtaken(s *side, row *tables.Row, version tables.Version) bool {
+	return version.Outdates(row) || c.hasLater(s, c.keyOf(row), row.Seq, row.Recorded.UnixMicro())
 }
-
-func oldVersion(row *tables.Row, version uint64) bool { return row.HasVersion && row.Version < version }
 
 // hasLater compares the events of one outbox by their numbers, and those of different outboxes by time.
 func (c *comparison) hasLater(s *side, key uint64, seq, recorded int64) bool {

@@ -11,13 +11,25 @@ import (
 	"github.com/seambus/seambus/verify/internal/tables"
 )
 
-// findOrphans looks for each applied event in the outboxes.
+// numbers is a set of the numbers of rows. Neighbours share an entry, so a million take less than 1 MiB.
+type numbers map[int64]uint64
+
+func (s numbers) add(n int64)      { s[n>>6] |= 1 << (n & 63) }
+func (s numbers) has(n int64) bool { return n != 0 && s[n>>6]&(1<<(n&63)) != 0 }
+
+// findOrphans searches the outboxes for each applied event that was not matched before.
 func (c *comparison) findOrphans(ctx context.Context) error {
 	if c.partial || len(c.sides) == 0 { // the events may be in an outbox that was not read
 		return nil
 	}
 	var reached time.Time // when the last event was recorded that the group has applied and an outbox has
-	return c.inbox.Effects(ctx, func(page []tables.Effect) error {
+	var previous tables.Effect
+	return c.inbox.Effects(ctx, func(all []tables.Effect) error {
+		defer c.progress(len(all))
+		page := c.unmatched(previous, all)
+		if previous = all[len(all)-1]; page == nil {
+			return nil
+		}
 		recorded, err := c.findEvents(ctx, page)
 		if err != nil {
 			return err
@@ -26,13 +38,28 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 			e := &page[i]
 			if at, found := recorded[e.Identity]; found {
 				reached = at
-			} else if !e.Past && !e.Handled.Before(c.options.Since) && !c.tooLate(e.Handled) {
+			} else if !c.matched.has(e.Seq) && !e.Past && !e.Handled.Before(c.options.Since) && !c.tooLate(e.Handled) {
 				c.judgeEffect(e, reached)
 			}
 		}
-		c.progress(len(page))
 		return nil
 	})
+}
+
+// unmatched returns the effects that were not matched. It includes the effect before each, whose event
+// shows how far the group had come.
+func (c *comparison) unmatched(previous tables.Effect, all []tables.Effect) (page []tables.Effect) {
+	for _, e := range all {
+		switch {
+		case c.matched.has(e.Seq):
+		case c.matched.has(previous.Seq):
+			page = append(page, previous, e)
+		default:
+			page = append(page, e)
+		}
+		previous = e
+	}
+	return page
 }
 
 func (c *comparison) findEvents(ctx context.Context, page []tables.Effect) (map[tables.Identity]time.Time, error) {

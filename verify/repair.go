@@ -22,8 +22,9 @@ type Order struct {
 	By, Why string
 	// DryRun counts the events and changes nothing.
 	DryRun bool
-	// OutOfOrder also repairs keys of which the group already has a later event. The missing events then
-	// reach the handler whatever their versions, and may overwrite newer data with older data.
+	// OutOfOrder also repairs keys of which the group already has a later event, or lacks one from before
+	// [Options] Since. The missing events then reach the handler whatever their versions, and may
+	// overwrite newer data with older data.
 	OutOfOrder bool
 }
 
@@ -84,7 +85,14 @@ type step struct {
 	key           uint64
 	suspect       bool
 	overtaken     bool
+	early         bool // published before [Options] Since
 }
+
+// given is false for an event that the operator has not selected, or that is not missing and already overtaken.
+func (s *step) given() bool { return s.suspect || !s.early && !s.overtaken }
+
+// breaksOrder is true for a missing event that is overtaken, and for an event that the repair would overtake.
+func (s *step) breaksOrder() bool { return s.suspect && s.overtaken || s.early && !s.overtaken }
 
 // plan returns the steps in order, and counts them in the result. An earlier event of a missing one's key
 // may still be on its way. It is a step too, because it would otherwise be handled later.
@@ -102,7 +110,7 @@ func (c *comparison) plan(ctx context.Context, order Order) ([]step, error) {
 		if s.suspect {
 			last[s.key] = i + 1
 		}
-		if s.overtaken = s.overtaken || c.hasLater(s.from, s.key, s.seq, s.recorded); s.overtaken && !order.OutOfOrder {
+		if s.overtaken = s.overtaken || c.hasLater(s.from, s.key, s.seq, s.recorded); s.breaksOrder() && !order.OutOfOrder {
 			refused[s.key] = true // also the key's other events, so that they do not overtake this one
 		}
 	}
@@ -114,7 +122,7 @@ func (c *comparison) plan(ctx context.Context, order Order) ([]step, error) {
 		} else if s.suspect {
 			c.result.Repaired++
 		}
-		if i < last[s.key] && !refused[s.key] {
+		if i < last[s.key] && !refused[s.key] && s.given() {
 			kept = append(kept, s)
 		}
 	}
@@ -124,14 +132,14 @@ func (c *comparison) plan(ctx context.Context, order Order) ([]step, error) {
 // absentEvents returns the events of the suspects' keys that were published and that the group lacks.
 func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error) {
 	turns := make(map[*side]int64)
-	err = c.findLatest(ctx, func(s *side, row *tables.Row, version uint64) {
-		if row.State != tables.Published || c.ignored(row) || c.explain(s, row) != "" {
+	err = c.findLatest(ctx, true, func(s *side, row *tables.Row, version tables.Version) {
+		if row.State != tables.Published || c.ignored(row) || version.InSnapshot(row) || c.explain(s, row) != "" {
 			return
 		}
 		_, found := slices.BinarySearchFunc(s.suspects, row.Seq, func(a suspect, seq int64) int { return cmp.Compare(a.seq, seq) })
 		recorded := row.Recorded.UnixMicro()
 		turns[s] = max(turns[s], recorded) // a clock that went back must not reorder the rows of one outbox
-		steps = append(steps, step{s, row.Seq, recorded, turns[s], c.keyOf(row), found, oldVersion(row, version)})
+		steps = append(steps, step{s, row.Seq, recorded, turns[s], c.keyOf(row), found, version.Outdates(row), row.Published.Before(c.options.Since)})
 	})
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.turn, b.turn) })
 	return steps, err
@@ -173,9 +181,12 @@ func load(ctx context.Context, operators map[*side]*outbox.Operator, steps []ste
 		}
 	}
 	for _, s := range steps {
-		msg := msgs[s.from][s.seq]
-		if msg == nil {
+		msg, found := msgs[s.from][s.seq]
+		if !found {
 			return nil, fmt.Errorf("the outbox of %s has just deleted row %d: increase its retention", s.from.service.Name, s.seq)
+		}
+		if msg == nil { // erased meanwhile
+			continue
 		}
 		if delete(msg.Metadata, metadata.Overtaken); s.overtaken {
 			msg.Metadata[metadata.Overtaken] = "true"

@@ -13,7 +13,7 @@ type Status string
 
 // The statuses, from best to worst.
 const (
-	// Complete means that each event is applied, stale, discarded or ignored.
+	// Complete means that each compared event is applied, stale, discarded or ignored.
 	Complete Status = "complete"
 	// Waiting means that nothing is lost, but events are on their way, failed, dead or held.
 	Waiting Status = "waiting"
@@ -43,13 +43,16 @@ type Group struct {
 	Topic   string `json:"topic"`
 	Group   string `json:"group"`
 	Status  Status `json:"status"`
+	// KeptFrom is set if an outbox may have deleted selected events from before this time. Status and
+	// counts say nothing about them.
+	KeptFrom time.Time `json:"kept_from,omitzero"`
 
 	Applied   int64 `json:"applied"`
 	OnItsWay  int64 `json:"on_its_way"` // in the outbox, on the broker, or in the inbox before an attempt
 	Failed    int64 `json:"failed"`     // in the outbox, refused by the broker
 	Dead      int64 `json:"dead"`
 	Held      int64 `json:"held"`      // in the inbox, behind another event of the key
-	Stale     int64 `json:"stale"`     // came after a later version
+	Stale     int64 `json:"stale"`     // came after a later version, or a snapshot contains it
 	Discarded int64 `json:"discarded"` // by an operator, in the outbox or the inbox
 	Ignored   int64 `json:"ignored"`   // the group does not handle the type
 	Missing   int64 `json:"missing"`

@@ -136,7 +136,8 @@ func findSubscriptions(ctx context.Context, services []Service, o *Options, r *R
 		}
 	}
 	for _, s := range slices.Concat(named, found) {
-		if s.Topic != "" && selects(o.Topics, s.Topic) && selects(o.Groups, s.Group) && !slices.ContainsFunc(all, s.same) {
+		selected := selects(o.Topics, s.Topic) && selects(o.Groups, s.Group) && !slices.Contains(o.Retired, s.Subscription)
+		if s.Topic != "" && selected && !slices.ContainsFunc(all, s.same) {
 			all = append(all, s)
 		}
 	}

@@ -31,7 +31,11 @@ func (k *knowledge) learn(row *tables.Row, record tables.Record) {
 }
 
 // unexplained returns true if the group should have a record of the event. Otherwise it counts the event.
-func (c *comparison) unexplained(s *side, row *tables.Row, _ uint64) bool {
+func (c *comparison) unexplained(s *side, row *tables.Row, version tables.Version) bool {
+	if version.InSnapshot(row) { // the inbox would drop it, and a repair would apply its change twice
+		c.result.Stale++
+		return false
+	}
 	if c.ignored(row) {
 		c.result.Ignored++
 		return false
@@ -79,6 +83,9 @@ func (c *comparison) doubtProducers() {
 		c.doubt("no given outbox has events of the topic: also name the service that publishes it")
 	}
 	for _, s := range c.sides {
+		if s.KeptFrom.After(c.options.Since) && s.KeptFrom.After(c.result.KeptFrom) {
+			c.result.KeptFrom = s.KeptFrom.UTC()
+		}
 		if since := c.options.Since; !since.IsZero() && since.Before(s.DeletedBefore) {
 			c.doubt(fmt.Sprintf("the outbox of %s keeps no events from before %s: compare a shorter time",
 				s.service.Name, s.DeletedBefore.UTC().Format(time.RFC3339)))

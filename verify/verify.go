@@ -50,6 +50,8 @@ type Options struct {
 	Since, Until time.Time
 	// Topics and Groups select by name. Default: all.
 	Topics, Groups []string
+	// Retired are left out, because they will not run again.
+	Retired []transport.Subscription
 	// MaxIDs limits each list of events in the report, but no count and no repair. Default: 1,000.
 	MaxIDs int
 	// Progress is called after each page of rows, from the calling goroutine. It may be nil.

@@ -119,6 +119,9 @@ func TestEventsThatTheOutboxHasSweptAreNotOrphans(t *testing.T) {
 		s.exec(`UPDATE seambus_outbox_retentions SET retention = $1`, int64(90*time.Second))
 		s.exec(`DELETE FROM seambus_outbox WHERE seq <= 3`)
 		s.want("complete Applied=7")
+		if from := s.compare().Groups[0].KeptFrom; !from.After(began) {
+			s.Errorf("KeptFrom is %v, want a time after the swept events", from)
+		}
 		s.options.Since = began
 		s.want("unknown Applied=7", "keeps no events from before")
 		s.options.Since = time.Time{}
@@ -190,7 +193,13 @@ func TestUntilAndMaxIDsOnManyPages(t *testing.T) {
 INSERT INTO seambus_outbox (seq, event_id, source, topic, type, state, shard, created_at, published_at)
 SELECT 1000000000000 + i, i, 'shop', 'orders', 'changed', 3, 0, {now}, {now} FROM n`)
 		s.options.MaxIDs = 2
+		var progress []string
+		s.options.Progress = func(_, _ string, done, total int64) { progress = append(progress, fmt.Sprint(done, "/", total)) }
 		s.want("missing Applied=1 Missing=600 1 2")
+		if got := fmt.Sprint(slices.Compact(progress)); got != "[1/602 513/602 601/602 602/602]" {
+			s.Errorf("progress is %s", got)
+		}
+		s.repair(verify.Order{DryRun: true}, "missing Applied=1 Missing=600 Repaired=600 1 2")
 		s.options.Until = until
 		s.want("complete Applied=1")
 	})
@@ -201,15 +210,6 @@ func TestALaterEventWithoutAVersionOvertakesToo(t *testing.T) {
 		s.start()
 		s.publish("aA! aB xA! xB _A! _B")
 		s.repair(signed, "missing Applied=2 Dead=1 Missing=3 Overtaken=2 Repaired=1 Refused=2 aA< xA< _A")
-	})
-}
-
-func TestASnapshotOvertakesTheEventOfItsVersion(t *testing.T) {
-	bubble(t, func(s *scene) {
-		s.start()
-		s.publish("a1 a2!")
-		s.exec(`INSERT INTO seambus_past_keys (grp, topic, partition_key, source, stale_before, version) VALUES ('billing', 'orders', 'a', '', 0, '00000000000000000002')`)
-		s.repair(signed, "missing Applied=1 Missing=1 Overtaken=1 Refused=1 a2<")
 	})
 }
 

@@ -12,3 +12,7 @@ const (
 
 // RepairPosition is the stored position of a backfill that is a repair.
 const RepairPosition = "repair"
+
+// NothingForgotten is the detail in the audit of an order to forget that has deleted no id. Such an order
+// does not explain why a group lacks an event.
+const NothingForgotten = "no event matched"

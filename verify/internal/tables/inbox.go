@@ -99,6 +99,8 @@ type Record struct {
 	State string
 	// Place is the number that the event has or had among the parked events, or zero.
 	Place int64
+	// Seq is the number of the event's id. It is zero if the record is a parked event.
+	Seq int64
 }
 
 // Records returns the record of each row. One statement reads ids and parked events, so an event that
@@ -111,19 +113,18 @@ func (s *Subscription) Records(ctx context.Context, rows []Row) (map[Identity]Re
 	all := make(map[Identity]Record, len(rows))
 	for source, ids := range bySource {
 		q := new(dialect.Query)
-		s.lookUp(q, `event_id`, ids, `SELECT event_id, source, CASE stale WHEN 0 THEN 'applied' ELSE 'stale' END, place, 0
+		s.lookUp(q, `event_id`, ids, `SELECT event_id, source, CASE stale WHEN 0 THEN 'applied' ELSE 'stale' END, place, seq
 FROM seambus_inbox {mysql FORCE INDEX (seambus_inbox_event)} WHERE grp = ? AND source = ? AND topic = ?`, s.Group, source, s.Topic)
 		q.Add(` UNION ALL `)
 		// coalesce hides group and topic from their indexes.
-		s.lookUp(q, `event_id`, ids, `SELECT event_id, source, state, seq, 1
+		s.lookUp(q, `event_id`, ids, `SELECT event_id, source, state, seq, 0
 FROM seambus_parked {index seambus_parked_id} WHERE coalesce(grp = ? AND topic = ?, false)`, s.Group, s.Topic)
 		var id, stored string
 		var r Record
-		var parked int
-		err := s.each(ctx, q.String(), q.Args, []any{&id, &stored, &r.State, &r.Place, &parked}, func() {
+		err := s.each(ctx, q.String(), q.Args, []any{&id, &stored, &r.State, &r.Place, &r.Seq}, func() {
 			e := Identity{source, id}
 			other := all[e].State
-			if sameSource(stored, source) && (other == "" || r.State == Applied || parked == 1 && other != Applied) {
+			if sameSource(stored, source) && (other == "" || r.State == Applied || r.Seq == 0 && other != Applied) {
 				all[e] = r
 			}
 		})
@@ -141,8 +142,22 @@ func sameSource(stored, source string) bool {
 	return plain == source || marked && len(plain) > 1000 && strings.HasPrefix(source, plain)
 }
 
-// Versions returns the lowest versions that are not stale, for the keys of those rows that have a version.
-func (s *Subscription) Versions(ctx context.Context, rows []Row) (map[string]uint64, error) {
+// Version is how far a group has come with a key.
+type Version struct {
+	handled, snapshot uint64
+	hasSnapshot       bool
+}
+
+// Outdates reports whether the group has handled a later version than the row's.
+func (v Version) Outdates(row *Row) bool { return row.HasVersion && row.Version < v.handled }
+
+// InSnapshot reports whether a backfill has given the group a snapshot that contains the row's change.
+func (v Version) InSnapshot(row *Row) bool {
+	return row.HasVersion && v.hasSnapshot && row.Version <= v.snapshot
+}
+
+// Versions returns the versions for the keys of those rows that have a version.
+func (s *Subscription) Versions(ctx context.Context, rows []Row) (map[string]Version, error) {
 	var keys []string
 	for i := range rows {
 		if rows[i].HasVersion {
@@ -154,16 +169,17 @@ func (s *Subscription) Versions(ctx context.Context, rows []Row) (map[string]uin
 	}
 	q := new(dialect.Query)
 	s.lookUp(q, `partition_key`, keys, `SELECT partition_key, version FROM seambus_versions WHERE grp = ? AND topic = ?`, s.Group, s.Topic)
-	all := make(map[string]uint64)
+	all := make(map[string]Version)
 	var key string
 	var version uint64
-	if err := s.each(ctx, q.String(), q.Args, []any{&key, &version}, func() { all[key] = version }); err != nil {
+	if err := s.each(ctx, q.String(), q.Args, []any{&key, &version}, func() { all[key] = Version{handled: version} }); err != nil {
 		return nil, err
 	}
-	// Other events may share a version, but a snapshot contains all events of its own version.
 	q = new(dialect.Query)
 	s.lookUp(q, `partition_key`, keys, `SELECT partition_key, version FROM seambus_past_keys WHERE grp = ? AND topic = ? AND version IS NOT NULL`, s.Group, s.Topic)
-	return all, s.each(ctx, q.String(), q.Args, []any{&key, &version}, func() { all[key] = max(all[key], version+1) })
+	return all, s.each(ctx, q.String(), q.Args, []any{&key, &version}, func() {
+		all[key] = Version{all[key].handled, max(all[key].snapshot, version), true}
+	})
 }
 
 // Forgotten returns when an operator last made the group forget ids, by key. The empty key stands for all.
@@ -172,7 +188,7 @@ func (s *Subscription) Forgotten(ctx context.Context) (map[string]time.Time, err
 	var key string
 	var at int64
 	return all, s.each(ctx, `SELECT partition_key, {micros max(at)} FROM seambus_audit WHERE event_id = '' AND action = 'forget' AND grp = $1
-GROUP BY partition_key`, []any{s.Group}, []any{&key, &at}, func() { all[key] = s.time(at) })
+  AND detail <> $2 GROUP BY partition_key`, []any{s.Group, metadata.NothingForgotten}, []any{&key, &at}, func() { all[key] = s.time(at) })
 }
 
 // Repairing reports whether a repair is unfinished. Parked events with a number above upTo wait for it.
@@ -187,6 +203,7 @@ func (s *Subscription) Repairing(ctx context.Context) (unfinished bool, upTo int
 type Effect struct {
 	Identity
 
+	Seq     int64
 	Key     string
 	Handled time.Time
 	// Past is true if the event may come from a backfill, whose events need not be in any outbox.
@@ -207,9 +224,9 @@ func (s *Subscription) Effects(ctx context.Context, fn func([]Effect) error) err
 		var page []Effect
 		var e Effect
 		var at, place int64
-		err := s.each(ctx, `SELECT source, event_id, partition_key, {micros handled_at}, place FROM seambus_inbox
+		err := s.each(ctx, `SELECT seq, source, event_id, partition_key, {micros handled_at}, place FROM seambus_inbox
 WHERE seq BETWEEN $1 AND $2 AND coalesce(grp = $3 AND topic = $4, false) AND stale = 0 ORDER BY seq`,
-			[]any{from, to, s.Group, s.Topic}, []any{&e.Source, &e.ID, &e.Key, &at, &place}, func() {
+			[]any{from, to, s.Group, s.Topic}, []any{&e.Seq, &e.Source, &e.ID, &e.Key, &at, &place}, func() {
 				e.Handled, e.Past = s.time(at), place > 0 && place < past
 				page = append(page, e)
 			})

@@ -1,0 +1,65 @@
+package verify_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/verify"
+)
+
+var outOfOrder = verify.Order{By: "ada", Why: "test", OutOfOrder: true}
+
+func onEachDatabase(t *testing.T, fn func(*scene)) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) { fn(newScene(t, d, inMemory)) })
+}
+
+func TestARepairLeavesOutWhatASnapshotContains(t *testing.T) {
+	onEachDatabase(t, func(s *scene) {
+		s.start()
+		s.publish("a1 a2! a3! a4!")
+		s.applied("a1")
+		s.stop()
+		s.exec(`INSERT INTO seambus_past_keys (grp, topic, partition_key, source, stale_before, version) VALUES ('billing', 'orders', 'a', '', 0, '00000000000000000003')`)
+		s.repair(outOfOrder, "missing Applied=1 Stale=2 Missing=1 Repaired=1 a4")
+		s.start()
+		s.applied("a1 a4")
+		s.want("complete Applied=2 Stale=2")
+	})
+}
+
+func TestForgettingNothingDoesNotPreventARepair(t *testing.T) {
+	onEachDatabase(t, func(s *scene) {
+		s.start()
+		s.publish("a1 b1!")
+		s.applied("a1")
+		for _, key := range []string{"a", "b"} {
+			_, err := s.in.Forget(s.Context(), inbox.ForgetRequest{Group: "billing", Key: key, By: "ada", Why: "test"})
+			s.must(err)
+		}
+		s.repair(signed, "missing Missing=1 Unknown=1 Repaired=1 b1")
+	})
+}
+
+// a1 and b1 wait on the broker. a1 must come before the missing a2, and b1 must become stale.
+func TestARepairKeepsTheOrderOfEventsOnTheirWay(t *testing.T) {
+	t.Parallel()
+	s := newScene(t, dialecttest.SQLite(t), onSQL)
+	s.start()
+	s.publish("b2")
+	s.caughtUp()
+	s.stop()
+	s.publish("a1 b1")
+	s.exec(`UPDATE seambus_outbox SET published_at = published_at - $1`, time.Hour.Microseconds())
+	s.publish("a2! b3!")
+	s.exec(`UPDATE seambus_retentions SET began_at = 1`)
+	s.options.Since = time.Now().Add(-time.Hour / 2)
+	s.repair(verify.Order{DryRun: true}, "missing Missing=2 Repaired=1 Refused=1 a2 b3")
+	s.options.Since = time.Time{}
+	s.repair(outOfOrder, "missing Applied=1 OnItsWay=2 Missing=2 Repaired=2 a2 b3")
+	s.start()
+	s.caughtUp()
+	s.applied("a1 a2 b2 b3")
+}
