@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/seambus/seambus/console"
 	"github.com/seambus/seambus/verify"
@@ -16,8 +17,14 @@ func TestMissingEventsMakeTheOverviewRed(t *testing.T) {
 	s.has(s.get(http.StatusOK, "verify"), "still runs")
 	s.has(s.get(http.StatusOK, "./"), "cannot tell")
 	latest.Store(&verify.Report{Status: verify.Missing, Groups: []verify.Group{
-		{Topic: "orders", Group: "shipping", Status: verify.Missing, Missing: 205, MissingEvents: []verify.Event{{ID: "<b>"}}},
+		{Topic: "orders", Group: "shipping", Status: verify.Missing, KeptFrom: time.Now(), Missing: 205, MissingEvents: []verify.Event{{ID: "<b>"}}},
 	}})
 	s.has(s.get(http.StatusOK, "./"), "Status: critical", "lacks events")
-	s.has(s.get(http.StatusOK, "verify"), "205 missing", "&lt;b&gt;")
+	s.has(s.get(http.StatusOK, "verify"), "205 missing", "Not checked", "&lt;b&gt;")
+}
+
+func TestOverviewSaysThatLossesWereNotChecked(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.has(s.get(http.StatusOK, "./"), "Losses were not checked")
 }

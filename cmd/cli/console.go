@@ -83,7 +83,7 @@ func (f *consoleFlags) run(c *cobra.Command, _ []string) (err error) {
 	ctx, cancel := context.WithCancel(c.Context())
 	defer cancel()
 	opts := []console.Option{console.WithUsers(userOf)}
-	stop, err := f.verify.start(c, f.files, nil)
+	stop, err := f.verify.start(c, f.files, w.retired, nil)
 	if err != nil {
 		return err
 	}

@@ -43,7 +43,7 @@ With --config it also asks the broker, and reports the judgement of seambus stat
 	}
 	c.Flags().Var((*fileList)(&f.files), "config", "the configuration `FILE` of a service, see docs/configuration.md; repeat it for several services")
 	f.bindSource(c.Flags())
-	f.bindRetired(c.Flags())
+	f.retired.bind(c.Flags())
 	f.verify.bind(c.Flags())
 	c.Flags().StringSliceVar(&f.prefixes, "prefix", []string{dialect.DefaultPrefix},
 		"without --config: prefixes of the outboxes' table names; write prefix=name if the outbox has a name (outbox.WithName)")
@@ -78,12 +78,12 @@ func (f *metricsFlags) run(c *cobra.Command, _ []string) (err error) {
 	if err := f.addTables(c, e, w); err != nil {
 		return err
 	}
-	stop, err := e.addStatus(c.Context(), w.services, f.every, f.listen == "")
+	stop, err := e.addStatus(c.Context(), w.services, &f.verify, f.every, f.listen == "")
 	defer stop()
 	if err != nil {
 		return err
 	}
-	stopVerify, err := f.verify.start(c, f.files, e.provider)
+	stopVerify, err := f.verify.start(c, f.files, w.retired, e.provider)
 	if err != nil {
 		return err
 	}

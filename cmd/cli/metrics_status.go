@@ -11,7 +11,7 @@ import (
 
 // addStatus adds the judgement of health. It is read in the background, so that a silent broker does
 // not delay a scrape. If once is true, it is read now and never again.
-func (e *exposition) addStatus(ctx context.Context, services []status.Service, every time.Duration, once bool) (stop func(), err error) {
+func (e *exposition) addStatus(ctx context.Context, services []status.Service, v *verifyWatch, every time.Duration, once bool) (stop func(), err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	w := status.NewWatcher(services)
@@ -22,7 +22,13 @@ func (e *exposition) addStatus(ctx context.Context, services []status.Service, e
 	default:
 		wg.Go(func() { w.Run(ctx, max(every, status.Every)) })
 	}
-	_, err = metrics.ObserveStatus(e.provider, func() *metrics.Status { return statusFigures(w.Last()) })
+	_, err = metrics.ObserveStatus(e.provider, func() *metrics.Status {
+		r := w.Last()
+		if r != nil && v.every > 0 {
+			r = r.WithComparison(v.last())
+		}
+		return statusFigures(r)
+	})
 	return func() { cancel(); wg.Wait() }, err
 }
 

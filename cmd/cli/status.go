@@ -18,6 +18,8 @@ var (
 	errStatusUnknown = errors.New("the status is unknown")
 )
 
+const lossesNotChecked = "Losses were not checked. Run seambus verify to find missing events."
+
 type statusFlags struct {
 	watchFlags
 	asJSON bool
@@ -37,7 +39,7 @@ The exit code is 0 if all is fine or there are only warnings, 6 if a problem is 
 	}
 	c.Flags().StringArrayVar(&f.files, "config", nil, "the configuration `FILE` of a service; repeat it for several services")
 	c.Flags().BoolVar(&f.asJSON, "json", false, "print JSON")
-	f.bindRetired(c.Flags())
+	f.retired.bind(c.Flags())
 	return c
 }
 
@@ -67,6 +69,8 @@ type statusOutput struct {
 	Problems []status.Problem `json:"problems"`
 	Outboxes []statusLine     `json:"outboxes"`
 	Groups   []statusLine     `json:"groups"`
+	// NotChecked says what Status does not cover.
+	NotChecked string `json:"not_checked"`
 }
 
 // statusLine is an outbox or a group. Unknown figures are null.
@@ -81,7 +85,7 @@ type statusLine struct {
 }
 
 func statusOf(r *status.Report) statusOutput {
-	out := statusOutput{r.Level, append([]status.Problem{}, r.Problems...), []statusLine{}, []statusLine{}}
+	out := statusOutput{r.Level, append([]status.Problem{}, r.Problems...), []statusLine{}, []statusLine{}, lossesNotChecked}
 	for _, o := range r.Outboxes {
 		line := statusLine{Place: o.Place, Status: o.Level, Waiting: ifKnown(o.Waiting()), Partial: o.Waiting() >= inbox.MaxCause}
 		if o.Err == nil && !o.Untimed {
@@ -128,6 +132,7 @@ func printStatus(out io.Writer, r *status.Report) error {
 	for _, p := range r.Problems {
 		sayf(out, "\n%s: %s\n", p.Level, printable(strings.TrimPrefix(p.Where()+": "+p.Text, ": ")))
 	}
+	sayf(out, "\n%s\n", all.NotChecked)
 	return err
 }
 

@@ -22,6 +22,7 @@ type verifyFlags struct {
 	own          ownDrivers
 	files        []string
 	since        string
+	retired      retiredFlag
 	json, repair bool
 	options      verify.Options
 	order        verify.Order
@@ -45,6 +46,7 @@ Exit codes: 0 nothing is lost, 5 events are missing, 7 something could not be ch
 	flags.StringVar(&f.since, "since", "", "leave out events that were published before this time: RFC 3339, or a duration before now, for example 48h")
 	flags.StringArrayVar(&f.options.Topics, "topic", nil, "only this topic; may be repeated")
 	flags.StringArrayVar(&f.options.Groups, "group", nil, "only this group; may be repeated")
+	f.retired.bind(flags)
 	flags.IntVar(&f.options.MaxIDs, "ids", 0, "maximum number of events in each list (default: 20, and 1000 with --json)")
 	flags.BoolVar(&f.json, "json", false, "print JSON")
 	flags.BoolVar(&f.repair, "repair", false, "give the missing events to the groups that lack them")
@@ -100,6 +102,9 @@ func (f *verifyFlags) check() (err error) {
 	if slices.Contains(f.options.Topics, "") || slices.Contains(f.options.Groups, "") {
 		errs = append(errs, errors.New("--topic or --group is empty: leave it out to select every value"))
 	}
+	if f.options.Retired, err = f.retired.parse(f.files); err != nil {
+		errs = append(errs, err)
+	}
 	if f.options.MaxIDs < 0 {
 		errs = append(errs, fmt.Errorf("--ids is %d, want 1 or more", f.options.MaxIDs))
 	}
@@ -133,7 +138,7 @@ func (f *verifyFlags) verdict(r *verify.Report) error {
 	}
 	switch repaired := f.repair && !f.order.DryRun; {
 	case refused > 0:
-		return fmt.Errorf("%w: %d cannot be repaired in order, because the group has later events of their keys; "+
+		return fmt.Errorf("%w: %d cannot be repaired in order, because the group has later events of their keys, or lacks some from before --since; "+
 			"if its handlers accept older events after newer ones, add --out-of-order", errMissing, refused)
 	case missing > 0 && !repaired:
 		return fmt.Errorf("%w: %d; give them to their groups with --repair --by NAME --why REASON", errMissing, missing)
@@ -159,6 +164,9 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 		printIDs(out, name+": missing", g.MissingEvents, g.Missing)
 		printIDs(out, name+": applied, but the producer does not have them", g.OrphanEvents, g.Orphans)
 		printIDs(out, name+": unknown", g.UnknownEvents, g.Unknown)
+		if !g.KeptFrom.IsZero() {
+			sayf(out, "not checked: %s: events from before %s, which the outbox does not keep\n", name, g.KeptFrom.Format(time.RFC3339))
+		}
 		for _, doubt := range g.Doubts {
 			sayf(out, "unknown: %s: %s\n", name, printable(doubt))
 		}

@@ -173,8 +173,9 @@ func TestRunbookForARestoredConsumer(t *testing.T) {
 	restore()
 	r.publish("a4")
 	r.run("metrics --config shop.yaml --config billing.yaml --verify-every 10m", exitOK,
-		`seambus_verify_missing_events{group="billing",topic="orders"} 3`, "seambus_verify_unknown 0")
-	r.run("metrics --config billing.yaml --verify-every 10m", exitOK, "seambus_verify_unknown 1")
+		`seambus_verify_missing_events{group="billing",topic="orders"} 3`, "seambus_verify_unknown 0", `problem="missing"`)
+	r.run("status --config shop.yaml --config billing.yaml", exitWrong, "Losses were not checked")
+	r.run("metrics --config billing.yaml --verify-every 10m", exitOK, "seambus_verify_unknown 1", `problem="unverified"`)
 	r.run("metrics --config billing.yaml --verify-every 10m --verify-since 1m", exitUsage, "at least twice")
 	r.next(exitBroken, "would repair 3")
 	r.next(exitOK, "repaired 3")
@@ -232,7 +233,7 @@ func TestRunbookForALostBroker(t *testing.T) {
 func TestVerifyReportsAllWrongFlags(t *testing.T) {
 	t.Parallel()
 	r := &runbook{T: t}
-	r.run("verify --since -1h --ids -1 --topic '' --dry-run", exitUsage, "--config FILE", "in the past", "--ids is -1", "is empty", "need --repair")
+	r.run("verify --since -1h --ids -1 --topic '' --dry-run --retired a", exitUsage, "--retired is", "--config FILE", "in the past", "--ids is -1", "is empty", "need --repair")
 	r.run("verify --config a.yaml --repair", exitUsage, "--by and --why")
 	r.run("verify --config a.yaml --config b.yaml", exitUsage, "a.yaml", "b.yaml")
 }

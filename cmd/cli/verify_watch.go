@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/seambus/seambus/internal/errtext"
 	"github.com/seambus/seambus/internal/metrics"
+	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/verify"
 )
 
@@ -32,11 +34,25 @@ func (w *verifyWatch) bind(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&w.topics, "verify-topic", nil, "with --verify-every: only this topic; may be repeated")
 }
 
-// last returns the latest report, or nil.
-func (w *verifyWatch) last() *verify.Report { return w.report.Load() }
+// verifyOverdue is how long a comparison may take before the one before it no longer counts.
+const verifyOverdue = time.Hour
+
+// last returns the latest report, or nil. An overdue report is unknown, unless it has found a loss.
+func (w *verifyWatch) last() *verify.Report {
+	r := w.report.Load()
+	if r == nil || time.Since(r.At) < w.every+verifyOverdue {
+		return r
+	}
+	old := *r
+	old.Doubts = append(slices.Clip(r.Doubts), "the next comparison is more than an hour late")
+	if old.Status != verify.Missing {
+		old.Status = verify.Unknown
+	}
+	return &old
+}
 
 // start does nothing without --verify-every. meters may be nil.
-func (w *verifyWatch) start(c *cobra.Command, files []string, meters metric.MeterProvider) (stop func(), err error) {
+func (w *verifyWatch) start(c *cobra.Command, files []string, retired []transport.Subscription, meters metric.MeterProvider) (stop func(), err error) {
 	if w.every == 0 && !c.Flags().Changed("verify-since") && w.topics == nil {
 		return func() {}, nil
 	}
@@ -54,9 +70,9 @@ func (w *verifyWatch) start(c *cobra.Command, files []string, meters metric.Mete
 	}
 	ctx, cancel := context.WithCancel(c.Context())
 	var running sync.WaitGroup
-	w.first.Go(func() { w.compare(ctx, all) })
+	w.first.Go(func() { w.compare(ctx, all, retired) })
 	running.Go(func() {
-		for w.first.Wait(); ; w.compare(ctx, all) {
+		for w.first.Wait(); ; w.compare(ctx, all, retired) {
 			select {
 			case <-ctx.Done():
 				return
@@ -84,9 +100,9 @@ func (w *verifyWatch) check(files []string) (err error) {
 	return err
 }
 
-func (w *verifyWatch) compare(ctx context.Context, all *compared) {
+func (w *verifyWatch) compare(ctx context.Context, all *compared, retired []transport.Subscription) {
 	r, err := all.with(ctx, func(services []verify.Service) (*verify.Report, error) {
-		return verify.Compare(ctx, services, verify.Options{Since: time.Now().Add(-w.since), Topics: w.topics, MaxIDs: 100})
+		return verify.Compare(ctx, services, verify.Options{Since: time.Now().Add(-w.since), Topics: w.topics, Retired: retired, MaxIDs: 100})
 	})
 	if r == nil {
 		r = &verify.Report{Status: verify.Unknown, At: time.Now(), Doubts: []string{errtext.Clean(err)}}
@@ -94,16 +110,13 @@ func (w *verifyWatch) compare(ctx context.Context, all *compared) {
 	w.report.Store(r)
 }
 
-// verifyOverdue is how long a comparison may take before the one before it no longer counts.
-const verifyOverdue = time.Hour
-
 func (w *verifyWatch) figures() (groups map[metrics.GroupID]metrics.Verified, certain bool) {
 	r := w.last()
 	if r == nil {
 		return nil, false
 	}
 	groups = make(map[metrics.GroupID]metrics.Verified)
-	certain = len(r.Doubts)+len(r.UnreadTopics) == 0 && time.Since(r.At) < w.every+verifyOverdue
+	certain = len(r.Doubts)+len(r.UnreadTopics) == 0
 	for i := range r.Groups {
 		g := &r.Groups[i]
 		id := metrics.GroupID{Topic: g.Topic, Group: g.Group}

@@ -24,23 +24,38 @@ import (
 // watchFlags name the services whose health a command judges.
 type watchFlags struct {
 	serviceFlags
-	retired []string
+	retired retiredFlag
 	own     ownDrivers
 }
 
 func (f *watchFlags) bind(flags *pflag.FlagSet) {
 	f.serviceFlags.bind(flags)
-	f.bindRetired(flags)
+	f.retired.bind(flags)
 }
 
-func (f *watchFlags) bindRetired(flags *pflag.FlagSet) {
-	flags.StringSliceVar(&f.retired, "retired", nil, "do not judge this `TOPIC/GROUP`, because it will not run again")
+// retiredFlag has the values of --retired.
+type retiredFlag struct{ names []string }
+
+func (f *retiredFlag) bind(flags *pflag.FlagSet) {
+	flags.StringSliceVar(&f.names, "retired", nil, "do not judge this `TOPIC/GROUP`, because it will not run again")
+}
+
+func (f *retiredFlag) parse(files []string) (retired []transport.Subscription, err error) {
+	for _, name := range f.names {
+		topic, group, _ := strings.Cut(name, "/")
+		if topic == "" || group == "" || len(files) == 0 {
+			err = errors.Join(err, fmt.Errorf("--retired is %.80q, want topic/group together with --config", name))
+		}
+		retired = append(retired, transport.Subscription{Topic: topic, Group: group})
+	}
+	return retired, err
 }
 
 // watched has a service for each configuration. They connect when they are first read.
 type watched struct {
 	services []status.Service
 	stores   [][]store // by service
+	retired  []transport.Subscription
 	closers  []func() error
 }
 
@@ -52,18 +67,13 @@ func (w *watched) close() (err error) {
 }
 
 func (f *watchFlags) watch(c *cobra.Command) (*watched, error) {
-	var retired []transport.Subscription
-	var errs []error
-	for _, name := range f.retired {
-		topic, group, _ := strings.Cut(name, "/")
-		if topic == "" || group == "" || len(f.files) == 0 {
-			errs = append(errs, fmt.Errorf("%w: --retired is %.80q, want topic/group together with --config", errUsage, name))
-		}
-		retired = append(retired, transport.Subscription{Topic: topic, Group: group})
+	retired, err := f.retired.parse(f.files)
+	if err != nil {
+		err = fmt.Errorf("%w: %w", errUsage, err)
 	}
-	w := new(watched)
+	w, errs := &watched{retired: retired}, []error{err}
 	for _, file := range f.files {
-		errs = append(errs, f.addService(c, w, file, retired))
+		errs = append(errs, f.addService(c, w, file))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, errors.Join(err, w.close())
@@ -71,7 +81,7 @@ func (f *watchFlags) watch(c *cobra.Command) (*watched, error) {
 	return w, nil
 }
 
-func (f *watchFlags) addService(c *cobra.Command, w *watched, file string, retired []transport.Subscription) error {
+func (f *watchFlags) addService(c *cobra.Command, w *watched, file string) error {
 	one := f.connection
 	one.config = file
 	cfg, err := one.load(c)
@@ -82,7 +92,7 @@ func (f *watchFlags) addService(c *cobra.Command, w *watched, file string, retir
 	if err != nil {
 		return err
 	}
-	s := status.Service{Name: cmp.Or(cfg.Service, file), Declared: subscriptionsIn(cfg), Retired: retired}
+	s := status.Service{Name: cmp.Or(cfg.Service, file), Declared: subscriptionsIn(cfg), Retired: w.retired}
 	if len(stores) == 0 && len(s.Declared) == 0 {
 		return fmt.Errorf("%w: %s has neither an outbox nor an inbox, and no subscriptions", errUsage, file)
 	}

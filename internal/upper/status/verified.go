@@ -6,10 +6,21 @@ import (
 	"github.com/seambus/seambus/verify"
 )
 
-// AddComparison adds what package verify has found. v is nil before its first result.
-func (r *Report) AddComparison(v *verify.Report) {
+// WithComparison returns a copy of r with what package verify has found. v is nil before its first result.
+func (r *Report) WithComparison(v *verify.Report) *Report {
+	with := &Report{Verdict: Verdict{r.Level, slices.Clone(r.Problems)}, Outboxes: r.Outboxes}
+	for _, g := range r.Groups {
+		g := *g
+		g.Problems = slices.Clone(g.Problems)
+		with.Groups = append(with.Groups, &g)
+	}
+	with.addComparison(v)
+	return with
+}
+
+func (r *Report) addComparison(v *verify.Report) {
 	if v == nil || v.Status == verify.Unknown {
-		r.Add(Problem{Place{}, Unknown, "unknown", "The comparison cannot tell whether all events have arrived."})
+		r.Add(Problem{Place{}, Unknown, "unverified", "The comparison cannot tell whether all events have arrived."})
 		return
 	}
 	for i := range v.Groups {
