@@ -1,0 +1,65 @@
+package event
+
+import (
+	"bytes"
+	"fmt"
+	"reflect"
+	"strings"
+
+	"github.com/seambus/seambus/internal/shape"
+)
+
+// WithRequiredFields returns a copy of t that refuses a JSON payload that lacks a required field. Such
+// an event is a contract break. By default the handler gets the field's zero value.
+//
+// As in a contract, a field is required unless it has the option omitempty or omitzero, or belongs to
+// an embedded pointer. A null counts as missing unless the field can be nil. The check covers nested
+// values, except those with their own marshal methods. It parses each payload a second time.
+func (t *Topic) WithRequiredFields() *Topic {
+	u := *t
+	u.required = true
+	return &u
+}
+
+// unmarshal decodes data into the event that ptr points to.
+func (t *Topic) unmarshal(codec Codec, data []byte, ptr reflect.Value) error {
+	rt, inJSON := ptr.Type().Elem(), codec.ContentType() == JSON{}.ContentType()
+	if text := bytes.TrimSpace(data); inJSON && (len(text) == 0 || string(text) == "null") && shape.NeedsNoData(rt) {
+		data = []byte("{}") // CloudEvents allows events without data
+	}
+	if err := codec.Unmarshal(data, ptr.Interface()); err != nil {
+		return nameFraming(err, data)
+	}
+	if !t.required || !isJSON(codec.ContentType()) {
+		return nil
+	}
+	missing, err := shape.Missing(rt, trimMark(data))
+	if len(missing) > 0 {
+		return fmt.Errorf("required fields are missing or null: %s: send them under these names, or add omitempty to their tags", strings.Join(missing, ", "))
+	}
+	return jsonError(err)
+}
+
+// usualMedia returns the name under which the codecs of this module know a media type.
+func usualMedia(media string) string {
+	switch {
+	case strings.HasPrefix(media, structuredMedia): // a whole CloudEvent has none of the event's fields
+		return media
+	case isJSON(media):
+		return JSON{}.ContentType()
+	case media == "application/x-protobuf", media == "application/vnd.google.protobuf", strings.HasSuffix(media, "+protobuf"):
+		return "application/protobuf"
+	}
+	return media
+}
+
+// losses describes the fields of rt that do not arrive. It knows only the codecs of this module.
+func (t *Topic) losses(rt reflect.Type) []string {
+	switch t.Codec(rt).(type) {
+	case JSON:
+		return shape.Losses(rt)
+	case interface{ MessageName(rt reflect.Type) string }:
+		return shape.BesideMessage(rt)
+	}
+	return nil
+}
