@@ -199,7 +199,7 @@ func TestRules(t *testing.T) {
 		{"type replaced", plain{}, other{}, "never: type removed", "never: type removed"},
 		{"text to id", value[string]{}, value[uuid.UUID]{}, "never: only text of the format uuid is allowed now", "consumers: any text is allowed now, not only the format uuid"},
 		{"text to time", value[string]{}, value[time.Time]{}, "never: only text of the format date-time is allowed now", "consumers: any text is allowed now, not only the format date-time"},
-		{"text to bytes", value[*string]{}, value[[]byte]{}, "never: only text of the format base64 is allowed now", "consumers: any text is allowed now, not only the format base64"},
+		{"text to bytes", value[*string]{}, value[[]byte]{}, "never: only text of the format base64 is allowed now", "never: the text is not encoded any more"},
 		{"id to address", value[uuid.UUID]{}, value[netip.Addr]{}, "never: format changed from uuid to ip", "never: format changed from ip to uuid"},
 		{"text with a type of its own", value[string]{}, value[word]{}, "", ""},
 		{"text that the type checks", value[string]{}, value[code]{}, "never: only text of the format contract_test.code is allowed now", "consumers: any text is allowed now, not only the format contract_test.code"},

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/seambus/seambus/internal/input"
 )
 
 // ReadFiles reads the contract in the file path. If path is a directory, it reads all its files
@@ -32,7 +34,7 @@ func ReadFiles(path string) (map[string]*Contract, error) {
 	all := make(map[string]*Contract, len(files))
 	var errs []error
 	for _, file := range files {
-		data, err := os.ReadFile(file) //nolint:gosec // the caller names the file
+		data, err := input.ReadFile(file, maxBytes)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("contract: %w", err))
 			continue
@@ -53,14 +55,17 @@ func ReadFiles(path string) (map[string]*Contract, error) {
 func Name(topic string) string { return topic + ".json" }
 
 // Save writes c to its file in dir, and creates dir if necessary. It does not touch the file if the
-// contract is unchanged.
+// contract is unchanged. It refuses a contract that [Read] would refuse.
 func (c *Contract) Save(dir string) error {
 	var text bytes.Buffer
 	if err := c.Write(&text); err != nil {
 		return fmt.Errorf("contract: topic %q: %w", c.Topic, err)
 	}
+	if _, err := Read(bytes.NewReader(text.Bytes())); err != nil {
+		return fmt.Errorf("%s: %w", Name(c.Topic), err)
+	}
 	file := filepath.Join(dir, Name(c.Topic))
-	if old, err := os.ReadFile(file); err == nil && bytes.Equal(old, text.Bytes()) { //nolint:gosec // the caller names the directory
+	if old, err := input.ReadFile(file, maxBytes); err == nil && bytes.Equal(old, text.Bytes()) {
 		return nil
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) { //nolint:gosec // source files are readable for all users

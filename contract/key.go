@@ -58,6 +58,7 @@ func callSample(f func() string) (result string, ok bool) {
 // sample fills an event and remembers the text of each value with the name of its field.
 type sample struct {
 	number int // samples with different numbers have different values
+	depth  int
 	pairs  []string
 	outer  []reflect.Type // around the value that is being filled
 }
@@ -83,9 +84,11 @@ func (s *sample) fill(v reflect.Value, path string) {
 		s.fillStruct(v, path)
 		return
 	}
-	if !v.CanSet() {
+	if !v.CanSet() || s.depth == maxDepth { // a list may contain itself
 		return
 	}
+	s.depth++
+	defer func() { s.depth-- }()
 	number := int64(crc32.ChecksumIEEE(fmt.Appendf(nil, "%s%d", path, s.number)))
 	text := fmt.Sprintf("%d{%s}%d", s.number, path, s.number)
 	switch v.Kind() { //nolint:exhaustive // the others are not used in keys
@@ -116,7 +119,7 @@ func (s *sample) fill(v reflect.Value, path string) {
 		return
 	case reflect.Array:
 		for i := range v.Len() {
-			elements := &sample{number: s.number}
+			elements := &sample{number: s.number, outer: s.outer, depth: s.depth}
 			elements.fill(v.Index(i), path+"."+strconv.Itoa(i))
 		}
 	default:

@@ -55,11 +55,5 @@ func usualMedia(media string) string {
 
 // losses describes the fields of rt that do not arrive. It knows only the codecs of this module.
 func (t *Topic) losses(rt reflect.Type) []string {
-	switch t.Codec(rt).(type) {
-	case JSON:
-		return shape.Losses(rt)
-	case interface{ MessageName(rt reflect.Type) string }:
-		return shape.BesideMessage(rt)
-	}
-	return nil
+	return shape.LossesIn[JSON](t.Codec(rt), rt)
 }

@@ -11,6 +11,18 @@ import (
 
 const orExclude = ", or exclude the field with the tag `json:\"-\"`"
 
+// LossesIn describes the parts of rt that do not arrive with a codec. It knows the codec of the type
+// JSON, which uses encoding/json, and that of package protoevent. For others it returns nothing.
+func LossesIn[JSON any](codec any, rt reflect.Type) []string {
+	switch codec.(type) {
+	case JSON:
+		return Losses(rt)
+	case interface{ MessageName(rt reflect.Type) string }:
+		return besideMessage(rt)
+	}
+	return nil
+}
+
 // Losses describes the parts of rt that do not arrive if encoding/json writes and reads it. Each text
 // has the field, the cause and a remedy. Losses may call the marshal methods of sample values.
 func Losses(rt reflect.Type) []string {
@@ -171,8 +183,8 @@ func isMessage(rt reflect.Type) bool {
 	return ok
 }
 
-// BesideMessage is like [Losses] for a type of which only the embedded protobuf message is sent.
-func BesideMessage(rt reflect.Type) []string {
+// besideMessage is like [Losses] for a type of which only the embedded protobuf message is sent.
+func besideMessage(rt reflect.Type) []string {
 	if rt.Kind() != reflect.Struct {
 		return nil
 	}
@@ -181,7 +193,7 @@ func BesideMessage(rt reflect.Type) []string {
 	for f := range rt.Fields() {
 		switch {
 		case f.Anonymous && !sent && isMessage(f.Type):
-			sent, s.found = true, append(s.found, BesideMessage(f.Type)...)
+			sent, s.found = true, append(s.found, besideMessage(f.Type)...)
 		case carriesData(f):
 			s.addf(f.Name, "only the embedded protobuf message is sent: move the field into the message"+orExclude)
 		}

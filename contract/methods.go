@@ -1,0 +1,166 @@
+package contract
+
+import (
+	"encoding"
+	"encoding/json"
+	"fmt"
+	"math/big"
+	"reflect"
+	"time"
+
+	"github.com/google/jsonschema-go/jsonschema"
+
+	"github.com/seambus/seambus/internal/shape"
+)
+
+// enumerated is implemented by types that have a fixed set of values.
+type enumerated interface{ Enum() []any }
+
+// unbounded is the format of numbers that keep all their digits.
+const unbounded = "unbounded"
+
+// own returns the schema of a type that has its own JSON form, and otherwise nil.
+func (in *inference) own(rt reflect.Type, place string) *jsonschema.Schema {
+	switch {
+	case rt.Kind() == reflect.Pointer, rt.Kind() == reflect.Interface:
+		return nil
+	case in.firstFormat:
+		return ownInFirstFormat(rt)
+	case rt == reflect.TypeFor[time.Time]():
+		return &jsonschema.Schema{Type: "string", Format: "date-time"}
+	case rt == reflect.TypeFor[json.Number]():
+		return &jsonschema.Schema{Type: "number", Format: unbounded}
+	case rt == reflect.TypeFor[big.Int]():
+		return &jsonschema.Schema{Type: "integer", Format: unbounded}
+	}
+	if values := enumValues(rt); len(values) > 0 {
+		return &jsonschema.Schema{Enum: values}
+	}
+	switch {
+	case shape.Has[json.Marshaler](rt) && (place == "" || rt == reflect.TypeFor[json.RawMessage]()):
+		return &jsonschema.Schema{} // an event's Go type may be renamed
+	case shape.Has[json.Marshaler](rt):
+		return &jsonschema.Schema{Format: rt.String()} // it may write any JSON, so only its name shows a change
+	case shape.Has[encoding.TextMarshaler](rt), rt.Kind() == reflect.String:
+		return &jsonschema.Schema{Type: "string", Format: textFormat(rt)}
+	case isBytes(rt) && !shape.WritesItself(rt.Elem()):
+		return base64Text()
+	}
+	return nil
+}
+
+func isBytes(rt reflect.Type) bool {
+	return rt.Kind() == reflect.Slice && rt.Elem().Kind() == reflect.Uint8
+}
+
+func base64Text() *jsonschema.Schema {
+	return &jsonschema.Schema{Types: []string{"null", "string"}, ContentEncoding: "base64"}
+}
+
+// key returns the schema of the keys of a map, or nil if every text is allowed. For keys,
+// encoding/json ignores MarshalJSON, and MarshalText of string types.
+func (in *inference) key(rt reflect.Type) *jsonschema.Schema {
+	if in.firstFormat {
+		return keyInFirstFormat(rt)
+	}
+	names := enumKeys(rt)
+	if rt.Kind() != reflect.String && !rt.Implements(reflect.TypeFor[encoding.TextMarshaler]()) {
+		if len(names) == 0 {
+			return quoted(number(rt))
+		}
+		for i, name := range names {
+			names[i] = json.Number(name.(string))
+		}
+		return quoted(&jsonschema.Schema{Enum: plain(names)})
+	}
+	if len(names) > 0 {
+		return &jsonschema.Schema{Enum: names}
+	}
+	if format := textFormat(rt); format != "" {
+		return &jsonschema.Schema{Type: "string", Format: format}
+	}
+	return nil
+}
+
+// listed returns the result of rt's method Enum, if it has one.
+func listed(rt reflect.Type) (values []any) {
+	if e, ok := reflect.TypeAssert[enumerated](reflect.New(rt)); ok {
+		callSample(func() string { values = e.Enum(); return "" }) // the method may belong to a nil embedded pointer
+	}
+	return values
+}
+
+// typed converts an untyped integer constant in an enum to rt.
+func typed(value any, rt reflect.Type) any {
+	if _, ok := value.(int); ok && number(rt) != nil && shape.Has[encoding.TextMarshaler](rt) {
+		return reflect.ValueOf(value).Convert(rt).Interface()
+	}
+	return value
+}
+
+// enumValues returns the values of an enum as the codec writes them.
+func enumValues(rt reflect.Type) (values []any) {
+	for _, v := range listed(rt) {
+		if rt.Kind() == reflect.Struct && !shape.WritesItself(rt) && reflect.TypeOf(v) != rt {
+			return nil // Enum belongs to an embedded type
+		}
+		values = append(values, shape.Addressable(typed(v, rt)))
+	}
+	return plain(values)
+}
+
+// enumKeys returns the values of an enum as the codec writes them as keys of a map.
+func enumKeys(rt reflect.Type) (names []any) {
+	for _, value := range listed(rt) {
+		value = typed(value, rt)
+		m, isText := value.(encoding.TextMarshaler)
+		switch v := reflect.ValueOf(value); {
+		case v.Kind() == reflect.String:
+			names = append(names, v.String())
+		case isText:
+			if text, err := m.MarshalText(); err == nil {
+				names = append(names, string(text))
+			}
+		case v.CanInt(), v.CanUint():
+			names = append(names, fmt.Sprintf("%d", value))
+		}
+	}
+	return names
+}
+
+// textFormat returns the format of the strings that a type with MarshalText accepts. It is empty if
+// the type accepts any text. A type whose format has no common name is named itself.
+func textFormat(rt reflect.Type) string {
+	accepts := func(text string) bool {
+		var err error
+		_, ok := callSample(func() string {
+			if u, is := reflect.TypeAssert[encoding.TextUnmarshaler](reflect.New(rt)); is {
+				err = u.UnmarshalText([]byte(text))
+			}
+			return ""
+		})
+		return ok && err == nil
+	}
+	if accepts("~ any text") {
+		return ""
+	}
+	for _, f := range [...]struct{ name, sample string }{
+		{"uuid", "0190163d-8694-739b-aea5-966c26f8ad91"}, {"date-time", "2006-01-02T15:04:05Z"}, {"date", "2006-01-02"},
+		{"ip", "2001:db8::1"}, {"uri", "https://example.com/a?b=c"},
+	} {
+		if accepts(f.sample) {
+			return f.name
+		}
+	}
+	return rt.String()
+}
+
+// plain returns values as they are after encoding and decoding as JSON. A contract from Go types
+// then equals one that was read from a file.
+func plain(values []any) []any {
+	var out []any
+	if data, err := json.Marshal(values); err == nil {
+		_ = json.Unmarshal(data, &out) // Marshal wrote valid JSON
+	}
+	return out
+}
