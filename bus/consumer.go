@@ -3,6 +3,7 @@ package bus
 import (
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -33,6 +34,7 @@ type consumer struct {
 	log       *slog.Logger
 	meters    *metrics.Subscription // nil: nothing is measured
 	surprises *surprises
+	sawPlain  *atomic.Bool // a plain event on an encrypted topic was logged
 
 	// Each of these is a method inside Watermill middleware.
 	traced     message.HandlerFunc // attempt in a span
@@ -48,7 +50,7 @@ func (b *Bus) consumer(s *subscription) message.HandlerFunc {
 		subscription: s, bus: b, counter: consume.NewCounter[middleware.Key](s.attempts()),
 		letters:  consume.LetterWriter{Store: b.deadLetters(s), Handler: s.name(), Timeout: consume.PutTimeout},
 		suspects: make(chan struct{}, min(max(places/4, 1), places-1)), // the other places are for new events
-		log:      b.config.logger, surprises: &surprises{log: b.config.logger, sub: s},
+		log:      b.config.logger, surprises: &surprises{log: b.config.logger, sub: s}, sawPlain: new(atomic.Bool),
 	}
 	policy := consume.Policy{Backoff: consume.Backoff(s.shared.retry).Complete()}
 	// Without order, an event may fail until another one of its key has come. That one must not wait behind it.

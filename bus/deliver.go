@@ -152,11 +152,11 @@ func (c *consumer) wait(ctx context.Context, held *turn, crashes int, alone bool
 func (c *consumer) dispatch(msg *message.Message) error {
 	if c.batcher != nil {
 		if g := c.batcher.gathererOf(msg); g != nil {
-			return g.add(msg)
+			return conceal(g.add(msg), msg)
 		}
 	}
 	_, err := c.transacted(msg)
-	return err
+	return conceal(err, msg)
 }
 
 // apply carries out a verdict. It returns nil only if the event is done or stored.

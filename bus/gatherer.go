@@ -205,7 +205,7 @@ func withoutEnded(batch []*gathered) []*gathered {
 // logDivided logs the error of a whole batch. Its parts may succeed, and then no event reports the
 // error.
 func (g *gatherer) logDivided(batch []*gathered, err error) {
-	g.c.log.Warn("batch failed, trying its parts", "topic", g.c.topic.Name(), "group", g.c.group, "events", len(batch), "error", err)
+	g.c.log.Warn("batch failed, trying its parts", "topic", g.c.topic.Name(), "group", g.c.group, "events", len(batch), "error", conceal(err, batch[0].msg))
 }
 
 // try handles a batch in one transaction. Its context ends when the context of any event of the
@@ -226,6 +226,7 @@ func (g *gatherer) try(batch []*gathered) error {
 	go func() {
 		err := errGoexit
 		defer func() { result <- err }()
+		defer shareDecrypted(msgs)
 		defer g.c.recover(&err)
 		err = g.transact(ctx, msgs)
 	}()

@@ -74,7 +74,7 @@ func (c *consumer) call(ctx context.Context, msgs []*message.Message) (err error
 }
 
 func (c *consumer) callOne(ctx context.Context, h *handler, msg *message.Message) error {
-	e, err := c.decode(msg)
+	e, err := c.decode(ctx, msg)
 	if err != nil {
 		return err
 	}
@@ -88,13 +88,13 @@ func (c *consumer) callOne(ctx context.Context, h *handler, msg *message.Message
 func (c *consumer) callBatch(ctx context.Context, h *handler, msgs []*message.Message) (err error) {
 	b, failed := &batch{msgs: msgs, events: make([]event.Event, len(msgs))}, make(BatchError)
 	for i, msg := range msgs {
-		if b.events[i], err = c.decode(msg); err != nil {
+		if b.events[i], err = c.decode(ctx, msg); err != nil {
 			failed[i] = err
 		}
 	}
 	if err = failed; len(failed) == 0 {
 		ctx, span := c.bus.spans.Process(ctx, c.topic.Name(), c.group, msgs)
-		defer func() { tracing.End(span, err) }()
+		defer func() { tracing.End(span, conceal(err, msgs...)) }()
 		defer c.recover(&err) // so that the span has the panic
 		c.useRate(msgs...)
 		err = h.batch(ctx, b)
@@ -106,16 +106,16 @@ func (c *consumer) callBatch(ctx context.Context, h *handler, msgs []*message.Me
 }
 
 // decode recovers by itself, so that a panic in a codec or in Validate belongs to its event.
-func (c *consumer) decode(msg *message.Message) (e event.Event, err error) {
+func (c *consumer) decode(ctx context.Context, msg *message.Message) (e event.Event, err error) {
 	defer c.recover(&err)
 	env, err := event.Of(msg)
 	if err != nil {
 		return nil, err
 	}
-	return c.topic.Decode(env)
+	return c.open(ctx, msg, env)
 }
 
-var errNoInbox = errors.New("the handler uses inbox.Tx, but the bus has no inbox: add the key inbox to the configuration file, or use bus.WithInbox")
+var errNoInbox = event.Disclose(errors.New("the handler uses inbox.Tx, but the bus has no inbox: add the key inbox to the configuration file, or use bus.WithInbox"))
 
 // recover must be deferred. It does what [middleware.Recover] does. Without an inbox, inbox.Tx returns
 // nil, and a statement on it panics. The error then explains this.

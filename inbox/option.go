@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"slices"
 	"time"
+
+	"github.com/seambus/seambus/internal/parts"
 )
 
 // DefaultRetention is how long handled ids are kept by default. No supported broker keeps a message
@@ -29,6 +31,7 @@ type config struct {
 	logger    *slog.Logger
 	migrate   bool
 	isolation sql.IsolationLevel
+	keys      parts.TopicKeys
 
 	deadRetention      time.Duration // zero: dead letters stay
 	discardedRetention time.Duration // zero: they stay
@@ -50,7 +53,7 @@ func newConfig(opts []Option) (config, error) {
 }
 
 func (c *config) check() error {
-	var errs []error
+	errs := []error{c.keys.Check()}
 	check := func(name string, d time.Duration, otherwise string) {
 		if d < time.Second {
 			errs = append(errs, fmt.Errorf("%s is %v, want at least 1s%s", name, d, otherwise))

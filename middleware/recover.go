@@ -35,6 +35,9 @@ func (e *PanicError) Unwrap() error {
 // Panicked marks the error's class; see event.Class.
 func (*PanicError) Panicked() bool { return true }
 
+// Place returns At. For an encrypted event, logs show it instead of the text.
+func (e *PanicError) Place() string { return e.At }
+
 // Recover turns a panic of the handler into a [PanicError], which is retried like other errors. It
 // does not stop runtime.Goexit. If the panic's value is an error that wraps itself, Recover uses
 // only its text, because errors.Is and errors.As would not end.

@@ -60,6 +60,8 @@ type State struct {
 	Alone bool
 	// DropStale is true if the inbox must not keep the event if it is stale.
 	DropStale bool
+	// Decrypted is true if an error of this delivery may quote a decrypted payload.
+	Decrypted bool
 	// Observe is set by the test kit.
 	Observe Observer
 

@@ -1,0 +1,147 @@
+package event
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+
+	"github.com/seambus/seambus/internal/seal"
+)
+
+// Keys is a source of named keys for encrypted payloads: [KeyFiles], or your client of a key service.
+// It must be safe for concurrent use. It is called for each event, often inside a transaction, so it
+// should keep the keys in memory. The texts of its errors are logged.
+type Keys interface {
+	// Current returns the name of the key for new events: up to 64 letters, digits, '.', '_' and '-'.
+	// Consumers do not call it.
+	Current(ctx context.Context) (name string, err error)
+	// Key returns the 32 random bytes of a key. The key of a name must never change.
+	Key(ctx context.Context, name string) ([]byte, error)
+}
+
+// WithEncryption returns a copy of t whose payloads are encrypted by [Topic.Encode], and decrypted only
+// for the handler. Id, type, partition key and headers stay readable. Plain events can still be decoded.
+// If keys is nil, Encode returns an error.
+//
+// The error of a handler may quote the payload, so the bus hides its text; see [Disclose].
+func (t *Topic) WithEncryption(keys Keys) *Topic {
+	u := *t
+	u.keys = orNoKeys(keys)
+	return &u
+}
+
+// Keys returns the keys of [Topic.WithEncryption], or nil.
+func (t *Topic) Keys() Keys { return t.keys }
+
+// Encrypted reports whether Data is a ciphertext.
+func (e *Envelope) Encrypted() bool { return e.ContentType == seal.ContentType || seal.Is(e.Data) }
+
+// Encrypt returns a copy of e whose Data is encrypted with the current key. It returns e if its content
+// type says that it is encrypted already. ID, Type and SchemaVersion must not change afterwards. Every
+// error matches [ErrUnavailable].
+func (e *Envelope) Encrypt(ctx context.Context, keys Keys) (*Envelope, error) {
+	if e.ContentType == seal.ContentType {
+		return e, nil
+	}
+	keys = orNoKeys(keys)
+	name, err := keys.Current(ctx)
+	if err != nil {
+		return nil, keyError("encrypt", err)
+	}
+	sealed := *e
+	key, err := keys.Key(ctx, name)
+	if err == nil {
+		sealed.Data, err = seal.Seal(name, key, e.ContentType, e.Data, e.ID, e.Type, e.SchemaVersion)
+	}
+	if err != nil {
+		return nil, keyError(fmt.Sprintf("encrypt with key %.80q", name), err)
+	}
+	sealed.ContentType = seal.ContentType
+	return &sealed, nil
+}
+
+// Decrypt returns a copy of e with the plain Data and its content type. It returns e if e is not
+// encrypted. If keys is nil, lacks the key, or has another key with its name, the error matches
+// [ErrUnavailable]. A changed ciphertext, id, type or schema version is a contract break.
+func (e *Envelope) Decrypt(ctx context.Context, keys Keys) (*Envelope, error) {
+	if !e.Encrypted() {
+		return e, nil
+	}
+	sealed, err := seal.Parse(e.Data)
+	if err != nil {
+		return nil, ciphertextError(err)
+	}
+	plain := *e
+	key, err := orNoKeys(keys).Key(ctx, sealed.KeyName)
+	if err == nil {
+		plain.Data, err = sealed.Open(key, e.ID, e.Type, e.SchemaVersion)
+	}
+	switch {
+	case errors.Is(err, seal.ErrChanged):
+		return nil, ciphertextError(err)
+	case err != nil:
+		return nil, keyError(fmt.Sprintf("decrypt with key %q", sealed.KeyName), err)
+	}
+	plain.ContentType = sealed.ContentType
+	return &plain, nil
+}
+
+func ciphertextError(err error) error {
+	return Contract(Disclose(fmt.Errorf("event: decrypt: %w", err)))
+}
+
+// keyError does not wrap err. Otherwise a key service could mark it as permanent, and each event would
+// become a dead letter.
+func keyError(operation string, err error) error {
+	return Unavailable(Disclose(errors.New("event: " + operation + ": " + err.Error())))
+}
+
+var errNoKeys = errors.New("the topic has no keys: add it under encryption in the configuration file, or pass keys to Topic.WithEncryption")
+
+type noKeys struct{}
+
+func (noKeys) Current(context.Context) (string, error)     { return "", errNoKeys }
+func (noKeys) Key(context.Context, string) ([]byte, error) { return nil, errNoKeys }
+
+func orNoKeys(keys Keys) Keys {
+	if v := reflect.ValueOf(keys); keys == nil || v.Kind() == reflect.Pointer && v.IsNil() {
+		return noKeys{}
+	}
+	return keys
+}
+
+// encrypt is the last step of Encode.
+func (t *Topic) encrypt(ctx context.Context, env *Envelope) (*Envelope, error) {
+	if t.keys == nil {
+		return env, nil
+	}
+	return env.Encrypt(ctx, t.keys)
+}
+
+// concealed hides the text of a codec's error if the topic is encrypted, because spans record it.
+func (t *Topic) concealed(err error) error {
+	if t.keys == nil {
+		return err
+	}
+	return &undecodableError{fmt.Sprintf("%T (text hidden, the topic is encrypted)", err), err}
+}
+
+// Disclose says that the text of err has no data of an event. If the handler of an encrypted event
+// fails, logs, spans and dead letters show only such texts, and not those of the errors around them.
+// Disclose(nil) is nil.
+//
+//	var ErrNoStock = event.Disclose(errors.New("no stock"))
+func Disclose(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &disclosedError{err}
+}
+
+type disclosedError struct{ error }
+
+func (e *disclosedError) Unwrap() error { return e.error }
+
+// Disclosed marks the error for the bus.
+func (*disclosedError) Disclosed() {}
