@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/seambus/seambus/internal/input"
 )
 
 // origin says where a value comes from.
@@ -89,8 +91,10 @@ func (n *node) set(path []string, value *node) {
 }
 
 const (
-	maxBytes = 1 << 20
-	maxDepth = 20
+	maxBytes    = 1 << 20
+	maxDepth    = 20
+	maxNodes    = 50_000
+	maxKeyBytes = 255
 )
 
 // parse reads the text of the file. It reports YAML features beyond plain mappings, lists and
@@ -98,7 +102,7 @@ const (
 func parse(name string, text []byte, report func(Problem)) *node {
 	root := &node{kind: mapping, at: origin{where: name, line: 1}}
 	if len(text) > maxBytes {
-		report(Problem{Where: name, Text: fmt.Sprintf("is %d bytes long", len(text)), Remedy: "at most 1 MiB is read"})
+		report(Problem{Where: name, Text: "is too large", Remedy: "at most 1 MiB is read"})
 		return root
 	}
 	dec := yaml.NewDecoder(strings.NewReader(string(text)))
@@ -115,8 +119,37 @@ func parse(name string, text []byte, report func(Problem)) *node {
 		report(Problem{Where: name, Line: max(doc.Line, 1), Text: "is not a mapping", Remedy: "begin with version: 1"})
 		return root
 	}
+	if n := countNodes(doc.Content[0]); n > maxNodes {
+		report(Problem{Where: name, Text: fmt.Sprintf("has %d keys and values", n), Remedy: fmt.Sprintf("at most %d are read", maxNodes)})
+		return root
+	}
 	c := converter{name: name, report: report}
 	return c.convert(doc.Content[0], "", 0)
+}
+
+func countNodes(y *yaml.Node) int {
+	n := 1
+	for _, child := range y.Content {
+		n += countNodes(child)
+	}
+	return n
+}
+
+// pasted reports characters that come from pasting. If the file has no problem, they are only
+// warnings, because they may be intended.
+func (d *decoder) pasted(name string) {
+	if len(d.text) > maxBytes {
+		return
+	}
+	var found []Problem
+	for _, c := range input.Pasted(d.text) {
+		found = append(found, Problem{Where: name, Line: c.Line, Text: c.Text, Remedy: c.Remedy})
+	}
+	if len(d.problems) == 0 {
+		d.warnings = append(d.warnings, found...)
+		return
+	}
+	d.problems = append(found, d.problems...) // the cause stands before its effects in the line
 }
 
 var syntaxLine = regexp.MustCompile(`^line (\d+): (.*)$`)
@@ -143,6 +176,7 @@ type converter struct {
 }
 
 func (c converter) convert(y *yaml.Node, key string, depth int) *node {
+	key = fmt.Sprintf("%.*s", maxKeyBytes, key) // each problem below it has a copy
 	n := &node{at: origin{where: c.name, line: y.Line}, text: y.Value, kind: broken}
 	bad := func(text, remedy string) *node {
 		c.report(Problem{Where: c.name, Line: y.Line, Key: key, Text: text, Remedy: remedy})
@@ -150,7 +184,7 @@ func (c converter) convert(y *yaml.Node, key string, depth int) *node {
 	}
 	switch {
 	case depth > maxDepth:
-		return bad("is nested too deeply", "")
+		return bad("is nested too deeply", fmt.Sprintf("use at most %d levels", maxDepth))
 	case y.Kind == yaml.AliasNode || y.Anchor != "":
 		return bad("anchors and aliases are not supported", "write the value itself")
 	case y.Kind == yaml.ScalarNode && y.Tag == "!!null":
@@ -176,6 +210,10 @@ func (c converter) pairs(n *node, y *yaml.Node, key string, depth int) {
 		full := join(key, k.Value)
 		if k.Kind != yaml.ScalarNode || k.Tag == "!!merge" || k.Value == "" {
 			c.report(Problem{Where: c.name, Line: k.Line, Key: key, Text: "has a key that is not a single value", Remedy: "write plain text as the key"})
+			continue
+		}
+		if len(k.Value) > maxKeyBytes {
+			c.report(Problem{Where: c.name, Line: k.Line, Key: key, Text: fmt.Sprintf("has a key of %d bytes", len(k.Value)), Remedy: fmt.Sprintf("use at most %d", maxKeyBytes)})
 			continue
 		}
 		if line, again := first[k.Value]; again {
