@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"os"
 	"strings"
 	"sync"
 
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/seambus/seambus/console"
+	"github.com/seambus/seambus/internal/input"
 )
 
 // login identifies the sender of a request. who returns false if it has refused the request; it has
@@ -88,7 +88,7 @@ type passwords struct {
 }
 
 func readPasswords(file string, rights func(name string) console.User) (*passwords, error) {
-	text, err := os.ReadFile(file) //nolint:gosec // the user names the file
+	text, err := input.ReadFile(file, 4<<20)
 	if err != nil {
 		return nil, fmt.Errorf("%w: --password-file: %w", errUsage, err)
 	}
