@@ -107,7 +107,7 @@ func (p *Producer) Process(ctx context.Context, topic, group string, msgs []*mes
 	}
 	links := make([]trace.Link, len(msgs))
 	for i, msg := range msgs {
-		links[i] = trace.LinkFromContext(Extract(msg.Context(), msg.Metadata, false), semconv.MessagingMessageID(msg.UUID))
+		links[i] = trace.LinkFromContext(Extract(msg.Context(), Carrier(msg), false), semconv.MessagingMessageID(msg.UUID))
 	}
 	return p.tracer.Start(ctx, "process "+topic, trace.WithNewRoot(), trace.WithSpanKind(trace.SpanKindConsumer), trace.WithLinks(links...),
 		trace.WithAttributes(p.system, semconv.MessagingOperationTypeProcess, semconv.MessagingOperationName("process"),

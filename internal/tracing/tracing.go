@@ -5,6 +5,7 @@ package tracing
 import (
 	"context"
 
+	"github.com/ThreeDotsLabs/watermill/message"
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/propagation"
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
@@ -35,11 +36,30 @@ func Inject(ctx context.Context, md map[string]string, baggage bool) {
 	}
 }
 
+// The trace context in CloudEvents' extension for distributed tracing.
+const (
+	attributeParent = "ce_" + event.MetaTraceParent
+	attributeState  = "ce_" + event.MetaTraceState
+)
+
+// Carrier returns the metadata that has the trace context of a received message. In a CloudEvent in
+// structured mode and in a notification of SNS, it is part of the payload.
+func Carrier(msg *message.Message) map[string]string {
+	if msg.Metadata[event.MetaTraceParent] == "" {
+		if env, err := event.Of(msg); err == nil && (env.Metadata[attributeParent] != "" || env.Metadata[event.MetaTraceParent] != "") {
+			return env.Metadata
+		}
+	}
+	return msg.Metadata
+}
+
 // Extract returns ctx with the remote span in md, if there is one. If baggage is true, it also adds
 // the baggage in md.
 func Extract(ctx context.Context, md map[string]string, baggage bool) context.Context {
 	if md[event.MetaTraceParent] != "" {
 		ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier(md))
+	} else if parent := md[attributeParent]; parent != "" {
+		ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{event.MetaTraceParent: parent, event.MetaTraceState: md[attributeState]})
 	}
 	if baggage && md[event.MetaBaggage] != "" {
 		ctx = propagation.Baggage{}.Extract(ctx, propagation.MapCarrier(md))
