@@ -90,4 +90,11 @@ func (s sketch) Locate(topic, group string) string {
 	return ""
 }
 
+func (s sketch) Names() (topics, groups map[string]string) {
+	if n, ok := s.Settings.(transport.Namer); ok {
+		return n.Names()
+	}
+	return nil, nil
+}
+
 func (sketch) Close() error { return nil }

@@ -77,10 +77,14 @@ func (d *document) receive(sub wiring.Subscription) error {
 	operation := object{"action": "receive", "channel": ref("channels", sub.Topic), "messages": refs}
 	switch d.service.Wiring.Transport {
 	case "kafka":
-		operation["bindings"] = object{"kafka": object{"groupId": object{"type": "string", "enum": []string{sub.Group}}}}
+		group := onBroker(d.service.Wiring.GroupNames, sub.Topic, sub.Group)
+		operation["bindings"] = object{"kafka": object{"groupId": object{"type": "string", "enum": []string{group}}}}
 	case "sqs":
 		queue, notifications, _ := strings.Cut(strings.TrimPrefix(sub.Queue, "queue "), " behind SNS topic ")
 		operation["bindings"] = object{"sqs": object{"queues": []object{{"name": queue, "fifoQueue": true}}}}
+		if queue != "" {
+			d.channels[sub.Topic].(object)["address"] = cmp.Or(notifications, queue)
+		}
 		if notifications != "" {
 			d.channels[sub.Topic].(object)["bindings"] = object{"sns": object{"name": notifications, "ordering": object{"type": "FIFO"}}}
 		}
@@ -116,9 +120,14 @@ func (d *document) channel(topic string, only []string) ([]object, error) {
 		}
 	}
 	if d.channels[topic] == nil {
-		d.channels[topic] = object{"address": topic, "messages": messages}
+		d.channels[topic] = object{"address": onBroker(d.service.Wiring.TopicNames, topic, topic), "messages": messages}
 	}
 	return refs, nil
+}
+
+// onBroker returns the broker's name for a topic, or for one of its groups.
+func onBroker(names map[string]string, topic, name string) string {
+	return strings.Replace(cmp.Or(names[topic], names["*"], "*"), "*", name, 1)
 }
 
 // message describes the events of a wire name. pointer is the place of their schema in the document.
@@ -149,27 +158,17 @@ func payload(t Type, pointer string) object {
 	if schema == nil {
 		schema = &jsonschema.Schema{ContentMediaType: t.ContentType}
 	}
-	return object{"schemaFormat": "application/schema+json;version=draft-07", "schema": moved(schema, pointer)}
+	return object{"schemaFormat": "application/schema+json;version=draft-07", "schema": moved(schema.CloneSchemas(), pointer)}
 }
 
-// moved returns a copy of s whose references begin at pointer, because AsyncAPI resolves them from
+// moved changes the references in s to begin at pointer, because AsyncAPI resolves them from
 // the root of the document.
 func moved(s *jsonschema.Schema, pointer string) *jsonschema.Schema {
-	s = s.CloneSchemas()
 	if place, ok := strings.CutPrefix(s.Ref, "#"); ok {
 		s.Ref = pointer + place
 	}
-	for name, p := range s.Properties {
-		s.Properties[name] = moved(p, pointer)
-	}
-	for i, either := range s.AnyOf {
-		s.AnyOf[i] = moved(either, pointer)
-	}
-	if s.Items != nil {
-		s.Items = moved(s.Items, pointer)
-	}
-	if s.AdditionalProperties != nil {
-		s.AdditionalProperties = moved(s.AdditionalProperties, pointer)
+	for _, child := range children(s) {
+		moved(child, pointer)
 	}
 	return s
 }

@@ -10,6 +10,9 @@ type Bus struct {
 	Service string `json:"service,omitempty"`
 	// Transport is the transport's name.
 	Transport string `json:"transport"`
+	// TopicNames and GroupNames are the names on the broker, as transport.Namer returns them.
+	TopicNames map[string]string `json:"topic_names,omitempty"`
+	GroupNames map[string]string `json:"group_names,omitempty"`
 	// Log is set if the transport keeps its messages in one of the databases.
 	Log *Log `json:"log,omitempty"`
 	// Databases are the databases of the configuration.

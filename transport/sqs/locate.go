@@ -1,12 +1,18 @@
 package sqs
 
 import (
+	"maps"
+	"slices"
+	"strings"
+
 	"github.com/seambus/seambus/transport"
 )
 
 var (
 	_ transport.Locator = (*Transport)(nil)
 	_ transport.Locator = (*Settings)(nil)
+	_ transport.Namer   = (*Transport)(nil)
+	_ transport.Namer   = (*Settings)(nil)
 )
 
 // Locate returns the name of the group's queue and of the SNS topic before it, if there is one.
@@ -24,7 +30,41 @@ func (c *config) locate(topic, group string) string {
 		return "" // New, or the subscription, refuses it
 	}
 	if c.fansOut(topic) {
-		return "queue " + name + " behind SNS topic " + c.Prefix + topic + ".fifo"
+		return "queue " + name + " behind SNS topic " + c.snsName(topic)
 	}
 	return "queue " + name
+}
+
+func (c *config) snsName(topic string) string {
+	if arn := c.TopicARNs[topic]; arn != "" {
+		return arn[strings.LastIndexByte(arn, ':')+1:]
+	}
+	return c.Prefix + topic + ".fifo"
+}
+
+// Names returns the SNS topic or the queue that each topic is published to. See [transport.Namer].
+func (t *Transport) Names() (topics, groups map[string]string) { return t.cfg.destinations(), nil }
+
+// Names returns the same as [Transport.Names] and needs no transport.
+func (s *Settings) Names() (topics, groups map[string]string) {
+	cfg, _ := s.config() // Check reports what is wrong
+	return cfg.destinations(), nil
+}
+
+func (c *config) destinations() map[string]string {
+	names := make(map[string]string)
+	if c.SoleGroup != "" {
+		names["*"] = c.Prefix + "*_" + c.SoleGroup + ".fifo"
+	}
+	for tg := range c.queues {
+		if name, err := c.queueName(tg.topic, tg.group); err == nil && !c.fansOut(tg.topic) {
+			names[tg.topic] = name
+		}
+	}
+	for _, topic := range slices.Concat([]string{"*"}, c.FanoutTopics, slices.Collect(maps.Keys(c.TopicARNs))) {
+		if c.fansOut(topic) {
+			names[topic] = c.snsName(topic)
+		}
+	}
+	return names
 }
