@@ -2,6 +2,7 @@ package monolith
 
 import (
 	"bufio"
+	"bytes"
 	"compress/gzip"
 	"encoding/json"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/seambus/seambus/examples/fulfillment/contract"
 )
@@ -74,7 +76,7 @@ func NewInput(name string, r io.Reader) *Input {
 // input has no lines.
 func (in *Input) Next() (Line, error) {
 	for {
-		raw, err := in.reader.ReadBytes('\n')
+		raw, err := in.readLine()
 		if err != nil && !errors.Is(err, io.EOF) {
 			return Line{}, fmt.Errorf("input %s:%d: %w", in.name, in.line+1, err)
 		}
@@ -85,8 +87,11 @@ func (in *Input) Next() (Line, error) {
 			return Line{}, io.EOF
 		}
 		in.line++
-		raw = []byte(strings.TrimRight(string(raw), "\r\n"))
-		if len(raw) == 0 {
+		if in.line == 1 && (bytes.HasPrefix(raw, []byte("\xff\xfe")) || bytes.HasPrefix(raw, []byte("\xfe\xff"))) {
+			return Line{}, fmt.Errorf("input %s is in UTF-16: save it as UTF-8", in.name)
+		}
+		raw = bytes.TrimRight(bytes.TrimPrefix(raw, []byte("\ufeff")), "\r\n")
+		if len(raw) <= maxLine && len(bytes.TrimSpace(raw)) == 0 {
 			continue
 		}
 		in.hasLines = true
@@ -96,6 +101,19 @@ func (in *Input) Next() (Line, error) {
 			l.Err = fmt.Errorf("%w: %w", ErrLine, l.Err)
 		}
 		return l, nil
+	}
+}
+
+// readLine returns the next line. Of a line that is too long, it keeps little more than maxLine bytes.
+func (in *Input) readLine() (line []byte, err error) {
+	for {
+		part, err := in.reader.ReadSlice('\n')
+		if len(line) <= maxLine {
+			line = append(line, part...)
+		}
+		if !errors.Is(err, bufio.ErrBufferFull) {
+			return line, err
+		}
 	}
 }
 
@@ -112,7 +130,10 @@ func (in *Input) Close() error {
 // the consumer does this.
 func parse(raw []byte) (e contract.OrderStatusChanged, err error) {
 	if len(raw) > maxLine {
-		return e, fmt.Errorf("the line has %d bytes, want at most %d", len(raw), maxLine)
+		return e, fmt.Errorf("the line is too long, want at most %d bytes", maxLine)
+	}
+	if !utf8.Valid(raw) { // encoding/json would replace the bytes, and two ids could become one
+		return e, errors.New("the line is not UTF-8: save the file as UTF-8")
 	}
 	var fields struct {
 		ID         *string `json:"eventId"`
