@@ -1,0 +1,67 @@
+package config
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/seambus/seambus/event"
+)
+
+// Encryption configures the encrypted payloads of one topic; see [event.Topic.WithEncryption].
+type Encryption struct {
+	Keys string `config:"keys,required" doc:"Directory with one file for each key. Producers also need the file current, with the name of the key for new events. It is read when a key is needed, so relays and commands work without it."`
+}
+
+// encrypted returns an option for each encrypted topic.
+func encrypted[O any](c *Config, with func(topic string, keys event.Keys) O) (opts []O) {
+	for topic, e := range c.Encryption {
+		if event.CheckName("topic", topic) == nil { // checkEncryption reports the others
+			opts = append(opts, with(topic, event.KeyFiles(e.Keys)))
+		}
+	}
+	return opts
+}
+
+func (c *Config) checkEncryption(d *decoder) {
+	for topic, e := range c.Encryption {
+		if event.CheckName("topic", topic) != nil {
+			c.wrong(d, "does not name a topic", "write up to 30 lower-case letters, digits and -", "encryption", topic)
+		}
+		path := []string{"encryption", topic, "keys"}
+		if c.in().root.lookup(path) != nil && (e.Keys == "" || isKey(e.Keys)) { // errors quote the directory
+			c.wrong(d, "is not a directory", "save the key in a file, and write the path of its directory", path...)
+		}
+	}
+}
+
+// isKey reports whether text looks like 32 bytes in base64 or hex.
+func isKey(text string) bool {
+	return len(text) == 44 && strings.HasSuffix(text, "=") || len(text) == 64 && strings.Trim(text, "0123456789abcdefABCDEF") == ""
+}
+
+// encryption only warns, because an operator's machine need not have the keys.
+func (x *examination) encryption(ctx context.Context) {
+	c := x.config
+	known := slices.Clone(c.in().publishes)
+	for _, s := range c.needs().Subscriptions {
+		known = append(known, s.Topic)
+	}
+	for _, topic := range slices.Sorted(maps.Keys(c.Encryption)) {
+		similar := func(name string) bool { return edits(topic, name) <= 2 && c.Encryption[name].Keys == "" }
+		if i := slices.IndexFunc(known, similar); i >= 0 && !slices.Contains(known, topic) {
+			x.warn(fmt.Sprintf("is similar to the topic %q, which is not encrypted", known[i]), "check the name", "encryption", topic)
+		}
+		dir := c.Encryption[topic].Keys
+		if _, err := os.ReadDir(dir); err != nil {
+			x.warn("cannot be read here: "+err.Error(), "give the directory to programs that record or handle the topic", "encryption", topic, "keys")
+		} else if _, err := new(event.Envelope).Encrypt(ctx, event.KeyFiles(dir)); err != nil {
+			x.warn(err.Error(), "only producers need a current key", "encryption", topic, "keys")
+		} else {
+			x.fine("the current key is valid", "encryption", topic, "keys")
+		}
+	}
+}
