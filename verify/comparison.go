@@ -208,6 +208,9 @@ func (c *comparison) read(ctx context.Context, rows []tables.Row) (records map[t
 	if records, err = c.inbox.Records(ctx, rows); err != nil {
 		return nil, nil, err
 	}
+	if err := c.inbox.AddUnreadable(ctx, rows, records); err != nil {
+		return nil, nil, err
+	}
 	c.known.forgotten, err = c.inbox.Forgotten(ctx)
 	return records, versions, err
 }

@@ -1,9 +1,16 @@
 package verify_test
 
 import (
+	"context"
+	"errors"
+	"iter"
 	"testing"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/verify"
@@ -62,4 +69,49 @@ func TestARepairKeepsTheOrderOfEventsOnTheirWay(t *testing.T) {
 	s.start()
 	s.caughtUp()
 	s.applied("a1 a2 b2 b3")
+}
+
+// The snapshot a02 has version 2. The live a2 is parked behind it when the repairs begin.
+func TestARepairKeepsTheLimitsOfAnEarlierBackfill(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		s := newScene(t, d, inMemory)
+		s.start()
+		history := inbox.HistoryOf(orders, "shop", func(context.Context, string) iter.Seq2[event.Event, error] {
+			s.publish("a2 a3")
+			s.await(`SELECT count(*) FROM seambus_parked`, "2")
+			s.stop()
+			return func(yield func(event.Event, error) bool) { yield(changed{"a02"}, nil) }
+		})
+		_, err := s.in.Backfill(t.Context(), inbox.Backfill{Group: "billing", Topic: "orders", History: history})
+		s.must(err)
+		for _, id := range []string{"b1!", "b2!"} {
+			s.publish(id)
+			_, err := verify.Repair(t.Context(), s.services, s.options, signed)
+			s.must(err)
+		}
+		s.start()
+		s.applied("a02 a3 b1 b2")
+		s.want("complete Applied=3 Stale=1")
+	})
+}
+
+func TestAnUnreadableEventIsNotMissing(t *testing.T) {
+	onEachDatabase(t, func(s *scene) {
+		s.start(handleViewed, bus.WithDecoder(func(msg *message.Message) (*event.Envelope, error) {
+			if msg.UUID == "b1" {
+				delete(msg.Metadata, event.MetaType)
+				return nil, errors.New("unreadable")
+			}
+			return event.FromMessage(msg)
+		}))
+		s.publish("a1 b1")
+		s.applied("a1")
+		s.await(`SELECT event_id FROM seambus_parked WHERE source = ''`, "b1")
+		s.want("waiting Applied=1 Dead=1")
+		_, err := s.in.Discard(s.Context(), inbox.Order{All: true, By: "ada", Why: "test"})
+		s.must(err)
+		s.exec(`DELETE FROM seambus_parked {all}`) // as by the retention
+		s.want("complete Applied=1 Stale=1")
+	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/metadata"
 )
 
 // A backfill parks past events of a topic for one group. They are handled before the live events
@@ -29,6 +30,10 @@ const everyKey = ""
 
 // BackfillEvents is the maximum number of past events of one backfill.
 const BackfillEvents = 1_000_000_000
+
+// pastEnd is the number behind the last past event. A repair does not move it, because live events that
+// were parked before the repair would then count as past events.
+const pastEnd = `CASE position WHEN '` + metadata.RepairPosition + `' THEN earlier_seq ELSE next_seq END`
 
 // Backfill is the state of the last backfill of a group and topic.
 type Backfill struct {
@@ -71,11 +76,15 @@ func (s *Store) BeginBackfill(ctx context.Context, tx *sql.Tx, group, topic stri
 		return b, fmt.Errorf("reserve numbers: %w", err)
 	}
 	b.Next = b.First
+	var earlier int64
+	if err := s.Row(ctx, tx, `SELECT coalesce(max(`+pastEnd+`), 0) FROM seambus_backfills WHERE grp = $1 AND topic = $2`, group, topic).Scan(&earlier); err != nil {
+		return b, err
+	}
 	if _, err = s.Exec(ctx, tx, `DELETE FROM seambus_backfills WHERE grp = $1 AND topic = $2`, group, topic); err != nil {
 		return b, err
 	}
-	if _, err = s.Exec(ctx, tx, `INSERT INTO seambus_backfills (grp, topic, first_seq, next_seq, began_at) VALUES ($1, $2, $3, $4, $5)`,
-		group, topic, b.First, b.Next, dialect.Micros(b.Began)); err != nil {
+	if _, err = s.Exec(ctx, tx, `INSERT INTO seambus_backfills (grp, topic, first_seq, next_seq, began_at, earlier_seq) VALUES ($1, $2, $3, $4, $5, $6)`,
+		group, topic, b.First, b.Next, dialect.Micros(b.Began), earlier); err != nil {
 		return b, err
 	}
 	_, err = s.Exec(ctx, tx, `INSERT INTO seambus_held (grp, topic, partition_key, state, since, up_to) VALUES ($1, $2, $3, 'replay', {now}, $4)`,

@@ -61,7 +61,7 @@ func (s *Store) BehindPast(ctx context.Context, tx *sql.Tx, e Event, recorded ti
 		at = dialect.Micros(recorded)
 	}
 	err = s.Row(ctx, tx, `SELECT EXISTS (SELECT 1 FROM seambus_past_keys WHERE `+ofLane+` AND (version >= $4 OR source = $5 AND stale_before > $6))
-  AND NOT EXISTS (SELECT 1 FROM seambus_backfills WHERE grp = $1 AND topic = $2 AND next_seq > $7 AND $7 > 0)`,
+  AND NOT EXISTS (SELECT 1 FROM seambus_backfills WHERE grp = $1 AND topic = $2 AND `+pastEnd+` > $7 AND $7 > 0)`,
 		e.Group, e.Topic, e.Key, version, e.Source, at, place).Scan(&stale)
 	return stale, err
 }

@@ -135,11 +135,29 @@ FROM seambus_parked {index seambus_parked_id} WHERE coalesce(grp = ? AND topic =
 	return all, nil
 }
 
+// AddUnreadable adds the records of discarded messages that the group could not read. Their ids have no
+// source, and may be kept for longer than their letters.
+func (s *Subscription) AddUnreadable(ctx context.Context, rows []Row, records map[Identity]Record) error {
+	var absent []Row
+	for i := range rows {
+		if records[rows[i].Identity].State == "" {
+			absent = append(absent, Row{Identity: Identity{ID: rows[i].ID}})
+		}
+	}
+	found, err := s.Records(ctx, absent)
+	for i := range rows {
+		if e := rows[i].Identity; records[e].State == "" {
+			records[e] = found[Identity{ID: e.ID}]
+		}
+	}
+	return err
+}
+
 // sameSource knows that the inbox may add a mark to the source of a parked event, and that it shortens a
-// source of more than 1,000 bytes for that.
+// source of more than 1,000 bytes for that. The letter of an unreadable message has no source.
 func sameSource(stored, source string) bool {
 	plain, _, marked := strings.Cut(stored, "\x01")
-	return plain == source || marked && len(plain) > 1000 && strings.HasPrefix(source, plain)
+	return plain == source || plain == "" || marked && len(plain) > 1000 && strings.HasPrefix(source, plain)
 }
 
 // Version is how far a group has come with a key.
@@ -212,10 +230,8 @@ type Effect struct {
 
 // Effects calls fn for each page of the applied events in Span, in order.
 func (s *Subscription) Effects(ctx context.Context, fn func([]Effect) error) error {
-	// A repair replaces the record of the backfill before it. The limits of a snapshot stay.
 	var past int64
-	err := s.one(ctx, `SELECT next_seq FROM seambus_backfills WHERE grp = $1 AND topic = $2
-  AND (position <> $3 OR EXISTS (SELECT 1 FROM seambus_past_keys WHERE grp = $1 AND topic = $2 AND version IS NOT NULL))`,
+	err := s.one(ctx, `SELECT CASE WHEN position = $3 THEN earlier_seq ELSE next_seq END FROM seambus_backfills WHERE grp = $1 AND topic = $2`,
 		[]any{s.Group, s.Topic, metadata.RepairPosition}, &past)
 	if err != nil {
 		return err
