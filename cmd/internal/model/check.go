@@ -34,6 +34,7 @@ func Check(h *History) []Violation {
 	c := newChecker(h)
 	c.oneState()
 	c.schedules()
+	c.comparisons()
 	c.inOrder()
 	c.workEnds()
 	c.shutdowns()

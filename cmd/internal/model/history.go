@@ -24,6 +24,9 @@ type History struct {
 	Orders       []Order
 	Disturbances []Disturbance
 	Shutdowns    []Shutdown
+	Comparisons  []Comparison
+	// Lost has the ids of events that the broker has lost, and that an operator has then repaired.
+	Lost []string
 	// Errors are errors of calls that had no reason to fail.
 	Errors []string
 	// Slack is how long a shutdown may last while no handler runs.

@@ -23,6 +23,7 @@ type broker struct {
 	*memory.Transport
 
 	journal *journal
+	waiting sync.Map // the topic of each *message.Message that is not settled
 	mu      sync.Mutex
 	sent    []*message.Message
 }
@@ -51,8 +52,11 @@ func (b *broker) send(msg *message.Message) error {
 	content := bodyOf(msg.Payload)
 	fact := model.Send{At: b.journal.now(), Name: content.Name}
 	b.journal.note(func(h *model.History) { h.Sends = append(h.Sends, fact) })
+	if slices.Contains(b.journal.facts().Lost, content.ID) {
+		return nil
+	}
 	b.sent = append(b.sent, msg)
-	return b.Publisher().Publish(content.Topic, msg.Copy())
+	return b.Publisher().Publish(content.Topic, b.watched(content.Topic, msg))
 }
 
 func (b *broker) messages() []*message.Message {

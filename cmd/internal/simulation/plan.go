@@ -104,6 +104,7 @@ func Plans(without ...string) *rapid.Generator[*Plan] {
 		for range 16 {
 			p.steps = append(p.steps, some.Draw(t, "steps")...)
 		}
+		drawVerify(d, offer)
 		return p
 	})
 }

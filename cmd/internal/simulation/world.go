@@ -112,6 +112,7 @@ func (w *world) run(patience time.Duration) *model.History {
 	for _, p := range *w.members.Load() {
 		p.stop(false)
 	}
+	w.compareAtEnd()
 	h := w.facts()
 	h.End = end
 	for _, g := range h.Groups {
