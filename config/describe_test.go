@@ -32,7 +32,7 @@ func TestStackDescriptionHasTheFileAndTheHandlers(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
-	if want.Databases[0].Name != "main" || want.Inbox.Database != "main" || len(want.Outboxes[0].Tables) != 7 {
+	if want.Databases[0].Name != "main" || want.Inbox.Database != "main" || len(want.Outboxes[0].Tables) != 8 {
 		t.Errorf("the file says %+v", want)
 	}
 }

@@ -71,6 +71,7 @@ func (d Dialect) featureNeeds(set string, use Use) []featureNeed {
 			{need{"seambus_backfills", "topic", "r"}, backfill},
 			{need{"seambus_members", "topic", "riud"}, "the members of groups on SQS and memory are unknown"},
 			{need{"seambus_sagas", "state", "riud"}, "the steps of sagas fail"},
+			{need{"seambus_routes", "topic", "riu"}, "groups wait if the service has named transports"},
 			{rates, "a group with a rate limit does not start"},
 		}
 	case set == SetLog:
@@ -84,6 +85,7 @@ func (d Dialect) featureNeeds(set string, use Use) []featureNeed {
 		return []featureNeed{
 			{need{"seambus_outbox_scheduled", "topic", "riud"}, "scheduled events are not published"},
 			{need{"seambus_outbox_retentions", "source", "riud"}, "the relay applies its own retention to all rows"},
+			{need{"seambus_outbox_routes", "topic", "riu"}, "the relay waits if the service has named transports"},
 			{need{"seambus_outbox_audit", "who", "i"}, "only the log names scheduled events that were dropped as duplicates"},
 		}
 	}

@@ -81,7 +81,7 @@ func TestTablesAreThoseOfTheMigrations(t *testing.T) {
 		check(t, err)
 		outbox, err := d.Tables(dialect.SetOutbox, "shop_")
 		check(t, err)
-		if want := []string{"shop_outbox", "shop_outbox_leases", "shop_outbox_relays", "shop_outbox_locks", "shop_outbox_audit", "shop_outbox_scheduled", "shop_outbox_retentions"}; !slices.Equal(outbox, want) {
+		if want := []string{"shop_outbox", "shop_outbox_leases", "shop_outbox_relays", "shop_outbox_locks", "shop_outbox_audit", "shop_outbox_scheduled", "shop_outbox_retentions", "shop_outbox_routes"}; !slices.Equal(outbox, want) {
 			t.Errorf("%s: %v, want %v", name, outbox, want)
 		}
 	}

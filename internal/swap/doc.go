@@ -1,0 +1,15 @@
+// Package swap sends each topic to a named transport, and moves a topic from one transport to another
+// while everything runs. docs/swapping-brokers.md has the operator's steps.
+//
+// A relay stores a [Plan] for each topic together with its leases. During a [Change] it publishes each
+// event to the old transport and then to the new one, and marks both copies with the change. When a
+// marked message exists, the old transport therefore has all earlier events of that outbox.
+//
+// A group reads both transports, and its inbox drops the second copy. A message of the new transport
+// waits until the gate of its change is open. The gate opens when the group has finished all that the
+// old transport had after the mark was first seen. So a group needs no access to the outbox, and each
+// outbox of a topic has its own gate. The inbox's database stores the gates in a [Progress].
+//
+// Read the files in this order: router.go, mark.go, plan.go, publisher.go for the producer;
+// progress.go, subscriber.go, follower.go, barrier.go for the group.
+package swap

@@ -1,0 +1,186 @@
+package swap
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+)
+
+const (
+	// pollEvery is how often a member reads its group's progress during a change.
+	pollEvery = 500 * time.Millisecond
+	// headStart is how long the old copy of an event waits once its gate is open. The new transport
+	// then does the work, and two members seldom try the same event at once.
+	headStart = 250 * time.Millisecond
+)
+
+// follower keeps one member's view of its group's progress, and decides by it which messages wait.
+type follower struct {
+	*Group
+	router *Router
+	route  Route
+
+	view     atomic.Pointer[view]
+	updating chan struct{}         // full during an update, so that an older view never replaces a newer one
+	refusals chan error            // why a message waits
+	unknown  atomic.Pointer[error] // why the old transport does not open the gates
+}
+
+// view is a progress that does not change. It is nil until it was read.
+type view struct {
+	*Progress
+	replaced chan struct{}
+}
+
+func newFollower(r *Router, g *Group) *follower {
+	f := &follower{Group: g, router: r, route: r.Route(g.Topic), updating: make(chan struct{}, 1), refusals: make(chan error, 1)}
+	f.view.Store(&view{replaced: make(chan struct{})})
+	f.unknown.Store(new(error))
+	return f
+}
+
+// moving reports whether this member reads both transports of the group's change.
+func (f *follower) moving(p *Progress) bool {
+	return p != nil && f.route.From != "" && f.route == p.Route
+}
+
+// follow enters the member's route, and then reads the progress and reports why the group waits.
+// Outside a change it runs no statements.
+func (f *follower) follow(ctx context.Context) {
+	defer f.reason.Store(nil)
+	var refusal error
+	for entered := false; ; {
+		p, err := f.update(ctx, nil, func(p *Progress) {
+			if p.Transport == "" {
+				p.Transport, entered = f.router.origin(f.route, p.Since != 0), false
+			}
+			if !entered {
+				p.enter(f.route)
+			}
+		})
+		if ctx.Err() != nil {
+			return
+		}
+		if err == nil {
+			entered = entered || f.route.From == "" || f.moving(p)
+			err = cmp.Or(refusal, f.waits(p))
+		}
+		f.report(err)
+		if err == nil && f.route.From == "" {
+			select {
+			case refusal = <-f.refusals:
+			case <-ctx.Done():
+			}
+			continue
+		}
+		sleep(ctx, pollEvery)
+		select {
+		case refusal = <-f.refusals:
+		default:
+			refusal = nil
+		}
+	}
+}
+
+func (f *follower) waits(p *Progress) error {
+	switch {
+	case f.route.Force:
+		return nil
+	case !f.moving(p):
+		return p.Lacks(f.route.Names()[0])
+	}
+	if unknown := *f.unknown.Load(); unknown != nil && len(p.Closed) > 0 {
+		return fmt.Errorf("%w: %w", p.Waits(), unknown)
+	}
+	return p.Waits()
+}
+
+// update changes the stored progress and the view. If seen is not nil, it does nothing if that view was
+// replaced meanwhile: many messages bring the same news.
+func (f *follower) update(ctx context.Context, seen *view, change func(*Progress)) (*Progress, error) {
+	select {
+	case f.updating <- struct{}{}:
+		defer func() { <-f.updating }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if v := f.view.Load(); seen != nil && seen != v {
+		return v.Progress, nil
+	}
+	p, err := f.Inbox.Update(ctx, f.Subscription, change)
+	if err != nil {
+		return nil, unreadable(err)
+	}
+	close(f.view.Swap(&view{p, make(chan struct{})}).replaced)
+	return p, nil
+}
+
+// admit waits until msg may be handled. It returns false if ctx ends first.
+func (f *follower) admit(ctx context.Context, on string, msg *message.Message, m mark) bool {
+	for {
+		v := f.view.Load()
+		err := f.judge(ctx, v, on, msg, m)
+		if err == nil {
+			if on == f.route.From && m.kind == oldCopy && len(v.Closed) == 0 && slices.Contains(v.Open, m.Change) {
+				sleep(ctx, min(time.Until(m.sent.Add(headStart)), headStart))
+			}
+			return true
+		}
+		if !errors.Is(err, errGateClosed) && ctx.Err() == nil {
+			select {
+			case f.refusals <- err:
+			default:
+			}
+		}
+		select {
+		case <-v.replaced:
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// judge first stores what the message shows. It is then stored before the message is acknowledged, and
+// so before a gate opens because of that.
+func (f *follower) judge(ctx context.Context, v *view, on string, msg *message.Message, m mark) error {
+	if v.Progress == nil {
+		return errGateClosed
+	}
+	news := func(p *Progress) func(*Progress) {
+		if !f.moving(p) {
+			return nil
+		}
+		return p.learn(on, fmt.Sprintf("%.200s", cmp.Or(msg.Metadata[event.MetaSource], "a foreign producer")), m)
+	}
+	if news(v.Progress) == nil {
+		return v.refuses(f.route, on, m)
+	}
+	_, err := f.update(ctx, v, func(p *Progress) {
+		if apply := news(p); apply != nil {
+			apply(p)
+		}
+	})
+	return cmp.Or(err, errGateClosed) // the next view decides
+}
+
+// leftOver reports whether an admitted message is a copy that an earlier change has left on the new
+// transport, and whose id the inbox may have deleted. The group has got the other copy.
+func (f *follower) leftOver(on string, m mark) bool {
+	p := f.view.Load()
+	return on == p.Transport && m.other() != "" && m.sent.UnixMicro() < p.Entered && time.Since(m.sent) > f.Retention-f.Retention/10
+}
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}

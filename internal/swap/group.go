@@ -1,0 +1,91 @@
+package swap
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/transport"
+)
+
+// Group is a subscription of a bus that has an inbox. It is safe for concurrent use.
+type Group struct {
+	transport.Subscription
+	Inbox     *Inbox
+	Retention time.Duration // of the inbox
+	Log       *slog.Logger
+
+	routed  bool // a [Subscriber] checks the messages
+	reason  atomic.Pointer[string]
+	checked sync.Map // a verdict for each Change
+}
+
+// Waits says why the group waits because of a change of broker, or returns nil. g may be nil.
+func (g *Group) Waits() error {
+	if g == nil {
+		return nil
+	}
+	if reason := g.reason.Load(); reason != nil {
+		return errors.New("change of broker waits: " + *reason)
+	}
+	return nil
+}
+
+// report keeps the reason for Waits, and logs it if it is new.
+func (g *Group) report(err error) {
+	if err == nil {
+		if g.reason.Swap(nil) != nil {
+			g.Log.Info("change of broker no longer waits", "topic", g.Topic, "group", g.Group)
+		}
+		return
+	}
+	reason := errtext.Clean(err)
+	if last := g.reason.Swap(&reason); last == nil || *last != reason {
+		g.Log.Warn("change of broker waits", "topic", g.Topic, "group", g.Group, "reason", reason)
+	}
+}
+
+// Recheck is how long a message waits that [Group.Admits] has refused.
+const Recheck = 5 * time.Second
+
+type verdict struct {
+	admitted bool
+	at       time.Time
+}
+
+// Admits reports whether a bus without a [Router] may handle msg. It refuses the messages of a change
+// that the group has not taken part in: its only transport was replaced. g may be nil.
+func (g *Group) Admits(msg *message.Message) bool {
+	if g == nil || g.routed || msg.Metadata[header] == "" {
+		return true
+	}
+	c := markOf(msg).gate()
+	if !c.Follows {
+		return true
+	}
+	if last, ok := g.checked.Load(c); ok {
+		if v := last.(verdict); v.admitted || time.Since(v.at) < Recheck {
+			return v.admitted
+		}
+	}
+	p, err := g.Inbox.Read(msg.Context(), g.Subscription)
+	if err != nil {
+		err = unreadable(err)
+	} else if p.Since != 0 {
+		err = p.Misses(c)
+	}
+	g.checked.Store(c, verdict{err == nil, time.Now()})
+	g.report(err)
+	return err == nil
+}
+
+func unreadable(err error) error {
+	return fmt.Errorf("the table seambus_routes cannot be used: %w", dialect.Explain(err))
+}

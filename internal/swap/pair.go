@@ -1,0 +1,137 @@
+package swap
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/transport"
+)
+
+// Of returns the transport that answers questions about a topic: capabilities, lag, and so on. That is
+// t, unless t is a [Router]. Do not publish or subscribe with the result.
+func Of(t transport.Transport, topic string) transport.Transport {
+	r, ok := t.(*Router)
+	if !ok {
+		return t
+	}
+	route := r.Route(topic)
+	if route.From == "" {
+		return r.transports[route.Transport]
+	}
+	return pair{r.transports[route.Transport], r.transports[route.From]}
+}
+
+// Changing reports whether t is the result of [Of] for a topic that changes its transport.
+func Changing(t transport.Transport) bool {
+	_, ok := t.(pair)
+	return ok
+}
+
+// pair is the new and the old transport of a topic.
+type pair struct {
+	transport.Transport
+	old transport.Transport
+}
+
+func (p pair) Capabilities() transport.Capabilities {
+	return common(p.old.Capabilities(), p.Transport.Capabilities())
+}
+
+// Peek shows the messages of both transports, so it may show an event twice.
+func (p pair) Peek(ctx context.Context, topic, group string, see func(*message.Message)) error {
+	for _, t := range []transport.Transport{p.old, p.Transport} {
+		peeker, ok := t.(transport.Peeker)
+		if !ok {
+			return fmt.Errorf("the topic is changing its broker, and %s does not show which events wait", t.Capabilities().Name)
+		}
+		if err := peeker.Peek(ctx, topic, group, see); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Inspect returns the larger values, because the group must finish the copies on both transports.
+func (p pair) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
+	a, errA := inspect(ctx, p.old, topic, group)
+	b, errB := inspect(ctx, p.Transport, topic, group)
+	return transport.GroupState{Lag: worse(a.Lag, b.Lag), Oldest: worse(a.Oldest, b.Oldest), Members: max(a.Members, b.Members)}, errors.Join(errA, errB)
+}
+
+// worse returns the larger value. Zero on one transport does not hide that the other is unknown.
+func worse[T ~int64](a, b T) T {
+	if max(a, b) == 0 {
+		return min(a, b)
+	}
+	return max(a, b)
+}
+
+func (p pair) Lag(ctx context.Context, topic, group string) (int64, error) {
+	a, okA := p.old.(transport.Lagger)
+	b, okB := p.Transport.(transport.Lagger)
+	if !okA || !okB {
+		return 0, errors.New("one of the topic's two transports does not report its lag")
+	}
+	onOld, errA := a.Lag(ctx, topic, group)
+	onNew, errB := b.Lag(ctx, topic, group)
+	return max(onOld, onNew), errors.Join(errA, errB)
+}
+
+func inspect(ctx context.Context, t transport.Transport, topic, group string) (state transport.GroupState, err error) {
+	state = transport.GroupState{Lag: -1, Oldest: -1, Members: -1}
+	switch t := t.(type) {
+	case transport.Inspector:
+		return t.Inspect(ctx, topic, group)
+	case transport.Lagger:
+		state.Lag, err = t.Lag(ctx, topic, group)
+	}
+	return state, err
+}
+
+// common returns what both transports support.
+func common(a, b transport.Capabilities) transport.Capabilities {
+	return transport.Capabilities{
+		Name: a.Name + "+" + b.Name, Durable: a.Durable && b.Durable, InDatabase: a.InDatabase || b.InDatabase,
+		MaxDelay: lower(a.MaxDelay, b.MaxDelay), LongDelay: lower(a.LongDelay, b.LongDelay),
+		LongestRedelivery: max(a.LongestRedelivery, b.LongestRedelivery), Unordered: a.Unordered || b.Unordered,
+		Groups: lower(a.Groups, b.Groups), Limits: commonLimits(a.Limits, b.Limits),
+	}
+}
+
+// commonLimits returns limits that a message keeps only if it keeps both. Brokers count sizes in
+// different ways, so the size is that on the broker with the least room left.
+func commonLimits(a, b transport.Limits) transport.Limits {
+	l := transport.Limits{MessageBytes: lower(a.MessageBytes, b.MessageBytes), Headers: lower(a.Headers, b.Headers), KeyBytes: lower(a.KeyBytes, b.KeyBytes)}
+	l.Size = func(msg *message.Message) (size int) {
+		for _, one := range []transport.Limits{a, b} {
+			if one.MessageBytes > 0 {
+				size = max(size, one.Bytes(msg)-(one.MessageBytes-l.MessageBytes))
+			}
+		}
+		return size
+	}
+	return l
+}
+
+// lower returns the lower limit. Zero means no limit.
+func lower[T ~int | ~int64](a, b T) T {
+	if a == 0 || b == 0 {
+		return a + b
+	}
+	return min(a, b)
+}
+
+// each calls fn for all elements at the same time.
+func each[T any](all []T, fn func(T) error) error {
+	errs := make([]error, len(all))
+	var wg sync.WaitGroup
+	for i, one := range all {
+		wg.Go(func() { errs[i] = fn(one) })
+	}
+	wg.Wait()
+	return errors.Join(errs...)
+}

@@ -1,0 +1,203 @@
+package swap
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/transport"
+)
+
+// Subscriber is a member of a group on the transports of a router.
+type Subscriber struct {
+	router *Router
+	config transport.SubscriberConfig
+	group  *Group // nil without an inbox
+
+	live    context.Context // ends with Drain or Close
+	stop    context.CancelFunc
+	running sync.WaitGroup
+
+	mu      sync.Mutex
+	members []transport.Subscriber
+}
+
+// Subscriber returns a new *[Subscriber].
+func (r *Router) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
+	cfg, err := cfg.Complete()
+	if err != nil {
+		return nil, fmt.Errorf("route: subscriber: %w", err)
+	}
+	s := &Subscriber{router: r, config: cfg}
+	s.live, s.stop = context.WithCancel(context.Background())
+	return s, nil
+}
+
+// Serve gives the subscriber the inbox of its only topic. Call it before Subscribe.
+func (s *Subscriber) Serve(g *Group) { s.group, g.routed = g, true }
+
+// NeedsInbox says why a group without an inbox cannot read two transports.
+const NeedsInbox = "a live change of broker needs an inbox, which drops the second copy of each event"
+
+// Subscribe returns the messages of all transports of the topic. The channel is closed when one of
+// them ends its subscription.
+func (s *Subscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
+	route := s.router.Route(topic)
+	switch {
+	case s.group == nil && route.From != "":
+		return nil, fmt.Errorf("route: subscribe to %q: %s", topic, NeedsInbox)
+	case s.group == nil, !s.router.durable(route.Transport):
+		return s.subscribe(ctx, route.Transport, topic)
+	}
+	sides := make(map[string]<-chan *message.Message)
+	for _, name := range slices.Backward(route.Names()) { // the old one last: it delivers nothing until both are open
+		messages, err := s.subscribe(ctx, name, topic)
+		if err != nil {
+			return nil, fmt.Errorf("transport %s: %w", name, err)
+		}
+		sides[name] = messages
+	}
+	m := &merger{follower: newFollower(s.router, s.group), out: make(chan *message.Message), places: make(chan struct{}, s.config.Concurrency)}
+	s.running.Go(func() { m.run(s.live, sides) })
+	return m.out, nil
+}
+
+func (s *Subscriber) subscribe(ctx context.Context, name, topic string) (<-chan *message.Message, error) {
+	member, err := s.router.transports[name].Subscriber(s.config)
+	if err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	s.members = append(s.members, member)
+	s.mu.Unlock()
+	if s.live.Err() != nil {
+		return nil, errors.Join(fmt.Errorf("route: subscribe to %q: %w", topic, transport.ErrClosed), member.Close())
+	}
+	return member.Subscribe(ctx, topic)
+}
+
+// Drain implements [transport.Subscriber]. Messages that wait at a gate go back to their broker.
+func (s *Subscriber) Drain(ctx context.Context) error {
+	return each(s.end(), func(member transport.Subscriber) error { return member.Drain(ctx) })
+}
+
+// Close implements [transport.Subscriber].
+func (s *Subscriber) Close() error {
+	defer s.running.Wait()
+	return each(s.end(), transport.Subscriber.Close)
+}
+
+func (s *Subscriber) end() []transport.Subscriber {
+	s.stop()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.members)
+}
+
+// merger passes on the messages that its follower admits: one of each key at a time, and no more at
+// once than one transport would.
+type merger struct {
+	*follower
+	out    chan *message.Message
+	places chan struct{}
+	keys   sync.Map // for each key in flight, a channel that is closed afterwards
+
+	// offering is read-locked while a message may be sent to out. Its holders end with ctx of run.
+	offering sync.RWMutex
+}
+
+func (m *merger) run(ctx context.Context, sides map[string]<-chan *message.Message) {
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { m.follow(ctx) })
+	wg.Go(func() { m.openGates(ctx) })
+	ended := make(chan struct{}, len(sides))
+	for name, messages := range sides {
+		wg.Go(func() {
+			for msg := range messages {
+				wg.Go(func() { m.pass(ctx, name, msg) })
+			}
+			ended <- struct{}{}
+		})
+	}
+	<-ended
+	cancel()
+	m.offering.Lock()
+	defer m.offering.Unlock()
+	close(m.out)
+}
+
+// returnDelay keeps a transport from delivering a message again before its drain has begun.
+const returnDelay = 100 * time.Millisecond
+
+func (m *merger) pass(ctx context.Context, on string, msg *message.Message) {
+	leased := msg.Context() // the handler may replace it
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(leased, cancel)()
+
+	mark := markOf(msg)
+	switch {
+	case !m.admit(ctx, on, msg, mark):
+	case m.leftOver(on, mark):
+		m.Log.Warn("copy from an earlier change of broker skipped", "topic", m.Topic, "group", m.Group, "event_id", msg.UUID, "read_from", mark.other())
+		msg.Ack()
+		return
+	case m.route.From == "" && m.offer(ctx, msg), m.route.From != "" && m.offerInTurn(ctx, leased, msg):
+		return
+	}
+	if d, ok := transport.FromContext(leased); ok {
+		d.SetDelay(returnDelay)
+	}
+	msg.Nack()
+}
+
+// offerInTurn returns true when the message is settled, and false if it was not passed on.
+func (m *merger) offerInTurn(ctx, leased context.Context, msg *message.Message) bool {
+	key, done := cmp.Or(transport.Key(msg), msg.UUID), make(chan struct{})
+	for other, busy := m.keys.LoadOrStore(key, done); busy; other, busy = m.keys.LoadOrStore(key, done) {
+		select {
+		case <-other.(chan struct{}):
+		case <-ctx.Done():
+			return false
+		}
+	}
+	defer close(done)
+	defer m.keys.Delete(key)
+	select {
+	case m.places <- struct{}{}:
+		defer func() { <-m.places }()
+	case <-ctx.Done():
+		return false
+	}
+	if !m.offer(ctx, msg) {
+		return false
+	}
+	select {
+	case <-msg.Acked():
+	case <-msg.Nacked():
+	case <-leased.Done():
+	}
+	return true
+}
+
+func (m *merger) offer(ctx context.Context, msg *message.Message) bool {
+	m.offering.RLock()
+	defer m.offering.RUnlock()
+	if ctx.Err() != nil { // out may be closed
+		return false
+	}
+	select {
+	case m.out <- msg:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
