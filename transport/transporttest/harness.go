@@ -74,6 +74,9 @@ type Harness struct {
 	// Faults lists cases that fail because of a bug in an emulator of the broker, with a
 	// description of the bug. These cases are skipped. Leave it empty for the real broker.
 	Faults map[string]string
+	// Exceptions lists cases that the transport does not pass by design, with what it does instead.
+	// These cases are skipped. A case about order cannot be listed; declare Unordered instead.
+	Exceptions map[string]string
 	// Patience is how long the suite waits for messages that must arrive. The default is 300 units.
 	Patience time.Duration
 }
@@ -102,6 +105,11 @@ func (h *Harness) validate() error {
 		}
 		if !slices.Contains(features(), f) {
 			errs = append(errs, fmt.Errorf("harness: capability %q is declared, but the suite knows only %q", f, features()))
+		}
+	}
+	for name := range h.Exceptions {
+		if !slices.ContainsFunc(Cases(), func(c Case) bool { return c.Name == name && !c.order }) {
+			errs = append(errs, fmt.Errorf("harness: an exception is named for %q, but the suite has no such case, or it is about order", name))
 		}
 	}
 	for name := range h.Faults {
@@ -181,6 +189,9 @@ func Run(t *testing.T, h Harness) {
 		t.Run(c.Name, func(t *testing.T) {
 			if c.Needs != "" && !full.declares(c.Needs) {
 				t.Skipf("capability %q is not declared", c.Needs)
+			}
+			if instead := full.Exceptions[c.Name]; instead != "" {
+				t.Skip("not kept: " + instead)
 			}
 			if fault := full.Faults[c.Name]; fault != "" {
 				t.Skip("the server's fault: " + fault)
