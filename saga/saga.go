@@ -1,0 +1,153 @@
+// Package saga keeps a typed state for each id, and changes it with plain functions for events of
+// any topics. Use it for work that waits for several answers or for a deadline.
+//
+// A step is an ordinary handler of a bus. It locks its instance's row in the inbox's transaction, so
+// an instance handles one event at a time, across topics and processes. State, deadlines, recorded
+// events and the event's id commit together. If a step returns an error, all of them are rolled
+// back, and the bus retries the event as usual.
+//
+// docs/sagas.md has an example and the limits.
+package saga
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"reflect"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/sagastore"
+	"github.com/seambus/seambus/outbox"
+)
+
+const (
+	defaultRetention = 30 * 24 * time.Hour
+	defaultOverdue   = 24 * time.Hour
+)
+
+// Saga describes a saga whose instances have a state of type S. The state is stored as JSON, and is
+// not encrypted. Stored fields that S does not have are kept, so programs of two versions can take
+// turns during a rollout.
+type Saga[S any] struct {
+	// Name is the group of the saga's subscriptions. It has at most 20 characters. Deadlines are sent
+	// on the topic "<Name>-deadlines".
+	Name string
+	// Steps must contain a [Start].
+	Steps []Step[S]
+	// Retention is how long a finished instance stays after its last event. Later events of its id
+	// belong to a new instance. Default: 30 days.
+	Retention time.Duration
+	// OverdueAfter is the time from an instance's first event until the operator's tools list it as
+	// open for too long. It does not end the instance. Default: 24 hours.
+	OverdueAfter time.Duration
+	// Upgrade converts a state of an older program. It is called for each state that is read, so it
+	// must leave a current state unchanged. Default: none.
+	Upgrade func(*S)
+}
+
+// Register subscribes the steps on b, which needs an inbox. box must be in the inbox's database.
+// Register reports all problems of the saga in one error, and then subscribes nothing.
+//
+// To ignore other event types of a topic or to set options, call [bus.Subscribe] with Name as the
+// group. The subscriptions already have a [bus.WithMiddleware]; add yours in [bus.New].
+func (s Saga[S]) Register(b *bus.Bus, box *outbox.Outbox) error {
+	r := &runner[S]{Saga: s, box: box, steps: make(map[trigger]Step[S])}
+	errs := []error{s.check(), r.addSteps()}
+	if b == nil || b.Describe().Inbox == nil {
+		errs = append(errs, errors.New("the bus is nil or has no inbox: add the key inbox to the configuration file, or give bus.WithInbox to bus.New"))
+	}
+	if box == nil {
+		errs = append(errs, errors.New("outbox is nil: pass an outbox in the inbox's database"))
+	}
+	if err := errors.Join(errs...); err != nil {
+		return fmt.Errorf("saga %.80q: %w", s.Name, err)
+	}
+	d, err := dialect.Named(box.Dialect())
+	if err != nil {
+		return fmt.Errorf("saga %q: %w", s.Name, err)
+	}
+	r.rows = sagastore.NewWriter(d, s.Name, cmp.Or(s.OverdueAfter, defaultOverdue), cmp.Or(s.Retention, defaultRetention))
+	r.deadlines = event.NewTopic(s.Name+deadlineSuffix, deadlineDue{})
+	timed := false
+	for _, step := range s.Steps {
+		if step.kind == onEvent {
+			bus.Subscribe(b, step.topic, s.Name, step.handler(r), bus.WithMiddleware(withoutVersion))
+		}
+		timed = timed || step.kind == onDeadline
+	}
+	if timed {
+		bus.Handle(b, r.deadlines, s.Name, r.handleDeadline)
+	}
+	return nil
+}
+
+func (s Saga[S]) check() error {
+	errs := []error{event.CheckName("Name", s.Name), checkState(reflect.TypeFor[S](), map[reflect.Type]bool{})}
+	if most := event.MaxNameBytes - len(deadlineSuffix); len(s.Name) > most {
+		errs = append(errs, fmt.Errorf("field Name has %d bytes, want at most %d", len(s.Name), most))
+	}
+	if s.Retention < 0 {
+		errs = append(errs, fmt.Errorf("field Retention is %v, want a positive time, or zero for the default", s.Retention))
+	}
+	if s.OverdueAfter < 0 {
+		errs = append(errs, fmt.Errorf("field OverdueAfter is %v, want a positive time, or zero for the default", s.OverdueAfter))
+	}
+	return errors.Join(errs...)
+}
+
+// withoutVersion hides an event's aggregate version from the inbox, which would keep an event from
+// the saga if a later version of its key came first. That later event does not replace it: it may
+// be another answer, or belong to another instance.
+func withoutVersion(next message.HandlerFunc) message.HandlerFunc {
+	return func(msg *message.Message) ([]*message.Message, error) {
+		if env, err := event.Of(msg); err == nil && env.HasVersion {
+			plain := *env
+			plain.HasVersion = false
+			defer msg.SetContext(msg.Context())
+			attach(msg, &plain)
+		}
+		return next(msg)
+	}
+}
+
+func attach(msg *message.Message, env *event.Envelope) {
+	event.Attach(msg, func(*message.Message) (*event.Envelope, error) { return env, nil })
+}
+
+// Read returns the committed state of an instance from the inbox's database. The error wraps
+// [sql.ErrNoRows] if the instance has not started or was deleted. Do not call Read in a handler: it
+// needs a connection of its own.
+func (s Saga[S]) Read(ctx context.Context, db *sql.DB, id string) (state S, finished bool, _ error) {
+	row, err := s.find(ctx, db, id)
+	if err == nil {
+		_, err = s.decode(row.State, &state)
+	}
+	if err != nil {
+		return state, false, fmt.Errorf("saga %q: read %.80q: %w", s.Name, id, err)
+	}
+	return state, row.Status == sagastore.Finished, nil
+}
+
+func (s Saga[S]) find(ctx context.Context, db *sql.DB, id string) (*sagastore.Instance, error) {
+	if db == nil {
+		return nil, errors.New("db is nil")
+	}
+	store, err := sagastore.For(db)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := store.ByID(ctx, id)
+	for i := range rows {
+		if rows[i].Saga == s.Name && rows[i].Status != sagastore.Waiting {
+			return &rows[i], err
+		}
+	}
+	return nil, cmp.Or(err, sql.ErrNoRows)
+}

@@ -1,0 +1,120 @@
+package saga
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/event"
+)
+
+// Step is a function of a saga, and says when it is called. [Start], [On], [AfterEnd] and
+// [OnDeadline] create steps. After a rollback a function is called again, so it should change only
+// its instance and the database of inbox.Tx.
+type Step[S any] struct {
+	trigger
+
+	topic   *event.Topic
+	starts  bool
+	call    func(context.Context, *Instance[S], event.Event) error
+	handler func(*runner[S]) bus.SubscribeOption
+	err     error
+}
+
+// trigger identifies a step. name is the wire name of an event or the name of a deadline.
+type trigger struct{ kind, topicName, name string }
+
+// The kinds of triggers, as errors name them.
+const (
+	onEvent    = "Start or On"
+	afterEnd   = "AfterEnd"
+	onDeadline = "OnDeadline"
+)
+
+var errNilFunc = errors.New("a function is nil")
+
+// Start is like [On], but the event also starts the instance if it has not started. fn then gets the
+// zero state. A saga may have several such steps; the first event starts the instance.
+func Start[S any, E event.Event](topic *event.Topic, id func(E) string, fn func(context.Context, *Instance[S], E) error) Step[S] {
+	s := On(topic, id, fn)
+	s.starts = true
+	return s
+}
+
+// On calls fn for each event of type E whose instance is open. id returns the instance's id: printable
+// text of 1 to 255 bytes. With any other id the event becomes a dead letter.
+//
+// An event that comes before the start is stored. fn then runs directly after the start, in its
+// transaction; an error of fn counts for the start event. For an event after the end see [AfterEnd].
+func On[S any, E event.Event](topic *event.Topic, id func(E) string, fn func(context.Context, *Instance[S], E) error) Step[S] {
+	s := eventStep(onEvent, topic, fn)
+	if id == nil {
+		s.err = errors.Join(s.err, errors.New("the function for the id is nil"))
+	}
+	s.handler = func(r *runner[S]) bus.SubscribeOption {
+		return bus.On(func(ctx context.Context, e E) error { return r.handleEvent(ctx, s.trigger, id(e), e) })
+	}
+	return s
+}
+
+// AfterEnd calls fn in place of the [Start] or [On] of E if the instance has finished, for example to
+// refund a late payment. fn may record events and change the state. The instance stays finished. By
+// default the instance only notes the type and id of such an event.
+func AfterEnd[S any, E event.Event](topic *event.Topic, fn func(context.Context, *Instance[S], E) error) Step[S] {
+	return eventStep(afterEnd, topic, fn)
+}
+
+func eventStep[S any, E event.Event](kind string, topic *event.Topic, fn func(context.Context, *Instance[S], E) error) Step[S] {
+	if topic == nil {
+		return Step[S]{err: errors.New("topic is nil")}
+	}
+	wire, listed := topic.TypeName(reflect.TypeFor[E]())
+	s := Step[S]{trigger: trigger{kind, topic.Name(), wire}, topic: topic}
+	if !listed {
+		s.err = fmt.Errorf("%s: %w: topic %q has %v", reflect.TypeFor[E](), event.ErrUnknownType, topic.Name(), topic.Types())
+	}
+	if fn == nil {
+		s.err = errors.Join(s.err, errNilFunc)
+	}
+	s.call = func(ctx context.Context, in *Instance[S], e event.Event) error { return fn(ctx, in, e.(E)) }
+	return s
+}
+
+// OnDeadline calls fn when the deadline of this name has passed; see [Instance.SetDeadline]. The name
+// must match [a-z0-9][a-z0-9-]{0,29}.
+func OnDeadline[S any](name string, fn func(context.Context, *Instance[S]) error) Step[S] {
+	s := Step[S]{trigger: trigger{kind: onDeadline, name: name}, err: event.CheckName("deadline", name)}
+	if fn == nil {
+		s.err = errors.Join(s.err, errNilFunc)
+	}
+	s.call = func(ctx context.Context, in *Instance[S], _ event.Event) error { return fn(ctx, in) }
+	return s
+}
+
+// addSteps fills r.steps, and returns the problems of all steps.
+func (r *runner[S]) addSteps() error {
+	var errs []error
+	starts := false
+	for i, s := range r.Steps {
+		switch _, twice := r.steps[s.trigger]; {
+		case s.err != nil:
+			errs = append(errs, fmt.Errorf("step %d: %w", i+1, s.err))
+		case s.call == nil:
+			errs = append(errs, fmt.Errorf("step %d is empty: create it with Start, On, AfterEnd or OnDeadline", i+1))
+		case twice:
+			errs = append(errs, fmt.Errorf("step %d is the second %s for %q: remove one", i+1, s.kind, s.name))
+		}
+		r.steps[s.trigger], starts = s, starts || s.starts
+	}
+	for i, s := range r.Steps {
+		if _, ok := r.steps[trigger{onEvent, s.topicName, s.name}]; s.kind == afterEnd && s.err == nil && !ok {
+			errs = append(errs, fmt.Errorf("step %d: %q has only an AfterEnd: add an On, which finds the id", i+1, s.name))
+		}
+	}
+	if !starts {
+		errs = append(errs, errors.New("no step starts an instance: add a saga.Start"))
+	}
+	return errors.Join(errs...)
+}
