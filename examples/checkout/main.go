@@ -1,0 +1,90 @@
+// Command checkout runs orders through a saga that waits for payment and stock, and checks that each
+// order is completed or compensated exactly once. It needs no server. Read checkout.go first.
+package main
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"log"
+	"path/filepath"
+	"time"
+
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/examples/internal/sqlitefile"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+const settings = `version: 1
+service: /shop
+outboxes: {shop: {lease: 2s}}
+inbox: {}
+transport: `
+
+func main() {
+	if err := run(context.Background(), 200); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func run(ctx context.Context, orders int) error {
+	dir, remove, err := sqlitefile.Dir("", "checkout")
+	if err != nil {
+		return err
+	}
+	defer remove()
+	db, closeDB, err := sqlitefile.Open(filepath.Join(dir, "shop.db"))
+	if err != nil {
+		return err
+	}
+	defer closeDB()
+	stack, err := open(ctx, db, "memory", config.WithDrivers(memory.Driver))
+	if err != nil {
+		return err
+	}
+	defer stack.Close()
+	if _, err := db.ExecContext(ctx, createLedger); err != nil {
+		return err
+	}
+	for n := range orders {
+		if err := place(ctx, stack.Outbox("shop"), n); err != nil {
+			return err
+		}
+	}
+
+	running, stop := context.WithTimeout(ctx, 2*time.Minute)
+	defer stop()
+	go func() {
+		defer stop()
+		for range time.Tick(200 * time.Millisecond) {
+			if r, err := audit(running, db, orders); err != nil || r.wrong == 0 {
+				return
+			}
+		}
+	}()
+	if err := stack.Run(running); err != nil {
+		return err
+	}
+	r, err := audit(ctx, db, orders)
+	if err != nil || r.wrong > 0 {
+		return errors.Join(err, errors.New(r.String()))
+	}
+	fmt.Printf("orders %d · %v\neach order was completed or compensated exactly once\n", orders, r)
+	return nil
+}
+
+func open(ctx context.Context, db *sql.DB, transport string, opts ...config.Option) (*config.Stack, error) {
+	cfg, err := config.Parse("checkout.yaml", []byte(settings+transport), append(opts, config.WithDatabase("main", db))...)
+	if err != nil {
+		return nil, err
+	}
+	stack, err := config.Open(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	if err := register(stack.Bus(), stack.Outbox("shop")); err != nil {
+		return nil, errors.Join(err, stack.Close())
+	}
+	return stack, nil
+}
