@@ -1,0 +1,32 @@
+package parts
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+
+	"github.com/seambus/seambus/event"
+)
+
+// Warner logs the warnings of topics. Its zero value is ready, and safe for concurrent use.
+type Warner struct {
+	logged sync.Map // by name, because a program may create a new Topic for each call
+}
+
+// Once calls Warn, unless the warnings of a topic with this name were logged.
+func (w *Warner) Once(ctx context.Context, log *slog.Logger, topic *event.Topic) {
+	if _, ok := w.logged.Load(topic.Name()); ok || !log.Enabled(ctx, slog.LevelWarn) { // an outbox may get its logger later
+		return
+	}
+	if _, ok := w.logged.LoadOrStore(topic.Name(), true); !ok {
+		w.Warn(log, topic)
+	}
+}
+
+// Warn logs one line for each warning of topic.
+func (w *Warner) Warn(log *slog.Logger, topic *event.Topic) {
+	w.logged.Store(topic.Name(), true)
+	for _, text := range topic.Warnings() {
+		log.Warn("event type may have a mistake", "topic", topic.Name(), "mistake", text)
+	}
+}
