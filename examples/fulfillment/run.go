@@ -140,6 +140,9 @@ func (a *app) change(ctx context.Context, line monolith.Line, show *progress) er
 	if line.Err == nil && a.faults != nil && a.faults.Strikes(chaos.ProducerRetry, line.Event.ID) {
 		line.Err = a.owner().Change(ctx, line.Event)
 	}
+	if err := line.Event.Validate(); err != nil && line.Err == nil && a.options.input != "" {
+		show.sayf("sent %s, but the service will refuse it: %v", line.ID, err) // the service does not know the line
+	}
 	show.add()
 	return a.refuse(ctx, line, show)
 }

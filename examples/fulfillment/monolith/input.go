@@ -76,7 +76,7 @@ func NewInput(name string, r io.Reader) *Input {
 // input has no lines.
 func (in *Input) Next() (Line, error) {
 	for {
-		raw, err := in.readLine()
+		raw, dropped, err := in.readLine()
 		if err != nil && !errors.Is(err, io.EOF) {
 			return Line{}, fmt.Errorf("input %s:%d: %w", in.name, in.line+1, err)
 		}
@@ -91,12 +91,12 @@ func (in *Input) Next() (Line, error) {
 			return Line{}, fmt.Errorf("input %s is in UTF-16: save it as UTF-8", in.name)
 		}
 		raw = bytes.TrimRight(bytes.TrimPrefix(raw, []byte("\ufeff")), "\r\n")
-		if len(raw) <= maxLine && len(bytes.TrimSpace(raw)) == 0 {
+		if dropped == 0 && len(bytes.TrimSpace(raw)) == 0 {
 			continue
 		}
 		in.hasLines = true
 		l := Line{ID: fmt.Sprintf("%s:%d", in.name, in.line), Raw: raw}
-		l.Event, l.Err = parse(raw)
+		l.Event, l.Err = parse(raw, len(raw)+dropped)
 		if l.Err != nil {
 			l.Err = fmt.Errorf("%w: %w", ErrLine, l.Err)
 		}
@@ -105,14 +105,16 @@ func (in *Input) Next() (Line, error) {
 }
 
 // readLine returns the next line. Of a line that is too long, it keeps little more than maxLine bytes.
-func (in *Input) readLine() (line []byte, err error) {
+func (in *Input) readLine() (line []byte, dropped int, err error) {
 	for {
 		part, err := in.reader.ReadSlice('\n')
 		if len(line) <= maxLine {
 			line = append(line, part...)
+		} else {
+			dropped += len(bytes.TrimRight(part, "\r\n"))
 		}
 		if !errors.Is(err, bufio.ErrBufferFull) {
-			return line, err
+			return line, dropped, err
 		}
 	}
 }
@@ -128,9 +130,9 @@ func (in *Input) Close() error {
 
 // parse reads one line and checks that it can be recorded. It does not check the status, because
 // the consumer does this.
-func parse(raw []byte) (e contract.OrderStatusChanged, err error) {
-	if len(raw) > maxLine {
-		return e, fmt.Errorf("the line is too long, want at most %d bytes", maxLine)
+func parse(raw []byte, size int) (e contract.OrderStatusChanged, err error) {
+	if size > maxLine {
+		return e, fmt.Errorf("the line has %d bytes, want at most %d", size, maxLine)
 	}
 	if !utf8.Valid(raw) { // encoding/json would replace the bytes, and two ids could become one
 		return e, errors.New("the line is not UTF-8: save the file as UTF-8")
