@@ -1,0 +1,94 @@
+package erase
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/transport"
+)
+
+const retentionTimeout = 30 * time.Second
+
+// peek finds events that only the broker has, because their producer has no outbox.
+func (in *inboxTables) peek(ctx context.Context, s *search) error {
+	for _, service := range in.users {
+		broker, ok := service.Transport.(transport.Peeker)
+		if !ok {
+			continue
+		}
+		for _, sub := range in.groups {
+			err := broker.Peek(ctx, sub.Topic, sub.Group, func(msg *message.Message) {
+				if e := eventOf(sub.Topic, msg); e.ID != "" && s.concerns(e) {
+					s.item(e)
+				}
+			})
+			if err != nil {
+				s.doubtf("it is unknown which events wait on the broker for group %q: %v", sub.Group, err)
+			}
+		}
+	}
+	return ctx.Err()
+}
+
+// eventOf names the event of a message as an inbox without a decoder does.
+func eventOf(topic string, msg *message.Message) *Item {
+	key := metadata.KeyText(transport.Key(msg))
+	env, err := event.FromMessage(msg)
+	if err != nil {
+		return &Item{Topic: topic, ID: metadata.KeyText(msg.UUID), Key: key}
+	}
+	return &Item{Topic: topic, Source: env.Source, ID: env.ID, Key: cmp.Or(env.PartitionKey, key), Type: env.Type}
+}
+
+// describeBrokers returns a sentence for each topic and each broker of its services.
+func (s *search) describeBrokers(ctx context.Context) (all []string) {
+	used := make(map[[2]string]bool)
+	for _, it := range s.selected() {
+		for _, p := range it.places {
+			used[[2]string{it.Topic, p.Service}] = it.Saga == ""
+		}
+	}
+	for of, isEvent := range used {
+		for i := range s.services {
+			if service := &s.services[i]; isEvent && service.Name == of[1] {
+				all = append(all, fmt.Sprintf("topic %q: %s", of[0], describeBroker(ctx, service, of[0])))
+			}
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+func describeBroker(ctx context.Context, service *Service, topic string) string {
+	const unknown = "it is unknown what the broker still has, and for how long: "
+	broker, ok := service.Transport.(transport.Retainer)
+	switch {
+	case service.Transport == nil && len(service.Logs) > 0:
+		return "the broker is the transport sql, so its copies are erased with the events"
+	case service.Transport == nil:
+		return unknown + "there is no connection"
+	case !service.Transport.Capabilities().Durable:
+		return "the broker is in memory, and may have copies until its process ends"
+	case !ok:
+		return unknown + "it does not report a retention"
+	}
+	ctx, cancel := context.WithTimeout(ctx, retentionTimeout)
+	defer cancel()
+	switch kept, err := broker.Retention(ctx, topic); {
+	case err != nil:
+		return unknown + errtext.Clean(err)
+	case kept < 0:
+		return "the broker still has the published events, and has no time limit for them"
+	default:
+		return fmt.Sprintf("the broker still has the events that were published in the last %v; this retention ends for all of them by %s, "+
+			"and the broker may delete them later than that", kept, time.Now().Add(kept).UTC().Format("2006-01-02 15:04 MST"))
+	}
+}

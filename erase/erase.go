@@ -1,0 +1,169 @@
+// Package erase removes the content of events from all tables of Seambus: payloads, headers, error
+// texts, operators' notes, and the states of sagas. Ids, keys, types, versions and times stay, because
+// deduplication and order need them. The command `seambus erase` calls [Events]; see
+// docs/personal-data.md.
+//
+// The services may be running. So Events searches, erases, and searches again: an event may have moved
+// to another table meanwhile. The report says what the last search has found.
+package erase
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/transport"
+)
+
+// Service is a producer, a consumer, or both. Services may share tables.
+type Service struct {
+	// Name is the service's name in the report.
+	Name string
+	// Outboxes are the tables of its outboxes, and Logs those of the transport sql.
+	Outboxes, Logs []Tables
+	// Inbox is the database of its inbox and sagas, or nil.
+	Inbox *sql.DB
+	// Transport is a broker other than sql. It is asked which events wait, and how long it keeps
+	// events. If it is nil and there are no Logs, the report says that this is unknown.
+	Transport transport.Transport
+	// Subscriptions adds groups that have no inbox or may never have run.
+	Subscriptions []transport.Subscription
+}
+
+// Tables names a set of tables.
+type Tables struct {
+	DB *sql.DB
+	// Prefix is the prefix of the tables. Default: "seambus_".
+	Prefix string
+}
+
+// Order says what to erase.
+type Order struct {
+	// Keys selects all events of these partition keys, and the saga instances with these ids. IDs
+	// selects single events. Together they must have between 1 and 1,000 values.
+	Keys, IDs []string
+	// Topics limits the order to these topics, and leaves out saga instances. Default: all.
+	Topics []string
+	// Unhandled also erases events that a group has yet to handle, and unfinished saga instances. Their
+	// work then never happens. By default they are listed and stay unchanged in all tables.
+	Unhandled bool
+	// DryRun searches and changes nothing.
+	DryRun bool
+	// By and Why say who gives the order, and the reason. They are required unless DryRun is set. The
+	// audits keep them, so they must not contain personal data.
+	By, Why string
+}
+
+const (
+	maxValues = 1000
+	// maxRounds ends an erasure even if a producer keeps recording events of the key.
+	maxRounds = 4
+)
+
+// Events erases what the order selects. A nil error does not mean that all is gone: check
+// [Report].Complete.
+//
+// Events reads each table in pages, and changes each event in a short transaction of its own. If a
+// database cannot be read at the start, it changes nothing. After any other error, call it again: it
+// continues with what is left. Inside an inbox transaction it returns [inbox.ErrNested].
+func Events(ctx context.Context, services []Service, o Order) (*Report, error) {
+	if inbox.Tx(ctx) != nil {
+		return nil, fmt.Errorf("erase: %w", inbox.ErrNested)
+	}
+	if err := errors.Join(checkServices(services), o.check()); err != nil {
+		return nil, fmt.Errorf("erase: %w", err)
+	}
+	s, err := newSearch(ctx, services, o)
+	if err == nil {
+		err = s.run(ctx)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("erase: nothing was changed: %w", err)
+	}
+	for round := 0; round < maxRounds && !o.DryRun; round++ {
+		work := s.plan()
+		if work == nil {
+			break
+		}
+		if err = eraseAll(ctx, work); err == nil {
+			err = s.run(ctx)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("erase: not finished, repeat the order: %w", err)
+		}
+	}
+	return s.report(ctx), nil
+}
+
+// plan returns the places to erase, in order. Within a table the latest event is first. Otherwise
+// erasing a dead letter would release the events behind it to the handler or the broker.
+func (s *search) plan() (work []place) {
+	for _, it := range s.selected() {
+		if left := it.left(); left != nil && s.mayErase(it) {
+			if it.before == nil {
+				it.before = it.places
+			}
+			work = append(work, left...)
+		}
+	}
+	slices.SortStableFunc(work, func(a, b place) int { return cmp.Or(cmp.Compare(a.stage, b.stage), cmp.Compare(b.sequence, a.sequence)) })
+	return work
+}
+
+func (s *search) mayErase(it *item) bool {
+	return s.Unhandled || !slices.ContainsFunc(it.places, func(p place) bool { return p.Unhandled })
+}
+
+func eraseAll(ctx context.Context, work []place) error {
+	for _, p := range work {
+		if err := dialect.RetryDeadlocks(ctx, func() error { return p.erase(ctx) }); err != nil {
+			return fmt.Errorf("%s of service %q: %w", p.Name, p.Service, err)
+		}
+	}
+	return nil
+}
+
+func checkServices(services []Service) error {
+	var errs []error
+	if !slices.ContainsFunc(services, func(s Service) bool { return s.Inbox != nil || len(s.Outboxes)+len(s.Logs) > 0 }) {
+		errs = append(errs, errors.New("no service has tables: name the producers and the consumers"))
+	}
+	for i := range services {
+		s := &services[i]
+		for _, t := range slices.Concat(s.Outboxes, s.Logs) {
+			if t.DB == nil {
+				errs = append(errs, fmt.Errorf("service %q: the DB of an outbox or log is nil", s.Name))
+			}
+			errs = append(errs, dialect.CheckPrefix(cmp.Or(t.Prefix, dialect.DefaultPrefix)))
+		}
+		if isLog(s.Transport) {
+			errs = append(errs, fmt.Errorf("service %q: Transport is the transport sql: name its tables in Logs instead", s.Name))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (o *Order) check() error {
+	var errs []error
+	if n := len(o.Keys) + len(o.IDs); n == 0 || n > maxValues {
+		errs = append(errs, fmt.Errorf("the order has %d keys and ids, want 1 to %d", n, maxValues))
+	}
+	if slices.Contains(slices.Concat(o.Keys, o.IDs, o.Topics), "") {
+		errs = append(errs, errors.New("a key, id or topic is empty: leave it out"))
+	}
+	for _, id := range o.IDs {
+		if !metadata.Printable(id) {
+			errs = append(errs, fmt.Errorf("id is %.80q, want text without control characters", id))
+		}
+	}
+	if !o.DryRun && !dialect.Signed(o.By, o.Why) {
+		errs = append(errs, fmt.Errorf("by is %q and why is %q: both are required for the audit", o.By, o.Why))
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,176 @@
+package erase
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"math"
+	"slices"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/sagastore"
+	"github.com/seambus/seambus/transport"
+)
+
+type subscription = transport.Subscription
+
+// inboxTables is one inbox. [inbox.Inbox.Erase] changes it, under the inbox's rule of locking.
+type inboxTables struct {
+	*tables
+
+	inbox *inbox.Inbox
+	sagas *sagastore.Store
+	users []*Service
+
+	groups    []subscription
+	types     map[subscription]consume.Types
+	backfills []inbox.BackfillStatus
+	records   map[*item][]*record
+}
+
+// record is what one group has of an event.
+type record struct {
+	group, source, key string
+	state              string // empty if the group has neither the id nor the event
+	sequence           int64  // among the parked events
+	content, audited   bool
+}
+
+const stateHandled = "handled"
+
+func groupName(group string) string { return "group " + group }
+
+// findIDs also finds the groups. Those of release v0.2.0 and of plain routers have left only events.
+func (in *inboxTables) findIDs(ctx context.Context, s *search) (err error) {
+	add := func(sub subscription) {
+		if sub.Topic != "" && s.coversTopic(sub.Topic) && !slices.Contains(in.groups, sub) {
+			in.groups = append(in.groups, sub)
+		}
+	}
+	for _, service := range in.users {
+		for _, sub := range service.Subscriptions {
+			add(sub)
+		}
+	}
+	if in.backfills, err = in.inbox.UnfinishedBackfills(ctx); err != nil {
+		return err
+	}
+	for i := range in.backfills {
+		add(subscription{Topic: in.backfills[i].Topic, Group: in.backfills[i].Group})
+	}
+	var sub subscription
+	var text []byte
+	in.types = make(map[subscription]consume.Types)
+	err = in.each(ctx, `SELECT topic, grp, types FROM seambus_retentions ORDER BY grp`, nil, []any{&sub.Topic, &sub.Group, &text}, func() {
+		var types consume.Types
+		if add(sub); json.Unmarshal(text, &types) == nil {
+			in.types[sub] = types
+		}
+	})
+	for _, table := range []string{`seambus_parked`, `seambus_inbox`} {
+		if err == nil {
+			err = in.scan(ctx, s, table, `grp`, add)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return in.scanKeys(ctx, s, `seambus_audit`)
+}
+
+func (in *inboxTables) read(ctx context.Context, s *search) error {
+	known, err := in.inbox.Records(ctx, s.ids()...)
+	if err != nil {
+		return err
+	}
+	in.records = make(map[*item][]*record)
+	of := func(group string, e *Item) *record { return in.record(s.item(e), group, e.Source, e.Key) }
+	for i := range known.Parked {
+		p := &known.Parked[i]
+		r := of(p.Group, &Item{Topic: p.Topic, Source: p.Source, ID: p.ID, Key: p.Key, Type: p.Type})
+		r.state, r.sequence, r.content = p.State, p.Sequence, p.State != inbox.StateDiscarded || p.Class != metadata.Erased
+	}
+	for i := range known.Handled {
+		h := &known.Handled[i]
+		r := of(h.Group, &Item{Topic: h.Topic, Source: h.Source, ID: h.ID, Key: h.Key})
+		if r.state = cmp.Or(r.state, "dropped"); !h.Dropped {
+			r.state = stateHandled
+		}
+	}
+	for i := range known.Audits {
+		a := &known.Audits[i]
+		r := of(a.Group, &Item{Topic: a.Topic, Source: a.Source, ID: a.ID, Key: a.Key})
+		if a.Action == "erase" {
+			r.audited = true
+		} else if a.Detail != "" || a.Why != metadata.Erased {
+			r.content = true
+		}
+	}
+	for i := range known.Trying {
+		in.addAttempts(s, &known.Trying[i])
+	}
+	return nil
+}
+
+func (in *inboxTables) record(it *item, group, source, key string) *record {
+	for _, r := range in.records[it] {
+		if r.group == group && r.source == source {
+			return r
+		}
+	}
+	r := &record{group: group, source: source, key: key, sequence: math.MaxInt64}
+	in.records[it] = append(in.records[it], r)
+	return r
+}
+
+// addAttempts finds the event of failed attempts. Their row has neither topic nor key.
+func (in *inboxTables) addAttempts(s *search, t *inbox.Trying) {
+	if s.byID[t.ID] == nil {
+		s.doubtf("group %q is trying to handle event %q, which no given table has: repeat the order later", t.Group, t.ID)
+	}
+	for _, it := range s.byID[t.ID] {
+		if len(t.History) > 0 && cmp.Or(t.Source, it.Source) == it.Source && slices.Contains(in.groups, subscription{Topic: it.Topic, Group: t.Group}) {
+			in.record(it, t.Group, it.Source, it.Key).content = true
+		}
+	}
+}
+
+// addGroups adds a place for each group that has a record of the event or expects it.
+func (in *inboxTables) addGroups(s *search, it *item) {
+	for _, sub := range in.groups {
+		types := in.types[sub]
+		if ignored, _ := types.Of(it.Type); sub.Topic != it.Topic || it.discarded || ignored && it.Type != "" {
+			continue
+		}
+		// The letter of an unreadable message has no source, so it would not stop a readable copy.
+		if s.Unhandled || !slices.ContainsFunc(in.records[it], func(r *record) bool { return r.group == sub.Group }) {
+			in.record(it, sub.Group, it.Source, it.Key)
+		}
+	}
+	for _, r := range in.records[it] {
+		it.add(in.placeOf(s, it, r))
+	}
+	for i := range in.backfills {
+		if b := &in.backfills[i]; b.Topic == it.Topic {
+			s.doubtf("a backfill of group %q may have read events of topic %q before: repeat the order when it has ended", b.Group, b.Topic)
+		}
+	}
+}
+
+func (in *inboxTables) placeOf(s *search, it *item, r *record) place {
+	p := place{Place: Place{Service: in.service, Name: groupName(r.group), State: metadata.Erased}, stage: inGroup, sequence: r.sequence}
+	if r.audited && !r.content {
+		return p
+	}
+	p.State = cmp.Or(r.state, "no record")
+	p.Unhandled = slices.Contains([]string{"", inbox.StateDead, inbox.StateHeld, inbox.StateReady, inbox.StateApplying}, r.state)
+	p.erase = func(ctx context.Context) error {
+		_, err := in.inbox.Erase(ctx, inbox.EraseRequest{
+			Group: r.group, Topic: it.Topic, Source: r.source, ID: it.ID, Key: r.key, Type: it.Type, Unhandled: s.Unhandled, By: s.By, Why: s.Why,
+		})
+		return err // if the inbox has refused, the next search finds the event again
+	}
+	return p
+}

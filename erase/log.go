@@ -1,0 +1,139 @@
+package erase
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/sqllog"
+)
+
+// The row of an erased message stays, because positions have no gaps. The transport skips it. Release
+// v0.2.0 delivers it, and an inbox drops it by its id. For other groups of that release it has a type
+// that no handler takes, and a payload that is neither JSON nor protobuf.
+const (
+	erasedType    = "seambus.erased"
+	erasedPayload = "\x00erased"
+)
+
+// logTables is the log of a transport sql.
+type logTables struct {
+	*tables
+
+	readers []reader
+	rows    map[*item][]position // that are not erased
+}
+
+type position struct {
+	topic      string
+	part, next int64
+}
+
+// reader is how far a group has handled a partition.
+type reader struct {
+	position
+
+	group string
+}
+
+func isLog(t transport.Transport) bool {
+	_, ok := t.(*sqllog.Transport)
+	return ok
+}
+
+func (l *logTables) read(ctx context.Context, s *search) error {
+	l.readers, l.rows = nil, make(map[*item][]position)
+	var parts []position
+	var r reader
+	err := l.each(ctx, `SELECT topic, part FROM seambus_log_partitions ORDER BY topic, part`, nil, []any{&r.topic, &r.part},
+		func() { parts = append(parts, r.position) })
+	for _, p := range parts {
+		if err == nil && s.coversTopic(p.topic) {
+			err = l.readPartition(ctx, s, p)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return l.each(ctx, `SELECT topic, part, position, grp FROM seambus_log_positions ORDER BY grp`, nil, []any{&r.topic, &r.part, &r.next, &r.group},
+		func() { l.readers = append(l.readers, r) })
+}
+
+// readPartition reads the payload only of messages that may have their envelope there.
+func (l *logTables) readPartition(ctx context.Context, s *search, at position) (err error) {
+	var uuid, headers string
+	var payload []byte
+	for read := pageRows; err == nil && read == pageRows; at.next++ {
+		read = 0
+		err = l.each(ctx, `SELECT position, message_uuid, metadata, CASE WHEN metadata NOT LIKE '%"`+event.MetaID+`"%' THEN payload END
+FROM seambus_log WHERE topic = $1 AND part = $2 AND position >= $3 ORDER BY position LIMIT $4`,
+			[]any{at.topic, at.part, at.next, pageRows}, []any{&at.next, &uuid, &headers, &payload}, func() {
+				read++
+				msg := &message.Message{UUID: uuid, Payload: payload}
+				msg.Metadata, _ = metadata.Decode(headers) // the transport has written it
+				e := eventOf(at.topic, msg)
+				if e.ID == "" {
+					e.ID = fmt.Sprintf("partition %d, position %d", at.part, at.next)
+				}
+				if s.concerns(e) {
+					l.add(s, e, at, uuid, strings.HasPrefix(headers, metadata.ErasedInLog))
+				}
+			})
+	}
+	return err
+}
+
+func (l *logTables) add(s *search, e *Item, at position, uuid string, erased bool) {
+	p := place{Place: Place{Service: l.service, Name: "log", State: metadata.Erased}, stage: inLog}
+	if erased {
+		e.Type = ""
+		s.item(e).add(p)
+		return
+	}
+	p.State, p.erase = "published", func(ctx context.Context) error {
+		// The log has no audit, so the row says who has erased it.
+		headers := metadata.ErasedInLog + encode(fmt.Sprintf("at %s by %s: %s", time.Now().UTC().Format(time.RFC3339), s.By, s.Why)) + "," +
+			encode(map[string]string{event.MetaID: e.ID, event.MetaSource: e.Source, event.MetaPartitionKey: e.Key, event.MetaType: erasedType})[1:]
+		return l.Pool.Short(ctx, func(ctx context.Context, tx dialect.Querier) error {
+			_, err := l.Exec(ctx, tx, `UPDATE seambus_log SET metadata = $5, payload = $6 WHERE topic = $1 AND part = $2 AND position = $3 AND message_uuid = $4`,
+				at.topic, at.part, at.next, uuid, headers, []byte(erasedPayload))
+			return err
+		})
+	}
+	it := s.item(e)
+	it.add(p)
+	l.rows[it] = append(l.rows[it], at)
+}
+
+// addUnread adds the groups without an inbox that have not passed the event.
+func (l *logTables) addUnread(s *search, it *item) {
+	unread := func(name string) {
+		it.add(place{Place: Place{Service: l.service, Name: name, State: "not read", Unhandled: true}})
+	}
+	hasReaders := false
+	for _, r := range l.readers {
+		if r.topic != it.Topic {
+			continue
+		}
+		if hasReaders = true; !s.hasGroup(r.topic, r.group) {
+			s.doubtf("group %q reads topic %q, but no given service has this subscription: also name that service", r.group, r.topic)
+		}
+		hasInbox := slices.ContainsFunc(s.inboxes, func(in *inboxTables) bool {
+			return slices.Contains(in.groups, subscription{Topic: r.topic, Group: r.group})
+		})
+		if !hasInbox && slices.ContainsFunc(l.rows[it], func(at position) bool { return at.part == r.part && at.next >= r.next }) {
+			unread(groupName(r.group))
+		}
+	}
+	if !hasReaders && l.rows[it] != nil { // the log keeps it for the first group
+		unread("log")
+	}
+}

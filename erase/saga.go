@@ -1,0 +1,49 @@
+package erase
+
+import (
+	"context"
+	"slices"
+
+	"github.com/seambus/seambus/internal/sagastore"
+)
+
+// readSagas finds the events that wait for the start of their instance, and the instances of the keys.
+func (in *inboxTables) readSagas(ctx context.Context, s *search) error {
+	err := in.sagas.EachWaiting(ctx, func(i *sagastore.Instance) {
+		for _, early := range i.Early {
+			env := early.Envelope
+			if e := (&Item{Topic: early.Topic, Source: env.Source, ID: env.ID, Key: env.PartitionKey, Type: env.Type}); s.concerns(e) {
+				s.item(e).add(in.placeIn(i, func(ctx context.Context) error { return in.sagas.EraseEarly(ctx, i.Saga, i.ID, early) }))
+			}
+		}
+	})
+	if err != nil || len(s.Topics) > 0 {
+		return err
+	}
+	for _, key := range s.Keys {
+		found, err := in.sagas.ByID(ctx, key)
+		if err != nil {
+			return err
+		}
+		for n := range found {
+			i := &found[n]
+			s.instance(i).add(in.placeIn(i, func(ctx context.Context) error { return in.sagas.Erase(ctx, i.Saga, i.ID, s.Unhandled, s.By, s.Why) }))
+		}
+	}
+	return nil
+}
+
+func (in *inboxTables) placeIn(i *sagastore.Instance, erase func(context.Context) error) place {
+	return place{
+		Place: Place{Service: in.service, Name: "saga " + i.Saga, State: string(i.Status), Unhandled: i.Status != sagastore.Finished},
+		stage: inSaga, erase: erase,
+	}
+}
+
+func (s *search) instance(i *sagastore.Instance) *item {
+	n := slices.IndexFunc(s.items, func(it *item) bool { return it.Saga == i.Saga && it.ID == i.ID })
+	if n < 0 {
+		n, s.items = len(s.items), append(s.items, &item{Item: Item{Saga: i.Saga, ID: i.ID}, selected: true})
+	}
+	return s.items[n]
+}
