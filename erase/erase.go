@@ -112,7 +112,9 @@ func (s *search) plan() (work []place) {
 			work = append(work, left...)
 		}
 	}
-	slices.SortStableFunc(work, func(a, b place) int { return cmp.Or(cmp.Compare(a.stage, b.stage), cmp.Compare(b.sequence, a.sequence)) })
+	slices.SortStableFunc(work, func(a, b place) int {
+		return cmp.Or(cmp.Compare(a.stage, b.stage), cmp.Compare(b.sequence, a.sequence))
+	})
 	return work
 }
 

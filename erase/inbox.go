@@ -144,6 +144,9 @@ func (in *inboxTables) addGroups(s *search, it *item) {
 		if ignored, _ := types.Of(it.Type); sub.Topic != it.Topic || it.discarded || ignored && it.Type != "" {
 			continue
 		}
+		if types.OwnLetters {
+			s.doubtf("group %q keeps its dead letters outside the inbox: erase them there", sub.Group)
+		}
 		// The letter of an unreadable message has no source, so it would not stop a readable copy.
 		if s.Unhandled || !slices.ContainsFunc(in.records[it], func(r *record) bool { return r.group == sub.Group }) {
 			in.record(it, sub.Group, it.Source, it.Key)

@@ -68,6 +68,9 @@ func (b *blockedKeys) written(it *item, due time.Time) {
 		b.until(k, it.row.Seq, due)
 	}
 	if key := b.byKey[k]; key != nil && key.unwritten > 0 {
+		if it.outdated { // the failed row may be erased; otherwise nextHeld finds it again
+			key.failed = false
+		}
 		if key.unwritten--; key.unwritten == 0 && !key.failed {
 			b.resumeAt = earliest(b.resumeAt, key.due)
 		}

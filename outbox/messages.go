@@ -5,10 +5,12 @@ import (
 	"fmt"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/outbox/internal/store"
 )
 
 // Messages returns the rows with these numbers ([Row] Sequence) as the messages that a relay sends. It
-// leaves out rows that the outbox does not have.
+// leaves out rows that the outbox does not have. The message of a discarded or erased row is nil.
 func (op *Operator) Messages(ctx context.Context, sequences ...int64) (map[int64]*message.Message, error) {
 	rows, err := op.store.BySequence(ctx, sequences)
 	if err != nil {
@@ -16,7 +18,9 @@ func (op *Operator) Messages(ctx context.Context, sequences ...int64) (map[int64
 	}
 	all := make(map[int64]*message.Message, len(rows))
 	for _, row := range rows {
-		if all[row.Seq], err = messageOf(row); err != nil {
+		if row.State == store.Discarded {
+			all[row.Seq] = nil
+		} else if all[row.Seq], err = messageOf(row); err != nil {
 			return nil, err
 		}
 	}

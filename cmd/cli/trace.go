@@ -13,8 +13,8 @@ import (
 
 type traceFlags struct {
 	serviceFlags
-	key, topic  string
-	all, asJSON bool
+	key, topic         string
+	all, asJSON, sagas bool
 }
 
 func traceCommand() *cobra.Command {
@@ -27,8 +27,10 @@ service to the next. The command reads only the databases. It also reports recor
 
 A search by key, and the search for caused events, have no index. So they end after a second: they read only the latest events of the key, or
 the events that were recorded while the event was handled. The command then says which rows it has not searched. --all searches all rows,
-which takes seconds for a million.`,
-		Example: "  seambus trace 41-2 --config monolith.yaml --config shipping.yaml\n  seambus trace --key 41 --topic orders --config shipping.yaml",
+which takes seconds for a million.
+
+--key also prints the saga instances with that id, but not with --topic or --json. --sagas prints only instances.`,
+		Example: "  seambus trace 41-2 --config monolith.yaml --config shipping.yaml\n  seambus trace --key 41 --topic orders --config shipping.yaml\n  seambus trace --sagas --config checkout.yaml",
 		RunE:    f.run,
 	}
 	f.bind(c.Flags())
@@ -36,6 +38,7 @@ which takes seconds for a million.`,
 	c.Flags().StringVar(&f.topic, "topic", "", "only of this topic")
 	c.Flags().BoolVar(&f.all, "all", false, "search all rows, however long it takes")
 	c.Flags().BoolVar(&f.asJSON, "json", false, "print JSON; the search has no time limit")
+	c.Flags().BoolVar(&f.sagas, "sagas", false, "list the saga instances that are open too long; with --key, show those with that id")
 	return c
 }
 
@@ -46,7 +49,9 @@ func (f *traceFlags) run(c *cobra.Command, args []string) (err error) {
 	switch {
 	case len(args) == 1 && (f.key != "" || f.topic != ""):
 		return fmt.Errorf("%w: give an event's id, or --key with --topic, not both", errUsage)
-	case len(args) == 0 && f.key == "", len(args) == 1 && args[0] == "":
+	case f.sagas && (len(args) == 1 || f.topic != ""):
+		return fmt.Errorf("%w: --sagas takes neither an event's id nor --topic: give the instance's id with --key", errUsage)
+	case len(args) == 0 && f.key == "" && !f.sagas, len(args) == 1 && args[0] == "":
 		return fmt.Errorf("%w: give the event's id, or --key", errUsage)
 	}
 	s, err := f.open(c)
@@ -55,6 +60,13 @@ func (f *traceFlags) run(c *cobra.Command, args []string) (err error) {
 	}
 	defer func() { err = errors.Join(err, s.close()) }()
 	s.all = s.distinct()
+	if f.sagas {
+		return f.traceSagas(c, s.all)
+	}
+	return f.traceEvents(c, s, args)
+}
+
+func (f *traceFlags) traceEvents(c *cobra.Command, s *services, args []string) error {
 	what := fmt.Sprintf("key %q", f.key)
 	find := func(scope trail.Scope) (trail.Result, error) {
 		return trail.ByKey(c.Context(), s.all, f.key, f.topic, scope)
@@ -67,16 +79,20 @@ func (f *traceFlags) run(c *cobra.Command, args []string) (err error) {
 	if err == nil && len(r.Events) == 0 && len(r.Unread) > 0 {
 		r, err = find(trail.Everything) // otherwise the exit code would be wrong
 	}
-	if err != nil {
+	var instances []trail.Instance
+	if err == nil && f.key != "" && f.topic == "" && !f.asJSON {
+		instances, err = trail.Instances(c.Context(), s.all, f.key)
+	}
+	if err != nil && !errors.Is(err, trail.ErrSagasHidden) {
 		return err
 	}
-	if len(r.Events) == 0 {
+	if len(r.Events)+len(instances) == 0 {
 		return fmt.Errorf("%s: %w: it was never recorded or received here, or its records have been deleted: %s", what, errUnknownEvent, trail.Kept(s.all))
 	}
 	if f.asJSON {
 		return printJSON(c.OutOrStdout(), r.Events)
 	}
-	if err := printEvents(c.OutOrStdout(), r.Events); err != nil {
+	if err := errors.Join(printInstances(c.OutOrStdout(), instances), printEvents(c.OutOrStdout(), r.Events)); err != nil {
 		return err
 	}
 	sayUnread(c.ErrOrStderr(), &r)

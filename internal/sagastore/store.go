@@ -62,19 +62,6 @@ func (s *Store) Overdue(ctx context.Context, limit int) (all []Instance, _ error
 	return all[:min(len(all), limit)], nil
 }
 
-// WaitingWithKey returns the instances that keep an early event with this partition key. It reads
-// all waiting instances.
-func (s *Store) WaitingWithKey(ctx context.Context, key string) (found []Instance, err error) {
-	err = s.run.Within(dialect.LongPatience).Rows(ctx, s.db, func(rows *sql.Rows) error {
-		i, err := scanAll(rows)
-		if slices.ContainsFunc(i.Early, func(e Early) bool { return e.Envelope.PartitionKey == key }) {
-			found = append(found, i)
-		}
-		return err
-	}, selectAll+`WHERE status = $1`, string(Waiting))
-	return found, err
-}
-
 // Delete deletes an instance, and returns 1 if it existed. Its deadlines then have no effect.
 func (s *Store) Delete(ctx context.Context, x dialect.Execer, saga, id string) (int64, error) {
 	return s.run.Exec(ctx, x, deleteIt, id, saga)

@@ -2,6 +2,7 @@ package sqllog
 
 import (
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -77,6 +78,7 @@ const missingFor = time.Second
 // false. If the message is still missing after missingFor, it was deleted, and add reports and skips it.
 func (o *ownership) add(msgs []*entry) (complete bool) {
 	batch := make([]partition.Keyed[*entry], 0, len(msgs))
+	erased := 0
 	for _, e := range msgs {
 		if e.position != o.next.Load() {
 			if o.missing.IsZero() {
@@ -91,6 +93,11 @@ func (o *ownership) add(msgs []*entry) (complete bool) {
 		o.next.Store(e.position + 1)
 		o.last = e.id
 		o.mark.Begin(e.position)
+		if strings.HasPrefix(e.metadata, metadata.ErasedInLog) {
+			o.mark.Done(e.position)
+			erased++
+			continue
+		}
 		lane := ""
 		if e.key != "" {
 			lane = o.lane + e.key
@@ -99,7 +106,7 @@ func (o *ownership) add(msgs []*entry) (complete bool) {
 	}
 	o.held.Add(int64(len(batch)))
 	_, _ = o.member.lanes.TryAddAll(batch) // closed lanes: the subscription is ending
-	return len(batch) == len(msgs)
+	return len(batch)+erased == len(msgs)
 }
 
 // position returns the position to store: all messages below it are finished.

@@ -91,7 +91,6 @@ func (s *Store) eraseParked(ctx context.Context, tx *sql.Tx, p Parked, r Record)
 	if r.State == StateHandled || r.State == StateHandledAndDead {
 		return nil
 	}
-	// The letter gets a new number, so a replay that has read the old row finds it gone.
 	p.Sequence = 0
 	if err := s.Put(ctx, tx, &p); err != nil {
 		return err

@@ -55,6 +55,7 @@ const (
 	DiscardStale
 	Erase
 	Forget
+	EraseUnhandled // in the other states, [Store.EraseEvent] loses no work
 )
 
 // changes lists the states in which each change is allowed, and the state that follows. In any other
@@ -82,6 +83,8 @@ var changes = map[Change]struct {
 	Discard:      {[]State{StateDead, StateHandledAndDead}, StateDiscarded},
 	Erase:        {[]State{StateDiscarded}, StateDiscarded},
 	Forget:       {[]State{StateHandled, StateDiscarded}, StateNew},
+
+	EraseUnhandled: {[]State{StateNew, StateHeld, StateReady, StateApplying, StateDead}, StateDiscarded},
 }
 
 // AllowedIn reports whether c may happen to an event in the state s.

@@ -25,7 +25,7 @@ func (s *search) readInbox(ctx context.Context, service string, in *inbox.Inbox,
 	}
 	for _, n := range known.Audits {
 		r.moved(&n)
-		if what, ok := map[string]string{"redrive": Redriven, "discard": Discarded, "apply": Redriven, "expire": Discarded}[n.Action]; ok {
+		if what, ok := map[string]string{"redrive": Redriven, "discard": Discarded, "apply": Redriven, "expire": Discarded, "erase": Erased}[n.Action]; ok {
 			e := r.event(n.Topic, n.ID)
 			e.learn("", n.Key, n.Source, "")
 			text := by(n.By, n.Why)
@@ -153,7 +153,7 @@ func (r *inboxReader) handled(e *Event, h inbox.Handled) {
 	case !h.Dropped:
 		r.add(e, h.Group, h.At, Handled, "")
 	case slices.ContainsFunc(e.Steps, func(s Step) bool {
-		return (s.What == Discarded || s.What == Stale) && s.Place == at && s.Service == r.service
+		return (s.What == Discarded || s.What == Stale || s.What == Erased) && s.Place == at && s.Service == r.service
 	}):
 		// the audit entry or the kept event has already added this step
 	default:
@@ -216,7 +216,7 @@ func (s *search) absent(ctx context.Context, e *Event, in *inbox.Inbox, group st
 	switch {
 	case err != nil:
 		return Step{}, err
-	case pause != nil && !e.Has(Discarded) && (unpublished || slices.ContainsFunc(e.Steps, func(s Step) bool { return s.What == Published && s.Time.After(pause.At) })):
+	case pause != nil && !e.Has(Discarded) && !e.Has(Erased) && (unpublished || slices.ContainsFunc(e.Steps, func(s Step) bool { return s.What == Published && s.Time.After(pause.At) })):
 		return Step{What: Waiting, Text: "for the end of a pause: " + paused(pause)}, nil
 	case unpublished:
 		return Step{}, nil

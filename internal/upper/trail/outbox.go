@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -35,13 +36,18 @@ func (e *Event) recorded(row *outbox.Row, audit []outbox.Note, step Step) {
 	e.add(step)
 	latest := row.Recorded
 	for _, n := range audit {
-		if what, ok := map[string]string{"retry": Retried, "discard": Discarded, "erase": Discarded}[n.Action]; ok {
+		// The same id on another topic is another event. Some entries name their topic, in Chosen.
+		if strings.HasPrefix(n.Chosen, "topic ") && !strings.HasPrefix(n.Chosen, fmt.Sprintf("topic %+q,", row.Topic)) {
+			continue
+		}
+		if what, ok := map[string]string{"retry": Retried, "discard": Discarded, "erase": Erased}[n.Action]; ok {
 			step.Time, step.What, step.Text = n.Time, what, by(n.By, n.Why)
 			e.add(step)
-			latest = later(latest, n.Time)
+			if what != Erased {
+				latest = later(latest, n.Time)
+			}
 		}
-		// The same id on another topic is another event. The entry names its topic only in Chosen.
-		if n.Action == "drop" && row.State != outbox.StateScheduled && strings.HasPrefix(n.Chosen, fmt.Sprintf("topic %+q,", row.Topic)) {
+		if n.Action == "drop" && row.State != outbox.StateScheduled {
 			step.Time, step.What, step.Text = n.Time, Dropped, "a scheduled event with the same id ("+n.Chosen+"); this event is not affected"
 			e.add(step)
 		}
@@ -91,10 +97,18 @@ func standing(row *outbox.Row) (at time.Time, what, text string) {
 	case outbox.StateScheduled:
 		return time.Time{}, Waiting, "for its time, " + row.NotBefore.UTC().Format(time.RFC3339)
 	case outbox.StateDiscarded:
+		if IsErased(row.State, row.Class) && row.Error == outbox.StatePublished { // the error text is the former state
+			return row.Published, Published, ""
+		}
 		return row.Published, Discarded, ""
 	}
 	// A group may have the event already, because the relay marks the row last.
 	return time.Time{}, Waiting, "for the relay, which has not marked it as published"
+}
+
+// IsErased reports whether a row of an outbox or a parked event was erased by package erase.
+func IsErased(state, class string) bool {
+	return state == outbox.StateDiscarded && class == metadata.Erased
 }
 
 func by(who, why string) string { return fmt.Sprintf("by %s: %s", who, why) }

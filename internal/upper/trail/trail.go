@@ -36,6 +36,7 @@ const (
 	Retried   = "retried"
 	Stopped   = "stopped"
 	Discarded = "discarded"
+	Erased    = "erased"
 	Dropped   = "dropped" // not this event, but a scheduled one with its id
 	Unknown   = "unknown"
 )

@@ -1,0 +1,214 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/erase"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+var (
+	errKept         = errors.New("not everything is erased")
+	errEraseUnknown = errors.New("it is unknown whether everything is erased")
+)
+
+type eraseFlags struct {
+	own   ownDrivers
+	files []string
+	order erase.Order
+	json  bool
+
+	dbs     map[string]*sql.DB // by data source name
+	closers []func() error
+}
+
+func eraseCommand(own ownDrivers) *cobra.Command {
+	f := &eraseFlags{own: own, dbs: make(map[string]*sql.DB)}
+	c := &cobra.Command{
+		Use: "erase", Short: "Erase the content of events in all tables of Seambus", Args: usage(cobra.NoArgs),
+		Long: `Removes payloads, headers, error texts and saga states permanently. Ids, keys, types and times stay. Name the configurations of the producers
+and of the consumers; they may be running. Events that are not handled yet are only listed, unless you add --unhandled. You can repeat the command.
+See docs/personal-data.md.
+
+Exit codes: 0 erased, 4 nothing was found, 5 something is kept, 7 something could not be checked.`,
+		Example: `  seambus erase --key customer-41 --config shop.yaml --config billing.yaml --dry-run
+  seambus erase --key customer-41 --config shop.yaml --config billing.yaml --by ada --why "request 2291"`,
+		RunE: f.run,
+	}
+	flags := c.Flags()
+	flags.StringArrayVar(&f.files, "config", nil, "configuration `FILE` of a service; repeat it for each producer and consumer")
+	flags.StringArrayVar(&f.order.Keys, "key", nil, "all events of this partition key, and the saga instances with this id; may be repeated")
+	flags.StringArrayVar(&f.order.IDs, "id", nil, "the event with this id; may be repeated")
+	flags.StringArrayVar(&f.order.Topics, "topic", nil, "only events of this topic, and no saga instances; may be repeated")
+	flags.BoolVar(&f.order.Unhandled, "unhandled", false, "also erase unhandled events and unfinished sagas; their work then never happens")
+	flags.BoolVar(&f.order.DryRun, "dry-run", false, "list the events and change nothing")
+	flags.StringVar(&f.order.By, "by", "", "who you are, for the audit")
+	flags.StringVar(&f.order.Why, "why", "", "the reason, for the audit; without personal data")
+	flags.BoolVar(&f.json, "json", false, "print JSON")
+	return c
+}
+
+func (f *eraseFlags) run(c *cobra.Command, _ []string) (err error) {
+	if err := f.check(); err != nil {
+		return fmt.Errorf("%w: %w", errUsage, err)
+	}
+	defer func() {
+		for _, closeIt := range f.closers {
+			err = errors.Join(err, closeIt())
+		}
+	}()
+	services := make([]erase.Service, len(f.files))
+	for i, file := range f.files {
+		if services[i], err = f.open(c, file); err != nil {
+			return err
+		}
+	}
+	r, err := erase.Events(c.Context(), services, f.order)
+	switch {
+	case err != nil:
+	case f.json:
+		err = printJSON(c.OutOrStdout(), r)
+	default:
+		err = f.print(c.OutOrStdout(), r)
+	}
+	if err != nil {
+		return err
+	}
+	return f.verdict(r)
+}
+
+func (f *eraseFlags) check() error {
+	var errs []error
+	if len(f.files) == 0 {
+		errs = append(errs, errors.New("--config FILE is required, for each producer and consumer"))
+	}
+	if len(f.order.Keys)+len(f.order.IDs) == 0 {
+		errs = append(errs, errors.New("--key or --id is required"))
+	}
+	if slices.Contains(slices.Concat(f.order.Keys, f.order.IDs, f.order.Topics), "") {
+		errs = append(errs, errors.New("--key, --id or --topic is empty: give a value"))
+	}
+	if !f.order.DryRun && !dialect.Signed(f.order.By, f.order.Why) {
+		errs = append(errs, errAudit)
+	}
+	return errors.Join(errs...)
+}
+
+func (f *eraseFlags) open(c *cobra.Command, file string) (s erase.Service, err error) {
+	from := connection{config: file}
+	cfg, err := from.load(c)
+	if err != nil {
+		return s, err
+	}
+	stores, err := from.stores(cfg)
+	if err != nil {
+		return s, err
+	}
+	s = erase.Service{Name: cmp.Or(cfg.Service, file), Subscriptions: subscriptionsIn(cfg)}
+	for i := range stores {
+		at := &stores[i]
+		db, err := f.connect(at.place)
+		switch {
+		case err != nil:
+			return s, err
+		case at.set == dialect.SetInbox:
+			s.Inbox = db
+		case at.set == dialect.SetLog:
+			s.Logs = append(s.Logs, erase.Tables{DB: db, Prefix: at.prefix})
+		default:
+			s.Outboxes = append(s.Outboxes, erase.Tables{DB: db, Prefix: at.prefix})
+		}
+	}
+	s.Transport = f.openBroker(c, file)
+	return s, nil
+}
+
+func (f *eraseFlags) connect(p place) (db *sql.DB, err error) {
+	if db = f.dbs[p.source]; db != nil {
+		return db, nil
+	}
+	if err := p.exists(); err != nil {
+		return nil, err
+	}
+	if db, err = p.connect(); err == nil {
+		f.dbs[p.source], f.closers = db, append(f.closers, db.Close)
+	}
+	return db, err
+}
+
+// openBroker returns no error, because the tables can be erased while the broker is unavailable.
+func (f *eraseFlags) openBroker(c *cobra.Command, file string) transport.Transport {
+	t, closeIt, err := openToRead(c.Context(), file, f.own)
+	if errors.Is(err, errInProcess) { // only its capabilities are needed
+		t = memory.New()
+		closeIt = t.Close
+	} else if err != nil {
+		return unreachable{err: err}
+	}
+	f.closers = append(f.closers, closeIt)
+	if _, isLog := t.(listedLog); isLog {
+		return nil
+	}
+	return t
+}
+
+// Retention brings the reason into the statement about the broker.
+func (u unreachable) Retention(context.Context, string) (time.Duration, error) { return 0, u.err }
+
+func (f *eraseFlags) print(out io.Writer, r *erase.Report) error {
+	var t table
+	counts := make(map[erase.Result]int)
+	for i := range r.Items {
+		it := &r.Items[i]
+		if counts[it.Result]++; i == 0 {
+			t.row("RESULT", "TOPIC", "ID", "KEY", "TYPE", "FOUND IN")
+		}
+		var places []string
+		for _, p := range it.Places {
+			text := p.Service + " " + p.Name + ": " + p.State
+			if p.Unhandled {
+				text += " (unhandled)"
+			}
+			places = append(places, text)
+		}
+		t.row(it.Result, cmp.Or(it.Topic, "-"), it.ID, cmp.Or(it.Key, "-"), cmp.Or(it.Type, "-"), strings.Join(places, ", "))
+	}
+	if f.order.DryRun {
+		t.row(fmt.Sprintf("Dry run: %d to erase, %d to keep. Nothing was changed.", counts[erase.WouldErase], counts[erase.Kept]))
+	} else {
+		t.row(fmt.Sprintf("%d erased, %d kept.", counts[erase.Erased], counts[erase.Kept]))
+	}
+	for _, text := range r.Brokers {
+		t.row("On " + text + ".")
+	}
+	for _, text := range r.Doubts {
+		t.row("Unknown: " + text + ".")
+	}
+	return t.print(out)
+}
+
+func (f *eraseFlags) verdict(r *erase.Report) error {
+	switch kept := slices.ContainsFunc(r.Items, func(it erase.Item) bool { return it.Result == erase.Kept }); {
+	case kept && !f.order.Unhandled:
+		return fmt.Errorf("%w: repeat the command when the events are handled, or add --unhandled to give them up", errKept)
+	case kept:
+		return errKept
+	case len(r.Doubts) > 0:
+		return errEraseUnknown
+	case len(r.Items) == 0:
+		return fmt.Errorf("key or id: %w: these services have no record of it; what their brokers have is unknown", errUnknownEvent)
+	}
+	return nil
+}
