@@ -97,7 +97,7 @@ func newRoot(own ...transport.Driver) *cobra.Command {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	})
 	root.AddCommand(statusCommand(own), migrateCommand(), backfillCommand(), deadLetterCommand(), waitingCommand(), inboxCommand(), logCommand(), outboxCommand(), drillCommand(own), metricsCommand(own), relayCommand(own),
-		bridgeCommand(), checkCommand(own), describeCommand(own), traceCommand(), consoleCommand(own), contractCommand(), verifyCommand(own), versionCommand())
+		bridgeCommand(), checkCommand(own), describeCommand(own), traceCommand(), consoleCommand(own), contractCommand(), verifyCommand(own), eraseCommand(own), versionCommand())
 	for _, group := range root.Commands() {
 		if group.HasSubCommands() {
 			group.Example = examplesOf(group)
@@ -129,11 +129,11 @@ func exitCode(err error) int {
 	case errors.Is(err, outbox.ErrNoRow), errors.Is(err, inbox.ErrNotParked), errors.Is(err, errRefused),
 		errors.Is(err, errUnknownEvent), errors.Is(err, inbox.ErrNotWaiting), errors.Is(err, errNoneMoved), errors.Is(err, errNoSubscription):
 		return exitNoRow
-	case errors.Is(err, errBroken), errors.Is(err, errBreaks), errors.Is(err, errMissing):
+	case errors.Is(err, errBroken), errors.Is(err, errBreaks), errors.Is(err, errMissing), errors.Is(err, errKept):
 		return exitBroken
 	case errors.Is(err, errWrong), errors.Is(err, errCritical):
 		return exitWrong
-	case errors.Is(err, errStatusUnknown), errors.Is(err, errUnverified):
+	case errors.Is(err, errStatusUnknown), errors.Is(err, errUnverified), errors.Is(err, errEraseUnknown):
 		return exitUnknown
 	case errors.Is(err, errUsage):
 		return exitUsage
