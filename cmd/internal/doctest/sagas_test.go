@@ -1,0 +1,12 @@
+package doctest_test
+
+import (
+	"testing"
+
+	"github.com/seambus/seambus/cmd/internal/doctest"
+)
+
+func TestPageOfSagasShowsTheExample(t *testing.T) {
+	t.Parallel()
+	doctest.Same(t, 1, "../../../docs/sagas.md", "../../../examples/checkout/checkout.go")
+}
