@@ -10,6 +10,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/verify/internal/tables"
 )
@@ -39,7 +40,7 @@ func noAnswer(err error) answer { return answer{doubt: "the broker cannot be ask
 
 // askBroker removes the suspects that the broker still has for the group.
 func (c *comparison) askBroker(ctx context.Context) answer {
-	t := c.service.Transport
+	t := swap.Of(c.service.Transport, c.Topic)
 	if t == nil {
 		return answer{doubt: "the broker cannot be asked: there is no connection"}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/failover"
+	"github.com/seambus/seambus/internal/swap"
 )
 
 // Claim is the result of [Store.Renew] for one relay.
@@ -26,6 +27,8 @@ type Claim struct {
 	// Server is the [dialect.ServerID] of the server that wrote the leases. It is read in the same
 	// transaction, because a proxy may send other queries to a replica.
 	Server int64
+	// Plans say where topics are published to. They are nil without a router.
+	Plans map[string]swap.Plan
 }
 
 // Fence returns the fence for rows that are read under c.
@@ -61,7 +64,12 @@ func (s *Store) lockLeases(ctx context.Context, tx dialect.Querier) ([]lease, er
 
 // Renew registers owner as a live relay, extends its leases, and claims free ranges up to its
 // share.
-func (s *Store) Renew(ctx context.Context, owner string, ttl time.Duration) (c Claim, err error) {
+func (s *Store) Renew(ctx context.Context, owner string, ttl time.Duration) (Claim, error) {
+	return s.RenewRoutes(ctx, owner, ttl, nil)
+}
+
+// RenewRoutes is like Renew. If router is not nil, the same transaction stores its routes.
+func (s *Store) RenewRoutes(ctx context.Context, owner string, ttl time.Duration, router *swap.Router) (c Claim, err error) {
 	if !s.visible.Load() {
 		hidden := func(ctx context.Context) error { return s.HiddenFromRelay(ctx, s.db, s.prefix) }
 		if err := s.bounded.Pool.Do(ctx, hidden); err != nil {
@@ -79,9 +87,14 @@ func (s *Store) Renew(ctx context.Context, owner string, ttl time.Duration) (c C
 		if err == nil {
 			err = s.join(ctx, tx, owner, ttl.Microseconds(), &c)
 		}
-		if err == nil {
-			err = s.claim(ctx, tx, owner, ttl.Microseconds(), leases, &c)
+		if err != nil {
+			return err
 		}
+		claim := func() error { return s.claim(ctx, tx, owner, ttl.Microseconds(), leases, &c) }
+		if router == nil {
+			return claim()
+		}
+		c.Plans, err = swap.Outbox{SQL: s.Runner, In: tx}.Update(ctx, router, claim)
 		return err
 	})
 	return c, err
