@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/internal/metrics"
 	"github.com/seambus/seambus/internal/outage"
 	"github.com/seambus/seambus/internal/ratelimit"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -29,7 +30,8 @@ type consumer struct {
 	letters    consume.LetterWriter
 	suspects   chan struct{} // one element for each suspect that waits for its turn
 	longDelays *longDelays
-	batcher    *batcher // nil without batch handlers
+	move       *swap.Group // nil without an inbox
+	batcher    *batcher    // nil without batch handlers
 
 	log       *slog.Logger
 	meters    *metrics.Subscription // nil: nothing is measured
@@ -45,7 +47,7 @@ type consumer struct {
 
 // consumer returns the function that the router calls for each message of s.
 func (b *Bus) consumer(s *subscription) message.HandlerFunc {
-	caps, places := b.transport.Capabilities(), s.concurrency()
+	caps, places := b.transportOf(s).Capabilities(), s.concurrency()
 	c := &consumer{
 		subscription: s, bus: b, counter: consume.NewCounter[middleware.Key](s.attempts()),
 		letters:  consume.LetterWriter{Store: b.deadLetters(s), Handler: s.name(), Timeout: consume.PutTimeout},
@@ -63,6 +65,7 @@ func (b *Bus) consumer(s *subscription) message.HandlerFunc {
 	c.retrier = consume.NewRetrier(policy)
 	c.gate = &outageState{Gate: outage.NewGate(s.shared.outageLimit())}
 	s.outage.Store(c.gate)
+	c.move = b.moves[s.name()]
 	c.limiter = b.rates.of(s)
 	if s.batches {
 		c.batcher = newBatcher(c)
@@ -75,7 +78,7 @@ func (b *Bus) consumer(s *subscription) message.HandlerFunc {
 }
 
 func (c *consumer) addMiddleware() {
-	trace := []middleware.TraceOption{middleware.WithTransport(c.bus.transport.Capabilities().Name)}
+	trace := []middleware.TraceOption{middleware.WithTransport(c.bus.transportOf(c.subscription).Capabilities().Name)}
 	if c.bus.config.baggage {
 		trace = append(trace, middleware.WithBaggage())
 	}

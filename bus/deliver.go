@@ -46,6 +46,9 @@ func (c *consumer) deliver(msg *message.Message) (err error) {
 		state.Outcome = consume.Ignored
 		return nil
 	}
+	if c.tooEarly(msg, state) {
+		return errPostponed
+	}
 	if left := c.longDelays.left(msg.UUID); left > 0 {
 		setDelay(msg, left)
 		return errPostponed

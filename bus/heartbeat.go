@@ -14,11 +14,11 @@ func WithHeartbeat() Option {
 }
 
 func (b *Bus) startHeartbeats(ctx context.Context, bg *background) {
-	var local transport.Inspector
-	if _, ok := b.transport.(transport.InProcess); ok {
-		local, _ = b.transport.(transport.Inspector)
-	}
 	for _, s := range b.effective {
+		var local transport.Inspector
+		if _, ok := b.transportOf(s).(transport.InProcess); ok {
+			local, _ = b.transportOf(s).(transport.Inspector)
+		}
 		if in := s.shared.inbox; in != nil && b.config.heartbeat {
 			bg.wg.Go(func() { in.Heartbeat(ctx, s.topic.Name(), s.group, local) })
 		}

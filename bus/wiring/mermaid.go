@@ -18,7 +18,7 @@ func (b Bus) Mermaid() string {
 		}
 		return topics[name]
 	}
-	fmt.Fprintf(&t, "  broker{{%s}}\n", label(b.Transport))
+	fmt.Fprintf(&t, "  broker{{%s}}\n", label(b.transports()))
 	for i, o := range b.Outboxes {
 		fmt.Fprintf(&t, "  o%d[(%s)]\n", i+1, label("outbox "+o.Name, o.Database))
 		arrow := "-- relay -->"

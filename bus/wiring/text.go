@@ -3,6 +3,8 @@ package wiring
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 )
 
@@ -21,12 +23,7 @@ func (b Bus) String() string {
 	if b.Service != "" {
 		line(0, "service", b.Service)
 	}
-	if b.Log == nil {
-		line(0, "transport", b.Transport)
-	} else {
-		line(0, "transport", b.Transport, in(b.Log.Database))
-		line(1, "tables", strings.Join(b.Log.Tables, " "))
-	}
+	b.transportLines(line)
 	for _, d := range b.Databases {
 		line(0, "database", d.Name+" "+d.URL)
 	}
@@ -61,6 +58,27 @@ func (b Bus) String() string {
 		line(1, "dead letters", "go to "+s.DeadLetters, map[string]string{"hold": "later events of the key wait", "pass": "later events of the key are handled"}[s.OnDead])
 	}
 	return t.String()
+}
+
+func (b Bus) transportLines(line func(indent int, what, name string, more ...string)) {
+	if b.Log == nil || b.Transport != "sql" {
+		line(0, "transport", b.Transport)
+	}
+	if b.Log != nil {
+		line(0, "transport", "sql", in(b.Log.Database))
+		line(1, "tables", strings.Join(b.Log.Tables, " "))
+	}
+	for _, topic := range slices.Sorted(maps.Keys(b.Topics)) {
+		line(0, "topic", topic, "on "+strings.Join(b.Topics[topic], ", moves to "))
+	}
+}
+
+// transports returns the names of all transports, the default first.
+func (b Bus) transports() string {
+	others := slices.Concat(slices.Collect(maps.Values(b.Topics))...)
+	slices.Sort(others)
+	others = slices.DeleteFunc(slices.Compact(others), func(name string) bool { return name == b.Transport })
+	return strings.Join(append([]string{b.Transport}, others...), ", ")
 }
 
 func in(database string) string {

@@ -13,7 +13,10 @@ type Bus struct {
 	// TopicNames and GroupNames are the names on the broker, as transport.Namer returns them.
 	TopicNames map[string]string `json:"topic_names,omitempty"`
 	GroupNames map[string]string `json:"group_names,omitempty"`
-	// Log is set if the transport keeps its messages in one of the databases.
+	// Topics has the transport of each topic that chooses one. During a change of broker it has the old
+	// and then the new one.
+	Topics map[string][]string `json:"topics,omitempty"`
+	// Log is set if a transport keeps its messages in one of the databases.
 	Log *Log `json:"log,omitempty"`
 	// Databases are the databases of the configuration.
 	Databases []Database `json:"databases,omitempty"`
