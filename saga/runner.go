@@ -9,8 +9,10 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/internal/sagastore"
 	"github.com/seambus/seambus/outbox"
@@ -25,6 +27,8 @@ type runner[S any] struct {
 	Saga[S]
 
 	steps     map[trigger]Step[S]
+	bus       *bus.Bus
+	encrypted bool // a topic of the steps is encrypted
 	box       *outbox.Outbox
 	rows      *sagastore.Writer
 	deadlines *event.Topic
@@ -46,8 +50,11 @@ func (r *runner[S]) handleEvent(ctx context.Context, t trigger, id string, e eve
 
 // change locks an instance, lets fn change it, and stores it, all in the handler's transaction.
 func (r *runner[S]) change(ctx context.Context, id string, likelyNew bool, fn func(*Instance[S]) error) error {
+	if state := consume.From(ctx); r.encrypted && state != nil {
+		state.Decrypted = true // hides the texts of errors: any step may quote an early event or the state
+	}
 	if id == "" || metadata.KeyText(id) != id {
-		return event.Contract(fmt.Errorf("saga %q: the instance's id is %.80q, want printable text of 1 to %d bytes", r.Name, id, event.MaxKeyBytes))
+		return event.Contract(event.Disclose(fmt.Errorf("saga %q: the instance's id has %d bytes, want printable text of 1 to %d bytes", r.Name, len(id), event.MaxKeyBytes)))
 	}
 	row, err := r.rows.Lock(ctx, inbox.Tx(ctx), id, likelyNew)
 	if err != nil {
@@ -61,7 +68,7 @@ func (r *runner[S]) change(ctx context.Context, id string, likelyNew bool, fn fu
 		}
 	}
 	if err := fn(in); err != nil || in.misuse != nil {
-		return cmp.Or(err, r.wrap("step", event.Permanent(in.misuse)))
+		return cmp.Or(err, r.wrap("step", event.Permanent(event.Disclose(in.misuse))))
 	}
 	if row.Status != sagastore.Waiting {
 		if row.State, err = encode(row.State, known, &in.State); err != nil {
@@ -85,7 +92,7 @@ func (r *runner[S]) wrap(operation string, err error) error {
 // event in the same lane, or come after the last attempt.
 func keep(ctx context.Context, row *sagastore.Instance, topic string) error {
 	if len(row.Early) >= maxKept {
-		return event.Permanent(fmt.Errorf("saga %q: %d events already wait for the instance's start: redrive this one after the start", row.Saga, maxKept))
+		return event.Permanent(event.Disclose(fmt.Errorf("saga %q: %d events already wait for the instance's start: redrive this one after the start", row.Saga, maxKept)))
 	}
 	env, _ := event.FromContext(ctx)
 	row.Early = append(row.Early, sagastore.Early{Topic: topic, Envelope: env})
@@ -112,7 +119,11 @@ func (r *runner[S]) applyEarly(ctx context.Context, in *Instance[S], early sagas
 	if err != nil {
 		return err
 	}
-	e, err := step.topic.Decode(early.Envelope)
+	plain, err := early.Envelope.Decrypt(ctx, r.bus.Keys(step.topic))
+	if err != nil {
+		return err
+	}
+	e, err := step.topic.Decode(plain)
 	if err != nil {
 		return err
 	}
@@ -127,7 +138,7 @@ func (r *runner[S]) applyEarly(ctx context.Context, in *Instance[S], early sagas
 func (r *runner[S]) storedStep(t trigger) (Step[S], error) {
 	step, ok := r.steps[t]
 	if !ok {
-		return step, event.Unavailable(fmt.Errorf("this program has no %s for %.80q: deploy one that has it", t.kind, t.name))
+		return step, event.Unavailable(event.Disclose(fmt.Errorf("this program has no %s for %.80q: deploy one that has it", t.kind, t.name)))
 	}
 	return step, nil
 }
@@ -141,7 +152,7 @@ func (r *runner[S]) apply(ctx context.Context, in *Instance[S], t trigger, e eve
 		return step.call(ctx, in, e)
 	}
 	if len(in.row.Skipped) >= maxKept {
-		return event.Permanent(fmt.Errorf("saga %q: the instance has finished, and has already noted %d events: add a saga.AfterEnd for %q", r.Name, maxKept, t.name))
+		return event.Permanent(event.Disclose(fmt.Errorf("saga %q: the instance has finished, and has already noted %d events: add a saga.AfterEnd for %q", r.Name, maxKept, t.name)))
 	}
 	skip(ctx, in.row, t.topicName, "came after the end")
 	return nil

@@ -58,7 +58,7 @@ type Saga[S any] struct {
 // To ignore other event types of a topic or to set options, call [bus.Subscribe] with Name as the
 // group. The subscriptions already have a [bus.WithMiddleware]; add yours in [bus.New].
 func (s Saga[S]) Register(b *bus.Bus, box *outbox.Outbox) error {
-	r := &runner[S]{Saga: s, box: box, steps: make(map[trigger]Step[S])}
+	r := &runner[S]{Saga: s, bus: b, box: box, steps: make(map[trigger]Step[S])}
 	errs := []error{s.check(), r.addSteps()}
 	if b == nil || b.Describe().Inbox == nil {
 		errs = append(errs, errors.New("the bus is nil or has no inbox: add the key inbox to the configuration file, or give bus.WithInbox to bus.New"))
@@ -80,6 +80,7 @@ func (s Saga[S]) Register(b *bus.Bus, box *outbox.Outbox) error {
 		if step.kind == onEvent {
 			bus.Subscribe(b, step.topic, s.Name, step.handler(r), bus.WithMiddleware(withoutVersion))
 		}
+		r.encrypted = r.encrypted || b.Keys(step.topic) != nil
 		timed = timed || step.kind == onDeadline
 	}
 	if timed {
