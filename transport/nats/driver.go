@@ -1,0 +1,148 @@
+package nats
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	natsgo "github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/seambus/seambus/transport"
+)
+
+// Settings are the configuration of NATS JetStream. See [transport.Settings]. Begin with [Defaults].
+type Settings struct {
+	Servers         []string         `config:"servers,host,required" doc:"Addresses of one or more servers, host:port each."`
+	User            string           `config:"user,user" doc:"Log in as this user, with password."`
+	Password        transport.Secret `config:"password,password" doc:"The user's password."`
+	Token           transport.Secret `config:"token" doc:"Log in with this token."`
+	Credentials     string           `config:"credentials" doc:"Log in with this .creds file, which has a user's JWT and NKey seed."`
+	TLS             *TLSSettings     `config:"tls" doc:"Require TLS. An empty block trusts the system's certificate authorities. Default: TLS only if the server requires it."`
+	Create          *StreamSettings  `config:"create" doc:"Create missing streams and the bucket of the groups. Default: a missing one is an error."`
+	Prefix          string           `config:"prefix" doc:"Prefix of topic names on the server, for example staging-. Several environments can then share one account."`
+	Lease           time.Duration    `config:"lease" min:"1s" max:"1h" doc:"How long the partitions of a killed member wait for another one. Also limits the time to finish handlers when a partition moves."`
+	MaxMessageBytes int              `config:"max_message_bytes,size" min:"1000B" max:"64MiB" doc:"Largest message, payload and headers together. At most the server's max_payload."`
+	MaxWaiting      int              `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number, or at 8 MiB, the process stops reading the partition until some are finished."`
+
+	// ClientOptions are applied after the options that the other settings imply.
+	ClientOptions []natsgo.Option
+}
+
+// StreamSettings describe streams that the transport creates.
+type StreamSettings struct {
+	Partitions int           `config:"partitions" min:"0" max:"64" doc:"Partitions of a new stream, which limit the busy members of a group. They cannot be changed later. 0 means 16."`
+	Replicas   int           `config:"replicas" min:"0" max:"5" doc:"Replicas of a new stream or bucket. 0 means 1."`
+	Retention  time.Duration `config:"retention" min:"0s" doc:"How long a new stream keeps messages, handled or not. 0 means 7d."`
+}
+
+const (
+	defaultPartitions = 16
+	defaultRetention  = 7 * 24 * time.Hour
+	maxPartitions     = 64
+)
+
+// Driver adds NATS to package config: URLs of the form nats://host:port,host:port, and the block nats.
+func Driver() transport.Settings { return Defaults() }
+
+// Defaults returns the default settings for these servers.
+func Defaults(servers ...string) *Settings {
+	return &Settings{Servers: servers, Lease: 15 * time.Second, MaxMessageBytes: 1 << 20, MaxWaiting: 2000}
+}
+
+// Scheme returns "nats".
+func (*Settings) Scheme() string { return "nats" }
+
+// Capabilities returns the capabilities of a transport with these settings.
+func (s *Settings) Capabilities() transport.Capabilities {
+	return transport.Capabilities{
+		Name: "nats", Durable: true, MaxDelay: maxDelay, LongDelay: longDelay,
+		Limits: transport.Limits{MessageBytes: s.MaxMessageBytes, Size: size},
+	}
+}
+
+// Locate returns the stream of a topic and the entry of a group.
+func (s *Settings) Locate(topic, group string) string {
+	return fmt.Sprintf("stream %s, key %s in bucket %s", s.streamName(topic), s.groupKey(topic, group), bucketName)
+}
+
+// Check returns all problems of the settings.
+func (s *Settings) Check() error {
+	var errs []error
+	check := func(ok bool, key, problem, remedy string) {
+		if !ok {
+			errs = append(errs, &transport.SettingError{Key: key, Problem: problem, Remedy: remedy})
+		}
+	}
+	check(len(s.Servers) > 0, "servers", "is empty", "name a server as host:port")
+	for i, server := range s.Servers { // the value is not shown, because it may be a URL with a password
+		host, port, _ := net.SplitHostPort(server)
+		check(host != "" && port != "" && !strings.ContainsAny(server, "@/, "), "servers", fmt.Sprintf("entry %d is not host:port", i+1), "write it like localhost:4222")
+	}
+	logins := slices.DeleteFunc([]string{s.User, s.Token.Reveal(), s.Credentials}, func(v string) bool { return v == "" })
+	check(len(logins) <= 1, "", "has several ways to log in", "keep one of user, token and credentials")
+	check((s.User == "") == (s.Password.Reveal() == ""), "password", "a user needs a password, and a password its user", "set both")
+	check(s.TLS == nil || (s.TLS.Cert == "") == (s.TLS.Key == ""), "tls", "a certificate needs its key, and a key its certificate", "set both cert and key")
+	check(s.Prefix == "" || validName.MatchString(s.Prefix), "prefix", fmt.Sprintf("is %.80q", s.Prefix), nameRemedy)
+	check(s.Lease >= time.Second, "lease", fmt.Sprint("is ", s.Lease), "set 1s or more")
+	check(s.MaxMessageBytes >= 1000, "max_message_bytes", fmt.Sprint("is ", s.MaxMessageBytes), "set 1000B or more")
+	check(s.MaxWaiting >= 1, "max_waiting", fmt.Sprint("is ", s.MaxWaiting), "set 1 or more")
+	if c := s.Create; c != nil {
+		check(c.Partitions >= 0 && c.Partitions <= maxPartitions, "create.partitions", fmt.Sprint("is ", c.Partitions), "set 1 to 64")
+		check(c.Retention == 0 || c.Retention >= time.Second, "create.retention", fmt.Sprint("is ", c.Retention), "set 1s or more")
+	}
+	return errors.Join(errs...)
+}
+
+// Open connects, and returns a *[Transport]. It returns an error if a topic that needs publishes to
+// has no usable stream. needs may be zero.
+func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
+	t, err := s.connect(ctx, needs)
+	if err != nil {
+		return nil, fmt.Errorf("nats: %w", err)
+	}
+	for _, topic := range slices.Concat(needs.Publishes, needs.DeadLetters) {
+		_, failed := t.ensureStream(ctx, topic)
+		err = errors.Join(err, failed)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("nats: %w", errors.Join(err, t.Close()))
+	}
+	return t, nil
+}
+
+// Examine checks the login, the streams and the bucket; see [transport.Examiner]. NATS cannot be asked
+// for the right to publish.
+func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
+	t, err := s.connect(ctx, needs)
+	if err != nil {
+		return err
+	}
+	topics := slices.Concat(needs.Publishes, needs.DeadLetters)
+	for _, sub := range needs.Subscriptions {
+		topics = append(topics, sub.Topic)
+	}
+	slices.Sort(topics)
+	var errs []error
+	note := func(what string, err, missing error) {
+		if s.Create != nil && errors.Is(err, missing) {
+			what, err = what+" will be created", nil
+		}
+		if errs = append(errs, err); err == nil && needs.Found != nil {
+			needs.Found(what)
+		}
+	}
+	for _, topic := range slices.Compact(topics) {
+		_, err := t.stream(ctx, topic)
+		note("stream "+s.streamName(topic), err, jetstream.ErrStreamNotFound)
+	}
+	if len(needs.Subscriptions) > 0 {
+		_, err := t.bucket(ctx)
+		note("bucket "+bucketName, err, jetstream.ErrBucketNotFound)
+	}
+	return errors.Join(append(errs, t.Close())...)
+}

@@ -1,0 +1,189 @@
+package nats
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/seambus/seambus/transport/delivery"
+)
+
+// maxWaitingBytes limits the unfinished messages of a partition in memory.
+const maxWaitingBytes = 8 << 20
+
+// lease is a member's time as the owner of one partition. Once it has stopped, no handler begins
+// under it again: a later message could otherwise pass one that was dropped.
+type lease struct {
+	m         *member
+	partition int
+	token     uint64
+	start     position
+	checked   uint64 // no message before it was removed unread; only rounds use it
+	active    context.Context
+	cancel    context.CancelFunc
+	room      chan struct{}
+	expiry    *time.Timer
+
+	mu         sync.Mutex
+	until      time.Time
+	read       uint64 // all messages before it were read
+	acked      uint64 // highest finished message
+	unfinished map[uint64]struct{}
+	bytes      int // of unfinished
+	handlers   int
+	failing    bool // the latest result was a nack
+}
+
+func (m *member) startLease(s *stream, p int, at slot, until time.Time) *lease {
+	l := &lease{
+		m: m, partition: p, token: at.Token, start: at.position, checked: at.first(), read: at.first(),
+		until: until, room: make(chan struct{}, 1), unfinished: make(map[uint64]struct{}),
+	}
+	l.active, l.cancel = context.WithCancel(m.life)
+	l.expiry = time.AfterFunc(time.Until(until), l.revoke)
+	m.running.Go(func() { l.fill(&cursor{t: m.t, stream: s, partition: p, seq: at.first(), idle: m.interval}) })
+	return l
+}
+
+// fill reads the partition into the member's lanes.
+func (l *lease) fill(c *cursor) {
+	defer c.close()
+	m := l.m
+	// Each lease has its own lanes, so that it does not wait for the delays of an earlier one.
+	lanes, what := fmt.Sprintf("%d/%d/", l.partition, l.token), fmt.Sprint("read partition ", l.partition)
+	for failed := false; l.awaitRoom(); {
+		r, err := c.next(l.active, m.lastSeq.Load())
+		if err != nil || failed {
+			m.t.engine.Try(m.sub.Topic, m.sub.Group, what)(m.t.explain(err))
+		}
+		if failed = err != nil; failed {
+			pause(l.active, m.interval)
+		} else if l.advance(c.seq, r) {
+			key := r.key()
+			if key != "" {
+				key = lanes + key
+			}
+			_ = m.lanes.TryAdd(key, &item{record: r, lease: l}) // the lanes have no limit and stay open
+		}
+	}
+}
+
+// awaitRoom returns false when the lease has stopped.
+func (l *lease) awaitRoom() bool {
+	for l.active.Err() == nil {
+		l.mu.Lock()
+		full := l.full()
+		l.mu.Unlock()
+		if !full {
+			return true
+		}
+		select {
+		case <-l.room:
+		case <-l.active.Done():
+		}
+	}
+	return false
+}
+
+func (l *lease) full() bool {
+	return len(l.unfinished) >= l.m.t.settings.MaxWaiting || l.bytes >= maxWaitingBytes
+}
+
+// advance reports whether r must be handled. r may be nil.
+func (l *lease) advance(read uint64, r *record) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.read = read
+	if r == nil || l.start.finished(r.seq) {
+		return false
+	}
+	l.unfinished[r.seq] = struct{}{}
+	l.bytes += r.bytes
+	return true
+}
+
+// begin reports whether a handler may begin. Then the caller must call settle.
+func (l *lease) begin() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if time.Until(l.until) <= 0 { // after a freeze, a worker may wake before the timer
+		l.cancel()
+	}
+	if l.active.Err() != nil {
+		return false
+	}
+	l.handlers++
+	return true
+}
+
+func (l *lease) settle(r *record, finished bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.handlers--
+	if l.failing = !finished; finished {
+		delete(l.unfinished, r.seq)
+		l.bytes -= r.bytes
+		l.acked = max(l.acked, r.seq)
+		signal(l.room)
+	}
+	if l.ended() {
+		signal(l.m.wake)
+	}
+}
+
+func (l *lease) ended() bool { return l.handlers == 0 && l.active.Err() != nil }
+
+// progress is the state of a lease at one moment.
+type progress struct {
+	position
+	read           uint64
+	ended, blocked bool
+}
+
+func (l *lease) progress() progress {
+	l.mu.Lock()
+	p := progress{read: l.read, ended: l.ended(), blocked: l.failing && l.full()}
+	open, untouched := slices.Collect(maps.Keys(l.unfinished)), max(l.acked+1, l.start.Next)
+	l.mu.Unlock()
+	slices.Sort(open)
+	p.Next, p.Open = max(p.read, l.start.Next), append(open, l.start.openFrom(p.read)...)
+	// Messages after the last finished one need no list. A cut at maxOpen may cause duplicates.
+	if n := min(len(p.Open)-len(p.openFrom(untouched)), maxOpen); n < len(p.Open) {
+		p.Next, p.Open = p.Open[n], p.Open[:n]
+	}
+	return p
+}
+
+func (l *lease) renew(until time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.active.Err() == nil {
+		l.until = until
+		l.expiry.Reset(time.Until(until))
+	}
+}
+
+// stop lets running handlers finish until the lease expires. The round after that frees the partition.
+func (l *lease) stop() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.cancel(); l.ended() {
+		signal(l.m.wake)
+	}
+}
+
+// revoke stops the lease and interrupts its handlers.
+func (l *lease) revoke() {
+	l.cancel()
+	l.m.sub.Revoke(func(c delivery.Claim) bool { return c.(claim).Item.lease == l })
+}
+
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}

@@ -1,0 +1,160 @@
+//go:build unix
+
+package nats
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+	"go.uber.org/goleak"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/transport"
+)
+
+func TestMain(m *testing.M) {
+	if servers := os.Getenv(memberVar); servers != "" {
+		runMember(servers)
+		return
+	}
+	goleak.VerifyTestMain(m)
+}
+
+// server is a nats-server that belongs to one test.
+type server struct {
+	t            *testing.T
+	dir, address string
+	process      *exec.Cmd
+}
+
+func newServer(t *testing.T, conf string) *server {
+	t.Helper()
+	if os.Getenv("SEAMBUS_TEST_NATS_SERVER") == "" {
+		const missing = `SEAMBUS_TEST_NATS_SERVER is not set: run scripts/services up nats, then eval "$(scripts/services env nats)"`
+		if os.Getenv("CI") == "true" && !testing.Short() {
+			t.Fatal(missing)
+		}
+		t.Skip(missing)
+	}
+	s := &server{t: t, dir: t.TempDir(), address: freeAddress(t)}
+	s.start(conf)
+	t.Cleanup(s.kill)
+	return s
+}
+
+// freeAddress avoids the ports of outgoing connections, which could take it during a restart.
+func freeAddress(t *testing.T) (address string) {
+	await.Success(t, "a free port", func() error {
+		address = fmt.Sprint("127.0.0.1:", 10000+rand.N(10000))
+		l, err := net.Listen("tcp", address)
+		if err != nil {
+			return err
+		}
+		return l.Close()
+	})
+	return address
+}
+
+func (s *server) start(conf string) {
+	file, log := filepath.Join(s.dir, "conf"), filepath.Join(s.dir, "log")
+	os.Remove(log)
+	must(s.t, os.WriteFile(file, fmt.Appendf(nil, "listen: %q\njetstream: {store_dir: %q}\n%s\n", s.address, s.dir, conf), 0o600))
+	s.process = exec.Command(os.Getenv("SEAMBUS_TEST_NATS_SERVER"), "-c", file, "-l", log)
+	s.process.Stderr = os.Stderr
+	must(s.t, s.process.Start())
+	await.Success(s.t, "the start of the server", func() error {
+		if text, _ := os.ReadFile(log); !strings.Contains(string(text), "Server is ready") {
+			return fmt.Errorf("its log: %s", text)
+		}
+		return nil
+	})
+}
+
+func (s *server) kill() {
+	s.process.Process.Kill()
+	s.process.Wait()
+}
+
+func (s *server) settings() *Settings {
+	c := Defaults(s.address)
+	c.Create = &StreamSettings{Partitions: 4}
+	return c
+}
+
+func open(t *testing.T, s *Settings) *Transport {
+	t.Helper()
+	tr, err := s.Open(t.Context(), transport.Needs{})
+	must(t, err)
+	t.Cleanup(func() { tr.Close() })
+	return tr.(*Transport)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func says(t *testing.T, err error, wants ...string) {
+	t.Helper()
+	for _, want := range wants {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error that says %q", err, want)
+		}
+	}
+}
+
+func keyed(key, id string) *message.Message {
+	msg := message.NewMessage(id, []byte(id))
+	msg.Metadata[event.MetaPartitionKey] = key
+	return msg
+}
+
+// publish sends messages such as a1 and b2 to the topic orders. The letter is the key.
+func publish(t *testing.T, tr *Transport, ids ...string) {
+	t.Helper()
+	for _, id := range ids {
+		must(t, tr.Publisher().Publish("orders", keyed(id[:1], id)))
+	}
+}
+
+// billing is a member of the group billing on the topic orders.
+type billing struct {
+	transport.Subscriber
+	t        *testing.T
+	messages <-chan *message.Message
+}
+
+func subscribe(t *testing.T, tr *Transport) billing {
+	t.Helper()
+	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing"})
+	must(t, err)
+	messages, err := sub.Subscribe(context.Background(), "orders")
+	must(t, err)
+	return billing{sub, t, messages}
+}
+
+// next returns the next message, whose id must begin with id.
+func (b billing) next(id string) (msg *message.Message) {
+	b.t.Helper()
+	select {
+	case msg = <-b.messages:
+		if !strings.HasPrefix(msg.UUID, id) {
+			b.t.Fatalf("got message %q, want %q", msg.UUID, id)
+		}
+	case <-time.After(2 * time.Minute):
+		b.t.Fatalf("message %q did not arrive", id)
+	}
+	return msg
+}

@@ -1,0 +1,146 @@
+package nats
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/seambus/seambus/transport"
+)
+
+const (
+	bucketName = "seambus_groups"
+	nameRemedy = "use 1 to 120 letters, digits, dots, hyphens and underscores"
+)
+
+var validName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,120}$`)
+
+func checkName(what, name string) error {
+	if !validName.MatchString(name) {
+		return fmt.Errorf("%s is %.80q: %s", what, name, nameRemedy)
+	}
+	return nil
+}
+
+// token returns a valid name as one part of a subject.
+func token(name string) string { return strings.ReplaceAll(name, ".", "=") }
+
+func (s *Settings) streamName(topic string) string { return "seambus_" + token(s.Prefix+topic) }
+
+func (s *Settings) groupKey(topic, group string) string {
+	return token(s.Prefix+topic) + "." + token(group)
+}
+
+// subjects has no wildcard, so that the server refuses a message that no partition would read.
+func (s *Settings) subjects(topic string, partitions int) []string {
+	all := make([]string, partitions)
+	for p := range all {
+		all[p] = fmt.Sprintf("seambus.%s.%d", token(s.Prefix+topic), p)
+	}
+	return all
+}
+
+// stream is the stream of a topic, with its state at one moment.
+type stream struct {
+	*jetstream.StreamInfo
+	api      jetstream.Stream
+	subjects []string // by partition
+}
+
+// stream returns the current state of a topic's stream.
+func (t *Transport) stream(ctx context.Context, topic string) (*stream, error) {
+	if err := checkName("topic", topic); err != nil {
+		return nil, fmt.Errorf("%w: %w", transport.ErrRefused, err)
+	}
+	name := t.settings.streamName(topic)
+	api, err := t.js.Stream(ctx, name)
+	if errors.Is(err, jetstream.ErrStreamNotFound) {
+		return nil, fmt.Errorf("stream %s is missing; create it, or set create: %w", name, err)
+	} else if err != nil {
+		return nil, fmt.Errorf("stream %s: %w", name, t.explain(err))
+	}
+	s := &stream{StreamInfo: api.CachedInfo(), api: api}
+	s.subjects = t.settings.subjects(topic, min(max(len(s.Config.Subjects), 1), maxPartitions))
+	s.Config.AllowDirect = false // makes api.GetMsg ask the leader; a replica may lack the latest messages
+	if err := s.check(t.settings.MaxMessageBytes); err != nil {
+		return nil, fmt.Errorf("%w: stream %s: %w", transport.ErrTopicUnavailable, name, err)
+	}
+	return s, nil
+}
+
+// check refuses a stream that could remove other messages than its oldest, because no group would
+// notice that.
+func (s *stream) check(messageBytes int) error {
+	var errs []error
+	want := func(ok bool, format string, args ...any) {
+		if !ok {
+			errs = append(errs, fmt.Errorf(format, args...))
+		}
+	}
+	c := &s.Config
+	want(slices.Equal(slices.Sorted(slices.Values(c.Subjects)), slices.Sorted(slices.Values(s.subjects))),
+		"subjects are %q, want %s and so on, one for each of at most %d partitions", c.Subjects, s.subjects[0], maxPartitions)
+	want(c.Retention == jetstream.LimitsPolicy, "retention is %v, want limits", c.Retention)
+	want(c.Storage == jetstream.FileStorage, "storage is %v, want file", c.Storage)
+	want(c.MaxMsgsPerSubject <= 0, "max_msgs_per_subject is %d, want no limit", c.MaxMsgsPerSubject)
+	want(c.SubjectTransform == nil, "it has a subject_transform, want none")
+	want(c.MaxMsgSize <= 0 || int(c.MaxMsgSize) >= messageBytes, "max_msg_size is %d, want max_message_bytes (%d) or more", c.MaxMsgSize, messageBytes)
+	want(!s.TimeStamp.IsZero(), "the server does not tell its time, want NATS 2.10 or newer")
+	want(c.Replicas <= 1 || s.Cluster != nil && s.Cluster.Leader != "", "it has no leader now")
+	return errors.Join(errs...)
+}
+
+// stored returns the first message of a partition from seq on, or nil.
+func (s *stream) stored(ctx context.Context, p int, seq uint64) (*jetstream.RawStreamMsg, error) {
+	msg, err := s.api.GetMsg(ctx, seq, jetstream.WithGetMsgSubject(s.subjects[p]))
+	if errors.Is(err, jetstream.ErrMsgNotFound) {
+		return nil, nil
+	}
+	return msg, err
+}
+
+// ensureStream is like stream, but creates a missing one if the settings allow it.
+func (t *Transport) ensureStream(ctx context.Context, topic string) (*stream, error) {
+	s, err := t.stream(ctx, topic)
+	c := t.settings.Create
+	if c == nil || !errors.Is(err, jetstream.ErrStreamNotFound) {
+		return s, err
+	}
+	name := t.settings.streamName(topic)
+	_, failed := t.js.CreateStream(ctx, jetstream.StreamConfig{
+		Name: name, Subjects: t.settings.subjects(topic, cmp.Or(c.Partitions, defaultPartitions)),
+		Replicas: c.Replicas, MaxAge: cmp.Or(c.Retention, defaultRetention), Discard: jetstream.DiscardNew,
+	})
+	if s, err = t.stream(ctx, topic); err != nil && failed != nil { // otherwise another process was faster
+		return nil, fmt.Errorf("create stream %s: %w", name, failed)
+	}
+	return s, err
+}
+
+func (t *Transport) bucket(ctx context.Context) (jetstream.KeyValue, error) {
+	kv, err := t.js.KeyValue(ctx, bucketName)
+	if errors.Is(err, jetstream.ErrBucketNotFound) {
+		return nil, fmt.Errorf("bucket %s is missing; create it, or set create: %w", bucketName, err)
+	} else if err != nil {
+		return nil, fmt.Errorf("bucket %s: %w", bucketName, t.explain(err))
+	}
+	return kv, nil
+}
+
+func (t *Transport) ensureBucket(ctx context.Context) (jetstream.KeyValue, error) {
+	kv, err := t.bucket(ctx)
+	if t.settings.Create == nil || !errors.Is(err, jetstream.ErrBucketNotFound) {
+		return kv, err
+	}
+	_, failed := t.js.CreateKeyValue(ctx, jetstream.KeyValueConfig{Bucket: bucketName, Replicas: t.settings.Create.Replicas})
+	if kv, err = t.bucket(ctx); err != nil && failed != nil {
+		return nil, fmt.Errorf("create bucket %s: %w", bucketName, failed)
+	}
+	return kv, err
+}

@@ -1,0 +1,76 @@
+// Package nats is the transport for NATS JetStream. It uses only the public API of Seambus.
+//
+// A topic is a stream with one subject for each partition. JetStream's own acknowledgements let
+// messages of a key overtake each other when a group has several members, so they are not used.
+// Instead each group has an entry in a key-value bucket, with its members and with the owner and
+// position of each partition (group.go). Members change it with compare-and-set (member.go). The
+// owner reads a partition from its position (cursor.go) and tracks what is finished (lease.go).
+package nats
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+	natsgo "github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/delivery"
+)
+
+// Transport is a connection to NATS. [Settings.Open] returns it.
+type Transport struct {
+	settings Settings
+	log      *slog.Logger
+	conn     *natsgo.Conn
+	js       jetstream.JetStream
+	engine   *delivery.Engine
+	subjects sync.Map // for publishing: the []string of each topic
+}
+
+var _ interface {
+	transport.Transport
+	transport.Inspector
+	transport.Lagger
+	transport.Locator
+	transport.Peeker
+	transport.Pinger
+	transport.Reporter
+	transport.Retainer
+} = (*Transport)(nil)
+
+// Publisher returns a publisher. It sends different keys in parallel, and waits for the server's
+// acknowledgement between two messages of one key.
+func (t *Transport) Publisher() message.Publisher { return &publisher{t: t} }
+
+// Subscriber returns a new member of a group. A new group begins with the oldest stored message.
+func (t *Transport) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
+	return t.engine.Subscriber(cfg)
+}
+
+// Capabilities returns what the transport supports.
+func (t *Transport) Capabilities() transport.Capabilities { return t.settings.Capabilities() }
+
+// Locate returns the stream of a topic and the entry of a group.
+func (t *Transport) Locate(topic, group string) string { return t.settings.Locate(topic, group) }
+
+// Incidents returns stalls and losses; see [transport.Reporter].
+func (t *Transport) Incidents() []transport.Incident { return t.engine.Incidents() }
+
+// Ping returns nil if JetStream answers for this account.
+func (t *Transport) Ping(ctx context.Context) error {
+	if _, err := t.js.AccountInfo(ctx); err != nil {
+		return fmt.Errorf("%w: %w", transport.ErrUnavailable, t.explain(err))
+	}
+	return nil
+}
+
+// Close ends all subscriptions and disconnects.
+func (t *Transport) Close() error {
+	t.engine.Close()
+	t.conn.Close()
+	return nil
+}
