@@ -84,13 +84,13 @@ func writeInput(t *testing.T, lines ...string) string {
 func TestInvalidLinesBecomeDeadLettersAndTheOthersAreProcessed(t *testing.T) {
 	t.Parallel()
 	input := writeInput(t,
-		`{"eventId":"a1","orderId":1,"status":"preparing","version":1,"occurredAt":"2026-01-01T00:00:00Z"}`,
+		"\ufeff"+`{"eventId":"a1","orderId":1,"status":"preparing","version":1,"occurredAt":"2026-01-01T00:00:00Z"}`,
 		`not json`,
 		`{"orderId":2,"status":"ready"}`,
 		`{"eventId":"a2","orderId":1,"status":"vanished","version":2}`,
 		`{"eventId":"`+strings.Repeat("x", 300)+`","orderId":1,"status":"ready","version":3}`,
 		strings.Repeat("y", 5_000_000),
-		``,
+		``, " \t\r",
 		`{"eventId":"a3","orderId":1,"status":"ready","version":4}`)
 	keep := t.TempDir()
 	status, r, _, stderr := command(t, "--input", input, "--json", "--keep", keep)
@@ -99,6 +99,7 @@ func TestInvalidLinesBecomeDeadLettersAndTheOthersAreProcessed(t *testing.T) {
 	}
 	for _, want := range []string{
 		"input.jsonl:2: not an order event: invalid character", "input.jsonl:3: not an order event: eventId, version missing",
+		`input.jsonl:4, but the service will refuse it: status is "vanished"`,
 		"input.jsonl:5: ", "id has 300 bytes", "input.jsonl:6: not an order event: the line has 5000000 bytes",
 	} {
 		if !strings.Contains(stderr, want) {

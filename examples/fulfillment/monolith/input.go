@@ -21,6 +21,9 @@ import (
 // maxLine is the longest line that can be an event.
 const maxLine = 1 << 20
 
+// maxKept is how much of a longer line its dead letter keeps.
+const maxKept = 8 << 20
+
 // ErrLine is returned for a line that is not an event.
 var ErrLine = errors.New("not an order event")
 
@@ -104,11 +107,11 @@ func (in *Input) Next() (Line, error) {
 	}
 }
 
-// readLine returns the next line. Of a line that is too long, it keeps little more than maxLine bytes.
+// readLine returns the next line. Of a line that is too long, it keeps about maxKept bytes.
 func (in *Input) readLine() (line []byte, dropped int, err error) {
 	for {
 		part, err := in.reader.ReadSlice('\n')
-		if len(line) <= maxLine {
+		if len(line) < maxKept {
 			line = append(line, part...)
 		} else {
 			dropped += len(bytes.TrimRight(part, "\r\n"))
