@@ -40,6 +40,7 @@ func Check(h *History) []Violation {
 	c.shutdowns()
 	c.noHarm()
 	c.decisionsStand()
+	c.sagas()
 	return c.found
 }
 

@@ -26,7 +26,8 @@ type History struct {
 	Shutdowns    []Shutdown
 	Comparisons  []Comparison
 	// Lost has the ids of events that the broker has lost, and that an operator has then repaired.
-	Lost []string
+	Lost  []string
+	Sagas []Saga
 	// Errors are errors of calls that had no reason to fail.
 	Errors []string
 	// Slack is how long a shutdown may last while no handler runs.

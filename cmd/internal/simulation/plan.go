@@ -105,6 +105,7 @@ func Plans(without ...string) *rapid.Generator[*Plan] {
 			p.steps = append(p.steps, some.Draw(t, "steps")...)
 		}
 		drawVerify(d, offer)
+		drawSagas(d, offer)
 		return p
 	})
 }

@@ -61,6 +61,7 @@ type world struct {
 
 	// Only the goroutine of the steps uses these.
 	written, started int
+	sagas            sagaService
 	unreadable       []string
 }
 
@@ -108,6 +109,7 @@ func (w *world) run(patience time.Duration) *model.History {
 	}
 	close(last)
 	w.stopFaults()
+	w.settleSagas(patience)
 	end := w.settle(patience)
 	for _, p := range *w.members.Load() {
 		p.stop(false)
@@ -204,6 +206,7 @@ func (w *world) close() {
 	for _, p := range *w.members.Load() {
 		p.cancel()
 	}
+	w.stopSagas()
 	w.running.Wait()
 	w.must(w.broker.Close())
 	_ = w.db.Close() // reports connections that a crash has broken

@@ -1,0 +1,264 @@
+package simulation
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/cmd/internal/model"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/sagastore"
+	"github.com/seambus/seambus/middleware"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/saga"
+)
+
+// A saga is one more service with two processes. It shares the broker and the inbox's tables with the
+// others, and has its own topics and outbox.
+
+const sagaName, sagaInstances = "checkout", 4
+
+// sagaEvent is an event and the script of its step.
+type sagaEvent struct {
+	model.SagaEvent
+
+	Instance  int
+	Delay     time.Duration
+	FailsOnce bool
+}
+
+func (sagaEvent) EventType() string      { return "saga.event" }
+func (e sagaEvent) PartitionKey() string { return fmt.Sprint("i", e.Instance) }
+func (e sagaEvent) EventID() string      { return e.Name }
+
+func sagaTopic(name string) *event.Topic { return event.NewTopic("saga-"+name, sagaEvent{}) }
+
+var (
+	sagaTopics    = []*event.Topic{sagaTopic("start"), sagaTopic("rival"), sagaTopic("answer")}
+	sagaFollowUps = sagaTopic("follow-ups")
+)
+
+// drawSagas adds steps between those of the plan.
+func drawSagas(d dice, offer func(string, int)) {
+	if offer("sagas", 25); !d.plan.has("sagas") {
+		return
+	}
+	for range 12 {
+		s, instance := sagaStep{Member: d.below(2), Events: map[int]sagaEvent{}}, d.below(sagaInstances)
+		if d.with("crashes", 20) {
+			s.CrashAt = oneOf(d, crash.Recorded, crash.Sent, crash.Due, crash.Handled, crash.InboxCommitted)
+		}
+		for range 1 + d.below(4) {
+			e := sagaEvent{Instance: instance, FailsOnce: d.chance(15), Delay: oneOf(d, 0, 0, time.Millisecond, 50*time.Millisecond, time.Second, never)}
+			e.Cancels, e.Finishes = d.chance(20), d.chance(12)
+			s.Events[oneOf(d, 0, 1, 2, 2)] = e
+		}
+		d.plan.steps = slices.Insert(d.plan.steps, d.below(len(d.plan.steps)+1), step(s))
+	}
+}
+
+// sagaService belongs to the goroutine of the steps, except for failed.
+type sagaService struct {
+	members [2]*process
+	facts   [sagaInstances]model.Saga
+	failed  sync.Map // names of events
+}
+
+// sagaStep records events of one instance on several topics at once.
+type sagaStep struct {
+	Member  int
+	CrashAt crash.Point
+	Events  map[int]sagaEvent // by the place in sagaTopics
+}
+
+func (s sagaStep) run(w *world) {
+	w.restartSagas()
+	p := w.sagas.members[s.Member]
+	p.crashAt.Store(s.CrashAt)
+	var events []sagaEvent
+	err := p.outbox.InTx(w.ctx, func(tx *sql.Tx) error {
+		for i, e := range s.Events {
+			e.Name, e.Topic, e.Starts = fmt.Sprint("s", int64(w.now())), sagaTopics[i].Name(), i < 2
+			if e.Delay != 0 {
+				e.Due, e.Far = w.now()+e.Delay, e.Delay == never
+			}
+			if err := p.outbox.Record(w.ctx, tx, sagaTopics[i], e); err != nil {
+				return err
+			}
+			events = append(events, e)
+		}
+		return nil
+	})
+	if !w.conflict(err) && w.ok("record for a saga", err) {
+		for _, e := range events {
+			w.sagas.facts[e.Instance].Events = append(w.sagas.facts[e.Instance].Events, e.SagaEvent)
+		}
+	}
+}
+
+func (w *world) saga() saga.Saga[[]model.SagaStep] {
+	type instance = saga.Instance[[]model.SagaStep]
+	note := func(ctx context.Context, in *instance, e sagaEvent, afterEnd bool) error {
+		in.State = append(in.State, model.SagaStep{At: w.now(), Event: e.Name, AfterEnd: afterEnd})
+		var followUp sagaEvent
+		_, err := fmt.Sscanf(in.ID(), "i%d", &followUp.Instance)
+		return errors.Join(err, in.Record(ctx, sagaFollowUps, followUp))
+	}
+	obey := func(ctx context.Context, in *instance, e sagaEvent) error {
+		switch {
+		case e.Finishes:
+			in.Finish()
+		case e.Cancels:
+			in.CancelDeadline("timer")
+		case e.Due != 0:
+			in.SetDeadline("timer", w.start.Add(e.Due+5*time.Millisecond)) // the database's clock is not that of the journal
+		}
+		err := note(ctx, in, e, false)
+		if _, again := w.sagas.failed.LoadOrStore(e.Name, nil); err == nil && e.FailsOnce && !again {
+			return errScripted
+		}
+		return err
+	}
+	return saga.Saga[[]model.SagaStep]{Name: sagaName, Steps: []saga.Step[[]model.SagaStep]{
+		saga.Start(sagaTopics[0], sagaEvent.PartitionKey, obey),
+		saga.Start(sagaTopics[1], sagaEvent.PartitionKey, obey),
+		saga.On(sagaTopics[2], sagaEvent.PartitionKey, obey),
+		saga.AfterEnd(sagaTopics[2], func(ctx context.Context, in *instance, e sagaEvent) error { return note(ctx, in, e, true) }),
+		saga.OnDeadline("timer", func(ctx context.Context, in *instance) error { return note(ctx, in, sagaEvent{}, false) }),
+	}}
+}
+
+func (w *world) restartSagas() {
+	for i, p := range w.sagas.members {
+		if p == nil || p.dead.Load() {
+			w.sagas.members[i] = w.startSaga(p == nil && i == 0)
+		}
+	}
+}
+
+func (w *world) startSaga(first bool) *process {
+	p := &process{world: w, name: sagaName}
+	opts := []outbox.Option{outbox.WithTablePrefix("saga_"), outbox.WithLeaseTTL(3 * time.Second)}
+	if first {
+		opts = append(opts, outbox.WithMigrate())
+	}
+	var err error
+	p.inbox, err = inbox.New(w.db)
+	w.must(err)
+	p.outbox, err = outbox.New(w.db, sagaClient{client{p}}, opts...)
+	w.must(err)
+	p.bus, err = bus.New(sagaClient{client{p}}, bus.WithInbox(p.inbox), bus.WithOutbox(p.outbox), bus.WithDrainTimeout(0), bus.WithTimeout(0),
+		bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 100, InitialDelay: longestDelay / 8, MaxDelay: 2 * longestDelay}))
+	w.must(err)
+	w.must(w.saga().Register(p.bus, p.outbox))
+	ctx, cancel := context.WithCancel(crash.With(context.WithValue(w.ctx, processKey{}, p), p.reach))
+	p.cancel = cancel
+	w.running.Go(func() {
+		if err := p.bus.Run(ctx); ctx.Err() == nil {
+			w.ok(p.name, errors.Join(errors.New("the bus has ended by itself"), err))
+		}
+	})
+	return p
+}
+
+// sagaClient sends each message twice in plans with copies.
+type sagaClient struct{ client }
+
+func (c sagaClient) Publisher() message.Publisher { return c }
+
+func (c sagaClient) Publish(topic string, msgs ...*message.Message) error {
+	if c.p.world.plan.has("late-copies") {
+		msgs = slices.Repeat(msgs, 2)
+	}
+	for _, msg := range msgs {
+		if c.p.dead.Load() {
+			return errDead
+		}
+		if err := c.p.world.broker.Publisher().Publish(topic, msg.Copy()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// settleSagas waits until the instances keep the promises and nothing is on its way, and notes them.
+func (w *world) settleSagas(patience time.Duration) {
+	if w.sagas.members[0] == nil {
+		return
+	}
+	defer w.stopSagas()
+	const interval = 300 * time.Millisecond
+	var facts []model.Saga
+	var err error
+	for calm := 0; calm < 2 && patience > 0; patience -= interval {
+		for _, p := range w.sagas.members {
+			p.crashAt.Store(crash.Point(""))
+		}
+		w.restartSagas()
+		await.Work(interval)
+		facts, err = w.observeSagas()
+		if calm++; err != nil || model.Check(&model.History{Sagas: facts}) != nil {
+			calm = 0
+		}
+	}
+	w.ok("sagas", err)
+	w.note(func(h *model.History) { h.Sagas = facts })
+}
+
+func (w *world) stopSagas() {
+	for _, p := range w.sagas.members {
+		if p != nil {
+			p.cancel()
+		}
+	}
+}
+
+// observeSagas also returns an error while events are on their way.
+func (w *world) observeSagas() ([]model.Saga, error) {
+	p := w.sagas.members[0]
+	age, err := p.outbox.Age(w.quiet)
+	for _, s := range p.bus.Describe().Subscriptions {
+		if lag, lagErr := w.broker.Lag(w.quiet, s.Topic, s.Group); lagErr != nil || lag > 0 || age > 0 {
+			err = errors.Join(lagErr, errors.New("events stay in transit"))
+		}
+	}
+	facts := w.sagas.facts
+	for i := range facts {
+		facts[i].ID = sagaEvent{Instance: i}.PartitionKey()
+		err = errors.Join(err, w.observeInstance(&facts[i]))
+	}
+	return facts[:], err
+}
+
+func (w *world) observeInstance(s *model.Saga) error {
+	store, storeErr := sagastore.For(w.db)
+	operator, err := w.sagas.members[0].outbox.Operator()
+	w.must(errors.Join(storeErr, err))
+	if s.Steps, _, err = w.saga().Read(w.quiet, w.db, s.ID); err != nil && !errors.Is(err, sql.ErrNoRows) {
+		return err
+	}
+	rows, storeErr := store.ByID(w.quiet, s.ID)
+	for i := range rows {
+		for _, e := range rows[i].Early {
+			s.Early = append(s.Early, e.Envelope.ID)
+		}
+		for _, e := range rows[i].Skipped {
+			if e.Type == (sagaEvent{}).EventType() {
+				s.Skipped = append(s.Skipped, e.EventID)
+			}
+		}
+	}
+	followUps, err := operator.Rows(w.quiet, outbox.Filter{Topic: sagaFollowUps.Name(), Key: s.ID, Limit: all})
+	s.FollowUps = len(followUps)
+	return errors.Join(storeErr, err)
+}
