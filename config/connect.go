@@ -35,11 +35,11 @@ type logSettings interface {
 	Tables() (database, prefix string, migrates bool)
 }
 
-// TransportTables returns the database in which the transport keeps its messages, and the prefix of
-// its tables. If the transport uses no configured database, ok is false.
+// TransportTables returns the database in which a transport keeps its messages, and the prefix of
+// its tables. If no transport uses a configured database, ok is false.
 func (c *Config) TransportTables() (database, prefix string, ok bool) {
-	t, ok := c.Transport.Settings.(logSettings)
-	if !ok {
+	_, t := c.logBroker()
+	if t == nil {
 		return "", "", false
 	}
 	database, prefix, _ = t.Tables()

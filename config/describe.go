@@ -20,7 +20,11 @@ func (c *Config) Describe() (wiring.Bus, error) {
 	if c == nil || c.read == nil {
 		return wiring.Bus{}, errUnread
 	}
-	b, err := bus.New(sketch{c.Transport}, c.busOptions(c.plannedInbox(), nil)...)
+	t, err := c.sketched()
+	if err != nil {
+		return wiring.Bus{}, fmt.Errorf("config: %w", err)
+	}
+	b, err := bus.New(t, c.busOptions(c.plannedInbox(), nil)...)
 	if err != nil {
 		return wiring.Bus{}, fmt.Errorf("config: %w", err)
 	}
@@ -80,7 +84,7 @@ func (s sketch) Capabilities() transport.Capabilities {
 	if p, ok := s.Settings.(transport.Promiser); ok {
 		return p.Capabilities()
 	}
-	return transport.Capabilities{Name: s.Name}
+	return transport.Capabilities{Name: s.Name, Durable: true} // Open checks what the transport really supports
 }
 
 func (s sketch) Locate(topic, group string) string {

@@ -73,10 +73,19 @@ func (d *decoder) apply(root *node, flags Set) {
 		}
 	}
 	for _, o := range all {
-		if n := root.child("transport"); len(o.path) > 1 && o.path[0] == "transport" && n != nil && n.kind == scalar {
-			d.unfold(n, "transport")
-		}
+		d.unfoldAbove(root, o.path)
 		root.set(o.path, o.value)
+	}
+}
+
+// unfoldAbove converts the URL of a transport into a block if path is one of its settings.
+func (d *decoder) unfoldAbove(root *node, path []string) {
+	depth := map[string]int{"transport": 1, "transports": 2}[path[0]]
+	if depth == 0 || len(path) <= depth {
+		return
+	}
+	if n := root.lookup(path[:depth]); n != nil && n.kind == scalar {
+		d.unfold(n, printable(strings.Join(path[:depth], ".")))
 	}
 }
 

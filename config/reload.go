@@ -54,22 +54,23 @@ func (d *decoder) reloadLink(l Link, n *node, key string) func() Link {
 
 // reloadTransport returns the function for [transport.Needs] Reload, or nil if the configuration
 // refers to no file.
-func (c *Config) reloadTransport() func() transport.Settings {
+func (c *Config) reloadTransport(b broker) func() transport.Settings {
 	in := c.in()
 	if !in.resolver.files {
 		return nil
 	}
-	return reloading(c.Transport.Settings, in.logger, "transport", func() (transport.Settings, error) {
+	key := strings.Join(b.path, ".")
+	return reloading(b.Settings, in.logger, key, func() (transport.Settings, error) {
 		// The text is parsed again, because in.root has lost a reference that stands for a whole URL.
 		d := &decoder{resolver: &resolver{env: in.env}, text: in.text, named: in.names(), drivers: in.drivers, logger: in.logger}
 		root := parse(in.name, in.text, d.report)
 		d.apply(root, in.set)
 		var t Transport
-		d.decode(root.child("transport"), reflect.ValueOf(&t).Elem(), "transport", field{})
+		d.decode(root.lookup(b.path), reflect.ValueOf(&t).Elem(), key, field{})
 		switch {
 		case len(d.problems) > 0:
 			return nil, sorted(in.name, d.problems)
-		case t.Name != c.Transport.Name:
+		case t.Name != b.Name:
 			return nil, errors.New("names another transport now: restart the program to use it")
 		}
 		return t.Settings, nil

@@ -13,6 +13,7 @@ import (
 
 // schema is a part of a JSON Schema, in the order in which it is written.
 type schema struct {
+	Ref         string             `json:"$ref,omitempty"`
 	Schema      string             `json:"$schema,omitempty"`
 	ID          string             `json:"$id,omitempty"`
 	Title       string             `json:"title,omitempty"`
@@ -45,6 +46,7 @@ func Schema(drivers ...transport.Driver) ([]byte, error) {
 	s := object(reflect.ValueOf(Config{}), drivers)
 	s.Schema, s.Title = "https://json-schema.org/draft/2020-12/schema", "Seambus configuration"
 	s.Properties["version"] = &schema{Const: Version, Description: s.Properties["version"].Description}
+	s.Properties["transports"].Others = &schema{Ref: "#/properties/transport"}
 	text, err := json.MarshalIndent(s, "", "  ")
 	return append(text, '\n'), err
 }
@@ -137,6 +139,6 @@ func describeTransport(drivers []transport.Driver) *schema {
 		s.Type = []string{"object", "null"}
 		blocks.Properties[settings.Scheme()] = s
 	}
-	link := &schema{Type: "string", Pattern: `^(` + strings.Join(schemes, "|") + `)(://|$)|` + referencePattern}
+	link := &schema{Type: "string", Pattern: `^(` + strings.Join(schemes, "|") + `)(://|$)|^[a-z][a-z0-9-]*$|` + referencePattern}
 	return &schema{AnyOf: []*schema{link, blocks}}
 }

@@ -20,6 +20,9 @@ type Transport struct {
 
 // transport reads the transport, which may be a URL or a block.
 func (d *decoder) transport(n *node, t *Transport, key string) {
+	if key == "transport" && d.fallback != "" {
+		return
+	}
 	switch n.kind {
 	case mapping:
 		if len(n.keys) != 1 {

@@ -1,0 +1,172 @@
+package config
+
+import (
+	"context"
+	"database/sql"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/route"
+)
+
+// Route returns the names of a topic's transports. For a topic that is not in Topics, and for the empty
+// name, it returns the default transport. If Transports lacks that name, it stands for Transport.
+func (c *Config) Route(topic string) route.Topic {
+	if t, ok := c.Topics[topic]; ok {
+		return t
+	}
+	if name := c.in().fallback; name != "" {
+		return route.Topic{Transport: name}
+	}
+	return route.Topic{Transport: c.Transport.Name}
+}
+
+// namedDefault returns the value of the key transport if it is the name of one of the transports.
+func namedDefault(root *node) string {
+	if n := root.child("transport"); n != nil && n.kind == scalar && root.child("transports").child(n.text) != nil {
+		return n.text
+	}
+	return ""
+}
+
+// broker is a transport with its name and its place in the file.
+type broker struct {
+	Transport
+	name string
+	path []string
+}
+
+// brokers returns all transports.
+func (c *Config) brokers() (all []broker) {
+	if c.in().fallback == "" {
+		all = append(all, broker{c.Transport, c.Transport.Name, []string{"transport"}})
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Transports)) {
+		all = append(all, broker{c.Transports[name], name, []string{"transports", name}})
+	}
+	return all
+}
+
+// logBroker returns the transport that keeps its messages in a database. Its settings are nil if there
+// is no such transport.
+func (c *Config) logBroker() (broker, logSettings) {
+	for _, b := range c.brokers() {
+		if s, ok := b.Settings.(logSettings); ok {
+			return b, s
+		}
+	}
+	return broker{}, nil
+}
+
+func (c *Config) routed() bool { return len(c.Transports)+len(c.Topics) > 0 }
+
+// combine returns the transport of the bus, from the transports by name.
+func (c *Config) combine(all map[string]transport.Transport) (transport.Transport, error) {
+	if !c.routed() {
+		return all[c.Transport.Name], nil
+	}
+	return route.New(all, c.Route("").Transport, c.Topics)
+}
+
+// sketched returns the transport of the bus without a connection.
+func (c *Config) sketched() (transport.Transport, error) {
+	all := make(map[string]transport.Transport)
+	for _, b := range c.brokers() {
+		all[b.name] = sketch{b.Transport}
+	}
+	return c.combine(all)
+}
+
+// needsOf returns the part of the needs that concerns one transport.
+func (c *Config) needsOf(b broker) transport.Needs {
+	elsewhere := func(topic string) bool { return !swap.Route(c.Route(topic)).Uses(b.name) }
+	needs := c.needs()
+	needs.Subscriptions = slices.DeleteFunc(needs.Subscriptions, func(s transport.Subscription) bool { return elsewhere(s.Topic) })
+	needs.Publishes = slices.DeleteFunc(slices.Clone(needs.Publishes), elsewhere)
+	needs.DeadLetters = slices.DeleteFunc(needs.DeadLetters, elsewhere)
+	needs.Relays = needs.Relays && (!elsewhere("") || len(slices.DeleteFunc(slices.Collect(maps.Keys(c.Topics)), elsewhere)) > 0)
+	return needs
+}
+
+// checkRoutes reports problems of the keys transports and topics.
+func (c *Config) checkRoutes(d *decoder) {
+	caps := make(map[string]transport.Capabilities)
+	log, _ := c.logBroker()
+	for _, b := range c.brokers() {
+		_, taken := caps[b.name]
+		_, isLog := b.Settings.(logSettings)
+		switch caps[b.name] = (sketch{b.Transport}).Capabilities(); {
+		case taken:
+			c.wrong(d, "has the name of the default transport", "choose another name, or write transport: "+printable(b.name), b.path...)
+		case c.routed() && b.Name != "" && !swap.ValidName(b.name):
+			c.wrong(d, shown(b.name)+" is not a valid name", swap.NameRule, b.path...)
+		case isLog && b.name != log.name:
+			c.wrong(d, "is a second transport "+b.Name, "keep one", b.path...)
+		}
+	}
+	for topic, t := range c.Topics {
+		if !topicName.MatchString(topic) {
+			c.wrong(d, "is not a topic name", "write up to 75 letters, digits, . _ and -", "topics", topic)
+		}
+		for _, e := range swap.Route(t).Check(caps) {
+			if c.in().root.lookup([]string{"topics", topic, e.Key}) != nil { // otherwise it is reported as missing
+				c.wrong(d, d.scrub(e.Problem), e.Remedy, "topics", topic, e.Key)
+			}
+		}
+	}
+	for name := range c.Subscriptions {
+		if topic, _, _ := strings.Cut(name, "/"); c.Inbox == nil && c.Topics[topic].From != "" {
+			c.wrong(d, swap.NeedsInbox, "add inbox, or see docs/swapping-brokers.md", "topics", topic, "from")
+		}
+	}
+}
+
+// checkTopicOptions checks the options of each subscription against the transport of its topic.
+func (c *Config) checkTopicOptions(t transport.Transport) []Problem {
+	problems := c.checkOptions(swap.Of(t, "").Capabilities(), func(topic string) bool { return c.Topics[topic].Transport == "" })
+	for name := range c.Subscriptions {
+		if topic, _, _ := strings.Cut(name, "/"); c.Topics[topic].Transport != "" {
+			problems = append(problems, c.checkOptions(swap.Of(t, topic).Capabilities(), func(other string) bool { return other == topic })...)
+		}
+	}
+	return problems
+}
+
+// keepRoutes sets the transport of the bus and the outboxes. If the file has one transport, but the
+// tables know of named ones, that is a router too. So the last step of a change is checked, even if it
+// removes the keys transports and topics.
+func (s *Stack) keepRoutes(ctx context.Context) (problems []Problem) {
+	c, known := s.config, false
+	if s.routes = s.transport; c.routed() || !s.transport.Capabilities().Durable || !swap.ValidName(c.Transport.Name) {
+		return nil
+	}
+	for name, db := range s.databases {
+		for _, at := range c.stores(name) {
+			found, err := hasRoutes(ctx, db, at)
+			if known = known || found; err != nil && !dialect.TroubleOf(err).HidesTable() {
+				problems = append(problems, c.failed(err, at.path...))
+			}
+		}
+	}
+	if known {
+		s.routes, _ = route.New(map[string]transport.Transport{c.Transport.Name: s.transport}, c.Transport.Name, nil) // the name is valid
+	}
+	return problems
+}
+
+func hasRoutes(ctx context.Context, db *sql.DB, at store) (bool, error) {
+	d, err := dialect.For(db)
+	switch {
+	case err != nil, at.set == dialect.SetLog:
+		return false, err
+	case at.set == dialect.SetInbox:
+		subs, err := swap.NewInbox(db, d).Subscriptions(ctx)
+		return len(subs) > 0, err
+	}
+	plans, err := swap.Outbox{SQL: dialect.NewRunner(db, d, at.prefix).Within(dialect.Patience), In: db}.Plans(ctx)
+	return len(plans) > 0, err
+}
