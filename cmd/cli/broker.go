@@ -24,10 +24,17 @@ func openToRead(ctx context.Context, file string, own ownDrivers) (t transport.T
 	if err != nil {
 		return nil, nil, err
 	}
+	if len(cfg.Topics) > 0 {
+		return openRoutesToRead(ctx, file, cfg)
+	}
+	return openOneToRead(ctx, file, cfg, subscriptionsIn(cfg))
+}
+
+func openOneToRead(ctx context.Context, file string, cfg *config.Config, subs []transport.Subscription) (t transport.Transport, closeIt func() error, err error) {
 	if _, ok := cfg.Transport.Settings.(*sqllog.Settings); ok {
 		return openLogToRead(ctx, file, cfg)
 	}
-	t, closeIt, err = openTransport(ctx, file, cfg, transport.Needs{ReadOnly: true, Subscriptions: subscriptionsIn(cfg)})
+	t, closeIt, err = openTransport(ctx, file, cfg, transport.Needs{ReadOnly: true, Subscriptions: subs})
 	if _, ok := t.(transport.InProcess); ok {
 		return nil, nil, errors.Join(errInProcess, closeIt())
 	}
@@ -78,19 +85,6 @@ func openDatabase(ctx context.Context, file string, cfg *config.Config, name str
 		return nil, fmt.Errorf("%s %w", p.where, err)
 	}
 	return db, nil
-}
-
-// inspect returns what t can tell about a group. The rest is unknown.
-func inspect(ctx context.Context, t transport.Transport, topic, group string) (state transport.GroupState, err error) {
-	state = transport.GroupState{Lag: -1, Oldest: -1, Members: -1}
-	switch t := t.(type) {
-	case transport.Inspector:
-		return t.Inspect(ctx, topic, group)
-	case transport.Lagger:
-		state.Lag, err = t.Lag(ctx, topic, group)
-		return state, err
-	}
-	return state, fmt.Errorf("the transport %s cannot tell the lag of a group", t.Capabilities().Name)
 }
 
 func subscriptionsIn(cfg *config.Config) (all []transport.Subscription) {

@@ -128,8 +128,8 @@ func (f *connection) load(c *cobra.Command) (*config.Config, error) {
 		}
 	}
 	cfg, err := loadConfig(f.config)
-	if err == nil && cfg.Transport.Name == logTransport {
-		cfg, err = loadConfig(f.config, config.WithDrivers(sqllog.Driver)) // this transport's settings name its tables
+	if err == nil && hasLog(cfg) {
+		cfg, err = loadConfig(f.config, config.WithDrivers(sqllog.Driver), config.WithMissingDrivers()) // this transport's settings name its tables
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errUsage, err)

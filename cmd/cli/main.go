@@ -97,7 +97,7 @@ func newRoot(own ...transport.Driver) *cobra.Command {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	})
 	root.AddCommand(statusCommand(own), migrateCommand(), backfillCommand(), deadLetterCommand(), waitingCommand(), inboxCommand(), logCommand(), outboxCommand(), drillCommand(own), metricsCommand(own), relayCommand(own),
-		bridgeCommand(), checkCommand(own), describeCommand(own), traceCommand(), consoleCommand(own), contractCommand(), verifyCommand(own), eraseCommand(own), versionCommand())
+		bridgeCommand(), checkCommand(own), describeCommand(own), traceCommand(), consoleCommand(own), contractCommand(), verifyCommand(own), swapCommand(own), eraseCommand(own), versionCommand())
 	for _, group := range root.Commands() {
 		if group.HasSubCommands() {
 			group.Example = examplesOf(group)
@@ -124,7 +124,7 @@ func exitCode(err error) int {
 	switch {
 	case err == nil:
 		return exitOK
-	case errors.Is(err, errPending):
+	case errors.Is(err, errPending), errors.Is(err, errSwapWaits):
 		return exitPending
 	case errors.Is(err, outbox.ErrNoRow), errors.Is(err, inbox.ErrNotParked), errors.Is(err, errRefused),
 		errors.Is(err, errUnknownEvent), errors.Is(err, inbox.ErrNotWaiting), errors.Is(err, errNoneMoved), errors.Is(err, errNoSubscription):
@@ -133,7 +133,7 @@ func exitCode(err error) int {
 		return exitBroken
 	case errors.Is(err, errWrong), errors.Is(err, errCritical):
 		return exitWrong
-	case errors.Is(err, errStatusUnknown), errors.Is(err, errUnverified), errors.Is(err, errEraseUnknown):
+	case errors.Is(err, errStatusUnknown), errors.Is(err, errUnverified), errors.Is(err, errSwapUnknown), errors.Is(err, errEraseUnknown):
 		return exitUnknown
 	case errors.Is(err, errUsage):
 		return exitUsage

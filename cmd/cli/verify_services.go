@@ -79,7 +79,7 @@ func (all *compared) add(c *cobra.Command, file string) error {
 // different prefixes may subscribe to one topic.
 func brokerName(file string, own ownDrivers) string {
 	cfg, err := (&configFlags{file: file, own: own}).load()
-	if err != nil {
+	if err != nil || len(cfg.Topics) > 0 { // with topics there is not one broker
 		return ""
 	}
 	if prefix := prefixOf(cfg); prefix != "" {
@@ -91,6 +91,9 @@ func brokerName(file string, own ownDrivers) string {
 func prefixOf(cfg *config.Config) string {
 	if s, ok := cfg.Transport.Settings.(*kafka.Settings); ok {
 		return s.Prefix
+	}
+	if cfg.Transport.Name != logTransport {
+		return ""
 	}
 	_, prefix, _ := cfg.TransportTables()
 	return prefix

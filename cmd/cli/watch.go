@@ -15,10 +15,10 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/internal/upper/status"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/transport/sqllog"
 )
 
 // watchFlags name the services whose health a command judges.
@@ -99,7 +99,7 @@ func (f *watchFlags) addService(c *cobra.Command, w *watched, file string) error
 	for name := file; slices.ContainsFunc(w.services, func(other status.Service) bool { return other.Name == s.Name }); name += " again" {
 		s.Name = name
 	}
-	if cfg.Transport.Name != "memory" {
+	if cfg.Transport.Name != "memory" || len(cfg.Topics) > 0 {
 		b := &remoteBroker{file: file, own: f.own}
 		s.Broker, w.closers = b, append(w.closers, b.close)
 	}
@@ -172,23 +172,13 @@ func (b *remoteBroker) Connect(ctx context.Context) (subs []transport.Subscripti
 			return nil, err
 		}
 	}
-	switch t := b.opened.(type) {
-	case listedLog:
-		groups, err := sqllog.Groups(ctx, t.db, t.prefix)
-		for _, g := range groups {
-			subs = append(subs, transport.Subscription{Topic: g.Topic, Group: g.Name})
-		}
-		return subs, err
-	case transport.Pinger:
-		return nil, t.Ping(ctx)
-	}
-	return nil, nil
+	return groupsOn(ctx, b.opened)
 }
 
 func (b *remoteBroker) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
-	state, err := inspect(ctx, b.opened, topic, group)
+	state, err := swap.Inspect(ctx, b.opened, topic, group)
 	b.failed.CompareAndSwap(false, err != nil)
 	return state, err
 }

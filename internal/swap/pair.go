@@ -57,8 +57,8 @@ func (p pair) Peek(ctx context.Context, topic, group string, see func(*message.M
 
 // Inspect returns the larger values, because the group must finish the copies on both transports.
 func (p pair) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
-	a, errA := inspect(ctx, p.old, topic, group)
-	b, errB := inspect(ctx, p.Transport, topic, group)
+	a, errA := Inspect(ctx, p.old, topic, group)
+	b, errB := Inspect(ctx, p.Transport, topic, group)
 	return transport.GroupState{Lag: worse(a.Lag, b.Lag), Oldest: worse(a.Oldest, b.Oldest), Members: max(a.Members, b.Members)}, errors.Join(errA, errB)
 }
 
@@ -81,15 +81,17 @@ func (p pair) Lag(ctx context.Context, topic, group string) (int64, error) {
 	return max(onOld, onNew), errors.Join(errA, errB)
 }
 
-func inspect(ctx context.Context, t transport.Transport, topic, group string) (state transport.GroupState, err error) {
+// Inspect returns what t can tell about a group. The rest is unknown.
+func Inspect(ctx context.Context, t transport.Transport, topic, group string) (state transport.GroupState, err error) {
 	state = transport.GroupState{Lag: -1, Oldest: -1, Members: -1}
 	switch t := t.(type) {
 	case transport.Inspector:
 		return t.Inspect(ctx, topic, group)
 	case transport.Lagger:
 		state.Lag, err = t.Lag(ctx, topic, group)
+		return state, err
 	}
-	return state, err
+	return state, fmt.Errorf("the transport %s cannot tell the lag of a group", t.Capabilities().Name)
 }
 
 // common returns what both transports support.

@@ -17,6 +17,8 @@ type Plan struct {
 	// Change has brought the topic to its transport. It stays after the old one is dropped, for groups
 	// that are behind.
 	Change Change `json:"change,omitzero"`
+	// Earlier are the latest changes before it. Their messages may still be on a broker.
+	Earlier []Change `json:"earlier,omitempty"`
 	// Interrupted is true if a relay without routes has had a lease since the plan was stored.
 	Interrupted bool `json:"-"`
 
@@ -47,6 +49,8 @@ func (p Plan) next(want Route, used bool) Plan {
 	return Plan{Route: want, Change: Change{want.From, want.Transport, max(time.Now().UnixMicro(), p.Change.Began+1), used}}
 }
 
+const maxEarlier = 20
+
 // window is how many rows are searched for a topic. No index has the topics.
 const window = 100_000
 
@@ -73,9 +77,15 @@ func (o Outbox) Plans(ctx context.Context) (map[string]Plan, error) {
 	return plans, err
 }
 
-// Used reports whether the latest rows have an event of the topic. A pending row counts only if
+// Has reports whether any row has an event of the topic. It may read the whole table.
+func (o Outbox) Has(ctx context.Context, topic string) (bool, error) {
+	found, err := dialect.Collect(ctx, o.SQL, o.In, dialect.Column[int], `SELECT 1 FROM seambus_outbox WHERE topic = $1 LIMIT 1`, topic)
+	return len(found) > 0, err
+}
+
+// used reports whether the latest rows have an event of the topic. A pending row counts only if
 // pending is true: a relay that was killed may have published it.
-func (o Outbox) Used(ctx context.Context, topic string, pending bool) (bool, error) {
+func (o Outbox) used(ctx context.Context, topic string, pending bool) (bool, error) {
 	var all, published int64
 	err := o.SQL.Row(ctx, o.In, `SELECT count(*), count(CASE WHEN state = 3 THEN 1 END)
 FROM (SELECT topic, state FROM seambus_outbox ORDER BY seq DESC LIMIT $2) latest WHERE topic = $1`, topic, window).Scan(&all, &published)
@@ -113,7 +123,7 @@ func (o Outbox) update(ctx context.Context, r *Router, topic string, stored Plan
 		if !r.durable(want.Transport) { // the outbox keeps each event until the groups have handled it
 			return Plan{Route: want}, nil
 		}
-		used, err := o.Used(ctx, topic, false)
+		used, err := o.used(ctx, topic, false)
 		if err != nil {
 			return Plan{}, err
 		}
@@ -123,11 +133,14 @@ func (o Outbox) update(ctx context.Context, r *Router, topic string, stored Plan
 	if p.Route == stored.Route && p.Change == stored.Change {
 		return p, nil
 	}
-	used, err := o.Used(ctx, topic, true)
+	used, err := o.used(ctx, topic, true)
 	if err != nil {
 		return Plan{}, err
 	}
 	p = old.next(want, used)
+	if p.Earlier = old.Earlier; old.Change != p.Change && old.Change.To != "" {
+		p.Earlier = append(p.Earlier[max(len(p.Earlier)-maxEarlier, 0):], old.Change)
+	}
 	text, err := json.Marshal(p)
 	if err == nil {
 		_, err = o.SQL.Exec(ctx, o.In, `INSERT INTO seambus_outbox_routes (topic, token, plan) VALUES ($1, 0, $2)

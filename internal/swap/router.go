@@ -1,6 +1,7 @@
 package swap
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -119,6 +120,9 @@ func (r *Router) Route(topic string) Route {
 // Routes returns the routes that were given, by topic.
 func (r *Router) Routes() map[string]Route { return maps.Clone(r.routes) }
 
+// Transports returns the transports by name.
+func (r *Router) Transports() map[string]transport.Transport { return maps.Clone(r.transports) }
+
 func (r *Router) durable(name string) bool { return r.transports[name].Capabilities().Durable }
 
 // Destination says where a relay publishes to. Relays with different destinations do not run at the
@@ -185,7 +189,26 @@ func (r *Router) CheckTopic(topic string) (err error) {
 
 // Inspect implements [transport.Inspector].
 func (r *Router) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
-	return inspect(ctx, Of(r, topic), topic, group)
+	return Inspect(ctx, Of(r, topic), topic, group)
+}
+
+// Names implements [transport.Namer]. A topic that moves has the names of its new transport.
+func (r *Router) Names() (topics, groups map[string]string) {
+	topics, groups = make(map[string]string), make(map[string]string)
+	of := func(name string) (t, g map[string]string) {
+		if n, ok := r.transports[name].(transport.Namer); ok {
+			return n.Names()
+		}
+		return nil, nil
+	}
+	t, g := of(r.fallback)
+	maps.Copy(topics, t)
+	maps.Copy(groups, g)
+	for topic, route := range r.routes {
+		t, g := of(route.Transport)
+		topics[topic], groups[topic] = cmp.Or(t[topic], t["*"], "*"), cmp.Or(g[topic], g["*"], "*")
+	}
+	return topics, groups
 }
 
 // Close closes all transports.

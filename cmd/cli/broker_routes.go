@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/memory"
+	"github.com/seambus/seambus/transport/sqllog"
+)
+
+// transportsOf returns all transports of a configuration by name.
+func transportsOf(cfg *config.Config) map[string]config.Transport {
+	all := map[string]config.Transport{cfg.Route("").Transport: cfg.Transport}
+	maps.Copy(all, cfg.Transports)
+	return all
+}
+
+// hasLog reports whether one of the transports keeps its messages in a database.
+func hasLog(cfg *config.Config) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(transportsOf(cfg))), func(t config.Transport) bool { return t.Name == logTransport })
+}
+
+// openRoutesToRead is [openToRead] for a configuration whose topics choose their transports.
+func openRoutesToRead(ctx context.Context, file string, cfg *config.Config) (transport.Transport, func() error, error) {
+	var closers []func() error
+	closeAll := func() (err error) {
+		for _, closeIt := range closers {
+			err = errors.Join(err, closeIt())
+		}
+		return err
+	}
+	opened, routes := make(map[string]transport.Transport), make(map[string]swap.Route)
+	for name, settings := range transportsOf(cfg) {
+		one := *cfg
+		one.Transport = settings
+		subs := slices.DeleteFunc(subscriptionsIn(cfg), func(s transport.Subscription) bool { return !swap.Route(cfg.Route(s.Topic)).Uses(name) })
+		t, closeIt, err := openOneToRead(ctx, file, &one, subs)
+		if errors.Is(err, errInProcess) {
+			t = inService{memory.New()}
+			closeIt, err = t.Close, nil
+		}
+		if err != nil {
+			return nil, nil, errors.Join(fmt.Errorf("transport %s: %w", name, err), closeAll())
+		}
+		opened[name], closers = t, append(closers, closeIt)
+	}
+	for topic, t := range cfg.Topics {
+		routes[topic] = swap.Route(t)
+	}
+	r, err := swap.NewRouter(opened, cfg.Route("").Transport, routes)
+	if err != nil {
+		return nil, nil, errors.Join(err, closeAll())
+	}
+	return r, closeAll, nil
+}
+
+// inService stands for a broker in the service's own process. Only heartbeats tell about its groups.
+type inService struct{ transport.Transport }
+
+func (inService) Inspect(context.Context, string, string) (transport.GroupState, error) {
+	return transport.GroupState{Lag: -1, Oldest: -1, Members: -1}, nil
+}
+
+// groupsOn checks that a transport answers, and returns its groups if it can list them.
+func groupsOn(ctx context.Context, t transport.Transport) (subs []transport.Subscription, err error) {
+	switch t := t.(type) {
+	case *swap.Router:
+		for name, one := range t.Transports() {
+			found, oneErr := groupsOn(ctx, one)
+			subs = append(subs, slices.DeleteFunc(found, func(s transport.Subscription) bool { return !t.Route(s.Topic).Uses(name) })...)
+			err = errors.Join(err, oneErr)
+		}
+	case listedLog:
+		var groups []sqllog.Group
+		groups, err = sqllog.Groups(ctx, t.db, t.prefix)
+		for _, g := range groups {
+			subs = append(subs, transport.Subscription{Topic: g.Topic, Group: g.Name})
+		}
+	case transport.Pinger:
+		err = t.Ping(ctx)
+	}
+	return subs, err
+}

@@ -1,0 +1,123 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/internal/upper/swapstatus"
+)
+
+var (
+	errSwapWaits   = errors.New("the old broker is still needed")
+	errSwapUnknown = errors.New("it is unknown whether the old broker is still needed")
+)
+
+type swapFlags struct {
+	verifyFlags
+	record bool
+}
+
+func swapCommand(own ownDrivers) *cobra.Command {
+	f := &swapFlags{verifyFlags: verifyFlags{own: own}}
+	c := &cobra.Command{
+		Use: "status", Short: "Show how far each topic is in its change of broker, and what is safe next", Args: usage(cobra.NoArgs),
+		Long: `Reads where the relays publish to and where the groups read, and compares outboxes with inboxes. Name the deployed configurations of all
+producers and consumers. Without --record the command changes nothing. docs/swapping-brokers.md has the steps.
+
+Exit codes: 0 the old broker can be dropped or is dropped, 3 it is still needed, 7 something could not be checked.`,
+		Example: "  seambus swap status --config shop.yaml --config billing.yaml",
+		RunE:    f.run,
+	}
+	flags := c.Flags()
+	flags.StringArrayVar(&f.files, "config", nil, "configuration `FILE` of a service; repeat it for each producer and consumer")
+	flags.StringArrayVar(&f.options.Topics, "topic", nil, "only this topic; may be repeated")
+	flags.StringVar(&f.since, "since", "", "do not compare events that were published before this time: RFC 3339, or a duration before now")
+	f.retired.bind(flags)
+	flags.BoolVar(&f.record, "record", false, "store in the inboxes which groups have finished the earlier events, if they cannot find that out themselves")
+	flags.BoolVar(&f.json, "json", false, "print JSON")
+	parent := &cobra.Command{Use: "swap", Short: "Follow a change of broker"}
+	parent.AddCommand(c)
+	return parent
+}
+
+func (f *swapFlags) run(c *cobra.Command, _ []string) (err error) {
+	if err := f.check(); err != nil {
+		return fmt.Errorf("%w: %w", errUsage, err)
+	}
+	all, err := loadCompared(c, f.files, f.own)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, all.close()) }()
+	services, err := all.withRoutes()
+	if err != nil {
+		return err
+	}
+	topics, err := swapstatus.Read(c.Context(), services, swapstatus.Options{
+		Topics: f.options.Topics, Since: f.options.Since, Retired: f.options.Retired, Record: f.record,
+	})
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w: %w", errSwapUnknown, err)
+	case len(topics) == 0:
+		return fmt.Errorf("%w: no topic chooses its transport: add the key topics, see docs/swapping-brokers.md", errUsage)
+	case f.json:
+		err = printJSON(c.OutOrStdout(), topics)
+	default:
+		err = printSwaps(c.OutOrStdout(), topics)
+	}
+	some := func(state string) bool {
+		return slices.ContainsFunc(topics, func(t swapstatus.Topic) bool { return t.State == state })
+	}
+	switch {
+	case err != nil:
+		return err
+	case some(swapstatus.Unknown):
+		return errSwapUnknown
+	case some(swapstatus.Waiting):
+		return errSwapWaits
+	}
+	return nil
+}
+
+// withRoutes returns the services with their routes. Each has another name.
+func (all *compared) withRoutes() (services []swapstatus.Service, _ error) {
+	for _, p := range all.places {
+		if err := p.exists(); err != nil {
+			return nil, err
+		}
+	}
+	for i, file := range all.files {
+		cfg, err := loadConfig(file)
+		if err != nil {
+			return nil, err
+		}
+		s := swapstatus.Service{Service: all.services[i], Routes: map[string]swap.Route{"": swap.Route(cfg.Route(""))}}
+		for topic, t := range cfg.Topics {
+			s.Routes[topic] = swap.Route(t)
+		}
+		if slices.ContainsFunc(services, func(other swapstatus.Service) bool { return other.Name == s.Name }) {
+			s.Name = file
+		}
+		services = append(services, s)
+	}
+	return services, nil
+}
+
+func printSwaps(w io.Writer, topics []swapstatus.Topic) error {
+	var t table
+	t.row("TOPIC", "PART", "STATE", "DETAILS")
+	for i := range topics {
+		topic := &topics[i]
+		for _, p := range topic.Parts {
+			t.row(topic.Topic, p.Name, p.State, p.Text)
+		}
+		t.row(topic.Topic, "all", topic.State, "next: "+topic.Next)
+	}
+	return t.print(w)
+}

@@ -1,0 +1,223 @@
+// Package swapstatus says how far the changes of broker are, and which step is safe next. It reads the
+// plans of outboxes and the progress of groups, and compares outboxes with inboxes. It asks no broker.
+package swapstatus
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/verify"
+)
+
+// Service is a service with the routes of its configuration.
+type Service struct {
+	verify.Service
+	// Routes has the routes by topic. The empty name stands for all other topics.
+	Routes map[string]swap.Route
+}
+
+func (s *Service) route(topic string) swap.Route { return cmp.Or(s.Routes[topic], s.Routes[""]) }
+
+// Options are those of `seambus swap status`.
+type Options struct {
+	Topics  []string
+	Since   time.Time
+	Retired []transport.Subscription
+	// Record opens the gates of the groups that the comparison finds finished.
+	Record bool
+}
+
+// producer is an outbox.
+type producer struct {
+	service *Service
+	tables  swap.Outbox
+	plans   map[string]swap.Plan
+}
+
+// Read judges each topic that has a route in a configuration or in an outbox.
+func Read(ctx context.Context, services []Service, o Options) ([]Topic, error) {
+	var producers []producer
+	var names []string
+	for i := range services {
+		s := &services[i]
+		names = slices.AppendSeq(names, maps.Keys(s.Routes))
+		for _, box := range s.Outboxes {
+			p, err := readProducer(ctx, s, box)
+			if err != nil {
+				return nil, fmt.Errorf("an outbox of %s cannot be read: %w", s.Name, err)
+			}
+			producers, names = append(producers, p), slices.AppendSeq(names, maps.Keys(p.plans))
+		}
+	}
+	if len(o.Topics) > 0 {
+		names = slices.Clone(o.Topics)
+	}
+	slices.Sort(names)
+	topics := []Topic{}
+	for _, name := range slices.Compact(names) {
+		if name == "" {
+			continue
+		}
+		f := &facts{topic: name, services: services, options: o}
+		if err := f.read(ctx, producers); err != nil {
+			return nil, fmt.Errorf("topic %q: %w", name, err)
+		}
+		topics = append(topics, f.judge())
+	}
+	return topics, nil
+}
+
+func readProducer(ctx context.Context, s *Service, box verify.Outbox) (p producer, err error) {
+	d, err := dialect.For(box.DB)
+	if err != nil {
+		return p, err
+	}
+	p = producer{service: s, tables: swap.Outbox{SQL: dialect.NewRunner(box.DB, d, cmp.Or(box.Prefix, dialect.DefaultPrefix)), In: box.DB}}
+	p.plans, err = p.tables.Plans(ctx)
+	return p, err
+}
+
+// facts is what was read about one topic.
+type facts struct {
+	topic    string
+	services []Service
+	options  Options
+
+	plans  []plan
+	groups []*group
+	doubts []string
+}
+
+// plan is the plan of an outbox that has events of the topic.
+type plan struct {
+	swap.Plan
+	service *Service
+}
+
+// group is a group of the topic. Without an inbox, progress is nil.
+type group struct {
+	verify.Group
+	service  *Service
+	progress *swap.Progress
+}
+
+func (g *group) subscription() transport.Subscription {
+	return transport.Subscription{Topic: g.Topic, Group: g.Group.Group}
+}
+
+// finished reports whether the inbox has each compared event. Dead and held events are there, so they
+// no longer need the old broker.
+func (g *group) finished() bool {
+	return g.Status == verify.Complete || g.Status == verify.Waiting && g.OnItsWay+g.Failed == 0
+}
+
+func (f *facts) read(ctx context.Context, producers []producer) error {
+	for _, p := range producers {
+		stored := p.plans[f.topic]
+		has, err := p.tables.Has(ctx, f.topic)
+		if err != nil {
+			return fmt.Errorf("an outbox of %s cannot be read: %w", p.service.Name, err)
+		}
+		if has || stored.Change.Follows {
+			stored.Transport = cmp.Or(stored.Transport, p.service.route("").Transport)
+			f.plans = append(f.plans, plan{stored, p.service})
+		}
+	}
+	until := time.Now() // after the plans were read, so after their changes began
+	if err := f.compare(ctx, until); err != nil {
+		return err
+	}
+	for _, g := range f.groups {
+		if err := f.readProgress(ctx, g, until); err != nil {
+			return fmt.Errorf("the inbox of %s cannot be used: %w", g.Service, err)
+		}
+	}
+	return nil
+}
+
+// catchUp is how long the comparison waits for the events that were on their way when it began.
+var catchUp = []time.Duration{0, 500 * time.Millisecond, 2 * time.Second}
+
+func (f *facts) compare(ctx context.Context, until time.Time) error {
+	var services []verify.Service
+	for i := range f.services {
+		s := f.services[i].Service
+		s.Transport, s.Broker = emptyBroker{}, ""
+		services = append(services, s)
+	}
+	for _, wait := range catchUp {
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+		}
+		r, err := verify.Compare(ctx, services, verify.Options{Since: f.options.Since, Until: until, Topics: []string{f.topic}, Retired: f.options.Retired, MaxIDs: 1})
+		if err != nil {
+			return err
+		}
+		f.groups, f.doubts = nil, r.Doubts
+		for i := range r.Groups {
+			at := slices.IndexFunc(services, func(s verify.Service) bool { return s.Name == r.Groups[i].Service })
+			f.groups = append(f.groups, &group{Group: r.Groups[i], service: &f.services[at]})
+		}
+		if !slices.ContainsFunc(f.groups, func(g *group) bool { return g.Missing+g.OnItsWay > 0 }) {
+			break
+		}
+	}
+	return nil
+}
+
+// emptyBroker makes the comparison count each event that the group has not finished as missing.
+type emptyBroker struct{ transport.Transport }
+
+func (emptyBroker) Peek(context.Context, string, string, func(*message.Message)) error { return nil }
+
+func (emptyBroker) Capabilities() transport.Capabilities {
+	return transport.Capabilities{Durable: true}
+}
+
+func (f *facts) readProgress(ctx context.Context, g *group, until time.Time) error {
+	if g.service.Inbox == nil {
+		return nil
+	}
+	d, err := dialect.For(g.service.Inbox)
+	if err != nil {
+		return err
+	}
+	in := swap.NewInbox(g.service.Inbox, d)
+	if !f.options.Record || !g.finished() || len(f.doubts) > 0 {
+		g.progress, err = in.Read(ctx, g.subscription())
+		return err
+	}
+	g.progress, err = in.Update(ctx, g.subscription(), func(p *swap.Progress) {
+		if p.From != "" && p.Entered < until.UnixMicro() && f.allPublishTo(p.Transport) {
+			p.Pass(f.gates(p))
+			p.Passed, p.OldOnly = until.UnixMicro(), ""
+		}
+	})
+	return err
+}
+
+func (f *facts) allPublishTo(name string) bool {
+	return len(f.plans) > 0 && !slices.ContainsFunc(f.plans, func(p plan) bool { return !p.Uses(name) || p.Interrupted })
+}
+
+// gates returns the gates that the comparison speaks for. That of an outbox that was not compared stays
+// closed.
+func (f *facts) gates(p *swap.Progress) (all []swap.Change) {
+	for i := range f.plans {
+		all = append(append(all, f.plans[i].Earlier...), f.plans[i].Change)
+	}
+	if slices.Contains(p.Closed, swap.Change{}) {
+		all = append(all, swap.Change{})
+	}
+	return all
+}
