@@ -17,7 +17,7 @@ import (
 //go:embed pages
 var files embed.FS
 
-var templates = parse("overview", "dead", "stale", "cause", "confirm", "job", "event", "key", "search", "audit", "subscription", "waiting", "scheduled", "verify", "error")
+var templates = parse("overview", "dead", "stale", "cause", "confirm", "job", "event", "key", "search", "audit", "subscription", "waiting", "scheduled", "sagas", "verify", "error")
 
 func parse(names ...string) map[string]*template.Template {
 	all := make(map[string]*template.Template, len(names))
