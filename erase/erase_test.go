@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/internal/upper/trail"
 	"github.com/seambus/seambus/middleware"
@@ -364,4 +366,48 @@ func TestWrongOrderOrUnreadableServiceChangesNothing(t *testing.T) {
 	if !strings.Contains(fmt.Sprint(err), `nothing was changed: service "billing"`) || !slices.Contains(dialecttest.Search(t, s.shop, address), "seambus_outbox.payload") {
 		t.Errorf("got %v", err)
 	}
+}
+
+func TestBrokersCopyOfAnErasedEventDoesNotFollowABackfill(t *testing.T) {
+	t.Parallel()
+	s := newScene(t, dialecttest.SQLite(t))
+	s.start(s.box.Run)
+	s.consume("billing")
+	s.record("a9 a8") // so versions do not stop the copy
+	s.awaitHandled("billing", "a9")
+	s.erase(erase.Order{IDs: []string{"a9"}}, "a9", "")
+	s.did(s.in.Backfill(t.Context(), inbox.Backfill{
+		Group: "search", Topic: "customers", History: s.op.History("customers", time.Time{}),
+		Progress: func() func(inbox.BackfillStatus) {
+			start := sync.OnceFunc(func() { s.consume("search") })
+			return func(inbox.BackfillStatus) { start() }
+		}(),
+	}))
+	s.awaitHandled("search", "a8")
+	s.sendAgain("a9")
+	s.awaitRows(s.billing, `SELECT concat(event_id, ':', stale) FROM seambus_inbox WHERE grp = 'search'`, "a8:0 a9:1")
+}
+
+func TestErasureWaitsForARunningHandler(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	s := newScene(t, d)
+	s.start(s.box.Run)
+	s.consume("billing")
+	for id, result := range map[string]error{"a1": nil, "b1": errDead} {
+		entered, release := s.block(&s.onHandle, id, result)
+		s.record(id)
+		<-entered
+		go func() {
+			defer release()
+			await.Until(func() (waits bool) {
+				err := s.billing.QueryRow(`SELECT count(*) > 0 FROM pg_stat_activity WHERE application_name = current_schema() AND wait_event = 'transactionid'`).Scan(&waits)
+				return waits || err != nil
+			})
+		}()
+		s.erase(erase.Order{IDs: []string{id}, Unhandled: true}, id, "")
+	}
+	s.awaitHandled("billing", "a1")
+	s.awaitRows(s.billing, `SELECT concat(event_id, ':', stale) FROM seambus_inbox`, "a1:0 b1:1")
+	s.wantNothingIn(s.shop, s.billing)
 }
