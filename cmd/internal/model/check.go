@@ -40,6 +40,7 @@ func Check(h *History) []Violation {
 	c.shutdowns()
 	c.noHarm()
 	c.decisionsStand()
+	c.erasures()
 	c.sagas()
 	return c.found
 }
@@ -79,6 +80,8 @@ type story struct {
 	tries   []Try
 	orders  []Order
 	records []Record
+
+	erasures []Erasure
 }
 
 func newChecker(h *History) *checker {
@@ -126,7 +129,7 @@ func (c *checker) expect(g *Group, w *Write, e Event) {
 		first.sent = slices.Concat(first.sent, sent)
 		return
 	}
-	s := &story{Event: e, group: g, write: w, place: len(c.stories), sent: sent}
+	s := &story{Event: e, group: g, write: w, place: len(c.stories), sent: sent, erasures: c.erasuresOf(e.ID)}
 	c.stories, c.byID[groupID{g.Name, e.ID}] = append(c.stories, s), s
 	if w.Key != "" {
 		c.byKey[s.key()] = append(c.byKey[s.key()], s)

@@ -52,12 +52,13 @@ func (c *checker) finalCounts(v *Comparison) {
 			dead++
 		case s.is(Waiting):
 			waiting++
-		case s.is(Dropped, Stale, Discarded), c.keyHas(s, func(o *story) bool { return o.contains(s) }):
+		case s.is(Dropped, Stale, Discarded), len(s.erasures) > 0, c.keyHas(s, func(o *story) bool { return o.contains(s) }):
 			dropped++
 		default:
 			older++
 		}
 	}
+	dropped += c.erasedTimers(v.Topic)
 	got, want := [...]int{v.Applied, v.Dead, v.Waiting, v.Dropped, v.Unknown}, [...]int{applied, dead, waiting, dropped, older}
 	if got != want {
 		c.reportf(OneState, "comparison has wrong counts", "applied, dead, waiting, dropped and unknown of %s in %s are %v, want %v", v.Topic, v.Group, got, want)

@@ -9,7 +9,7 @@ import (
 // event. It ends only when the group's retentions have deleted both the id and the letter.
 func (c *checker) decisionsStand() {
 	for _, s := range c.stories {
-		if s.ordered(Apply) > 0 && !s.applied() && !s.is(Dead, Waiting) && !s.discarded() {
+		if s.ordered(Apply) > 0 && !s.applied() && !s.is(Dead, Waiting) && !s.discarded() && !unhandledIn(s.erasures) {
 			c.blame(s, DecisionsStand, "stale event not applied on order")
 		}
 		if s.group.KeepsIDs > 0 && s.group.KeepsDiscarded > 0 {
@@ -41,7 +41,7 @@ func (c *checker) wentOn(s *story, o Order) bool {
 	if o.Action != GiveUp || s.orderedBetween(o.Begin, math.MaxInt64, Redrive, RedriveOutOfOrder) {
 		return false
 	}
-	return c.appliedAfter(s, o.End) || !s.is(Dead) && !s.discarded()
+	return c.appliedAfter(s, o.End) || !s.is(Dead) && !s.discarded() && !unhandledIn(s.erasures)
 }
 
 func (c *checker) appliedAfter(s *story, at Time) bool {

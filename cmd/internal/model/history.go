@@ -22,6 +22,7 @@ type History struct {
 	Calls        []Call
 	Tries        []Try
 	Orders       []Order
+	Erasures     []Erasure
 	Disturbances []Disturbance
 	Shutdowns    []Shutdown
 	Comparisons  []Comparison
@@ -172,6 +173,8 @@ type State struct {
 	// Scheduled has the names of events that still wait for their time. Refused has the ids of
 	// scheduled events that the outbox has dropped with a record.
 	Scheduled, Refused []string
+	// Stored has the ids of events whose payload is in the outbox.
+	Stored []string
 	// Unsent counts events in the outbox that are due. Unacked counts messages on the broker.
 	// Unswept counts published events that the outbox's retention has yet to delete.
 	Unsent, Unacked, Unswept int

@@ -49,9 +49,9 @@ func (c *checker) hasReason(s *story) {
 	switch {
 	case s.is(Handled):
 		c.blame(s, OneState, "recorded as handled without an effect")
-	case s.is(Dead, Waiting), s.discarded(), s.optional():
+	case s.is(Dead, Waiting), s.discarded(), s.optional(), s.erasedForGood():
 	case stale && (s.is(Dropped) || s.group.KeepsIDs > 0):
-		if !inSnapshot && !s.group.DropsStale && !s.is(Stale, StaleExpired) {
+		if !inSnapshot && !s.group.DropsStale && !s.is(Stale, StaleExpired) && len(s.erasures) == 0 {
 			c.blame(s, OneState, "stale event not kept")
 		}
 	case s.is(Dropped, Discarded, Stale):

@@ -10,7 +10,7 @@ type timer struct {
 	Event
 
 	write *Write
-	// unsure is true if the event may be gone without a cancel, because another event has its id.
+	// unsure is true if the event may be gone without a cancel, because it is erased or another event has its id.
 	unsure bool
 }
 
@@ -28,7 +28,7 @@ func (c *checker) schedules() {
 		for _, e := range w.Events {
 			if e.Due != 0 {
 				duplicate := used[e.ID] && e.Due <= w.End // like an event that is not scheduled
-				timers = c.schedule(timers, timer{e, w, duplicate || slices.Contains(c.End.Refused, e.ID)})
+				timers = c.schedule(timers, timer{e, w, duplicate || slices.Contains(c.End.Refused, e.ID) || unhandledIn(c.erasuresOf(e.ID))})
 			}
 			used[e.ID] = used[e.ID] || c.sent[e.Name] != nil
 		}

@@ -32,8 +32,11 @@ func (w *world) observeOutbox(s *model.State) error {
 	}
 	rows, err := w.operator.Rows(w.quiet, outbox.Filter{Payload: true, Limit: all})
 	for i := range rows {
+		if len(rows[i].Payload) > 0 {
+			s.Stored = append(s.Stored, rows[i].ID)
+		}
 		switch rows[i].State {
-		case "scheduled":
+		case "scheduled", "discarded":
 		case "published":
 			if w.plan.has("outbox-retention") && (!w.virtual || i < len(rows)-1) { // SQLite keeps its newest row
 				s.Unswept++

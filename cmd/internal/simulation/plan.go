@@ -106,6 +106,7 @@ func Plans(without ...string) *rapid.Generator[*Plan] {
 		}
 		drawVerify(d, offer)
 		drawSagas(d, offer)
+		drawErasures(d, offer)
 		return p
 	})
 }
