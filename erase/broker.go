@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/errtext"
 	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -20,22 +21,27 @@ const retentionTimeout = 30 * time.Second
 // peek finds events that only the broker has, because their producer has no outbox.
 func (in *inboxTables) peek(ctx context.Context, s *search) error {
 	for _, service := range in.users {
-		broker, ok := service.Transport.(transport.Peeker)
-		if !ok {
-			continue
-		}
 		for _, sub := range in.groups {
-			err := broker.Peek(ctx, sub.Topic, sub.Group, func(msg *message.Message) {
-				if e := eventOf(sub.Topic, msg); e.ID != "" && s.concerns(e) {
-					s.item(e)
+			used, _ := swap.All(service.Transport, sub.Topic)
+			for _, t := range used {
+				if broker, ok := t.(transport.Peeker); ok && !isLog(t) {
+					s.peek(ctx, broker, sub)
 				}
-			})
-			if err != nil {
-				s.doubtf("it is unknown which events wait on the broker for group %q: %v", sub.Group, err)
 			}
 		}
 	}
 	return ctx.Err()
+}
+
+func (s *search) peek(ctx context.Context, broker transport.Peeker, sub subscription) {
+	err := broker.Peek(ctx, sub.Topic, sub.Group, func(msg *message.Message) {
+		if e := eventOf(sub.Topic, msg); e.ID != "" && s.concerns(e) {
+			s.item(e)
+		}
+	})
+	if err != nil {
+		s.doubtf("it is unknown which events wait on the broker for group %q: %v", sub.Group, err)
+	}
 }
 
 // eventOf names the event of a message as an inbox without a decoder does.
@@ -59,7 +65,7 @@ func (s *search) describeBrokers(ctx context.Context) (all []string) {
 	for of, isEvent := range used {
 		for i := range s.services {
 			if service := &s.services[i]; isEvent && service.Name == of[1] {
-				all = append(all, fmt.Sprintf("topic %q: %s", of[0], describeBroker(ctx, service, of[0])))
+				all = append(all, describeTopic(ctx, service, of[0])...)
 			}
 		}
 	}
@@ -67,15 +73,30 @@ func (s *search) describeBrokers(ctx context.Context) (all []string) {
 	return slices.Compact(all)
 }
 
-func describeBroker(ctx context.Context, service *Service, topic string) string {
+func describeTopic(ctx context.Context, service *Service, topic string) (all []string) {
+	used, others := swap.All(service.Transport, topic)
+	for _, t := range used {
+		text := "the transport sql keeps nothing of the content of erased events"
+		if !isLog(t) && (t != nil || len(service.Logs) == 0) {
+			text = describeBroker(ctx, t, topic)
+		}
+		all = append(all, fmt.Sprintf("topic %q: %s", topic, text))
+	}
+	for _, t := range others {
+		if caps := t.Capabilities(); caps.Durable && !isLog(t) {
+			all = append(all, fmt.Sprintf("topic %q: it is unknown whether %s has carried the topic earlier, and still has copies", topic, caps.Name))
+		}
+	}
+	return all
+}
+
+func describeBroker(ctx context.Context, t transport.Transport, topic string) string {
 	const unknown = "it is unknown what the broker still has, and for how long: "
-	broker, ok := service.Transport.(transport.Retainer)
+	broker, ok := t.(transport.Retainer)
 	switch {
-	case service.Transport == nil && len(service.Logs) > 0:
-		return "the broker is the transport sql, so its copies are erased with the events"
-	case service.Transport == nil:
+	case t == nil:
 		return unknown + "there is no connection"
-	case !service.Transport.Capabilities().Durable:
+	case !t.Capabilities().Durable:
 		return "the broker is in memory, and may have copies until its process ends"
 	case !ok:
 		return unknown + "it does not report a retention"

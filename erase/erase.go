@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -29,8 +30,8 @@ type Service struct {
 	Outboxes, Logs []Tables
 	// Inbox is the database of its inbox and sagas, or nil.
 	Inbox *sql.DB
-	// Transport is a broker other than sql. It is asked which events wait, and how long it keeps
-	// events. If it is nil and there are no Logs, the report says that this is unknown.
+	// Transport is asked which events wait, and how long it keeps events. If it is nil and there are no
+	// Logs, the report says that this is unknown.
 	Transport transport.Transport
 	// Subscriptions adds groups that have no inbox or may never have run.
 	Subscriptions []transport.Subscription
@@ -144,8 +145,8 @@ func checkServices(services []Service) error {
 			}
 			errs = append(errs, dialect.CheckPrefix(cmp.Or(t.Prefix, dialect.DefaultPrefix)))
 		}
-		if isLog(s.Transport) {
-			errs = append(errs, fmt.Errorf("service %q: Transport is the transport sql: name its tables in Logs instead", s.Name))
+		if used, others := swap.All(s.Transport, ""); len(s.Logs) == 0 && slices.ContainsFunc(append(used, others...), isLog) {
+			errs = append(errs, fmt.Errorf("service %q: it has the transport sql: name its tables in Logs", s.Name))
 		}
 	}
 	return errors.Join(errs...)

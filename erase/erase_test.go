@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/internal/upper/trail"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
@@ -316,6 +317,10 @@ type foreignBroker struct {
 	err   error
 }
 
+func (foreignBroker) Capabilities() transport.Capabilities {
+	return transport.Capabilities{Name: "foreign", Durable: true}
+}
+
 func (b foreignBroker) Retention(context.Context, string) (time.Duration, error) {
 	return b.keeps, b.err
 }
@@ -328,6 +333,9 @@ func (b foreignBroker) Peek(_ context.Context, _, _ string, see func(*message.Me
 func TestReportSaysWhatTheBrokerStillHas(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, dialecttest.SQLite(t))
+	changing, err := swap.NewRouter(map[string]transport.Transport{"old": foreignBroker{keeps: time.Hour}, "new": foreignBroker{keeps: -1}}, "new",
+		map[string]swap.Route{"customers": {Transport: "new", From: "old"}})
+	s.must(err)
 	for _, c := range []struct {
 		broker   transport.Transport
 		want     string
@@ -336,7 +344,8 @@ func TestReportSaysWhatTheBrokerStillHas(t *testing.T) {
 		{foreignBroker{s.log, 48 * time.Hour, nil}, "published in the last 48h", true},
 		{foreignBroker{s.log, -1, nil}, "no time limit", true},
 		{foreignBroker{s.log, 0, errors.New("not authorized")}, "for how long: not authorized", false},
-		{hooked{Transport: s.log}, "for how long: it does not report", true},
+		{hooked{Transport: foreignBroker{}}, "for how long: it does not report", true},
+		{changing, "published in the last 1h", true},
 		{nil, "for how long: there is no connection", true},
 	} {
 		billing := s.services()[1]

@@ -13,7 +13,6 @@ import (
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/transport/sqllog"
 )
 
 // The row of an erased message stays, because positions have no gaps. The transport skips it. Release
@@ -44,10 +43,7 @@ type reader struct {
 	group string
 }
 
-func isLog(t transport.Transport) bool {
-	_, ok := t.(*sqllog.Transport)
-	return ok
-}
+func isLog(t transport.Transport) bool { return t != nil && t.Capabilities().Name == "sql" }
 
 func (l *logTables) read(ctx context.Context, s *search) error {
 	l.readers, l.rows = nil, make(map[*item][]position)

@@ -47,3 +47,20 @@ func (s *search) instance(i *sagastore.Instance) *item {
 	}
 	return s.items[n]
 }
+
+// keepAwaitedInstances marks an instance as unhandled if its saga has yet to handle an event of its key.
+// A finished instance may still have to refund a late payment.
+func (s *search) keepAwaitedInstances() {
+	all := s.selected()
+	for _, instance := range all {
+		if instance.Saga == "" {
+			continue
+		}
+		waits := func(p place) bool { return p.Unhandled && p.Name == groupName(instance.Saga) }
+		if slices.ContainsFunc(all, func(e *item) bool { return e.Key == instance.ID && slices.ContainsFunc(e.places, waits) }) {
+			for i := range instance.places {
+				instance.places[i].Unhandled = true
+			}
+		}
+	}
+}

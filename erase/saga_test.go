@@ -61,7 +61,10 @@ func TestStatesAndEarlyEventsOfSagasAreErased(t *testing.T) {
 		s.awaitRows(s.shop, `SELECT event_id FROM seambus_inbox`, "a1 b1 c1 y1")
 		s.awaitRows(s.shop, `SELECT event_id FROM seambus_outbox WHERE state < 3`, "")
 
-		s.erase(erase.Order{Keys: []string{"a", "c"}}, "a a1", "c1")
+		s.recordAt(time.Now().Add(time.Hour), "a2")
+		s.erase(erase.Order{Keys: []string{"a"}}, "a1", "a a2")
+		s.erase(erase.Order{IDs: []string{"a2"}, Unhandled: true}, "a2", "")
+		s.erase(erase.Order{Keys: []string{"a", "c"}}, "a a1 a2", "c1")
 		for _, unhandled := range []bool{false, true} {
 			s.awaitRows(s.shop, instances, "b:open z:waiting")
 			r, err := erase.Events(ctx, s.services(), signed(erase.Order{Keys: []string{"b", "c"}, Unhandled: unhandled}))

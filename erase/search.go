@@ -117,6 +117,7 @@ func (s *search) run(ctx context.Context) error {
 			s.addGroups(it)
 		}
 	}
+	s.keepAwaitedInstances()
 	return nil
 }
 

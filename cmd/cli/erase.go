@@ -158,9 +158,6 @@ func (f *eraseFlags) openBroker(c *cobra.Command, file string) transport.Transpo
 		return unreachable{err: err}
 	}
 	f.closers = append(f.closers, closeIt)
-	if _, isLog := t.(listedLog); isLog {
-		return nil
-	}
 	return t
 }
 
