@@ -8,6 +8,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/examples/fulfillment/chaos"
 	"github.com/seambus/seambus/examples/fulfillment/contract"
 	"github.com/seambus/seambus/examples/fulfillment/monolith"
@@ -50,14 +51,20 @@ func newChaos(o options, broker transport.Transport, php *seam.Monolith) *chaos.
 	return chaos.New(o.seed, broker, contract.Orders.Name(), service.Group)
 }
 
-func newMonolith(ctx context.Context, db monolith.DB, broker transport.Transport, faults *chaos.Chaos, php *seam.Monolith) (*monolith.Monolith, error) {
+func newMonolith(
+	ctx context.Context, cfg *config.Config, db monolith.DB, broker transport.Transport, faults *chaos.Chaos, php *seam.Monolith,
+) (*monolith.Monolith, error) {
 	if php != nil {
 		return nil, nil //nolint:nilnil // php replaces it
 	}
 	if faults != nil {
 		broker = faults.Around(broker)
 	}
-	return monolith.New(ctx, db, broker)
+	keys := make(map[string]event.Keys)
+	for topic, e := range cfg.Encryption {
+		keys[topic] = event.KeyFiles(e.Keys)
+	}
+	return monolith.NewEncrypted(ctx, db, broker, keys)
 }
 
 func newService(

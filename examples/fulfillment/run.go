@@ -68,7 +68,11 @@ func (a *app) report(ctx context.Context, took time.Duration) (*report.Report, e
 		r.Chaos = a.faults.Counts()
 	}
 	r.EventsPerSecond = float64(in.Handled) / took.Seconds()
-	return r, r.Query(ctx, a.db.DB, a.databases())
+	places := a.databases()
+	if a.monolith != nil {
+		places.Keys = a.monolith.Keys()
+	}
+	return r, r.Query(ctx, a.db.DB, places)
 }
 
 // produce makes the changes in the monolith, with one transaction for each. All changes of an order

@@ -62,7 +62,7 @@ func assemble(ctx context.Context, o options) (*app, func(), error) {
 	chaos := newChaos(o, transport, monolith)
 	mainClock := newClock()
 	mainIncident := newIncident()
-	monolithMonolith, err := newMonolith(ctx, db, transport, chaos, monolith)
+	monolithMonolith, err := newMonolith(ctx, config, db, transport, chaos, monolith)
 	if err != nil {
 		cleanup4()
 		cleanup3()

@@ -61,10 +61,24 @@ type Monolith struct {
 	in     *inbox.Inbox
 	bus    *bus.Bus
 	change *sql.Stmt
+	keys   event.Keys
 }
 
 // New prepares the tables and subscribes to the fulfillment service's events.
 func New(ctx context.Context, db DB, t transport.Transport) (*Monolith, error) {
+	return NewEncrypted(ctx, db, t, nil)
+}
+
+// Keys returns the keys of the topic orders, or nil.
+func (m *Monolith) Keys() event.Keys { return m.keys }
+
+// NewEncrypted is like [New], with the keys of each encrypted topic.
+func NewEncrypted(ctx context.Context, db DB, t transport.Transport, keys map[string]event.Keys) (*Monolith, error) {
+	var encrypt []outbox.Option
+	var decrypt []bus.Option
+	for topic, k := range keys {
+		encrypt, decrypt = append(encrypt, outbox.WithEncryption(topic, k)), append(decrypt, bus.WithEncryption(topic, k))
+	}
 	if db.Kind == "" {
 		db.Kind = "sqlite"
 	}
@@ -74,8 +88,8 @@ func New(ctx context.Context, db DB, t transport.Transport) (*Monolith, error) {
 	if err := prepareRequests(ctx, db); err != nil {
 		return nil, err
 	}
-	box, err := outbox.New(db.DB, t, outbox.WithName("monolith"), outbox.WithSource("/monolith"),
-		outbox.WithLeaseTTL(takeover), outbox.WithMigrate(), outbox.WithSharedTransactions())
+	box, err := outbox.New(db.DB, t, append(encrypt, outbox.WithName("monolith"), outbox.WithSource("/monolith"),
+		outbox.WithLeaseTTL(takeover), outbox.WithMigrate(), outbox.WithSharedTransactions())...)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +97,7 @@ func New(ctx context.Context, db DB, t transport.Transport) (*Monolith, error) {
 	if err != nil {
 		return nil, err
 	}
-	b, err := bus.New(t, bus.WithInbox(in))
+	b, err := bus.New(t, append(decrypt, bus.WithInbox(in))...)
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +109,7 @@ func New(ctx context.Context, db DB, t transport.Transport) (*Monolith, error) {
 	if err != nil {
 		return nil, fmt.Errorf("monolith: prepare: %w", err)
 	}
-	m := &Monolith{db: db, box: box, in: in, bus: b, change: change}
+	m := &Monolith{db: db, box: box, in: in, bus: b, change: change, keys: keys[contract.Orders.Name()]}
 	bus.Subscribe(b, contract.Fulfillment, "monolith",
 		bus.OnBatch(setFulfillment[contract.FulfillmentStarted](fulfill, "started")),
 		bus.OnBatch(setFulfillment[contract.FulfillmentCompleted](fulfill, "completed")))

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/examples/fulfillment/chaos"
 )
 
@@ -70,6 +71,8 @@ type Places struct {
 	// Sent is the monolith's table of sent events, with the columns of an outbox. If it is empty,
 	// the monolith has an outbox.
 	Sent string
+	// Keys are those of the topic orders, or nil.
+	Keys event.Keys
 }
 
 // connect calls fn with one connection that can read both databases, and with a replacer that
@@ -123,10 +126,10 @@ func Retrying(ctx context.Context, db *sql.DB, p Places) (n int64, err error) {
 
 // Query fills in the figures that come from the databases.
 func (r *Report) Query(ctx context.Context, db *sql.DB, p Places) error {
-	return p.connect(ctx, db, func(conn *sql.Conn, adapt *strings.Replacer) error { return r.query(ctx, conn, adapt) })
+	return p.connect(ctx, db, func(conn *sql.Conn, adapt *strings.Replacer) error { return r.query(ctx, conn, adapt, p) })
 }
 
-func (r *Report) query(ctx context.Context, conn *sql.Conn, adapt *strings.Replacer) (err error) {
+func (r *Report) query(ctx context.Context, conn *sql.Conn, adapt *strings.Replacer, p Places) (err error) {
 	for _, q := range []struct {
 		into *int64
 		sql  string
@@ -142,11 +145,13 @@ func (r *Report) query(ctx context.Context, conn *sql.Conn, adapt *strings.Repla
   + (SELECT count(*) FROM service.seambus_parked WHERE state <> 'stale')`},
 		{&r.Lost, lost},
 		{&r.OrderViolations, violations},
-		{&r.wrong, wrongState},
 	} {
 		if err := conn.QueryRowContext(ctx, adapt.Replace(q.sql)).Scan(q.into); err != nil {
 			return fmt.Errorf("report: %w in %s", err, q.sql)
 		}
+	}
+	if r.wrong, err = countWrong(ctx, conn, adapt, p); err != nil {
+		return fmt.Errorf("report: compare the orders: %w", err)
 	}
 	r.StateSHA256, err = state(ctx, conn, adapt)
 	return err
