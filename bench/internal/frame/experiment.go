@@ -39,6 +39,7 @@ const (
 	MariaDB  = "mariadb"
 	Kafka    = "kafka"
 	SQS      = "sqs"
+	NATS     = "nats"
 )
 
 // Experiment answers one question.
