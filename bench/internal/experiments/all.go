@@ -13,7 +13,7 @@ import (
 func All() []frame.Experiment {
 	return []frame.Experiment{
 		drain(), relays(), growth(), insert(), orderPath(), latency(), afterDrain(), poll(), failingKey(), relayKill(), outage(),
-		lanes(), router(), chain(), links(), hotKeys(), inboxCost(), batches(), parkedPage(), consolePages(),
+		lanes(), router(), chain(), links(), hotKeys(), inboxCost(), batches(), sagaStep(), parkedPage(), consolePages(),
 		kafkaConsume(), kafkaPublish(), kafkaLag(), sqsEndToEnd(), natsConsume(), mainJob(),
 		sqlLog(), sqlLogIdle(), sqlLogOld(), verifyAll(),
 	}

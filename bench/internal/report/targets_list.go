@@ -12,6 +12,12 @@ func targets() (all []Target) {
 	for _, service := range []string{frame.Postgres, frame.MariaDB} {
 		all = append(all, drainTargets(service)...)
 		all = append(all, outboxTargets(service)...)
+		for _, open := range []string{"few", "many"} {
+			all = append(all, Target{
+				Text: "cost of a saga's step relative to a handler that locks its row, " + open + " open instances, " + service, Experiment: "saga",
+				Case: open + ", " + service, Side: "by hand", By: "saga", Metric: frame.Rate, Most: 1.3,
+			})
+		}
 	}
 	for _, service := range []string{"sqlite", frame.Postgres, frame.MariaDB} {
 		all = append(all, Target{
