@@ -113,6 +113,14 @@ func inProcess() []Target {
 			Case: "16 producers", Side: "seambus", By: "first release", Metric: frame.Rate, Least: 2.5, Planned: 5,
 			Cause: mainJobCause,
 		},
+		{
+			Text: "main job with encryption relative to plain events, one producer", Experiment: "encryption", Case: "one producer",
+			Side: "encrypted", By: "plain", Metric: frame.Rate, Least: 0.9,
+		},
+		{
+			Text: "main job with encryption relative to plain events, 32 producers", Experiment: "encryption", Case: "32 producers",
+			Side: "encrypted", By: "plain", Metric: frame.Rate, Least: 0.9,
+		},
 		{Text: "resident memory of the main job on SQLite, MiB", Experiment: "mainjob", Case: sqlite, Side: "seambus", Metric: frame.RSS, Most: 200},
 		{Text: "memory that remains after a million keys, KiB", Experiment: "lanes", Side: "seambus", Metric: "KiB left", Most: 512},
 	}
