@@ -11,12 +11,13 @@ import (
 // first rounds the second member may still be joining, so keys may move while they have messages.
 func orderAcrossMembers(e *env) {
 	const rounds = 20
+	standby := e.Exceptions["members of a group share the messages"] != "" // then only the order is checked
 	one, two := e.join(6), e.subscribe(e.ctx, e.open(), e.topic, groupName, 6)
 	for round, shared := 0, 0; shared < 2; round++ {
 		if round == rounds {
 			e.failf("both members got messages in %d of %d rounds, want 2", shared, rounds)
 		}
-		if orderedRound(e, round, one, two) {
+		if orderedRound(e, round, one, two) || standby {
 			shared++
 		}
 	}

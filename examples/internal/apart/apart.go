@@ -6,6 +6,8 @@ import (
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/sqs"
+	"github.com/seambus/seambus/transport/watermillkafka"
+	"github.com/seambus/seambus/transport/watermillsqs"
 )
 
 // Names returns a setting that adds the prefix run to all names on the broker. If the configuration
@@ -16,6 +18,14 @@ func Names(s transport.Settings, run string) config.Set {
 	case *kafka.Settings:
 		if s.Prefix == "" {
 			return config.Set{"transport.kafka.prefix=" + run}
+		}
+	case *watermillkafka.Settings:
+		if s.Prefix == "" {
+			return config.Set{"transport.watermill-kafka.prefix=" + run}
+		}
+	case *watermillsqs.Settings:
+		if s.Prefix == "" {
+			return config.Set{"transport.watermill-sqs.prefix=" + run}
 		}
 	case *sqs.Settings:
 		if s.Prefix == "" {

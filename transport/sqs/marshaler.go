@@ -1,0 +1,24 @@
+package sqs
+
+import (
+	"github.com/ThreeDotsLabs/watermill/message"
+	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
+)
+
+// Marshaler gives a publisher or subscriber of watermill-aws the format of this transport. It
+// extends Watermill's format with more than ten headers, empty values and binary payloads.
+type Marshaler struct{}
+
+// Marshal converts a message. The result has MessageGroupId and MessageDeduplicationId in its
+// Attributes. The error is always nil.
+func (Marshaler) Marshal(msg *message.Message) (*sqstypes.Message, error) {
+	p := pack(msg, false)
+	return &sqstypes.Message{Body: &p.body, MessageAttributes: p.attrs, Attributes: map[string]string{
+		string(sqstypes.MessageSystemAttributeNameMessageGroupId):         p.group,
+		string(sqstypes.MessageSystemAttributeNameMessageDeduplicationId): p.dedup,
+	}}, nil
+}
+
+// Unmarshal is the reverse of Marshal. It also reads messages of other producers. The error is
+// always nil.
+func (Marshaler) Unmarshal(m *sqstypes.Message) (*message.Message, error) { return read(m), nil }

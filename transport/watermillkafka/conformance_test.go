@@ -1,0 +1,75 @@
+package watermillkafka_test
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/wmtest"
+	"github.com/seambus/seambus/transport/transporttest"
+	"github.com/seambus/seambus/transport/watermillkafka"
+)
+
+func settings(t *testing.T) *watermillkafka.Settings {
+	s := watermillkafka.Driver().(*watermillkafka.Settings)
+	s.Brokers, s.Prefix = strings.Split(wmtest.Server(t, "SEAMBUS_TEST_KAFKA_BROKERS"), ","), wmtest.Prefix()
+	s.Create, s.Sarama = &watermillkafka.TopicSettings{Partitions: 4}, quick
+	return s
+}
+
+func quick(c *sarama.Config) {
+	c.Consumer.Group.Heartbeat.Interval, c.Consumer.Group.Rebalance.Retry.Backoff = 200*time.Millisecond, 200*time.Millisecond
+	c.Consumer.MaxWaitTime, c.Consumer.Retry.Backoff = 100*time.Millisecond, 200*time.Millisecond
+	c.Producer.Retry.Max = 200 // a new topic may have no leader for seconds on a busy machine
+}
+
+func TestConformance(t *testing.T) {
+	t.Parallel()
+	base := settings(t)
+	var prefixes, networks sync.Map // by transport
+	transporttest.Run(t, transporttest.Harness{
+		Patience: wmtest.Patience,
+		Declares: []transporttest.Feature{
+			transporttest.Bytes, transporttest.Delay, transporttest.Deliveries, transporttest.Crash, transporttest.Restart,
+			transporttest.Limits, transporttest.Lag,
+		},
+		Exceptions: map[string]string{"messages of different keys are delivered at the same time": "one message of a partition at a time"},
+		Open: func(ctx context.Context, first transport.Transport) (transport.Transport, error) {
+			s, network := *base, new(wmtest.Network)
+			s.Prefix = wmtest.Prefix()
+			if prefix, ok := prefixes.Load(first); ok {
+				s.Prefix = prefix.(string)
+			}
+			s.Sarama = func(c *sarama.Config) {
+				quick(c)
+				c.Net.Proxy.Enable, c.Net.Proxy.Dialer = true, network
+			}
+			tr, err := s.Open(ctx, transport.Needs{})
+			if err == nil {
+				prefixes.Store(tr, s.Prefix)
+				networks.Store(tr, network)
+			}
+			return tr, err
+		},
+		Crash: func(tr transport.Transport, _ string) error {
+			network, _ := networks.Load(tr)
+			network.(*wmtest.Network).Cut()
+			return nil
+		},
+		Restart: func(context.Context) error { // other tests use the broker, so only its connections fail
+			for _, value := range networks.Range {
+				network := value.(*wmtest.Network)
+				network.Cut()
+				await.Until(network.Refused)
+				network.Restore()
+			}
+			return nil
+		},
+	})
+}

@@ -1,0 +1,138 @@
+// Package watermillkafka is a transport on watermill-kafka/v3 and its client sarama. It shares topics,
+// partitions and consumer groups with services that use these libraries directly.
+//
+// It handles one message of each partition at a time. Package kafka handles keys in parallel.
+package watermillkafka
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"time"
+
+	"github.com/IBM/sarama"
+	wmkafka "github.com/ThreeDotsLabs/watermill-kafka/v3/pkg/kafka"
+
+	"github.com/seambus/seambus/internal/tlsfiles"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/brokers"
+	"github.com/seambus/seambus/transport/internal/wmdriver"
+)
+
+const scheme = "watermill-kafka"
+
+// Settings are the configuration of the transport; see [transport.Settings]. Begin with the result
+// of [Driver]. A program sets the fields without a tag in a driver of its own.
+type Settings struct {
+	Brokers         []string          `config:"brokers,host,required" doc:"Addresses of one or more brokers, host:port each."`
+	TLS             *TLSSettings      `config:"tls" doc:"Connect with TLS. The files are read once, at the start. Default: no TLS."`
+	SASL            *SASLSettings     `config:"sasl" doc:"SASL authentication. The password is read once, at the start. Default: none."`
+	Topics          map[string]string `config:"topics" doc:"Names on the cluster, by topic. Default: the prefix and the topic."`
+	Groups          map[string]string `config:"groups" doc:"Names on the cluster, by group. Default: the prefix and the group."`
+	Prefix          string            `config:"prefix" doc:"Prefix of the names that are not listed in topics or groups."`
+	Create          *TopicSettings    `config:"create" doc:"Create missing topics with these settings. Default: a missing topic is an error."`
+	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"64MiB" doc:"Largest message, payload and metadata together."`
+	RevokeGrace     time.Duration     `config:"revoke_grace" min:"0s" max:"50s" doc:"How long handlers may take to finish when the group rebalances."`
+
+	// Marshaler converts messages. It must keep their metadata. If an event has a partition key,
+	// that replaces the record's key. A record that Marshaler cannot read becomes a dead letter.
+	// Default: Watermill's DefaultMarshaler.
+	Marshaler wmkafka.MarshalerUnmarshaler
+	// Sarama may change the client's configuration, after the other settings. Unlike in Watermill,
+	// the producer waits for all replicas, and a new group reads committed records from the oldest
+	// one. Open refuses a producer that could lose records or divide a key.
+	Sarama func(*sarama.Config)
+}
+
+// TLSSettings configure a TLS connection.
+type TLSSettings struct {
+	CA         string `config:"ca" doc:"PEM file of the certificate authorities to trust. Default: the system's."`
+	Cert       string `config:"cert" doc:"PEM file of this client's certificate."`
+	Key        string `config:"key" doc:"PEM file of this client's private key."`
+	ServerName string `config:"server_name" doc:"Name in the brokers' certificates. Default: the broker's host name."`
+}
+
+// TopicSettings describe topics that the transport creates.
+type TopicSettings struct {
+	Partitions  int32 `config:"partitions" min:"0" doc:"Partitions of a new topic. 0 means the broker's default."`
+	Replication int16 `config:"replication" min:"0" doc:"Replicas of a new topic. 0 means the broker's default."`
+}
+
+// Driver adds the transport to package config: URLs of the form watermill-kafka://host:port, and the
+// block watermill-kafka. The result is a *[Settings].
+func Driver() transport.Settings {
+	return &Settings{MaxMessageBytes: brokers.KafkaMessageBytes, RevokeGrace: 10 * time.Second}
+}
+
+// Scheme returns "watermill-kafka".
+func (*Settings) Scheme() string { return scheme }
+
+// Capabilities returns the capabilities of a transport with these settings.
+func (s *Settings) Capabilities() transport.Capabilities {
+	kafka := brokers.Kafka(s.MaxMessageBytes)
+	caps := wmdriver.Capabilities(scheme, kafka.Limits)
+	caps.LongestRedelivery = kafka.LongestRedelivery
+	return caps
+}
+
+// Locate returns the names on the cluster.
+func (s *Settings) Locate(topic, group string) string {
+	return fmt.Sprintf("topic %s, consumer group %s", s.topic(topic), s.group(group))
+}
+
+func (s *Settings) topic(name string) string { return cmp.Or(s.Topics[name], s.Prefix+name) }
+func (s *Settings) group(name string) string { return cmp.Or(s.Groups[name], s.Prefix+name) }
+
+var (
+	validPrefix = regexp.MustCompile(`^[A-Za-z0-9._-]{0,100}$`)
+	validTopic  = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
+	validGroup  = regexp.MustCompile(`^[[:print:]]{1,255}$`)
+)
+
+// Check returns an error for each invalid name, and for a certificate without its key.
+func (s *Settings) Check() error {
+	errs := []error{
+		wmdriver.CheckName("prefix", s.Prefix, validPrefix),
+		wmdriver.CheckNames("topics", s.Topics, validTopic), wmdriver.CheckNames("groups", s.Groups, validGroup),
+	}
+	if s.TLS != nil && (s.TLS.Cert == "") != (s.TLS.Key == "") {
+		errs = append(errs, &transport.SettingError{Key: "tls", Problem: "a certificate needs its key, and a key its certificate", Remedy: "set both cert and key"})
+	}
+	return errors.Join(errs...)
+}
+
+// recordOverhead is room for the key, the UUID and the lengths of the headers. With the default
+// limit, a batch stays below the default limit of a broker.
+const recordOverhead = 48_000
+
+func (s *Settings) client() (*sarama.Config, error) {
+	c := sarama.NewConfig()
+	c.ClientID = "seambus"
+	c.Metadata.Full, c.Metadata.AllowAutoTopicCreation = false, false
+	c.Producer.RequiredAcks, c.Producer.Retry.Max = sarama.WaitForAll, 10
+	c.Producer.MaxMessageBytes = s.MaxMessageBytes + recordOverhead
+	c.Consumer.Offsets.Initial, c.Consumer.IsolationLevel = sarama.OffsetOldest, sarama.ReadCommitted
+	if s.TLS != nil {
+		files, err := tlsfiles.Load(s.TLS.CA, s.TLS.Cert, s.TLS.Key, s.TLS.ServerName)
+		if err != nil {
+			return nil, fmt.Errorf("tls: %w", err)
+		}
+		c.Net.TLS.Enable, c.Net.TLS.Config = true, files
+	}
+	if s.SASL != nil {
+		s.SASL.apply(c)
+	}
+	if s.Sarama != nil {
+		s.Sarama(c)
+	}
+	c.Producer.Return.Successes, c.Producer.Return.Errors, c.Consumer.Return.Errors = true, true, true
+	errs := []error{c.Validate()}
+	if c.Producer.RequiredAcks != sarama.WaitForAll {
+		errs = append(errs, fmt.Errorf("sarama: Producer.RequiredAcks is %d, so a new leader may lack events: set it to WaitForAll", c.Producer.RequiredAcks))
+	}
+	if p := c.Producer.Partitioner; p != nil && !p("").RequiresConsistency() {
+		errs = append(errs, errors.New("sarama: Producer.Partitioner ignores the key, so events lose their order: use a hash partitioner"))
+	}
+	return c, errors.Join(errs...)
+}

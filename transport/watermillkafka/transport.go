@@ -1,0 +1,123 @@
+package watermillkafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/IBM/sarama"
+	"github.com/ThreeDotsLabs/watermill"
+	wmkafka "github.com/ThreeDotsLabs/watermill-kafka/v3/pkg/kafka"
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/wmdriver"
+	"github.com/seambus/seambus/transport/pubsub"
+)
+
+// cluster is the transport.
+type cluster struct {
+	*pubsub.Transport
+	settings Settings
+	config   *sarama.Config
+	client   sarama.Client
+	found    sync.Map // names of topics that exist
+}
+
+// Open connects to the cluster. Topics are looked for, or created, at their first use.
+func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
+	c, err := s.open(ctx, needs)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", scheme, err)
+	}
+	return c, nil
+}
+
+// Examine checks that the cluster answers and has the topics; see [transport.Examiner].
+func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
+	c, err := s.open(ctx, needs)
+	if err != nil {
+		return fmt.Errorf("%s: %w", scheme, err)
+	}
+	return errors.Join(wmdriver.Examine(ctx, needs, s.Create != nil, func(ctx context.Context, topic string) error {
+		return within(ctx, func() error { return c.find(s.topic(topic)) })
+	}), c.Close())
+}
+
+func (s *Settings) open(ctx context.Context, needs transport.Needs) (*cluster, error) {
+	config, err := s.client()
+	if err := errors.Join(s.Check(), err); err != nil {
+		return nil, err
+	}
+	c := &cluster{settings: *s, config: config}
+	if s.Marshaler == nil {
+		c.settings.Marshaler = wmkafka.DefaultMarshaler{}
+	}
+	if c.client, err = sarama.NewClient(s.Brokers, config); err != nil {
+		return nil, err
+	}
+	var pub *wmkafka.Publisher
+	if err = c.Ping(ctx); err == nil {
+		pub, err = wmkafka.NewPublisher(wmkafka.PublisherConfig{
+			Brokers: s.Brokers, Marshaler: marshaler{c.settings.Marshaler}, OverwriteSaramaConfig: config,
+		}, nil)
+	}
+	if err != nil {
+		return nil, errors.Join(err, c.client.Close())
+	}
+	c.Transport, err = pubsub.New(pubsub.Config{
+		Name: scheme, Publisher: publisher{pub, c}, Subscriber: c.subscriber, Ordered: true,
+		Limits: s.Capabilities().Limits, Topic: c.settings.topic, Logger: needs.Logger,
+	})
+	return c, err
+}
+
+func (c *cluster) Capabilities() transport.Capabilities { return c.settings.Capabilities() }
+func (c *cluster) Locate(topic, group string) string    { return c.settings.Locate(topic, group) }
+
+type publisher struct {
+	*wmkafka.Publisher
+	cluster *cluster
+}
+
+func (p publisher) Publish(topic string, msgs ...*message.Message) error {
+	if err := p.cluster.prepare(topic); err != nil {
+		return classified(err)
+	}
+	return classified(p.Publisher.Publish(topic, msgs...))
+}
+
+func (p publisher) Close() error { return errors.Join(p.Publisher.Close(), p.cluster.client.Close()) }
+
+// classified tells an outbox what an error means. It tries others again, without stopping other keys.
+func classified(err error) error {
+	switch {
+	case errors.Is(err, sarama.ErrMessageSizeTooLarge):
+		return fmt.Errorf("%w: %w", transport.ErrTooLarge, err)
+	case errors.Is(err, sarama.ErrOutOfBrokers):
+		return fmt.Errorf("%w: %w", transport.ErrUnavailable, err)
+	default:
+		return err
+	}
+}
+
+type subscriber struct {
+	*wmkafka.Subscriber
+	cluster *cluster
+}
+
+func (c *cluster) subscriber(group string, log watermill.LoggerAdapter) (message.Subscriber, error) {
+	m := &member{marshaler: marshaler{c.settings.Marshaler}, grace: c.settings.RevokeGrace}
+	sub, err := wmkafka.NewSubscriber(wmkafka.SubscriberConfig{
+		Brokers: c.settings.Brokers, ConsumerGroup: c.settings.group(group), OverwriteSaramaConfig: c.config, Unmarshaler: m, Tracer: m,
+	}, log)
+	return subscriber{sub, c}, err
+}
+
+func (s subscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
+	if err := s.cluster.prepare(topic); err != nil {
+		return nil, err
+	}
+	return s.Subscriber.Subscribe(ctx, topic)
+}

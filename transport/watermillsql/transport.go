@@ -1,0 +1,124 @@
+package watermillsql
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/ThreeDotsLabs/watermill"
+	wmsql "github.com/ThreeDotsLabs/watermill-sql/v3/pkg/sql"
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/wmdriver"
+	"github.com/seambus/seambus/transport/pubsub"
+)
+
+// database is the transport.
+type database struct {
+	*pubsub.Transport
+	settings Settings
+	db       *sql.DB
+	kind     dialect.Name
+	created  sync.Map // names of topics
+}
+
+// Open uses the database that needs.Database returns. Tables are looked for, or created, at the
+// first use of their topic.
+func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
+	d, err := s.open(ctx, needs)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", scheme, err)
+	}
+	if d.lagQuery("topic") == "" {
+		return d, nil
+	}
+	return counted{d}, nil
+}
+
+// Examine checks that the database answers and has the tables; see [transport.Examiner].
+func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
+	d, err := s.open(ctx, needs)
+	if err != nil {
+		return fmt.Errorf("%s: %w", scheme, err)
+	}
+	return errors.Join(wmdriver.Examine(ctx, needs, s.Create, func(ctx context.Context, topic string) error {
+		return d.find(ctx, s.topic(topic))
+	}), d.Close())
+}
+
+var errSQLite = errors.New("the database is SQLite: use PostgreSQL, MySQL or MariaDB, or the transport sql")
+
+func (s *Settings) open(ctx context.Context, needs transport.Needs) (*database, error) {
+	if needs.Database == nil {
+		return nil, errors.New("no database: open the settings with package config, or set Database in the needs")
+	}
+	db, err := needs.Database(s.Database)
+	if err := errors.Join(s.Check(), err); err != nil {
+		return nil, err
+	}
+	if db == nil { // a file that does not exist yet
+		return nil, errSQLite
+	}
+	of, err := dialect.For(db)
+	if err != nil {
+		return nil, err
+	}
+	if !of.Shared() {
+		return nil, errSQLite
+	}
+	if err := dialect.Reach(ctx, db); err != nil {
+		return nil, err
+	}
+	d := &database{settings: *s, db: db, kind: of.Name()}
+	schema, offsets := defaultAdapters(d.kind)
+	if s.Schema == nil {
+		d.settings.Schema = schema
+	}
+	if s.Offsets == nil {
+		d.settings.Offsets = offsets
+	}
+	if _, known := d.settings.Offsets.(offsetsTable); !known && d.kind == dialect.MySQL {
+		return nil, fmt.Errorf("the table of Offsets (%T) is unknown, so groups could skip events: embed DefaultMySQLOffsetsAdapter", s.Offsets)
+	}
+	d.Transport, err = pubsub.New(pubsub.Config{
+		Name: scheme, Publisher: publisher{d}, Subscriber: d.subscriber, Ordered: true, Atomic: true,
+		Limits: s.Capabilities().Limits, Topic: d.settings.topic, Logger: needs.Logger,
+	})
+	return d, err
+}
+
+func (d *database) Capabilities() transport.Capabilities { return d.settings.Capabilities() }
+func (d *database) Ping(ctx context.Context) error       { return d.db.PingContext(ctx) }
+
+type subscriber struct {
+	*wmsql.Subscriber
+	database *database
+	group    string
+}
+
+func (d *database) subscriber(group string, log watermill.LoggerAdapter) (message.Subscriber, error) {
+	s := &d.settings
+	sub, err := wmsql.NewSubscriber(d.db, wmsql.SubscriberConfig{
+		ConsumerGroup: s.group(group), SchemaAdapter: s.Schema, OffsetsAdapter: s.Offsets, PollInterval: s.Poll, AckDeadline: &s.AckDeadline,
+	}, log)
+	return subscriber{sub, d, s.group(group)}, err
+}
+
+func (s subscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
+	if err := s.database.create(ctx, topic); err != nil {
+		return nil, err
+	}
+	if err := s.database.find(ctx, topic); err != nil {
+		return nil, err
+	}
+	if s.database.kind == dialect.MySQL {
+		if err := s.database.addGroupOnMySQL(ctx, topic, s.group); err != nil {
+			return nil, err
+		}
+	}
+	return s.Subscriber.Subscribe(ctx, topic)
+}

@@ -1,0 +1,65 @@
+package watermillsqs_test
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
+
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/wmtest"
+	"github.com/seambus/seambus/transport/transporttest"
+	"github.com/seambus/seambus/transport/watermillsqs"
+)
+
+// emulator returns the configuration for fauxqs, which locks message groups as SQS does.
+func emulator(t *testing.T, network *wmtest.Network) aws.Config {
+	_, list, ok := strings.Cut(wmtest.Server(t, "SEAMBUS_TEST_SQS_ENDPOINT"), "fauxqs=")
+	if !ok {
+		t.Fatal("SEAMBUS_TEST_SQS_ENDPOINT does not name fauxqs")
+	}
+	endpoint, _, _ := strings.Cut(list, ",")
+	t.Cleanup(network.Cut)
+	return aws.Config{
+		Region: "us-east-1", BaseEndpoint: &endpoint, Credentials: credentials.NewStaticCredentialsProvider("test", "test", ""),
+		HTTPClient: &http.Client{Transport: &http.Transport{Dial: network.Dial, MaxIdleConnsPerHost: 64}},
+	}
+}
+
+func settings(cfg aws.Config) *watermillsqs.Settings {
+	s := watermillsqs.Driver().(*watermillsqs.Settings)
+	s.Client, s.Prefix, s.Create = awssqs.NewFromConfig(cfg), wmtest.Prefix(), true
+	s.Lease, s.LongPoll = 8*time.Second, time.Second
+	return s
+}
+
+func TestConformance(t *testing.T) {
+	t.Parallel()
+	prefix := settings(emulator(t, new(wmtest.Network))).Prefix
+	var networks sync.Map // by transport
+	transporttest.Run(t, transporttest.Harness{
+		Unit: 150 * time.Millisecond, Patience: wmtest.Patience, // the suite holds a message for 60 units, which is more than a lease
+		Declares: []transporttest.Feature{
+			transporttest.Bytes, transporttest.Delay, transporttest.Deliveries, transporttest.Crash, transporttest.Limits, transporttest.Lag,
+		},
+		Open: func(ctx context.Context, _ transport.Transport) (transport.Transport, error) {
+			network := new(wmtest.Network)
+			s := settings(emulator(t, network))
+			s.Prefix, s.MessageBytes = prefix, 256<<10
+			tr, err := s.Open(ctx, transport.Needs{})
+			networks.Store(tr, network)
+			return tr, err
+		},
+		Crash: func(tr transport.Transport, _ string) error {
+			network, _ := networks.Load(tr)
+			network.(*wmtest.Network).Cut()
+			return nil
+		},
+	})
+}
