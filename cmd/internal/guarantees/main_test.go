@@ -54,6 +54,16 @@ func TestSkippedCapabilityIsNamed(t *testing.T) {
 	}
 }
 
+func TestPromiseThatIsNotKeptSaysWhatHappensInstead(t *testing.T) {
+	t.Parallel()
+	columns, promises, tests := memoryOnly()
+	output := `{"Action":"output","Test":"TestConformance/bytes_arrive","Output":"harness.go:1: not kept: only JSON\n"}`
+	table, err := render(columns, promises, read(t, output, skipped, suite), tests)
+	if err != nil || !strings.Contains(table, "| bytes arrive | **differs:** only JSON |") {
+		t.Errorf("got %v\n%s", err, table)
+	}
+}
+
 func TestPromiseWithoutAPassingTestIsAnError(t *testing.T) {
 	t.Parallel()
 	columns, promises, tests := memoryOnly()

@@ -55,13 +55,17 @@ func (res results) read(dir string, r io.Reader) error {
 	}
 }
 
-var undeclared = regexp.MustCompile(`capability "([a-z]+)" is not declared`)
+// The reasons for which the conformance suite may skip a case.
+var (
+	undeclared = regexp.MustCompile(`capability "([a-z]+)" is not declared`)
+	notKept    = regexp.MustCompile(`(?:not kept:|the transport declares that) (.+)`)
+)
 
 // outputBytes is how much of a test's output is kept, for the error if it fails.
 const outputBytes = 16 << 10
 
 // cell returns the text of one cell of the table: a link if the test passed, "–" if there is no
-// test, or that the transport lacks a capability. Otherwise it returns an error.
+// test, or what the transport lacks. Otherwise it returns an error.
 func (res results) cell(c column, r row, tests map[string][]string) (string, error) {
 	name := c.testName(r)
 	if name == "" {
@@ -80,6 +84,9 @@ func (res results) cell(c column, r row, tests map[string][]string) (string, err
 	case "skip":
 		if m := undeclared.FindStringSubmatch(one.output); m != nil {
 			return "skipped: capability " + m[1], nil
+		}
+		if m := notKept.FindStringSubmatch(one.output); m != nil {
+			return "**differs:** " + m[1], nil
 		}
 		return "", fmt.Errorf("%s: %s was skipped, but not because of a capability: %s", c.title, name, strings.TrimSpace(one.output))
 	case "fail":
