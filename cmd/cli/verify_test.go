@@ -106,7 +106,7 @@ func (r *runbook) publish(names string) {
 		for name := range strings.FieldsSeq(names) {
 			r.must(box.InTx(r.Context(), func(tx *sql.Tx) error { return box.Record(r.Context(), tx, bookings, booked{name}) }))
 		}
-	}, `SELECT count(*) FROM seambus_outbox WHERE state <> 3`, "0")
+	}, `SELECT count(*) FROM seambus_outbox WHERE state < 3`, "0")
 }
 
 // consume runs billing until it has exactly these effects, in this order for each key.

@@ -61,6 +61,7 @@ func TestReleasedProgramRunsBesideThisVersion(t *testing.T) {
 		record(old)
 		awaitEffects(t, db, digits, "c")
 		old.stop(t)
+		wantErasedEventsDropped(t, released, d, db, digits)
 	})
 }
 
