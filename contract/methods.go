@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/big"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/google/jsonschema-go/jsonschema"
@@ -18,6 +19,11 @@ type enumerated interface{ Enum() []any }
 
 // unbounded is the format of numbers that keep all their digits.
 const unbounded = "unbounded"
+
+// allButNull describes a type whose UnmarshalJSON refuses null. Other types ignore a null.
+var allButNull = []string{"array", "boolean", "number", "object", "string"}
+
+func refusesNull(s *jsonschema.Schema) bool { return slices.Equal(s.Types, allButNull) }
 
 // own returns the schema of a type that has its own JSON form, and otherwise nil.
 func (in *inference) own(rt reflect.Type, place string) *jsonschema.Schema {
@@ -39,6 +45,8 @@ func (in *inference) own(rt reflect.Type, place string) *jsonschema.Schema {
 	switch {
 	case shape.Has[json.Marshaler](rt) && (place == "" || rt == reflect.TypeFor[json.RawMessage]()):
 		return &jsonschema.Schema{} // an event's Go type may be renamed
+	case shape.Has[json.Marshaler](rt) && shape.RefusesNull(rt):
+		return &jsonschema.Schema{Types: slices.Clone(allButNull), Format: rt.String()}
 	case shape.Has[json.Marshaler](rt):
 		return &jsonschema.Schema{Format: rt.String()} // it may write any JSON, so only its name shows a change
 	case shape.Has[encoding.TextMarshaler](rt), rt.Kind() == reflect.String:

@@ -146,6 +146,10 @@ func (s *search) key(v visit, path string) {
 		s.addf(path, "encoding/json cannot encode the key %s: use strings or integers"+orExclude, rt)
 	case writes != reads && !v.ownReader:
 		s.addf(path, "the key %s is not read as it is written: give it MarshalText with a value receiver, and UnmarshalText", rt)
+	case writes && !v.ownReader && failsAsKey(rt):
+		s.addf(path, "the key %s cannot read the text of its zero value: use another type", rt)
+	case rt.Kind() == reflect.Struct:
+		s.promoted(rt, path+"{key}")
 	}
 }
 
@@ -167,6 +171,9 @@ func (s *search) object(v visit, path string) {
 			if !p.IsExported() && p.Type.Kind() == reflect.Pointer && !v.ownReader {
 				s.addf(path+"."+p.Name, "encoding/json cannot set an embedded pointer to an unexported type: embed the value, or export the type")
 			}
+		}
+		if rt := pointee(f.Type); f.Option("string") && !v.ownReader && failsQuoted(rt) {
+			s.addf(path+"."+f.JSON, "the option string does not work with the marshal methods of %s: remove it from the tag", rt)
 		}
 		s.value(v.of(f.Type), path+"."+f.JSON)
 	}

@@ -29,6 +29,26 @@ func refusesOwnJSON(rt reflect.Type) bool {
 	return data != nil && !read(data, reflect.New(rt))
 }
 
+// RefusesNull reports whether the UnmarshalJSON method of rt returns an error for null.
+func RefusesNull(rt reflect.Type) bool { return !read([]byte("null"), reflect.New(rt)) }
+
+// failsQuoted reports whether rt cannot be read because its field has the option string. encoding/json
+// ignores the option when it calls a method for writing, but not when it reads.
+func failsQuoted(rt reflect.Type) bool {
+	if rt.Kind() == reflect.Struct || !WritesItself(rt) {
+		return false
+	}
+	return refusesOwnJSON(reflect.StructOf([]reflect.StructField{{Name: "V", Type: rt, Tag: `json:",string"`}})) && !refusesOwnJSON(rt)
+}
+
+// failsAsKey reports whether the zero value of rt can be read, but not as a map's key.
+func failsAsKey(rt reflect.Type) bool {
+	m := reflect.MakeMap(reflect.MapOf(rt, reflect.TypeFor[bool]()))
+	m.SetMapIndex(reflect.Zero(rt), reflect.ValueOf(true))
+	data := write(m)
+	return data != nil && !read(data, reflect.New(m.Type())) && !refusesOwnJSON(rt)
+}
+
 // changesAsKey reports whether a text of the string type rt arrives as a value, but not as a map's key.
 func changesAsKey(rt reflect.Type) bool {
 	sent, asValue, asKey := reflect.New(rt), reflect.New(rt), reflect.New(rt)
