@@ -108,6 +108,9 @@ func parse(name string, text []byte, report func(Problem)) *node {
 	dec := yaml.NewDecoder(strings.NewReader(string(text)))
 	var doc, more yaml.Node
 	if err := dec.Decode(&doc); err != nil {
+		if at := tabIndent.FindIndex(text); at != nil {
+			report(Problem{Where: name, Line: 1 + strings.Count(string(text[:at[0]]), "\n"), Text: "is indented with a tab", Remedy: "use spaces"})
+		}
 		line, text := syntax(err)
 		report(Problem{Where: name, Line: line, Text: text, Remedy: "write one YAML document that begins with version: 1"})
 		return root
@@ -151,6 +154,8 @@ func (d *decoder) pasted(name string) {
 	}
 	d.problems = append(found, d.problems...) // the cause stands before its effects in the line
 }
+
+var tabIndent = regexp.MustCompile(`(?m)^ *\t`)
 
 var syntaxLine = regexp.MustCompile(`^line (\d+): (.*)$`)
 
