@@ -10,11 +10,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/transport/nats"
 )
 
 func TestSchemaIsTheCommittedOne(t *testing.T) {
 	t.Parallel()
-	got, err := config.Schema(drivers()...)
+	got, err := config.Schema(append(drivers(), nats.Driver)...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka/mskiam"
 	"github.com/seambus/seambus/transport/memory"
+	"github.com/seambus/seambus/transport/nats"
 	"github.com/seambus/seambus/transport/sqllog"
 	"github.com/seambus/seambus/transport/sqs"
 )
@@ -15,5 +16,5 @@ type ownDrivers []transport.Driver
 
 // drivers returns own and the drivers of Seambus. Package config takes the first one of a scheme.
 func drivers(own ...transport.Driver) []transport.Driver {
-	return slices.Concat(own, []transport.Driver{memory.Driver, mskiam.Driver, sqs.Driver, sqllog.Driver})
+	return slices.Concat(own, []transport.Driver{memory.Driver, mskiam.Driver, sqs.Driver, sqllog.Driver, nats.Driver})
 }

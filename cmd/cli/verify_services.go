@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/memory"
+	"github.com/seambus/seambus/transport/nats"
 	"github.com/seambus/seambus/verify"
 )
 
@@ -89,7 +90,10 @@ func brokerName(file string, own ownDrivers) string {
 }
 
 func prefixOf(cfg *config.Config) string {
-	if s, ok := cfg.Transport.Settings.(*kafka.Settings); ok {
+	switch s := cfg.Transport.Settings.(type) {
+	case *kafka.Settings:
+		return s.Prefix
+	case *nats.Settings:
 		return s.Prefix
 	}
 	if cfg.Transport.Name != logTransport {

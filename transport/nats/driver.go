@@ -70,6 +70,11 @@ func (s *Settings) Locate(topic, group string) string {
 	return fmt.Sprintf("stream %s, key %s in bucket %s", s.streamName(topic), s.groupKey(topic, group), bucketName)
 }
 
+// Names returns the subjects of topics; see [transport.Namer].
+func (s *Settings) Names() (topics, groups map[string]string) {
+	return map[string]string{"*": "seambus." + token(s.Prefix) + "*.>"}, nil
+}
+
 // Check returns all problems of the settings.
 func (s *Settings) Check() error {
 	var errs []error

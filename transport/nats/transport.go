@@ -36,6 +36,7 @@ var _ interface {
 	transport.Inspector
 	transport.Lagger
 	transport.Locator
+	transport.Namer
 	transport.Peeker
 	transport.Pinger
 	transport.Reporter
@@ -56,6 +57,9 @@ func (t *Transport) Capabilities() transport.Capabilities { return t.settings.Ca
 
 // Locate returns the stream of a topic and the entry of a group.
 func (t *Transport) Locate(topic, group string) string { return t.settings.Locate(topic, group) }
+
+// Names returns the subjects of topics; see [transport.Namer].
+func (t *Transport) Names() (topics, groups map[string]string) { return t.settings.Names() }
 
 // Incidents returns stalls and losses; see [transport.Reporter].
 func (t *Transport) Incidents() []transport.Incident { return t.engine.Incidents() }
