@@ -11,11 +11,14 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/transport/nats"
+	"github.com/seambus/seambus/transport/watermillkafka"
+	"github.com/seambus/seambus/transport/watermillsql"
+	"github.com/seambus/seambus/transport/watermillsqs"
 )
 
 func TestSchemaIsTheCommittedOne(t *testing.T) {
 	t.Parallel()
-	got, err := config.Schema(append(drivers(), nats.Driver)...)
+	got, err := config.Schema(append(drivers(), nats.Driver, watermillkafka.Driver, watermillsqs.Driver, watermillsql.Driver)...)
 	if err != nil {
 		t.Fatal(err)
 	}

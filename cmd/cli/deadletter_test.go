@@ -25,7 +25,10 @@ import (
 	"github.com/seambus/seambus/transport/memory"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	// sarama starts this goroutine once, and cannot stop it.
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/rcrowley/go-metrics.(*meterArbiter).tick"))
+}
 
 type shipped struct {
 	Order string `json:"order"`

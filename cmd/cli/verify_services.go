@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/spf13/cobra"
@@ -81,6 +82,9 @@ func (all *compared) add(c *cobra.Command, file string) error {
 func brokerName(file string, own ownDrivers) string {
 	cfg, err := (&configFlags{file: file, own: own}).load()
 	if err != nil || len(cfg.Topics) > 0 { // with topics there is not one broker
+		return ""
+	}
+	if strings.HasPrefix(cfg.Transport.Name, "watermill-") { // its topics may be those of another kind of transport
 		return ""
 	}
 	if prefix := prefixOf(cfg); prefix != "" {

@@ -20,6 +20,9 @@ import (
 	"github.com/seambus/seambus/transport/nats"
 	"github.com/seambus/seambus/transport/sqllog"
 	"github.com/seambus/seambus/transport/sqs"
+	"github.com/seambus/seambus/transport/watermillkafka"
+	"github.com/seambus/seambus/transport/watermillsql"
+	"github.com/seambus/seambus/transport/watermillsqs"
 )
 
 // configurations holds the configuration files that --transport selects.
@@ -33,7 +36,8 @@ var subscription = contract.Orders.Name() + "/" + service.Group
 // newConfig reads the configuration of the service and its broker.
 func newConfig(o options, p prefix, db service.DB) (*config.Config, error) {
 	load := func(opts ...config.Option) (*config.Config, error) {
-		opts = append(opts, config.WithDrivers(memory.Driver, sqllog.Driver, kafka.Driver, sqs.Driver, nats.Driver), config.WithDatabase("service", db.DB))
+		opts = append(opts, config.WithDrivers(memory.Driver, sqllog.Driver, kafka.Driver, sqs.Driver, nats.Driver,
+			watermillkafka.Driver, watermillsqs.Driver, watermillsql.Driver), config.WithDatabase("service", db.DB))
 		if o.config != "" {
 			return config.Load(o.config, opts...)
 		}
