@@ -31,6 +31,8 @@ type History struct {
 	Sagas []Saga
 	// Errors are errors of calls that had no reason to fail.
 	Errors []string
+	// Plaintext has the places in which content of encrypted events was found.
+	Plaintext []string
 	// Slack is how long a shutdown may last while no handler runs.
 	Slack time.Duration
 	// Virtual is true if time passes only while all goroutines wait. Rules that a slow machine could

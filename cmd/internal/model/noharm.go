@@ -5,6 +5,7 @@ import "slices"
 // noHarm checks promise 4: the failure of one event costs no other event an attempt, and the
 // settings of a service apply to that service and to no other.
 func (c *checker) noHarm() {
+	c.encryption()
 	for _, err := range c.Errors {
 		c.reportf(NoHarm, "call failed without a reason", "%s", err)
 	}

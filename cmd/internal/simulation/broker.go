@@ -49,7 +49,7 @@ func (b *broker) addGroup(ctx context.Context, topic, group string) error {
 func (b *broker) send(msg *message.Message) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	content := bodyOf(msg.Payload)
+	content := bodyIn(msg)
 	fact := model.Send{At: b.journal.now(), Name: content.Name}
 	b.journal.note(func(h *model.History) { h.Sends = append(h.Sends, fact) })
 	if slices.Contains(b.journal.facts().Lost, content.ID) {
@@ -75,7 +75,7 @@ type lateCopy struct {
 func (s lateCopy) run(w *world) {
 	orders := w.facts().Orders
 	msgs := slices.DeleteFunc(w.broker.messages(), func(m *message.Message) bool {
-		b := bodyOf(m.Payload)
+		b := bodyIn(m)
 		return s.OfLetter && b.Script.Failure == "" && !slices.ContainsFunc(orders, func(o model.Order) bool { return o.ID == b.ID })
 	})
 	if len(msgs) > 0 {
@@ -91,7 +91,7 @@ func (w *world) copyDecided() {
 		decided[o.ID] = true
 	}
 	for _, msg := range w.broker.messages() {
-		if id := bodyOf(msg.Payload).ID; decided[id] {
+		if id := bodyIn(msg).ID; decided[id] {
 			delete(decided, id)
 			w.ok("copy", w.broker.send(msg))
 		}
@@ -104,7 +104,7 @@ type loseLeases struct{ Member int }
 func (s loseLeases) run(w *world) {
 	group := w.process(s.Member).service.Name
 	for _, msg := range w.broker.messages() {
-		if w.broker.ExpireLease(bodyOf(msg.Payload).Topic, group, msg.UUID) {
+		if w.broker.ExpireLease(bodyIn(msg).Topic, group, msg.UUID) {
 			w.disturbf("%s loses the lease of %s", group, msg.UUID)
 		}
 	}

@@ -86,7 +86,7 @@ func bodyOf(payload []byte) (b body) {
 const foreignType = "kind"
 
 func decode(msg *message.Message) (*event.Envelope, error) {
-	switch bodyOf(msg.Payload).Script.Failure {
+	switch bodyIn(msg).Script.Failure {
 	case decoderError:
 		return nil, errScripted
 	case decoderPanic:

@@ -25,7 +25,7 @@ func (w *world) observeOutbox(s *model.State) error {
 	scheduled, scheduledErr := w.operator.Rows(w.quiet, outbox.Filter{State: "scheduled", Payload: true, Limit: all})
 	for i := range scheduled {
 		if r := &scheduled[i]; time.Until(r.NotBefore) > never/2 {
-			s.Scheduled = append(s.Scheduled, bodyOf(r.Payload).Name)
+			s.Scheduled = append(s.Scheduled, decryptBody(r.ID, r.Type, r.Payload).Name)
 		} else {
 			s.Unsent++
 		}

@@ -39,7 +39,7 @@ func drawOutage(d dice) step {
 
 // mayStop reports whether enough keys may be unavailable to stop a subscription.
 func (p *Plan) mayStop() bool {
-	return p.has("outages") || (p.has("unavailable") || p.has("unavailable-for")) && (p.keys >= 5 || p.has("keyless"))
+	return p.has("outages") || p.has("missing-key") || (p.has("unavailable") || p.has("unavailable-for")) && (p.keys >= 5 || p.has("keyless"))
 }
 
 // downtime is the latest outage.
@@ -67,7 +67,7 @@ func (w *world) callSystem() error {
 // noteTries is a middleware that notes the result of each attempt.
 func (p *process) noteTries(next message.HandlerFunc) message.HandlerFunc {
 	return func(msg *message.Message) ([]*message.Message, error) {
-		ctx, b := msg.Context(), bodyOf(msg.Payload)
+		ctx, b := msg.Context(), bodyIn(msg)
 		try := model.Try{Group: p.service.Name, Process: p.name, Topic: b.Topic, ID: b.ID, Result: model.Failed}
 		defer func() {
 			try.At = p.world.now()

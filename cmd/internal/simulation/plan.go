@@ -107,6 +107,7 @@ func Plans(without ...string) *rapid.Generator[*Plan] {
 		drawVerify(d, offer)
 		drawSagas(d, offer)
 		drawErasures(d, offer)
+		drawEncryption(d, offer)
 		return p
 	})
 }

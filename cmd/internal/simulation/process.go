@@ -53,7 +53,7 @@ func (w *world) startProcess(s service) *process {
 	p.bus, err = bus.New(client{p}, bus.WithInbox(p.inbox), bus.WithOutbox(p.outbox), bus.WithDrainTimeout(0))
 	w.must(err)
 	for _, topic := range w.plan.topics() {
-		bus.Subscribe(p.bus, w.topics[topic], s.Name, p.subscription()...)
+		bus.Subscribe(p.bus, w.withKeys(w.topics[topic], true), s.Name, p.subscription()...)
 	}
 	ctx, cancel := context.WithCancel(crash.With(context.WithValue(w.ctx, processKey{}, p), p.reach))
 	p.cancel = cancel

@@ -56,7 +56,8 @@ type world struct {
 
 	members            atomic.Pointer[[]*process]
 	down               atomic.Pointer[downtime]
-	calm               atomic.Bool // statements have no pauses
+	keyArrives         atomic.Int64 // when consumers get the new key; zero before the rotation
+	calm               atomic.Bool  // statements have no pauses
 	running, operators sync.WaitGroup
 
 	// Only the goroutine of the steps uses these.
@@ -82,7 +83,7 @@ func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 	w.operator, err = outbox.NewOperator(w.db, w.outboxOptions()...)
 	w.must(err)
 	for _, name := range plan.topics() {
-		w.topics[name] = event.NewTopic(name, plan.event(0, body{}), plan.event(1, body{}))
+		w.topics[name] = w.withKeys(event.NewTopic(name, plan.event(0, body{}), plan.event(1, body{})), false)
 		if plan.has("backfill") && plan.broker != memory.SQS { // a log has past events for a new group; a queue has none
 			w.must(w.broker.addGroup(w.ctx, name, plan.newcomer.Name))
 		}
@@ -115,6 +116,7 @@ func (w *world) run(patience time.Duration) *model.History {
 		p.stop(false)
 	}
 	w.compareAtEnd()
+	w.searchPlaintext()
 	h := w.facts()
 	h.End = end
 	for _, g := range h.Groups {

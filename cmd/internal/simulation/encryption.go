@@ -1,0 +1,100 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/cmd/internal/model"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+)
+
+// drawEncryption draws after the other features, so that it does not change what they draw.
+func drawEncryption(d dice, offer func(string, int)) {
+	if offer("encryption", 40); d.plan.has("encryption") {
+		offer("missing-key", 50)
+	}
+	if p := d.plan; p.has("missing-key") {
+		o := drawOutage(d).(outage)
+		p.steps = slices.Insert(p.steps, d.below(len(p.steps)+1), step(rotateEarly{o.For, o.Writes}))
+	}
+}
+
+// rotateEarly lets producers use a new key, which consumers get only after some time. The next steps run
+// meanwhile.
+type rotateEarly struct {
+	For    time.Duration
+	Writes writes
+}
+
+func (s rotateEarly) run(w *world) {
+	if !w.virtual {
+		s.For = min(s.For, time.Second)
+	}
+	w.keyArrives.Store(int64(w.now() + s.For))
+	s.Writes.run(w)
+}
+
+// keyring has the keys "old" and "new".
+type keyring struct {
+	world    *world
+	consumer bool
+}
+
+func (k keyring) Current(context.Context) (string, error) {
+	if k.world.keyArrives.Load() != 0 {
+		return "new", nil
+	}
+	return "old", nil
+}
+
+func (k keyring) Key(_ context.Context, name string) ([]byte, error) {
+	if k.consumer && name == "new" && int64(k.world.now()) < k.world.keyArrives.Load() {
+		return nil, errors.New("the key has not arrived")
+	}
+	key := sha256.Sum256([]byte(name))
+	return key[:], nil
+}
+
+// withKeys returns the topic as a producer or a consumer has it.
+func (w *world) withKeys(t *event.Topic, consumer bool) *event.Topic {
+	if !w.plan.has("encryption") {
+		return t
+	}
+	return t.WithEncryption(keyring{w, consumer})
+}
+
+// bodyIn reads a plain or an encrypted message. The body is empty if that fails.
+func bodyIn(msg *message.Message) body {
+	return decryptBody(msg.UUID, cmp.Or(msg.Metadata[event.MetaType], msg.Metadata[foreignType]), msg.Payload)
+}
+
+func decryptBody(id, eventType string, payload []byte) body {
+	env, err := (&event.Envelope{ID: id, Type: eventType, Data: payload}).Decrypt(context.Background(), keyring{})
+	if err != nil {
+		return body{}
+	}
+	return bodyOf(env.Data)
+}
+
+// searchPlaintext looks for a part of each payload, and for the text of the handlers' errors.
+func (w *world) searchPlaintext() {
+	if !w.plan.has("encryption") {
+		return
+	}
+	const inPayload = `"Script":{"Failure"`
+	found := dialecttest.Search(w.tb, w.db, inPayload)
+	if !w.plan.has("decoders") && !w.plan.has("sagas") { // these fail with the same text, and decrypt nothing
+		found = append(found, dialecttest.Search(w.tb, w.db, errScripted.Error())...)
+	}
+	if slices.ContainsFunc(w.broker.messages(), func(m *message.Message) bool { return dialecttest.Contains(m.Payload, inPayload) }) {
+		found = append(found, "the broker")
+	}
+	w.note(func(h *model.History) { h.Plaintext = found })
+}
