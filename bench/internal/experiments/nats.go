@@ -27,7 +27,7 @@ func natsConsume() frame.Experiment {
 		How: "A stream on a real server on the same machine has events of 500 bytes with 1,000 keys. A handler of 2 ms runs " +
 			"in a bare Watermill router. The rate counts from the first to the last handled event. This transport must keep " +
 			"the order of each key. watermill-nats need not: it has a queue group with one subscriber for each handler, " +
-			"and does not wait for the server to confirm an ack. Its best setting is the fastest of its sides.",
+			"and does not wait for the server to confirm an ack. With 512 handlers it may have 1,000 unacknowledged events, otherwise 20,000.",
 		Needs:  []string{frame.NATS},
 		Metric: frame.Rate, Share: 2,
 		Cases: func(size frame.Size) []frame.Case {
@@ -38,9 +38,9 @@ func natsConsume() frame.Experiment {
 			return []frame.Case{{Name: "2 ms handler", Sides: []frame.Side{
 				side("seambus, 512 handlers", natsSeambus(512), true),
 				side("seambus, 64 handlers", natsSeambus(transport.DefaultConcurrency), true),
-				side("watermill-nats, 64 handlers", natsWatermill(64, 4000), false),
-				side("watermill-nats, 256 handlers", natsWatermill(256, 4000), false),
-				side("watermill-nats, 512 handlers", natsWatermill(512, 4000), false),
+				side("watermill-nats, 64 handlers", natsWatermill(64, 20_000), false),
+				side("watermill-nats, 256 handlers", natsWatermill(256, 20_000), false),
+				side("watermill-nats, 512 handlers", natsWatermill(512, 1000), false),
 			}}}
 		},
 	}

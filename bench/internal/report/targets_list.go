@@ -211,8 +211,17 @@ func sqlTransport() (all []Target) {
 	})
 }
 
+// natsTarget compares with one setting of watermill-nats. Which one is best depends on the machine.
+func natsTarget(by string) Target {
+	return Target{
+		Text: "NATS in order, 2 ms handler, relative to " + by, Experiment: "nats", Case: "2 ms", Side: "seambus, 512 handlers", By: by,
+		Metric: frame.Rate, Least: 1,
+	}
+}
+
 func brokerTargets() []Target {
 	return []Target{
+		natsTarget("watermill-nats, 64 handlers"), natsTarget("watermill-nats, 256 handlers"), natsTarget("watermill-nats, 512 handlers"),
 		{
 			Text: "Kafka, 2 ms handler, relative to watermill-kafka", Experiment: "kafka-consume", Case: "2 ms", Side: "seambus", By: "watermill-kafka",
 			Metric: frame.Rate, Least: 10,
