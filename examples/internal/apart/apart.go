@@ -5,6 +5,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
+	"github.com/seambus/seambus/transport/nats"
 	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/watermillkafka"
 	"github.com/seambus/seambus/transport/watermillsqs"
@@ -26,6 +27,10 @@ func Names(s transport.Settings, run string) config.Set {
 	case *watermillsqs.Settings:
 		if s.Prefix == "" {
 			return config.Set{"transport.watermill-sqs.prefix=" + run}
+		}
+	case *nats.Settings:
+		if s.Prefix == "" {
+			return config.Set{"transport.nats.prefix=" + run}
 		}
 	case *sqs.Settings:
 		if s.Prefix == "" {
