@@ -38,6 +38,7 @@ var layoutCommands = []layoutCommand{
 	{"metrics", "", exitOK, ""},
 	{"status --retired orders/shipping,returns/shipping", "", exitUnknown, "No group is known"},
 	{"verify --group shipping --group search", "", exitUnknown, `group "search" was not found`},
+	{"swap status --topic refunds", "", exitUnknown, "no group of topic"},
 	{"trace e1", "", exitOK, "e1, topic orders"},
 	{"trace --key 2", "", exitOK, "e2, topic orders"},
 	{"console --listen 127.0.0.1:0", "", exitOK, "console on"},
@@ -82,8 +83,8 @@ func TestTheLayoutsKnowEveryCommand(t *testing.T) {
 // Each transport and each layout occurs. With SEAMBUS_TEST_SOAK, all their combinations do.
 func TestEveryCommandWorksOnEachLayout(t *testing.T) {
 	t.Parallel()
-	some := []string{"sql/several databases", "kafka/a producer and a consumer", "sqs/one database", "memory/two services on one database"}
-	for _, broker := range []string{"memory", "sql", "kafka", "sqs"} {
+	some := []string{"sql/several databases", "kafka/a producer and a consumer", "sqs/one database", "memory/two services on one database", "named/several databases"}
+	for _, broker := range []string{"memory", "sql", "kafka", "sqs", "named"} {
 		for name, l := range map[string]layout{
 			"one database":                 {outbox: "a", inbox: "a", log: "a"},
 			"several databases":            {outbox: "a", inbox: "b", log: "c"},
@@ -109,6 +110,14 @@ type layout struct {
 
 func (l layout) test(t *testing.T, broker string) {
 	common := fmt.Sprintf("version: 1\ntransport: %q\ndatabases:\n", l.transport(t, broker))
+	if broker == "named" { // orders moves from sql to Kafka
+		common = fmt.Sprintf(`version: 1
+transport: new
+transports: {old: %q, new: %q}
+topics: {orders: {transport: new, from: old}, returns: {transport: old}}
+databases:
+`, l.transport(t, "sql"), l.transport(t, "kafka"))
+	}
 	for _, name := range slices.Compact([]string{l.outbox, l.inbox, l.log}) {
 		common += fmt.Sprintf("  %s: {url: %q}\n", name, dialecttest.Postgres(t).DSN)
 	}
@@ -138,7 +147,7 @@ func (l layout) test(t *testing.T, broker string) {
 	layoutCommand{line: "verify --topic orders --json", once: `"dead": 2,`}.run(t, all...)
 	layoutCommand{line: "console --listen 127.0.0.1:0"}.run(t, all...)
 	for i, parts := range slices.Compact(l.services) {
-		has := map[string]bool{"": true, "outbox": strings.Contains(parts, "outbox"), "inbox": strings.Contains(parts, "inbox"), "log": broker == "sql"}
+		has := map[string]bool{"": true, "outbox": strings.Contains(parts, "outbox"), "inbox": strings.Contains(parts, "inbox"), "log": broker == "sql" || broker == "named"}
 		has["relay"], has["log and inbox"] = has["outbox"] && broker != "memory", has["log"]
 		for _, c := range layoutCommands {
 			if !has["inbox"] {

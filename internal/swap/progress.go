@@ -41,7 +41,7 @@ func (p *Progress) enter(want Route) {
 	case want.From == "":
 	case want == p.Route: // a producer may have taken both steps while the group was down
 		p.Open = without(p.Open, Change{})
-	case p.Lacks(want.From) == nil:
+	case p.Lacks(want.From) == nil, p.Route == Route{Transport: want.Transport}: // or it has begun on the new one by mistake
 		if want.From == p.Transport {
 			p.Arrived = max(p.Arrived, p.Passed)
 		}
