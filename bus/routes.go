@@ -47,5 +47,8 @@ func (b *Bus) describeRoutes(d *wiring.Bus) {
 		for topic, route := range r.Routes() {
 			d.Topics[topic] = route.Names()
 		}
+		for i := range d.Subscriptions {
+			d.Subscriptions[i].Transport = swap.Of(r, d.Subscriptions[i].Topic).Capabilities().Name
+		}
 	}
 }

@@ -75,7 +75,7 @@ func (d *document) receive(sub wiring.Subscription) error {
 		return err
 	}
 	operation := object{"action": "receive", "channel": ref("channels", sub.Topic), "messages": refs}
-	switch d.service.Wiring.Transport {
+	switch cmp.Or(sub.Transport, d.service.Wiring.Transport) {
 	case "kafka":
 		group := onBroker(d.service.Wiring.GroupNames, sub.Topic, sub.Group)
 		operation["bindings"] = object{"kafka": object{"groupId": object{"type": "string", "enum": []string{group}}}}

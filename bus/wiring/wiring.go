@@ -58,6 +58,8 @@ type Inbox struct {
 type Subscription struct {
 	Topic string `json:"topic"`
 	Group string `json:"group"`
+	// Transport is the kind of the topic's transport, if the bus has named transports.
+	Transport string `json:"transport,omitempty"`
 	// Queue is the name of the group's queue, if the broker has one.
 	Queue string `json:"queue,omitempty"`
 	// Handled and Ignored contain the wire names of event types. Both are empty if no handler is

@@ -132,7 +132,7 @@ func (s *swapping) await(failure string, fact func() bool) {
 	}
 }
 
-// The test follows docs/swapping-brokers.md in both directions while a producer records events all
+// The test swaps with stopped relays, in both directions, while a producer records events all
 // the time. No event may be lost or handled twice, and the changes of each order must be applied in
 // order.
 func TestBrokersAreSwappedWithoutLossOrReorder(t *testing.T) {

@@ -15,7 +15,7 @@ func All() []frame.Experiment {
 		drain(), relays(), growth(), insert(), orderPath(), latency(), afterDrain(), poll(), failingKey(), relayKill(), outage(),
 		lanes(), router(), chain(), links(), hotKeys(), inboxCost(), batches(), sagaStep(), parkedPage(), consolePages(),
 		kafkaConsume(), kafkaPublish(), kafkaLag(), sqsEndToEnd(), natsConsume(), mainJob(), encryption(),
-		sqlLog(), sqlLogIdle(), sqlLogOld(), verifyAll(),
+		sqlLog(), sqlLogIdle(), sqlLogOld(), verifyAll(), swapPause(),
 	}
 }
 

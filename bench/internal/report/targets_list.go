@@ -45,6 +45,9 @@ func targets() (all []Target) {
 	all = append(all, sqlTransport()...)
 	all = append(all, verification()...)
 	all = append(all, Target{
+		Text: "pause of a group that changes its broker, beyond joining it, ms", Experiment: "swap", Side: "seambus", Metric: "beyond joining ms", Most: 2000,
+	})
+	all = append(all, Target{
 		Text: "handling in batches relative to single events, postgres", Experiment: "batches", Side: "batches", By: "single events",
 		Metric: frame.Rate, Least: 8,
 	})
