@@ -51,8 +51,8 @@ func (c *Config) brokers() (all []broker) {
 	return all
 }
 
-// logBroker returns the transport that keeps its messages in a database. Its settings are nil if there
-// is no such transport.
+// logBroker returns the transport that keeps its messages in a database. The settings are nil if no
+// transport does.
 func (c *Config) logBroker() (broker, logSettings) {
 	for _, b := range c.brokers() {
 		if s, ok := b.Settings.(logSettings); ok {

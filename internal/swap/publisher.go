@@ -96,7 +96,7 @@ func (p *Publisher) both(topic string, plan Plan, msgs []*message.Message) error
 	return failures(topic, msgs, failed)
 }
 
-// send publishes marked copies. A message that has no room for the mark is sent without it: groups
+// send publishes marked copies. A message that has no room for the mark is sent unmarked: groups
 // then take it for one that only this transport has, which is safe.
 func (p *Publisher) send(name, topic string, m mark, msgs []*message.Message) error {
 	limits, copies := p.router.transports[name].Capabilities().Limits, slices.Clone(msgs)

@@ -126,6 +126,10 @@ func (c client) Capabilities() transport.Capabilities {
 }
 
 func (c client) Publish(_ string, msgs ...*message.Message) error {
+	return c.publishTo(c.p.world.broker, msgs)
+}
+
+func (c client) publishTo(b *broker, msgs []*message.Message) error {
 	for _, msg := range msgs {
 		if c.p.dead.Load() {
 			return errDead
@@ -134,7 +138,7 @@ func (c client) Publish(_ string, msgs ...*message.Message) error {
 			msg.Metadata[foreignType] = msg.Metadata[event.MetaType]
 			delete(msg.Metadata, event.MetaType)
 		}
-		if err := c.p.world.broker.send(msg); err != nil {
+		if err := b.send(msg); err != nil {
 			return err
 		}
 	}
@@ -142,10 +146,14 @@ func (c client) Publish(_ string, msgs ...*message.Message) error {
 }
 
 func (c client) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
+	return c.join(c.p.world.broker, cfg)
+}
+
+func (c client) join(b *broker, cfg transport.SubscriberConfig) (transport.Subscriber, error) {
 	if c.p.world.plan.broker == memory.Kafka {
 		c.p.world.disturbf("%s joins, so partitions move", c.p.name)
 	}
-	s, err := c.p.world.broker.Subscriber(cfg)
+	s, err := b.Subscriber(cfg)
 	if member, ok := s.(*memory.Subscriber); ok {
 		c.p.subscribers.Store(member, nil)
 	}

@@ -61,7 +61,8 @@ func (w *world) observeGroups(s *model.State) error {
 		s.HeldKeys[g.Name] = backlogs[g.Name].HeldKeys
 		for topic := range w.topics {
 			lag, lagErr := w.broker.Lag(w.quiet, topic, g.Name)
-			s.Unacked, err = s.Unacked+int(lag), errors.Join(err, lagErr)
+			more, moreErr := w.second.Lag(w.quiet, topic, g.Name)
+			s.Unacked, err = s.Unacked+int(lag+more), errors.Join(err, lagErr, moreErr)
 		}
 		if w.serializable {
 			var n int

@@ -108,6 +108,7 @@ func Plans(without ...string) *rapid.Generator[*Plan] {
 		drawSagas(d, offer)
 		drawErasures(d, offer)
 		drawEncryption(d, offer)
+		drawSwap(d, offer)
 		return p
 	})
 }

@@ -48,9 +48,9 @@ func (w *world) startProcess(s service) *process {
 	var err error
 	p.inbox, err = inbox.New(w.db, s.inboxOptions()...)
 	w.must(err)
-	p.outbox, err = outbox.New(w.db, client{p}, w.outboxOptions()...)
+	p.outbox, err = outbox.New(w.db, p.connect(w.route), w.outboxOptions()...)
 	w.must(err)
-	p.bus, err = bus.New(client{p}, bus.WithInbox(p.inbox), bus.WithOutbox(p.outbox), bus.WithDrainTimeout(0))
+	p.bus, err = bus.New(p.connect(w.route), bus.WithInbox(p.inbox), bus.WithOutbox(p.outbox), bus.WithDrainTimeout(0))
 	w.must(err)
 	for _, topic := range w.plan.topics() {
 		bus.Subscribe(p.bus, w.withKeys(w.topics[topic], true), s.Name, p.subscription()...)

@@ -64,6 +64,9 @@ func (w *world) compare(pause time.Duration, final bool) {
 }
 
 func (w *world) compared(t transport.Transport) []verify.Service {
+	if w.plan.has("swap") {
+		t = w.process(0).connect(onBoth)
+	}
 	return []verify.Service{{Name: "all", Outboxes: []verify.Outbox{{DB: w.db}}, Inbox: w.db, Transport: t}}
 }
 
@@ -123,7 +126,7 @@ func (b *broker) watched(topic string, msg *message.Message) *message.Message {
 type loss struct{ Writes writes }
 
 func (s loss) run(w *world) {
-	if !w.repairable() {
+	if !w.repairable() || w.plan.has("swap") { // during a change the relay may wait
 		return
 	}
 	s.Writes.List = slices.DeleteFunc(slices.Clone(s.Writes.List), w.awaitsTimer)

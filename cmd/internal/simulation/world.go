@@ -20,6 +20,7 @@ import (
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/memory"
+	"github.com/seambus/seambus/transport/route"
 )
 
 // Run carries out a plan on an empty database, stops the faults, waits until the work has ended, and
@@ -49,7 +50,7 @@ type world struct {
 	ctx, quiet            context.Context
 	virtual, serializable bool
 	db                    *sql.DB
-	broker                *broker
+	broker, second        *broker
 	topics                map[string]*event.Topic
 	inbox                 *inbox.Inbox // belongs to no process, like that of the command seambus
 	operator              *outbox.Operator
@@ -61,6 +62,7 @@ type world struct {
 	running, operators sync.WaitGroup
 
 	// Only the goroutine of the steps uses these.
+	route            route.Topic // of the next process
 	written, started int
 	sagas            sagaService
 	unreadable       []string
@@ -73,7 +75,7 @@ func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 	w.members.Store(new([]*process))
 	w.calm.Store(true)
 	w.openDatabase(d)
-	w.start, w.broker = time.Now(), newBroker(w)
+	w.start, w.broker, w.second, w.route = time.Now(), newBroker(w), newBroker(w), onFirst
 	if w.history.Slack = 2 * time.Minute; w.virtual {
 		w.history.Slack, w.history.Virtual = 200*time.Millisecond, true
 	}
@@ -109,6 +111,7 @@ func (w *world) run(patience time.Duration) *model.History {
 		w.copyDecided()
 	}
 	close(last)
+	w.endSwap()
 	w.stopFaults()
 	w.settleSagas(patience)
 	end := w.settle(patience)
@@ -138,6 +141,7 @@ func (w *world) startService(s service) {
 	w.note(func(h *model.History) { h.Groups = append(h.Groups, s.Group) })
 	for _, topic := range w.plan.topics() {
 		w.must(w.broker.addGroup(w.ctx, topic, s.Name))
+		w.must(w.second.addGroup(w.ctx, topic, s.Name))
 	}
 	for range s.Members {
 		w.members.Store(new(append(slices.Clone(*w.members.Load()), w.startProcess(s))))
@@ -211,6 +215,7 @@ func (w *world) close() {
 	w.stopSagas()
 	w.running.Wait()
 	w.must(w.broker.Close())
+	w.must(w.second.Close())
 	_ = w.db.Close() // reports connections that a crash has broken
 	if w.virtual {
 		await.Virtual(time.Minute) // handlers of dead processes must end inside the bubble

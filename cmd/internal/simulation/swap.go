@@ -1,0 +1,101 @@
+package simulation
+
+import (
+	"context"
+	"slices"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/route"
+)
+
+// With the feature swap, the topics move to a second broker. The operator is careless: each process gets
+// any of the three configurations at any time. The model expects each event once and in order, as always.
+
+var (
+	onFirst  = route.Topic{Transport: "first"}
+	onBoth   = route.Topic{Transport: "second", From: "first"}
+	onSecond = route.Topic{Transport: "second"}
+)
+
+// drawSwap inserts deployments into the steps of a plan.
+func drawSwap(d dice, offer func(name string, percent int)) {
+	p, percent := d.plan, 40
+	// An inbox must keep its ids during a change, and a group that begins on the second broker has no claim
+	// to the events of the first.
+	if p.has("inbox-retention") || p.has("backfill") {
+		percent = 0
+	}
+	offer("swap", percent)
+	for range 8 {
+		s := deployment{Member: oneOf(d, -1, -1, -1, 0, 1, 2, 3), Route: oneOf(d, onFirst, onBoth, onBoth, onBoth, onSecond, onSecond)}
+		if at := d.below(len(p.steps) + 1); p.has("swap") {
+			p.steps = slices.Insert(p.steps, at, step(s))
+		}
+	}
+}
+
+// deployment restarts a member with another route. Member -1 stands for all.
+type deployment struct {
+	Member int
+	Route  route.Topic
+}
+
+func (s deployment) run(w *world) {
+	if s.Route == onSecond && (w.count(`seambus_routes`) < len(w.plan.services)*len(w.topics) || w.count(`seambus_outbox_routes`) < 1) {
+		return // nothing shows yet that the system has begun on the first broker
+	}
+	w.route = s.Route
+	for i, p := range *w.members.Load() {
+		if s.Member < 0 || p == w.process(s.Member) {
+			shutDown{Member: i}.run(w)
+			w.restart()
+		}
+	}
+}
+
+// endSwap deploys what a waiting group or relay asks for.
+func (w *world) endSwap() {
+	if w.plan.has("swap") {
+		deployment{Member: -1, Route: onBoth}.run(w)
+	}
+}
+
+// connect returns the transport of a process.
+func (p *process) connect(r route.Topic) transport.Transport {
+	w := p.world
+	if !w.plan.has("swap") {
+		return client{p}
+	}
+	topics := make(map[string]route.Topic)
+	for topic := range w.topics {
+		topics[topic] = r
+	}
+	t, err := route.New(map[string]transport.Transport{"first": side{client{p}, w.broker}, "second": side{client{p}, w.second}}, "first", topics)
+	w.ok("route", err)
+	return t
+}
+
+// side is the connection of a process to one of the two brokers.
+type side struct {
+	client
+	broker *broker
+}
+
+func (s side) Publisher() message.Publisher { return s }
+
+func (s side) Publish(_ string, msgs ...*message.Message) error { return s.publishTo(s.broker, msgs) }
+
+func (s side) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
+	return s.join(s.broker, cfg)
+}
+
+func (s side) Peek(_ context.Context, topic, _ string, see func(*message.Message)) error {
+	for msg, of := range s.broker.waiting.Range {
+		if of == topic {
+			see(msg.(*message.Message))
+		}
+	}
+	return nil
+}
