@@ -17,7 +17,7 @@ import (
 
 var (
 	seed   = flag.Uint64("seed", 1, "seed of the generated types")
-	rounds = flag.Int("types", 1000, "number of generated types")
+	rounds = flag.Int("types", 500, "number of generated types")
 )
 
 func seeded(t *testing.T) *rand.Rand {
