@@ -62,7 +62,7 @@ func (l *lease) fill(c *cursor) {
 		if failed = err != nil; failed {
 			pause(l.active, m.interval)
 		} else if l.advance(c.seq, r) {
-			key := r.key()
+			key := r.key
 			if key != "" {
 				key = lanes + key
 			}

@@ -51,40 +51,46 @@ func plainName(name string) bool {
 // size returns the bytes that count against the server's max_payload.
 func size(msg *message.Message) int { return encode(msg).Size() }
 
-// record is a message of a stream.
+// record is a message of a stream. Thousands wait in memory, so it has no map.
 type record struct {
 	seq      uint64
-	id       string
-	metadata message.Metadata
+	id, key  string
+	metadata [][2]string
 	payload  []byte
 	bytes    int
 }
 
-// decode accepts any message.
+// decode accepts any message. It changes raw's header.
 func decode(raw *jetstream.RawStreamMsg) *record {
-	r := &record{seq: raw.Sequence, metadata: make(message.Metadata, len(raw.Header)), payload: raw.Data, bytes: len(raw.Data)}
-	for name, values := range raw.Header {
-		r.metadata[name] = values[0]
-		r.bytes += len(name) + len(values[0])
-	}
-	if escaped, err := url.ParseQuery(r.metadata[escapedHeader]); err == nil {
-		delete(r.metadata, escapedHeader)
-		for name, values := range escaped {
-			r.metadata[name] = values[0]
+	header := raw.Header
+	if query := header.Get(escapedHeader); query != "" {
+		if escaped, err := url.ParseQuery(query); err == nil {
+			header.Del(escapedHeader)
+			maps.Copy(header, escaped)
 		}
 	}
-	if r.id = cmp.Or(r.metadata[uuidHeader], r.metadata[event.MetaID]); r.id == "" {
+	r := &record{
+		seq: raw.Sequence, id: cmp.Or(header.Get(uuidHeader), header.Get(event.MetaID)), key: header.Get(event.MetaPartitionKey),
+		metadata: make([][2]string, 0, len(header)), payload: raw.Data, bytes: len(raw.Data),
+	}
+	if r.id == "" {
 		r.id = fmt.Sprintf("nats:%d:%d", raw.Sequence, raw.Time.UnixNano()) // the same at every delivery
 	}
-	delete(r.metadata, uuidHeader)
+	for name, values := range header {
+		if name != uuidHeader {
+			r.metadata = append(r.metadata, [2]string{name, values[0]})
+			r.bytes += len(name) + len(values[0])
+		}
+	}
 	return r
 }
-
-func (r *record) key() string { return r.metadata[event.MetaPartitionKey] }
 
 // message copies everything that a handler could change, because r may be delivered again.
 func (r *record) message() *message.Message {
 	msg := message.NewMessage(r.id, bytes.Clone(r.payload))
-	msg.Metadata = maps.Clone(r.metadata)
+	msg.Metadata = make(message.Metadata, len(r.metadata))
+	for _, pair := range r.metadata {
+		msg.Metadata[pair[0]] = pair[1]
+	}
 	return msg
 }
