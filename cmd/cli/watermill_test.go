@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+)
+
+func TestCommandsWorkOnWatermillsPubSubs(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "test")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
+	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
+	for _, broker := range []string{"kafka", "sqs", "sql"} {
+		t.Run(broker, func(t *testing.T) {
+			must := func(err error) {
+				if t.Helper(); err != nil {
+					t.Fatal(err)
+				}
+			}
+			d := dialecttest.Postgres(t)
+			d.Migrated(t, dialect.SetOutbox, dialect.SetInbox)
+			text, err := os.ReadFile(configOf(t, d, "shop"))
+			must(err)
+			link := "watermill-" + strings.Replace(layout{log: "main?create=true"}.transport(t, broker), "&sole_group=shipping", "", 1)
+			file := writeConfig(t, strings.Replace(string(text), "memory", fmt.Sprintf("%q\nsubscriptions: {orders/shipping: {}}", link), 1))
+			_, out, errOut := call(t, "check", "--config", file)
+			wantText(t, out+errOut, "watermill-"+broker+" is ready", "rights and size limits on the broker are unknown")
+
+			open := func() *config.Stack {
+				cfg, err := (&configFlags{file: file}).load()
+				must(err)
+				stack, err := config.Open(t.Context(), cfg)
+				must(err)
+				t.Cleanup(func() { stack.Close() })
+				return stack
+			}
+			consumer, orders := open(), event.NewTopic("orders", moved{})
+			bus.Handle(consumer.Bus(), orders, "shipping", func(context.Context, moved) error { return nil })
+			runEach(t, consumer.Bus().Run)
+			awaitStatus(t, file, "exit 0, 0 waiting, 1 members, age false")
+			<-consumer.Bus().Ready()
+			must(consumer.Bus().Shutdown(t.Context()))
+
+			box := open().Outbox("shop")
+			must(box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, orders, moved{Order: 1}, moved{Order: 2}) }))
+			runEach(t, box.Run)
+			awaitStatus(t, file, "exit 6, 2 waiting, 0 members, age true")
+			code, out, errOut := call(t, "verify", "--config", file)
+			if code != exitOK || !strings.Contains(out, "waiting") {
+				t.Errorf("verify: exit %d: %s%s", code, out, errOut)
+			}
+		})
+	}
+}
