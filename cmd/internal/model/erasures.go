@@ -66,3 +66,9 @@ func (c *checker) erasedTimers(topic string) (n int) {
 	}
 	return n
 }
+
+// erasedAndForgotten reports whether retentions delete both records of an event that was erased unhandled.
+// A late copy is then new to the group, as after a discard.
+func (s *story) erasedAndForgotten() bool {
+	return unhandledIn(s.erasures) && s.group.KeepsIDs > 0 && s.group.KeepsDiscarded > 0
+}

@@ -25,7 +25,7 @@ func overtaking(s, o *story) string {
 		return ""
 	case s.applied() && o.Due == 0 && o.outdates(s):
 		return "older version applied after a newer one"
-	case !s.before(o), s.discarded(): // promise 5 is about discarded events
+	case !s.before(o), s.discarded(), s.erasedAndForgotten(): // promise 5 is about discarded events
 		return ""
 	case s.optional() && (!s.applied() || len(s.sent) > 1): // the group may skip it, or have only a late copy
 		return ""
