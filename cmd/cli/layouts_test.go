@@ -39,6 +39,7 @@ var layoutCommands = []layoutCommand{
 	{"status --retired orders/shipping,returns/shipping", "", exitUnknown, "No group is known"},
 	{"verify --group shipping --group search", "", exitUnknown, `group "search" was not found`},
 	{"swap status --topic refunds", "", exitUnknown, "no group of topic"},
+	{"erase --id none --dry-run", "", exitNoRow, "0 to erase"},
 	{"trace e1", "", exitOK, "e1, topic orders"},
 	{"trace --key 2", "", exitOK, "e2, topic orders"},
 	{"console --listen 127.0.0.1:0", "", exitOK, "console on"},
