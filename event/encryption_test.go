@@ -177,3 +177,16 @@ func TestKeyFilesRotateWithoutARestart(t *testing.T) {
 		}
 	})
 }
+
+func BenchmarkEncryptAndDecrypt(b *testing.B) {
+	env, keys := &event.Envelope{ID: event.NewID(), Type: "address.changed", Data: make([]byte, 500)}, vault{"a": keyA}
+	for b.Loop() {
+		sealed, err := env.Encrypt(b.Context(), keys)
+		if err == nil {
+			_, err = sealed.Decrypt(b.Context(), keys)
+		}
+		if err != nil {
+			b.Fatal(err)
+		}
+	}
+}

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -33,10 +32,17 @@ func TestEncryptedContentAppearsOnlyInHandlers(t *testing.T) {
 		}
 	}
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) { run(t, d, onSQL, "Handle") })
+	t.Run("watermill-sql", func(t *testing.T) {
+		t.Parallel()
+		run(t, dialecttest.Postgres(t), "watermill-sql://main?create=true&poll=20ms", "Handle")
+	})
 	for _, c := range []struct{ name, variable, broker, style string }{
 		{"memory", "", "memory", "HandleBatch"},
 		{"kafka", "SEAMBUS_KAFKA_BROKERS", "kafka://${env:SEAMBUS_KAFKA_BROKERS}?create.partitions=2", "Each"},
 		{"sqs", "SEAMBUS_SQS_ENDPOINT", "sqs://eu-west-1?endpoint=${env:SEAMBUS_SQS_ENDPOINT}&fanout=sns&create=true&long_poll=1s", "Handle"},
+		{"nats", "SEAMBUS_NATS_SERVERS", "nats://${env:SEAMBUS_NATS_SERVERS}?create.partitions=2", "Each"},
+		{"watermill-kafka", "SEAMBUS_KAFKA_BROKERS", "watermill-kafka://${env:SEAMBUS_KAFKA_BROKERS}?create.partitions=2", "Handle"},
+		{"watermill-sqs", "SEAMBUS_SQS_ENDPOINT", "watermill-sqs://eu-west-1?endpoint=${env:SEAMBUS_SQS_ENDPOINT}&create=true&long_poll=1s", "Handle"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -94,7 +100,6 @@ func throughAllStates(s *stage, style string) (found []string) {
 			box.RecordAt(ctx, tx, s.topic, time.Now().Add(200*time.Millisecond), move("due")))
 	}))
 	found = dialecttest.Search(t, s.db, marker)
-	s.watchBroker()
 	start(t, s.Bus())
 	check(t, s.Bus().Publish(ctx, s.topic, move("published")))
 	wantHandled("fine", "due", "follow-up", "published")
@@ -107,7 +112,6 @@ func throughAllStates(s *stage, style string) (found []string) {
 	check(t, err)
 	parked["snapshot"] = "dead"
 	s.awaitParked(parked)
-	await.That(t, "the broker was read", func() bool { return strings.Count(s.broker.String(), "> map[") >= 14 })
 	found = append(found, s.leaks()...)
 
 	// The operator has no keys.

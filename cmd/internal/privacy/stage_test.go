@@ -20,6 +20,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/ThreeDotsLabs/watermill/message"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
@@ -29,11 +30,14 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
-	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/memory"
+	"github.com/seambus/seambus/transport/nats"
 	"github.com/seambus/seambus/transport/sqllog"
 	"github.com/seambus/seambus/transport/sqs"
+	"github.com/seambus/seambus/transport/watermillkafka"
+	"github.com/seambus/seambus/transport/watermillsql"
+	"github.com/seambus/seambus/transport/watermillsqs"
 )
 
 const marker = "ElmStreetSeventeen"
@@ -122,7 +126,7 @@ type stage struct {
 }
 
 func newStage(t *testing.T, db *sql.DB, broker string, encrypted bool) *stage {
-	name := "privacy-" + event.NewID()[24:]
+	name := "privacy" + event.NewID()[24:]
 	s := &stage{t: t, db: db, topic: event.NewTopic(name, moved{}).WithCodec(quoting{}), spans: tracetest.NewInMemoryExporter()}
 	file := "version: 1\ntransport: " + broker + `
 outboxes: {main: {migrate: true, require_tx: true}}
@@ -134,9 +138,9 @@ defaults: {on_dead: hold, durable_attempts: true, timeout: 0s, concurrency: 4, r
 	}
 	tracer := sdktrace.NewTracerProvider(sdktrace.WithSyncer(s.spans))
 	cfg, err := config.Parse("seambus.yaml", []byte(file), config.WithDatabase("main", db),
-		config.WithDrivers(memory.Driver, sqllog.Driver, kafka.Driver, sqs.Driver),
+		config.WithDrivers(memory.Driver, sqllog.Driver, kafka.Driver, sqs.Driver, nats.Driver, watermillkafka.Driver, watermillsql.Driver, watermillsqs.Driver),
 		config.WithLogger(slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelDebug}))),
-		config.WithBusOptions(bus.WithTracerProvider(tracer)), config.WithOutboxOptions("main", outbox.WithTracerProvider(tracer)))
+		config.WithBusOptions(bus.WithTracerProvider(tracer), bus.WithMiddleware(s.watchBroker)), config.WithOutboxOptions("main", outbox.WithTracerProvider(tracer)))
 	check(t, err)
 	s.Stack, err = config.Open(t.Context(), cfg)
 	check(t, err)
@@ -144,19 +148,12 @@ defaults: {on_dead: hold, durable_attempts: true, timeout: 0s, concurrency: 4, r
 	return s
 }
 
-// watchBroker copies what another group gets from the broker.
-func (s *stage) watchBroker() {
-	sub, err := s.Transport().Subscriber(transport.SubscriberConfig{Group: "watcher"})
-	check(s.t, err)
-	msgs, err := sub.Subscribe(s.t.Context(), s.topic.Name())
-	check(s.t, err)
-	s.t.Cleanup(func() { sub.Close() })
-	go func() {
-		for msg := range msgs {
-			fmt.Fprintf(&s.broker, "<%s> %v %s\n", msg.UUID, msg.Metadata, msg.Payload)
-			msg.Ack()
-		}
-	}()
+// watchBroker copies each message as the broker has delivered it.
+func (s *stage) watchBroker(next message.HandlerFunc) message.HandlerFunc {
+	return func(msg *message.Message) ([]*message.Message, error) {
+		fmt.Fprintf(&s.broker, "%s %v %s\n", msg.UUID, msg.Metadata, msg.Payload)
+		return next(msg)
+	}
 }
 
 // start runs b until the test ends.
