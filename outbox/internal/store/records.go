@@ -10,7 +10,9 @@ import (
 // returns the scheduled events, and otherwise the other rows.
 func (s *Store) ByID(ctx context.Context, state State, ids []string) ([]Detail, error) {
 	q := new(dialect.Query)
-	q.Add(`SELECT ` + detailColumns(state.String(), false) + ` FROM ` + tableOf(state.String()) + ` WHERE `)
+	table := tableOf(state.String())
+	// Without the hint, MariaDB may read the whole table.
+	q.Add(`SELECT ` + detailColumns(state.String(), false) + ` FROM ` + table + ` {mysql FORCE INDEX (` + table + `_event)} WHERE `)
 	q.In(`event_id`, ids)
 	q.Add(` ORDER BY seq`)
 	return s.details(ctx, q)
