@@ -20,7 +20,7 @@ func verifyAll() frame.Experiment {
 		Name:     "verify",
 		Question: "How long does `seambus verify` take, how much memory does it need, and does it grow linearly?",
 		How: "SQL inserts published events of 200 bytes with random ids, ten for each key, and their ids in an inbox on PostgreSQL. The inbox lacks " +
-			"every 997th. The tables are not analyzed, as after a restore. The comparison must name exactly the lost events. The broker has no backlog.",
+			"every 997th. As after a restore, the indexes of the ids are new and the tables are not analyzed. The comparison must name exactly the lost events. The broker has no backlog.",
 		Metric: frame.Rate, Axis: "events", Log: true,
 		Cases: func(size frame.Size) (cases []frame.Case) {
 			for _, rows := range frame.Of(size, []int{2000}, []int{10_000, 50_000}, []int{100_000, 300_000, 1_000_000}) {
@@ -46,12 +46,7 @@ func verifyCase(rows int) frame.Case {
 				_, err = stand.Inbox(db)
 			}
 			if err == nil {
-				err = d.Series(ctx, db, `INSERT INTO seambus_outbox (seq, event_id, source, topic, type, partition_key, payload, shard, state, published_at)
-SELECT i, gen_random_uuid(), 'shop', 'orders', 't', i / 10, decode(repeat('00', 200), 'hex'), 0, 3, clock_timestamp()`, rows)
-			}
-			if err == nil {
-				_, err = db.ExecContext(ctx, `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at)
-SELECT 'shelf', source, event_id, topic, partition_key, now() FROM seambus_outbox WHERE seq % $1 <> 0 ORDER BY seq`, lostEvery)
+				err = restoreEvents(ctx, d, db, rows)
 			}
 			return d.Close, err
 		},
@@ -64,6 +59,28 @@ SELECT 'shelf', source, event_id, topic, partition_key, now() FROM seambus_outbo
 			return meter.Stop(rows), namesTheLost(r, rows)
 		}}},
 	}
+}
+
+// restoreEvents builds the indexes of the ids after the rows, as pg_restore does. This is much faster than
+// to insert random ids into them.
+func restoreEvents(ctx context.Context, d *stand.Database, db *sql.DB, rows int) error {
+	var indexes string
+	err := db.QueryRowContext(ctx, `SELECT pg_get_indexdef('seambus_outbox_event'::regclass) || ';' || pg_get_indexdef('seambus_inbox_event'::regclass)`).Scan(&indexes)
+	if err == nil {
+		_, err = db.ExecContext(ctx, `DROP INDEX seambus_outbox_event, seambus_inbox_event`)
+	}
+	if err == nil {
+		err = d.Series(ctx, db, `INSERT INTO seambus_outbox (seq, event_id, source, topic, type, partition_key, payload, shard, state, published_at)
+SELECT i, md5(i::text)::uuid, 'shop', 'orders', 't', i / 10, decode(repeat('00', 200), 'hex'), 0, 3, clock_timestamp()`, rows)
+	}
+	if err == nil {
+		_, err = db.ExecContext(ctx, `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at)
+SELECT 'shelf', source, event_id, topic, partition_key, now() FROM seambus_outbox WHERE seq % $1 <> 0 ORDER BY seq`, lostEvery)
+	}
+	if err == nil {
+		_, err = db.ExecContext(ctx, indexes)
+	}
+	return err
 }
 
 func namesTheLost(r *verify.Report, rows int) error {
