@@ -1,4 +1,5 @@
-package seambus_test
+// These tests check the module as a whole: its imports, its metrics and what releases promised.
+package checks_test
 
 import (
 	"encoding/json"
@@ -16,6 +17,9 @@ import (
 )
 
 const module = "github.com/seambus/seambus"
+
+// root is the module's directory. All names of files in these tests are relative to it.
+const root = "../../../"
 
 // allowed lists the packages of this module that each package may import. A package may not import
 // one from a higher layer.
@@ -72,6 +76,7 @@ var allowed = map[string][]string{
 
 	// Generators, checks and the programs of the documentation use the library like its users, so
 	// they belong above it.
+	"cmd/internal/checks":             {},
 	"cmd/internal/clusters":           {},
 	"cmd/internal/clusters/service":   {"bus", "config", "event", "inbox", "transport", "transport/kafka", "transport/sqllog", "transport/sqs"},
 	"cmd/internal/configdoc":          {"config", "transport/kafka", "transport/memory", "transport/nats", "transport/sqllog", "transport/sqs", "transport/watermillkafka", "transport/watermillsql", "transport/watermillsqs"},
@@ -178,7 +183,9 @@ type goPackage struct {
 
 func packages(t *testing.T) []goPackage {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Name,Dir,Imports,Deps,GoFiles,TestGoFiles,XTestGoFiles", "./...").Output()
+	cmd := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Name,Dir,Imports,Deps,GoFiles,TestGoFiles,XTestGoFiles", "./...")
+	cmd.Dir = root
+	out, err := cmd.Output()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -186,12 +193,16 @@ func packages(t *testing.T) []goPackage {
 	for dec := json.NewDecoder(strings.NewReader(string(out))); ; {
 		var p goPackage
 		if err := dec.Decode(&p); errors.Is(err, io.EOF) {
-			return all
+			break
 		} else if err != nil {
 			t.Fatal(err)
 		}
 		all = append(all, p)
 	}
+	if !slices.ContainsFunc(all, func(p goPackage) bool { return p.ImportPath == module }) {
+		t.Fatalf("go list did not find %s: %s is not the module's directory", module, root)
+	}
+	return all
 }
 
 func TestImportsPointDown(t *testing.T) {
@@ -384,7 +395,7 @@ func TestArchitectureNamesFilesThatExist(t *testing.T) {
 		t.Fatalf("found %d names, want at least 20: the pattern does not match the page", len(names))
 	}
 	for _, name := range names {
-		if _, err := os.Stat(strings.Trim(name, "`")); err != nil {
+		if _, err := os.Stat(root + strings.Trim(name, "`")); err != nil {
 			t.Errorf("docs/architecture.md names %s: %v", name, err)
 		}
 	}

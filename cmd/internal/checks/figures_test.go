@@ -1,4 +1,4 @@
-package seambus_test
+package checks_test
 
 import (
 	"context"
@@ -47,7 +47,7 @@ func mentioned(text string) []string {
 
 func readFile(t *testing.T, name string) string {
 	t.Helper()
-	text, err := os.ReadFile(name)
+	text, err := os.ReadFile(root + name)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package seambus_test
+package checks_test
 
 import (
 	"encoding/json"
@@ -63,7 +63,7 @@ func TestReleasedRoutesOfTheOrdersExampleStay(t *testing.T) {
 
 func readJSON(t *testing.T, name string, into any) {
 	t.Helper()
-	text, err := os.ReadFile(name)
+	text, err := os.ReadFile(root + name)
 	if err == nil {
 		err = json.Unmarshal(text, into)
 	}
