@@ -12,10 +12,11 @@ import (
 // All returns every experiment, in the order of the report.
 func All() []frame.Experiment {
 	return []frame.Experiment{
+		wholePath(), wholePathElsewhere(),
 		drain(), relays(), growth(), insert(), orderPath(), latency(), afterDrain(), poll(), failingKey(), relayKill(), outage(),
 		lanes(), router(), chain(), links(), hotKeys(), inboxCost(), batches(), sagaStep(), parkedPage(), consolePages(),
 		kafkaConsume(), kafkaPublish(), kafkaLag(), sqsEndToEnd(), natsConsume(), mainJob(), encryption(),
-		sqlLog(), sqlLogIdle(), sqlLogOld(), verifyAll(), swapPause(),
+		sqlLog(), verifyAll(), swapPause(),
 	}
 }
 

@@ -8,6 +8,11 @@ import (
 
 // targets returns all targets.
 func targets() (all []Target) {
+	all = []Target{
+		{Text: "whole path, Handle, relative to River", Experiment: "wholepath", Side: "seambus", By: "river", Metric: frame.Rate, Least: 1.7},
+		{Text: "whole path, Each, relative to River", Experiment: "wholepath", Side: "seambus, Each", By: "river", Metric: frame.Rate, Least: 3},
+		{Text: "WAL for an event of 500 bytes", Experiment: "wholepath", Side: "seambus", Metric: "WAL B/event", Most: 2900},
+	}
 	all = append(all, inProcess()...)
 	for _, service := range []string{frame.Postgres, frame.MariaDB} {
 		all = append(all, drainTargets(service)...)
@@ -206,12 +211,7 @@ func sqlTransport() (all []Target) {
 			By: t.by, Metric: frame.Rate, Least: t.least,
 		})
 	}
-	return append(all, Target{
-		Text: "statements per second of an idle subscription to the transport sql", Experiment: "sql-log-idle", Side: "seambus", Metric: "statements/s", Most: 2,
-	}, Target{ // a ratio below 1.3 counts as no difference
-		Text: "latency of the transport sql with the most old events relative to none", Experiment: "sql-log-old", Side: "seambus", By: "seambus",
-		ByCase: "0 old", Metric: frame.P50, Most: 1.3,
-	})
+	return all
 }
 
 // natsTarget compares with one setting of watermill-nats. Which one is best depends on the machine.

@@ -12,8 +12,9 @@ import (
 	"time"
 
 	"github.com/go-sql-driver/mysql"
-	_ "github.com/jackc/pgx/v5/stdlib" // registers the driver pgx
-	_ "modernc.org/sqlite"             // registers the driver sqlite
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/stdlib"
+	_ "modernc.org/sqlite" // registers the driver sqlite
 
 	"github.com/seambus/seambus/bench/internal/frame"
 )
@@ -42,8 +43,10 @@ type Database struct {
 	Driver  string
 	DSN     string
 	Schema  string
-	open    []*sql.DB
-	dir     string
+	// Link, if set, carries the connections to PostgreSQL that are opened later.
+	Link *Link
+	open []*sql.DB
+	dir  string
 }
 
 // NewDatabase creates an empty database on the service. It does not change the durability settings
@@ -113,13 +116,25 @@ func PostgresURL() string { return os.Getenv(postgresVariable) }
 
 // Open returns a new connection pool. Close closes it.
 func (d *Database) Open() (*sql.DB, error) {
-	db, err := sql.Open(d.Driver, d.DSN)
+	db, err := d.pool()
 	if err != nil {
 		return nil, err
 	}
 	db.SetMaxIdleConns(20) // with the default of 2, half of all statements would open a new connection
 	d.open = append(d.open, db)
 	return db, nil
+}
+
+func (d *Database) pool() (*sql.DB, error) {
+	if d.Link == nil {
+		return sql.Open(d.Driver, d.DSN)
+	}
+	cfg, err := pgx.ParseConfig(d.DSN)
+	if err != nil {
+		return nil, err
+	}
+	cfg.DialFunc = d.Link.dial
+	return stdlib.OpenDB(*cfg), nil
 }
 
 // Close drops the database.

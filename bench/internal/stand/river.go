@@ -34,7 +34,6 @@ func (w *worker) Work(_ context.Context, j *river.Job[job]) error { return w.bro
 type River struct {
 	Workers int           // 100
 	Fetch   time.Duration // 100 ms cooldown, and polling as often
-	Tracer  pgx.QueryTracer
 }
 
 // BestRiver returns the settings with the highest rate of completed jobs. A sweep over many
@@ -47,8 +46,8 @@ type RiverQueue struct {
 	Pool   *pgxpool.Pool
 }
 
-// Open creates River's tables in d and returns a client whose jobs go to the broker.
-func (r River) Open(ctx context.Context, d *Database, to *Broker) (*RiverQueue, error) {
+// RiverPool creates River's tables in d and returns a pool with that many connections.
+func RiverPool(ctx context.Context, d *Database, connections int32) (*pgxpool.Pool, error) {
 	if d.Service != frame.Postgres {
 		return nil, errors.New("River runs on PostgreSQL")
 	}
@@ -56,16 +55,15 @@ func (r River) Open(ctx context.Context, d *Database, to *Broker) (*RiverQueue, 
 	if err != nil {
 		return nil, err
 	}
-	cfg.MaxConns = 20
-	cfg.ConnConfig.Tracer = r.Tracer
+	cfg.MaxConns = connections
+	if d.Link != nil {
+		cfg.ConnConfig.DialFunc = d.Link.dial
+	}
 	pool, err := pgxpool.NewWithConfig(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
-	q := &RiverQueue{Pool: pool}
-	driver := riverpgxv5.New(pool)
-	silent := slog.New(slog.DiscardHandler)
-	migrator, err := rivermigrate.New(driver, &rivermigrate.Config{Logger: silent})
+	migrator, err := rivermigrate.New(riverpgxv5.New(pool), &rivermigrate.Config{Logger: silent})
 	if err == nil {
 		_, err = migrator.Migrate(ctx, rivermigrate.DirectionUp, nil)
 	}
@@ -73,12 +71,24 @@ func (r River) Open(ctx context.Context, d *Database, to *Broker) (*RiverQueue, 
 		pool.Close()
 		return nil, err
 	}
+	return pool, nil
+}
+
+var silent = slog.New(slog.DiscardHandler)
+
+// Open creates River's tables in d and returns a client whose jobs go to the broker.
+func (r River) Open(ctx context.Context, d *Database, to *Broker) (*RiverQueue, error) {
+	pool, err := RiverPool(ctx, d, 20)
+	if err != nil {
+		return nil, err
+	}
+	q := &RiverQueue{Pool: pool}
 	workers := river.NewWorkers()
 	river.AddWorker(workers, &worker{broker: to})
 	if r.Workers == 0 {
 		r.Workers = 100
 	}
-	q.Client, err = river.NewClient(driver, &river.Config{
+	q.Client, err = river.NewClient(riverpgxv5.New(pool), &river.Config{
 		Queues:  map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: r.Workers}},
 		Workers: workers, Logger: silent, FetchCooldown: r.Fetch, FetchPollInterval: r.Fetch,
 	})

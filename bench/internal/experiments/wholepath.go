@@ -1,0 +1,51 @@
+package experiments
+
+import (
+	"time"
+
+	"github.com/seambus/seambus/bench/internal/frame"
+)
+
+func wholePath() frame.Experiment {
+	return frame.Experiment{
+		Name:     "wholepath",
+		Question: "How many events a second take effect if one PostgreSQL server is database and broker?",
+		How: "16 producers each commit an order together with its event of 500 bytes, with 1,024 keys. A handler commits one invoice for each " +
+			"event. The clock runs from the first order until the last invoice is committed, for 12,000 events. Each side has 30 connections. Each order " +
+			"must have exactly one invoice, and a second insert of an invoice fails the run. Seambus uses outbox, transport sql and inbox with their " +
+			"defaults, and must keep the order of each key; \"Each\" is the same handler in `HandleBatch` with `bus.Each`. River uses `InsertTx` and " +
+			"`JobCompleteTx`, with the best of five settings: 500 workers and a fetch every 100 ms. It keeps no order, and a job has only one " +
+			"consumer. The limit is the two business transactions alone. WAL is all that the server writes to its write-ahead log, business rows included.",
+		Needs:  []string{frame.Postgres},
+		Metric: frame.Rate,
+		Cases: func(size frame.Size) []frame.Case {
+			l := load{service: frame.Postgres, events: frame.Of(size, 100, 2000, 12_000)}
+			return []frame.Case{{Name: "postgres", Sides: l.sides()}}
+		},
+	}
+}
+
+func wholePathElsewhere() frame.Experiment {
+	return frame.Experiment{
+		Name:     "wholepath-db",
+		Question: "How fast is the whole path on MariaDB, and with a network between program and database?",
+		How: "The workload of \"wholepath\", with 3,000 events. River does not run on MariaDB. In the second case the program waits 1 ms before " +
+			"each round trip to PostgreSQL. The number of connections stays 30.",
+		Metric: frame.Rate,
+		Cases: func(size frame.Size) []frame.Case {
+			events := frame.Of(size, 50, 1000, 3000, 12_000)
+			return []frame.Case{
+				{Name: "mariadb", Needs: needs(frame.MariaDB), Sides: load{service: frame.MariaDB, events: events}.sides()},
+				{Name: "postgres, 1 ms away", Needs: needs(frame.Postgres), Sides: load{service: frame.Postgres, events: events, delay: time.Millisecond}.sides()},
+			}
+		},
+	}
+}
+
+func (l load) sides() []frame.Side {
+	sides := []frame.Side{l.side("seambus", viaSeambus{}.onSQL)}
+	if l.service == frame.Postgres { // between the sides that are compared with it, so that it runs close to both
+		sides = append(sides, l.side("river", viaRiver))
+	}
+	return append(sides, l.side("seambus, Each", viaSeambus{each: true}.onSQL), l.side("limit: no events", direct))
+}
