@@ -15,5 +15,6 @@
 //
 // Inside a testing/synctest bubble, hours of backoff pass in milliseconds. Outside of one,
 // everything runs in real time. [EveryCrash] runs a scenario once for each step at which a process
-// may crash.
+// may crash. [EveryOrder] runs it once for each order in which its events may arrive. [WithDatabase]
+// puts the kit on your own PostgreSQL or MariaDB, where transactions can also overlap.
 package bustest

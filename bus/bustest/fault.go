@@ -81,7 +81,7 @@ func (k *Kit) FailAttempt(nth int, err error) { k.faults.fail(&k.faults.attempt,
 func (k *Kit) ExpireLease(key string) {
 	k.tb.Helper()
 	for _, at := range k.seen.inFlight(key) {
-		if k.broker.ExpireLease(at.topic, at.group, at.id) {
+		if k.outer.brokerOf(at.group).ExpireLease(at.topic, at.group, at.id) {
 			return
 		}
 	}

@@ -28,6 +28,7 @@ type journal struct {
 	hands    map[place]int            // number of deliveries that are not settled
 	settling map[place]chan struct{}  // by key, without the id: closed when the last delivery is settled
 	acked    []place                  // in order
+	nacked   []place                  // in order
 	passes   map[Point]int            // how often each point was passed
 	open     map[context.Context]bool // contexts of handler calls whose transaction is open
 	effects  map[effect]int           // number of times each effect was committed
@@ -133,10 +134,27 @@ func (j *journal) settled(at place, acked bool) {
 	defer j.mu.Unlock()
 	if acked {
 		j.acked = append(j.acked, at)
+	} else {
+		j.nacked = append(j.nacked, at)
 	}
 	if j.hands[at]--; j.hands[at] == 0 {
 		delete(j.hands, at)
 	}
+}
+
+// results counts the settled deliveries of a message to a group. It ignores the key of at.
+func (j *journal) results(at place) (acks, nacks int) {
+	count := func(all []place) (n int) {
+		for _, p := range all {
+			if p.key = at.key; p == at {
+				n++
+			}
+		}
+		return n
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return count(j.acked), count(j.nacked)
 }
 
 // inFlight returns the deliveries of a key that are not settled.
@@ -178,7 +196,11 @@ func (k *Kit) watchCall(ctx context.Context, msgs []*message.Message, call func(
 			consume.AfterCommit(ctx, func() { k.seen.tookEffect(msg.Context()) })
 		}
 	}
-	switch err := call(); {
+	err := call()
+	if err == nil {
+		k.order.beforeCommit(ctx, msgs)
+	}
+	switch {
 	case err != nil || len(faults) == 0:
 		return err
 	case len(msgs) == 1:

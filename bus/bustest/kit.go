@@ -23,14 +23,16 @@ import (
 
 // Kit is a bus for one test, with a transport, a database, an outbox and an inbox. It ends with the
 // test. Its methods may be called concurrently. Methods that wait or can fail the test must run in
-// the test's goroutine. Handlers must not call methods that use the database, because the handler's
-// transaction has the only connection.
+// the test's goroutine. On SQLite, handlers must not call methods that use the database, because the
+// handler's transaction has the only connection.
 type Kit struct {
 	tb     testing.TB
 	cfg    config
 	bubble bool
 	broker *memory.Transport
 	outer  *wire
+	server *server // nil for SQLite in memory
+	order  *order  // nil outside EveryOrder
 	db     *sql.DB
 	box    *outbox.Outbox
 	in     *inbox.Inbox
@@ -65,13 +67,11 @@ type database struct {
 func New(tb testing.TB, opts ...Option) *Kit {
 	tb.Helper()
 	k := &Kit{
-		tb: tb, bubble: inBubble(), changed: make(chan struct{}, 1), lives: make(map[*life]struct{}), calls: make(map[chan struct{}]struct{}),
+		tb: tb, cfg: configure(opts), bubble: inBubble(), changed: make(chan struct{}, 1), lives: make(map[*life]struct{}), calls: make(map[chan struct{}]struct{}),
 		replays: make(map[*subscriber]struct{}), seen: newJournal(), faults: faults{delayed: make(map[place]bool)},
 	}
-	for _, o := range opts {
-		if o != nil {
-			o.apply(&k.cfg)
-		}
+	if k.cfg.server != nil {
+		k.server = k.connect(*k.cfg.server)
 	}
 	if k.cfg.patience <= 0 {
 		k.cfg.patience = realPatience
@@ -127,31 +127,42 @@ func (k *Kit) open() (err error) {
 	return err
 }
 
-// NewDB returns another empty SQLite database in memory, with the tables of outbox and inbox. The
-// kit watches its outbox as with [Kit.Watch]. The database has one connection and is closed at the
-// end of the test.
+// NewDB returns another empty database, with the tables of outbox and inbox. The kit watches its
+// outbox as with [Kit.Watch], and closes it at the end of the test. By default it is SQLite in memory
+// with one connection; see [WithDatabase].
 func (k *Kit) NewDB() *sql.DB {
 	k.tb.Helper()
-	name := "file:/" + event.NewID() + "?vfs=memdb&_pragma=busy_timeout(10000)&_txlock=immediate"
-	db, err := sql.Open("sqlite", name)
-	if err != nil {
-		k.tb.Fatalf("bustest: open a database: %v", err)
+	open := openSQLite
+	if k.server != nil {
+		open = k.server.create
 	}
-	db.SetMaxOpenConns(1)
-	keep, err := sql.Open("sqlite", name) // an open connection keeps the database in memory
-	if err == nil {
-		err = errors.Join(keep.PingContext(k.ctx), migrate(db))
-	}
+	db, remove, err := open(k.ctx)
 	if err != nil {
 		k.tb.Fatalf("bustest: open a database: %v", err)
 	}
 	k.tb.Cleanup(func() {
-		if err := errors.Join(db.Close(), keep.Close()); err != nil {
+		if err := errors.Join(db.Close(), remove()); err != nil {
 			k.tb.Errorf("bustest: close a database: %v", err)
 		}
 	})
+	if err := migrate(db); err != nil {
+		k.tb.Fatalf("bustest: open a database: %v", err)
+	}
 	k.Watch(db)
 	return db
+}
+
+func openSQLite(ctx context.Context) (db *sql.DB, remove func() error, err error) {
+	name := "file:/" + event.NewID() + "?vfs=memdb&_pragma=busy_timeout(10000)&_txlock=immediate"
+	if db, err = sql.Open("sqlite", name); err != nil {
+		return nil, nil, err
+	}
+	db.SetMaxOpenConns(1)
+	keep, err := sql.Open("sqlite", name) // an open connection keeps the database in memory
+	if err != nil {
+		return nil, nil, err
+	}
+	return db, keep.Close, keep.PingContext(ctx)
 }
 
 func migrate(db *sql.DB) error {
@@ -164,7 +175,7 @@ func migrate(db *sql.DB) error {
 }
 
 // Watch adds the outbox in db to those that [Kit.Settle] waits for and [Kit.Recorded] lists. db is
-// an SQLite database of the test that already has the outbox's tables.
+// a database of the test that already has the outbox's tables.
 func (k *Kit) Watch(db *sql.DB) {
 	k.tb.Helper()
 	store, err := outbox.NewOperator(db)
@@ -192,8 +203,8 @@ func (k *Kit) BusOptions() []bus.Option {
 // Transport returns the kit's transport, for a bus or an outbox that the code under test creates.
 func (k *Kit) Transport() transport.Transport { return k.outer }
 
-// DB returns the kit's SQLite database in memory. It contains the kit's outbox and inbox, and the
-// test may create tables in it. It has one connection, so a handler must use its transaction.
+// DB returns the kit's database. It contains the kit's outbox and inbox, and the test may create
+// tables in it. On SQLite it has one connection, so a handler must use its transaction.
 func (k *Kit) DB() *sql.DB { return k.db }
 
 // Outbox returns the outbox in [Kit.DB]. The kit's bus runs its relay.

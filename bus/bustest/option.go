@@ -21,6 +21,16 @@ type config struct {
 	transport []memory.Option
 	noInbox   bool
 	patience  time.Duration
+	server    *address // nil for SQLite in memory
+}
+
+func configure(opts []Option) (c config) {
+	for _, o := range opts {
+		if o != nil {
+			o.apply(&c)
+		}
+	}
+	return c
 }
 
 // Settings of the kit that differ from the defaults. Outside a bubble, leases of crashed processes
@@ -53,6 +63,19 @@ func WithOutbox(opts ...outbox.Option) Option {
 // WithTransport sets options of the memory transport. Outside a bubble its lease is one second.
 func WithTransport(opts ...memory.Option) Option {
 	return option(func(c *config) { c.transport = append(c.transport, opts...) })
+}
+
+// WithDatabase puts the kit's databases on your PostgreSQL, MariaDB or MySQL server, so that handlers
+// can use its SQL and its locks. driver and dsn are the arguments of sql.Open; import the driver
+// yourself. Default: SQLite in memory.
+//
+// Each database of the kit is a new, empty schema (on MySQL a database) whose name begins with
+// "bustest_". The user needs the right to create it. The kit drops it at the end of the test. Connect
+// directly: a pooler would not keep the session's schema.
+//
+// The server has its own clock, so the kit then runs in real time, and not in a synctest bubble.
+func WithDatabase(driver, dsn string) Option {
+	return option(func(c *config) { c.server = &address{driver, dsn} })
 }
 
 // WithoutInbox runs the kit's bus without an inbox. Handled ids are kept in memory, and dead

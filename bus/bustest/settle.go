@@ -1,6 +1,7 @@
 package bustest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -27,6 +28,16 @@ const (
 // process has ended by itself, or if no process runs that could finish the work.
 func (k *Kit) Settle() {
 	k.tb.Helper()
+	if k.order != nil {
+		k.order.deliverAll()
+		return
+	}
+	k.wait(k.left)
+}
+
+// wait returns when describe finds nothing left to wait for.
+func (k *Kit) wait(describe func(deadline time.Time) string) {
+	k.tb.Helper()
 	pause, most := firstPause, realPause
 	if k.bubble {
 		most = longestPause
@@ -37,7 +48,7 @@ func (k *Kit) Settle() {
 			synctest.Wait()
 		}
 		moves := k.moves.Load()
-		left := k.left(deadline)
+		left := describe(deadline)
 		switch {
 		case k.moves.Load() != moves:
 			continue // something changed during the check
@@ -60,15 +71,23 @@ func (k *Kit) Settle() {
 // left describes what is not settled. It returns an empty string if everything is. It checks the
 // databases last, and only until the deadline, because a test may keep the only connection.
 func (k *Kit) left(deadline time.Time) string {
-	if n := k.broker.Held(); n > 0 {
+	if n := k.broker.Held() + k.order.held(); n > 0 {
 		return fmt.Sprintf("%d messages are on their way to a group, in a handler, or wait for a retry", n)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), max(time.Until(deadline), lastCheck))
+	ctx, cancel := checkUntil(deadline)
 	defer cancel()
 	inInbox := k.leftInInbox(ctx) // before the outboxes, because a handler may record events
 	if inInbox != "" && time.Now().Before(deadline) {
 		return inInbox // the outboxes are slow to ask, and only the last check needs to name them
 	}
+	return cmp.Or(k.leftInOutboxes(ctx), inInbox)
+}
+
+func checkUntil(deadline time.Time) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.Background(), max(time.Until(deadline), lastCheck))
+}
+
+func (k *Kit) leftInOutboxes(ctx context.Context) string {
 	for i, d := range k.watched() {
 		depth, err := d.store.Status(ctx)
 		if err != nil {
@@ -78,7 +97,7 @@ func (k *Kit) left(deadline time.Time) string {
 			return fmt.Sprintf("outbox %d has %d rows to publish, %d of them wait", i+1, n, depth.Held)
 		}
 	}
-	return inInbox
+	return ""
 }
 
 // idle explains why nothing can settle the rest. It returns an empty string if something can.

@@ -25,11 +25,19 @@ func (w *wire) Publisher() message.Publisher { return &publisher{w.Transport.Pub
 
 // Subscriber returns a member whose deliveries the journal records.
 func (w *wire) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
-	s, err := w.Transport.Subscriber(cfg)
+	s, err := w.brokerOf(cfg.Group).Subscriber(cfg)
 	if err != nil {
 		return nil, err
 	}
 	return &subscriber{Subscriber: s, kit: w.kit, group: cfg.Group, done: make(chan struct{})}, nil
+}
+
+// brokerOf returns the broker from which a group receives.
+func (w *wire) brokerOf(group string) *memory.Transport {
+	if w.kit.order != nil {
+		return w.kit.order.brokerOf(group)
+	}
+	return w.Transport
 }
 
 type publisher struct {
@@ -65,6 +73,9 @@ func (p *publisher) Publish(topic string, msgs ...*message.Message) error {
 	if len(send) > 0 {
 		refused := transport.Failed(p.Publisher.Publish(topic, send...), len(send))
 		for j, msg := range send {
+			if refused[j] == nil {
+				p.kit.order.published(topic, msg)
+			}
 			i, original := index[j]
 			switch err := refused[j]; {
 			case err == nil && original:

@@ -1,0 +1,78 @@
+package bustest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// maxOrders ends a search that would take hours: seven independent deliveries have 5,040 orders.
+const maxOrders = 1000
+
+// EveryOrder runs scenario once for each order in which its events may reach their groups. Events of
+// one key in one topic keep their order. All others may overtake each other, also those that handlers
+// record. Each run is a subtest with its own synctest bubble and kit.
+//
+// With [WithDatabase] there is no bubble, and EveryOrder also tries each pair of deliveries at the same
+// time: the second handler runs after the first one has returned, and before its inbox transaction
+// commits. This finds lost updates. SQLite runs one transaction at a time, so it cannot show them.
+//
+// The scenario registers handlers, starts the kit, records events, calls [Kit.Settle] and checks the
+// result. It must do the same in each run. Events are delivered only during Settle, so those before a
+// call do not race with those after it. If an attempt fails, other events continue during its retries.
+// After each run EveryOrder checks that no event was lost, out of order, or committed twice.
+//
+// EveryOrder stops at the first run that fails, and prints its order. It fails the test if there are
+// more than 1,000 orders. Do not call it inside a bubble.
+func EveryOrder(t *testing.T, scenario func(t *testing.T, k *Kit), opts ...Option) {
+	t.Helper()
+	runs, overlaps := 0, 0
+	for plans := [][]step{nil}; len(plans) > 0; runs++ {
+		if runs+len(plans) > maxOrders {
+			t.Fatalf("bustest: the scenario has more than %d orders: use fewer events, or call Settle between those that need not race", maxOrders)
+		}
+		o := &order{plan: plans[0]}
+		passed := t.Run(fmt.Sprint("order ", runs+1), func(t *testing.T) {
+			rehearse(t, "", func(t *testing.T, k *Kit) {
+				o.takeOver(k)
+				scenario(t, k)
+			}, opts).check(t, nil)
+		})
+		switch {
+		case !passed:
+			t.Fatalf("bustest: the scenario fails with this order of deliveries:\n%s", o)
+		case o.kit == nil:
+			t.Fatal("bustest: each order is found by an earlier run, so -run cannot select one: select the whole test")
+		case len(o.taken) < len(o.plan) || o.strayed:
+			t.Fatalf("bustest: the scenario does not do the same in each run: it could not repeat\n%s", describeSteps(o.plan))
+		}
+		if o.overlapped {
+			overlaps++
+		}
+		plans = append(plans[1:], o.others...)
+	}
+	if configure(opts).server == nil {
+		t.Logf("bustest: %d orders; none at the same time, because SQLite runs one transaction at a time: use WithDatabase to find lost updates", runs)
+	} else {
+		t.Logf("bustest: %d orders, %d of them with two deliveries at the same time", runs, overlaps)
+	}
+}
+
+// step is one delivery, or two at the same time.
+type step struct{ first, second *delivery }
+
+// is compares steps of different runs.
+func (s step) is(other step) bool {
+	same := func(a, b *delivery) bool { return a == b || a != nil && b != nil && a.name == b.name }
+	return same(s.first, other.first) && same(s.second, other.second)
+}
+
+func describeSteps(steps []step) string {
+	lines := make([]string, len(steps))
+	for i, s := range steps {
+		if lines[i] = fmt.Sprintf("%3d. %s", i+1, s.first); s.second != nil {
+			lines[i] += fmt.Sprintf("\n     at the same time, before that commits: %s", s.second)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
