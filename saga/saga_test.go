@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"math/big"
 	"slices"
 	"strings"
 	"testing"
@@ -191,5 +192,25 @@ func TestRegisterReportsAllProblems(t *testing.T) {
 		if !strings.Contains(got, want) || strings.Contains(got, "time.Time") {
 			t.Errorf("want %q in\n%s", want, got)
 		}
+	}
+}
+
+func TestStateThatJSONWouldChangeIsRefused(t *testing.T) {
+	t.Parallel()
+	type stamped struct {
+		time.Time
+
+		By string
+	}
+	type lossy struct {
+		Total  big.Int
+		Shares map[string]big.Int
+		Paid   stamped
+	}
+	k := bustest.New(t)
+	start := saga.Start(starts, command.PartitionKey, func(context.Context, *saga.Instance[lossy], command) error { return nil })
+	got := fmt.Sprint(saga.Saga[lossy]{Name: "test", Steps: []saga.Step[lossy]{start}}.Register(k.Bus(), k.Outbox()))
+	if !strings.Contains(got, `"Shares"`) || !strings.Contains(got, `"Paid.By"`) || strings.Contains(got, "Total") {
+		t.Errorf("want an error about Shares and Paid.By, got %s", got)
 	}
 }
