@@ -29,17 +29,19 @@ func (d deadlineDue) PartitionKey() string { return d.ID }
 // schedule records the events of new deadlines. If no earlier deadline remains, it also cancels their
 // events, which only saves work. Cancelling a single event would need an id of our own. The outbox
 // searches for such ids, and at SERIALIZABLE that search conflicts with other instances.
-func (r *runner[S]) schedule(ctx context.Context, id string, before, after map[string]sagastore.Deadline) error {
+func (r *runner[S]) schedule(ctx context.Context, in *Instance[S]) error {
+	id, before, after := in.row.ID, in.scheduled, in.row.Deadlines
+	in.scheduled = maps.Clone(after)
 	unchanged := func(name string) bool { return before[name].Token == after[name].Token }
 	names := slices.Sorted(maps.Keys(after))
 	if len(before) > 0 && !slices.ContainsFunc(names, unchanged) {
 		if _, err := r.box.CancelKey(ctx, inbox.Tx(ctx), r.deadlines, id); err != nil {
-			return err
+			return r.wrap("cancel deadlines", err)
 		}
 	}
 	for _, name := range slices.DeleteFunc(names, unchanged) {
 		if err := r.box.RecordAt(ctx, inbox.Tx(ctx), r.deadlines, after[name].At, deadlineDue{id, name, after[name].Token}); err != nil {
-			return err
+			return r.wrap("schedule a deadline", err)
 		}
 	}
 	return nil

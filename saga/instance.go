@@ -17,9 +17,10 @@ type Instance[S any] struct {
 	// State is the instance's state, which the step may change.
 	State S
 
-	runner *runner[S]
-	row    *sagastore.Instance
-	misuse error // makes the step fail when it has returned
+	runner    *runner[S]
+	row       *sagastore.Instance
+	scheduled map[string]sagastore.Deadline // the deadlines whose events are in the outbox
+	misuse    error                         // makes the step fail when it has returned
 }
 
 // ID returns the instance's id.

@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/internal/sagastore"
+	"github.com/seambus/seambus/internal/tracing"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -60,7 +61,7 @@ func (r *runner[S]) change(ctx context.Context, id string, likelyNew bool, fn fu
 	if err != nil {
 		return r.wrap("lock the instance", err)
 	}
-	in, deadlines := &Instance[S]{runner: r, row: row}, maps.Clone(row.Deadlines)
+	in := &Instance[S]{runner: r, row: row, scheduled: maps.Clone(row.Deadlines)}
 	known := []byte(row.State)
 	if row.Status != sagastore.Waiting {
 		if known, err = r.decode(row.State, &in.State); err != nil {
@@ -75,8 +76,8 @@ func (r *runner[S]) change(ctx context.Context, id string, likelyNew bool, fn fu
 			return r.wrap("write the state", event.Permanent(err))
 		}
 	}
-	if err := r.schedule(ctx, id, deadlines, row.Deadlines); err != nil {
-		return r.wrap("schedule deadlines", err)
+	if err := r.schedule(ctx, in); err != nil {
+		return err
 	}
 	return r.wrap("save the instance", r.rows.Save(ctx, inbox.Tx(ctx), row))
 }
@@ -99,10 +100,14 @@ func keep(ctx context.Context, row *sagastore.Instance, topic string) error {
 	return nil
 }
 
-// start applies the start event, and then the early events in the order of their arrival.
+// start applies the start event, and then the early events in the order of their arrival. Deadlines
+// are scheduled after each step, so that they have the cause and the baggage of its event.
 func (r *runner[S]) start(ctx context.Context, in *Instance[S], t trigger, e event.Event) error {
 	in.row.Status = sagastore.Open
 	if err := r.apply(ctx, in, t, e); err != nil {
+		return err
+	}
+	if err := r.schedule(ctx, in); err != nil {
 		return err
 	}
 	for _, early := range in.row.Early {
@@ -128,9 +133,12 @@ func (r *runner[S]) applyEarly(ctx context.Context, in *Instance[S], early sagas
 		return err
 	}
 	msg := message.NewMessage(early.Envelope.ID, nil)
-	msg.SetContext(ctx)
+	msg.SetContext(tracing.ReplaceBaggage(ctx, early.Envelope.Metadata))
 	attach(msg, early.Envelope) // for event.FromContext, and as the cause of recorded events
-	return r.apply(msg.Context(), in, step.trigger, e)
+	if err := r.apply(msg.Context(), in, step.trigger, e); err != nil {
+		return err
+	}
+	return r.schedule(msg.Context(), in)
 }
 
 // storedStep returns a step that a row names. A newer program may have written the row, so a missing

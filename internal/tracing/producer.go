@@ -2,6 +2,7 @@ package tracing
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"go.opentelemetry.io/otel/attribute"
@@ -19,30 +20,35 @@ import (
 type Producer struct {
 	tracer  trace.Tracer // nil if no spans are created
 	system  attribute.KeyValue
-	baggage bool
+	baggage atomic.Bool
 }
 
 // NewProducer returns a Producer for the transport with this name. A nil provider is a no-op
 // provider.
 func NewProducer(p trace.TracerProvider, transport string, baggage bool) *Producer {
-	pr := &Producer{system: System(transport), baggage: baggage}
+	pr := &Producer{system: System(transport)}
+	pr.baggage.Store(baggage)
 	if _, silent := p.(noop.TracerProvider); p != nil && !silent {
 		pr.tracer = p.Tracer(Scope)
 	}
 	return pr
 }
 
+// SendBaggage makes p write baggage from now on.
+func (p *Producer) SendBaggage() { p.baggage.Store(true) }
+
 // Create starts the span for recording an event, as a child of ctx's span. It writes the new span's
 // context into md. Without a tracer it writes the context of ctx's span and returns nil.
 func (p *Producer) Create(ctx context.Context, topic string, env *event.Envelope, md map[string]string) trace.Span {
+	baggage := p.baggage.Load() || passesOn(ctx)
 	if p.tracer == nil {
-		Inject(ctx, md, p.baggage)
+		Inject(ctx, md, baggage)
 		return nil
 	}
 	ctx, span := p.tracer.Start(ctx, "create "+topic, trace.WithSpanKind(trace.SpanKindProducer), trace.WithAttributes(
 		p.system, semconv.MessagingOperationTypeCreate, semconv.MessagingOperationName("create"),
 		semconv.MessagingDestinationName(topic), semconv.MessagingMessageID(env.ID), KeyType.String(env.Type)))
-	Inject(ctx, md, p.baggage)
+	Inject(ctx, md, baggage)
 	return span
 }
 
@@ -56,7 +62,9 @@ func (p *Producer) Publish(ctx context.Context, topic string, n int) (context.Co
 }
 
 // Inject writes the trace context of ctx into md.
-func (p *Producer) Inject(ctx context.Context, md map[string]string) { Inject(ctx, md, p.baggage) }
+func (p *Producer) Inject(ctx context.Context, md map[string]string) {
+	Inject(ctx, md, p.baggage.Load())
+}
 
 // Send starts the span for sending recorded messages. For one message, the span is a child of the
 // span that recorded it. For several, the span has a link to each recording span. If all recording

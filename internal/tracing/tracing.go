@@ -7,6 +7,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/baggage"
 	"go.opentelemetry.io/otel/propagation"
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 	"go.opentelemetry.io/otel/trace"
@@ -25,13 +26,13 @@ const (
 	KeyType    = semconv.CloudEventsEventTypeKey
 )
 
-// Inject writes ctx's trace context into md if ctx has a valid span. If baggage is true, it also
+// Inject writes ctx's trace context into md if ctx has a valid span. If withBaggage is true, it also
 // writes the baggage.
-func Inject(ctx context.Context, md map[string]string, baggage bool) {
+func Inject(ctx context.Context, md map[string]string, withBaggage bool) {
 	if trace.SpanContextFromContext(ctx).IsValid() {
 		propagation.TraceContext{}.Inject(ctx, propagation.MapCarrier(md))
 	}
-	if baggage {
+	if withBaggage {
 		propagation.Baggage{}.Inject(ctx, propagation.MapCarrier(md))
 	}
 }
@@ -53,18 +54,32 @@ func Carrier(msg *message.Message) map[string]string {
 	return msg.Metadata
 }
 
-// Extract returns ctx with the remote span in md, if there is one. If baggage is true, it also adds
-// the baggage in md.
-func Extract(ctx context.Context, md map[string]string, baggage bool) context.Context {
+// Extract returns ctx with the remote span in md, if there is one. If withBaggage is true, it also adds
+// the baggage in md, and events that are recorded with the result carry its baggage on.
+func Extract(ctx context.Context, md map[string]string, withBaggage bool) context.Context {
 	if md[event.MetaTraceParent] != "" {
 		ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier(md))
 	} else if parent := md[attributeParent]; parent != "" {
 		ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{event.MetaTraceParent: parent, event.MetaTraceState: md[attributeState]})
 	}
-	if baggage && md[event.MetaBaggage] != "" {
-		ctx = propagation.Baggage{}.Extract(ctx, propagation.MapCarrier(md))
+	if withBaggage {
+		ctx = propagation.Baggage{}.Extract(context.WithValue(ctx, passesOnKey{}, true), propagation.MapCarrier(md))
 	}
 	return ctx
+}
+
+// passesOnKey marks the context of a handler that reads baggage. The handler may record in any outbox,
+// and only the context connects the two.
+type passesOnKey struct{}
+
+func passesOn(ctx context.Context) bool { return ctx.Value(passesOnKey{}) != nil }
+
+// ReplaceBaggage gives a handler's context the baggage of another event, if the handler reads baggage.
+func ReplaceBaggage(ctx context.Context, md map[string]string) context.Context {
+	if !passesOn(ctx) {
+		return ctx
+	}
+	return propagation.Baggage{}.Extract(baggage.ContextWithoutBaggage(ctx), propagation.MapCarrier(md))
 }
 
 // ID returns the trace id in ctx, or "".
