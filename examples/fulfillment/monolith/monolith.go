@@ -5,7 +5,6 @@ package monolith
 import (
 	"context"
 	"database/sql"
-	"encoding/json"
 	"fmt"
 	"time"
 
@@ -38,13 +37,10 @@ ON CONFLICT (order_id) DO UPDATE SET status = excluded.status, version = exclude
 ON DUPLICATE KEY UPDATE status = IF(version < VALUES(version), VALUES(status), status), version = GREATEST(version, VALUES(version))`,
 }
 
-// fulfillmentUpdates have two parameters: the state, and the events in JSON.
 var fulfillmentUpdates = map[string]string{
-	"sqlite": `UPDATE orders SET fulfillment = ? WHERE order_id IN (SELECT value ->> 'orderId' FROM json_each(?))`,
-	"postgres": `UPDATE orders SET fulfillment = $1 WHERE order_id IN (
-SELECT "orderId" FROM json_to_recordset(CAST($2 AS json)) AS e ("orderId" BIGINT))`,
-	"mysql": `UPDATE orders SET fulfillment = ? WHERE order_id IN (
-SELECT id FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT PATH '$.orderId')) AS e)`,
+	"sqlite":   `UPDATE orders SET fulfillment = ? WHERE order_id = ?`,
+	"postgres": `UPDATE orders SET fulfillment = $1 WHERE order_id = $2`,
+	"mysql":    `UPDATE orders SET fulfillment = ? WHERE order_id = ?`,
 }
 
 // DB is the monolith's database.
@@ -105,14 +101,14 @@ func NewEncrypted(ctx context.Context, db DB, t transport.Transport, keys map[st
 	if err != nil {
 		return nil, fmt.Errorf("monolith: prepare: %w", err)
 	}
-	fulfill, err := db.PrepareContext(ctx, fulfillmentUpdates[db.Kind])
-	if err != nil {
-		return nil, fmt.Errorf("monolith: prepare: %w", err)
-	}
 	m := &Monolith{db: db, box: box, in: in, bus: b, change: change, keys: keys[contract.Orders.Name()]}
 	bus.Subscribe(b, contract.Fulfillment, "monolith",
-		bus.OnBatch(setFulfillment[contract.FulfillmentStarted](fulfill, "started")),
-		bus.OnBatch(setFulfillment[contract.FulfillmentCompleted](fulfill, "completed")))
+		bus.On(func(ctx context.Context, e contract.FulfillmentStarted) error {
+			return m.setFulfillment(ctx, e.OrderID, "started")
+		}),
+		bus.On(func(ctx context.Context, e contract.FulfillmentCompleted) error {
+			return m.setFulfillment(ctx, e.OrderID, "completed")
+		}))
 	return m, nil
 }
 
@@ -127,19 +123,12 @@ func (m *Monolith) Change(ctx context.Context, e contract.OrderStatusChanged) er
 	})
 }
 
-// setFulfillment returns a handler that stores the fulfillment state of orders in the inbox's
-// transaction. One statement updates all orders of a batch.
-func setFulfillment[E event.Event](update *sql.Stmt, state string) func(context.Context, []E) error {
-	return func(ctx context.Context, events []E) error {
-		list, err := json.Marshal(events)
-		if err == nil {
-			_, err = inbox.Tx(ctx).StmtContext(ctx, update).ExecContext(ctx, state, string(list))
-		}
-		if err != nil {
-			return fmt.Errorf("monolith: %d orders are %s: %w", len(events), state, err)
-		}
-		return nil
+// setFulfillment stores the fulfillment state of an order in the inbox's transaction.
+func (m *Monolith) setFulfillment(ctx context.Context, order int64, state string) error {
+	if _, err := inbox.Tx(ctx).ExecContext(ctx, fulfillmentUpdates[m.db.Kind], state, order); err != nil {
+		return fmt.Errorf("monolith: order %d: %w", order, err)
 	}
+	return nil
 }
 
 // Refuse stores an invalid line as a dead letter.

@@ -20,8 +20,18 @@ var ErrNoOrder = errors.New("no such order here")
 
 // Order returns the service's state of an order.
 func (s *Service) Order(ctx context.Context, id int64) (Order, error) {
+	return s.read(ctx, s.db, id)
+}
+
+// querier is the database or a transaction.
+type querier interface {
+	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
+}
+
+func (s *Service) read(ctx context.Context, from querier, id int64) (Order, error) {
 	o := Order{ID: id}
-	err := s.one.QueryRowContext(ctx, id).Scan(&o.Status, &o.Version)
+	query := s.db.placeholders(`SELECT status, version FROM fulfillment_orders WHERE order_id = ?`)
+	err := from.QueryRowContext(ctx, query, id).Scan(&o.Status, &o.Version)
 	switch {
 	case errors.Is(err, sql.ErrNoRows):
 		return Order{}, fmt.Errorf("service: order %d: %w", id, ErrNoOrder)
