@@ -82,11 +82,13 @@ func (r *runner[S]) change(ctx context.Context, id string, likelyNew bool, fn fu
 	return r.wrap("save the instance", r.rows.Save(ctx, inbox.Tx(ctx), row))
 }
 
+// wrap names the operation even if the text of err is hidden. Otherwise the dead letter of a start event
+// would not say that an early event has failed.
 func (r *runner[S]) wrap(operation string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("saga %q: %s: %w", r.Name, operation, err)
+	return fmt.Errorf("%w: %w", event.Disclose(fmt.Errorf("saga %q: %s", r.Name, operation)), err)
 }
 
 // keep stores the handler's event until the start. A retry would not do: the start may be behind the

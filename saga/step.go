@@ -47,7 +47,8 @@ func Start[S any, E event.Event](topic *event.Topic, id func(E) string, fn func(
 // text of 1 to 255 bytes. With any other id the event becomes a dead letter.
 //
 // An event that comes before the start is stored. fn then runs directly after the start, in its
-// transaction; an error of fn counts for the start event. For an event after the end see [AfterEnd].
+// transaction; an error of fn counts for the start event. So an event that always fails prevents the
+// start, until fn is fixed or the event is erased. For an event after the end see [AfterEnd].
 func On[S any, E event.Event](topic *event.Topic, id func(E) string, fn func(context.Context, *Instance[S], E) error) Step[S] {
 	s := eventStep(onEvent, topic, fn)
 	if id == nil {
