@@ -68,6 +68,18 @@ func TestConfluentFramingIsReadOrNamed(t *testing.T) {
 	}
 }
 
+func TestTombstoneIsNotAnEmptyEventOfTheDefaultType(t *testing.T) {
+	t.Parallel()
+	msg := message.NewMessage("1", nil)
+	if env, err := event.Confluent("proto", nil)(msg); !errors.Is(err, event.ErrContract) || !strings.Contains(err.Error(), "tombstone") {
+		t.Errorf("got %+v, %v", env, err)
+	}
+	msg.Metadata.Set(event.MetaType, "proto")
+	if _, err := event.Confluent("json", nil)(msg); err != nil {
+		t.Errorf("with a type: %v", err)
+	}
+}
+
 func FuzzConfluent(f *testing.F) {
 	for _, seed := range []string{frame + `{"Value":"a"}`, frame + "\x04\x02\x00" + protoA, frame + "\x00", protoA} {
 		f.Add([]byte(seed))
