@@ -1,6 +1,6 @@
 // Package limits_test checks the limits of docs/limits.md. Its tests are not parallel, because they
-// count the allocations of the process. Allocated bytes limit the memory, and they also show work
-// that grows too fast, on a busy machine too.
+// count the allocations and the processor time of the process. Other programs change neither, so the
+// caps hold on a busy machine too.
 package limits_test
 
 import (
@@ -11,7 +11,9 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/console"
@@ -30,12 +32,27 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// within requires that f allocates at most so many MiB, and that its result contains want.
+// mostProcessorTime leaves room for the race detector. Work without a limit takes minutes.
+const mostProcessorTime = 10 * time.Second
+
+func processorTime(t *testing.T) time.Duration {
+	t.Helper()
+	var used syscall.Rusage
+	check(t, syscall.Getrusage(syscall.RUSAGE_SELF, &used))
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
+}
+
+// within requires that f allocates at most so many MiB, needs at most mostProcessorTime, and that its
+// result contains want.
 func within(t *testing.T, mib uint64, want string, f func() (any, error)) {
 	t.Helper()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
+	began := processorTime(t)
 	result, err := f()
+	if used := processorTime(t) - began; used > mostProcessorTime {
+		t.Errorf("%q has needed %v of processor time, want at most %v", want, used, mostProcessorTime)
+	}
 	runtime.ReadMemStats(&after)
 	if err != nil {
 		result = err
@@ -82,6 +99,11 @@ func TestDeepestContractIsCheapToCompare(t *testing.T) {
 	c, err := contract.Read(strings.NewReader(`{"topic":"t","types":{"e":{"schema":` + strings.Repeat(`{"items":`, 96) + "{" + strings.Repeat("}", 100)))
 	check(t, err)
 	within(t, 5, "[]", func() (any, error) { return contract.Compare(c, c), nil })
+}
+
+func TestDeeperContractIsRefusedBeforeTheWork(t *testing.T) {
+	text := `{"topic":"t","types":{"e":{"schema":` + strings.Repeat(`{"items":`, 600) + "{" + strings.Repeat("}", 604)
+	within(t, 1, "nested 604 levels", func() (any, error) { return contract.Read(strings.NewReader(text)) })
 }
 
 type chain struct {
