@@ -60,7 +60,7 @@ func (f *follower) follow(ctx context.Context) {
 	for entered := false; ; {
 		p, err := f.update(ctx, nil, func(p *Progress) {
 			if p.Transport == "" {
-				p.Transport, entered = f.router.origin(f.route, p.Since != 0), false
+				p.Transport, entered = f.router.origin(f.route, p.handled), false
 			}
 			if !entered {
 				p.enter(f.route)

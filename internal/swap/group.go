@@ -67,7 +67,7 @@ func (g *Group) Admits(msg *message.Message) bool {
 		return true
 	}
 	c := markOf(msg).gate()
-	if !c.Follows {
+	if c.Began == 0 {
 		return true
 	}
 	if last, ok := g.checked.Load(c); ok {

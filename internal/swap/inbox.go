@@ -35,7 +35,7 @@ func (in *Inbox) Subscriptions(ctx context.Context) ([]transport.Subscription, e
 }
 
 // Read returns the progress of a group. If none is stored, only Since is set, and only if the group
-// has handled events of the topic.
+// has subscribed to the topic before.
 func (in *Inbox) Read(ctx context.Context, s transport.Subscription) (*Progress, error) {
 	p, _, err := in.read(ctx, s)
 	return p, err
@@ -47,11 +47,27 @@ func (in *Inbox) read(ctx context.Context, s transport.Subscription) (p *Progres
 	err = in.sql.Row(ctx, in.db, `SELECT revision, progress FROM seambus_routes WHERE grp = $1 AND topic = $2`, s.Group, s.Topic).Scan(&revision, &text)
 	switch {
 	case errors.Is(err, sql.ErrNoRows):
-		p.Since, err = in.firstHandled(ctx, s)
+		err = in.readBeginning(ctx, s, p)
 	case err == nil:
 		err = json.Unmarshal([]byte(text), p)
 	}
 	return p, revision, err
+}
+
+// readBeginning sets when the group began. Its ids alone do not show that: a quiet topic may have none
+// left, or none among the rows that are searched.
+func (in *Inbox) readBeginning(ctx context.Context, s transport.Subscription, p *Progress) (err error) {
+	if p.Since, err = in.firstHandled(ctx, s); err != nil {
+		return err
+	}
+	p.handled = p.Since != 0
+	var began int64
+	err = in.sql.Row(ctx, in.db, `SELECT coalesce(max(began_at), 0) FROM seambus_retentions WHERE grp = $1 AND topic = $2`, s.Group, s.Topic).Scan(&began)
+	if dialect.TroubleOf(err).HidesTable() { // an inbox also works without the right to read it
+		return nil
+	}
+	p.Since = lower(p.Since, began)
+	return err
 }
 
 // firstHandled searches the oldest rows and then the latest ones. It returns zero if it finds nothing.

@@ -27,6 +27,8 @@ type Progress struct {
 	// Open and Closed are the gates that the group has met.
 	Open   []Change `json:"open,omitempty"`
 	Closed []Change `json:"closed,omitempty"`
+
+	handled bool // nothing is stored yet, and the group is known to have handled events of the topic
 }
 
 // maxGates limits each list of gates, because producers choose the marks.
@@ -83,8 +85,11 @@ func (p *Progress) Waits() error {
 }
 
 // Misses says why a group that reads only c.To must not handle the messages of c, or returns nil.
+//
+// An outbox that has not found earlier events of a quiet topic may still have published some. So only
+// a group that has passed a change believes it.
 func (p *Progress) Misses(c Change) error {
-	if !c.Follows || c.Began <= p.Since || slices.Contains(p.Open, c) {
+	if !c.Follows && max(p.Passed, p.Arrived) != 0 || c.Began <= p.Since || slices.Contains(p.Open, c) {
 		return nil
 	}
 	return fmt.Errorf("a producer has moved to %s, and the group is not known to have finished its earlier events on %s: %s",

@@ -2,6 +2,7 @@ package route_test
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"strings"
@@ -97,6 +98,49 @@ func TestAGroupThatSkipsAStepWaits(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAGroupThatSkipsAStepOnAQuietTopicWaits(t *testing.T) {
+	for _, swept := range []string{"shop_outbox", "seambus_inbox"} {
+		for name, early := range map[string]func(*scene) transport.Transport{
+			"it replaces its only transport": func(s *scene) transport.Transport { return s.b },
+			"it replaces its default": func(s *scene) transport.Transport {
+				t, err := route.New(s.brokers, "b", nil)
+				check(s.t, err)
+				return t
+			},
+		} {
+			t.Run(swept+" is swept, and "+name, func(t *testing.T) {
+				inBubble(t, func(s *scene) {
+					s.begin()
+					s.stop("group")
+					s.publish("shop", "1")
+					_, err := map[string]*sql.DB{"shop_outbox": s.shop, "seambus_inbox": s.own}[swept].Exec(`DELETE FROM ` + swept)
+					check(s.t, err)
+					s.produce("shop", s.routed(aToB))
+					s.stays("0") // the relay looks for earlier events before the next one is recorded
+					s.publish("shop", "2")
+					s.consume(early(s))
+					s.says(addFrom)
+					s.stays("0")
+					s.consume(s.routed(aToB))
+					s.has("0", "1", "2")
+				})
+			})
+		}
+	}
+}
+
+func TestAnOutboxMayPublishItsFirstEventAfterTheChange(t *testing.T) {
+	inBubble(t, func(s *scene) {
+		s.pass()
+		s.produce("till", s.routed(aToB))
+		s.stays("0", "1")
+		s.consume(s.routed(onB))
+		s.produce("till", s.routed(onB))
+		s.publish("till", "2")
+		s.has("0", "1", "2")
+	})
 }
 
 func TestARelayThatSkipsAStepWaits(t *testing.T) {
