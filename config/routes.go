@@ -112,6 +112,9 @@ func (c *Config) checkRoutes(d *decoder) {
 		if !topicName.MatchString(topic) {
 			c.wrong(d, "is not a topic name", "write up to 75 letters, digits, . _ and -", "topics", topic)
 		}
+		if t.Force {
+			d.warnings = append(d.warnings, c.problem("turns off the checks of a change of broker", "remove it after one deployment", "topics", topic, "force"))
+		}
 		for _, e := range swap.Route(t).Check(caps) {
 			if c.in().root.lookup([]string{"topics", topic, e.Key}) != nil { // otherwise it is reported as missing
 				c.wrong(d, d.scrub(e.Problem), e.Remedy, "topics", topic, e.Key)

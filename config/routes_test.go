@@ -28,6 +28,26 @@ subscriptions: {c/billing: {}}`)
 	}
 }
 
+func TestAURLInPlaceOfANameIsNotShown(t *testing.T) {
+	t.Parallel()
+	_, err := parseRoutes(`transport: kafka://a:1
+topics: {a: {transport: "kafka://ada:hunter2@b:1"}, b: {transport: kafka, from: "kafka://ada:hunter2@b:1"}}`)
+	if text := fmt.Sprint(err); strings.Count(text, "a URL is not the name of a transport") != 2 || strings.Contains(text, "hunter2") {
+		t.Error(text)
+	}
+}
+
+func TestForceIsAWarning(t *testing.T) {
+	t.Parallel()
+	cfg, err := parseRoutes("transport: kafka://a:1\ntopics: {orders: {transport: kafka, force: true}}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text := fmt.Sprint(cfg.Warnings()); !strings.Contains(text, "topics.orders.force: turns off the checks") {
+		t.Error(text)
+	}
+}
+
 func TestEachSubscriptionIsCheckedAgainstItsOwnTransport(t *testing.T) {
 	t.Parallel()
 	_, err := parseRoutes(`transport: kafka://a:1

@@ -38,7 +38,11 @@ func (r Route) String() string { return strings.Join(r.Names(), " and ") }
 // Check returns the problems of a route among transports with these capabilities.
 func (r Route) Check(caps map[string]transport.Capabilities) (found []*transport.SettingError) {
 	wrong := func(key, name, problem, remedy string) {
-		found = append(found, &transport.SettingError{Key: key, Problem: fmt.Sprintf("%.40q %s", name, problem), Remedy: remedy})
+		shown := fmt.Sprintf("%.40q", name)
+		if strings.ContainsAny(name, ":@") { // it may have a password
+			shown = "a URL"
+		}
+		found = append(found, &transport.SettingError{Key: key, Problem: shown + " " + problem, Remedy: remedy})
 	}
 	check := func(key, name string) {
 		if c, ok := caps[name]; !ok {
