@@ -7,8 +7,8 @@ import (
 )
 
 // WithHeartbeat makes each subscription with an inbox write one row every 30 seconds. Operators then
-// see the live members of a group on SQS and on the transport memory, where they cannot ask the
-// broker. Package config sets it for these two. Default: no heartbeat.
+// see the live members of a group where they cannot ask the broker, as on SQS. Package config sets it
+// for all transports except kafka, sql and nats. Default: no heartbeat.
 func WithHeartbeat() Option {
 	return busOption(func(c *config) { c.heartbeat = true })
 }
@@ -16,7 +16,7 @@ func WithHeartbeat() Option {
 func (b *Bus) startHeartbeats(ctx context.Context, bg *background) {
 	for _, s := range b.effective {
 		var local transport.Inspector
-		if _, ok := b.transportOf(s).(transport.InProcess); ok {
+		if t, ok := b.transportOf(s).(transport.InProcess); ok && t.Broker() != nil {
 			local, _ = b.transportOf(s).(transport.Inspector)
 		}
 		if in := s.shared.inbox; in != nil && b.config.heartbeat {

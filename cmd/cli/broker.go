@@ -35,7 +35,7 @@ func openOneToRead(ctx context.Context, file string, cfg *config.Config, subs []
 		return openLogToRead(ctx, file, cfg)
 	}
 	t, closeIt, err = openTransport(ctx, file, cfg, transport.Needs{ReadOnly: true, Subscriptions: subs})
-	if _, ok := t.(transport.InProcess); ok {
+	if local, ok := t.(transport.InProcess); ok && local.Broker() != nil {
 		return nil, nil, errors.Join(errInProcess, closeIt())
 	}
 	return t, closeIt, err

@@ -15,6 +15,8 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/wmtest"
 	"github.com/seambus/seambus/transport/pubsub"
@@ -202,6 +204,23 @@ func TestGoChannelSettlesOnlyWhatWasAcknowledged(t *testing.T) {
 			t.Error("want only a1 settled")
 		}
 	})
+}
+
+// The outbox's transport would know no group, so each row would count as handled at once.
+func TestBusRefusesAnOutboxOnAnotherPubSubOfThisProcess(t *testing.T) {
+	t.Parallel()
+	db := dialecttest.SQLite(t).Open(t)
+	for _, inProcess := range []bool{false, true} {
+		cfg := pubsub.Config{Publisher: publishFunc(func(...*message.Message) error { return nil }), InProcess: inProcess}
+		own := open(t, cfg)
+		box, err := outbox.New(db, own)
+		wmtest.Must(t, err)
+		_, err = bus.New(own, bus.WithOutbox(box))
+		wmtest.Must(t, err)
+		if _, err = bus.New(open(t, cfg), bus.WithOutbox(box)); errors.Is(err, bus.ErrConfig) != inProcess {
+			t.Errorf("InProcess is %t: %v", inProcess, err)
+		}
+	}
 }
 
 func TestPublishEndsWithItsContextAndSurvivesAPanic(t *testing.T) {

@@ -72,6 +72,7 @@ type Transport struct {
 var (
 	_ transport.Transport = (*Transport)(nil)
 	_ transport.Reporter  = (*Transport)(nil)
+	_ transport.InProcess = (*Transport)(nil)
 )
 
 // New returns a transport. It calls neither the publisher nor a subscriber.
@@ -110,6 +111,15 @@ func (t *Transport) Capabilities() transport.Capabilities {
 	caps := wmdriver.Capabilities(t.cfg.Name, t.cfg.Limits)
 	caps.Durable, caps.Unordered = !t.cfg.InProcess, !t.cfg.Ordered
 	return caps
+}
+
+// Broker returns t if the Pub/Sub is in this process, and otherwise nil; see [transport.InProcess]. A
+// bus and its outbox must then share t, because only t knows which groups an event waits for.
+func (t *Transport) Broker() any {
+	if !t.cfg.InProcess {
+		return nil
+	}
+	return t
 }
 
 // Incidents returns a stall for each subscription that has failed for 30 seconds.
