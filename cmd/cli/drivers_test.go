@@ -7,10 +7,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
@@ -54,8 +57,9 @@ subscriptions: {orders/billing: {}}
 		t.Fatal(err)
 	}
 	var opened atomic.Pointer[transport.Needs]
+	driver := func() transport.Settings { return &pigeon{opened: &opened} }
 	command := func(ctx context.Context, line string, out io.Writer) int {
-		return run(ctx, append(strings.Fields(line), "--config", file), out, out, nil, func() transport.Settings { return &pigeon{opened: &opened} })
+		return run(ctx, append(strings.Fields(line), "--config", file), out, out, nil, driver)
 	}
 	for _, line := range []string{"migrate up", "check", "describe", "outbox status"} {
 		var out bytes.Buffer
@@ -63,10 +67,26 @@ subscriptions: {orders/billing: {}}
 			t.Fatalf("%s: exit code %d\n%s", line, code, &out)
 		}
 	}
-	var out bytes.Buffer
-	if code := command(t.Context(), "status", &out); code == exitOK || !strings.Contains(out.String(), "cannot tell the lag") {
-		t.Errorf("status: exit code %d, want an unknown lag\n%s", code, &out)
+	status := func(want int, text string) {
+		t.Helper()
+		await.Success(t, "status says "+text, func() error {
+			var out bytes.Buffer
+			if code := command(t.Context(), "status", &out); code != want || !regexp.MustCompile(text).MatchString(out.String()) {
+				return fmt.Errorf("exit code %d\n%s", code, &out)
+			}
+			return nil
+		})
 	}
+	cfg, err := (&configFlags{file: file, own: ownDrivers{driver}}).load()
+	succeeds(t, err)
+	stack, err := config.Open(t.Context(), cfg)
+	succeeds(t, err)
+	t.Cleanup(func() { stack.Close() })
+	bus.Handle(stack.Bus(), tallyTopic, "billing", func(context.Context, tally) error { return nil })
+	runEach(t, stack.Bus().Run)
+	status(exitUnknown, `(?s)orders +unknown +unknown +1\n.*cannot tell the lag`)
+	succeeds(t, stack.Bus().Shutdown(t.Context()))
+	status(exitWrong, "No process of the group runs")
 	for line, readOnly := range map[string]bool{
 		"relay": false, "drill all": false, "status": true, "verify": true, "metrics --listen 127.0.0.1:0": true,
 		"console --listen 127.0.0.1:0 --verify-every 1h": true,

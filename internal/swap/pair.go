@@ -91,7 +91,7 @@ func Inspect(ctx context.Context, t transport.Transport, topic, group string) (s
 		state.Lag, err = t.Lag(ctx, topic, group)
 		return state, err
 	}
-	return state, fmt.Errorf("the transport %s cannot tell the lag of a group", t.Capabilities().Name)
+	return state, nil
 }
 
 // common returns what both transports support.

@@ -169,7 +169,7 @@ func (g *Group) addInbox(in *inbox.Activity) {
 func (g *Group) judgeGaps(in *inbox.Activity) {
 	switch {
 	case g.Lag < 0:
-		g.note(Unknown, "unknown", "Its lag is unknown, because its broker or its inbox was not read.")
+		g.note(Unknown, "unknown", "Its lag is unknown: its transport cannot tell the lag, or its broker or its inbox was not read.")
 	case g.Members < 0:
 		g.note(Unknown, "unknown", "Its members are unknown. On this broker they need an inbox and bus.WithHeartbeat.")
 	case g.Oldest < 0:
