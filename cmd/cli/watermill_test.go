@@ -61,3 +61,20 @@ func TestCommandsWorkOnWatermillsPubSubs(t *testing.T) {
 		})
 	}
 }
+
+func TestDescriptionsHaveTheNamesOfWatermillsTopics(t *testing.T) {
+	t.Parallel()
+	for link, want := range map[string]string{
+		"watermill-kafka: {brokers: [a:1], prefix: test-, topics: {orders: shop.orders}}": "map[*:test-* orders:shop.orders]",
+		"watermill-sqs: {prefix: test-, topics: {orders: shop.fifo}}":                     "map[*:test-*.fifo orders:shop.fifo]",
+		"watermill-sql: {topics: {orders: shop_orders}}":                                  "map[*:* orders:shop_orders]",
+	} {
+		cfg, err := (&configFlags{file: writeConfig(t, "version: 1\ntransport: {"+link+"}\n")}).load()
+		succeeds(t, err)
+		d, err := cfg.Describe()
+		succeeds(t, err)
+		if got := fmt.Sprint(d.TopicNames); got != want {
+			t.Errorf("%s: got %s, want %s", link, got, want)
+		}
+	}
+}

@@ -81,6 +81,11 @@ func (s *Settings) Locate(topic, group string) string {
 	return fmt.Sprintf("topic %s, consumer group %s", s.topic(topic), s.group(group))
 }
 
+// Names returns the names of the topics on the cluster; see [transport.Namer].
+func (s *Settings) Names() (topics, groups map[string]string) {
+	return wmdriver.Names(s.Topics, s.Prefix+"*")
+}
+
 func (s *Settings) topic(name string) string { return cmp.Or(s.Topics[name], s.Prefix+name) }
 func (s *Settings) group(name string) string { return cmp.Or(s.Groups[name], s.Prefix+name) }
 

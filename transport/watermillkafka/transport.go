@@ -76,6 +76,8 @@ func (s *Settings) open(ctx context.Context, needs transport.Needs) (*cluster, e
 func (c *cluster) Capabilities() transport.Capabilities { return c.settings.Capabilities() }
 func (c *cluster) Locate(topic, group string) string    { return c.settings.Locate(topic, group) }
 
+func (c *cluster) Names() (topics, groups map[string]string) { return c.settings.Names() }
+
 type publisher struct {
 	*wmkafka.Publisher
 	cluster *cluster

@@ -56,6 +56,9 @@ func (s *Settings) Capabilities() transport.Capabilities {
 	return caps
 }
 
+// Names returns Watermill's names of the topics; see [transport.Namer].
+func (s *Settings) Names() (topics, groups map[string]string) { return wmdriver.Names(s.Topics, "*") }
+
 func (s *Settings) topic(name string) string { return cmp.Or(s.Topics[name], name) }
 
 // group keeps an empty name in Groups, because that is Watermill's default group.

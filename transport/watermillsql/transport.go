@@ -94,6 +94,8 @@ func (s *Settings) open(ctx context.Context, needs transport.Needs) (*database, 
 func (d *database) Capabilities() transport.Capabilities { return d.settings.Capabilities() }
 func (d *database) Ping(ctx context.Context) error       { return d.db.PingContext(ctx) }
 
+func (d *database) Names() (topics, groups map[string]string) { return d.settings.Names() }
+
 type subscriber struct {
 	*wmsql.Subscriber
 	database *database

@@ -66,6 +66,11 @@ func (s *Settings) Capabilities() transport.Capabilities {
 // Locate returns the name of the queue.
 func (s *Settings) Locate(topic, _ string) string { return "queue " + s.queue(topic) }
 
+// Names returns the names of the queues; see [transport.Namer].
+func (s *Settings) Names() (topics, groups map[string]string) {
+	return wmdriver.Names(s.Topics, s.Prefix+"*.fifo")
+}
+
 func (s *Settings) queue(topic string) string { return cmp.Or(s.Topics[topic], s.Prefix+topic+".fifo") }
 
 var (

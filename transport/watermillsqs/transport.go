@@ -94,6 +94,8 @@ func (q *queues) options() []func(*awssqs.Options) {
 func (q *queues) Capabilities() transport.Capabilities { return q.settings.Capabilities() }
 func (q *queues) Locate(topic, group string) string    { return q.settings.Locate(topic, group) }
 
+func (q *queues) Names() (topics, groups map[string]string) { return q.settings.Names() }
+
 // find returns the URL of a queue.
 func (q *queues) find(ctx context.Context, name string) (*string, error) {
 	found, err := q.urls.ResolveQueueUrl(ctx, wmsqs.ResolveQueueUrlParams{Topic: name, SqsClient: q.settings.Client, Logger: watermill.NopLogger{}})

@@ -47,6 +47,14 @@ func CheckNames(key string, names map[string]string, valid *regexp.Regexp) error
 	return errors.Join(errs...)
 }
 
+// Names returns the result of [transport.Namer] for topics that are listed in names, or else follow
+// pattern. It has no groups, because their names do not depend on the topic.
+func Names(names map[string]string, pattern string) (topics, groups map[string]string) {
+	topics = map[string]string{"*": pattern}
+	maps.Copy(topics, names)
+	return topics, nil
+}
+
 // CheckName checks the value of the setting key.
 func CheckName(key, name string, valid *regexp.Regexp) error {
 	if valid.MatchString(name) {
