@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seambus/seambus/internal/swap"
 )
@@ -125,11 +126,20 @@ func (f *facts) judgeGroup(g *group, target swap.Route) (state, text string) {
 	case !g.finished():
 		return Waiting, fmt.Sprintf("has not finished %d events: let it catch up, or run `seambus verify`", g.Missing+g.OnItsWay+g.Failed)
 	case closed == nil:
-		return Ready, "has finished the earlier events, and reads " + target.Transport
+		return Ready, "has finished the earlier events, and reads " + target.Transport + f.notCompared(g)
 	case !f.allPublishTo(target.Transport):
 		return Waiting, "waits for the producers"
 	}
-	return Waiting, "has finished the earlier events, but does not know it yet: wait, or repeat this command with --record"
+	return Waiting, "has finished the earlier events, but does not know it yet: wait, or repeat this command with --record" + f.notCompared(g)
+}
+
+// notCompared names the events that may still wait on the old broker although the comparison finds none.
+func (f *facts) notCompared(g *group) string {
+	from := slices.MaxFunc([]time.Time{g.KeptFrom, f.options.Since}, time.Time.Compare)
+	if from.IsZero() {
+		return ""
+	}
+	return " (not compared: events from before " + from.UTC().Format(time.RFC3339) + ")"
 }
 
 // closed says why a group would wait if it read only this transport, or returns nil.

@@ -1,0 +1,48 @@
+package swapstatus
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/verify"
+)
+
+// passed returns the facts of a change whose only group has passed its gate.
+func passed() *facts {
+	both, change := swap.Route{Transport: "b", From: "a"}, swap.Change{From: "a", To: "b", Began: 2, Follows: true}
+	services := []Service{{Routes: map[string]swap.Route{"": {Transport: "a"}, "orders": both}}}
+	return &facts{
+		topic: "orders", services: services, plans: []plan{{swap.Plan{Route: both, Change: change}, &services[0]}},
+		groups: []*group{{
+			Group: verify.Group{Status: verify.Complete}, service: &services[0],
+			progress: &swap.Progress{Route: both, Since: 1, Entered: 2, Passed: 3, Open: []swap.Change{change}},
+		}},
+	}
+}
+
+func TestOnlyWhatWasSeenToBeFinishedIsReady(t *testing.T) {
+	t.Parallel()
+	day := time.Date(2026, 1, 31, 0, 0, 0, 0, time.UTC)
+	const unseen = "not compared: events from before 2026-01-31"
+	for name, c := range map[string]struct {
+		change      func(*facts, *group)
+		state, text string
+	}{
+		"all is finished":         {func(*facts, *group) {}, Ready, "reads b"},
+		"the outbox was swept":    {func(_ *facts, g *group) { g.KeptFrom = day }, Ready, unseen},
+		"older events are cut":    {func(f *facts, _ *group) { f.options.Since = day }, Ready, unseen},
+		"the gate is not open":    {func(_ *facts, g *group) { g.progress.Open, g.KeptFrom = nil, day }, Waiting, "--record (" + unseen},
+		"an event is unfinished":  {func(_ *facts, g *group) { g.Status, g.Missing = verify.Missing, 1 }, Waiting, "has not finished 1"},
+		"the comparison doubts":   {func(_ *facts, g *group) { g.Doubts = []string{"no answer"} }, Unknown, "no answer"},
+		"a producer is not named": {func(_ *facts, g *group) { g.Orphans = 1 }, Unknown, "that no outbox has"},
+		"the group has no inbox":  {func(_ *facts, g *group) { g.progress = nil }, Unknown, "has no inbox"},
+	} {
+		f := passed()
+		c.change(f, f.groups[0])
+		if got := f.judge(); got.State != c.state || !strings.Contains(got.Parts[1].Text, c.text) {
+			t.Errorf("%s: got %+v, want %s and %q", name, got, c.state, c.text)
+		}
+	}
+}
