@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/seambus/seambus/bench/internal/experiments"
 	"github.com/seambus/seambus/bench/internal/frame"
 	"github.com/seambus/seambus/bench/internal/report"
 	"github.com/seambus/seambus/bench/internal/stand"
@@ -19,7 +18,7 @@ import (
 var errFailed = errors.New("not everything was measured")
 
 // bench runs each chosen experiment in its own process. It writes the report even if experiments
-// fail.
+// fail. The figures so far are saved after each experiment.
 func (o *options) bench(ctx context.Context) error {
 	began := time.Now()
 	log := logger(o.verbose)
@@ -29,54 +28,34 @@ func (o *options) bench(ctx context.Context) error {
 	missing, stop := o.services(ctx, log)
 	defer stop()
 	o.sweep(ctx, missing, log)
-	r := &report.Report{Machine: report.Look(ctx), Size: o.size, Rounds: o.rounds, Began: began, Experiments: o.chosen}
+	r := &report.Report{Machine: report.Look(ctx), Size: o.size, Began: began, Experiments: o.chosen}
 	start := time.Now()
 	for i, e := range o.chosen {
 		if ctx.Err() != nil {
 			r.Results = append(r.Results, frame.Result{Name: e.Name, Error: "interrupted"})
 			continue
 		}
-		frame.Settle(ctx, frame.Of(o.size, 0, 2*time.Second, 20*time.Second))
-		budget := o.budget(i, time.Since(start))
+		frame.Settle(ctx, frame.Of(o.size, 0, time.Second, 3*time.Second, 20*time.Second))
 		fmt.Fprintf(os.Stderr, "%s %2d of %d, %s: %s\n", time.Now().Format(time.TimeOnly), i+1, len(o.chosen), e.Name, e.Question)
-		result := o.child(ctx, e, budget, missing)
-		r.Results = append(r.Results, result)
+		result := o.child(ctx, e, o.allowance(i, time.Since(start)), missing)
+		r.Results, r.Took = append(r.Results, result), time.Since(began)
+		if err := r.Save(o.unfinished()); err != nil {
+			log.Warn("figures could not be saved", "error", err)
+		}
 		if result.Failed() {
 			o.sweep(ctx, missing, log) // clean up first, so that leftovers do not slow down the next experiment
 		}
 	}
 	r.Took = time.Since(began)
-	failed := failures(r)
-	if all := experiments.All(); len(o.chosen) < len(all) {
-		if err := r.Renew(o.out, all); err != nil {
-			return err
-		}
+	out := o.out
+	if ctx.Err() != nil {
+		out = o.unfinished()
 	}
-	if err := r.Write(o.out); err != nil {
+	if err := r.Write(out); err != nil {
 		return err
 	}
-	fmt.Fprintf(os.Stderr, "wrote %s/latest.md after %v\n", o.out, time.Since(began).Round(time.Second))
-	return failed
-}
-
-// budget returns the time for the i-th experiment: its share of the remaining time, and at most
-// half of its timeout. Zero means no limit.
-func (o *options) budget(i int, spent time.Duration) time.Duration {
-	if o.within == 0 {
-		return 0
-	}
-	share := func(e frame.Experiment) float64 {
-		if e.Share == 0 {
-			return 1
-		}
-		return e.Share
-	}
-	var all float64
-	for _, e := range o.chosen[i:] {
-		all += share(e)
-	}
-	left := max(o.within-spent, time.Second)
-	return min(time.Duration(float64(left)*share(o.chosen[i])/all), o.timeout/2) // the last round may take as long as all earlier ones together
+	fmt.Fprintf(os.Stderr, "wrote %s/latest.md after %v\n", out, time.Since(began).Round(time.Second))
+	return failures(r)
 }
 
 // sweep removes schemas and topics that killed experiments have left on the servers.

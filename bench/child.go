@@ -29,6 +29,7 @@ type childPlan struct {
 	Name    string            `json:"name"`
 	Size    frame.Size        `json:"size"`
 	Rounds  int               `json:"rounds"`
+	Least   int               `json:"least"`
 	Budget  time.Duration     `json:"budget"`
 	Missing map[string]string `json:"missing"`
 	Verbose bool              `json:"verbose"`
@@ -38,16 +39,16 @@ type childPlan struct {
 
 // child runs an experiment in a child process. After the timeout it kills this process and all
 // processes that it started.
-func (o *options) child(ctx context.Context, e frame.Experiment, budget time.Duration, missing map[string]string) frame.Result {
+func (o *options) child(ctx context.Context, e frame.Experiment, a allowance, missing map[string]string) frame.Result {
 	began := time.Now()
-	result, err := o.runChild(ctx, e, budget, missing)
+	result, err := o.runChild(ctx, e, a, missing)
 	if err != nil {
 		result.Name, result.Error, result.Took = e.Name, err.Error(), time.Since(began)
 	}
 	return result
 }
 
-func (o *options) runChild(ctx context.Context, e frame.Experiment, budget time.Duration, missing map[string]string) (result frame.Result, err error) {
+func (o *options) runChild(ctx context.Context, e frame.Experiment, a allowance, missing map[string]string) (result frame.Result, err error) {
 	dir, err := os.MkdirTemp("", "seambus-bench-")
 	if err != nil {
 		return result, err
@@ -60,7 +61,7 @@ func (o *options) runChild(ctx context.Context, e frame.Experiment, budget time.
 			return result, err
 		}
 	}
-	text, err := json.Marshal(childPlan{e.Name, o.size, o.rounds, budget, missing, o.verbose, profile, file})
+	text, err := json.Marshal(childPlan{e.Name, o.size, a.most, a.least, a.budget, missing, o.verbose, profile, file})
 	if err != nil {
 		return result, err
 	}
@@ -68,7 +69,7 @@ func (o *options) runChild(ctx context.Context, e frame.Experiment, budget time.
 	if err != nil {
 		return result, err
 	}
-	timed, cancel := context.WithTimeout(ctx, o.timeout)
+	timed, cancel := context.WithTimeout(ctx, a.timeout)
 	defer cancel()
 	cmd := exec.CommandContext(timed, self) //nolint:gosec // this very program
 	cmd.Env = append(os.Environ(), childVariable+"="+string(text), "TMPDIR="+dir)
@@ -87,7 +88,7 @@ func (o *options) runChild(ctx context.Context, e frame.Experiment, budget time.
 	defer func() { _ = alive.Close() }()
 	err = cmd.Run()
 	if timed.Err() != nil && ctx.Err() == nil {
-		return partial(file), fmt.Errorf("stopped after the timeout of %v", o.timeout)
+		return partial(file), fmt.Errorf("stopped after the timeout of %v", a.timeout)
 	}
 	if ctx.Err() != nil {
 		return partial(file), errors.New("interrupted")
@@ -159,7 +160,7 @@ func beChild(text string) error {
 	}
 	var failed error
 	e.Run(ctx, frame.Plan{
-		Size: o.Size, Rounds: o.Rounds, Budget: o.Budget, Least: frame.Of(o.Size, 1, 1, 3), Missing: o.Missing, Log: logger(o.Verbose),
+		Size: o.Size, Rounds: o.Rounds, Budget: o.Budget, Least: o.Least, Missing: o.Missing, Log: logger(o.Verbose),
 		Save: func(r frame.Result) { failed = write(o.Result, r) },
 	})
 	return failed

@@ -13,15 +13,21 @@ import (
 	"github.com/seambus/seambus/bench/internal/frame"
 )
 
+// Directories for reports. By default only a run of all experiments replaces the published report.
+const (
+	published   = "results"
+	partialRuns = ".partial"
+)
+
 // options holds the command-line flags.
 type options struct {
 	size    frame.Size
 	rounds  int
 	timeout time.Duration
-	within  time.Duration // time for all experiments; after it, only required rounds begin; zero means no limit
 	out     string
 	profile string // directory
 	list    bool
+	render  bool
 	verbose bool
 	chosen  []frame.Experiment
 }
@@ -31,13 +37,14 @@ func parse(args []string) (*options, error) {
 	var only []string
 	var quick, tiny, long bool
 	fs := pflag.NewFlagSet("bench", pflag.ContinueOnError)
-	fs.BoolVar(&quick, "quick", false, "run all experiments with less work, in under five minutes")
+	fs.BoolVar(&quick, "quick", false, "run the experiments with less work, in about five minutes")
 	fs.BoolVar(&tiny, "tiny", false, "run each experiment once with very little work, to check that it works")
-	fs.BoolVar(&long, "long", false, "use the largest tables and numbers of events; takes hours")
+	fs.BoolVar(&long, "long", false, "run more experiments, cases and rounds, with more events; takes hours")
 	fs.StringSliceVar(&only, "only", nil, "run only these experiments: NAME,NAME")
-	fs.IntVar(&o.rounds, "rounds", 0, "number of rounds, if there is time (default 15, 5 with --long, 3 with --quick, 1 with --tiny)")
-	fs.DurationVar(&o.timeout, "timeout", 0, "time after which an experiment is stopped (default 10m, 2m with --quick or --tiny, 3h with --long)")
-	fs.StringVar(&o.out, "out", "results", "directory for the report, plots and raw figures")
+	fs.IntVar(&o.rounds, "rounds", 0, "number of rounds (default: as many as fit into the time of the experiment)")
+	fs.DurationVar(&o.timeout, "timeout", 0, "time after which an experiment is stopped (default: twice its planned time and 2m; 3h with --long or --rounds)")
+	fs.StringVar(&o.out, "out", "", "directory for the report, plots and raw figures (default "+published+" for a complete run, otherwise "+partialRuns+")")
+	fs.BoolVar(&o.render, "render", false, "write the report again from its latest.json, without measuring")
 	fs.StringVar(&o.profile, "profile", "", "write a CPU profile of each experiment into this directory, with labels case and side")
 	fs.BoolVar(&o.list, "list", false, "list the experiments and exit")
 	fs.BoolVarP(&o.verbose, "verbose", "v", false, "log every measurement")
@@ -56,40 +63,38 @@ func parse(args []string) (*options, error) {
 	}
 	o.sized(quick, tiny, long)
 	errs = append(errs, o.choose(only))
+	if o.out == "" {
+		o.out = partialRuns
+		if len(only) == 0 && !quick && !tiny {
+			o.out = published
+		}
+	}
 	return o, errors.Join(errs...)
 }
 
-// sized sets the defaults that depend on the size.
 func (o *options) sized(quick, tiny, long bool) {
 	switch {
 	case tiny:
 		o.size = frame.Tiny
 	case quick:
-		o.size, o.within = frame.Quick, quickTime
+		o.size = frame.Quick
 	case long:
 		o.size = frame.Long
-	default:
-		o.within = fullTime
-	}
-	if o.rounds == 0 {
-		o.rounds = frame.Of(o.size, 1, 3, 15, 5)
-	}
-	if o.timeout == 0 {
-		o.timeout = frame.Of(o.size, 2*time.Minute, 2*time.Minute, 10*time.Minute, 3*time.Hour)
 	}
 }
 
-// The rest of the 5 minutes is for starting servers and writing the report. A full run may take
-// longer, because each side needs at least three rounds.
-const (
-	quickTime = 4*time.Minute + 20*time.Second
-	fullTime  = 30 * time.Minute
-)
+// unfinished returns the directory for the figures of a run that has not ended, or was interrupted.
+func (o *options) unfinished() string {
+	if o.out == published {
+		return partialRuns
+	}
+	return o.out
+}
 
 func (o *options) choose(only []string) error {
 	all := experiments.All()
 	if len(only) == 0 {
-		o.chosen = all
+		o.chosen = slices.DeleteFunc(all, func(e frame.Experiment) bool { return e.Extra && !o.list && frame.Of(o.size, false, true, true, false) })
 		return nil
 	}
 	names := make([]string, len(all))

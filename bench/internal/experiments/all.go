@@ -1,24 +1,53 @@
-// Package experiments has all experiments, one per file. Each answers a question that a critical
-// reader may ask.
+// Package experiments has all experiments. Each answers a question that a user may ask.
 package experiments
 
 import (
 	"context"
+	"time"
 
 	"github.com/seambus/seambus/bench/internal/frame"
 	"github.com/seambus/seambus/bench/internal/stand"
 )
 
-// All returns every experiment, in the order of the report.
+// All returns every experiment, in the order of the run and of the report. The seconds are for a
+// full run on two cores. Without "steady" they must add up to at most 16 minutes.
 func All() []frame.Experiment {
+	plan := func(e frame.Experiment, seconds time.Duration, least, most int) frame.Experiment {
+		e.Time, e.Least, e.Most = seconds*time.Second, least, most
+		return e
+	}
+	extra := func(e frame.Experiment) frame.Experiment {
+		e.Extra = true
+		return plan(e, 300, 3, 3)
+	}
 	return []frame.Experiment{
-		wholePath(), wholePathElsewhere(),
-		drain(), relays(), growth(), insert(), orderPath(), latency(), afterDrain(), poll(), failingKey(), relayKill(), outage(),
-		lanes(), router(), chain(), links(), hotKeys(), inboxCost(), batches(), sagaStep(), parkedPage(), consolePages(),
-		kafkaConsume(), kafkaPublish(), kafkaLag(), sqsEndToEnd(), natsConsume(), mainJob(), encryption(),
-		sqlLog(), verifyAll(), swapPause(),
+		plan(wholePath(), 200, 5, 9),
+		plan(wholePathElsewhere(), 80, 3, 5),
+		plan(wholePathLatency(), 30, 3, 5),
+		plan(wholePathKafka(), 55, 3, 5),
+		plan(roundTrips(), 30, 1, 1),
+		plan(drain(), 50, 3, 5),
+		plan(sqlLog(), 45, 3, 5),
+		plan(kafkaConsume(), 35, 3, 5),
+		plan(sqsEndToEnd(), 25, 3, 5),
+		plan(natsConsume(), 35, 3, 5),
+		plan(chain(), 15, 5, 15),
+		plan(inboxCost(), 30, 5, 15),
+		plan(batches(), 20, 5, 9),
+		plan(encryption(), 40, 3, 9),
+		plan(swapPause(), 30, 1, 3),
+		plan(sagaStep(), 80, 5, 9),
+		plan(verifyAll(), 60, 1, 3),
+		plan(consolePages(), 100, 3, 3),
+		extra(latency()), extra(failingKey()), extra(growth()), extra(kafkaLag()),
+		plan(steady(), 1210, 1, 1),
 	}
 }
+
+// handlerTime is the duration of a slow handler.
+const handlerTime = 2 * time.Millisecond
+
+var notes = stand.Topic("notes")
 
 // run does the work of one side once.
 type run = func(ctx context.Context) (frame.Sample, error)

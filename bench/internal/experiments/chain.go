@@ -24,7 +24,8 @@ func chain() frame.Experiment {
 	return frame.Experiment{
 		Name:     "chain",
 		Question: "How fast is the whole bus, compared with a Watermill service that has equivalent middleware?",
-		How: "Like \"router\", but with middleware. One side is the bus with its whole middleware chain and without an " +
+		How: "Events of 500 bytes with 1,000 keys are published one at a time, in memory, with at most 1,024 in flight. " +
+			"One side is the bus with its whole middleware chain and without an " +
 			"inbox, so it remembers ids in memory. The other side is Watermill's Router on GoChannel (buffer 1,024) " +
 			"with recoverer, trace spans, poison queue, retry, deduplicator, timeout and JSON decoding. The bus keeps " +
 			"order per key; GoChannel does not. Neither side exports its spans.",

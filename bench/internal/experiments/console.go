@@ -2,11 +2,14 @@ package experiments
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/seambus/seambus/bench/internal/frame"
 	"github.com/seambus/seambus/bench/internal/stand"
@@ -18,12 +21,13 @@ func consolePages() frame.Experiment {
 	return frame.Experiment{
 		Name:     "console",
 		Question: "How long does an operator wait for a page of the console?",
-		How: "SQL inserts so many published events, handled events, dead letters of 40 causes, and entries of both audits. " +
+		How: "SQL inserts a million each of published events, handled events, dead letters of 40 causes, and entries of both audits. " +
 			"Each key has ten events, spread over the whole tables. Then pages of the console are read, each for another event, key or " +
 			"cause. The time includes the rendering. A page whose search has no index ends it after 30 ms, and says what it has not read.",
 		Metric: frame.P99, LowerIsBetter: true,
 		Cases: func(size frame.Size) (cases []frame.Case) {
-			for _, service := range append([]string{stand.SQLite}, bothServers...) {
+			all := []string{frame.Postgres, frame.MariaDB, stand.SQLite}
+			for _, service := range frame.Of(size, all, all, bothServers, all) {
 				cases = append(cases, consoleCase(service, frame.Of(size, 2000, 50_000, 1_000_000), frame.Of(size, 2, 20, 100)))
 			}
 			return cases
@@ -96,13 +100,17 @@ func consoleOn(ctx context.Context, d *stand.Database, rows int) (http.Handler, 
 	if err != nil {
 		return nil, err
 	}
+	var filling errgroup.Group
+	if d.Service == stand.SQLite {
+		filling.SetLimit(1) // it has one writer
+	}
 	for _, table := range storedRows(d.Service, rows) {
-		if err := d.Series(ctx, db, table.insert, rows); err != nil {
-			return nil, err
-		}
-		if err := d.Analyze(ctx, db, table.name); err != nil {
-			return nil, err
-		}
+		filling.Go(func() error {
+			return errors.Join(d.Series(ctx, db, table.insert, rows), d.Analyze(ctx, db, table.name))
+		})
+	}
+	if err := filling.Wait(); err != nil {
+		return nil, err
 	}
 	op, err := outbox.NewOperator(db)
 	if err != nil {

@@ -25,7 +25,7 @@ func brokerKinds(size frame.Size) []brokerKind {
 		{"2 ms, batches", 2 * time.Millisecond, false, few},
 		{"2 ms, single messages", 2 * time.Millisecond, true, few},
 	}
-	if size == frame.Tiny {
+	if size != frame.Long {
 		return kinds
 	}
 	return append(kinds, brokerKind{"10 ms, batches", 10 * time.Millisecond, false, few / 4},
@@ -47,10 +47,10 @@ func drain() frame.Experiment {
 			"time for any number of messages. A side that sends one message at a time gets fewer rows. \"read and " +
 			"mark\" is the upper limit: one connection reads and marks 1,000 rows of this project's table per " +
 			"transaction and publishes nothing. Watermill marks no rows but stores an offset, and its table only " +
-			"grows. River also marks its jobs as completed.",
-		Metric: frame.Rate, Log: true, Share: 5,
+			"grows. River also marks its jobs as completed. If a call takes time, the forwarder's settings make no difference.",
+		Metric: frame.Rate, Log: true,
 		Cases: func(size frame.Size) (cases []frame.Case) {
-			for _, service := range bothServers {
+			for _, service := range frame.Of(size, bothServers, bothServers, []string{frame.Postgres}, bothServers) {
 				for _, k := range brokerKinds(size) {
 					cases = append(cases, drainCase(size, service, k))
 				}
@@ -65,24 +65,18 @@ func drainCase(size frame.Size, service string, k brokerKind) frame.Case {
 	if k.single && k.delay > 2*time.Millisecond {
 		rows /= 4
 	}
-	c := frame.Case{Needs: needs(service), Name: fmt.Sprintf("%s, %s", service, k.name), Sides: []frame.Side{
-		{Name: "seambus", Run: drainSeambus(service, k, rows, 1)},
-		{Name: "forwarder", Run: drainForwarder(service, k, k.few, 1, stand.Forwarder{})},
-	}}
-	if k.delay <= 2*time.Millisecond { // for slower brokers the settings make no difference
-		c.Sides = append(c.Sides, frame.Side{Name: "forwarder, best", Run: drainForwarder(service, k, k.few, 1, stand.Best(service))})
+	c := frame.Case{Needs: needs(service), Name: fmt.Sprintf("%s, %s", service, k.name)}
+	side := func(name string, r run) { c.Sides = append(c.Sides, frame.Side{Name: name, Run: r}) }
+	side("seambus", drainSeambus(service, k, rows))
+	if k.delay > 0 { // the forwarder then waits for the broker, and its settings make no difference
+		side("forwarder", drainForwarder(service, k, k.few, stand.Forwarder{}))
+	} else {
+		side("forwarder, best", drainForwarder(service, k, k.few, stand.Best(service)))
+		side("seambus, retention 0", drainSeambus(service, k, rows, outbox.WithRetention(0)))
+		side("limit: read and mark", readAndMark(service, rows, 1000))
 	}
-	if service == frame.Postgres {
-		c.Sides = append(c.Sides, frame.Side{Name: "river, best", Run: drainRiver(service, k, rows, stand.BestRiver())})
+	if service == frame.Postgres && (k.single || size == frame.Long) { // River has no batches, so it is at its best against single messages
+		side("river, best", drainRiver(service, k, rows, stand.BestRiver()))
 	}
-	if k.delay > 0 {
-		return c
-	}
-	if service == frame.Postgres {
-		c.Sides = append(c.Sides, frame.Side{Name: "river", Run: drainRiver(service, k, rows/10, stand.River{})})
-	}
-	c.Sides = append(c.Sides,
-		frame.Side{Name: "seambus, retention 0", Run: drainSeambus(service, k, rows, 1, outbox.WithRetention(0))},
-		frame.Side{Name: "limit: read and mark", Run: readAndMark(service, rows, 1000)})
 	return c
 }

@@ -12,36 +12,23 @@ import (
 	"github.com/seambus/seambus/outbox"
 )
 
-// drainSeambus empties this project's outbox with the given number of relays. Each relay is an
-// Outbox with its own connections.
-func drainSeambus(service string, k brokerKind, rows, relays int, opts ...outbox.Option) run {
+// drainSeambus empties this project's outbox.
+func drainSeambus(service string, k brokerKind, rows int, opts ...outbox.Option) run {
 	return onDatabase(service, func(ctx context.Context, d *stand.Database) (frame.Sample, error) {
 		if err := stand.Fill(ctx, d, "notes", rows, stand.Keys); err != nil {
 			return nil, err
 		}
 		broker := k.broker(rows)
-		boxes := make([]*outbox.Outbox, relays)
-		for i := range boxes {
-			var err error
-			if boxes[i], _, err = stand.Outbox(d, broker, opts...); err != nil {
-				return nil, err
-			}
-		}
-		db, err := d.Open()
+		box, db, err := stand.Outbox(d, broker, opts...)
 		if err != nil {
 			return nil, err
 		}
-		var running []*stand.Running
 		meter, began := frame.Start(), time.Now()
-		for _, box := range boxes {
-			running = append(running, stand.Start(ctx, box.Run))
-		}
+		relay := stand.Start(ctx, box.Run)
 		err = broker.Await(ctx)
 		sample := meter.Stop(rows)
 		sample[frame.Calls] = float64(broker.Calls()) / float64(rows)
-		for _, r := range running {
-			err = errors.Join(err, r.Stop())
-		}
+		err = errors.Join(err, relay.Stop())
 		sample[frame.Marked] = float64(rows) / time.Since(began).Seconds()
 		if err == nil {
 			err = broker.Check(true)
@@ -63,37 +50,27 @@ func left(ctx context.Context, db *sql.DB, rows int) error {
 	return err
 }
 
-// drainForwarder empties watermill-sql's table with the given number of forwarders.
-func drainForwarder(service string, k brokerKind, rows, forwarders int, f stand.Forwarder) run {
+// drainForwarder empties watermill-sql's table.
+func drainForwarder(service string, k brokerKind, rows int, f stand.Forwarder) run {
 	return onDatabase(service, func(ctx context.Context, d *stand.Database) (frame.Sample, error) {
 		if err := f.Fill(ctx, d, "notes", rows, stand.Keys); err != nil {
 			return nil, err
 		}
-		if err := f.Tables(d); err != nil { // otherwise the forwarders would create the tables at the same time
+		if err := f.Tables(d); err != nil { // before the clock starts
 			return nil, err
 		}
 		broker := k.broker(rows)
-		var running []*stand.Running
 		meter, began := frame.Start(), time.Now()
-		for range forwarders {
-			r, err := f.Start(ctx, d, broker)
-			if err != nil {
-				return nil, err
-			}
-			running = append(running, r)
+		relay, err := f.Start(ctx, d, broker)
+		if err != nil {
+			return nil, err
 		}
-		err := broker.Await(ctx)
+		err = broker.Await(ctx)
 		sample := meter.Stop(rows)
 		sample[frame.Calls] = float64(broker.Calls()) / float64(rows)
-		for _, r := range running {
-			err = errors.Join(err, r.Stop())
-		}
+		err = errors.Join(err, relay.Stop())
 		sample[frame.Marked] = float64(rows) / time.Since(began).Seconds()
-		if forwarders == 1 {
-			return sample, errors.Join(err, broker.Check(true))
-		}
-		sample["repeated"] = float64(broker.Repeated()) // on MariaDB, several forwarders publish some events twice
-		return sample, errors.Join(err, broker.CheckAll())
+		return sample, errors.Join(err, broker.Check(true))
 	})
 }
 

@@ -16,13 +16,14 @@ import (
 func encryption() frame.Experiment {
 	return frame.Experiment{
 		Name:     "encryption",
-		Question: "What do encrypted payloads cost the main job?",
-		How: "The program of the experiment mainjob runs on SQLite and the memory transport, where no server hides the cost. " +
+		Question: "What do encrypted payloads cost a whole service?",
+		How: "examples/fulfillment runs in its own process, without chaos, on SQLite and the memory transport, where no server hides the cost. " +
 			"On one side the configuration encrypts both topics, with keys from files. Processor time includes the program's final check, " +
-			"which decrypts each order event once more; the rate does not.",
+			"which decrypts each order event once more; the rate does not. Its report must say that no event was lost or out of order. " +
+			"Orders are generated with a fixed seed, or read from the file in SEAMBUS_BENCH_INPUT.",
 		Metric: frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {
-			orders := frame.Of(size, 50, 1000, 4000, 16_000)
+			orders := frame.Of(size, 50, 1000, 1500, 16_000)
 			if size == frame.Tiny {
 				return []frame.Case{encryptionCase("32 producers", orders, 32)}
 			}
@@ -51,7 +52,7 @@ func encryptionCase(name string, orders, producers int) frame.Case {
 				return nil, err
 			}
 			undo = func() { _ = os.RemoveAll(dir) }
-			if err = errors.Join(writeConfigurations(dir), buildExample(ctx, "..", filepath.Join(dir, "fulfillment"))); err != nil {
+			if err = errors.Join(writeConfigurations(dir), buildExample(ctx, filepath.Join(dir, "fulfillment"))); err != nil {
 				undo()
 			}
 			return undo, err

@@ -18,7 +18,7 @@ func growth() frame.Experiment {
 			"short run says little about a long run. Long runs include checkpoints and vacuums of the database; short " +
 			"ones end before. Resident memory is the peak of the measuring process (Linux), including the checks and " +
 			"Go's runtime. Memory from filling the table is returned to the system first, as far as Go does this.",
-		Metric: frame.Marked, Axis: "events", Log: true, Share: 4,
+		Metric: frame.Marked, Axis: "events", Log: true,
 		Cases: func(size frame.Size) (cases []frame.Case) {
 			for _, service := range bothServers {
 				for _, n := range frame.Of(size, []int{100, 2000}, []int{2000, 20_000}, []int{10_000, 100_000, 1_000_000}) {
@@ -33,10 +33,10 @@ func growth() frame.Experiment {
 func growthCase(size frame.Size, service string, n int) frame.Case {
 	slow := brokerKind{name: "2 ms, batches", delay: 2 * time.Millisecond}
 	c := frame.Case{Needs: needs(service), Name: fmt.Sprintf("%s, %d events", service, n), X: float64(n), Sides: []frame.Side{
-		{Name: service + ": seambus", Run: drainSeambus(service, slow, n, 1)},
+		{Name: service + ": seambus", Run: drainSeambus(service, slow, n)},
 	}}
 	if n <= 100_000 || size == frame.Long { // the peer would need minutes for a million
-		c.Sides = append(c.Sides, frame.Side{Name: service + ": forwarder, best", Run: drainForwarder(service, brokerKind{}, n, 1, stand.Best(service))})
+		c.Sides = append(c.Sides, frame.Side{Name: service + ": forwarder, best", Run: drainForwarder(service, brokerKind{}, n, stand.Best(service))})
 	}
 	return c
 }

@@ -24,18 +24,20 @@ func inboxCost() frame.Experiment {
 		Question: "What does the inbox add to the cost of a handler's own transaction?",
 		How: "16 connections, each with its own keys, insert or update one row per event in a transaction. The sides " +
 			"are: no inbox; with the inbox, which stores the id and checks whether the key is held; and with the " +
-			"inbox, which also raises the version of the key. The cases \"recording\" do the same with a handler that " +
+			"inbox, which also raises the version of the key. A long run has the cases \"recording\", which do the same with a handler that " +
 			"also records an event, as most handlers do. The rows in the database are checked. Nearly all of the " +
 			"additional cost comes from the SQL statements: it is the same if they are sent by hand. PostgreSQL needs " +
 			"one statement for id and version, MariaDB two. MariaDB uses READ COMMITTED, as inbox.New advises. SQLite " +
 			"has one writer at a time. Transactions with the inbox wait in a queue in the process; those without it " +
 			"wait for the database's lock, and are therefore sometimes slower.",
-		Metric: frame.Rate, Share: 2.5,
+		Metric: frame.Rate,
 		Cases: func(size frame.Size) (cases []frame.Case) {
 			for _, service := range []string{stand.SQLite, frame.Postgres, frame.MariaDB} {
 				events := frame.Of(size, 160, 1600, 1600, 16_000)
-				cases = append(cases, inboxCase(service, service, work{events, 0}, (*shelf).upsert),
-					inboxCase(service, "recording, "+service, work{events, events}, (*shelf).upsertAndRecord))
+				cases = append(cases, inboxCase(service, service, work{events, 0}, (*shelf).upsert))
+				if size != frame.Full {
+					cases = append(cases, inboxCase(service, "recording, "+service, work{events, events}, (*shelf).upsertAndRecord))
+				}
 			}
 			return cases
 		},

@@ -27,7 +27,7 @@ func kafkaConsume() frame.Experiment {
 			"as in the bus. The limits are franz-go and sarama alone: they commit offsets even if the handler has not " +
 			"finished. With a handler of 2 ms, watermill-kafka gets fewer events.",
 		Needs:  []string{frame.Kafka},
-		Metric: frame.Rate, Log: true, Share: 3,
+		Metric: frame.Rate, Log: true,
 		Cases: func(size frame.Size) []frame.Case {
 			fake := size == frame.Tiny
 			n := frame.Of(size, 500, 20_000, 100_000)
@@ -106,7 +106,7 @@ func consumeVia(ctx context.Context, fake bool, n int, work time.Duration, via s
 }
 
 func filled(ctx context.Context, fake bool, n int) (*stand.Cluster, error) {
-	c, err := stand.NewCluster(ctx, fake)
+	c, err := stand.NewCluster(ctx, fake, 4)
 	if err != nil {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ func latency() frame.Experiment {
 			"relay, which learns of the event by NOTIFY on PostgreSQL and by polling (200 ms) on MariaDB. If the " +
 			"writer falls behind its rate, it commits without a pause, so slow commits do not hide delays. River by " +
 			"default fetches at most every 100 ms.",
-		Metric: frame.P99, LowerIsBetter: true, Axis: "events/s asked for", Log: true, Share: 3,
+		Metric: frame.P99, LowerIsBetter: true, Axis: "events/s asked for", Log: true,
 		Cases: func(size frame.Size) (cases []frame.Case) {
 			for _, service := range bothServers {
 				for _, rate := range frame.Of(size, []int{100}, []int{100}, []int{10, 100, 1000}) {
@@ -62,8 +62,6 @@ func latencyCase(size frame.Size, service string, rate int) frame.Case {
 
 // recorder records an event and commits.
 type recorder func(ctx context.Context, box *outbox.Outbox, db *sql.DB, n stand.Note) error
-
-var notes = stand.Topic("notes")
 
 func inTx(ctx context.Context, box *outbox.Outbox, _ *sql.DB, n stand.Note) error {
 	return box.InTx(ctx, func(tx *sql.Tx) error { return box.Record(ctx, tx, notes, n) })

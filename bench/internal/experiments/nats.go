@@ -29,7 +29,7 @@ func natsConsume() frame.Experiment {
 			"the order of each key. watermill-nats need not: it has a queue group with one subscriber for each handler, " +
 			"and does not wait for the server to confirm an ack. With 512 handlers it may have 1,000 unacknowledged events, otherwise 20,000.",
 		Needs:  []string{frame.NATS},
-		Metric: frame.Rate, Share: 2,
+		Metric: frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {
 			n := frame.Of(size, 300, 20_000, 50_000)
 			side := func(name string, via natsSubscriber, ordered bool) frame.Side {

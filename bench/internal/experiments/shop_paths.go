@@ -20,7 +20,7 @@ import (
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
-var ordersTopic = event.NewTopic("orders", placed{})
+var ordersTopic = event.NewTopic(stand.KafkaTopic, placed{})
 
 // viaSeambus is the path through outbox, transport and inbox. Its zero value has the defaults.
 type viaSeambus struct {
@@ -38,10 +38,10 @@ func (v viaSeambus) onSQL(ctx context.Context, s *shop) (path, error) {
 	if err != nil {
 		return path{}, err
 	}
-	return v.on(ctx, s, broker, "billing")
+	return v.on(ctx, s, broker)
 }
 
-func (v viaSeambus) on(ctx context.Context, s *shop, broker transport.Transport, group string) (path, error) {
+func (v viaSeambus) on(ctx context.Context, s *shop, broker transport.Transport) (path, error) {
 	forOutbox, forInbox := []outbox.Option{outbox.WithMigrate()}, []inbox.Option{inbox.WithMigrate()}
 	if v.retention > 0 {
 		forOutbox = append(forOutbox, outbox.WithRetention(v.retention))
@@ -58,9 +58,9 @@ func (v viaSeambus) on(ctx context.Context, s *shop, broker transport.Transport,
 	}
 	handle := func(ctx context.Context, e placed) error { return s.bill(e, execIn(ctx, inbox.Tx(ctx))) }
 	if v.each {
-		bus.HandleBatch(b, ordersTopic, group, bus.Each(handle))
+		bus.HandleBatch(b, ordersTopic, "billing", bus.Each(handle))
 	} else {
-		bus.Handle(b, ordersTopic, group, handle)
+		bus.Handle(b, ordersTopic, "billing", handle)
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- b.Run(ctx) }()

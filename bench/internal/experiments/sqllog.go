@@ -25,7 +25,7 @@ func sqlLog() frame.Experiment {
 			"counts from the first to the last handled event. For River it counts from the start. River keeps no order. Each side has its best settings. " +
 			"With a handler of 2 ms, watermill-sql gets fewer events, because it handles one event at a time.",
 		Needs:  []string{frame.Postgres},
-		Metric: frame.Rate, Log: true, Share: 2,
+		Metric: frame.Rate, Log: true,
 		Cases: func(size frame.Size) []frame.Case {
 			n, slow := frame.Of(size, 500, 20_000, 50_000), frame.Of(size, 200, 5_000, 20_000)
 			sides := func(n, wm int, work time.Duration) []frame.Side {

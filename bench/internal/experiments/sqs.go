@@ -42,7 +42,7 @@ func sqsEndToEnd() frame.Experiment {
 		Cases: func(size frame.Size) []frame.Case {
 			return []frame.Case{{Name: "50 groups, 2 ms handler", Sides: []frame.Side{
 				{Name: "seambus", Run: sqsRun(frame.Of(size, 100, 1000, 5000), sqsSeambus)},
-				{Name: "watermill-aws", Run: sqsRun(frame.Of(size, 50, 200, 500), sqsWatermill)},
+				{Name: "watermill-aws", Run: sqsRun(frame.Of(size, 50, 200, 250, 500), sqsWatermill)},
 			}}}
 		},
 	}

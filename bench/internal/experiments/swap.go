@@ -59,13 +59,12 @@ type moving struct {
 }
 
 func moveTopic(ctx context.Context, d *stand.Database, size frame.Size) (frame.Sample, error) {
-	cluster, err := stand.NewCluster(ctx, size == frame.Tiny)
+	cluster, err := stand.NewCluster(ctx, size == frame.Tiny, 4)
 	if err != nil {
 		return nil, err
 	}
 	defer cluster.Close()
-	cut := len(cluster.Topic) - 1 // the whole name is too long for a topic of a bus
-	m := &moving{topic: stand.Topic(cluster.Topic[cut:]), ledger: stand.NewLedger(movingKeys, movingMost), recorded: make(map[string]time.Time)}
+	m := &moving{topic: stand.Topic(stand.KafkaTopic), ledger: stand.NewLedger(movingKeys, movingMost), recorded: make(map[string]time.Time)}
 	if m.db, err = d.Open(); err != nil {
 		return nil, err
 	}
@@ -74,13 +73,13 @@ func moveTopic(ctx context.Context, d *stand.Database, size frame.Size) (frame.S
 		return nil, err
 	}
 	defer func() { _ = from.Close() }()
-	to, err := kafka.New(ctx, cluster.Brokers, kafka.WithPrefix(cluster.Topic[:cut]))
+	to, err := kafka.New(ctx, cluster.Brokers, kafka.WithPrefix(cluster.Prefix))
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = to.Close() }()
 	m.brokers = map[string]transport.Transport{"sql": from, "kafka": to}
-	return m.measure(ctx, frame.Of(size, 10, 50, 200))
+	return m.measure(ctx, frame.Of(size, 10, 50, 100, 200))
 }
 
 // measure lets the group handle some events after each deployment.

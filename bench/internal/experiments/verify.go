@@ -23,7 +23,7 @@ func verifyAll() frame.Experiment {
 			"every 997th. As after a restore, the indexes of the ids are new and the tables are not analyzed. The comparison must name exactly the lost events. The broker has no backlog.",
 		Metric: frame.Rate, Axis: "events", Log: true,
 		Cases: func(size frame.Size) (cases []frame.Case) {
-			for _, rows := range frame.Of(size, []int{2000}, []int{10_000, 50_000}, []int{100_000, 300_000, 1_000_000}) {
+			for _, rows := range frame.Of(size, []int{2000}, []int{10_000, 50_000}, []int{100_000, 1_000_000}, []int{100_000, 300_000, 1_000_000}) {
 				cases = append(cases, verifyCase(rows))
 			}
 			return cases

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // Size says how much work an experiment does.
@@ -14,7 +15,7 @@ type Size string
 // Sizes.
 const (
 	Tiny  Size = "tiny"  // takes seconds, and only shows that an experiment works
-	Quick Size = "quick" // runs all experiments in under five minutes
+	Quick Size = "quick" // takes about five minutes
 	Full  Size = "full"  // for published results
 	Long  Size = "long"  // has the largest tables, and takes hours
 )
@@ -60,8 +61,14 @@ type Experiment struct {
 	Axis string
 	// Log selects a logarithmic scale for the plot.
 	Log bool
-	// Share is the relative time for this experiment in a quick run. Default: 1.
-	Share float64
+	// Time is the planned duration in a full run. A case has Least rounds, and up to Most if there is
+	// time. A long run has twice Most.
+	Time        time.Duration
+	Least, Most int
+	// Once gives the experiment one round in every run. Its duration does not depend on the machine.
+	Once bool
+	// Extra leaves the experiment out of quick and full runs, unless it is selected by name.
+	Extra bool
 	// Cases returns the cases. It must be fast; expensive preparation belongs in Case.Prepare.
 	Cases func(size Size) []Case
 }
@@ -106,7 +113,7 @@ const (
 )
 
 // metricOrder is the order of metrics in tables.
-var metricOrder = []string{Rate, Marked, P50, P90, P99, Max, "ms", "s", "ns/event", Calls, CPU, Allocs, Bytes, RSS}
+var metricOrder = []string{Rate, Marked, P50, P90, P99, Max, Calls, CPU, Allocs, Bytes, RSS}
 
 // Metrics returns the names of all metrics in the samples, in the order for tables.
 func Metrics(samples []Sample) []string {

@@ -44,7 +44,7 @@ func (m *Meter) Stop(n int) Sample {
 		Allocs: float64(after.Mallocs-m.memory.Mallocs) / events,
 		Bytes:  float64(after.TotalAlloc-m.memory.TotalAlloc) / events,
 	}
-	if rss, ok := peakRSS("self"); ok {
+	if rss, ok := memoryMiB("VmHWM:"); ok {
 		s[RSS] = rss
 	}
 	return s
@@ -58,16 +58,22 @@ func processCPU() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// peakRSS returns the peak of a process's resident memory in MiB.
-func peakRSS(process string) (float64, bool) {
-	f, err := os.Open("/proc/" + process + "/status") //nolint:gosec // the argument comes from this program
+// Resident returns the resident memory of this process in MiB. It works only on Linux.
+func Resident() float64 {
+	rss, _ := memoryMiB("VmRSS:")
+	return rss
+}
+
+// memoryMiB returns a field of this process's status.
+func memoryMiB(field string) (float64, bool) {
+	f, err := os.Open("/proc/self/status")
 	if err != nil {
 		return 0, false
 	}
 	defer func() { _ = f.Close() }()
 	lines := bufio.NewScanner(f)
 	for lines.Scan() {
-		if rest, ok := strings.CutPrefix(lines.Text(), "VmHWM:"); ok {
+		if rest, ok := strings.CutPrefix(lines.Text(), field); ok {
 			kib, err := strconv.ParseFloat(strings.TrimSuffix(strings.TrimSpace(rest), " kB"), 64)
 			return kib / 1024, err == nil
 		}

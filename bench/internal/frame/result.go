@@ -11,9 +11,6 @@ type Result struct {
 	Cases []CaseResult  `json:"cases"`
 	Error string        `json:"error,omitempty"`
 	Took  time.Duration `json:"took"`
-	// Apart is the time and commit of the measurement if it was not made together with the rest of
-	// the report.
-	Apart string `json:"apart,omitempty"`
 }
 
 // CaseResult holds the samples of one case.

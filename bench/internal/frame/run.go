@@ -16,8 +16,7 @@ type Plan struct {
 	Size   Size
 	Rounds int
 	// Budget is the time after which no more rounds begin. Zero means no limit. Least is the number
-	// of rounds that begin in any case, unless a round takes longer than longRound; then there is
-	// only one. Rounds that fit into shortCase also begin in any case.
+	// of rounds that begin in any case.
 	Budget time.Duration
 	Least  int
 	// Missing holds the services that are unavailable, with the reason.
@@ -26,11 +25,6 @@ type Plan struct {
 	// Save is called with the result after each case.
 	Save func(Result)
 }
-
-const (
-	longRound = 40 * time.Second
-	shortCase = 15 * time.Second
-)
 
 // Run runs all cases of the experiment, one after the other. In each round of a case every side
 // runs once, and the order is reversed after each round. Errors are part of the result.
@@ -85,13 +79,8 @@ func (p Plan) rounds(ctx context.Context, name string, c Case, r *CaseResult, bu
 	}
 	first := time.Now()
 	for round := range p.Rounds {
-		spent := time.Since(began)
-		if round > 0 {
-			each := time.Since(first) / time.Duration(round)
-			owed := p.Least > 1 && (round < p.Least && each < longRound || spent+each < shortCase)
-			if !owed && budget > 0 && spent+each > budget {
-				return nil
-			}
+		if round >= max(p.Least, 1) && budget > 0 && time.Since(began)+time.Since(first)/time.Duration(round) > budget {
+			return nil
 		}
 		for i := range c.Sides {
 			if round%2 == 1 {

@@ -18,18 +18,50 @@ import (
 type Report struct {
 	Machine     Machine            `json:"machine"`
 	Size        frame.Size         `json:"size"`
-	Rounds      int                `json:"rounds"`
 	Began       time.Time          `json:"began"`
 	Took        time.Duration      `json:"took"`
 	Results     []frame.Result     `json:"results"`
+	Headline    []Verdict          `json:"headline"`
 	Targets     []Verdict          `json:"targets"`
 	Experiments []frame.Experiment `json:"-"`
 }
 
-// Write writes latest.md, latest.json and a plot for each experiment to dir. It removes the plots
+// Read returns the report in dir. all lists the experiments that it may have.
+func Read(dir string, all []frame.Experiment) (*Report, error) {
+	file := filepath.Join(dir, "latest.json")
+	text, err := os.ReadFile(file) //nolint:gosec // the user chooses the directory
+	if err != nil {
+		return nil, err
+	}
+	r := &Report{Experiments: all}
+	if err := json.Unmarshal(text, r); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	for _, result := range r.Results {
+		if !slices.ContainsFunc(all, func(e frame.Experiment) bool { return e.Name == result.Name }) {
+			return nil, fmt.Errorf("%s has the unknown experiment %q: measure again", file, result.Name)
+		}
+	}
+	return r, nil
+}
+
+// Save writes latest.json to dir.
+func (r *Report) Save(dir string) error {
+	r.Headline, r.Targets = r.judge(headline()), r.judge(partTargets())
+	raw, err := json.MarshalIndent(r, "", " ")
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // the report is readable for all users
+		return err
+	}
+	return write(dir, "latest.json", append(raw, '\n'))
+}
+
+// Write writes latest.json, latest.md and a plot for each experiment to dir. It removes the plots
 // of earlier runs.
 func (r *Report) Write(dir string) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // the report is readable for all users
+	if err := r.Save(dir); err != nil {
 		return err
 	}
 	old, err := filepath.Glob(filepath.Join(dir, "*.svg"))
@@ -39,10 +71,11 @@ func (r *Report) Write(dir string) error {
 	for _, file := range old {
 		err = errors.Join(err, os.Remove(file))
 	}
-	r.Targets = r.judge()
 	var md bytes.Buffer
 	r.head(&md)
-	r.targets(&md)
+	verdictTable(&md, "What a service gets", r.Headline)
+	r.machine(&md)
+	verdictTable(&md, "Targets of single parts", r.Targets)
 	for i := range r.Results {
 		e := r.experiment(r.Results[i].Name)
 		r.section(&md, e, &r.Results[i])
@@ -52,8 +85,7 @@ func (r *Report) Write(dir string) error {
 		}
 		err = errors.Join(err, plotErr)
 	}
-	raw, jsonErr := json.MarshalIndent(r, "", " ")
-	return errors.Join(err, jsonErr, write(dir, "latest.json", append(raw, '\n')), write(dir, "latest.md", md.Bytes()))
+	return errors.Join(err, write(dir, "latest.md", md.Bytes()))
 }
 
 func write(dir, name string, text []byte) error {
@@ -66,13 +98,18 @@ func (r *Report) experiment(name string) frame.Experiment {
 }
 
 func (r *Report) head(md *bytes.Buffer) {
-	m := r.Machine
-	fmt.Fprintf(md, "# Results of the benchmarks\n\nMeasured with `bench/run` on %s, size %s, up to %d rounds, in %v, at commit %s. The [README](../README.md) explains how.\n\n",
-		r.Began.UTC().Format("2006-01-02 15:04 UTC"), r.Size, r.Rounds, r.Took.Round(time.Second), m.Commit)
+	fmt.Fprintf(md, "# Results of the benchmarks\n\nOne run of `bench/run` at commit %s, on %d cores: %s, size %s, %v. The [README](../README.md) explains how it measures.\n",
+		r.Machine.Commit, r.Machine.Cores, r.Began.UTC().Format("2006-01-02 15:04 UTC"), r.Size, r.Took.Round(time.Second))
+	md.WriteString("The whole path is: record, relay, broker, inbox, effect. A value is the median of the rounds, with the smallest and the largest in brackets. " +
+		"The targets were set before measuring.\n")
 	for _, doubt := range r.doubts() {
-		fmt.Fprintf(md, "**%s**\n\n", doubt)
+		fmt.Fprintf(md, "\n**%s**\n", doubt)
 	}
-	fmt.Fprintf(md, "| | |\n| --- | --- |\n| machine | %s, %d cores, %d GB, %s |\n| busy before the start | %.0f %% |\n| Go | %s |\n",
+}
+
+func (r *Report) machine(md *bytes.Buffer) {
+	m := r.Machine
+	fmt.Fprintf(md, "\n## Machine\n\n| | |\n| --- | --- |\n| machine | %s, %d cores, %d GB, %s |\n| busy before the start | %.0f %% |\n| Go | %s |\n",
 		m.CPU, m.Cores, m.MemoryGB, m.System, 100*m.Busy, m.Go)
 	for _, name := range sortedKeys(m.Servers) {
 		fmt.Fprintf(md, "| %s | %s |\n", name, cell(m.Servers[name]))
@@ -82,7 +119,7 @@ func (r *Report) head(md *bytes.Buffer) {
 			fmt.Fprintf(md, "| %s | %s |\n", name, v)
 		}
 	}
-	md.WriteString("\nEach value is the median of the rounds, with the smallest and the largest in brackets. A ratio is the value of the first side divided by the " +
+	md.WriteString("\nRatios are calculated for each round. In the table of an experiment, a ratio is the value of the first side divided by the " +
 		"value of this side. Compare ratios, because absolute figures change with the load of the machine. Treat a ratio below 1.3 as no difference.\n")
 }
 
@@ -117,9 +154,6 @@ func sortedKeys(m map[string]string) []string {
 
 func (r *Report) section(md *bytes.Buffer, e frame.Experiment, result *frame.Result) {
 	fmt.Fprintf(md, "\n## %s\n\n%s\n\n%s\n", e.Name, e.Question, e.How)
-	if result.Apart != "" {
-		fmt.Fprintf(md, "\nMeasured separately: %s.\n", result.Apart)
-	}
 	if result.Error != "" {
 		fmt.Fprintf(md, "\n**Failed:** %s\n", cell(result.Error))
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/seambus/seambus/bench/internal/frame"
 )
 
-// Target is a value that was set before measuring.
+// Target is a value that was set before measuring. It is never lowered. Without Least and Most, the
+// report only shows the figure.
 type Target struct {
 	Text       string `json:"text"`
 	Experiment string `json:"experiment"`
@@ -23,8 +24,8 @@ type Target struct {
 	ByCase string  `json:"by_case,omitempty"` //nolint:tagliatelle // the report uses snake case
 	Least  float64 `json:"least,omitempty"`
 	Most   float64 `json:"most,omitempty"`
-	// Planned is the first target, if it turned out to be out of reach. Then Cause says why.
-	Planned float64 `json:"planned,omitempty"`
+	// Long means that a full run leaves the case out.
+	Long bool `json:"-"`
 	// Cause explains a miss, if the cause is known.
 	Cause string `json:"cause,omitempty"`
 }
@@ -34,19 +35,21 @@ type Verdict struct {
 	Target
 
 	Measured frame.Spread `json:"measured"`
-	Hit      bool         `json:"hit"`
+	// Parts are the medians of Side and By, if Measured is a ratio.
+	Parts []float64 `json:"parts,omitempty"`
+	Hit   bool      `json:"hit"`
 	// Why is the reason if nothing was measured.
 	Why string `json:"why,omitempty"`
 }
 
 // judge compares the results with the targets of their experiments.
-func (r *Report) judge() (verdicts []Verdict) {
+func (r *Report) judge(targets []Target) (verdicts []Verdict) {
 	if r.Size == frame.Tiny { // a tiny run has no useful figures
 		return nil
 	}
-	for _, t := range targets() {
+	for _, t := range targets {
 		for i := range r.Results {
-			if r.Results[i].Name == t.Experiment {
+			if r.Results[i].Name == t.Experiment && (!t.Long || r.Size != frame.Full) {
 				verdicts = append(verdicts, t.judge(&r.Results[i]))
 			}
 		}
@@ -72,7 +75,7 @@ func (t Target) judge(r *frame.Result) Verdict {
 			v.Why = fmt.Sprintf("%q was not measured", t.By)
 			return v
 		}
-		v.Measured = s.Ratio(by, t.Metric)
+		v.Measured, v.Parts = s.Ratio(by, t.Metric), []float64{v.Measured.Median, by.Of(t.Metric).Median}
 	}
 	if v.Measured.N == 0 {
 		v.Why = "not measured"
@@ -96,35 +99,41 @@ func (t Target) find(r *frame.Result, prefix, side string, last bool) (found *fr
 	return found
 }
 
-// targets writes the table of targets.
-func (r *Report) targets(md *bytes.Buffer) {
-	if len(r.Targets) == 0 {
+// verdictTable writes a table of targets, if there are any.
+func verdictTable(md *bytes.Buffer, title string, verdicts []Verdict) {
+	if len(verdicts) == 0 {
 		return
 	}
-	md.WriteString("\n## Targets\n\nThe targets were set before measuring. If a planned value turned out to be out of reach, the table has it in brackets, with the reason. Measured values are medians with the smallest and largest round. Ratios are calculated for each round. A value without a range has only one round.\n\n" +
-		"| target | wanted | measured | |\n| --- | --- | --- | --- |\n")
-	for _, v := range r.Targets {
-		fmt.Fprintf(md, "| %s (%s) | %s | %s | %s |\n", v.Text, v.Experiment, v.wanted(), spread(v.Measured), v.verdict())
+	fmt.Fprintf(md, "\n## %s\n\n| | measured | target | |\n| --- | --- | --- | --- |\n", title)
+	for _, v := range verdicts {
+		fmt.Fprintf(md, "| %s ([%s](#%[2]s)) | %s | %s | %s |\n", v.Text, v.Experiment, v.measured(), v.wanted(), v.verdict())
 	}
 }
 
+func (v Verdict) measured() string {
+	if v.Why != "" || v.Parts == nil {
+		return spread(v.Measured)
+	}
+	return fmt.Sprintf("%s: %s and %s %s", spread(v.Measured), number(v.Parts[0]), number(v.Parts[1]), v.Metric)
+}
+
 func (v Verdict) wanted() string {
-	wanted := "at most " + number(v.Most)
-	if v.Least != 0 {
-		wanted = "at least " + number(v.Least)
+	switch {
+	case v.Least != 0:
+		return "at least " + number(v.Least)
+	case v.Most != 0:
+		return "at most " + number(v.Most)
+	default:
+		return "none"
 	}
-	if v.Planned != 0 {
-		wanted += " (planned: " + number(v.Planned) + ")"
-	}
-	return wanted
 }
 
 func (v Verdict) verdict() string {
 	switch {
 	case v.Why != "":
 		return "not measured: " + cell(v.Why)
-	case v.Hit && v.Planned != 0:
-		return "hit; more is out of reach: " + v.Cause
+	case v.Least == 0 && v.Most == 0:
+		return ""
 	case v.Hit:
 		return "hit"
 	case v.Cause != "":

@@ -34,10 +34,32 @@ func TestVerdicts(t *testing.T) {
 			t.Errorf("%v by %v: %q, want %q", c.ours, c.theirs, got, c.want)
 		}
 	}
-	target.Side, target.Planned = "seambus", 3
-	r := result(20, 10)
-	if v := target.judge(&r); v.wanted() != "at least 2.00 (planned: 3.00)" || v.verdict() != "hit; more is out of reach: the cause" {
-		t.Errorf("a changed target: %q, %q", v.wanted(), v.verdict())
+}
+
+func TestReportOpensWithAtMostTwelveRows(t *testing.T) {
+	t.Parallel()
+	if n := len(headline()); n > 12 {
+		t.Errorf("%d rows", n)
+	}
+}
+
+func TestReportIsWrittenAgainFromItsFigures(t *testing.T) {
+	t.Parallel()
+	dir, measured := t.TempDir(), result(12, 10)
+	measured.Name, measured.Cases[0].Sides[1].Name = "wholepath", "river"
+	if err := (&Report{Size: frame.Full, Results: []frame.Result{measured}}).Save(dir); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Read(dir, nil); err == nil || !strings.Contains(err.Error(), `unknown experiment "wholepath"`) {
+		t.Errorf("without the experiment: %v", err)
+	}
+	r, err := Read(dir, experiments.All())
+	if err == nil {
+		err = r.Write(dir)
+	}
+	text, _ := os.ReadFile(filepath.Join(dir, "latest.md"))
+	if want := "| 1.20: 12.0 and 10.0 events/s | at least 1.70 | **missed**"; err != nil || !strings.Contains(string(text), want) {
+		t.Errorf("error %v, or the report lacks %q:\n%s", err, want, text)
 	}
 }
 
@@ -45,10 +67,14 @@ func TestVerdicts(t *testing.T) {
 // checked.
 func TestTargetsNameExistingSides(t *testing.T) {
 	t.Parallel()
-	for _, target := range targets() {
+	for _, target := range append(headline(), partTargets()...) {
+		size := frame.Full
+		if target.Long {
+			size = frame.Long
+		}
 		has := func(prefix, side string) bool {
 			return slices.ContainsFunc(experiments.All(), func(e frame.Experiment) bool {
-				return e.Name == target.Experiment && slices.ContainsFunc(e.Cases(frame.Full), func(c frame.Case) bool {
+				return e.Name == target.Experiment && slices.ContainsFunc(e.Cases(size), func(c frame.Case) bool {
 					return strings.HasPrefix(c.Name, prefix) && slices.ContainsFunc(c.Sides, func(s frame.Side) bool { return s.Name == side })
 				})
 			})

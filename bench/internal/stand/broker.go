@@ -13,8 +13,7 @@ import (
 
 var background = context.Background()
 
-// errAway is the error of a broker that is unavailable.
-var errAway = errors.New("broker is unavailable")
+var errRefused = errors.New("the broker refuses this key")
 
 // Broker is a broker that only waits and informs the ledger. So the experiments measure the code
 // that sends to it.
@@ -23,8 +22,6 @@ type Broker struct {
 	// RoundTrip is the duration of a call. If Single is true, each call sends only one message.
 	RoundTrip time.Duration
 	Single    bool
-	// Away makes every call fail.
-	Away atomic.Bool
 	// Refuse returns true for keys whose messages the broker refuses.
 	Refuse func(key string) bool
 	// Skip returns true for keys that the ledger does not count.
@@ -64,10 +61,8 @@ func (b *Broker) Publish(topic string, msgs ...*message.Message) error {
 			b.wait()
 		}
 		switch {
-		case b.Away.Load():
-			return transport.ErrUnavailable
 		case b.Refuse != nil && b.Refuse(transport.Key(m)):
-			failures = append(failures, transport.Failure{Index: i, ID: m.UUID, Err: errAway})
+			failures = append(failures, transport.Failure{Index: i, ID: m.UUID, Err: errRefused})
 		case b.Skip != nil && b.Skip(transport.Key(m)):
 		default:
 			b.take(m.UUID)
@@ -80,13 +75,9 @@ func (b *Broker) Publish(topic string, msgs ...*message.Message) error {
 }
 
 // Take accepts one message in one call, for senders that do not use a publisher.
-func (b *Broker) Take(name string) error {
+func (b *Broker) Take(name string) {
 	b.wait()
-	if b.Away.Load() {
-		return errAway
-	}
 	b.take(name)
-	return nil
 }
 
 func (b *Broker) take(name string) {

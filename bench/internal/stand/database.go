@@ -111,9 +111,6 @@ func server(service string) (*sql.DB, error) {
 	return sql.Open("mysql", os.Getenv(mysqlVariable))
 }
 
-// PostgresURL returns the address of the PostgreSQL server.
-func PostgresURL() string { return os.Getenv(postgresVariable) }
-
 // Open returns a new connection pool. Close closes it.
 func (d *Database) Open() (*sql.DB, error) {
 	db, err := d.pool()

@@ -24,18 +24,23 @@ const (
 	topicPrefix   = "seambus-bench-"
 )
 
+// KafkaTopic is the name of a cluster's topic for a transport that has its prefix.
+const KafkaTopic = "orders"
+
 // Cluster is a Kafka cluster with a separate topic for one case.
 type Cluster struct {
 	Brokers []string
-	Topic   string
+	Prefix  string // of the names on the cluster
+	Topic   string // Prefix and KafkaTopic
 	admin   *kadm.Client
 	fake    *kfake.Cluster
 }
 
-// NewCluster creates a topic with 4 partitions. If fake is true, the cluster is a fake inside this
+// NewCluster creates a topic with that many partitions. If fake is true, the cluster is a fake inside this
 // process. A fake shows that an experiment works but not how fast it is.
-func NewCluster(ctx context.Context, fake bool) (*Cluster, error) {
-	c := &Cluster{Topic: fmt.Sprintf("%s%s-%x-%d", topicPrefix, os.Getenv(RunVariable), time.Now().UnixMilli(), serial.Add(1))}
+func NewCluster(ctx context.Context, fake bool, partitions int32) (*Cluster, error) {
+	c := &Cluster{Prefix: fmt.Sprintf("%s%s-%x-%d-", topicPrefix, os.Getenv(RunVariable), time.Now().UnixMilli(), serial.Add(1))}
+	c.Topic = c.Prefix + KafkaTopic
 	if fake {
 		var err error
 		if c.fake, err = kfake.NewCluster(kfake.NumBrokers(1), kfake.GroupMinSessionTimeout(100*time.Millisecond)); err != nil {
@@ -50,7 +55,7 @@ func NewCluster(ctx context.Context, fake bool) (*Cluster, error) {
 		return nil, err
 	}
 	c.admin = kadm.NewClient(client)
-	_, err = c.admin.CreateTopic(ctx, 4, 1, nil, c.Topic)
+	_, err = c.admin.CreateTopic(ctx, partitions, 1, nil, c.Topic)
 	return c, err
 }
 
@@ -63,17 +68,6 @@ func (c *Cluster) Close() {
 	if c.fake != nil {
 		c.fake.Close()
 	}
-}
-
-// Size returns the number of records in the topic.
-func (c *Cluster) Size(ctx context.Context) (int, error) {
-	ends, err := c.admin.ListEndOffsets(ctx, c.Topic)
-	if err != nil {
-		return 0, err
-	}
-	n := 0
-	ends.Each(func(o kadm.ListedOffset) { n += int(o.Offset) })
-	return n, ends.Error()
 }
 
 // Transport returns this project's transport for the cluster.

@@ -60,10 +60,11 @@ func (l *Ledger) See(name string) bool {
 	if !l.last[key].CompareAndSwap(int32(seq), int32(seq)+1) { //nolint:gosec // less than the number of events
 		l.disordered.Add(1)
 	}
-	switch l.count.Add(1) {
-	case 1:
+	count := l.count.Add(1)
+	if count == 1 {
 		l.first.Store(time.Now().UnixNano())
-	case l.want:
+	}
+	if count == l.want {
 		close(l.done)
 	}
 	return true

@@ -28,7 +28,10 @@ type worker struct {
 }
 
 // Work implements river.Worker.
-func (w *worker) Work(_ context.Context, j *river.Job[job]) error { return w.broker.Take(j.Args.Name) }
+func (w *worker) Work(_ context.Context, j *river.Job[job]) error {
+	w.broker.Take(j.Args.Name)
+	return nil
+}
 
 // River holds settings of River, which works jobs in any order. Zero fields mean the defaults.
 type River struct {

@@ -1,0 +1,119 @@
+package experiments
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"errors"
+
+	"github.com/ThreeDotsLabs/watermill"
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/bench/internal/frame"
+	"github.com/seambus/seambus/bench/internal/stand"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/transport/kafka"
+)
+
+func wholePathKafka() frame.Experiment {
+	return frame.Experiment{
+		Name:     "wholepath-kafka",
+		Question: "How many events a second take effect through PostgreSQL and Kafka, if a handler takes 2 ms?",
+		How: "The workload of \"wholepath\", with 5,000 events and a handler that sleeps for 2 ms in its transaction. The topic has 16 partitions, " +
+			"because watermill-kafka handles one event of a partition at a time. Seambus has its defaults and `Handle`. The other side records " +
+			"with watermill-sql and publishes with Watermill's forwarder, which reads 1,000 rows at once and polls every 10 ms. Its handler inserts " +
+			"the event's id into a table of handled ids, in the invoice's transaction. Both sides wait for all replicas and must keep the order of " +
+			"each key. The forwarder publishes one event at a time, and does not mark its rows.",
+		Needs:  []string{frame.Postgres, frame.Kafka},
+		Metric: frame.Rate,
+		Cases: func(size frame.Size) []frame.Case {
+			l := load{service: frame.Postgres, events: frame.Of(size, 50, 1000, 5000, 20_000), work: handlerTime}
+			fake := size == frame.Tiny
+			return []frame.Case{{Name: "2 ms handler", Sides: []frame.Side{
+				l.side("seambus", withTopic(fake, seambusOnKafka)), l.side("watermill", withTopic(fake, watermillOnKafka)),
+			}}}
+		},
+	}
+}
+
+// withTopic gives a path a new Kafka topic, which is deleted when the path stops.
+func withTopic(fake bool, start func(context.Context, *shop, *stand.Cluster) (path, error)) startPath {
+	return func(ctx context.Context, s *shop) (path, error) {
+		c, err := stand.NewCluster(ctx, fake, 16)
+		if err != nil {
+			return path{}, err
+		}
+		p, err := start(ctx, s, c)
+		if err != nil {
+			c.Close()
+			return p, err
+		}
+		stop := p.stop
+		p.stop = func() error { defer c.Close(); return stop() }
+		return p, nil
+	}
+}
+
+func seambusOnKafka(ctx context.Context, s *shop, c *stand.Cluster) (path, error) {
+	broker, err := kafka.New(ctx, c.Brokers, kafka.WithPrefix(c.Prefix))
+	if err != nil {
+		return path{}, err
+	}
+	return viaSeambus{}.on(ctx, s, broker)
+}
+
+func watermillOnKafka(ctx context.Context, s *shop, c *stand.Cluster) (path, error) {
+	forwarder := stand.Best(frame.Postgres)
+	_, err := s.db.ExecContext(ctx, `CREATE TABLE handled (id text PRIMARY KEY)`)
+	if err := errors.Join(err, forwarder.Tables(s.d)); err != nil {
+		return path{}, err
+	}
+	router, routerErr := message.NewRouter(message.RouterConfig{}, watermill.NopLogger{})
+	sub, subErr := c.WatermillSubscriber()
+	pub, err := c.WatermillPublisher()
+	if err := errors.Join(routerErr, subErr, err); err != nil {
+		return path{}, err
+	}
+	relay, err := forwarder.Start(ctx, s.d, pub)
+	if err != nil {
+		return path{}, errors.Join(err, pub.Close())
+	}
+	router.AddConsumerHandler("billing", c.Topic, sub, func(m *message.Message) error { return s.billOnce(ctx, m) })
+	stop := runRouter(ctx, router)
+	return path{
+		ordered: true,
+		place:   func(e placed) error { return s.recordForForwarder(ctx, c.Topic, e) },
+		stop:    func() error { return errors.Join(relay.Stop(), pub.Close(), stop()) },
+	}, nil
+}
+
+func (s *shop) recordForForwarder(ctx context.Context, topic string, e placed) error {
+	return s.inTx(ctx, func(tx *sql.Tx) error {
+		payload, jsonErr := json.Marshal(e) //nolint:musttag // the other sides use these names too
+		pub, err := stand.Best(frame.Postgres).Publisher(frame.Postgres, tx)
+		if err := errors.Join(jsonErr, err, execIn(ctx, tx)(s.insertOrder, e.N)); err != nil {
+			return err
+		}
+		m := message.NewMessage(watermill.NewULID(), payload)
+		m.Metadata[event.MetaPartitionKey] = e.PartitionKey()
+		return pub.Publish(topic, m)
+	})
+}
+
+// billOnce skips a message whose id is in the table of handled ids.
+func (s *shop) billOnce(ctx context.Context, m *message.Message) error {
+	var e placed
+	if err := json.Unmarshal(m.Payload, &e); err != nil { //nolint:musttag // as above
+		return err
+	}
+	return s.inTx(ctx, func(tx *sql.Tx) error {
+		result, err := tx.ExecContext(ctx, `INSERT INTO handled VALUES ($1) ON CONFLICT DO NOTHING`, m.UUID)
+		if err != nil {
+			return err
+		}
+		if inserted, err := result.RowsAffected(); err != nil || inserted == 0 {
+			return err
+		}
+		return s.bill(e, execIn(ctx, tx))
+	})
+}
