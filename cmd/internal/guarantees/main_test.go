@@ -29,16 +29,16 @@ const (
 	skipped = `{"Action":"skip","Test":"TestConformance/bytes_arrive"}`
 )
 
-func TestTableLinksEachPromiseToItsTest(t *testing.T) {
+func TestTableLinksEachTransportToItsTests(t *testing.T) {
 	t.Parallel()
 	columns, promises, tests := memoryOnly()
 	table, err := render(columns, promises, read(t, passed, suite), tests)
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := "| promise | memory |\n| --- | --- |\n| *its suite* | `TestConformance` |\n" +
-		"| bytes arrive | [pass](../transport/memory/conformance_test.go) |\n" +
-		"| Watermill's suite (`TestWatermillSuite`) | [pass](../transport/memory/pubsub_test.go) |\n"
+	want := "| transport | tests |\n|---|---|\n" +
+		"| memory | [`TestConformance`](../transport/memory/conformance_test.go), [`TestWatermillSuite`](../transport/memory/pubsub_test.go) |\n" +
+		"\n| promise | passes on |\n|---|---|\n| bytes arrive | all |\n| Watermill's suite | all |\n"
 	if table != want {
 		t.Errorf("got\n%swant\n%s", table, want)
 	}
@@ -49,7 +49,7 @@ func TestSkippedCapabilityIsNamed(t *testing.T) {
 	columns, promises, tests := memoryOnly()
 	output := `{"Action":"output","Test":"TestConformance/bytes_arrive","Output":"capability \"bytes\" is not declared\n"}`
 	table, err := render(columns, promises, read(t, output, skipped, suite), tests)
-	if err != nil || !strings.Contains(table, "| bytes arrive | skipped: capability bytes |") {
+	if err != nil || !strings.Contains(table, "| bytes arrive | all except memory (no capability `bytes`) |") {
 		t.Errorf("got %v\n%s", err, table)
 	}
 }
@@ -59,7 +59,7 @@ func TestPromiseThatIsNotKeptSaysWhatHappensInstead(t *testing.T) {
 	columns, promises, tests := memoryOnly()
 	output := `{"Action":"output","Test":"TestConformance/bytes_arrive","Output":"harness.go:1: not kept: only JSON\n"}`
 	table, err := render(columns, promises, read(t, output, skipped, suite), tests)
-	if err != nil || !strings.Contains(table, "| bytes arrive | **differs:** only JSON |") {
+	if err != nil || !strings.Contains(table, "| bytes arrive | all except memory (**differs:** only JSON) |") {
 		t.Errorf("got %v\n%s", err, table)
 	}
 }

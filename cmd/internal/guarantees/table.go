@@ -64,12 +64,12 @@ var (
 // outputBytes is how much of a test's output is kept, for the error if it fails.
 const outputBytes = 16 << 10
 
-// cell returns the text of one cell of the table: a link if the test passed, "–" if there is no
-// test, or what the transport lacks. Otherwise it returns an error.
-func (res results) cell(c column, r row, tests map[string][]string) (string, error) {
+// outcome returns a link to the test of r if it passed on c. If there is no test, or the transport
+// does not make the promise, it returns the reason instead. Any other result is an error.
+func (res results) outcome(c column, r row, tests map[string][]string) (link, reason string, _ error) {
 	name := c.testName(r)
 	if name == "" {
-		return "–", nil
+		return "", "no test", nil
 	}
 	one := res[path.Join(c.dir, name)]
 	switch one.action {
@@ -77,22 +77,22 @@ func (res results) cell(c column, r row, tests map[string][]string) (string, err
 		top, _, _ := strings.Cut(name, "/")
 		for _, file := range tests[top] {
 			if path.Dir(file) == c.dir {
-				return fmt.Sprintf("[pass](../%s)", file), nil
+				return fmt.Sprintf("[`%s`](../%s)", top, file), "", nil
 			}
 		}
-		return "", fmt.Errorf("%s: %s passed, but no file of %s defines it", c.title, name, c.dir)
+		return "", "", fmt.Errorf("%s: %s passed, but no file of %s defines it", c.title, name, c.dir)
 	case "skip":
 		if m := undeclared.FindStringSubmatch(one.output); m != nil {
-			return "skipped: capability " + m[1], nil
+			return "", "no capability `" + m[1] + "`", nil
 		}
 		if m := notKept.FindStringSubmatch(one.output); m != nil {
-			return "**differs:** " + m[1], nil
+			return "", "**differs:** " + m[1], nil
 		}
-		return "", fmt.Errorf("%s: %s was skipped, but not because of a capability: %s", c.title, name, strings.TrimSpace(one.output))
+		return "", "", fmt.Errorf("%s: %s was skipped, but not because of a capability: %s", c.title, name, strings.TrimSpace(one.output))
 	case "fail":
-		return "", fmt.Errorf("%s: %s failed: %s", c.title, name, strings.TrimSpace(res.failure(path.Join(c.dir, name))))
+		return "", "", fmt.Errorf("%s: %s failed: %s", c.title, name, strings.TrimSpace(res.failure(path.Join(c.dir, name))))
 	default:
-		return "", fmt.Errorf("%s: %s is missing", c.title, name)
+		return "", "", fmt.Errorf("%s: %s is missing", c.title, name)
 	}
 }
 
@@ -108,32 +108,43 @@ func (res results) failure(key string) string {
 	return b.String()
 }
 
-// render returns the table, and an error that joins those of its cells.
+// render returns a table of the transports with their tests, and a table of the promises with their
+// exceptions. The error joins those of all outcomes.
 func render(columns []column, promises []row, res results, tests map[string][]string) (string, error) {
-	var b strings.Builder
-	line := func(first string, of func(column) string) {
-		b.WriteString("| " + first + " |")
-		for _, c := range columns {
-			b.WriteString(" " + of(c) + " |")
-		}
-		b.WriteByte('\n')
-	}
-	line("promise", func(c column) string { return c.title })
-	line("---", func(column) string { return "---" })
-	line("*its suite*", func(c column) string { return "`" + c.suite + "`" })
 	var errs []error
+	var byPromise strings.Builder
+	links := make([][]string, len(columns))
 	for _, r := range promises {
-		promise := r.promise
-		if r.test != "" {
-			promise += " (`" + r.test + "`)"
-		}
-		line(promise, func(c column) string {
-			cell, err := res.cell(c, r, tests)
+		lacking := make(map[string][]string)
+		for i, c := range columns {
+			link, reason, err := res.outcome(c, r, tests)
 			errs = append(errs, err)
-			return cell
-		})
+			if link == "" {
+				lacking[reason] = append(lacking[reason], c.title)
+			} else if !slices.Contains(links[i], link) {
+				links[i] = append(links[i], link)
+			}
+		}
+		fmt.Fprintf(&byPromise, "| %s | %s |\n", r.promise, passesOn(lacking))
 	}
-	return b.String(), errors.Join(errs...)
+	var byTransport strings.Builder
+	for i, c := range columns {
+		fmt.Fprintf(&byTransport, "| %s | %s |\n", c.title, strings.Join(links[i], ", "))
+	}
+	return "| transport | tests |\n|---|---|\n" + byTransport.String() +
+		"\n| promise | passes on |\n|---|---|\n" + byPromise.String(), errors.Join(errs...)
+}
+
+// passesOn describes where a promise holds. lacking has the other transports, by their reason.
+func passesOn(lacking map[string][]string) string {
+	if len(lacking) == 0 {
+		return "all"
+	}
+	var parts []string
+	for _, reason := range slices.Sorted(maps.Keys(lacking)) {
+		parts = append(parts, strings.Join(lacking[reason], ", ")+" ("+reason+")")
+	}
+	return "all except " + strings.Join(parts, "; ")
 }
 
 const (
