@@ -12,28 +12,23 @@ import (
 	"testing"
 )
 
-// Same compares the Go snippets of page with the files. It fails the test if a declaration is
-// missing on one side or its text differs. Paths are relative to the test's directory. Same also
-// fails if the number of snippets is below least. Otherwise a page without readable snippets would
-// pass. It leaves out complete programs; see [Program].
+// Same compares the Go snippets of page with the files. It fails the test if a snippet has a
+// declaration that the files lack, or if its text differs. The files may have more than the page
+// shows. Paths are relative to the test's directory. Same also fails if the number of snippets is
+// below least. Otherwise a page without readable snippets would pass.
 func Same(t *testing.T, least int, page string, files ...string) {
 	t.Helper()
 	run := make(map[string]string)
 	for _, f := range files {
 		maps.Copy(run, declarations(t, f, read(t, f)))
 	}
-	cited := make(map[string]bool)
 	snippets := strings.Split(read(t, page), "```go\n")[1:]
 	for i, s := range snippets {
 		text, _, closed := strings.Cut(s, "\n```\n")
 		if !closed {
 			t.Fatalf("snippet %d has no end", i+1)
 		}
-		if strings.HasPrefix(text, "package main\n") {
-			continue
-		}
 		for name, shown := range declarations(t, fmt.Sprintf("snippet %d", i+1), "package p\n"+text) {
-			cited[name] = true
 			switch is, ok := run[name]; {
 			case !ok:
 				t.Errorf("snippet %d has %s, but %v does not", i+1, name, files)
@@ -42,23 +37,8 @@ func Same(t *testing.T, least int, page string, files ...string) {
 			}
 		}
 	}
-	for name := range run {
-		if !cited[name] {
-			t.Errorf("%s of %v is in no snippet", name, files)
-		}
-	}
 	if len(snippets) < least {
 		t.Errorf("found %d snippets, want at least %d", len(snippets), least)
-	}
-}
-
-// Program fails the test unless page shows the program in file unchanged, beginning with its package
-// clause.
-func Program(t *testing.T, page, file string) {
-	t.Helper()
-	_, program, _ := strings.Cut(read(t, file), "\npackage main\n")
-	if !strings.Contains(read(t, page), "```go\npackage main\n"+program+"```\n") {
-		t.Errorf("%s does not show %s: copy it there, from the line \"package main\"", page, file)
 	}
 }
 

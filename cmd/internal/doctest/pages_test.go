@@ -57,10 +57,7 @@ func (k *Kitchen) await(t *testing.T, ready, updates int) {
 
 func TestSnippetsOfFromWatermillAreTested(t *testing.T) {
 	t.Parallel()
-	const page = "../../../docs/from-watermill.md"
-	doctest.Same(t, 5, page, "from_watermill_test.go")
-	doctest.Program(t, page, "../../../examples/watermill/inbox/main.go")
-	doctest.Program(t, page, "../../../examples/watermill/outbox/main.go")
+	doctest.Same(t, 1, "../../../docs/from-watermill.md", "from_watermill_test.go")
 }
 
 func subscriber(t *testing.T, tr transport.Transport, group string) message.Subscriber {

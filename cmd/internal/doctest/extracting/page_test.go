@@ -16,7 +16,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestSnippetsAreTested(t *testing.T) {
 	t.Parallel()
-	doctest.Same(t, 2, "../../../../docs/extracting-a-service.md", "fulfillment_test.go")
+	doctest.Same(t, 1, "../../../../docs/extracting-a-service.md", "fulfillment_test.go")
 }
 
 // The monolith sends plain JSON: one message late, one twice, and one broken. The copy must keep

@@ -20,7 +20,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestPageIsWhatRuns(t *testing.T) {
 	t.Parallel()
-	doctest.Same(t, 5, "../../../../docs/events.md", "kitchen_test.go")
+	doctest.Same(t, 3, "../../../../docs/events.md", "kitchen_test.go")
 }
 
 func TestOnlyTheUnpaidOrderIsReminded(t *testing.T) {

@@ -1,6 +1,6 @@
 package testing_test
 
-// These are the snippets of docs/testing.md. TestSnippetsAreTested compares them with this file.
+// These tests are examples for users; docs/testing.md links to them and shows one.
 
 import (
 	"context"

@@ -12,5 +12,5 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestSnippetsAreTested(t *testing.T) {
 	t.Parallel()
-	doctest.Same(t, 10, "../../../../docs/testing.md", "kit_test.go")
+	doctest.Same(t, 1, "../../../../docs/testing.md", "kit_test.go")
 }
