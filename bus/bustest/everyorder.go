@@ -20,7 +20,8 @@ const maxOrders = 1000
 // The scenario registers handlers, starts the kit, records events, calls [Kit.Settle] and checks the
 // result. It must do the same in each run. Events are delivered only during Settle, so those before a
 // call do not race with those after it. If an attempt fails, other events continue during its retries.
-// After each run EveryOrder checks that no event was lost, out of order, or committed twice.
+// After each run EveryOrder checks that no event was lost, out of order, or committed twice. A relay
+// publishes different keys in any order, so [Kit.Duplicate] may choose another message in each run.
 //
 // EveryOrder stops at the first run that fails, and prints its order. It fails the test if there are
 // more than 1,000 orders. Do not call it inside a bubble.

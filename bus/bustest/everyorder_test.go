@@ -98,7 +98,7 @@ func TestEveryOrderContinuesDuringRetriesAndStopsAtSettle(t *testing.T) {
 		bus.Handle(k.Bus(), stock, "shop", noting("", nil))
 		k.Start()
 		k.Duplicate(1)
-		k.Record(payments, note{"7", "a"}, note{"7", "b"})
+		k.Publish(payments, note{"7", "a"}, note{"7", "b"}) // a relay might publish the other topic first
 		k.Record(stock, note{"7", "c"})
 		k.Settle()
 		k.Record(stock, note{"8", "d"})
