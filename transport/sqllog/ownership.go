@@ -37,6 +37,7 @@ type ownership struct {
 	// Used by the member's goroutine only.
 	stored  int64     // position
 	last    string    // id of the message before next, once a message was read
+	backlog bool      // the last read found many messages
 	missing time.Time // when the message at next was first missing while later ones existed
 	leaveBy time.Time // when running handlers are interrupted
 }

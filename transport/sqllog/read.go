@@ -1,0 +1,155 @@
+package sqllog
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/seambus/seambus/internal/dialect"
+)
+
+// The queries also return the id of the message before the first new one. This must be the last
+// message that was read. Otherwise the database has lost messages.
+const (
+	readMessages = `SELECT part, position, message_uuid, partition_key, metadata, payload,
+  (SELECT b.message_uuid FROM seambus_log b WHERE b.topic = $1 AND b.part = $2 AND b.position = $5)
+FROM seambus_log WHERE topic = $1 AND part = $2 AND position >= $3 ORDER BY position LIMIT $4`
+
+	// readSeveral has no parameter after LIMIT, because PostgreSQL would then plan it for each call.
+	readSeveral = `SELECT w.part, l.* FROM unnest(CAST($2 AS integer[]), CAST($3 AS bigint[])) AS w (part, next), LATERAL (
+  SELECT position, message_uuid, partition_key, metadata, payload,
+    (SELECT b.message_uuid FROM seambus_log b WHERE b.topic = $1 AND b.part = w.part AND b.position = w.next - 1)
+  FROM seambus_log WHERE topic = $1 AND part = w.part AND position >= w.next ORDER BY position LIMIT 100) AS l`
+)
+
+// Limits of a query for several partitions.
+const (
+	severalParts = 16
+	severalRows  = 100 // of each partition, as in readSeveral
+)
+
+// read reads new messages of all partitions that have room, and reports whether there may be more.
+// It waits for a connection once, because many handlers may wait for one too.
+//
+// A publisher's batch usually brings a few messages to each of many partitions. On a server these
+// partitions share a query. A partition with a backlog has a query of its own.
+func (m *member) read(ctx context.Context) (more bool, err error) {
+	var queries [][]*ownership
+	var several []*ownership
+	for _, o := range m.owned {
+		switch room := o.room(); {
+		case room >= severalRows && !o.backlog && m.log.Shared():
+			several = append(several, o)
+		case room > 0:
+			queries = append(queries, []*ownership{o})
+		}
+	}
+	m.logStops()
+	if queries = append(slices.Collect(slices.Chunk(several, severalParts)), queries...); queries == nil {
+		return false, nil
+	}
+	err = m.log.conn(ctx, func(ctx context.Context, c *sql.Conn) error {
+		for _, parts := range queries {
+			if m.stopping() {
+				break
+			}
+			again, err := m.readPartitions(ctx, c, parts)
+			if err != nil {
+				return err
+			}
+			more = more || again
+		}
+		return nil
+	})
+	return more, err
+}
+
+// page is what one query has read of a partition.
+type page struct {
+	msgs   []*entry
+	before sql.NullString // id of the message before them
+}
+
+// readPartitions reads partitions with one query.
+func (m *member) readPartitions(ctx context.Context, c *sql.Conn, parts []*ownership) (more bool, err error) {
+	limit := severalRows
+	if len(parts) == 1 && (parts[0].backlog || !m.log.Shared() || parts[0].room() < limit) {
+		limit = parts[0].room()
+	}
+	for _, o := range parts {
+		o.more.Store(false)
+	}
+	pages := make([]page, len(parts))
+	var part int
+	var before sql.NullString
+	text, args := m.readQuery(parts, limit)
+	err = m.log.Rows(ctx, c, func(r *sql.Rows) error {
+		e := new(entry)
+		if err := r.Scan(&part, &e.position, &e.id, &e.key, &e.metadata, &e.payload, &before); err != nil {
+			return err
+		}
+		i := slices.IndexFunc(parts, func(o *ownership) bool { return o.part == part })
+		e.of, pages[i] = parts[i], page{append(pages[i].msgs, e), before}
+		return nil
+	}, text, args...)
+	for i, o := range parts {
+		if err != nil {
+			o.more.Store(true)
+		} else if m.accept(o, pages[i], limit) {
+			more = true
+		}
+	}
+	return more, err
+}
+
+// readQuery returns the query for up to limit messages of each partition.
+func (m *member) readQuery(parts []*ownership, limit int) (text string, args []any) {
+	if m.log.Name() == dialect.Postgres && limit == severalRows {
+		numbers, nexts := make([]int32, len(parts)), make([]int64, len(parts))
+		for i, o := range parts {
+			numbers[i], nexts[i] = int32(o.part), o.next.Load()
+		}
+		return readSeveral, []any{m.topic.name, numbers, nexts}
+	}
+	args = []any{m.topic.name}
+	for _, o := range parts {
+		next := o.next.Load()
+		args = append(args, o.part, next, limit, next-1)
+	}
+	return unions[len(parts)-1], args
+}
+
+// unions has readMessages for one partition, for two, and so on. Each has four parameters of its own.
+var unions = func() []string {
+	texts, each := []string{readMessages}, []string{"(" + readMessages + ")"}
+	for len(texts) < severalParts {
+		var renamed []string
+		for n := 2; n <= 5; n++ {
+			renamed = append(renamed, fmt.Sprint("$", n), fmt.Sprint("$", n+4*len(each)))
+		}
+		each = append(each, strings.NewReplacer(renamed...).Replace(each[0]))
+		texts = append(texts, strings.Join(each, " UNION ALL "))
+	}
+	return texts
+}()
+
+// accept puts the messages of a partition into the lanes, and reports whether to read again at once.
+func (m *member) accept(o *ownership, p page, limit int) (again bool) {
+	if o.last != "" && p.before.Valid && p.before.String != o.last {
+		m.lose(o)
+		m.regroup.Store(true)
+		return true
+	}
+	// Only the subqueries have an order.
+	slices.SortFunc(p.msgs, func(a, b *entry) int { return cmp.Compare(a.position, b.position) })
+	complete := o.add(p.msgs)
+	o.backlog = len(p.msgs) >= min(limit, severalRows)
+	if len(p.msgs) < limit && complete {
+		return false
+	}
+	o.more.Store(true)
+	return complete && o.room() > 0
+}

@@ -1,0 +1,69 @@
+package sqllog_test
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/stdlib"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/sqllog"
+)
+
+// readCounter counts the queries for messages.
+type readCounter struct{ atomic.Int64 }
+
+func (c *readCounter) TraceQueryStart(ctx context.Context, _ *pgx.Conn, q pgx.TraceQueryStartData) context.Context {
+	if strings.Contains(q.SQL, "b.message_uuid") {
+		c.Add(1)
+	}
+	return ctx
+}
+
+func (*readCounter) TraceQueryEnd(context.Context, *pgx.Conn, pgx.TraceQueryEndData) {}
+
+// One key has a backlog, and there are more partitions than one query reads.
+func TestPartitionsShareAQueryAndKeepTheirOrder(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		const partitions, keys, backlog = 20, 200, 250
+		db, reads := d.Migrated(t, dialect.SetLog), new(readCounter)
+		if d.Name == dialect.Postgres {
+			cfg, err := pgx.ParseConfig(d.DSN)
+			check(t, err)
+			cfg.Tracer = reads
+			db = stdlib.OpenDB(*cfg)
+			t.Cleanup(func() { check(t, db.Close()) })
+		}
+		tr := openQuiet(t, db, sqllog.WithPartitions(partitions))
+		var msgs []*message.Message
+		for k := range keys {
+			msgs = append(msgs, newMessage(fmt.Sprint("k", k), "0"))
+		}
+		for n := range backlog {
+			msgs = append(msgs, newMessage("hot", strconv.Itoa(n)))
+		}
+		check(t, tr.Publisher().Publish("orders", msgs...))
+		out, seen := subscribe(t, tr, "orders", "billing"), make(map[string]int)
+		for range msgs {
+			msg := next(t, out)
+			key := transport.Key(msg)
+			if msg.UUID != strconv.Itoa(seen[key]) {
+				t.Fatalf("key %s: message %s, want %d", key, msg.UUID, seen[key])
+			}
+			seen[key]++
+			msg.Ack()
+		}
+		if n := reads.Load(); n > partitions/2 {
+			t.Errorf("%d queries for %d partitions, want 3, or a few more after a notification", n, partitions)
+		}
+	})
+}
