@@ -25,6 +25,7 @@ const (
 	fewInFlight   = 100                   // with fewer rows in flight, reading from the beginning is faster than looking for missing numbers
 	slowRead      = 2 * time.Millisecond  // a read that takes this much longer than the fastest one is slow
 	slowRow       = 20 * time.Microsecond // added to slowRead for each row that was read
+	slowWaits     = 4                     // so many times the usual wait of a statement are added too
 	missingReach  = 5000                  // how far below the cursor the relay looks for missing numbers; at its start there may be millions
 	missingMost   = 2000                  // maximum number of missing numbers; the relay forgets the lowest first
 	missingFor    = 10 * time.Minute      // then the relay assumes that the transaction was rolled back
@@ -48,12 +49,14 @@ type cursor struct {
 
 func (c *cursor) reset() { c.after = 0 }
 
-// slow reports whether a read took long. This happens if the server passed many index entries.
-func (c *cursor) slow(took time.Duration, rows int) bool {
+// slow reports whether a read took long. This happens if the server passed many index entries. On a
+// busy server all statements take longer, which a cursor does not change.
+func (r *relay) slow(took time.Duration, rows int) bool {
+	c := &r.cursor
 	if c.fastest == 0 || took < c.fastest {
 		c.fastest = took
 	}
-	return took > c.fastest+slowRead+time.Duration(rows)*slowRow
+	return took > c.fastest+slowRead+slowWaits*r.pace.wait+time.Duration(rows)*slowRow
 }
 
 func (c *cursor) dueAt() time.Time {
@@ -94,7 +97,7 @@ func (r *relay) nextPending(ctx context.Context, limit int) (rows []*store.Row, 
 	if err != nil {
 		return nil, false, err
 	}
-	slow := r.box.store.Shared() && c.slow(time.Since(began), len(rows))
+	slow := r.box.store.Shared() && r.slow(time.Since(began), len(rows))
 	if c.after == 0 {
 		c.slowStart = slow
 	}
@@ -231,7 +234,7 @@ func (r *relay) lookBehind(ctx context.Context, now time.Time) {
 				c.lookBehind = true // the relay's loop reports errors of the database
 				return
 			}
-			c.slowStart = r.box.store.Shared() && c.slow(took, len(seqs))
+			c.slowStart = r.box.store.Shared() && r.slow(took, len(seqs))
 			if late {
 				c.reset()
 				r.unread = true

@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/seambus/seambus/internal/errtext"
@@ -13,16 +14,46 @@ const (
 	listenPause   = time.Second          // pause before the relay listens again after the connection was lost
 )
 
+// announcer decides when to send a NOTIFY. Under load it pauses as a relay does, which would not
+// read the rows sooner anyway.
+type announcer struct {
+	mu      sync.Mutex
+	commits int // that wait for the next NOTIFY
+	pace    pace
+}
+
+// committed counts a commit. For the first commit of a NOTIFY it returns the delay, otherwise zero.
+func (a *announcer) committed(now time.Time) time.Duration {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.commits++; a.commits > 1 {
+		return 0
+	}
+	return max(announceAfter, a.pace.used.Sub(now))
+}
+
+// sending is called before the statement, which may be too early for later commits.
+func (a *announcer) sending(now time.Time) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.pace.next(now, a.commits)
+	a.commits = 0
+}
+
 // announce sends a NOTIFY to the relays of other processes. Commits during the delay before a
 // NOTIFY do not send another one.
 func (o *Outbox) announce() {
 	alone := o.running.Load() && o.relays.Load() == 1
-	if alone || o.store.Channel() == "" || !o.announcing.CompareAndSwap(false, true) {
+	if alone || o.store.Channel() == "" {
+		return
+	}
+	delay := o.announcing.committed(time.Now())
+	if delay == 0 {
 		return
 	}
 	go func() {
-		time.Sleep(announceAfter)
-		o.announcing.Store(false) // reset it before the statement, which may be too early for later commits
+		time.Sleep(delay)
+		o.announcing.sending(time.Now())
 		ctx, cancel := context.WithTimeout(context.Background(), announceFor)
 		defer cancel()
 		if err := o.store.Notify(ctx); err != nil {
@@ -38,7 +69,11 @@ func (r *relay) listen(ctx context.Context) {
 		return
 	}
 	for ctx.Err() == nil {
-		err := r.box.cfg.listener(ctx, channel, r.box.rouse)
+		err := r.box.cfg.listener(ctx, channel, func() {
+			r.listening.Store(true) // not before, because behind a pooler no notification ever arrives
+			r.box.rouse()
+		})
+		r.listening.Store(false)
 		if ctx.Err() != nil {
 			return
 		}

@@ -41,3 +41,51 @@ func TestManyEventsShareARead(t *testing.T) {
 		t.Errorf("%d reads of 1000 events, want about 100 and those at the beginning", reads)
 	}
 }
+
+func TestPausesGrowOnlyWhileStatementsWait(t *testing.T) {
+	t.Parallel()
+	var p pace
+	now := time.Now()
+	pauseAfter := func(took time.Duration, times int) time.Duration {
+		for range times {
+			p.answered(took)
+		}
+		return p.next(now, 1000).Sub(now).Round(time.Millisecond)
+	}
+	const distant = 20 * time.Millisecond
+	if pause := pauseAfter(distant, 30); pause != readPause {
+		t.Errorf("a pause of %v on a distant server, want %v", pause, readPause)
+	}
+	if pause := pauseAfter(distant+time.Second, 30); pause != longestReadPause {
+		t.Errorf("a pause of %v on a busy server, want %v", pause, longestReadPause)
+	}
+	if pause := pauseAfter(distant, 30); pause != readPause {
+		t.Errorf("a pause of %v when the server is fast again, want %v", pause, readPause)
+	}
+}
+
+func TestManyCommitsShareANotification(t *testing.T) {
+	t.Parallel()
+	notifications := func(every time.Duration) (n int) {
+		var a announcer
+		now, due := time.Now(), time.Time{}
+		for range 1000 {
+			if now = now.Add(every); !due.IsZero() && !now.Before(due) {
+				a.sending(due)
+				n, due = n+1, time.Time{}
+			}
+			if delay := a.committed(now); delay > readPause {
+				t.Fatalf("a delay of %v, want at most %v", delay, readPause)
+			} else if delay > 0 {
+				due = now.Add(delay)
+			}
+		}
+		return n
+	}
+	if n := notifications(10 * time.Millisecond); n < 999 {
+		t.Errorf("%d notifications for 1000 rare commits, want one for each", n)
+	}
+	if n := notifications(time.Millisecond); n > 120 {
+		t.Errorf("%d notifications for 1000 frequent commits, want about 100", n)
+	}
+}

@@ -172,8 +172,9 @@ func TestSilentConnectionInATransactionIsClosed(t *testing.T) {
 					p.SilenceOn(text) // of the mark
 					return nil
 				}
-				stop := start(t, t.Context(), newBox(t, through.Open(t), f, outbox.WithLeaseTTL(200*time.Millisecond)))
 				record(t, newBox(t, watch, newFake()), keyed("a", 5)...)
+				execute(t, watch, "UPDATE seambus_outbox SET generation = 1 WHERE seq = 5") // PostgreSQL marks other rows without a transaction
+				stop := start(t, t.Context(), newBox(t, through.Open(t), f, outbox.WithLeaseTTL(200*time.Millisecond)))
 				f.await(t, 5)
 				await.That(t, "all are marked", func() bool { return count(t, watch, "state = 3") == 5 })
 				if !p.IsSilent() {

@@ -140,14 +140,45 @@ WHERE expires_at <= {ago $1}{sqlite  OR (ttl > 0 AND expires_at > $0 + 2 * ttl)}
 	if err != nil {
 		return err
 	}
-	// All relays get the same number of ranges. If the ranges do not divide evenly, the relays
-	// whose names sort first get one more.
-	if c.Share = Ranges / c.Relays; rank < Ranges%c.Relays {
-		c.Share++
-	}
+	c.Share = share(c.Relays, rank)
 	_, err = s.Exec(ctx, tx, `INSERT INTO seambus_outbox_relays (owner, expires_at{sqlite , ttl}) VALUES ($1, {later $2}{sqlite , $2})
 ON CONFLICT (owner) DO UPDATE SET expires_at = excluded.expires_at{sqlite , ttl = excluded.ttl}`, owner, ttl)
 	return err
+}
+
+// share returns how many ranges a relay should hold. All relays get the same number. If the ranges
+// do not divide evenly, the relays whose names sort first get one more.
+func share(relays, rank int) int {
+	if rank < Ranges%relays {
+		return Ranges/relays + 1
+	}
+	return Ranges / relays
+}
+
+// extendText takes its locks in the same order as [Store.Renew]: all leases, then the relay's row.
+// The aggregate makes the server lock all leases before it changes one.
+const extendText = `WITH own AS (
+  SELECT array_agg(range_id) FILTER (WHERE owner = $1) AS ranges
+  FROM (SELECT range_id, owner FROM seambus_outbox_leases ORDER BY range_id FOR UPDATE) AS locked
+), leases AS (
+  UPDATE seambus_outbox_leases SET expires_at = {later $2} FROM own WHERE range_id = ANY (own.ranges) AND owner = $1 RETURNING 1
+), relay AS (
+  UPDATE seambus_outbox_relays SET expires_at = {later $2} FROM own WHERE own.ranges IS NOT NULL AND owner = $1 AND expires_at > {now} RETURNING 1
+) SELECT (SELECT count(*) FROM leases), (SELECT count(*) FROM relay), count(*), count(*) FILTER (WHERE owner COLLATE "C" < $1), ` + dialect.ServerID + `
+FROM seambus_outbox_relays WHERE owner <> $1 AND expires_at > {now}`
+
+// Extend extends the leases of a relay that has exactly its share, with one statement on PostgreSQL.
+// It returns true if [Store.Renew] would have returned c again. Otherwise call Renew.
+func (s *Store) Extend(ctx context.Context, owner string, ttl time.Duration, c Claim) (same bool, err error) {
+	if s.Name() != dialect.Postgres || c.Share == 0 || len(c.Tokens) != c.Share {
+		return false, nil
+	}
+	var leases, live, others, rank int
+	var server int64
+	if err := s.row(ctx, extendText, []any{owner, ttl.Microseconds()}, &leases, &live, &others, &rank, &server); err != nil {
+		return false, err
+	}
+	return leases == c.Share && live == 1 && others+1 == c.Relays && share(c.Relays, rank) == c.Share && server == c.Server, nil
 }
 
 // Owner returns the name of a relay in the tables. It contains the name of the relay's broker, so

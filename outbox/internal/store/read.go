@@ -67,6 +67,22 @@ func (s *Store) Top(ctx context.Context) (top int64, err error) {
 	return top, err
 }
 
+// Glance is what an idle relay must know.
+type Glance struct {
+	Pending bool      // a row of any range is pending
+	Orders  int64     // see [Store.Orders]; negative if its row is missing
+	Due     time.Time // see [Store.NextDue]
+}
+
+// Glance reads a [Glance] with one query.
+func (s *Store) Glance(ctx context.Context) (g Glance, err error) {
+	var first, due sql.NullInt64
+	err = s.row(ctx, `SELECT (SELECT min(seq)`+head+`), coalesce((SELECT changes FROM seambus_outbox_locks WHERE name = 'operator'), -1),
+  (SELECT min(due_at) FROM seambus_outbox_scheduled) - `+now, nil, &first, &g.Orders, &due)
+	g.Pending, g.Due = first.Valid, inIf(due)
+	return g, err
+}
+
 // Load calls yield, in order, for the rows of seqs that are still pending.
 func (s *Store) Load(ctx context.Context, seqs []int64, yield func(*Row) bool) error {
 	_, err := s.read(ctx, yield, `SELECT `+columns+` FROM seambus_outbox `+byNumber+` WHERE state = 0 AND seq {in $1} ORDER BY seq`,

@@ -23,11 +23,9 @@ type Retention struct {
 
 // SetRetention stores that a relay of a source runs with a retention, for the next ttl.
 func (s *Store) SetRetention(ctx context.Context, source string, retention, ttl time.Duration) error {
-	return s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
-		_, err := s.Exec(ctx, tx, `INSERT INTO seambus_outbox_retentions (source, retention, runs_until) VALUES ($1, $2, `+now+` + $3)
+	_, err := s.bounded.Exec(ctx, s.db, `INSERT INTO seambus_outbox_retentions (source, retention, runs_until) VALUES ($1, $2, `+now+` + $3)
 ON CONFLICT (source, retention) DO UPDATE SET runs_until = excluded.runs_until`, shortSource(source), int64(retention), ttl.Microseconds())
-		return err
-	})
+	return err
 }
 
 // ForgetRetentions deletes the retentions of a source other than the current one, and all that have

@@ -2,7 +2,9 @@ package store
 
 import (
 	"context"
+	"database/sql"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
@@ -79,9 +81,9 @@ WHERE seq = $3 AND shard < 0 {all}`, r.Shard, r.Source, r.Seq)
 func (s *Store) Mark(ctx context.Context, token, server int64, seqs []int64, remove bool) (n int64, err error) {
 	switch {
 	case !remove:
-		return s.change(ctx, token, server, markText, seqs)
+		return s.markWith(ctx, token, server, markText, seqs)
 	case s.Shared():
-		return s.change(ctx, token, server, s.deleteText(`seambus_outbox`, `$2`)+` AND state IN (0, 1)`+inLease, seqs)
+		return s.markWith(ctx, token, server, s.deleteText(`seambus_outbox`, `$2`)+` AND state IN (0, 1)`+inLease, seqs)
 	}
 	err = s.fenced(ctx, token, server, func(ctx context.Context, tx dialect.Querier, fence int64) error {
 		if n, err = s.Exec(ctx, tx, markText, fence, dialect.List(seqs)); err == nil {
@@ -90,6 +92,30 @@ func (s *Store) Mark(ctx context.Context, token, server int64, seqs []int64, rem
 		return err
 	})
 	return n, err
+}
+
+// lockedRanges is what [Store.fenced] reads and locks, as a subquery for PostgreSQL.
+const lockedRanges = `(SELECT sum(1 << range_id) FROM (SELECT range_id FROM seambus_outbox_leases
+  WHERE token = $1 AND owner <> '' AND $3 IN (0, ` + dialect.ServerID + `) ORDER BY range_id FOR SHARE) AS held)`
+
+// markWith is [Store.change] in one round trip instead of four, on PostgreSQL. A statement that
+// commits by itself may reach the server long after its caller has given up. It must not mark a row
+// that an operator has replayed meanwhile, so replayed rows are marked in a transaction. So are all rows
+// if the database has a raised isolation level, at which the statement could fail users' transactions.
+func (s *Store) markWith(ctx context.Context, token, server int64, text string, seqs []int64) (n int64, err error) {
+	if s.Name() == dialect.Postgres {
+		alone := strings.Replace(text, `{server $1}`, lockedRanges, 1) +
+			` AND generation = 0 AND current_setting('transaction_isolation') = 'read committed'`
+		err = s.bounded.Pool.Conn(ctx, func(ctx context.Context, c *sql.Conn) error {
+			n, err = s.Exec(ctx, c, alone, token, dialect.List(seqs), server)
+			return err
+		})
+		if err != nil || n == int64(len(seqs)) {
+			return n, err
+		}
+	}
+	more, err := s.change(ctx, token, server, text, seqs)
+	return n + more, err
 }
 
 // deleteText returns a statement that deletes the rows whose numbers are in the parameter list. Other

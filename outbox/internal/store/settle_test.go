@@ -44,3 +44,57 @@ func TestMarkDoesNotWaitForOpenTransactions(t *testing.T) {
 		check(t, tx.Rollback())
 	})
 }
+
+func TestMarkNeedsTheLeaseAndTheServerAlsoForReplayedRows(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		db, o := newOutbox(t, d)
+		_, err := o.Insert(t.Context(), db, []store.Row{{ID: "new", Topic: "t", Type: "x"}, {ID: "replayed", Topic: "t", Type: "x"}})
+		check(t, err)
+		_, err = db.Exec(`UPDATE seambus_outbox SET generation = 1 WHERE seq = 2`)
+		check(t, err)
+		c, err := o.Renew(t.Context(), "a", time.Hour)
+		check(t, err)
+		for _, try := range []struct{ token, server, want int64 }{
+			{c.Tokens[0] + 1, c.Server, 0}, {c.Tokens[0], c.Server + 1, 0}, {c.Tokens[0], c.Server, 2},
+		} {
+			if n, err := o.Mark(t.Context(), try.token, try.server, []int64{1, 2}, false); err != nil || n != try.want {
+				t.Errorf("%+v: %d marked, %v", try, n, err)
+			}
+		}
+	})
+}
+
+func TestExtendNoticesEachChangeOfAClaim(t *testing.T) {
+	t.Parallel()
+	db, o := newOutbox(t, dialecttest.Postgres(t))
+	c, err := o.Renew(t.Context(), "b", time.Hour)
+	check(t, err)
+	wantSame := func(when string, c store.Claim, want bool) {
+		t.Helper()
+		if same, err := o.Extend(t.Context(), "b", 3*time.Hour, c); err != nil || same != want {
+			t.Errorf("%s: %v, %v; want %v", when, same, err, want)
+		}
+	}
+	wantSame("without a change", c, true)
+	var extended int
+	check(t, db.QueryRow(`SELECT count(*) FROM (SELECT expires_at FROM seambus_outbox_leases UNION ALL SELECT expires_at FROM seambus_outbox_relays) e
+WHERE expires_at > now() + interval '2 hours'`).Scan(&extended))
+	if extended != store.Ranges+1 {
+		t.Errorf("%d rows were extended, want all leases and the relay", extended)
+	}
+	other := c
+	other.Server++
+	wantSame("on another server", other, false)
+	for _, change := range [][2]string{
+		{`INSERT INTO seambus_outbox_relays VALUES ('a', now() + interval '1 hour')`, `DELETE FROM seambus_outbox_relays WHERE owner = 'a'`},
+		{`UPDATE seambus_outbox_leases SET owner = 'a' WHERE range_id = 3`, `UPDATE seambus_outbox_leases SET owner = 'b'`},
+		{`UPDATE seambus_outbox_relays SET expires_at = now()`, `UPDATE seambus_outbox_relays SET expires_at = now() + interval '1 hour'`},
+	} {
+		for i, text := range change {
+			_, err := db.Exec(text)
+			check(t, err)
+			wantSame("after "+text, c, i == 1)
+		}
+	}
+}

@@ -106,6 +106,6 @@ func (s *Store) Notify(ctx context.Context) error {
 	if s.Channel() == "" {
 		return nil
 	}
-	_, err := s.Exec(ctx, s.db, `SELECT pg_notify($1, '')`, s.Channel())
+	_, err := s.bounded.Exec(ctx, s.db, `SELECT pg_notify($1, '')`, s.Channel())
 	return err
 }
