@@ -35,6 +35,23 @@ func TestReadNamesWhatIsWrong(t *testing.T) {
 	}
 }
 
+func TestChangeInsideAnAlternativeDoesNotPass(t *testing.T) {
+	t.Parallel()
+	listOf := func(kind string) *contract.Contract {
+		c, err := contract.Read(strings.NewReader(fileWith(`{"anyOf":[{"type":"null"},{"type":"array","items":{"type":"` + kind + `"}}]}`)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return c
+	}
+	if changes := contract.Compare(listOf("string"), listOf("integer")); len(changes) != 1 || !changes[0].Breaks() {
+		t.Errorf("got %v, want one breaking change", changes)
+	}
+	if changes := contract.Compare(listOf("string"), listOf("string")); changes != nil {
+		t.Errorf("got %v for the same schema", changes)
+	}
+}
+
 type (
 	listOfItself []listOfItself
 	binaryTree   struct{ Children [2]*binaryTree }
