@@ -22,9 +22,11 @@ type Group struct {
 	Retention time.Duration // of the inbox
 	Log       *slog.Logger
 
-	routed  bool // a [Subscriber] checks the messages
-	reason  atomic.Pointer[string]
-	checked sync.Map // a verdict for each Change
+	routed bool // a [Subscriber] checks the messages
+	reason atomic.Pointer[string]
+
+	mu      sync.Mutex // held during a check: it may read many rows, and all workers need it at once
+	checked map[Change]verdict
 }
 
 // Waits says why the group waits because of a change of broker, or returns nil. g may be nil.
@@ -70,10 +72,10 @@ func (g *Group) Admits(msg *message.Message) bool {
 	if c.Began == 0 {
 		return true
 	}
-	if last, ok := g.checked.Load(c); ok {
-		if v := last.(verdict); v.admitted || time.Since(v.at) < Recheck {
-			return v.admitted
-		}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if v := g.checked[c]; v.admitted || time.Since(v.at) < Recheck {
+		return v.admitted
 	}
 	p, err := g.Inbox.Read(msg.Context(), g.Subscription)
 	if err != nil {
@@ -81,7 +83,10 @@ func (g *Group) Admits(msg *message.Message) bool {
 	} else if p.Since != 0 {
 		err = p.Misses(c)
 	}
-	g.checked.Store(c, verdict{err == nil, time.Now()})
+	if g.checked == nil || len(g.checked) >= maxGates {
+		g.checked = make(map[Change]verdict)
+	}
+	g.checked[c] = verdict{err == nil, time.Now()}
 	g.report(err)
 	return err == nil
 }
