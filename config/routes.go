@@ -33,6 +33,18 @@ func namedDefault(root *node) string {
 	return ""
 }
 
+// transportNames returns the names under the key transports.
+func transportNames(root *node) (names []string) {
+	if n := root.child("transports"); n != nil {
+		for _, e := range n.keys {
+			if swap.ValidName(e.name) {
+				names = append(names, e.name)
+			}
+		}
+	}
+	return names
+}
+
 // broker is a transport with its name and its place in the file.
 type broker struct {
 	Transport

@@ -37,6 +37,14 @@ topics: {a: {transport: "kafka://ada:hunter2@b:1"}, b: {transport: kafka, from: 
 	}
 }
 
+func TestAMisspeltDefaultIsComparedWithTheNamedTransports(t *testing.T) {
+	t.Parallel()
+	_, err := parseRoutes("transport: frankfrut\ntransports: {frankfurt: \"kafka://a:1\"}")
+	if !strings.Contains(fmt.Sprint(err), `did you mean "frankfurt"?`) {
+		t.Error(err)
+	}
+}
+
 func TestForceIsAWarning(t *testing.T) {
 	t.Parallel()
 	cfg, err := parseRoutes("transport: kafka://a:1\ntopics: {orders: {transport: kafka, force: true}}")

@@ -46,6 +46,9 @@ func (d *decoder) transport(n *node, t *Transport, key string) {
 			for s := range settingsOf(d.drivers) {
 				schemes = append(schemes, s.Scheme())
 			}
+			if key == "transport" {
+				schemes = append(schemes, d.declared...)
+			}
 			guess := nearest(e.name, schemes)
 			if !strings.HasSuffix(guess, "?") {
 				guess += "."
