@@ -95,16 +95,29 @@ func (r *steadyRun) watch(ctx context.Context) (frame.Sample, error) {
 	return sample, nil
 }
 
-// readSizes keeps the largest size of each table in sample.
+// readSizes keeps the largest size of each table in sample. The rows show whether a table grows
+// because too few are deleted, or because their space is not used again.
 func (r *steadyRun) readSizes(ctx context.Context, sample frame.Sample) error {
-	var all, outbox, log, inbox float64
-	err := r.shop.db.QueryRowContext(ctx, `SELECT sum(pg_total_relation_size(oid)), pg_total_relation_size('seambus_outbox'),
-pg_total_relation_size('seambus_log'), pg_total_relation_size('seambus_inbox')
-FROM pg_class WHERE relnamespace = CAST(current_schema() AS regnamespace) AND relkind = 'r' AND relname LIKE 'seambus%'`).Scan(&all, &outbox, &log, &inbox)
-	for metric, bytes := range map[string]float64{allTables: all, "outbox MiB": outbox, "log MiB": log, "inbox MiB": inbox} {
-		sample[metric] = max(sample[metric], bytes/(1<<20))
+	rows, err := r.shop.db.QueryContext(ctx, `SELECT substr(relname, length('seambus_') + 1), pg_total_relation_size(relid) / 1048576.0, n_tup_ins - n_tup_del
+FROM pg_stat_user_tables WHERE schemaname = current_schema() AND relname LIKE 'seambus%'`)
+	if err != nil {
+		return err
 	}
-	return err
+	keep := func(metric string, value float64) { sample[metric] = max(sample[metric], value) }
+	var all float64
+	for rows.Next() {
+		var table string
+		var size, live float64
+		if err := rows.Scan(&table, &size, &live); err != nil {
+			return errors.Join(err, rows.Close())
+		}
+		if all += size; table == "outbox" || table == "log" || table == "inbox" {
+			keep(table+" MiB", size)
+			keep(table+" rows", live)
+		}
+	}
+	keep(allTables, all)
+	return errors.Join(rows.Err(), rows.Close())
 }
 
 // finish measures the last quarter and checks the whole run.
