@@ -65,16 +65,17 @@ func TestCheckSetsItsExitCode(t *testing.T) {
 	secret := file("secret", dialecttest.Postgres(t).DSN)
 	good := file("good.yaml", "version: 1\ntransport: memory\ndatabases: {main: {url: \"sqlite://"+dir+"/x.db\"}}\noutboxes: {default: {}}\n")
 	bad := file("bad.yaml", "version: 1\ntransport: memory\ndatabases: {main: {url: \"${file:"+secret+"}\"}}\noutboxes: {default: {}}\n")
+	last := lastOutboxVersion(t)
 	for _, c := range []struct {
 		args []string
 		code int
 		says string
 	}{
 		{[]string{"--config", good}, exitOK, "good.yaml: no problems\n"},
-		{[]string{"--config", bad}, exitWrong, "wrong  " + bad + ":4: outboxes.default: tables are at version 0, want 6: run seambus migrate up"},
+		{[]string{"--config", bad}, exitWrong, "wrong  " + bad + ":4: outboxes.default: tables are at version 0, want " + last + ": run seambus migrate up"},
 		{[]string{"--config", bad}, exitWrong, "bad.yaml: 1 problem\n"},
 		{[]string{"--config", good, "--set", "transport=memroy"}, exitWrong, `has no driver in this program: did you mean "memory"? Otherwise pass its driver`},
-		{[]string{"--config", bad, "--set", "outboxes.default.migrate=true"}, exitOK, "and go to 6 at the start"},
+		{[]string{"--config", bad, "--set", "outboxes.default.migrate=true"}, exitOK, "and go to " + last + " at the start"},
 		{[]string{"--config", bad, "--offline"}, exitOK, "no problems"},
 		{[]string{"--config", good, "--set", "inbox.retention=1"}, exitWrong, "--set inbox.retention: inbox.retention: \"1\" is not a duration"},
 		{[]string{"--config", filepath.Join(dir, "none.yaml")}, exitUsage, "no such file"},

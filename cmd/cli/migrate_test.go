@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -85,19 +87,34 @@ func TestABreakingStepWaitsForItsFlag(t *testing.T) {
 		t.Fatal(err)
 	}
 	left := dialect.WithFlags(whyLeft, "--dialect", "postgres", "--dsn-env", variable)
+	var applied strings.Builder
+	for _, step := range steps[3:] {
+		applied.WriteString("outbox: applied " + step.Name + "\n")
+	}
+	last := lastOutboxVersion(t)
 	for _, c := range []struct{ args, want string }{
-		{"up", "outbox: applied 0002_topics\noutbox: applied 0004_scheduled\noutbox: applied 0005_audit\noutbox: applied 0006_retentions\noutbox: left out 0003_breaking_topics, " + left + "\n"},
-		{"up", "outbox: up to date at version 6\noutbox: left out 0003_breaking_topics, " + left + "\n"},
-		{"status", "outbox: version 6 of 6, left out [0003_breaking_topics], " + left + "\n"},
+		{"up", "outbox: applied 0002_topics\n" + applied.String() + "outbox: left out 0003_breaking_topics, " + left + "\n"},
+		{"up", "outbox: up to date at version " + last + "\noutbox: left out 0003_breaking_topics, " + left + "\n"},
+		{"status", "outbox: version " + last + " of " + last + ", left out [0003_breaking_topics], " + left + "\n"},
 		{"status --json", `"breaking": [`},
 		{"up --breaking", "outbox: applied 0003_breaking_topics\n"},
-		{"status", "outbox: version 6 of 6\n"},
+		{"status", "outbox: version " + last + " of " + last + "\n"},
 	} {
 		args := append([]string{"migrate", "--dialect", "postgres", "--dsn-env", variable, "--set", "outbox"}, strings.Fields(c.args)...)
 		if code, out, errOut := call(t, args...); code != exitOK || !strings.Contains(out, c.want) {
 			t.Errorf("%s: exit %d, %s%s, want %s", c.args, code, out, errOut, c.want)
 		}
 	}
+}
+
+// lastOutboxVersion returns the number of the outbox's last migration on PostgreSQL.
+func lastOutboxVersion(t *testing.T) string {
+	t.Helper()
+	files, err := filepath.Glob("../../internal/dialect/schema/postgres/outbox/*.sql")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("migrations: %v, %v", files, err)
+	}
+	return strconv.Itoa(len(files))
 }
 
 // TestPrintedSQLIsWhatUpApplies runs the printed SQL with the server's own client.
