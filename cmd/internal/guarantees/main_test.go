@@ -17,7 +17,8 @@ func memoryOnly() ([]column, []row, map[string][]string) {
 func read(t *testing.T, lines ...string) results {
 	t.Helper()
 	res := make(results)
-	if err := res.read("transport/memory", strings.NewReader(strings.Join(lines, "\n"))); err != nil {
+	text := strings.ReplaceAll(strings.Join(lines, "\n"), `{"Action"`, `{"Package":"`+module+`transport/memory","Action"`)
+	if err := res.read(strings.NewReader(text)); err != nil {
 		t.Fatal(err)
 	}
 	return res

@@ -28,20 +28,23 @@ type result struct {
 
 // event is one line of the output of go test -json.
 type event struct {
-	Action string `json:"Action"`
-	Test   string `json:"Test"`
-	Output string `json:"Output"`
+	Action  string `json:"Action"`
+	Package string `json:"Package"`
+	Test    string `json:"Test"`
+	Output  string `json:"Output"`
 }
 
-func (res results) read(dir string, r io.Reader) error {
+const module = "github.com/seambus/seambus/"
+
+func (res results) read(r io.Reader) error {
 	for dec := json.NewDecoder(r); ; {
 		var e event
 		if err := dec.Decode(&e); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
-			return fmt.Errorf("output of go test in %s: %w", dir, err)
+			return fmt.Errorf("output of go test: %w", err)
 		}
-		key := path.Join(dir, e.Test)
+		key := path.Join(strings.TrimPrefix(e.Package, module), e.Test)
 		one := res[key]
 		switch e.Action {
 		case "pass", "fail", "skip":
