@@ -46,9 +46,12 @@ func (s *slots) enter(ctx context.Context) (leave func()) {
 	case <-turn:
 	case <-ctx.Done():
 	}
-	once := sync.OnceFunc(func() { s.leave(turn) })
-	stop := context.AfterFunc(ctx, once)
-	return func() { stop(); once() }
+	stop := context.AfterFunc(ctx, func() { s.leave(turn) })
+	return func() {
+		if stop() {
+			s.leave(turn)
+		}
+	}
 }
 
 // leave gives back the slot of a handler, or ends its waiting.

@@ -78,6 +78,28 @@ func TestOneSilentConnectionClosesAllSilentOnes(t *testing.T) {
 	})
 }
 
+func TestBeginWaitsForAFullPoolUntilItsContextEnds(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Open(t)
+		db.SetMaxOpenConns(1)
+		p := poolWithTable(t, db)
+		only, err := db.Conn(t.Context())
+		wantErr(t, err, nil)
+		p.SetPatience(time.Millisecond)
+		ctx, cancel := context.WithCancel(t.Context())
+		ended := make(chan error)
+		go func() {
+			_, err := p.Begin(ctx, sql.LevelDefault)
+			ended <- err
+		}()
+		await.That(t, "Begin has waited several times", func() bool { return db.Stats().WaitCount > 3 })
+		cancel()
+		wantErr(t, <-ended, context.Canceled)
+		wantErr(t, only.Close(), nil)
+	})
+}
+
 func TestSilentEndOfATransactionFreesItsConnection(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"reflect"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -23,7 +24,11 @@ type Tx struct {
 	stop   func() bool        // on MySQL: after it, the end of ctx no longer ends the transaction
 	raw    any                // on MySQL: the driver's connection
 
+	begun atomic.Bool    // on MySQL: begin has returned
+	armed sync.WaitGroup // done when timer is stopped, or has interrupted the call
+
 	mu      sync.Mutex
+	timer   *time.Timer   // of within; all its calls share it
 	idle    time.Duration // the limit that the server has
 	done    bool          // SQL is committed or rolled back
 	discard bool          // Conn must not be used again
@@ -44,16 +49,13 @@ func (p *Pool) Begin(ctx context.Context, level sql.IsolationLevel) (t *Tx, err 
 	}
 	for tries := 1; ; tries++ {
 		t = &Tx{pool: p, ctx: ctx}
-		if t.Conn, err = p.Take(ctx); errors.Is(err, ErrNoAnswer) && p.full() {
-			continue
-		} else if err != nil {
-			return nil, err
-		}
 		if err = t.begin(options); err == nil {
 			return t, nil
 		}
 		t.End(err)
-		if tries >= beginsMost || !errors.Is(err, driver.ErrBadConn) || errors.Is(err, ErrNoAnswer) {
+		switch taken, late := t.Conn != nil, errors.Is(err, ErrNoAnswer); {
+		case !taken && late && p.full():
+		case !taken, late, tries >= beginsMost, !errors.Is(err, driver.ErrBadConn):
 			return nil, err
 		}
 	}
@@ -64,22 +66,29 @@ func (p *Pool) full() bool {
 	return s.MaxOpenConnections > 0 && s.InUse >= s.MaxOpenConnections
 }
 
+// begin takes a connection and starts the transaction on it.
 func (t *Tx) begin(options *sql.TxOptions) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.pool.dialect.name == MySQL {
+	mysql := t.pool.dialect.name == MySQL
+	if mysql {
 		// When ctx ends, database/sql would roll back without a deadline, and not restore the session.
 		t.own, t.cancel = context.WithCancel(context.WithoutCancel(t.ctx))
-		t.stop = context.AfterFunc(t.ctx, func() { t.End(nil) })
-		defer context.AfterFunc(t.ctx, t.cancel)() // only during BEGIN
-		_ = t.Conn.Raw(func(raw any) error { t.raw = raw; return nil })
+		t.stop = context.AfterFunc(t.ctx, t.abandon)
+		defer t.begun.Store(true)
 	} else {
 		t.own, t.cancel = context.WithCancel(t.ctx)
 	}
-	err := t.within(t.pool.patience, func() (err error) {
-		t.SQL, err = t.Conn.BeginTx(t.own, options)
-		return err
-	})
+	err := t.take()
+	if err == nil {
+		if mysql {
+			_ = t.Conn.Raw(func(raw any) error { t.raw = raw; return nil })
+		}
+		err = t.within(t.pool.patience, func() (err error) {
+			t.SQL, err = t.Conn.BeginTx(t.own, options)
+			return err
+		})
+	}
 	if err != nil && t.ctx.Err() != nil {
 		err = t.ctx.Err()
 	} else if err == nil && t.discard { // the answer came just too late
@@ -89,26 +98,61 @@ func (t *Tx) begin(options *sql.TxOptions) error {
 	return err
 }
 
-// within is [Pool.Do] for calls that have no context of their own.
+// take is [Pool.Take] with the timer and the context that the transaction has anyway.
+func (t *Tx) take() error {
+	if err := t.ctx.Err(); err != nil {
+		return err
+	}
+	err := t.within(t.pool.patience, func() (err error) {
+		t.Conn, err = t.pool.db.Conn(t.own)
+		return err
+	})
+	if !t.discard {
+		return err
+	}
+	if t.Conn != nil { // it came just too late
+		_ = t.Conn.Close()
+		t.Conn = nil
+	}
+	return noAnswer(t.pool.patience, context.DeadlineExceeded)
+}
+
+// abandon ends a transaction on MySQL whose context has ended.
+func (t *Tx) abandon() {
+	if !t.begun.Load() {
+		t.cancel()
+	}
+	t.End(nil)
+}
+
+// within is [Pool.Do] for calls that have no context of their own. The caller has locked mu.
 func (t *Tx) within(patience time.Duration, call func() error) error {
-	if t.Conn == nil || t.pool.patience == 0 {
+	if !t.pool.dialect.Shared() || t.pool.patience == 0 {
 		return call()
 	}
-	interrupted := make(chan struct{})
-	timer := time.AfterFunc(patience, func() {
-		defer close(interrupted)
-		t.cancel()
-		closeSocket(reflect.ValueOf(t.raw), wrappersMost)
-	})
+	t.armed.Add(1)
+	if t.timer == nil {
+		t.timer = time.AfterFunc(patience, t.interrupt)
+	} else {
+		t.timer.Reset(patience)
+	}
 	err := call()
-	if !timer.Stop() {
-		<-interrupted
+	if t.timer.Stop() {
+		t.armed.Done()
+	} else {
+		t.armed.Wait()
 		if t.discard = true; err != nil {
 			err = noAnswer(patience, err)
 		}
 	}
 	t.pool.clean(t.ctx, err)
 	return err
+}
+
+func (t *Tx) interrupt() {
+	defer t.armed.Done()
+	t.cancel()
+	closeSocket(reflect.ValueOf(t.raw), wrappersMost)
 }
 
 // LimitIdle makes the server end the transaction if it is idle for so long. Zero means no limit. It
@@ -177,13 +221,16 @@ func (t *Tx) End(cause error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	_ = t.finish(t.pool.patience, t.SQL.Rollback) // if the connection is lost, the server rolls back
-	if t.ended || t.Conn == nil {
+	if t.ended || t.cancel == nil {               // nil on SQLite
 		return
 	}
 	t.ended = true
 	defer t.cancel()
 	if t.stop != nil {
 		t.stop()
+	}
+	if t.Conn == nil {
+		return
 	}
 	if TroubleOf(cause) == ReadOnly {
 		t.discard = true
