@@ -1,0 +1,20 @@
+package sqllog
+
+import (
+	"encoding/json"
+	"testing"
+)
+
+func TestMetadataIsStoredAsEncodingJSONWritesIt(t *testing.T) {
+	t.Parallel()
+	all := []map[string]string{nil, {}, {"": ""}, {"b": "1", "a": "", "ab": "x y"}, {"a": "\u2028"}}
+	for c := range rune(300) {
+		all = append(all, map[string]string{"name": string(c)}, map[string]string{string(c): "value", "m": "n"})
+	}
+	for _, md := range all {
+		want, _ := json.Marshal(md)
+		if got, err := encodeMetadata(md); err != nil || got != string(want) {
+			t.Errorf("%s, %v; want %s", got, err, want)
+		}
+	}
+}
