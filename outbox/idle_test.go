@@ -28,6 +28,16 @@ func TestOnlyAListeningRelayPollsAServerLessOften(t *testing.T) {
 	r.listening.Store(true)
 	wantPoll("with notifications", false, listeningPoll)
 	wantPoll("after an event", true, firstIdlePoll)
+	r.lease.claim.Relays = 2
+	for rows, expected := range map[int]bool{1: false, 10: false, 11: true} {
+		now := time.Now()
+		r.announced, r.expectUntil = pace{}, time.Time{}
+		r.expectMore(now, rows)
+		r.next(now, true, true)
+		if soon := !r.pollAt.After(now.Add(readPause)); soon != expected {
+			t.Errorf("after %d rows at once the next poll is soon: %v", rows, soon)
+		}
+	}
 	r.box.cfg.poll = time.Millisecond
 	wantPoll("with WithPoll", false, time.Millisecond)
 }

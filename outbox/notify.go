@@ -9,13 +9,14 @@ import (
 )
 
 const (
-	announceAfter = 2 * time.Millisecond // delay before a NOTIFY, so that several commits share it
-	announceFor   = time.Second          // timeout of a NOTIFY
-	listenPause   = time.Second          // pause before the relay listens again after the connection was lost
+	announceAfter = 2 * time.Millisecond  // delay before a NOTIFY, so that several commits share it
+	announcePause = 50 * time.Millisecond // longest delay, at more than 200 commits a second
+	announceFor   = time.Second           // timeout of a NOTIFY
+	listenPause   = time.Second           // pause before the relay listens again after the connection was lost
 )
 
-// announcer decides when to send a NOTIFY. Under load it pauses as a relay does, which would not
-// read the rows sooner anyway.
+// announcer decides when to send a NOTIFY. Under load it makes pauses, in which relays that listen
+// read by themselves; see [relay.expectMore].
 type announcer struct {
 	mu      sync.Mutex
 	commits int // that wait for the next NOTIFY
@@ -36,7 +37,7 @@ func (a *announcer) committed(now time.Time) time.Duration {
 func (a *announcer) sending(now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.pace.next(now, a.commits)
+	a.pace.within(announcePause, now, a.commits)
 	a.commits = 0
 }
 
@@ -60,6 +61,14 @@ func (o *Outbox) announce() {
 			o.log.Get().Warn("other relays could not be notified, they find the rows at their next poll", "error", errtext.Clean(err))
 		}
 	}()
+}
+
+// expectMore follows a read that found all pending rows. If they come so fast that an [announcer]
+// makes pauses, the relay polls during the next pause. It sees only its share of the rows.
+func (r *relay) expectMore(now time.Time, rows int) {
+	if r.listening.Load() && rows > 0 && r.announced.within(announcePause, now, rows*r.lease.claim.Relays).After(now) {
+		r.expectUntil = now.Add(announcePause)
+	}
 }
 
 // listen wakes the relay when another process has committed rows.

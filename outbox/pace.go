@@ -29,10 +29,14 @@ type pace struct {
 
 // next returns when to read again after a read at now that found all pending rows.
 func (p *pace) next(now time.Time, rows int) time.Time {
+	return p.within(min(readPause+waitShare*p.wait, longestReadPause), now, rows)
+}
+
+// within is next with this longest pause.
+func (p *pace) within(pause time.Duration, now time.Time, rows int) time.Time {
 	if saved := now.Add(-savedTime); p.used.Before(saved) {
 		p.used = saved
 	}
-	pause := min(readPause+waitShare*p.wait, longestReadPause)
 	p.used = earliest(p.used.Add(time.Duration(rows)*eventTime), now.Add(pause))
 	return p.used
 }

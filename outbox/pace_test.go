@@ -74,8 +74,8 @@ func TestManyCommitsShareANotification(t *testing.T) {
 				a.sending(due)
 				n, due = n+1, time.Time{}
 			}
-			if delay := a.committed(now); delay > readPause {
-				t.Fatalf("a delay of %v, want at most %v", delay, readPause)
+			if delay := a.committed(now); delay > announcePause {
+				t.Fatalf("a delay of %v, want at most %v", delay, announcePause)
 			} else if delay > 0 {
 				due = now.Add(delay)
 			}
@@ -85,7 +85,7 @@ func TestManyCommitsShareANotification(t *testing.T) {
 	if n := notifications(10 * time.Millisecond); n < 999 {
 		t.Errorf("%d notifications for 1000 rare commits, want one for each", n)
 	}
-	if n := notifications(time.Millisecond); n > 120 {
-		t.Errorf("%d notifications for 1000 frequent commits, want about 100", n)
+	if n := notifications(2 * time.Millisecond); n > 100 {
+		t.Errorf("%d notifications for 1000 frequent commits, want at most 100", n)
 	}
 }
