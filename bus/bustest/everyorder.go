@@ -35,6 +35,7 @@ func EveryOrder(t *testing.T, scenario func(t *testing.T, k *Kit), opts ...Optio
 		o := &order{plan: plans[0]}
 		passed := t.Run(fmt.Sprint("order ", runs+1), func(t *testing.T) {
 			rehearse(t, "", func(t *testing.T, k *Kit) {
+				t.Helper()
 				o.takeOver(k)
 				scenario(t, k)
 			}, opts).check(t, nil)
