@@ -42,18 +42,7 @@ func (d *decoder) transport(n *node, t *Transport, key string) {
 	settings := d.settings(e.name)
 	if settings == nil {
 		if !d.lenient {
-			var schemes []string
-			for s := range settingsOf(d.drivers) {
-				schemes = append(schemes, s.Scheme())
-			}
-			if key == "transport" {
-				schemes = append(schemes, d.declared...)
-			}
-			guess := nearest(e.name, schemes)
-			if !strings.HasSuffix(guess, "?") {
-				guess += "."
-			}
-			d.bad(e.at, join(key, printable(e.name)), "has no driver in this program", guess+" Otherwise pass its driver to config.Open")
+			d.bad(e.at, join(key, printable(e.name)), "has no driver in this program", d.guessTransport(key, e.name)+" Otherwise pass its driver to config.Open")
 		}
 		return
 	}
@@ -69,6 +58,22 @@ func (d *decoder) transport(n *node, t *Transport, key string) {
 	if d.decode(value, v.Elem(), join(key, e.name), field{}) {
 		t.Settings = settings
 	}
+}
+
+// guessTransport returns a sentence with what the key may have meant by name.
+func (d *decoder) guessTransport(key, name string) string {
+	var known []string
+	for s := range settingsOf(d.drivers) {
+		known = append(known, s.Scheme())
+	}
+	if key == "transport" {
+		known = append(known, d.declared...)
+	}
+	guess := nearest(name, known)
+	if !strings.HasSuffix(guess, "?") {
+		guess += "."
+	}
+	return guess
 }
 
 // settingsOf returns new settings of each driver.

@@ -112,6 +112,6 @@ ON CONFLICT (grp, topic) DO NOTHING`, s.Group, s.Topic, p.text()); err != nil {
 }
 
 func (p *Progress) text() string {
-	text, _ := json.Marshal(p) // strings and numbers cannot fail
+	text, _ := json.Marshal(p) //nolint:errchkjson // strings and numbers cannot fail
 	return string(text)
 }

@@ -34,10 +34,7 @@ func (s *source) connect(ctx context.Context) (*connection, error) {
 		return c, nil
 	case <-ctx.Done():
 		c.cancel()
-		go func() {
-			<-result
-			_ = c.close() // the caller already has an error
-		}()
+		go func() { _ = errors.Join(<-result, c.close()) }() // the caller already has an error
 		return nil, ctx.Err()
 	}
 }
