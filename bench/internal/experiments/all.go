@@ -12,8 +12,8 @@ import (
 // All returns every experiment, in the order of the run and of the report. The seconds are for a
 // full run on two cores. Without "steady" they must add up to at most 16 minutes.
 func All() []frame.Experiment {
-	plan := func(e frame.Experiment, seconds time.Duration, least, most int) frame.Experiment {
-		e.Time, e.Least, e.Most = seconds*time.Second, least, most
+	plan := func(e frame.Experiment, seconds, least, most int) frame.Experiment {
+		e.Time, e.Least, e.Most = time.Duration(seconds)*time.Second, least, most
 		return e
 	}
 	extra := func(e frame.Experiment) frame.Experiment {

@@ -83,7 +83,7 @@ func (o *openOrders) fill(ctx context.Context) error {
 		`CREATE TABLE orders (id varchar(64) PRIMARY KEY, customer text, cents bigint, answers integer)`,
 		`INSERT INTO orders SELECT seq, 'customer', 1999, 0` + numbers,
 		`INSERT INTO seambus_sagas SELECT seq, 'checkout', 'open', '{"Customer":"customer","Cents":1999,"Answers":0}',
-'{"deadlines":{"answers":{"at":"2100-01-01T00:00:00Z","token":"` + event.NewID() + `"}}}', now(), now(), now()` + numbers,
+'{"deadlines":{"answers":{"at":"2100-01-01T00:00:00Z","token":"` + event.NewID() + `"}}}', now(), CURRENT_TIMESTAMP, now()` + numbers,
 	} {
 		if _, err := o.db.ExecContext(ctx, text); err != nil {
 			return err
