@@ -46,7 +46,7 @@ func NewPool(db *sql.DB, d Dialect, patience time.Duration) *Pool {
 // connections probably have the same problem. Do then closes the bad ones, so that later calls do
 // not fail on each of them in turn.
 func (p *Pool) Do(ctx context.Context, fn func(ctx context.Context) error) error {
-	if !p.dialect.Shared() || ctx.Err() != nil {
+	if _, timed := ctx.(*timedContext); timed || !p.dialect.Shared() || ctx.Err() != nil {
 		return fn(ctx)
 	}
 	within := ctx

@@ -100,6 +100,37 @@ func TestBeginWaitsForAFullPoolUntilItsContextEnds(t *testing.T) {
 	})
 }
 
+func TestSilentStatementEndsWithThePatienceOrTheContextOfItsTransaction(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		through, proxy := dialecttest.Behind(t, d)
+		db := through.Open(t)
+		for _, want := range []error{dialect.ErrNoAnswer, context.Canceled} {
+			p := poolWithTable(t, db)
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			tx, err := p.Begin(ctx, sql.LevelDefault)
+			wantErr(t, err, nil)
+			proxy.Silence()
+			if p.SetPatience(time.Hour); errors.Is(want, dialect.ErrNoAnswer) {
+				p.SetPatience(brief)
+			}
+			wantErr(t, tx.Do(func(ctx context.Context) error {
+				if errors.Is(want, context.Canceled) {
+					cancel()
+					<-ctx.Done()
+				}
+				return writeNumbers(ctx, tx.SQL)
+			}), want)
+			if errors.Is(want, context.Canceled) {
+				proxy.Cut() // for a ROLLBACK that has the long patience
+			}
+			tx.End(nil)
+			await.That(t, "the connection is free", func() bool { return db.Stats().InUse == 0 })
+		}
+	})
+}
+
 func TestSilentEndOfATransactionFreesItsConnection(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {

@@ -24,7 +24,8 @@ type Tx struct {
 	stop   func() bool        // on MySQL: after it, the end of ctx no longer ends the transaction
 	raw    any                // on MySQL: the driver's connection
 
-	begun atomic.Bool    // on MySQL: begin has returned
+	waits atomic.Bool    // on MySQL: the end of ctx must interrupt the running call
+	timed timedContext   // own, for calls under timer
 	armed sync.WaitGroup // done when timer is stopped, or has interrupted the call
 
 	mu      sync.Mutex
@@ -74,11 +75,13 @@ func (t *Tx) begin(options *sql.TxOptions) error {
 	if mysql {
 		// When ctx ends, database/sql would roll back without a deadline, and not restore the session.
 		t.own, t.cancel = context.WithCancel(context.WithoutCancel(t.ctx))
+		t.waits.Store(true)
+		defer t.waits.Store(false)
 		t.stop = context.AfterFunc(t.ctx, t.abandon)
-		defer t.begun.Store(true)
 	} else {
 		t.own, t.cancel = context.WithCancel(t.ctx)
 	}
+	t.timed.Context = t.own
 	err := t.take()
 	if err == nil {
 		if mysql {
@@ -119,7 +122,7 @@ func (t *Tx) take() error {
 
 // abandon ends a transaction on MySQL whose context has ended.
 func (t *Tx) abandon() {
-	if !t.begun.Load() {
+	if t.waits.Load() {
 		t.cancel()
 	}
 	t.End(nil)
@@ -153,6 +156,33 @@ func (t *Tx) interrupt() {
 	defer t.armed.Done()
 	t.cancel()
 	closeSocket(reflect.ValueOf(t.raw), wrappersMost)
+}
+
+// timedContext is the context of a call that the timer of a [Tx] interrupts. So [Pool.Do] needs no
+// deadline of its own.
+type timedContext struct{ context.Context }
+
+// Do is [Pool.Do] for statements in the transaction, with fewer allocations. All statements of fn
+// share the deadline. After it the transaction cannot be used. fn must not call methods of t.
+func (t *Tx) Do(fn func(ctx context.Context) error) error {
+	if t.Conn == nil {
+		return fn(t.ctx)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.waits.Store(true)
+	defer t.waits.Store(false)
+	if err := t.ctx.Err(); err != nil {
+		return err
+	}
+	err := t.within(t.pool.patience, func() error { return fn(&t.timed) })
+	switch { // the driver reports both as a cancellation of own
+	case err != nil && t.ctx.Err() != nil:
+		return t.ctx.Err()
+	case t.discard:
+		return noAnswer(t.pool.patience, context.DeadlineExceeded)
+	}
+	return err
 }
 
 // LimitIdle makes the server end the transaction if it is idle for so long. Zero means no limit. It
@@ -192,7 +222,7 @@ func (t *Tx) CommitBy(block func(ctx context.Context) error) error {
 	if block == nil {
 		return t.finish(patience, t.SQL.Commit)
 	}
-	if err := t.within(patience, func() error { return block(t.own) }); err != nil {
+	if err := t.within(patience, func() error { return block(&t.timed) }); err != nil {
 		return err
 	}
 	t.idle = 0
