@@ -10,6 +10,8 @@ import (
 	"github.com/seambus/seambus/bench/internal/stand"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/sqllog"
 )
 
 const trips = "round trips"
@@ -67,13 +69,17 @@ func recordTrips(ctx context.Context, d *stand.Database, events int) (float64, e
 	return each, err
 }
 
+// idlePrefix gives the idle programs their own channel. With the default, notifications for other
+// schemas of the database would wake them.
+const idlePrefix = "idle_"
+
 func idleRelay(ctx context.Context, d *stand.Database, length time.Duration) (float64, error) {
 	db, err := d.Open()
 	if err != nil {
 		return 0, err
 	}
 	broker := &stand.Broker{Ledger: stand.NewLedger(1, 1)}
-	box, err := outbox.New(db, broker, outbox.WithMigrate(), pgxoutbox.Listen(db))
+	box, err := outbox.New(db, broker, outbox.WithMigrate(), outbox.WithTablePrefix(idlePrefix), pgxoutbox.Listen(db))
 	if err != nil {
 		return 0, err
 	}
@@ -90,13 +96,16 @@ func idleSubscription(ctx context.Context, d *stand.Database, length time.Durati
 	if err != nil {
 		return 0, err
 	}
-	o, err := openSQLLog(ctx, db)
+	t, err := sqllog.New(ctx, db, sqllog.WithMigrate(), sqllog.WithTablePrefix(idlePrefix))
 	if err != nil {
 		return 0, err
 	}
-	_, err = o.Subscribe(ctx, noteTopic)
+	sub, err := t.Subscriber(transport.SubscriberConfig{Group: "bench"})
+	if err == nil {
+		_, err = sub.Subscribe(ctx, noteTopic)
+	}
 	rate := tripsPerSecond(d.Link, length)
-	return rate, errors.Join(err, o.Close())
+	return rate, errors.Join(err, t.Close())
 }
 
 func tripsPerSecond(l *stand.Link, length time.Duration) float64 {
