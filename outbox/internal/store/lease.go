@@ -4,6 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -161,10 +163,12 @@ const extendText = `WITH own AS (
   SELECT array_agg(range_id) FILTER (WHERE owner = $1) AS ranges
   FROM (SELECT range_id, owner FROM seambus_outbox_leases ORDER BY range_id FOR UPDATE) AS locked
 ), leases AS (
-  UPDATE seambus_outbox_leases SET expires_at = {later $2} FROM own WHERE range_id = ANY (own.ranges) AND owner = $1 RETURNING 1
+  UPDATE seambus_outbox_leases SET expires_at = {later $2} FROM own WHERE range_id = ANY (own.ranges) AND owner = $1
+  RETURNING range_id, token
 ), relay AS (
   UPDATE seambus_outbox_relays SET expires_at = {later $2} FROM own WHERE own.ranges IS NOT NULL AND owner = $1 AND expires_at > {now} RETURNING 1
-) SELECT (SELECT count(*) FROM leases), (SELECT count(*) FROM relay), count(*), count(*) FILTER (WHERE owner COLLATE "C" < $1), ` + dialect.ServerID + `
+) SELECT (SELECT coalesce(string_agg(range_id || ':' || token, ' ' ORDER BY range_id), '') FROM leases),
+  (SELECT count(*) FROM relay), count(*), count(*) FILTER (WHERE owner COLLATE "C" < $1), ` + dialect.ServerID + `
 FROM seambus_outbox_relays WHERE owner <> $1 AND expires_at > {now}`
 
 // Extend extends the leases of a relay that has exactly its share, with one statement on PostgreSQL.
@@ -173,12 +177,19 @@ func (s *Store) Extend(ctx context.Context, owner string, ttl time.Duration, c C
 	if s.Name() != dialect.Postgres || c.Share == 0 || len(c.Tokens) != c.Share {
 		return false, nil
 	}
-	var leases, live, others, rank int
+	// The tokens differ if a renewal has committed, but the relay did not get or keep its answer.
+	var known []string
+	for _, rng := range slices.Sorted(maps.Keys(c.Tokens)) {
+		known = append(known, fmt.Sprintf("%d:%d", rng, c.Tokens[rng]))
+	}
+	var leases string
+	var live, others, rank int
 	var server int64
 	if err := s.row(ctx, extendText, []any{owner, ttl.Microseconds()}, &leases, &live, &others, &rank, &server); err != nil {
 		return false, err
 	}
-	return leases == c.Share && live == 1 && others+1 == c.Relays && share(c.Relays, rank) == c.Share && server == c.Server, nil
+	return leases == strings.Join(known, " ") && live == 1 && others+1 == c.Relays &&
+		share(c.Relays, rank) == c.Share && server == c.Server, nil
 }
 
 // Owner returns the name of a relay in the tables. It contains the name of the relay's broker, so

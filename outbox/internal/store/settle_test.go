@@ -89,6 +89,8 @@ WHERE expires_at > now() + interval '2 hours'`).Scan(&extended))
 	for _, change := range [][2]string{
 		{`INSERT INTO seambus_outbox_relays VALUES ('a', now() + interval '1 hour')`, `DELETE FROM seambus_outbox_relays WHERE owner = 'a'`},
 		{`UPDATE seambus_outbox_leases SET owner = 'a' WHERE range_id = 3`, `UPDATE seambus_outbox_leases SET owner = 'b'`},
+		// A renewal has committed new tokens, but its answer was lost.
+		{`UPDATE seambus_outbox_leases SET token = token + 1 WHERE range_id = 3`, `UPDATE seambus_outbox_leases SET token = token - 1 WHERE range_id = 3`},
 		{`UPDATE seambus_outbox_relays SET expires_at = now()`, `UPDATE seambus_outbox_relays SET expires_at = now() + interval '1 hour'`},
 	} {
 		for i, text := range change {
