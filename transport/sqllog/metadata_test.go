@@ -12,7 +12,10 @@ func TestMetadataIsStoredAsEncodingJSONWritesIt(t *testing.T) {
 		all = append(all, map[string]string{"name": string(c)}, map[string]string{string(c): "value", "m": "n"})
 	}
 	for _, md := range all {
-		want, _ := json.Marshal(md)
+		want, err := json.Marshal(md)
+		if err != nil {
+			t.Fatal(err)
+		}
 		if got, err := encodeMetadata(md); err != nil || got != string(want) {
 			t.Errorf("%s, %v; want %s", got, err, want)
 		}
