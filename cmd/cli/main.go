@@ -129,7 +129,7 @@ func exitCode(err error) int {
 	case errors.Is(err, outbox.ErrNoRow), errors.Is(err, inbox.ErrNotParked), errors.Is(err, errRefused),
 		errors.Is(err, errUnknownEvent), errors.Is(err, inbox.ErrNotWaiting), errors.Is(err, errNoneMoved), errors.Is(err, errNoSubscription):
 		return exitNoRow
-	case errors.Is(err, errBroken), errors.Is(err, errBreaks), errors.Is(err, errMissing), errors.Is(err, errKept):
+	case errors.Is(err, errBroken), errors.Is(err, errBreaks), errors.Is(err, errMissing), errors.Is(err, errOrphans), errors.Is(err, errKept):
 		return exitBroken
 	case errors.Is(err, errWrong), errors.Is(err, errCritical):
 		return exitWrong

@@ -15,6 +15,7 @@ import (
 
 var (
 	errMissing    = errors.New("events are missing")
+	errOrphans    = errors.New("groups have applied events that their producers' outboxes do not have (orphans)")
 	errUnverified = errors.New("it is unknown whether everything has arrived")
 )
 
@@ -36,7 +37,7 @@ func verifyCommand(own ownDrivers) *cobra.Command {
 		Long: `Compares the events in the outboxes with what each group has done. Name the configurations of the producers and of the consumers. The services
 may be running or stopped. Without --repair the command changes nothing. docs/verify.md has the steps after a restore or a failover.
 
-Exit codes: 0 nothing is lost, 5 events are missing, 7 something could not be checked.`,
+Exit codes: 0 nothing is lost, 5 events are missing or orphans, also after a successful repair, 7 something could not be checked.`,
 		Example: `  seambus verify --config shop.yaml --config billing.yaml --since 24h
   seambus verify --config shop.yaml --config billing.yaml --repair --by ada --why "billing was restored"`,
 		RunE: f.run,
@@ -130,11 +131,12 @@ func progressTo(w io.Writer) func(topic, group string, done, total int64) {
 
 // verdict returns the error that decides the exit code. After a repair it describes what is left to repair.
 func (f *verifyFlags) verdict(r *verify.Report) error {
-	var missing, orphans, refused int64
+	var missing, orphans, refused, given int64
 	doubts := len(r.Doubts) + len(r.UnreadTopics)
 	for i := range r.Groups {
 		g := &r.Groups[i]
 		missing, orphans, refused, doubts = missing+g.Missing, orphans+g.Orphans, refused+g.Refused, doubts+len(g.Doubts)
+		given += g.Repaired
 	}
 	switch repaired := f.repair && !f.order.DryRun; {
 	case refused > 0:
@@ -142,12 +144,34 @@ func (f *verifyFlags) verdict(r *verify.Report) error {
 			"if its handlers accept older events after newer ones, add --out-of-order", errMissing, refused)
 	case missing > 0 && !repaired:
 		return fmt.Errorf("%w: %d; give them to their groups with --repair --by NAME --why REASON", errMissing, missing)
+	case orphans > 0 && given > 0 && repaired:
+		return fmt.Errorf("the repair succeeded (events given to groups: %d), but %w", given, orphansError(orphans, doubts))
 	case orphans > 0:
-		return fmt.Errorf("%w in their producers' outboxes, although groups have applied them: %d; see docs/verify.md", errMissing, orphans)
+		return orphansError(orphans, doubts)
 	case doubts > 0:
 		return errUnverified
 	}
 	return nil
+}
+
+func orphansError(orphans int64, doubts int) error {
+	advice := `A repair cannot bring orphans back. Was their producer's database restored, or did it lose commits?
+If the producer recorded them in handlers, as a saga does, repair its groups and start it: it records them again.
+Those with a fixed EventID are then no longer orphans. The others take effect twice.
+For orphans that stay, correct the data of their keys, and then compare with --since.
+Events of b.Publish can also look like orphans. See docs/verify.md.`
+	if doubts > 0 {
+		advice += "\nSome things could not be checked; the report calls them unknown."
+	}
+	return fmt.Errorf("%w: %d\n%s", errOrphans, orphans, advice)
+}
+
+// statusWord returns a group's status for people. In JSON, orphans also have the status missing.
+func statusWord(g *verify.Group) string {
+	if g.Orphans > 0 && g.Missing == 0 {
+		return "orphans"
+	}
+	return string(g.Status)
 }
 
 func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
@@ -155,7 +179,7 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 	t.row("TOPIC", "GROUP", "STATUS", "APPLIED", "ON ITS WAY", "FAILED", "DEAD", "HELD", "STALE", "DISCARDED", "IGNORED", "UNKNOWN", "MISSING", "ORPHANS")
 	for i := range r.Groups {
 		g := &r.Groups[i]
-		t.row(g.Topic, g.Group, g.Status, g.Applied, g.OnItsWay, g.Failed, g.Dead, g.Held, g.Stale, g.Discarded, g.Ignored, g.Unknown, g.Missing, g.Orphans)
+		t.row(g.Topic, g.Group, statusWord(g), g.Applied, g.OnItsWay, g.Failed, g.Dead, g.Held, g.Stale, g.Discarded, g.Ignored, g.Unknown, g.Missing, g.Orphans)
 	}
 	err := t.print(out)
 	for i := range r.Groups {

@@ -199,6 +199,24 @@ func TestRunbookForARestoredProducer(t *testing.T) {
 	r.next(exitOK, "complete")
 }
 
+func TestARepairThatLeavesOrphansSaysThatItSucceeded(t *testing.T) {
+	t.Parallel()
+	r := newRunbook(t, "no section")
+	restore := r.backUp("billing")
+	r.publish("a2")
+	r.consume("a1 a2 b1")
+	restore()
+	restore = r.backUp("shop")
+	r.publish("b2")
+	r.consume("a1 b1 b2")
+	restore()
+	const both = "verify --config shop.yaml --config billing.yaml"
+	r.run(both+" --repair --by ada --why restored", exitBroken,
+		"billing  missing", "the repair succeeded (events given to groups: 1), but", "(orphans): 1", "fixed EventID")
+	r.run(both, exitBroken, "billing  orphans", "seambus: groups have applied", "--since")
+	r.run(both+" --json", exitBroken, `"status": "missing"`)
+}
+
 func TestRunbookForAFailover(t *testing.T) {
 	t.Parallel()
 	r := newRunbook(t, "A failover has lost commits")
