@@ -42,8 +42,8 @@ func (p Plan) next(want Route, used bool) Plan {
 		// groups that still read it would get later events before those in the gap.
 		return stay
 	case !p.Uses(want.From):
-		stay.refusal = fmt.Errorf("the outbox has published the topic to %s, and groups may not have finished it there: "+
-			"configure the topic with transport: %s, from: %s", p.Route, want.Transport, p.Transport)
+		stay.refusal = fmt.Errorf("the outbox has published the topic to %s, and groups may not have finished it there: %s",
+			p.Route, remedy(p.Transport, want.Transport))
 		return stay
 	}
 	return Plan{Route: want, Change: Change{want.From, want.Transport, max(time.Now().UnixMicro(), p.Change.Began+1), used}}

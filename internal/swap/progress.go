@@ -65,8 +65,12 @@ func (p *Progress) Lacks(name string) error {
 	return nil
 }
 
+// AfterRestore ends each advice to add from. A restored database looks like one that has skipped a step.
+const AfterRestore = "; but if this database was restored from a backup older than a finished change of broker, " +
+	"keep the transport, run seambus verify --repair, and deploy the topic once with force: true"
+
 func remedy(from, to string) string {
-	return fmt.Sprintf("configure the topic with transport: %s, from: %s", to, from)
+	return fmt.Sprintf("configure the topic with transport: %s, from: %s", to, from) + AfterRestore
 }
 
 // Waits says why the group still needs the old transport, or returns nil.

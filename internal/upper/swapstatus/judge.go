@@ -111,7 +111,11 @@ func (f *facts) judgeGroup(g *group, target swap.Route) (state, text string) {
 		return Unknown, "has no inbox, so nothing records what it has handled"
 	}
 	if reads := cmp.Or(p.Route, g.service.route("")); !reads.Uses(target.Transport) {
-		return Waiting, fmt.Sprintf("has run only with %s: %s", reads, deploy(reads.Transport, target.Transport))
+		text = fmt.Sprintf("has run only with %s: %s", reads, deploy(reads.Transport, target.Transport))
+		if target.From == "" {
+			text += swap.AfterRestore
+		}
+		return Waiting, text
 	}
 	closed := f.closed(p, target.Transport)
 	switch {
