@@ -76,9 +76,18 @@ events it has handled, so the number may be a second old.`,
 	return group
 }
 
+// afterAMove is shown with any configuration, because the file of another service does not say that
+// the topic has moved.
+const afterAMove = `If the topic has moved to another broker, these may be copies that the group has handled there. This command cannot see that.
+Check with the --config of all services: "seambus swap status" must say done, and "seambus verify" must exit with 0. Only then add --discard.
+Both see only events that an outbox still has, and not those of b.Publish or of other programs.`
+
 func (f *logFlags) remove(ctx context.Context, c *cobra.Command, db *sql.DB, prefix sqllog.Option) error {
 	lost, err := f.orDiscard(sqllog.RemoveFinishedGroup(ctx, db, f.topic, f.group, prefix), "start the group's service to handle them",
 		func() error { return sqllog.RemoveGroup(ctx, db, f.topic, f.group, prefix) })
+	if _, refused := errors.AsType[*sqllog.NotHandledError](err); refused {
+		return fmt.Errorf("%w\n%s", err, afterAMove)
+	}
 	if errors.Is(err, sqllog.ErrNoGroup) {
 		return fmt.Errorf("%w: %w: seambus log groups lists them", errUsage, err)
 	}

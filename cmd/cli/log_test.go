@@ -2,6 +2,7 @@ package cli
 
 import (
 	"database/sql"
+	"errors"
 	"os"
 	"strings"
 	"testing"
@@ -101,6 +102,7 @@ func TestRemovalThatLosesEventsNeedsDiscard(t *testing.T) {
 	const remove = "log remove --config seambus.yaml --topic orders --group "
 	want(remove+"mail", exitOK, "removed group mail of topic orders; events that it had not handled: 0")
 	want(remove+"billing", exitFailed, "2 events are not handled, so nothing was removed: start the group's service to handle them; add --discard")
+	want(remove+"billing", exitFailed, `"seambus swap status" must say done, and "seambus verify" must exit with 0. Only then add --discard`)
 	want("log groups --config seambus.yaml", exitOK, "orders  billing  2 ")
 	want(remove+"billing --discard", exitOK, "removed group billing of topic orders; events that it had not handled: 2")
 	if err := tr.Publisher().Publish("orders", message.NewMessage("c", nil)); err != nil {
@@ -108,4 +110,24 @@ func TestRemovalThatLosesEventsNeedsDiscard(t *testing.T) {
 	}
 	want(removeTopic, exitFailed, "1 event is not handled")
 	want(removeTopic+" --discard", exitOK, "deleted topic orders; events that no group had handled: 1")
+}
+
+func TestStatusSaysToRemoveTheOldGroupOfAMovedTopic(t *testing.T) {
+	db, want := logCommands(t)
+	text, err := os.ReadFile("seambus.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	other, _, _ := strings.Cut(string(text), "subscriptions")
+	moved := string(text) + "service: billing\ntransports: {local: memory}\ntopics: {orders: {transport: local}}\ninbox: {}\n"
+	if err := errors.Join(os.WriteFile("other.yaml", []byte(other), 0o600), os.WriteFile("moved.yaml", []byte(moved), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	want("migrate up --config moved.yaml", exitOK, "inbox")
+	if _, err := db.ExecContext(t.Context(), `INSERT INTO seambus_log_groups (topic, grp, seen_at) VALUES ('orders', 'billing', 0)`); err != nil {
+		t.Fatal(err)
+	}
+	want("status --config other.yaml", exitWrong, "The group may belong to another service")
+	// Unknown, because nothing shows the members on the new broker.
+	want("status --config other.yaml --config moved.yaml", exitUnknown, "warning: billing, group billing on orders: It uses another broker")
 }

@@ -100,7 +100,7 @@ func (f *watchFlags) addService(c *cobra.Command, w *watched, file string) error
 		s.Name = name
 	}
 	if cfg.Transport.Name != "memory" || len(cfg.Topics) > 0 {
-		b := &remoteBroker{file: file, own: f.own}
+		b := &remoteBroker{file: file, own: f.own, route: func(topic string) swap.Route { return swap.Route(cfg.Route(topic)) }}
 		s.Broker, w.closers = b, append(w.closers, b.close)
 	}
 	for i := range stores {
@@ -151,6 +151,7 @@ func openWhen[T any](usable func(context.Context) error, open func() (*T, error)
 type remoteBroker struct {
 	file   string
 	own    ownDrivers
+	route  func(topic string) swap.Route // as it was when the command started
 	failed atomic.Bool
 
 	mu      sync.RWMutex
@@ -159,6 +160,8 @@ type remoteBroker struct {
 }
 
 var _ status.Connector = (*remoteBroker)(nil)
+
+func (b *remoteBroker) Transports(topic string) []string { return b.route(topic).Names() }
 
 func (b *remoteBroker) Connect(ctx context.Context) (subs []transport.Subscription, err error) {
 	if b.failed.Load() {

@@ -19,6 +19,7 @@ type Facts struct {
 	Inbox             []inbox.Activity
 	InboxErr          error
 	Broker            BrokerFacts
+	Transports        func(topic string) []string // see Router; may be nil
 }
 
 // OutboxFacts are what was read from an outbox.

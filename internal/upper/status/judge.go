@@ -39,7 +39,7 @@ func Judge(services []Facts, now time.Time) *Report {
 			}
 		}
 	}
-	r.Groups = withoutRepeats(groups)
+	r.Groups = linesOf(groups)
 	slices.SortStableFunc(r.Outboxes, func(a, b *Outbox) int { return cmp.Compare(b.Level, a.Level) })
 	slices.SortStableFunc(r.Groups, func(a, b *Group) int {
 		return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(a.Where(), b.Where()))
@@ -88,6 +88,7 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 
 func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	g := &Group{Place: Place{Service: f.Service, Topic: sub.Topic, Group: sub.Group}, Inbox: f.activity(sub), declared: slices.Contains(f.Declared, sub)}
+	g.seenBy = f
 	in := cmp.Or(g.Inbox, new(inbox.Activity))
 	broker, asked := f.Broker.Groups[sub]
 	if !asked || broker.Err != nil {
@@ -140,6 +141,9 @@ func (g *Group) judgeFlow(in *inbox.Activity, progresses bool) {
 	switch {
 	case in.Pause != nil:
 		g.note(Warning, "paused", "An operator has paused it.")
+	case g.Members == 0 && !g.owned():
+		g.note(Critical, "stopped", "No process of the group runs on this service's broker. The group may belong to another service. "+
+			"Start its service. If the topic has moved to another broker, check that all producers have moved, and see seambus log remove.")
 	case g.Members == 0:
 		g.note(Critical, "stopped", "No process of the group runs. Start its service.")
 	case g.Oldest > groupLimit && progresses:

@@ -75,6 +75,33 @@ func TestAGroupThatSeveralServicesSeeIsShownOnce(t *testing.T) {
 	}
 }
 
+func TestAGroupThatStaysOnTheOldBrokerIsAProblemOfItsOwnService(t *testing.T) {
+	t.Parallel()
+	service := func(name, broker string, state transport.GroupState) Facts {
+		return Facts{
+			Service: name, Transports: func(string) []string { return []string{broker} },
+			Broker: BrokerFacts{Groups: map[transport.Subscription]GroupFacts{mail: {GroupState: state}}},
+		}
+	}
+	for _, c := range []struct {
+		broker, published string
+		lag               int64
+		want              string
+	}{
+		{"nats", "other", 0, "post: warning leftover {0 0s 1}"},
+		{"nats", "other", 2, "post: unknown unknown {0 0s 1}"},
+		{"nats", "orders", 2, "shop: critical stopped {2 0s 0} {0 0s 1}"}, // a forgotten producer
+		{"sql", "other", 0, "shop: critical stopped {0 0s 0} {0 0s 1}"},
+	} {
+		shop, post := service("shop", "sql", transport.GroupState{Lag: c.lag}), service("post", c.broker, transport.GroupState{Members: 1})
+		shop.Outboxes, post.Declared = []OutboxFacts{{Topics: []string{c.published}}}, []transport.Subscription{mail}
+		r := Judge([]Facts{shop, post}, time.Now())
+		if got := r.Problems[0].Service + ": " + summary(r); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
 func TestHistoryKeepsTheWorstOfEachMinuteForAnHour(t *testing.T) {
 	t.Parallel()
 	h := make(history)

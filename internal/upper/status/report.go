@@ -95,4 +95,5 @@ type Group struct {
 	Inbox *inbox.Activity
 
 	declared bool
+	seenBy   *Facts
 }

@@ -40,6 +40,12 @@ type Connector interface {
 	Connect(ctx context.Context) ([]transport.Subscription, error)
 }
 
+// Router may be implemented by a service's broker.
+type Router interface {
+	// Transports returns the names of the transports that the service uses for a topic.
+	Transports(topic string) []string
+}
+
 // Watcher reads facts, and remembers the last hour. Only one goroutine may call Look or Run. The other
 // methods are safe for concurrent use.
 type Watcher struct {
@@ -60,6 +66,9 @@ func NewWatcher(services []Service) *Watcher {
 		w.facts = append(w.facts, Facts{
 			Service: s.Name, Declared: s.Declared, Retired: s.Retired, Outboxes: make([]OutboxFacts, len(s.Outboxes)), Broker: BrokerFacts{Pending: s.Broker != nil},
 		})
+		if r, ok := s.Broker.(Router); ok {
+			w.facts[i].Transports = r.Transports
+		}
 	}
 	return w
 }
