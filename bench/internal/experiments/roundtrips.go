@@ -22,7 +22,8 @@ func roundTrips() frame.Experiment {
 		Question: "How many round trips to PostgreSQL does recording need, and how many does a program without work make?",
 		How: "All connections of the program are counted: a round trip begins when the driver writes after it has read. In \"record\", one producer " +
 			"commits orders with their events through `InTx`, one after the other, and no relay runs in its process. BEGIN, the order, the event " +
-			"and COMMIT are four round trips; the rest wakes relays in other processes. The idle relay has `pgxoutbox.Listen` and otherwise its " +
+			"and COMMIT are four round trips; the rest wakes relays in other processes. Above 200 commits a second, several commits share that " +
+			"notification; \"seldom\" pauses 20 ms after each commit. The idle relay has `pgxoutbox.Listen` and otherwise its " +
 			"defaults. It has published one event. The idle subscription is on the transport sql. Both are counted for 10 seconds, after a pause of 2.",
 		Needs:  []string{frame.Postgres},
 		Metric: trips, LowerIsBetter: true,
@@ -37,7 +38,10 @@ func roundTrips() frame.Experiment {
 					})}}}
 			}
 			return []frame.Case{
-				counted("record, for an event", func(ctx context.Context, d *stand.Database) (float64, error) { return recordTrips(ctx, d, events) }),
+				counted("record, for an event", func(ctx context.Context, d *stand.Database) (float64, error) { return recordTrips(ctx, d, events, 0) }),
+				counted("seldom, for an event", func(ctx context.Context, d *stand.Database) (float64, error) {
+					return recordTrips(ctx, d, events/20, 20*time.Millisecond)
+				}),
 				counted("idle relay, in a second", func(ctx context.Context, d *stand.Database) (float64, error) { return idleRelay(ctx, d, length) }),
 				counted("idle subscription, in a second", func(ctx context.Context, d *stand.Database) (float64, error) { return idleSubscription(ctx, d, length) }),
 			}
@@ -45,7 +49,7 @@ func roundTrips() frame.Experiment {
 	}
 }
 
-func recordTrips(ctx context.Context, d *stand.Database, events int) (float64, error) {
+func recordTrips(ctx context.Context, d *stand.Database, events int, pause time.Duration) (float64, error) {
 	box, db, err := stand.Outbox(d, new(stand.Broker))
 	if err == nil {
 		_, err = db.ExecContext(ctx, `CREATE TABLE orders (n int PRIMARY KEY)`)
@@ -56,6 +60,7 @@ func recordTrips(ctx context.Context, d *stand.Database, events int) (float64, e
 			before = d.Link.Trips()
 		}
 		err = s.record(ctx, box, placed{n + warmUp, padding})
+		time.Sleep(pause)
 	}
 	if err != nil {
 		return 0, err

@@ -15,7 +15,9 @@ func wholePath() frame.Experiment {
 			"must have exactly one invoice, and a second insert of an invoice fails the run. Seambus uses outbox, transport sql and inbox with their " +
 			"defaults, and must keep the order of each key; \"Each\" is the same handler in `HandleBatch` with `bus.Each`. River uses `InsertTx` and " +
 			"`JobCompleteTx`, with the best of five settings: 500 workers and a fetch every 100 ms. It keeps no order, and a job has only one " +
-			"consumer. The limit is the two business transactions alone. WAL is all that the server writes to its write-ahead log, business rows included.",
+			"consumer. The \"limit\" is the two business transactions alone, one after the other on 16 connections; batches or more connections can pass it. " +
+			"WAL is all that the server writes to its write-ahead log, business rows included. It leaves out the later deletion of three rows for " +
+			"an event, and of one row for a job.",
 		Needs:  []string{frame.Postgres},
 		Metric: frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {

@@ -22,8 +22,8 @@ func wholePathKafka() frame.Experiment {
 		How: "The workload of \"wholepath\", with 5,000 events and a handler that sleeps for 2 ms in its transaction. The topic has 16 partitions, " +
 			"because watermill-kafka handles one event of a partition at a time. Seambus has its defaults and `Handle`. The other side records " +
 			"with watermill-sql and publishes with Watermill's forwarder, which reads 1,000 rows at once and polls every 10 ms. Its handler inserts " +
-			"the event's id into a table of handled ids, in the invoice's transaction. Both sides wait for all replicas and must keep the order of " +
-			"each key. The forwarder publishes one event at a time, and does not mark its rows.",
+			"the event's id into a table of handled ids, in the invoice's transaction. Both sides must keep the order of each key. The broker has " +
+			"no replicas. Only Seambus compresses, and the payload is one repeated letter. The forwarder publishes one event at a time, and does not mark its rows.",
 		Needs:  []string{frame.Postgres, frame.Kafka},
 		Metric: frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {
