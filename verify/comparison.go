@@ -79,6 +79,9 @@ func (c *comparison) run(ctx context.Context) error {
 func (c *comparison) match(ctx context.Context, s *side, rows []tables.Row) error {
 	rows = slices.DeleteFunc(rows, func(r tables.Row) bool { return r.State >= tables.Published && r.Published.Before(c.options.Since) })
 	records, err := c.inbox.Records(ctx, rows)
+	if err == nil {
+		err = c.inbox.AddUnreadable(ctx, rows, records)
+	}
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/verify"
 )
 
@@ -98,8 +100,10 @@ func TestARepairKeepsTheLimitsOfAnEarlierBackfill(t *testing.T) {
 
 func TestAnUnreadableEventIsNotMissing(t *testing.T) {
 	onEachDatabase(t, func(s *scene) {
+		var unreadable atomic.Pointer[message.Message]
 		s.start(handleViewed, bus.WithDecoder(func(msg *message.Message) (*event.Envelope, error) {
 			if msg.UUID == "b1" {
+				unreadable.Store(msg.Copy())
 				delete(msg.Metadata, event.MetaType)
 				return nil, errors.New("unreadable")
 			}
@@ -113,5 +117,18 @@ func TestAnUnreadableEventIsNotMissing(t *testing.T) {
 		s.must(err)
 		s.exec(`DELETE FROM seambus_parked {all}`) // as by the retention
 		s.want("complete Applied=1 Stale=1")
+		s.services[0].Transport = showing{s.broker, unreadable.Load()}
+		s.want("complete Applied=1 Stale=1")
 	})
+}
+
+// showing is a broker that still has a copy of a message.
+type showing struct {
+	transport.Transport
+	msg *message.Message
+}
+
+func (b showing) Peek(_ context.Context, _, _ string, see func(*message.Message)) error {
+	see(b.msg)
+	return nil
 }
