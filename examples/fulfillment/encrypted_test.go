@@ -23,7 +23,10 @@ func TestEncryptionChangesNoResult(t *testing.T) {
 		t.Fatal(err)
 	}
 	args := []string{"--orders", "10", "--chaos=false", "--json"}
-	_, plain, _, _ := command(t, args...)
+	status, plain, _, stderr := command(t, args...)
+	if status != exitHeld {
+		t.Fatalf("without encryption: status %d\n%s", status, stderr)
+	}
 	args = append(args, "--config", file, "--keep", dir)
 	if status, got, _, stderr := command(t, args...); status != exitHeld || got.StateSHA256 != plain.StateSHA256 || got.DeadLetters != 0 {
 		t.Fatalf("status %d, %+v\n%s", status, got, stderr)

@@ -97,7 +97,7 @@ func Seal(name string, key []byte, contentType string, plain []byte, bound ...st
 	}
 	out = append(out, check...)
 	out = binary.BigEndian.AppendUint32(out, crc32.ChecksumIEEE(out))
-	return aead.Seal(out, nil, plain, additional(out, bound)), nil
+	return aead.Seal(out, nil, plain, additional(out, bound)), nil //nolint:gosec // this AEAD draws a random nonce itself
 }
 
 func derive(key, info []byte) (aead cipher.AEAD, check []byte, err error) {

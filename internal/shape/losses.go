@@ -15,10 +15,10 @@ const orExclude = ", or exclude the field with the tag `json:\"-\"`"
 // JSON, which uses encoding/json, and that of package protoevent. For others it returns nothing.
 func LossesIn[JSON any](codec any, rt reflect.Type) []string {
 	switch codec.(type) {
-	case JSON:
-		return Losses(rt)
 	case interface{ MessageName(rt reflect.Type) string }:
 		return besideMessage(rt)
+	case JSON:
+		return Losses(rt)
 	}
 	return nil
 }

@@ -149,7 +149,7 @@ func (l *lease) progress() progress {
 	open, untouched := slices.Collect(maps.Keys(l.unfinished)), max(l.acked+1, l.start.Next)
 	l.mu.Unlock()
 	slices.Sort(open)
-	p.Next, p.Open = max(p.read, l.start.Next), append(open, l.start.openFrom(p.read)...)
+	p.Next, p.Open = max(p.read, l.start.Next), slices.Concat(open, l.start.openFrom(p.read))
 	// Messages after the last finished one need no list. A cut at maxOpen may cause duplicates.
 	if n := min(len(p.Open)-len(p.openFrom(untouched)), maxOpen); n < len(p.Open) {
 		p.Next, p.Open = p.Open[n], p.Open[:n]
