@@ -36,9 +36,11 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 		}
 		for i := range page {
 			e := &page[i]
-			if at, found := recorded[e.Identity]; found {
+			switch at, found := recorded[e.Identity]; {
+			case found && at.After(e.Handled): // a later event with the same id says nothing about the group
+			case found:
 				reached = at
-			} else if !c.matched.has(e.Seq) && !e.Past && !e.Handled.Before(c.options.Since) && !c.tooLate(e.Handled) {
+			case !c.matched.has(e.Seq) && !e.Past && !e.Handled.Before(c.options.Since) && !c.tooLate(e.Handled):
 				c.judgeEffect(e, reached)
 			}
 		}

@@ -132,6 +132,19 @@ func TestEventsThatTheOutboxHasSweptAreNotOrphans(t *testing.T) {
 	})
 }
 
+func TestAnIDThatIsUsedAgainDoesNotMakeSweptEventsOrphans(t *testing.T) {
+	bubble(t, func(s *scene) {
+		s.start()
+		s.publish("a1 a2")
+		s.applied("a1 a2")
+		await.Virtual(2 * time.Minute)
+		s.exec(`UPDATE seambus_outbox_retentions SET retention = $1`, int64(90*time.Second))
+		s.exec(`DELETE FROM seambus_outbox`)
+		s.publish("a1")
+		s.want("complete Applied=1")
+	})
+}
+
 func TestSeveralProducersOfATopic(t *testing.T) {
 	bubble(t, func(s *scene) {
 		shop, till := s.box, s.producer("till", "till_")
