@@ -138,9 +138,9 @@ func TestAnIDThatIsUsedAgainDoesNotMakeSweptEventsOrphans(t *testing.T) {
 		s.publish("a1 a2")
 		s.applied("a1 a2")
 		await.Virtual(2 * time.Minute)
-		s.exec(`UPDATE seambus_outbox_retentions SET retention = $1`, int64(90*time.Second))
 		s.exec(`DELETE FROM seambus_outbox`)
 		s.publish("a1")
+		s.exec(`UPDATE seambus_outbox_retentions SET retention = $1`, int64(90*time.Second))
 		s.want("complete Applied=1")
 	})
 }
