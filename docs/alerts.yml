@@ -149,7 +149,7 @@ groups:
           severity: critical
         annotations:
           summary: "The broker has lost or deleted events of {{ $labels.topic }}"
-          description: "/readyz and the log say which. Publish them again while the outbox has them: seambus outbox replay."
+          description: "/readyz and the log say which. Deliver them while the outbox has them: seambus verify --repair."
       - alert: SeambusEventsOutOfOrder
         expr: max by (topic, group) (seambus_bus_incident{kind="disorder"}) > 0
         labels:

@@ -326,7 +326,7 @@ tests:
           - exp_labels: { severity: critical, topic: orders, group: loss }
             exp_annotations:
               summary: "The broker has lost or deleted events of orders"
-              description: "/readyz and the log say which. Publish them again while the outbox has them: seambus outbox replay."
+              description: "/readyz and the log say which. Deliver them while the outbox has them: seambus verify --repair."
       - eval_time: 2m
         alertname: SeambusEventsOutOfOrder
         exp_alerts:

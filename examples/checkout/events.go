@@ -25,7 +25,9 @@ type (
 	Paid     struct{ OrderID string }
 	Reserved struct{ OrderID string }
 	SoldOut  struct{ OrderID string }
-	Decided  struct{ OrderID, Action string }
+	// Decided has no EventID, so that the report would notice a decision that is made twice. Give your
+	// events one: a step that runs again after a restore then has no second effect.
+	Decided struct{ OrderID, Action string }
 )
 
 func (Placed) EventType() string   { return "order.placed" }
