@@ -4,10 +4,30 @@ import (
 	"database/sql"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 )
+
+func TestRepeatsOutlastASlowCommitOfTheOtherTransaction(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		committed := time.Now().Add(time.Second)
+		err := dialect.RetryDeadlocks(t.Context(), func() error {
+			if time.Now().Before(committed) {
+				return &pgconn.PgError{Code: "40001"}
+			}
+			return nil
+		})
+		if err != nil {
+			t.Error(err)
+		}
+	})
+}
 
 func TestStatementsOutsideTransactionsAreRepeatedAfterASerializationFailure(t *testing.T) {
 	t.Parallel()

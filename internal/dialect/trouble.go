@@ -156,10 +156,18 @@ func Reach(ctx context.Context, db *sql.DB) error {
 const deadlocksMost = 20
 
 // RetryDeadlocks runs a transaction, and runs it again if the database has ended it because of a
-// deadlock or a serialization failure.
+// deadlock or a serialization failure. From the third repeat on it pauses, for 2.5 seconds in all: on
+// PostgreSQL even a query fails again and again while the conflicting transaction is committing.
 func RetryDeadlocks(ctx context.Context, tx func() error) error {
 	err := tx()
 	for n := 1; TroubleOf(err) == Deadlock && n < deadlocksMost && ctx.Err() == nil; n++ {
+		if n >= 3 {
+			select {
+			case <-ctx.Done():
+				return err
+			case <-time.After(time.Duration(n*n) * time.Millisecond):
+			}
+		}
 		err = tx()
 	}
 	return err
