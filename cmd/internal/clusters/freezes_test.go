@@ -23,16 +23,30 @@ func silenceConnections(w *world) {
 }
 
 func freezeInHandler(w *world) { w.freeze(consumer, "effects") }
-func freezeInLease(w *world)   { w.freeze(producer, "seambus_outbox_leases") }
 func freezeInPublish(w *world) { w.freeze(producer, "seambus_log") }
 
+// freezeInLease stops a relay in the transaction that renews its leases. On PostgreSQL a relay needs
+// one only after a change, such as a late renewal. Only that transaction deletes expired relays.
+func freezeInLease(w *world) {
+	if w.engine != postgres {
+		w.freeze(producer, "seambus_outbox_leases")
+		return
+	}
+	w.db.primary.exec(`CREATE TABLE renewals (n int)`,
+		`CREATE FUNCTION renewal() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path FROM CURRENT
+		AS 'BEGIN INSERT INTO renewals VALUES (1); RETURN NULL; END'`,
+		`CREATE TRIGGER renewal BEFORE DELETE ON seambus_outbox_relays EXECUTE FUNCTION renewal()`)
+	w.freeze(producer, "renewals", `UPDATE seambus_outbox_relays SET expires_at = now()`)
+}
+
 // freeze stops a process in a transaction that writes to a table. The other process must take over.
-// Then the frozen one continues with what it was doing.
-func (w *world) freeze(r role, table string) {
+// Then the frozen one continues with what it was doing. The statements cause that transaction.
+func (w *world) freeze(r role, table string, statements ...string) {
 	var p *process
 	var session int
 	w.await("a "+string(r)+" is frozen in a transaction", func() bool {
 		unlock := w.lock(table)
+		w.db.primary.exec(statements...)
 		p, session = w.awaitBlocked(r)
 		check(w.t, p.cmd.Process.Signal(syscall.SIGSTOP))
 		w.beginFault()
