@@ -14,16 +14,26 @@ func headline() []Target {
 		{
 			Text: "Whole path on PostgreSQL with `Handle`, relative to River", Experiment: "wholepath", Side: side, By: "river",
 			Metric: frame.Rate, Least: 1.7,
+			Cause: "an event needs eight round trips and two durable commits, and they use up both processors; other forms of the inbox's claim, " +
+				"a cheaper check constraint and fewer handlers gained nothing",
 		},
-		{Text: "The same with `Each`", Experiment: "wholepath", Side: "seambus, Each", By: "river", Metric: frame.Rate, Least: 3},
+		{
+			Text: "The same with `Each`", Experiment: "wholepath", Side: "seambus, Each", By: "river", Metric: frame.Rate, Least: 3,
+			Cause: "a batch shares its claim and commit, but each event still needs four round trips to record it and one for the handler's statement",
+		},
 		{
 			Text: "Whole path through Kafka, 2 ms handler, relative to Watermill", Experiment: "wholepath-kafka", Side: side, By: "watermill",
 			Metric: frame.Rate, Least: 2,
+			Cause: "the rate is about that of the transport sql, so the same two transactions for each event are the limit",
 		},
 		{Text: "Whole path on MariaDB with `Handle`, events/s", Experiment: "wholepath-db", Case: frame.MariaDB, Side: side, Metric: frame.Rate},
 		{Text: "Whole path with 1 ms to PostgreSQL, with `Handle`, events/s", Experiment: "wholepath-db", Case: frame.Postgres, Side: side, Metric: frame.Rate},
 		{Text: "From order to effect at half the highest rate, p99 in ms", Experiment: "wholepath-latency", Case: "Handle", Side: side, Metric: frame.P99},
-		{Text: "Bytes of WAL for an event of 500 bytes", Experiment: "wholepath", Side: side, Metric: "WAL B/event", Most: 2900},
+		{
+			Text: "Bytes of WAL for an event of 500 bytes", Experiment: "wholepath", Side: side, Metric: "WAL B/event", Most: 2900,
+			Cause: "the payload is written to the outbox, to the log, and for half of the rows again by the mark; a fill factor and shorter metadata " +
+				"were not enough, and a retention of 0 gives up replay and repair",
+		},
 		{Text: "Round trips to record an event with one business statement", Experiment: "roundtrips", Case: "record", Side: side, Metric: trips, Most: 4.1},
 		{Text: "Round trips a second of an idle relay that listens", Experiment: "roundtrips", Case: "idle relay", Side: side, Metric: trips, Most: 3},
 		{
@@ -136,18 +146,19 @@ func handlerTargets() []Target {
 		inbox("sqlite", 1.6, ""),
 		// These causes were found by sending the statements by hand.
 		inbox(frame.Postgres, 1.45, "an empty round trip already costs 1.2, and the single statement that writes id and version 1.5, even without indexes; "+
-			"pgbench, which uses no Go, measures 1.6"),
+			"pgbench, which uses no Go, measures 1.6; the claim also looks for a dead letter of its event"),
 		inbox(frame.MariaDB, 1.6, "it needs two more statements, each with a round trip: two empty ones already cost 1.3, and the two inserts without the "+
-			"check for a held key 1.9"),
+			"check for a held key 1.9; the claim also looks for a dead letter, and limits the time for which the transaction may be idle"),
 		{
 			Text: "handling in batches relative to single events, postgres", Experiment: "batches", Side: "batches", By: "single events",
 			Metric: frame.Rate, Least: 8,
 		},
 	}
-	for _, producers := range []string{"one producer", "32 producers"} {
+	for _, producers := range []string{"one producer", "32 producers"} { // the example's default is one
 		all = append(all, Target{
 			Text: "example with encryption relative to plain events, " + producers, Experiment: "encryption", Case: producers,
 			Side: "encrypted", By: "plain", Metric: frame.Rate, Least: 0.9,
+			Cause: "not profiled; each payload has its own derived key, and the processors are the limit",
 		})
 	}
 	for _, service := range bothServers {
