@@ -1,13 +1,17 @@
 package dialect_test
 
 import (
+	"context"
 	"database/sql"
+	"database/sql/driver"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
@@ -59,4 +63,61 @@ IF n = 2 THEN IF nextval('calls') % 2 = 1 THEN RAISE serialization_failure; END 
 	if err := r.Rows(ctx, db, count, second); dialect.TroubleOf(err) != dialect.Deadlock || seen != 2 {
 		t.Errorf("Rows has scanned %d rows and returns %v, want the failure and no row twice", seen, err)
 	}
+}
+
+func TestTheChecksAtAStartAreRepeatedAfterASerializationFailure(t *testing.T) {
+	t.Parallel()
+	server := dialecttest.Postgres(t)
+	owner := server.Migrated(t, allSets...)
+	d, err := dialect.For(owner)
+	check(t, err)
+	execAll(t, owner, "DELETE FROM seambus_outbox_leases") // so Check also writes
+	db := sql.OpenDB(unsureConnector{server.DSN})
+	t.Cleanup(func() { _ = db.Close() })
+	db.SetMaxOpenConns(1)
+	for _, set := range allSets {
+		check(t, d.Check(t.Context(), db, set, dialect.DefaultPrefix))
+	}
+	check(t, d.Seeded(t.Context(), owner, dialect.SetOutbox, dialect.DefaultPrefix))
+}
+
+// unsureConnector opens connections on which the first try of each statement that names one of our
+// tables has a serialization failure.
+type unsureConnector struct{ dsn string }
+
+func (unsureConnector) Driver() driver.Driver { return stdlib.GetDefaultDriver() }
+
+func (c unsureConnector) Connect(context.Context) (driver.Conn, error) {
+	conn, err := c.Driver().Open(c.dsn)
+	if err != nil {
+		return nil, err
+	}
+	return &unsureConn{Conn: conn.(*stdlib.Conn)}, nil
+}
+
+type unsureConn struct {
+	*stdlib.Conn
+
+	failed bool // the last statement
+}
+
+func (c *unsureConn) try(text string) error {
+	if c.failed = !c.failed && strings.Contains(text, dialect.DefaultPrefix); c.failed {
+		return &pgconn.PgError{Code: "40001"}
+	}
+	return nil
+}
+
+func (c *unsureConn) QueryContext(ctx context.Context, text string, args []driver.NamedValue) (driver.Rows, error) {
+	if err := c.try(text); err != nil {
+		return nil, err
+	}
+	return c.Conn.QueryContext(ctx, text, args)
+}
+
+func (c *unsureConn) ExecContext(ctx context.Context, text string, args []driver.NamedValue) (driver.Result, error) {
+	if err := c.try(text); err != nil {
+		return nil, err
+	}
+	return c.Conn.ExecContext(ctx, text, args)
 }

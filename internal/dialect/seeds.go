@@ -31,7 +31,7 @@ func (d Dialect) Seeded(ctx context.Context, db *sql.DB, set, prefix string) err
 		return nil
 	}
 	var present int
-	err := db.QueryRowContext(ctx, named(seedsPresent, prefix)).Scan(&present)
+	err := NewRunner(db, d, prefix).Row(ctx, db, seedsPresent).Scan(&present)
 	switch {
 	case TroubleOf(err) == Denied:
 		return nil
@@ -71,7 +71,7 @@ func (d Dialect) Seed(ctx context.Context, x Execer, prefix string) error {
 	for _, text := range []string{
 		fmt.Sprintf(seedLeases, strings.Join(leases, ", ")), fmt.Sprintf(seedLocks, strings.Join(d.lockNames(), ", ")),
 	} {
-		if _, err := x.ExecContext(ctx, d.Statement(named(text, prefix)).Text); err != nil {
+		if _, err := NewRunner(nil, d, prefix).Exec(ctx, x, text); err != nil {
 			return fmt.Errorf("dialect: %w: %w: %w", errSeeds, ErrSchema, err)
 		}
 	}

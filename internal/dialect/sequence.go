@@ -31,17 +31,16 @@ func (d Dialect) repairSequences(ctx context.Context, db *sql.DB, set, prefix st
 		return nil // the other databases derive the next number from the rows
 	}
 	for _, table := range numbered[set] {
-		table = named(table, prefix)
 		var behind bool
-		err := db.QueryRowContext(ctx, strings.ReplaceAll(sequenceIsBehind, "{table}", table)).Scan(&behind)
-		if TroubleOf(err).HidesTable() { // a later migration creates the table
-			continue
-		}
-		if err == nil && behind {
-			err = d.repairSequence(ctx, db, prefix, table)
-		}
-		if err != nil {
-			return fmt.Errorf("dialect: the numbers of new rows in %s are taken: %w: %w", table, ErrSchema, err)
+		err := NewRunner(db, d, prefix).Row(ctx, db, strings.ReplaceAll(sequenceIsBehind, "{table}", table)).Scan(&behind)
+		switch table = named(table, prefix); {
+		case TroubleOf(err).HidesTable(): // a later migration creates the table
+		case err != nil:
+			return fmt.Errorf("dialect: read the numbers of the rows in %s: %w", table, err)
+		case behind:
+			if err := d.repairSequence(ctx, db, prefix, table); err != nil {
+				return fmt.Errorf("dialect: the numbers of new rows in %s are taken: %w: %w", table, ErrSchema, err)
+			}
 		}
 	}
 	return nil
