@@ -19,14 +19,14 @@ type topicFailure struct {
 }
 
 // stalls watches the relay's kinds of statements. One kind may fail while the others work.
-type stalls struct{ rounds, marks, failures, schedule stall.Watch }
+type stalls struct{ rounds, marks, failures, schedule, leases stall.Watch }
 
 func (s *stalls) err() error {
-	return cmp.Or(s.rounds.Err(), s.marks.Err(), s.failures.Err(), s.schedule.Err())
+	return cmp.Or(s.rounds.Err(), s.marks.Err(), s.failures.Err(), s.schedule.Err(), s.leases.Err())
 }
 
 func (s *stalls) clear() {
-	for _, w := range []*stall.Watch{&s.rounds, &s.marks, &s.failures, &s.schedule} {
+	for _, w := range []*stall.Watch{&s.rounds, &s.marks, &s.failures, &s.schedule, &s.leases} {
 		w.Worked()
 	}
 }
@@ -46,6 +46,8 @@ func (o *Outbox) checkTopic(topic string) error {
 // attempt has failed for twice the longest delay of [WithBackoff].
 //
 // Failing also returns the database's error if statements of the relay have failed for 30 seconds.
+// It returns an error too if they have been too slow for its longest lease for that time: see
+// [WithLeaseTTL].
 func (o *Outbox) Failing() error {
 	failing := make(map[string]error)
 	for topic, value := range o.failing.Range {

@@ -31,12 +31,12 @@ func (r *relay) retention() time.Duration {
 
 // shareRetention reads the retentions of other relays, and stores that of this one. A relay that starts
 // alone replaces the earlier retentions of its source.
-func (r *relay) shareRetention(ctx context.Context, alone bool) error {
+func (r *relay) shareRetention(ctx context.Context, leaseTTL time.Duration, alone bool) error {
 	known, cfg := &r.retentions, &r.box.cfg
 	if time.Since(known.stored) < shareEvery || time.Since(known.refused) < time.Minute { // the server logs each refusal
 		return nil
 	}
-	err := r.box.store.SetRetention(ctx, cfg.source, cfg.retention, cfg.leaseTTL+shareEvery)
+	err := r.box.store.SetRetention(ctx, cfg.source, cfg.retention, leaseTTL+shareEvery)
 	if err == nil && alone && known.stored.IsZero() {
 		err = r.box.store.ForgetRetentions(ctx, cfg.source, cfg.retention)
 	}

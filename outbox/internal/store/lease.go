@@ -159,11 +159,14 @@ func share(relays, rank int) int {
 
 // extendText takes its locks in the same order as [Store.Renew]: all leases, then the relay's row.
 // The aggregate makes the server lock all leases before it changes one.
+//
+// The statement never shortens a lease. It commits by itself, so it may reach the server after its
+// caller has given up and has taken a longer lease.
 const extendText = `WITH own AS (
   SELECT array_agg(range_id) FILTER (WHERE owner = $1) AS ranges
   FROM (SELECT range_id, owner FROM seambus_outbox_leases ORDER BY range_id FOR UPDATE) AS locked
 ), leases AS (
-  UPDATE seambus_outbox_leases SET expires_at = {later $2} FROM own WHERE range_id = ANY (own.ranges) AND owner = $1
+  UPDATE seambus_outbox_leases SET expires_at = {later $2} FROM own WHERE range_id = ANY (own.ranges) AND owner = $1 AND expires_at <= {later $2}
   RETURNING range_id, token
 ), relay AS (
   UPDATE seambus_outbox_relays SET expires_at = {later $2} FROM own WHERE own.ranges IS NOT NULL AND owner = $1 AND expires_at > {now} RETURNING 1

@@ -83,6 +83,13 @@ WHERE expires_at > now() + interval '2 hours'`).Scan(&extended))
 	if extended != store.Ranges+1 {
 		t.Errorf("%d rows were extended, want all leases and the relay", extended)
 	}
+	if same, err := o.Extend(t.Context(), "b", time.Hour, c); err != nil || same {
+		t.Errorf("with a shorter lease: %v, %v; want false", same, err)
+	}
+	check(t, db.QueryRow(`SELECT count(*) FROM seambus_outbox_leases WHERE expires_at > now() + interval '2 hours'`).Scan(&extended))
+	if extended != store.Ranges {
+		t.Errorf("%d leases were shortened, want none", store.Ranges-extended)
+	}
 	other := c
 	other.Server++
 	wantSame("on another server", other, false)

@@ -1,0 +1,60 @@
+package outbox
+
+import (
+	"fmt"
+	"time"
+)
+
+// A lease counts from the start of the round that renews it, and the relay publishes only while the
+// lease lasts. That round has about ten statements, and it waits for the renewals of other relays,
+// because each one locks all leases. If it took longer than the lease each time, the relays would
+// only renew and take ranges from each other. So a relay whose rounds are slow takes longer leases.
+
+const (
+	mostStretch = 8 // the longest lease, in multiples of the configured TTL; it limits the wait after a crash
+	slowRemedy  = "raise the lease TTL, run fewer relays, or give the database and this process more capacity"
+)
+
+// leaseLength is for how long the relay takes its leases.
+type leaseLength struct {
+	ttl     time.Duration // of the last renewal
+	slowest time.Duration // of the rounds since then that had no error
+}
+
+// nextTTL returns the TTL for a renewal. It at most doubles, so a single long pause changes little.
+func (r *relay) nextTTL() time.Duration {
+	l, configured := r.length, r.box.cfg.leaseTTL
+	switch {
+	case l.slowest > l.ttl/2 && l.ttl/configured < mostStretch:
+		return 2 * l.ttl
+	case l.slowest < l.ttl/8 && l.ttl > configured:
+		return l.ttl / 2
+	}
+	return l.ttl
+}
+
+// renewedFor notes the TTL of a renewal.
+func (r *relay) renewedFor(ttl time.Duration) {
+	switch l := r.length; {
+	case ttl > l.ttl:
+		r.log.Warn("relay is slow, leases made longer", "took", l.slowest.Round(time.Millisecond), "lease", ttl, "remedy", slowRemedy)
+	case ttl < l.ttl && ttl == r.box.cfg.leaseTTL:
+		r.log.Info("relay is fast again, leases have their configured length", "lease", ttl)
+	}
+	r.length = leaseLength{ttl: ttl}
+}
+
+// roundEnded notes how long a round without an error took. It reports a round that even the longest
+// lease does not outlast.
+func (r *relay) roundEnded(began time.Time) {
+	l, took := &r.length, time.Since(began)
+	l.slowest = max(l.slowest, took)
+	if took < l.ttl || l.ttl/r.box.cfg.leaseTTL < mostStretch {
+		r.box.stalls.leases.Worked()
+		return
+	}
+	const failure = "leases expire before the relay can publish"
+	took = took.Round(time.Millisecond)
+	r.log.Warn(failure, "took", took, "lease", l.ttl, "remedy", slowRemedy)
+	r.box.stalls.leases.Failed(began, fmt.Errorf("%s: its statements took %v, and its longest lease is %v; %s", failure, took, l.ttl, slowRemedy))
+}
