@@ -6,6 +6,8 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -93,7 +95,7 @@ func unavailable(err error) bool {
 }
 
 // clientLogger logs the client's messages. The client's level info becomes debug, and so do repeated
-// warnings.
+// warnings and the error of a rebalance that the member has interrupted itself.
 type clientLogger struct {
 	log      *slog.Logger
 	warnings *repeats
@@ -115,7 +117,9 @@ func (l clientLogger) Log(level kgo.LogLevel, msg string, keyvals ...any) {
 	to := slog.LevelDebug
 	switch level {
 	case kgo.LogLevelError:
-		to = slog.LevelError
+		if !leftWhileBalancing(keyvals) {
+			to = slog.LevelError
+		}
 	case kgo.LogLevelWarn:
 		if l.warnings.first(msg) {
 			to = slog.LevelWarn
@@ -123,4 +127,15 @@ func (l clientLogger) Log(level kgo.LogLevel, msg string, keyvals ...any) {
 	case kgo.LogLevelNone, kgo.LogLevelInfo, kgo.LogLevelDebug:
 	}
 	l.log.Log(context.Background(), to, "kafka: "+msg, keyvals...)
+}
+
+// leftWhileBalancing reports whether a message only says that a group's leader left the group while
+// it asked for the topics of other members. The client does not log other requests that leaving
+// cancels. It misses this one because it does not wrap the cause, so only the text can be compared.
+func leftWhileBalancing(keyvals []any) bool {
+	return slices.ContainsFunc(keyvals, func(v any) bool {
+		err, ok := v.(error)
+		return ok && strings.HasPrefix(err.Error(), "unable to fetch metadata for group topics: ") &&
+			strings.HasSuffix(err.Error(), context.Canceled.Error())
+	})
 }

@@ -1,0 +1,67 @@
+package kafka_test
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/transport/kafka"
+)
+
+// The leader of a group asks for the topics that only other members consume. It is closed while it
+// waits for the answer.
+func TestLeaderThatIsClosedDuringARebalanceLogsNoError(t *testing.T) {
+	t.Parallel()
+	c, log := newFake(t), new(lines)
+	own, other := c.mustTopic(t, 1), c.mustTopic(t, 1)
+	leader := c.open(t, kafka.WithLogger(slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug}))))
+	publish(t, leader, own, keyed("a", "a0"))
+	_, msgs := join(t, leader, own, "group", 1)
+	expect(t, msgs, "a0").Ack()
+	await.That(t, "the message is committed", func() bool { return c.committed(t, "group", own, 0) == 1 })
+
+	var asked atomic.Bool
+	held, answer := context.WithCancel(t.Context())
+	defer answer()
+	c.fake.ControlKey(int16(kmsg.Metadata), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		has := func(topic string) bool {
+			return slices.ContainsFunc(r.(*kmsg.MetadataRequest).Topics, func(t kmsg.MetadataRequestTopic) bool {
+				return t.Topic != nil && *t.Topic == topic
+			})
+		}
+		if has(own) && has(other) && !asked.Swap(true) {
+			c.fake.SleepControl(func() { <-held.Done() })
+		}
+		return nil, nil, false
+	})
+	join(t, c.open(t), other, "group", 1)
+	await.That(t, "the leader asks for both topics", asked.Load)
+	closed := make(chan error, 1)
+	go func() { closed <- leader.Close() }()
+	await.That(t, "the request is cancelled", func() bool { return log.with("group manage loop errored") != nil })
+	answer() // the request to leave waits behind it
+	if err := <-closed; err != nil {
+		t.Fatal(err)
+	}
+	if found := log.with("level=ERROR"); found != nil {
+		t.Errorf("the log has errors: %q", found)
+	}
+}
+
+func TestErrorOfTheGroupIsLoggedAsAnError(t *testing.T) {
+	t.Parallel()
+	c, log := newFake(t), new(lines)
+	c.fake.ControlKey(int16(kmsg.JoinGroup), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		resp := r.ResponseKind().(*kmsg.JoinGroupResponse)
+		resp.ErrorCode = kerr.UnknownServerError.Code
+		return resp, nil, true
+	})
+	join(t, c.open(t, kafka.WithLogger(slog.New(slog.NewTextHandler(log, nil)))), c.mustTopic(t, 1), "group", 1)
+	await.That(t, "the error is logged", func() bool { return log.with(`level=ERROR msg="kafka: group manage loop errored"`) != nil })
+}
