@@ -45,23 +45,20 @@ func (s *subscription) addOverhead(env *event.Envelope) {
 var errUndecodable = event.Disclose(errors.New("the decrypted payload cannot be decoded or is not valid"))
 
 // open returns the event in env, which is the envelope of msg.
-func (c *consumer) open(ctx context.Context, msg *message.Message, env *event.Envelope) (event.Event, error) {
-	if !env.Encrypted() {
-		if c.keys() != nil && !c.sawPlain.Swap(true) { // it may be old, or its producer may lack the setting
-			c.log.Warn("plain event on an encrypted topic", "topic", c.topic.Name(), "source", env.Source, "event_id", env.ID, "recorded", env.Time)
+func (c *consumer) open(ctx context.Context, msg *message.Message, env *event.Envelope) (e event.Event, err error) {
+	encrypted := env.Encrypted()
+	if encrypted {
+		if env, err = env.Decrypt(ctx, c.keys()); err != nil {
+			return nil, err
 		}
-		return c.topic.Decode(env)
+		consume.Of(msg).Decrypted = true
+	} else if c.keys() != nil && !c.sawPlain.Swap(true) { // it may be old, or its producer may lack the setting
+		c.log.Warn("plain event on an encrypted topic", "topic", c.topic.Name(), "source", env.Source, "event_id", env.ID, "recorded", env.Time)
 	}
-	plain, err := env.Decrypt(ctx, c.keys())
-	if err != nil {
-		return nil, err
-	}
-	consume.Of(msg).Decrypted = true
-	e, err := c.topic.Decode(plain)
-	if err != nil {
+	if e, err = c.topic.Decode(env); err != nil && encrypted {
 		return nil, fmt.Errorf("%w: %w", errUndecodable, err)
 	}
-	return e, nil
+	return e, err
 }
 
 func decrypted(msg *message.Message) bool { return consume.Of(msg).Decrypted }
