@@ -22,53 +22,53 @@ var (
 type pool struct {
 	chain message.HandlerFunc
 	wait  func(context.Context) error // until the subscription is not paused
-	calls chan *poolCall
-	quit  chan struct{} // closed by leave: handle accepts no more calls and waits for none
-	spare sync.Pool
+	turns chan struct{}               // has a token for each call of handle that may take a worker
+	all   []*worker
 	wg    sync.WaitGroup
 	busy  atomic.Int64
+
+	mu   sync.Mutex
+	idle []*worker // the last one is taken first, because its stack is still in the processor's cache
+	left bool
 }
 
-type poolCall struct {
-	msg  *message.Message
-	done chan error
+// worker has channels of its own, so that workers do not compete for the lock of a shared one.
+type worker struct {
+	msgs chan *message.Message // closed by leave
+	done chan error            // has room for a result and for errLeft
 }
 
 func newPool(chain message.HandlerFunc, wait func(context.Context) error, size int) *pool {
-	p := &pool{chain: chain, wait: wait, calls: make(chan *poolCall), quit: make(chan struct{})}
-	p.spare.New = func() any { return &poolCall{done: make(chan error, 1)} }
+	p := &pool{chain: chain, wait: wait, turns: make(chan struct{}, size)}
 	for range size {
-		p.wg.Go(p.work)
+		w := &worker{msgs: make(chan *message.Message, 1), done: make(chan error, 2)}
+		p.all, p.idle = append(p.all, w), append(p.idle, w)
+		p.wg.Go(func() { p.work(w) })
 	}
 	return p
 }
 
-func (p *pool) work() {
+func (p *pool) work(w *worker) {
 	ended := false
 	defer func() {
-		if !ended { // a handler called runtime.Goexit, for example with t.FailNow: start another worker instead
-			p.wg.Go(p.work)
+		if !ended { // a handler called runtime.Goexit, for example with t.FailNow: start another goroutine instead
+			p.wg.Go(func() { p.work(w) })
 		}
 	}()
-	for {
-		select {
-		case c := <-p.calls:
-			p.call(c)
-		case <-p.quit:
-			ended = true
-			return
-		}
+	for msg := range w.msgs {
+		p.call(w, msg)
 	}
+	ended = true
 }
 
-func (p *pool) call(c *poolCall) {
+func (p *pool) call(w *worker, msg *message.Message) {
 	err := errGoexit
 	p.busy.Add(1)
 	defer func() {
 		p.busy.Add(-1)
-		c.done <- err
+		w.done <- err
 	}()
-	_, err = p.chain(c.msg)
+	_, err = p.chain(msg)
 }
 
 // handle passes a message to a worker and returns its result. The router calls it. There are as
@@ -78,25 +78,43 @@ func (p *pool) handle(msg *message.Message) error {
 	if err := p.wait(msg.Context()); err != nil {
 		return err
 	}
-	c := p.spare.Get().(*poolCall)
-	c.msg = msg
-	select {
-	case p.calls <- c:
-	case <-p.quit:
+	p.turns <- struct{}{}
+	defer func() { <-p.turns }()
+	w := p.start(msg)
+	if w == nil {
 		return errClosed
 	}
-	select {
-	case err := <-c.done:
-		c.msg = nil
-		p.spare.Put(c)
-		return err
-	case <-p.quit: // the worker still uses c
-		return errLeft
+	err := <-w.done
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.idle = append(p.idle, w)
+	return err
+}
+
+// start gives msg to an idle worker. After leave it returns nil.
+func (p *pool) start(msg *message.Message) *worker {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.left {
+		return nil
 	}
+	last := len(p.idle) - 1
+	w := p.idle[last]
+	p.idle = p.idle[:last]
+	w.msgs <- msg
+	return w
 }
 
 // leave makes all calls of handle return. Handlers that still run continue on their workers.
-func (p *pool) leave() { close(p.quit) }
+func (p *pool) leave() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.left = true
+	for _, w := range p.all {
+		close(w.msgs)
+		w.done <- errLeft
+	}
+}
 
 // close waits for the workers after leave. After closeGrace it returns the number of workers that
 // are still in a handler. These end when their handlers return.

@@ -1,0 +1,42 @@
+package bus
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+)
+
+func TestLeavingEndsRunningAndWaitingCallsOfAPool(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const workers, calls = 2, 5
+		stuck, results := make(chan struct{}), make(chan error, calls)
+		p := newPool(func(*message.Message) ([]*message.Message, error) {
+			<-stuck
+			return nil, nil
+		}, func(context.Context) error { return nil }, workers)
+		for range calls {
+			go func() { results <- p.handle(message.NewMessage("", nil)) }()
+		}
+		synctest.Wait()
+		p.leave()
+		left := 0
+		for range calls {
+			if err := <-results; errors.Is(err, errLeft) {
+				left++
+			} else if !errors.Is(err, errClosed) {
+				t.Errorf("a call that waited for a worker returns %v, want %v", err, errClosed)
+			}
+		}
+		if busy := p.close(); left != workers || busy != workers {
+			t.Errorf("%d calls were left and %d workers are busy, want %d of each", left, busy, workers)
+		}
+		close(stuck)
+		if busy := p.close(); busy != 0 {
+			t.Errorf("%d workers are busy after their handlers have returned", busy)
+		}
+	})
+}
