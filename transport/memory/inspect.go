@@ -2,7 +2,9 @@ package memory
 
 import (
 	"context"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/seambus/seambus/transport"
@@ -59,25 +61,36 @@ func (q *partitionLog) earliest(first int64) int64 {
 
 // ages counts the messages of a queue by the second in which they were published.
 type ages struct {
-	mu     sync.Mutex
-	counts map[int64]int // negative for a moment if an ack is counted before its message
+	mu      sync.Mutex
+	seconds []*cohort
 }
 
-func (a *ages) count(s *stored, n int) {
+// cohort is the messages of one second. An ack lowers its count without a lock, so that members do not
+// make the publisher wait.
+type cohort struct {
+	second int64
+	left   atomic.Int64
+}
+
+// count counts s, and returns its cohort.
+func (a *ages) count(s *stored) *cohort {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.counts == nil {
-		a.counts = make(map[int64]int)
+	if len(a.seconds) == 0 || a.seconds[len(a.seconds)-1].second != s.second {
+		a.seconds = slices.DeleteFunc(a.seconds, func(c *cohort) bool { return c.left.Load() == 0 })
+		a.seconds = append(a.seconds, &cohort{second: s.second})
 	}
-	if a.counts[s.second] += n; a.counts[s.second] == 0 {
-		delete(a.counts, s.second)
-	}
+	c := a.seconds[len(a.seconds)-1]
+	c.left.Add(1)
+	return c
 }
 
-// added counts s if err is nil. It returns err.
-func (a *ages) added(s *stored, err error) error {
-	if err == nil {
-		a.count(s, 1)
+func (c *cohort) remove() { c.left.Add(-1) }
+
+// added removes a counted message if err says that it was not added. It returns err.
+func (c *cohort) added(err error) error {
+	if err != nil {
+		c.remove()
 	}
 	return err
 }
@@ -85,8 +98,10 @@ func (a *ages) added(s *stored, err error) error {
 func (a *ages) earliest(first int64) int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for second := range a.counts {
-		first = min(first, second)
+	for _, c := range a.seconds {
+		if c.left.Load() > 0 {
+			first = min(first, c.second)
+		}
 	}
 	return first
 }

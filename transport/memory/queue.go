@@ -59,6 +59,7 @@ type direct struct {
 type entry struct {
 	*stored
 	queue      *direct
+	cohort     *cohort
 	deliveries int
 }
 
@@ -67,7 +68,8 @@ func newDirect(cfg *config) *direct {
 }
 
 func (q *direct) add(ctx context.Context, s *stored) error {
-	return q.added(s, q.lanes.Add(ctx, s.key, entry{stored: s, queue: q}))
+	c := q.count(s)
+	return c.added(q.lanes.Add(ctx, s.key, entry{stored: s, queue: q, cohort: c}))
 }
 
 func (q *direct) open(*delivery.Subscription) delivery.Source { return q }
@@ -100,7 +102,7 @@ func (c directClaim) Begin() bool { return true }
 
 func (c directClaim) Ack() delivery.Claim {
 	if c.Done() {
-		c.Item.queue.count(c.Item.stored, -1)
+		c.Item.cohort.remove()
 	}
 	c.Item.settle.groupDone()
 	return nil
