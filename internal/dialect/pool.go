@@ -38,6 +38,7 @@ type Pool struct {
 }
 
 // NewPool returns a Pool for db. With a patience of zero, calls have only the caller's deadline.
+// If db is nil, the caller brings its own connection to [Pool.Do], and no connections are closed.
 func NewPool(db *sql.DB, d Dialect, patience time.Duration) *Pool {
 	return &Pool{db: db, dialect: d, patience: patience}
 }
@@ -120,7 +121,8 @@ func (p *Pool) Listen(ctx context.Context, wait, ping func(ctx context.Context) 
 // clean closes the idle connections that have the same problem as the one that returned err.
 func (p *Pool) clean(ctx context.Context, err error) {
 	switch {
-	case err == nil, errors.Is(context.Cause(ctx), errPatience): // an outer call of Do cleans
+	case err == nil, p.db == nil:
+	case errors.Is(context.Cause(ctx), errPatience): // an outer call of Do cleans
 	case TroubleOf(err) == ReadOnly: // a former primary; new connections may reach the new one
 		if p.cleaning.TryLock() {
 			defer p.cleaning.Unlock()
