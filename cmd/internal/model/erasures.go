@@ -51,11 +51,11 @@ func unhandledIn(erasures []Erasure) bool {
 	return slices.ContainsFunc(erasures, func(e Erasure) bool { return e.Unhandled })
 }
 
-// erasedForGood reports whether an erasure explains why the group lacks the event. A backfill leaves out
-// every erased event.
-func (s *story) erasedForGood() bool {
-	return unhandledIn(s.erasures) || len(s.erasures) > 0 && s.group.From != 0
-}
+// erasedForGood reports whether an erasure explains why the group lacks the event.
+func (s *story) erasedForGood() bool { return unhandledIn(s.erasures) || s.leftOutOfBackfill() }
+
+// leftOutOfBackfill reports whether the event is erased, and its group began with a backfill.
+func (s *story) leftOutOfBackfill() bool { return len(s.erasures) > 0 && s.group.From != 0 }
 
 // erasedTimers counts the scheduled events of a topic that were erased and never sent.
 func (c *checker) erasedTimers(topic string) (n int) {

@@ -33,3 +33,29 @@ func TestRulesAboutErasures(t *testing.T) {
 		}
 	}
 }
+
+func TestCopyOfAnErasedEventMayWaitBehindABackfillButNotFollowIt(t *testing.T) {
+	erased := func(h *History) { h.Erasures = []Erasure{{Begin: 50, End: 51, Key: "k", Erased: []string{"a"}}} }
+	backfilled := func(h *History) { h.Groups[0].From = 1 }
+	waits := all(applies("b"), is("a", Waiting))
+	for name, c := range map[string]struct {
+		history change
+		want    string
+	}{
+		"waits":       {all(backfilled, erased, waits), ""},
+		"follows":     {all(backfilled, erased, applies("b", "a")), "applied out of order"},
+		"not erased":  {all(backfilled, waits), "held key went on"},
+		"no backfill": {all(erased, waits), "held key went on"},
+	} {
+		h, got := good(), ""
+		all(holds, c.history)(h)
+		for _, v := range Check(h) {
+			if v.Promise == InOrder {
+				got += v.Rule
+			}
+		}
+		if got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

@@ -29,6 +29,8 @@ func overtaking(s, o *story) string {
 		return ""
 	case s.optional() && (!s.applied() || len(s.sent) > 1): // the group may skip it, or have only a late copy
 		return ""
+	case s.leftOutOfBackfill() && !s.applied(): // the broker's copy waits behind the history, and is dropped then
+		return ""
 	case s.applied() && !s.mayFollow(o):
 		return "applied out of order"
 	case !s.applied() && s.group.Holds && s.is(Dead, Waiting) && (s.group.KeepsIDs == 0 || len(s.sent) < 2):
