@@ -63,7 +63,7 @@ func (b *bundle) oldData(t *testing.T, group, topic string, age time.Duration) {
 	_, err := b.runner(t).Exec(t.Context(), b.db, `INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ($1, $2, 'silent', 1)`, group, topic)
 	must(t, err)
 	_, err = b.runner(t).Exec(t.Context(), b.db, `INSERT INTO seambus_attempts (grp, source, event_id, attempts, began_at, updated_at)
-VALUES ($1, $2, 'id', 1, {ago $3}, {ago $3})`, group, topic, age.Microseconds())
+VALUES ($1, $2, 'id', 1, {ago $3}, {ago $3})`, group, topic, (age + 24*time.Hour).Microseconds()) // counts stay a day longer
 	must(t, err)
 }
 
@@ -110,6 +110,19 @@ func TestEachSubscriptionIsSweptWithItsOwnRetentions(t *testing.T) {
 			})
 		})
 	}
+}
+
+// If the count ended with the retention, an event whose attempts are further apart would never be given up.
+func TestCountOfAttemptsOutlastsAShortRetention(t *testing.T) {
+	onEach(t, func(t *testing.T, b *bundle) {
+		in := b.service(t, "billing", "orders", inbox.WithRetention(time.Second))
+		const longestDelayOfSQS = 12 * time.Hour
+		_, err := b.runner(t).Exec(t.Context(), b.db, `INSERT INTO seambus_attempts (grp, source, event_id, attempts, began_at, updated_at)
+VALUES ('billing', 'orders', 'id', 1, {ago $1}, {ago $1})`, longestDelayOfSQS.Microseconds())
+		must(t, err)
+		sweep(t, in)
+		b.wantData(t, "billing", "orders", "[attempts]")
+	})
 }
 
 func TestCleanupProgramKeepsStoredRetentions(t *testing.T) {
