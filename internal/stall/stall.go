@@ -26,13 +26,14 @@ type Watch struct{ failing, hung atomic.Pointer[failures] }
 
 type failures struct {
 	since, latest time.Time
+	took          time.Duration // the latest try; the next one may take as long
 	cause         error
 }
 
 // Failed notes the failure of a try that began at this time.
 func (w *Watch) Failed(began time.Time, cause error) {
 	for {
-		old, next := w.failing.Load(), &failures{since: began, latest: time.Now(), cause: cause}
+		old, next := w.failing.Load(), &failures{since: began, latest: time.Now(), took: time.Since(began), cause: cause}
 		if old != nil && began.Sub(old.latest) < forget {
 			next.since = old.since
 		}
@@ -55,7 +56,7 @@ func (w *Watch) Worked() {
 
 // Err returns the latest cause if the work is stalled, and otherwise nil.
 func (w *Watch) Err() error {
-	if f := w.failing.Load(); f != nil && f.latest.Sub(f.since) >= After && time.Since(f.latest) <= forget {
+	if f := w.failing.Load(); f != nil && f.latest.Sub(f.since) >= After && time.Since(f.latest) <= max(forget, 2*f.took) {
 		return fmt.Errorf("%w for %v: %w", ErrStalled, time.Since(f.since).Round(time.Second), f.cause)
 	}
 	if f := w.hung.Load(); f != nil && time.Since(f.latest) < hangShown {

@@ -39,3 +39,22 @@ func TestOnlyLastingFailuresAreAStall(t *testing.T) {
 		}
 	})
 }
+
+func TestLongTriesThatFailAreShownWithoutAGap(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const try = 90 * time.Second
+		var w stall.Watch
+		began := time.Now()
+		await.Virtual(try)
+		w.Failed(began, errors.New("too slow"))
+		await.Virtual(try)
+		if w.Err() == nil {
+			t.Error("the stall is forgotten before the next try ends")
+		}
+		await.Virtual(2 * try)
+		if err := w.Err(); err != nil {
+			t.Errorf("without further tries: %v", err)
+		}
+	})
+}
