@@ -12,7 +12,8 @@ import (
 
 const (
 	mostStretch = 8 // the longest lease, in multiples of the configured TTL; it limits the wait after a crash
-	slowRemedy  = "raise the lease TTL, run fewer relays, or give the database and this process more capacity"
+	slowRemedy  = "raise the lease TTL, run fewer relays, or give the database and this process more capacity; " +
+		"on SQLite, a slow handler may have the write lock"
 )
 
 // leaseLength is for how long the relay takes its leases.

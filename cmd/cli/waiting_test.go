@@ -28,6 +28,7 @@ func TestOperatorSeesAndMovesAWaitingEvent(t *testing.T) {
 	order := func(action string, more ...string) []string {
 		return append([]string{"waiting", action, "--by", "ann", "--why", "ticket 812"}, more...)
 	}
+	wantText(t, i.command(exitNoRow, "deadletter", "discard", "--id", e.EventID(), "--by", "ann", "--why", "ticket 812"), "give it up first")
 	wantText(t, i.command(exitUsage, order("give-up")...), "select waiting events")
 	wantText(t, i.command(exitUsage, "waiting", "try-now", "--all"), "--by and --why are required")
 	wantText(t, i.command(exitOK, order("give-up", "--all", "--dry-run")...), "would give-up: 1")
