@@ -56,7 +56,11 @@ func (c *comparison) run(ctx context.Context) error {
 		return c.noInbox
 	}
 	c.total += c.inbox.Span.Rows
-	c.known = knowledge{began: c.inbox.Began, types: make(map[string]bool)}
+	past, err := c.inbox.PastEnd(ctx)
+	if err != nil {
+		return err
+	}
+	c.known = knowledge{began: c.inbox.Began, backfilled: past > 0 && !c.inbox.Began.IsZero(), types: make(map[string]bool)}
 	c.matched = make(numbers)
 	for _, s := range c.sides {
 		if err := s.Walk(ctx, c.Topic, s.Spans[c.Topic], func(rows []tables.Row) error { return c.match(ctx, s, rows) }); err != nil {

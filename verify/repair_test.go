@@ -39,6 +39,25 @@ func TestARepairLeavesOutWhatASnapshotContains(t *testing.T) {
 	})
 }
 
+func TestALateCopyDoesNotMoveTheBeginningOfABackfilledGroup(t *testing.T) {
+	onEachDatabase(t, func(s *scene) {
+		s.publish("a1! b1!") // the group has no queue yet
+		s.start()
+		s.publish("c1")
+		s.applied("c1")
+		s.exec(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at)
+SELECT 'billing', source, event_id, topic, partition_key, {now} FROM seambus_outbox WHERE event_id = 'a1'`)
+		s.want("missing Applied=2 Missing=1 b1") // the group may have read a log from its start
+
+		nothing := func(context.Context, string, func(*message.Message, string) error) error { return nil }
+		_, err := s.in.Backfill(s.Context(), inbox.Backfill{Group: "billing", Topic: "orders", History: nothing, OutOfOrder: true})
+		s.must(err)
+		s.want("unknown Applied=2 Unknown=1", "before the group began")
+		s.publish("d1!")
+		s.repair(signed, "missing Applied=2 Missing=1 Unknown=1 Repaired=1 d1")
+	})
+}
+
 func TestForgettingNothingDoesNotPreventARepair(t *testing.T) {
 	onEachDatabase(t, func(s *scene) {
 		s.start()

@@ -17,6 +17,10 @@ type knowledge struct {
 	began     time.Time            // the group should have all events that were published since then
 	types     map[string]bool      // of which the group has a record
 	forgotten map[string]time.Time // see [tables.Subscription.Forgotten]
+
+	// backfilled is true if an operator has chosen the group's past events. An older event from the broker
+	// may then be a single late copy, so it does not show that the group should have those after it.
+	backfilled bool
 }
 
 func (k *knowledge) learn(row *tables.Row, record tables.Record) {
@@ -25,7 +29,7 @@ func (k *knowledge) learn(row *tables.Row, record tables.Record) {
 	}
 	k.types[row.Type] = true
 	// Only an event that came straight from the broker shows since when the broker serves the group.
-	if record.Place == 0 && row.State == tables.Published && (k.began.IsZero() || row.Published.Before(k.began)) {
+	if !k.backfilled && record.Place == 0 && row.State == tables.Published && (k.began.IsZero() || row.Published.Before(k.began)) {
 		k.began = row.Published
 	}
 }

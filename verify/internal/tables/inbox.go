@@ -217,6 +217,14 @@ func (s *Subscription) Repairing(ctx context.Context) (unfinished bool, upTo int
 	return upTo != math.MaxInt64, upTo, err
 }
 
+// PastEnd returns the number behind the last past event of a backfill. It is zero if the group has had no
+// backfill; a repair does not count as one.
+func (s *Subscription) PastEnd(ctx context.Context) (seq int64, err error) {
+	err = s.one(ctx, `SELECT CASE WHEN position = $3 THEN earlier_seq ELSE next_seq END FROM seambus_backfills WHERE grp = $1 AND topic = $2`,
+		[]any{s.Group, s.Topic, metadata.RepairPosition}, &seq)
+	return seq, err
+}
+
 // Effect is an event that the group has applied.
 type Effect struct {
 	Identity
@@ -230,9 +238,7 @@ type Effect struct {
 
 // Effects calls fn for each page of the applied events in Span, in order.
 func (s *Subscription) Effects(ctx context.Context, fn func([]Effect) error) error {
-	var past int64
-	err := s.one(ctx, `SELECT CASE WHEN position = $3 THEN earlier_seq ELSE next_seq END FROM seambus_backfills WHERE grp = $1 AND topic = $2`,
-		[]any{s.Group, s.Topic, metadata.RepairPosition}, &past)
+	past, err := s.PastEnd(ctx)
 	if err != nil {
 		return err
 	}
