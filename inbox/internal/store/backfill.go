@@ -157,12 +157,17 @@ func (s *Store) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, events []
 			return err
 		}
 	}
+	discarded, err := s.discardedUnread(ctx, tx, b, events)
+	if err != nil {
+		return err
+	}
 	for i, p := range events {
 		p.Sequence = b.Next + int64(i)
-		var err error
-		if p.StaleVersion == "" {
+		switch {
+		case discarded(p):
+		case p.StaleVersion == "":
 			err = s.Append(ctx, tx, p)
-		} else { // a repair out of order
+		default: // a repair out of order
 			err = s.appendStale(ctx, tx, p)
 		}
 		if err != nil {
