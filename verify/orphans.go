@@ -94,6 +94,9 @@ func (c *comparison) judgeEffect(e *tables.Effect, reached time.Time) {
 	case len(owners) > 0 && !slices.ContainsFunc(owners, swept):
 		c.result.Orphans++
 		c.list(&c.result.OrphanEvents, Event{ID: e.ID, Source: e.Source, Key: e.Key})
+		if _, dated := madeAt(e); !dated && slices.ContainsFunc(owners, func(s *side) bool { return !s.KeptFrom.IsZero() }) {
+			c.doubt("an orphan whose id has no time may also have waited, for retries or an operator, until the outbox deleted it: compare with your data")
+		}
 	case len(owners) == 0 && slices.ContainsFunc(c.sides, func(s *side) bool { return e.Handled.After(s.DeletedBefore) }):
 		c.doubt(fmt.Sprintf("the group also gets events from %q, which no given outbox has: also name that service", e.Source))
 	}
@@ -104,18 +107,27 @@ const idSkew = time.Minute
 
 // mayHaveSwept reports whether the event may be older than all that the outbox keeps. The inbox does not
 // know when an event was recorded, and a group may handle it days later. A generated id contains the time.
-// For other ids, the group must have reached the younger half of what the outbox keeps.
+// For other ids, the group must have reached the younger half of what the outbox keeps. That is only
+// likely to be right, because one key may be far behind the others.
 func (p *producer) mayHaveSwept(e *tables.Effect, reached time.Time) bool {
 	if p.KeptFrom.IsZero() {
 		return false
 	}
-	if id, err := uuid.Parse(e.ID); err == nil && id.Version() == 7 {
-		if made := time.Unix(id.Time().UnixTime()); made.Before(e.Handled.Add(idSkew)) { // otherwise the producer's clock is wrong
-			return !made.After(p.KeptFrom) || made.Before(p.DeletedBefore.Add(idSkew))
-		}
+	if made, dated := madeAt(e); dated {
+		return !made.After(p.KeptFrom) || made.Before(p.DeletedBefore.Add(idSkew))
 	}
 	if p.DeletedBefore.IsZero() {
 		return reached.Before(p.KeptFrom)
 	}
 	return reached.Before(p.KeptFrom.Add(time.Since(p.KeptFrom) / 2))
+}
+
+// madeAt returns the time in a generated id. It returns false for other ids, and if the producer's clock is wrong.
+func madeAt(e *tables.Effect) (time.Time, bool) {
+	id, err := uuid.Parse(e.ID)
+	if err != nil || id.Version() != 7 {
+		return time.Time{}, false
+	}
+	made := time.Unix(id.Time().UnixTime())
+	return made, made.Before(e.Handled.Add(idSkew))
 }

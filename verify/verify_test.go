@@ -126,7 +126,7 @@ func TestEventsThatTheOutboxHasSweptAreNotOrphans(t *testing.T) {
 		s.want("unknown Applied=7", "keeps no events from before")
 		s.options.Since = time.Time{}
 		s.exec(`DELETE FROM seambus_outbox WHERE seq >= 9`)
-		s.want("missing Applied=5 Orphans=2")
+		s.want("missing Applied=5 Orphans=2", "may also have waited") // a6 has no time
 		s.exec(`UPDATE seambus_outbox_retentions SET retention = 0`)
 		s.want("unknown", "keeps no published events")
 	})

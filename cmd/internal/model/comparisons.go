@@ -1,11 +1,16 @@
 package model
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // Comparison is what `seambus verify` has reported about a group and a topic.
 type Comparison struct {
 	Group, Topic     string
 	Missing, Orphans []string // ids
+	// Late is not zero if the report warns that an orphan may be an event that was applied so long after its write.
+	Late time.Duration
 	// Final is true if the work had ended, and the outbox still had all events. Only then are the counts
 	// checked.
 	Final bool
@@ -23,7 +28,9 @@ func (c *checker) comparisons() {
 			}
 		}
 		for _, id := range v.Orphans {
-			c.falseAlarm(v, id, "reported as lost by its producer")
+			if s := c.byID[groupID{v.Group, id}]; s == nil || v.Late == 0 || !c.appliedAfter(s, s.write.Begin+v.Late) {
+				c.falseAlarm(v, id, "reported as lost by its producer")
+			}
 		}
 		if v.Final {
 			c.finalCounts(v)

@@ -12,6 +12,8 @@ func TestAWrongComparisonIsAViolation(t *testing.T) {
 		{Comparison{Missing: []string{"a"}}, ""},
 		{Comparison{Missing: []string{"b"}}, "reported as missing, but not lost"},
 		{Comparison{Orphans: []string{"b"}}, "reported as lost by its producer"},
+		{Comparison{Orphans: []string{"b"}, Late: 50}, ""},
+		{Comparison{Orphans: []string{"b"}, Late: 90}, "reported as lost by its producer"},
 		{Comparison{Final: true, Applied: 1, Unknown: 1}, "comparison has wrong counts"},
 	} {
 		h, got := good(), ""

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -81,6 +82,9 @@ func (w *world) noteReport(r *verify.Report, final bool) {
 			fact := model.Comparison{
 				Group: group.Name, Topic: topic, Missing: eventIDs(g.MissingEvents), Orphans: eventIDs(g.OrphanEvents), Final: final,
 				Applied: int(g.Applied), Dead: int(g.Dead), Waiting: int(g.OnItsWay + g.Held), Dropped: int(g.Stale + g.Discarded), Unknown: int(g.Unknown),
+			}
+			if slices.ContainsFunc(g.Doubts, func(d string) bool { return strings.Contains(d, "may also have waited") }) {
+				fact.Late = retention / 2
 			}
 			w.note(func(h *model.History) { h.Comparisons = append(h.Comparisons, fact) })
 		}
