@@ -147,7 +147,7 @@ func (m *merger) pass(ctx context.Context, on string, msg *message.Message) {
 	switch {
 	case !m.admit(ctx, on, msg, mark):
 	case m.leftOver(on, mark):
-		m.Log.Warn("copy from an earlier change of broker skipped", "topic", m.Topic, "group", m.Group, "event_id", msg.UUID, "read_from", mark.other())
+		m.Log.Warn("copy from an earlier change of broker skipped", "topic", m.Topic, "group", m.Group.Group, "event_id", msg.UUID, "read_from", mark.other())
 		msg.Ack()
 		return
 	case m.route.From == "" && m.offer(ctx, msg), m.route.From != "" && m.offerInTurn(ctx, leased, msg):

@@ -292,8 +292,8 @@ func TestCopiesFromAnEarlierChangeAreNotHandledAfterTheirIDsAreDeleted(t *testin
 		s.publish("shop", "3")
 		s.stays("0", "1", "2", "3")
 		s.says("")
-		if !strings.Contains(s.log.String(), "copy from an earlier change of broker skipped") {
-			s.t.Error("the log does not name the copy")
+		if !strings.Contains(s.log.String(), `copy from an earlier change of broker skipped" topic=orders group=billing event_id=`) {
+			s.t.Error("the log does not name the copy and its group")
 		}
 	})
 }
