@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -33,7 +34,7 @@ func TestTooLargeRowIsFailedAfterOneAttempt(t *testing.T) {
 		box := newBox(t, db, f)
 		start(t, t.Context(), box)
 		await.Virtual(time.Hour)
-		if got := strings.Join(f.ids(), " "); got != "1 3" {
+		if got := strings.Join(slices.Sorted(slices.Values(f.ids())), " "); got != "1 3" { // different keys have no order
 			t.Errorf("sent %q, want 1 3", got)
 		}
 		if n := count(t, db, "event_id = '2' AND state = 2 AND attempts = 1 AND error_class = 'permanent' AND last_error LIKE '%limit%'"); n != 1 {

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -328,7 +329,11 @@ func TestScheduledEventWithAUsedIDDoesNotDelayOthers(t *testing.T) {
 		makeDue(t, db)
 		start(t, ctx, box)
 		f.await(t, 2)
-		if got := strings.Join(f.ids(), " "); got != "taken free" {
+		var got []string
+		for _, s := range f.all() {
+			got = append(got, s.topic+"/"+s.id)
+		}
+		if slices.Sort(got); strings.Join(got, " ") != "bills/free notes/taken" { // different keys have no order
 			t.Errorf("sent %q, want the event on notes and the one whose id is free", got)
 		}
 		_, err = db.Exec(`ALTER TABLE seambus_outbox DROP CONSTRAINT seambus_outbox_event_id_key`)
