@@ -94,7 +94,7 @@ func (c *connector) pause(text string) time.Duration {
 func send[T any](ctx context.Context, c *connector, text string, run func() (T, error)) (v T, err error) {
 	w := c.world
 	if !w.virtual && !w.calm.Load() && ctx.Value(quietKey{}) == nil {
-		await.Work(c.pause(text))
+		await.Work(c.pause(text) + w.renewalPause(text))
 	}
 	p, _ := ctx.Value(processKey{}).(*process)
 	if p != nil && p.dead.Load() {

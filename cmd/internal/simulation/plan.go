@@ -109,6 +109,7 @@ func Plans(without ...string) *rapid.Generator[*Plan] {
 		drawErasures(d, offer)
 		drawEncryption(d, offer)
 		drawSwap(d, offer)
+		drawSlowRenewals(d, offer)
 		return p
 	})
 }

@@ -78,7 +78,7 @@ func (s *service) inboxOptions() []inbox.Option {
 }
 
 func (w *world) outboxOptions() []outbox.Option {
-	opts := []outbox.Option{outbox.WithLeaseTTL(3 * time.Second)}
+	opts := []outbox.Option{outbox.WithLeaseTTL(leaseTTL)}
 	if w.plan.has("outbox-retention") {
 		opts = append(opts, outbox.WithRetention(retention))
 	}

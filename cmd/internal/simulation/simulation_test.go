@@ -40,10 +40,10 @@ func TestRandomHistoriesKeepThePromises(t *testing.T) {
 	for _, d := range []database{
 		// Each of these notices a fault that was added on purpose: in the rate limit, stale events, erase,
 		// Unavailable, attempts in the inbox, discard, give up, a shutdown during an outage, try now, and the
-		// outage wait. A change to Plans gives each seed another plan.
+		// outage wait. Seed 112 has slow renewals. A change to Plans gives each seed another plan.
 		{"sqlite", dialecttest.SQLite, []int{1, 3, 4, 6, 10, 34, 48, 50, 81, 84}, 1},
-		{"postgres", dialecttest.Postgres, []int{3, 27, 34, 48, 50, 1006}, 3},
-		{"mysql", dialecttest.MySQL, []int{4, 10, 17, 24, 78, 2001}, 3},
+		{"postgres", dialecttest.Postgres, []int{3, 27, 112, 34, 48, 50, 1006}, 3},
+		{"mysql", dialecttest.MySQL, []int{4, 10, 112, 17, 24, 78, 2001}, 3},
 	} {
 		// t.Parallel would run only as many as there are processors.
 		wg.Go(func() { t.Run(d.name, d.test) })

@@ -57,6 +57,7 @@ type world struct {
 
 	members            atomic.Pointer[[]*process]
 	down               atomic.Pointer[downtime]
+	slow               atomic.Pointer[slowness]
 	keyArrives         atomic.Int64 // when consumers get the new key; zero before the rotation
 	calm               atomic.Bool  // statements have no pauses
 	running, operators sync.WaitGroup
