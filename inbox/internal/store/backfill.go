@@ -149,7 +149,12 @@ WHERE grp = $1 AND topic = $2 AND next_seq = $3 AND finished_at = 0
 func (s *Store) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, events []*Parked) error {
 	lanes := make([]Lane, len(events))
 	for i, p := range events {
-		lanes[i] = p.In()
+		lanes[i], p.Sequence = p.In(), b.Next+int64(i)
+	}
+	if slices.ContainsFunc(events, func(p *Parked) bool { return p.Key == "" }) {
+		if err := s.lockKeyless(ctx, tx, b.Group, b.Topic); err != nil {
+			return err
+		}
 	}
 	slices.SortFunc(lanes, Lane.Compare) // batches of live events lock the lanes in the same order
 	for _, l := range slices.Compact(lanes) {
@@ -157,17 +162,14 @@ func (s *Store) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, events []
 			return err
 		}
 	}
-	discarded, err := s.discardedUnread(ctx, tx, b, events)
+	events, err := s.notDiscarded(ctx, tx, b, events)
 	if err != nil {
 		return err
 	}
-	for i, p := range events {
-		p.Sequence = b.Next + int64(i)
-		switch {
-		case discarded(p):
-		case p.StaleVersion == "":
+	for _, p := range events {
+		if p.StaleVersion == "" {
 			err = s.Append(ctx, tx, p)
-		default: // a repair out of order
+		} else { // a repair out of order
 			err = s.appendStale(ctx, tx, p)
 		}
 		if err != nil {

@@ -25,7 +25,7 @@ func (s *search) readInbox(ctx context.Context, service string, in *inbox.Inbox,
 	}
 	for _, n := range known.Audits {
 		r.moved(&n)
-		if what, ok := map[string]string{"redrive": Redriven, "discard": Discarded, "apply": Redriven, "expire": Discarded, "erase": Erased}[n.Action]; ok {
+		if what, ok := map[string]string{"redrive": Redriven, "discard": Discarded, "apply": Redriven, "expire": Discarded, "skip": Discarded, "erase": Erased}[n.Action]; ok {
 			e := r.event(n.Topic, n.ID)
 			e.learn("", n.Key, n.Source, "")
 			text := by(n.By, n.Why)
