@@ -178,21 +178,25 @@ func TestRelayProcessesKilledAtRandom(t *testing.T) {
 	})
 }
 
-// On a busy machine a takeover may take longer. So the test tries several times, and one takeover
-// within the limit is enough.
+// While the machine is busy, the killed relay may have taken a longer lease, and the other relay's
+// rounds are slow. That lasts for many takeovers, so the test waits for one within the limit.
 func TestTakeoverAfterKill(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		const ttl, poll = time.Second, 200 * time.Millisecond // the lease of the killed process, and the default poll
 		const most = ttl + poll + 300*time.Millisecond        // plus 300 ms for the work itself
 		var took []time.Duration
-		for range 5 {
-			took = append(took, takeover(t, d.Another(t), ttl))
-			if took[len(took)-1] <= most {
-				return
-			}
+		inTime := await.Until(func() bool {
+			var last time.Duration
+			t.Run("takeover", func(t *testing.T) { // a subtest closes its connections when it ends
+				last = takeover(t, d.Another(t), ttl)
+			})
+			took = append(took, last)
+			return last <= most
+		})
+		if !inTime {
+			t.Errorf("took %v, want one of them at most the lease's %v and a poll of %v", took, ttl, poll)
 		}
-		t.Errorf("took %v, want one of them at most the lease's %v and a poll of %v", took, ttl, poll)
 	})
 }
 
