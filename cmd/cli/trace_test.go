@@ -180,7 +180,7 @@ func TestTraceShowsWaitingEventsAndDecisions(t *testing.T) {
 
 			i.broken.Store(true)
 			i.publish(shipped{"41", 4})
-			i.await(1, "SELECT count(*) FROM seambus_parked")
+			i.await(1, "SELECT count(*) FROM seambus_parked WHERE state = 'dead'") // it is held first if the replay has not ended yet
 			i.command(exitOK, "deadletter", "discard", "--id", "41-4", "--by", "ada", "--why", "test data")
 			i.contains([]string{"discarded  by ada: test data"}, "trace", "41-4")
 			i.contains([]string{"order.shipped 41-4, topic orders, key 41", "event 41-1, topic orders, key 41"}, "trace", "--key", "41")
