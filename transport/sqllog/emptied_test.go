@@ -64,8 +64,8 @@ func TestEmptiedTablesAreFilledAgain(t *testing.T) {
 				mail := subscribe(t, stopped, "orders", "mail")
 				for _, id := range []string{"1", "2", "3"} {
 					publish(id)
-					receive(t, running, id)
-					receive(t, mail, id)
+					receiveUntil(t, running, id) // copies come first if a busy machine has let the short lease end
+					receiveUntil(t, mail, id)
 				}
 				check(t, stopped.Close())
 
