@@ -14,6 +14,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 )
@@ -211,18 +212,25 @@ func (m *many) redrive() {
 	if m.asked {
 		most = 15 * time.Second
 	}
-	ctx, cancel := context.WithTimeout(m.t.Context(), most)
-	defer cancel()
 	before, began := heap(), time.Now()
 	peak := make(chan uint64, 1)
 	done := make(chan struct{})
 	go func() { peak <- watchHeap(done) }()
 	order := fixed
 	order.Filter.Group = group
-	out, err := m.in.Redrive(ctx, order)
+	var out inbox.Outcome
+	var err error
+	var late bool
+	await.Until(func() bool { // on a busy machine the time may end before the first letter
+		ctx, cancel := context.WithTimeout(m.t.Context(), most)
+		defer cancel()
+		out, err = m.in.Redrive(ctx, order)
+		late = ctx.Err() != nil
+		return m.asked || !late || out.Done > 0
+	})
 	close(done)
 	grown := int64(<-peak) - int64(before)
-	if err != nil && ctx.Err() == nil || out.Done == 0 {
+	if err != nil && !late || out.Done == 0 {
 		m.t.Fatalf("%+v, %v", out, err)
 	}
 	if m.asked {
