@@ -10,7 +10,7 @@ func (c *checker) inOrder() {
 			if !o.applied() || s.applied() && s.effects[0] <= o.effects[0] {
 				continue
 			}
-			if rule := overtaking(s, o); rule != "" {
+			if rule := overtaking(s, o); rule != "" && !c.staleBehindRepair(s, o) {
 				c.blame(s, InOrder, rule, "overtaken by ", o.ID)
 				break
 			}
@@ -29,7 +29,7 @@ func overtaking(s, o *story) string {
 		return ""
 	case s.optional() && (!s.applied() || len(s.sent) > 1): // the group may skip it, or have only a late copy
 		return ""
-	case s.leftOutOfBackfill() && !s.applied(): // the broker's copy waits behind the history, and is dropped then
+	case s.leftOutOfBackfill() && !s.applied() && s.is(Waiting): // the broker's copy waits behind the history, and is dropped then
 		return ""
 	case s.applied() && !s.mayFollow(o):
 		return "applied out of order"
@@ -37,6 +37,15 @@ func overtaking(s, o *story) string {
 		return "held key went on"
 	}
 	return ""
+}
+
+// staleBehindRepair reports whether s waits, and was stale already when a repair put o in front of the
+// broker's events. A repair leaves such an event out, and it never reaches the handler.
+func (c *checker) staleBehindRepair(s, o *story) bool {
+	return len(c.Lost) > 0 && !s.applied() && s.is(Waiting) && len(s.calls) == 0 &&
+		c.keyHas(s, func(newer *story) bool {
+			return newer.applied() && newer.effects[0] < o.effects[0] && newer.before(s) && newer.outdates(s)
+		})
 }
 
 // before reports whether s comes before o in their key. A scheduled event gets its place when it is

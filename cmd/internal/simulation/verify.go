@@ -83,7 +83,7 @@ func (w *world) noteReport(r *verify.Report, final bool) {
 				Group: group.Name, Topic: topic, Missing: eventIDs(g.MissingEvents), Orphans: eventIDs(g.OrphanEvents), Final: final,
 				Applied: int(g.Applied), Dead: int(g.Dead), Waiting: int(g.OnItsWay + g.Held), Dropped: int(g.Stale + g.Discarded), Unknown: int(g.Unknown),
 			}
-			if slices.ContainsFunc(g.Doubts, func(d string) bool { return strings.Contains(d, "may also have waited") }) {
+			if w.plan.has("outbox-retention") && slices.ContainsFunc(g.Doubts, func(d string) bool { return strings.Contains(d, "may also have waited") }) {
 				fact.Late = retention / 2
 			}
 			w.note(func(h *model.History) { h.Comparisons = append(h.Comparisons, fact) })
