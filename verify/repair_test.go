@@ -58,6 +58,18 @@ SELECT 'billing', source, event_id, topic, partition_key, {now} FROM seambus_out
 	})
 }
 
+func TestAnEventThatWasMarkedLateIsNotMissingInAGroupThatBeganMeanwhile(t *testing.T) {
+	onEachDatabase(t, func(s *scene) {
+		s.publish("a1!") // the group has no queue yet
+		s.start()
+		s.publish("a2")
+		s.applied("a2")
+		s.exec(`UPDATE seambus_outbox SET published_at = {now} WHERE event_id = 'a1' {all}`)
+		s.publish("a3!")
+		s.repair(signed, "missing Applied=1 Missing=1 Unknown=1 Repaired=1 a3")
+	})
+}
+
 func TestForgettingNothingDoesNotPreventARepair(t *testing.T) {
 	onEachDatabase(t, func(s *scene) {
 		s.start()

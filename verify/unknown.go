@@ -66,8 +66,8 @@ func (c *comparison) explain(s *side, row *tables.Row) string {
 		return fmt.Sprintf("%s publishes to %s, but the group reads from %s", s.service.Name, from, to)
 	case row.Recorded.Before(c.inbox.KeptFrom) || time.Since(row.Recorded) > cmp.Or(c.inbox.Retention, inbox.DefaultRetention):
 		return "events are older than the inbox's retention, so their ids may be deleted: compare a shorter time"
-	case k.began.IsZero() || row.Published.Before(k.began):
-		return "events were published before the group began: compare a shorter time, or give them to the group with `seambus backfill`"
+	case c.mayPrecedeGroup(row):
+		return "events were recorded before the group began: compare a shorter time, or give them to the group with `seambus backfill`"
 	case !row.Recorded.After(k.forgotten[""]) || !row.Recorded.After(k.forgotten[row.Key]):
 		return "an operator has made the group forget ids, so events may have been applied"
 	case types.OwnLetters:
@@ -76,6 +76,17 @@ func (c *comparison) explain(s *side, row *tables.Row) string {
 		return fmt.Sprintf("the group has no record of any event of type %q: it may ignore the type, or decode it with other ids", row.Type)
 	}
 	return ""
+}
+
+// mayPrecedeGroup reports whether the broker may have had the event before it served the group. A row has
+// the time at which a relay marked it. That may be long after the broker accepted it, so it does not show
+// that the event followed the group's first start.
+func (c *comparison) mayPrecedeGroup(row *tables.Row) bool {
+	began := c.known.began
+	if began.Equal(c.inbox.Began) {
+		return began.IsZero() || row.Recorded.Before(began)
+	}
+	return row.Published.Before(began)
 }
 
 // doubtProducers notes if the group may lack events that the comparison does not see.
