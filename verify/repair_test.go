@@ -153,6 +153,25 @@ func TestAnUnreadableEventIsNotMissing(t *testing.T) {
 	})
 }
 
+func TestTheUnreadableLetterOfAnotherSourceHidesNoEvent(t *testing.T) {
+	onEachDatabase(t, func(s *scene) {
+		refuse := func(source string) {
+			msg := (&event.Envelope{ID: "b1", Source: source, Type: "changed", PartitionKey: "b"}).Message()
+			s.must(s.in.Put(s.Context(), &event.DeadLetter{Message: msg, Topic: "orders", Group: "billing", ID: "b1", Key: "b"}))
+		}
+		s.start()
+		s.publish("a1 b1!")
+		s.applied("a1")
+		s.services[0].Transport = showing{s.broker, message.NewMessage("another", nil)}
+		refuse("other")
+		s.want("missing Applied=1 Missing=1 b1")
+		refuse(s.column(`SELECT source FROM seambus_outbox WHERE event_id = 'b1'`))
+		_, err := s.in.Discard(s.Context(), inbox.Order{Filter: inbox.Filter{ID: "b1"}, By: "ada", Why: "test", Erase: true})
+		s.must(err)
+		s.want("waiting Applied=1 Dead=1")
+	})
+}
+
 // showing is a broker that still has a copy of a message.
 type showing struct {
 	transport.Transport

@@ -74,15 +74,15 @@ func (w *LetterWriter) letter(ctx context.Context, msg *message.Message, a Attem
 	}
 	vouched := letter.Source != "" && msg.Metadata[event.MetaSource] == "" // a decoder has set the source, so the id is unique within it
 	if letter.Class == event.ClassContract && msg.Metadata[event.MetaID] == "" && !vouched {
-		letter.ID = foreignID(letter.ID, msg.Payload)
+		letter.ID = ForeignID(letter.ID, msg.Payload)
 	}
 	return letter
 }
 
-// foreignID returns an id for a letter about a message whose id may not be unique, or is missing.
-// The same message always gets the same id.
-func foreignID(id string, payload []byte) string {
-	sum := sha256.Sum256(payload)
+// ForeignID returns an id for a letter about a message whose id may not be unique, or is missing.
+// part tells the message from others, such as its payload or source. So it always gets the same id.
+func ForeignID(id string, part []byte) string {
+	sum := sha256.Sum256(part)
 	const room = event.MaxIDBytes - 1 - 2*8
 	return strings.ToValidUTF8(id[:min(len(id), room)], "") + "#" + hex.EncodeToString(sum[:8])
 }

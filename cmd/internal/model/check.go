@@ -33,6 +33,7 @@ func (v Violation) String() string {
 func Check(h *History) []Violation {
 	c := newChecker(h)
 	c.oneState()
+	c.twins()
 	c.schedules()
 	c.comparisons()
 	c.inOrder()

@@ -27,7 +27,9 @@ type History struct {
 	Shutdowns    []Shutdown
 	Comparisons  []Comparison
 	// Lost has the ids of events that the broker has lost, and that an operator has then repaired.
-	Lost  []string
+	Lost []string
+	// Twins has the ids that two sources have each used for an unreadable message.
+	Twins []string
 	Sagas []Saga
 	// Errors are errors of calls that had no reason to fail.
 	Errors []string
@@ -206,6 +208,7 @@ const (
 	Expired      Status = "expired"           // the audit says that a retention has discarded it
 	Stale        Status = "stale"             // kept for an operator
 	StaleExpired Status = "stale and expired" // the audit says that a retention has deleted it
+	Skipped      Status = "skipped"           // the audit says that a message was taken for a copy of a discarded one
 	Noted        Status = "noted"             // any other trace, such as an operator's entry in the audit
 )
 

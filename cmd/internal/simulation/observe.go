@@ -101,10 +101,13 @@ func (w *world) observeInbox(s *model.State) error {
 	for i := range audits {
 		a := &audits[i]
 		r := model.Record{Group: a.Group, ID: a.ID, Status: model.Noted, Content: a.Detail != ""}
-		if a.By != operatorName && a.Action == "discard" {
+		switch {
+		case a.By != operatorName && a.Action == "discard":
 			r.Status = model.Expired
-		} else if a.Action == "expire" {
+		case a.Action == "expire":
 			r.Status = model.StaleExpired
+		case a.Action == "skip":
+			r.Status = model.Skipped
 		}
 		s.Records = append(s.Records, r)
 	}

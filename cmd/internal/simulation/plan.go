@@ -110,6 +110,7 @@ func Plans(without ...string) *rapid.Generator[*Plan] {
 		drawEncryption(d, offer)
 		drawSwap(d, offer)
 		drawSlowRenewals(d, offer)
+		drawTwins(d, offer)
 		return p
 	})
 }

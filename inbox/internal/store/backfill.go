@@ -151,11 +151,6 @@ func (s *Store) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, events []
 	for i, p := range events {
 		lanes[i], p.Sequence = p.In(), b.Next+int64(i)
 	}
-	if slices.ContainsFunc(events, func(p *Parked) bool { return p.Key == "" }) {
-		if err := s.lockKeyless(ctx, tx, b.Group, b.Topic); err != nil {
-			return err
-		}
-	}
 	slices.SortFunc(lanes, Lane.Compare) // batches of live events lock the lanes in the same order
 	for _, l := range slices.Compact(lanes) {
 		if err := s.Replay(ctx, tx, l); err != nil {

@@ -101,15 +101,3 @@ func (s *Store) eraseParked(ctx context.Context, tx *sql.Tx, p Parked, r Record)
 	p.Sequence = r.Sequence
 	return s.Decide(ctx, tx, &p, EraseUnhandled)
 }
-
-// ErasedUnread reports whether p is the letter of an unreadable copy of an erased event. Such a letter
-// has no source, so its own record does not say so.
-func (s *Store) ErasedUnread(ctx context.Context, tx *sql.Tx, p *Parked) (erased bool, err error) {
-	if p.Source != "" {
-		return false, nil
-	}
-	err = s.Row(ctx, tx, `SELECT EXISTS (SELECT 1 FROM seambus_parked {index seambus_parked_id}
-WHERE event_id = $1 AND grp = $2 AND topic = $3 AND state = 'discarded' AND class = $4 AND ($5 = '' OR partition_key = $5))`,
-		p.ID, p.Group, p.Topic, metadata.Erased, p.Key).Scan(&erased)
-	return erased, err
-}

@@ -331,7 +331,7 @@ func (s *Store) Decide(ctx context.Context, tx *sql.Tx, p *Parked, c Change) err
 	if err != nil || c.To() != StateDiscarded {
 		return err
 	}
-	if err := s.dropCopies(ctx, tx, p); err != nil {
+	if err := s.dropCopy(ctx, tx, p); err != nil {
 		return err
 	}
 	// With the id, the group also drops copies after the letter was deleted.

@@ -1,87 +1,167 @@
 package store
 
 import (
-	"bytes"
 	"context"
 	"database/sql"
+	"errors"
+	"fmt"
 	"slices"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/metadata"
 )
 
-// The letter of a message that a decoder cannot read has no source. A backfill parks the same message
-// with its source, so one event may have two rows. A discard of the letter must end both. The discard
-// and the backfill lock the lane of the key, so the later one sees what the other has done.
+// The letter of a message that cannot be read has no source, so that a corrected copy is still handled.
+// Only its headers say where it is from. This has two consequences:
+//
+//   - Two sources may use one id. The later letter then gets a second id; see [consume.ForeignID].
+//   - A backfill parks the same message with its source. A discard of the letter must end both rows.
+//
+// An erased or deleted letter has no headers. A message with its id and key then counts as its copy.
+// It may be from another source, so the audit records that it was skipped.
 
-// lockKeyless takes the place of that lock for events without a key, whose lanes depend on their source.
-// It locks a lane that has no events.
-func (s *Store) lockKeyless(ctx context.Context, tx *sql.Tx, group, topic string) error {
-	l := Lane{Group: group, Topic: topic, Key: lanePrefix}
-	if err := s.lockLane(ctx, tx, l); err != nil {
-		return err
-	}
-	return s.settle(ctx, tx, l)
+// skip writes that entry. A header may have any bytes, so source is quoted.
+func (s *Store) skip(ctx context.Context, tx *sql.Tx, e Event, source string) error {
+	why := fmt.Sprintf("the message from %+.200q has the id and key of a discarded one, which may be from another source", source)
+	return s.Note(ctx, tx, "seambus", why, "skip", e, "")
 }
 
-// dropCopies deletes the waiting copies of a discarded letter without a source.
-func (s *Store) dropCopies(ctx context.Context, tx *sql.Tx, letter *Parked) error {
+// headers returns the metadata of a parked event. It is empty after an erasure, and for the sequence zero.
+func (s *Store) headers(ctx context.Context, tx *sql.Tx, sequence int64) (message.Metadata, error) {
+	text := "{}"
+	err := s.Row(ctx, tx, `SELECT metadata FROM seambus_parked WHERE seq = $1`, sequence).Scan(&text)
+	if err != nil && !errors.Is(err, sql.ErrNoRows) {
+		return nil, err
+	}
+	return decodeMetadata(text)
+}
+
+// SecondID returns the id for the new letter p if another source's letter has taken its own. Otherwise it
+// returns nothing. Call it in [Store.Change].
+func (s *Store) SecondID(ctx context.Context, tx *sql.Tx, p *Parked, r Record) (string, error) {
+	if p.Source != "" || p.Message.Metadata[event.MetaID] != p.ID {
+		return "", nil
+	}
+	source, second := p.Message.Metadata[event.MetaSource], p.Event()
+	second.ID = consume.ForeignID(p.ID, []byte(source))
+	if earlier, err := s.find(ctx, tx, second, ""); err != nil || earlier.State != StateNew {
+		return second.ID, err
+	}
+	if r.State == StateNew {
+		return "", nil
+	}
+	md, err := s.headers(ctx, tx, r.Sequence)
+	key := keyOfLane(r.Lane)
+	if err == nil && r.Sequence == 0 {
+		err = s.Row(ctx, tx, `SELECT coalesce(max(partition_key), '') FROM seambus_inbox WHERE `+isEvent, p.Group, p.Source, p.ID, p.Topic).Scan(&key)
+	}
+	switch {
+	case err != nil, len(md) > 0 && md[event.MetaSource] == source:
+		return "", err
+	case len(md) > 0, key != p.Key, GiveUp.AllowedIn(r.State):
+		return second.ID, nil
+	}
+	return "", s.skip(ctx, tx, p.Event(), source)
+}
+
+// ErasedUnread reports whether p is the letter of an unreadable copy of an erased event.
+func (s *Store) ErasedUnread(ctx context.Context, tx *sql.Tx, p *Parked) (bool, error) {
+	if p.Source != "" {
+		return false, nil
+	}
+	sources, err := dialect.Collect(ctx, s.Runner, tx, dialect.Column[string], `SELECT source FROM seambus_parked {index seambus_parked_id}
+WHERE event_id = $1 AND grp = $2 AND topic = $3 AND state = 'discarded' AND class = $4 AND ($5 = '' OR partition_key = $5)`,
+		p.ID, p.Group, p.Topic, metadata.Erased, p.Key)
+	source := p.Message.Metadata[event.MetaSource]
+	if err != nil || len(sources) == 0 || slices.Contains(sources, source) || slices.Contains(sources, sourceFor(source, p.Topic)) {
+		return len(sources) > 0, err
+	}
+	return true, s.skip(ctx, tx, p.Event(), source)
+}
+
+// dropCopy deletes the waiting copy of a discarded letter without a source. A backfill locks the
+// copy's lane too, so the later one of the two sees what the other has done.
+func (s *Store) dropCopy(ctx context.Context, tx *sql.Tx, letter *Parked) error {
 	if letter.Source != "" {
 		return nil
 	}
-	if letter.Key == "" {
-		if err := s.lockKeyless(ctx, tx, letter.Group, letter.Topic); err != nil {
-			return err
-		}
+	md, err := s.headers(ctx, tx, letter.Sequence)
+	id, source := md[event.MetaID], md[event.MetaSource]
+	if err != nil || source == "" || letter.ID != id && letter.ID != consume.ForeignID(id, []byte(source)) {
+		return err
 	}
-	copies, err := dialect.Collect(ctx, s.Runner, tx, func(rows *sql.Rows) (c Parked, err error) {
-		c.Group, c.Topic = letter.Group, letter.Topic
-		err = rows.Scan(&c.Sequence, &c.Lane)
+	lane := Lane{Group: letter.Group, Topic: letter.Topic, Key: LaneOf(letter.Key, source, id)}
+	if err := s.lockLane(ctx, tx, lane); err != nil {
+		return err
+	}
+	rows, err := dialect.Collect(ctx, s.Runner, tx, func(rows *sql.Rows) (c Parked, err error) {
+		c.Group, c.Topic, c.Lane = lane.Group, lane.Topic, lane.Key
+		err = rows.Scan(&c.Sequence, &c.Source)
 		return c, err
-	}, `SELECT seq, partition_key FROM seambus_parked {index seambus_parked_id} WHERE event_id = $1 AND grp = $2 AND topic = $3 AND `+Replay.allowed()+`
-  AND payload = (SELECT payload FROM seambus_parked WHERE seq = $4)`, letter.ID, letter.Group, letter.Topic, letter.Sequence)
-	for i := 0; i < len(copies) && err == nil; i++ {
-		if c := &copies[i]; keyOfLane(c.Lane) == letter.Key {
+	}, `SELECT seq, source FROM seambus_parked {index seambus_parked_id} WHERE `+ofLane+` AND event_id = $4 AND `+Replay.allowed(),
+		lane.Group, lane.Topic, lane.Key, id)
+	for i := 0; i < len(rows) && err == nil; i++ {
+		if c := &rows[i]; c.Source == source || c.Source == sourceFor(source, lane.Topic) {
 			if err = s.wakeFor(ctx, tx, c); err == nil { // later events must not wait for the copy's delay
 				_, err = s.Exec(ctx, tx, `DELETE FROM seambus_parked WHERE seq = $1`, c.Sequence)
 			}
 		}
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return s.settle(ctx, tx, lane)
 }
 
-// notDiscarded returns the events of a backfill that have no discarded letter without a source. After
-// an erasure only id and key can be compared. So the audit lists the others, which may be of another source.
-func (s *Store) notDiscarded(ctx context.Context, tx *sql.Tx, b *Backfill, events []*Parked) ([]*Parked, error) {
-	ids := make([]string, len(events))
-	for i, p := range events {
-		ids[i] = p.ID
+// unread is a discarded letter without a source.
+type unread struct {
+	key     string
+	headers message.Metadata
+}
+
+// notDiscarded returns the events of a backfill that have no such letter.
+func (s *Store) notDiscarded(ctx context.Context, tx *sql.Tx, b *Backfill, events []*Parked) (rest []*Parked, err error) {
+	var ids []string
+	for _, p := range events {
+		ids = append(ids, p.ID, consume.ForeignID(p.ID, []byte(p.Source)))
 	}
+	letters, err := s.discardedUnread(ctx, tx, b, ids)
+	for i := 0; i < len(events) && err == nil; i++ {
+		p := events[i]
+		first, found := letters[p.ID]
+		_, second := letters[ids[2*i+1]]
+		switch {
+		case second, found && len(first.headers) > 0 && first.headers[event.MetaSource] == p.Source:
+		case !found, len(first.headers) > 0, first.key != p.Key:
+			rest = append(rest, p)
+		default:
+			var handled bool
+			if handled, err = s.Handled(ctx, tx, p.Event()); err == nil && !handled {
+				err = s.skip(ctx, tx, p.Event(), p.Source)
+			}
+		}
+	}
+	return rest, err
+}
+
+func (s *Store) discardedUnread(ctx context.Context, tx *sql.Tx, b *Backfill, ids []string) (map[string]unread, error) {
 	q := new(dialect.Query)
 	// coalesce hides the other columns from their indexes.
-	q.Add(`SELECT event_id, partition_key, payload FROM seambus_parked {index seambus_parked_id}
+	q.Add(`SELECT event_id, partition_key, metadata FROM seambus_parked {index seambus_parked_id}
 WHERE coalesce(grp = ? AND topic = ? AND source IN ('', ?) AND state = 'discarded', false) AND `, b.Group, b.Topic, sourceFor("", b.Topic))
 	q.In(`event_id`, ids)
-	type letter struct {
-		id, lane string
-		payload  []byte
-	}
-	letters, err := dialect.Collect(ctx, s.Runner, tx, func(rows *sql.Rows) (l letter, err error) {
-		err = rows.Scan(&l.id, &l.lane, &l.payload)
-		return l, err
+	letters := make(map[string]unread)
+	return letters, s.Rows(ctx, tx, func(rows *sql.Rows) error {
+		var id, lane, text string
+		if err := rows.Scan(&id, &lane, &text); err != nil {
+			return err
+		}
+		md, err := decodeMetadata(text)
+		letters[id] = unread{keyOfLane(lane), md}
+		return err
 	}, q.String(), q.Args...)
-	if err != nil {
-		return nil, err
-	}
-	var rest []*Parked
-	for _, p := range events {
-		same := func(l letter) bool {
-			return l.id == p.ID && keyOfLane(l.lane) == p.Key && (len(l.payload) == 0 || bytes.Equal(l.payload, p.Message.Payload))
-		}
-		if !slices.ContainsFunc(letters, same) {
-			rest = append(rest, p)
-		} else if err := s.Note(ctx, tx, "seambus", "an unreadable message with this id and key was discarded", "skip", p.Event(), ""); err != nil {
-			return nil, err
-		}
-	}
-	return rest, nil
 }

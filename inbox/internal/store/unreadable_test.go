@@ -32,6 +32,7 @@ func TestDiscardAndBackfillOfAMessageWithoutAKeyTakeTurns(t *testing.T) {
 			row := func(source, state string) *store.Parked {
 				p := &store.Parked{Lane: store.LaneOf("", source, id), State: state}
 				p.DeadLetter = event.DeadLetter{Group: "search", Topic: "orders", Source: source, ID: id, Message: message.NewMessage(id, []byte("{}"))}
+				p.Message.Metadata = message.Metadata{event.MetaID: id, event.MetaSource: "shop"}
 				return p
 			}
 			letter, past := row("", "dead"), &store.Backfill{Group: "search", Topic: "orders", Next: int64(1000 * (i + 1))}

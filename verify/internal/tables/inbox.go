@@ -101,6 +101,9 @@ type Record struct {
 	Place int64
 	// Seq is the number of the event's id. It is zero if the record is a parked event.
 	Seq int64
+
+	sourceless bool   // the record of an unreadable message
+	from       string // the source in the headers of its letter, unless they are erased
 }
 
 // Records returns the record of each row. One statement reads ids and parked events, so an event that
@@ -113,18 +116,19 @@ func (s *Subscription) Records(ctx context.Context, rows []Row) (map[Identity]Re
 	all := make(map[Identity]Record, len(rows))
 	for source, ids := range bySource {
 		q := new(dialect.Query)
-		s.lookUp(q, `event_id`, ids, `SELECT event_id, source, CASE stale WHEN 0 THEN 'applied' ELSE 'stale' END, place, seq
+		s.lookUp(q, `event_id`, ids, `SELECT event_id, source, CASE stale WHEN 0 THEN 'applied' ELSE 'stale' END, place, seq, ''
 FROM seambus_inbox {mysql FORCE INDEX (seambus_inbox_event)} WHERE grp = ? AND source = ? AND topic = ?`, s.Group, source, s.Topic)
 		q.Add(` UNION ALL `)
 		// coalesce hides group and topic from their indexes.
-		s.lookUp(q, `event_id`, ids, `SELECT event_id, source, state, seq, 0
+		s.lookUp(q, `event_id`, ids, `SELECT event_id, source, state, seq, 0, CASE source WHEN '' THEN metadata ELSE '' END
 FROM seambus_parked {index seambus_parked_id} WHERE coalesce(grp = ? AND topic = ?, false)`, s.Group, s.Topic)
-		var id, stored string
+		var id, stored, headers string
 		var r Record
-		err := s.each(ctx, q.String(), q.Args, []any{&id, &stored, &r.State, &r.Place, &r.Seq}, func() {
+		err := s.each(ctx, q.String(), q.Args, []any{&id, &stored, &r.State, &r.Place, &r.Seq, &headers}, func() {
 			e := Identity{source, id}
 			other := all[e].State
-			if sameSource(stored, source) && (other == "" || r.State == Applied || r.Seq == 0 && other != Applied) {
+			r.sourceless, r.from = sameSource(stored, ""), sourceIn(headers)
+			if sameSource(stored, source) && r.mayBeFrom(source) && (other == "" || r.State == Applied || r.Seq == 0 && other != Applied) {
 				all[e] = r
 			}
 		})
@@ -133,24 +137,6 @@ FROM seambus_parked {index seambus_parked_id} WHERE coalesce(grp = ? AND topic =
 		}
 	}
 	return all, nil
-}
-
-// AddUnreadable adds the records of discarded messages that the group could not read. Their ids have no
-// source, and may be kept for longer than their letters.
-func (s *Subscription) AddUnreadable(ctx context.Context, rows []Row, records map[Identity]Record) error {
-	var absent []Row
-	for i := range rows {
-		if records[rows[i].Identity].State == "" {
-			absent = append(absent, Row{Identity: Identity{ID: rows[i].ID}})
-		}
-	}
-	found, err := s.Records(ctx, absent)
-	for i := range rows {
-		if e := rows[i].Identity; records[e].State == "" {
-			records[e] = found[Identity{ID: e.ID}]
-		}
-	}
-	return err
 }
 
 // sameSource knows that the inbox may add a mark to the source of a parked event, and that it shortens a

@@ -1,0 +1,24 @@
+package model
+
+import "testing"
+
+func TestEachOfTwoUnreadableMessagesWithOneIDNeedsARecord(t *testing.T) {
+	erased := func(h *History) { h.Orders = []Order{{Group: "g", ID: "twin", Action: Erase}} }
+	for name, c := range map[string]struct {
+		history change
+		want    int
+	}{
+		"two letters":          {all(is("twin", Discarded), is("twin#1", Dead)), 0},
+		"one letter":           {is("twin", Dead), 1},
+		"three letters":        {all(is("twin", Dead), is("twin#1", Dead), is("twin#2", Dead)), 1},
+		"erased and skipped":   {all(erased, is("twin", Discarded), is("twin", Skipped)), 0},
+		"erased, not skipped":  {all(erased, is("twin", Discarded)), 1},
+		"skipped for no cause": {all(is("twin", Discarded), is("twin", Skipped)), 1},
+	} {
+		h := good()
+		h.Twins = []string{"twin"}
+		if c.history(h); len(Check(h)) != c.want {
+			t.Errorf("%s: got %v, want %d violations", name, Check(h), c.want)
+		}
+	}
+}

@@ -1,0 +1,44 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seambus/seambus/cmd/internal/model"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
+)
+
+// twins are messages from two other producers that have the same id, and that the decoder refuses. They
+// have no key, so they hold no event of the plan. Their JSON has spaces, so searchPlaintext does not find it.
+type twins struct {
+	ID    string
+	Apart time.Duration
+}
+
+// drawTwins inserts twins into the steps of a plan.
+func drawTwins(d dice, offer func(name string, percent int)) {
+	p, percent := d.plan, 70
+	// After a retention the second message may get the id of the first. During a change of broker, other
+	// producers would have to change too.
+	if !p.has("decoders") || p.has("inbox-retention") || p.has("swap") {
+		percent = 0
+	}
+	offer("twins", percent)
+	for i := range 2 {
+		s := twins{fmt.Sprint("twin", i), d.milliseconds(0, 0, 50, 400)}
+		if at := d.below(len(p.steps) + 1); p.has("twins") {
+			p.steps = slices.Insert(p.steps, at, step(s))
+		}
+	}
+}
+
+func (s twins) run(w *world) {
+	for _, source := range []string{"north", "south", "north", "south"} {
+		e := event.Envelope{ID: s.ID, Source: source, Type: "placed", Data: fmt.Appendf(nil, `{"Script": {"Failure": %q}}`, decoderError)}
+		w.ok("twin", w.broker.Publisher().Publish(w.plan.topics()[0], e.Message()))
+		await.Work(s.Apart)
+	}
+	w.note(func(h *model.History) { h.Twins = append(h.Twins, s.ID) })
+}
