@@ -13,6 +13,9 @@ func Explain(h *History, v Violation) string {
 	for i := range h.Writes {
 		x.write(&h.Writes[i])
 	}
+	for _, id := range h.Twins {
+		x.events[id] = x.Key == ""
+	}
 	for _, s := range h.Sends {
 		x.addf(x.events[s.Name], s.At, "broker accepts %s", s.Name)
 	}
@@ -58,6 +61,7 @@ type line struct {
 }
 
 func (x *explanation) about(group, id string) bool {
+	id, _, _ = strings.Cut(id, "#") // the second letter of twins
 	return x.events[id] && (x.Group == "" || x.Group == group)
 }
 

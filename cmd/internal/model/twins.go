@@ -1,6 +1,7 @@
 package model
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -18,8 +19,18 @@ func (c *checker) twins() {
 			letters := records(Dead, Discarded)
 			erased := slices.ContainsFunc(c.Orders, func(o Order) bool { return o.Group == g.Name && o.ID == id && o.Action == Erase })
 			if excused := letters == 1 && records(Skipped) > 0 && erased || letters < 2 && g.From != 0; letters != 2 && !excused {
-				c.reportf(OneState, "two sources with one id do not have two letters", "%s has %d in %s", id, letters, g.Name)
+				detail := fmt.Sprintf("%s has %d in %s", id, letters, g.Name)
+				c.found = append(c.found, Violation{Promise: OneState, Rule: "two sources with one id do not have two letters", Group: g.Name, Detail: detail})
 			}
+		}
+	}
+}
+
+// twinsEnd checks that no redriven twin still waits. It has no key, so nothing holds it.
+func (c *checker) twinsEnd() {
+	for _, r := range c.End.Records {
+		if id, _, _ := strings.Cut(r.ID, "#"); r.Status == Waiting && slices.Contains(c.Twins, id) {
+			c.reportf(WorkEnds, "waits without a dead letter", "%s in %s", r.ID, r.Group)
 		}
 	}
 }

@@ -22,3 +22,11 @@ func TestEachOfTwoUnreadableMessagesWithOneIDNeedsARecord(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkHasNotEndedWhileARedrivenTwinWaits(t *testing.T) {
+	h := good()
+	h.Twins = []string{"twin"}
+	if h.record("twin#1", Waiting); Finished(h) {
+		t.Error("the work counts as finished")
+	}
+}

@@ -13,6 +13,7 @@ func (c *checker) workEnds() {
 	if c.End.Unswept > 0 {
 		c.reportf(WorkEnds, "retention of the outbox not carried out", "%d events", c.End.Unswept)
 	}
+	c.twinsEnd()
 	held, heldKeys := map[groupKey]bool{}, map[string]int{}
 	for _, s := range c.stories {
 		if s.group.Holds && s.is(Dead) && s.write.Key != "" && !held[s.key()] {
