@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
@@ -33,6 +34,7 @@ type inboxTables struct {
 // record is what one group has of an event.
 type record struct {
 	group, source, key string
+	id                 string // the event's, or the second id of its unreadable letter
 	state              string // empty if the group has neither the id nor the event
 	sequence           int64  // among the parked events
 	content, audited   bool
@@ -74,19 +76,52 @@ func (in *inboxTables) findIDs(ctx context.Context, s *search) (err error) {
 			err = in.scan(ctx, s, table, `grp`, add)
 		}
 	}
+	if err == nil && len(s.IDs) > 0 {
+		err = in.findSecondIDs(ctx, s)
+	}
 	if err != nil {
 		return err
 	}
 	return in.scanKeys(ctx, s, `seambus_audit`)
 }
 
+// findSecondIDs selects the letters of unreadable messages whose id is a selected one with a suffix. The
+// inbox adds the suffix if the id may not be unique.
+func (in *inboxTables) findSecondIDs(ctx context.Context, s *search) error {
+	const digest = "________________"
+	var id string
+	return in.each(ctx, `SELECT event_id FROM seambus_parked WHERE source = '' AND event_id LIKE $1`, []any{"%#" + digest}, []any{&id}, func() {
+		selected := func(first string) bool {
+			return strings.HasPrefix(consume.ForeignID(first, nil), id[:len(id)-len(digest)])
+		}
+		if !slices.Contains(s.IDs, id) && slices.ContainsFunc(s.IDs, selected) {
+			s.IDs = append(slices.Clip(s.IDs), id)
+			s.lookFor(id)
+		}
+	})
+}
+
 func (in *inboxTables) read(ctx context.Context, s *search) error {
-	known, err := in.inbox.Records(ctx, s.ids()...)
+	ids, bySecondID := s.ids(), make(map[[2]string]*item)
+	for _, it := range s.items {
+		if it.Source != "" {
+			id := consume.ForeignID(it.ID, []byte(it.Source))
+			ids, bySecondID[[2]string{it.Topic, id}] = append(ids, id), it
+		}
+	}
+	slices.Sort(ids)
+	known, err := in.inbox.Records(ctx, slices.Compact(ids)...)
 	if err != nil {
 		return err
 	}
 	in.records = make(map[*item][]*record)
-	of := func(group string, e *Item) *record { return in.record(s.item(e), group, e.Source, e.Key) }
+	of := func(group string, e *Item) *record {
+		it := bySecondID[[2]string{e.Topic, e.ID}]
+		if it == nil {
+			it = s.item(e)
+		}
+		return in.record(it, group, e)
+	}
 	for i := range known.Parked {
 		p := &known.Parked[i]
 		r := of(p.Group, &Item{Topic: p.Topic, Source: p.Source, ID: p.ID, Key: p.Key, Type: p.Type})
@@ -114,13 +149,13 @@ func (in *inboxTables) read(ctx context.Context, s *search) error {
 	return nil
 }
 
-func (in *inboxTables) record(it *item, group, source, key string) *record {
+func (in *inboxTables) record(it *item, group string, e *Item) *record {
 	for _, r := range in.records[it] {
-		if r.group == group && r.source == source {
+		if r.group == group && r.source == e.Source && r.id == e.ID {
 			return r
 		}
 	}
-	r := &record{group: group, source: source, key: key, sequence: math.MaxInt64}
+	r := &record{group: group, source: e.Source, key: e.Key, id: e.ID, sequence: math.MaxInt64}
 	in.records[it] = append(in.records[it], r)
 	return r
 }
@@ -132,7 +167,7 @@ func (in *inboxTables) addAttempts(s *search, t *inbox.Trying) {
 	}
 	for _, it := range s.byID[t.ID] {
 		if len(t.History) > 0 && cmp.Or(t.Source, it.Source) == it.Source && slices.Contains(in.groups, subscription{Topic: it.Topic, Group: t.Group}) {
-			in.record(it, t.Group, it.Source, it.Key).content = true
+			in.record(it, t.Group, &it.Item).content = true
 		}
 	}
 }
@@ -149,7 +184,7 @@ func (in *inboxTables) addGroups(s *search, it *item) {
 		}
 		// The letter of an unreadable message has no source, so it would not stop a readable copy.
 		if s.Unhandled || !slices.ContainsFunc(in.records[it], func(r *record) bool { return r.group == sub.Group }) {
-			in.record(it, sub.Group, it.Source, it.Key)
+			in.record(it, sub.Group, &it.Item)
 		}
 	}
 	for _, r := range in.records[it] {
@@ -171,7 +206,7 @@ func (in *inboxTables) placeOf(s *search, it *item, r *record) place {
 	p.Unhandled = slices.Contains([]string{"", inbox.StateDead, inbox.StateHeld, inbox.StateReady, inbox.StateApplying}, r.state)
 	p.erase = func(ctx context.Context) error {
 		_, err := in.inbox.Erase(ctx, inbox.EraseRequest{
-			Group: r.group, Topic: it.Topic, Source: r.source, ID: it.ID, Key: r.key, Type: it.Type, Unhandled: s.Unhandled, By: s.By, Why: s.Why,
+			Group: r.group, Topic: it.Topic, Source: r.source, ID: r.id, Key: r.key, Type: it.Type, Unhandled: s.Unhandled, By: s.By, Why: s.Why,
 		})
 		return err // if the inbox has refused, the next search finds the event again
 	}
