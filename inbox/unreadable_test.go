@@ -111,6 +111,16 @@ func TestUnreadableMessagesOfTwoSourcesWithOneIDEachLeaveARecord(t *testing.T) {
 		b.refuse(t, e1From("other", "k"))
 		b.wantTraces(t, "discarded /e1, skip other")
 	}
+	cases["a letter without a key stays beside an erased event"] = func(t *testing.T, b *bundle) {
+		t.Helper()
+		b.refuse(t, e1From("other", ""))
+		_, err := b.in.Erase(t.Context(), inbox.EraseRequest{Group: group, Topic: "orders", Source: "shop", ID: "e1", Key: "k", Unhandled: true, By: "ada", Why: "test"})
+		must(t, err)
+		_, err = b.in.Redrive(t.Context(), inbox.Order{All: true, By: "ada", Why: "test"})
+		must(t, err)
+		b.refuse(t, e1From("other", ""))
+		b.wantTraces(t, "dead other/e1, discarded /e1")
+	}
 	onEachEmpty(t, cases)
 }
 

@@ -26,7 +26,7 @@ import (
 
 // skip writes that entry. A header may have any bytes, so source is quoted.
 func (s *Store) skip(ctx context.Context, tx *sql.Tx, e Event, source string) error {
-	why := fmt.Sprintf("the message from %+.200q has the id and key of a discarded one, which may be from another source", source)
+	why := fmt.Sprintf("the message from %+.200q seems to be a copy of a discarded one with this id, whose source may differ", source)
 	return s.Note(ctx, tx, "seambus", why, "skip", e, "")
 }
 
@@ -40,47 +40,82 @@ func (s *Store) headers(ctx context.Context, tx *sql.Tx, sequence int64) (messag
 	return decodeMetadata(text)
 }
 
-// SecondID returns the id for the new letter p if another source's letter has taken its own. Otherwise it
-// returns nothing. Call it in [Store.Change].
-func (s *Store) SecondID(ctx context.Context, tx *sql.Tx, p *Parked, r Record) (string, error) {
-	if p.Source != "" || p.Message.Metadata[event.MetaID] != p.ID {
-		return "", nil
+// ChangeToLetter is [Store.Change] for [GiveUp]. If p has no source, it may give p its second id. It does
+// not call write for the copy of an erased event.
+func (s *Store) ChangeToLetter(ctx context.Context, tx *sql.Tx, p *Parked, write func(Record) error) error {
+	if p.Source != "" {
+		return s.Change(ctx, tx, p, GiveUp, write)
 	}
 	source, second := p.Message.Metadata[event.MetaSource], p.Event()
 	second.ID = consume.ForeignID(p.ID, []byte(source))
-	if earlier, err := s.find(ctx, tx, second, ""); err != nil || earlier.State != StateNew {
-		return second.ID, err
+	mayShare := p.Message.Metadata[event.MetaID] == p.ID // other ids contain a digest already, or are new
+	if mayShare {
+		if err := s.lockID(ctx, tx, second, GiveUp.To()); err != nil { // ids are locked before lanes
+			return err
+		}
 	}
-	if r.State == StateNew {
-		return "", nil
+	var at letterPlace
+	var moves bool
+	err := s.Change(ctx, tx, p, GiveUp, func(r Record) error {
+		erased, err := s.erasedSources(ctx, tx, p)
+		if err != nil || slices.Contains(erased, source) || slices.Contains(erased, sourceFor(source, p.Topic)) {
+			return err
+		}
+		if mayShare {
+			at, err = s.placeOf(ctx, tx, p, r, second)
+		}
+		switch {
+		case err != nil:
+			return err
+		case at.doubtful, len(erased) > 0 && !at.exists:
+			return s.skip(ctx, tx, p.Event(), source)
+		case at.second:
+			moves = true
+			return nil
+		}
+		return write(r)
+	})
+	if err != nil || !moves {
+		return err
 	}
-	md, err := s.headers(ctx, tx, r.Sequence)
-	key := keyOfLane(r.Lane)
-	if err == nil && r.Sequence == 0 {
-		err = s.Row(ctx, tx, `SELECT coalesce(max(partition_key), '') FROM seambus_inbox WHERE `+isEvent, p.Group, p.Source, p.ID, p.Topic).Scan(&key)
-	}
-	switch {
-	case err != nil, len(md) > 0 && md[event.MetaSource] == source:
-		return "", err
-	case len(md) > 0, key != p.Key, GiveUp.AllowedIn(r.State):
-		return second.ID, nil
-	}
-	return "", s.skip(ctx, tx, p.Event(), source)
+	p.ID, p.Lane = second.ID, LaneOf(p.Key, p.Source, second.ID)
+	return s.Change(ctx, tx, p, GiveUp, write)
 }
 
-// ErasedUnread reports whether p is the letter of an unreadable copy of an erased event.
-func (s *Store) ErasedUnread(ctx context.Context, tx *sql.Tx, p *Parked) (bool, error) {
-	if p.Source != "" {
-		return false, nil
+// letterPlace says where the letter of an unreadable message belongs.
+type letterPlace struct {
+	second   bool // under its second id
+	exists   bool // the message has a record there
+	doubtful bool // its id has a discarded letter with the same key, and without headers
+}
+
+// placeOf returns the place of p, whose first id has the record r.
+func (s *Store) placeOf(ctx context.Context, tx *sql.Tx, p *Parked, r Record, second Event) (letterPlace, error) {
+	if earlier, err := s.find(ctx, tx, second, ""); err != nil || earlier.State != StateNew {
+		return letterPlace{second: true, exists: true}, err
 	}
-	sources, err := dialect.Collect(ctx, s.Runner, tx, dialect.Column[string], `SELECT source FROM seambus_parked {index seambus_parked_id}
+	if r.State == StateNew {
+		return letterPlace{}, nil
+	}
+	md, err := s.headers(ctx, tx, r.Sequence)
+	if err != nil || len(md) > 0 {
+		same := md[event.MetaSource] == p.Message.Metadata[event.MetaSource]
+		return letterPlace{second: !same, exists: same}, err
+	}
+	key := keyOfLane(r.Lane)
+	if r.Sequence == 0 {
+		err = s.Row(ctx, tx, `SELECT coalesce(max(partition_key), '') FROM seambus_inbox WHERE `+isEvent, p.Group, p.Source, p.ID, p.Topic).Scan(&key)
+	}
+	doubtful := key == p.Key && (r.State == StateDiscarded || r.State == StateHandled)
+	return letterPlace{second: !doubtful, doubtful: doubtful}, err
+}
+
+// erasedSources returns the sources of the erased events that p may be an unreadable copy of. If p has no
+// key, a decoder may have given the event any key.
+func (s *Store) erasedSources(ctx context.Context, tx *sql.Tx, p *Parked) ([]string, error) {
+	return dialect.Collect(ctx, s.Runner, tx, dialect.Column[string], `SELECT source FROM seambus_parked {index seambus_parked_id}
 WHERE event_id = $1 AND grp = $2 AND topic = $3 AND state = 'discarded' AND class = $4 AND ($5 = '' OR partition_key = $5)`,
 		p.ID, p.Group, p.Topic, metadata.Erased, p.Key)
-	source := p.Message.Metadata[event.MetaSource]
-	if err != nil || len(sources) == 0 || slices.Contains(sources, source) || slices.Contains(sources, sourceFor(source, p.Topic)) {
-		return len(sources) > 0, err
-	}
-	return true, s.skip(ctx, tx, p.Event(), source)
 }
 
 // dropCopy deletes the waiting copy of a discarded letter without a source. A backfill locks the
