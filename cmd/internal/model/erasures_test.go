@@ -44,6 +44,7 @@ func TestCopyOfAnErasedEventMayWaitBehindABackfillButNotFollowIt(t *testing.T) {
 	}{
 		"waits":       {all(backfilled, erased, waits), ""},
 		"follows":     {all(backfilled, erased, applies("b", "a")), "applied out of order"},
+		"dead":        {all(backfilled, erased, applies("b"), is("a", Dead)), "held key went on"},
 		"not erased":  {all(backfilled, waits), "held key went on"},
 		"no backfill": {all(erased, waits), "held key went on"},
 	} {

@@ -42,7 +42,8 @@ func overtaking(s, o *story) string {
 // staleBehindRepair reports whether s waits, and was stale already when a repair put o in front of the
 // broker's events. A repair leaves such an event out, and it never reaches the handler.
 func (c *checker) staleBehindRepair(s, o *story) bool {
-	return len(c.Lost) > 0 && !s.applied() && s.is(Waiting) && len(s.calls) == 0 &&
+	repaired := c.keyHas(s, func(lost *story) bool { return slices.Contains(c.Lost, lost.ID) })
+	return repaired && !s.applied() && s.is(Waiting) && len(s.calls) == 0 &&
 		c.keyHas(s, func(newer *story) bool {
 			return newer.applied() && newer.effects[0] < o.effects[0] && newer.before(s) && newer.outdates(s)
 		})

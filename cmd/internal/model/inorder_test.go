@@ -1,6 +1,9 @@
 package model
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestOnlyAStaleEventMayWaitBehindARepair(t *testing.T) {
 	repaired := func(h *History) { h.Lost = []string{"c"} }
@@ -9,19 +12,22 @@ func TestOnlyAStaleEventMayWaitBehindARepair(t *testing.T) {
 		history change
 		want    string
 	}{
-		"stale":     {all(repaired, versions(2, 1), is("b", Waiting)), ""},
-		"not stale": {all(repaired, versions(1, 2), is("b", Waiting)), "held key went on"},
-		"dead":      {all(repaired, versions(2, 1), is("b", Dead)), "held key went on"},
-		"no repair": {all(versions(2, 1), is("b", Waiting)), "held key went on"},
+		"stale":                 {all(repaired, versions(2, 1), is("b", Waiting)), ""},
+		"not stale":             {all(repaired, versions(1, 2), is("b", Waiting)), "held key went on"},
+		"dead":                  {all(repaired, versions(2, 1), is("b", Dead)), "held key went on"},
+		"tried":                 {all(repaired, versions(2, 1), is("b", Waiting), call("b", 1, Failed)), "held key went on"},
+		"stale only later":      {all(repaired, versions(2, 1), applies("c", "a"), is("b", Waiting)), "older version applied after a newer one, held key went on"},
+		"repair of another key": {all(func(h *History) { h.Lost = []string{"x"} }, versions(2, 1), is("b", Waiting)), "held key went on"},
+		"no repair":             {all(versions(2, 1), is("b", Waiting)), "held key went on"},
 	} {
-		h, got := good(), ""
+		h, got := good(), []string{}
 		all(holds, third, applies("a", "c"), c.history)(h)
 		for _, v := range Check(h) {
 			if v.Promise == InOrder {
-				got += v.Rule
+				got = append(got, v.Rule)
 			}
 		}
-		if got != c.want {
+		if strings.Join(got, ", ") != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

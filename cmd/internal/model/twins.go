@@ -26,7 +26,7 @@ func (c *checker) twins() {
 	}
 }
 
-// twinsEnd checks that no redriven twin still waits. It has no key, so nothing holds it.
+// twinsEnd checks that no redriven twin still waits. No dead letter holds its key.
 func (c *checker) twinsEnd() {
 	for _, r := range c.End.Records {
 		if id, _, _ := strings.Cut(r.ID, "#"); r.Status == Waiting && slices.Contains(c.Twins, id) {

@@ -10,11 +10,12 @@ import (
 	"github.com/seambus/seambus/internal/await"
 )
 
-// twins are messages from two other producers that have the same id, and that the decoder refuses. They
-// have no key, so they hold no event of the plan. Their JSON has spaces, so searchPlaintext does not find it.
+// twins are messages from two other producers that have the same id, and that the decoder refuses. Their
+// JSON has spaces, so searchPlaintext does not find it.
 type twins struct {
 	ID    string
 	Apart time.Duration
+	Keys  [2]string // empty if a group holds keys, because the model counts these
 }
 
 // drawTwins inserts twins into the steps of a plan.
@@ -27,7 +28,10 @@ func drawTwins(d dice, offer func(name string, percent int)) {
 	}
 	offer("twins", percent)
 	for i := range 2 {
-		s := twins{fmt.Sprint("twin", i), d.milliseconds(0, 0, 50, 400)}
+		s := twins{ID: fmt.Sprint("twin", i), Apart: d.milliseconds(0, 0, 50, 400)}
+		if !slices.ContainsFunc(p.services, func(s service) bool { return s.Holds }) && (!p.has("backfill") || !p.newcomer.Holds) {
+			s.Keys = oneOf(d, [2]string{"t0", "t0"}, [2]string{"t0", "t1"})
+		}
 		if at := d.below(len(p.steps) + 1); p.has("twins") {
 			p.steps = slices.Insert(p.steps, at, step(s))
 		}
@@ -35,8 +39,8 @@ func drawTwins(d dice, offer func(name string, percent int)) {
 }
 
 func (s twins) run(w *world) {
-	for _, source := range []string{"north", "south", "north", "south"} {
-		e := event.Envelope{ID: s.ID, Source: source, Type: "placed", Data: fmt.Appendf(nil, `{"Script": {"Failure": %q}}`, decoderError)}
+	for i, source := range []string{"north", "south", "north", "south"} {
+		e := event.Envelope{ID: s.ID, Source: source, Type: "placed", PartitionKey: s.Keys[i%2], Data: fmt.Appendf(nil, `{"Script": {"Failure": %q}}`, decoderError)}
 		w.ok("twin", w.broker.Publisher().Publish(w.plan.topics()[0], e.Message()))
 		await.Work(s.Apart)
 	}
