@@ -10,6 +10,9 @@ type Erasure struct {
 	Unhandled bool
 	// Erased and Kept are the ids in the report. Groups are those that it vouches for.
 	Erased, Kept, Groups []string
+	// Partly has the kept ids that the report shows as erased in some place. One group may have forgotten
+	// its id while the others were erased.
+	Partly []string
 }
 
 // erasures checks promise 5 for them. Promise 1 notices an event that was erased without permission.
@@ -42,9 +45,9 @@ func (c *checker) erasure(e *Erasure, s *story) {
 	}
 }
 
-// erasuresOf returns the erasures that have erased an id.
+// erasuresOf returns the erasures that have erased an id in some or all places.
 func (c *checker) erasuresOf(id string) []Erasure {
-	return slices.DeleteFunc(slices.Clone(c.Erasures), func(e Erasure) bool { return !slices.Contains(e.Erased, id) })
+	return slices.DeleteFunc(slices.Clone(c.Erasures), func(e Erasure) bool { return !slices.Contains(e.Erased, id) && !slices.Contains(e.Partly, id) })
 }
 
 func unhandledIn(erasures []Erasure) bool {

@@ -60,3 +60,26 @@ func TestCopyOfAnErasedEventMayWaitBehindABackfillButNotFollowIt(t *testing.T) {
 		}
 	}
 }
+
+func TestAKeptEventMayLackItsStaleCopyOnlyIfTheReportSaysSo(t *testing.T) {
+	dropped := all(versions(1, 2), applies("b"), is("a", Dropped))
+	for name, c := range map[string]struct {
+		history change
+		partly  []string
+		want    string
+	}{
+		"partly erased": {dropped, []string{"a"}, ""},
+		"kept whole":    {dropped, nil, "stale event not kept"},
+		"no record":     {applies("b"), []string{"a"}, "lost"},
+	} {
+		h, got := good(), ""
+		c.history(h)
+		h.Erasures = []Erasure{{Begin: 50, End: 51, Kept: []string{"a"}, Partly: c.partly}}
+		for _, v := range Check(h) {
+			got += v.Rule
+		}
+		if got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

@@ -29,6 +29,10 @@ func Explain(h *History, v Violation) string {
 	for _, o := range h.Orders {
 		x.addf(x.about(o.Group, o.ID), o.Begin, "operator until %s: %s %s in %s", seconds(o.End), o.Action, o.ID, o.Group)
 	}
+	for i := range h.Erasures {
+		e := &h.Erasures[i]
+		x.addf(e.Key == "" || x.Key == "" || e.Key == x.Key, e.Begin, "operator until %s: erases %v, keeps %v", seconds(e.End), e.Erased, e.Kept)
+	}
 	for _, d := range h.Disturbances {
 		x.addf(true, d.At, "! %s", d.What)
 	}

@@ -51,10 +51,14 @@ func (s erasure) run(w *world) {
 		}
 	}
 	for i := range r.Items {
-		if it := &r.Items[i]; it.Result == erase.Erased {
+		it := &r.Items[i]
+		if it.Result == erase.Erased {
 			fact.Erased = append(fact.Erased, it.ID)
-		} else {
-			fact.Kept = append(fact.Kept, it.ID)
+			continue
+		}
+		fact.Kept = append(fact.Kept, it.ID)
+		if slices.ContainsFunc(it.Places, func(p erase.Place) bool { return p.State == string(erase.Erased) }) {
+			fact.Partly = append(fact.Partly, it.ID)
 		}
 	}
 	w.note(func(h *model.History) { h.Erasures = append(h.Erasures, fact) })
