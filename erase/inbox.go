@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
@@ -89,11 +88,10 @@ func (in *inboxTables) findIDs(ctx context.Context, s *search) (err error) {
 // inbox adds the suffix if the id may not be unique.
 func (in *inboxTables) findSecondIDs(ctx context.Context, s *search) error {
 	const digest = "________________"
+	stem := func(id string) string { return id[:len(id)-len(digest)] }
 	var id string
 	return in.each(ctx, `SELECT event_id FROM seambus_parked WHERE source = '' AND event_id LIKE $1`, []any{"%#" + digest}, []any{&id}, func() {
-		selected := func(first string) bool {
-			return strings.HasPrefix(consume.ForeignID(first, nil), id[:len(id)-len(digest)])
-		}
+		selected := func(first string) bool { return stem(consume.ForeignID(first, nil)) == stem(id) }
 		if !slices.Contains(s.IDs, id) && slices.ContainsFunc(s.IDs, selected) {
 			s.IDs = append(slices.Clip(s.IDs), id)
 			s.lookFor(id)

@@ -1,6 +1,7 @@
 package erase_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,8 +34,12 @@ func TestLettersWithASecondIDAreErased(t *testing.T) {
 
 		s.did(s.in.Discard(t.Context(), inbox.Order{Filter: inbox.Filter{Key: "a"}, By: "bob", Why: quote}))
 		s.erase(erase.Order{Keys: []string{"a"}}, "a1", "")
-		both := []string{"b1", consume.ForeignID("b1", []byte("south"))}
-		s.erase(erase.Order{IDs: []string{"b1"}, Unhandled: true}, strings.Join(both, " "), "")
+		refuse("west", "b1", "w", address)
+		third := consume.ForeignID("b1", []byte("west"))
+		s.erase(erase.Order{IDs: []string{third}, Unhandled: true}, third, "") // not the other suffixes of b1
+		all := []string{"b1", consume.ForeignID("b1", []byte("south")), third}
+		slices.Sort(all)
+		s.erase(erase.Order{IDs: []string{"b1"}, Unhandled: true}, strings.Join(all, " "), "")
 		s.wantNothingIn(s.shop, s.billing)
 		s.awaitParked("a1:dead")
 	})
