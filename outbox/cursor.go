@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seambus/seambus/outbox/internal/store"
+	store "github.com/seambus/seambus/internal/store/outboxstore"
 )
 
 // The relay usually reads from the lowest pending row. This finds every row in order. But each read

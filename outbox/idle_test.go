@@ -6,7 +6,7 @@ import (
 
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/outbox/internal/store"
+	store "github.com/seambus/seambus/internal/store/outboxstore"
 )
 
 func TestOnlyAListeningRelayPollsAServerLessOften(t *testing.T) {

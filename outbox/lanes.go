@@ -1,6 +1,6 @@
 package outbox
 
-import "github.com/seambus/seambus/outbox/internal/store"
+import store "github.com/seambus/seambus/internal/store/outboxstore"
 
 // laneKey identifies rows whose order is kept: a topic and a partition key.
 type laneKey struct{ topic, key string }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/errtext"
-	"github.com/seambus/seambus/outbox/internal/store"
+	store "github.com/seambus/seambus/internal/store/outboxstore"
 )
 
 // shareEvery is the minimum time between two writes of the retention. With short leases and a slow
