@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/url"
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -16,11 +15,12 @@ import (
 	_ "modernc.org/sqlite"             // registers the driver sqlite
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 // The variables by which tests find servers; `scripts/services env` sets them.
 const (
-	PostgresVariable = "SEAMBUS_TEST_POSTGRES_URL"
+	PostgresVariable = testlevel.PostgresVariable
 	MySQLVariable    = "SEAMBUS_TEST_MYSQL_DSN"
 )
 
@@ -103,7 +103,7 @@ func SQLite(tb testing.TB) Database {
 // Postgres returns a schema.
 func Postgres(tb testing.TB) Database {
 	tb.Helper()
-	base := server(tb, PostgresVariable)
+	base := testlevel.Server(tb, PostgresVariable)
 	name := scratchName()
 	admin(tb, "pgx", base, "CREATE SCHEMA "+name, "DROP SCHEMA "+name+" CASCADE")
 	u, err := url.Parse(base)
@@ -118,29 +118,13 @@ func Postgres(tb testing.TB) Database {
 // MySQL returns a database.
 func MySQL(tb testing.TB) Database {
 	tb.Helper()
-	base := server(tb, MySQLVariable)
+	base := testlevel.Server(tb, MySQLVariable)
 	name := scratchName()
 	admin(tb, "mysql", base, "CREATE DATABASE "+name, "DROP DATABASE "+name)
 	cfg, err := mysql.ParseDSN(base)
 	check(tb, err)
 	cfg.DBName = name
 	return Database{dialect.MySQL, "mysql", cfg.FormatDSN(), name}
-}
-
-// server returns the variable's value. If the variable is not set, it skips the test, or fails it
-// if no test may be skipped.
-func server(tb testing.TB, variable string) string {
-	tb.Helper()
-	dsn := os.Getenv(variable)
-	const remedy = "%s is not set: run scripts/services up, then eval \"$(scripts/services env)\""
-	switch {
-	case dsn != "":
-	case os.Getenv("CI") == "true":
-		tb.Fatalf(remedy, variable)
-	default:
-		tb.Skipf(remedy, variable)
-	}
-	return dsn
 }
 
 func scratchName() string { return fmt.Sprintf("seambus_test_%016x", rand.Uint64()) }

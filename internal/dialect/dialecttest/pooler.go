@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 // PgBouncer returns an empty database with its own address, and with that of a PgBouncer in
@@ -15,7 +16,7 @@ func PgBouncer(tb testing.TB) (direct, pooled Database) {
 	tb.Helper()
 	const name = "seambus_test_pooled"
 	at := func(variable string) Database {
-		u, err := url.Parse(server(tb, variable))
+		u, err := url.Parse(testlevel.Server(tb, variable))
 		check(tb, err)
 		q := u.Query()
 		q.Set("default_query_exec_mode", "exec")
@@ -24,7 +25,7 @@ func PgBouncer(tb testing.TB) (direct, pooled Database) {
 	}
 	direct, pooled = at(PostgresVariable), at("SEAMBUS_TEST_PGBOUNCER_URL")
 
-	lock, err := Database{Driver: "pgx", DSN: server(tb, PostgresVariable)}.Open(tb).Conn(tb.Context())
+	lock, err := Database{Driver: "pgx", DSN: testlevel.Server(tb, PostgresVariable)}.Open(tb).Conn(tb.Context())
 	check(tb, err)
 	tb.Cleanup(func() { dialect.Discard(lock) })
 	run := func(x dialect.Execer, text string) int64 {

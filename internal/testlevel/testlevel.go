@@ -1,0 +1,78 @@
+// Package testlevel says which of the three test commands runs a test.
+//
+//	make test      go test -short: nothing but Go, and PostgreSQL for the central tests
+//	make test-all  go test -race, with all servers
+//	make soak      go test with SEAMBUS_TEST_SOAK set: real time and great numbers
+//
+// Each command also runs the tests of the commands above it.
+package testlevel
+
+import (
+	"os"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// PostgresVariable has the address of the only server that make test uses.
+const PostgresVariable = "SEAMBUS_TEST_POSTGRES_URL"
+
+// All skips the test in make test.
+func All(tb testing.TB) {
+	tb.Helper()
+	if testing.Short() {
+		tb.Skip("make test-all runs this test")
+	}
+}
+
+// Soak skips the test, except in make soak.
+func Soak(tb testing.TB) {
+	tb.Helper()
+	if !Soaking() {
+		tb.Skip("make soak runs this test")
+	}
+}
+
+// Soaking reports whether make soak runs the tests.
+func Soaking() bool { return os.Getenv("SEAMBUS_TEST_SOAK") != "" }
+
+// Size returns the first value in make test, the second in make test-all and the third in
+// make soak.
+func Size[T any](test, all, soak T) T {
+	switch {
+	case Soaking():
+		return soak
+	case testing.Short():
+		return test
+	default:
+		return all
+	}
+}
+
+// central has the names of the top-level tests that called [Central].
+var central sync.Map
+
+// Central marks a top-level test of a central promise. This test and its subtests use PostgreSQL
+// in make test too.
+func Central(tb testing.TB) { central.Store(tb.Name(), true) }
+
+// Server returns the environment variable that has the address or path of a server. In make test
+// it skips the test, unless the test is [Central] and the server is PostgreSQL. If the variable is
+// not set, Server fails the test with CI=true, and skips it otherwise.
+func Server(tb testing.TB, variable string) string {
+	tb.Helper()
+	top, _, _ := strings.Cut(tb.Name(), "/")
+	if _, isCentral := central.Load(top); !isCentral || variable != PostgresVariable {
+		All(tb)
+	}
+	const remedy = `%s is not set: run scripts/services up all, then eval "$(scripts/services env all)"`
+	value := os.Getenv(variable)
+	switch {
+	case value != "":
+	case os.Getenv("CI") == "true":
+		tb.Fatalf(remedy, variable)
+	default:
+		tb.Skipf(remedy, variable)
+	}
+	return value
+}
