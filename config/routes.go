@@ -142,10 +142,10 @@ func (c *Config) checkRoutes(d *decoder) {
 
 // checkTopicOptions checks the options of each subscription against the transport of its topic.
 func (c *Config) checkTopicOptions(t transport.Transport) []Problem {
-	problems := c.checkOptions(swap.Of(t, "").Capabilities(), func(topic string) bool { return c.Topics[topic].Transport == "" })
+	problems := c.checkOptions(swap.TransportFor(t, "").Capabilities(), func(topic string) bool { return c.Topics[topic].Transport == "" })
 	for name := range c.Subscriptions {
 		if topic, _, _ := strings.Cut(name, "/"); c.Topics[topic].Transport != "" {
-			problems = append(problems, c.checkOptions(swap.Of(t, topic).Capabilities(), func(other string) bool { return other == topic })...)
+			problems = append(problems, c.checkOptions(swap.TransportFor(t, topic).Capabilities(), func(other string) bool { return other == topic })...)
 		}
 	}
 	return problems

@@ -40,7 +40,7 @@ func noAnswer(err error) answer { return answer{doubt: "the broker cannot be ask
 
 // askBroker removes the suspects that the broker still has for the group.
 func (c *comparison) askBroker(ctx context.Context) answer {
-	t := swap.Of(c.service.Transport, c.Topic)
+	t := swap.TransportFor(c.service.Transport, c.Topic)
 	if t == nil {
 		return answer{doubt: "the broker cannot be asked: there is no connection"}
 	}

@@ -116,6 +116,6 @@ func (c *comparison) hasLater(s *side, key uint64, seq, recorded int64) bool {
 // passed reports whether the broker has delivered an event of the key that was recorded after this one was
 // published. A broker that keeps order will then not deliver this one.
 func (c *comparison) passed(s *side, row *tables.Row) bool {
-	t := swap.Of(c.service.Transport, c.Topic)
+	t := swap.TransportFor(c.service.Transport, c.Topic)
 	return t != nil && !swap.Changing(t) && !t.Capabilities().Unordered && s.latest[c.keyOf(row)].live > row.Published.UnixMicro()
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Of returns the transport that answers questions about a topic: capabilities, lag, and so on. That is
+// TransportFor returns the transport that answers questions about a topic: capabilities, lag, and so on. That is
 // t, unless t is a [Router]. Do not publish or subscribe with the result.
-func Of(t transport.Transport, topic string) transport.Transport {
+func TransportFor(t transport.Transport, topic string) transport.Transport {
 	r, ok := t.(*Router)
 	if !ok {
 		return t
@@ -25,7 +25,7 @@ func Of(t transport.Transport, topic string) transport.Transport {
 	return pair{r.transports[route.Transport], r.transports[route.From]}
 }
 
-// Changing reports whether t is the result of [Of] for a topic that changes its transport.
+// Changing reports whether t is the result of [TransportFor] for a topic that changes its transport.
 func Changing(t transport.Transport) bool {
 	_, ok := t.(pair)
 	return ok

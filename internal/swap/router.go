@@ -145,7 +145,7 @@ func (r *Router) Destination() string {
 	return text
 }
 
-// Capabilities returns what all transports support. [Of] has the capabilities of one topic.
+// Capabilities returns what all transports support. [TransportFor] has the capabilities of one topic.
 func (r *Router) Capabilities() transport.Capabilities {
 	caps := r.transports[r.fallback].Capabilities()
 	for _, name := range r.names() {
@@ -193,7 +193,7 @@ func (r *Router) CheckTopic(topic string) (err error) {
 
 // Inspect implements [transport.Inspector].
 func (r *Router) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
-	return Inspect(ctx, Of(r, topic), topic, group)
+	return Inspect(ctx, TransportFor(r, topic), topic, group)
 }
 
 // Names implements [transport.Namer]. A topic that moves has the names of its new transport.
