@@ -12,7 +12,7 @@ import (
 
 	"github.com/seambus/seambus/transport"
 	core "github.com/seambus/seambus/transport/internal/delivery"
-	"github.com/seambus/seambus/transport/internal/stall"
+	"github.com/seambus/seambus/transport/internal/incident"
 )
 
 // Open connects a new subscription to its broker. It must return when ctx ends, and must not keep
@@ -23,12 +23,12 @@ type Open func(ctx context.Context, sub *Subscription) (Source, error)
 type Engine struct {
 	open        Open
 	subscribers *core.Subscribers
-	board       *stall.Board
+	board       *incident.Board
 }
 
 // New returns an engine whose errors begin with name. It logs incidents to log, which may be nil.
 func New(name string, open Open, log *slog.Logger) *Engine {
-	return &Engine{open: open, subscribers: core.NewSubscribers(name), board: stall.NewBoard(cmp.Or(log, slog.New(slog.DiscardHandler)))}
+	return &Engine{open: open, subscribers: core.NewSubscribers(name), board: incident.NewBoard(cmp.Or(log, slog.New(slog.DiscardHandler)))}
 }
 
 // Subscriber implements that method of [transport.Transport].

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/seambus/seambus/transport/internal/stall"
+	"github.com/seambus/seambus/transport/internal/incident"
 )
 
 // stopped reports whether a limit keeps the partition from fetching while it makes no progress.
-func (a *assignment) stopped() (stall.Stop, bool) {
-	var s stall.State
+func (a *assignment) stopped() (incident.Stop, bool) {
+	var s incident.State
 	s.Oldest, _ = a.mark.Low()
 	switch cfg := a.member.transport.cfg; {
 	case !a.full.Load() || a.leaving.Load():

@@ -13,7 +13,7 @@ import (
 	"github.com/seambus/seambus/partition"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/delivery"
-	"github.com/seambus/seambus/transport/internal/stall"
+	"github.com/seambus/seambus/transport/internal/incident"
 )
 
 // ownership is the time during which a member has a partition. If the member gets the partition
@@ -25,7 +25,7 @@ type ownership struct {
 	fence  *failover.Fence // of the server that gave the partition to the member
 	lane   string          // prefix of its lane names: messages must not wait behind those of an earlier ownership
 	mark   partition.Watermark
-	watch  stall.Watch
+	watch  incident.Watch
 
 	next     atomic.Int64 // position to read from
 	more     atomic.Bool  // there may be messages from next on

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/seambus/seambus/transport/internal/stall"
+	"github.com/seambus/seambus/transport/internal/incident"
 )
 
 // stopped reports whether a limit keeps the partition from reading while it makes no progress.
-func (o *ownership) stopped() (stall.Stop, bool) {
-	var s stall.State
+func (o *ownership) stopped() (incident.Stop, bool) {
+	var s incident.State
 	s.Oldest, _ = o.mark.Low()
 	switch cfg := o.member.transport.cfg; {
 	case !o.more.Load() || o.leaving.Load():

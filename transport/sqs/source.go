@@ -9,7 +9,7 @@ import (
 	"github.com/seambus/seambus/internal/recent"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/delivery"
-	"github.com/seambus/seambus/transport/internal/stall"
+	"github.com/seambus/seambus/transport/internal/incident"
 )
 
 // source receives the messages of one subscription. Receivers fill the lanes, and the
@@ -21,7 +21,7 @@ type source struct {
 	queue  *queue
 	sub    *delivery.Subscription
 	log    *slog.Logger
-	board  *stall.Board
+	board  *incident.Board
 
 	deletes    *batcher
 	visibility *batcher

@@ -1,4 +1,4 @@
-package stall_test
+package incident_test
 
 import (
 	"context"
@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/transport/internal/stall"
+	"github.com/seambus/seambus/transport/internal/incident"
 )
 
-func wantShown(t *testing.T, b *stall.Board, want string) {
+func wantShown(t *testing.T, b *incident.Board, want string) {
 	t.Helper()
 	if got := fmt.Sprint(b.Incidents()); got != "["+want+"]" {
 		t.Fatalf("got %s, want [%s]", got, want)
@@ -25,7 +25,7 @@ func TestCallsWithoutSuccessAreAStallAfter30Seconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const stalled = `stall: topic "orders": group "mail": cannot read since 2000-01-01T00:00:00Z: `
 		log := new(await.Buffer)
-		b := stall.NewBoard(slog.New(slog.NewTextHandler(log, nil)))
+		b := incident.NewBoard(slog.New(slog.NewTextHandler(log, nil)))
 		done := b.Try("orders", "mail", "read")
 		await.Virtual(29 * time.Second)
 		wantShown(t, b, "")
@@ -45,7 +45,7 @@ func TestCallsWithoutSuccessAreAStallAfter30Seconds(t *testing.T) {
 
 func TestSingleFailuresAreNotAStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := stall.NewBoard(slog.New(slog.DiscardHandler))
+		b := incident.NewBoard(slog.New(slog.DiscardHandler))
 		for range 2 {
 			b.Try("orders", "", "publish")(errors.New("refused"))
 			await.Virtual(45 * time.Second)
@@ -57,7 +57,7 @@ func TestSingleFailuresAreNotAStall(t *testing.T) {
 
 func TestLatestLossesAreShownForAnHour(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := stall.NewBoard(slog.New(slog.DiscardHandler))
+		b := incident.NewBoard(slog.New(slog.DiscardHandler))
 		for range 100 {
 			b.Lost("orders", "mail", errors.New("deleted"))
 		}

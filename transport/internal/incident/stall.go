@@ -1,6 +1,6 @@
-// Package stall finds out why messages do not flow. A [Watch] notices that a limit has stopped a
+// Package incident finds out why messages do not flow. A [Watch] notices that a limit has stopped a
 // partition. A [Board] collects the stalls, losses and disorders of a transport.
-package stall
+package incident
 
 import (
 	"fmt"
