@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"database/sql"
@@ -12,7 +11,6 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -20,6 +18,7 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/sqllog"
@@ -71,21 +70,13 @@ func startWorker(t *testing.T, d dialecttest.Database, broker string) (kill func
 	return kill
 }
 
-// SEAMBUS_TEST_ORDERS=2000 runs the test at full size.
 func TestKilledProcessesCompleteOrCompensateEachOrderOnce(t *testing.T) {
 	t.Parallel()
-	orders, err := strconv.Atoi(cmp.Or(os.Getenv("SEAMBUS_TEST_ORDERS"), "20"))
-	must(t, err)
+	orders := testlevel.Size(20, 20, 2000)
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		t.Run("sql", func(t *testing.T) { killWorkers(t, d, "sql://main?lease=2s", orders) })
 		t.Run("kafka", func(t *testing.T) {
-			brokers, stop := os.Getenv("SEAMBUS_TEST_KAFKA_BROKERS"), t.Skip
-			if os.Getenv("CI") == "true" {
-				stop = t.Fatal
-			}
-			if brokers == "" {
-				stop("SEAMBUS_TEST_KAFKA_BROKERS is not set: see CONTRIBUTING.md")
-			}
+			brokers := testlevel.Server(t, "SEAMBUS_TEST_KAFKA_BROKERS")
 			killWorkers(t, d.Another(t), "kafka://"+brokers+"?create.partitions=3&session_timeout=6s&prefix=c"+strings.ToLower(rand.Text()[:10])+"-", orders)
 		})
 	})

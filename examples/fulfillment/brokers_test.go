@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/seambus/seambus/examples/fulfillment/report"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 // files maps each configuration to the environment variable that it needs.
@@ -29,12 +30,8 @@ func onBrokers(t *testing.T, test func(t *testing.T, file string)) {
 	for file, variable := range files {
 		t.Run(strings.TrimSuffix(file, ".yaml"), func(t *testing.T) {
 			t.Parallel()
-			switch {
-			case variable == "" || os.Getenv(variable) != "":
-			case os.Getenv("CI") == "true":
-				t.Fatalf("%s is not set: run scripts/services up all, then eval \"$(scripts/services env all)\"", variable)
-			default:
-				t.Skipf("%s is not set: run scripts/services up all, then eval \"$(scripts/services env all)\"", variable)
+			if variable != "" {
+				testlevel.Server(t, variable)
 			}
 			test(t, file)
 		})
@@ -80,7 +77,7 @@ func TestReportIsTheSameOnEveryBroker(t *testing.T) {
 
 func TestChaosChangesNothingOnAnyBroker(t *testing.T) {
 	t.Parallel()
-	args := []string{"--orders", "60", "--seed", "5", "--json"}
+	args := []string{"--orders", testlevel.Size("30", "30", "60"), "--seed", "5", "--json"}
 	status, want, _, stderr := command(t, append(args, "--chaos=false")...)
 	if status != exitHeld || want.Applied == 0 {
 		t.Fatalf("status %d, %+v\n%s", status, want, stderr)
@@ -125,31 +122,13 @@ func TestConfigurationsDifferOnlyInTheTransport(t *testing.T) {
 // the first run.
 func TestKilledOnABrokerAndStartedAgainLosesNothing(t *testing.T) {
 	t.Parallel()
-	args := "--orders 500 --seed 9 --chaos=false --json"
-	status, calm, _, stderr := command(t, strings.Fields(args)...)
-	if status != exitHeld {
-		t.Fatalf("undisturbed: status %d\n%s", status, stderr)
-	}
+	testlevel.All(t)
+	killAndStartAgain := killer(t)
 	onBrokers(t, func(t *testing.T, file string) {
 		if file == "memory.yaml" {
 			t.Skip("TestKilledAndStartedAgainLosesNothing does that")
 		}
-		again := args + " --config " + file + " --keep " + t.TempDir()
-		first := program(t, again)
-		if err := first.Start(); err != nil {
-			t.Fatal(err)
-		}
-		awaitApplied(t, strings.Fields(again)[len(strings.Fields(again))-1])
-		if err := first.Process.Kill(); err != nil {
-			t.Fatal(err)
-		}
-		if err := first.Wait(); err == nil {
-			t.Error("it was done before it could be killed")
-		}
-		status, r, _, stderr := command(t, strings.Fields(again)...)
-		if status != exitHeld || r.StateSHA256 != calm.StateSHA256 || r.Lost+r.OrderViolations != 0 || r.Applied != calm.Applied {
-			t.Errorf("status %d, %+v, want state %s\n%s", status, r, calm.StateSHA256, stderr)
-		}
+		killAndStartAgain(t, "--config "+file)
 	})
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -19,6 +20,7 @@ import (
 	"github.com/seambus/seambus/examples/fulfillment/report"
 	"github.com/seambus/seambus/examples/internal/sqlitefile"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 // TestMain runs the program itself if a test started this binary as a subprocess.
@@ -179,25 +181,46 @@ func awaitCount(t *testing.T, file, count string) {
 // final state must be that of a run without interruption.
 func TestKilledAndStartedAgainLosesNothing(t *testing.T) {
 	t.Parallel()
-	status, calm, _, stderr := command(t, "--orders", "500", "--seed", "9", "--chaos=false", "--json")
+	killer(t)(t, "")
+}
+
+// killer returns a function that kills the program in the middle of its input, and starts it again.
+// The first run reads from a pipe that stays open, so it cannot end before it is killed.
+func killer(t *testing.T) func(t *testing.T, flags string) {
+	t.Helper()
+	lines := generated(t, 9, testlevel.Size(60, 60, 500))
+	input := writeInput(t, lines...)
+	status, calm, _, stderr := command(t, "--input", input, "--json")
 	if status != exitHeld {
 		t.Fatalf("undisturbed: status %d\n%s", status, stderr)
 	}
-	keep := t.TempDir()
-	first := program(t, "--orders 500 --seed 9 --chaos=false --json --keep "+keep)
-	if err := first.Start(); err != nil {
-		t.Fatal(err)
-	}
-	awaitRows(t, keep)
-	if err := first.Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	if err := first.Wait(); err == nil {
-		t.Log("it was done before it could be killed")
-	}
-	status, r, _, stderr := command(t, "--orders", "500", "--seed", "9", "--chaos=false", "--json", "--keep", keep)
-	if status != exitHeld || r.StateSHA256 != calm.StateSHA256 || r.Lost+r.OrderViolations != 0 || r.Applied != calm.Applied {
-		t.Errorf("status %d, %+v, want state %s\n%s", status, r, calm.StateSHA256, stderr)
+	return func(t *testing.T, flags string) {
+		t.Helper()
+		keep := t.TempDir()
+		flags += " --json --keep " + keep
+		first := program(t, flags+" --input /dev/stdin")
+		first.Stderr = t.Output()
+		pipe, err := first.StdinPipe()
+		if err := errors.Join(err, first.Start()); err != nil {
+			t.Fatal(err)
+		}
+		written := make(chan struct{})
+		go func() {
+			defer close(written)
+			io.WriteString(pipe, strings.Join(lines, "\n")+"\n") // it fails if the kill comes first
+		}()
+		awaitApplied(t, keep)
+		if err := first.Process.Kill(); err != nil {
+			t.Fatal(err)
+		}
+		if first.Wait(); first.ProcessState.Exited() {
+			t.Error("the program has ended by itself")
+		}
+		<-written
+		status, r, _, stderr := command(t, strings.Fields(flags+" --input "+input)...)
+		if status != exitHeld || r.StateSHA256 != calm.StateSHA256 || r.Lost+r.OrderViolations != 0 || r.Applied != calm.Applied {
+			t.Errorf("status %d, %+v, want state %s\n%s", status, r, calm.StateSHA256, stderr)
+		}
 	}
 }
 
@@ -231,38 +254,47 @@ func TestInterruptDrainsAndReports(t *testing.T) {
 
 func TestGeneratedOrdersAreTheSameForTheSameSeed(t *testing.T) {
 	t.Parallel()
-	all := func(seed uint64) string {
-		g, b := monolith.NewGenerator(seed, 50), strings.Builder{}
-		for {
-			l, err := g.Next()
-			if errors.Is(err, io.EOF) {
-				return b.String()
-			}
-			text, err := json.Marshal(l.Event)
-			if err != nil {
-				t.Fatal(err)
-			}
-			b.Write(text)
-		}
-	}
+	all := func(seed uint64) string { return strings.Join(generated(t, seed, 50), "") }
 	if all(1) != all(1) || all(1) == all(2) {
 		t.Error("the seed does not decide")
 	}
 }
 
-// This test replays a real stream of changes if there is one: SEAMBUS_INCIDENTS has its path, or it
-// is next to the repository.
-func TestIncidentsStream(t *testing.T) {
-	path := os.Getenv("SEAMBUS_INCIDENTS")
-	if path == "" {
-		path = "../../../shared/data/orders-incidents.jsonl.gz"
+// generated returns the changes of generated orders as lines of an input file.
+func generated(t *testing.T, seed uint64, orders int) (lines []string) {
+	t.Helper()
+	for g := monolith.NewGenerator(seed, orders); ; {
+		l, err := g.Next()
+		if errors.Is(err, io.EOF) {
+			return lines
+		}
+		text, err := json.Marshal(l.Event)
+		if err != nil {
+			t.Fatal(err)
+		}
+		lines = append(lines, string(text))
 	}
-	if raceEnabled {
-		t.Skip("it takes minutes with the race detector: run it without")
-	}
-	if _, err := os.Stat(path); err != nil || testing.Short() {
+}
+
+// incidents returns the path of a real stream of changes, if there is one: SEAMBUS_INCIDENTS has
+// its path, or it is next to the repository.
+func incidents(t *testing.T) string {
+	t.Helper()
+	path := cmp.Or(os.Getenv("SEAMBUS_INCIDENTS"), "../../../shared/data/orders-incidents.jsonl.gz")
+	if _, err := os.Stat(path); err != nil {
 		t.Skipf("no stream of incidents here: set SEAMBUS_INCIDENTS to a file of them (%v)", err)
 	}
+	return path
+}
+
+func TestIncidentsGiveTheSameReportOnEveryBroker(t *testing.T) {
+	t.Parallel()
+	sameReport(t, "--input", firstLines(t, incidents(t), testlevel.Size(150, 150, 3000)))
+}
+
+func TestIncidentsStream(t *testing.T) {
+	testlevel.Soak(t)
+	path := incidents(t)
 	const state = "261d7510ef2ea1b98ce842a6df79ee1ca5ec5e7f48561f90fa989aaa35fcf4b1"
 	for _, flag := range []string{"--chaos=false", "--chaos"} {
 		status, r, _, stderr := command(t, "--input", path, "--json", flag)
@@ -271,5 +303,4 @@ func TestIncidentsStream(t *testing.T) {
 			t.Errorf("%s: status %d, %+v\n%s", flag, status, r, stderr)
 		}
 	}
-	sameReport(t, "--input", firstLines(t, path, 3000)) // all lines would take minutes on a broker
 }

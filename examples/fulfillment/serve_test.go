@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"regexp"
 	"strings"
 	"sync"
@@ -19,6 +18,7 @@ import (
 	"github.com/seambus/seambus/examples/fulfillment/contract"
 	"github.com/seambus/seambus/examples/fulfillment/monolith"
 	"github.com/seambus/seambus/examples/fulfillment/report"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport/memory"
 )
 
@@ -138,16 +138,12 @@ func TestServeRefusesInvalidFlags(t *testing.T) {
 // Concurrent repeats of a request change each database only once.
 func TestConcurrentRepeatsOnEveryDatabase(t *testing.T) {
 	t.Parallel()
-	for name, url := range map[string]string{"sqlite": "sqlite", "postgres": os.Getenv("SEAMBUS_POSTGRES_URL"), "mysql": os.Getenv("SEAMBUS_MYSQL_URL")} {
+	for name, variable := range map[string]string{"sqlite": "", "postgres": testlevel.PostgresVariable, "mysql": "SEAMBUS_MYSQL_URL"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			switch {
-			case url == "sqlite":
-				url = "sqlite://" + t.TempDir()
-			case url == "" && os.Getenv("CI") == "true":
-				t.Fatal("no server: run scripts/services up, then eval \"$(scripts/services env)\"")
-			case url == "":
-				t.Skip("no server: run scripts/services up, then eval \"$(scripts/services env)\"")
+			url := "sqlite://" + t.TempDir()
+			if variable != "" {
+				url = testlevel.Server(t, variable)
 			}
 			at, remove, err := newPlaces(t.Context(), options{db: url})
 			if err != nil {

@@ -1,12 +1,12 @@
 package main
 
 import (
-	"os"
 	"testing"
 
 	"github.com/seambus/seambus/examples/fulfillment/contract"
 	"github.com/seambus/seambus/examples/notifications/board"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 // The board shows the same orders on each broker. The configurations differ only in the line
@@ -18,12 +18,8 @@ func TestBoardOnEveryBroker(t *testing.T) {
 	} {
 		t.Run(file, func(t *testing.T) {
 			t.Parallel()
-			if variable != "" && os.Getenv(variable) == "" {
-				const remedy = "%s is not set: run scripts/services up all, then eval \"$(scripts/services env all)\""
-				if os.Getenv("CI") == "true" {
-					t.Fatalf(remedy, variable)
-				}
-				t.Skipf(remedy, variable)
+			if variable != "" {
+				testlevel.Server(t, variable)
 			}
 			p := start(t, options{listen: ":0", config: file})
 			o := p.place()

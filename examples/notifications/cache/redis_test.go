@@ -1,14 +1,12 @@
 package cache_test
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -23,6 +21,7 @@ import (
 	"github.com/seambus/seambus/examples/notifications/board"
 	"github.com/seambus/seambus/examples/notifications/cache"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -50,14 +49,7 @@ func mini(t *testing.T) server {
 // real starts Debian's redis-server, which loses its data when it is stopped.
 func real(t *testing.T) server {
 	t.Helper()
-	path, err := exec.LookPath(cmp.Or(os.Getenv("SEAMBUS_REDIS"), "redis-server"))
-	if err != nil {
-		const remedy = "no redis-server here: run scripts/services redis, which prints where it is, and name that in SEAMBUS_REDIS"
-		if os.Getenv("CI") == "true" {
-			t.Fatal(remedy)
-		}
-		t.Skip(remedy)
-	}
+	path := testlevel.Server(t, "SEAMBUS_REDIS")
 	socket := filepath.Join(t.TempDir(), "redis.sock")
 	var running *exec.Cmd
 	s := server{url: "unix://" + socket + patient}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"iter"
 	"maps"
-	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -19,6 +18,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -46,8 +46,8 @@ func TestEncryptedContentAppearsOnlyInHandlers(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			if c.variable != "" && (testing.Short() || os.Getenv(c.variable) == "" && os.Getenv("CI") != "true") {
-				t.Skip("needs " + c.variable + ": see scripts/services")
+			if c.variable != "" {
+				testlevel.Server(t, c.variable)
 			}
 			run(t, dialecttest.SQLite(t), c.broker, c.style)
 		})
