@@ -10,9 +10,11 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/outboxstore"
+	"github.com/seambus/seambus/internal/store/scan"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/verify/internal/tables"
 )
 
 const (
@@ -32,7 +34,7 @@ type answer struct {
 	empty   bool
 }
 
-func (a *answer) young(row *tables.Row) bool {
+func (a *answer) young(row *outboxstore.Entry) bool {
 	return !a.counted.IsZero() && row.Published.After(a.counted)
 }
 
@@ -63,7 +65,7 @@ func (c *comparison) peek(ctx context.Context, p transport.Peeker) error {
 		slices.SortFunc(s.suspects, func(a, b suspect) int { return cmp.Compare(a.hash, b.hash) })
 	}
 	err := p.Peek(ctx, c.Topic, c.Group, func(msg *message.Message) {
-		hash := maphash.Comparable(c.seed, tables.Identity{Source: msg.Metadata[event.MetaSource], ID: msg.Metadata[event.MetaID]})
+		hash := maphash.Comparable(c.seed, scan.Identity{Source: msg.Metadata[event.MetaSource], ID: msg.Metadata[event.MetaID]})
 		for _, s := range c.sides {
 			i, found := slices.BinarySearchFunc(s.suspects, hash, func(a suspect, hash uint64) int { return cmp.Compare(a.hash, hash) })
 			if found && s.suspects[i].seq != waits {
@@ -90,7 +92,7 @@ func (c *comparison) awaitCount(ctx context.Context, a *answer) error {
 			return nil
 		}
 		a.empty = lag == 0
-		err = c.recheck(ctx, func(s *side, row *tables.Row, _ tables.Version) bool {
+		err = c.recheck(ctx, func(s *side, row *outboxstore.Entry, _ inboxstore.KeyVersion) bool {
 			if a.young(row) && !c.passed(s, row) {
 				lag--
 			}

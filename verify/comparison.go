@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/verify/internal/tables"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/outboxstore"
+	"github.com/seambus/seambus/internal/store/scan"
 )
 
 const defaultMaxIDs = 1000
@@ -63,7 +65,7 @@ func (c *comparison) run(ctx context.Context) error {
 	c.known = knowledge{began: c.inbox.Began, backfilled: past > 0 && !c.inbox.Began.IsZero(), types: make(map[string]bool)}
 	c.matched = make(numbers)
 	for _, s := range c.sides {
-		if err := s.Walk(ctx, c.Topic, s.Spans[c.Topic], func(rows []tables.Row) error { return c.match(ctx, s, rows) }); err != nil {
+		if err := s.Walk(ctx, c.Topic, s.Spans[c.Topic], func(rows []outboxstore.Entry) error { return c.match(ctx, s, rows) }); err != nil {
 			return err
 		}
 		if err := s.ReadRetention(ctx); err != nil { // a sweep may have run ahead of the walk
@@ -80,12 +82,11 @@ func (c *comparison) run(ctx context.Context) error {
 }
 
 // match counts the rows whose state is clear. The others become suspects.
-func (c *comparison) match(ctx context.Context, s *side, rows []tables.Row) error {
-	rows = slices.DeleteFunc(rows, func(r tables.Row) bool { return r.State >= tables.Published && r.Published.Before(c.options.Since) })
-	records, err := c.inbox.Records(ctx, rows)
-	if err == nil {
-		err = c.inbox.AddUnreadable(ctx, rows, records)
-	}
+func (c *comparison) match(ctx context.Context, s *side, rows []outboxstore.Entry) error {
+	rows = slices.DeleteFunc(rows, func(r outboxstore.Entry) bool {
+		return r.State >= outboxstore.Published && r.Published.Before(c.options.Since)
+	})
+	records, err := c.records(ctx, rows)
 	if err != nil {
 		return err
 	}
@@ -107,10 +108,10 @@ func (c *comparison) tooLate(t time.Time) bool {
 }
 
 // count adds an event to the result. It returns false if the two tables do not say where the event is.
-func (c *comparison) count(row *tables.Row, record tables.Record) bool {
+func (c *comparison) count(row *outboxstore.Entry, record inboxstore.Receipt) bool {
 	ignored, _ := c.inbox.Ignores(row.Type)
 	switch g := &c.result; {
-	case record.State == tables.Applied:
+	case record.State == inboxstore.Applied:
 		g.Applied++
 	case record.State == inbox.StateDead:
 		g.Dead++
@@ -124,11 +125,11 @@ func (c *comparison) count(row *tables.Row, record tables.Record) bool {
 		g.OnItsWay++
 	case ignored:
 		g.Ignored++
-	case row.State == tables.Discarded:
+	case row.State == outboxstore.Discarded:
 		g.Discarded++
-	case row.State == tables.Failed:
+	case row.State == outboxstore.Failed:
 		g.Failed++
-	case row.State != tables.Published:
+	case row.State != outboxstore.Published:
 		g.OnItsWay++
 	default:
 		return false
@@ -142,7 +143,7 @@ func (c *comparison) judge(ctx context.Context) error {
 	if err := c.recheck(ctx, c.unexplained); err != nil || c.suspects() == 0 {
 		return err
 	}
-	if err := c.findLatest(ctx, false, func(*side, *tables.Row, tables.Version) {}); err != nil {
+	if err := c.findLatest(ctx, false, func(*side, *outboxstore.Entry, inboxstore.KeyVersion) {}); err != nil {
 		return err
 	}
 	if answer.counter != nil {
@@ -150,7 +151,7 @@ func (c *comparison) judge(ctx context.Context) error {
 			return err
 		}
 	}
-	return c.recheck(ctx, func(s *side, row *tables.Row, version tables.Version) bool {
+	return c.recheck(ctx, func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) bool {
 		if !c.unexplained(s, row, version) { // a sweep may have run meanwhile
 			return false
 		}
@@ -174,10 +175,10 @@ func (c *comparison) judge(ctx context.Context) error {
 
 // recheck reads the suspects and their records again, and counts those that are clear now. Each other one
 // stays a suspect if keep returns true.
-func (c *comparison) recheck(ctx context.Context, keep func(s *side, row *tables.Row, version tables.Version) bool) error {
+func (c *comparison) recheck(ctx context.Context, keep func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) bool) error {
 	for _, s := range c.sides {
 		kept := s.suspects[:0]
-		for page := range slices.Chunk(s.suspects, tables.Page) {
+		for page := range slices.Chunk(s.suspects, scan.Page) {
 			seqs := make([]int64, len(page))
 			for i := range page {
 				seqs[i] = page[i].seq
@@ -208,18 +209,34 @@ func (c *comparison) recheck(ctx context.Context, keep func(s *side, row *tables
 
 // read returns what the group has of these rows. It reads the audit last, so that it knows of each id
 // that an operator has removed before.
-func (c *comparison) read(ctx context.Context, rows []tables.Row) (records map[tables.Identity]tables.Record, versions map[string]tables.Version, err error) {
-	if versions, err = c.inbox.Versions(ctx, rows); err != nil {
+func (c *comparison) read(ctx context.Context, rows []outboxstore.Entry) (records map[scan.Identity]inboxstore.Receipt, versions map[string]inboxstore.KeyVersion, err error) {
+	var versioned []string
+	for i := range rows {
+		if rows[i].HasVersion {
+			versioned = append(versioned, rows[i].Key)
+		}
+	}
+	if versions, err = c.inbox.Versions(ctx, versioned); err != nil {
 		return nil, nil, err
 	}
-	if records, err = c.inbox.Records(ctx, rows); err != nil {
-		return nil, nil, err
-	}
-	if err := c.inbox.AddUnreadable(ctx, rows, records); err != nil {
+	if records, err = c.records(ctx, rows); err != nil {
 		return nil, nil, err
 	}
 	c.known.forgotten, err = c.inbox.Forgotten(ctx)
 	return records, versions, err
+}
+
+// records returns the group's record of each row. It may be that of an unreadable message.
+func (c *comparison) records(ctx context.Context, rows []outboxstore.Entry) (map[scan.Identity]inboxstore.Receipt, error) {
+	events := make([]scan.Identity, len(rows))
+	for i := range rows {
+		events[i] = rows[i].Identity
+	}
+	records, err := c.inbox.Receipts(ctx, events)
+	if err != nil {
+		return nil, err
+	}
+	return records, c.inbox.AddUnreadable(ctx, events, records)
 }
 
 func (c *comparison) suspects() (n int) {
@@ -229,7 +246,7 @@ func (c *comparison) suspects() (n int) {
 	return n
 }
 
-func (c *comparison) unknown(row *tables.Row, why string) {
+func (c *comparison) unknown(row *outboxstore.Entry, why string) {
 	c.result.Unknown++
 	c.list(&c.result.UnknownEvents, eventOf(row))
 	c.doubt(why)
@@ -247,7 +264,7 @@ func (c *comparison) list(to *[]Event, e Event) {
 	}
 }
 
-func eventOf(row *tables.Row) Event {
+func eventOf(row *outboxstore.Entry) Event {
 	return Event{ID: row.ID, Source: row.Source, Key: row.Key, Type: row.Type}
 }
 

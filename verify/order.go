@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/outboxstore"
+	"github.com/seambus/seambus/internal/store/scan"
 	"github.com/seambus/seambus/internal/swap"
-	"github.com/seambus/seambus/verify/internal/tables"
 )
 
 // latest describes the last event of a key and a producer that the group has applied, or has parked
@@ -19,7 +21,7 @@ type latest struct {
 }
 
 // keyOf returns the hash of an event's key. An event without a key has no order, so it gets its own.
-func (c *comparison) keyOf(row *tables.Row) uint64 {
+func (c *comparison) keyOf(row *outboxstore.Entry) uint64 {
 	if row.Key == "" {
 		return maphash.Comparable(c.seed, row.Identity)
 	}
@@ -29,7 +31,7 @@ func (c *comparison) keyOf(row *tables.Row) uint64 {
 // findLatest reads all events of the suspects' keys, and notes the latest one that the group has. It calls
 // absent for each event that the group does not have, or that only waits for a repair to end. If whole is
 // true, it also reads the events before [Options] Since.
-func (c *comparison) findLatest(ctx context.Context, whole bool, absent func(s *side, row *tables.Row, version tables.Version)) error {
+func (c *comparison) findLatest(ctx context.Context, whole bool, absent func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion)) error {
 	keys := make([]uint64, 0, c.suspects())
 	for _, s := range c.sides {
 		for _, e := range s.suspects {
@@ -43,7 +45,7 @@ func (c *comparison) findLatest(ctx context.Context, whole bool, absent func(s *
 	}
 	for _, s := range c.sides {
 		s.latest = make(map[uint64]latest)
-		err := c.walkKeys(ctx, s, whole, keys, func(rows []tables.Row) error {
+		err := c.walkKeys(ctx, s, whole, keys, func(rows []outboxstore.Entry) error {
 			records, versions, err := c.read(ctx, rows)
 			for i := 0; i < len(rows) && err == nil; i++ {
 				if r := records[rows[i].Identity]; r.State == "" || r.State == inbox.StateHeld && r.Place > upTo {
@@ -63,7 +65,7 @@ func (c *comparison) findLatest(ctx context.Context, whole bool, absent func(s *
 
 // walkKeys calls fn with the events of the sorted keys, up to the newest. It fills each page, because few
 // rows may have these keys.
-func (c *comparison) walkKeys(ctx context.Context, s *side, whole bool, keys []uint64, fn func([]tables.Row) error) (err error) {
+func (c *comparison) walkKeys(ctx context.Context, s *side, whole bool, keys []uint64, fn func([]outboxstore.Entry) error) (err error) {
 	span := s.Spans[c.Topic]
 	if whole {
 		span.First = 1
@@ -71,19 +73,19 @@ func (c *comparison) walkKeys(ctx context.Context, s *side, whole bool, keys []u
 	if span.Last, err = s.Top(ctx); err != nil {
 		return err
 	}
-	var page []tables.Row
-	err = s.Walk(ctx, c.Topic, span, func(rows []tables.Row) error {
+	var page []outboxstore.Entry
+	err = s.Walk(ctx, c.Topic, span, func(rows []outboxstore.Entry) error {
 		c.progress(0)
 		for i := range rows {
 			if _, found := slices.BinarySearch(keys, c.keyOf(&rows[i])); found {
 				page = append(page, rows[i])
 			}
 		}
-		if len(page) < tables.Page {
+		if len(page) < scan.Page {
 			return nil
 		}
-		full := page[:tables.Page]
-		page = page[tables.Page:]
+		full := page[:scan.Page]
+		page = page[scan.Page:]
 		return fn(full)
 	})
 	if err != nil {
@@ -92,7 +94,7 @@ func (c *comparison) walkKeys(ctx context.Context, s *side, whole bool, keys []u
 	return fn(page)
 }
 
-func (s *side) note(key uint64, row *tables.Row, r tables.Record) {
+func (s *side) note(key uint64, row *outboxstore.Entry, r inboxstore.Receipt) {
 	if r.State == inbox.StateStale || r.State == inbox.StateDiscarded { // no effect
 		return
 	}
@@ -104,8 +106,18 @@ func (s *side) note(key uint64, row *tables.Row, r tables.Record) {
 }
 
 // overtaken reports whether an event would be handled after a later one of its key.
-func (c *comparison) overtaken(s *side, row *tables.Row, version tables.Version) bool {
-	return version.Outdates(row) || c.hasLater(s, c.keyOf(row), row.Seq, row.Recorded.UnixMicro())
+func (c *comparison) overtaken(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) bool {
+	return outdated(row, version) || c.hasLater(s, c.keyOf(row), row.Seq, row.Recorded.UnixMicro())
+}
+
+// outdated reports whether the group has handled a later version than the row's.
+func outdated(row *outboxstore.Entry, v inboxstore.KeyVersion) bool {
+	return row.HasVersion && row.Version < v.Handled
+}
+
+// inSnapshot reports whether a backfill has given the group a snapshot that contains the row's change.
+func inSnapshot(row *outboxstore.Entry, v inboxstore.KeyVersion) bool {
+	return row.HasVersion && v.HasSnapshot && row.Version <= v.Snapshot
 }
 
 // hasLater compares the events of one outbox by their numbers, and those of different outboxes by time.
@@ -115,7 +127,7 @@ func (c *comparison) hasLater(s *side, key uint64, seq, recorded int64) bool {
 
 // passed reports whether the broker has delivered an event of the key that was recorded after this one was
 // published. A broker that keeps order will then not deliver this one.
-func (c *comparison) passed(s *side, row *tables.Row) bool {
+func (c *comparison) passed(s *side, row *outboxstore.Entry) bool {
 	t := swap.TransportFor(c.service.Transport, c.Topic)
 	return t != nil && !swap.Changing(t) && !t.Capabilities().Unordered && s.latest[c.keyOf(row)].live > row.Published.UnixMicro()
 }

@@ -8,7 +8,8 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/seambus/seambus/verify/internal/tables"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/scan"
 )
 
 // numbers is a set of the numbers of rows. Neighbours share an entry, so a million take less than 1 MiB.
@@ -23,8 +24,8 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 		return nil
 	}
 	var reached time.Time // when the last event was recorded that the group has applied and an outbox has
-	var previous tables.Effect
-	return c.inbox.Effects(ctx, func(all []tables.Effect) error {
+	var previous inboxstore.Effect
+	return c.inbox.Effects(ctx, func(all []inboxstore.Effect) error {
 		defer c.progress(len(all))
 		page := c.unmatched(previous, all)
 		if previous = all[len(all)-1]; page == nil {
@@ -50,7 +51,7 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 
 // unmatched returns the effects that were not matched. It includes the effect before each, whose event
 // shows how far the group had come.
-func (c *comparison) unmatched(previous tables.Effect, all []tables.Effect) (page []tables.Effect) {
+func (c *comparison) unmatched(previous inboxstore.Effect, all []inboxstore.Effect) (page []inboxstore.Effect) {
 	for _, e := range all {
 		switch {
 		case c.matched.has(e.Seq):
@@ -64,18 +65,18 @@ func (c *comparison) unmatched(previous tables.Effect, all []tables.Effect) (pag
 	return page
 }
 
-func (c *comparison) findEvents(ctx context.Context, page []tables.Effect) (map[tables.Identity]time.Time, error) {
+func (c *comparison) findEvents(ctx context.Context, page []inboxstore.Effect) (map[scan.Identity]time.Time, error) {
 	ids := make([]string, len(page))
 	for i := range page {
 		ids[i] = page[i].ID
 	}
-	recorded := make(map[tables.Identity]time.Time, len(page))
+	recorded := make(map[scan.Identity]time.Time, len(page))
 	for _, s := range c.sides {
 		if err := s.Find(ctx, c.Topic, ids, recorded); err != nil {
 			return nil, err
 		}
 	}
-	if !slices.ContainsFunc(page, func(e tables.Effect) bool { return recorded[e.Identity].IsZero() }) {
+	if !slices.ContainsFunc(page, func(e inboxstore.Effect) bool { return recorded[e.Identity].IsZero() }) {
 		return recorded, nil
 	}
 	for _, s := range c.sides { // a sweep may have run since the comparison began
@@ -87,7 +88,7 @@ func (c *comparison) findEvents(ctx context.Context, page []tables.Effect) (map[
 }
 
 // judgeEffect decides about an applied event that no outbox has.
-func (c *comparison) judgeEffect(e *tables.Effect, reached time.Time) {
+func (c *comparison) judgeEffect(e *inboxstore.Effect, reached time.Time) {
 	owners := slices.DeleteFunc(slices.Clone(c.sides), func(s *side) bool { return !slices.Contains(s.Sources[c.Topic], e.Source) })
 	swept := func(s *side) bool { return s.mayHaveSwept(e, reached) }
 	switch {
@@ -109,7 +110,7 @@ const idSkew = time.Minute
 // know when an event was recorded, and a group may handle it days later. A generated id contains the time.
 // For other ids, the group must have reached the younger half of what the outbox keeps. That is only
 // likely to be right, because one key may be far behind the others.
-func (p *producer) mayHaveSwept(e *tables.Effect, reached time.Time) bool {
+func (p *producer) mayHaveSwept(e *inboxstore.Effect, reached time.Time) bool {
 	if p.KeptFrom.IsZero() {
 		return false
 	}
@@ -123,7 +124,7 @@ func (p *producer) mayHaveSwept(e *tables.Effect, reached time.Time) bool {
 }
 
 // madeAt returns the time in a generated id. It returns false for other ids, and if the producer's clock is wrong.
-func madeAt(e *tables.Effect) (time.Time, bool) {
+func madeAt(e *inboxstore.Effect) (time.Time, bool) {
 	id, err := uuid.Parse(e.ID)
 	if err != nil || id.Version() != 7 {
 		return time.Time{}, false

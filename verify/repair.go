@@ -12,8 +12,9 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/outbox"
-	"github.com/seambus/seambus/verify/internal/tables"
 )
 
 // Order is an operator's request for a repair.
@@ -132,14 +133,14 @@ func (c *comparison) plan(ctx context.Context, order Order) ([]step, error) {
 // absentEvents returns the events of the suspects' keys that were published and that the group lacks.
 func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error) {
 	turns := make(map[*side]int64)
-	err = c.findLatest(ctx, true, func(s *side, row *tables.Row, version tables.Version) {
-		if row.State != tables.Published || c.ignored(row) || version.InSnapshot(row) || c.explain(s, row) != "" {
+	err = c.findLatest(ctx, true, func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) {
+		if row.State != outboxstore.Published || c.ignored(row) || inSnapshot(row, version) || c.explain(s, row) != "" {
 			return
 		}
 		_, found := slices.BinarySearchFunc(s.suspects, row.Seq, func(a suspect, seq int64) int { return cmp.Compare(a.seq, seq) })
 		recorded := row.Recorded.UnixMicro()
 		turns[s] = max(turns[s], recorded) // a clock that went back must not reorder the rows of one outbox
-		steps = append(steps, step{s, row.Seq, recorded, turns[s], c.keyOf(row), found, version.Outdates(row), row.Published.Before(c.options.Since)})
+		steps = append(steps, step{s, row.Seq, recorded, turns[s], c.keyOf(row), found, outdated(row, version), row.Published.Before(c.options.Since)})
 	})
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.turn, b.turn) })
 	return steps, err

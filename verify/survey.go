@@ -10,13 +10,14 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/verify/internal/tables"
 )
 
 // producer is an outbox that could be read.
 type producer struct {
-	*tables.Outbox
+	*outboxstore.Reader
 
 	given   Outbox
 	service *Service
@@ -27,7 +28,7 @@ type subscription struct {
 	transport.Subscription
 
 	service   *Service
-	inbox     *tables.Subscription
+	inbox     *inboxstore.GroupReader
 	noInbox   error // why inbox is nil
 	producers []*producer
 	partial   bool // an outbox could not be read, or keeps nothing
@@ -90,7 +91,7 @@ func findProducers(ctx context.Context, services []Service, o *Options, r *Repor
 				continue
 			}
 			seen[given] = true
-			box, err := tables.OpenOutbox(ctx, given.DB, given.Prefix, o.Since)
+			box, err := outboxstore.OpenReader(ctx, given.DB, given.Prefix, o.Since)
 			switch {
 			case err != nil:
 				r.Doubts = doubt(r.Doubts, "an outbox of %s cannot be read: %v", s.Name, err)
@@ -105,7 +106,7 @@ func findProducers(ctx context.Context, services []Service, o *Options, r *Repor
 }
 
 // sameRow recognises an outbox that two services reach by different connections.
-func sameRow(a, b *tables.Row) bool {
+func sameRow(a, b *outboxstore.Entry) bool {
 	return a.Seq != 0 && a.Seq == b.Seq && a.Identity == b.Identity && a.Stamp == b.Stamp
 }
 
@@ -113,7 +114,7 @@ func sameRow(a, b *tables.Row) bool {
 // belongs to the service that names it, and otherwise to the first.
 func findSubscriptions(ctx context.Context, services []Service, o *Options, r *Report) (all []*subscription) {
 	var named, found []*subscription
-	opened := make(map[*sql.DB]*tables.Inbox)
+	opened := make(map[*sql.DB]*inboxstore.Reader)
 	for i := range services {
 		s := &services[i]
 		in, err := openInbox(ctx, s, o.Since, opened)
@@ -152,12 +153,12 @@ func (s *subscription) same(t *subscription) bool {
 		(s.inbox == t.inbox || s.inbox != nil && t.inbox != nil && s.inbox.Stamp != 0 && s.inbox.Stamp == t.inbox.Stamp)
 }
 
-func openInbox(ctx context.Context, s *Service, since time.Time, opened map[*sql.DB]*tables.Inbox) (*tables.Inbox, error) {
+func openInbox(ctx context.Context, s *Service, since time.Time, opened map[*sql.DB]*inboxstore.Reader) (*inboxstore.Reader, error) {
 	if s.Inbox == nil {
 		return nil, errors.New(s.Name + " has no inbox, so nothing records what it has handled")
 	}
 	if opened[s.Inbox] == nil {
-		in, err := tables.OpenInbox(ctx, s.Inbox, since)
+		in, err := inboxstore.OpenReader(ctx, s.Inbox, since)
 		if err != nil {
 			return nil, fmt.Errorf("the inbox of %s cannot be read: %w", s.Name, err)
 		}

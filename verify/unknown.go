@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/verify/internal/tables"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 )
 
 // A group may lack the record of an event that was not lost. This file lists the reasons. A repair leaves
@@ -16,27 +17,27 @@ import (
 type knowledge struct {
 	began     time.Time            // the group should have all events that were published since then
 	types     map[string]bool      // of which the group has a record
-	forgotten map[string]time.Time // see [tables.Subscription.Forgotten]
+	forgotten map[string]time.Time // see [inboxstore.GroupReader.Forgotten]
 
 	// backfilled is true if an operator has chosen the group's past events. An older event from the broker
 	// may then be a single late copy, so it does not show that the group should have those after it.
 	backfilled bool
 }
 
-func (k *knowledge) learn(row *tables.Row, record tables.Record) {
+func (k *knowledge) learn(row *outboxstore.Entry, record inboxstore.Receipt) {
 	if record.State == "" {
 		return
 	}
 	k.types[row.Type] = true
 	// Only an event that came straight from the broker shows since when the broker serves the group.
-	if !k.backfilled && record.Place == 0 && row.State == tables.Published && (k.began.IsZero() || row.Published.Before(k.began)) {
+	if !k.backfilled && record.Place == 0 && row.State == outboxstore.Published && (k.began.IsZero() || row.Published.Before(k.began)) {
 		k.began = row.Published
 	}
 }
 
 // unexplained returns true if the group should have a record of the event. Otherwise it counts the event.
-func (c *comparison) unexplained(s *side, row *tables.Row, version tables.Version) bool {
-	if version.InSnapshot(row) { // the inbox would drop it, and a repair would apply its change twice
+func (c *comparison) unexplained(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) bool {
+	if inSnapshot(row, version) { // the inbox would drop it, and a repair would apply its change twice
 		c.result.Stale++
 		return false
 	}
@@ -52,13 +53,13 @@ func (c *comparison) unexplained(s *side, row *tables.Row, version tables.Versio
 }
 
 // ignored reports whether the group ignores the event's type, or did when the event was recorded.
-func (c *comparison) ignored(row *tables.Row) bool {
+func (c *comparison) ignored(row *outboxstore.Entry) bool {
 	now, until := c.inbox.Ignores(row.Type)
 	return now || row.Recorded.Before(until)
 }
 
 // explain returns why the group may have no record of an event, or nothing.
-func (c *comparison) explain(s *side, row *tables.Row) string {
+func (c *comparison) explain(s *side, row *outboxstore.Entry) string {
 	k, types := &c.known, &c.inbox.Types
 	from, to := s.service.Broker, c.service.Broker
 	switch {
@@ -81,7 +82,7 @@ func (c *comparison) explain(s *side, row *tables.Row) string {
 // mayPrecedeGroup reports whether the broker may have had the event before it served the group. A row has
 // the time at which a relay marked it. That may be long after the broker accepted it, so it does not show
 // that the event followed the group's first start.
-func (c *comparison) mayPrecedeGroup(row *tables.Row) bool {
+func (c *comparison) mayPrecedeGroup(row *outboxstore.Entry) bool {
 	began := c.known.began
 	if began.Equal(c.inbox.Began) {
 		return began.IsZero() || row.Recorded.Before(began)

@@ -1,4 +1,4 @@
-package tables
+package outboxstore
 
 import (
 	"context"
@@ -7,41 +7,36 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
-)
-
-// The states of an outbox's rows. Rows in lower states wait for a relay.
-const (
-	Failed    = 2
-	Published = 3
-	Discarded = 4
+	"github.com/seambus/seambus/internal/store/scan"
 )
 
 // defaultRetention applies if no relay has stored its retention.
 const defaultRetention = 7 * 24 * time.Hour
 
-// Outbox reads one outbox.
-type Outbox struct {
-	*database
+// Reader reads one outbox for package verify. It writes nothing. All times in its results are by
+// this process's clock.
+type Reader struct {
+	tables *scan.Reader
 
-	// Spans has all topics, each with its rows that were not published before the time given to [OpenOutbox].
-	Spans map[string]Span
+	// Spans has all topics, each with its rows that were not published before the time given to [OpenReader].
+	Spans map[string]scan.Span
 	// Sources has the sources of each topic.
 	Sources map[string][]string
 	// Retention is how long published rows are kept.
 	Retention time.Duration
 	// Oldest is the first published row, or zero.
-	Oldest Row
+	Oldest Entry
 	// DeletedBefore is the time before which the retention or an operator has deleted rows, or zero.
 	// KeptFrom also allows for an earlier, shorter retention.
 	DeletedBefore, KeptFrom time.Time
 }
 
-// Row is an event in an outbox.
-type Row struct {
-	Identity
+// Entry is a row without its payload and headers.
+type Entry struct {
+	scan.Identity
 
 	Seq                 int64
-	State               int
+	State               State
 	Type, Key           string
 	Version             uint64
 	HasVersion          bool
@@ -50,20 +45,20 @@ type Row struct {
 	Stamp int64
 }
 
-// OpenOutbox reads what an outbox contains. It scans the table once, because no index has the times.
-func OpenOutbox(ctx context.Context, db *sql.DB, prefix string, since time.Time) (*Outbox, error) {
-	d, err := open(ctx, db, dialect.SetOutbox, prefix)
+// OpenReader reads what an outbox contains. It scans the table once, because no index has the times.
+func OpenReader(ctx context.Context, db *sql.DB, prefix string, since time.Time) (*Reader, error) {
+	tables, err := scan.OpenReader(ctx, db, dialect.SetOutbox, prefix)
 	if err != nil {
 		return nil, err
 	}
-	o := &Outbox{database: d, Spans: make(map[string]Span), Sources: make(map[string][]string)}
+	o := &Reader{tables: tables, Spans: make(map[string]scan.Span), Sources: make(map[string][]string)}
 	const wanted = `CASE WHEN state < 3 OR {micros published_at} >= $1 THEN seq END`
 	var topic, source string
-	var s Span
-	err = d.each(ctx, `SELECT topic, source, coalesce(min(n), 0), coalesce(max(n), 0), count(n)
+	var s scan.Span
+	err = tables.Each(ctx, `SELECT topic, source, coalesce(min(n), 0), coalesce(max(n), 0), count(n)
 FROM (SELECT topic, source, `+wanted+` AS n FROM seambus_outbox) e GROUP BY topic, source`,
-		[]any{d.micros(since)}, []any{&topic, &source, &s.First, &s.Last, &s.Rows}, func() {
-			o.Spans[topic], o.Sources[topic] = o.Spans[topic].with(s), append(o.Sources[topic], source)
+		[]any{tables.Micros(since)}, []any{&topic, &source, &s.First, &s.Last, &s.Rows}, func() {
+			o.Spans[topic], o.Sources[topic] = o.Spans[topic].With(s), append(o.Sources[topic], source)
 		})
 	if err != nil {
 		return nil, err
@@ -72,9 +67,9 @@ FROM (SELECT topic, source, `+wanted+` AS n FROM seambus_outbox) e GROUP BY topi
 }
 
 // ReadRetention sets Retention, Oldest, DeletedBefore and KeptFrom.
-func (o *Outbox) ReadRetention(ctx context.Context) error {
+func (o *Reader) ReadRetention(ctx context.Context) error {
 	var created, swept int64
-	err := o.one(ctx, `SELECT (SELECT coalesce(max(retention), $1) FROM seambus_outbox_retentions),
+	err := o.tables.One(ctx, `SELECT (SELECT coalesce(max(retention), $1) FROM seambus_outbox_retentions),
   (SELECT coalesce({micros max(at)}, 0) FROM seambus_outbox_audit WHERE action = 'sweep'),
   {micros applied_at} FROM seambus_migrations WHERE set_name = 'outbox' AND version = 1`,
 		[]any{int64(defaultRetention)}, &o.Retention, &swept, &created)
@@ -82,13 +77,13 @@ func (o *Outbox) ReadRetention(ctx context.Context) error {
 		return err
 	}
 	oldest, err := o.rows(ctx, `state + 0 = 3 ORDER BY seq LIMIT 1`)
-	o.Oldest, o.DeletedBefore = Row{}, o.time(swept)
+	o.Oldest, o.DeletedBefore = Entry{}, o.tables.Time(swept)
 	if len(oldest) > 0 {
 		if o.Oldest = oldest[0]; o.Oldest.Published.Before(o.DeletedBefore) { // the operator's sweep has left this row
 			o.DeletedBefore = o.Oldest.Published
 		}
 	}
-	if limit := time.Now().Add(-o.Retention); limit.After(o.time(created)) && limit.After(o.DeletedBefore) {
+	if limit := time.Now().Add(-o.Retention); limit.After(o.tables.Time(created)) && limit.After(o.DeletedBefore) {
 		o.DeletedBefore = limit
 	}
 	if o.KeptFrom = o.DeletedBefore; o.Oldest.Seq > 1 && o.Oldest.Recorded.After(o.KeptFrom) {
@@ -98,8 +93,8 @@ func (o *Outbox) ReadRetention(ctx context.Context) error {
 }
 
 // Walk calls fn for each page of a topic's rows in a span, in order.
-func (o *Outbox) Walk(ctx context.Context, topic string, s Span, fn func([]Row) error) error {
-	return o.walk(ctx, `seambus_outbox`, s, func(from, to int64) (bool, error) {
+func (o *Reader) Walk(ctx context.Context, topic string, s scan.Span, fn func([]Entry) error) error {
+	return o.tables.Walk(ctx, `seambus_outbox`, s, func(from, to int64) (bool, error) {
 		rows, err := o.rows(ctx, `seq BETWEEN $1 AND $2 AND coalesce(topic = $3, false) ORDER BY seq`, from, to, topic)
 		if err != nil || rows == nil {
 			return false, err
@@ -109,25 +104,25 @@ func (o *Outbox) Walk(ctx context.Context, topic string, s Span, fn func([]Row) 
 }
 
 // Top returns the highest number of a row.
-func (o *Outbox) Top(ctx context.Context) (seq int64, err error) {
-	err = o.one(ctx, `SELECT coalesce(max(seq), 0) FROM seambus_outbox`, nil, &seq)
+func (o *Reader) Top(ctx context.Context) (seq int64, err error) {
+	err = o.tables.One(ctx, `SELECT coalesce(max(seq), 0) FROM seambus_outbox`, nil, &seq)
 	return seq, err
 }
 
 // Rows returns the rows with these numbers, in order.
-func (o *Outbox) Rows(ctx context.Context, seqs []int64) ([]Row, error) {
+func (o *Reader) Rows(ctx context.Context, seqs []int64) ([]Entry, error) {
 	return o.rows(ctx, `seq {in $1} ORDER BY seq`, dialect.List(seqs))
 }
 
-func (o *Outbox) rows(ctx context.Context, where string, args ...any) (all []Row, err error) {
-	var r Row
+func (o *Reader) rows(ctx context.Context, where string, args ...any) (all []Entry, err error) {
+	var r Entry
 	var version sql.NullString
 	var published int64
-	err = o.each(ctx, `SELECT seq, state, source, event_id, type, partition_key, aggregate_version, coalesce({micros created_at}, 0),
+	err = o.tables.Each(ctx, `SELECT seq, state, source, event_id, type, partition_key, aggregate_version, coalesce({micros created_at}, 0),
   coalesce({micros published_at}, 0) FROM seambus_outbox {mysql FORCE INDEX (PRIMARY)} WHERE `+where,
 		args, []any{&r.Seq, &r.State, &r.Source, &r.ID, &r.Type, &r.Key, &version, &r.Stamp, &published}, func() {
 			n, err := strconv.ParseUint(version.String, 10, 64)
-			r.Version, r.HasVersion, r.Recorded, r.Published = n, err == nil, o.time(r.Stamp), o.time(published)
+			r.Version, r.HasVersion, r.Recorded, r.Published = n, err == nil, o.tables.Time(r.Stamp), o.tables.Time(published)
 			all = append(all, r)
 		})
 	return all, err
@@ -135,12 +130,12 @@ func (o *Outbox) rows(ctx context.Context, where string, args ...any) (all []Row
 
 // Find adds the topic's events with these ids to recorded, with the time at which each was recorded. A
 // scheduled event has the zero time: after a restore, it may have been published already.
-func (o *Outbox) Find(ctx context.Context, topic string, ids []string, recorded map[Identity]time.Time) error {
+func (o *Reader) Find(ctx context.Context, topic string, ids []string, recorded map[scan.Identity]time.Time) error {
 	q := new(dialect.Query)
-	o.lookUp(q, `event_id`, ids, `SELECT source, event_id, coalesce({micros created_at}, 0) FROM seambus_outbox WHERE coalesce(topic = ?, false)`, topic)
+	o.tables.LookUp(q, `event_id`, ids, `SELECT source, event_id, coalesce({micros created_at}, 0) FROM seambus_outbox WHERE coalesce(topic = ?, false)`, topic)
 	q.Add(` UNION ALL `)
-	o.lookUp(q, `event_id`, ids, `SELECT source, event_id, 0 FROM seambus_outbox_scheduled WHERE coalesce(topic = ?, false)`, topic)
-	var e Identity
+	o.tables.LookUp(q, `event_id`, ids, `SELECT source, event_id, 0 FROM seambus_outbox_scheduled WHERE coalesce(topic = ?, false)`, topic)
+	var e scan.Identity
 	var at int64
-	return o.each(ctx, q.String(), q.Args, []any{&e.Source, &e.ID, &at}, func() { recorded[e] = o.time(at) })
+	return o.tables.Each(ctx, q.String(), q.Args, []any{&e.Source, &e.ID, &at}, func() { recorded[e] = o.tables.Time(at) })
 }

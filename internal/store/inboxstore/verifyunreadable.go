@@ -1,38 +1,40 @@
-package tables
+package inboxstore
 
 import (
 	"context"
 
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/store/scan"
 )
 
 // AddUnreadable adds the records of messages that the group could not read. Their ids have no source, and
 // may be kept for longer than their letters. If two sources use one id, one of the letters has a second id.
-func (s *Subscription) AddUnreadable(ctx context.Context, rows []Row, records map[Identity]Record) error {
-	var open []Identity
-	var wanted []Row
-	for i := range rows {
-		if e := rows[i].Identity; records[e].State == "" || records[e].sourceless {
+func (s *GroupReader) AddUnreadable(ctx context.Context, events []scan.Identity, records map[scan.Identity]Receipt) error {
+	var open, wanted []scan.Identity
+	for _, e := range events {
+		if records[e].State == "" || records[e].sourceless {
 			open = append(open, e)
-			wanted = append(wanted, Row{Identity: Identity{ID: e.ID}}, Row{Identity: secondID(e)})
+			wanted = append(wanted, scan.Identity{ID: e.ID}, secondID(e))
 		}
 	}
-	found, err := s.Records(ctx, wanted)
+	found, err := s.Receipts(ctx, wanted)
 	for _, e := range open {
 		if second := found[secondID(e)]; second.State != "" {
 			records[e] = second
-		} else if first := found[Identity{ID: e.ID}]; records[e].State == "" && first.mayBeFrom(e.Source) {
+		} else if first := found[scan.Identity{ID: e.ID}]; records[e].State == "" && first.mayBeFrom(e.Source) {
 			records[e] = first
 		}
 	}
 	return err
 }
 
-func secondID(e Identity) Identity { return Identity{ID: consume.ForeignID(e.ID, []byte(e.Source))} }
+func secondID(e scan.Identity) scan.Identity {
+	return scan.Identity{ID: consume.ForeignID(e.ID, []byte(e.Source))}
+}
 
 // mayBeFrom is false for the letter of an unreadable message whose headers name another source.
-func (r Record) mayBeFrom(source string) bool {
+func (r Receipt) mayBeFrom(source string) bool {
 	return r.from == "" || source == "" || r.from == source
 }
 

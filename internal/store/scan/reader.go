@@ -1,6 +1,4 @@
-// Package tables holds the SQL of package verify. It only reads. All times in its results are by this
-// process's clock, so that times of different databases can be compared.
-package tables
+package scan
 
 import (
 	"context"
@@ -26,7 +24,8 @@ type Identity struct{ Source, ID string }
 // Span is a part of a table: the numbers of its first and last row, and how many rows in it matter.
 type Span struct{ First, Last, Rows int64 }
 
-func (s Span) with(t Span) Span {
+// With returns the smallest span that contains s and t.
+func (s Span) With(t Span) Span {
 	switch {
 	case t.Rows == 0:
 		return s
@@ -36,13 +35,16 @@ func (s Span) with(t Span) Span {
 	return Span{min(s.First, t.First), max(s.Last, t.Last), s.Rows + t.Rows}
 }
 
-type database struct {
+// Reader runs the queries of a comparison. It cannot write. It converts times to this process's
+// clock, so that times of different databases can be compared.
+type Reader struct {
 	run   *dialect.Runner
 	db    *sql.DB
 	ahead time.Duration // of the database's clock
 }
 
-func open(ctx context.Context, db *sql.DB, set, prefix string) (*database, error) {
+// OpenReader checks the version of a set of tables, and reads the clock of their database.
+func OpenReader(ctx context.Context, db *sql.DB, set, prefix string) (*Reader, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	if err := dialect.Reach(ctx, db); err != nil {
@@ -55,34 +57,36 @@ func open(ctx context.Context, db *sql.DB, set, prefix string) (*database, error
 	if err := of.Check(ctx, db, set, prefix); err != nil {
 		return nil, err
 	}
-	d := &database{run: dialect.NewRunner(db, of, prefix), db: db}
+	r := &Reader{run: dialect.NewRunner(db, of, prefix), db: db}
 	var now int64
 	before := time.Now().UnixMicro()
-	err = d.one(ctx, `SELECT `+dialect.NowMicros, nil, &now)
+	err = r.One(ctx, `SELECT `+dialect.NowMicros, nil, &now)
 	// Only the difference that the round trip does not explain is one of the clocks.
-	d.ahead = time.Duration(now-min(max(now, before), time.Now().UnixMicro())) * time.Microsecond
-	return d, err
+	r.ahead = time.Duration(now-min(max(now, before), time.Now().UnixMicro())) * time.Microsecond
+	return r, err
 }
 
-func (d *database) time(micros int64) time.Time {
+// Time converts a time of the database, in microseconds since 1970. Zero stays zero.
+func (r *Reader) Time(micros int64) time.Time {
 	if micros == 0 {
 		return time.Time{}
 	}
-	return dialect.Time(micros).Add(-d.ahead)
+	return dialect.Time(micros).Add(-r.ahead)
 }
 
-func (d *database) micros(t time.Time) int64 {
+// Micros is the inverse of [Reader.Time].
+func (r *Reader) Micros(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
 	}
-	return t.Add(d.ahead).UnixMicro()
+	return t.Add(r.ahead).UnixMicro()
 }
 
-// each scans each row of a query into dest, and calls fn.
-func (d *database) each(ctx context.Context, text string, args, dest []any, fn func()) error {
+// Each scans each row of a query into dest, and calls fn.
+func (r *Reader) Each(ctx context.Context, text string, args, dest []any, fn func()) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	return d.run.Rows(ctx, d.db, func(rows *sql.Rows) error {
+	return r.run.Rows(ctx, r.db, func(rows *sql.Rows) error {
 		err := rows.Scan(dest...)
 		if err == nil {
 			fn()
@@ -91,19 +95,19 @@ func (d *database) each(ctx context.Context, text string, args, dest []any, fn f
 	}, text, args...)
 }
 
-// one scans the only row of a query. An empty result leaves dest unchanged.
-func (d *database) one(ctx context.Context, text string, args []any, dest ...any) error {
-	return d.each(ctx, text, args, dest, func() {})
+// One scans the only row of a query. An empty result leaves dest unchanged.
+func (r *Reader) One(ctx context.Context, text string, args []any, dest ...any) error {
+	return r.Each(ctx, text, args, dest, func() {})
 }
 
-// walk calls read for each page of numbers in a span of a table. A page is a range and not a LIMIT, so
+// Walk calls read for each page of numbers in a span of a table. A page is a range and not a LIMIT, so
 // its cost does not depend on the planner's statistics. No statement keeps a snapshot for long.
-func (d *database) walk(ctx context.Context, table string, s Span, read func(from, to int64) (found bool, err error)) error {
+func (r *Reader) Walk(ctx context.Context, table string, s Span, read func(from, to int64) (found bool, err error)) error {
 	for from := s.First; from != 0 && from <= s.Last; {
 		to := min(from+Page-1, s.Last)
 		found, err := read(from, to)
 		if from = to + 1; err == nil && !found { // the numbers may have a large gap
-			err = d.one(ctx, `SELECT coalesce(min(seq), 0) FROM `+table+` WHERE seq > $1`, []any{to}, &from)
+			err = r.One(ctx, `SELECT coalesce(min(seq), 0) FROM `+table+` WHERE seq > $1`, []any{to}, &from)
 		}
 		if err != nil {
 			return err
@@ -112,13 +116,13 @@ func (d *database) walk(ctx context.Context, table string, s Span, read func(fro
 	return nil
 }
 
-// lookUp adds a query for the rows whose column has one of the values. text ends with a condition.
-func (d *database) lookUp(q *dialect.Query, column string, values []string, text string, args ...any) {
+// LookUp adds a query for the rows whose column has one of the values. text ends with a condition.
+func (r *Reader) LookUp(q *dialect.Query, column string, values []string, text string, args ...any) {
 	list := func() string {
 		encoded, _ := json.Marshal(values) //nolint:errchkjson // strings always encode
 		return errtext.ASCIIJSON(encoded)
 	}
-	switch d.run.Name() {
+	switch r.run.Name() {
 	case dialect.Postgres:
 		// A restored database has no statistics. OFFSET makes the planner search for each value anyway.
 		q.Add(`SELECT found.* FROM json_array_elements_text(CAST(CAST(? AS text) AS json)) AS wanted, LATERAL (`, list()) //nolint:unqueryvet // text names the columns
