@@ -2,6 +2,7 @@ package erase
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,7 +12,9 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/errtext"
 	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/store/scan"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -25,8 +28,9 @@ const (
 
 // logTables is the log of a transport sql.
 type logTables struct {
-	*tables
+	tables
 
+	run     *scan.Searcher
 	readers []reader
 	rows    map[*item][]position // that are not erased
 }
@@ -49,7 +53,7 @@ func (l *logTables) read(ctx context.Context, s *search) error {
 	l.readers, l.rows = nil, make(map[*item][]position)
 	var parts []position
 	var r reader
-	err := l.each(ctx, `SELECT topic, part FROM seambus_log_partitions ORDER BY topic, part`, nil, []any{&r.topic, &r.part},
+	err := l.run.Each(ctx, `SELECT topic, part FROM seambus_log_partitions ORDER BY topic, part`, nil, []any{&r.topic, &r.part},
 		func() { parts = append(parts, r.position) })
 	for _, p := range parts {
 		if err == nil && s.coversTopic(p.topic) {
@@ -59,7 +63,7 @@ func (l *logTables) read(ctx context.Context, s *search) error {
 	if err != nil {
 		return err
 	}
-	return l.each(ctx, `SELECT topic, part, position, grp FROM seambus_log_positions ORDER BY grp`, nil, []any{&r.topic, &r.part, &r.next, &r.group},
+	return l.run.Each(ctx, `SELECT topic, part, position, grp FROM seambus_log_positions ORDER BY grp`, nil, []any{&r.topic, &r.part, &r.next, &r.group},
 		func() { l.readers = append(l.readers, r) })
 }
 
@@ -67,11 +71,11 @@ func (l *logTables) read(ctx context.Context, s *search) error {
 func (l *logTables) readPartition(ctx context.Context, s *search, at position) (err error) {
 	var uuid, headers string
 	var payload []byte
-	for read := pageRows; err == nil && read == pageRows; at.next++ {
+	for read := scan.SearchPage; err == nil && read == scan.SearchPage; at.next++ {
 		read = 0
-		err = l.each(ctx, `SELECT position, message_uuid, metadata, CASE WHEN metadata NOT LIKE '%"`+event.MetaID+`"%' THEN payload END
+		err = l.run.Each(ctx, `SELECT position, message_uuid, metadata, CASE WHEN metadata NOT LIKE '%"`+event.MetaID+`"%' THEN payload END
 FROM seambus_log WHERE topic = $1 AND part = $2 AND position >= $3 ORDER BY position LIMIT $4`,
-			[]any{at.topic, at.part, at.next, pageRows}, []any{&at.next, &uuid, &headers, &payload}, func() {
+			[]any{at.topic, at.part, at.next, scan.SearchPage}, []any{&at.next, &uuid, &headers, &payload}, func() {
 				read++
 				msg := &message.Message{UUID: uuid, Payload: payload}
 				msg.Metadata, _ = metadata.Decode(headers) // the transport has written it
@@ -98,8 +102,8 @@ func (l *logTables) add(s *search, e *Item, at position, uuid string, erased boo
 		// The log has no audit, so the row says who has erased it.
 		headers := metadata.ErasedInLog + encode(fmt.Sprintf("at %s by %s: %s", time.Now().UTC().Format(time.RFC3339), s.By, s.Why)) + "," +
 			encode(map[string]string{event.MetaID: e.ID, event.MetaSource: e.Source, event.MetaPartitionKey: e.Key, event.MetaType: erasedType})[1:]
-		return l.Pool.Short(ctx, func(ctx context.Context, tx dialect.Querier) error {
-			_, err := l.Exec(ctx, tx, `UPDATE seambus_log SET metadata = $5, payload = $6 WHERE topic = $1 AND part = $2 AND position = $3 AND message_uuid = $4`,
+		return l.run.Pool.Short(ctx, func(ctx context.Context, tx dialect.Querier) error {
+			_, err := l.run.Exec(ctx, tx, `UPDATE seambus_log SET metadata = $5, payload = $6 WHERE topic = $1 AND part = $2 AND position = $3 AND message_uuid = $4`,
 				at.topic, at.part, at.next, uuid, headers, []byte(erasedPayload))
 			return err
 		})
@@ -107,6 +111,11 @@ func (l *logTables) add(s *search, e *Item, at position, uuid string, erased boo
 	it := s.item(e)
 	it.add(p)
 	l.rows[it] = append(l.rows[it], at)
+}
+
+func encode[T string | map[string]string](v T) string {
+	text, _ := json.Marshal(v) //nolint:errchkjson // strings always encode
+	return errtext.ASCIIJSON(text)
 }
 
 // addUnread adds the groups without an inbox that have not passed the event.

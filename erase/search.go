@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/store/scan"
 )
 
 // search finds all places of the selected events. It can run several times.
@@ -159,6 +160,13 @@ func (s *search) hasGroup(topic, group string) bool {
 func (s *search) lookFor(id string) {
 	if _, known := s.byID[id]; !known && id != "" {
 		s.byID[id] = nil
+	}
+}
+
+// lookForHit is lookFor for an event of a selected key, unless the order leaves out its topic.
+func (s *search) lookForHit(h scan.Hit) {
+	if s.coversTopic(h.Topic) {
+		s.lookFor(h.ID)
 	}
 }
 

@@ -45,19 +45,11 @@ type Reader struct {
 
 // OpenReader checks the version of a set of tables, and reads the clock of their database.
 func OpenReader(ctx context.Context, db *sql.DB, set, prefix string) (*Reader, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	if err := dialect.Reach(ctx, db); err != nil {
-		return nil, err
-	}
-	of, err := dialect.For(db)
+	run, err := open(ctx, db, set, prefix)
 	if err != nil {
 		return nil, err
 	}
-	if err := of.Check(ctx, db, set, prefix); err != nil {
-		return nil, err
-	}
-	r := &Reader{run: dialect.NewRunner(db, of, prefix), db: db}
+	r := &Reader{run: run, db: db}
 	var now int64
 	before := time.Now().UnixMicro()
 	err = r.One(ctx, `SELECT `+dialect.NowMicros, nil, &now)

@@ -1,0 +1,53 @@
+package inboxstore
+
+import (
+	"context"
+	"database/sql"
+
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/store/scan"
+)
+
+// Searcher finds the events of one inbox for package erase. It writes nothing; [Store.EraseEvent]
+// erases them.
+type Searcher struct{ run *scan.Searcher }
+
+// OpenSearcher checks the version of the tables. Unlike a [Store] it does not prepare or probe.
+func OpenSearcher(ctx context.Context, db *sql.DB) (*Searcher, error) {
+	run, err := scan.OpenSearcher(ctx, db, dialect.SetInbox, dialect.DefaultPrefix)
+	if err != nil {
+		return nil, err
+	}
+	return &Searcher{run: run}, nil
+}
+
+// EachSubscription calls fn for each subscription that has stored its settings.
+func (s *Searcher) EachSubscription(ctx context.Context, fn func(Subscription, consume.Types)) error {
+	var sub Subscription
+	var types []byte
+	return s.run.Each(ctx, `SELECT topic, grp, types FROM seambus_retentions ORDER BY grp`, nil, []any{&sub.Topic, &sub.Group, &types},
+		func() { fn(sub, decodeTypes(types)) })
+}
+
+// EachOfKeys calls fn for the parked and handled events of these keys. It also calls fn without an
+// id for each subscription that has other events. It begins with the parked events, because a
+// replay moves them to the other table.
+func (s *Searcher) EachOfKeys(ctx context.Context, keys []string, fn func(scan.Hit)) error {
+	if err := s.run.Keys(ctx, `seambus_parked`, `grp`, keys, fn); err != nil {
+		return err
+	}
+	return s.run.Keys(ctx, `seambus_inbox`, `grp`, keys, fn)
+}
+
+// EachAuditedOfKeys calls fn for the events of these keys that the audit names.
+func (s *Searcher) EachAuditedOfKeys(ctx context.Context, keys []string, fn func(scan.Hit)) error {
+	return s.run.OnlyKeys(ctx, keys, fn, `seambus_audit`)
+}
+
+// EachSecondID calls fn for each letter without a source whose id has the form of a [SecondID].
+func (s *Searcher) EachSecondID(ctx context.Context, fn func(id string)) error {
+	var id string
+	return s.run.Each(ctx, `SELECT event_id FROM seambus_parked WHERE source = '' AND event_id LIKE $1`, []any{"%#" + anyDigest}, []any{&id},
+		func() { fn(id) })
+}

@@ -1,0 +1,29 @@
+// Package scan reads large tables in pages while the services run. It knows no table: inboxstore
+// and outboxstore use it for the statements of verify and erase.
+//
+// An operator may have fewer rights than a service. So opening a set of tables only checks its
+// version. It prepares no statement and writes nothing.
+//
+// reader.go has the [Reader] of a comparison, and searcher.go the [Searcher] of an erasure.
+package scan
+
+import (
+	"context"
+	"database/sql"
+
+	"github.com/seambus/seambus/internal/dialect"
+)
+
+// open returns a runner without deadlines, if the database answers and has the tables.
+func open(ctx context.Context, db *sql.DB, set, prefix string) (*dialect.Runner, error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	if err := dialect.Reach(ctx, db); err != nil {
+		return nil, err
+	}
+	d, err := dialect.For(db)
+	if err != nil {
+		return nil, err
+	}
+	return dialect.NewRunner(db, d, prefix), d.Check(ctx, db, set, prefix)
+}
