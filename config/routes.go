@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/route"
@@ -182,6 +183,6 @@ func hasRoutes(ctx context.Context, db *sql.DB, at store) (bool, error) {
 		subs, err := swap.NewInbox(db, d).Subscriptions(ctx)
 		return len(subs) > 0, err
 	}
-	plans, err := swap.Outbox{SQL: dialect.NewRunner(db, d, at.prefix).Within(dialect.Patience), In: db}.Plans(ctx)
+	plans, err := outboxstore.Routes{SQL: dialect.NewRunner(db, d, at.prefix).Within(dialect.Patience), In: db}.Plans(ctx)
 	return len(plans) > 0, err
 }

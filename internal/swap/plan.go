@@ -2,13 +2,9 @@ package swap
 
 import (
 	"context"
-	"database/sql"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"time"
-
-	"github.com/seambus/seambus/internal/dialect"
 )
 
 // Plan says where the relays of an outbox publish a topic to.
@@ -54,49 +50,21 @@ const maxEarlier = 20
 // window is how many rows are searched for a topic. No index has the topics.
 const window = 100_000
 
-// Outbox reads and writes the plans of an outbox.
-type Outbox struct {
-	SQL *dialect.Runner
-	In  dialect.Querier
+// PlanTable is where an outbox keeps its plans. Package outboxstore implements it.
+type PlanTable interface {
+	// Plans returns the stored plans by topic.
+	Plans(ctx context.Context) (map[string]Plan, error)
+	// SetPlan stores the plan of a topic.
+	SetPlan(ctx context.Context, topic string, p Plan) error
+	// Used reports whether the outbox is known to have published the topic. A pending row counts only
+	// if pending is true: a relay that was killed may have published it.
+	Used(ctx context.Context, topic string, pending bool) (bool, error)
 }
 
-// Plans returns the stored plans by topic.
-func (o Outbox) Plans(ctx context.Context) (map[string]Plan, error) {
-	plans := make(map[string]Plan)
-	err := o.SQL.Rows(ctx, o.In, func(rows *sql.Rows) error {
-		var topic, text string
-		var since int64
-		if err := rows.Scan(&topic, &text, &since); err != nil {
-			return err
-		}
-		p := Plan{Interrupted: since != 0}
-		err := json.Unmarshal([]byte(text), &p)
-		plans[topic] = p
-		return err
-	}, `SELECT topic, plan, (SELECT coalesce(max(token), 0) FROM seambus_outbox_leases) - token FROM seambus_outbox_routes`)
-	return plans, err
-}
-
-// Has reports whether any row has an event of the topic. It may read the whole table.
-func (o Outbox) Has(ctx context.Context, topic string) (bool, error) {
-	found, err := dialect.Collect(ctx, o.SQL, o.In, dialect.Column[int], `SELECT 1 FROM seambus_outbox WHERE topic = $1 LIMIT 1`, topic)
-	return len(found) > 0, err
-}
-
-// used reports whether the latest rows have an event of the topic. A pending row counts only if
-// pending is true: a relay that was killed may have published it.
-func (o Outbox) used(ctx context.Context, topic string, pending bool) (bool, error) {
-	var all, published int64
-	err := o.SQL.Row(ctx, o.In, `SELECT count(*), count(CASE WHEN state = 3 THEN 1 END)
-FROM (SELECT topic, state FROM seambus_outbox ORDER BY seq DESC LIMIT $2) latest WHERE topic = $1`, topic, window).Scan(&all, &published)
-	return published > 0 || pending && all > 0, err
-}
-
-// Update stores the plans of a relay with this router, and returns them. The transaction must have
-// locked the leases. Update calls claim, which gives the relay its leases. So no relay publishes by
-// a plan before all others can see it.
-func (o Outbox) Update(ctx context.Context, r *Router, claim func() error) (map[string]Plan, error) {
-	stored, err := o.Plans(ctx)
+// UpdatePlans stores the plans of a relay with this router, and returns them. The caller must have
+// locked the outbox's leases.
+func (r *Router) UpdatePlans(ctx context.Context, table PlanTable) (map[string]Plan, error) {
+	stored, err := table.Plans(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -105,25 +73,20 @@ func (o Outbox) Update(ctx context.Context, r *Router, claim func() error) (map[
 		plans[topic] = stored[topic]
 	}
 	for topic, old := range plans {
-		if plans[topic], err = o.update(ctx, r, topic, old); err != nil {
+		if plans[topic], err = r.updatePlan(ctx, table, topic, old); err != nil {
 			return nil, err
 		}
 	}
-	if err := claim(); err != nil {
-		return nil, err
-	}
-	const highest = `(SELECT max(token) FROM seambus_outbox_leases)`
-	_, err = o.SQL.Exec(ctx, o.In, `UPDATE seambus_outbox_routes SET token = `+highest+` WHERE token <> `+highest+` {all}`)
-	return plans, err
+	return plans, nil
 }
 
-func (o Outbox) update(ctx context.Context, r *Router, topic string, stored Plan) (Plan, error) {
+func (r *Router) updatePlan(ctx context.Context, table PlanTable, topic string, stored Plan) (Plan, error) {
 	want, old := r.Route(topic), stored
 	if stored.Transport == "" {
 		if !r.durable(want.Transport) { // the outbox keeps each event until the groups have handled it
 			return Plan{Route: want}, nil
 		}
-		used, err := o.used(ctx, topic, false)
+		used, err := table.Used(ctx, topic, false)
 		if err != nil {
 			return Plan{}, err
 		}
@@ -133,7 +96,7 @@ func (o Outbox) update(ctx context.Context, r *Router, topic string, stored Plan
 	if p.Route == stored.Route && p.Change == stored.Change {
 		return p, nil
 	}
-	used, err := o.used(ctx, topic, true)
+	used, err := table.Used(ctx, topic, true)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -141,12 +104,7 @@ func (o Outbox) update(ctx context.Context, r *Router, topic string, stored Plan
 	if p.Earlier = old.Earlier; old.Change != p.Change && old.Change.To != "" {
 		p.Earlier = append(p.Earlier[max(len(p.Earlier)-maxEarlier, 0):], old.Change)
 	}
-	text, err := json.Marshal(p)
-	if err == nil {
-		_, err = o.SQL.Exec(ctx, o.In, `INSERT INTO seambus_outbox_routes (topic, token, plan) VALUES ($1, 0, $2)
-ON CONFLICT (topic) DO UPDATE SET plan = excluded.plan`, topic, string(text))
-	}
-	return p, err
+	return p, table.SetPlan(ctx, topic, p)
 }
 
 // origin returns where a topic was before anything was stored about it. If it was used, it had no

@@ -13,6 +13,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/verify"
@@ -39,7 +40,7 @@ type Options struct {
 // producer is an outbox.
 type producer struct {
 	service *Service
-	tables  swap.Outbox
+	tables  outboxstore.Routes
 	plans   map[string]swap.Plan
 }
 
@@ -81,7 +82,7 @@ func readProducer(ctx context.Context, s *Service, box verify.Outbox) (p produce
 	if err != nil {
 		return p, err
 	}
-	p = producer{service: s, tables: swap.Outbox{SQL: dialect.NewRunner(box.DB, d, cmp.Or(box.Prefix, dialect.DefaultPrefix)), In: box.DB}}
+	p = producer{service: s, tables: outboxstore.Routes{SQL: dialect.NewRunner(box.DB, d, cmp.Or(box.Prefix, dialect.DefaultPrefix)), In: box.DB}}
 	p.plans, err = p.tables.Plans(ctx)
 	return p, err
 }

@@ -1,0 +1,78 @@
+package outboxstore
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/swap"
+)
+
+// Routes reads and writes the plans for changes of broker; package swap decides what they are.
+// Routes does not check the version of the tables.
+type Routes struct {
+	SQL *dialect.Runner
+	In  dialect.Querier
+}
+
+// window is how many rows are searched for a topic. No index has the topics.
+const window = 100_000
+
+// Plans returns the stored plans by topic.
+func (r Routes) Plans(ctx context.Context) (map[string]swap.Plan, error) {
+	plans := make(map[string]swap.Plan)
+	err := r.SQL.Rows(ctx, r.In, func(rows *sql.Rows) error {
+		var topic, text string
+		var since int64
+		if err := rows.Scan(&topic, &text, &since); err != nil {
+			return err
+		}
+		p := swap.Plan{Interrupted: since != 0}
+		err := json.Unmarshal([]byte(text), &p)
+		plans[topic] = p
+		return err
+	}, `SELECT topic, plan, (SELECT coalesce(max(token), 0) FROM seambus_outbox_leases) - token FROM seambus_outbox_routes`)
+	return plans, err
+}
+
+// Has reports whether any row has an event of the topic. It may read the whole table.
+func (r Routes) Has(ctx context.Context, topic string) (bool, error) {
+	found, err := dialect.Collect(ctx, r.SQL, r.In, dialect.Column[int], `SELECT 1 FROM seambus_outbox WHERE topic = $1 LIMIT 1`, topic)
+	return len(found) > 0, err
+}
+
+// Used reports whether the latest rows have an event of the topic. A pending row counts only if
+// pending is true: a relay that was killed may have published it.
+func (r Routes) Used(ctx context.Context, topic string, pending bool) (bool, error) {
+	var all, published int64
+	err := r.SQL.Row(ctx, r.In, `SELECT count(*), count(CASE WHEN state = 3 THEN 1 END)
+FROM (SELECT topic, state FROM seambus_outbox ORDER BY seq DESC LIMIT $2) latest WHERE topic = $1`, topic, window).Scan(&all, &published)
+	return published > 0 || pending && all > 0, err
+}
+
+// SetPlan stores the plan of a topic.
+func (r Routes) SetPlan(ctx context.Context, topic string, p swap.Plan) error {
+	text, err := json.Marshal(p)
+	if err == nil {
+		_, err = r.SQL.Exec(ctx, r.In, `INSERT INTO seambus_outbox_routes (topic, token, plan) VALUES ($1, 0, $2)
+ON CONFLICT (topic) DO UPDATE SET plan = excluded.plan`, topic, string(text))
+	}
+	return err
+}
+
+// update stores the plans of a relay with this router, and returns them. The transaction must have
+// locked the leases. update calls claim, which gives the relay its leases. So no relay publishes by
+// a plan before all others can see it.
+func (r Routes) update(ctx context.Context, router *swap.Router, claim func() error) (map[string]swap.Plan, error) {
+	plans, err := router.UpdatePlans(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	if err := claim(); err != nil {
+		return nil, err
+	}
+	const highest = `(SELECT max(token) FROM seambus_outbox_leases)`
+	_, err = r.SQL.Exec(ctx, r.In, `UPDATE seambus_outbox_routes SET token = `+highest+` WHERE token <> `+highest+` {all}`)
+	return plans, err
+}
