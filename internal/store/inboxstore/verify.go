@@ -3,9 +3,7 @@ package inboxstore
 import (
 	"context"
 	"database/sql"
-	"encoding/json"
 	"math"
-	"strings"
 	"time"
 
 	"github.com/seambus/seambus/internal/consume"
@@ -48,16 +46,15 @@ func OpenReader(ctx context.Context, db *sql.DB, since time.Time) (*Reader, erro
 		return nil, err
 	}
 	in := &Reader{tables: tables}
-	var topic, group, types string
+	var topic, group string
+	var types []byte
 	var began, kept int64
 	var retention time.Duration
 	err = tables.Each(ctx, `SELECT topic, grp, ids, began_at, kept_from, coalesce(types, '') FROM seambus_retentions`,
 		nil, []any{&topic, &group, &retention, &began, &kept, &types}, func() {
 			s := in.Of(topic, group)
 			s.Retention, s.Began, s.Stamp, s.KeptFrom = retention, tables.Time(began), began, tables.Time(kept)
-			if json.Unmarshal([]byte(types), &s.Types) != nil {
-				s.Types = consume.Types{}
-			}
+			s.Types = decodeTypes(types)
 		})
 	if err != nil {
 		return nil, err
@@ -139,13 +136,6 @@ FROM seambus_parked {index seambus_parked_id} WHERE coalesce(grp = ? AND topic =
 		}
 	}
 	return all, nil
-}
-
-// sameSource knows that the inbox may add a mark to the source of a parked event, and that it shortens a
-// source of more than 1,000 bytes for that. The letter of an unreadable message has no source.
-func sameSource(stored, source string) bool {
-	plain, _, marked := strings.Cut(stored, "\x01")
-	return plain == source || plain == "" || marked && len(plain) > 1000 && strings.HasPrefix(source, plain)
 }
 
 // KeyVersion is how far a group has come with a key.

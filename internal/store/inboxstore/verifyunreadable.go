@@ -3,7 +3,7 @@ package inboxstore
 import (
 	"context"
 
-	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/internal/store/scan"
 )
@@ -30,7 +30,7 @@ func (s *GroupReader) AddUnreadable(ctx context.Context, events []scan.Identity,
 }
 
 func secondID(e scan.Identity) scan.Identity {
-	return scan.Identity{ID: consume.ForeignID(e.ID, []byte(e.Source))}
+	return scan.Identity{ID: SecondID(e.ID, e.Source)}
 }
 
 // mayBeFrom is false for the letter of an unreadable message whose headers name another source.
@@ -44,5 +44,5 @@ func sourceIn(headers string) string {
 		return ""
 	}
 	md, _ := metadata.Decode(headers) // metadata that is not text has another form
-	return md["ce_source"]
+	return md[event.MetaSource]
 }

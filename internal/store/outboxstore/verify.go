@@ -3,15 +3,11 @@ package outboxstore
 import (
 	"context"
 	"database/sql"
-	"strconv"
 	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/store/scan"
 )
-
-// defaultRetention applies if no relay has stored its retention.
-const defaultRetention = 7 * 24 * time.Hour
 
 // Reader reads one outbox for package verify. It writes nothing. All times in its results are by
 // this process's clock.
@@ -72,7 +68,7 @@ func (o *Reader) ReadRetention(ctx context.Context) error {
 	err := o.tables.One(ctx, `SELECT (SELECT coalesce(max(retention), $1) FROM seambus_outbox_retentions),
   (SELECT coalesce({micros max(at)}, 0) FROM seambus_outbox_audit WHERE action = 'sweep'),
   {micros applied_at} FROM seambus_migrations WHERE set_name = 'outbox' AND version = 1`,
-		[]any{int64(defaultRetention)}, &o.Retention, &swept, &created)
+		[]any{int64(DefaultRetention)}, &o.Retention, &swept, &created)
 	if err != nil {
 		return err
 	}
@@ -121,8 +117,9 @@ func (o *Reader) rows(ctx context.Context, where string, args ...any) (all []Ent
 	err = o.tables.Each(ctx, `SELECT seq, state, source, event_id, type, partition_key, aggregate_version, coalesce({micros created_at}, 0),
   coalesce({micros published_at}, 0) FROM seambus_outbox {mysql FORCE INDEX (PRIMARY)} WHERE `+where,
 		args, []any{&r.Seq, &r.State, &r.Source, &r.ID, &r.Type, &r.Key, &version, &r.Stamp, &published}, func() {
-			n, err := strconv.ParseUint(version.String, 10, 64)
-			r.Version, r.HasVersion, r.Recorded, r.Published = n, err == nil, o.tables.Time(r.Stamp), o.tables.Time(published)
+			r.Version, r.HasVersion = parseVersion(version)
+			r.Recorded = o.tables.Time(r.Stamp)
+			r.Published = o.tables.Time(published)
 			all = append(all, r)
 		})
 	return all, err
