@@ -1,6 +1,3 @@
-// Package sagastore has the SQL of the table seambus_sagas. It does not know the types of states.
-// Package saga changes instances with a [Writer]. The inbox's sweep and the operator's tools use a
-// [Store].
 package sagastore
 
 import (

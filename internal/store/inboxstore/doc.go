@@ -1,0 +1,61 @@
+// Package inboxstore has the SQL of an inbox. Each statement is written once for all databases;
+// [dialect.Statement] describes the notation.
+//
+// # Tables
+//
+//	seambus_inbox       the ids of handled events
+//	seambus_versions    the latest handled version of each key
+//	seambus_attempts    attempts that are counted across restarts
+//	seambus_parked      whole events: dead letters, and held, waiting, stale and discarded events
+//	seambus_held        the lanes that have parked events, with the lease of their replay
+//	seambus_members     the processes that replay for each group
+//	seambus_backfills   backfills and repairs
+//	seambus_past_keys   how far a backfill has brought each key
+//	seambus_retentions  the retentions and types of each subscription
+//	seambus_pauses      paused subscriptions
+//	seambus_rates       each process's share of a rate limit
+//	seambus_notes       operators' notes on the causes of dead letters
+//	seambus_audit       what operators have done
+//
+// # Files in reading order
+//
+// The [Store] handles an event:
+//
+//	store.go, isolation.go  Open; isolation levels
+//	states.go               the states of an event, the allowed changes, and the order of locks
+//	claim.go                claims the id and the version in the handler's transaction
+//	claimall.go             the same for a batch
+//	claimblock.go           the same in one round trip on MariaDB
+//	locked.go               finds ids that another transaction has locked
+//	server.go               detects a failover
+//	attempts.go             counts attempts
+//
+// It parks an event and replays it:
+//
+//	parked.go               stores a dead letter or a held event, and changes its state
+//	identity.go             the marked source and the second id, for events that would collide
+//	unreadable.go           the letters of messages that cannot be read
+//	lane.go, lanes.go       locks a lane; takes, renews and ends the lease of its replay
+//	waiting.go              events that wait for a delay
+//	stale.go                events that came after a later version
+//	members.go              heartbeats
+//	backfill.go             parks past events
+//	pastkeys.go             keeps older events from following them
+//
+// Settings and deletion:
+//
+//	retentions.go, types.go, pauses.go, rates.go  the settings of a subscription
+//	expire.go               deletes what is older than its retention
+//
+// For operators:
+//
+//	list.go                 lists and counts parked events
+//	causeid.go, causes.go   groups dead letters by their cause
+//	history.go              finds the records of an event, for a trace
+//	activity.go, subscriptions.go  what each subscription has handled
+//	operate.go              writes the audit; forgets ids
+//	search.go               the [Searcher] of package erase; it only reads
+//	erase.go                erases a dead letter, or whatever else a group has of an event
+//	                        (a discard that erases its letter uses [Store.Erase] in parked.go)
+//	verify.go, verifyunreadable.go  the [Reader] of package verify; it only reads
+package inboxstore

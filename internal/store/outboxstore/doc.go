@@ -1,0 +1,42 @@
+// Package outboxstore has the SQL of an outbox. Each statement is written once for all databases;
+// [dialect.Statement] describes the notation. A service may replace the prefix "seambus_".
+//
+// # Tables
+//
+//	seambus_outbox             recorded events, each with a [State]
+//	seambus_outbox_scheduled   events that are not due yet
+//	seambus_outbox_leases      which relay owns each range of shards, with a fencing token
+//	seambus_outbox_relays      the relays that are alive
+//	seambus_outbox_locks       rows that sweeps and operators lock
+//	seambus_outbox_retentions  the retention of each service
+//	seambus_outbox_routes      the plan of each topic that changes its broker
+//	seambus_outbox_audit       what operators have done
+//
+// # Files in reading order
+//
+// The [Store] of a producer and its relay:
+//
+//	store.go, row.go      Open; a row, its states and its range
+//	insert.go             records events
+//	schedule.go           schedules and cancels events
+//	guard.go, keylock.go  the locks that scheduling needs
+//	rights.go             what a user with few rights leaves out
+//	lease.go              claims, renews and releases a relay's leases
+//	routes.go             stores the plans for changes of broker, together with the leases
+//	due.go                moves due events to seambus_outbox
+//	read.go               reads the rows to publish
+//	settle.go             marks rows as published, held or failed
+//	retention.go          stores and compares retentions
+//	sweep.go              deletes old rows
+//
+// For operators:
+//
+//	operate.go            lists, retries, discards and replays rows; the audit
+//	records.go            finds rows by id or by cause, for a trace
+//	history.go            reads rows for a backfill or a repair
+//	rate.go               counts the latest rows
+//	verify.go             the [Reader] of package verify; it only reads
+//	erase.go              the [Eraser] of package erase; it erases the content of an event
+//
+// Dead letters are not here, but in package inboxstore.
+package outboxstore

@@ -1,0 +1,14 @@
+// Package sagastore has the SQL of sagas. It does not know the types of their states.
+//
+// # Tables
+//
+// seambus_sagas has one row for each instance, with its state, deadlines and early events. It is
+// created with the tables of the inbox. An erasure also adds entries to the inbox's seambus_audit.
+//
+// # Files in reading order
+//
+//	instance.go  a row and its statuses
+//	writer.go    the [Writer] of package saga; it locks and saves an instance in a handler's transaction
+//	store.go     the [Store] of operators and of the inbox's sweep; it lists and deletes instances
+//	erase.go     erases an instance or one of its early events, for package erase
+package sagastore
