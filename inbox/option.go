@@ -109,3 +109,28 @@ func WithIsolation(level sql.IsolationLevel) Option {
 // WithLogger logs sweeps, replays and their errors to l. By default the inbox uses the logger of the
 // bus that runs it. Payloads are never logged.
 func WithLogger(l *slog.Logger) Option { return option(func(c *config) { c.logger = l }) }
+
+// DefaultDiscardedRetention is how long discarded dead letters are kept by default.
+const DefaultDiscardedRetention = 30 * 24 * time.Hour
+
+// WithDeadLetterRetention discards dead letters that are older than d, as [Operator.Discard] does. The
+// audit has an entry for each, and events that wait behind such a letter continue. By default, and
+// if d is zero, dead letters stay until an operator redrives or discards them.
+func WithDeadLetterRetention(d time.Duration) Option {
+	return option(func(c *config) { c.deadRetention = d })
+}
+
+// WithDiscardedRetention sets how long discarded dead letters are kept as a record. Then they are
+// deleted; the audit stays. The default is [DefaultDiscardedRetention]. Zero keeps them.
+func WithDiscardedRetention(d time.Duration) Option {
+	return option(func(c *config) { c.discardedRetention = d })
+}
+
+// WithVersionExpiry deletes the version of a key when the inbox has no ids of the key's events any
+// more; see [WithRetention]. If an older event of the key arrives after that, it is handled. By
+// default versions are kept, about 100 bytes for each key. What a backfill has stored about its keys
+// is deleted too, when the backfill is older than the retention of ids.
+//
+// Use this option if there are many keys and each is used only for a short time. Each sweep then
+// reads all ids and versions. For millions of them this takes seconds.
+func WithVersionExpiry() Option { return option(func(c *config) { c.expireVersions = true }) }

@@ -11,30 +11,9 @@ import (
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 )
 
-// DefaultDiscardedRetention is how long discarded dead letters are kept by default.
-const DefaultDiscardedRetention = 30 * 24 * time.Hour
 
-// WithDeadLetterRetention discards dead letters that are older than d, as [Operator.Discard] does. The
-// audit has an entry for each, and events that wait behind such a letter continue. By default, and
-// if d is zero, dead letters stay until an operator redrives or discards them.
-func WithDeadLetterRetention(d time.Duration) Option {
-	return option(func(c *config) { c.deadRetention = d })
-}
 
-// WithDiscardedRetention sets how long discarded dead letters are kept as a record. Then they are
-// deleted; the audit stays. The default is [DefaultDiscardedRetention]. Zero keeps them.
-func WithDiscardedRetention(d time.Duration) Option {
-	return option(func(c *config) { c.discardedRetention = d })
-}
 
-// WithVersionExpiry deletes the version of a key when the inbox has no ids of the key's events any
-// more; see [WithRetention]. If an older event of the key arrives after that, it is handled. By
-// default versions are kept, about 100 bytes for each key. What a backfill has stored about its keys
-// is deleted too, when the backfill is older than the retention of ids.
-//
-// Use this option if there are many keys and each is used only for a short time. Each sweep then
-// reads all ids and versions. For millions of them this takes seconds.
-func WithVersionExpiry() Option { return option(func(c *config) { c.expireVersions = true }) }
 
 // sweepLetters discards old dead letters, and deletes old stale events and letters that were discarded long ago.
 func (in *Inbox) sweepLetters(ctx context.Context, r *retentions) error {
@@ -88,6 +67,44 @@ func (in *Inbox) discardOld(ctx context.Context, sub store.Subscription, retenti
 		return nil
 	}
 	return err
+}
+
+// resumeApplying makes the keys due that v0.2.0 has released, because it does not see [StateApplying].
+func (in *Inbox) resumeApplying(ctx context.Context, group string) error {
+	lanes, err := in.store.LanesLeftApplying(ctx, group)
+	for _, l := range lanes {
+		if err == nil {
+			err = in.transact(ctx, func(tx *sql.Tx) error { return in.store.Replay(ctx, tx, l) })
+			in.replays.Wake()
+		}
+	}
+	return err
+}
+
+// expireStale deletes some stale events that are older than retention, and returns how many it found.
+func (in *Inbox) expireStale(ctx context.Context, sub store.Subscription, retention time.Duration) (int64, error) {
+	f := &store.Filter{Group: sub.Group, Topic: sub.Topic, State: StateStale, Until: time.Now().Add(-retention)}
+	old, err := in.store.ListByTime(ctx, f, 0, defaultLimit, false)
+	if err != nil || len(old) == 0 {
+		return 0, err
+	}
+	why := fmt.Sprintf("older than the retention of stale events, %v", retention)
+	for i := range old {
+		if err := in.transact(ctx, func(tx *sql.Tx) error { return in.expire(ctx, tx, &old[i], why) }); err != nil {
+			return int64(i), err
+		}
+	}
+	return int64(len(old)), nil
+}
+
+// expire deletes a stale event, unless an operator has decided about it meanwhile.
+func (in *Inbox) expire(ctx context.Context, tx *sql.Tx, p *store.Parked, why string) error {
+	return in.store.Change(ctx, tx, p, store.Expire, func(store.Record) error {
+		if deleted, err := in.store.DeleteStale(ctx, tx, p.Sequence); err != nil || !deleted {
+			return err
+		}
+		return in.store.Note(ctx, tx, "seambus", why, "expire", p.Event(), detailOf(p))
+	})
 }
 
 // sweepVersions carries out [WithVersionExpiry].

@@ -2,12 +2,14 @@ package inbox
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 )
@@ -156,4 +158,15 @@ func longest(all []store.Retention) store.Retention {
 		l.ExpireVersions = l.ExpireVersions && r.ExpireVersions
 	}
 	return l
+}
+
+// storeTypes stores the types of the subscriptions that have a row among the retentions.
+func (in *Inbox) storeTypes(ctx context.Context, r *retentions) (err error) {
+	if !r.stored {
+		return nil
+	}
+	for sub, t := range in.served.types.Range {
+		err = errors.Join(err, in.store.SetTypes(ctx, sub.(store.Subscription), t.(consume.Types)))
+	}
+	return err
 }
