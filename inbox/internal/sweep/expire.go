@@ -1,4 +1,4 @@
-package inbox
+package sweep
 
 import (
 	"context"
@@ -8,29 +8,35 @@ import (
 	"slices"
 	"time"
 
-	store "github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
+const (
+	// auditName stands for the sweep in the audit, in place of an operator's name.
+	auditName = "seambus"
+	// staleBatch is how many stale events one statement lists. Each has its own transaction.
+	staleBatch = 100
+)
 
-
-
-
-// sweepLetters discards old dead letters, and deletes old stale events and letters that were discarded long ago.
-func (in *Inbox) sweepLetters(ctx context.Context, r *retentions) error {
+// sweepLetters discards old dead letters. It deletes old stale events, and letters that were
+// discarded long ago.
+func (s *Sweeper) sweepLetters(ctx context.Context, r *retentions) error {
 	var failed error // an error in one group must not stop the sweep of the others
-	err := in.store.EachParkedState(ctx, func(group, state string) error {
-		failed = errors.Join(failed, in.sweepLettersOf(ctx, r, group, state))
+	err := s.cfg.Store.EachParkedState(ctx, func(group, state string) error {
+		failed = errors.Join(failed, s.sweepLettersOf(ctx, r, group, inboxstore.State(state)))
 		return nil
 	})
 	return errors.Join(failed, err)
 }
 
-func (in *Inbox) sweepLettersOf(ctx context.Context, r *retentions, group, state string) error {
-	if state == StateApplying {
-		return in.resumeApplying(ctx, group)
+func (s *Sweeper) sweepLettersOf(ctx context.Context, r *retentions, group string, state inboxstore.State) error {
+	if state == inboxstore.StateApplying {
+		return s.resumeApplying(ctx, group)
 	}
-	ofState := func(r store.Retention) time.Duration {
-		return map[string]time.Duration{StateDead: r.Dead, StateDiscarded: r.Discarded, StateStale: r.Stale}[state]
+	ofState := func(r inboxstore.Retention) time.Duration {
+		return map[inboxstore.State]time.Duration{
+			inboxstore.StateDead: r.Dead, inboxstore.StateDiscarded: r.Discarded, inboxstore.StateStale: r.Stale,
+		}[state]
 	}
 	var limited []time.Duration
 	for _, retention := range r.ofGroup(group) {
@@ -41,56 +47,46 @@ func (in *Inbox) sweepLettersOf(ctx context.Context, r *retentions, group, state
 	if limited == nil {
 		return nil
 	}
-	topics, err := in.store.ParkedTopics(ctx, group, state, slices.Min(limited))
+	topics, err := s.cfg.Store.ParkedTopics(ctx, group, string(state), slices.Min(limited))
 	for _, topic := range topics {
-		sub := store.Subscription{Group: group, Topic: topic}
+		sub := inboxstore.Subscription{Group: group, Topic: topic}
 		switch retention := ofState(r.of(sub)); {
 		case err != nil || retention == 0:
-		case state == StateDead:
-			err = in.discardOld(ctx, sub, retention)
-		case state == StateStale:
-			err = untilNone(func() (int64, error) { return in.expireStale(ctx, sub, retention) })
+		case state == inboxstore.StateDead:
+			why := fmt.Sprintf("older than the retention of dead letters, %v", retention)
+			err = s.cfg.Discard(ctx, sub, time.Now().Add(-retention), auditName, why)
+		case state == inboxstore.StateStale:
+			err = untilNone(func() (int64, error) { return s.expireStale(ctx, sub, retention) })
 		default:
-			err = untilNone(func() (int64, error) { return in.store.SweepDiscarded(ctx, sub, sweepBatch, retention) })
+			err = untilNone(func() (int64, error) { return s.cfg.Store.SweepDiscarded(ctx, sub, batchSize, retention) })
 		}
 	}
 	return err
 }
 
-// discardOld discards the dead letters that are older than retention.
-func (in *Inbox) discardOld(ctx context.Context, sub store.Subscription, retention time.Duration) error {
-	_, err := in.Discard(ctx, Order{
-		Filter: Filter{Group: sub.Group, Topic: sub.Topic, Until: time.Now().Add(-retention)},
-		By:     "seambus", Why: fmt.Sprintf("older than the retention of dead letters, %v", retention),
-	})
-	if errors.Is(err, ErrNotParked) {
-		return nil
-	}
-	return err
-}
-
-// resumeApplying makes the keys due that v0.2.0 has released, because it does not see [StateApplying].
-func (in *Inbox) resumeApplying(ctx context.Context, group string) error {
-	lanes, err := in.store.LanesLeftApplying(ctx, group)
+// resumeApplying makes keys due again that still have an event to apply. A process of v0.2.0
+// releases such keys, because it does not know the state "applying".
+func (s *Sweeper) resumeApplying(ctx context.Context, group string) error {
+	lanes, err := s.cfg.Store.LanesLeftApplying(ctx, group)
 	for _, l := range lanes {
 		if err == nil {
-			err = in.transact(ctx, func(tx *sql.Tx) error { return in.store.Replay(ctx, tx, l) })
-			in.replays.Wake()
+			err = s.cfg.Transact(ctx, func(tx *sql.Tx) error { return s.cfg.Store.Replay(ctx, tx, l) })
+			s.cfg.Wake()
 		}
 	}
 	return err
 }
 
 // expireStale deletes some stale events that are older than retention, and returns how many it found.
-func (in *Inbox) expireStale(ctx context.Context, sub store.Subscription, retention time.Duration) (int64, error) {
-	f := &store.Filter{Group: sub.Group, Topic: sub.Topic, State: StateStale, Until: time.Now().Add(-retention)}
-	old, err := in.store.ListByTime(ctx, f, 0, defaultLimit, false)
+func (s *Sweeper) expireStale(ctx context.Context, sub inboxstore.Subscription, retention time.Duration) (int64, error) {
+	f := &inboxstore.Filter{Group: sub.Group, Topic: sub.Topic, State: string(inboxstore.StateStale), Until: time.Now().Add(-retention)}
+	old, err := s.cfg.Store.ListByTime(ctx, f, 0, staleBatch, false)
 	if err != nil || len(old) == 0 {
 		return 0, err
 	}
 	why := fmt.Sprintf("older than the retention of stale events, %v", retention)
 	for i := range old {
-		if err := in.transact(ctx, func(tx *sql.Tx) error { return in.expire(ctx, tx, &old[i], why) }); err != nil {
+		if err := s.cfg.Transact(ctx, func(tx *sql.Tx) error { return s.expire(ctx, tx, &old[i], why) }); err != nil {
 			return int64(i), err
 		}
 	}
@@ -98,53 +94,54 @@ func (in *Inbox) expireStale(ctx context.Context, sub store.Subscription, retent
 }
 
 // expire deletes a stale event, unless an operator has decided about it meanwhile.
-func (in *Inbox) expire(ctx context.Context, tx *sql.Tx, p *store.Parked, why string) error {
-	return in.store.Change(ctx, tx, p, store.Expire, func(store.Record) error {
-		if deleted, err := in.store.DeleteStale(ctx, tx, p.Sequence); err != nil || !deleted {
+func (s *Sweeper) expire(ctx context.Context, tx *sql.Tx, p *inboxstore.Parked, why string) error {
+	return s.cfg.Store.Change(ctx, tx, p, inboxstore.Expire, func(inboxstore.Record) error {
+		if deleted, err := s.cfg.Store.DeleteStale(ctx, tx, p.Sequence); err != nil || !deleted {
 			return err
 		}
-		return in.store.Note(ctx, tx, "seambus", why, "expire", p.Event(), detailOf(p))
+		return s.cfg.Store.Note(ctx, tx, auditName, why, "expire", p.Event(), "stale: "+p.Reason)
 	})
 }
 
-// sweepVersions carries out [WithVersionExpiry].
-func (in *Inbox) sweepVersions(ctx context.Context, r *retentions) error {
-	err := in.store.EachVersioned(ctx, func(group, topic string) error {
-		sub := store.Subscription{Group: group, Topic: topic}
+// sweepVersions deletes the versions of silent keys and what old backfills have stored, for the
+// subscriptions whose retention asks for it.
+func (s *Sweeper) sweepVersions(ctx context.Context, r *retentions) error {
+	err := s.cfg.Store.EachVersioned(ctx, func(group, topic string) error {
+		sub := inboxstore.Subscription{Group: group, Topic: topic}
 		if !r.of(sub).ExpireVersions {
 			return nil
 		}
-		return untilNone(func() (int64, error) { return in.forgetVersions(ctx, sub) })
+		return untilNone(func() (int64, error) { return s.forgetVersions(ctx, sub) })
 	})
-	if err != nil || in.past.denied != nil {
+	if err != nil || s.cfg.PastKeysDenied != nil {
 		return err
 	}
-	return in.store.EachBackfilled(ctx, func(group, topic string) error {
-		sub := store.Subscription{Group: group, Topic: topic}
+	return s.cfg.Store.EachBackfilled(ctx, func(group, topic string) error {
+		sub := inboxstore.Subscription{Group: group, Topic: topic}
 		retention := r.of(sub)
 		if !retention.ExpireVersions {
 			return nil
 		}
-		if last, err := in.store.LastPast(ctx, in.db, sub); err != nil || time.Since(last) < retention.IDs {
+		if last, err := s.cfg.Store.LastPast(ctx, s.cfg.DB, sub); err != nil || time.Since(last) < retention.IDs {
 			return err
 		}
-		return untilNone(func() (int64, error) { return in.store.SweepPastKeys(ctx, sub, sweepBatch) })
+		return untilNone(func() (int64, error) { return s.cfg.Store.SweepPastKeys(ctx, sub, batchSize) })
 	})
 }
 
 // silentKeysMost limits the memory of a sweep. A query for some silent keys takes as long as a
 // query for all.
-const silentKeysMost = 200 * sweepBatch
+const silentKeysMost = 200 * batchSize
 
 // forgetVersions deletes the versions of silent keys in small transactions, and returns their
 // number.
-func (in *Inbox) forgetVersions(ctx context.Context, sub store.Subscription) (deleted int64, err error) {
-	keys, err := in.store.SilentKeys(ctx, sub, silentKeysMost)
-	for batch := range slices.Chunk(keys, sweepBatch) {
+func (s *Sweeper) forgetVersions(ctx context.Context, sub inboxstore.Subscription) (deleted int64, err error) {
+	keys, err := s.cfg.Store.SilentKeys(ctx, sub, silentKeysMost)
+	for batch := range slices.Chunk(keys, batchSize) {
 		if err == nil {
-			err = in.transact(ctx, func(tx *sql.Tx) error {
+			err = s.cfg.Transact(ctx, func(tx *sql.Tx) error {
 				for _, k := range batch {
-					n, err := in.store.ForgetVersion(ctx, tx, k)
+					n, err := s.cfg.Store.ForgetVersion(ctx, tx, k)
 					if deleted += n; err != nil {
 						return err
 					}

@@ -1,4 +1,4 @@
-package inbox
+package sweep
 
 import (
 	"context"
@@ -11,44 +11,47 @@ import (
 
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
-	store "github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
-// Services may share the inbox's tables, so a retention belongs to a subscription, not to the process
-// that sweeps. Each service stores the retentions of its subscriptions, and each sweep carries out
-// all stored retentions.
-
-// served is the set of subscriptions for which the program uses an inbox. The group or the topic is
-// empty if it is not known.
-type served struct {
-	all   sync.Map // keys are store.Subscription
-	types sync.Map // consume.Types by store.Subscription
+// Served is the set of subscriptions for which the program uses an inbox. Its zero value is empty
+// and ready to use. It is safe for concurrent use.
+type Served struct {
+	all   sync.Map // keys are inboxstore.Subscription
+	types sync.Map // consume.Types by inboxstore.Subscription
 	once  sync.Once
 	grown chan struct{}
 }
 
-func (s *served) add(group, topic string) {
-	if _, known := s.all.Load(store.Subscription{Group: group, Topic: topic}); known {
+// Add adds a subscription. The group or the topic is empty if it is not known. The inbox calls Add
+// for each event, so a known subscription costs only one lookup.
+func (s *Served) Add(group, topic string) {
+	if _, known := s.all.Load(inboxstore.Subscription{Group: group, Topic: topic}); known {
 		return
 	}
-	s.all.Store(store.Subscription{Group: group, Topic: topic}, nil)
+	s.all.Store(inboxstore.Subscription{Group: group, Topic: topic}, nil)
 	select {
 	case s.changed() <- struct{}{}:
 	default:
 	}
 }
 
+// SetTypes makes the next sweep store which types of events a subscription ignores.
+func (s *Served) SetTypes(group, topic string, t consume.Types) {
+	s.types.Store(inboxstore.Subscription{Group: group, Topic: topic}, t)
+}
+
 // changed returns a channel that receives a signal after a subscription was added.
-func (s *served) changed() chan struct{} {
+func (s *Served) changed() chan struct{} {
 	s.once.Do(func() { s.grown = make(chan struct{}, 1) })
 	return s.grown
 }
 
 // topics returns the known topics of each group. A bus names them; a plain router does not.
-func (s *served) topics() map[string][]string {
+func (s *Served) topics() map[string][]string {
 	groups := make(map[string][]string)
 	for key := range s.all.Range {
-		sub := key.(store.Subscription)
+		sub := key.(inboxstore.Subscription)
 		topics := groups[sub.Group]
 		if sub.Topic != "" {
 			topics = append(topics, sub.Topic)
@@ -60,27 +63,25 @@ func (s *served) topics() map[string][]string {
 
 // retentions says how long the data of each subscription in the database is kept.
 type retentions struct {
-	known  map[store.Subscription]store.Retention
-	others store.Retention // of groups that are not in known
-	stored bool            // the database user may use the table of retentions
+	known  map[inboxstore.Subscription]inboxstore.Retention
+	others inboxstore.Retention // of groups that are not in known
+	stored bool                 // the database user may use the table of retentions
 }
-
-var defaultRetentions = store.Retention{IDs: DefaultRetention, Discarded: DefaultDiscardedRetention, Stale: DefaultStaleRetention}
 
 // retentions stores the retentions of this inbox's subscriptions, and returns those of all. If
 // starting is true, the program may not have added its handlers yet.
-func (in *Inbox) retentions(ctx context.Context, starting bool) (*retentions, error) {
-	c, groups := &in.config, in.served.topics()
-	own := store.Retention{IDs: c.retention, Dead: c.deadRetention, Discarded: c.discardedRetention, Stale: c.staleRetention, ExpireVersions: c.expireVersions}
-	known, err := in.store.Retentions(ctx)
+func (s *Sweeper) retentions(ctx context.Context, starting bool) (*retentions, error) {
+	groups := s.cfg.Served.topics()
+	own := s.cfg.Own
+	known, err := s.cfg.Store.Retentions(ctx)
 	for _, sub := range subscriptionsOf(groups, known) {
 		if err == nil && known[sub] != own {
-			err = dialect.RetryDeadlocks(ctx, func() error { return in.store.SetRetention(ctx, sub, own) })
+			err = dialect.RetryDeadlocks(ctx, func() error { return s.cfg.Store.SetRetention(ctx, sub, own) })
 		}
 		known[sub] = own
 	}
 	if dialect.TroubleOf(err) == dialect.Denied {
-		in.log.Get().WarnContext(ctx, "other services cannot see this inbox's retentions: grant SELECT, INSERT and UPDATE on seambus_retentions",
+		s.cfg.Log.Get().WarnContext(ctx, "other services cannot see this inbox's retentions: grant SELECT, INSERT and UPDATE on seambus_retentions",
 			slog.Any("error", err))
 	} else if err != nil {
 		return nil, err
@@ -89,18 +90,18 @@ func (in *Inbox) retentions(ctx context.Context, starting bool) (*retentions, er
 	switch services := slices.Collect(maps.Values(known)); {
 	case len(groups) == 0 && !starting && !slices.Contains(services, own): // a program that only cleans up
 		r.others = own
-		if len(known) > 0 && own != defaultRetentions {
-			in.log.Get().WarnContext(ctx, "the retentions of this program do not apply to services that have stored their own: set them in those services")
+		if len(known) > 0 && own != s.cfg.Defaults {
+			s.cfg.Log.Get().WarnContext(ctx, "the retentions of this program do not apply to services that have stored their own: set them in those services")
 		}
 	case r.stored:
-		r.others = longest(append(services, own, defaultRetentions))
+		r.others = longest(append(services, own, s.cfg.Defaults))
 	}
 	return r, nil
 }
 
 // subscriptionsOf returns the subscriptions of groups. A group without known topics has all its
 // stored subscriptions.
-func subscriptionsOf(groups map[string][]string, stored map[store.Subscription]store.Retention) (all []store.Subscription) {
+func subscriptionsOf(groups map[string][]string, stored map[inboxstore.Subscription]inboxstore.Retention) (all []inboxstore.Subscription) {
 	for group, topics := range groups {
 		if topics == nil && group != "" {
 			topics = []string{""}
@@ -111,7 +112,7 @@ func subscriptionsOf(groups map[string][]string, stored map[store.Subscription]s
 			}
 		}
 		for _, topic := range topics {
-			all = append(all, store.Subscription{Group: group, Topic: topic})
+			all = append(all, inboxstore.Subscription{Group: group, Topic: topic})
 		}
 	}
 	return all
@@ -119,10 +120,10 @@ func subscriptionsOf(groups map[string][]string, stored map[store.Subscription]s
 
 // of returns the retention of a subscription. An empty group or topic gets the longest retention
 // that it matches, as a filter would.
-func (r *retentions) of(sub store.Subscription) store.Retention {
+func (r *retentions) of(sub inboxstore.Subscription) inboxstore.Retention {
 	if sub.Topic != "" {
 		for _, topic := range []string{sub.Topic, ""} {
-			if found, ok := r.known[store.Subscription{Group: sub.Group, Topic: topic}]; ok {
+			if found, ok := r.known[inboxstore.Subscription{Group: sub.Group, Topic: topic}]; ok {
 				return found
 			}
 		}
@@ -131,7 +132,7 @@ func (r *retentions) of(sub store.Subscription) store.Retention {
 }
 
 // ofGroup returns the retentions that topics of a group have, at least one.
-func (r *retentions) ofGroup(group string) (all []store.Retention) {
+func (r *retentions) ofGroup(group string) (all []inboxstore.Retention) {
 	for sub, found := range r.known {
 		if sub.Group == group || group == "" {
 			all = append(all, found)
@@ -144,7 +145,7 @@ func (r *retentions) ofGroup(group string) (all []store.Retention) {
 }
 
 // longest returns the retention that keeps everything that any of all keeps.
-func longest(all []store.Retention) store.Retention {
+func longest(all []inboxstore.Retention) inboxstore.Retention {
 	longer := func(a, b time.Duration) time.Duration {
 		if a == 0 || b == 0 {
 			return 0
@@ -153,7 +154,9 @@ func longest(all []store.Retention) store.Retention {
 	}
 	l := all[0]
 	for _, r := range all[1:] {
-		l.IDs, l.Dead, l.Discarded = longer(l.IDs, r.IDs), longer(l.Dead, r.Dead), longer(l.Discarded, r.Discarded)
+		l.IDs = longer(l.IDs, r.IDs)
+		l.Dead = longer(l.Dead, r.Dead)
+		l.Discarded = longer(l.Discarded, r.Discarded)
 		l.Stale = longer(l.Stale, r.Stale)
 		l.ExpireVersions = l.ExpireVersions && r.ExpireVersions
 	}
@@ -161,12 +164,12 @@ func longest(all []store.Retention) store.Retention {
 }
 
 // storeTypes stores the types of the subscriptions that have a row among the retentions.
-func (in *Inbox) storeTypes(ctx context.Context, r *retentions) (err error) {
+func (s *Sweeper) storeTypes(ctx context.Context, r *retentions) (err error) {
 	if !r.stored {
 		return nil
 	}
-	for sub, t := range in.served.types.Range {
-		err = errors.Join(err, in.store.SetTypes(ctx, sub.(store.Subscription), t.(consume.Types)))
+	for sub, t := range s.cfg.Served.types.Range {
+		err = errors.Join(err, s.cfg.Store.SetTypes(ctx, sub.(inboxstore.Subscription), t.(consume.Types)))
 	}
 	return err
 }
