@@ -8,14 +8,14 @@ import (
 
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/failover"
-	store "github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )
 
 // run replays one key until the key is released, held again or postponed, or until the subscription
 // ends.
-func (r *replay) run(lease store.Lease) {
-	renew := time.NewTicker(replayLease / 3) // one ticker for all events of the key
+func (r *replay) run(lease inboxstore.Lease) {
+	renew := time.NewTicker(leaseTime / 3) // one ticker for all events of the key
 	defer renew.Stop()
 	for {
 		more, err := r.step(lease, renew.C)
@@ -23,27 +23,27 @@ func (r *replay) run(lease store.Lease) {
 		var delay time.Duration
 		switch {
 		case err != nil && r.taking.Err() == nil:
-			r.in.Log.Get().WarnContext(r.taking, "replay of parked events failed", slog.Any("error", err))
-			delay = replayRetry
+			r.Log.Get().WarnContext(r.taking, "replay of parked events failed", slog.Any("error", err))
+			delay = retryDelay
 		case err == nil && !more:
 			return
 		case err == nil && r.taking.Err() == nil:
 			continue
 		}
-		r.update(func(ctx context.Context) error { return r.in.Store.Postpone(ctx, r.in.DB, lease, delay) })
+		r.update(func(ctx context.Context) error { return r.Store.Postpone(ctx, r.DB, lease, delay) })
 		return
 	}
 }
 
 // step replays the first event of a key. It reports whether to continue with the next one. If not, it
 // has given the lease back, or returns an error.
-func (r *replay) step(lease store.Lease, renew <-chan time.Time) (more bool, err error) {
-	head, found, err := r.in.Store.Head(r.taking, r.in.DB, lease)
+func (r *replay) step(lease inboxstore.Lease, renew <-chan time.Time) (more bool, err error) {
+	head, found, err := r.Store.Head(r.taking, r.DB, lease)
 	switch {
 	case err != nil:
 		return false, err
-	case !found || !store.Replay.AllowedIn(store.State(head.State)):
-		return false, r.in.Transact(r.taking, func(tx *sql.Tx) error { return r.in.Store.EndReplay(r.taking, tx, lease) })
+	case !found || !inboxstore.Replay.AllowedIn(inboxstore.State(head.State)):
+		return false, r.Transact(r.taking, func(tx *sql.Tx) error { return r.Store.EndReplay(r.taking, tx, lease) })
 	case head.Waiting != nil && time.Until(head.Waiting.Due) > time.Millisecond: // databases round times
 		// The key was due for an earlier event.
 		return false, r.wait(lease, &head, nil, time.Until(head.Waiting.Due))
@@ -57,29 +57,33 @@ func (r *replay) step(lease store.Lease, renew <-chan time.Time) (more bool, err
 	}
 	// If the subscription ignores this type of event, the message was acknowledged without the
 	// middleware, and the event is still parked.
-	_, err = r.in.Store.Take(context.WithoutCancel(r.taking), r.in.DB, head.Sequence, head.Revision, head.Server)
+	_, err = r.Store.Take(context.WithoutCancel(r.taking), r.DB, head.Sequence, head.Revision, head.Server)
 	return true, err
 }
 
 // deliver sends one event to the handler and waits until it is acked or nacked. Meanwhile it renews
 // the lease of the key. acked is nil unless the event was acked.
-func (r *replay) deliver(lease store.Lease, p *store.Parked, renew <-chan time.Time) (acked *consume.Parked, failed *consume.Waiting, delay time.Duration) {
+func (r *replay) deliver(lease inboxstore.Lease, p *inboxstore.Parked, renew <-chan time.Time) (acked *consume.Parked, failed *consume.Waiting, delay time.Duration) {
 	d := &transport.Delivery{Topic: r.topic, Group: r.group, Key: p.Key, Partition: -1, Deliveries: max(p.Attempts, 1)}
 	ctx, cancel := context.WithCancelCause(r.live)
 	defer cancel(context.Canceled)
 	r.running.Store(lease.Key, cancel)
-	fence := failover.NewFence(r.in.DB, p.Server, func() { cancel(transport.ErrLeaseLost) })
+	fence := failover.NewFence(r.DB, p.Server, func() { cancel(transport.ErrLeaseLost) })
 	msg := p.Message
 	msg.SetContext(transport.WithDelivery(context.WithValue(ctx, failover.Delivered, fence), d))
 	state := consume.Of(msg)
 	state.Parked = consume.Parked{
-		Sequence: p.Sequence, Revision: p.Revision, Source: p.Source, ID: p.ID, Applying: p.State == string(store.StateApplying), Waiting: p.Waiting,
+		Sequence: p.Sequence, Revision: p.Revision, Source: p.Source, ID: p.ID,
+		Applying: p.State == string(inboxstore.StateApplying), Waiting: p.Waiting,
 	}
-	out, taking := r.out, r.taking.Done()
+	out := r.out
+	taking := r.taking.Done()
 	for {
 		select {
 		case out <- msg:
-			out, taking = nil, nil
+			// From now on only the verdict or a cancelled handler ends the delivery.
+			out = nil
+			taking = nil
 			r.inFlight.Add(1)
 			defer r.inFlight.Add(-1)
 		case <-taking:
@@ -91,28 +95,31 @@ func (r *replay) deliver(lease store.Lease, p *store.Parked, renew <-chan time.T
 		case <-r.live.Done():
 			return nil, nil, 0
 		case <-renew: // the handlers of the key may take longer than the lease
-			r.update(func(ctx context.Context) error { return r.in.Store.Renew(ctx, lease, replayLease) })
+			r.update(func(ctx context.Context) error { return r.Store.Renew(ctx, lease, leaseTime) })
 		}
 	}
 }
 
-// wait stores the failure of p, if there is one, and postpones its key. It has no timeout before a shutdown,
-// because a slow handler may have the only connection.
-func (r *replay) wait(lease store.Lease, p *store.Parked, failed *consume.Waiting, delay time.Duration) error {
+// wait stores the failure of p, if there is one, and postpones its key. It has no timeout before a
+// shutdown, because a slow handler may have the only connection.
+func (r *replay) wait(lease inboxstore.Lease, p *inboxstore.Parked, failed *consume.Waiting, delay time.Duration) error {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(r.taking))
 	defer cancel()
 	defer context.AfterFunc(r.taking, func() {
-		_ = pause(ctx, replayRetry) // it ends early when wait returns
-		cancel()
+		defer cancel()
+		select {
+		case <-time.After(retryDelay):
+		case <-ctx.Done(): // wait has returned
+		}
 	})()
-	return r.in.Transact(ctx, func(tx *sql.Tx) error { return r.in.Store.Wait(ctx, tx, lease, p, failed, delay) })
+	return r.Transact(ctx, func(tx *sql.Tx) error { return r.Store.Wait(ctx, tx, lease, p, failed, delay) })
 }
 
 // update changes a lease, also during a shutdown.
 func (r *replay) update(change func(context.Context) error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.taking), replayRetry)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.taking), retryDelay)
 	defer cancel()
 	if err := change(ctx); err != nil { // the lease expires by itself
-		r.in.Log.Get().WarnContext(ctx, "parked events: key could not be postponed", slog.Any("error", err))
+		r.Log.Get().WarnContext(ctx, "parked events: key could not be postponed", slog.Any("error", err))
 	}
 }

@@ -10,35 +10,47 @@ import (
 
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/parts"
-	store "github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )
 
-// Set has the replays of one inbox. It is safe for concurrent use.
-type Set struct {
-	DB         *sql.DB
-	Store      *store.Store
-	Log        *parts.Logger
-	Transact   func(context.Context, func(*sql.Tx) error) error
+// Config is what the replays need from their inbox.
+type Config struct {
+	DB    *sql.DB
+	Store *inboxstore.Store
+	Log   *parts.Logger
+	// Transact runs a function in a transaction, and again after a deadlock.
+	Transact func(context.Context, func(*sql.Tx) error) error
+	// Subscribed is called when a replay starts.
 	Subscribed func(group, topic string)
-
-	replays sync.Map // its keys are the running replays
-	mu      sync.Mutex
-	wakes   map[chan struct{}]struct{}
 }
 
-// New returns the replay of a group.
-func (in *Set) New(cfg transport.SubscriberConfig) (consume.Replay, error) {
+// Set has the replays of one inbox. It is safe for concurrent use.
+type Set struct {
+	cfg     Config
+	polling sync.Map // the keys are the replays whose loop runs
+
+	mu    sync.Mutex
+	wakes map[chan struct{}]struct{}
+}
+
+// NewSet returns a set without replays.
+func NewSet(cfg Config) *Set {
+	return &Set{cfg: cfg, wakes: make(map[chan struct{}]struct{})}
+}
+
+// New returns the replay of a group. It starts when Subscribe is called.
+func (s *Set) New(cfg transport.SubscriberConfig) (consume.Replay, error) {
 	cfg, err := cfg.Complete()
 	if err != nil {
 		return nil, fmt.Errorf("inbox: replay: %w", err)
 	}
-	return &replay{in: in, group: cfg.Group, slots: make(chan struct{}, cfg.Concurrency)}, nil
+	return &replay{Config: s.cfg, set: s, group: cfg.Group, slots: make(chan struct{}, cfg.Concurrency)}, nil
 }
 
 // Check returns an error if the statements of a replay have failed for 30 seconds.
-func (in *Set) Check() error {
-	for key := range in.replays.Range {
+func (s *Set) Check() error {
+	for key := range s.polling.Range {
 		r := key.(*replay)
 		if err := cmp.Or(r.polls.Err(), r.steps.Err()); err != nil {
 			return fmt.Errorf("inbox: replay %q as %q: %w", r.topic, r.group, err)
@@ -48,40 +60,39 @@ func (in *Set) Check() error {
 }
 
 // LongestPoll returns the longest interval between two polls of an idle replay.
-func (in *Set) LongestPoll() time.Duration {
-	if in.Store.Shared() {
-		return replayPollServer
+func (s *Set) LongestPoll() time.Duration {
+	if s.cfg.Store.Shared() {
+		return maxPollServer
 	}
-	return replayPollSQLite
+	return maxPollSQLite
 }
 
-func (in *Set) Wake() {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	for wake := range in.wakes {
-		in.signal(wake)
+// Wake makes all replays look for due keys now. Replays of other processes find the keys at their
+// next poll.
+func (s *Set) Wake() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for wake := range s.wakes {
+		signal(wake)
 	}
 }
 
 // listen returns a channel that receives a signal when this process may have made a replay due.
-func (in *Set) listen() chan struct{} {
-	in.mu.Lock()
-	defer in.mu.Unlock()
+func (s *Set) listen() chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	wake := make(chan struct{}, 1)
-	if in.wakes == nil {
-		in.wakes = make(map[chan struct{}]struct{})
-	}
-	in.wakes[wake] = struct{}{}
+	s.wakes[wake] = struct{}{}
 	return wake
 }
 
-func (in *Set) unlisten(wake chan struct{}) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	delete(in.wakes, wake)
+func (s *Set) unlisten(wake chan struct{}) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.wakes, wake)
 }
 
-func (*Set) signal(wake chan struct{}) {
+func signal(wake chan struct{}) {
 	select {
 	case wake <- struct{}{}:
 	default:

@@ -1,0 +1,12 @@
+// Package replay delivers the parked events of an inbox to their handlers: redriven dead letters,
+// the events that waited behind them, delayed events, and the past events of a backfill.
+//
+// A replay is a subscriber that reads the inbox's tables instead of a broker. It takes a lease on
+// each key that is due, so that one process of the group delivers the key's events, one after the
+// other. The inbox's middleware removes each parked event in the handler's transaction. So the lease
+// only avoids double work; effects stay single and in order if it expires.
+//
+// Read the files in this order: set.go has the replays of one inbox and wakes them; replay.go finds
+// and leases the due keys of one subscription; key.go delivers the events of one key and renews its
+// lease.
+package replay
