@@ -8,12 +8,19 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/parts"
 )
 
 // DefaultRetention is how long handled ids are kept by default. No supported broker keeps a message
 // for longer.
 const DefaultRetention = 14 * 24 * time.Hour
+
+// DefaultDiscardedRetention is how long discarded dead letters are kept by default.
+const DefaultDiscardedRetention = 30 * 24 * time.Hour
+
+// DefaultStaleRetention is how long stale events are kept by default.
+const DefaultStaleRetention = 30 * 24 * time.Hour
 
 // DefaultSweepInterval is how often [Inbox.Run] deletes ids that are past their retention.
 const DefaultSweepInterval = time.Hour
@@ -110,9 +117,6 @@ func WithIsolation(level sql.IsolationLevel) Option {
 // bus that runs it. Payloads are never logged.
 func WithLogger(l *slog.Logger) Option { return option(func(c *config) { c.logger = l }) }
 
-// DefaultDiscardedRetention is how long discarded dead letters are kept by default.
-const DefaultDiscardedRetention = 30 * 24 * time.Hour
-
 // WithDeadLetterRetention discards dead letters that are older than d, as [Operator.Discard] does. The
 // audit has an entry for each, and events that wait behind such a letter continue. By default, and
 // if d is zero, dead letters stay until an operator redrives or discards them.
@@ -126,6 +130,13 @@ func WithDiscardedRetention(d time.Duration) Option {
 	return option(func(c *config) { c.discardedRetention = d })
 }
 
+// WithStaleRetention sets how long stale events ([StateStale]) are kept. Then they are deleted, and the
+// audit has an entry for each. The default is [DefaultStaleRetention]. Zero keeps them until an
+// operator applies or discards them.
+func WithStaleRetention(d time.Duration) Option {
+	return option(func(c *config) { c.staleRetention = d })
+}
+
 // WithVersionExpiry deletes the version of a key when the inbox has no ids of the key's events any
 // more; see [WithRetention]. If an older event of the key arrives after that, it is handled. By
 // default versions are kept, about 100 bytes for each key. What a backfill has stored about its keys
@@ -134,3 +145,10 @@ func WithDiscardedRetention(d time.Duration) Option {
 // Use this option if there are many keys and each is used only for a short time. Each sweep then
 // reads all ids and versions. For millions of them this takes seconds.
 func WithVersionExpiry() Option { return option(func(c *config) { c.expireVersions = true }) }
+
+// WithEncryption makes [Operator.Backfill] encrypt the plain events of the topic with this name before it
+// parks them. Use it for settings from a file. [HistoryOf] needs no option if its topic has keys
+// ([event.Topic.WithEncryption]).
+func WithEncryption(topic string, keys event.Keys) Option {
+	return option(func(c *config) { c.keys = c.keys.With(topic, keys) })
+}

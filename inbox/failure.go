@@ -4,12 +4,14 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"math/rand/v2"
 	"syscall"
 	"time"
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/failover"
 	"github.com/seambus/seambus/internal/recent"
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 )
@@ -109,4 +111,100 @@ func (in *Inbox) excuse(events []*handling) bool {
 		ok = in.losses.Add(h.event) <= maxExcused && ok
 	}
 	return ok
+}
+
+// A conflict is a deadlock or a serialization failure: the database ends one transaction so that
+// another one can continue. This is not the event's fault, so it costs no attempt.
+const (
+	// conflictRuns is how often one delivery runs its transaction. The pauses between the runs are
+	// random, and take half a second together on average.
+	conflictRuns = 10
+	// maxConflicts is how many deliveries of an event may end in a conflict before they count as
+	// attempts. Without a limit, an event that always has a conflict would never end.
+	maxConflicts = 10
+)
+
+// retry calls run, and calls it again after a conflict. It does not call the handler of several
+// events again: the caller can form smaller batches, which have fewer conflicts.
+func (b *batch) retry(claim func() error) error {
+	for runs := 1; ; runs++ {
+		b.called, b.handled = false, false
+		err := b.run(claim)
+		conflict := conflictIn(err)
+		switch {
+		case conflict == nil || b.committed:
+			return err
+		case b.called && len(b.events) > 1:
+			return consume.Uncounted(conflict)
+		}
+		again := runs < conflictRuns && (!b.called || !dialect.SlowDeadlock(conflict))
+		if again && pause(b.ctx, rand.N(time.Millisecond<<runs)) == nil {
+			continue
+		}
+		if b.called && b.in.conflicts.Add(b.events[0].event) > maxConflicts {
+			return err
+		}
+		return consume.Uncounted(conflict)
+	}
+}
+
+// conflictIn returns the conflict that has ended a transaction, or nil. A batch handler may have
+// reported it as the error of one event.
+func conflictIn(err error) error {
+	if named, ok := err.(event.BatchError); ok { //nolint:errorlint // run does not wrap it
+		for _, cause := range named {
+			if conflictIn(cause) != nil {
+				return cause
+			}
+		}
+		return nil
+	}
+	if errors.Is(err, store.ErrParked) || dialect.TroubleOf(err) == dialect.Deadlock && !errors.Is(err, event.ErrPermanent) {
+		return err
+	}
+	return nil
+}
+
+// A delivery may have a [failover.Fence]. The inbox then neither handles nor parks the event on
+// another server, which may lack earlier events of the key.
+
+// findServer sets the server on which the event may be claimed.
+func (h *handling) findServer() (err error) {
+	if h.event.Server, err = failover.Delivered.From(h.ctx).ServerFor(h.ctx, h.in.db); err != nil {
+		return consume.Uncounted(h.wrap("begin", err))
+	}
+	return nil
+}
+
+// breakFences calls breakFence for each event that err names. It runs after the rollback, because a
+// broken fence cancels the context of the transaction.
+func (b *batch) breakFences(err error) {
+	named, _ := err.(event.BatchError) //nolint:errorlint // run does not wrap it
+	for i, cause := range named {
+		named[i] = breakFence(b.events[i].ctx, cause)
+	}
+}
+
+// transactFenced is transact for a change to the event that ctx delivers.
+func (in *Inbox) transactFenced(ctx context.Context, fn func(tx *sql.Tx) error) error {
+	server, err := failover.Delivered.From(ctx).ServerFor(ctx, in.db)
+	if err != nil {
+		return err
+	}
+	return breakFence(ctx, in.transact(ctx, func(tx *sql.Tx) error {
+		if err := in.store.CheckServer(ctx, tx, server); err != nil {
+			return err
+		}
+		return fn(tx)
+	}))
+}
+
+// breakFence returns err. If another server has answered, it makes the subscription read the event
+// of ctx again, and the error costs no attempt.
+func breakFence(ctx context.Context, err error) error {
+	if !errors.Is(err, failover.ErrOtherServer) {
+		return err
+	}
+	failover.Delivered.From(ctx).Break()
+	return consume.Uncounted(err)
 }

@@ -1,0 +1,100 @@
+package inbox
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/ratelimit"
+	store "github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/transport"
+)
+
+// Replay returns a subscriber that delivers parked events instead of messages of a broker. It
+// delivers the events of each redriven key one after the other, and several keys at once. It
+// supports one Subscribe. Call it after the group has subscribed at the broker, because it tells a
+// [Operator.Backfill] that the group gets all further events.
+//
+// Its messages must pass this inbox's Middleware for the same group, which removes the parked event
+// in the handler's transaction. After a nack, the event is delivered again after its delay, and
+// before later events of its key. A dead letter stays; with [Inbox.Hold] it ends the replay of its
+// key.
+func (in *Inbox) Replay(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
+	return in.replays.New(cfg)
+}
+
+// Attach connects a subscription of a bus. Only package bus calls it; its types are not stable.
+func (in *Inbox) Attach(topic string, cfg transport.SubscriberConfig, t consume.Types) (consume.Replay, *swap.Inbox, error) {
+	in.served.SetTypes(cfg.Group, topic, t)
+	r, err := in.replays.New(cfg)
+	return r, swap.NewInbox(in.db, in.store.Dialect), err
+}
+
+const (
+	beatEvery = 30 * time.Second
+	beatLasts = 3 * beatEvery
+	// lastBeatTimeout limits how long the last heartbeat delays a shutdown.
+	lastBeatTimeout = time.Second
+)
+
+// Heartbeat stores every 30 seconds that this process is a member of a group, until ctx ends. A killed
+// member counts for up to 90 seconds. If local is not nil, it is a broker in this process, and each
+// heartbeat carries its lag and age. Errors are logged. A bus with bus.WithHeartbeat calls Heartbeat.
+func (in *Inbox) Heartbeat(ctx context.Context, topic, group string, local transport.Inspector) {
+	in.log.Borrow(ctx)
+	sub, member := store.Subscription{Group: group, Topic: topic}, rand.Text()
+	beat := func(ctx context.Context, lasts time.Duration) (err error) {
+		state := transport.GroupState{Lag: -1, Oldest: -1}
+		if local != nil {
+			if state, err = local.Inspect(ctx, topic, group); err != nil {
+				return err
+			}
+		}
+		return in.store.Beat(ctx, sub, member, lasts, state.Lag, state.Oldest)
+	}
+	for tidy, failing := false, false; ctx.Err() == nil; {
+		err := beat(ctx, beatLasts)
+		if err == nil && !tidy {
+			err = in.store.ForgetMembers(ctx, sub)
+			tidy = err == nil
+		}
+		if err != nil && !failing && ctx.Err() == nil {
+			in.log.Get().WarnContext(ctx, "heartbeat not stored", slog.String("topic", topic), slog.String("group", group), slog.Any("error", err))
+		}
+		failing = err != nil
+		select {
+		case <-time.After(beatEvery):
+		case <-ctx.Done():
+		}
+	}
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastBeatTimeout)
+	defer cancel()
+	_ = beat(last, 0) // after an error the previous heartbeat expires
+}
+
+// ShareRate divides a rate limit among the processes of a group until ctx ends. Only the bus calls it;
+// use bus.WithRateLimit. It returns an error if it lacks the rights to seambus_rates from the start.
+func (in *Inbox) ShareRate(ctx context.Context, group string, limiter *ratelimit.Limiter) error {
+	update := func(ctx context.Context, change func(string, time.Time) (string, error)) error {
+		defer in.queue.enter(ctx)()
+		return in.store.UpdateShares(ctx, group, change)
+	}
+	var joined, failing bool
+	return limiter.Share(ctx, update, func(err error) error {
+		switch {
+		case !joined && dialect.TroubleOf(err).HidesTable():
+			return fmt.Errorf("inbox: grant SELECT, INSERT and UPDATE on seambus_rates: %w", err)
+		case err != nil && !failing:
+			in.log.Get().WarnContext(ctx, "share of the rate limit not renewed", "group", group, "error", err)
+		case err == nil && failing:
+			in.log.Get().InfoContext(ctx, "share of the rate limit renewed again", "group", group)
+		}
+		joined, failing = joined || err == nil, err != nil
+		return nil
+	})
+}

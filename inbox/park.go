@@ -1,0 +1,284 @@
+package inbox
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"database/sql"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/errtext"
+	store "github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/transport"
+)
+
+// Put stores letter until an operator redrives or discards it. The message's bytes and metadata do
+// not change. Put returns after the commit. Inside an inbox transaction it returns [ErrNested],
+// because a rollback would lose the letter.
+//
+// If the same event (group, source and id) has a letter already, Put replaces it. If another process is
+// handling the event, Put waits for the result. Put stores nothing if the event was handled or
+// discarded meanwhile. With the context of the failed message, it also stores nothing if the event
+// was redriven or parked meanwhile. A letter without an id gets the message's UUID or, if that is
+// empty too, a new id. A letter without a source gets a suffix if its id is in use for a message whose
+// headers name another source.
+func (in *Inbox) Put(ctx context.Context, letter *event.DeadLetter) error {
+	return in.put(ctx, letter, false)
+}
+
+func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, holds bool) error {
+	if letter == nil {
+		return errors.New("inbox: park: the letter is nil")
+	}
+	if err := outside(ctx, "park", letter.ID); err != nil {
+		return err
+	}
+	if letter.Message == nil {
+		return fmt.Errorf("inbox: park %.80q: the letter has no message", letter.ID)
+	}
+	p := toPark(tidy(letter), string(store.GiveUp.To()), holds)
+	in.served.Add(p.Group, "")
+	if env, ok := event.FromContext(ctx); ok && env.Source == letter.Source && (letter.ID == env.ID || strings.HasPrefix(letter.ID, env.ID+"#")) {
+		p.Type = cmp.Or(column(env.Type, nameBytes), p.Type) // the type may come from a decoder and not from the message
+	}
+	stored, err := in.putDead(ctx, p)
+	if plain := errtext.ASCII(p.Reason); err != nil && plain != p.Reason && dialect.TroubleOf(err) == dialect.NoTrouble {
+		p.Reason = plain // the connection or the column may lack a character
+		stored, err = in.putDead(ctx, p)
+	}
+	if err != nil {
+		return fmt.Errorf("inbox: park %.80q: %w", letter.ID, err)
+	}
+	if s := consume.From(ctx); s != nil && !stored {
+		s.Outcome = consume.Duplicate
+	}
+	return nil
+}
+
+// putDead stores a dead letter, if the state of its event allows it.
+func (in *Inbox) putDead(ctx context.Context, letter *store.Parked) (stored bool, err error) {
+	err = in.transactFenced(ctx, func(tx *sql.Tx) error {
+		p := *letter
+		return in.store.ChangeToLetter(ctx, tx, &p, func(r store.Record) (err error) {
+			stored, err = in.giveUp(ctx, tx, &p, r)
+			return err
+		})
+	})
+	return stored, err
+}
+
+// giveUp writes the letter of a locked event that has the record r.
+func (in *Inbox) giveUp(ctx context.Context, tx *sql.Tx, p *store.Parked, r store.Record) (stored bool, err error) {
+	if stored, err = in.mayGiveUp(ctx, tx, r); err != nil {
+		return false, err
+	}
+	if !stored && store.Replay.AllowedIn(r.State) {
+		return false, in.keepPlace(ctx, tx, p, r)
+	}
+	if !stored {
+		return false, nil
+	}
+	var history []event.Failure
+	var attempts int
+	if r.Sequence != 0 {
+		if history, attempts, err = in.store.Died(ctx, tx, p.Event()); err != nil {
+			return false, err
+		}
+	}
+	remember(p, history, attempts)
+	if err := in.store.Put(ctx, tx, p); err != nil {
+		return false, err
+	}
+	return true, in.keepPlace(ctx, tx, p, r)
+}
+
+// keepPlace moves a letter to the place of the event whose replay has failed. They are different rows
+// if a decoder has given the event another id or source, or could not read it. Otherwise later events
+// of the key would be before the letter.
+func (in *Inbox) keepPlace(ctx context.Context, tx *sql.Tx, letter *store.Parked, r store.Record) error {
+	s := consume.From(ctx)
+	if s == nil || s.Outcome != consume.Dead || s.Parked.Sequence == 0 || r.Sequence != 0 && r.Sequence <= s.Parked.Sequence {
+		return nil
+	}
+	return in.store.Replace(ctx, tx, s.Parked.Sequence, s.Parked.Revision, letter.Event())
+}
+
+// mayGiveUp reports whether the delivery that ctx belongs to may make a dead letter of an event.
+func (in *Inbox) mayGiveUp(ctx context.Context, tx *sql.Tx, r store.Record) (bool, error) {
+	s := consume.From(ctx)
+	if _, delivered := transport.FromContext(ctx); !delivered && s == nil { // the program means the event as it is now
+		return store.GiveUp.AllowedIn(r.State) || store.GiveUpParked.AllowedIn(r.State), nil
+	}
+	if s == nil || s.Parked.Sequence == 0 {
+		return store.GiveUp.AllowedIn(r.State), nil
+	}
+	if same, err := in.store.Unchanged(ctx, tx, s.Parked.Sequence, s.Parked.Revision); err != nil || !same {
+		return false, err // another replay was faster
+	}
+	if r.Sequence != s.Parked.Sequence { // a decoder has given the event another id
+		return store.GiveUp.AllowedIn(r.State), nil
+	}
+	return store.GiveUpParked.AllowedIn(r.State), nil
+}
+
+// remember adds the earlier failures and attempts to the letter. The event may have been redriven
+// and failed again.
+func remember(p *store.Parked, history []event.Failure, attempts int) {
+	all := attempts + p.Attempts
+	for _, f := range p.History {
+		if slices.ContainsFunc(history, func(old event.Failure) bool { return old.Time.Equal(f.Time) && old.Attempt == f.Attempt }) {
+			all = max(attempts, p.Attempts) // the letter's count already includes the earlier attempts
+		} else {
+			history = consume.AppendFailure(history, f)
+		}
+	}
+	if len(p.History) > 0 {
+		p.Attempts = all
+	}
+	p.History = history
+}
+
+// Hold returns a store for dead letters that also holds their keys. All inboxes of the group on
+// this database park later events of such a key behind the dead letter, and acknowledge them. After
+// an operator has redriven or discarded the letter, the parked events are handled in order, and
+// then new ones again. A letter without a key holds no other event. With [Inbox.Put] the key is not
+// held.
+func (in *Inbox) Hold() event.DeadLetters { return holding{in} }
+
+type holding struct{ in *Inbox }
+
+// Put stores the letter as Inbox.Put does, and holds its key in the same transaction.
+func (h holding) Put(ctx context.Context, letter *event.DeadLetter) error {
+	return h.in.put(ctx, letter, letter != nil && letter.Key != "")
+}
+
+// Delay parks the event of msg for d, and later events of its key behind it. Use it if the
+// transport cannot delay the message for so long. Delay returns when the event is parked; this
+// costs no attempt. It also returns true, and parks nothing, if the event was handled or parked
+// in the meantime. It returns false for an event that [Inbox.Replay] delivers. Such an event is already
+// parked, so nack it with any delay.
+func (in *Inbox) Delay(msg *message.Message, d time.Duration) (parked bool, err error) {
+	if msg == nil {
+		return false, errors.New("inbox: delay: message is nil")
+	}
+	ctx, cancel := limited(context.WithoutCancel(msg.Context()))
+	defer cancel()
+	h := handling{in: in, ctx: ctx}
+	if err := h.identify(msg); err != nil || h.replayed.Sequence != 0 {
+		return false, err
+	}
+	p := h.parked(msg, store.Delay)
+	w := &consume.Waiting{Due: time.Now().Add(d).UTC()}
+	if s := consume.Find(msg); s != nil && s.Waiting != nil {
+		w = s.Waiting
+	}
+	if err := in.delay(ctx, p, w, d); err != nil {
+		return false, fmt.Errorf("inbox: delay %.80q: %w", h.env.ID, err)
+	}
+	in.replays.Wake()
+	return true, nil
+}
+
+func (in *Inbox) delay(ctx context.Context, p *store.Parked, w *consume.Waiting, d time.Duration) error {
+	if err := in.transactFenced(ctx, func(tx *sql.Tx) error { return in.store.Delay(ctx, tx, p, w, d) }); err != nil {
+		return err
+	}
+	if handled, err := in.store.Overtook(ctx, p.Event()); err != nil || !handled {
+		return err
+	}
+	return in.transact(ctx, func(tx *sql.Tx) error { return in.store.DropCopy(ctx, tx, p) })
+}
+
+// limited adds a timeout of 10 seconds to a context that cannot end. Otherwise a database that does not
+// answer would block the worker, also during a shutdown.
+func limited(ctx context.Context) (context.Context, context.CancelFunc) {
+	if ctx.Done() != nil {
+		return ctx, func() {}
+	}
+	return context.WithTimeout(ctx, 10*time.Second)
+}
+
+// parked returns the event of msg as a parked event that is not a dead letter.
+func (h *handling) parked(msg *message.Message, c store.Change) *store.Parked {
+	e := h.event
+	p := toPark(&event.DeadLetter{Message: msg, Topic: e.Topic, Group: e.Group, ID: e.ID, Source: e.Source, Key: e.Key}, string(c.To()), false)
+	p.Type = h.env.Type // the type may come from a decoder and not from the message
+	return p
+}
+
+// toPark converts a letter to a row of the table. It adds an id and a time if they are missing.
+func toPark(letter *event.DeadLetter, state string, holds bool) *store.Parked {
+	p := &store.Parked{DeadLetter: *letter, State: state, Holds: holds}
+	msg := letter.Message
+	p.Message = &message.Message{UUID: column(msg.UUID, longBytes), Metadata: msg.Metadata, Payload: msg.Payload}
+	p.Type = column(typeOf(msg), nameBytes)
+	p.ID = column(cmp.Or(letter.ID, msg.UUID, event.NewID()), nameBytes)
+	p.Lane = store.LaneOf(letter.Key, letter.Source, p.ID)
+	if letter.Time.IsZero() {
+		p.Time = time.Now()
+	}
+	return p
+}
+
+// typeOf returns the event's wire name. CloudEvents in structured mode have it in the payload.
+func typeOf(msg *message.Message) string {
+	if name := msg.Metadata[event.MetaType]; name != "" {
+		return name
+	}
+	if env, err := event.FromMessage(msg); err == nil {
+		return env.Type
+	}
+	return ""
+}
+
+// Sizes of the text columns, in bytes.
+const (
+	nameBytes = 255
+	longBytes = 1024
+)
+
+// tidy returns a copy of letter whose names fit the columns of every database. Producers may send
+// any name. A letter that cannot be written would be delivered again forever. The message itself
+// does not change.
+func tidy(letter *event.DeadLetter) *event.DeadLetter {
+	l := *letter
+	l.Group, l.Topic, l.Key = column(l.Group, nameBytes), column(l.Topic, nameBytes), column(l.Key, nameBytes)
+	l.ID, l.Handler, l.Source = column(l.ID, nameBytes), column(l.Handler, nameBytes), column(l.Source, longBytes)
+	l.Class, l.Reason = column(l.Class, 64), column(l.Reason, 4*longBytes)
+	return &l
+}
+
+// checkSource returns an error if the source is too long for the table. The source identifies
+// events, so it must not be shortened.
+func checkSource(source string) error {
+	if len(source) <= longBytes {
+		return nil
+	}
+	return event.Contract(fmt.Errorf("%s has %d bytes, want at most %d", event.MetaSource, len(source), longBytes))
+}
+
+// column returns s if a column can store it. Otherwise it returns the readable part of s and a
+// digest, which keeps different texts different.
+func column(s string, most int) string {
+	if len(s) <= most && utf8.ValidString(s) && !strings.ContainsRune(s, 0) {
+		return s
+	}
+	sum := sha256.Sum256([]byte(s))
+	digest := "#" + hex.EncodeToString(sum[:8])
+	readable := strings.ReplaceAll(strings.ToValidUTF8(s[:min(len(s), most)], "?"), "\x00", "?")
+	if room := most - len(digest); len(readable) > room {
+		readable = strings.ToValidUTF8(readable[:room], "")
+	}
+	return readable + digest
+}
