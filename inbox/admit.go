@@ -42,9 +42,10 @@ func (q queue) enter(ctx context.Context) (leave func()) {
 	return func() { stop(); once() }
 }
 
-// slots limits how many handlers use a pool of connections at the same time. It leaves some
-// connections free: an outbox or a transport may share the pool, and slow handlers must not stop
-// them. Connections that are occupied all the time do not count as free. Nil slots have no limit.
+// slots is a FIFO semaphore that limits how many handlers use a pool of connections at once. It
+// leaves some connections free: an outbox or a transport may share the pool, and slow handlers must
+// not stop them. Connections that are occupied all the time do not count as free. Nil slots have no
+// limit.
 type slots struct {
 	db     *sql.DB
 	usable int // connections that are not left free

@@ -17,7 +17,7 @@ import (
 
 // Replay returns a subscriber that delivers parked events instead of messages of a broker. It
 // delivers the events of each redriven key one after the other, and several keys at once. It
-// supports one Subscribe. Call it after the group has subscribed at the broker, because it tells a
+// supports one Subscribe. Call it after the group has subscribed at the broker, because it tells
 // [Operator.Backfill] that the group gets all further events.
 //
 // Its messages must pass this inbox's Middleware for the same group, which removes the parked event

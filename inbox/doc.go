@@ -3,7 +3,17 @@
 // the handler's changes, and the events that the handler records in an outbox are committed
 // together, or not at all.
 //
+// Give the inbox to a bus with bus.WithInbox. Each handler then gets its transaction from [Tx]:
+//
 //	in, err := inbox.New(db)
+//	b, err := bus.New(broker, bus.WithInbox(in))
+//	bus.Handle(b, Orders, "fulfillment", func(ctx context.Context, e OrderPlaced) error {
+//		_, err := inbox.Tx(ctx).ExecContext(ctx, "UPDATE ...")
+//		return err
+//	})
+//
+// On a plain Watermill router, add [Inbox.Middleware], and call [Inbox.Run] to delete old ids:
+//
 //	router.AddConsumerHandler("fulfillment", "orders", sub, func(msg *message.Message) error {
 //		_, err := inbox.Tx(msg.Context()).ExecContext(msg.Context(), "UPDATE ...")
 //		return err
@@ -37,5 +47,6 @@
 //
 // # Dead letters
 //
-// The inbox also stores dead letters: [Inbox] implements [event.DeadLetters].
+// The inbox also stores dead letters: [Inbox] implements [event.DeadLetters]. The methods of
+// [Operator] list them, redrive them and discard them. Inbox embeds Operator.
 package inbox

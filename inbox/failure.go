@@ -16,17 +16,19 @@ import (
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 )
 
-// An outage of the database must not use up the attempts of events. Otherwise a long outage would make
-// healthy events dead letters. But an event that causes the failure itself must become a dead letter.
+// Three kinds of failure are not the event's fault, and cost no attempt: an outage of the database,
+// a conflict with another transaction, and a failover. Otherwise a long outage would turn healthy
+// events into dead letters.
 
-// sort marks err with [consume.Uncounted] if an outage has caused it. It is called before the
+// classify decides whether err costs an attempt. An outage of the database does not, and is marked
+// with [consume.Uncounted]; a failure that the event causes does. classify is called before the
 // transaction is rolled back.
-func (b *batch) sort(err error) error {
+func (b *batch) classify(err error) error {
 	if conflictIn(err) != nil {
 		return err // retry decides
 	}
 	if b.called && !b.handled {
-		return b.sortHandlers(err, b.disconnected())
+		return b.classifyHandlers(err, b.disconnected())
 	}
 	trouble := dialect.TroubleOf(err)
 	divisible := trouble == dialect.Locked || trouble == dialect.Unanswered
@@ -62,19 +64,20 @@ func readOnlyIn(err error) error {
 	return err
 }
 
-// sortHandlers marks the error of a handler. If it names events, it marks the error of each.
-func (b *batch) sortHandlers(err error, disconnected bool) error {
+// classifyHandlers is classify for the error of a handler. If the error names events, it decides
+// for each of them.
+func (b *batch) classifyHandlers(err error, disconnected bool) error {
 	named, ok := err.(event.BatchError) //nolint:errorlint // call does not wrap it
 	if !ok {
-		return b.sortHandler(err, disconnected, b.events...)
+		return b.classifyHandler(err, disconnected, b.events...)
 	}
 	for i, cause := range named {
-		named[i] = b.sortHandler(cause, disconnected, b.events[i])
+		named[i] = b.classifyHandler(cause, disconnected, b.events[i])
 	}
 	return named
 }
 
-func (b *batch) sortHandler(err error, disconnected bool, events ...*handling) error {
+func (b *batch) classifyHandler(err error, disconnected bool, events ...*handling) error {
 	trouble := dialect.TroubleOf(err)
 	switch {
 	case errors.Is(err, event.ErrPermanent):
@@ -165,8 +168,9 @@ func conflictIn(err error) error {
 	return nil
 }
 
-// A delivery may have a [failover.Fence]. The inbox then neither handles nor parks the event on
-// another server, which may lack earlier events of the key.
+// A delivery may have a [failover.Fence]. Its fencing token is the id of the database server from
+// which the event was read. The inbox neither handles nor parks the event on another server, which
+// may lack earlier events of the key.
 
 // findServer sets the server on which the event may be claimed.
 func (h *handling) findServer() (err error) {

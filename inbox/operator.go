@@ -11,29 +11,43 @@ import (
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 )
 
-// Operator has the methods with which operators and their tools read and change an inbox. Each [Inbox] contains one.
+// Operator has the methods with which operators and their tools read and change an inbox. They work
+// on the database, so they need no running handler, and they cover all groups that use it.
+//
+// [Inbox] embeds an Operator, so call the methods on the inbox: in.Redrive(ctx, order). Give a tool
+// &in.Operator if it needs nothing else. Only [New] makes a usable Operator; do not copy it.
+//
+//   - Find dead letters: [Operator.Parked], [Operator.Causes].
+//   - Decide about them: [Operator.Redrive], [Operator.Discard].
+//   - End the wait for a retry: [Operator.TryNow], [Operator.GiveUp].
+//   - Stop a subscription: [Operator.Pause], [Operator.Resume].
+//   - Handle past events: [Operator.Backfill], [Operator.Forget].
+//   - Monitor: [Operator.Backlog], [Operator.Activities], [Operator.Observe].
+//   - See what happened: [Operator.Records], [Operator.Audits].
 type Operator struct {
+	// The handlers of the Inbox use these fields too.
 	db      *sql.DB
 	config  config
 	log     *parts.Logger
-	store   *store.Store
-	queue   queue
-	ahead   int // how many past events of a backfill may wait for their handlers
+	store   *store.Store // nil after Plan
+	queue   queue        // nil on a server
 	past    pastKeys
 	replays *replay.Set
+
+	ahead int // how many past events of a backfill may wait for their handlers
 }
 
 // transact runs fn in a transaction. If the database ends the transaction because of a deadlock,
 // transact starts again, so fn must not rely on values that it set before.
-func (in *Operator) transact(ctx context.Context, fn func(*sql.Tx) error) error {
-	defer in.queue.enter(ctx)()
+func (op *Operator) transact(ctx context.Context, fn func(*sql.Tx) error) error {
+	defer op.queue.enter(ctx)()
 	return dialect.RetryDeadlocks(ctx, func() (err error) {
-		tx, err := in.store.Pool.Begin(ctx, in.store.OwnLevel())
+		tx, err := op.store.Pool.Begin(ctx, op.store.OwnLevel())
 		if err != nil {
 			return err
 		}
 		defer func() { tx.End(err) }()
-		if err := tx.LimitIdle(in.store.Pool.Idle()); err != nil {
+		if err := tx.LimitIdle(op.store.Pool.Idle()); err != nil {
 			return err
 		}
 		if err := fn(tx.SQL); err != nil {
