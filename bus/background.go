@@ -1,0 +1,137 @@
+package bus
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/parts"
+	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/transport"
+)
+
+// background runs the relays and the inbox sweeps while the subscriptions are open.
+type background struct {
+	cancel context.CancelFunc
+	wg     sync.WaitGroup
+	mu     sync.Mutex
+	errs   []error
+}
+
+func (b *Bus) startBackground(ctx context.Context, failed chan<- error) *background {
+	bg := new(background)
+	ctx, bg.cancel = context.WithCancel(parts.WithLogger(ctx, b.config.logger))
+	start := func(what string, run func(context.Context) error) {
+		bg.wg.Go(func() {
+			err := run(ctx)
+			if err == nil && ctx.Err() == nil {
+				err = errors.New("ended early")
+			}
+			if err == nil {
+				return
+			}
+			err = fmt.Errorf("%s: %w", what, err)
+			bg.mu.Lock()
+			bg.errs = append(bg.errs, err)
+			bg.mu.Unlock()
+			report(failed, nil)
+		})
+	}
+	bg.wg.Go(func() { b.compareRetentions(ctx) })
+	for _, box := range b.config.boxes {
+		start("relay "+box.Name(), box.Run)
+	}
+	for _, in := range b.inboxes() {
+		start("inbox sweep", in.Run)
+	}
+	b.host.ShareRates(start)
+	b.startHeartbeats(ctx, bg)
+	return bg
+}
+
+// wait waits until the background work has ended and returns its errors.
+func (bg *background) wait() error {
+	bg.wg.Wait()
+	return errors.Join(bg.errs...)
+}
+
+// inboxes returns the inboxes of all subscriptions, each once.
+func (b *Bus) inboxes() []*inbox.Inbox {
+	var all []*inbox.Inbox
+	for _, s := range b.effective {
+		if in := s.Settings.Inbox; in != nil && !slices.Contains(all, in) {
+			all = append(all, in)
+		}
+	}
+	return all
+}
+
+func (b *Bus) startHeartbeats(ctx context.Context, bg *background) {
+	for _, s := range b.effective {
+		var local transport.Inspector
+		if t, ok := b.transportOf(s).(transport.InProcess); ok && t.Broker() != nil {
+			local, _ = b.transportOf(s).(transport.Inspector)
+		}
+		if in := s.Settings.Inbox; in != nil && b.config.heartbeat {
+			bg.wg.Go(func() { in.Heartbeat(ctx, s.Topic.Name(), s.Group, local) })
+		}
+	}
+}
+
+// retentionTimeout limits how long compareRetentions waits for the broker.
+const retentionTimeout = 10 * time.Second
+
+// compareRetentions logs a warning for each subscription whose inbox deletes ids before the broker
+// deletes the events. If the group later reads the topic again from an earlier position, such
+// events are handled twice.
+func (b *Bus) compareRetentions(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, retentionTimeout)
+	defer cancel()
+	for _, s := range b.effective {
+		broker, ok := b.transportOf(s).(transport.Retainer)
+		if !ok || s.Settings.Inbox == nil {
+			continue
+		}
+		kept, err := broker.Retention(ctx, s.Topic.Name())
+		ids := s.Settings.Inbox.Retention()
+		switch {
+		case ctx.Err() != nil:
+			return
+		case err != nil:
+			b.config.logger.Warn("retention of the topic is unknown", slog.String("topic", s.Topic.Name()), slog.String("error", errtext.Clean(err)))
+		case kept < 0 || kept > ids:
+			text := kept.String()
+			if kept < 0 {
+				text = "forever"
+			}
+			b.config.logger.Warn("the inbox deletes ids of events that the broker still has; set a longer inbox.WithRetention",
+				slog.String("topic", s.Topic.Name()), slog.String("group", s.Group), slog.String("topic_retention", text), slog.Duration("inbox_retention", ids))
+		}
+	}
+}
+
+// transportOf returns the transport that answers questions about the topic of s.
+func (b *Bus) transportOf(s *subscription) transport.Transport {
+	return swap.TransportFor(b.transport, s.Topic.Name())
+}
+
+// followRoutes lets a subscription with an inbox take part in changes of broker. b.mu must be held.
+func (b *Bus) followRoutes(s *subscription, member transport.Subscriber, routes *swap.Inbox) {
+	g := &swap.Group{
+		Subscription: transport.Subscription{Topic: s.Topic.Name(), Group: s.Group},
+		Inbox:        routes, Retention: s.Settings.Inbox.Retention(), Log: b.config.logger,
+	}
+	if routed, ok := member.(*swap.Subscriber); ok {
+		routed.Serve(g)
+	}
+	if b.moves == nil {
+		b.moves = make(map[string]*swap.Group)
+	}
+	b.moves[s.Name()] = g
+}

@@ -1,0 +1,216 @@
+package bus
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/outage"
+	"github.com/seambus/seambus/middleware"
+)
+
+// WithInbox handles each event inside a transaction of in. The inbox drops duplicates, and keeps
+// stale events and dead letters. Without an inbox, handled ids are kept in memory, and dead
+// letters are published to the topic "<topic>_<group>_dead".
+func WithInbox(in *inbox.Inbox) SharedOption {
+	return sharedOption{"bus.WithInbox", in, func(s *shared) error {
+		if in == nil {
+			return errors.New("inbox is nil")
+		}
+		s.Inbox = in
+		return nil
+	}}
+}
+
+// WithDeadLetters writes dead letters to store. The default is the inbox or, without one, a topic:
+// see [WithInbox].
+func WithDeadLetters(store event.DeadLetters) SharedOption {
+	return sharedOption{"bus.WithDeadLetters", store, func(s *shared) error {
+		if store == nil {
+			return errors.New("dead letters: store is nil")
+		}
+		s.DeadLetters = store
+		return nil
+	}}
+}
+
+// OnDead says what happens to the later events of a key after one of its events became a dead
+// letter.
+type OnDead int
+
+const (
+	// PassKey handles the later events of the key. If the dead letter is redriven, it is handled
+	// after them. The inbox refuses a redrive that would overwrite newer data with older data.
+	PassKey OnDead = iota
+	// HoldKey stores the later events of the key in the inbox's database until an operator redrives
+	// or discards the dead letter. Then they are handled in their order. Other keys continue. If
+	// the dead letter has no key, no other event waits.
+	HoldKey
+)
+
+// WithOnDead sets what happens to the later events of a key after one of its events became a dead
+// letter. The default is [PassKey]. [HoldKey] needs [WithInbox], which then keeps the dead letters.
+// All processes of a group must use the same setting.
+func WithOnDead(p OnDead) SharedOption {
+	return sharedOption{"bus.WithOnDead", p, func(s *shared) error {
+		if p != PassKey && p != HoldKey {
+			return fmt.Errorf("on dead is %d, want bus.PassKey or bus.HoldKey", p)
+		}
+		s.Holds = p == HoldKey
+		return nil
+	}}
+}
+
+// WithKeepStale sets whether the inbox keeps stale events for an operator. An event is stale if the
+// group has handled a later version of its key; it does not reach the handler. The default is true.
+// Use false if the handlers need only the newest state of each key: the inbox then stores only the
+// event's id. Without [WithInbox] no event is stale.
+func WithKeepStale(keep bool) SharedOption {
+	return sharedOption{"bus.WithKeepStale", keep, func(s *shared) error {
+		s.DropStale = !keep
+		return nil
+	}}
+}
+
+// WithDurableAttempts counts attempts in the inbox's database before each handler call. An event
+// whose handler kills the process then becomes a dead letter after the usual number of attempts. It
+// needs [WithInbox] and costs two more commits and one more query per event. By default attempts are
+// counted in memory, and a crash resets them.
+//
+// A crash counts as an attempt for every event that the process was handling. If two attempts of an
+// event in a row end in a crash, the event is handled only while no other such event is, so that the
+// next crash costs only its cause an attempt. New events do not wait meanwhile. So other events can
+// cost an event two attempts: set at least three, and more if its handler may also fail.
+func WithDurableAttempts() SharedOption {
+	return sharedOption{"bus.WithDurableAttempts", true, func(s *shared) error {
+		s.Durable = true
+		return nil
+	}}
+}
+
+// WithRetry sets how often and how fast failed attempts are repeated. Zero fields keep their
+// defaults: see [middleware.RetryPolicy]. With a policy of your own, attempts also count during an
+// outage, unless you add [WithOutageWait].
+func WithRetry(p middleware.RetryPolicy) SharedOption {
+	return sharedOption{"bus.WithRetry", p, func(s *shared) error {
+		s.Retry = p
+		return nil
+	}}
+}
+
+// DefaultOutageWait is how long an outage costs no attempts; see [WithOutageWait].
+const DefaultOutageWait = outage.DefaultLimit
+
+// WithOutageWait lets a subscription wait for up to d while a system that its handlers need is down.
+// When events of five keys have failed and none has succeeded, the subscription stops, and tries single
+// events at growing intervals. After a success it speeds up gradually. The events stay on the broker
+// and use up no attempts. After d their attempts count again.
+//
+// The default is [DefaultOutageWait], or zero if [WithRetry] sets a policy. With zero, only errors of
+// [Unavailable] stop the subscription. Each process notices an outage by itself.
+func WithOutageWait(d time.Duration) SharedOption {
+	return numberOption("bus.WithOutageWait", "outage wait", d, 0, func(s *shared) *time.Duration { return &s.OutageWait })
+}
+
+// outageLimit returns the value of [WithOutageWait], or its default.
+func outageLimit(s *shared) time.Duration {
+	switch {
+	case s.OutageWait >= 0:
+		return s.OutageWait
+	case sameValue(s.Retry, middleware.RetryPolicy{}):
+		return DefaultOutageWait
+	default:
+		return 0
+	}
+}
+
+// WithTimeout bounds one handler call. The default is [DefaultTimeout]; zero means no limit. At the
+// timeout the handler's context ends. The handler's result still counts. A handler that ignores its
+// context is not stopped, and its events wait until it returns; the log and [Bus.Health] report it.
+// A database server rolls the inbox's transaction back if it is idle for 10 seconds longer than the
+// timeout. Without a timeout, a frozen process keeps its events locked.
+func WithTimeout(d time.Duration) SharedOption {
+	return numberOption("bus.WithTimeout", "timeout", d, 0, func(s *shared) *time.Duration { return &s.Timeout })
+}
+
+// WithConcurrency sets how many handler calls of a subscription run at once in this process. A batch
+// is one call. The default is [transport.DefaultConcurrency]. Events of one key are always handled one
+// after the other.
+func WithConcurrency(n int) SharedOption {
+	return numberOption("bus.WithConcurrency", "concurrency", n, 1, func(s *shared) *int { return &s.Concurrency })
+}
+
+// WithRateLimit limits how many events a second a group gives to its handlers. The default is zero,
+// which means no limit. Retries count, and so does each event of a batch. Events that reach no handler,
+// such as duplicates, do not count. Waiting costs no attempt and is not part of the timeout.
+//
+// All subscriptions of a group that have a limit share it, so they need the same value and the same
+// inbox. With [WithInbox] the processes of the group share it too, according to their work. Without an
+// inbox each process has the whole limit.
+func WithRateLimit(perSecond float64) SharedOption {
+	return sharedOption{"bus.WithRateLimit", perSecond, func(s *shared) error {
+		if perSecond < 0 || math.IsNaN(perSecond) || math.IsInf(perSecond, 0) {
+			return fmt.Errorf("rate limit is %v, want a positive number of events a second, or 0 for no limit", perSecond)
+		}
+		s.RateLimit = perSecond
+		return nil
+	}}
+}
+
+// WithAnyOrder declares that the handlers accept the events of a key in any order. Run then accepts
+// a transport that does not keep the order. By default Run refuses such a transport.
+func WithAnyOrder() SharedOption {
+	return sharedOption{"bus.WithAnyOrder", true, func(s *shared) error {
+		s.AnyOrder = true
+		return nil
+	}}
+}
+
+// WithLargestEvent makes Run refuse a transport that cannot send payloads of n bytes. By default
+// the size is not checked at the start, and Record refuses the first event that is too large.
+func WithLargestEvent(n int) SharedOption {
+	return numberOption("bus.WithLargestEvent", "largest event", n, 1, func(s *shared) *int { return &s.Largest })
+}
+
+// WithMiddleware adds Watermill middleware between the attempt count and the inbox transaction. The
+// first one is the outermost. It runs for every attempt. An error that it returns counts as the
+// handler's.
+func WithMiddleware(m ...message.HandlerMiddleware) SharedOption {
+	return sharedOption{"bus.WithMiddleware", m, func(s *shared) error { return more(&s.Middleware, m) }}
+}
+
+// WithInnerMiddleware adds Watermill middleware around the handler, inside the inbox transaction
+// and the timeout. The first one is the outermost. It does not run for duplicates and stale events.
+// An error that it returns rolls the transaction back.
+func WithInnerMiddleware(m ...message.HandlerMiddleware) SharedOption {
+	return sharedOption{"bus.WithInnerMiddleware", m, func(s *shared) error { return more(&s.Inner, m) }}
+}
+
+// more appends m to a copy of list, because other subscriptions may use the same list.
+func more(list *[]message.HandlerMiddleware, m []message.HandlerMiddleware) error {
+	for _, mw := range m {
+		if mw == nil {
+			return errors.New("middleware is nil")
+		}
+	}
+	*list = slices.Concat(*list, m)
+	return nil
+}
+
+// WithDecoder reads the envelope of each message with d. Use it for producers that do not send
+// CloudEvents. An error of d is a contract break: the message becomes a dead letter.
+func WithDecoder(d event.Decoder) SubscribeOption {
+	return subscribeOption{"bus.WithDecoder", d, func(s *subscription) { s.Decoder = d }}
+}
+
+// WithIgnoreUnknown acknowledges events whose type the topic does not list. By default such an
+// event is a contract break and becomes a dead letter.
+func WithIgnoreUnknown() SubscribeOption {
+	return subscribeOption{"bus.WithIgnoreUnknown", true, func(s *subscription) { s.IgnoreUnknown = true }}
+}
