@@ -1,8 +1,19 @@
-// Package bus connects typed events with typed handlers, over any transport.
+// Package bus connects typed events with typed handlers, over any transport. Most programs create
+// a bus, register their handlers, and run it:
 //
 //	b, err := bus.New(t, bus.WithOutbox(box), bus.WithInbox(in))
 //	bus.Handle(b, Orders, "fulfillment", func(ctx context.Context, e OrderPlaced) error { ... })
 //	err = b.Run(ctx)
+//
+// [Handle] registers a handler for one event type, and [Subscribe] for several. With [WithInbox] a
+// handler writes through [inbox.Tx], and each event takes effect once. [HandleBatch] with [Each]
+// commits many events together.
+//
+// An event that belongs to a change in the database is recorded with [outbox.Outbox.Record], and
+// [Bus.Run] relays it to the broker. [Bus.Publish] sends other events directly. [Bus.Health] reports
+// what is wrong with a running bus. Package bustest runs a bus in a test.
+//
+// # Errors
 //
 // The error that a handler returns decides what happens to the event. After nil the event is done.
 // After an error the bus calls the handler again with backoff; [RetryAfter] chooses the delay.

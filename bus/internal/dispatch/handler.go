@@ -11,19 +11,29 @@ import (
 
 // Handler converts events to the type of a user's function, and calls it. One of its fields is set.
 type Handler struct {
-	One   func(context.Context, event.Event) error
+	one   func(context.Context, event.Event) error
 	batch func(context.Context, *batch) error
 }
 
-// BatchHandler returns the handler that calls fn.
+// EventHandler returns the handler that calls fn with one event.
+func EventHandler[E event.Event](fn func(context.Context, E) error) *Handler {
+	return &Handler{one: func(ctx context.Context, e event.Event) error {
+		v, ok := e.(E)
+		if !ok {
+			return wrongType[E](e)
+		}
+		return fn(ctx, v)
+	}}
+}
+
+// BatchHandler returns the handler that calls fn with the events of a batch.
 func BatchHandler[E event.Event](fn func(context.Context, []E) error) *Handler {
-	rt := reflect.TypeFor[E]()
 	return &Handler{batch: func(ctx context.Context, b *batch) error {
 		events := make([]E, len(b.events))
 		for i, e := range b.events {
 			v, ok := e.(E)
 			if !ok {
-				return BatchError{i: event.Contract(fmt.Errorf("bus: decoded %T, but the handler takes %s", e, rt))}
+				return event.BatchError{i: wrongType[E](e)}
 			}
 			events[i] = v
 		}
@@ -31,7 +41,34 @@ func BatchHandler[E event.Event](fn func(context.Context, []E) error) *Handler {
 	}}
 }
 
-// Contexts is bus.Contexts.
+func wrongType[E event.Event](e event.Event) error {
+	return event.Contract(fmt.Errorf("bus: decoded %T, but the handler takes %s", e, reflect.TypeFor[E]()))
+}
+
+// Each calls fn for each event of a batch, with the context of that event. It stops at the first
+// error, and ties the error to its event.
+func Each[E event.Event](ctx context.Context, events []E, fn func(context.Context, E) error) error {
+	contexts, err := Contexts(ctx, events)
+	if err != nil {
+		return err
+	}
+	for i, e := range events {
+		err := fn(contexts[i], e)
+		if err == nil {
+			continue
+		}
+		if ctx.Err() != nil { // the event may not be the cause
+			return err
+		}
+		if own, ok := contexts[i].(*eventContext); ok {
+			err = &placedError{error: err, place: own.place}
+		}
+		return event.BatchError{i: err}
+	}
+	return nil
+}
+
+// Contexts returns the context of each event of a batch. Outside a batch handler each one is ctx.
 func Contexts[E event.Event](ctx context.Context, events []E) ([]context.Context, error) {
 	b, ok := ctx.Value(batchKey{}).(*batch)
 	if !ok {
@@ -45,12 +82,4 @@ func Contexts[E event.Event](ctx context.Context, events []E) ([]context.Context
 		contexts[i] = &eventContext{Context: ctx, event: context.WithoutCancel(b.msgs[place].Context()), place: place} //nolint:fatcontext // siblings, not nested
 	}
 	return contexts, nil
-}
-
-// FailedIn ties err to the event of a context that [Contexts] has returned.
-func FailedIn(ctx context.Context, err error) error {
-	if own, ok := ctx.(*eventContext); ok {
-		return &placedError{error: err, place: own.place}
-	}
-	return err
 }

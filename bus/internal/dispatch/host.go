@@ -3,29 +3,58 @@ package dispatch
 import (
 	"context"
 	"log/slog"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/seambus/seambus/internal/metrics"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/internal/tracing"
+	"github.com/seambus/seambus/middleware"
+	"github.com/seambus/seambus/transport"
 )
 
-// Host has what the subscriptions of one running bus share.
-type Host struct {
-	Live      context.Context // of all deliveries; ends after the drain
+// Config is what a bus gives to all of its subscriptions.
+type Config struct {
 	Log       *slog.Logger
-	Publisher message.Publisher
+	Publisher message.Publisher // for dead letters of subscriptions without an inbox
 	Spans     *tracing.Producer
 	Tracer    trace.TracerProvider
 	Baggage   bool
-	Meters    *metrics.Bus
+	Meters    *metrics.Bus // nil: nothing is measured
 
-	turn  chan struct{}
-	rates groupRates
+	// DedupTTL and DedupMax bound the handled ids of a subscription without an inbox.
+	DedupTTL time.Duration
+	DedupMax int
+	// DefaultTimeout limits how long other calls wait for a handler that has no timeout.
+	DefaultTimeout time.Duration
 }
 
-// ShareRates starts the heartbeats of the limits that have an inbox.
+// Host has what the subscriptions of one running bus share.
+type Host struct {
+	config Config
+	live   context.Context // of all deliveries; ends after the drain
+	turn   chan struct{}   // has an element while a suspect is handled; see crashes.go
+	rates  groupRates
+}
+
+// NewHost returns a host without subscriptions. live must not end before they have drained.
+func NewHost(live context.Context, config Config) *Host {
+	return &Host{config: config, live: live, turn: make(chan struct{}, 1), rates: make(groupRates)}
+}
+
+// Start starts the workers of s. Pass each message of s to [Pool.Handle]. caps describes the
+// transport of the topic. move follows changes of broker, and is nil without an inbox. outageLimit
+// is how long an outage costs no attempts. Start is not safe for concurrent use.
+func (h *Host) Start(s *Subscription, caps transport.Capabilities, move *swap.Group, outageLimit time.Duration) *Pool {
+	c := newConsumer(h, s, caps, move, outageLimit)
+	s.outage.Store(c.gate)
+	return newPool(inside(c.deliver, middleware.Recover()), s.waitWhilePaused, s.InFlight())
+}
+
+// ShareRates calls start for each rate limit that the processes of a group share through an inbox.
+// Call it after all calls of [Host.Start].
 func (h *Host) ShareRates(start func(what string, run func(context.Context) error)) {
 	h.rates.share(start)
 }

@@ -1,0 +1,41 @@
+// Package dispatch takes each message of a subscription to its handler, and acts on the result. The
+// path is the same for single events, for events of a batch, and for parked events that the inbox
+// replays. Package bus has the options, the registration and the order of start and shutdown.
+//
+// A retry is decided in deliver.go. Its function attempt passes the handler's result to
+// consume.Decide (internal/consume/decide.go), a pure function that returns the verdict:
+// acknowledge, release, retry, park or give up. Then apply carries out the verdict.
+//
+// Read the files in this order. What the bus provides:
+//
+//	subscription.go  the settings of a subscription, and its state for Bus.Health
+//	handler.go       converts events to the type of the user's function
+//	host.go          what all subscriptions share; starts a subscription
+//	consumer.go      builds the retry policy and the chain of middleware
+//
+// The path of each message:
+//
+//	pool.go          the worker goroutines
+//	deliver.go       waits, counts the attempt, decides, and then retries, parks or gives up
+//	invoke.go        timeout, recovery, decoding, and the call of the handler
+//	report.go        logs and metrics
+//
+// Why an event may wait before its attempt:
+//
+//	pause.go         the subscription is paused
+//	long_delays.go   its retry is not due yet, and the broker cannot delay it that long
+//	outage.go        the circuit breaker is open
+//	rate.go          the token bucket of the group is empty
+//	crashes.go       it may have killed a process, so it runs alone
+//
+// Around the call:
+//
+//	encryption.go    decrypts the payload, and keeps plaintext out of errors
+//	overdue.go       reports handlers that ignore their timeout
+//
+// Batches:
+//
+//	gatherer.go      forms batches, and bisects those that fail
+//	batcher.go       limits the concurrent calls, also after deadlocks
+//	batch_places.go  finds the events that an error of a batch is about
+package dispatch
