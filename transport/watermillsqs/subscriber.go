@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill"
@@ -12,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+	"github.com/aws/smithy-go/middleware"
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/transport"
@@ -28,15 +30,35 @@ type subscriber struct {
 	lease    time.Duration
 	receipts sync.Map // receipt handles by *message.Message, from Unmarshal until hold
 	loops    sync.WaitGroup
+	closing  atomic.Bool
+
+	mu        sync.Mutex
+	unhandled []receipt // of the messages that Close returns to the queue
 }
+
+// receipt identifies one delivery of a message.
+type receipt struct{ queueURL, handle *string }
 
 func (q *queues) subscriber(_ string, log watermill.LoggerAdapter) (_ message.Subscriber, err error) {
 	s := &subscriber{queues: q, log: log, lease: q.settings.Lease.Truncate(time.Second)}
+	options := append(q.options(), awssqs.WithAPIOptions(s.refuseLateReceives))
 	s.inner, err = wmsqs.NewSubscriber(wmsqs.SubscriberConfig{
-		AWSConfig: aws.Config{Credentials: q.settings.Client.Options().Credentials}, OptFns: q.options(),
+		AWSConfig: aws.Config{Credentials: q.settings.Client.Options().Credentials}, OptFns: options,
 		QueueUrlResolver: q.urls, QueueConfigAttributes: newQueue, GenerateReceiveMessageInput: s.receiveInput, Unmarshaler: s,
 	}, log)
 	return s, err
+}
+
+// refuseLateReceives lets no receive call begin after Close. Watermill's loop may make one before
+// its context ends. SQS would hide a message for a lease, and the answer would be dropped.
+func (s *subscriber) refuseLateReceives(stack *middleware.Stack) error {
+	refuse := func(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
+		if _, receives := in.Parameters.(*awssqs.ReceiveMessageInput); receives && s.closing.Load() {
+			return middleware.InitializeOutput{}, middleware.Metadata{}, context.Canceled
+		}
+		return next.HandleInitialize(ctx, in)
+	}
+	return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("SeambusClosing", refuse), middleware.Before)
 }
 
 func (s *subscriber) Subscribe(ctx context.Context, queue string) (<-chan *message.Message, error) {
@@ -97,18 +119,19 @@ func (s *subscriber) Unmarshal(m *types.Message) (*message.Message, error) {
 // hold passes a message on, and keeps it invisible until Watermill is done with it. If the lease
 // expires, the message's context ends.
 func (s *subscriber) hold(url *string, msg *message.Message, out chan<- *message.Message) {
-	receipt, _ := s.receipts.LoadAndDelete(msg)
-	hide := func(ctx context.Context, d time.Duration) error {
-		ctx, cancel := context.WithTimeout(ctx, min(s.lease/2, 5*time.Second))
-		defer cancel()
-		_, err := s.queues.settings.Client.ChangeMessageVisibility(ctx, &awssqs.ChangeMessageVisibilityInput{
-			QueueUrl: url, ReceiptHandle: receipt.(*string), VisibilityTimeout: int32(d.Seconds()),
-		})
-		return err
-	}
+	handle, _ := s.receipts.LoadAndDelete(msg)
+	held := receipt{url, handle.(*string)}
 	ctx, lose := context.WithCancel(msg.Context())
 	defer lose()
 	msg.SetContext(ctx)
+	// Close does not cancel a renewal, because it could still reach SQS after the message's return.
+	renewals, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	context.AfterFunc(ctx, func() {
+		if !s.closing.Load() {
+			cancel()
+		}
+	})
+	defer cancel()
 	expiry := time.AfterFunc(s.lease, lose)
 	for ctx.Err() == nil {
 		select {
@@ -116,7 +139,7 @@ func (s *subscriber) hold(url *string, msg *message.Message, out chan<- *message
 			out = nil
 		case <-ctx.Done():
 		case began := <-time.After(s.lease / 4):
-			if err := hide(ctx, s.lease); err != nil {
+			if err := s.hide(renewals, held, s.lease); err != nil {
 				s.log.Error("renew the lease", err, nil)
 			} else if expiry.Stop() {
 				expiry.Reset(s.lease - time.Since(began))
@@ -124,13 +147,46 @@ func (s *subscriber) hold(url *string, msg *message.Message, out chan<- *message
 		}
 	}
 	if leased, unhandled := expiry.Stop(), msg.Nack(); leased && unhandled { // a shutdown
-		if err := hide(context.WithoutCancel(ctx), 0); err != nil {
-			s.log.Error("return the message", err, nil)
-		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.unhandled = append(s.unhandled, held)
 	}
 }
 
+// hide makes a message invisible for d from now on.
+func (s *subscriber) hide(ctx context.Context, r receipt, d time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, min(s.lease/2, 5*time.Second))
+	defer cancel()
+	_, err := s.queues.settings.Client.ChangeMessageVisibility(ctx, &awssqs.ChangeMessageVisibilityInput{
+		QueueUrl: r.queueURL, ReceiptHandle: r.handle, VisibilityTimeout: int32(d.Seconds()),
+	})
+	return err
+}
+
+// Close ends the loops, and then returns their unhandled messages to the queue.
 func (s *subscriber) Close() error {
-	defer s.loops.Wait()
-	return s.inner.Close()
+	s.closing.Store(true)
+	err := s.inner.Close()
+	s.loops.Wait()
+
+	s.mu.Lock()
+	unhandled := s.unhandled
+	s.unhandled = nil
+	s.mu.Unlock()
+	// A loop without a message was in a long poll, which SQS continues although it is cancelled. Such
+	// a poll would take a returned message and hide it for a new lease, so it must end first.
+	var delay time.Duration
+	if len(unhandled) < s.queues.settings.Receivers {
+		delay = min(s.queues.settings.LongPoll+time.Second, s.lease)
+	}
+	var returns sync.WaitGroup
+	for _, r := range unhandled {
+		returns.Go(func() {
+			if err := s.hide(context.Background(), r, delay); err != nil {
+				s.log.Error("return the message", err, nil)
+			}
+		})
+	}
+	returns.Wait()
+	return err
 }
