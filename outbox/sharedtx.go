@@ -20,15 +20,6 @@ const (
 	sharePatience = time.Second
 )
 
-// WithSharedTransactions lets concurrent calls of [Outbox.InTx] share a transaction on SQLite. The
-// database then commits once for many calls, which is faster if many goroutines record events. By
-// default each call has its own transaction. On other databases the option has no effect.
-//
-// The functions of a transaction are called one after the other. If one of them fails, the
-// transaction is rolled back, and the other functions are called again. So a function must have no
-// effect that remains after a rollback. InTx still returns after the commit.
-func WithSharedTransactions() Option { return option(func(c *config) { c.sharedTx = true }) }
-
 // sharedCalls are the calls of InTx that wait for the next shared transaction.
 type sharedCalls struct {
 	mu      sync.Mutex
