@@ -2,9 +2,11 @@ package relay
 
 import (
 	"errors"
+	"fmt"
+	"maps"
+	"slices"
 	"time"
 
-	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -55,10 +57,6 @@ func (t topicCalls) end(topic string, batch []*item, now time.Time) {
 	}
 }
 
-func isPermanent(err error) bool {
-	return transport.Permanent(err) || errors.Is(err, event.ErrPermanent)
-}
-
 // unsentError is the result of a row that was not sent, because its topic refuses all rows.
 type unsentError struct{ error }
 
@@ -74,4 +72,38 @@ func refuse(batch []*item, err error) {
 			it.err = transport.ErrSkipped
 		}
 	}
+}
+
+// worthLogging reports whether the failure of a row gets a line in the log. All unavailable topics
+// together get one line for each round of attempts.
+func (r *relay) worthLogging(err error, now time.Time) bool {
+	if !errors.Is(err, transport.ErrTopicUnavailable) {
+		return !isUnsent(err)
+	}
+	if now.Sub(r.outcomes.warned) < longestProbe {
+		return false
+	}
+	r.outcomes.warned = now
+	return true
+}
+
+// topicFailure is the latest failure to publish to a topic that has accepted no event since.
+type topicFailure struct {
+	err error
+	at  time.Time
+}
+
+// Failing is outbox.Outbox.Failing.
+func (o *Relay) Failing() error {
+	failing := make(map[string]error)
+	for topic, value := range o.failing.Range {
+		if f, _ := value.(topicFailure); time.Since(f.at) < 2*o.cfg.BackoffTo {
+			failing[topic.(string)] = f.err
+		}
+	}
+	errs := []error{o.stalls.err()}
+	for _, topic := range slices.Sorted(maps.Keys(failing)) {
+		errs = append(errs, fmt.Errorf("events of topic %q are not published: %w", topic, failing[topic]))
+	}
+	return errors.Join(errs...)
 }

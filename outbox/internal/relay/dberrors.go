@@ -1,0 +1,106 @@
+package relay
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/failover"
+	"github.com/seambus/seambus/internal/stall"
+)
+
+const (
+	dbPause        = 100 * time.Millisecond // before the first retry of a statement, doubled each time
+	dbLongestPause = time.Second
+	dbLogEvery     = 10 * time.Second // while the same error lasts
+)
+
+// dbRetry calculates the pause before a failed statement is repeated. It logs the first error, then
+// one every 10 seconds while errors continue, and the first success after them.
+type dbRetry struct {
+	log      *slog.Logger
+	failure  string // the log message
+	stall    *stall.Watch
+	since    time.Time
+	loggedAt time.Time
+	why      dialect.Trouble
+	attempts int
+}
+
+// failed logs err and returns how long to wait.
+func (d *dbRetry) failed(err error) (pause time.Duration) {
+	now := time.Now()
+	why := dialect.TroubleOf(err)
+	if d.attempts == 0 {
+		d.since = now
+	}
+	d.attempts++
+	d.stall.Failed(dialect.Began(err), fmt.Errorf("%s: %w", d.failure, dialect.Explain(err)))
+	if d.attempts == 1 || why != d.why || now.Sub(d.loggedAt) >= dbLogEvery {
+		d.why, d.loggedAt = why, now
+		args := []any{"error", errtext.Clean(err), "attempt", d.attempts}
+		if why != dialect.NoTrouble {
+			args = append(args, "why", string(why))
+		}
+		d.log.Warn(d.failure+", trying again", args...)
+	}
+	return min(dbPause<<min(d.attempts-1, 10), dbLongestPause)
+}
+
+// succeeded ends a series of errors.
+func (d *dbRetry) succeeded() {
+	if d.attempts == 0 {
+		return
+	}
+	d.log.Info("outbox database available again", "after", time.Since(d.since).Round(time.Millisecond), "attempts", d.attempts)
+	d.attempts = 0
+	d.stall.Worked()
+}
+
+// stalls watches the relay's kinds of statements. One kind may fail while the others work.
+type stalls struct{ rounds, marks, failures, schedule, leases stall.Watch }
+
+func (s *stalls) err() error {
+	return cmp.Or(s.rounds.Err(), s.marks.Err(), s.failures.Err(), s.schedule.Err(), s.leases.Err())
+}
+
+func (s *stalls) clear() {
+	for _, w := range []*stall.Watch{&s.rounds, &s.marks, &s.failures, &s.schedule, &s.leases} {
+		w.Worked()
+	}
+}
+
+// After a crash or a failover the database may lack its latest commits. Rows that the relay has marked
+// are then pending again, and the numbers of rows in its memory may belong to new rows. If the
+// transport is in a database, messages that it has accepted may be gone too. In each case the fence of
+// the leases breaks, and the relay starts again.
+
+// startAgainInDoubt forgets the leases and all rows if the fence is broken. Rows that are not marked
+// are then sent again, in order.
+func (r *relay) startAgainInDoubt(ctx context.Context) error {
+	if !r.lease.from.Broken() {
+		return nil
+	}
+	if err := r.leave(ctx); err != nil {
+		return err
+	}
+	clear(r.inFlight)
+	r.outcomes.marks = nil
+	r.cursor = cursor{looking: r.cursor.looking}
+	return nil
+}
+
+// doubtMessages handles an error of the outbox's database.
+func (r *relay) doubtMessages(err error) {
+	switch {
+	case !r.box.store.Shared() || !failover.MayHaveStopped(err):
+	case r.box.caps.InDatabase: // a server may lose commits in a crash, and keep its number
+		r.lease.from.Break()
+	default: // the renewal shows whether the server is another one
+		r.lease.until = time.Time{}
+	}
+}
