@@ -79,9 +79,9 @@ func (s *stalls) clear() {
 // transport is in a database, messages that it has accepted may be gone too. In each case the fence of
 // the leases breaks, and the relay starts again.
 
-// startAgainInDoubt forgets the leases and all rows if the fence is broken. Rows that are not marked
+// restartAfterFailover forgets the leases and all rows if the fence is broken. Rows that are not marked
 // are then sent again, in order.
-func (r *relay) startAgainInDoubt(ctx context.Context) error {
+func (r *runner) restartAfterFailover(ctx context.Context) error {
 	if !r.lease.from.Broken() {
 		return nil
 	}
@@ -94,11 +94,11 @@ func (r *relay) startAgainInDoubt(ctx context.Context) error {
 	return nil
 }
 
-// doubtMessages handles an error of the outbox's database.
-func (r *relay) doubtMessages(err error) {
+// suspectFailover handles an error of the outbox's database.
+func (r *runner) suspectFailover(err error) {
 	switch {
-	case !r.box.store.Shared() || !failover.MayHaveStopped(err):
-	case r.box.caps.InDatabase: // a server may lose commits in a crash, and keep its number
+	case !r.store.Shared() || !failover.MayHaveStopped(err):
+	case r.caps.InDatabase: // a server may lose commits in a crash, and keep its number
 		r.lease.from.Break()
 	default: // the renewal shows whether the server is another one
 		r.lease.until = time.Time{}

@@ -64,7 +64,7 @@ func (a *acks) takeAll() []*item {
 	return items
 }
 
-func (r *relay) mark(it *item, now time.Time) {
+func (r *runner) mark(it *item, now time.Time) {
 	if len(r.outcomes.marks) == 0 {
 		r.outcomes.markAt = now.Add(markLinger)
 	}
@@ -88,12 +88,12 @@ func (o *outcomes) dueAt() (at time.Time) {
 
 // writeOutcomes writes the results to the database. Published rows are collected for a short time
 // and marked in the background, unless all is true. Failed and held rows are written at once.
-func (r *relay) writeOutcomes(ctx context.Context, now time.Time, all bool) error {
+func (r *runner) writeOutcomes(ctx context.Context, now time.Time, all bool) error {
 	if r.killed != nil {
 		return r.killed
 	}
 	o := &r.outcomes
-	if err := r.startAgainInDoubt(ctx); err != nil {
+	if err := r.restartAfterFailover(ctx); err != nil {
 		return err
 	}
 	for _, it := range o.acks.takeAll() {
@@ -111,7 +111,7 @@ func (r *relay) writeOutcomes(ctx context.Context, now time.Time, all bool) erro
 	for len(o.holds) > 0 {
 		n := min(len(o.holds), r.writeBatch())
 		some, rest := sameLease(o.holds[:n], func(it *item) fence { return it.lease })
-		if err := r.box.store.Hold(ctx, some[0].lease.token, some[0].lease.from.Server(), seqsOf(some)); err != nil {
+		if err := r.store.Hold(ctx, some[0].lease.token, some[0].lease.from.Server(), seqsOf(some)); err != nil {
 			return err
 		}
 		o.holds = append(rest, o.holds[n:]...)
@@ -127,12 +127,12 @@ func (r *relay) writeOutcomes(ctx context.Context, now time.Time, all bool) erro
 }
 
 // writeBatch returns the maximum number of rows that one statement marks or holds.
-func (r *relay) writeBatch() int { return max(markLeast, r.box.cfg.Batch) }
+func (r *runner) writeBatch() int { return max(markLeast, r.cfg.Batch) }
 
 // writeFailures writes the failed attempts. If the database refuses one row, the others are still
 // written. The key of the refused row stays blocked, and the relay tries to write the row again
 // later.
-func (r *relay) writeFailures(ctx context.Context, now time.Time) {
+func (r *runner) writeFailures(ctx context.Context, now time.Time) {
 	o := &r.outcomes
 	var left []failure
 	var failed error
@@ -159,17 +159,17 @@ func (r *relay) writeFailures(ctx context.Context, now time.Time) {
 
 // writeSome writes failures of rows with the same lease. The character set of the database or the
 // connection may lack a character of an error text. Then writeSome writes the texts in ASCII.
-func (r *relay) writeSome(ctx context.Context, some []failure) error {
+func (r *runner) writeSome(ctx context.Context, some []failure) error {
 	rows := make([]store.Failure, len(some))
 	for i, f := range some {
 		rows[i] = f.Failure
 	}
-	err := r.box.store.Fail(ctx, some[0].lease.token, some[0].lease.from.Server(), rows)
+	err := r.store.Fail(ctx, some[0].lease.token, some[0].lease.from.Server(), rows)
 	if err != nil && dialect.TroubleOf(err) == dialect.NoTrouble {
 		for i := range rows {
 			rows[i].Text = errtext.ASCII(rows[i].Text)
 		}
-		err = r.box.store.Fail(ctx, some[0].lease.token, some[0].lease.from.Server(), rows)
+		err = r.store.Fail(ctx, some[0].lease.token, some[0].lease.from.Server(), rows)
 	}
 	if err != nil {
 		return err
@@ -183,37 +183,37 @@ func (r *relay) writeSome(ctx context.Context, some []failure) error {
 
 // startMarking marks one batch of the published rows in the background. It does not take all, so
 // that rows leave memory batch by batch.
-func (r *relay) startMarking(ctx context.Context) {
+func (r *runner) startMarking(ctx context.Context) {
 	o := &r.outcomes
 	n := min(len(o.marks), r.writeBatch())
 	some, rest := sameLease(o.marks[:n], func(it *item) fence { return it.lease })
 	o.marks, o.marking = append(rest, o.marks[n:]...), true
 	remove := r.retention() == 0
 	r.inBackground(func() func() {
-		n, err := r.box.store.Mark(ctx, some[0].lease.token, some[0].lease.from.Server(), seqsOf(some), remove)
+		n, err := r.store.Mark(ctx, some[0].lease.token, some[0].lease.from.Server(), seqsOf(some), remove)
 		return func() { r.marked(ctx, some, n, err) }
 	})
 }
 
 // marked drops rows that were marked. After an error it keeps them, and they are marked later,
 // because published rows must not be sent again.
-func (r *relay) marked(ctx context.Context, items []*item, n int64, err error) {
+func (r *runner) marked(ctx context.Context, items []*item, n int64, err error) {
 	o := &r.outcomes
 	o.marking = false
 	if err != nil {
 		o.marks = append(items, o.marks...)
 		o.markAt = time.Now().Add(o.markedDB.failed(err))
-		r.doubtMessages(err)
+		r.suspectFailover(err)
 		return
 	}
 	o.markedDB.succeeded()
 	for _, it := range items {
 		r.drop(it)
 	}
-	r.box.count.published.Add(n)
+	r.count.published.Add(n)
 	r.sweeper.newRows = r.sweeper.newRows || n > 0
 	if lost := int64(len(items)) - n; lost > 0 { // another relay has taken the lease, or the server is another one
-		r.box.count.lost.Add(lost)
+		r.count.lost.Add(lost)
 		r.lease.until = time.Time{}
 		r.unread = true
 		r.cursor.reset()

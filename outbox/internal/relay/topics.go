@@ -76,7 +76,7 @@ func refuse(batch []*item, err error) {
 
 // worthLogging reports whether the failure of a row gets a line in the log. All unavailable topics
 // together get one line for each round of attempts.
-func (r *relay) worthLogging(err error, now time.Time) bool {
+func (r *runner) worthLogging(err error, now time.Time) bool {
 	if !errors.Is(err, transport.ErrTopicUnavailable) {
 		return !isUnsent(err)
 	}
@@ -94,14 +94,14 @@ type topicFailure struct {
 }
 
 // Failing is outbox.Outbox.Failing.
-func (o *Relay) Failing() error {
+func (r *Relay) Failing() error {
 	failing := make(map[string]error)
-	for topic, value := range o.failing.Range {
-		if f, _ := value.(topicFailure); time.Since(f.at) < 2*o.cfg.BackoffTo {
+	for topic, value := range r.failing.Range {
+		if f, _ := value.(topicFailure); time.Since(f.at) < 2*r.cfg.LongestBackoff {
 			failing[topic.(string)] = f.err
 		}
 	}
-	errs := []error{o.stalls.err()}
+	errs := []error{r.stalls.err()}
 	for _, topic := range slices.Sorted(maps.Keys(failing)) {
 		errs = append(errs, fmt.Errorf("events of topic %q are not published: %w", topic, failing[topic]))
 	}
