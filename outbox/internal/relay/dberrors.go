@@ -19,8 +19,8 @@ const (
 	dbLogEvery     = 10 * time.Second // while the same error lasts
 )
 
-// dbRetry calculates the pause before a failed statement is repeated. It logs the first error, then
-// one every 10 seconds while errors continue, and the first success after them.
+// dbRetry is the exponential backoff of a statement that fails. It logs the first error, then one
+// every 10 seconds while errors continue, and the first success after them.
 type dbRetry struct {
 	log      *slog.Logger
 	failure  string // the log message
@@ -94,7 +94,8 @@ func (r *runner) restartAfterFailover(ctx context.Context) error {
 	return nil
 }
 
-// suspectFailover handles an error of the outbox's database.
+// suspectFailover treats err as a possible failover. It renews the leases at once, or sends unmarked
+// rows again if the broker is a database.
 func (r *runner) suspectFailover(err error) {
 	switch {
 	case !r.store.Shared() || !failover.MayHaveStopped(err):

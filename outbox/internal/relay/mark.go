@@ -64,6 +64,7 @@ func (a *acks) takeAll() []*item {
 	return items
 }
 
+// mark queues a published row for the next group commit.
 func (r *runner) mark(it *item, now time.Time) {
 	if len(r.outcomes.marks) == 0 {
 		r.outcomes.markAt = now.Add(markLinger)
@@ -97,7 +98,8 @@ func (r *runner) writeOutcomes(ctx context.Context, now time.Time, all bool) err
 		return err
 	}
 	for _, it := range o.acks.takeAll() {
-		if it.acked = true; it.sent {
+		it.acked = true
+		if it.sent {
 			r.mark(it, now)
 		}
 	}
@@ -150,7 +152,8 @@ func (r *runner) writeFailures(ctx context.Context, now time.Time) {
 			left, failed = append(left, some...), err
 		}
 	}
-	if o.failures = left; failed != nil {
+	o.failures = left
+	if failed != nil {
 		o.failAt = now.Add(o.failedDB.failed(failed))
 		return
 	}

@@ -11,11 +11,11 @@ import (
 )
 
 // A topic may refuse all rows, for example because a right is missing. Each refusal may take seconds,
-// so its rows could occupy all workers and all room in memory. Therefore such a topic gets one call at
-// a time. Rows that are due during this call fail with the topic's latest error, and wait in the
-// database like any row that has failed.
+// so its rows could occupy all workers and all room in memory. Therefore such a topic gets a bulkhead
+// of one call at a time. Rows that are due during this call fail with the topic's latest error, and
+// wait in the database like any row that has failed.
 const (
-	refusingAfter = publishBatch // rows in a row; fewer may have failed for reasons of their own
+	refusingAfter = publishBatch // consecutive refused rows; fewer may have failed for reasons of their own
 	refusingFor   = time.Minute  // an older error says nothing about the topic
 )
 
@@ -52,7 +52,8 @@ func (t topicCalls) end(topic string, batch []*item, now time.Time) {
 			s.refused, s.latest = s.refused+1, topicFailure{it.err, now}
 		}
 	}
-	if t[topic] = s; s.calls+s.refused == 0 {
+	t[topic] = s
+	if s.calls+s.refused == 0 {
 		delete(t, topic)
 	}
 }
@@ -93,7 +94,8 @@ type topicFailure struct {
 	at  time.Time
 }
 
-// Failing is outbox.Outbox.Failing.
+// Failing returns an error for statements that have failed or been too slow for a long time, and one
+// for each topic whose latest row was refused a short time ago.
 func (r *Relay) Failing() error {
 	failing := make(map[string]error)
 	for topic, value := range r.failing.Range {
