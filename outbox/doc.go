@@ -1,14 +1,23 @@
 // Package outbox records events in the transaction that causes them, and publishes them after the
-// commit. [Outbox.Record] writes a row in the caller's transaction: a commit stores the event
-// together with the caller's data, a rollback removes both. A relay ([Outbox.Run]) publishes the
-// rows and marks them.
+// commit. Most programs create one [Outbox] and give it to their bus, which runs its relay:
 //
-//	box, err := outbox.New(db, transport)
-//	go box.Run(ctx)
+//	box, err := outbox.New(db, broker)
+//	b, err := bus.New(broker, bus.WithOutbox(box))
+//
+// They then record each event beside the change that it reports:
+//
 //	err = box.InTx(ctx, func(tx *sql.Tx) error {
-//		...
+//		... // write the order with tx
 //		return box.Record(ctx, tx, Orders, OrderPlaced{OrderID: 7})
 //	})
+//
+// [Outbox.Record] writes a row: a commit stores the event together with the caller's data, a
+// rollback removes both. The relay publishes the committed rows and marks them.
+//
+//   - If you commit the transaction yourself, call [Outbox.Committed] afterwards.
+//   - In a handler with an inbox, record in the handler's transaction, inbox.Tx.
+//   - Without a bus, run the relay with [Outbox.Run]. To keep a Watermill publisher, see
+//     [ToPublisher].
 //
 // # Promises
 //

@@ -8,8 +8,10 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/pubsub/gochannel"
 	_ "modernc.org/sqlite"
 
+	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
@@ -42,7 +44,43 @@ func tempDB() (*sql.DB, func()) {
 	}
 }
 
+// The bus runs the relay, and a handler receives the event after the commit.
 func Example() {
+	db, cleanup := tempDB()
+	defer cleanup()
+	broker := memory.New()
+	defer broker.Close()
+	box, err := outbox.New(db, broker)
+	if err != nil {
+		panic(err)
+	}
+	b, err := bus.New(broker, bus.WithOutbox(box))
+	if err != nil {
+		panic(err)
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	bus.Handle(b, Orders, "fulfillment", func(_ context.Context, e OrderPlaced) error {
+		fmt.Println("ship order", e.OrderID)
+		stop()
+		return nil
+	})
+
+	err = box.InTx(ctx, func(tx *sql.Tx) error {
+		// Write the order with tx here.
+		return box.Record(ctx, tx, Orders, OrderPlaced{OrderID: 7})
+	})
+	if err != nil {
+		panic(err)
+	}
+	if err := b.Run(ctx); err != nil {
+		panic(err)
+	}
+	// Output: ship order 7
+}
+
+// A program without a bus runs the relay itself.
+func ExampleOutbox_Run() {
 	db, cleanup := tempDB()
 	defer cleanup()
 	broker := memory.New()
@@ -88,6 +126,7 @@ func ExampleNew() {
 	// Output: orders <nil>
 }
 
+// The function fails, so InTx rolls back, and the event is never published.
 func ExampleOutbox_InTx() {
 	db, cleanup := tempDB()
 	defer cleanup()
@@ -107,6 +146,7 @@ func ExampleOutbox_InTx() {
 	// Output: out of stock 0
 }
 
+// A caller that commits its own transaction calls Committed afterwards.
 func ExampleOutbox_Record() {
 	db, cleanup := tempDB()
 	defer cleanup()
@@ -129,23 +169,6 @@ func ExampleOutbox_Record() {
 	depth, err := box.Depth(ctx)
 	fmt.Println(depth.Pending, err)
 	// Output: 2 <nil>
-}
-
-func ExampleOutbox_Run() {
-	db, cleanup := tempDB()
-	defer cleanup()
-	broker := memory.New()
-	defer broker.Close()
-	box, err := outbox.New(db, broker)
-	if err != nil {
-		panic(err)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error)
-	go func() { done <- box.Run(ctx) }()
-	cancel()
-	fmt.Println(<-done)
-	// Output: <nil>
 }
 
 // Order 7 is paid early, so its reminder is cancelled. The reminder of order 8 stays.
@@ -180,6 +203,38 @@ func ExampleOutbox_RecordAt() {
 	rows, err := op.Rows(ctx, outbox.Filter{State: outbox.StateScheduled})
 	fmt.Println(len(rows), rows[0].Key, err)
 	// Output: 1 8 <nil>
+}
+
+// The service keeps its own Watermill publisher.
+func ExampleToPublisher() {
+	db, cleanup := tempDB()
+	defer cleanup()
+	pubSub := gochannel.NewGoChannel(gochannel.Config{}, nil)
+	defer pubSub.Close()
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	msgs, err := pubSub.Subscribe(ctx, "orders")
+	if err != nil {
+		panic(err)
+	}
+	box, err := outbox.New(db, outbox.ToPublisher(pubSub))
+	if err != nil {
+		panic(err)
+	}
+	done := make(chan error)
+	go func() { done <- box.Run(ctx) }()
+
+	err = box.InTx(ctx, func(tx *sql.Tx) error {
+		return box.Record(ctx, tx, Orders, OrderPlaced{OrderID: 7})
+	})
+	if err != nil {
+		panic(err)
+	}
+	msg := <-msgs
+	msg.Ack()
+	stop()
+	fmt.Println(string(msg.Payload), <-done)
+	// Output: {"orderId":7} <nil>
 }
 
 // An operator needs only the database. In this example no relay runs.
