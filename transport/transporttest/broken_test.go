@@ -125,31 +125,35 @@ func TestBrokenTransportsFailTheRightCase(t *testing.T) {
 // end.
 func TestTransportThatHangsIsCaught(t *testing.T) {
 	t.Parallel()
-	stuck := make(chan struct{})
-	defer close(stuck)
-	for name, c := range map[string]transporttest.Case{
+	for call, c := range map[string]transporttest.Case{
 		"publish": caseNamed(t, "a delivery has its topic and group and key"),
 		"close":   caseNamed(t, "close may be called twice, by several goroutines, and before subscribing"),
 		"drain":   caseNamed(t, "drain lets handlers finish and receives no new messages"),
 	} {
-		h := memoryHarness(func() transport.Transport {
-			return &faulty{
-				Transport: memory.New(),
-				pub: func(p message.Publisher) message.Publisher {
-					return publishFunc(func(topic string, msgs ...*message.Message) error {
-						if name == "publish" {
-							<-stuck
-						}
-						return p.Publish(topic, msgs...)
-					})
-				},
-				member: func(s transport.Subscriber) transport.Subscriber { return stuckMember{s, name, stuck} },
+		synctest.Test(t, func(t *testing.T) {
+			stuck := make(chan struct{})
+			defer close(stuck)
+			h := memoryHarness(func() transport.Transport { return hangsIn(call, stuck) })
+			if err := transporttest.Check(t.Context(), h, c); err == nil || !strings.Contains(err.Error(), "hangs") {
+				t.Errorf("%s: gave %v", call, err)
 			}
 		})
-		h.Unit, h.Patience = time.Millisecond/2, time.Millisecond
-		if err := transporttest.Check(t.Context(), h, c); err == nil || !strings.Contains(err.Error(), "hangs") {
-			t.Errorf("%s: gave %v", name, err)
-		}
+	}
+}
+
+// hangsIn returns a transport in which one call waits until stuck is closed.
+func hangsIn(call string, stuck chan struct{}) *faulty {
+	return &faulty{
+		Transport: memory.New(),
+		pub: func(p message.Publisher) message.Publisher {
+			return publishFunc(func(topic string, msgs ...*message.Message) error {
+				if call == "publish" {
+					<-stuck
+				}
+				return p.Publish(topic, msgs...)
+			})
+		},
+		member: func(s transport.Subscriber) transport.Subscriber { return stuckMember{s, call, stuck} },
 	}
 }
 
@@ -219,7 +223,7 @@ func caseNamed(t *testing.T, name string) transporttest.Case {
 func loses(b *memory.Transport) *faulty {
 	return &faulty{Transport: b, pub: func(p message.Publisher) message.Publisher {
 		return publishFunc(func(topic string, msgs ...*message.Message) error {
-			if msgs[0].UUID == "3/49" { // the last message of a key: no gap in the numbers shows that it is lost
+			if msgs[0].UUID == fmt.Sprint("3/", transporttest.PerPublisher()-1) { // the last message of a key: no gap in the numbers shows that it is lost
 				return nil
 			}
 			return p.Publish(topic, msgs...)

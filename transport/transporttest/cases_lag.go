@@ -1,10 +1,6 @@
 package transporttest
 
-import (
-	"time"
-
-	"github.com/seambus/seambus/transport"
-)
+import "github.com/seambus/seambus/transport"
 
 func lagCounted(e *env) {
 	t, ok := e.transport.(transport.Lagger)
@@ -23,16 +19,18 @@ func lagCounted(e *env) {
 
 // awaitLag repeats the call until the lag is right, because a broker may update it late.
 func (e *env) awaitLag(t transport.Lagger, want int64, when string) {
-	for began := time.Now(); ; {
+	for late := e.giveUp(); ; e.pause() {
 		got, err := t.Lag(e.ctx, e.topic, groupName)
-		switch late := time.Since(began) > e.Patience; {
-		case err == nil && got == want:
+		if err == nil && got == want {
 			return
-		case late && err != nil:
-			e.failf("the lag %s: %w", when, err)
-		case late:
-			e.failf("the lag is %d %s, want %d", got, when, want)
 		}
-		e.pause()
+		select {
+		case <-late:
+			if err != nil {
+				e.failf("the lag %s: %w", when, err)
+			}
+			e.failf("the lag is %d %s, want %d", got, when, want)
+		default:
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -45,47 +46,56 @@ func leaseLost(e *env) {
 // next one. In the first rounds it may still have to join the group.
 func membersShare(e *env) {
 	one, two := e.join(1), e.subscribe(e.ctx, e.open(), e.topic, groupName, 1)
-	const rounds, keys = 20, 64
 	seen, got := make(map[string]bool), make(map[*member]bool)
-	for round := range rounds {
+	done := e.rounds(func(round int) bool {
+		keys := 64 // more than a member receives ahead
+		if round == 0 {
+			keys = 16 // enough for most transports
+		}
 		for k := range keys {
 			e.publish(newMessage(fmt.Sprint(k), fmt.Sprintf("r%d-k%d", round, k)))
 		}
-		alone, late := time.After(5*e.Unit), time.After(e.Patience)
-		var first *message.Message
-		for len(seen) < (round+1)*keys {
-			var msg *message.Message
-			select {
-			case msg = <-one.messages:
-				got[one] = true
-			case msg = <-two.messages:
-				got[two] = true
-			case <-alone:
-				if first == nil {
-					alone = time.After(5 * e.Unit)
-				} else {
-					first.Ack()
-				}
-				continue
-			case <-late:
-				e.failf("two members got %d of %d messages within %v", len(seen), (round+1)*keys, e.Patience)
-			}
-			if seen[msg.UUID] {
-				e.failf("message %s was delivered to the group twice", msg.UUID)
-			}
-			seen[msg.UUID] = true
-			if first == nil {
-				first = msg
-				continue
-			}
-			first.Ack()
-			msg.Ack()
-		}
-		if len(got) == 2 {
-			return
-		}
+		sharedRound(one, two, len(seen)+keys, seen, got)
+		return len(got) == 2
+	})
+	if !done {
+		e.failf("one of two members got all %d messages, want some for each", len(seen))
 	}
-	e.failf("one of two members got all %d messages, want some for each", rounds*keys)
+}
+
+// sharedRound receives messages until seen has total ids, and notes their members in got.
+func sharedRound(one, two *member, total int, seen map[string]bool, got map[*member]bool) {
+	e := one.env
+	alone, late := time.After(5*e.Unit), e.giveUp()
+	var first *message.Message
+	for len(seen) < total {
+		var msg *message.Message
+		select {
+		case msg = <-one.messages:
+			got[one] = true
+		case msg = <-two.messages:
+			got[two] = true
+		case <-alone:
+			if first == nil {
+				alone = time.After(5 * e.Unit)
+			} else {
+				first.Ack()
+			}
+			continue
+		case <-late:
+			e.failf("two members got %d of %d messages within %v", len(seen), total, e.Patience)
+		}
+		if seen[msg.UUID] {
+			e.failf("message %s was delivered to the group twice", msg.UUID)
+		}
+		seen[msg.UUID] = true
+		if first == nil {
+			first = msg
+			continue
+		}
+		first.Ack()
+		msg.Ack()
+	}
 }
 
 func takenOver(e *env) {
@@ -113,7 +123,16 @@ func drainFinishes(e *env) {
 	e.publish(ids("a1", "a2")...)
 	msg := m.next("a1")
 	drained := make(chan error, 1)
-	go func() { drained <- m.Drain(e.ctx) }()
+	began := make(chan struct{})
+	ctx := &watchedContext{Context: e.ctx, used: sync.OnceFunc(func() { close(began) })}
+	go func() {
+		drained <- m.Drain(ctx)
+		ctx.used()
+	}()
+	select {
+	case <-began:
+	case <-e.giveUp(): // the checks below say what is wrong
+	}
 	m.silent("while draining")
 	if msg.Context().Err() != nil {
 		e.failf("draining ended the handler's context: %w", context.Cause(msg.Context()))
@@ -129,6 +148,23 @@ func drainFinishes(e *env) {
 	}
 	e.must(m.Close())
 	e.join(4).ack("a2")
+}
+
+// watchedContext calls used when a function checks whether the context has ended. A drain must do
+// that while it waits, so the case learns that the drain has begun.
+type watchedContext struct {
+	context.Context
+	used func()
+}
+
+func (c *watchedContext) Done() <-chan struct{} {
+	c.used()
+	return c.Context.Done()
+}
+
+func (c *watchedContext) Err() error {
+	c.used()
+	return c.Context.Err()
 }
 
 func drainCutsOff(e *env) {

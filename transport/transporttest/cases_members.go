@@ -10,16 +10,17 @@ import (
 // orderAcrossMembers sends messages in rounds, until both members have taken part in two. In the
 // first rounds the second member may still be joining, so keys may move while they have messages.
 func orderAcrossMembers(e *env) {
-	const rounds = 20
 	standby := e.Exceptions["members of a group share the messages"] != "" // then only the order is checked
 	one, two := e.join(6), e.subscribe(e.ctx, e.open(), e.topic, groupName, 6)
-	for round, shared := 0, 0; shared < 2; round++ {
-		if round == rounds {
-			e.failf("both members got messages in %d of %d rounds, want 2", shared, rounds)
-		}
+	shared := 0
+	done := e.rounds(func(round int) bool {
 		if orderedRound(e, round, one, two) || standby {
 			shared++
 		}
+		return shared == 2
+	})
+	if !done {
+		e.failf("both members got messages in %d rounds within %v, want 2", shared, e.Patience)
 	}
 }
 
@@ -40,7 +41,7 @@ func orderedRound(e *env, round int, one, two *member) bool {
 	}
 	e.publish(msgs...)
 	got := make(map[*member]bool)
-	for late := time.After(e.Patience); len(unfinished) > 0; {
+	for late := e.giveUp(); len(unfinished) > 0; {
 		held := gather(one, two, got)
 		for _, msg := range held {
 			if before := previous[msg.UUID]; unfinished[before] {

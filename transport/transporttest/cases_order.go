@@ -6,10 +6,16 @@ import (
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
+// perPublisher returns how many messages each of the 16 publishers sends.
+func perPublisher() int { return testlevel.Size(10, 15, 50) }
+
 func orderUnderPublishers(e *env) {
-	const publishers, each = 16, 50
+	const publishers = 16
+	each := perPublisher()
 	m := e.join(32)
 	errs := make(chan error, publishers)
 	for p := range publishers {
@@ -113,30 +119,38 @@ func nackRedelivers(e *env) {
 
 func nackWaits(e *env) {
 	m := e.join(8)
-	e.publish(ids("a1", "a2", "b1")...)
+	e.publish(ids("a1", "a2")...)
 	delay := 20 * e.Unit
-	var nackedAt time.Time
-	var order []string
-	for len(order) < 3 {
-		msg := m.next("")
-		if msg.UUID == "a1" && nackedAt.IsZero() {
-			e.delivery(msg).SetDelay(delay)
-			nackedAt = time.Now()
-			msg.Nack()
-			continue
-		}
-		if waited := time.Since(nackedAt); msg.UUID == "a1" && waited < delay {
-			e.failf("a1 was delivered again after %v, want no sooner than %v", waited, delay)
-		}
-		order = append(order, msg.UUID)
-		msg.Ack()
+	msg := m.next("a1")
+	e.delivery(msg).SetDelay(delay)
+	due := time.Now().Add(delay)
+	msg.Nack()
+	msg = m.next("a1")
+	if time.Now().Before(due) {
+		e.failf("a1 was delivered again too early, want no sooner than %v after its nack", delay)
 	}
-	if got := strings.Join(order, " "); got != "b1 a1 a2" {
-		e.failf("got %s, want b1 without a wait, and a1 before a2", got)
-	}
+	msg.Ack()
+	m.ack("a2")
 	if limit := e.transport.Capabilities().MaxDelay; limit > 0 && limit < delay {
 		e.failf("MaxDelay is %v, but a delay of %v was kept", limit, delay)
 	}
+	othersPassDelay(e, m)
+}
+
+// othersPassDelay checks that a delay holds only its own key. The delay is longer than the
+// harness's patience, so a slow machine cannot change the order.
+func othersPassDelay(e *env, m *member) {
+	e.publish(ids("a3", "b1")...)
+	msg := m.next("")
+	if msg.UUID == "a3" {
+		e.delivery(msg).SetDelay(2 * e.Patience)
+		msg.Nack()
+		msg = m.next("b1")
+	}
+	if msg.UUID != "b1" {
+		e.failf("got message %q, want a3 or b1", msg.UUID)
+	}
+	msg.Ack()
 }
 
 func deliveriesCounted(e *env) {

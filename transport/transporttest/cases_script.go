@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -40,7 +39,7 @@ func script(e *env) {
 	e.publish(msgs...)
 	select {
 	case <-player.Finished():
-	case <-time.After(e.Patience):
+	case <-e.giveUp():
 		e.failf("the failure script did not end within %v; so far:\n%s", e.Patience, player.Trace())
 	}
 	e.pause() // a message that arrives now is one too many

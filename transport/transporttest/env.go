@@ -102,7 +102,7 @@ func (m *member) receive(id string) (*message.Message, error) {
 			return nil, fmt.Errorf("got message %q, want %q", msg.UUID, id)
 		}
 		return msg, nil
-	case <-time.After(m.env.Patience):
+	case <-m.env.giveUp():
 		return nil, fmt.Errorf("message %q did not arrive within %v", id, m.env.Patience)
 	}
 }
@@ -157,11 +157,32 @@ func (e *env) pause() {
 	}
 }
 
+// giveUp returns a channel that fires when the harness's patience is over. It guards against a hang,
+// and is the only upper limit of time that a case may use.
+func (e *env) giveUp() <-chan time.Time { return time.After(e.Patience) }
+
+// rounds calls round until it returns true. It returns false only after 20 rounds and the harness's
+// patience, because a member may need long to join its group.
+func (e *env) rounds(round func(n int) (done bool)) bool {
+	late := e.giveUp()
+	for n := 0; !round(n); n++ {
+		if n+1 < 20 {
+			continue
+		}
+		select {
+		case <-late:
+			return false
+		case <-time.After(5 * e.Unit):
+		}
+	}
+	return true
+}
+
 // within waits for done to be closed.
 func (e *env) within(done <-chan struct{}, what string) {
 	select {
 	case <-done:
-	case <-time.After(e.Patience):
+	case <-e.giveUp():
 		e.failf("%s did not happen within %v", what, e.Patience)
 	}
 }

@@ -8,5 +8,8 @@ func Check(ctx context.Context, h Harness, c Case) error { return h.withDefaults
 // Validate returns the mistakes in a harness.
 func Validate(h Harness) error { return h.withDefaults().validate() }
 
+// PerPublisher returns how many messages each of the 16 publishers sends.
+func PerPublisher() int { return perPublisher() }
+
 // Features returns all capabilities that a harness may declare.
 func Features() []Feature { return features() }

@@ -4,6 +4,14 @@
 // The harness declares the capabilities of the transport. If a capability is not declared, its
 // cases are skipped. If a declared capability does not work, its cases fail. The output names the
 // capability in both cases.
+//
+// No case fails because the machine is slow, if the transport's leases and timeouts are long. So
+// use a bubble, or open the transport with long leases and let Harness.Crash end them. Only the
+// case "a lease does not end while its handler runs" needs a short lease to show anything: it holds
+// a message for 60 units.
+//
+// The case with 16 publishers sends fewer messages with -short, and more if the environment
+// variable SEAMBUS_TEST_SOAK is set.
 package transporttest
 
 import (
@@ -77,14 +85,19 @@ type Harness struct {
 	// Exceptions lists cases that the transport does not pass by design, with what it does instead.
 	// These cases are skipped. A case about order cannot be listed; declare Unordered instead.
 	Exceptions map[string]string
-	// Patience is how long the suite waits for messages that must arrive. The default is 300 units.
+	// Patience is how long the suite waits for messages that must arrive. It only guards against a
+	// hang. The default is 300 units, and without Bubble at least two minutes.
 	Patience time.Duration
 }
 
 func (h *Harness) withDefaults() *Harness {
 	c := *h
 	c.Unit = cmp.Or(c.Unit, 100*time.Millisecond)
-	c.Patience = cmp.Or(c.Patience, 300*c.Unit)
+	patience := 300 * c.Unit
+	if !c.Bubble {
+		patience = max(patience, 2*time.Minute)
+	}
+	c.Patience = cmp.Or(c.Patience, patience)
 	if c.Topic == nil {
 		var n atomic.Int64
 		c.Topic = func(context.Context) (string, error) { return fmt.Sprintf("t%d", n.Add(1)), nil }
@@ -222,7 +235,12 @@ func (h *Harness) report(t *testing.T, c Case) {
 // check runs one case on new connections. If a call of the transport never returns, the case fails,
 // and its goroutine continues.
 func (h *Harness) check(ctx context.Context, c Case) error {
-	ended := make(chan error, 1)
+	most := 5*h.Patience + 500*h.Unit
+	ended := make(chan error, 2)
+	guard := time.AfterFunc(most, func() {
+		ended <- fmt.Errorf("the case %q did not end within %v: a call of the transport hangs", c.Name, most)
+	})
+	defer guard.Stop()
 	go func() {
 		ctx, cancel := context.WithCancel(ctx)
 		e := &env{Harness: h, ctx: ctx}
@@ -231,13 +249,7 @@ func (h *Harness) check(ctx context.Context, c Case) error {
 		defer func() { e.err = errors.Join(e.err, e.close()) }()
 		e.run(c)
 	}()
-	most := 5*h.Patience + 500*h.Unit
-	select {
-	case err := <-ended:
-		return err
-	case <-time.After(most):
-		return fmt.Errorf("the case %q did not end within %v: a call of the transport hangs", c.Name, most)
-	}
+	return <-ended
 }
 
 // run runs one case. If the case fails, the error names the capability that the case needs.
