@@ -3,8 +3,8 @@
 package outagetest
 
 import (
+	"cmp"
 	"errors"
-	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -14,11 +14,11 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	wmmiddleware "github.com/ThreeDotsLabs/watermill/message/router/middleware"
-	"github.com/sony/gobreaker"
 	"golang.org/x/time/rate"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 // sizes says how large the cases are.
@@ -30,9 +30,11 @@ type sizes struct {
 	badEvents   int
 }
 
+// make soak uses the full size. Below that, virtual time has the full lengths with fewer events.
 var (
-	full  = sizes{outage: 5 * time.Minute, orders: 1000, breakerKeys: 500, breakerOpen: time.Minute, badEvents: 1000}
-	short = sizes{outage: 2 * time.Second, orders: 80, breakerKeys: 60, breakerOpen: time.Second, badEvents: 100}
+	full   = sizes{outage: 5 * time.Minute, orders: 1000, breakerKeys: 500, breakerOpen: time.Minute, badEvents: 1000}
+	medium = sizes{outage: 5 * time.Minute, orders: 300, breakerKeys: 100, breakerOpen: time.Minute, badEvents: 200}
+	small  = sizes{outage: time.Second / 2, orders: 30, breakerKeys: 40, breakerOpen: time.Second, badEvents: 100}
 )
 
 var cases = []struct {
@@ -49,14 +51,11 @@ var cases = []struct {
 	{"bad events", 1, badEvents},
 }
 
-// Run runs all cases in real time. They are short, unless SEAMBUS_TEST_SOAK is set. Run calls open
-// once for each case.
+// Run runs all cases in real time, and calls open once for each. Except in make soak the cases are
+// small, and check only what no stall of the machine can change. The transport's leases should be long.
 func Run(t *testing.T, open func(*testing.T) Stage) {
 	t.Helper()
-	size := short
-	if os.Getenv("SEAMBUS_TEST_SOAK") != "" {
-		size = full
-	}
+	size := testlevel.Size(small, small, full)
 	var all sync.WaitGroup // the cases mostly wait, and t.Parallel would run only one for each processor
 	for _, c := range cases {
 		all.Go(func() {
@@ -66,14 +65,15 @@ func Run(t *testing.T, open func(*testing.T) Stage) {
 	all.Wait()
 }
 
-// RunVirtual runs all cases at full size, each in a synctest bubble.
+// RunVirtual runs each case in a synctest bubble. It also checks the figures that depend on timing.
 func RunVirtual(t *testing.T, open func(*testing.T) Stage) {
 	t.Helper()
+	size := testlevel.Size(medium, medium, full)
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				c.run(&scene{t: t, stage: open(t), size: full, members: c.members, virtual: true})
+				c.run(&scene{t: t, stage: open(t), size: size, members: c.members, virtual: true})
 			})
 		})
 	}
@@ -93,7 +93,7 @@ func outage(s *scene) {
 	up.Store(true)
 	s.publish("order", keys, 3, 3)
 	s.wantEffects(3 * keys)
-	s.wantAtMost("attempts used up", s.usedUp.Load(), keys/2)
+	s.wantFewAttempts(keys / 2)
 }
 
 // tenASecond returns an API that accepts ten calls a second.
@@ -106,55 +106,74 @@ func limitedAPI(s *scene) {
 	s.start(tenASecond())
 	s.publish("order", s.size.orders, 1, 1)
 	s.wantEffects(s.size.orders)
-	most := 60 + s.size.orders/2 // on a busy machine, calls that began apart may arrive together
-	if s.virtual {
-		most = s.size.orders / 3
+	switch {
+	case s.virtual:
+		s.wantAtMost("calls refused", s.refused.Load(), s.size.orders/3)
+	case testlevel.Soaking(): // in real time, calls that began apart may arrive together
+		s.wantAtMost("calls refused", s.refused.Load(), 60+s.size.orders/2)
 	}
-	s.wantAtMost("calls refused", s.refused.Load(), most)
 }
 
 func rateLimit(s *scene) {
 	s.start(tenASecond(), bus.WithRateLimit(10))
+	began := time.Now()
 	s.publish("order", s.size.orders, 1, 1)
 	s.wantEffects(s.size.orders)
-	s.wantAtMost("calls refused", s.refused.Load(), 8+s.size.orders/50)
+	const burst = 4 // each member's token bucket holds less than two events
+	await.NotEarly(s.t, "the last effect", began, time.Now(), time.Duration(s.size.orders-burst)*time.Second/10)
+	if s.timed() {
+		s.wantAtMost("calls refused", s.refused.Load(), 8+s.size.orders/50)
+	}
 }
 
 // circuitBreaker has a breaker that fails all events at once, also for some time after the outage.
 func circuitBreaker(s *scene) {
 	var up, opened atomic.Bool
-	breaker := wmmiddleware.NewCircuitBreaker(gobreaker.Settings{
-		Timeout: s.size.breakerOpen, OnStateChange: func(string, gobreaker.State, gobreaker.State) { opened.Store(true) },
-	})
+	settings := zeroArgument(wmmiddleware.NewCircuitBreaker)
+	settings.Timeout = s.size.breakerOpen
+	breaker := wmmiddleware.NewCircuitBreaker(settings)
 	var passed atomic.Int64 // calls that the breaker has allowed and that have not ended
 	count := func(next message.HandlerFunc) message.HandlerFunc {
-		return breaker.Middleware(func(msg *message.Message) ([]*message.Message, error) {
-			passed.Add(1)
-			defer passed.Add(-1)
-			return next(msg)
-		})
+		return func(msg *message.Message) ([]*message.Message, error) {
+			allowed := false
+			out, err := breaker.Middleware(func(msg *message.Message) ([]*message.Message, error) {
+				allowed = true
+				passed.Add(1)
+				defer passed.Add(-1)
+				return next(msg)
+			})(msg)
+			if !allowed {
+				opened.Store(true)
+			}
+			return out, err
+		}
 	}
 	s.start(func(changed) bool { return up.Load() }, bus.WithMiddleware(count))
 	s.publish("order", s.size.breakerKeys, 1, 1)
 	// On a slow database an early call could outlast the outage, and succeed while the breaker is open.
 	s.await("the breaker opens", func() bool { return opened.Load() && passed.Load() == 0 })
-	await.Work(2 * time.Second)
+	await.Work(min(s.size.outage, 2*time.Second))
 	up.Store(true)
 	s.wantEffects(s.size.breakerKeys)
-	s.wantAtMost("attempts used up", s.usedUp.Load(), s.size.breakerKeys/2)
+	s.wantFewAttempts(s.size.breakerKeys / 2)
 }
+
+// zeroArgument returns the zero value of a function's parameter. The breaker's settings are a type of
+// Watermill's dependency, which this module does not import.
+func zeroArgument[A, R any](func(A) R) (zero A) { return zero }
 
 // failingKey has more events of one key than a partition keeps in memory.
 func failingKey(s *scene) {
-	const queue, others = 3000, 100
+	const others = 100
+	queue := cmp.Or(s.stage.MaxWaiting, 2000) * 3 / 2
 	var fixed atomic.Bool
 	s.start(func(e changed) bool { return fixed.Load() || strings.HasPrefix(e.Key, "good") })
-	s.publish("bad", 1, 1, queue)
+	s.publish("bad", 1, 1, uint64(queue))
 	s.publish("good", others, 1, 1)
 	s.wantEffects(others)
-	if s.size == full {
+	if s.size != small {
 		fixed.Store(true)
-		s.await("the queue is empty", func() bool { return s.accepted.Load()+s.dead("bad") >= others+queue })
+		s.await("the queue is empty", func() bool { return s.accepted.Load()+s.dead("bad") >= int64(others+queue) })
 		s.wantEffects(others + queue - int(s.dead("bad")))
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 )
@@ -26,6 +27,9 @@ type Stage struct {
 	DB *sql.DB
 	// Connect returns the transport of one more member of the group. The case closes it.
 	Connect func() (transport.Transport, error)
+	// MaxWaiting is how many messages of a partition the transport keeps in memory. One case publishes
+	// more events than that, so a small value makes it cheap. The default is 2,000.
+	MaxWaiting int
 }
 
 type changed struct {
@@ -51,6 +55,7 @@ type scene struct {
 
 	accepted, refused atomic.Int64 // calls of the API
 	usedUp            atomic.Int64 // failed attempts that were counted for events which then succeeded
+	retried           atomic.Int64 // events which succeeded after such attempts
 }
 
 // start starts the members. Their handler calls api, and writes an effect if api accepts the call.
@@ -73,7 +78,10 @@ func (s *scene) start(api func(changed) bool, opts ...bus.Option) {
 				s.refused.Add(1)
 				return errRefused
 			}
-			s.usedUp.Add(int64(middleware.Attempt(ctx) - 1))
+			if failed := middleware.Attempt(ctx) - 1; failed > 0 {
+				s.usedUp.Add(int64(failed))
+				s.retried.Add(1)
+			}
 			_, err := inbox.Tx(ctx).ExecContext(ctx, fmt.Sprintf(`INSERT INTO effects VALUES (%d, '%s', %d)`, s.accepted.Add(1), e.Key, e.Version))
 			return err
 		})
@@ -169,6 +177,18 @@ func (s *scene) health() string {
 		problems = append(problems, b.Health(s.t.Context())...)
 	}
 	return fmt.Sprint(problems)
+}
+
+// timed reports whether the case checks figures that a stall of the machine would change.
+func (s *scene) timed() bool { return s.virtual || testlevel.Soaking() }
+
+// wantFewAttempts checks that only the first events of an outage have used up attempts. How many each
+// of them has used depends on how soon other keys have failed.
+func (s *scene) wantFewAttempts(most int) {
+	s.wantAtMost("events that used up attempts", s.retried.Load(), most)
+	if s.timed() {
+		s.wantAtMost("attempts used up", s.usedUp.Load(), most)
+	}
 }
 
 func (s *scene) wantAtMost(what string, got int64, most int) {
