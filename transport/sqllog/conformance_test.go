@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqllog"
 	"github.com/seambus/seambus/transport/transporttest"
@@ -20,26 +21,32 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
+// longLease does not end during a test, even on a machine that stalls.
+const longLease = time.Minute
+
+// takeover_test.go has the tests in which a lease ends by itself.
 func TestConformance(t *testing.T) {
+	testlevel.Central(t)
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Migrated(t, dialect.SetLog)
 		pool := db
 		h := transporttest.Harness{
-			Unit: 100 * time.Millisecond,
+			Unit: 30 * time.Millisecond,
 			Declares: []transporttest.Feature{
 				transporttest.Bytes, transporttest.Delay, transporttest.Deliveries, transporttest.Leases, transporttest.Crash,
 				transporttest.Limits, transporttest.Lag,
 			},
 			Open: func(ctx context.Context, _ transport.Transport) (transport.Transport, error) {
-				return sqllog.New(ctx, pool, sqllog.WithLease(3*time.Second), sqllog.WithRevokeGrace(2*time.Second), sqllog.WithLogger(logger()))
+				return sqllog.New(ctx, pool, sqllog.WithLease(longLease), sqllog.WithRevokeGrace(longLease),
+					sqllog.WithCommitInterval(200*time.Millisecond), sqllog.WithLogger(logger()))
 			},
 			ExpireLease: func(t transport.Transport, topic, group, _ string) error {
 				return t.(*sqllog.Transport).Expel(context.Background(), topic, group)
 			},
 			Crash: func(t transport.Transport, group string) error {
-				t.(*sqllog.Transport).Crash(group)
-				return nil
+				endLeases := t.(*sqllog.Transport).Kill(group)
+				return endLeases(context.Background())
 			},
 		}
 		if d.Name != dialect.SQLite { // which has no server

@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqllog"
 )
@@ -53,6 +54,7 @@ func parse(t *testing.T, text string, db *sql.DB) *config.Config {
 
 // One database is everything that a service needs: outbox, broker, and inbox with dead letters.
 func TestOneDatabaseIsEnough(t *testing.T) {
+	testlevel.Central(t)
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Migrated(t, dialect.SetLog)
@@ -138,7 +140,7 @@ func TestCheckComparesTheSubscriptionsWithThePool(t *testing.T) {
 func TestDroppedConnectionsLoseNothing(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		const messages, drops = 100, 5
+		messages, drops := testlevel.Size(20, 20, 100), testlevel.Size(2, 2, 5)
 		db := d.Migrated(t, dialect.SetLog)
 		tr, err := sqllog.New(t.Context(), db, sqllog.WithPoll(10*time.Millisecond), sqllog.WithLogger(logger()))
 		check(t, err)
@@ -150,15 +152,7 @@ func TestDroppedConnectionsLoseNothing(t *testing.T) {
 			}
 			id := fmt.Sprint(i)
 			await.Success(t, "message "+id+" is published", func() error { return tr.Publisher().Publish("orders", newMessage("a", id)) })
-			for got := ""; got != id; { // a message that was published twice arrives twice
-				select {
-				case msg := <-out:
-					got = msg.UUID
-					msg.Ack()
-				case <-time.After(time.Minute):
-					t.Fatalf("message %s did not come", id)
-				}
-			}
+			receiveUntil(t, out, id) // a message that was published twice arrives twice
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/transport"
@@ -16,16 +17,10 @@ import (
 // receiveUntil acks messages until want has come.
 func receiveUntil(t *testing.T, out <-chan *message.Message, want string) {
 	t.Helper()
-	for timeout := time.After(time.Minute); ; {
-		select {
-		case msg := <-out:
-			msg.Ack()
-			if msg.UUID == want {
-				return
-			}
-		case <-timeout:
-			t.Fatalf("message %s did not come", want)
-		}
+	for got := ""; got != want; {
+		msg := await.Receive(t, "message "+want+" comes", out)
+		got = msg.UUID
+		msg.Ack()
 	}
 }
 

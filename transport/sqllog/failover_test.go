@@ -31,12 +31,16 @@ import (
 // test. So they do not notice a failover by chance.
 func openQuiet(t *testing.T, db *sql.DB, opts ...sqllog.Option) *sqllog.Transport {
 	t.Helper()
-	tr, err := sqllog.New(t.Context(), db, append([]sqllog.Option{
-		sqllog.WithPartitions(1), sqllog.WithLease(time.Hour), sqllog.WithCommitInterval(time.Hour), sqllog.WithLogger(logger()),
-	}, opts...)...)
+	tr, err := sqllog.New(t.Context(), db, append(quiet(), opts...)...)
 	check(t, err)
 	t.Cleanup(func() { check(t, tr.Close()) })
 	return tr
+}
+
+func quiet() []sqllog.Option {
+	return []sqllog.Option{
+		sqllog.WithPartitions(1), sqllog.WithLease(time.Hour), sqllog.WithCommitInterval(time.Hour), sqllog.WithLogger(logger()),
+	}
 }
 
 func runUntilEnd(ctx context.Context, t *testing.T, run func(context.Context) error) {

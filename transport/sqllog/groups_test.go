@@ -32,13 +32,7 @@ func subscribe(t *testing.T, tr *sqllog.Transport, topic, group string) <-chan *
 
 func next(t *testing.T, out <-chan *message.Message) *message.Message {
 	t.Helper()
-	select {
-	case msg := <-out:
-		return msg
-	case <-time.After(time.Minute):
-		t.Fatal("no message came")
-		return nil
-	}
+	return await.Receive(t, "a message comes", out)
 }
 
 func receive(t *testing.T, out <-chan *message.Message, want string) {
@@ -79,9 +73,11 @@ func TestOldMessagesAreDeletedOnceAllGroupsHaveHandledThem(t *testing.T) {
 		}
 		billing := subscribe(t, tr, "orders", "billing")
 		for round := range 3 {
+			var msgs []*message.Message
 			for i := range 100 {
-				check(t, tr.Publisher().Publish("orders", newMessage("a", fmt.Sprint(round, "/", i))))
+				msgs = append(msgs, newMessage("a", fmt.Sprint(round, "/", i)))
 			}
+			check(t, tr.Publisher().Publish("orders", msgs...))
 			for i := range 100 {
 				receive(t, billing, fmt.Sprint(round, "/", i))
 			}
@@ -183,12 +179,12 @@ func TestGroupOfAKilledProcessCanBeRemovedAfterItsLease(t *testing.T) {
 			check(t, err)
 			return len(groups) == 1 && groups[0].Members == 1
 		})
-		tr.Crash("billing")
+		endLeases := tr.Kill("billing")
 		err = sqllog.RemoveFinishedGroup(t.Context(), db, "orders", "billing")
 		if !errors.Is(err, sqllog.ErrInUse) || !strings.Contains(err.Error(), "leases are over: 1, at most 59m") && !strings.HasSuffix(err.Error(), "1h0m0s") {
 			t.Errorf("removing the group at once = %v, want ErrInUse and the rest of the lease", err)
 		}
-		check(t, tr.EndLeases(t.Context()))
+		check(t, endLeases(t.Context()))
 		check(t, sqllog.RemoveFinishedGroup(t.Context(), db, "orders", "billing"))
 	})
 }

@@ -1,6 +1,7 @@
 package sqllog_test
 
 import (
+	"database/sql"
 	"testing"
 	"time"
 
@@ -16,6 +17,17 @@ import (
 // Each call under this patience is repeated until it succeeds, because a busy machine may miss it.
 const shortPatience = 1500 * time.Millisecond
 
+// openImpatient is openQuiet with shortPatience.
+func openImpatient(t *testing.T, db *sql.DB) (tr *sqllog.Transport) {
+	t.Helper()
+	await.Success(t, "the transport opens", func() (err error) {
+		tr, err = sqllog.New(t.Context(), db, append(quiet(), sqllog.WithPatience(shortPatience))...)
+		return err
+	})
+	t.Cleanup(func() { check(t, tr.Close()) })
+	return tr
+}
+
 // The lease is an hour, so only the pool's deadline ends the member's statement. On PostgreSQL the
 // polls are rare then, so the listener must notice the silence too.
 func TestSubscriptionContinuesAfterItsConnectionsWentSilent(t *testing.T) {
@@ -24,7 +36,7 @@ func TestSubscriptionContinuesAfterItsConnectionsWentSilent(t *testing.T) {
 		publisher := openQuiet(t, d.Migrated(t, dialect.SetLog)).Publisher()
 		check(t, publisher.Publish("orders", newMessage("a", "1")))
 		behind, proxy := dialecttest.Behind(t, d)
-		tr := openQuiet(t, behind.Open(t), sqllog.WithPatience(shortPatience))
+		tr := openImpatient(t, behind.Open(t))
 		defer proxy.Cut()
 		var out <-chan *message.Message
 		await.Success(t, "the group subscribes", func() error {
@@ -48,7 +60,7 @@ func TestFrozenPublisherDoesNotStopOthers(t *testing.T) {
 		healthy := openQuiet(t, d.Migrated(t, dialect.SetLog)).Publisher()
 		check(t, healthy.Publish("orders", newMessage("a", "1")))
 		behind, proxy := dialecttest.Behind(t, d)
-		frozen := openQuiet(t, behind.Open(t), sqllog.WithPatience(shortPatience)).Publisher()
+		frozen := openImpatient(t, behind.Open(t)).Publisher()
 		defer proxy.Cut()
 		proxy.SilenceOn("the frozen one")
 		await.That(t, "the publisher is frozen", func() bool {

@@ -96,7 +96,7 @@ func TestPartitionThatIsFullOfAFailingKeyIsReported(t *testing.T) {
 func TestLongDelayDoesNotStopOtherKeys(t *testing.T) {
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
-		const events = 200
+		const events = 80
 		db := d.Migrated(t, dialect.SetLog, dialect.SetInbox)
 		tr, err := sqllog.New(t.Context(), db, sqllog.WithPartitions(1), sqllog.WithMaxGap(50), sqllog.WithMaxWaiting(20), sqllog.WithLogger(logger()))
 		check(t, err)

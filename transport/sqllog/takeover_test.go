@@ -1,0 +1,67 @@
+package sqllog_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/transport/sqllog"
+)
+
+func TestMemberTakesOverOnlyAfterTheLeaseOfAKilledOne(t *testing.T) {
+	testlevel.Central(t)
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetLog)
+		killed, other := openQuiet(t, db), openQuiet(t, db)
+		check(t, other.Publisher().Publish("orders", newMessage("a", "1"), newMessage("a", "2")))
+		next(t, subscribe(t, killed, "orders", "billing"))
+		endLeases := killed.Kill("billing")
+		const ownership = `SELECT owner FROM seambus_log_positions`
+		owner := column(t, db, ownership)
+
+		out := subscribe(t, other, "orders", "billing")
+		renewals := make(map[string]bool)
+		await.That(t, "the other member has looked at the group several times", func() bool {
+			other.Renew()
+			renewals[column(t, db, `SELECT max(expires_at) FROM seambus_log_members`)] = true
+			return len(renewals) > 3
+		})
+		if got := column(t, db, ownership); got != owner {
+			t.Fatalf("%s has taken the partition during the lease of %s", got, owner)
+		}
+
+		check(t, endLeases(t.Context()))
+		other.Renew()
+		receive(t, out, "1")
+		receive(t, out, "2")
+	})
+}
+
+func TestLeaseLastsWhileItsHandlerRunsAndEndsAfterACrash(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const lease = 3 * time.Second
+		db := dialecttest.SQLite(t).Open(t)
+		db.SetMaxOpenConns(1)
+		first := openQuiet(t, db, sqllog.WithLease(lease))
+		check(t, first.Publisher().Publish("orders", newMessage("a", "1")))
+		held := next(t, subscribe(t, first, "orders", "billing"))
+		await.Virtual(5 * lease)
+		const alive = `SELECT count(*) FROM seambus_log_members WHERE expires_at > {now}`
+		if got := column(t, db, alive); got != "1" || held.Context().Err() != nil {
+			t.Fatalf("%s members have a lease, and the handler's context has the error %v", got, held.Context().Err())
+		}
+
+		first.Crash("billing")
+		crashed := time.Now()
+		receive(t, subscribe(t, openQuiet(t, db, sqllog.WithLease(lease)), "orders", "billing"), "1")
+		if took := time.Since(crashed); took < lease*2/3 || took > lease*4/3 {
+			t.Errorf("another member took over after %v, want the lease of %v, give or take a renewal", took, lease)
+		}
+	})
+}
