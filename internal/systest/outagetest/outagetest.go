@@ -30,10 +30,11 @@ type sizes struct {
 	badEvents   int
 }
 
-// make soak uses the full size. Below that, virtual time has the full lengths with fewer events.
+// make soak uses the full size. Below that, virtual time has the full lengths, and two cases
+// have fewer events.
 var (
 	full   = sizes{outage: 5 * time.Minute, orders: 1000, breakerKeys: 500, breakerOpen: time.Minute, badEvents: 1000}
-	medium = sizes{outage: 5 * time.Minute, orders: 300, breakerKeys: 100, breakerOpen: time.Minute, badEvents: 200}
+	medium = sizes{outage: 5 * time.Minute, orders: 1000, breakerKeys: 100, breakerOpen: time.Minute, badEvents: 200}
 	small  = sizes{outage: time.Second / 2, orders: 30, breakerKeys: 40, breakerOpen: time.Second, badEvents: 100}
 )
 
@@ -131,22 +132,15 @@ func circuitBreaker(s *scene) {
 	var up, opened atomic.Bool
 	settings := zeroArgument(wmmiddleware.NewCircuitBreaker)
 	settings.Timeout = s.size.breakerOpen
+	onStateChange(&settings.OnStateChange, func() { opened.Store(true) })
 	breaker := wmmiddleware.NewCircuitBreaker(settings)
 	var passed atomic.Int64 // calls that the breaker has allowed and that have not ended
 	count := func(next message.HandlerFunc) message.HandlerFunc {
-		return func(msg *message.Message) ([]*message.Message, error) {
-			allowed := false
-			out, err := breaker.Middleware(func(msg *message.Message) ([]*message.Message, error) {
-				allowed = true
-				passed.Add(1)
-				defer passed.Add(-1)
-				return next(msg)
-			})(msg)
-			if !allowed {
-				opened.Store(true)
-			}
-			return out, err
-		}
+		return breaker.Middleware(func(msg *message.Message) ([]*message.Message, error) {
+			passed.Add(1)
+			defer passed.Add(-1)
+			return next(msg)
+		})
 	}
 	s.start(func(changed) bool { return up.Load() }, bus.WithMiddleware(count))
 	s.publish("order", s.size.breakerKeys, 1, 1)
@@ -161,6 +155,11 @@ func circuitBreaker(s *scene) {
 // zeroArgument returns the zero value of a function's parameter. The breaker's settings are a type of
 // Watermill's dependency, which this module does not import.
 func zeroArgument[A, R any](func(A) R) (zero A) { return zero }
+
+// onStateChange sets the breaker's callback without naming the type of its states.
+func onStateChange[State any](callback *func(string, State, State), changed func()) {
+	*callback = func(string, State, State) { changed() }
+}
 
 // failingKey has more events of one key than a partition keeps in memory.
 func failingKey(s *scene) {
