@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
 )
@@ -29,10 +31,25 @@ func TestBridgeProcess(t *testing.T) {
 	if len(words) != 4 {
 		t.Skip("this is the process that TestBridgeOnEmulators kills")
 	}
-	cfg := emulatorConfig(words[1], &http.Client{Transport: &slow{RoundTripper: http.DefaultTransport, by: 100 * time.Millisecond}})
+	cfg := emulatorConfig(words[1], &http.Client{Transport: new(stopsDeleting)})
 	tr := onServer(t, cfg)
 	_, err := tr.Bridge(t.Context(), sqs.Queue{Name: words[2]}, words[3])
 	t.Fatal("ended:", err)
+}
+
+// stopsDeleting lets two calls delete messages. It prints stoppedLine for each later one, and does not
+// send it. So the process is killed while it has published messages that are still in the source.
+type stopsDeleting struct{ calls atomic.Int64 }
+
+const stoppedLine = "a delete waits"
+
+func (s *stopsDeleting) RoundTrip(r *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".DeleteMessageBatch") && s.calls.Add(1) > 2 {
+		fmt.Println(stoppedLine)
+		<-r.Context().Done()
+		return nil, r.Context().Err()
+	}
+	return http.DefaultTransport.RoundTrip(r)
 }
 
 func onServer(t *testing.T, cfg aws.Config) *sqs.Transport {
@@ -52,7 +69,7 @@ func onServer(t *testing.T, cfg aws.Config) *sqs.Transport {
 // One bridge is ended by kill -9 before it has moved all messages. Two others move the rest.
 func TestBridgeOnEmulators(t *testing.T) {
 	onEmulators(t, func(t *testing.T, name string, cfg aws.Config) {
-		const orders, each = 12, 8
+		orders, each := testlevel.Size(6, 6, 12), 8
 		client := awssqs.NewFromConfig(cfg)
 		to, from := fresh(), fresh()+".fifo"
 		tr := onServer(t, cfg)
@@ -100,10 +117,14 @@ func killedInTheMiddle(t *testing.T, client *awssqs.Client, url *string, words s
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestBridgeProcess$")
 	cmd.Env = append(os.Environ(), bridgeProcess+"="+words)
+	var printed await.Buffer
+	cmd.Stdout = &printed
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	await.That(t, "some are moved", func() bool { return rawLeft(t, client, url) < all*3/4 })
+	await.That(t, "some are moved", func() bool {
+		return strings.Contains(printed.String(), stoppedLine) && rawLeft(t, client, url) < all
+	})
 	if err := cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -114,14 +135,14 @@ func killedInTheMiddle(t *testing.T, client *awssqs.Client, url *string, words s
 }
 
 // handled returns the ids of a group's messages in the order of their arrival. It waits for n
-// messages, and then 2 s for surplus ones.
+// messages, and then 1 s for surplus ones.
 func handled(t *testing.T, tr *sqs.Transport, topic, group string, n int) []string {
 	t.Helper()
 	msgs := joinAs(t, tr, topic, group)
 	var got []string
 	for patience := time.Minute; ; patience = time.Minute {
 		if len(got) >= n {
-			patience = 2 * time.Second
+			patience = time.Second
 		}
 		m := receive(msgs, patience)
 		if m == nil {

@@ -2,7 +2,6 @@ package sqs_test
 
 import (
 	"fmt"
-	"net/http"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -71,15 +70,4 @@ func total(b *fakeaws.Broker) int {
 		n += calls
 	}
 	return n
-}
-
-// slow adds the delay of a network to every call.
-type slow struct {
-	http.RoundTripper
-	by time.Duration
-}
-
-func (s *slow) RoundTrip(r *http.Request) (*http.Response, error) {
-	await.Work(s.by)
-	return s.RoundTripper.RoundTrip(r)
 }

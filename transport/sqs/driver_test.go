@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	_ "modernc.org/sqlite" // registers the driver sqlite
 
@@ -92,12 +91,7 @@ func TestConfiguredStackFromEndToEnd(t *testing.T) {
 			}
 			var got []string
 			for range c.groups {
-				select {
-				case g := <-handled:
-					got = append(got, g)
-				case <-time.After(time.Minute):
-					t.Fatalf("only %v handled it", got)
-				}
+				got = append(got, await.Receive(t, "each group handles the event", handled))
 			}
 			stop()
 			if err := <-ended; err != nil {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,6 +17,7 @@ import (
 	awssns "github.com/aws/aws-sdk-go-v2/service/sns"
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/transporttest"
@@ -30,16 +30,7 @@ const endpointVariable = "SEAMBUS_TEST_SQS_ENDPOINT"
 // emulators returns the URLs of the servers by name, or skips the test.
 func emulators(tb testing.TB) map[string]string {
 	tb.Helper()
-	list := os.Getenv(endpointVariable)
-	const how = "set %s to name=URL of an SQS and SNS server; scripts/services up sqs starts two, scripts/services env sqs says where"
-	switch {
-	case testing.Short():
-		tb.Skip("takes servers")
-	case list == "" && os.Getenv("CI") == "true":
-		tb.Fatalf(how, endpointVariable)
-	case list == "":
-		tb.Skipf(how, endpointVariable)
-	}
+	list := testlevel.Server(tb, endpointVariable)
 	servers := make(map[string]string)
 	for server := range strings.SplitSeq(list, ",") {
 		name, endpoint, ok := strings.Cut(server, "=")
@@ -51,11 +42,13 @@ func emulators(tb testing.TB) map[string]string {
 	return servers
 }
 
-// onEmulators runs a test against each server.
+// onEmulators runs a test against each server, in parallel with each other and with other tests.
 func onEmulators(t *testing.T, test func(t *testing.T, name string, cfg aws.Config)) {
 	t.Helper()
+	t.Parallel()
 	for name, endpoint := range emulators(t) {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			connections := &http.Transport{MaxIdleConnsPerHost: 64}
 			t.Cleanup(connections.CloseIdleConnections)
 			test(t, name, emulatorConfig(endpoint, &http.Client{Transport: connections}))
@@ -75,8 +68,12 @@ var serial atomic.Int64
 // fresh returns the name of a topic that no earlier run has used.
 func fresh() string { return fmt.Sprintf("t%x-%d", time.Now().UnixMilli()&0xffffffff, serial.Add(1)) }
 
+// emulatorOptions has a lease that outlasts a stall of the machine. It is not longer, because a test
+// cannot end the lease of a message that a cancelled poll has received. Short leases are tested on the
+// fake in virtual time, and here in make soak.
 func emulatorOptions() []sqs.Option {
-	return []sqs.Option{sqs.WithCreate(), sqs.WithLease(3 * time.Second), sqs.WithLongPoll(time.Second)}
+	lease := testlevel.Size(20*time.Second, 20*time.Second, 3*time.Second)
+	return []sqs.Option{sqs.WithCreate(), sqs.WithLease(lease), sqs.WithLongPoll(time.Second)}
 }
 
 func rawQueue(t *testing.T, client *awssqs.Client, name string) *string {
@@ -119,7 +116,7 @@ func logTo(t *testing.T) *slog.Logger {
 
 func emulated() transporttest.Harness {
 	return transporttest.Harness{
-		Patience: 2 * time.Minute,
+		Unit: testlevel.Size(50*time.Millisecond, 50*time.Millisecond, 100*time.Millisecond),
 		Declares: []transporttest.Feature{
 			transporttest.Bytes, transporttest.Delay, transporttest.Deliveries, transporttest.Crash, transporttest.Limits,
 			transporttest.Lag,

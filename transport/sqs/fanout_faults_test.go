@@ -132,9 +132,9 @@ func TestMissingSNSTopicIsNotUnavailable(t *testing.T) {
 type late struct {
 	*fakeaws.Broker
 
-	mu  sync.Mutex
-	old map[string]string
-	at  time.Time
+	mu    sync.Mutex
+	old   map[string]string
+	until time.Time
 }
 
 func (l *late) SetQueueAttributes(ctx context.Context, in *awssqs.SetQueueAttributesInput, opts ...func(*awssqs.Options)) (*awssqs.SetQueueAttributesOutput, error) {
@@ -145,7 +145,7 @@ func (l *late) SetQueueAttributes(ctx context.Context, in *awssqs.SetQueueAttrib
 		if err != nil {
 			return nil, err
 		}
-		l.old, l.at = now.Attributes, time.Now()
+		l.old, l.until = now.Attributes, time.Now().Add(5*time.Second)
 	}
 	return l.Broker.SetQueueAttributes(ctx, in, opts...)
 }
@@ -153,7 +153,7 @@ func (l *late) SetQueueAttributes(ctx context.Context, in *awssqs.SetQueueAttrib
 func (l *late) GetQueueAttributes(ctx context.Context, in *awssqs.GetQueueAttributesInput, opts ...func(*awssqs.Options)) (*awssqs.GetQueueAttributesOutput, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.old != nil && time.Since(l.at) < 5*time.Second {
+	if l.old != nil && time.Now().Before(l.until) {
 		return &awssqs.GetQueueAttributesOutput{Attributes: maps.Clone(l.old)}, nil
 	}
 	return l.Broker.GetQueueAttributes(ctx, in, opts...)

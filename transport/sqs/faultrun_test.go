@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,6 +19,7 @@ import (
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
@@ -46,23 +48,28 @@ func (s *stormy) fate(r *http.Request) string {
 	defer s.mu.Unlock()
 	s.calls++
 	signed, err := time.Parse("20060102T150405Z", r.Header.Get("X-Amz-Date"))
+	now := time.Now().Add(ahead)
+	skewed := err != nil || signed.Before(now.Add(-15*time.Minute)) || signed.After(now.Add(15*time.Minute))
 	fate := "passed"
 	switch p := s.rnd.Float64(); {
-	case err != nil || signed.Sub(time.Now().Add(ahead)).Abs() > 15*time.Minute:
+	case skewed:
 		fate = "refused for their clock"
-	case s.calls%40 == 0 && s.hangs > 0:
+	case s.calls >= 10 && s.hangs > 0:
 		s.hangs--
 		fate = "hung"
-	case p < 0.30:
+	case p < 0.30, s.overdue("throttled"):
 		fate = "throttled"
-	case p < 0.35:
+	case p < 0.35, s.overdue("answered with 500"):
 		fate = "answered with 500"
-	case p < 0.38:
+	case p < 0.38, s.overdue("lost their answer"):
 		fate = "lost their answer"
 	}
 	s.did[fate]++
 	return fate
 }
+
+// overdue reports whether chance has not yet chosen a fate, although each run must have it.
+func (s *stormy) overdue(fate string) bool { return s.calls >= 10 && s.did[fate] == 0 }
 
 func (s *stormy) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch fate := s.fate(r); fate {
@@ -102,18 +109,18 @@ func refusal(r *http.Request, status int, code string) *http.Response {
 // With the SDK's real client and all faults of stormy, no message is lost and every key keeps its
 // order.
 func TestFaultRun(t *testing.T) {
-	t.Parallel() // it mostly waits
 	onEmulators(t, func(t *testing.T, name string, cfg aws.Config) {
 		seed := uint64(time.Now().UnixNano())
 		t.Logf("seed %d", seed)
 		way := &stormy{RoundTripper: cfg.HTTPClient.(*http.Client).Transport, hangs: 1, rnd: rand.New(rand.NewPCG(seed, 0)), did: make(map[string]int)}
 		cfg.HTTPClient = &http.Client{Transport: way}
-		tr, err := sqs.New(awssqs.NewFromConfig(cfg), append(emulatorOptions(), sqs.WithSoleGroup(group))...)
+		// A receive that has lost its answer hides messages for a lease. A lost lease only repeats them.
+		tr, err := sqs.New(awssqs.NewFromConfig(cfg), append(emulatorOptions(), sqs.WithSoleGroup(group), sqs.WithLease(3*time.Second))...)
 		if err != nil {
 			t.Fatal(err)
 		}
-		const keys, each = 20, 15
-		run := &faultRun{next: make([]int, keys), rnd: rand.New(rand.NewPCG(seed, 1)), left: keys * each, all: make(chan struct{})}
+		keys, each := testlevel.Size(10, 10, 20), testlevel.Size(6, 6, 15)
+		run := &faultRun{next: make([]int, keys), rnd: rand.New(rand.NewPCG(seed, 1)), left: keys * each}
 		topic := fresh()
 		var msgs <-chan *message.Message
 		for tries := 0; msgs == nil; tries++ { // a start may fail while faults are injected, and is repeated
@@ -126,6 +133,7 @@ func TestFaultRun(t *testing.T) {
 			}
 		}
 		var working sync.WaitGroup
+		var closed atomic.Bool
 		for range 16 {
 			working.Go(func() {
 				for m := range msgs {
@@ -135,18 +143,17 @@ func TestFaultRun(t *testing.T) {
 		}
 		for k := range keys {
 			working.Go(func() {
-				for n := 0; n < each; {
+				for n := 0; n < each && !closed.Load(); {
 					if err := tr.Publisher().Publish(topic, keyed(fmt.Sprint(k), fmt.Sprintf("%d/%d", k, n))); err == nil {
 						n++
 					}
 				}
 			})
 		}
-		select {
-		case <-run.all:
-		case <-time.After(2 * time.Minute):
+		if !await.Until(run.finished) {
 			t.Error("some messages did not arrive")
 		}
+		closed.Store(true)
 		if err := tr.Close(); err != nil {
 			t.Error(err)
 		}
@@ -171,7 +178,12 @@ type faultRun struct {
 	next              []int // by key
 	left              int
 	disordered, again int
-	all               chan struct{}
+}
+
+func (f *faultRun) finished() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.left == 0
 }
 
 func (f *faultRun) handle(m *message.Message) {
@@ -189,9 +201,7 @@ func (f *faultRun) handle(m *message.Message) {
 		return
 	default:
 		f.next[k]++
-		if f.left--; f.left == 0 {
-			close(f.all)
-		}
+		f.left--
 	}
 	m.Ack()
 }

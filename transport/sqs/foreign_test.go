@@ -2,9 +2,9 @@ package sqs_test
 
 import (
 	"testing"
-	"time"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
 )
@@ -24,7 +24,7 @@ func TestBodyWithAWholeEventIsRead(t *testing.T) {
 	sub, msgs := join(t, tr, 1)
 	defer sub.Close()
 	for range 2 {
-		got := receive(msgs, 10*time.Second)
+		got := await.Receive(t, "a message comes", msgs)
 		if got == nil {
 			t.Fatal("nothing came")
 		}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
@@ -125,11 +126,7 @@ func playSeam(t *testing.T, client sqs.Client, url *string, queue string, opts .
 	s := &seam{applied: make(map[int64][]uint64), moved: make(chan struct{}, 100)}
 	stop := serveSeam(t, client, queue, s, opts...)
 	for range 12 + 5 {
-		select {
-		case <-s.moved:
-		case <-time.After(time.Minute):
-			t.Fatalf("no progress for a minute: applied %v, %d letters", s.applied, len(s.letters))
-		}
+		await.Receive(t, "the next event is handled or given up", s.moved)
 	}
 	stop()
 	for order := range int64(3) {

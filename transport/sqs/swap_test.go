@@ -97,7 +97,7 @@ func (s *swapping) run(run func(context.Context) error) (stop func()) {
 }
 
 // record writes changes of ten orders to the outbox until ctx ends. It returns the number of
-// changes per order.
+// changes per order. It stays at most ten changes ahead of the consumer.
 func (s *swapping) record(ctx context.Context, tr transport.Transport) (n uint64, err error) {
 	box, err := outbox.New(s.producer, tr)
 	for err == nil && ctx.Err() == nil {
@@ -107,6 +107,11 @@ func (s *swapping) record(ctx context.Context, tr transport.Transport) (n uint64
 				return box.Record(context.WithoutCancel(ctx), tx, s.topic, changed{Order: order, N: n})
 			}))
 		}
+		await.Until(func() bool {
+			var applied uint64
+			err = errors.Join(err, s.consumer.QueryRow(effects).Scan(&applied))
+			return err != nil || ctx.Err() != nil || applied/10+10 > n
+		})
 	}
 	return n, err
 }
@@ -155,7 +160,7 @@ func TestBrokersAreSwappedWithoutLossOrReorder(t *testing.T) {
 				done <- err
 			}()
 			stopRelay, stopGroup := s.relay(from), s.group(from)
-			s.await("nothing arrives", func() bool { return s.count(s.consumer, effects) > 100 })
+			s.await("nothing arrives", func() bool { return s.count(s.consumer, effects) > 50 })
 
 			stopRelay()                                            // 1: rows wait in the outbox
 			s.await("the old broker is not drained", func() bool { // 2
@@ -165,7 +170,7 @@ func TestBrokersAreSwappedWithoutLossOrReorder(t *testing.T) {
 			stopGroup = s.group(to) // 4: before the relay, since some brokers keep no messages for a group that has never subscribed
 			stopRelay = s.relay(to) // 5
 			was := s.count(s.consumer, effects)
-			s.await("nothing arrives over the new broker", func() bool { return s.count(s.consumer, effects) > was+100 })
+			s.await("nothing arrives over the new broker", func() bool { return s.count(s.consumer, effects) > was+150 })
 			enough()
 			if err := <-done; err != nil {
 				t.Fatal(err)

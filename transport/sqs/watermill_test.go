@@ -16,6 +16,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
@@ -49,7 +50,7 @@ func TestInteropWithWatermillAWS(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := receive(msgs, 30*time.Second)
+			got := await.Receive(t, "a message comes", msgs)
 			if got == nil || got.UUID != "a1" || string(got.Payload) != "a1" || !maps.Equal(got.Metadata, one.Metadata) {
 				t.Errorf("got %+v", got)
 			}
@@ -92,7 +93,7 @@ func TestInteropWithWatermillAWS(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := receive(msgs, 30*time.Second)
+			got := await.Receive(t, "a message comes", msgs)
 			if got == nil || got.UUID != "theirs-1" || string(got.Payload) != "payload" || got.Metadata["colour"] != "green" || transport.Key(got) != "order-7" {
 				t.Fatalf("got %+v", got)
 			}
@@ -116,7 +117,7 @@ func TestMessageAndGroupIDOfAForeignProducerAreUsed(t *testing.T) {
 	foreign(t, b, "43", sqs.Hash("equal bodies"), "equal bodies")
 	sub, msgs := join(t, tr, 1)
 	defer sub.Close()
-	got := receive(msgs, 10*time.Second)
+	got := await.Receive(t, "a message comes", msgs)
 	if got == nil || got.UUID != "php-9" || transport.Key(got) != "42" || string(got.Payload) != body ||
 		got.Metadata[sqs.MetaGroupID] != "42" || got.Metadata[sqs.MetaDedupID] != "php-9" {
 		t.Fatalf("got %+v", got)
@@ -126,7 +127,7 @@ func TestMessageAndGroupIDOfAForeignProducerAreUsed(t *testing.T) {
 		t.Errorf("envelope %+v, %v", env, err)
 	}
 	got.Ack()
-	if got = receive(msgs, 10*time.Second); got == nil || got.UUID == sqs.Hash("equal bodies") {
+	if got = await.Receive(t, "a message comes", msgs); got == nil || got.UUID == sqs.Hash("equal bodies") {
 		t.Fatalf("got %+v: the id was made of the body", got)
 	}
 	got.Ack()
@@ -149,11 +150,13 @@ func foreign(t *testing.T, client sqs.Client, group, dedup, body string) {
 // This is Watermill's test suite for all brokers, in its short form, on the fake broker. Its
 // messages have no key. For the test of order, a publisher gives the same key to all of them.
 func TestWatermillSuite(t *testing.T) {
+	testlevel.All(t)
 	b := fakeaws.New()
 	tests.TestPubSub(t, tests.Features{ConsumerGroups: true, Persistent: true, ForceShort: true}, pubSub(b, ""), groupPubSub(b, ""))
 }
 
 func TestWatermillSuiteInOrder(t *testing.T) {
+	testlevel.All(t)
 	b := fakeaws.New()
 	tests.TestPubSub(t, tests.Features{ConsumerGroups: true, Persistent: true, GuaranteedOrder: true, ForceShort: true}, pubSub(b, "key"), groupPubSub(b, "key"))
 }
