@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/partition"
 )
 
@@ -264,7 +265,7 @@ func TestCancelledTakeLosesNoWakeUp(t *testing.T) {
 }
 
 // This test does not run in parallel, because other tests would change the size of the heap.
-func TestMillionKeysLeaveNoMemoryBehind(t *testing.T) { //nolint:paralleltest // see above
+func TestFinishedKeysLeaveNoMemoryBehind(t *testing.T) { //nolint:paralleltest // see above
 	lanes := partition.NewLanes[int](partition.LanesConfig{MaxHeld: 100_000})
 	heap := func() uint64 {
 		runtime.GC()
@@ -274,7 +275,8 @@ func TestMillionKeysLeaveNoMemoryBehind(t *testing.T) { //nolint:paralleltest //
 		return m.HeapAlloc
 	}
 	before := heap()
-	const keys, at = 1_000_000, 50_000
+	const at = 50_000
+	keys := testlevel.Size(3*at, 3*at, 1_000_000) // 15 bytes left of each key would pass the limit below
 	for i := range keys {
 		if err := lanes.TryAdd(strconv.Itoa(i), i); err != nil {
 			t.Fatal(err)

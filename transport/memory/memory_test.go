@@ -15,6 +15,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -469,7 +470,7 @@ func TestOrderPerKeySurvivesEverything(t *testing.T) {
 	for mode, opts := range modes() {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			for run := range 8 {
+			for run := range testlevel.Size(2, 4, 32) {
 				seed := uint64(time.Now().UnixNano()) + uint64(run)
 				t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 					t.Parallel()

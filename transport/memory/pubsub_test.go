@@ -7,13 +7,16 @@ import (
 	"github.com/ThreeDotsLabs/watermill/pubsub/tests"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
 )
 
 // This is Watermill's test suite for all transports. Its messages have no key, so the tests of
-// order use a publisher that gives all messages the same key.
+// order use a publisher that gives all messages the same key. The suite has its own
+// limits of 15 seconds in real time, so make test leaves it out.
 func TestWatermillSuite(t *testing.T) {
+	testlevel.All(t)
 	for mode, opts := range modes() {
 		t.Run(mode, func(t *testing.T) {
 			b := broker(t, opts...)
@@ -26,6 +29,7 @@ func TestWatermillSuite(t *testing.T) {
 }
 
 func TestWatermillSuiteInOrder(t *testing.T) {
+	testlevel.All(t)
 	for mode, opts := range modes() {
 		t.Run(mode, func(t *testing.T) {
 			b := broker(t, opts...)
