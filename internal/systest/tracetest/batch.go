@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -56,6 +57,7 @@ func Batches(t *testing.T, tr transport.Transport, topic string) {
 		return nil
 	})
 	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
 	ended := make(chan error, 1)
 	go func() { ended <- b.Run(ctx) }()
 	<-b.Ready()
@@ -68,11 +70,7 @@ func Batches(t *testing.T, tr transport.Transport, topic string) {
 	if err := b.Publish(ctx, of, events...); err != nil {
 		t.Error(err)
 	}
-	select {
-	case <-all:
-	case <-time.After(time.Minute):
-		t.Error("not all events were handled within a minute")
-	}
+	await.Receive(t, "all events are handled", all)
 	stop()
 	if err := <-ended; err != nil {
 		t.Error(err)

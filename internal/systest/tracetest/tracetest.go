@@ -20,6 +20,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
@@ -64,13 +65,8 @@ func Run(t *testing.T, tr transport.Transport, orders, shipments string) {
 	shop := s.outbox()
 	stops := []func(){s.mail(), s.fulfillment(), s.start(bus.WithOutbox(shop.box))}
 	s.order(shop)
-	select {
-	case tenant := <-s.shipped:
-		if tenant != "blue" {
-			t.Errorf("the last service sees tenant %q in the baggage, want blue", tenant)
-		}
-	case <-time.After(60 * time.Second):
-		t.Error("no service has handled the shipment")
+	if tenant := await.Receive(t, "the last service handles the shipment", s.shipped); tenant != "blue" {
+		t.Errorf("the last service sees tenant %q in the baggage, want blue", tenant)
 	}
 	for _, stop := range stops {
 		stop()
@@ -165,7 +161,7 @@ func (s *scene) start(parts ...any) (stop func()) {
 		s.t.Fatal(err)
 	}
 	register(b)
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancel(s.t.Context())
 	done := make(chan error, 1)
 	go func() { done <- b.Run(ctx) }()
 	select {
