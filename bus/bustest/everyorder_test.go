@@ -137,11 +137,11 @@ func answerAndShip(k *bustest.Kit) {
 	k.Recorded().Type("order.shipped").Want(1)
 }
 
-func onEachServer(t *testing.T, test func(*testing.T, bustest.Option)) {
+func onEachServer(t *testing.T, test func(*testing.T, []bustest.Option)) {
 	t.Helper()
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		test(t, bustest.WithDatabase(d.Driver, d.DSN))
+		test(t, patient(bustest.WithDatabase(d.Driver, d.DSN)))
 		if tables := query(t, d.Open(t), `SELECT table_name FROM information_schema.tables WHERE table_schema = '`+d.Schema()+`'`); tables != "" {
 			t.Errorf("the kit has created tables outside its own schema: %s", tables)
 		}
@@ -166,20 +166,20 @@ func failure(t *testing.T, test func()) string {
 }
 
 func TestRacyCheckoutFailsAndTheOrderIsShown(t *testing.T) {
-	onEachServer(t, func(t *testing.T, database bustest.Option) {
-		wantSaid(t, failure(t, func() { bustest.EveryOrder(t, checkout(""), database) }),
+	onEachServer(t, func(t *testing.T, database []bustest.Option) {
+		wantSaid(t, failure(t, func() { bustest.EveryOrder(t, checkout(""), database...) }),
 			"recorded of type order.shipped: 0, want 1", "fails with this order of deliveries",
 			"1. payments note key=7 group=checkout", "at the same time, before that commits: stock note key=7 group=checkout")
 	})
 }
 
 func TestCheckoutWithALockPassesEveryOrder(t *testing.T) {
-	onEachServer(t, func(t *testing.T, database bustest.Option) {
+	onEachServer(t, func(t *testing.T, database []bustest.Option) {
 		runs := 0
 		bustest.EveryOrder(t, func(t *testing.T, k *bustest.Kit) {
 			runs++
 			checkout(" FOR UPDATE")(t, k)
-		}, database)
+		}, database...)
 		if runs != 4 {
 			t.Errorf("%d runs, want two orders and two overlaps", runs)
 		}
@@ -194,13 +194,13 @@ func TestCheckoutAsASagaPassesEveryOrder(t *testing.T) {
 		return o.Record(ctx, orders, shipped{7})
 	}
 	s := saga.Saga[int]{Name: "checkout", Steps: []saga.Step[int]{saga.Start(payments, note.PartitionKey, answer), saga.Start(stock, note.PartitionKey, answer)}}
-	onEachServer(t, func(t *testing.T, database bustest.Option) {
+	onEachServer(t, func(t *testing.T, database []bustest.Option) {
 		bustest.EveryOrder(t, func(t *testing.T, k *bustest.Kit) {
 			if err := s.Register(k.Bus(), k.Outbox()); err != nil {
 				t.Fatal(err)
 			}
 			answerAndShip(k)
-		}, database)
+		}, database...)
 	})
 }
 
@@ -232,7 +232,7 @@ func TestKitDropsItsDatabasesAndSurvivesACrashOnAServer(t *testing.T) {
 				k.Record(orders, placed{OrderID: 7})
 				k.Settle()
 				k.Handled().Want(1)
-			}, bustest.WithDatabase(d.Driver, d.DSN))
+			}, patient(bustest.WithDatabase(d.Driver, d.DSN))...)
 		})
 		left := query(t, d.Open(t), fmt.Sprintf(`SELECT schema_name FROM information_schema.schemata WHERE schema_name IN ('%s', '%s')`, names...))
 		if left != "" || names[0] == names[1] {

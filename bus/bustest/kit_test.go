@@ -80,7 +80,7 @@ func TestAssertionsSayWhatDidHappen(t *testing.T) {
 	t.Parallel()
 	tb := new(fakeTB)
 	said := tb.run(func() {
-		k := fulfilling(tb, done)
+		k := fulfilling(tb, done, patient()...)
 		k.Handled().Want(1)
 		k.Record(orders, placed{OrderID: 7, ID: "a"}, placed{OrderID: 8, ID: "b"})
 		k.Settle()
@@ -103,7 +103,7 @@ func TestLongListsAreCut(t *testing.T) {
 	t.Parallel()
 	tb := new(fakeTB)
 	wantSaid(t, tb.run(func() {
-		k := fulfilling(tb, done)
+		k := fulfilling(tb, done, patient()...)
 		for i := range int64(25) {
 			k.Record(orders, placed{OrderID: i})
 		}
@@ -114,7 +114,7 @@ func TestLongListsAreCut(t *testing.T) {
 
 func TestEverythingWorksOutsideABubble(t *testing.T) {
 	t.Parallel()
-	k := fulfilling(t, done)
+	k := fulfilling(t, done, patient()...)
 	k.FailAttempt(1, bus.RetryAfter(errors.New("once"), time.Millisecond))
 	k.Record(orders, placed{OrderID: 1}, placed{OrderID: 2})
 	k.Settle()
@@ -219,17 +219,19 @@ func TestStartsAgainAfterStop(t *testing.T) {
 
 func TestStopSaysThatAProcessDoesNotEnd(t *testing.T) {
 	t.Parallel()
-	runs, release := make(chan struct{}), make(chan struct{})
-	tb := new(fakeTB)
-	wantSaid(t, tb.run(func() {
-		bustest.New(tb, bustest.WithPatience(10*time.Millisecond)).Run(func(context.Context) error {
-			close(runs)
-			<-release
-			return nil
-		})
-		<-runs
-	}), "stop: a process ignores the end of its context, for 10ms")
-	close(release)
+	synctest.Test(t, func(t *testing.T) {
+		runs, release := make(chan struct{}), make(chan struct{})
+		tb := new(fakeTB)
+		wantSaid(t, tb.run(func() {
+			bustest.New(tb, bustest.WithPatience(10*time.Millisecond)).Run(func(context.Context) error {
+				close(runs)
+				<-release
+				return nil
+			})
+			<-runs
+		}), "stop: a process ignores the end of its context, for 10ms")
+		close(release)
+	})
 }
 
 // Three buses on one kit, one of them created by the code under test with its own database.

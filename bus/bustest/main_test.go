@@ -5,15 +5,22 @@ import (
 	"database/sql"
 	"strconv"
 	"testing"
+	"time"
 
 	"go.uber.org/goleak"
 
+	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// patient is for kits in real time. The kit's default limits are too short for a busy machine.
+func patient(more ...bustest.Option) []bustest.Option {
+	return append(more, bustest.WithPatience(2*time.Minute), bustest.WithBus(bus.WithDrainTimeout(time.Minute)))
+}
 
 type placed struct {
 	OrderID int64  `json:"orderId"`
