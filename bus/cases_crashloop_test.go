@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/memory"
@@ -37,7 +38,7 @@ func crashFlow(t *testing.T, db *sql.DB, mode memory.Mode) (*flow, *bus.Bus) {
 	t.Helper()
 	var err error
 	f := &flow{db: db, tr: newMemory(t, memory.WithStrict(mode)), topic: orders()}
-	if f.box, err = outbox.New(db, f.tr, outbox.WithLeaseTTL(100*time.Millisecond)); err != nil {
+	if f.box, err = outbox.New(db, f.tr, outbox.WithLeaseTTL(longLease)); err != nil {
 		t.Fatal(err)
 	}
 	if f.in, err = inbox.New(db); err != nil {
@@ -53,9 +54,7 @@ func crashFlow(t *testing.T, db *sql.DB, mode memory.Mode) (*flow, *bus.Bus) {
 // process was handling at the same time do not.
 func TestHandlerThatKillsItsProcessIsGivenUp(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testlevel.Central(t)
 	for name, mode := range map[string]memory.Mode{"default": 0, "strict SQS": memory.SQS, "strict Kafka": memory.Kafka} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -87,6 +86,7 @@ func crashLoop(t *testing.T, d dialecttest.Database, mode memory.Mode) {
 			t.Fatalf("the process ended with %d", code)
 		}
 		deaths++
+		expireLeases(t, f.db, d.Name)
 	}
 	if deaths != crashAttempts {
 		t.Errorf("the process died %d times, want %d", deaths, crashAttempts)
@@ -100,9 +100,7 @@ func crashLoop(t *testing.T, d dialecttest.Database, mode memory.Mode) {
 // runCrashing runs the process until it ends, and returns its code.
 func runCrashing(t *testing.T, d dialecttest.Database, mode memory.Mode) int {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, os.Args[0], "-test.run=^TestProcessThatDiesInItsHandler$", "-test.count=1")
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestProcessThatDiesInItsHandler$", "-test.count=1", "-test.timeout=5m")
 	cmd.Env = append(os.Environ(), crashDriver+"="+d.Driver, crashDSN+"="+d.DSN, crashMode+"="+string(rune('0'+mode)))
 	out, err := cmd.CombinedOutput()
 	if err == nil {

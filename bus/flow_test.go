@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/memory"
@@ -105,6 +106,21 @@ func (f *flow) reopen(t *testing.T) {
 	}
 }
 
+// longLease does not expire while a test runs in real time.
+const longLease = time.Minute
+
+// expireLeases ends the leases of a process that has died: those of its relay and of its replays.
+func expireLeases(t *testing.T, db *sql.DB, of dialect.Name) {
+	t.Helper()
+	past := `'2000-01-01 00:00:00'`
+	if of == dialect.SQLite {
+		past = "1"
+	}
+	mustExecOn(t, db, `DELETE FROM seambus_outbox_relays`)
+	mustExecOn(t, db, `UPDATE seambus_outbox_leases SET expires_at = `+past)
+	mustExecOn(t, db, `UPDATE seambus_held SET not_before = `+past+` WHERE state = 'replay'`)
+}
+
 func (f *flow) record(ctx context.Context, events ...event.Event) error {
 	return f.box.InTx(ctx, func(tx *sql.Tx) error { return f.box.Record(ctx, tx, f.topic, events...) })
 }
@@ -123,9 +139,13 @@ func (f *flow) settle(t *testing.T) {
 
 func TestRecordedInsideAnInboxTransactionCommitsOrRollsBackWithIt(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		f := newFlow(t)
-		b := newBus(t, f.tr, bus.WithOutbox(f.box), bus.WithInbox(f.in))
+	testlevel.Central(t)
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		f := newFlowOn(t, d.Migrated(t, dialect.SetOutbox, dialect.SetInbox))
+		var err error
+		f.box, err = outbox.New(f.db, f.tr, outbox.WithLeaseTTL(longLease))
+		must(t, err)
+		b := newBus(t, f.tr, bus.WithOutbox(f.box), bus.WithInbox(f.in), bus.WithRetry(middleware.RetryPolicy{InitialDelay: time.Millisecond}))
 		var fails, arrived atomic.Int32
 		fails.Store(2)
 		bus.Subscribe(b, f.topic, "fulfillment",
@@ -149,6 +169,7 @@ func TestRecordedInsideAnInboxTransactionCommitsOrRollsBackWithIt(t *testing.T) 
 		if err := f.record(t.Context(), placed{OrderID: 1, N: 1}); err != nil {
 			t.Fatal(err)
 		}
+		await.That(t, "the event of the handler arrives", func() bool { return arrived.Load() > 0 })
 		f.settle(t)
 		if err := r.stop(); err != nil {
 			t.Fatal(err)

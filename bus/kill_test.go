@@ -16,8 +16,10 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/memory"
@@ -39,7 +41,7 @@ func victim(driver, dsn string) error {
 		return err
 	}
 	tr, topic := memory.New(), event.NewTopic("orders", placed{}, delivered{})
-	box, err := outbox.New(db, tr, outbox.WithLeaseTTL(300*time.Millisecond))
+	box, err := outbox.New(db, tr, outbox.WithLeaseTTL(longLease))
 	if err != nil {
 		return err
 	}
@@ -96,17 +98,17 @@ func recordNext(db *sql.DB, box *outbox.Outbox, topic *event.Topic) error {
 	})
 }
 
-// A service is killed again and again at random moments, while an operator redrives and discards
-// its dead letters. Each recorded event must be applied once, in the order of its key.
+// A service is killed again and again in the middle of its work, while an operator redrives and
+// discards its dead letters. Each recorded event must be applied once, in the order of its key.
 func TestHeldKeysSurviveKills(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the test takes several seconds")
-	}
 	t.Parallel()
+	testlevel.Central(t)
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox)
 		withEffects(t, db)
-		o := &ordeal{flow: &flow{db: db}, dice: newDice(rand.Uint64()), discarded: make(map[string]bool)}
+		seed := rand.Uint64()
+		t.Logf("seed %d", seed)
+		o := &ordeal{flow: &flow{db: db}, dice: newDice(seed), discarded: make(map[string]bool)}
 		if _, err := db.Exec(`CREATE TABLE bad (name VARCHAR(64) PRIMARY KEY)`); err != nil {
 			t.Fatal(err)
 		}
@@ -121,19 +123,13 @@ func TestHeldKeysSurviveKills(t *testing.T) {
 		if o.in, err = inbox.New(db); err != nil {
 			t.Fatal(err)
 		}
-		kills := 0
-		for ; !done(t, o); kills++ {
-			lifetime := time.Duration(100+o.n(500)) * time.Millisecond
-			if kills == 9 {
-				lifetime = 2 * time.Minute // enough to handle the remaining events; liveAndDie ends earlier if it can
-			}
-			if kills > 9 {
-				t.Fatalf("after %v: %d events applied and %d discarded, want %d together; %d keys held", 2*time.Minute, countRows(t, o.flow, "effects"),
-					len(o.discarded), victimKeys*victimEach, countRows(t, o.flow, "seambus_held"))
-			}
-			liveAndDie(t, o, d, lifetime)
+		const events = victimKeys * victimEach
+		lives := testlevel.Size(3, 5, 30)
+		for life := 1; life < lives; life++ {
+			liveAndDie(t, o, d, func() bool { return finished(t, o) >= life*events/lives })
 		}
-		t.Logf("%d kills, %d discarded", kills, len(o.discarded))
+		liveAndDie(t, o, d, func() bool { return finished(t, o) == events && countRows(t, o.flow, "seambus_held") == 0 })
+		t.Logf("%d discarded", len(o.discarded))
 		for k := range o.next {
 			o.next[k] = victimEach
 		}
@@ -148,16 +144,15 @@ func mustExecOn(t *testing.T, db *sql.DB, query string) {
 	}
 }
 
-// done reports whether all events were recorded, and then applied or discarded.
-func done(t *testing.T, o *ordeal) bool {
+// finished counts the events that were applied or discarded.
+func finished(t *testing.T, o *ordeal) int {
 	t.Helper()
-	handled := countRows(t, o.flow, "effects") + len(o.discarded)
-	return handled == victimKeys*victimEach && countRows(t, o.flow, "seambus_held") == 0
+	return countRows(t, o.flow, "effects") + len(o.discarded)
 }
 
-// liveAndDie runs a victim for the given time and then kills it. Meanwhile an operator redrives and
-// discards dead letters.
-func liveAndDie(t *testing.T, o *ordeal, d dialecttest.Database, lifetime time.Duration) {
+// liveAndDie runs a victim until enough returns true, and then kills it. Meanwhile an operator
+// redrives and discards dead letters.
+func liveAndDie(t *testing.T, o *ordeal, d dialecttest.Database, enough func() bool) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
 	cmd.Env = append(os.Environ(), victimDriver+"="+d.Driver, victimDSN+"="+d.DSN)
@@ -165,24 +160,22 @@ func liveAndDie(t *testing.T, o *ordeal, d dialecttest.Database, lifetime time.D
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	over := time.After(lifetime)
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
-	for {
-		select {
-		case err := <-ended:
-			t.Fatalf("the service ended by itself: %v", err)
-		case <-over:
-			_ = cmd.Process.Kill()
-			<-ended
-			return
-		case <-time.After(20 * time.Millisecond):
-			decide(t, o)
-			if done(t, o) {
-				over = time.After(0)
-			}
+	reached := await.Until(func() bool {
+		if len(ended) > 0 {
+			t.Fatalf("the service ended by itself: %v", <-ended)
 		}
+		decide(t, o)
+		return enough()
+	})
+	_ = cmd.Process.Kill()
+	<-ended
+	if !reached {
+		o.tell(t)
+		t.Fatalf("no progress after %d of %d events; %d keys held", finished(t, o), victimKeys*victimEach, countRows(t, o.flow, "seambus_held"))
 	}
+	expireLeases(t, o.db, d.Name)
 }
 
 // decide redrives or discards one dead letter.
