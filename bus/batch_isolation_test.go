@@ -24,6 +24,7 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 )
@@ -258,7 +259,7 @@ func TestBatchesStopDeadlockingEachOther(t *testing.T) {
 
 func sellSeats(t *testing.T, d dialecttest.Database, processes int) {
 	t.Helper()
-	const events = 600
+	events := testlevel.Size(300, 300, 600)
 	f := newFlowOn(t, d.Migrated(t, dialect.SetOutbox, dialect.SetInbox))
 	f.tr = newMemory(t)
 	dialecttest.Deadlocks(t, f.db)

@@ -353,7 +353,7 @@ func TestBatchesLeaveOutDuplicatesAndStaleEventsOnEachDatabase(t *testing.T) {
 			largest = max(largest, len(all))
 			mu.Unlock()
 			return bus.Each(insertEffect)(ctx, all)
-		}, bus.Ignore[delivered](), bus.WithBatchSize(20))
+		}, bus.Ignore[delivered](), bus.WithBatchSize(15), bus.WithBatchWait(time.Minute))
 		r := start(t, b)
 		for _, n := range []uint64{2, 2, 1, 3} { // new, again, older, newer
 			publishOrders(t, r, f.topic, 30, n)

@@ -99,7 +99,7 @@ func TestEveryWayToAHandlerBehavesTheSame(t *testing.T) {
 				t.Run(fmt.Sprintf("%s/%s/durable %t", row, way, durable), func(t *testing.T) {
 					t.Parallel()
 					synctest.Test(t, func(t *testing.T) {
-						(&tableCase{flow: newFlow(t), want: want, row: row, way: way, durable: durable}).run(t)
+						(&tableCase{flow: newFlow(t), want: want, row: row, way: way, durable: durable}).play(t)
 					})
 				})
 			}
@@ -120,10 +120,10 @@ type tableCase struct {
 	attempts []string
 }
 
-func (c *tableCase) run(t *testing.T) {
+func (c *tableCase) play(t *testing.T) {
 	t.Helper()
 	c.topic, c.began = event.NewTopic("orders", fragile{}), time.Now()
-	stop := c.start(t)
+	stop := c.startWay(t)
 	c.send(t)
 	await.Virtual(time.Second)
 	switch c.row {
@@ -131,7 +131,7 @@ func (c *tableCase) run(t *testing.T) {
 		c.tr.ExpireLease("orders", "billing", "1")
 	case "shutdown":
 		stop()
-		stop = c.start(t)
+		stop = c.startWay(t)
 	}
 	await.Virtual(5 * time.Minute)
 	stop()
@@ -171,7 +171,7 @@ func (c *tableCase) handle(ctx context.Context, _ fragile) error {
 	return c.want.handle(ctx, n)
 }
 
-func (c *tableCase) watch(next message.HandlerFunc) message.HandlerFunc {
+func (c *tableCase) noteAttempt(next message.HandlerFunc) message.HandlerFunc {
 	return func(msg *message.Message) ([]*message.Message, error) {
 		c.mu.Lock()
 		c.attempts = append(c.attempts, fmt.Sprintf("%d@%v", middleware.Attempt(msg.Context()), time.Since(c.began).Round(time.Second)))
@@ -184,12 +184,12 @@ const tableTimeout = 2 * time.Second
 
 var tablePolicy = middleware.RetryPolicy{MaxAttempts: 3, InitialDelay: 10 * time.Second, Jitter: func() float64 { return 1 }}
 
-func (c *tableCase) start(t *testing.T) (stop func()) {
+func (c *tableCase) startWay(t *testing.T) (stop func()) {
 	t.Helper()
 	if c.way == "plain router" {
 		return c.startRouter(t)
 	}
-	opts := []bus.Option{bus.WithInbox(c.in), bus.WithRetry(tablePolicy), bus.WithTimeout(tableTimeout), bus.WithMiddleware(c.watch), bus.WithDrainTimeout(0)}
+	opts := []bus.Option{bus.WithInbox(c.in), bus.WithRetry(tablePolicy), bus.WithTimeout(tableTimeout), bus.WithMiddleware(c.noteAttempt), bus.WithDrainTimeout(0)}
 	if c.durable {
 		opts = append(opts, bus.WithDurableAttempts())
 	}
@@ -224,7 +224,7 @@ func (c *tableCase) startRouter(t *testing.T) (stop func()) {
 			return err
 		}
 		return c.handle(msg.Context(), e.(fragile))
-	}).AddMiddleware(middleware.DeadLetter(c.in), retry, middleware.Attempts(store), c.watch, c.in.Middleware("billing"),
+	}).AddMiddleware(middleware.DeadLetter(c.in), retry, middleware.Attempts(store), c.noteAttempt, c.in.Middleware("billing"),
 		middleware.Timeout(tableTimeout), middleware.Recover())
 	ended := make(chan error, 1)
 	go func() { ended <- router.Run(t.Context()) }()

@@ -162,17 +162,20 @@ func TestAddedMiddlewareDoesNotChangeAttemptsOrDeadLettersOnEachDatabase(t *test
 	})
 }
 
-// strict is a store of dead letters. It fails the test if the context of Put has ended or ends
-// within a second.
+// strict is a store of dead letters. It fails the test if the context of Put has ended, has no
+// deadline, or has a deadline less than a second after began.
 type strict struct {
 	event.DeadLetters
-	t *testing.T
+	t     *testing.T
+	began time.Time
 }
 
 func (s strict) Put(ctx context.Context, letter *event.DeadLetter) error {
-	if at, ok := ctx.Deadline(); !ok || time.Until(at) < time.Second || ctx.Err() != nil {
+	at, ok := ctx.Deadline()
+	if !ok || ctx.Err() != nil {
 		s.t.Errorf("%s: the letter was to be written by %v (%t), %v", letter.Group, at, ok, ctx.Err())
 	}
+	await.NotEarly(s.t, letter.Group+": the deadline of the letter", s.began, at, time.Second)
 	return s.DeadLetters.Put(ctx, letter)
 }
 
@@ -188,7 +191,7 @@ func TestDeadLetterAfterATimeoutHasItsOwnDeadlineOnEachDatabase(t *testing.T) {
 			"watermill":       bus.WithMiddleware(watermill.Timeout(brief)),
 			"watermill-inner": bus.WithInnerMiddleware(watermill.Timeout(brief)),
 		}
-		b := newBus(t, f.tr, bus.WithInbox(f.in), bus.WithDeadLetters(strict{f.in, t}), bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 1}))
+		b := newBus(t, f.tr, bus.WithInbox(f.in), bus.WithDeadLetters(strict{f.in, t, time.Now()}), bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 1}))
 		for group, with := range groups {
 			bus.Handle(b, f.topic, group, func(ctx context.Context, _ placed) error {
 				<-ctx.Done()

@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 // subscribers are the two ways to handle events.
@@ -35,7 +36,7 @@ var subscribers = map[string]func(*bus.Bus, *event.Topic, func(context.Context, 
 func TestAThirdCrashCostsOnlyItsCauseAnAttempt(t *testing.T) {
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
-		const events = 64
+		events := testlevel.Size(24, 24, 64) // more than the 16 that may wait in a subscription
 		f := newFlowOn(t, d.Migrated(t, dialect.SetOutbox, dialect.SetInbox))
 		var calls, counted, failed atomic.Int32
 		watch := func(next message.HandlerFunc) message.HandlerFunc {

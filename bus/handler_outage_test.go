@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,6 +17,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/metrics/metricstest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -83,7 +83,7 @@ func failsIf(bad func(order int64) bool) func(context.Context, placed) error {
 func TestAnHourOfOutageCostsFewCallsAndNoEvent(t *testing.T) {
 	t.Parallel()
 	for way, events := range map[string]int{"single": 100_000, "each": 500, "batch": 500} {
-		if os.Getenv("SEAMBUS_TEST_SOAK") == "" { // make test runs the full size without the race detector
+		if !testlevel.Soaking() {
 			events = 100
 		}
 		t.Run(way, func(t *testing.T) {

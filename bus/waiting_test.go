@@ -156,6 +156,7 @@ func TestAttemptsOfAWaitingEventOutlastItsProcess(t *testing.T) {
 	t.Parallel()
 	for name, store := range map[string]bus.Option{"memory": bus.WithMiddleware(), "durable": bus.WithDurableAttempts()} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			inWaitingRoom(t, func(t *testing.T, w *waitingRoom) {
 				var number atomic.Int64
 				w.fail = func(ctx context.Context, _ placed) error {
@@ -163,8 +164,12 @@ func TestAttemptsOfAWaitingEventOutlastItsProcess(t *testing.T) {
 					return errTomorrow
 				}
 				w.restart(store, bus.WithRetry(threeAttempts))
+				earliest := time.Now().Add(24*time.Hour - time.Minute) // the database has its own clock
 				w.publish(placedEvent(1, 1))
-				if p := w.await("e-1.1:ready:1")[0]; !strings.Contains(p.Reason, "no stock") || p.Class != event.ClassTransient || p.Due.Sub(p.Time).Round(time.Hour) != 24*time.Hour {
+				p := w.await("e-1.1:ready:1")[0]
+				latest := time.Now().Add(24*time.Hour + time.Minute)
+				dueTomorrow := p.Due.After(earliest) && p.Due.Before(latest) && p.Due.After(p.Time.Add(23*time.Hour))
+				if !strings.Contains(p.Reason, "no stock") || p.Class != event.ClassTransient || !dueTomorrow {
 					t.Errorf("the list has %+v", p)
 				}
 				for _, want := range []string{"e-1.1:ready:2", "e-1.1:dead:3"} {
@@ -224,6 +229,7 @@ func TestOrdersDuringAReplay(t *testing.T) {
 		"try now after":  {(*inbox.Inbox).TryNow, false, "e-1.1:ready:3 e-1.2:held:0"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			inWaitingRoom(t, func(t *testing.T, w *waitingRoom) {
 				act := func(msg *message.Message, now bool) {
 					if now && middleware.Attempt(msg.Context()) == 2 {
