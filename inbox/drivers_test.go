@@ -4,17 +4,24 @@ import (
 	"context"
 	"database/sql"
 	"database/sql/driver"
+	"errors"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/google/go-cmp/cmp"
 
+	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/memory"
 )
 
 // observed is a driver inside another, as tracing libraries make it.
@@ -37,6 +44,68 @@ func TestDriverInsideAnotherIsRecognised(t *testing.T) {
 		}
 		handleOne(t, in, func(context.Context) {})
 	})
+}
+
+// switchable is a wrapped driver that counts new connections, and refuses them while it is down.
+type switchable struct {
+	inner    driver.Driver
+	dsn      string
+	down     atomic.Bool
+	connects atomic.Int64
+}
+
+func (s *switchable) Driver() driver.Driver { return observed{s.inner} }
+
+func (s *switchable) Connect(context.Context) (driver.Conn, error) {
+	s.connects.Add(1)
+	if s.down.Load() {
+		return nil, errors.New("connection refused")
+	}
+	return s.inner.Open(s.dsn)
+}
+
+// Only a request can tell the dialect of a wrapped driver. New has sent it, and no description may
+// send it again.
+func TestDescriptionsSendNoRequest(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.SQLite(t)
+	server := &switchable{inner: d.Open(t).Driver(), dsn: d.DSN}
+	db := sql.OpenDB(server)
+	defer db.Close()
+	broker := memory.New()
+	defer broker.Close()
+	in, err := inbox.New(db)
+	must(t, err)
+	box, err := outbox.New(db, broker)
+	must(t, err)
+	b, err := bus.New(broker, bus.WithInbox(in), bus.WithOutbox(box))
+	must(t, err)
+	want := b.Describe()
+
+	db.SetMaxIdleConns(0) // now each request needs a new connection
+	server.down.Store(true)
+	server.connects.Store(0)
+	if diff := cmp.Diff(want, b.Describe()); diff != "" {
+		t.Errorf("description (-before +while the database is down):\n%s", diff)
+	}
+	if !slices.Contains(in.Tables(), "seambus_inbox") || !slices.Contains(box.Tables(), "seambus_outbox") {
+		t.Errorf("the tables are %q and %q", in.Tables(), box.Tables())
+	}
+	if in.Dialect() != "sqlite" || box.Dialect() != "sqlite" {
+		t.Errorf("the dialects are %q and %q, want sqlite", in.Dialect(), box.Dialect())
+	}
+	if n := server.connects.Load(); n != 0 {
+		t.Errorf("%d attempts to connect, want none", n)
+	}
+}
+
+func TestPlannedInboxHasNoDialectAndNoTables(t *testing.T) {
+	t.Parallel()
+	in, err := inbox.Plan(inbox.WithRetention(time.Hour))
+	must(t, err)
+	if in.Dialect() != "" || in.Tables() != nil || in.Retention() != time.Hour {
+		t.Errorf("dialect %q, tables %q, retention %v", in.Dialect(), in.Tables(), in.Retention())
+	}
 }
 
 // A pooler such as PgBouncer may not support prepared statements. Then the data source name says
