@@ -41,6 +41,7 @@ func TestDeadLettersAreGroupedByCause(t *testing.T) {
 			}
 		}
 
+		began := time.Now()
 		note := inbox.CauseNote{By: "bob", Text: "the depot is closed, ticket 7 – ünïcode", Link: "https://tickets.example/7"}
 		for _, text := range []string{"first", note.Text} {
 			n := note
@@ -50,9 +51,7 @@ func TestDeadLettersAreGroupedByCause(t *testing.T) {
 			}
 		}
 		got := causesOf(t, b.in)["a0"].Note
-		if time.Since(got.At).Abs() > time.Minute {
-			t.Errorf("the note is of %v", got.At)
-		}
+		wantSince(t, "the time of the note", got.At, began)
 		if got.At = note.At; got != note {
 			t.Errorf("note %+v, want %+v", got, note)
 		}

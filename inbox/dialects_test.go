@@ -130,6 +130,7 @@ func TestEventsOfOneVersionAreAllHandled(t *testing.T) {
 func TestAttemptsAndTheirFailuresAreKept(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
 		ctx := t.Context()
+		start := time.Now()
 		for want := range 3 {
 			n, err := b.in.BeginAttempt(ctx, group, "shop", "e1")
 			if err != nil || n != want+1 {
@@ -141,9 +142,10 @@ func TestAttemptsAndTheirFailuresAreKept(t *testing.T) {
 			}
 		}
 		h, began, err := b.in.AttemptHistory(ctx, group, "shop", "e1")
-		if err != nil || len(h) != 3 || h[2].Reason != "nö" || time.Since(began) > time.Minute || time.Since(began) < -time.Minute {
-			t.Errorf("%+v, began %v, %v", h, began, err)
+		if err != nil || len(h) != 3 || h[2].Reason != "nö" {
+			t.Errorf("%+v, %v", h, err)
 		}
+		wantSince(t, "the first attempt", began, start)
 		if err := b.in.GiveBackAttempt(ctx, group, "shop", "e1"); err != nil {
 			t.Fatal(err)
 		}
@@ -234,6 +236,7 @@ func tick(t *testing.T) {
 
 func TestHeldKeyOpensInOrderOnEachDatabase(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
+		began := time.Now()
 		dead := letter("e1", nil)
 		dead.Message.Metadata = message.Metadata{event.MetaSource: "shop", event.MetaID: "e1", event.MetaType: "order.placed", event.MetaPartitionKey: "k"}
 		if err := b.in.Hold().Put(t.Context(), dead); err != nil {
@@ -275,9 +278,11 @@ func TestHeldKeyOpensInOrderOnEachDatabase(t *testing.T) {
 		if strings.Join(strings.Fields(got), " ") != "other e1 e2 e3 e4" || b.effects(t) != 5 {
 			t.Errorf("handled %q with %d effects", got, b.effects(t))
 		}
-		if audits, err := b.in.Audits(t.Context(), 0, 0); err != nil || len(audits) != 1 || time.Since(audits[0].At) > time.Minute {
-			t.Errorf("audit %+v, %v", audits, err)
+		audits, err := b.in.Audits(t.Context(), 0, 0)
+		if err != nil || len(audits) != 1 {
+			t.Fatalf("audit %+v, %v", audits, err)
 		}
+		wantSince(t, "the time of the redrive", audits[0].At, began)
 	})
 }
 
@@ -347,6 +352,7 @@ func TestForgottenEventsAreHandledAgain(t *testing.T) {
 				}
 			}
 		}
+		began := time.Now()
 		handle()
 		o := inbox.ForgetRequest{Group: group, Key: "k", By: "ada", Why: "wrong prices", DryRun: true}
 		for _, dry := range []bool{true, false} {
@@ -357,7 +363,7 @@ func TestForgottenEventsAreHandledAgain(t *testing.T) {
 		}
 		handle()
 		wantStats(t, b.in, inbox.Stats{Handled: 5, Duplicates: 1})
-		if n, err := b.in.Forget(t.Context(), inbox.ForgetRequest{Group: group, Since: time.Now().Add(-time.Minute), By: "ada", Why: "all"}); err != nil || n != 3 {
+		if n, err := b.in.Forget(t.Context(), inbox.ForgetRequest{Group: group, Since: began.Add(-time.Minute), By: "ada", Why: "all"}); err != nil || n != 3 {
 			t.Errorf("forgot %d, %v, want 3", n, err)
 		}
 		if n, err := b.in.Forget(t.Context(), inbox.ForgetRequest{Group: group, Since: time.Now().Add(time.Hour), By: "ada", Why: "none"}); err != nil || n != 0 {
@@ -387,16 +393,18 @@ func TestBacklogCountsWaitingEvents(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+		asked := time.Now()
 		got, err := b.in.Backlog(t.Context())
-		if err != nil || got.Dead[event.ClassContract] != 1 || got.Dead[event.ClassTransient] != 1 || got.Held != 3 || got.HeldKeys != 1 ||
-			got.Oldest < 59*time.Minute || got.Oldest > 61*time.Minute {
+		if err != nil || got.Dead[event.ClassContract] != 1 || got.Dead[event.ClassTransient] != 1 || got.Held != 3 || got.HeldKeys != 1 {
 			t.Errorf("%+v, %v", got, err)
 		}
+		wantSince(t, "the end of the oldest event's age", contract.Time.Add(got.Oldest), asked)
 	})
 }
 
 // Slow handlers must leave connections to an outbox or a transport that shares the pool.
 func TestSlowHandlersLeaveConnectionsFree(t *testing.T) {
+	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Migrated(t, dialect.SetInbox)
 		db.SetMaxOpenConns(8)
@@ -418,18 +426,15 @@ func TestSlowHandlersLeaveConnectionsFree(t *testing.T) {
 				}
 			})
 		}
+		defer handlers.Wait()
+		defer close(end)
 		for range 6 {
-			<-called
+			await.Receive(t, "a handler is called", called)
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-		defer cancel()
 		for range 50 {
-			if err := db.PingContext(ctx); err != nil {
-				t.Errorf("no connection is free: %v", err)
-				break
-			}
+			pinged := make(chan error, 1)
+			go func() { pinged <- db.PingContext(t.Context()) }()
+			must(t, await.Receive(t, "a connection is free", pinged))
 		}
-		close(end)
-		handlers.Wait()
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect"
@@ -22,6 +23,7 @@ func TestBacklogOfEachGroup(t *testing.T) {
 				t.Fatal(err)
 			}
 			fillParked(t, d.Name, db, 3000, state)
+			asked := time.Now()
 			want, err := in.Backlogs(t.Context())
 			if err != nil {
 				t.Fatal(err)
@@ -30,8 +32,10 @@ func TestBacklogOfEachGroup(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			nearly := cmp.Comparer(func(a, b time.Duration) bool { return (a - b).Abs() < time.Minute })
-			if diff := cmp.Diff(want, got, nearly); diff != "" || len(got) != 2 {
+			for name, b := range got { // the age has grown between the two calls
+				wantSince(t, "the second call by the age of "+name, asked.Add(b.Oldest-want[name].Oldest), asked)
+			}
+			if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(inbox.Backlog{}, "Oldest")); diff != "" || len(got) != 2 {
 				t.Errorf("%s: %d groups: %s", state, len(got), diff)
 			}
 			got, err = in.GroupBacklogs(t.Context(), 7)

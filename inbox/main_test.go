@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"go.uber.org/goleak"
@@ -26,7 +27,8 @@ type bundle struct {
 	in   *inbox.Inbox
 }
 
-const pragmas = "?_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=busy_timeout(10000)"
+// pragmas has a busy timeout that only guards against a hang.
+const pragmas = "?_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=busy_timeout(120000)"
 
 func newBundle(t testing.TB, conns int, opts ...inbox.Option) *bundle {
 	t.Helper()
@@ -107,5 +109,14 @@ func wantStats(t testing.TB, in *inbox.Inbox, want inbox.Stats) {
 	t.Helper()
 	if got := in.Stats(); got != want {
 		t.Errorf("Stats() = %+v, want %+v", got, want)
+	}
+}
+
+// wantSince checks that at lies between began and now. It allows a minute of difference between
+// the clocks of the test and the database. A slow machine only makes the interval longer.
+func wantSince(t testing.TB, what string, at, began time.Time) {
+	t.Helper()
+	if now := time.Now(); at.Before(began.Add(-time.Minute)) || at.After(now.Add(time.Minute)) {
+		t.Errorf("%s is %v, want a time between %v and %v", what, at, began, now)
 	}
 }

@@ -1,14 +1,16 @@
 package inbox_test
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
+	"maps"
 	"os"
 	"runtime"
 	"slices"
 	"strconv"
-	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -17,6 +19,7 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 const (
@@ -26,66 +29,92 @@ const (
 	parkedRare = 50
 	// parkedCauses is the number of causes that the dead letters have.
 	parkedCauses = 40
-	// Limits for a test with a million events.
-	pageTarget    = 100 * time.Millisecond
-	backlogTarget = 100 * time.Millisecond
-	memoryTarget  = 64 << 20
+	// pageTarget is the longest time for a read of a million events.
+	pageTarget = 100 * time.Millisecond
+	// memoryTarget is how much the heap may grow during a redrive.
+	memoryTarget = 64 << 20
 )
 
 var parkedSince = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// parkedRows returns the number of events in SEAMBUS_TEST_PARKED and whether it is set. If it is
-// set, the test also checks time and memory.
-func parkedRows(t *testing.T) (rows int, asked bool) {
-	t.Helper()
-	text := os.Getenv("SEAMBUS_TEST_PARKED")
-	if text == "" {
-		return 3000, false
+// parkedStates are the two ways to fill the table. With "held", each key has one dead letter, and
+// the other events wait behind it. With "dead", all events are dead letters.
+var parkedStates = []string{inbox.StateHeld, inbox.StateDead}
+
+// Each filter finds its events among many. In make soak there are a million, and a redrive must not
+// need more memory than with a few.
+func TestManyParkedEvents(t *testing.T) {
+	if !testlevel.Soaking() { // other tests would count in the heap
+		t.Parallel()
 	}
-	rows, err := strconv.Atoi(text)
-	if err != nil || rows < 2*parkedKeys {
-		t.Fatalf("SEAMBUS_TEST_PARKED is %q, want a number, 2000 at least", text)
+	for _, state := range parkedStates {
+		t.Run(state, func(t *testing.T) {
+			dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+				m := newMany(t, d, testlevel.Size(3000, 3000, 1_000_000), state)
+				for _, read := range m.reads() {
+					read(t)
+				}
+				m.redrive(t)
+			})
+		})
 	}
-	return rows, true
 }
 
-// Listing a page and counting the backlog must be as fast with a million parked events as with a
-// few, for every filter. A redrive must not need more memory. In the case "held", each key has one
-// dead letter and the other events wait behind it. In the case "dead", all are dead letters.
-func TestManyParkedEvents(t *testing.T) {
-	rows, asked := parkedRows(t)
-	for _, state := range []string{"held", "dead"} {
-		for name, database := range databases(t) {
-			t.Run(state+" "+name, func(t *testing.T) {
-				d := database(t)
-				db := d.Migrated(t, dialect.SetInbox)
-				in, err := inbox.New(db)
-				if err != nil {
-					t.Fatal(err)
+// BenchmarkManyParkedEvents fails if a read of an operator is slow with a million parked events.
+// SEAMBUS_TEST_PARKED sets another number.
+func BenchmarkManyParkedEvents(b *testing.B) {
+	text := cmp.Or(os.Getenv("SEAMBUS_TEST_PARKED"), "1000000")
+	rows, err := strconv.Atoi(text)
+	if err != nil || rows < 2*parkedKeys {
+		b.Fatalf("SEAMBUS_TEST_PARKED is %q, want a number, 2000 at least", text)
+	}
+	for name, database := range map[string]func(testing.TB) dialecttest.Database{
+		"sqlite": dialecttest.SQLite, "postgres": dialecttest.Postgres, "mysql": dialecttest.MySQL,
+	} {
+		for _, state := range parkedStates {
+			b.Run(state+" "+name, func(b *testing.B) {
+				reads := newMany(b, database(b), rows, state).reads()
+				for _, name := range slices.Sorted(maps.Keys(reads)) {
+					b.Run(name, func(b *testing.B) { benchmarkRead(b, reads[name]) })
 				}
-				fillParked(t, d.Name, db, rows, state)
-				m := &many{t: t, in: in, rows: rows, state: state, asked: asked}
-				m.pages()
-				m.backlog()
-				m.causes()
-				m.redrive()
 			})
 		}
 	}
 }
 
+func benchmarkRead(b *testing.B, read func(testing.TB)) {
+	for b.Loop() {
+		read(b)
+	}
+	if each := b.Elapsed() / time.Duration(b.N); each > pageTarget {
+		b.Errorf("a read takes %v, want at most %v", each, pageTarget)
+	}
+}
+
+// many is an inbox with many parked events.
 type many struct {
-	t     *testing.T
 	in    *inbox.Inbox
 	rows  int
 	state string
-	asked bool
+}
+
+func newMany(tb testing.TB, d dialecttest.Database, rows int, state string) *many {
+	tb.Helper()
+	db := d.Migrated(tb, dialect.SetInbox)
+	in, err := inbox.New(db)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	fillParked(tb, d.Name, db, rows, state)
+	return &many{in: in, rows: rows, state: state}
 }
 
 // at returns the time at which the nth event was parked.
 func (m *many) at(n int) time.Time { return parkedSince.Add(time.Duration(n) * time.Millisecond) }
 
-func (m *many) pages() {
+// reads returns the reads of an operator, by name. Each one checks its result.
+func (m *many) reads() map[string]func(testing.TB) {
+	all := map[string]func(testing.TB){"backlog": m.backlog, "causes": m.causes}
 	rare := m.rows - parkedRare
 	second := min(100, parkedRare)
 	classes := 100
@@ -125,14 +154,14 @@ func (m *many) pages() {
 		{"dead since the middle", inbox.Filter{State: "dead", Since: m.at(m.rows / 2)}, classes},
 		{"the end of a time", inbox.Filter{Since: m.at(m.rows/2 - 1), Until: m.at(m.rows / 2), After: int64(m.rows / 2)}, 0},
 	} {
-		times := m.best(func() {
-			page, err := m.in.Parked(m.t.Context(), c.f)
+		all[c.name] = func(tb testing.TB) {
+			page, err := m.in.Parked(tb.Context(), c.f)
 			if err != nil || len(page) != c.want {
-				m.t.Fatalf("%s: %d events, %v, want %d", c.name, len(page), err, c.want)
+				tb.Errorf("%s: %d events, %v, want %d", c.name, len(page), err, c.want)
 			}
-		})
-		m.report(c.name, times, pageTarget)
+		}
 	}
+	return all
 }
 
 // dead returns how many dead letters there are.
@@ -143,102 +172,65 @@ func (m *many) dead() int {
 	return parkedKeys
 }
 
-func (m *many) causes() {
+func (m *many) causes(tb testing.TB) {
 	const page = 20
-	var found []inbox.Cause
-	times := m.best(func() {
-		var err error
-		if found, err = m.in.Causes(m.t.Context(), "", m.at(m.rows/2), page); err != nil {
-			m.t.Fatal(err)
-		}
-	})
-	m.report("causes", times, pageTarget)
-	if len(found) != page || found[0].Count != min(m.dead()/parkedCauses, inbox.MaxCause) || found[0].First.Reason != "r" {
-		m.t.Errorf("%d causes, the first %+v", len(found), found[0])
+	found, err := m.in.Causes(tb.Context(), "", m.at(m.rows/2), page)
+	if err != nil || len(found) != page {
+		tb.Fatalf("%d causes, %v, want %d", len(found), err, page)
+	}
+	if found[0].Count != min(m.dead()/parkedCauses, inbox.MaxCause) || found[0].First.Reason != "r" {
+		tb.Errorf("the first cause is %+v", found[0])
 	}
 }
 
-// best returns how long fn takes, shortest time first. If times are not checked, it runs fn only
-// once.
-func (m *many) best(fn func()) []time.Duration {
-	times := make([]time.Duration, 1)
-	if m.asked {
-		times = make([]time.Duration, 5)
+func (m *many) backlog(tb testing.TB) {
+	asked := time.Now()
+	b, err := m.in.Backlog(tb.Context())
+	if err != nil {
+		tb.Fatal(err)
 	}
-	for i := range times {
-		began := time.Now()
-		fn()
-		times[i] = time.Since(began)
+	held := min(m.rows-m.dead(), inbox.MaxBacklog)
+	if b.Held != held || b.HeldKeys != parkedKeys || b.Dead[event.ClassPermanent] < parkedKeys {
+		tb.Errorf("%+v, want %d held events and %d held keys", b, held, parkedKeys)
 	}
-	slices.Sort(times)
-	return times
+	wantSince(tb, "the end of the oldest event's age", m.at(0).Add(b.Oldest), asked)
 }
 
-func (m *many) report(name string, times []time.Duration, target time.Duration) {
-	if !m.asked {
-		return
+// redrive orders a redrive of all dead letters, and interrupts it after more than one page of them.
+func (m *many) redrive(t *testing.T) {
+	enough := testlevel.Size(120, 120, 900)
+	ctx, interrupt := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer interrupt()
+	var before, peak uint64
+	if testlevel.Soaking() {
+		before = heap()
+		running.Go(func() { peak = watchHeap(ctx.Done()) })
 	}
-	m.t.Logf("%-28s %7.1f ms (%.1f to %.1f)", name, ms(times[len(times)/2]), ms(times[0]), ms(times[len(times)-1]))
-	if times[len(times)/2] > target {
-		m.t.Errorf("%s takes %v, want at most %v", name, times[len(times)/2], target)
-	}
-}
-
-func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
-
-func (m *many) backlog() {
-	var b inbox.Backlog
-	times := m.best(func() {
-		var err error
-		if b, err = m.in.Backlog(m.t.Context()); err != nil {
-			m.t.Fatal(err)
-		}
-	})
-	m.report("backlog", times, backlogTarget)
-	held := m.rows - parkedKeys
-	if m.state == "dead" {
-		held = 0
-	}
-	want := inbox.Backlog{Held: min(held, inbox.MaxBacklog), HeldKeys: parkedKeys}
-	if b.Held != want.Held || b.HeldKeys != want.HeldKeys || b.Dead[event.ClassPermanent] < parkedKeys ||
-		(time.Since(m.at(0))-b.Oldest).Abs() > time.Minute {
-		m.t.Errorf("%+v, want %+v, the oldest of %v ago", b, want, time.Since(m.at(0)))
-	}
-}
-
-// redrive redrives every dead letter, as far as its time goes.
-func (m *many) redrive() {
-	most := 2 * time.Second
-	if m.asked {
-		most = 15 * time.Second
-	}
-	before, began := heap(), time.Now()
-	peak := make(chan uint64, 1)
-	done := make(chan struct{})
-	go func() { peak <- watchHeap(done) }()
 	order := fixed
 	order.Filter.Group = group
 	var out inbox.Outcome
-	var err error
-	var late bool
-	await.Until(func() bool { // on a busy machine the time may end before the first letter
-		ctx, cancel := context.WithTimeout(m.t.Context(), most)
-		defer cancel()
+	running.Go(func() {
+		var err error
 		out, err = m.in.Redrive(ctx, order)
-		late = ctx.Err() != nil
-		return m.asked || !late || out.Done > 0
+		if ctx.Err() == nil {
+			noError(t, err)
+		}
+		interrupt()
 	})
-	close(done)
-	grown := int64(<-peak) - int64(before)
-	if err != nil && !late || out.Done == 0 {
-		m.t.Fatalf("%+v, %v", out, err)
+	await.That(t, "enough letters are redriven", func() bool {
+		audits, err := m.in.Audits(t.Context(), int64(enough), 1)
+		must(t, err)
+		return len(audits) > 0 || ctx.Err() != nil
+	})
+	interrupt()
+	running.Wait()
+	if out.Done < enough {
+		t.Errorf("%+v, want at least %d done", out, enough)
 	}
-	if m.asked {
-		m.t.Logf("redrove %d in %v; the heap grew by %.1f MB at most, resident at most %s", out.Done, time.Since(began).Round(time.Millisecond),
-			float64(grown)/(1<<20), resident())
-	}
-	if grown > memoryTarget {
-		m.t.Errorf("the heap grew by %d bytes", grown)
+	if peak > before+memoryTarget {
+		t.Errorf("the heap grew by %d bytes", peak-before)
 	}
 }
 
@@ -265,24 +257,10 @@ func watchHeap(done <-chan struct{}) (most uint64) {
 	}
 }
 
-// resident returns the largest memory use of the process so far, as Linux reports it.
-func resident() string {
-	text, err := os.ReadFile("/proc/self/status")
-	if err != nil {
-		return "unknown"
-	}
-	for line := range strings.Lines(string(text)) {
-		if rest, ok := strings.CutPrefix(line, "VmHWM:"); ok {
-			return strings.TrimSpace(rest)
-		}
-	}
-	return "unknown"
-}
-
 // fillParked parks n events of 200 bytes with parkedKeys different keys. The first event of each
 // key is a dead letter that holds the key. The others have the given state. The second half of the
 // dead letters has the class timeout.
-func fillParked(t *testing.T, name dialect.Name, db *sql.DB, n int, state string) {
+func fillParked(t testing.TB, name dialect.Name, db *sql.DB, n int, state string) {
 	t.Helper()
 	series := fmt.Sprintf(`WITH RECURSIVE s(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM s WHERE i < %d - 1)`, n)
 	text, bytes := "TEXT", "zeroblob(200)"
@@ -323,17 +301,4 @@ SELECT DISTINCT grp, topic, partition_key, 'held', %s FROM seambus_parked WHERE 
 			t.Fatal(err)
 		}
 	}
-}
-
-// databases returns SQLite and the servers that environment variables name.
-func databases(b testing.TB) map[string]func(testing.TB) dialecttest.Database {
-	b.Helper()
-	all := map[string]func(testing.TB) dialecttest.Database{"sqlite": dialecttest.SQLite}
-	if os.Getenv(dialecttest.PostgresVariable) != "" {
-		all["postgres"] = dialecttest.Postgres
-	}
-	if os.Getenv(dialecttest.MySQLVariable) != "" {
-		all["mysql"] = dialecttest.MySQL
-	}
-	return all
 }

@@ -21,6 +21,7 @@ func TestPauseIsRecordedOnceAndListed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		began := time.Now()
 		ctx, order := t.Context(), inbox.Pause{Topic: "orders", Group: "shipping", By: "ann", Why: "the depot moves"}
 		for _, want := range []bool{true, false} {
 			if done, err := in.Pause(ctx, order); done != want || err != nil {
@@ -28,12 +29,17 @@ func TestPauseIsRecordedOnceAndListed(t *testing.T) {
 			}
 		}
 		all, err := in.Pauses(ctx)
-		if err != nil || len(all) != 1 || time.Since(all[0].At).Abs() > time.Minute {
+		if err != nil || len(all) != 1 {
 			t.Fatalf("pauses %+v, %v", all, err)
 		}
+		wantSince(t, "the time of the pause", all[0].At, began)
 		if all[0].At = (time.Time{}); all[0] != order {
 			t.Errorf("pause %+v, want %+v", all[0], order)
 		}
+		await.Success(t, "the pauses are read", func() error { // each read has a timeout of two seconds
+			_, _, err := in.Paused(ctx, "orders", "shipping")
+			return err
+		})
 		if p, paused, err := in.Paused(ctx, "orders", "shipping"); !paused || err != nil || p.By != "ann" {
 			t.Errorf("Paused = %+v, %t, %v", p, paused, err)
 		}

@@ -261,6 +261,7 @@ func (b *bundle) replayByHand(ctx context.Context, t *testing.T) <-chan *message
 
 func TestRedriveDuringAReplayStartsNoSecondOne(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
+		b.in.SetReplayLease(time.Hour) // it must not expire
 		b.hold(t, keyed("e1", "k"))
 		b.redriveOne(t, "e1", false)
 		messages := b.replayByHand(t.Context(), t)

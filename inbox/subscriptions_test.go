@@ -3,6 +3,7 @@ package inbox_test
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -67,25 +68,27 @@ func TestSubscriptionsAreListedWithTheirRates(t *testing.T) {
 // A busy inbox counts only its latest events, and says how long they took.
 func TestRateOfABusyInbox(t *testing.T) {
 	t.Parallel()
-	db := dialecttest.SQLite(t).Migrated(t, dialect.SetInbox)
-	in, err := inbox.New(db)
-	if err != nil {
-		t.Fatal(err)
-	}
-	now := time.Now().UnixMicro()
-	for _, rows := range []string{
-		fmt.Sprintf(`SELECT 'old', 'shop', 'o' || i, 'orders', '', %d FROM s WHERE i < 10`, now-time.Minute.Microseconds()),
-		fmt.Sprintf(`SELECT 'shipping', 'shop', i, 'orders', '', %d - (20000 - i) * 1000 FROM s`, now),
-	} {
-		_, err := db.Exec(`WITH RECURSIVE s(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM s WHERE i < 19999)
-INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) ` + rows)
+	synctest.Test(t, func(t *testing.T) {
+		db := dialecttest.SQLite(t).Migrated(t, dialect.SetInbox)
+		in, err := inbox.New(db)
 		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	all, err := in.Subscriptions(t.Context())
-	if err != nil || len(all) != 2 || all[0].Group != "old" || all[0].Handled != 0 || all[1].Handled != 3000 ||
-		all[1].Within < 3*time.Second || all[1].Within > time.Minute {
-		t.Errorf("got %+v, %v, want 3000 events in about 3 s", all, err)
-	}
+		now := time.Now().UnixMicro()
+		for _, rows := range []string{
+			fmt.Sprintf(`SELECT 'old', 'shop', 'o' || i, 'orders', '', %d FROM s WHERE i < 10`, now-time.Minute.Microseconds()),
+			fmt.Sprintf(`SELECT 'shipping', 'shop', i, 'orders', '', %d - (20000 - i) * 1000 FROM s`, now),
+		} {
+			_, err := db.Exec(`WITH RECURSIVE s(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM s WHERE i < 19999)
+INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) ` + rows)
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		all, err := in.Subscriptions(t.Context())
+		if err != nil || len(all) != 2 || all[0].Group != "old" || all[0].Handled != 0 || all[1].Handled != 3000 ||
+			all[1].Within < 3*time.Second || all[1].Within > 3100*time.Millisecond {
+			t.Errorf("got %+v, %v, want 3000 events in about 3 s", all, err)
+		}
+	})
 }

@@ -15,7 +15,7 @@ import (
 // run replays one key until the key is released, held again or postponed, or until the subscription
 // ends.
 func (r *replay) run(lease inboxstore.Lease) {
-	renew := time.NewTicker(leaseTime / 3) // one ticker for all events of the key
+	renew := time.NewTicker(r.set.Lease / 3) // one ticker for all events of the key
 	defer renew.Stop()
 	for {
 		more, err := r.step(lease, renew.C)
@@ -95,7 +95,7 @@ func (r *replay) deliver(lease inboxstore.Lease, p *inboxstore.Parked, renew <-c
 		case <-r.live.Done():
 			return nil, nil, 0
 		case <-renew: // the handlers of the key may take longer than the lease
-			r.update(func(ctx context.Context) error { return r.Store.Renew(ctx, lease, leaseTime) })
+			r.update(func(ctx context.Context) error { return r.Store.Renew(ctx, lease, r.set.Lease) })
 		}
 	}
 }

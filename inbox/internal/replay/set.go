@@ -27,6 +27,9 @@ type Config struct {
 
 // Set has the replays of one inbox. It is safe for concurrent use.
 type Set struct {
+	// Lease is how long the lease of a key lasts. Only tests change it, before the first Subscribe.
+	Lease time.Duration
+
 	cfg     Config
 	polling sync.Map // the keys are the replays whose loop runs
 
@@ -36,7 +39,7 @@ type Set struct {
 
 // NewSet returns a set without replays.
 func NewSet(cfg Config) *Set {
-	return &Set{cfg: cfg, wakes: make(map[chan struct{}]struct{})}
+	return &Set{Lease: defaultLease, cfg: cfg, wakes: make(map[chan struct{}]struct{})}
 }
 
 // New returns the replay of a group. It starts when Subscribe is called.
