@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -52,6 +53,7 @@ func (b *bundle) effect(t *testing.T) message.HandlerFunc {
 }
 
 func TestEachIDTakesEffectOnce(t *testing.T) {
+	testlevel.Central(t)
 	onEach(t, func(t *testing.T, b *bundle) {
 		for _, source := range []string{"shop", "shop", "app", "shop"} {
 			if err := b.handle(deliver(event.Envelope{ID: "e1", Source: source}), b.effect(t)); err != nil {
@@ -80,6 +82,7 @@ func TestEachIDTakesEffectOnce(t *testing.T) {
 // If two copies of an event are handled at the same time, the second waits for the first and then
 // has no effect.
 func TestConcurrentCopiesTakeEffectOnce(t *testing.T) {
+	testlevel.Central(t)
 	onEach(t, func(t *testing.T, b *bundle) {
 		const copies = 6
 		effect, inside := b.effect(t), make(chan struct{}, copies)
@@ -102,6 +105,7 @@ func TestConcurrentCopiesTakeEffectOnce(t *testing.T) {
 }
 
 func TestOlderVersionsAreStale(t *testing.T) {
+	testlevel.Central(t)
 	onEach(t, func(t *testing.T, b *bundle) {
 		for i, v := range []uint64{0, 2, 1, 2, 7, 3, math.MaxInt64, math.MaxUint64, math.MaxInt64 + 1} {
 			if err := b.handle(deliver(versioned(fmt.Sprint("e", i), "k", v)), b.effect(t)); err != nil {
@@ -235,6 +239,7 @@ func tick(t *testing.T) {
 }
 
 func TestHeldKeyOpensInOrderOnEachDatabase(t *testing.T) {
+	testlevel.Central(t)
 	onEach(t, func(t *testing.T, b *bundle) {
 		began := time.Now()
 		dead := letter("e1", nil)

@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/inbox/pgxinbox"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -28,6 +29,7 @@ func deliver(id string) *message.Message {
 
 // Statements through pgx and through database/sql are in the same transaction as the event's id.
 func TestPgxSharesTheInboxTransaction(t *testing.T) {
+	testlevel.Central(t)
 	t.Parallel()
 	db := dialecttest.Postgres(t).Migrated(t, dialect.SetInbox)
 	if _, err := db.Exec(`CREATE TABLE effects (id text)`); err != nil {
