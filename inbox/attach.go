@@ -28,11 +28,41 @@ func (in *Inbox) Replay(cfg transport.SubscriberConfig) (transport.Subscriber, e
 	return in.replays.New(cfg)
 }
 
-// Attach connects a subscription of a bus. Only package bus calls it; its types are not stable.
-func (in *Inbox) Attach(topic string, cfg transport.SubscriberConfig, t consume.Types) (consume.Replay, *swap.Inbox, error) {
-	in.served.SetTypes(cfg.Group, topic, t)
+// Attach connects a subscription of a bus to the inbox. It also returns the table in which the group
+// follows changes of broker. Only package bus calls Attach; its signature may change.
+func (in *Inbox) Attach(topic string, cfg transport.SubscriberConfig, t consume.Types) (consume.Attachment, *swap.Inbox, error) {
 	r, err := in.replays.New(cfg)
-	return r, swap.NewInbox(in.db, in.store.Dialect), err
+	if err != nil {
+		return consume.Attachment{}, nil, err
+	}
+	in.served.SetTypes(cfg.Group, topic, t)
+	share := func(ctx context.Context, limiter *ratelimit.Limiter) error {
+		return in.shareRate(ctx, cfg.Group, limiter)
+	}
+	return consume.Attachment{Replay: r, ShareRate: share}, swap.NewInbox(in.db, in.store.Dialect), nil
+}
+
+// shareRate is [consume.Attachment.ShareRate]. It logs when renewals begin to fail, and when they
+// work again.
+func (in *Inbox) shareRate(ctx context.Context, group string, limiter *ratelimit.Limiter) error {
+	update := func(ctx context.Context, change func(string, time.Time) (string, error)) error {
+		defer in.queue.enter(ctx)()
+		return in.store.UpdateShares(ctx, group, change)
+	}
+	var joined, failing bool
+	return limiter.Share(ctx, update, func(err error) error {
+		switch {
+		case !joined && dialect.TroubleOf(err).HidesTable():
+			return fmt.Errorf("inbox: grant SELECT, INSERT and UPDATE on seambus_rates: %w", err)
+		case err != nil && !failing:
+			in.log.Get().WarnContext(ctx, "share of the rate limit not renewed", "group", group, "error", err)
+		case err == nil && failing:
+			in.log.Get().InfoContext(ctx, "share of the rate limit renewed again", "group", group)
+		}
+		failing = err != nil
+		joined = joined || !failing
+		return nil
+	})
 }
 
 const (
@@ -75,26 +105,4 @@ func (in *Inbox) Heartbeat(ctx context.Context, topic, group string, local trans
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastBeatTimeout)
 	defer cancel()
 	_ = beat(last, 0) // after an error the previous heartbeat expires
-}
-
-// ShareRate divides a rate limit among the processes of a group until ctx ends. Only the bus calls it;
-// use bus.WithRateLimit. It returns an error if it lacks the rights to seambus_rates from the start.
-func (in *Inbox) ShareRate(ctx context.Context, group string, limiter *ratelimit.Limiter) error {
-	update := func(ctx context.Context, change func(string, time.Time) (string, error)) error {
-		defer in.queue.enter(ctx)()
-		return in.store.UpdateShares(ctx, group, change)
-	}
-	var joined, failing bool
-	return limiter.Share(ctx, update, func(err error) error {
-		switch {
-		case !joined && dialect.TroubleOf(err).HidesTable():
-			return fmt.Errorf("inbox: grant SELECT, INSERT and UPDATE on seambus_rates: %w", err)
-		case err != nil && !failing:
-			in.log.Get().WarnContext(ctx, "share of the rate limit not renewed", "group", group, "error", err)
-		case err == nil && failing:
-			in.log.Get().InfoContext(ctx, "share of the rate limit renewed again", "group", group)
-		}
-		joined, failing = joined || err == nil, err != nil
-		return nil
-	})
 }
