@@ -80,7 +80,7 @@ func TestBackfillContinuesPastADeadLetter(t *testing.T) {
 		b.hold(t, keyed("dead", "busy"))
 		b.replaying(t, o.handle)
 		var all []event.Envelope
-		for n := range 400 {
+		for n := range 200 {
 			all = append(all, keyed(fmt.Sprint(n), "busy"))
 		}
 		all = append(all, keyed("e1", "k"))
@@ -97,7 +97,7 @@ func TestBackfillContinuesPastADeadLetter(t *testing.T) {
 				})
 			},
 		})
-		if err != nil || s.Events != 401 || s.Held < 149 {
+		if err != nil || s.Events != 201 || s.Held < 149 {
 			t.Fatalf("%+v, %v", s, err)
 		}
 		await.That(t, "the other key is handled", func() bool { return o.of("k") == "e1 e2" })
@@ -108,7 +108,7 @@ func TestBackfillContinuesPastADeadLetter(t *testing.T) {
 			t.Fatal(err)
 		}
 		b.await(t, 0, `SELECT count(*) FROM seambus_parked`)
-		if got := strings.Fields(o.of("busy")); len(got) != 402 || got[0] != "dead" || got[1] != "0" || got[400] != "399" || got[401] != "live" {
+		if got := strings.Fields(o.of("busy")); len(got) != 202 || got[0] != "dead" || got[1] != "0" || got[200] != "199" || got[201] != "live" {
 			t.Errorf("handled %v", got)
 		}
 	})

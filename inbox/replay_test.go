@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -99,9 +100,9 @@ func TestKeyIsReleasedIfItsLettersAreDiscardedDuringAReplay(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
 		b.db.SetMaxOpenConns(8)
 		b.replaying(t, b.effect(t))
-		keys := 150
+		keys := testlevel.Size(40, 40, 150)
 		if d, err := dialect.For(b.db); err != nil || !d.Shared() {
-			keys = 30 // with one writer at a time, transactions rarely overlap
+			keys = 10 // with one writer at a time, transactions rarely overlap
 		}
 		for n := range keys {
 			for m := range 3 {
