@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 // ownBrokers is a real cluster for one test, which may kill its brokers.
@@ -55,12 +56,11 @@ broker.heartbeat.interval.ms=500
 `
 
 // startBrokers starts n brokers, each a controller too. They are killed at the end of the test.
+// Outside make soak it skips the test.
 func startBrokers(t *testing.T, n int) *ownBrokers {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("it starts its own brokers")
-	}
-	service := setting(t, serviceVar)
+	testlevel.Soak(t)
+	service := testlevel.Server(t, serviceVar)
 	all := &ownBrokers{cluster: new(cluster)}
 	var voters []string
 	for i := range n {

@@ -3,7 +3,6 @@ package kafka_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -53,11 +52,12 @@ func running(t *testing.T, tr transport.Transport, topic *event.Topic, group str
 	return b
 }
 
-// names creates a topic and its dead-letter topic, with names that no other test uses.
-func (c *cluster) names(t *testing.T, group string) (topic *event.Topic, dead string) {
+// names creates a topic and its dead-letter topic, with names that no other test uses. The group
+// has the topic's name.
+func (c *cluster) names(t *testing.T) (topic *event.Topic, dead string) {
 	t.Helper()
-	name := fmt.Sprintf("orders-%d", time.Now().UnixNano()%1e12)
-	dead = name + "_" + group + "_dead"
+	name := unique("orders-")
+	dead = name + "_" + name + "_dead"
 	for _, n := range []string{name, dead} {
 		if resp, err := c.admin.CreateTopic(t.Context(), 1, 1, nil, n); err != nil || resp.Err != nil {
 			t.Fatal(err, resp.Err)
@@ -71,29 +71,20 @@ func (c *cluster) names(t *testing.T, group string) (topic *event.Topic, dead st
 func TestUndecodableRecordsCauseNoRebalance(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	topic, dead := c.names(t, "billing")
+	topic, dead := c.names(t)
 	tr := c.open(t, kafka.WithRequiredTopics(dead))
 	handled := make(chan string, 10)
-	b := running(t, tr, topic, "billing", func(_ context.Context, e placed) error {
+	b := running(t, tr, topic, topic.Name(), func(_ context.Context, e placed) error {
 		handled <- e.Order
 		return nil
 	})
-	receive := func() string {
-		select {
-		case s := <-handled:
-			return s
-		case <-time.After(patience):
-			t.Fatal("nothing was handled")
-		}
-		return ""
-	}
 	if err := b.Publish(t.Context(), topic, placed{"good-1"}); err != nil {
 		t.Fatal(err)
 	}
-	if got := receive(); got != "good-1" {
+	if got := await.Receive(t, "an event is handled", handled); got != "good-1" {
 		t.Errorf("handled %s", got)
 	}
-	generation := tr.Generation("billing")
+	generation := tr.Generation(topic.Name())
 	garbage := "\x00\xff{not json"
 	c.produce(t,
 		&kgo.Record{Topic: topic.Name(), Key: []byte("41"), Value: []byte(garbage), Headers: []kgo.RecordHeader{
@@ -105,7 +96,7 @@ func TestUndecodableRecordsCauseNoRebalance(t *testing.T) {
 	if err := b.Publish(t.Context(), topic, placed{"good-2"}); err != nil {
 		t.Fatal(err)
 	}
-	if got := receive(); got != "good-2" {
+	if got := await.Receive(t, "an event is handled", handled); got != "good-2" {
 		t.Errorf("handled %s", got)
 	}
 	keys := make(map[string]string)
@@ -115,21 +106,21 @@ func TestUndecodableRecordsCauseNoRebalance(t *testing.T) {
 	if len(keys) != 3 || keys["41"] != garbage || keys[""] != garbage || keys["42"] != "" {
 		t.Errorf("dead letters by key are %q", keys)
 	}
-	if now := tr.Generation("billing"); now != generation {
+	if now := tr.Generation(topic.Name()); now != generation {
 		t.Errorf("the group's generation went from %d to %d", generation, now)
 	}
-	await.That(t, "all is committed", func() bool { return c.committed(t, "billing", topic.Name(), 0) == 5 })
+	await.That(t, "all is committed", func() bool { return c.committed(t, topic.Name(), topic.Name(), 0) == 5 })
 }
 
 // Dead letters and redriven events keep key, id, trace and time.
 func TestDeadLettersAndRedrivesKeepAttributes(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	topic, dead := c.names(t, "billing")
+	topic, dead := c.names(t)
 	tr := c.open(t)
 	var mu sync.Mutex
 	healed, handled := false, make(chan string, 10)
-	running(t, tr, topic, "billing", func(ctx context.Context, e placed) error {
+	running(t, tr, topic, topic.Name(), func(ctx context.Context, e placed) error {
 		mu.Lock()
 		defer mu.Unlock()
 		if !healed {
@@ -145,7 +136,7 @@ func TestDeadLettersAndRedrivesKeepAttributes(t *testing.T) {
 		Metadata: map[string]string{event.MetaTraceParent: "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"},
 	}
 	publish(t, tr, topic.Name(), env.Message())
-	_, letters := join(t, tr, dead, "operator", 1)
+	_, letters := join(t, tr, dead, dead, 1)
 	letter := next(t, letters)
 	rec := c.records(t, dead, 1)[0]
 	if letter.UUID != "e-1" || string(rec.Key) != "41" || string(rec.Value) != string(env.Data) ||
@@ -159,13 +150,9 @@ func TestDeadLettersAndRedrivesKeepAttributes(t *testing.T) {
 	again.Metadata = letter.Metadata
 	publish(t, tr, topic.Name(), again)
 	letter.Ack()
-	select {
-	case got := <-handled:
-		if want := "e-1 41 2026-05-01T12:00:00.000000007Z"; got != want {
-			t.Errorf("redriven as %s, want %s", got, want)
-		}
-	case <-time.After(patience):
-		t.Fatal("the redriven event did not come")
+	const want = "e-1 41 2026-05-01T12:00:00.000000007Z"
+	if got := await.Receive(t, "the redriven event is handled", handled); got != want {
+		t.Errorf("redriven as %s, want %s", got, want)
 	}
 	if recs := c.records(t, topic.Name(), 2); string(recs[1].Key) != "41" {
 		t.Errorf("redriven with key %q", recs[1].Key)
@@ -178,10 +165,10 @@ func TestDeadLettersAndRedrivesKeepAttributes(t *testing.T) {
 func TestDeadLettersKeepAKeyOfBytes(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	topic, dead := c.names(t, "billing")
+	topic, dead := c.names(t)
 	tr := c.open(t)
 	keys := make(chan string, 10)
-	running(t, tr, topic, "billing", func(context.Context, placed) error { return bus.Permanent(errors.New("no")) })
+	running(t, tr, topic, topic.Name(), func(context.Context, placed) error { return bus.Permanent(errors.New("no")) })
 	many := c.mustTopic(t, 7)
 	for _, key := range []string{"\x00\x00\x00\x00\x00\x00\x00\x2a", strings.Repeat("k", 300)} {
 		rec := &kgo.Record{Topic: topic.Name(), Key: []byte(key), Value: []byte(`{"order":"42"}`), Headers: []kgo.RecordHeader{
@@ -190,7 +177,7 @@ func TestDeadLettersKeepAKeyOfBytes(t *testing.T) {
 		}}
 		c.produce(t, rec)
 	}
-	_, letters := join(t, tr, dead, "operator", 1)
+	_, letters := join(t, tr, dead, dead, 1)
 	for range 2 {
 		letter := next(t, letters)
 		if class := letter.Metadata[event.MetaDeadClass]; class != event.ClassPermanent {

@@ -2,16 +2,14 @@ package kafka_test
 
 import (
 	"context"
-	"net/netip"
-	"os"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kfake"
-
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/kafkatest"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/transporttest"
 )
@@ -20,7 +18,7 @@ func TestConformance(t *testing.T) {
 	t.Parallel()
 	gates := new(sync.Map) // by transport
 	c, restart := restartable(t, gates)
-	h := harness(c, gates)
+	h := harness(t, c, gates)
 	h.Restart = restart
 	transporttest.Run(t, h)
 }
@@ -28,16 +26,13 @@ func TestConformance(t *testing.T) {
 // restartable returns the suite's cluster, and the best restart that it allows.
 func restartable(t *testing.T, gates *sync.Map) (*cluster, func(context.Context) error) {
 	switch {
-	case os.Getenv(brokersVar) == "": // the fake stops, and a new one reads its files
-		port := netip.MustParseAddrPort(freeAddress(t)).Port()
-		opts := []kfake.Opt{kfake.DataDir(t.TempDir()), kfake.Ports(int(port))}
-		c := newFake(t, opts...)
+	case kafkatest.RealBrokers() == nil:
+		c, restart := restartableFake(t)
 		return c, func(context.Context) error {
-			c.fake.Close()
-			c.fake = newFake(t, opts...).fake
+			restart()
 			return nil
 		}
-	case os.Getenv("SEAMBUS_TEST_SOAK") != "": // a real broker is killed
+	case testlevel.Soaking(): // a real broker is killed
 		b := startBrokers(t, 1)
 		return b.cluster, func(context.Context) error {
 			b.nodes[0].kill()
@@ -57,29 +52,39 @@ func restartable(t *testing.T, gates *sync.Map) (*cluster, func(context.Context)
 	}
 }
 
-func harness(c *cluster, gates *sync.Map) transporttest.Harness {
+// harness gives each case a prefix, so that its group does not rebalance because of other cases.
+func harness(t *testing.T, c *cluster, gates *sync.Map) transporttest.Harness {
+	var sessions sync.WaitGroup
+	t.Cleanup(sessions.Wait)
 	return transporttest.Harness{
-		Unit: 100 * time.Millisecond,
+		Unit: 100 * time.Millisecond, Patience: patience,
 		Declares: []transporttest.Feature{
 			transporttest.Bytes, transporttest.Delay, transporttest.Deliveries, transporttest.Leases, transporttest.Crash,
 			transporttest.Limits, transporttest.Lag, transporttest.Restart,
 		},
-		Topic: func(ctx context.Context) (string, error) { return c.topic(ctx, 4) },
-		Open: func(ctx context.Context, _ transport.Transport) (transport.Transport, error) {
-			gate := new(kafka.Gate)
-			tr, err := kafka.New(ctx, c.brokers, quick(kafka.WithGate(gate))...)
-			gates.Store(tr, gate)
-			return settling{tr, c}, err
+		Open: func(ctx context.Context, first transport.Transport) (_ transport.Transport, err error) {
+			s := settling{cluster: c, prefix: unique("c") + "-", clientID: unique("client-"), gate: new(kafka.Gate)}
+			if first != nil {
+				s.prefix = first.(settling).prefix
+			}
+			s.Transport, err = kafka.New(ctx, c.brokers, quick(kafka.WithGate(s.gate), kafka.WithPrefix(s.prefix), kafka.WithClientID(s.clientID),
+				kafka.WithTopicCreation(kafka.TopicConfig{Partitions: 4, Replication: 1}))...)
+			gates.Store(s.Transport, s.gate)
+			return s, err
 		},
-		ExpireLease: func(t transport.Transport, topic, group, _ string) error {
-			member, ctx := t.(settling), context.Background()
+		ExpireLease: func(tr transport.Transport, topic, group, _ string) error {
+			s, ctx := tr.(settling), context.Background()
 			// A member that is expelled while it joins again keeps its partitions, and so its leases.
-			await.Until(func() bool { return c.divided(ctx, group, topic, member.MemberID(group)) })
-			return member.Expel(ctx, group)
+			await.Until(func() bool { return s.settled(ctx, group, topic) })
+			return s.Expel(ctx, s.prefix+group)
 		},
-		Crash: func(t transport.Transport, _ string) error {
-			gate, _ := gates.Load(t.(settling).Transport)
-			gate.(*kafka.Gate).Shut()
+		Crash: func(tr transport.Transport, group string) error {
+			s := tr.(settling)
+			s.gate.Shut()
+			sessions.Go(func() {
+				await.Work(time.Second) // meanwhile the broker counts on the member
+				kafkatest.EndSessions(t, c.brokers, s.prefix+group, s.clientID)
+			})
 			return nil
 		},
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/kafka"
 )
@@ -80,7 +81,7 @@ func (m *mortal) live(t *testing.T, ctx context.Context) {
 		return
 	}
 	defer tr.Close()
-	box, err := outbox.New(m.db, tr, outbox.WithLeaseTTL(500*time.Millisecond), outbox.WithBatch(1))
+	box, err := outbox.New(m.db, tr, outbox.WithBatch(1))
 	if err != nil {
 		t.Error(err)
 		return
@@ -111,6 +112,15 @@ func (m *mortal) live(t *testing.T, ctx context.Context) {
 	}
 }
 
+// endLeases ends the leases and the session of the previous run, as time would.
+func (m *mortal) endLeases(t *testing.T) {
+	t.Helper()
+	m.cluster.endSessions(t, m.topic.Name())
+	if _, err := m.db.Exec(`UPDATE seambus_outbox_leases SET expires_at = 0; DELETE FROM seambus_outbox_relays`); err != nil {
+		t.Error(err)
+	}
+}
+
 // record records e, and repeats the call if the process crashes meanwhile.
 func (m *mortal) record(t *testing.T, e numberedEvent) {
 	t.Helper()
@@ -133,7 +143,7 @@ func TestCrashAtEveryPointLosesNothing(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	for _, point := range crash.Points() {
-		for _, nth := range []int{1, 4} {
+		for _, nth := range testlevel.Size([]int{4}, []int{1, 4}, []int{1, 4}) {
 			t.Run(fmt.Sprintf("%s/%d", point, nth), func(t *testing.T) {
 				t.Parallel()
 				dieAt(t, c, point, nth)
@@ -156,6 +166,7 @@ func dieAt(t *testing.T, c *cluster, point crash.Point, nth int) {
 		defer close(over)
 		for ctx.Err() == nil {
 			m.live(t, ctx)
+			m.endLeases(t)
 		}
 	}()
 	defer func() {
@@ -190,7 +201,7 @@ func TestDeadMemberCommitsNothingAndDoesNotLeave(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	topic := c.mustTopic(t, 1)
-	tr := c.open(t, kafka.WithCommitInterval(time.Hour), kafka.WithSessionTimeout(6*time.Second))
+	tr := c.open(t, kafka.WithCommitInterval(time.Hour), kafka.WithSessionTimeout(2*patience))
 	publish(t, tr, topic, numbered("k", 3)...)
 	died := make(chan struct{})
 	ctx := crash.With(t.Context(), func(_ context.Context, p crash.Point) error {
@@ -213,8 +224,30 @@ func TestDeadMemberCommitsNothingAndDoesNotLeave(t *testing.T) {
 	if err != nil || len(described[topic].Members) != 1 {
 		t.Errorf("%d members, want the dead one to be missed later (%v)", len(described[topic].Members), err)
 	}
+	c.endSessions(t, topic)
 	_, again := join(t, tr, topic, topic, 2) // on the same transport it is a new member
 	for i := range 3 {
 		expect(t, again, fmt.Sprintf("k%d", i)).Ack()
 	}
+}
+
+// On a busy machine the short session may end. Without heartbeats it ends in every delivery.
+func TestSessionLastsWhileAHandlerRunsAndEndsAfterACrash(t *testing.T) {
+	t.Parallel()
+	const session = 3 * time.Second
+	c, gate := newCluster(t), new(kafka.Gate)
+	topic := c.mustTopic(t, 1)
+	tr := c.open(t, kafka.WithGate(gate), kafka.WithSessionTimeout(session), kafka.WithHeartbeat(0))
+	publish(t, tr, topic, keyed("k", "k0"))
+	_, msgs := join(t, tr, topic, topic, 1)
+	await.That(t, "a delivery that lasts longer than the session timeout", func() bool {
+		msg := expect(t, msgs, "k0")
+		defer msg.Nack()
+		await.Work(session + session/2)
+		return msg.Context().Err() == nil
+	})
+	gate.Shut()
+	_, again := join(t, c.open(t), topic, topic, 1)
+	expect(t, again, "k0")
+	gate.Open()
 }

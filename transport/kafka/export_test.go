@@ -149,5 +149,8 @@ func WithWatchInterval(d time.Duration) Option {
 	return option(func(c *config) { c.watchInterval = d })
 }
 
+// WithHeartbeat sets how often a member sends a heartbeat. Zero restores the default.
+func WithHeartbeat(d time.Duration) Option { return option(func(c *config) { c.heartbeat = d }) }
+
 // SetStallLimit sets the time after which calls count as stalled.
 func (t *Transport) SetStallLimit(d time.Duration) { t.board.SetLimit(d) }

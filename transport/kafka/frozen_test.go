@@ -4,7 +4,6 @@ package kafka_test
 
 import (
 	"errors"
-	"os"
 	"syscall"
 	"testing"
 	"time"
@@ -18,9 +17,6 @@ import (
 
 // The transport has its default settings. The test logs how long each step takes.
 func TestFrozenAndKilledLeadersAndTooFewReplicas(t *testing.T) {
-	if os.Getenv("SEAMBUS_TEST_SOAK") == "" {
-		t.Skip("it takes minutes; set SEAMBUS_TEST_SOAK")
-	}
 	b := startBrokers(t, 3)
 	topic, strict := b.replicated(t, 3), b.replicated(t, 1)
 	tr, err := kafka.New(t.Context(), b.brokers)

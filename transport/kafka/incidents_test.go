@@ -22,11 +22,10 @@ import (
 	"github.com/seambus/seambus/transport/kafka"
 )
 
-// watchful opens a transport that checks its topics often, and does not lose its session on a busy
-// machine.
+// watchful opens a transport that checks its topics often.
 func (c *cluster) watchful(t *testing.T, opts ...kafka.Option) *kafka.Transport {
 	t.Helper()
-	return c.open(t, append([]kafka.Option{kafka.WithWatchInterval(100 * time.Millisecond), kafka.WithSessionTimeout(time.Minute)}, opts...)...)
+	return c.open(t, append([]kafka.Option{kafka.WithWatchInterval(100 * time.Millisecond)}, opts...)...)
 }
 
 func awaitIncident(t *testing.T, tr *kafka.Transport, kind transport.IncidentKind, text string) {

@@ -3,9 +3,8 @@ package kafka_test
 import (
 	"context"
 	"fmt"
-	"os"
+	"net/netip"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/kafkatest"
 	"github.com/seambus/seambus/transport/kafka"
 )
 
@@ -27,10 +27,6 @@ func TestMain(m *testing.M) {
 	// ticker never stops.
 	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/rcrowley/go-metrics.(*meterArbiter).tick"))
 }
-
-// brokersVar has the addresses of a real cluster for the tests. Without it they use a cluster in
-// this process.
-const brokersVar = "SEAMBUS_TEST_KAFKA_BROKERS"
 
 // cluster is the Kafka cluster of a test.
 type cluster struct {
@@ -41,12 +37,17 @@ type cluster struct {
 
 var topics atomic.Int64
 
-// newCluster returns the real cluster if brokersVar is set, otherwise a new cluster in this
-// process.
+// unique returns a name that no other test uses, also in earlier runs.
+func unique(prefix string) string {
+	return fmt.Sprintf("%s%d-%d", prefix, time.Now().UnixNano()%1e9, topics.Add(1))
+}
+
+// newCluster returns a new cluster in this process in make test, and otherwise the real cluster if
+// there is one. Other tests use that too, so the names of topics and groups must be unique.
 func newCluster(t testing.TB) *cluster {
 	t.Helper()
-	if real := os.Getenv(brokersVar); real != "" {
-		return withAdmin(t, &cluster{brokers: strings.Split(real, ",")})
+	if brokers := kafkatest.RealBrokers(); brokers != nil {
+		return withAdmin(t, &cluster{brokers: brokers})
 	}
 	return newFake(t)
 }
@@ -65,6 +66,19 @@ func newFake(t testing.TB, opts ...kfake.Opt) *cluster {
 	return withAdmin(t, &cluster{brokers: fake.ListenAddrs(), fake: fake})
 }
 
+// restartableFake returns a cluster in this process, and a function that stops it and starts a new
+// one on its files and its port.
+func restartableFake(t *testing.T) (c *cluster, restart func()) {
+	t.Helper()
+	port := netip.MustParseAddrPort(freeAddress(t)).Port()
+	opts := []kfake.Opt{kfake.DataDir(t.TempDir()), kfake.Ports(int(port))}
+	c = newFake(t, opts...)
+	return c, func() {
+		c.fake.Close()
+		c.fake = newFake(t, opts...).fake
+	}
+}
+
 func withAdmin(t testing.TB, c *cluster) *cluster {
 	t.Helper()
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.brokers...))
@@ -78,7 +92,7 @@ func withAdmin(t testing.TB, c *cluster) *cluster {
 
 // topic creates a topic that no other test uses.
 func (c *cluster) topic(ctx context.Context, partitions int32) (string, error) {
-	name := fmt.Sprintf("t%d-%d", time.Now().UnixNano()%1e9, topics.Add(1))
+	name := unique("t")
 	resp, err := c.admin.CreateTopic(ctx, partitions, 1, nil, name)
 	if err == nil {
 		err = resp.Err
@@ -95,12 +109,19 @@ func (c *cluster) mustTopic(t testing.TB, partitions int32) string {
 	return name
 }
 
-// quick sets short intervals, so that the group notices joins and crashes soon.
+// quick sets short intervals, so that a member notices a rebalance soon. The session is long, so
+// that a busy machine does not end it. After a crash a test calls [cluster.endSessions].
 func quick(opts ...kafka.Option) []kafka.Option {
 	return append([]kafka.Option{
-		kafka.WithSessionTimeout(1500 * time.Millisecond), kafka.WithCommitInterval(50 * time.Millisecond),
-		kafka.WithRevokeGrace(200 * time.Millisecond),
+		kafka.WithSessionTimeout(30 * time.Second), kafka.WithHeartbeat(250 * time.Millisecond),
+		kafka.WithCommitInterval(50 * time.Millisecond), kafka.WithRevokeGrace(200 * time.Millisecond),
 	}, opts...)
+}
+
+// endSessions removes the members with the default client id from a group.
+func (c *cluster) endSessions(t testing.TB, group string) {
+	t.Helper()
+	kafkatest.EndSessions(t, c.brokers, group, settings(c).ClientID)
 }
 
 func (c *cluster) open(t testing.TB, opts ...kafka.Option) *kafka.Transport {
@@ -171,16 +192,11 @@ const patience = 2 * time.Minute
 // next returns the next message.
 func next(t testing.TB, msgs <-chan *message.Message) *message.Message {
 	t.Helper()
-	select {
-	case m, open := <-msgs:
-		if !open {
-			t.Fatal("the channel was closed")
-		}
-		return m
-	case <-time.After(patience):
-		t.Fatal("no message came")
+	m := await.Receive(t, "a message", msgs)
+	if m == nil {
+		t.Fatal("the channel was closed")
 	}
-	return nil
+	return m
 }
 
 // expect returns the next message, and fails the test if its UUID is not id.
@@ -197,7 +213,9 @@ func expect(t testing.TB, msgs <-chan *message.Message, id string) *message.Mess
 // of the topic. Tests with several members must start after that.
 type settling struct {
 	*kafka.Transport
-	cluster *cluster
+	cluster          *cluster
+	prefix, clientID string
+	gate             *kafka.Gate
 }
 
 func (s settling) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
@@ -216,10 +234,15 @@ func (s settlingSubscriber) Subscribe(ctx context.Context, topic string) (<-chan
 	if err != nil {
 		return nil, err
 	}
-	if !await.Until(func() bool { return s.settling.cluster.divided(ctx, s.group, topic, s.settling.MemberID(s.group)) }) {
+	if !await.Until(func() bool { return s.settling.settled(ctx, s.group, topic) }) {
 		return nil, fmt.Errorf("group %s did not assign all partitions of topic %s in time", s.group, topic)
 	}
 	return msgs, nil
+}
+
+// settled reports whether the transport's member has its share of the topic.
+func (s settling) settled(ctx context.Context, group, topic string) bool {
+	return s.cluster.divided(ctx, s.prefix+group, s.prefix+topic, s.MemberID(s.prefix+group))
 }
 
 // divided reports whether all partitions of the topic are assigned, and each subscribed member,
@@ -289,5 +312,5 @@ func (c *cluster) records(t testing.TB, topic string, n int) (recs []*kgo.Record
 // reader joins a new group, which begins at the earliest record.
 func (c *cluster) reader(t testing.TB, topic string) (transport.Subscriber, <-chan *message.Message) {
 	t.Helper()
-	return join(t, c.open(t), topic, fmt.Sprintf("reader-%d", topics.Add(1)), 1)
+	return join(t, c.open(t), topic, unique("reader-"), 1)
 }

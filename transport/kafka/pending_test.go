@@ -52,7 +52,7 @@ func (c *cluster) hang(t *testing.T, tr *kafka.Transport, group string) (release
 	release = sync.OnceFunc(func() { close(held) })
 	var once sync.Once
 	var holding atomic.Bool
-	c.another(t, topic, group, kgo.RebalanceTimeout(2*time.Minute), kgo.SessionTimeout(2*time.Minute),
+	c.another(t, topic, group, kgo.RebalanceTimeout(2*patience), kgo.SessionTimeout(2*patience),
 		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, parts map[string][]int32) {
 			if len(parts) > 0 {
 				once.Do(func() { close(assigned) })
@@ -93,7 +93,8 @@ func TestShutdownDoesNotWaitForOtherMembers(t *testing.T) {
 	t.Parallel()
 	c := newFake(t)
 	topic := c.mustTopic(t, 1)
-	tr := c.open(t, kafka.WithSessionTimeout(time.Minute))
+	// With these times a member that waits for the rebalance outlasts the test's patience.
+	tr := c.open(t, kafka.WithSessionTimeout(2*patience), kafka.WithRevokeGrace(2*patience))
 	sub, msgs := join(t, tr, topic, topic, 4)
 	publish(t, tr, topic, keyed("k", "k0"), keyed("k", "k1"))
 	expect(t, msgs, "k0").Ack()
@@ -104,15 +105,16 @@ func TestShutdownDoesNotWaitForOtherMembers(t *testing.T) {
 	await.Work(300 * time.Millisecond) // a commit has begun
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	began := time.Now()
-	if err := sub.Drain(ctx); err == nil {
+	results := make(chan error, 2)
+	go func() {
+		results <- sub.Drain(ctx)
+		results <- sub.Close()
+	}()
+	if await.Receive(t, "Drain returns", results) == nil {
 		t.Error("Drain returned no error, although nothing could be committed")
 	}
-	if err := sub.Close(); err != nil {
+	if err := await.Receive(t, "Close returns", results); err != nil {
 		t.Error(err)
-	}
-	if took := time.Since(began); took > 40*time.Second { // the limits are 5 seconds for a commit and 10 to leave the group
-		t.Errorf("Drain and Close took %v, want at most 40s", took)
 	}
 	await.That(t, "the member has left the group", func() bool {
 		described, err := c.admin.DescribeGroups(t.Context(), topic)

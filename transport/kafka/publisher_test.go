@@ -220,7 +220,7 @@ func TestUnreachableBrokerIsErrUnavailable(t *testing.T) {
 	topic := c.mustTopic(t, 1)
 	gate := new(kafka.Gate)
 	tr := c.open(t, kafka.WithGate(gate), kafka.WithDeliveryTimeout(time.Second))
-	publish(t, tr, topic, keyed("k", "1"))
+	await.Success(t, "a message is sent within the timeout", func() error { return tr.Publisher().Publish(topic, keyed("k", "1")) })
 	gate.Shut()
 	err := tr.Publisher().Publish(topic, keyed("k", "2"))
 	if !errors.Is(err, transport.ErrUnavailable) || transport.Permanent(err) {

@@ -1,12 +1,14 @@
 package kafka_test
 
 import (
+	"sync"
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/ThreeDotsLabs/watermill/pubsub/tests"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 )
@@ -14,8 +16,11 @@ import (
 // This is Watermill's test suite for all transports. Its messages have no key, so the tests of
 // order use a publisher that gives all messages the same key. The suite needs topics to be created
 // on demand, and one connection for each subscriber. It runs in short mode, because otherwise it
-// opens connections for fifty subscribers of one topic.
+// opens connections for fifty subscribers of one topic. Its waits are limited to 15 seconds or
+// less, so make test leaves it out.
 func TestWatermillSuite(t *testing.T) {
+	t.Parallel()
+	testlevel.All(t)
 	c := newCluster(t)
 	tests.TestPubSub(t, tests.Features{
 		ConsumerGroups: true,
@@ -25,6 +30,8 @@ func TestWatermillSuite(t *testing.T) {
 }
 
 func TestWatermillSuiteInOrder(t *testing.T) {
+	t.Parallel()
+	testlevel.All(t)
 	c := newCluster(t)
 	tests.TestPubSub(t, tests.Features{
 		ConsumerGroups:  true,
@@ -35,9 +42,11 @@ func TestWatermillSuiteInOrder(t *testing.T) {
 }
 
 func pubSub(c *cluster, key string) tests.PubSubConstructor {
+	var groups sync.Map // by test, so that one test does not cause rebalances in another
 	return func(t *testing.T) (message.Publisher, message.Subscriber) {
 		t.Helper()
-		return groupPubSub(c, key)(t, "group")
+		group, _ := groups.LoadOrStore(t, unique("group-"))
+		return groupPubSub(c, key)(t, group.(string))
 	}
 }
 

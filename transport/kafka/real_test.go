@@ -16,35 +16,22 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/partition"
+	"github.com/seambus/seambus/transport/internal/kafkatest"
 )
 
-// needReal skips a test if it has no real cluster. If no test may be skipped, it
-// fails the test.
+// needReal returns the real cluster, or ends the test.
 func needReal(t testing.TB) *cluster {
 	t.Helper()
-	return withAdmin(t, &cluster{brokers: strings.Split(setting(t, brokersVar), ",")})
-}
-
-// setting returns a setting of the real broker that scripts/services has written.
-func setting(t testing.TB, variable string) string {
-	t.Helper()
-	value := os.Getenv(variable)
-	const remedy = `it needs a real broker, %s is not set: scripts/services up kafka; eval "$(scripts/services env kafka)"`
-	switch {
-	case value != "":
-	case os.Getenv("CI") == "true" && !testing.Short():
-		t.Fatalf(remedy, variable)
-	default:
-		t.Skipf(remedy, variable)
-	}
-	return value
+	return withAdmin(t, &cluster{brokers: strings.Split(testlevel.Server(t, kafkatest.BrokersVariable), ",")})
 }
 
 // Kafka's console producer and this transport must send a key to the same partition, and read each
 // other's messages.
 func TestKeysHaveThePartitionsOfTheConsoleProducer(t *testing.T) {
 	t.Parallel()
+	testlevel.Soak(t) // it starts a JVM
 	c := needReal(t)
 	topic := c.mustTopic(t, 7)
 	var input strings.Builder
@@ -52,7 +39,7 @@ func TestKeysHaveThePartitionsOfTheConsoleProducer(t *testing.T) {
 	for i := range keys {
 		fmt.Fprintf(&input, "key-%d-żółć:%d\n", i, i)
 	}
-	cmd := exec.Command(setting(t, serviceVar), "tool", "org.apache.kafka.tools.ConsoleProducer", "--bootstrap-server", c.brokers[0],
+	cmd := exec.Command(testlevel.Server(t, serviceVar), "tool", "org.apache.kafka.tools.ConsoleProducer", "--bootstrap-server", c.brokers[0],
 		"--topic", topic, "--property", "parse.key=true", "--property", "key.separator=:")
 	cmd.Stdin = strings.NewReader(input.String())
 	cmd.Env = append(os.Environ(), "LC_ALL=C.UTF-8", "JAVA_TOOL_OPTIONS=-Dfile.encoding=UTF-8 -Dsun.jnu.encoding=UTF-8")
@@ -70,18 +57,14 @@ func TestKeysHaveThePartitionsOfTheConsoleProducer(t *testing.T) {
 	}
 }
 
-// A million waiting messages, or fewer in short tests, must not need more memory than the limits
-// allow.
+// A million waiting messages must not need more memory than the limits allow.
 func TestLagCostsNoMemory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it publishes a million messages")
-	}
+	testlevel.Soak(t)
 	c := needReal(t)
 	topic := c.mustTopic(t, 4)
 	t.Cleanup(func() { _, _ = c.admin.DeleteTopics(context.Background(), topic) }) // it is large
 	tr := c.open(t)
-	const batch = 20_000
-	batches := atLength(50, 10)
+	const batch, batches = 20_000, 50
 	for range batches {
 		msgs := make([]*message.Message, batch)
 		for i := range msgs {
@@ -113,7 +96,7 @@ func TestLagCostsNoMemory(t *testing.T) {
 		most = max(most, heap())
 	}
 	t.Logf("heap %d MB before, %d MB at most, with %d of %d handled", before>>20, most>>20, handled.Load(), batch*batches)
-	if handled.Load() == int64(batch*batches) {
+	if handled.Load() == batch*batches {
 		t.Errorf("%d handled: there was no lag to measure", handled.Load())
 	}
 	if most > before+64<<20 {

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport/kafka"
 )
 
@@ -33,7 +34,7 @@ func eachSecured(t *testing.T, test func(*testing.T, *secured)) {
 	})
 	t.Run("real", func(t *testing.T) {
 		t.Parallel()
-		test(t, &secured{needReal(t), []string{setting(t, "SEAMBUS_TEST_KAFKA_SASL_BROKERS")}})
+		test(t, &secured{needReal(t), []string{testlevel.Server(t, "SEAMBUS_TEST_KAFKA_SASL_BROKERS")}})
 	})
 }
 

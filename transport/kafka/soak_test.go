@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -21,6 +22,7 @@ import (
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
@@ -28,19 +30,19 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/kafkatest"
 	"github.com/seambus/seambus/transport/kafka"
 )
 
-const (
-	// soakVar sets the duration of the soak test, such as "60s". From 30 s on, other long tests
-	// also run at full length.
-	soakVar = "SEAMBUS_TEST_SOAK"
-	// memberVar makes the test binary run as a member of the soak test. Its value has the brokers,
-	// the topic, the journal file and a database.
-	memberVar = "SEAMBUS_TEST_KAFKA_MEMBER"
-)
+// memberVar makes the test binary run as a member of the soak test. Its value has the brokers, the
+// topic, the journal file and a database.
+const memberVar = "SEAMBUS_TEST_KAFKA_MEMBER"
+
+// clientOf returns the client id of a member's process.
+func clientOf(pid int) string { return fmt.Sprint("process-", pid) }
 
 // TestSoakMember is the process that the soak test starts, stops and kills.
 func TestSoakMember(t *testing.T) {
@@ -54,7 +56,11 @@ func TestSoakMember(t *testing.T) {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
-	tr, err := kafka.New(ctx, strings.Split(args[0], ","), quick(kafka.WithRevokeGrace(5*time.Second))...)
+	opts := quick(kafka.WithRevokeGrace(time.Minute), kafka.WithClientID(clientOf(os.Getpid())))
+	if testlevel.Soaking() { // then the broker itself finds killed members
+		opts = append(opts, kafka.WithSessionTimeout(1500*time.Millisecond))
+	}
+	tr, err := kafka.New(ctx, strings.Split(args[0], ","), opts...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +75,7 @@ func TestSoakMember(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	bus.Handle(b, event.NewTopic(args[1], numberedEvent{}), "soak", func(ctx context.Context, e numberedEvent) error {
+	bus.Handle(b, event.NewTopic(args[1], numberedEvent{}), args[1], func(ctx context.Context, e numberedEvent) error {
 		_, err := inbox.Tx(ctx).ExecContext(ctx, fmt.Sprintf(`INSERT INTO effects (k, n) VALUES (%d, %d)`, e.K, e.N))
 		return err
 	})
@@ -136,6 +142,7 @@ type load struct {
 	cancel context.CancelFunc
 	done   chan struct{}
 	sent   atomic.Int32 // messages of each key
+	limit  atomic.Int32 // of sent, so that a slow machine does not get more work
 	failed int          // failed calls
 }
 
@@ -146,7 +153,11 @@ func startLoad(t *testing.T, tr transport.Transport, topic string) *load {
 	l := &load{cancel: cancel, done: make(chan struct{})}
 	go func() {
 		defer close(l.done)
-		for ; ctx.Err() == nil; l.sent.Add(1) {
+		pause := testlevel.Size[time.Duration](100, 100, 30) * time.Millisecond
+		for ; ctx.Err() == nil; await.Work(pause) {
+			if l.sent.Load() >= l.limit.Load() {
+				continue
+			}
 			left := make([]*message.Message, soakKeys)
 			for k := range left {
 				left[k] = (&event.Envelope{
@@ -167,7 +178,7 @@ func startLoad(t *testing.T, tr transport.Transport, topic string) *load {
 				}
 				left = again
 			}
-			await.Work(30 * time.Millisecond)
+			l.sent.Add(1)
 		}
 	}()
 	return l
@@ -179,11 +190,12 @@ func (l *load) stop() int {
 	return int(l.sent.Load())
 }
 
-// more waits until the brokers have accepted n more messages of each key. One message of each key
-// takes at least 30 ms.
+// more waits until the brokers have accepted n more messages of each key. The load then
+// continues for a while.
 func (l *load) more(t *testing.T, n int) {
 	t.Helper()
 	want := l.sent.Load() + int32(n)
+	l.limit.Store(want + testlevel.Size[int32](3, 3, 1000))
 	await.That(t, fmt.Sprintf("%d more messages of each key are sent", n), func() bool { return l.sent.Load() >= want })
 }
 
@@ -224,28 +236,90 @@ func verdict(t *testing.T, journal string, each int) (lost, disordered, duplicat
 	return each*soakKeys - len(seen), disordered, duplicates
 }
 
-func soakTime() time.Duration {
-	d, err := time.ParseDuration(os.Getenv(soakVar))
+// processes are the members of a group, each in its own process.
+type processes struct {
+	t       *testing.T
+	cluster *cluster
+	group   string
+	args    []string // see memberVar
+	running []*exec.Cmd
+
+	joined, left, killed int
+}
+
+func (p *processes) start() {
+	cmd := exec.Command(os.Args[0], "-test.run", "^TestSoakMember$")
+	cmd.Env = append(os.Environ(), memberVar+"="+strings.Join(p.args, "|"))
+	cmd.Stderr = os.Stderr
+	if err := cmd.Start(); err != nil {
+		p.t.Fatal(err)
+	}
+	p.running = append(p.running, cmd)
+	p.joined++
+}
+
+// awaitJoined waits until the group has a member of the process i.
+func (p *processes) awaitJoined(i int) {
+	client := clientOf(p.running[i].Process.Pid)
+	await.That(p.t, client+" is in the group", func() bool {
+		described, _ := p.cluster.admin.DescribeGroups(p.t.Context(), p.group)
+		g := described[p.group]
+		return g.State == "Stable" && slices.ContainsFunc(g.Members, func(m kadm.DescribedGroupMember) bool { return m.ClientID == client })
+	})
+}
+
+func (p *processes) stop(i int) {
+	p.awaitJoined(i) // before that it may not handle signals yet
+	if err := p.signal(i, syscall.SIGTERM); err != nil {
+		p.t.Errorf("a member that was asked to stop: %v", err)
+	}
+	p.left++
+}
+
+func (p *processes) kill(i int) {
+	client := clientOf(p.running[i].Process.Pid)
+	_ = p.signal(i, syscall.SIGKILL)
+	if !testlevel.Soaking() {
+		kafkatest.EndSessions(p.t, p.cluster.brokers, p.group, client)
+	}
+	p.killed++
+}
+
+// signal sends a signal to the process i, and waits for its end.
+func (p *processes) signal(i int, sig syscall.Signal) error {
+	cmd := p.running[i]
+	p.running = slices.Delete(p.running, i, i+1)
+	_ = cmd.Process.Signal(sig)
+	return cmd.Wait()
+}
+
+// changeAtRandom starts, stops and kills members for the time that SEAMBUS_TEST_SOAK gives.
+func (p *processes) changeAtRandom(l *load) {
+	length, err := time.ParseDuration(os.Getenv("SEAMBUS_TEST_SOAK"))
 	if err != nil {
-		d = 5 * time.Second
+		length = time.Minute
 	}
-	return d
+	seed := uint64(time.Now().UnixNano())
+	p.t.Logf("seed %d", seed)
+	rng := rand.New(rand.NewPCG(seed, 0))
+	for deadline := time.Now().Add(length); time.Now().Before(deadline); {
+		l.more(p.t, 15+rng.IntN(50))
+		switch n := rng.IntN(3); {
+		case len(p.running) < 2 || n == 0 && len(p.running) < 5:
+			p.start()
+		case n == 1:
+			p.stop(rng.IntN(len(p.running)))
+		default:
+			p.kill(rng.IntN(len(p.running)))
+		}
+	}
 }
 
-// atLength returns its first argument if the tests run at full length, otherwise the second.
-func atLength(full, short int) int {
-	if soakTime() >= 30*time.Second {
-		return full
-	}
-	return short
-}
-
-// Members join, leave and are killed all the time, while messages are published. No message may be
-// lost, and each key must keep its order.
+// Members join, leave and are killed while messages are published: once each, and in make soak all
+// the time. No message may be lost, and each key must keep its order.
 func TestSoakOfRebalances(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes seconds")
-	}
+	t.Parallel()
+	testlevel.All(t)
 	c := newCluster(t)
 	topic := c.mustTopic(t, 8)
 	journal := filepath.Join(t.TempDir(), "journal")
@@ -254,53 +328,30 @@ func TestSoakOfRebalances(t *testing.T) {
 	}
 	database, db := effectsDB(t)
 	l := startLoad(t, c.open(t), topic)
-	var members []*exec.Cmd
-	start := func() {
-		cmd := exec.Command(os.Args[0], "-test.run", "^TestSoakMember$")
-		args := []string{strings.Join(c.brokers, ","), topic, journal, database.Driver, database.DSN}
-		cmd.Env = append(os.Environ(), memberVar+"="+strings.Join(args, "|"))
-		cmd.Stderr = os.Stderr
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		members = append(members, cmd)
-	}
-	end := func(i int, sig syscall.Signal) {
-		_ = members[i].Process.Signal(sig)
-		if err := members[i].Wait(); err != nil && sig == syscall.SIGTERM {
-			t.Errorf("a member that was asked to stop: %v", err)
-		}
-		members = append(members[:i], members[i+1:]...)
-	}
+	members := &processes{t: t, cluster: c, group: topic, args: []string{strings.Join(c.brokers, ","), topic, journal, database.Driver, database.DSN}}
 	defer func() {
-		for len(members) > 0 {
-			end(0, syscall.SIGKILL)
+		for len(members.running) > 0 {
+			_ = members.signal(0, syscall.SIGKILL)
 		}
 	}()
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	rng := rand.New(rand.NewPCG(seed, 0))
-	joined, left, killed := 1, 0, 0
-	start()
-	for deadline := time.Now().Add(soakTime()); time.Now().Before(deadline); {
-		l.more(t, 15+rng.IntN(50))
-		switch n := rng.IntN(3); {
-		case len(members) < 2 || n == 0 && len(members) < 5:
-			start()
-			joined++
-		case n == 1:
-			end(rng.IntN(len(members)), syscall.SIGTERM)
-			left++
-		default:
-			end(rng.IntN(len(members)), syscall.SIGKILL)
-			killed++
-		}
+	for i := range 3 {
+		l.more(t, 1)
+		members.start()
+		members.awaitJoined(i)
+	}
+	l.more(t, 2)
+	members.stop(0)
+	l.more(t, 2)
+	members.kill(0)
+	l.more(t, 2)
+	if testlevel.Soaking() {
+		members.changeAtRandom(l)
 	}
 	each := l.stop()
 	awaitEffects(t, db, each)
 	lost, disordered, duplicates := verdict(t, journal, each)
 	t.Logf("members: %d joined, %d left, %d killed; messages: %d, lost %d, out of order %d, duplicates %d, effects once and in order: %d",
-		joined, left, killed, each*soakKeys, lost, disordered, duplicates, effectsOnce(t, db, soakKeys, each))
+		members.joined, members.left, members.killed, each*soakKeys, lost, disordered, duplicates, effectsOnce(t, db, soakKeys, each))
 	if lost > 0 || disordered > 0 {
 		t.Error("a promise was broken")
 	}
@@ -379,11 +430,22 @@ func awaitHandled(t *testing.T, journal string, each int) {
 	})
 }
 
+// The broker in this process stops and starts again while messages are published.
+func TestBrokerRestartedUnderLoad(t *testing.T) {
+	t.Parallel()
+	c, restart := restartableFake(t)
+	underLoad(t, c, c.mustTopic(t, 6), func(l *load) {
+		l.more(t, 2)
+		restart()
+		l.more(t, 2)
+	})
+}
+
 // The broker is killed and started again while messages are published. All messages that it
 // acknowledged must be delivered, in order.
 func TestBrokerKilledUnderLoad(t *testing.T) {
 	b := startBrokers(t, 1)
-	killUnderLoad(t, b, atLength(2, 1), func(l *load, _ int) {
+	killUnderLoad(t, b, 2, func(l *load, _ int) {
 		l.more(t, 60)
 		b.nodes[0].kill()
 		b.nodes[0].start(t)
@@ -395,7 +457,7 @@ func TestBrokerKilledUnderLoad(t *testing.T) {
 // other two must continue.
 func TestLeadersKilledUnderLoad(t *testing.T) {
 	b := startBrokers(t, 3)
-	killUnderLoad(t, b, atLength(3, 1), func(l *load, i int) {
+	killUnderLoad(t, b, 3, func(l *load, i int) {
 		l.more(t, 60)
 		b.nodes[i].kill()
 		l.more(t, 60) // the other brokers continue
@@ -406,6 +468,19 @@ func TestLeadersKilledUnderLoad(t *testing.T) {
 func killUnderLoad(t *testing.T, b *ownBrokers, kills int, kill func(l *load, i int)) {
 	t.Helper()
 	topic := b.replicated(t, 6)
+	underLoad(t, b.cluster, topic, func(l *load) {
+		for i := range kills {
+			kill(l, i)
+			await.That(t, "every replica has caught up", func() bool { return b.inSync(topic) })
+		}
+		l.more(t, 60)
+	})
+}
+
+// underLoad runs faults while messages are published and handled. No message may be lost, and each
+// key must keep its order.
+func underLoad(t *testing.T, c *cluster, topic string, faults func(*load)) {
+	t.Helper()
 	journal := filepath.Join(t.TempDir(), "journal")
 	f, err := os.OpenFile(journal, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -414,23 +489,19 @@ func killUnderLoad(t *testing.T, b *ownBrokers, kills int, kill func(l *load, i 
 	t.Cleanup(func() { f.Close() })
 	var handlers sync.WaitGroup
 	t.Cleanup(handlers.Wait) // after the transport is closed
-	_, msgs := join(t, b.open(t, kafka.WithLogger(logTo(t))), topic, topic, 32)
+	_, msgs := join(t, c.open(t, kafka.WithLogger(logTo(t))), topic, topic, 32)
 	handlers.Go(func() {
 		for msg := range msgs {
 			handlers.Go(func() { handle(msg, f) })
 		}
 	})
-	l := startLoad(t, b.open(t, kafka.WithDeliveryTimeout(2*time.Second)), topic)
-	for i := range kills {
-		kill(l, i)
-		await.That(t, "every replica has caught up", func() bool { return b.inSync(topic) })
-	}
-	l.more(t, 60)
+	l := startLoad(t, c.open(t, kafka.WithDeliveryTimeout(2*time.Second)), topic)
+	faults(l)
 	each := l.stop()
 	awaitHandled(t, journal, each)
 	lost, disordered, duplicates := verdict(t, journal, each)
-	t.Logf("brokers: %d, killed %d times, %d publish calls failed; messages: %d, lost %d, out of order %d, duplicates %d",
-		len(b.nodes), kills, l.failed, each*soakKeys, lost, disordered, duplicates)
+	t.Logf("brokers: %d, %d publish calls failed; messages: %d, lost %d, out of order %d, duplicates %d",
+		len(c.brokers), l.failed, each*soakKeys, lost, disordered, duplicates)
 	if lost > 0 || disordered > 0 {
 		t.Error("a promise was broken")
 	}

@@ -1,7 +1,6 @@
 package kafka_test
 
 import (
-	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -18,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
 
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 )
@@ -47,9 +47,7 @@ func TestUnreachableBrokersAreNamed(t *testing.T) {
 	}
 	address := listener.Addr().String()
 	listener.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-	defer cancel()
-	_, err = kafka.New(ctx, []string{address})
+	_, err = kafka.New(t.Context(), []string{address})
 	wants(t, err, address, transport.ErrUnavailable.Error())
 }
 
@@ -69,9 +67,7 @@ func TestCredentials(t *testing.T) {
 				t.Errorf("%s: the error tells the password: %v", name, err)
 			}
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-		defer cancel()
-		_, err := kafka.New(ctx, c.guarded)
+		_, err := kafka.New(t.Context(), c.guarded)
 		wants(t, err, c.guarded[0])
 	})
 }
@@ -157,7 +153,7 @@ func TestMissingTopicsAreNamedAndNotCreated(t *testing.T) {
 func TestTopicsAreCreatedAsConfigured(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	name := "created-" + time.Now().Format("150405.000000")
+	name := unique("created-")
 	tr := c.open(t, kafka.WithTopicCreation(kafka.TopicConfig{Partitions: 3, Replication: 1, Retention: time.Hour}),
 		kafka.WithRequiredTopics(name))
 	publish(t, tr, name, keyed("k", "1"))
@@ -186,7 +182,7 @@ func TestTLS(t *testing.T) {
 func TestTLSOnARealBroker(t *testing.T) {
 	t.Parallel()
 	c := needReal(t)
-	pem, err := os.ReadFile(setting(t, "SEAMBUS_TEST_KAFKA_CERTIFICATE"))
+	pem, err := os.ReadFile(testlevel.Server(t, "SEAMBUS_TEST_KAFKA_CERTIFICATE"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -195,16 +191,14 @@ func TestTLSOnARealBroker(t *testing.T) {
 		t.Fatal("no certificate")
 	}
 	topic := c.mustTopic(t, 1)
-	overTLS(t, []string{setting(t, "SEAMBUS_TEST_KAFKA_TLS_BROKERS")}, client, topic)
-	both := []string{setting(t, "SEAMBUS_TEST_KAFKA_SASL_TLS_BROKERS")}
+	overTLS(t, []string{testlevel.Server(t, "SEAMBUS_TEST_KAFKA_TLS_BROKERS")}, client, topic)
+	both := []string{testlevel.Server(t, "SEAMBUS_TEST_KAFKA_SASL_TLS_BROKERS")}
 	for _, with := range mechanisms {
 		overTLS(t, both, client, topic, with("admin", "secret"))
 	}
 	_, err = kafka.New(t.Context(), both, kafka.WithTLS(client), kafka.WithSCRAM512("admin", "wrong"))
 	wants(t, err, both[0], "refuse the credentials")
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-	defer cancel()
-	_, err = kafka.New(ctx, both, kafka.WithSCRAM512("admin", "secret"))
+	_, err = kafka.New(t.Context(), both, kafka.WithSCRAM512("admin", "secret"))
 	wants(t, err, both[0]) // this broker needs TLS
 }
 
@@ -215,13 +209,11 @@ func overTLS(t *testing.T, brokers []string, client *tls.Config, topic string, o
 	tr := c.open(t, append(opts, kafka.WithTLS(client), kafka.WithProtocolVersion("3.6"))...)
 	id := fmt.Sprint("m", topics.Add(1))
 	publish(t, tr, topic, keyed("k", id))
-	_, msgs := join(t, tr, topic, "reader-"+id, 1)
+	_, msgs := join(t, tr, topic, unique("reader-"), 1)
 	for m := next(t, msgs); m.UUID != id; m = next(t, msgs) {
 		m.Ack()
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-	defer cancel()
-	_, err := kafka.New(ctx, brokers, append(opts, kafka.WithTLS(nil))...) // the system does not trust the test's certificate
+	_, err := kafka.New(t.Context(), brokers, append(opts, kafka.WithTLS(nil))...) // the system does not trust the test's certificate
 	wants(t, err, brokers[0], "certificate")
 }
 

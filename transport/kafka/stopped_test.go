@@ -113,7 +113,7 @@ func TestPartitionThatIsFullOfAFailingKeyIsReported(t *testing.T) {
 func TestLongDelayDoesNotStopOtherKeys(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	topic, _ := c.names(t, "billing")
+	topic, _ := c.names(t)
 	tr := c.open(t, kafka.WithMaxGap(50), kafka.WithMaxWaiting(20))
 	in, err := inbox.New(dialecttest.SQLite(t).Open(t))
 	if err != nil {
@@ -125,7 +125,7 @@ func TestLongDelayDoesNotStopOtherKeys(t *testing.T) {
 	}
 	var mu sync.Mutex
 	handled := make(map[string]bool)
-	bus.Handle(b, topic, "billing", func(_ context.Context, e placed) error {
+	bus.Handle(b, topic, topic.Name(), func(_ context.Context, e placed) error {
 		if e.Order == "late" {
 			return bus.RetryAfter(errors.New("the bank is closed"), 45*time.Second)
 		}

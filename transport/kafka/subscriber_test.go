@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/transport"
@@ -75,6 +77,7 @@ func TestCommitNeverPassesUnfinishedWork(t *testing.T) {
 	}
 	await.That(t, "offset 1 is committed", func() bool { return c.committed(t, topic, topic, 0) == 1 })
 	gate.Shut()
+	c.endSessions(t, topic)
 	_, again := join(t, c.open(t), topic, topic, 1)
 	expect(t, again, "m1").Ack()
 	for i := 2; i < 10; i++ { // finished, but after an unfinished one, so they are delivered again
@@ -191,6 +194,34 @@ func TestPartitionPausesBehindAFailingKey(t *testing.T) {
 	await.That(t, "everything is committed", func() bool { return c.committed(t, topic, topic, 0) >= 500 })
 }
 
+// fetched counts the bytes of the records that clients have fetched.
+type fetched struct{ atomic.Int64 }
+
+func (f *fetched) OnFetchBatchRead(_ kgo.BrokerMetadata, _ string, _ int32, m kgo.FetchBatchMetrics) {
+	f.Add(int64(m.UncompressedBytes))
+}
+
+// TestLagCostsNoMemory measures the heap with a much larger backlog.
+func TestBacklogOfAPausedPartitionStaysOnTheBroker(t *testing.T) {
+	t.Parallel()
+	c, bytes := newCluster(t), new(fetched)
+	topic := c.mustTopic(t, 1)
+	tr := c.open(t, kafka.WithMaxWaiting(2), kafka.WithCompression("none"), kafka.WithClientOptions(kgo.WithHooks(bytes)))
+	const size, most = 256 << 10, 6 << 20
+	backlog := numbered("k", 2*most/size)
+	for _, msg := range backlog {
+		msg.Payload = make([]byte, size)
+	}
+	publish(t, tr, topic, backlog...)
+	_, msgs := join(t, tr, topic, topic, 4)
+	expect(t, msgs, "k0") // stays unfinished
+	await.That(t, "the partition is paused", func() bool { return tr.Paused(topic, topic, 0) })
+	await.Work(500 * time.Millisecond) // time for fetches that must not happen
+	if n := bytes.Load(); n == 0 || n > most {
+		t.Errorf("%d bytes were fetched, want up to %d", n, most)
+	}
+}
+
 // If one message stays unfinished, the partition must pause WithMaxGap messages after it, although
 // other keys could continue.
 func TestPartitionPausesFarBeyondItsWatermark(t *testing.T) {
@@ -304,7 +335,7 @@ func TestStaticMemberComesBack(t *testing.T) {
 		return int32(len(described[topic].Members))
 	}
 	for i := range 3 {
-		tr, err := kafka.New(t.Context(), c.brokers, kafka.WithInstanceID("host-1"), kafka.WithSessionTimeout(20*time.Second))
+		tr, err := kafka.New(t.Context(), c.brokers, kafka.WithInstanceID("host-1"), kafka.WithSessionTimeout(2*patience))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -37,7 +37,7 @@ func TestWatermillKafkaServicesExchangeMessages(t *testing.T) {
 	}
 	defer plainPub.Close()
 	plainSub, err := wmkafka.NewSubscriber(wmkafka.SubscriberConfig{
-		Brokers: c.brokers, Unmarshaler: marshaler, ConsumerGroup: "plain", OverwriteSaramaConfig: plainConfig(),
+		Brokers: c.brokers, Unmarshaler: marshaler, ConsumerGroup: topic + "-plain", OverwriteSaramaConfig: plainConfig(),
 	}, watermill.NopLogger{})
 	if err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func TestWatermillKafkaServicesExchangeMessages(t *testing.T) {
 		}
 		msg.Ack()
 	}
-	_, ours := join(t, tr, topic, "ours", 64)
+	_, ours := join(t, tr, topic, topic, 64)
 	if err := plainPub.Publish(topic, slices.Collect(maps.Values(sent))...); err != nil {
 		t.Fatal(err)
 	}
@@ -183,7 +183,7 @@ func TestLargeHeadersTravel(t *testing.T) {
 	msg := keyed("k", "id")
 	msg.Metadata["large"] = strings.Repeat("h", 300<<10)
 	publish(t, tr, topic, msg)
-	_, msgs := join(t, tr, topic, "g", 1)
+	_, msgs := join(t, tr, topic, topic, 1)
 	got := expect(t, msgs, "id")
 	if got.Metadata["large"] != msg.Metadata["large"] {
 		t.Errorf("the header came with %d bytes", len(got.Metadata["large"]))

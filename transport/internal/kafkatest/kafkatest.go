@@ -1,0 +1,75 @@
+// Package kafkatest has what the tests of the transports on Kafka share.
+package kafkatest
+
+import (
+	"context"
+	"errors"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/seambus/seambus/internal/await"
+)
+
+// BrokersVariable has the addresses of the real cluster.
+const BrokersVariable = "SEAMBUS_TEST_KAFKA_BROKERS"
+
+// RealBrokers returns the addresses of the real cluster. It returns nil in make test, and if there
+// is no such cluster. The test then starts one in its process.
+func RealBrokers() []string {
+	list := os.Getenv(BrokersVariable)
+	if list == "" || testing.Short() {
+		return nil
+	}
+	return strings.Split(list, ",")
+}
+
+// EndSessions removes the members with a client id from a group, as their session timeout would.
+// So sessions can be too long for a busy machine to end them. Any goroutine may call EndSessions.
+func EndSessions(tb testing.TB, brokers []string, group, clientID string) {
+	tb.Helper()
+	client, err := kgo.NewClient(kgo.SeedBrokers(brokers...))
+	if err == nil {
+		defer client.Close()
+		await.Until(func() bool {
+			err = endSessions(context.Background(), client, group, clientID)
+			return err == nil
+		})
+	}
+	if err != nil {
+		tb.Errorf("end the sessions of %s in group %s: %v", clientID, group, err)
+	}
+}
+
+func endSessions(ctx context.Context, client *kgo.Client, group, clientID string) error {
+	describe := kmsg.NewPtrDescribeGroupsRequest()
+	describe.Groups = []string{group}
+	described, err := describe.RequestWith(ctx, client)
+	if err != nil {
+		return err
+	}
+	leave := kmsg.NewPtrLeaveGroupRequest()
+	leave.Group = group
+	for _, g := range described.Groups {
+		if err := kerr.ErrorForCode(g.ErrorCode); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+			return err
+		}
+		for _, m := range g.Members {
+			if m.ClientID == clientID {
+				leave.Members = append(leave.Members, kmsg.LeaveGroupRequestMember{MemberID: m.MemberID})
+			}
+		}
+	}
+	if leave.Members == nil {
+		return nil
+	}
+	left, err := leave.RequestWith(ctx, client)
+	if err != nil {
+		return err
+	}
+	return kerr.ErrorForCode(left.ErrorCode)
+}
