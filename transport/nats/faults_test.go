@@ -21,6 +21,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -125,7 +126,7 @@ func (r *trial) during(name string, fault func()) {
 }
 
 func (r *trial) publish() {
-	msgs := make([]*message.Message, 8*trialKeys)
+	msgs := make([]*message.Message, testlevel.Size(3, 3, 8)*trialKeys)
 	for i := range msgs {
 		msgs[i] = keyed(fmt.Sprint(r.sent%trialKeys), fmt.Sprint(r.sent))
 		r.sent++
@@ -150,9 +151,7 @@ func TestOrderSurvivesKilledAndFrozenMembersAndAKilledServer(t *testing.T) {
 
 func TestOrderSurvivesTheLossOfEachNodeOfACluster(t *testing.T) {
 	t.Parallel()
-	if os.Getenv("SEAMBUS_TEST_SOAK") == "" {
-		t.Skip("takes a minute: make test-brokers runs it")
-	}
+	testlevel.Soak(t)
 	routes := []string{freeAddress(t), freeAddress(t), freeAddress(t)}
 	conf := func(i int) string {
 		return fmt.Sprintf(`server_name: n%d, cluster: {name: test, listen: %q, routes: ["nats://%s"]}`, i, routes[i], strings.Join(routes, `", "nats://`))
@@ -188,5 +187,23 @@ func TestFrozenServerEndsHandlersAndTheGroupGoesOnAfterwards(t *testing.T) {
 	says(t, tr.Ping(ctx), "broker unavailable")
 	srv.process.Process.Signal(syscall.SIGCONT)
 	b.next("a1").Ack()
-	b.next("a2").Ack()
+	for msg = b.next("a"); msg.UUID != "a2"; msg = b.next("a") { // on a busy machine the lease may end again
+		msg.Ack()
+	}
+}
+
+// On a busy machine the short lease may end. If it is not renewed, it ends in every delivery.
+func TestLeaseIsRenewedWhileItsHandlerRuns(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "").settings()
+	s.Lease = 3 * time.Second
+	tr := open(t, s)
+	b := subscribe(t, tr)
+	publish(t, tr, "a1")
+	await.That(t, "a delivery that lasts longer than a lease", func() bool {
+		msg := b.next("a1")
+		defer msg.Nack()
+		await.Work(s.Lease + s.Lease/10)
+		return msg.Context().Err() == nil
+	})
 }

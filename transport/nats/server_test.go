@@ -19,6 +19,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -33,20 +34,14 @@ func TestMain(m *testing.M) {
 // server is a nats-server that belongs to one test.
 type server struct {
 	t            *testing.T
+	program      string
 	dir, address string
 	process      *exec.Cmd
 }
 
 func newServer(t *testing.T, conf string) *server {
 	t.Helper()
-	if os.Getenv("SEAMBUS_TEST_NATS_SERVER") == "" {
-		const missing = `SEAMBUS_TEST_NATS_SERVER is not set: run scripts/services up nats, then eval "$(scripts/services env nats)"`
-		if os.Getenv("CI") == "true" && !testing.Short() {
-			t.Fatal(missing)
-		}
-		t.Skip(missing)
-	}
-	s := &server{t: t, dir: t.TempDir(), address: freeAddress(t)}
+	s := &server{t: t, program: testlevel.Server(t, "SEAMBUS_TEST_NATS_SERVER"), dir: t.TempDir(), address: freeAddress(t)}
 	s.start(conf)
 	t.Cleanup(s.kill)
 	return s
@@ -69,7 +64,7 @@ func (s *server) start(conf string) {
 	file, log := filepath.Join(s.dir, "conf"), filepath.Join(s.dir, "log")
 	os.Remove(log)
 	must(s.t, os.WriteFile(file, fmt.Appendf(nil, "listen: %q\njetstream: {store_dir: %q}\n%s\n", s.address, s.dir, conf), 0o600))
-	s.process = exec.Command(os.Getenv("SEAMBUS_TEST_NATS_SERVER"), "-c", file, "-l", log)
+	s.process = exec.Command(s.program, "-c", file, "-l", log)
 	s.process.Stderr = os.Stderr
 	must(s.t, s.process.Start())
 	await.Success(s.t, "the start of the server", func() error {
@@ -88,6 +83,7 @@ func (s *server) kill() {
 func (s *server) settings() *Settings {
 	c := Defaults(s.address)
 	c.Create = &StreamSettings{Partitions: 4}
+	c.Lease = time.Minute // a busy machine must not end it
 	return c
 }
 
@@ -146,15 +142,11 @@ func subscribe(t *testing.T, tr *Transport) billing {
 }
 
 // next returns the next message, whose id must begin with id.
-func (b billing) next(id string) (msg *message.Message) {
+func (b billing) next(id string) *message.Message {
 	b.t.Helper()
-	select {
-	case msg = <-b.messages:
-		if !strings.HasPrefix(msg.UUID, id) {
-			b.t.Fatalf("got message %q, want %q", msg.UUID, id)
-		}
-	case <-time.After(2 * time.Minute):
-		b.t.Fatalf("message %q did not arrive", id)
+	msg := await.Receive(b.t, "message "+id, b.messages)
+	if !strings.HasPrefix(msg.UUID, id) {
+		b.t.Fatalf("got message %q, want %q", msg.UUID, id)
 	}
 	return msg
 }
