@@ -13,6 +13,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/wmtest"
 	"github.com/seambus/seambus/transport/watermillkafka"
@@ -113,8 +114,8 @@ func TestLogins(t *testing.T) {
 	t.Parallel()
 	for _, mechanism := range []string{"plain", "scram256", "scram512"} {
 		s := settings(t)
-		s.Brokers = []string{wmtest.Server(t, "SEAMBUS_TEST_KAFKA_SASL_TLS_BROKERS")}
-		s.TLS = &watermillkafka.TLSSettings{CA: wmtest.Server(t, "SEAMBUS_TEST_KAFKA_CERTIFICATE")}
+		s.Brokers = []string{testlevel.Server(t, "SEAMBUS_TEST_KAFKA_SASL_TLS_BROKERS")}
+		s.TLS = &watermillkafka.TLSSettings{CA: testlevel.Server(t, "SEAMBUS_TEST_KAFKA_CERTIFICATE")}
 		s.SASL = &watermillkafka.SASLSettings{Mechanism: mechanism, User: "admin", Password: transport.NewSecret("secret")}
 		wmtest.Must(t, s.Examine(t.Context(), transport.Needs{}))
 	}

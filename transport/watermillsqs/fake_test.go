@@ -33,8 +33,8 @@ func settingsOn(answer call) *watermillsqs.Settings {
 	return s
 }
 
-// fakeQueue is one FIFO queue, under any name, for a synctest bubble. It does not deduplicate.
-type fakeQueue struct {
+// fakeSQS has a FIFO queue for every name, and runs in a synctest bubble. It does not deduplicate.
+type fakeSQS struct {
 	mu       sync.Mutex
 	messages []*stored
 	receipts int
@@ -47,9 +47,9 @@ type stored struct {
 	hiddenUntil time.Time
 }
 
-func newFakeQueue() *fakeQueue { return &fakeQueue{changed: make(chan struct{})} }
+func newFakeSQS() *fakeSQS { return &fakeSQS{changed: make(chan struct{})} }
 
-func (q *fakeQueue) answer(ctx context.Context, input any) (any, error) {
+func (q *fakeSQS) answer(ctx context.Context, input any) (any, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (q *fakeQueue) answer(ctx context.Context, input any) (any, error) {
 	case *awssqs.GetQueueUrlInput:
 		return &awssqs.GetQueueUrlOutput{QueueUrl: in.QueueName}, nil
 	case *awssqs.GetQueueAttributesInput:
-		return &awssqs.GetQueueAttributesOutput{Attributes: q.counts()}, nil
+		return &awssqs.GetQueueAttributesOutput{Attributes: q.counts(*in.QueueUrl)}, nil
 	case *awssqs.SendMessageInput:
 		q.messages = append(q.messages, &stored{sent: in})
 		return new(awssqs.SendMessageOutput), nil
@@ -83,23 +83,27 @@ func (q *fakeQueue) answer(ctx context.Context, input any) (any, error) {
 	}
 }
 
-func (q *fakeQueue) counts() map[string]string {
-	hidden := 0
+func (q *fakeSQS) counts(url string) map[string]string {
+	var visible, hidden int
 	for _, m := range q.messages {
-		if m.hiddenUntil.After(time.Now()) {
+		switch {
+		case *m.sent.QueueUrl != url:
+		case m.hiddenUntil.After(time.Now()):
 			hidden++
+		default:
+			visible++
 		}
 	}
 	return map[string]string{
-		"ApproximateNumberOfMessages":           strconv.Itoa(len(q.messages) - hidden),
+		"ApproximateNumberOfMessages":           strconv.Itoa(visible),
 		"ApproximateNumberOfMessagesNotVisible": strconv.Itoa(hidden),
 		"ApproximateNumberOfMessagesDelayed":    "0",
 	}
 }
 
-func (q *fakeQueue) receive(ctx context.Context, in *awssqs.ReceiveMessageInput) (any, error) {
+func (q *fakeSQS) receive(ctx context.Context, in *awssqs.ReceiveMessageInput) (any, error) {
 	for end := inSeconds(in.WaitTimeSeconds); ctx.Err() == nil; {
-		found, changed := q.take(in.VisibilityTimeout)
+		found, changed := q.take(in)
 		if found != nil || !time.Now().Before(end) {
 			return &awssqs.ReceiveMessageOutput{Messages: found}, nil
 		}
@@ -113,11 +117,14 @@ func (q *fakeQueue) receive(ctx context.Context, in *awssqs.ReceiveMessageInput)
 }
 
 // take hides and returns the first visible message that is the oldest of its group.
-func (q *fakeQueue) take(seconds int32) (found []types.Message, changed <-chan struct{}) {
+func (q *fakeSQS) take(in *awssqs.ReceiveMessageInput) (found []types.Message, changed <-chan struct{}) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	locked := make(map[string]bool)
 	for _, m := range q.messages {
+		if *m.sent.QueueUrl != *in.QueueUrl {
+			continue
+		}
 		group := *m.sent.MessageGroupId
 		if locked[group] || m.hiddenUntil.After(time.Now()) {
 			locked[group] = true
@@ -125,7 +132,7 @@ func (q *fakeQueue) take(seconds int32) (found []types.Message, changed <-chan s
 		}
 		q.receipts++
 		m.receipt = strconv.Itoa(q.receipts)
-		m.hiddenUntil = inSeconds(seconds)
+		m.hiddenUntil = inSeconds(in.VisibilityTimeout)
 		return []types.Message{{
 			Body: m.sent.MessageBody, MessageAttributes: m.sent.MessageAttributes, ReceiptHandle: new(m.receipt),
 			Attributes: map[string]string{"MessageGroupId": group, "MessageDeduplicationId": *m.sent.MessageDeduplicationId},

@@ -18,7 +18,7 @@ const latency = 10 * time.Millisecond
 
 // distant is SQS behind a network. A call that has begun reaches the queue and runs to its end, even
 // if its caller has cancelled it. A renewal of a lease is slower than other calls.
-func distant(t *testing.T, q *fakeQueue) call {
+func distant(t *testing.T, q *fakeSQS) call {
 	t.Cleanup(func() { await.Virtual(time.Minute) }) // until the cancelled calls have ended
 	return func(ctx context.Context, input any) (any, error) {
 		var output any
@@ -47,7 +47,7 @@ const longLease = time.Hour
 // messages within the limit.
 func stopMember(t *testing.T, receivers int, held, limit time.Duration, ids ...string) {
 	t.Helper()
-	q := newFakeQueue()
+	q := newFakeSQS()
 	s := settingsOn(distant(t, q))
 	s.Lease = longLease
 	s.Receivers = receivers

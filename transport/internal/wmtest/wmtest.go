@@ -4,7 +4,6 @@ package wmtest
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -21,22 +21,6 @@ const (
 	Group    = "billing"
 	Patience = 2 * time.Minute
 )
-
-// Server returns the value of an environment variable that names a server, or ends the test.
-func Server(t *testing.T, variable string) string {
-	t.Helper()
-	value := os.Getenv(variable)
-	const remedy = "%s is not set: run scripts/services up all, then eval \"$(scripts/services env all)\""
-	switch {
-	case testing.Short():
-		t.Skip("needs a server")
-	case value == "" && os.Getenv("CI") == "true":
-		t.Fatalf(remedy, variable)
-	case value == "":
-		t.Skipf(remedy, variable)
-	}
-	return value
-}
 
 // Prefix returns a beginning for names that no other test uses.
 func Prefix() string { return fmt.Sprintf("wm%016x-", rand.Uint64()) }
@@ -85,12 +69,9 @@ func Join(t *testing.T, tr transport.Transport) (transport.Subscriber, <-chan *m
 }
 
 // Next returns the next message. Its UUID must be id, unless id is empty.
-func Next(t *testing.T, messages <-chan *message.Message, id string) (msg *message.Message) {
+func Next(t *testing.T, messages <-chan *message.Message, id string) *message.Message {
 	t.Helper()
-	select {
-	case msg = <-messages:
-	case <-time.After(Patience):
-	}
+	msg := await.Receive(t, "message "+id, messages)
 	if msg == nil || id != "" && msg.UUID != id {
 		t.Fatalf("got %v, want message %q", msg, id)
 	}
