@@ -37,7 +37,7 @@ type Order struct {
 // does have them, the inbox drops its copies.
 //
 // If the repair of a group fails, Repair continues with the others, and returns the report with the error.
-// Live events of that group may then wait until Repair is called again; see [inbox.Inbox.Repair].
+// Live events of that group may then wait until Repair is called again; see [inbox.Operator.Repair].
 func Repair(ctx context.Context, services []Service, o Options, order Order) (*Report, error) {
 	err := check(services, &o)
 	if !order.DryRun && !dialect.Signed(order.By, order.Why) {
