@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -47,54 +46,54 @@ type oldTables struct {
 	rows atomic.Int64
 }
 
-func newOldTables(t *testing.T, d dialecttest.Database, sets ...string) *oldTables {
-	t.Helper()
+func newOldTables(tb testing.TB, d dialecttest.Database, sets ...string) *oldTables {
+	tb.Helper()
 	of, err := dialect.Named(string(d.Name))
-	check(t, err)
-	o := &oldTables{Database: d, of: of, db: d.Open(t), sets: sets}
+	check(tb, err)
+	o := &oldTables{Database: d, of: of, db: d.Open(tb), sets: sets}
 	for _, set := range sets {
-		check(t, of.Apply(t.Context(), o.db, stepsOf(t, d.Name, set)[:firstSteps[set]], set, dialect.DefaultPrefix))
+		check(tb, of.Apply(tb.Context(), o.db, stepsOf(tb, d.Name, set)[:firstSteps[set]], set, dialect.DefaultPrefix))
 	}
 	return o
 }
 
 // alone moves a PostgreSQL schema to a database of its own, where index builds do not wait for the
 // transactions of other tests.
-func alone(t *testing.T, d dialecttest.Database) dialecttest.Database {
-	t.Helper()
+func alone(tb testing.TB, d dialecttest.Database) dialecttest.Database {
+	tb.Helper()
 	if d.Name != dialect.Postgres {
 		return d
 	}
-	admin := d.Open(t)
-	execAll(t, admin, "CREATE DATABASE "+d.Schema()+" TEMPLATE template0")
-	t.Cleanup(func() {
-		await.Success(t, "the database is dropped", func() error {
+	admin := d.Open(tb)
+	execAll(tb, admin, "CREATE DATABASE "+d.Schema()+" TEMPLATE template0")
+	tb.Cleanup(func() {
+		await.Success(tb, "the database is dropped", func() error {
 			_, err := admin.Exec("DROP DATABASE " + d.Schema() + " WITH (FORCE)")
 			return err
 		})
 	})
 	u, err := url.Parse(d.DSN)
-	check(t, err)
+	check(tb, err)
 	u.Path = d.Schema()
 	d.DSN = u.String()
-	execAll(t, d.Open(t), "CREATE SCHEMA "+d.Schema())
+	execAll(tb, d.Open(tb), "CREATE SCHEMA "+d.Schema())
 	return d
 }
 
-func stepsOf(t *testing.T, name dialect.Name, set string) []dialect.Migration {
-	t.Helper()
+func stepsOf(tb testing.TB, name dialect.Name, set string) []dialect.Migration {
+	tb.Helper()
 	of, err := dialect.Named(string(name))
-	check(t, err)
+	check(tb, err)
 	steps, err := of.Migrations(set, dialect.DefaultPrefix)
-	check(t, err)
+	check(tb, err)
 	return steps
 }
 
-func execAll(t *testing.T, x dialect.Execer, statements ...string) {
-	t.Helper()
+func execAll(tb testing.TB, x dialect.Execer, statements ...string) {
+	tb.Helper()
 	for _, s := range statements {
 		if _, err := x.ExecContext(context.Background(), s); err != nil {
-			t.Fatalf("%s: %v", s, err)
+			tb.Fatalf("%s: %v", s, err)
 		}
 	}
 }
@@ -108,11 +107,11 @@ func (o *oldTables) insert(ctx context.Context, x dialect.Execer, table string, 
 }
 
 // fill adds rows to tables. With 2000 rows a table is no longer small.
-func (o *oldTables) fill(t *testing.T, rows int, tables ...string) {
-	t.Helper()
+func (o *oldTables) fill(tb testing.TB, rows int, tables ...string) {
+	tb.Helper()
 	for _, table := range tables {
 		for range rows / 1000 {
-			check(t, o.insert(t.Context(), o.db, table, 1000))
+			check(tb, o.insert(tb.Context(), o.db, table, 1000))
 		}
 	}
 }
@@ -127,23 +126,23 @@ func (o *oldTables) migrate(ctx context.Context, db *sql.DB) error {
 }
 
 // reader begins a transaction that has read a table.
-func (o *oldTables) reader(t *testing.T, table string) *sql.Tx {
-	t.Helper()
-	tx, err := o.db.BeginTx(t.Context(), nil)
-	check(t, err)
-	execAll(t, tx, "SELECT 1 FROM "+table+" LIMIT 1")
+func (o *oldTables) reader(tb testing.TB, table string) *sql.Tx {
+	tb.Helper()
+	tx, err := o.db.BeginTx(tb.Context(), nil)
+	check(tb, err)
+	execAll(tb, tx, "SELECT 1 FROM "+table+" LIMIT 1")
 	return tx
 }
 
 // waitsFor reports whether a migration waits for the lock on a table.
-func (o *oldTables) waitsFor(t *testing.T, table string) (waits bool) {
-	t.Helper()
+func (o *oldTables) waitsFor(tb testing.TB, table string) (waits bool) {
+	tb.Helper()
 	query := `SELECT count(*) > 0 FROM pg_locks WHERE NOT granted AND mode = 'AccessExclusiveLock' AND relation = to_regclass('` + table + `')`
 	if o.Name == dialect.MySQL {
 		query = `SELECT count(*) > 0 FROM information_schema.processlist
 WHERE db = database() AND state = 'Waiting for table metadata lock' AND info LIKE 'ALTER TABLE ` + table + `%'`
 	}
-	check(t, o.db.QueryRow(query).Scan(&waits))
+	check(tb, o.db.QueryRow(query).Scan(&waits))
 	return waits
 }
 
@@ -365,50 +364,48 @@ func TestAMigrationLeavesNoSettingsInThePool(t *testing.T) {
 	})
 }
 
-func TestWritersWaitAtMostASecondForAMigrationOfAMillionRows(t *testing.T) {
-	if os.Getenv("SEAMBUS_TEST_SOAK") == "" {
-		t.Skip("set SEAMBUS_TEST_SOAK")
-	}
+// On an idle machine no writer waits for more than a second. Run it with -benchtime 1x.
+func BenchmarkWritersDuringAMigrationOfAMillionRows(b *testing.B) {
 	for name, database := range map[string]func(testing.TB) dialecttest.Database{"postgres": dialecttest.Postgres, "mysql": dialecttest.MySQL} {
-		t.Run(name, func(t *testing.T) {
-			o := newOldTables(t, alone(t, database(t)), allSets...)
-			o.fill(t, 1_000_000, "seambus_outbox", "seambus_inbox", "seambus_parked")
+		b.Run(name, func(b *testing.B) {
+			o := newOldTables(b, alone(b, database(b)), allSets...)
+			o.fill(b, 1_000_000, "seambus_outbox", "seambus_inbox", "seambus_parked")
 			var writers sync.WaitGroup
 			var ended atomic.Bool
 			defer writers.Wait()
 			defer ended.Store(true)
 			readers := make(map[string]*sql.Tx)
 			for table := range rowOf {
-				readers[table] = o.reader(t, table)
+				readers[table] = o.reader(b, table)
 				writers.Go(func() {
 					var longest time.Duration
 					var err error
 					for ; err == nil && !ended.Load(); await.Work(20 * time.Millisecond) {
 						began := time.Now()
-						ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+						ctx, cancel := context.WithTimeout(b.Context(), time.Minute)
 						err = o.insert(ctx, o.db, table, 1)
 						cancel()
 						longest = max(longest, time.Since(began))
 					}
-					t.Logf("%s: longest wait %v", table, longest.Round(time.Millisecond))
+					b.Logf("%s: longest wait %v", table, longest.Round(time.Millisecond))
 					if err != nil || longest > time.Second {
-						t.Errorf("%s: want at most 1s and no error: %v", table, err)
+						b.Errorf("%s: want at most 1s and no error: %v", table, err)
 					}
 				})
 			}
 			began, done := time.Now(), make(chan error, 1)
-			go func() { done <- o.migrate(t.Context(), o.db) }()
+			go func() { done <- o.migrate(b.Context(), o.db) }()
 			for ; len(done) == 0; await.Work(100 * time.Millisecond) {
 				for table, reader := range readers {
-					if o.waitsFor(t, table) {
+					if o.waitsFor(b, table) {
 						await.Work(3 * time.Second)
-						check(t, reader.Commit())
+						check(b, reader.Commit())
 						delete(readers, table)
 					}
 				}
 			}
-			check(t, <-done)
-			t.Logf("the migration took %v", time.Since(began).Round(time.Second))
+			check(b, <-done)
+			b.Logf("the migration took %v", time.Since(began).Round(time.Second))
 		})
 	}
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 )
 
-func check(t *testing.T, err error) {
-	t.Helper()
+func check(tb testing.TB, err error) {
+	tb.Helper()
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 }
 
