@@ -19,6 +19,7 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 	"github.com/seambus/seambus/transport"
@@ -92,13 +93,8 @@ func run(t *testing.T, box *outbox.Outbox) {
 func (b *bench) await(t *testing.T, want ...string) {
 	t.Helper()
 	for _, id := range want {
-		select {
-		case got := <-b.seen:
-			if got != id {
-				t.Fatalf("delivered %s, want %s", got, id)
-			}
-		case <-time.After(20 * time.Second):
-			t.Fatalf("%s was never delivered", id)
+		if got := await.Receive(t, id+" is delivered", b.seen); got != id {
+			t.Fatalf("delivered %s, want %s", got, id)
 		}
 	}
 }
@@ -116,6 +112,7 @@ func (b *bench) listening(t *testing.T, what string) {
 
 func TestRecordInAPgxTransaction(t *testing.T) {
 	t.Parallel()
+	testlevel.Central(t)
 	b, broker := setUp(t)
 	box, err := outbox.New(b.db, broker)
 	check(t, err)
@@ -146,36 +143,40 @@ func TestRecordInAPgxTransaction(t *testing.T) {
 	}
 }
 
-// The relay polls only once a minute, so only a NOTIFY can wake it in time.
+// The relay polls only once an hour, so only a NOTIFY can wake it.
 func TestNotifyWakesAnotherProcess(t *testing.T) {
 	t.Parallel()
 	b, broker := setUp(t)
-	listener, err := outbox.New(b.db, broker, outbox.WithPoll(time.Minute), outbox.WithLeaseTTL(time.Minute), pgxoutbox.Listen(b.db))
+	listener, err := outbox.New(b.db, broker, outbox.WithPoll(time.Hour), outbox.WithLeaseTTL(time.Hour), pgxoutbox.Listen(b.db))
 	check(t, err)
 	run(t, listener)
-	writer, err := outbox.New(b.db, broker)
+	var log await.Buffer
+	writer, err := outbox.New(b.db, broker, outbox.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 	check(t, err)
 	b.listening(t, "count(*)")
+	timeouts := 0
 	for i := range 20 {
 		id := fmt.Sprint("e", i)
-		began := time.Now()
 		check(t, pgxoutbox.InTx(t.Context(), writer, b.pool, func(tx pgx.Tx) error {
 			return writer.Record(t.Context(), pgxoutbox.Tx(tx), orders, placed{id})
 		}))
+		await.That(t, id+" arrives", func() bool {
+			if n := strings.Count(log.String(), "could not be notified"); n > timeouts { // a NOTIFY has only a second
+				timeouts = n
+				writer.Committed()
+			}
+			return len(b.seen) > 0
+		})
 		b.await(t, id)
-		if d := time.Since(began); d > 5*time.Second {
-			t.Errorf("took %v, want far less than the poll", d)
-		}
 	}
 }
 
 func TestListenAgainAfterTheConnectionIsLost(t *testing.T) {
 	t.Parallel()
 	b, broker := setUp(t)
-	var log strings.Builder
-	var mu sync.Mutex
-	box, err := outbox.New(b.db, broker, outbox.WithPoll(time.Minute), outbox.WithLeaseTTL(time.Minute), pgxoutbox.Listen(b.db),
-		outbox.WithLogger(slog.New(slog.NewTextHandler(&locked{mu: &mu, b: &log}, nil))))
+	var log await.Buffer
+	box, err := outbox.New(b.db, broker, outbox.WithPoll(time.Hour), outbox.WithLeaseTTL(time.Hour), pgxoutbox.Listen(b.db),
+		outbox.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 	check(t, err)
 	run(t, box)
 	b.listening(t, "count(pg_terminate_backend(pid))")
@@ -185,22 +186,7 @@ func TestListenAgainAfterTheConnectionIsLost(t *testing.T) {
 		return writer.Record(t.Context(), pgxoutbox.Tx(tx), orders, placed{"after"})
 	}))
 	b.await(t, "after")
-	mu.Lock()
-	defer mu.Unlock()
-	if !strings.Contains(log.String(), "polling meanwhile") {
-		t.Errorf("the log says nothing of the lost connection: %s", log.String())
-	}
-}
-
-type locked struct {
-	mu *sync.Mutex
-	b  *strings.Builder
-}
-
-func (l *locked) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.Write(p)
+	await.That(t, "the log names the lost connection", func() bool { return strings.Contains(log.String(), "polling meanwhile") })
 }
 
 // PostgreSQL tables of the first release have a constraint that ids are unique across topics, until
@@ -226,17 +212,12 @@ func TestListenNeedsPgx(t *testing.T) {
 	t.Parallel()
 	b, broker := setUp(t)
 	other := dialecttest.SQLite(t).Open(t)
-	var log strings.Builder
-	var mu sync.Mutex
+	var log await.Buffer
 	box, err := outbox.New(b.db, broker, pgxoutbox.Listen(other),
-		outbox.WithLogger(slog.New(slog.NewTextHandler(&locked{mu: &mu, b: &log}, nil))))
+		outbox.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 	check(t, err)
 	run(t, box)
-	await.That(t, "the log says so", func() bool {
-		mu.Lock()
-		defer mu.Unlock()
-		return strings.Contains(log.String(), "not opened with pgx")
-	})
+	await.That(t, "the log says so", func() bool { return strings.Contains(log.String(), "not opened with pgx") })
 }
 
 func TestListenNeedsAConnectionOfItsOwn(t *testing.T) {
