@@ -2,14 +2,16 @@ package outbox_test
 
 import (
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
@@ -81,55 +83,55 @@ func sameShard(key string, n int) (keys []string) {
 	return keys
 }
 
-// pile records n rows of one key.
-func pile(tb testing.TB, box *outbox.Outbox, key string, n int) {
-	tb.Helper()
-	const step = 5000
-	for from := 0; from < n; from += step {
-		events := make([]event.Event, min(step, n-from))
-		for i := range events {
-			events[i] = note{Key: key, N: from + i}
-		}
-		record(tb, box, events...)
-	}
-}
-
-// neighbours records n rows of the keys and returns how long it took until all were published.
-func neighbours(tb testing.TB, box *outbox.Outbox, f *fake, keys []string, n int) time.Duration {
-	tb.Helper()
-	before := len(f.all())
-	began := time.Now()
-	for i := 0; i < n; i += 100 {
-		events := make([]event.Event, 100)
-		for j := range events {
-			events[j] = note{Key: keys[j%len(keys)], N: i + j}
-		}
-		record(tb, box, events...)
-	}
-	f.await(tb, before+n)
-	return time.Since(began)
-}
-
+// The work for a failing key must not grow with its queue: the queue leaves the pending rows, and an
+// attempt reads only its first page.
 func TestLongQueueOfAFailingKeyDoesNotSlowOthers(t *testing.T) {
 	t.Parallel()
-	const queue, others = 20_000, 5000 // bench/ measures the same with more rows
-	eachServer(t, func(t *testing.T, db *sql.DB) {
-		f := newFake()
+	const queue, page, rounds = 1000, 200, 5
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		var attempts atomic.Int64
+		var places sync.Map // in the queue, of the rows that were read
+		plain, f := d.Migrated(t, dialect.SetOutbox), newFake()
 		f.onOne = func(msg *message.Message) error {
-			if transport.Key(msg) == "bad" {
-				return errors.New("not now")
+			if transport.Key(msg) != "bad" {
+				return nil
 			}
-			return nil
+			attempts.Add(1)
+			return errors.New("not now")
 		}
-		box := newBox(t, db, f, outbox.WithBackoff(50*time.Millisecond, 200*time.Millisecond))
-		pile(t, box, "bad", queue)
-		start(t, t.Context(), box)
-		await.That(t, "the key has left the head", func() bool { return count(t, db, "state = 0") == 0 })
-		took := neighbours(t, box, f, sameShard("bad", 10), others)
-		if took > 20*time.Second {
-			t.Errorf("%d rows of the same shard took %v", others, took)
+		db := sql.OpenDB(&failingDB{driver: plain.Driver(), dsn: d.DSN, onRow: func(row []driver.Value) {
+			for _, value := range row {
+				var place int
+				if _, err := fmt.Sscanf(fmt.Sprintf("%s", value), "bad-%d", &place); err == nil {
+					places.Store(place, true)
+				}
+			}
+		}})
+		t.Cleanup(func() { check(t, db.Close()) })
+		box := newBox(t, db, f, outbox.WithBackoff(50*time.Millisecond, 200*time.Millisecond), outbox.WithLeaseTTL(longLease))
+		record(t, box, keyed("bad", queue)...)
+		stop := start(t, t.Context(), box)
+		await.That(t, "no row of the key is pending", func() bool { return count(t, plain, "state = 0") == 0 })
+
+		attemptsBefore := attempts.Load()
+		places.Clear()
+		neighbours := sameShard("bad", 10)
+		for round := range rounds {
+			for _, key := range neighbours {
+				record(t, box, note{Key: key, N: round})
+			}
+			f.await(t, (round+1)*len(neighbours))
+			await.That(t, "the key is tried again", func() bool { return attempts.Load() > attemptsBefore+int64(round) })
 		}
-		if n := count(t, db, "state = 1"); n != queue {
+		check(t, stop())
+		read := 0
+		for range places.Range {
+			read++
+		}
+		if read == 0 || read > page {
+			t.Errorf("the attempts of the failing key have read %d different rows, want 1 to %d", read, page)
+		}
+		if n := count(t, plain, "state = 1"); n != queue {
 			t.Errorf("%d rows are held, want %d", n, queue)
 		}
 	})

@@ -158,7 +158,7 @@ func TestTransientFailureHoldsItsKeyAloneAcrossARestart(t *testing.T) {
 			t.Errorf("%d rows are marked, want 306", n)
 		}
 		record(t, again, note{Key: "a", N: 304, ID: "a-304"})
-		f.await(t, 307)
+		f.awaitVirtual(t, 307)
 	})
 }
 
@@ -176,7 +176,7 @@ func TestRowsWithoutAKeyFailAlone(t *testing.T) {
 		box := newBox(t, db, f)
 		record(t, box, note{ID: "bad1"}, note{ID: "x"}, note{ID: "bad2"}, note{ID: "y"})
 		stop := start(t, t.Context(), box)
-		f.await(t, 2)
+		f.awaitVirtual(t, 2)
 		await.Virtual(700 * time.Millisecond)
 		check(t, stop())
 		start(t, t.Context(), box)

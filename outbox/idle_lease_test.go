@@ -11,6 +11,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -18,7 +19,7 @@ import (
 // last. In virtual time a relay that does not sleep hangs the test.
 func TestRelaySleepsWhenItsLeaseExpires(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(60) {
+	for seed := range testlevel.Size[uint64](20, 60, 600) {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 1))
 			some := func(most int) time.Duration { return time.Duration(random.IntN(most)) * time.Millisecond }

@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -53,8 +54,9 @@ func eachPosition(t *testing.T, fn func(t *testing.T, db *sql.DB, f *fake, box *
 // overtake the first one.
 func TestALateCommitIsSentBeforeTheNextOfItsKey(t *testing.T) {
 	t.Parallel()
+	testlevel.Central(t)
 	eachPosition(t, func(t *testing.T, db *sql.DB, f *fake, box *outbox.Outbox) {
-		const rounds = 20
+		rounds := testlevel.Size(10, 20, 200)
 		for i := range rounds {
 			n := 3 * i
 			late := begin(t, db)

@@ -71,7 +71,7 @@ func TestBusyRelayDeletesOldRows(t *testing.T) {
 		box := newBox(t, db, f, outbox.WithRetention(10*time.Minute), outbox.WithWorkers(2), outbox.WithBatch(10))
 		record(t, box, keyed("old", 1200)...)
 		start(t, t.Context(), box)
-		f.await(t, 1200)
+		f.awaitVirtual(t, 1200)
 		for i := range 4 {
 			record(t, box, keyed(fmt.Sprint("slow", i), 1250)...)
 		}

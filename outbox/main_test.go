@@ -15,6 +15,7 @@ import (
 	_ "modernc.org/sqlite"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -171,17 +172,26 @@ func (f *fake) ids() []string {
 	return ids
 }
 
+// progress returns the number of accepted messages, and a channel that is closed when it changes.
+func (f *fake) progress() (accepted int, changed <-chan struct{}) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.sent), f.changed
+}
+
 // await waits until the fake has accepted n messages.
 func (f *fake) await(tb testing.TB, n int) {
 	tb.Helper()
+	for have, changed := f.progress(); have < n; have, changed = f.progress() {
+		await.Receive(tb, fmt.Sprintf("message %d of %d is accepted", have+1, n), changed)
+	}
+}
+
+// awaitVirtual is await for a synctest bubble. It allows 30 seconds of virtual time in all.
+func (f *fake) awaitVirtual(tb testing.TB, n int) {
+	tb.Helper()
 	deadline := time.After(30 * time.Second)
-	for {
-		f.mu.Lock()
-		have, changed := len(f.sent), f.changed
-		f.mu.Unlock()
-		if have >= n {
-			return
-		}
+	for have, changed := f.progress(); have < n; have, changed = f.progress() {
 		select {
 		case <-changed:
 		case <-deadline:

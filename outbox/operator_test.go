@@ -28,6 +28,11 @@ func newOperator(t *testing.T, db *sql.DB, opts ...outbox.Option) *outbox.Operat
 
 func order(f outbox.Filter) outbox.Order { return outbox.Order{Filter: f, By: "ann", Why: "ticket 7"} }
 
+// duringTest reports whether at is between began and now. A server's clock may differ by a minute.
+func duringTest(began, at time.Time) bool {
+	return at.After(began.Add(-time.Minute)) && at.Before(time.Now().Add(time.Minute))
+}
+
 // refusing lets the fake refuse some ids until healed is true.
 func refusing(f *fake, ids ...string) (healed *atomic.Bool) {
 	healed = new(atomic.Bool)
@@ -43,7 +48,7 @@ func refusing(f *fake, ids ...string) (healed *atomic.Bool) {
 func TestRetryOfABlockerReleasesItsKeyInOrder(t *testing.T) {
 	t.Parallel()
 	eachDialect(t, func(t *testing.T, db *sql.DB) {
-		f := newFake()
+		f, began := newFake(), time.Now()
 		healed := refusing(f, "a-2")
 		box := newBox(t, db, f, outbox.WithPoll(50*time.Millisecond), outbox.WithBatch(20))
 		start(t, t.Context(), box)
@@ -72,7 +77,7 @@ func TestRetryOfABlockerReleasesItsKeyInOrder(t *testing.T) {
 		notes, err := op.Audit(t.Context(), 0, 10)
 		check(t, err)
 		if len(notes) != 2 || notes[1].By != "ann" || notes[1].Why != "ticket 7" || notes[1].Action != "retry" || notes[1].ID != "a-2" ||
-			notes[1].Chosen != `{"id":"a-2"}` || time.Since(notes[1].Time).Abs() > time.Minute {
+			notes[1].Chosen != `{"id":"a-2"}` || !duringTest(began, notes[1].Time) {
 			t.Errorf("audit %+v", notes)
 		}
 	})
@@ -252,7 +257,7 @@ func TestReplayKeepsOrderWhileTheRelayRuns(t *testing.T) {
 func TestReplayedRowsAreSelectedAndCountAsNew(t *testing.T) {
 	t.Parallel()
 	eachDialect(t, func(t *testing.T, db *sql.DB) {
-		f := newFake()
+		f, began := newFake(), time.Now()
 		box := newBox(t, db, f)
 		stop := start(t, t.Context(), box)
 		record(t, box, keyed("a", 3)...)
@@ -265,7 +270,7 @@ func TestReplayedRowsAreSelectedAndCountAsNew(t *testing.T) {
 			want int64
 		}{
 			{outbox.Filter{Key: "a"}, 3}, {outbox.Filter{Type: "note.taken"}, 6}, {outbox.Filter{ID: "b-2"}, 1}, {outbox.Filter{After: 4}, 2},
-			{outbox.Filter{Topic: "notes", Key: "b"}, 3}, {outbox.Filter{Since: time.Now().Add(-time.Minute)}, 6},
+			{outbox.Filter{Topic: "notes", Key: "b"}, 3}, {outbox.Filter{Since: began.Add(-time.Minute)}, 6},
 		} {
 			o := order(c.f)
 			o.DryRun = true
@@ -273,7 +278,7 @@ func TestReplayedRowsAreSelectedAndCountAsNew(t *testing.T) {
 				t.Errorf("%+v: %d, %v, want %d", c.f, n, err, c.want)
 			}
 		}
-		o := order(outbox.Filter{Until: time.Now().Add(-time.Minute)})
+		o := order(outbox.Filter{Until: began.Add(-time.Minute)})
 		if _, err := op.Replay(t.Context(), o); !errors.Is(err, outbox.ErrNoRow) {
 			t.Errorf("nothing is that old: %v, want ErrNoRow", err)
 		}
@@ -281,7 +286,7 @@ func TestReplayedRowsAreSelectedAndCountAsNew(t *testing.T) {
 		check(t, err)
 		s, err := op.Status(t.Context())
 		check(t, err)
-		if s.Pending != 3 || s.Oldest <= 0 || s.Oldest > time.Minute {
+		if s.Pending != 3 || s.Oldest <= 0 || !duringTest(began, time.Now().Add(-s.Oldest)) {
 			t.Errorf("status %+v, want 3 that wait since a moment ago", s)
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -19,13 +20,13 @@ func (elsewhere) Capabilities() transport.Capabilities {
 // broker would miss events.
 func TestRelayWaitsWhileAnotherOnePublishesElsewhere(t *testing.T) {
 	t.Parallel()
-	eachDialect(t, func(t *testing.T, db *sql.DB) {
+	eachDialectInBubble(t, func(t *testing.T, db *sql.DB) {
 		first, second := newFake(), newFake()
 		log := new(journal)
-		box := newBox(t, db, first)
+		box := newBox(t, db, first, outbox.WithLeaseTTL(longLease))
 		stop := start(t, t.Context(), box)
 		record(t, box, note{Key: "a", N: 1})
-		first.await(t, 1)
+		first.awaitVirtual(t, 1)
 
 		start(t, t.Context(), newBox(t, db, elsewhere{second}, logged(log)))
 		await.That(t, "the second relay is refused", func() bool {
@@ -34,12 +35,12 @@ func TestRelayWaitsWhileAnotherOnePublishesElsewhere(t *testing.T) {
 		for n := range 50 {
 			record(t, box, note{Key: string(rune('a' + n%20)), N: n})
 		}
-		first.await(t, 51)
+		first.awaitVirtual(t, 51)
 		if err := stop(); err != nil {
 			t.Fatal(err)
 		}
 		record(t, box, note{Key: "a", N: 99})
-		second.await(t, 1)
+		second.awaitVirtual(t, 1)
 		if n := len(first.all()); n != 51 {
 			t.Errorf("the first broker has %d events, want 51", n)
 		}

@@ -16,18 +16,21 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
 
-// Variables that tell a relay process where its database and broker are.
+// Variables that tell a relay process its database, its broker and the length of its leases.
 const (
 	relayDriver = "SEAMBUS_TEST_RELAY_DRIVER"
 	relayDSN    = "SEAMBUS_TEST_RELAY_DSN"
 	relayBroker = "SEAMBUS_TEST_RELAY_BROKER"
+	relayLease  = "SEAMBUS_TEST_RELAY_LEASE"
 )
 
 // wire is a client for the broker in the test's process. It sends lines of "key id", and reads one
@@ -55,17 +58,19 @@ func (w *wire) Publish(_ string, msgs ...*message.Message) error {
 	return err
 }
 
-// TestRelayProcess runs as the relay process that TestRelayProcessesKilledAtRandom starts.
+// TestRelayProcess runs as the process that relayProcess starts.
 func TestRelayProcess(t *testing.T) {
 	if os.Getenv(relayDSN) == "" {
-		t.Skip("runs only as a process of TestRelayProcessesKilledAtRandom")
+		t.Skip("runs only as a process of another test")
 	}
 	db, err := sql.Open(os.Getenv(relayDriver), os.Getenv(relayDSN))
 	check(t, err)
 	conn, err := net.Dial("tcp", os.Getenv(relayBroker))
 	check(t, err)
+	ttl, err := time.ParseDuration(os.Getenv(relayLease))
+	check(t, err)
 	box := newBox(t, db, &wire{fake: newFake(), conn: conn, in: bufio.NewReader(conn)},
-		outbox.WithLeaseTTL(time.Second), outbox.WithBatch(50), outbox.WithWorkers(4))
+		outbox.WithLeaseTTL(ttl), outbox.WithBatch(50), outbox.WithWorkers(4))
 	check(t, box.Run(context.Background()))
 }
 
@@ -101,11 +106,27 @@ func serve(l net.Listener, f *fake) {
 	}
 }
 
-func relayProcess(t *testing.T, d dialecttest.Database, broker string) *exec.Cmd {
+// serveBroker serves f to relay processes until the test ends, and returns its address.
+func serveBroker(t *testing.T, f *fake) string {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	var broker sync.WaitGroup
+	broker.Go(func() { serve(l, f) })
+	t.Cleanup(func() {
+		_ = l.Close()
+		broker.Wait()
+	})
+	return l.Addr().String()
+}
+
+// relayProcess starts a relay in another process. The end of the test kills it.
+func relayProcess(t *testing.T, d dialecttest.Database, broker string, ttl time.Duration) *exec.Cmd {
 	t.Helper()
 	cmd := exec.Command(os.Args[0], "-test.run=^TestRelayProcess$")
-	cmd.Env = append(os.Environ(), relayDriver+"="+d.Driver, relayDSN+"="+d.DSN, relayBroker+"="+broker)
+	cmd.Env = append(os.Environ(), relayDriver+"="+d.Driver, relayDSN+"="+d.DSN, relayBroker+"="+broker, relayLease+"="+ttl.String())
 	check(t, cmd.Start())
+	t.Cleanup(func() { kill(cmd) })
 	return cmd
 }
 
@@ -115,59 +136,44 @@ func kill(cmd *exec.Cmd) {
 }
 
 // TestRelayProcessesKilledAtRandom runs three relay processes, and again and again kills one of
-// them with SIGKILL, while events are recorded. SEAMBUS_TEST_KILL_FOR sets the duration, and
-// SEAMBUS_SEED repeats the random choices of a run.
+// them with SIGKILL, while events are recorded. SEAMBUS_SEED repeats the random choices of a run.
 func TestRelayProcessesKilledAtRandom(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("starts and kills processes for seconds")
-	}
-	killFor := 4 * time.Second
-	if s := os.Getenv("SEAMBUS_TEST_KILL_FOR"); s != "" {
-		var err error
-		killFor, err = time.ParseDuration(s)
-		check(t, err)
-	}
+	kills := testlevel.Size(5, 5, 150)
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		seed := seedOf(t)
 		t.Logf("seed %d", seed)
 		rng := rand.New(rand.NewPCG(seed, 2))
 		db := d.Migrated(t, dialect.SetOutbox)
 		f := newFake()
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		check(t, err)
-		var broker sync.WaitGroup
-		broker.Go(func() { serve(l, f) })
-		defer broker.Wait()
-		defer func() { _ = l.Close() }()
+		broker := serveBroker(t, f)
 		relays := make([]*exec.Cmd, 3)
 		for i := range relays {
-			relays[i] = relayProcess(t, d, l.Addr().String())
+			relays[i] = relayProcess(t, d, broker, time.Second)
 		}
-		defer func() {
-			for _, cmd := range relays {
-				kill(cmd)
-			}
-		}()
 		box := newBox(t, db, newFake())
 		const keys = 20
-		kills, n := 0, 0
-		tick := time.NewTicker(50 * time.Millisecond)
-		defer tick.Stop()
-		for end := time.Now().Add(killFor); time.Now().Before(end); {
-			<-tick.C
-			n++ // of each key: 400 events a second in all
-			for k := range keys {
-				key := fmt.Sprint("k", k)
-				record(t, box, note{Key: key, N: n, ID: fmt.Sprintf("%s-%d", key, n)})
+		n := 0 // events of each key
+		recordMore := func() {
+			n++
+			events := make([]event.Event, keys)
+			for k := range events {
+				events[k] = note{Key: fmt.Sprint("k", k), N: n, ID: fmt.Sprintf("k%d-%d", k, n)}
 			}
-			if rng.IntN(8) == 0 {
-				i := rng.IntN(len(relays))
-				kill(relays[i])
-				relays[i] = relayProcess(t, d, l.Addr().String())
-				kills++
-			}
+			record(t, box, events...)
 		}
+		for range kills {
+			before := len(f.all())
+			for range 1 + rng.IntN(12) {
+				await.Work(50 * time.Millisecond)
+				recordMore()
+			}
+			f.await(t, before+1) // otherwise a slow machine would kill only relays that have not begun
+			i := rng.IntN(len(relays))
+			kill(relays[i])
+			relays[i] = relayProcess(t, d, broker, time.Second)
+		}
+		recordMore()
 		await.That(t, "all rows are marked", func() bool { return count(t, db, "state = 3") == keys*n })
 		ids := perKey(f.all())
 		for k := range keys {
@@ -178,52 +184,36 @@ func TestRelayProcessesKilledAtRandom(t *testing.T) {
 	})
 }
 
-// While the machine is busy, the killed relay may have taken a longer lease, and the other relay's
-// rounds are slow. That lasts for many takeovers, so the test waits for one within the limit.
+// A relay without its share of the ranges looks for free ones ten times in a lease time. The test
+// moves both clocks itself: the relay's in a bubble, and the server's by changing the leases.
 func TestTakeoverAfterKill(t *testing.T) {
 	t.Parallel()
+	testlevel.Central(t)
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		const ttl, poll = time.Second, 200 * time.Millisecond // the lease of the killed process, and the default poll
-		const most = ttl + poll + 300*time.Millisecond        // plus 300 ms for the work itself
-		var took []time.Duration
-		inTime := await.Until(func() bool {
-			var last time.Duration
-			t.Run("takeover", func(t *testing.T) { // a subtest closes its connections when it ends
-				last = takeover(t, d.Another(t), ttl)
-			})
-			took = append(took, last)
-			return last <= most
-		})
-		if !inTime {
-			t.Errorf("took %v, want one of them at most the lease's %v and a poll of %v", took, ttl, poll)
-		}
-	})
-}
+		db, ofKilled := d.Migrated(t, dialect.SetOutbox), newFake()
+		writer := newBox(t, db, newFake())
+		record(t, writer, keyed("a", 10)...)
+		killed := relayProcess(t, d, serveBroker(t, ofKilled), longLease)
+		ofKilled.await(t, 10)
+		kill(killed)
+		record(t, writer, keyed("b", 10)...)
 
-// takeover kills a relay and returns how long it took until another one published its rows.
-func takeover(t *testing.T, d dialecttest.Database, ttl time.Duration) (took time.Duration) {
-	t.Helper()
-	db := d.Migrated(t, dialect.SetOutbox)
-	f, stalled := newFake(), newFake()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	check(t, err)
-	var broker sync.WaitGroup
-	broker.Go(func() { serve(l, stalled) })
-	defer broker.Wait()
-	defer func() { _ = l.Close() }()
-	first := relayProcess(t, d, l.Addr().String())
-	box := newBox(t, db, f, outbox.WithLeaseTTL(ttl))
-	record(t, box, keyed("a", 10)...)
-	stalled.await(t, 10)
-	kill(first)
-	record(t, box, keyed("b", 10)...)
-	killed := time.Now()
-	stop := start(t, t.Context(), box)
-	f.await(t, 10)
-	took = time.Since(killed)
-	await.That(t, "all rows are marked", func() bool { return count(t, db, "state = 3") == 20 })
-	check(t, stop())
-	return took
+		inBubble(t, d, func(t *testing.T, db *sql.DB) {
+			const look = longLease / 10
+			f := newFake()
+			start(t, t.Context(), newBox(t, db, f, outbox.WithLeaseTTL(longLease), outbox.WithPoll(look)))
+			await.Virtual(2*look + time.Second) // so the lease ends just after a look
+			if ids := f.ids(); len(ids) > 0 {
+				t.Errorf("sent %v while the lease of the killed relay lasts", ids)
+			}
+			ageLeases(t, db, longLease)
+			await.Virtual(look)
+			if n := count(t, db, "state = 3"); n != 20 {
+				t.Errorf("%d of 20 rows are published a tenth of a lease time after the end of the lease", n)
+			}
+			wantOrder(t, perKey(f.all())["b"], "b", 10)
+		})
+	})
 }
 
 func seedOf(t *testing.T) uint64 {

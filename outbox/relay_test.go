@@ -2,6 +2,7 @@ package outbox_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -61,7 +62,7 @@ func TestOrderPerKeyAndKeysInParallel(t *testing.T) {
 		box := newBox(t, openDB(t), f, outbox.WithWorkers(10), outbox.WithBatch(10))
 		record(t, box, append(keyed("k1", 50), keyed("k2", 50)...)...)
 		stop := start(t, t.Context(), box)
-		f.await(t, 100)
+		f.awaitVirtual(t, 100)
 		check(t, stop())
 		keys := perKey(f.all())
 		wantOrder(t, keys["k1"], "k1", 50)
@@ -88,11 +89,11 @@ func TestLateCommitWithALowNumberIsNotSkipped(t *testing.T) {
 		}
 		insert(20, "b")
 		start(t, t.Context(), box)
-		f.await(t, 1)
+		f.awaitVirtual(t, 1)
 		synctest.Wait()
 		insert(10, "a")
 		box.Committed()
-		f.await(t, 2)
+		f.awaitVirtual(t, 2)
 		await.Virtual(time.Second)
 		if got := strings.Join(f.ids(), " "); got != "b a" {
 			t.Errorf("sent %q, want each once", got)
@@ -154,7 +155,7 @@ func TestFiveRelaysSendEachRowOnce(t *testing.T) {
 		for range 5 {
 			start(t, t.Context(), newBox(t, db, f, outbox.WithBatch(3), outbox.WithPoll(200*time.Millisecond)))
 		}
-		f.await(t, 100)
+		f.awaitVirtual(t, 100)
 		await.Virtual(30 * time.Second) // the relays share the leases; no row may be sent again
 		if n := len(f.all()); n != 100 {
 			t.Errorf("%d sends, want 100", n)
@@ -188,7 +189,7 @@ func TestNewRelayGetsItsShareWithinALeaseTime(t *testing.T) {
 			record(t, first, keyed(fmt.Sprint("k", k), each)...)
 		}
 		start(t, t.Context(), first)
-		f.await(t, 10)
+		f.awaitVirtual(t, 10)
 		for range 3 {
 			second := newBox(t, db, f, options...)
 			stop := start(t, t.Context(), second)
@@ -253,6 +254,35 @@ func TestRowsOfADeadRelayGoOutAfterItsLease(t *testing.T) {
 	}
 }
 
+// A relay that has its share sees free ranges only at its next renewal. Here the other relay dies
+// just after a renewal, and its lease ends just after a renewal of the survivor.
+func TestRunningRelayTakesOverAtItsNextRenewal(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const ttl, keys = 9 * time.Second, 20
+		db, f := openDB(t), newFake()
+		options := []outbox.Option{outbox.WithLeaseTTL(ttl), outbox.WithPoll(200 * time.Millisecond)}
+		start(t, t.Context(), newBox(t, db, f, options...))
+		await.Virtual(400 * time.Millisecond)
+		dying := newBox(t, db, f, options...)
+		stop := start(t, crash.With(t.Context(), crashAt(crash.Claimed, errKilled)), dying)
+		await.Virtual(5800 * time.Millisecond) // the survivor has renewed at 6 s, and the other at 6.1 s
+		var events []event.Event
+		for k := range keys {
+			events = append(events, note{Key: fmt.Sprint("k", k)})
+		}
+		record(t, dying, events...)
+		synctest.Wait()
+		if err := stop(); !errors.Is(err, errKilled) {
+			t.Fatalf("Run returned %v, want the crash", err)
+		}
+		await.Virtual(ttl + ttl/3)
+		if n := count(t, db, "state = 3"); n != keys {
+			t.Errorf("%d of %d rows are published after a lease time and a third", n, keys)
+		}
+	})
+}
+
 func TestMarkIsRefusedOnceTheLeaseIsLost(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -298,7 +328,7 @@ func TestIdleRelayCostsNothing(t *testing.T) {
 		await.Virtual(24 * time.Hour)
 		record(t, box, note{Key: "a"})
 		began := time.Now()
-		f.await(t, 1)
+		f.awaitVirtual(t, 1)
 		if d := time.Since(began); d > 0 {
 			t.Errorf("took %v after a long sleep, want an immediate wake", d)
 		}
@@ -325,7 +355,7 @@ func TestRetentionZeroDeletes(t *testing.T) {
 		box := newBox(t, db, f, outbox.WithRetention(0))
 		record(t, box, keyed("a", 100)...)
 		start(t, t.Context(), box)
-		f.await(t, 100)
+		f.awaitVirtual(t, 100)
 		await.Virtual(time.Second)
 		if n := count(t, db, "true"); n != 1 {
 			t.Errorf("%d rows, want the newest alone", n)
@@ -345,7 +375,7 @@ func TestSweepDeletesOldPublishedRowsOnly(t *testing.T) {
 		box := newBox(t, db, f, outbox.WithRetention(time.Hour))
 		record(t, box, keyed("a", 2500)...)
 		start(t, t.Context(), box)
-		f.await(t, 2500)
+		f.awaitVirtual(t, 2500)
 		await.Virtual(30 * time.Minute)
 		record(t, box, keyed("b", 10)...)
 		await.Virtual(20 * time.Minute)
@@ -372,7 +402,7 @@ func TestOneYoungRowDoesNotStopTheSweep(t *testing.T) {
 		box := newBox(t, db, f, outbox.WithRetention(time.Hour))
 		record(t, box, keyed("a", 4500)...)
 		start(t, t.Context(), box)
-		f.await(t, 4500)
+		f.awaitVirtual(t, 4500)
 		await.Virtual(50 * time.Minute)
 		_, err := db.Exec("UPDATE seambus_outbox SET published_at = (SELECT max(published_at) FROM seambus_outbox) + 3000000000 WHERE event_id = 'a-7'")
 		check(t, err)

@@ -30,7 +30,7 @@ func wantPublishedRows(t *testing.T, db *sql.DB, want int) {
 
 func TestRetentionHoldsWhileItsServiceIsStopped(t *testing.T) {
 	t.Parallel()
-	eachDialect(t, func(t *testing.T, db *sql.DB) {
+	eachDialectInBubble(t, func(t *testing.T, db *sql.DB) {
 		check(t, runService(t, db, "/billing", "a", time.Hour)())
 		check(t, runService(t, db, "/mail", "b", 0)()) // a relay sweeps as it starts
 		wantPublishedRows(t, db, 6)

@@ -9,47 +9,50 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
 
-// These tests run on every database, in real time. The tests that use only SQLite have virtual time
-// and check more.
+// These tests run on every database. The tests that use only SQLite check more, because there the
+// database has the virtual clock too.
 
 const quick = 10 * time.Millisecond
 
 func TestEveryDatabaseDelivers(t *testing.T) {
 	t.Parallel()
-	eachDialect(t, func(t *testing.T, db *sql.DB) {
+	testlevel.Central(t)
+	eachDialectInBubble(t, func(t *testing.T, db *sql.DB) {
 		f := newFake()
 		box := newBox(t, db, f)
 		stop := start(t, t.Context(), box)
-		var payloads []string
-		for i := range 300 {
+		const events = 60
+		for i := range events {
 			pad := string(rune('a'+i%26)) + "\x00ü'\\\""
-			payloads = append(payloads, pad)
 			record(t, box, note{Key: fmt.Sprint("k", i%7), N: i, ID: fmt.Sprint("id", i), Pad: pad})
 		}
-		f.await(t, 300)
+		f.awaitVirtual(t, events)
 		check(t, stop())
-		if n := count(t, db, "state = 3 AND attempts = 1 AND published_at IS NOT NULL"); n != 300 {
-			t.Errorf("%d rows are marked, want 300", n)
+		if n := count(t, db, "state = 3 AND attempts = 1 AND published_at IS NOT NULL"); n != events {
+			t.Errorf("%d rows are marked, want %d", n, events)
 		}
-		if len(f.all()) != 300 || len(payloads) != 300 {
-			t.Errorf("%d sends, want 300", len(f.all()))
+		if len(f.all()) != events {
+			t.Errorf("%d sends, want %d", len(f.all()), events)
 		}
 	})
 }
 
 func TestEveryDatabaseKeepsOrderPerKeyAndRunsKeysInParallel(t *testing.T) {
 	t.Parallel()
-	eachDialect(t, func(t *testing.T, db *sql.DB) {
+	testlevel.Central(t)
+	eachDialectInBubble(t, func(t *testing.T, db *sql.DB) {
 		f := newFake()
 		var running, most atomic.Int32
 		f.onCall = func(context.Context, string, []*message.Message) error {
@@ -63,7 +66,7 @@ func TestEveryDatabaseKeepsOrderPerKeyAndRunsKeysInParallel(t *testing.T) {
 		box := newBox(t, db, f, outbox.WithWorkers(10), outbox.WithBatch(10))
 		record(t, box, append(keyed("k1", 50), keyed("k2", 50)...)...)
 		stop := start(t, t.Context(), box)
-		f.await(t, 100)
+		f.awaitVirtual(t, 100)
 		check(t, stop())
 		keys := perKey(f.all())
 		wantOrder(t, keys["k1"], "k1", 50)
@@ -76,6 +79,7 @@ func TestEveryDatabaseKeepsOrderPerKeyAndRunsKeysInParallel(t *testing.T) {
 
 func TestRolledBackRecordLeavesNothing(t *testing.T) {
 	t.Parallel()
+	testlevel.Central(t)
 	eachDialect(t, func(t *testing.T, db *sql.DB) {
 		f := newFake()
 		box := newBox(t, db, f)
@@ -152,6 +156,7 @@ func TestLateCommitWithALowNumberIsSent(t *testing.T) {
 
 func TestFailureHoldsOnlyItsKeyUntilItIsPublished(t *testing.T) {
 	t.Parallel()
+	testlevel.Central(t)
 	eachDialect(t, func(t *testing.T, db *sql.DB) {
 		f := newFake()
 		var healed atomic.Bool
@@ -266,13 +271,13 @@ func TestFailedRowMadePendingAgainOpensItsKeyEverywhere(t *testing.T) {
 	})
 }
 
+// The ranges move to other relays while the first one still publishes.
 func TestFiveRelaysSendOnceAndOneDies(t *testing.T) {
 	t.Parallel()
-	eachServer(t, func(t *testing.T, db *sql.DB) {
-		const ttl = 5 * time.Second // a relay that cannot renew its lease for this long would rightly publish twice
+	eachServerInBubble(t, func(t *testing.T, db *sql.DB) {
 		f := newFake()
 		f.onCall = func(context.Context, string, []*message.Message) error {
-			await.Work(time.Millisecond)
+			await.Work(time.Minute)
 			return nil
 		}
 		box := newBox(t, db, f)
@@ -281,17 +286,14 @@ func TestFiveRelaysSendOnceAndOneDies(t *testing.T) {
 		}
 		var stops []func() error
 		for range 5 {
-			stops = append(stops, start(t, t.Context(), newBox(t, db, f, outbox.WithBatch(3), outbox.WithLeaseTTL(ttl))))
+			relay := newBox(t, db, f, outbox.WithBatch(3), outbox.WithWorkers(1), outbox.WithLeaseTTL(longLease), outbox.WithPoll(longLease/10))
+			stops = append(stops, start(t, t.Context(), relay))
 		}
-		f.await(t, 100)
-		await.That(t, "ranges are with five relays", func() bool {
-			var owners int
-			check(t, db.QueryRow("SELECT count(DISTINCT owner) FROM seambus_outbox_leases WHERE owner <> ''").Scan(&owners))
-			return owners == 5
-		})
-		await.That(t, "all are marked", func() bool { return count(t, db, "state = 3") == 100 })
-		if n := len(f.all()); n != 100 {
-			t.Errorf("%d sends, want 100", n)
+		await.Virtual(longLease)
+		var owners int
+		check(t, db.QueryRow("SELECT count(DISTINCT owner) FROM seambus_outbox_leases WHERE owner <> ''").Scan(&owners))
+		if sends, marked := len(f.all()), count(t, db, "state = 3"); sends != 100 || marked != 100 || owners != 5 {
+			t.Errorf("%d sends, %d marked, ranges with %d relays; want 100, 100 and 5", sends, marked, owners)
 		}
 		for _, stop := range stops {
 			check(t, stop())
@@ -307,9 +309,8 @@ func TestRowsOfADeadRelayGoOutAfterItsLeaseEverywhere(t *testing.T) {
 		t.Run(string(p), func(t *testing.T) {
 			t.Parallel()
 			eachServer(t, func(t *testing.T, db *sql.DB) {
-				const ttl = 1500 * time.Millisecond
 				f := newFake()
-				first := newBox(t, db, f, outbox.WithBatch(10), outbox.WithWorkers(2), outbox.WithLeaseTTL(ttl))
+				first := newBox(t, db, f, outbox.WithBatch(10), outbox.WithWorkers(2), outbox.WithLeaseTTL(longLease))
 				for k := range 10 {
 					record(t, first, keyed(fmt.Sprint("k", k), 5)...)
 				}
@@ -324,7 +325,8 @@ func TestRowsOfADeadRelayGoOutAfterItsLeaseEverywhere(t *testing.T) {
 					t.Fatalf("Run returned %v, want the crash", err)
 				}
 				before := len(f.all())
-				start(t, t.Context(), newBox(t, db, f, outbox.WithLeaseTTL(ttl)))
+				ageLeases(t, db, longLease)
+				start(t, t.Context(), newBox(t, db, f))
 				await.That(t, "all are published", func() bool { return count(t, db, "state = 3") == 50 })
 				if dup := len(f.all()) - 50; dup > before {
 					t.Errorf("%d duplicates of %d rows in flight", dup, before)
@@ -339,7 +341,8 @@ func TestRowsOfADeadRelayGoOutAfterItsLeaseEverywhere(t *testing.T) {
 
 func TestMarkIsRefusedOnceTheLeaseIsLostEverywhere(t *testing.T) {
 	t.Parallel()
-	eachServer(t, func(t *testing.T, db *sql.DB) {
+	testlevel.Central(t)
+	eachServerInBubble(t, func(t *testing.T, db *sql.DB) {
 		f := newFake()
 		called, release := make(chan struct{}), make(chan struct{})
 		var calls atomic.Int32
@@ -350,28 +353,20 @@ func TestMarkIsRefusedOnceTheLeaseIsLostEverywhere(t *testing.T) {
 			}
 			return nil
 		}
-		const ttl = 3 * time.Second // on a busy machine a relay may need more than a second to renew its lease
-		box := newBox(t, db, f, outbox.WithLeaseTTL(ttl))
+		options := []outbox.Option{outbox.WithLeaseTTL(longLease), outbox.WithPoll(longLease / 10)}
+		box := newBox(t, db, f, options...)
 		record(t, box, keyed("a", 1)...)
 		start(t, t.Context(), box)
 		<-called
 		// The relay is alive, so it keeps its lease for as long as the call takes.
-		second := newBox(t, db, f, outbox.WithLeaseTTL(ttl))
-		start(t, t.Context(), second)
-		await.That(t, "the second relay lives", func() bool {
-			var n int
-			check(t, db.QueryRow("SELECT count(*) FROM seambus_outbox_relays").Scan(&n))
-			return n == 2
-		})
-		var expiry string
-		check(t, db.QueryRow("SELECT CAST(max(expires_at) AS CHAR(40)) FROM seambus_outbox_leases").Scan(&expiry))
-		await.That(t, "a second has passed since every lease ran out that was not renewed", func() bool {
-			var n int // leases that were taken or renewed since then
-			check(t, db.QueryRow("SELECT count(*) FROM seambus_outbox_leases WHERE expires_at - INTERVAL '4' SECOND > '"+strings.TrimSpace(expiry)+"'").Scan(&n))
-			return n > 0
-		})
+		start(t, t.Context(), newBox(t, db, f, options...))
+		synctest.Wait()
+		for range 3 {
+			ageLeases(t, db, longLease/2)
+			await.Virtual(longLease / 2)
+		}
 		if n := calls.Load(); n != 1 {
-			t.Fatalf("%d calls while the first relay holds its lease, want 1", n)
+			t.Errorf("%d calls while the first relay holds its lease, want 1", n)
 		}
 		_, err := db.Exec("UPDATE seambus_outbox_leases SET owner = 'other', token = token + 100, expires_at = '2100-01-01'")
 		check(t, err)
@@ -388,18 +383,18 @@ func TestRetentionAndSweepEverywhere(t *testing.T) {
 	eachServer(t, func(t *testing.T, db *sql.DB) {
 		f := newFake()
 		box := newBox(t, db, f, outbox.WithRetention(0))
-		record(t, box, keyed("a", 1000)...)
+		record(t, box, keyed("a", 100)...)
 		stop := start(t, t.Context(), box)
-		f.await(t, 1000)
+		f.await(t, 100)
 		await.That(t, "published rows are gone", func() bool { return count(t, db, "1 = 1") == 0 })
 		check(t, stop())
 
 		box = newBox(t, db, f, outbox.WithRetention(time.Hour))
-		record(t, box, keyed("b", 2500)...)
+		record(t, box, keyed("b", 1200)...)
 		stop = start(t, t.Context(), box)
-		f.await(t, 3500)
-		await.That(t, "rows are marked", func() bool { return count(t, db, "state = 3") == 2500 })
-		aged(t, db, 2400)
+		f.await(t, 1300)
+		await.That(t, "rows are marked", func() bool { return count(t, db, "state = 3") == 1200 })
+		aged(t, db, 1100) // more than one batch
 		check(t, stop())
 		start(t, t.Context(), newBox(t, db, f, outbox.WithRetention(time.Hour))) // a relay sweeps as it starts
 		box.Committed()

@@ -71,8 +71,7 @@ func logged(j *journal) outbox.Option {
 }
 
 func tryRecord(box *outbox.Outbox, events ...event.Event) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
+	ctx := context.Background()
 	return box.InTx(ctx, func(tx *sql.Tx) error { return box.Record(ctx, tx, notes, events...) })
 }
 
@@ -83,10 +82,9 @@ func TestUnreachableDatabaseAtTheStart(t *testing.T) {
 		through, p := dialecttest.Behind(t, d)
 		p.Cut()
 		db := through.Open(t)
-		began := time.Now()
 		_, err := outbox.New(db, newFake())
-		if err == nil || !strings.HasPrefix(err.Error(), "outbox: new: ") || errors.Is(err, dialect.ErrSchema) || time.Since(began) > 20*time.Second {
-			t.Fatalf("%v after %v; want soon an error that does not speak of tables", err, time.Since(began))
+		if err == nil || !strings.HasPrefix(err.Error(), "outbox: new: ") || errors.Is(err, dialect.ErrSchema) || errors.Is(err, context.DeadlineExceeded) {
+			t.Fatalf("%v; want an error that is not a timeout and does not speak of tables", err)
 		}
 		p.Restore()
 		newBox(t, db, newFake())
@@ -100,29 +98,30 @@ func TestUnreachableDatabaseAtTheStart(t *testing.T) {
 func TestUnreachableDatabaseLater(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		watch := d.Migrated(t, dialect.SetOutbox)
 		through, p := dialecttest.Behind(t, d)
-		f, j := newFake(), new(journal)
-		box := newBox(t, through.Open(t), f, logged(j), outbox.WithLeaseTTL(time.Second))
-		start(t, t.Context(), box)
-		record(t, box, keyed("a", 5)...)
-		f.await(t, 5)
-		p.Cut()
-		cut := time.Now()
-		if err := tryRecord(box, keyed("b", 1)...); err == nil {
-			t.Error("an event was recorded in a database that is away")
-		}
-		await.That(t, "the log says that the outbox cannot be read", func() bool { return j.has("WARN", "outbox could not be read, trying again", "error=") })
-		await.That(t, "it has tried often, for more than a lease", func() bool { return p.Refused() >= 12 && time.Since(cut) > 1500*time.Millisecond })
-		if n := j.lines(); n > 10 {
-			t.Errorf("%d lines for one outage: a log must not drown in it", n)
-		}
-		record(t, newBox(t, watch, newFake()), keyed("c", 5)...) // by another process, which can reach the database
-		p.Restore()
-		f.await(t, 10)
-		await.That(t, "all are marked", func() bool { return count(t, watch, "state = 3") == 10 })
-		await.That(t, "the log says that it is over", func() bool { return j.has("INFO", "database available again") })
-		wantOrder(t, perKey(f.all())["c"], "c", 5)
+		inBubble(t, d, func(t *testing.T, watch *sql.DB) {
+			f, j := newFake(), new(journal)
+			box := newBox(t, through.Open(t), f, logged(j), outbox.WithLeaseTTL(time.Second))
+			start(t, t.Context(), box)
+			record(t, box, keyed("a", 5)...)
+			f.await(t, 5)
+			p.Cut()
+			if err := tryRecord(box, keyed("b", 1)...); err == nil {
+				t.Error("an event was recorded in a database that is away")
+			}
+			await.That(t, "the log says that the outbox cannot be read", func() bool { return j.has("WARN", "outbox could not be read, trying again", "error=") })
+			await.Virtual(8 * time.Second)
+			ageLeases(t, watch, 8*time.Second)
+			if tries, lines := p.Refused(), j.lines(); tries < 12 || lines > 10 {
+				t.Errorf("%d lines for %d tries, want at most 10 for at least 12: a log must not drown in one outage", lines, tries)
+			}
+			record(t, newBox(t, watch, newFake()), keyed("c", 5)...) // by another process, which can reach the database
+			p.Restore()
+			f.await(t, 10)
+			await.That(t, "all are marked", func() bool { return count(t, watch, "state = 3") == 10 })
+			await.That(t, "the log says that it is over", func() bool { return j.has("INFO", "database available again") })
+			wantOrder(t, perKey(f.all())["c"], "c", 5)
+		})
 	})
 }
 
@@ -130,9 +129,6 @@ func TestUnreachableDatabaseLater(t *testing.T) {
 // until the kernel gives the connection up.
 func TestSilentConnectionIsClosed(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("waits for a deadline of seconds")
-	}
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		watch := d.Migrated(t, dialect.SetOutbox)
 		through, p := dialecttest.Behind(t, d)
@@ -157,9 +153,6 @@ func TestSilentConnectionIsClosed(t *testing.T) {
 // it too, even while it stops.
 func TestSilentConnectionInATransactionIsClosed(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("waits for deadlines of seconds")
-	}
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		for _, text := range []string{"SELECT range_id FROM", "UPDATE seambus_outbox ", "COMMIT"} {
 			t.Run(text, func(t *testing.T) {
@@ -194,7 +187,7 @@ func TestReadOnlyDatabase(t *testing.T) {
 		readOnly(true)
 		drop(t, watch, d)
 		f, j := newFake(), new(journal)
-		box := newBox(t, user, f, logged(j), outbox.WithLeaseTTL(time.Second))
+		box := newBox(t, user, f, logged(j))
 		start(t, t.Context(), box)
 		err := tryRecord(box, keyed("a", 1)...)
 		if err == nil || !strings.Contains(strings.ToUpper(err.Error()), "READ") || dialect.TroubleOf(err) != dialect.ReadOnly {
@@ -335,46 +328,57 @@ func TestDeadlockInRecordReachesTheCaller(t *testing.T) {
 	})
 }
 
+// PostgreSQL looks for a deadlock only once in each wait. So the mark must close the cycle: a third
+// transaction stops it at its first row until the other one waits for the mark's leases.
 func TestDeadlockOfAMarkIsTriedAgain(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		if d.Name == dialect.Postgres {
-			d.DSN += "&deadlock_timeout=3s" // PostgreSQL looks for a deadlock once, after this time of waiting; the deadlock must exist by then
+			d.DSN += "&deadlock_timeout=100ms"
 		}
 		db := d.Migrated(t, dialect.SetOutbox)
 		f, j := newFake(), new(journal)
 		called, release := make(chan struct{}), make(chan struct{})
 		f.onCall = func(context.Context, string, []*message.Message) error { close(called); <-release; return nil }
-		box := newBox(t, db, f, logged(j), outbox.WithPoll(time.Hour))
-		record(t, box, note{Key: "a", ID: "1"})
+		box := newBox(t, db, f, logged(j), outbox.WithPoll(time.Hour), outbox.WithLeaseTTL(longLease))
+		record(t, box, keyed("a", 2)...)
 		execute(t, db, "CREATE TABLE ballast (n INTEGER)")
 		start(t, t.Context(), box)
 		<-called
-		other := begin(t, db)
+		gate, other := begin(t, db), begin(t, db)
+		defer func() { _ = gate.Rollback() }()
 		defer func() { _ = other.Rollback() }()
 		// The database rolls back the relay's transaction, not this one: this one does not look for
 		// deadlocks and has changed more rows.
 		if d.Name == dialect.Postgres {
-			_, err := other.Exec("SET LOCAL deadlock_timeout = '1min'")
+			_, err := other.Exec("SET LOCAL deadlock_timeout = '1h'")
 			check(t, err)
 		}
 		for range 100 {
 			_, err := other.Exec("INSERT INTO ballast VALUES (1)")
 			check(t, err)
 		}
-		_, err := other.Exec("UPDATE seambus_outbox SET error_class = 'x'")
+		_, err := gate.Exec("UPDATE seambus_outbox SET error_class = 'x' WHERE seq = 1")
+		check(t, err)
+		_, err = other.Exec("UPDATE seambus_outbox SET error_class = 'x' WHERE seq = 2")
 		check(t, err)
 		close(release)
-		await.That(t, "the mark has its leases and waits for the row", func() bool { return waiters(t, db, d) > 0 })
-		_, err = other.Exec("UPDATE seambus_outbox_leases SET token = token")
-		check(t, err)
+		await.That(t, "the mark has its leases and waits for the first row", func() bool { return waiters(t, db, d) == 1 })
+		updated := make(chan error, 1)
+		go func() {
+			_, err := other.Exec("UPDATE seambus_outbox_leases SET token = token")
+			updated <- err
+		}()
+		await.That(t, "the other transaction waits for the leases", func() bool { return waiters(t, db, d) == 2 })
+		check(t, gate.Rollback())
+		check(t, await.Receive(t, "the other transaction gets the leases", updated))
 		check(t, other.Commit())
-		await.That(t, "the row is marked", func() bool { return count(t, db, "state = 3") == 1 })
+		await.That(t, "the rows are marked", func() bool { return count(t, db, "state = 3") == 2 })
 		if !j.has("WARN", "could not be marked, trying again", "two transactions waited for each other") {
 			t.Error("the relay met no deadlock, so nothing was shown")
 		}
-		if n := len(f.all()); n != 1 {
-			t.Errorf("%d sends of a row", n)
+		if n := len(f.all()); n != 2 {
+			t.Errorf("%d sends of two rows", n)
 		}
 	})
 }
@@ -383,7 +387,7 @@ func TestDeadlockOfAMarkIsTriedAgain(t *testing.T) {
 func waiters(t *testing.T, db *sql.DB, d dialecttest.Database) (n int) {
 	t.Helper()
 	// InnoDB does not update its own table of transactions while it is read often.
-	text := `SELECT count(*) FROM information_schema.processlist WHERE db = DATABASE() AND info LIKE 'UPDATE%state = 3%' AND time >= 1
+	text := `SELECT count(*) FROM information_schema.processlist WHERE db = DATABASE() AND info LIKE 'UPDATE%' AND time >= 1
 		AND id <> CONNECTION_ID()`
 	if d.Name == dialect.Postgres {
 		text = `SELECT count(*) FROM pg_stat_activity WHERE application_name = current_setting('application_name') AND wait_event_type = 'Lock'`
