@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"strings"
+
+	"github.com/seambus/seambus/internal/dialect"
 )
 
 // Problem is something that is wrong with a configuration. Its fields contain no secrets.
@@ -123,4 +125,15 @@ func shown(text string) string {
 		text = string(runes[:60]) + "…"
 	}
 	return fmt.Sprintf("%q", text)
+}
+
+// failed returns a problem for the setting at path. It contains the text of err without secrets.
+func (c *Config) failed(err error, path ...string) Problem {
+	text := c.in().resolver.scrub(strings.ReplaceAll(err.Error(), "\n", "; "))
+	if len(c.in().databases) == 0 { // a database of [WithDatabase] may be missing in the file, so --config would not help
+		text = dialect.WithFlags(text, "--config", c.in().name)
+	}
+	p := c.problem(text, "", path...)
+	p.cause = err
+	return p
 }

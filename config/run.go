@@ -1,0 +1,54 @@
+package config
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/seambus/seambus/bus"
+)
+
+// Run runs the bus until ctx ends, and then closes everything; see [bus.Bus.Run]. If the file has
+// settings for a subscription that is not registered, Run returns an [Error] at once.
+func (s *Stack) Run(ctx context.Context) error {
+	var problems []Problem
+	for name := range s.config.Subscriptions {
+		topic, group, _ := strings.Cut(name, "/")
+		if !s.bus.Handles(topic, group) {
+			problems = append(problems, s.config.problem("is not handled by this program",
+				"register a handler of group "+group+" on topic "+topic+", or remove the subscription from the configuration", "subscriptions", name))
+		}
+	}
+	if len(problems) > 0 {
+		return errors.Join(sorted(s.config.in().name, problems), s.Close())
+	}
+	return errors.Join(s.bus.Run(ctx), s.Close())
+}
+
+// Close stops the bus if it runs, like [bus.Bus.Shutdown] with the drain timeout. Then it closes
+// the transport and the databases that [Open] has opened. It may be called several times.
+func (s *Stack) Close() error {
+	s.closing.Do(func() {
+		drain := bus.DefaultDrainTimeout
+		if s.config.DrainTimeout != nil {
+			drain = *s.config.DrainTimeout
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), drain)
+		defer cancel()
+		_ = s.bus.Shutdown(ctx) // Run returns the same error
+		s.closeErr = s.closeParts()
+	})
+	return s.closeErr
+}
+
+// closeParts closes the transport and then the databases.
+func (s *Stack) closeParts() error {
+	var errs []error
+	if s.transport != nil {
+		errs = append(errs, s.transport.Close())
+	}
+	for _, db := range s.owned {
+		errs = append(errs, db.Close())
+	}
+	return errors.Join(errs...)
+}
