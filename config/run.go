@@ -11,6 +11,39 @@ import (
 // Run runs the bus until ctx ends, and then closes everything; see [bus.Bus.Run]. If the file has
 // settings for a subscription that is not registered, Run returns an [Error] at once.
 func (s *Stack) Run(ctx context.Context) error {
+	if err := s.checkRegistered(); err != nil {
+		return errors.Join(err, s.Close())
+	}
+	return errors.Join(s.bus.Run(ctx), s.Close())
+}
+
+// RunWith is like [Stack.Run], and also runs serve, such as a server whose requests record events.
+// The context of serve ends with ctx, or when the bus fails; serve must then finish its requests
+// and return. Only after serve has returned do the handlers drain and the databases close. RunWith
+// returns the errors of both.
+func (s *Stack) RunWith(ctx context.Context, serve func(ctx context.Context) error) error {
+	if serve == nil {
+		return s.Run(ctx)
+	}
+	if err := s.checkRegistered(); err != nil {
+		return errors.Join(err, s.Close())
+	}
+	busCtx, stopBus := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopBus()
+	serveCtx, stopServing := context.WithCancel(ctx)
+	defer stopServing()
+	ended := make(chan error, 1)
+	go func() {
+		ended <- s.bus.Run(busCtx)
+		stopServing()
+	}()
+	err := serve(serveCtx)
+	stopBus()
+	return errors.Join(err, <-ended, s.Close())
+}
+
+// checkRegistered reports the settings that belong to nothing in this program.
+func (s *Stack) checkRegistered() error {
 	var problems []Problem
 	for name := range s.config.Subscriptions {
 		topic, group, _ := strings.Cut(name, "/")
@@ -20,9 +53,9 @@ func (s *Stack) Run(ctx context.Context) error {
 		}
 	}
 	if len(problems) > 0 {
-		return errors.Join(sorted(s.config.in().name, problems), s.Close())
+		return sorted(s.config.in().name, problems)
 	}
-	return errors.Join(s.bus.Run(ctx), s.Close())
+	return nil
 }
 
 // Close stops the bus if it runs, like [bus.Bus.Shutdown] with the drain timeout. Then it closes
