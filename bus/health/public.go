@@ -1,0 +1,59 @@
+package health
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"slices"
+
+	"golang.org/x/sync/singleflight"
+
+	"github.com/seambus/seambus/bus"
+)
+
+// Public is like [Handler], for an address that untrusted clients can reach. Its answers name the
+// parts that have a problem, but contain no error texts. It logs the text instead, when a part
+// begins to have a problem. Concurrent requests share one check. If log is nil, nothing is logged.
+func Public(b *bus.Bus, log *slog.Logger) http.Handler {
+	if log == nil {
+		log = slog.New(slog.DiscardHandler)
+	}
+	p := &public{bus: b, log: log}
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET "+LivePath, func(w http.ResponseWriter, _ *http.Request) { write(w, withoutTexts(live(b))) })
+	mux.HandleFunc("GET "+ReadyPath, func(w http.ResponseWriter, r *http.Request) {
+		shared, _, _ := p.checks.Do("", func() (any, error) { return p.check(r.Context()), nil })
+		write(w, shared.(answer))
+	})
+	return mux
+}
+
+type public struct {
+	bus    *bus.Bus
+	log    *slog.Logger
+	checks singleflight.Group
+	last   []problem // of the previous check, without texts; only one check runs at a time
+}
+
+func (p *public) check(ctx context.Context) answer {
+	// Other requests wait for this check, so it continues if its own client leaves.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), answerTimeout)
+	defer cancel()
+	full := of(p.bus.Health(ctx))
+	shown := withoutTexts(full)
+	for i, found := range full.Problems {
+		if !slices.Contains(p.last, shown.Problems[i]) {
+			p.log.WarnContext(ctx, "health check found a problem", "part", found.Part, "error", found.Error, "blocks", found.Blocks)
+		}
+	}
+	p.last = shown.Problems
+	return shown
+}
+
+func withoutTexts(a answer) answer {
+	a.Problems = slices.Clone(a.Problems)
+	for i := range a.Problems {
+		a.Problems[i].Error = ""
+	}
+	return a
+}
