@@ -1,0 +1,46 @@
+package seambus
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"go.opentelemetry.io/otel"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/config"
+)
+
+// App is an opened configuration. Register handlers on its Bus, give its Outbox and DB to your own
+// code, and call [App.Serve]. A program without an HTTP server calls Run instead, and one with a
+// server of its own calls RunWith.
+type App struct {
+	*config.Stack
+
+	drain time.Duration
+}
+
+// Open loads the configuration file and opens what it describes; see [config.Load] and
+// [config.Open]. Pass at least [config.WithDrivers], with the transports that the file may name.
+//
+// The app logs to [slog.Default] and uses the global providers of OpenTelemetry. To change this,
+// pass [config.WithLogger] or [config.WithTelemetry].
+func Open(ctx context.Context, file string, opts ...config.Option) (*App, error) {
+	defaults := []config.Option{
+		config.WithLogger(slog.Default()),
+		config.WithTelemetry(otel.GetTracerProvider(), otel.GetMeterProvider()),
+	}
+	cfg, err := config.Load(file, append(defaults, opts...)...)
+	if err != nil {
+		return nil, err
+	}
+	stack, err := config.Open(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	app := &App{Stack: stack, drain: bus.DefaultDrainTimeout}
+	if cfg.DrainTimeout != nil {
+		app.drain = *cfg.DrainTimeout
+	}
+	return app, nil
+}
