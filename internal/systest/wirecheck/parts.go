@@ -10,7 +10,7 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Parts are the values that the generated functions FromParts and FromFile return.
+// Parts are the values that the generated functions return.
 type Parts struct {
 	Transport transport.Transport
 	Outbox    *outbox.Outbox

@@ -8,11 +8,18 @@ import (
 
 	"github.com/google/wire"
 
+	"github.com/seambus/seambus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/wireset"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/outbox"
 )
+
+// FromApp takes the parts from an app.
+func FromApp(app *seambus.App) (*Parts, error) {
+	wire.Build(wireset.App, wire.Struct(new(Parts), "*"))
+	return nil, nil
+}
 
 // FromFile creates the parts from a configuration.
 func FromFile(ctx context.Context, cfg *config.Config) (*Parts, func(), error) {

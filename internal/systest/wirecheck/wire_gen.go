@@ -9,6 +9,7 @@ package wirecheck
 import (
 	"context"
 	"database/sql"
+	"github.com/seambus/seambus"
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/wireset"
@@ -17,6 +18,25 @@ import (
 )
 
 // Injectors from wire.go:
+
+// FromApp takes the parts from an app.
+func FromApp(app *seambus.App) (*Parts, error) {
+	stack := app.Stack
+	transport := wireset.TransportOf(stack)
+	outbox, err := wireset.OutboxOf(stack)
+	if err != nil {
+		return nil, err
+	}
+	inbox := wireset.InboxOf(stack)
+	bus := wireset.BusOf(stack)
+	parts := &Parts{
+		Transport: transport,
+		Outbox:    outbox,
+		Inbox:     inbox,
+		Bus:       bus,
+	}
+	return parts, nil
+}
 
 // FromFile creates the parts from a configuration.
 func FromFile(ctx context.Context, cfg *config.Config) (*Parts, func(), error) {

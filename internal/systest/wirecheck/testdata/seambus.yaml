@@ -1,0 +1,4 @@
+version: 1
+transport: memory
+outboxes: {shop: {}}
+inbox: {}
