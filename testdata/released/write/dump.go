@@ -41,7 +41,9 @@ var servers = []server{{
 	applied_at timestamptz NOT NULL DEFAULT clock_timestamp(), PRIMARY KEY (set_name, version))`,
 	number: "SELECT setval(pg_get_serial_sequence('%[1]s', 'seq'), max(seq)) FROM %[1]s HAVING max(seq) > 0",
 }, {
-	name: "mysql", open: openMySQL, quote: "quote(%s)",
+	name: "mysql", open: openMySQL,
+	// A ciphertext is written in hex, so that the file is text.
+	quote: "IF(CAST(CONVERT(%[1]s USING utf8mb4) AS BINARY) <=> CAST(%[1]s AS BINARY), quote(%[1]s), concat('0x', hex(%[1]s)))",
 	versions: `CREATE TABLE seambus_migrations (set_name VARCHAR(64) NOT NULL, version INTEGER NOT NULL, name VARCHAR(255) NOT NULL,
 	applied_at DATETIME(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)), PRIMARY KEY (set_name, version))`,
 }}
@@ -111,14 +113,20 @@ func openServer(ctx context.Context, driver, adminDSN, dsn, create, drop string)
 	}, err
 }
 
-// writeDatabases writes one file into dir for each kind of database. sets names the schemas that
+// schema names the sets of tables that have one prefix.
+type schema struct {
+	prefix string
+	sets   []string
+}
+
+// writeDatabases writes one file into dir for each kind of database. schemas names the tables that
 // fill creates.
-func writeDatabases(ctx context.Context, dir string, fill func(context.Context, *sql.DB) error, sets ...string) error {
+func writeDatabases(ctx context.Context, dir string, fill func(context.Context, *sql.DB) error, schemas []schema) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // the files are committed
 		return err
 	}
 	for _, s := range servers {
-		text, err := s.write(ctx, fill, sets)
+		text, err := s.write(ctx, fill, schemas)
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
@@ -130,7 +138,7 @@ func writeDatabases(ctx context.Context, dir string, fill func(context.Context, 
 }
 
 // write calls fill with a new database. It returns the applied schema steps and all rows as SQL.
-func (s server) write(ctx context.Context, fill func(context.Context, *sql.DB) error, sets []string) (text []byte, err error) {
+func (s server) write(ctx context.Context, fill func(context.Context, *sql.DB) error, schemas []schema) (text []byte, err error) {
 	db, drop, err := s.open(ctx)
 	if err != nil {
 		return nil, err
@@ -144,11 +152,22 @@ func (s server) write(ctx context.Context, fill func(context.Context, *sql.DB) e
 		return nil, err
 	}
 	var b bytes.Buffer
-	tables := []string{"seambus_migrations"}
-	for _, set := range sets {
-		steps, err := d.Migrations(set, dialect.DefaultPrefix)
-		if err != nil {
+	for _, one := range schemas {
+		if err := s.dump(ctx, db, d, &b, one); err != nil {
 			return nil, err
+		}
+	}
+	host, err := os.Hostname()
+	node := fmt.Sprintf("%s/%d", host, os.Getpid()) // the name of this process in the histories of attempts
+	return bytes.ReplaceAll(b.Bytes(), []byte(node), []byte("host/1")), err
+}
+
+func (s server) dump(ctx context.Context, db *sql.DB, d dialect.Dialect, b *bytes.Buffer, of schema) error {
+	tables := []string{of.prefix + "migrations"}
+	for _, set := range of.sets {
+		steps, err := d.Migrations(set, of.prefix)
+		if err != nil {
+			return err
 		}
 		for _, step := range steps {
 			for line := range strings.Lines(step.SQL) {
@@ -157,21 +176,19 @@ func (s server) write(ctx context.Context, fill func(context.Context, *sql.DB) e
 				}
 			}
 		}
-		names, err := d.Tables(set, dialect.DefaultPrefix)
+		names, err := d.Tables(set, of.prefix)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		tables = append(tables, names...)
 	}
-	fmt.Fprintf(&b, "%s;\n", s.versions)
+	fmt.Fprintf(b, "%s;\n", strings.ReplaceAll(s.versions, dialect.DefaultPrefix, of.prefix))
 	for _, table := range tables {
-		if err := s.rows(ctx, db, &b, table); err != nil {
-			return nil, fmt.Errorf("%s: %w", table, err)
+		if err := s.rows(ctx, db, b, table); err != nil {
+			return fmt.Errorf("%s: %w", table, err)
 		}
 	}
-	host, err := os.Hostname()
-	node := fmt.Sprintf("%s/%d", host, os.Getpid()) // the name of this process in the histories of attempts
-	return bytes.ReplaceAll(b.Bytes(), []byte(node), []byte("host/1")), err
+	return nil
 }
 
 func (s server) rows(ctx context.Context, db *sql.DB, b *bytes.Buffer, table string) error {

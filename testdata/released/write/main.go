@@ -56,7 +56,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: write DIRECTORY")
 		os.Exit(2)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Minute)
 	err := run(ctx, os.Args[1])
 	cancel()
 	if err != nil {
@@ -69,10 +69,25 @@ func run(ctx context.Context, dir string) error {
 	failures := func(ctx context.Context, db *sql.DB) error {
 		return errors.Join(fillOutbox(ctx, db), fillInbox(ctx, db))
 	}
-	if err := writeDatabases(ctx, dir, failures, dialect.SetInbox, dialect.SetOutbox); err != nil {
-		return err
+	own := []schema{{dialect.DefaultPrefix, []string{dialect.SetInbox, dialect.SetOutbox, dialect.SetLog}}}
+	for _, scene := range []struct {
+		dir     string
+		fill    func(context.Context, *sql.DB) error
+		schemas []schema
+	}{
+		{".", failures, []schema{{dialect.DefaultPrefix, []string{dialect.SetInbox, dialect.SetOutbox}}}},
+		{"shop", fillShop, own},
+		{"sagas", fillSagas, own},
+		{"encrypted", fillEncrypted, own},
+		{"erased", fillErased, own},
+		{"operations", fillOperations, own},
+		{"swap", fillSwap, append(own, schema{nextPrefix, []string{dialect.SetLog}})},
+	} {
+		if err := writeDatabases(ctx, filepath.Join(dir, scene.dir), scene.fill, scene.schemas); err != nil {
+			return fmt.Errorf("%s: %w", scene.dir, err)
+		}
 	}
-	if err := writeDatabases(ctx, filepath.Join(dir, "shop"), fillShop, dialect.SetInbox, dialect.SetOutbox, dialect.SetLog); err != nil {
+	if err := writeNATS(ctx, filepath.Join(dir, "nats.json")); err != nil {
 		return err
 	}
 	c, err := contract.Of(invoices.Topic)
@@ -127,7 +142,7 @@ func fillOutbox(ctx context.Context, db *sql.DB) error {
 	broker := picky{memory.New(), map[string]error{
 		"f-1": transport.ErrRefused, "d-1": transport.ErrRefused, "h-1": errors.New("try later"),
 	}}
-	box, err := outbox.New(db, broker, outbox.WithMigrate(), outbox.WithBackoff(time.Minute, time.Minute))
+	box, err := newOutbox(db, broker, outbox.WithBackoff(time.Minute, time.Minute))
 	if err != nil {
 		return err
 	}
@@ -163,7 +178,7 @@ func fillOutbox(ctx context.Context, db *sql.DB) error {
 // fillInbox writes dead letters and waiting events of two groups. After a dead letter, group
 // billing holds the key, and group mail does not.
 func fillInbox(ctx context.Context, db *sql.DB) error {
-	in, err := inbox.New(db, inbox.WithMigrate())
+	in, err := newInbox(db)
 	if err != nil {
 		return err
 	}

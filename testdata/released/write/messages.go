@@ -2,10 +2,8 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"maps"
-	"os"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -59,11 +57,7 @@ func writeMessages(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	text, err := json.MarshalIndent(map[string]any{"events": examples(), "kafka": records, "sqs": entries}, "", " ")
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(name, append(text, '\n'), 0o644) //nolint:gosec // the file is committed
+	return writeJSON(name, map[string]any{"events": examples(), "kafka": records, "sqs": entries})
 }
 
 func send(t transport.Transport) error {

@@ -18,38 +18,14 @@ import (
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
-// shop is a service that has its outbox, its inbox and the log of the transport sql in one
-// database. Group ledger has no inbox, group mail is paused, and group search is in a backfill.
-type shop struct {
-	db  *sql.DB
-	log *sqllog.Transport
-	box *outbox.Outbox
-	in  *inbox.Inbox
-}
-
-func fillShop(ctx context.Context, db *sql.DB) (err error) {
-	s := &shop{db: db}
-	if s.log, err = sqllog.New(ctx, db, sqllog.WithMigrate(), sqllog.WithPartitions(4)); err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, s.log.Close()) }()
-	if s.box, err = outbox.New(db, s.log, outbox.WithMigrate()); err != nil {
-		return err
-	}
-	if s.in, err = inbox.New(db, inbox.WithMigrate()); err != nil {
-		return err
-	}
-	for _, step := range []func(context.Context) error{s.publishPast, s.interruptBackfill, s.handleLive, s.operate, s.schedule} {
-		if err := step(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
-}
+// fillShop writes a service with three groups. Group ledger has no inbox, group mail is paused, and
+// group search is in a backfill.
+var fillShop = withService((*service).publishPast, (*service).interruptBackfill, (*service).handleLive,
+	(*service).operate, (*service).schedule)
 
 // publishPast publishes events to another broker, so that only a backfill can deliver them.
-func (s *shop) publishPast(ctx context.Context) error {
-	box, err := outbox.New(s.db, picky{Transport: memory.New()})
+func (s *service) publishPast(ctx context.Context) error {
+	box, err := newOutbox(s.db, picky{Transport: memory.New()})
 	if err != nil {
 		return err
 	}
@@ -67,7 +43,7 @@ func (s *shop) publishPast(ctx context.Context) error {
 }
 
 // interruptBackfill leaves a backfill that has read two of the four past events.
-func (s *shop) interruptBackfill(ctx context.Context) error {
+func (s *service) interruptBackfill(ctx context.Context) error {
 	op, err := s.box.Operator()
 	if err != nil {
 		return err
@@ -100,7 +76,7 @@ func (s *shop) interruptBackfill(ctx context.Context) error {
 }
 
 // handleLive lets each group read the log to its end, and then appends more events.
-func (s *shop) handleLive(ctx context.Context) error {
+func (s *service) handleLive(ctx context.Context) error {
 	publisher, err := bus.New(s.log)
 	if err != nil {
 		return err
@@ -112,7 +88,7 @@ func (s *shop) handleLive(ctx context.Context) error {
 	return errors.Join(err, publisher.Publish(ctx, orders, Step{"a", 3}, Step{"b", 2}))
 }
 
-func (s *shop) readLog(ctx context.Context, group string, opts ...bus.Option) error {
+func (s *service) readLog(ctx context.Context, group string, opts ...bus.Option) error {
 	b, err := s.bus(group, opts...)
 	if err != nil {
 		return err
@@ -128,7 +104,7 @@ func (s *shop) readLog(ctx context.Context, group string, opts ...bus.Option) er
 	})
 }
 
-func (s *shop) bus(group string, opts ...bus.Option) (*bus.Bus, error) {
+func (s *service) bus(group string, opts ...bus.Option) (*bus.Bus, error) {
 	b, err := bus.New(s.log, opts...)
 	if err != nil {
 		return nil, err
@@ -143,7 +119,7 @@ func (s *shop) bus(group string, opts ...bus.Option) (*bus.Bus, error) {
 }
 
 // operate writes a note and a pause, and counts an attempt as a process does before it crashes.
-func (s *shop) operate(ctx context.Context) error {
+func (s *service) operate(ctx context.Context) error {
 	causes, err := s.in.Causes(ctx, "", time.Time{}, 10)
 	if err != nil || len(causes) != 1 {
 		return errors.Join(err, fmt.Errorf("%d causes, want 1", len(causes)))
@@ -155,7 +131,7 @@ func (s *shop) operate(ctx context.Context) error {
 }
 
 // schedule records events that are due when a test reads them, and others that are not.
-func (s *shop) schedule(ctx context.Context) error {
+func (s *service) schedule(ctx context.Context) error {
 	later := time.Date(2999, 1, 2, 3, 4, 5, 0, time.UTC)
 	return s.box.InTx(ctx, func(tx *sql.Tx) error {
 		return errors.Join(

@@ -1,0 +1,35 @@
+package main
+
+import (
+	"context"
+	"errors"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/testdata/released/write/notes"
+)
+
+// fillSagas writes instances of [notes.Checkout]. No relay runs, so no deadline fires.
+//
+//	open, due  have started, and their deadlines are scheduled
+//	overdue    has started, and its deadline is pending in the outbox
+//	early      has an encrypted payment, and has not started
+//	done       has finished, and has noted a second start
+var fillSagas = withService(
+	sagaStep(notes.Carts, note("open", 1), note("due", 1), note("overdue", 1), note("done", 1)),
+	sagaStep(notes.Payments, secret("early", 2), secret("done", 2)),
+	sagaStep(notes.Carts, note("done", 3)))
+
+// sagaStep lets the saga handle events.
+func sagaStep(topic *event.Topic, events ...event.Event) func(*service, context.Context) error {
+	return func(s *service, ctx context.Context) error {
+		b, err := bus.New(s.log, bus.WithInbox(s.in))
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(notes.Checkout.Register(b, s.box), b.Publish(ctx, topic, events...)); err != nil {
+			return err
+		}
+		return s.consume(ctx, b, notes.Checkout.Name, topic)
+	}
+}
