@@ -3,23 +3,17 @@ package released_test
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"sync"
 	"testing"
-	"time"
 
-	"github.com/go-sql-driver/mysql"
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/released"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -46,9 +40,6 @@ var orders = event.NewTopic("orders", step{})
 // last is the number of the last event of each key. Later events in the list are duplicates.
 const last = 9
 
-// forever is a retention that keeps the recorded rows, however old they are.
-const forever = 50 * 365 * 24 * time.Hour
-
 // arrived has the numbers of the events that handlers got, by group and key.
 type arrived map[string]map[string][]int
 
@@ -69,26 +60,7 @@ func leftByRelease() arrived {
 
 func TestReleasedDatabasesKeepTheirWork(t *testing.T) {
 	t.Parallel()
-	released.Each(t, "sqlite.sql", func(t *testing.T, path string) {
-		dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
-			load(t, d, filepath.Dir(path))
-			newService(t, d.Open(t)).finish(t)
-		})
-	})
-}
-
-func load(t *testing.T, d dialecttest.Database, dir string) {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(dir, string(d.Name)+".sql"))
-	check(t, err)
-	if d.Name == dialect.MySQL {
-		cfg, err := mysql.ParseDSN(d.DSN)
-		check(t, err)
-		cfg.MultiStatements = true
-		d.DSN = cfg.FormatDSN()
-	}
-	_, err = d.Open(t).ExecContext(t.Context(), string(text))
-	check(t, err)
+	eachDatabase(t, ".", func(t *testing.T, db *sql.DB) { newService(t, db).finish(t) })
 }
 
 type service struct {
@@ -104,11 +76,9 @@ type service struct {
 func newService(t *testing.T, db *sql.DB) *service {
 	t.Helper()
 	s, broker := &service{got: make(arrived)}, memory.New()
+	s.in = newInbox(t, db)
+	s.box = newOutbox(t, db, broker)
 	var err error
-	s.in, err = inbox.New(db, inbox.WithMigrate(), inbox.WithRetention(forever), inbox.WithDiscardedRetention(forever))
-	check(t, err)
-	s.box, err = outbox.New(db, broker, outbox.WithMigrate(), outbox.WithRetention(forever))
-	check(t, err)
 	s.op, err = s.box.Operator()
 	check(t, err)
 	s.bus, err = bus.New(broker, bus.WithInbox(s.in), bus.WithOutbox(s.box))
@@ -131,11 +101,13 @@ func (s *service) finish(t *testing.T) {
 	t.Helper()
 	s.readOutbox(t)
 	s.readInbox(t)
-	ended := make(chan error, 1)
-	ctx, stop := context.WithCancel(t.Context())
-	defer stop()
-	go func() { ended <- s.bus.Run(ctx) }()
-	<-s.bus.Ready()
+	ctx := t.Context()
+	// The delay of l-1 has ended, unless the clock is behind that of the release.
+	_, err := s.in.TryNow(ctx, inbox.Order{Filter: inbox.Filter{ID: "l-1"}, By: "dan", Why: "the bank is open"})
+	if !errors.Is(err, inbox.ErrNotWaiting) {
+		check(t, err)
+	}
+	stop := start(t, s.bus)
 	s.decide(t)
 	// These events were handled or discarded before, or are older than a handled one.
 	check(t, s.bus.Publish(ctx, orders, step{Key: "x", N: 1}, step{Key: "g", N: 1}, step{Key: "x", N: 1, id: "late"}))
@@ -167,7 +139,6 @@ func (s *service) finish(t *testing.T) {
 		return true
 	})
 	stop()
-	check(t, <-ended)
 	if diff := cmp.Diff(want, s.got); diff != "" {
 		t.Errorf("handled (-want +got):\n%s", diff)
 	}
@@ -235,12 +206,5 @@ func (s *service) readInbox(t *testing.T) {
 	}
 	if n, err := s.in.BeginAttempt(t.Context(), "billing", "orders", "t-1"); err != nil || n != 3 {
 		t.Errorf("attempt %d, %v, want 3", n, err)
-	}
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }

@@ -76,7 +76,7 @@ func Dir(t *testing.T) string {
 }
 
 // Each runs a parallel subtest for each release that has a file or directory with this name, and
-// passes its path. It fails t if no release has one.
+// passes its path. The name "." is the release's own directory. Each fails t if no release has one.
 func Each(t *testing.T, name string, test func(t *testing.T, path string)) {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(Dir(t), "v*", name))
@@ -84,7 +84,8 @@ func Each(t *testing.T, name string, test func(t *testing.T, path string)) {
 		t.Fatalf("no release in testdata/released has %s: %v", name, err)
 	}
 	for _, path := range paths {
-		t.Run(filepath.Base(filepath.Dir(path)), func(t *testing.T) {
+		release := filepath.Base(strings.TrimSuffix(path, string(filepath.Separator)+name))
+		t.Run(release, func(t *testing.T) {
 			t.Parallel()
 			test(t, path)
 		})

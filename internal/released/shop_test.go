@@ -4,84 +4,48 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"sync"
 	"testing"
 	"time"
-
-	"github.com/google/go-cmp/cmp"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/released"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
-	"github.com/seambus/seambus/transport/sqllog"
 )
 
 // The database is that of testdata/released/write/shop.go. It has scheduled events, a log with
 // unread events, an unfinished backfill, a pause and a note.
 func TestReleasedShopContinuesWhereItStopped(t *testing.T) {
 	t.Parallel()
-	released.Each(t, "shop", func(t *testing.T, dir string) {
-		dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
-			load(t, d, dir)
-			s := newShop(t, d.Open(t))
-			s.cancelScheduled(t)
-			s.run(t, "ledger", bus.WithOutbox(s.box))
-			s.run(t, "mail", bus.WithInbox(s.in))
-			s.run(t, "search", bus.WithInbox(s.in))
-			check(t, s.box.InTx(t.Context(), func(tx *sql.Tx) error {
-				return s.box.Record(t.Context(), tx, orders, step{Key: "a", N: 4}, step{Key: "dead", N: 2})
-			}))
+	eachDatabase(t, "shop", func(t *testing.T, db *sql.DB) {
+		s := newScene(t, db)
+		s.makeDue(t, "due")
+		s.cancelScheduled(t)
+		s.run(t, "ledger", bus.WithOutbox(s.box))
+		s.run(t, "mail", bus.WithInbox(s.in))
+		s.run(t, "search", bus.WithInbox(s.in))
+		s.record(t, orders, step{Key: "a", N: 4}, step{Key: "dead", N: 2})
 
-			// Group ledger has no inbox: only its positions prevent that it gets old events again.
-			unread := map[string][]int{"a": {3, 4}, "b": {2}, "dead": {2}, "due": {1, 2}}
-			want := arrived{"ledger": unread}
-			s.await(t, want)
+		// Group ledger has no inbox: only its positions prevent that it gets old events again.
+		unread := map[string][]int{"a": {3, 4}, "b": {2}, "dead": {2}, "due": {1, 2}}
+		want := arrived{"ledger": unread}
+		s.await(t, want)
 
-			s.finishBackfill(t)
-			want["search"] = map[string][]int{"past": {3, 4, 5}, "a": {1, 2, 3, 4}, "b": {1, 2}, "dead": {1, 2}, "due": {1, 2}}
-			s.await(t, want)
+		s.finishBackfill(t)
+		want["search"] = map[string][]int{"past": {3, 4, 5}, "a": {1, 2, 3, 4}, "b": {1, 2}, "dead": {1, 2}, "due": {1, 2}}
+		s.await(t, want)
 
-			s.resume(t)
-			want["mail"] = unread
-			s.await(t, want)
+		s.resume(t)
+		want["mail"] = unread
+		s.await(t, want)
 
-			s.readNote(t)
-			s.readRest(t)
-		})
+		s.readNote(t)
+		s.readRest(t)
 	})
 }
 
-type shop struct {
-	log *sqllog.Transport
-	box *outbox.Outbox
-	op  *outbox.Operator
-	in  *inbox.Inbox
-
-	mu  sync.Mutex
-	got arrived
-}
-
-func newShop(t *testing.T, db *sql.DB) *shop {
-	t.Helper()
-	s := &shop{got: make(arrived)}
-	var err error
-	s.log, err = sqllog.New(t.Context(), db, sqllog.WithMigrate(), sqllog.WithRetention(forever))
-	check(t, err)
-	t.Cleanup(func() { check(t, s.log.Close()) })
-	s.box, err = outbox.New(db, s.log, outbox.WithMigrate(), outbox.WithRetention(forever))
-	check(t, err)
-	s.op, err = s.box.Operator()
-	check(t, err)
-	s.in, err = inbox.New(db, inbox.WithMigrate(), inbox.WithRetention(forever))
-	check(t, err)
-	return s
-}
-
-func (s *shop) cancelScheduled(t *testing.T) {
+func (s *scene) cancelScheduled(t *testing.T) {
 	t.Helper()
 	check(t, s.box.InTx(t.Context(), func(tx *sql.Tx) error {
 		if n, err := s.box.Cancel(t.Context(), tx, orders, "cancelled-1"); err != nil || n != 1 {
@@ -95,45 +59,21 @@ func (s *shop) cancelScheduled(t *testing.T) {
 }
 
 // run runs a group until the test ends.
-func (s *shop) run(t *testing.T, group string, opt bus.Option) {
+func (s *scene) run(t *testing.T, group string, opt bus.Option) {
 	t.Helper()
 	b, err := bus.New(s.log, opt)
 	check(t, err)
 	bus.Handle(b, orders, group, func(_ context.Context, e step) error {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if s.got[group] == nil {
-			s.got[group] = make(map[string][]int)
-		}
-		s.got[group][e.Key] = append(s.got[group][e.Key], e.N)
+		s.note(group, e.Key, e.N)
 		if group == "mail" && e.Key == "dead" {
 			return bus.Permanent(fmt.Errorf("no address in step %d", e.N))
 		}
 		return nil
 	})
-	ended := make(chan error, 1)
-	go func() { ended <- b.Run(t.Context()) }()
-	select {
-	case <-b.Ready():
-		t.Cleanup(func() { check(t, <-ended) })
-	case err := <-ended:
-		t.Fatalf("group %s did not start: %v", group, err)
-	}
+	start(t, b)
 }
 
-func (s *shop) await(t *testing.T, want arrived) {
-	t.Helper()
-	await.Success(t, "the handlers got exactly these events", func() error {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if diff := cmp.Diff(want, s.got); diff != "" {
-			return fmt.Errorf("-want +got:\n%s", diff)
-		}
-		return nil
-	})
-}
-
-func (s *shop) finishBackfill(t *testing.T) {
+func (s *scene) finishBackfill(t *testing.T) {
 	t.Helper()
 	status, err := s.in.Backfill(t.Context(), inbox.Backfill{Group: "search", Topic: "orders", History: s.op.History("orders", time.Time{})})
 	check(t, err)
@@ -142,7 +82,7 @@ func (s *shop) finishBackfill(t *testing.T) {
 	}
 }
 
-func (s *shop) resume(t *testing.T) {
+func (s *scene) resume(t *testing.T) {
 	t.Helper()
 	pauses, err := s.in.Pauses(t.Context())
 	if err != nil || len(pauses) != 1 || pauses[0].By != "bob" || pauses[0].Why != "the mail server moves" || pauses[0].At.IsZero() {
@@ -153,7 +93,7 @@ func (s *shop) resume(t *testing.T) {
 }
 
 // readNote checks that a new dead letter gets the same cause as the old one, and so its note.
-func (s *shop) readNote(t *testing.T) {
+func (s *scene) readNote(t *testing.T) {
 	t.Helper()
 	await.Success(t, "both dead letters have the cause with the note", func() error {
 		causes, err := s.in.Causes(t.Context(), "", time.Time{}, 10)
@@ -168,7 +108,7 @@ func (s *shop) readNote(t *testing.T) {
 }
 
 // readRest checks the rows that the running groups must not change.
-func (s *shop) readRest(t *testing.T) {
+func (s *scene) readRest(t *testing.T) {
 	t.Helper()
 	rows, err := s.op.Rows(t.Context(), outbox.Filter{State: outbox.StateScheduled})
 	if err != nil || len(rows) != 1 || rows[0].ID != "later-1" || !rows[0].NotBefore.Equal(time.Date(2999, 1, 2, 3, 4, 5, 0, time.UTC)) {
