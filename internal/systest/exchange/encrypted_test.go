@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 type zeroKey struct{}
@@ -16,9 +17,8 @@ func (zeroKey) Current(context.Context) (string, error)     { return "zero", nil
 func (zeroKey) Key(context.Context, string) ([]byte, error) { return make([]byte, 32), nil }
 
 func TestReleasedConsumersRefuseCiphertext(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds earlier releases")
-	}
+	testlevel.All(t)
+	t.Parallel()
 	plain, err := event.NewTopic("orders", orderPlacedV1{}).Encode(t.Context(), orderPlacedV1{"7", 5})
 	if err != nil {
 		t.Fatal(err)
@@ -33,7 +33,7 @@ func TestReleasedConsumersRefuseCiphertext(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, release := range []string{firstRelease, "38a0073"} { // the releases without encryption
+	for _, release := range []string{firstRelease, secondRelease} { // the releases without encryption
 		out, err := exec.CommandContext(t.Context(), buildRelease(t, release, "decode"), string(input)).CombinedOutput()
 		if got := strings.Join(strings.Fields(string(out)), " "); err != nil || got != "{7} contract contract" {
 			t.Errorf("%s printed %q: %v", release, got, err)

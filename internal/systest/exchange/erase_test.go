@@ -11,8 +11,9 @@ import (
 )
 
 // wantErasedEventsDropped erases key a. The release then reads the whole log again: first as a group that
-// has the ids, then as one that has never seen the events.
-func wantErasedEventsDropped(t *testing.T, released string, d dialecttest.Database, db *sql.DB, digits int) {
+// has the ids, then as one that has never seen the events. newLetters is how many dead letters the
+// release makes of them the second time.
+func wantErasedEventsDropped(t *testing.T, released string, d dialecttest.Database, db *sql.DB, digits, newLetters int) {
 	t.Helper()
 	tables := []erase.Tables{{DB: db}}
 	r, err := erase.Events(t.Context(), []erase.Service{{Outboxes: tables, Logs: tables, Inbox: db}},
@@ -24,7 +25,7 @@ func wantErasedEventsDropped(t *testing.T, released string, d dialecttest.Databa
 		check(t, db.QueryRowContext(t.Context(), `SELECT count(*) FROM `+rows).Scan(&n))
 		return n
 	}
-	for letters := range 2 {
+	for _, letters := range []int{0, newLetters} {
 		execute(t, db, `UPDATE seambus_log_positions SET position = 0`)
 		old := start(t, released, d)
 		await.That(t, "the release has read the log", func() bool {

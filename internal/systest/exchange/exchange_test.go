@@ -17,14 +17,16 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/sqs"
 )
 
 // The commits of the releases.
 const (
-	firstRelease = "e4e6d5c" // v0.1.0
-	lastRelease  = "38a0073" // v0.2.0
+	firstRelease  = "e4e6d5c"  // v0.1.0
+	secondRelease = "38a0073"  // v0.2.0
+	lastRelease   = "122ec07b" // v0.3.0
 )
 
 // orderPlacedV1 is the event of the first release. orderPlaced is its new version. It keeps the old
@@ -52,28 +54,23 @@ var upgrade = event.Upgrade(func(old orderPlacedV1) orderPlaced { return orderPl
 // An event type gets a new schema version while an old and a new program are running. Each program
 // handles the events of both.
 func TestOldAndNewProgramsExchangeEvents(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the first release")
-	}
+	testlevel.All(t)
+	t.Parallel()
 	old := buildRelease(t, firstRelease, "release")
 	for name, line := range map[string]string{
 		"kafka": "kafka://${env:SEAMBUS_KAFKA_BROKERS}?create.partitions=2",
 		"sqs":   "sqs://eu-west-1?endpoint=${env:SEAMBUS_SQS_ENDPOINT}&fanout=sns&create=true&long_poll=1s",
 	} {
 		t.Run(name, func(t *testing.T) {
-			if variable := map[string]string{"kafka": "SEAMBUS_KAFKA_BROKERS", "sqs": "SEAMBUS_SQS_ENDPOINT"}[name]; os.Getenv(variable) == "" {
-				if os.Getenv("CI") == "true" {
-					t.Fatal(variable + " is not set")
-				}
-				t.Skip(variable + " is not set: see scripts/services")
-			}
+			t.Parallel()
+			testlevel.Server(t, map[string]string{"kafka": "SEAMBUS_KAFKA_BROKERS", "sqs": "SEAMBUS_SQS_ENDPOINT"}[name])
 			exchange(t, old, line)
 		})
 	}
 }
 
 func exchange(t *testing.T, old, transport string) {
-	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, stop := context.WithTimeout(t.Context(), 5*time.Minute) // ends the old program if it hangs
 	defer stop()
 	topic := "exchange-" + strconv.FormatInt(time.Now().UnixNano(), 36)
 	file := func(group string) string {
@@ -171,37 +168,4 @@ func wantLines(t *testing.T, lines *bufio.Scanner, want ...string) {
 	if !slices.Equal(got, want) {
 		t.Fatalf("the program printed %q, want %q", got, want)
 	}
-}
-
-// buildRelease builds the program in a directory of testdata with a release's source, which it
-// takes from this repository's history.
-func buildRelease(t *testing.T, release, directory string) string {
-	t.Helper()
-	root := filepath.Join("..", "..", "..")
-	if err := exec.CommandContext(t.Context(), "git", "-C", root, "cat-file", "-e", release).Run(); err != nil {
-		t.Skipf("the history has no commit %s: run git fetch --unshallow to get it", release)
-	}
-	dir := t.TempDir()
-	run := func(name string, args ...string) {
-		t.Helper()
-		if text, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput(); err != nil {
-			t.Fatalf("%s %v: %v\n%s", name, args, err, text)
-		}
-	}
-	archive, program := filepath.Join(dir, "release.tar"), filepath.Join(dir, "release", "cmd", "exchange")
-	run("git", "-C", root, "archive", "--prefix=release/", "--output="+archive, release)
-	run("tar", "-xf", archive, "-C", dir)
-	source, err := os.ReadFile(filepath.Join("testdata", directory, "main.go"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.MkdirAll(program, 0o750); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(program, "main.go"), source, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	binary := filepath.Join(dir, "exchange")
-	run("go", "-C", program, "build", "-buildvcs=false", "-o", binary, ".")
-	return binary
 }

@@ -6,63 +6,75 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
-	"path/filepath"
 	"testing"
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
-// This version migrates the tables while a process of the last release runs. Then the rollout is
+// This version migrates the tables while a process of a release runs. Then the rollout is
 // taken back, and the release finishes the work. Each event takes effect once and in order.
 func TestReleasedProgramRunsBesideThisVersion(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the last release")
+	testlevel.All(t)
+	t.Parallel()
+	current := build(t, ".", "rollout")
+	for _, release := range []struct {
+		name, commit  string
+		erasedLetters int
+	}{
+		{"v0.2.0", secondRelease, 1}, // its transport does not skip erased messages
+		{"v0.3.0", lastRelease, 0},
+	} {
+		t.Run(release.name, func(t *testing.T) {
+			t.Parallel()
+			released := buildRelease(t, release.commit, "rollout")
+			dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+				rollOutAndBack(t, d, released, current, release.erasedLetters)
+			})
+		})
 	}
-	released, current := buildRelease(t, lastRelease, "rollout"), filepath.Join(t.TempDir(), "rollout")
-	if text, err := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", current, "./testdata/rollout").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, text)
+}
+
+func rollOutAndBack(t *testing.T, d dialecttest.Database, released, current string, erasedLetters int) {
+	db := d.Open(t)
+	execute(t, db, `CREATE TABLE effects (name VARCHAR(16) PRIMARY KEY, digits BIGINT NOT NULL DEFAULT 0)`)
+	execute(t, db, `INSERT INTO effects (name) VALUES ('a'), ('b'), ('scheduled')`) // key c is held behind a dead letter
+	digits := 0
+	record := func(p *process) {
+		t.Helper()
+		n := digits%10 + 1
+		digits = 10*digits + n
+		_, err := fmt.Fprintln(p.in, n)
+		check(t, err)
+		wantLines(t, p.out, "recorded")
+		awaitEffects(t, db, digits, "a", "b", "scheduled")
 	}
-	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
-		db := d.Open(t)
-		execute(t, db, `CREATE TABLE effects (name VARCHAR(16) PRIMARY KEY, digits BIGINT NOT NULL DEFAULT 0)`)
-		execute(t, db, `INSERT INTO effects (name) VALUES ('a'), ('b'), ('scheduled')`) // key c is held behind a dead letter
-		digits := 0
-		record := func(p *process) {
-			t.Helper()
-			n := digits%10 + 1
-			digits = 10*digits + n
-			_, err := fmt.Fprintln(p.in, n)
-			check(t, err)
-			wantLines(t, p.out, "recorded")
-			awaitEffects(t, db, digits, "a", "b", "scheduled")
-		}
 
-		old := start(t, released, d)
-		record(old)
-		next := start(t, current, d)
-		record(old)
-		record(next)
-		next.stop(t)
-		record(old) // alone, with the connections that it had before the migration
-		old.stop(t)
+	old := start(t, released, d)
+	record(old)
+	next := start(t, current, d)
+	record(old)
+	record(next)
+	next.stop(t)
+	record(old) // alone, with the connections that it had before the migration
+	old.stop(t)
 
-		next = start(t, current, d)
-		record(next) // alone, so this version surely writes a row of each kind
-		next.stop(t)
+	next = start(t, current, d)
+	record(next) // alone, so this version surely writes a row of each kind
+	next.stop(t)
 
-		execute(t, db, `INSERT INTO effects (name) VALUES ('c')`)
-		in, err := inbox.New(db)
-		check(t, err)
-		_, err = in.Redrive(t.Context(), inbox.Order{Filter: inbox.Filter{Key: "c"}, By: "ann", Why: "the key has a row now"})
-		check(t, err)
-		old = start(t, released, d)
-		record(old)
-		awaitEffects(t, db, digits, "c")
-		old.stop(t)
-		wantErasedEventsDropped(t, released, d, db, digits)
-	})
+	execute(t, db, `INSERT INTO effects (name) VALUES ('c')`)
+	in, err := inbox.New(db)
+	check(t, err)
+	_, err = in.Redrive(t.Context(), inbox.Order{Filter: inbox.Filter{Key: "c"}, By: "ann", Why: "the key has a row now"})
+	check(t, err)
+	old = start(t, released, d)
+	record(old)
+	awaitEffects(t, db, digits, "c")
+	old.stop(t)
+	wantErasedEventsDropped(t, released, d, db, digits, erasedLetters)
 }
 
 // process is a running program of testdata/rollout.

@@ -1,5 +1,6 @@
 // Command rollout is a service with an outbox, an inbox and the transport sql in one database. A
-// test builds it with the last release and with the current version, and runs both.
+// test builds it with earlier releases and with the current version, and runs them
+// together.
 //
 // `rollout DRIVER DSN` migrates the tables and prints "ready". For each number on its standard
 // input it records one event of each key, and prints "recorded". It stops at the end of the input.
