@@ -12,6 +12,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/seambus/seambus/internal/await"
@@ -225,6 +226,27 @@ func TestUnreachableBrokerIsErrUnavailable(t *testing.T) {
 	err := tr.Publisher().Publish(topic, keyed("k", "2"))
 	if !errors.Is(err, transport.ErrUnavailable) || transport.Permanent(err) {
 		t.Errorf("got %v, want ErrUnavailable", err)
+	}
+}
+
+// The client's own timeout does not end the wait for a record that it has sent.
+func TestFrozenBrokerIsErrUnavailable(t *testing.T) {
+	t.Parallel()
+	c := newFake(t)
+	topic := c.mustTopic(t, 1)
+	tr := c.open(t, kafka.WithDeliveryTimeout(time.Second))
+	c.fake.ControlKey(int16(kmsg.Produce), func(kmsg.Request) (kmsg.Response, error, bool) {
+		c.fake.KeepControl()
+		c.fake.SleepControl(func() { <-t.Context().Done() })
+		return nil, nil, false
+	})
+	result := make(chan error, 1)
+	go func() { result <- tr.Publisher().Publish(topic, keyed("k", "1"), keyed("k", "2")) }()
+	if err := await.Receive(t, "Publish returns", result); !errors.Is(err, transport.ErrUnavailable) {
+		t.Errorf("got %v, want ErrUnavailable", err)
+	}
+	if err := kafka.Classify(kgo.ErrRecordTimeout); !errors.Is(err, transport.ErrUnavailable) {
+		t.Errorf("%v is not ErrUnavailable", err)
 	}
 }
 

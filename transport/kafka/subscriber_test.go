@@ -194,6 +194,23 @@ func TestPartitionPausesBehindAFailingKey(t *testing.T) {
 	await.That(t, "everything is committed", func() bool { return c.committed(t, topic, topic, 0) >= 500 })
 }
 
+// A pause discards fetched records, so a full partition is not paused while all workers are busy.
+func TestBusyWorkersPauseNoPartition(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	topic := c.mustTopic(t, 1)
+	tr, all := c.open(t, kafka.WithMaxWaiting(2)), numbered("k", 10)
+	publish(t, tr, topic, all[0])
+	_, msgs := join(t, tr, topic, topic, 1)
+	expect(t, msgs, "k0") // keeps the only worker busy
+	publish(t, tr, topic, all[1:]...)
+	await.That(t, "the partition is full", func() bool { return tr.Held(topic, topic, 0) >= 2 })
+	await.Work(time.Second) // time for a pause that must not happen
+	if tr.Paused(topic, topic, 0) {
+		t.Error("the partition is paused")
+	}
+}
+
 // fetched counts the bytes of the records that clients have fetched.
 type fetched struct{ atomic.Int64 }
 
