@@ -2,21 +2,16 @@ package cli
 
 import (
 	"cmp"
-	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/transport/memory"
 )
 
 var (
@@ -29,13 +24,10 @@ type eraseFlags struct {
 	files []string
 	order erase.Order
 	json  bool
-
-	dbs     map[string]*sql.DB // by data source name
-	closers []func() error
 }
 
 func eraseCommand(own ownDrivers) *cobra.Command {
-	f := &eraseFlags{own: own, dbs: make(map[string]*sql.DB)}
+	f := &eraseFlags{own: own}
 	c := &cobra.Command{
 		Use: "erase", Short: "Erase the content of events in all tables of Seambus", Args: usage(cobra.NoArgs),
 		Long: `Removes payloads, headers, error texts and saga states permanently. Ids, keys, types and times stay. Name the configurations of the producers
@@ -64,18 +56,15 @@ func (f *eraseFlags) run(c *cobra.Command, _ []string) (err error) {
 	if err := f.check(); err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}
-	defer func() {
-		for _, closeIt := range f.closers {
-			err = errors.Join(err, closeIt())
-		}
-	}()
-	services := make([]erase.Service, len(f.files))
+	all := &services{own: f.own}
+	defer func() { err = errors.Join(err, all.close()) }()
+	searched := make([]erase.Service, len(f.files))
 	for i, file := range f.files {
-		if services[i], err = f.open(c, file); err != nil {
+		if searched[i], err = openToErase(c, all, file); err != nil {
 			return err
 		}
 	}
-	r, err := erase.Events(c.Context(), services, f.order)
+	r, err := erase.Events(c.Context(), searched, f.order)
 	switch {
 	case err != nil:
 	case f.json:
@@ -106,63 +95,36 @@ func (f *eraseFlags) check() error {
 	return errors.Join(errs...)
 }
 
-func (f *eraseFlags) open(c *cobra.Command, file string) (s erase.Service, err error) {
-	from := connection{config: file}
-	cfg, err := from.load(c)
+// openToErase adds a service to all. A broker that is down is not an error, because the tables can
+// still be erased.
+func openToErase(c *cobra.Command, all *services, file string) (to erase.Service, _ error) {
+	s, err := all.load(c, file)
 	if err != nil {
-		return s, err
+		return to, err
 	}
-	stores, err := from.stores(cfg)
-	if err != nil {
-		return s, err
-	}
-	s = erase.Service{Name: cmp.Or(cfg.Service, file), Subscriptions: subscriptionsIn(cfg)}
-	for i := range stores {
-		at := &stores[i]
-		db, err := f.connect(at.place)
+	to = erase.Service{Name: s.name, Subscriptions: subscriptionsIn(s.config)}
+	for i := range s.stores {
+		at := &s.stores[i]
+		if err := at.exists(); err != nil {
+			return to, err
+		}
+		db, err := all.pool(at.place)
 		switch {
 		case err != nil:
-			return s, err
+			return to, err
 		case at.set == dialect.SetInbox:
-			s.Inbox = db
+			to.Inbox = db
 		case at.set == dialect.SetLog:
-			s.Logs = append(s.Logs, erase.Tables{DB: db, Prefix: at.prefix})
+			to.Logs = append(to.Logs, erase.Tables{DB: db, Prefix: at.prefix})
 		default:
-			s.Outboxes = append(s.Outboxes, erase.Tables{DB: db, Prefix: at.prefix})
+			to.Outboxes = append(to.Outboxes, erase.Tables{DB: db, Prefix: at.prefix})
 		}
 	}
-	s.Transport = f.openBroker(c, file)
-	return s, nil
+	broker, closeIt := all.connectBroker(c.Context(), s)
+	all.closeLater(closeIt)
+	to.Transport = broker
+	return to, nil
 }
-
-func (f *eraseFlags) connect(p place) (db *sql.DB, err error) {
-	if db = f.dbs[p.source]; db != nil {
-		return db, nil
-	}
-	if err := p.exists(); err != nil {
-		return nil, err
-	}
-	if db, err = p.connect(); err == nil {
-		f.dbs[p.source], f.closers = db, append(f.closers, db.Close)
-	}
-	return db, err
-}
-
-// openBroker returns no error, because the tables can be erased while the broker is unavailable.
-func (f *eraseFlags) openBroker(c *cobra.Command, file string) transport.Transport {
-	t, closeIt, err := openToRead(c.Context(), file, f.own)
-	if errors.Is(err, errInProcess) { // only its capabilities are needed
-		t = memory.New()
-		closeIt = t.Close
-	} else if err != nil {
-		return unreachable{err: err}
-	}
-	f.closers = append(f.closers, closeIt)
-	return t
-}
-
-// Retention brings the reason into the statement about the broker.
-func (u unreachable) Retention(context.Context, string) (time.Duration, error) { return 0, u.err }
 
 func (f *eraseFlags) print(out io.Writer, r *erase.Report) error {
 	var t table

@@ -73,12 +73,12 @@ func (f *metricsFlags) run(c *cobra.Command, _ []string) (err error) {
 	if err != nil {
 		return err
 	}
-	e := &exposition{databases: make(map[string]*sql.DB), registry: prometheus.NewRegistry(), errOut: c.ErrOrStderr()}
+	e := &exposition{pool: w.pool, registry: prometheus.NewRegistry(), errOut: c.ErrOrStderr()}
 	defer func() { err = errors.Join(err, e.close(), w.close()) }()
 	if err := f.addTables(c, e, w); err != nil {
 		return err
 	}
-	stop, err := e.addStatus(c.Context(), w.services, &f.verify, f.every, f.listen == "")
+	stop, err := e.addStatus(c.Context(), w.all, &f.verify, f.every, f.listen == "")
 	defer stop()
 	if err != nil {
 		return err
@@ -100,17 +100,17 @@ func (f *metricsFlags) addTables(c *cobra.Command, e *exposition, w *watched) (e
 	if e.provider, err = e.newProvider(nil); err != nil {
 		return err
 	}
-	switch len(w.services) {
+	switch len(w.loaded) {
 	case 0:
 		all, err := f.tables(c)
 		return errors.Join(err, e.add(e.provider, all, f.every))
 	case 1:
-		return e.add(e.provider, w.stores[0], f.every)
+		return e.add(e.provider, w.loaded[0].stores, f.every)
 	}
-	for i, all := range w.stores {
-		p, err := e.newProvider(prometheus.Labels{metrics.LabelService: w.services[i].Name})
+	for _, s := range w.loaded {
+		p, err := e.newProvider(prometheus.Labels{metrics.LabelService: s.uniqueName})
 		if err == nil {
-			err = e.add(p, all, f.every)
+			err = e.add(p, s.stores, f.every)
 		}
 		if err != nil {
 			return err
@@ -145,7 +145,7 @@ func (f *metricsFlags) tables(c *cobra.Command) ([]store, error) {
 
 // exposition contains the metrics and reads them.
 type exposition struct {
-	databases map[string]*sql.DB // by data source name
+	pool      func(place) (*sql.DB, error)
 	registry  *prometheus.Registry
 	provider  *sdkmetric.MeterProvider
 	providers []*sdkmetric.MeterProvider // provider, and those that add the name of a service
@@ -166,18 +166,15 @@ func (e *exposition) newProvider(labels prometheus.Labels) (*sdkmetric.MeterProv
 }
 
 // add adds the metrics of tables. Tables that services share are reported once.
-func (e *exposition) add(p *sdkmetric.MeterProvider, all []store, every time.Duration) (err error) {
+func (e *exposition) add(p *sdkmetric.MeterProvider, all []store, every time.Duration) error {
 	for _, s := range all {
 		if slices.ContainsFunc(e.stores, func(o store) bool { return o.source == s.source && o.set == s.set && o.prefix == s.prefix }) {
 			continue
 		}
 		e.stores = append(e.stores, s)
-		db := e.databases[s.source]
-		if db == nil {
-			if db, err = s.connect(); err != nil {
-				return err
-			}
-			e.databases[s.source] = db
+		db, err := e.pool(s.place)
+		if err != nil {
+			return err
 		}
 		add := map[string]func(*sdkmetric.MeterProvider, *sql.DB, store, time.Duration) error{
 			dialect.SetOutbox: e.addOutbox, dialect.SetInbox: e.addInbox, dialect.SetLog: e.addLog,
@@ -196,9 +193,6 @@ func (e *exposition) close() error {
 	}
 	for _, s := range e.sources {
 		s.wait()
-	}
-	for _, db := range e.databases {
-		errs = append(errs, db.Close())
 	}
 	return errors.Join(errs...)
 }

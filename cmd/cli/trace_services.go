@@ -1,12 +1,10 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -29,64 +27,46 @@ func (f *serviceFlags) bind(flags *pflag.FlagSet) {
 	f.bindSource(flags)
 }
 
-// services are the services of a command line, with their connections.
-type services struct {
-	all []trail.Service
-	dbs []*sql.DB
-
+// traced are the services whose events trace and the console show. Their databases have answered.
+type traced struct {
+	services
+	all        []trail.Service
 	identities map[any]string // of the tables of each inbox and outbox
 }
 
-func (s *services) close() error {
-	errs := make([]error, len(s.dbs))
-	for i, db := range s.dbs {
-		errs[i] = db.Close()
-	}
-	return errors.Join(errs...)
-}
-
 // open connects to everything that the flags name.
-func (f *serviceFlags) open(c *cobra.Command) (_ *services, err error) {
-	s := &services{identities: make(map[any]string)}
+func (f *serviceFlags) open(c *cobra.Command) (_ *traced, err error) {
+	t := &traced{identities: make(map[any]string)}
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, s.close())
+			err = errors.Join(err, t.close())
 		}
 	}()
 	if len(f.files) == 0 {
-		return s, f.openGiven(c.Context(), s)
+		return t, f.openGiven(c.Context(), t)
 	}
 	for _, file := range f.files {
-		one := f.connection
-		one.config = file
-		cfg, err := one.load(c)
+		s, err := t.load(c, file)
 		if err != nil {
-			return s, err
+			return t, err
 		}
-		stores, err := one.stores(cfg)
-		if err != nil {
-			return s, err
+		stores := s.outboxesAndInbox()
+		if len(stores) == 0 && len(s.config.Subscriptions) == 0 {
+			return t, fmt.Errorf("%w: %s has neither outboxes nor an inbox", errUsage, file)
 		}
-		stores = slices.DeleteFunc(stores, func(s store) bool { return s.set == dialect.SetLog })
-		if len(stores) == 0 && len(cfg.Subscriptions) == 0 {
-			return s, fmt.Errorf("%w: %s has neither outboxes nor an inbox", errUsage, file)
-		}
-		service := trail.Service{}
+		var to trail.Service
 		if len(f.files) > 1 {
-			service.Name = cmp.Or(cfg.Service, file)
-			if slices.ContainsFunc(s.all, func(other trail.Service) bool { return other.Name == service.Name }) {
-				service.Name = file
-			}
+			to.Name = s.uniqueName
 		}
 		for i := range stores {
-			if err := s.add(c.Context(), &service, &stores[i], inboxOptions(cfg)...); err != nil {
+			if err := t.add(c.Context(), &to, &stores[i], inboxOptions(s.config)...); err != nil {
 				f.files = []string{file} // run adds this flag to a command that the error recommends
-				return s, err
+				return t, err
 			}
 		}
-		s.all = append(s.all, service)
+		t.all = append(t.all, to)
 	}
-	return s, nil
+	return t, nil
 }
 
 func inboxOptions(cfg *config.Config) []inbox.Option {
@@ -98,12 +78,12 @@ func inboxOptions(cfg *config.Config) []inbox.Option {
 
 // openGiven connects to a database that was named without a configuration. It may contain an
 // outbox, an inbox, or both.
-func (f *serviceFlags) openGiven(ctx context.Context, s *services) error {
+func (f *serviceFlags) openGiven(ctx context.Context, t *traced) error {
 	p, err := f.given()
 	if err != nil {
 		return err
 	}
-	service := trail.Service{}
+	var to trail.Service
 	for _, set := range []string{dialect.SetOutbox, dialect.SetInbox} {
 		has := false
 		err := p.with(ctx, func(db *sql.DB) error {
@@ -118,37 +98,39 @@ func (f *serviceFlags) openGiven(ctx context.Context, s *services) error {
 			continue
 		}
 		of := store{place: p, set: set, prefix: dialect.DefaultPrefix, name: "default", retention: defaultRetention}
-		if err := s.add(ctx, &service, &of); err != nil {
+		if err := t.add(ctx, &to, &of); err != nil {
 			return err
 		}
 	}
-	if len(s.dbs) == 0 {
+	if to.Inbox == nil && len(to.Outboxes) == 0 {
 		return fmt.Errorf("the database in %s has neither an outbox nor an inbox: %w", p.where, dialect.ErrSchema)
 	}
-	s.all = append(s.all, service)
+	t.all = append(t.all, to)
 	return nil
 }
 
 // add connects to a store, and adds it to its service.
-func (s *services) add(ctx context.Context, to *trail.Service, of *store, opts ...inbox.Option) error {
+func (t *traced) add(ctx context.Context, to *trail.Service, of *store, opts ...inbox.Option) error {
 	if err := of.exists(); err != nil {
 		return err
 	}
-	db, err := of.open(ctx)
+	db, err := t.pool(of.place)
 	if err != nil {
 		return err
 	}
-	s.dbs = append(s.dbs, db)
+	if err := of.reach(ctx, db); err != nil {
+		return fmt.Errorf("reach the database in %s: %w", of.where, err)
+	}
 	if of.set == dialect.SetInbox {
 		if to.Inbox, err = inbox.New(db, opts...); err == nil {
-			s.identities[to.Inbox], err = of.identity(ctx, db)
+			t.identities[to.Inbox], err = of.identity(ctx, db)
 		}
 		return err
 	}
 	op, err := outbox.NewOperator(db, outbox.WithTablePrefix(of.prefix), outbox.WithRetention(of.retention), outbox.WithName(of.name))
 	to.Outboxes = append(to.Outboxes, op)
 	if err == nil {
-		s.identities[op], err = of.identity(ctx, db)
+		t.identities[op], err = of.identity(ctx, db)
 	}
 	return err
 }

@@ -1,78 +1,60 @@
 package cli
 
 import (
-	"cmp"
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
-	"github.com/seambus/seambus/transport/memory"
 	"github.com/seambus/seambus/transport/nats"
 	"github.com/seambus/seambus/verify"
 )
 
 // compared are the services of a comparison.
 type compared struct {
-	own      ownDrivers
-	files    []string
-	services []verify.Service   // one for each file, without transports
-	dbs      map[string]*sql.DB // by data source name
-	places   []place
+	services
+	all []verify.Service // one for each loaded service, without transports
 }
 
 // loadCompared reads the files. It does not connect, because what cannot be reached belongs in the report.
 func loadCompared(c *cobra.Command, files []string, own ownDrivers) (*compared, error) {
-	all := &compared{own: own, files: files, dbs: make(map[string]*sql.DB)}
+	set := &compared{services: services{own: own}}
 	var err error
 	for _, file := range files {
-		err = errors.Join(err, all.add(c, file))
+		err = errors.Join(err, set.add(c, file))
 	}
 	if err != nil {
-		return nil, errors.Join(err, all.close())
+		return nil, errors.Join(err, set.close())
 	}
-	return all, nil
+	return set, nil
 }
 
-func (all *compared) add(c *cobra.Command, file string) error {
-	from := connection{config: file}
-	cfg, err := from.load(c)
+func (set *compared) add(c *cobra.Command, file string) error {
+	s, err := set.load(c, file)
 	if err != nil {
 		return err
 	}
-	stores, err := from.stores(cfg)
-	if err != nil {
-		return err
-	}
-	s := verify.Service{Name: cmp.Or(cfg.Service, file), Broker: brokerName(file, all.own), Subscriptions: subscriptionsIn(cfg)}
+	to := verify.Service{Name: s.name, Broker: brokerName(file, set.own), Subscriptions: subscriptionsIn(s.config)}
+	stores := s.outboxesAndInbox()
 	for i := range stores {
 		at := &stores[i]
-		if at.set == dialect.SetLog {
-			continue
-		}
-		db := all.dbs[at.source]
-		if db == nil {
-			if db, err = at.connect(); err != nil {
-				return err
-			}
-			all.dbs[at.source], all.places = db, append(all.places, at.place)
-		}
-		if at.set == dialect.SetInbox {
-			s.Inbox = db
-		} else {
-			s.Outboxes = append(s.Outboxes, verify.Outbox{DB: db, Prefix: at.prefix})
+		db, err := set.pool(at.place)
+		switch {
+		case err != nil:
+			return err
+		case at.set == dialect.SetInbox:
+			to.Inbox = db
+		default:
+			to.Outboxes = append(to.Outboxes, verify.Outbox{DB: db, Prefix: at.prefix})
 		}
 	}
-	all.services = append(all.services, s)
+	set.all = append(set.all, to)
 	return nil
 }
 
@@ -108,53 +90,35 @@ func prefixOf(cfg *config.Config) string {
 }
 
 // with connects to the consumers' brokers, and calls fn.
-func (all *compared) with(ctx context.Context, fn func([]verify.Service) (*verify.Report, error)) (_ *verify.Report, err error) {
-	for _, p := range all.places {
-		if err := p.exists(); err != nil {
-			return nil, err
-		}
+func (set *compared) with(ctx context.Context, fn func([]verify.Service) (*verify.Report, error)) (*verify.Report, error) {
+	if err := set.filesExist(); err != nil {
+		return nil, err
 	}
-	services := slices.Clone(all.services)
+	all := slices.Clone(set.all)
 	var closers []func() error
-	for i := range services {
-		if services[i].Inbox == nil {
-			continue
-		}
-		switch t, closeIt, err := openToRead(ctx, all.files[i], all.own); {
-		case errors.Is(err, errInProcess): // verify needs only its capabilities
-			services[i].Transport = memory.New()
-			closers = append(closers, services[i].Transport.Close)
-		case err != nil:
-			services[i].Transport = unreachable{err: err}
-		default:
-			services[i].Transport, closers = t, append(closers, closeIt)
+	for i, s := range set.loaded {
+		if all[i].Inbox != nil {
+			t, closeIt := set.connectBroker(ctx, s)
+			all[i].Transport = t
+			closers = append(closers, closeIt)
 		}
 	}
-	r, err := fn(services)
+	r, err := fn(all)
 	for _, closeIt := range closers {
 		err = errors.Join(err, closeIt())
 	}
 	return r, err
 }
 
-// unreachable brings the reason why a broker could not be opened into the report.
-type unreachable struct {
-	transport.Transport
-	err error
-}
-
-func (u unreachable) Peek(context.Context, string, string, func(*message.Message)) error {
-	return u.err
-}
-
-// Capabilities promises no order, because the broker may have none.
-func (unreachable) Capabilities() transport.Capabilities {
-	return transport.Capabilities{Durable: true, Unordered: true}
-}
-
-func (all *compared) close() (err error) {
-	for _, db := range all.dbs {
-		err = errors.Join(err, db.Close())
+// filesExist returns an error if the SQLite file of an outbox or inbox is missing.
+func (set *compared) filesExist() error {
+	for _, s := range set.loaded {
+		stores := s.outboxesAndInbox()
+		for i := range stores {
+			if err := stores[i].exists(); err != nil {
+				return err
+			}
+		}
 	}
-	return err
+	return nil
 }
