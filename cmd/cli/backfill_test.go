@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +15,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -41,12 +41,14 @@ type shop struct {
 	next int
 }
 
-const packedOrders = 10
+const (
+	packedOrders = 10
+	pastRounds   = 3 // events of each order before a backfill
+)
 
 func newShop(t *testing.T, d dialecttest.Database, broker memory.Mode) *shop {
 	t.Helper()
-	t.Setenv(variable, d.DSN)
-	s := &shop{incident: &incident{t: t, name: string(d.Name), db: d.Migrated(t, dialect.SetOutbox, dialect.SetInbox), topic: event.NewTopic("orders", packed{})}}
+	s := &shop{incident: &incident{t: t, flags: flagsOf(t, d), db: d.Migrated(t, dialect.SetOutbox, dialect.SetInbox), topic: event.NewTopic("orders", packed{})}}
 	s.tr = memory.New(memory.WithStrict(broker))
 	var err error
 	if s.box, err = outbox.New(s.db, s.tr); err != nil {
@@ -127,6 +129,7 @@ func (s *shop) wantAll(group string) {
 
 // An operator's process is killed during a backfill, and the same command is started again.
 func TestBackfillContinuesAfterAKill(t *testing.T) {
+	t.Parallel()
 	for name, on := range map[string]struct {
 		database func(testing.TB) dialecttest.Database
 		broker   memory.Mode
@@ -134,33 +137,30 @@ func TestBackfillContinuesAfterAKill(t *testing.T) {
 		"sqlite": {dialecttest.SQLite, memory.SQS}, "postgres": {dialecttest.Postgres, memory.Kafka}, "mysql": {dialecttest.MySQL, memory.SQS},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := newShop(t, on.database(t), on.broker)
 			billing := s.join("billing", bus.WithOutbox(s.box))
-			for range 20 {
+			for range pastRounds {
 				s.record()
 			}
 			s.wantAll("billing")
-			backfill := func(rate string) (*exec.Cmd, *bytes.Buffer) {
-				return start(t, "backfill", "--group", "search", "--topic", "orders", "--rate", rate, "--dialect", s.name, "--dsn-env", variable)
-			}
-			killed, out := backfill("100")
+			killed, out := s.startBackfill("orders", "--rate", stalling)
 			s.await(1, `SELECT count(*) FROM seambus_backfills`)
 			s.record() // before the group subscribes
 			s.join("search")
 			s.record() // after it
-			s.await(1, `SELECT count(*) FROM seambus_backfills WHERE events > 50`)
-			if err := killed.Process.Kill(); err != nil {
-				t.Fatal(err)
-			}
-			if err := killed.Wait(); err == nil {
-				t.Fatalf("it was not killed in the middle: %s", out)
-			}
+			s.await(1, `SELECT count(*) FROM seambus_backfills WHERE events = 1`)
+			kill(t, killed, out)
+			killed, out = s.startBackfill("orders", "--rate", stalling)
+			s.await(1, `SELECT count(*) FROM seambus_backfills WHERE events = 2`)
+			kill(t, killed, out)
 			s.record()
-			s.await(1, `SELECT count(*) FROM seambus_parked WHERE event_id = 'k0-23' AND state = 'held'`)
-			if out := s.command(exitOK, "trace", "k0-23"); !strings.Contains(strings.Join(strings.Fields(out), " "), " waiting until a backfill has read") {
+			live := fmt.Sprint("k0-", s.next)
+			s.await(1, `SELECT count(*) FROM seambus_parked WHERE event_id = '`+live+`' AND state = 'held'`)
+			if out := s.command(exitOK, "trace", live); !strings.Contains(strings.Join(strings.Fields(out), " "), " waiting until a backfill has read") {
 				t.Errorf("trace does not say why the event waits: %s", out)
 			}
-			again, out := backfill("0")
+			again, out := s.startBackfill("orders", "--rate", "0")
 			s.record()
 			if err := again.Wait(); err != nil || !strings.Contains(out.String(), "done: ") {
 				t.Fatalf("%v: %s", err, out)
@@ -178,26 +178,28 @@ func TestBackfillContinuesAfterAKill(t *testing.T) {
 	}
 }
 
+// startBackfill starts a process that backfills the group search.
+func (s *shop) startBackfill(topic string, flags ...string) (*exec.Cmd, *bytes.Buffer) {
+	s.t.Helper()
+	return start(s.t, slices.Concat([]string{"backfill", "--group", "search", "--topic", topic}, flags, s.flags)...)
+}
+
 // interrupted begins a backfill of the group search, and kills it before it has read all events.
 func (s *shop) interrupted(flags ...string) {
 	s.t.Helper()
-	for range 20 {
+	for range pastRounds {
 		s.record()
 	}
 	s.join("billing", bus.WithOutbox(s.box))
-	s.await(20*packedOrders, `SELECT count(*) FROM seambus_outbox WHERE state = 3`)
+	s.await(pastRounds*packedOrders, `SELECT count(*) FROM seambus_outbox WHERE state = 3`)
 	s.join("search")
-	killed, out := start(s.t, append([]string{"backfill", "--group", "search", "--topic", "orders", "--rate", "100", "--dialect", s.name, "--dsn-env", variable}, flags...)...)
-	s.await(1, `SELECT count(*) FROM seambus_backfills WHERE events > 0`)
-	if err := killed.Process.Kill(); err != nil {
-		s.t.Fatal(err)
-	}
-	if err := killed.Wait(); err == nil {
-		s.t.Fatalf("it was not killed in the middle: %s", out)
-	}
+	killed, out := s.startBackfill("orders", append(flags, "--rate", stalling)...)
+	s.await(1, `SELECT count(*) FROM seambus_backfills WHERE events = 1`)
+	kill(s.t, killed, out)
 }
 
 func TestBackfillSaysThatTheOutboxHasDeletedEvents(t *testing.T) {
+	t.Parallel()
 	s := newShop(t, dialecttest.SQLite(t), memory.SQS)
 	s.interrupted()
 	s.command(exitOK, "outbox", "sweep", "--retention", "1ns", "--by", "ann", "--why", "disk is full")
@@ -212,10 +214,11 @@ func TestBackfillSaysThatTheOutboxHasDeletedEvents(t *testing.T) {
 		t.Errorf("it does not continue: %s", out)
 	}
 	s.await(0, `SELECT count(*) FROM seambus_held`)
-	s.await(packedOrders, `SELECT count(*) FROM seambus_inbox WHERE grp = 'search' AND event_id LIKE 'k%-21'`)
+	s.await(packedOrders, `SELECT count(*) FROM seambus_inbox WHERE grp = 'search' AND event_id LIKE 'k%-4'`)
 }
 
 func TestBackfillContinuesOnlyWithTheSameSince(t *testing.T) {
+	t.Parallel()
 	s := newShop(t, dialecttest.SQLite(t), memory.SQS)
 	early, late := time.Now().Add(-2*time.Hour).Format(time.RFC3339), time.Now().Add(-time.Hour).Format(time.RFC3339)
 	s.interrupted("--since", late)
@@ -225,13 +228,14 @@ func TestBackfillContinuesOnlyWithTheSameSince(t *testing.T) {
 			t.Errorf("the error does not name the first time: %s", out)
 		}
 	}
-	if out := s.command(exitOK, append(backfill, "--since", "1h")...); !strings.Contains(out, "continues the backfill that began with --since") || !strings.Contains(out, "done: 200 ") {
+	if out := s.command(exitOK, append(backfill, "--since", "1h")...); !strings.Contains(out, "continues the backfill that began with --since") || !strings.Contains(out, "done: 30 ") {
 		t.Errorf("it does not continue: %s", out)
 	}
 	s.wantAll("search")
 }
 
 func TestBackfillTellsTheNumberOfPastEvents(t *testing.T) {
+	t.Parallel()
 	for position, want := range map[string]string{
 		"since 0, row 25 of 900, outbox 1, 175 left from 0": " of about 200",
 		"since 0, row 25 of 900":                            "", // written by an earlier release
@@ -243,8 +247,9 @@ func TestBackfillTellsTheNumberOfPastEvents(t *testing.T) {
 }
 
 func TestBackfillSaysWhatWaitsForAnOperator(t *testing.T) {
+	t.Parallel()
 	s := newShop(t, dialecttest.SQLite(t), memory.SQS)
-	for range 20 {
+	for range pastRounds {
 		s.record()
 	}
 	env, encodeErr := s.topic.Encode(t.Context(), packed{"k0", 0})
@@ -258,7 +263,7 @@ func TestBackfillSaysWhatWaitsForAnOperator(t *testing.T) {
 	s.command(exitOK, "inbox", "pause", "--force", "--group", "search", "--topic", "orders", "--by", "ann", "--why", "the index is down")
 	s.join("search")
 	out := s.command(exitOK, "backfill", "--group", "search", "--topic", "orders")
-	for _, want := range []string{"ann has paused the group: the index is down; ", "done: 200 past events, of which 180 wait for their handlers, and 20 behind dead letters, until you "} {
+	for _, want := range []string{"ann has paused the group: the index is down; ", "done: 30 past events, of which 27 wait for their handlers, and 3 behind dead letters, until you "} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the command does not say %q", want)
 		}
@@ -267,10 +272,11 @@ func TestBackfillSaysWhatWaitsForAnOperator(t *testing.T) {
 
 // The command advises this if the flags of an unfinished backfill were wrong.
 func TestBackfillBeginsAgainAfterItsEnd(t *testing.T) {
+	t.Parallel()
 	s := newShop(t, dialecttest.SQLite(t), memory.SQS)
 	s.interrupted("--since", "1h")
 	backfill := []string{"backfill", "--group", "search", "--topic", "orders"}
-	if out := s.command(exitOK, append(backfill, "--end")...); !regexp.MustCompile(`ended after \d+ of about 200 past events`).MatchString(out) {
+	if out := s.command(exitOK, append(backfill, "--end")...); !strings.Contains(out, "ended after 1 of about 30 past events") {
 		t.Errorf("the command does not say how many events the group lacks: %s", out)
 	}
 	s.command(exitOK, append(backfill, "--out-of-order")...)
@@ -278,14 +284,18 @@ func TestBackfillBeginsAgainAfterItsEnd(t *testing.T) {
 }
 
 func TestBackfillSaysThatTheOutboxHasNoEventsOfTheTopic(t *testing.T) {
+	t.Parallel()
 	s := newShop(t, dialecttest.SQLite(t), memory.SQS)
 	s.record()
-	waits, out := start(t, "backfill", "--group", "search", "--topic", "odrers", "--dialect", s.name, "--dsn-env", variable)
+	ctx, stop := context.WithCancel(t.Context())
+	out, ended := new(await.Buffer), make(chan int, 1)
+	go func() {
+		ended <- run(ctx, append(words("backfill --group search --topic odrers"), s.flags...), out, out)
+	}()
+	defer func() { stop(); <-ended }()
 	s.await(1, `SELECT count(*) FROM seambus_backfills`)
-	if err := waits.Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	if err := waits.Wait(); err == nil || !strings.Contains(out.String(), "the outbox has no events of topic odrers") {
-		t.Errorf("%v: %s", err, out)
+	await.That(t, "the command says it", func() bool { return strings.Contains(out.String(), "the outbox has no events of topic odrers") })
+	if len(ended) > 0 {
+		t.Errorf("the command does not wait for the group: %s", out)
 	}
 }

@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -16,6 +15,8 @@ import (
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
 )
@@ -33,17 +34,9 @@ func TestBridgeNamesWhatIsWrong(t *testing.T) {
 }
 
 func TestBridgeRunsUntilASignal(t *testing.T) {
+	t.Parallel()
 	const all = 30
-	servers := os.Getenv("SEAMBUS_TEST_SQS_ENDPOINT")
-	_, endpoint, found := strings.Cut(strings.Split(servers, ",")[0], "=")
-	switch {
-	case testing.Short():
-		t.Skip("takes a server")
-	case !found && os.Getenv("CI") == "true":
-		t.Fatal("no SEAMBUS_TEST_SQS_ENDPOINT: scripts/services up sqs")
-	case !found:
-		t.Skip("no SEAMBUS_TEST_SQS_ENDPOINT: scripts/services up sqs")
-	}
+	endpoint := sqsEndpoint(t)
 	topic := fmt.Sprintf("t%x", time.Now().UnixNano()&0xffffffffff)
 	source, target := straight(t, endpoint, topic, "from"), fannedOut(t, endpoint)
 	sub, err := target.Subscriber(transport.SubscriberConfig{Group: "billing"})
@@ -62,18 +55,12 @@ func TestBridgeRunsUntilASignal(t *testing.T) {
 	if err := source.Publisher().Publish(topic, sent...); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("AWS_ACCESS_KEY_ID", "test")
-	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
-	cmd, out := start(t, "bridge", "--queue", topic+"_from.fifo", "--topic", topic, "--endpoint", endpoint, "--region", "us-east-1", "--lease", "5s")
+	cmd, out := start(t, "bridge", "--queue", topic+"_from.fifo", "--topic", topic, "--endpoint", endpoint, "--region", "us-east-1", "--lease", "10m")
 	seen := make(map[string]bool)
 	for len(seen) < all {
-		select {
-		case m := <-msgs:
-			seen[m.UUID] = true
-			m.Ack()
-		case <-time.After(time.Minute):
-			t.Fatalf("%d of %d came; it said %s", len(seen), all, out)
-		}
+		m := await.Receive(t, fmt.Sprintf("message %d of %d comes", len(seen)+1, all), msgs)
+		seen[m.UUID] = true
+		m.Ack()
 	}
 	if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
@@ -81,6 +68,14 @@ func TestBridgeRunsUntilASignal(t *testing.T) {
 	if err := cmd.Wait(); err != nil || !strings.Contains(out.String(), fmt.Sprintf("moved %d messages", all)) {
 		t.Errorf("ended with %v, said %s", err, out)
 	}
+}
+
+// sqsEndpoint returns the URL of the first emulator.
+func sqsEndpoint(t *testing.T) string {
+	t.Helper()
+	first, _, _ := strings.Cut(testlevel.Server(t, "SEAMBUS_TEST_SQS_ENDPOINT"), ",")
+	_, endpoint, _ := strings.Cut(first, "=")
+	return endpoint
 }
 
 func straight(t *testing.T, endpoint, topic, group string) *sqs.Transport {

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -43,7 +44,7 @@ func (e shipped) EventID() string          { return fmt.Sprintf("%s-%d", e.Order
 // incident is a running service whose dead letters need an operator.
 type incident struct {
 	t      *testing.T
-	name   string
+	flags  []string // name its database
 	db     *sql.DB
 	bus    *bus.Bus
 	topic  *event.Topic
@@ -52,8 +53,7 @@ type incident struct {
 
 func newIncident(t *testing.T, d dialecttest.Database, opts ...bus.Option) *incident {
 	t.Helper()
-	t.Setenv(variable, d.DSN)
-	i := &incident{t: t, name: string(d.Name), db: d.Migrated(t, dialect.SetInbox), topic: event.NewTopic("orders", shipped{})}
+	i := &incident{t: t, flags: flagsOf(t, d), db: d.Migrated(t, dialect.SetInbox), topic: event.NewTopic("orders", shipped{})}
 	if _, err := i.db.Exec(`CREATE TABLE shipments (id VARCHAR(255) PRIMARY KEY, at VARCHAR(64))`); err != nil {
 		t.Fatal(err)
 	}
@@ -86,6 +86,12 @@ func newIncident(t *testing.T, d dialecttest.Database, opts ...bus.Option) *inci
 	return i
 }
 
+// flagsOf returns the flags that name a database.
+func flagsOf(t *testing.T, d dialecttest.Database) []string {
+	t.Helper()
+	return []string{"--dialect", string(d.Name), "--dsn-env", newVariable(t, d.DSN)}
+}
+
 func (i *incident) publish(events ...event.Event) {
 	i.t.Helper()
 	if err := i.bus.Publish(i.t.Context(), i.topic, events...); err != nil {
@@ -96,7 +102,7 @@ func (i *incident) publish(events ...event.Event) {
 // command runs a command line as an operator would, logs it, and returns its output.
 func (i *incident) command(want int, args ...string) string {
 	i.t.Helper()
-	code, out, errOut := call(i.t, append(args, "--dialect", i.name, "--dsn-env", variable)...)
+	code, out, errOut := call(i.t, slices.Concat(args, i.flags)...)
 	i.t.Logf("$ seambus %s\n%s%s", strings.Join(args, " "), out, errOut)
 	if code != want {
 		i.t.Fatalf("exit %d, want %d", code, want)
@@ -143,60 +149,58 @@ func (i *incident) handled(key string) (ids string) {
 // An operator handles an incident, from the first failure until the key is released. go test -v
 // shows the transcript.
 func TestIncident(t *testing.T) {
-	for name, database := range map[string]func(testing.TB) dialecttest.Database{
-		"sqlite": dialecttest.SQLite, "postgres": dialecttest.Postgres, "mysql": dialecttest.MySQL,
-	} {
-		t.Run(name, func(t *testing.T) {
-			i := newIncident(t, database(t))
-			i.publish(shipped{"41", 1}, shipped{"42", 1})
-			i.await(2, `SELECT count(*) FROM shipments`)
-			i.broken.Store(true)
-			i.publish(shipped{"41", 2}, shipped{"41", 3}, shipped{"42", 2}, shipped{"41", 4})
-			i.await(3, `SELECT count(*) FROM seambus_parked`)
-			i.await(3, `SELECT count(*) FROM shipments`)
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		i := newIncident(t, d)
+		i.publish(shipped{"41", 1}, shipped{"42", 1})
+		i.await(2, `SELECT count(*) FROM shipments`)
+		i.broken.Store(true)
+		i.publish(shipped{"41", 2}, shipped{"41", 3}, shipped{"42", 2}, shipped{"41", 4})
+		i.await(3, `SELECT count(*) FROM seambus_parked`)
+		i.await(3, `SELECT count(*) FROM shipments`)
 
-			if out := i.command(exitOK, "deadletter", "list"); !strings.Contains(out, "41-2") || strings.Contains(out, "41-3") || !strings.Contains(out, "no such warehouse") {
-				t.Error("the list does not tell")
-			}
-			if out := i.command(exitOK, "deadletter", "list", "--all", "--key", "41"); strings.Count(out, "held") != 2 {
-				t.Error("the list does not tell what is held")
-			}
-			var shown []letter
-			if err := json.Unmarshal([]byte(i.command(exitOK, "deadletter", "show", "--id", "41-2")), &shown); err != nil || len(shown) != 1 ||
-				len(shown[0].History) != 1 || shown[0].History[0].Reason != "no such warehouse" || shown[0].History[0].Node == "" || shown[0].Payload != nil {
-				t.Errorf("%+v, %v", shown, err)
-			}
-			by := []string{"--by", "ada", "--why", "warehouse is back"}
-			i.command(exitNoRow, append([]string{"deadletter", "redrive", "--id", "nobody"}, by...)...)
-			i.command(exitNoRow, "deadletter", "show", "--id", "nobody")
-			i.command(exitUsage, "deadletter", "redrive")
-			for _, forgetful := range []string{"redrive", "discard"} { // no filter and no --all
-				i.command(exitUsage, append([]string{"deadletter", forgetful}, by...)...)
-				i.command(exitOK, append([]string{"deadletter", forgetful, "--all", "--dry-run"}, by...)...)
-			}
-			i.command(exitUsage, append([]string{"inbox", "forget", "--group", "shipping"}, by...)...)
-			i.command(exitOK, append([]string{"deadletter", "redrive", "--group", "shipping", "--dry-run"}, by...)...)
-			i.broken.Store(false)
-			i.command(exitOK, append([]string{"deadletter", "redrive", "--group", "shipping", "--rate", "100"}, by...)...)
-			i.await(0, `SELECT count(*) FROM seambus_held`)
-			i.publish(shipped{"41", 5})
-			i.await(7, `SELECT count(*) FROM shipments`)
-			if order := i.handled("41"); order != "41-1 41-2 41-3 41-4 41-5 " {
-				t.Errorf("key 41 was handled in the order %s", order)
-			}
-			if out := i.command(exitOK, "deadletter", "audit"); strings.Count(out, "\n") != 2 || !strings.Contains(out, "ada") ||
-				!strings.Contains(out, "warehouse is back") || !strings.Contains(out, "redrive") || !strings.Contains(out, "41-2") {
-				t.Error("the audit does not tell who redrove what, and why")
-			}
-			if out := i.command(exitOK, append([]string{"inbox", "forget", "--group", "shipping", "--key", "41", "--dry-run"}, by...)...); !strings.Contains(out, "would be forgotten: 5") {
-				t.Error("forget does not count")
-			}
-		})
-	}
+		if out := i.command(exitOK, "deadletter", "list"); !strings.Contains(out, "41-2") || strings.Contains(out, "41-3") || !strings.Contains(out, "no such warehouse") {
+			t.Error("the list does not tell")
+		}
+		if out := i.command(exitOK, "deadletter", "list", "--all", "--key", "41"); strings.Count(out, "held") != 2 {
+			t.Error("the list does not tell what is held")
+		}
+		var shown []letter
+		if err := json.Unmarshal([]byte(i.command(exitOK, "deadletter", "show", "--id", "41-2")), &shown); err != nil || len(shown) != 1 ||
+			len(shown[0].History) != 1 || shown[0].History[0].Reason != "no such warehouse" || shown[0].History[0].Node == "" || shown[0].Payload != nil {
+			t.Errorf("%+v, %v", shown, err)
+		}
+		by := []string{"--by", "ada", "--why", "warehouse is back"}
+		i.command(exitNoRow, append([]string{"deadletter", "redrive", "--id", "nobody"}, by...)...)
+		i.command(exitNoRow, "deadletter", "show", "--id", "nobody")
+		i.command(exitUsage, "deadletter", "redrive")
+		for _, forgetful := range []string{"redrive", "discard"} { // no filter and no --all
+			i.command(exitUsage, append([]string{"deadletter", forgetful}, by...)...)
+			i.command(exitOK, append([]string{"deadletter", forgetful, "--all", "--dry-run"}, by...)...)
+		}
+		i.command(exitUsage, append([]string{"inbox", "forget", "--group", "shipping"}, by...)...)
+		i.command(exitOK, append([]string{"deadletter", "redrive", "--group", "shipping", "--dry-run"}, by...)...)
+		i.broken.Store(false)
+		i.command(exitOK, append([]string{"deadletter", "redrive", "--group", "shipping", "--rate", "100"}, by...)...)
+		i.await(0, `SELECT count(*) FROM seambus_held`)
+		i.publish(shipped{"41", 5})
+		i.await(7, `SELECT count(*) FROM shipments`)
+		if order := i.handled("41"); order != "41-1 41-2 41-3 41-4 41-5 " {
+			t.Errorf("key 41 was handled in the order %s", order)
+		}
+		if out := i.command(exitOK, "deadletter", "audit"); strings.Count(out, "\n") != 2 || !strings.Contains(out, "ada") ||
+			!strings.Contains(out, "warehouse is back") || !strings.Contains(out, "redrive") || !strings.Contains(out, "41-2") {
+			t.Error("the audit does not tell who redrove what, and why")
+		}
+		if out := i.command(exitOK, append([]string{"inbox", "forget", "--group", "shipping", "--key", "41", "--dry-run"}, by...)...); !strings.Contains(out, "would be forgotten: 5") {
+			t.Error("forget does not count")
+		}
+	})
 }
 
 // A script must see that its redrive did nothing.
 func TestRedriveFailsIfEveryLetterIsRefused(t *testing.T) {
+	t.Parallel()
 	i := newIncident(t, dialecttest.SQLite(t), bus.WithOnDead(bus.PassKey))
 	i.broken.Store(true)
 	i.publish(shipped{"41", 1})

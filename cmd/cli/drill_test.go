@@ -2,53 +2,50 @@ package cli
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/seambus/seambus/cmd/internal/drill"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 func TestDrillAll(t *testing.T) {
-	for name, database := range map[string]func(testing.TB) dialecttest.Database{
-		"sqlite": dialecttest.SQLite, "postgres": dialecttest.Postgres, "mysql": dialecttest.MySQL,
-	} {
-		t.Run(name, func(t *testing.T) {
-			d := database(t)
-			t.Setenv(variable, d.DSN)
-			db := d.Open(t)
-			code, out, errOut := call(t, "drill", "all", "--for", "120s", "--scale", "100", "--orders", "300", "--json",
-				"--dialect", name, "--dsn-env", variable)
-			t.Log(out, errOut)
-			var results []drill.Result
-			if err := json.Unmarshal([]byte(out), &results); err != nil || code != exitOK || len(results) != 5 {
-				t.Fatalf("exit %d, %v", code, err)
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		orders := testlevel.Size(60, 90, 300)
+		db := d.Open(t)
+		code, out, errOut := call(t, append(words(fmt.Sprint("drill all --for 120s --scale 100 --json --orders ", orders)), flagsOf(t, d)...)...)
+		t.Log(out, errOut)
+		var results []drill.Result
+		if err := json.Unmarshal([]byte(out), &results); err != nil || code != exitOK || len(results) != 5 {
+			t.Fatalf("exit %d, %v", code, err)
+		}
+		for _, r := range results {
+			want := int64(orders)
+			if r.Drill == drill.Rollback {
+				want = want * 2 / 3
 			}
-			for _, r := range results {
-				want := int64(300)
-				if r.Drill == drill.Rollback {
-					want = 200
-				}
-				if r.Created != want || r.Effect != want || r.Lost+r.OutOfOrder != 0 || r.Faults == 0 {
-					t.Errorf("%+v, want %d orders with their effects", r, want)
-				}
-				if r.Drill == drill.Outage && (r.Outside.Orders != 100 || r.During.Orders != 200 || r.During.P99 <= 0 || r.Outside.P50 <= 0) {
-					t.Errorf("%+v and %+v, want the times of 100 orders outside the outage and of 200 during it", r.Outside, r.During)
-				}
-				if (r.Drill == drill.RelayCrash || r.Drill == drill.ConsumerCrash) && r.Duplicates == 0 {
-					t.Errorf("%s: nothing came twice, so nothing was proved", r.Drill)
-				}
+			if r.Created != want || r.Effect != want || r.Lost+r.OutOfOrder != 0 || r.Faults == 0 {
+				t.Errorf("%+v, want %d orders with their effects", r, want)
 			}
-			of, err := dialect.For(db)
-			if err != nil {
-				t.Fatal(err)
+			if r.Drill == drill.Outage && (r.Outside.Orders != orders/3 || r.During.Orders != orders*2/3 || r.During.P99 <= 0 || r.Outside.P50 <= 0) {
+				t.Errorf("%+v and %+v, want the times of a third of the orders outside the outage, and of the others during it", r.Outside, r.During)
 			}
-			if v, err := of.Applied(t.Context(), db, dialect.SetOutbox, dialect.DefaultPrefix); err != nil || v != 0 {
-				t.Errorf("the drill left tables in the database it was given: %d, %v", v, err)
+			if (r.Drill == drill.RelayCrash || r.Drill == drill.ConsumerCrash) && r.Duplicates == 0 {
+				t.Errorf("%s: nothing came twice, so nothing was proved", r.Drill)
 			}
-		})
-	}
+		}
+		of, err := dialect.For(db)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v, err := of.Applied(t.Context(), db, dialect.SetOutbox, dialect.DefaultPrefix); err != nil || v != 0 {
+			t.Errorf("the drill left tables in the database it was given: %d, %v", v, err)
+		}
+	})
 }
 
 func TestDrillUsage(t *testing.T) {
@@ -64,8 +61,11 @@ func TestDrillUsage(t *testing.T) {
 // topic.
 func TestDrillOnAConfiguredBroker(t *testing.T) {
 	t.Parallel()
+	testlevel.All(t)
+	// Each key has a second order, which waits for the duplicate of the first. So a drill cannot end before it.
+	orders := fmt.Sprint(testlevel.Size(90, 90, 200))
 	file := writeConfig(t, "version: 1\ntransport: kafka://"+cluster(t, drill.Topic)[0]+"\n")
-	code, out, errOut := call(t, "drill", "all", "--for", "60s", "--scale", "60", "--orders", "200", "--json", "--config", file)
+	code, out, errOut := call(t, "drill", "all", "--for", "60s", "--scale", "60", "--orders", orders, "--json", "--config", file)
 	var results []drill.Result
 	if err := json.Unmarshal([]byte(out), &results); err != nil || code != exitOK || len(results) != 5 {
 		t.Fatalf("exit %d, %v: %s%s", code, err, out, errOut)

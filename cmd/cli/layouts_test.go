@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 // layoutCommand is a command line, and what it prints exactly once if the configuration has the part
@@ -81,7 +82,7 @@ func TestTheLayoutsKnowEveryCommand(t *testing.T) {
 	}
 }
 
-// Each transport and each layout occurs. With SEAMBUS_TEST_SOAK, all their combinations do.
+// Each transport and each layout occurs. In make soak, all their combinations do.
 func TestEveryCommandWorksOnEachLayout(t *testing.T) {
 	t.Parallel()
 	some := []string{"sql/several databases", "kafka/a producer and a consumer", "sqs/one database", "memory/two services on one database", "named/several databases"}
@@ -92,15 +93,19 @@ func TestEveryCommandWorksOnEachLayout(t *testing.T) {
 			"a producer and a consumer":    {outbox: "b", inbox: "a", log: "c", services: []string{"outbox", "inbox"}},
 			"two services on one database": {outbox: "a", inbox: "a", log: "a", services: []string{"outbox inbox", "outbox inbox"}},
 		} {
-			if os.Getenv("SEAMBUS_TEST_SOAK") == "" && !slices.Contains(some, broker+"/"+name) {
+			if !testlevel.Soaking() && !slices.Contains(some, broker+"/"+name) {
 				continue
 			}
 			t.Run(broker+"/"+name, func(t *testing.T) {
 				t.Parallel()
-				l.test(t, broker)
+				l.test(t, broker, func() string { return dialecttest.Postgres(t).DSN })
 			})
 		}
 	}
+	t.Run("sql/several SQLite files", func(t *testing.T) {
+		t.Parallel()
+		layout{outbox: "a", inbox: "b", log: "c"}.test(t, "sql", func() string { return "sqlite://" + filepath.Join(t.TempDir(), "x.db") })
+	})
 }
 
 // layout says in which database each set of tables is, and which sets each service has.
@@ -109,7 +114,7 @@ type layout struct {
 	services           []string // default: one service with everything
 }
 
-func (l layout) test(t *testing.T, broker string) {
+func (l layout) test(t *testing.T, broker string, newDatabase func() (url string)) {
 	common := fmt.Sprintf("version: 1\ntransport: %q\ndatabases:\n", l.transport(t, broker))
 	if broker == "named" { // orders moves from sql to Kafka
 		common = fmt.Sprintf(`version: 1
@@ -120,7 +125,7 @@ databases:
 `, l.transport(t, "sql"), l.transport(t, "kafka"))
 	}
 	for _, name := range slices.Compact([]string{l.outbox, l.inbox, l.log}) {
-		common += fmt.Sprintf("  %s: {url: %q}\n", name, dialecttest.Postgres(t).DSN)
+		common += fmt.Sprintf("  %s: {url: %q}\n", name, newDatabase())
 	}
 	write := func(service int, parts string) string {
 		text := fmt.Sprintf("%sservice: s%d\n", common, service)
@@ -171,14 +176,8 @@ func (l layout) transport(t *testing.T, broker string) string {
 	case "kafka":
 		return "kafka://" + cluster(t, "orders")[0] + "?create.partitions=4"
 	case "sqs":
-		_, endpoint, found := strings.Cut(strings.Split(os.Getenv("SEAMBUS_TEST_SQS_ENDPOINT"), ",")[0], "=")
-		if !found && os.Getenv("CI") == "true" && !testing.Short() {
-			t.Fatal("no SEAMBUS_TEST_SQS_ENDPOINT: scripts/services up sqs")
-		} else if !found {
-			t.Skip("no SEAMBUS_TEST_SQS_ENDPOINT: scripts/services up sqs")
-		}
 		// The SDK keeps idle connections for 90 s, and has no call that closes them. The wire does.
-		endpoint = "http://" + newWire(t, strings.TrimPrefix(endpoint, "http://")).address
+		endpoint := "http://" + newWire(t, strings.TrimPrefix(sqsEndpoint(t), "http://")).address
 		return fmt.Sprintf("sqs://us-east-1?create=true&long_poll=1s&sole_group=shipping&prefix=l%d-&endpoint=%s", rand.Uint32(), endpoint)
 	}
 	return broker

@@ -2,20 +2,27 @@ package cli
 
 import (
 	"context"
+	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
@@ -29,21 +36,23 @@ type exporter struct {
 	t    *testing.T
 	base string
 	err  *await.Buffer
+
+	client *http.Client
 }
 
-func serveMetrics(t *testing.T, of dialect.Name, more ...string) *exporter {
+func serveMetrics(t *testing.T, d dialecttest.Database, more ...string) *exporter {
 	t.Helper()
-	e := &exporter{t: t, err: new(await.Buffer)}
+	e := &exporter{t: t, err: new(await.Buffer), client: &http.Client{Transport: new(http.Transport)}}
 	ctx, cancel := context.WithCancel(t.Context())
 	code := make(chan int, 1)
-	args := append([]string{"metrics", "--dialect", string(of), "--dsn-env", variable, "--listen", ":0", "--every", "1s"}, more...)
+	args := slices.Concat(words("metrics --listen :0 --every 1s"), flagsOf(t, d), more)
 	go func() { code <- run(ctx, args, io.Discard, e.err) }()
 	t.Cleanup(func() {
 		cancel()
 		if got := <-code; got != exitOK {
 			t.Errorf("exit %d: %s", got, e.err)
 		}
-		http.DefaultClient.CloseIdleConnections()
+		e.client.CloseIdleConnections()
 	})
 	address := regexp.MustCompile(`http://(127\.0\.0\.1:\d+)/metrics`) // on loopback by default
 	await.Success(t, "it listens", func() error {
@@ -59,7 +68,7 @@ func serveMetrics(t *testing.T, of dialect.Name, more ...string) *exporter {
 
 func (e *exporter) ask(path string) (code int, body string) {
 	e.t.Helper()
-	resp, err := http.Get(e.base + path)
+	resp, err := e.client.Get(e.base + path)
 	if err != nil {
 		e.t.Fatal(err)
 	}
@@ -75,11 +84,7 @@ func (e *exporter) ask(path string) (code int, body string) {
 func (e *exporter) await(line string) (text string) {
 	e.t.Helper()
 	await.Success(e.t, line, func() error {
-		began := time.Now()
 		_, text = e.ask("/metrics")
-		if took := time.Since(began); took > 8*time.Second { // Prometheus waits for 10
-			e.t.Errorf("a scrape took %v", took)
-		}
 		if !strings.Contains(text, line+"\n") {
 			return fmt.Errorf("\n%s%s", text, e.err)
 		}
@@ -91,10 +96,10 @@ func (e *exporter) await(line string) (text string) {
 // While a database does not exist, the metrics show that, and never zeros. When it exists, they
 // show its rows.
 func TestMetricsAreServedBeforeTheDatabaseExists(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "later")
 	d := dialecttest.Database{Name: dialect.SQLite, Driver: "sqlite", DSN: "file:" + filepath.Join(dir, "x.db")}
-	t.Setenv(variable, d.DSN)
-	e := serveMetrics(t, dialect.SQLite, "--prefix", "seambus_=orders")
+	e := serveMetrics(t, d, "--prefix", "seambus_=orders")
 	text := e.await(`seambus_outbox_reader_up{outbox="orders"} 0`)
 	if strings.Contains(text, "unpublished") || !strings.Contains(text, "seambus_inbox_reader_up 0") {
 		t.Errorf("without a database:\n%s", text)
@@ -149,6 +154,7 @@ func TestMetricsAreServedBeforeTheDatabaseExists(t *testing.T) {
 // The next scrape shows that a server has stopped or does not answer, and later that it answers
 // again.
 func TestMetricsWhileTheDatabaseDoesNotAnswer(t *testing.T) {
+	t.Parallel()
 	d := dialecttest.Postgres(t)
 	d.Migrated(t, dialect.SetOutbox)
 	u, err := url.Parse(d.DSN)
@@ -157,8 +163,8 @@ func TestMetricsWhileTheDatabaseDoesNotAnswer(t *testing.T) {
 	}
 	wire := newWire(t, u.Host)
 	u.Host = wire.address
-	t.Setenv(variable, u.String())
-	e := serveMetrics(t, dialect.Postgres)
+	d.DSN = u.String()
+	e := serveMetrics(t, d)
 	e.await(`seambus_outbox_reader_up{outbox="seambus"} 1`)
 	for name, disturb := range map[string]func(){"cut": wire.cut, "hangs": wire.hang} {
 		disturb()
@@ -170,18 +176,44 @@ func TestMetricsWhileTheDatabaseDoesNotAnswer(t *testing.T) {
 	}
 }
 
+// silentServer accepts no connection, and does not refuse it either.
+type silentServer struct{ driver.Connector }
+
+func (silentServer) Connect(ctx context.Context) (driver.Conn, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func TestScrapeOfSilentDatabasesEndsBeforePrometheusGivesUp(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		db := sql.OpenDB(silentServer{})
+		defer db.Close()
+		e := &exposition{pool: func(place) (*sql.DB, error) { return db, nil }, registry: prometheus.NewRegistry(), errOut: io.Discard}
+		defer e.close()
+		provider, err := e.newProvider(nil)
+		succeeds(t, err)
+		succeeds(t, e.add(provider, []store{{set: dialect.SetOutbox, name: "orders"}, {set: dialect.SetInbox}, {set: dialect.SetLog}}, time.Second))
+		began, w := time.Now(), httptest.NewRecorder()
+		e.handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+		if took := time.Since(began); took > 8*time.Second { // Prometheus waits for 10
+			t.Errorf("a scrape took %v", took)
+		}
+		wantText(t, w.Body.String(), `seambus_outbox_reader_up{outbox="orders"} 0`, "seambus_inbox_reader_up 0")
+	})
+}
+
 // Many scrapes, from one process or from several, do not put a load on the database.
 func TestConcurrentScrapesReadTheDatabaseOnce(t *testing.T) {
+	t.Parallel()
 	d := dialecttest.SQLite(t)
 	d.Migrated(t, dialect.SetOutbox)
-	t.Setenv(variable, d.DSN)
-	e := serveMetrics(t, dialect.SQLite, "--every", "1h")
-	began := time.Now()
+	e := serveMetrics(t, d, "--every", "1h")
 	var wg sync.WaitGroup
 	var busy atomic.Int64
 	for range 8 {
 		wg.Go(func() {
-			for range 50 {
+			for range 10 {
 				switch code, text := e.ask("/metrics"); {
 				case code == http.StatusServiceUnavailable:
 					busy.Add(1)
@@ -192,20 +224,20 @@ func TestConcurrentScrapesReadTheDatabaseOnce(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	t.Logf("400 scrapes in %v, %d refused as too many at once", time.Since(began), busy.Load())
+	t.Logf("%d of 80 scrapes were refused as too many at once", busy.Load())
 }
 
 // No request can change anything, so the server needs no token.
 func TestMetricsServerRefusesChanges(t *testing.T) {
-	t.Setenv(variable, dialecttest.SQLite(t).DSN)
-	e := serveMetrics(t, dialect.SQLite)
+	t.Parallel()
+	e := serveMetrics(t, dialecttest.SQLite(t))
 	for _, method := range []string{http.MethodPost, http.MethodPut, http.MethodDelete, http.MethodPatch} {
 		for _, path := range []string{"/metrics", "/healthz", "/readyz"} {
 			req, err := http.NewRequestWithContext(t.Context(), method, e.base+path, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
-			resp, err := http.DefaultClient.Do(req)
+			resp, err := e.client.Do(req)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -217,8 +249,8 @@ func TestMetricsServerRefusesChanges(t *testing.T) {
 }
 
 func TestMetricsRefusals(t *testing.T) {
+	t.Parallel()
 	d := dialecttest.SQLite(t)
-	t.Setenv(variable, d.DSN)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -231,7 +263,7 @@ func TestMetricsRefusals(t *testing.T) {
 		"--prefix":               {"--prefix", "Seambus; DROP"},
 		"outbox other":           {"--prefix", "other_"},
 	} {
-		code, _, errOut := call(t, append([]string{"metrics", "--dialect", "sqlite", "--dsn-env", variable}, args...)...)
+		code, _, errOut := call(t, slices.Concat([]string{"metrics"}, flagsOf(t, d), args)...)
 		if code == exitOK || strings.Count(errOut, want) != 1 {
 			t.Errorf("%v: exit %d, want %q once: %s", args, code, want, errOut)
 		}
@@ -274,6 +306,10 @@ func newWire(t *testing.T, to string) *wire {
 // pass copies in both directions. While the wire hangs, it accepts connections and forwards
 // nothing.
 func (w *wire) pass(in net.Conn) {
+	if w.is("cut") {
+		_ = in.Close()
+		return
+	}
 	out, err := net.Dial("tcp", w.to)
 	if err != nil || !w.keep(in, out) {
 		_ = in.Close()

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/seambus/seambus/internal/dialect"
@@ -25,6 +26,18 @@ func call(t *testing.T, args ...string) (code int, out, errOut string) {
 }
 
 const variable = "SEAMBUS_COMMAND_TEST_DSN"
+
+var variables atomic.Int64
+
+// newVariable sets an environment variable for one test, and returns its name. Unlike t.Setenv, it
+// works in parallel tests.
+func newVariable(t *testing.T, value string) string {
+	t.Helper()
+	name := fmt.Sprint("COMMAND_TEST_", variables.Add(1))
+	succeeds(t, os.Setenv(name, value))
+	t.Cleanup(func() { _ = os.Unsetenv(name) })
+	return name
+}
 
 func TestMigrate(t *testing.T) {
 	databases := map[string]func(testing.TB) dialecttest.Database{
@@ -168,11 +181,20 @@ func TestURLOfAConfigurationIsRefusedAsADataSourceName(t *testing.T) {
 }
 
 func TestUnreachableDatabase(t *testing.T) {
-	t.Setenv(variable, "postgres://nobody:secret@127.0.0.1:1/x?sslmode=disable")
+	t.Parallel()
+	variable := newVariable(t, "postgres://nobody:secret@"+refusingAddress(t)+"/x?sslmode=disable")
 	code, _, errOut := call(t, "migrate", "up", "--dialect", "postgres", "--dsn-env", variable)
 	if code != exitFailed || !strings.Contains(errOut, "reach the database in "+variable) || strings.Contains(errOut, "secret") {
 		t.Errorf("exit %d, %s", code, errOut)
 	}
+}
+
+// refusingAddress returns the address of a server that closes each connection at once.
+func refusingAddress(t *testing.T) string {
+	t.Helper()
+	w := newWire(t, "")
+	w.cut()
+	return w.address
 }
 
 func TestTheBinaryExitsWithItsCode(t *testing.T) {

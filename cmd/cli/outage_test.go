@@ -45,15 +45,10 @@ func (a *noServer) Publish(string, ...*message.Message) error {
 
 // An operator inspects an outbox while its broker is unavailable. go test -v shows the transcript.
 func TestOutboxStatusDuringAnOutage(t *testing.T) {
-	for name, database := range map[string]func(testing.TB) dialecttest.Database{
-		"sqlite": dialecttest.SQLite, "postgres": dialecttest.Postgres, "mysql": dialecttest.MySQL,
-	} {
-		t.Run(name, func(t *testing.T) {
-			d := database(t)
-			t.Setenv(variable, d.DSN)
-			outage(t, &incident{t: t, name: name, db: d.Migrated(t, dialect.SetOutbox), topic: event.NewTopic("orders", shipped{})})
-		})
-	}
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		outage(t, &incident{t: t, flags: flagsOf(t, d), db: d.Migrated(t, dialect.SetOutbox), topic: event.NewTopic("orders", shipped{})})
+	})
 }
 
 func outage(t *testing.T, i *incident) {

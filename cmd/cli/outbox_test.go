@@ -15,6 +15,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -62,15 +63,10 @@ func (p *picky) Publish(topic string, msgs ...*message.Message) error {
 // An operator works on an outbox, from the first refused row to a replay. go test -v shows the
 // transcript.
 func TestOutboxCommands(t *testing.T) {
-	for name, database := range map[string]func(testing.TB) dialecttest.Database{
-		"sqlite": dialecttest.SQLite, "postgres": dialecttest.Postgres, "mysql": dialecttest.MySQL,
-	} {
-		t.Run(name, func(t *testing.T) {
-			d := database(t)
-			t.Setenv(variable, d.DSN)
-			outboxDay(t, &incident{t: t, name: name, db: d.Migrated(t, dialect.SetOutbox), topic: event.NewTopic("orders", shipped{})})
-		})
-	}
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		outboxDay(t, &incident{t: t, flags: flagsOf(t, d), db: d.Migrated(t, dialect.SetOutbox), topic: event.NewTopic("orders", shipped{})})
+	})
 }
 
 func outboxDay(t *testing.T, i *incident) {
@@ -153,13 +149,8 @@ func outboxDay(t *testing.T, i *incident) {
 	i.command(exitOK, "outbox", "replay", "--by", "ann", "--why", "shipping lost a day", "--key", "41", "--since", "1h")
 	var of41 []string
 	for len(of41) < 6 {
-		select {
-		case id := <-broker.sent:
-			if strings.HasPrefix(id, "41-") {
-				of41 = append(of41, id)
-			}
-		case <-time.After(30 * time.Second):
-			t.Fatalf("sent %v, want 6", of41)
+		if id := await.Receive(t, fmt.Sprint("another event after ", of41), broker.sent); strings.HasPrefix(id, "41-") {
+			of41 = append(of41, id)
 		}
 	}
 	if got := strings.Join(of41, " "); got != "41-1/ 41-2/ 41-3/ 41-1/1 41-2/1 41-3/1" {

@@ -11,6 +11,7 @@ import (
 
 // An operator pauses a running service from another process, and resumes it.
 func TestPauseAndResumeARunningService(t *testing.T) {
+	t.Parallel()
 	i := newIncident(t, dialecttest.SQLite(t))
 	i.publish(shipped{"41", 1})
 	i.await(1, `SELECT count(*) FROM shipments`)

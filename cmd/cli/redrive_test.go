@@ -7,26 +7,30 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 // An operator's process is killed during a redrive, and another operator repeats the command. Each
 // letter is redriven once. Each event is handled once, in the order of its key: the letters, the
 // events parked behind them, and events that arrive meanwhile.
 func TestRedriveContinuesAfterAKill(t *testing.T) {
+	t.Parallel()
 	for name, database := range map[string]func(testing.TB) dialecttest.Database{"sqlite": dialecttest.SQLite, "postgres": dialecttest.Postgres} {
-		t.Run(name, func(t *testing.T) { killRedrive(t, database(t)) })
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			killRedrive(t, database(t))
+		})
 	}
 }
 
 func killRedrive(t *testing.T, d dialecttest.Database) {
 	t.Helper()
-	const keys, rate = 50, 25
+	const kills = 2
+	keys := testlevel.Size(8, 12, 50)
 	i := newIncident(t, d)
 	publish := func(n uint64) { // of every key
 		events := make([]event.Event, keys)
@@ -41,23 +45,17 @@ func killRedrive(t *testing.T, d dialecttest.Database) {
 	i.await(keys, `SELECT count(*) FROM seambus_parked WHERE state = 'dead'`)
 	i.await(keys, `SELECT count(*) FROM seambus_parked WHERE state = 'held'`)
 	i.broken.Store(false)
-	redrive := func(by string, rate int) (*exec.Cmd, *bytes.Buffer) {
-		return start(t, "deadletter", "redrive", "--group", "shipping", "--by", by, "--why", "fixed", "--rate", fmt.Sprint(rate),
-			"--dialect", i.name, "--dsn-env", variable)
+	redrive := func(by, rate string) (*exec.Cmd, *bytes.Buffer) {
+		return start(t, append([]string{"deadletter", "redrive", "--group", "shipping", "--by", by, "--why", "fixed", "--rate", rate}, i.flags...)...)
 	}
 
-	began := time.Now()
-	killed, out := redrive("ada", rate)
-	await.That(t, "a quarter is redriven", func() bool { return i.count(`SELECT count(*) FROM seambus_audit`) >= keys/4 })
-	if err := killed.Process.Kill(); err != nil {
-		t.Fatal(err)
+	for n := range kills {
+		killed, out := redrive("ada", stalling)
+		i.await(n+1, `SELECT count(*) FROM seambus_audit`)
+		kill(t, killed, out)
 	}
-	if err := killed.Wait(); err == nil || out.Len() > 0 {
-		t.Fatalf("it was not killed in the middle: %v, %s", err, out)
-	}
-	most := int(time.Since(began).Seconds()*rate) + 1
 	publish(3)
-	again, out := redrive("grace", 1000)
+	again, out := redrive("grace", "1000")
 	publish(4)
 	if err := again.Wait(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -68,9 +66,8 @@ func killRedrive(t *testing.T, d dialecttest.Database) {
 
 	by := i.redriven()
 	t.Logf("redriven by whom: %v; the second said %s", by, out)
-	if by["ada"] < keys/4 || by["ada"] > most || by["grace"] == 0 || by["ada"]+by["grace"] != keys ||
-		!strings.Contains(out.String(), fmt.Sprintf("done: %d;", by["grace"])) {
-		t.Errorf("redriven %v, want %d together, of which the first had time for %d", by, keys, most)
+	if by["ada"] != kills || by["grace"] != keys-kills || !strings.Contains(out.String(), fmt.Sprintf("done: %d;", keys-kills)) {
+		t.Errorf("redriven %v, want %d by ada and %d by grace", by, kills, keys-kills)
 	}
 	for k := range keys {
 		if got, want := i.handled(fmt.Sprint("k", k)), fmt.Sprintf("k%[1]d-1 k%[1]d-2 k%[1]d-3 k%[1]d-4 ", k); got != want {
@@ -82,7 +79,7 @@ func killRedrive(t *testing.T, d dialecttest.Database) {
 // redriven counts the redriven letters of each operator. The audit must name each letter once.
 func (i *incident) redriven() map[string]int {
 	i.t.Helper()
-	code, out, errOut := call(i.t, "deadletter", "audit", "--limit", "10000", "--json", "--dialect", i.name, "--dsn-env", variable)
+	code, out, errOut := call(i.t, append(words("deadletter audit --limit 10000 --json"), i.flags...)...)
 	var notes []inbox.Audit
 	if err := json.Unmarshal([]byte(out), &notes); err != nil || code != exitOK {
 		i.t.Fatalf("exit %d, %v: %s", code, err, errOut)

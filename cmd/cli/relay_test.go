@@ -10,11 +10,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
@@ -88,7 +89,7 @@ outboxes: {default: {lease: 500ms, poll: 5ms}}
 	defer relays.Wait()
 	defer second()
 	topic := event.NewTopic("orders", moved{})
-	const orders, changes = 10, 30
+	orders, changes := 10, testlevel.Size(6, 10, 30)
 	for n := range changes {
 		for order := range orders {
 			if err := box.Record(t.Context(), db, topic, moved{order, n}); err != nil {
@@ -107,29 +108,25 @@ outboxes: {default: {lease: 500ms, poll: 5ms}}
 	if err != nil {
 		t.Fatal(err)
 	}
-	next, deadline := make(map[string]int), time.After(time.Minute)
+	next := make(map[string]int)
 	for total := 0; total < orders*changes; {
-		select {
-		case msg := <-msgs:
-			env, err := event.FromMessage(msg)
-			if err != nil {
-				t.Fatal(err)
-			}
-			v, err := topic.Decode(env)
-			if err != nil {
-				t.Fatal(err)
-			}
-			switch n := v.(moved).N; {
-			case n == next[env.PartitionKey]:
-				next[env.PartitionKey]++
-				total++
-			case n > next[env.PartitionKey]:
-				t.Fatalf("order %s: change %d came before %d", env.PartitionKey, n, next[env.PartitionKey])
-			}
-			msg.Ack()
-		case <-deadline:
-			t.Fatalf("after a minute %d of %d", total, orders*changes)
+		msg := await.Receive(t, fmt.Sprintf("event %d of %d comes", total+1, orders*changes), msgs)
+		env, err := event.FromMessage(msg)
+		if err != nil {
+			t.Fatal(err)
 		}
+		v, err := topic.Decode(env)
+		if err != nil {
+			t.Fatal(err)
+		}
+		switch n := v.(moved).N; {
+		case n == next[env.PartitionKey]:
+			next[env.PartitionKey]++
+			total++
+		case n > next[env.PartitionKey]:
+			t.Fatalf("order %s: change %d came before %d", env.PartitionKey, n, next[env.PartitionKey])
+		}
+		msg.Ack()
 	}
 	if err := sub.Close(); err != nil {
 		t.Error(err)

@@ -25,6 +25,7 @@ func TestSignalledProcess(t *testing.T) {
 }
 
 func TestASecondSignalEndsTheCommandAtOnce(t *testing.T) {
+	t.Parallel()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestSignalledProcess$")
 	cmd.Env = append(os.Environ(), "SEAMBUS_TEST_SIGNALS=1")
 	out, err := cmd.StdoutPipe()

@@ -38,11 +38,13 @@ func awaitStatus(t *testing.T, file, want string) {
 }
 
 func TestStatusSeesAStoppedConsumerOnEachTransport(t *testing.T) {
+	t.Parallel()
 	for name, database := range map[string]func(testing.TB) dialecttest.Database{
 		"sql/sqlite": dialecttest.SQLite, "sql/postgres": dialecttest.Postgres, "sql/mysql": dialecttest.MySQL,
 		"kafka/postgres": dialecttest.Postgres, "sqs/postgres": dialecttest.Postgres, "memory/mysql": dialecttest.MySQL,
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			must := func(err error) {
 				t.Helper()
 				if err != nil {
@@ -107,6 +109,7 @@ func TestStatusOfWhatCannotBeReachedIsUnknown(t *testing.T) {
 }
 
 func TestMetricsOfSeveralServicesCountRowsOfPlainSQL(t *testing.T) {
+	t.Parallel()
 	args := []string{"metrics"}
 	for _, name := range []string{"a", "b"} {
 		d := dialecttest.SQLite(t)

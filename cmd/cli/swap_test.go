@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 // movingSystem is a producer that records events all the time, and its consumers.
@@ -21,22 +21,13 @@ type movingSystem struct {
 	groups  []*movingService
 }
 
-func brokerAddress(t *testing.T, variable string) string {
-	if os.Getenv(variable) == "" && os.Getenv("CI") == "true" {
-		t.Fatalf("%s is not set: run scripts/services up all", variable)
-	} else if os.Getenv(variable) == "" || testing.Short() {
-		t.Skipf("the test needs %s and a minute: run scripts/services up all", variable)
-	}
-	return os.Getenv(variable)
-}
-
 func startMovingSystem(t *testing.T, first string, groups ...string) *movingSystem {
 	prefix := fmt.Sprintf("&prefix=swap%x-", time.Now().UnixNano())
-	_, emulator, _ := strings.Cut(strings.Split(brokerAddress(t, "SEAMBUS_TEST_SQS_ENDPOINT"), ",")[0], "=")
+	emulator := sqsEndpoint(t)
 	kafka := "?create.partitions=2&session_timeout=6s" + prefix
 	m := &movingSystem{t: t, brokers: map[string]string{
 		"sql":   "sql://log?partitions=2&lease=3s",
-		"kafka": "kafka://" + brokerAddress(t, "SEAMBUS_TEST_KAFKA_BROKERS") + kafka,
+		"kafka": "kafka://" + testlevel.Server(t, "SEAMBUS_TEST_KAFKA_BROKERS") + kafka,
 		"sqs":   "sqs://eu-west-1?fanout=sns&create=true&lease=5s&long_poll=1s&endpoint=" + emulator + prefix,
 	}}
 	east, err := kfake.NewCluster(kfake.NumBrokers(1))
@@ -77,7 +68,7 @@ func (m *movingSystem) command(code int, text string, args ...string) {
 	m.t.Helper()
 	await.Success(m.t, fmt.Sprint(args, " prints ", text), func() error {
 		if got, out, errOut := call(m.t, args...); got != code || !strings.Contains(out, text) {
-			await.Work(500 * time.Millisecond)
+			await.Work(time.Second)
 			return fmt.Errorf("exit %d\n%s%s", got, out, errOut)
 		}
 		return nil

@@ -13,6 +13,7 @@ import (
 )
 
 func TestOperatorSeesAndMovesAWaitingEvent(t *testing.T) {
+	t.Parallel()
 	i := newIncident(t, dialecttest.SQLite(t), bus.WithInnerMiddleware(func(message.HandlerFunc) message.HandlerFunc {
 		return func(*message.Message) ([]*message.Message, error) {
 			return nil, bus.RetryAfter(errors.New("the depot is closed"), time.Hour)

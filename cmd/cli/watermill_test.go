@@ -21,6 +21,7 @@ func TestCommandsWorkOnWatermillsPubSubs(t *testing.T) {
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	for _, broker := range []string{"kafka", "sqs", "sql"} {
 		t.Run(broker, func(t *testing.T) {
+			t.Parallel()
 			must := func(err error) {
 				if t.Helper(); err != nil {
 					t.Fatal(err)
