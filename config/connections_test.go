@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
@@ -32,7 +31,7 @@ func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int)
 		other := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog)
 		db := d.Open(t)
 		db.SetMaxOpenConns(connections)
-		s := open(t, "version: 1\nservice: shop\ntransport: sql://main\noutboxes: {default: {}}\ninbox: {}\n",
+		s := open(t, "version: 1\nservice: shop\ntransport: sql://main\noutboxes: {default: {}}\ninbox: {}\ndefaults: {timeout: 1h}\n",
 			config.WithDatabase("main", db), config.WithDrivers(sqllog.Driver), config.WithListener(pgxoutbox.Listen))
 		topic, probe := orders(), event.NewTopic("probe", placed{})
 		called, end := make(chan struct{}, subscriptions*events), make(chan struct{})
@@ -57,15 +56,18 @@ func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int)
 			handlers -= 2 // the relay and the transport listen
 		}
 		for range handlers {
-			<-called
+			await.Receive(t, "a handler runs on each free connection", called)
 		}
-		publishing, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-		defer cancel()
-		for n := range 20 {
-			if err := s.Bus().Publish(publishing, probe, placed{int64(n)}); err != nil {
-				t.Errorf("publish while handlers run: %v", err)
-				break
+		published := make(chan error, 1)
+		go func() {
+			var err error
+			for n := 0; n < 20 && err == nil; n++ {
+				err = s.Bus().Publish(t.Context(), probe, placed{int64(n)})
 			}
+			published <- err
+		}()
+		if err := await.Receive(t, "events are published while handlers run", published); err != nil {
+			t.Error(err)
 		}
 		tx, err := other.BeginTx(t.Context(), nil)
 		if err == nil {

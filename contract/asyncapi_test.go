@@ -11,6 +11,7 @@ import (
 
 	"github.com/seambus/seambus/bus/wiring"
 	"github.com/seambus/seambus/contract"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 // The document must match AsyncAPI's official JSON Schema. `make test` downloads the schema and
@@ -25,7 +26,7 @@ func TestAsyncAPI(t *testing.T) {
 	}
 	oldNotes := *notes // a file without a schema
 	oldNotes.Types = map[string]contract.Type{"order.noted": {ContentType: "application/protobuf"}}
-	official := officialSchema(t)
+	var docs [][]byte
 	for _, tc := range []struct{ transport, queue, want string }{
 		{"memory", "", `"receive-orders-billing"`},
 		{"kafka", "", `"groupId"`},
@@ -54,17 +55,20 @@ func TestAsyncAPI(t *testing.T) {
 		if err := json.Compact(&short, doc); err != nil || !strings.Contains(short.String(), tc.want) {
 			t.Errorf("%s, %q: %v, no %s in\n%s", tc.transport, tc.queue, err, tc.want, doc)
 		}
-		if official == nil {
-			continue
-		}
-		var value any
-		if err := json.Unmarshal(doc, &value); err != nil {
-			t.Fatal(err)
-		}
-		if err := official.Validate(value); err != nil {
-			t.Errorf("the document does not match AsyncAPI's schema: %v\n%s", err, doc)
-		}
+		docs = append(docs, doc)
 	}
+	t.Run("official schema", func(t *testing.T) {
+		official := officialSchema(t)
+		for _, doc := range docs {
+			var value any
+			if err := json.Unmarshal(doc, &value); err != nil {
+				t.Fatal(err)
+			}
+			if err := official.Validate(value); err != nil {
+				t.Errorf("the document does not match AsyncAPI's schema: %v\n%s", err, doc)
+			}
+		}
+	})
 	if _, err := contract.AsyncAPI(contract.Service{Publishes: []string{"orders"}}); err == nil || !strings.Contains(err.Error(), `no contract for topic "orders"`) {
 		t.Errorf("a topic without a contract: %v", err)
 	}
@@ -74,18 +78,9 @@ type byOrder2 struct{ byOrder }
 
 func (byOrder2) EventType() string { return "order.moved" }
 
-// officialSchema returns nil if SEAMBUS_ASYNCAPI_SCHEMA is not set.
 func officialSchema(t *testing.T) *jsonschema.Resolved {
 	t.Helper()
-	path := os.Getenv("SEAMBUS_ASYNCAPI_SCHEMA")
-	if path == "" {
-		if os.Getenv("CI") == "true" {
-			t.Error("SEAMBUS_ASYNCAPI_SCHEMA is not set")
-		}
-		t.Log("not compared with the official schema: SEAMBUS_ASYNCAPI_SCHEMA is not set")
-		return nil
-	}
-	text, err := os.ReadFile(path)
+	text, err := os.ReadFile(testlevel.Server(t, "SEAMBUS_ASYNCAPI_SCHEMA"))
 	if err != nil {
 		t.Fatal(err)
 	}
