@@ -1,12 +1,10 @@
 package console_test
 
 import (
-	"context"
 	"database/sql"
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"net/url"
 	"regexp"
 	"strings"
@@ -14,115 +12,33 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ThreeDotsLabs/watermill/message"
 	"go.uber.org/goleak"
 	_ "modernc.org/sqlite" // the driver
 
 	"github.com/seambus/seambus/console"
-	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/internal/systest/consoletest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// prefix is where the tests mount the console.
-const prefix = "/ops/events"
-
-// site is a console in an admin service, and a browser without scripts.
+// site is a console, and a browser without scripts.
 type site struct {
-	t    *testing.T
-	db   *sql.DB
-	in   *inbox.Inbox
-	url  string
-	user console.User
-
-	pages     http.Handler
-	transport http.RoundTripper
+	*consoletest.Site
+	t testing.TB
 }
+
+func visit(tb testing.TB, s *consoletest.Site) *site { return &site{Site: s, t: tb} }
 
 func newSite(t *testing.T, opts ...console.Option) *site {
 	t.Helper()
-	return newSiteOn(t, dialecttest.SQLite(t).Migrated(t, dialect.SetInbox, dialect.SetOutbox), opts...)
+	return visit(t, consoletest.New(t, opts...).Serve())
 }
 
-func newSiteOn(t *testing.T, db *sql.DB, opts ...console.Option) *site {
-	t.Helper()
-	return newSiteWithoutServer(t, db, opts...).served()
-}
-
-func (s *site) served() *site {
-	server := httptest.NewServer(s.pages)
-	s.t.Cleanup(server.Close)
-	s.url, s.transport = server.URL+prefix+"/", server.Client().Transport
-	return s
-}
-
-// newSiteWithoutServer returns a site that uses no network, so it works in a synctest bubble.
-func newSiteWithoutServer(t *testing.T, db *sql.DB, opts ...console.Option) *site {
-	t.Helper()
-	return newSiteOf(t, db, console.Service{}, opts...)
-}
-
-// newSiteOf adds the tables in db to a service.
-func newSiteOf(t *testing.T, db *sql.DB, service console.Service, opts ...console.Option) *site {
-	t.Helper()
-	s := &site{t: t, db: db, user: console.User{Name: "ada", Reads: true, Changes: true}}
-	var err error
-	if s.in, err = inbox.New(s.db); err != nil {
-		t.Fatal(err)
-	}
-	op, err := outbox.NewOperator(s.db, outbox.WithName("shop"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	t.Cleanup(cancel)
-	opts = append([]console.Option{console.WithUsers(func(*http.Request) console.User { return s.user })}, opts...)
-	service.Inbox, service.Outboxes = s.in, []*outbox.Operator{op}
-	pages, err := console.Handler(ctx, []console.Service{service}, opts...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	mux := http.NewServeMux()
-	mux.Handle(prefix+"/", http.StripPrefix(prefix, pages))
-	s.pages, s.url, s.transport = mux, "http://console.test"+prefix+"/", direct{mux}
-	return s
-}
-
-// direct passes requests to a handler.
-type direct struct{ http.Handler }
-
-func (d direct) RoundTrip(r *http.Request) (*http.Response, error) {
-	w := httptest.NewRecorder()
-	d.ServeHTTP(w, r.Clone(r.Context()))
-	return w.Result(), nil
-}
-
-// die makes an event a dead letter.
-func (s *site) die(id, key, reason string) {
-	s.t.Helper()
-	msg := message.NewMessage(id, []byte(`{"order":"`+key+`"}`))
-	msg.Metadata = message.Metadata{event.MetaID: id, event.MetaType: "order.shipped", event.MetaPartitionKey: key, "note": "<script>alert(1)</script>"}
-	err := s.in.Hold().Put(s.t.Context(), &event.DeadLetter{
-		Message: msg, Topic: "orders", Group: "shipping", Handler: "ship", ID: id, Source: "shop", Key: key,
-		Class: event.ClassPermanent, Reason: reason, Attempts: 3, Time: time.Now(),
-	})
-	if err != nil {
-		s.t.Fatal(err)
-	}
-}
-
-func (s *site) dead() int {
-	s.t.Helper()
-	n, err := s.in.CountParked(s.t.Context(), inbox.Filter{State: inbox.StateDead})
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	return n
+func newSiteOn(tb testing.TB, db *sql.DB, opts ...console.Option) *site {
+	tb.Helper()
+	return visit(tb, consoletest.NewOn(tb, db, console.Service{}, opts...).Serve())
 }
 
 // get returns the page that a link leads to.
@@ -133,7 +49,7 @@ func (s *site) get(status int, link string) string {
 
 func (s *site) do(status int, method, link string, form url.Values, headers ...string) string {
 	s.t.Helper()
-	r, err := http.NewRequestWithContext(s.t.Context(), method, s.url+link, strings.NewReader(form.Encode()))
+	r, err := http.NewRequestWithContext(s.t.Context(), method, s.URL+link, strings.NewReader(form.Encode()))
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -143,7 +59,7 @@ func (s *site) do(status int, method, link string, form url.Values, headers ...s
 	for i := 0; i+1 < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
-	resp, err := (&http.Client{Transport: s.transport}).Do(r)
+	resp, err := (&http.Client{Transport: s.Transport}).Do(r)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -217,8 +133,8 @@ func (s *site) order(page string, fields url.Values) string {
 // follow sends an order and returns the address that the answer leads to.
 func (s *site) follow(confirmed url.Values) string {
 	s.t.Helper()
-	client := &http.Client{Transport: s.transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	resp, err := client.PostForm(s.url+"act", confirmed)
+	client := &http.Client{Transport: s.Transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	resp, err := client.PostForm(s.URL+"act", confirmed)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -235,15 +151,15 @@ func TestRedriveTakesExactlyWhatThePageShowed(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	for n := range 3 {
-		s.die(fmt.Sprint("a", n), fmt.Sprint(n), fmt.Sprintf("no warehouse for order %d", n))
+		s.Die(fmt.Sprint("a", n), fmt.Sprint(n), fmt.Sprintf("no warehouse for order %d", n))
 	}
-	s.die("b", "9", "no such customer")
+	s.Die("b", "9", "no such customer")
 	s.has(s.get(http.StatusOK, "dead"), `<span class="count">3</span>`, "no warehouse for order 2", "no such customer")
 	page := s.get(http.StatusOK, "cause?id="+s.causeOf("a0"))
-	s.die("late", "7", "no warehouse for order 7")
+	s.Die("late", "7", "no warehouse for order 7")
 	end := s.order(page, url.Values{"scope": {"all"}, "action": {"redrive"}})
 	s.has(end, "Done: 3 of 3 dead letters ", "By ada: warehouse is back")
-	if n := s.dead(); n != 2 {
+	if n := s.Dead(); n != 2 {
 		t.Errorf("%d dead letters are left, want the late one and that of another cause", n)
 	}
 	s.has(s.get(http.StatusOK, "audit"), "warehouse is back", `<td>ada</td><td>redrive</td>`)
@@ -253,7 +169,7 @@ func TestRedriveTakesExactlyWhatThePageShowed(t *testing.T) {
 // causeOf returns the cause of a dead letter.
 func (s *site) causeOf(id string) string {
 	s.t.Helper()
-	found, err := s.in.Parked(s.t.Context(), inbox.Filter{ID: id})
+	found, err := s.Inbox.Parked(s.t.Context(), inbox.Filter{ID: id})
 	if err != nil || len(found) != 1 {
 		s.t.Fatalf("%d letters, %v", len(found), err)
 	}
@@ -263,7 +179,7 @@ func (s *site) causeOf(id string) string {
 func TestNoteOnACauseIsShown(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.die("a", "1", "no warehouse")
+	s.Die("a", "1", "no warehouse")
 	s.has(s.get(http.StatusOK, "dead"), `<span class="tag">new</span>`)
 	note := url.Values{"id": {s.causeOf("a")}, "note": {"<b>I am on it</b>"}, "link": {"https://tickets.example/7"}}
 	s.has(s.do(http.StatusOK, http.MethodPost, "note", note), "&lt;b&gt;I am on it", ">ada, ", `href="https://tickets.example/7"`)
@@ -274,7 +190,7 @@ func TestNoteOnACauseIsShown(t *testing.T) {
 	s.has(s.get(http.StatusOK, "dead"), "I am on it")
 	note.Set("link", "javascript:alert(1)")
 	s.do(http.StatusBadRequest, http.MethodPost, "note", note)
-	s.user.Changes = false
+	s.User.Changes = false
 	s.do(http.StatusForbidden, http.MethodPost, "note", note)
 }
 
@@ -282,7 +198,7 @@ func TestFirstAndSelectedLettersOnly(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	for n := range 6 {
-		s.die(fmt.Sprint("a", n), fmt.Sprint(n), fmt.Sprintf("no warehouse for order %d", n))
+		s.Die(fmt.Sprint("a", n), fmt.Sprint(n), fmt.Sprintf("no warehouse for order %d", n))
 	}
 	s.has(s.order(s.firstCause(), url.Values{"scope": {"first"}, "first": {"2"}, "action": {"redrive"}}), "Done: 2 of 2 dead letters ")
 	page := s.firstCause()
@@ -291,7 +207,7 @@ func TestFirstAndSelectedLettersOnly(t *testing.T) {
 		t.Fatalf("%d letters on the page, want 4", len(ticks))
 	}
 	s.has(s.order(page, url.Values{"scope": {"selected"}, "n": {ticks[1][1], ticks[3][1]}, "action": {"discard"}}), "Done: 2 of 2 dead letters ")
-	left, err := s.in.Parked(t.Context(), inbox.Filter{State: inbox.StateDead})
+	left, err := s.Inbox.Parked(t.Context(), inbox.Filter{State: inbox.StateDead})
 	if err != nil || len(left) != 2 || left[0].ID != "a2" || left[1].ID != "a4" {
 		t.Errorf("left: %+v, %v, want a2 and a4", left, err)
 	}
@@ -302,7 +218,7 @@ func TestTickedLettersAreChosen(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	for n := range 3 {
-		s.die(fmt.Sprint("a", n), "", "no warehouse")
+		s.Die(fmt.Sprint("a", n), "", "no warehouse")
 	}
 	page := s.firstCause()
 	if strings.Contains(page, `href="key?key="`) {
@@ -315,7 +231,7 @@ func TestTickedLettersAreChosen(t *testing.T) {
 	}
 	s.has(s.get(http.StatusBadRequest, "confirm?"+choice.Encode()), "Choose one of the two")
 	s.has(s.order(page, url.Values{"scope": {"all"}, "n": {tick}, "action": {"discard"}}), "Done: 1 of 1 dead letter discarded")
-	if n := s.dead(); n != 2 {
+	if n := s.Dead(); n != 2 {
 		t.Errorf("%d dead letters are left, want 2", n)
 	}
 }
@@ -324,9 +240,9 @@ func TestTickedLettersAreChosen(t *testing.T) {
 func TestRedriveShowsWhatHappenedToTheEvents(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.die("a", "1", "no warehouse")
-	s.die("b", "2", "no warehouse")
-	if _, err := s.in.Pause(t.Context(), inbox.Pause{Group: "shipping", Topic: "orders", By: "bob", Why: "the depot moves"}); err != nil {
+	s.Die("a", "1", "no warehouse")
+	s.Die("b", "2", "no warehouse")
+	if _, err := s.Inbox.Pause(t.Context(), inbox.Pause{Group: "shipping", Topic: "orders", By: "bob", Why: "the depot moves"}); err != nil {
 		t.Fatal(err)
 	}
 	choice := form(s.firstCause())
@@ -338,9 +254,9 @@ func TestRedriveShowsWhatHappenedToTheEvents(t *testing.T) {
 	link := s.follow(confirmed)
 	await.That(t, "the order is carried out", func() bool { return strings.Contains(s.get(http.StatusOK, link), "Done: 2 of 2") })
 	s.has(s.get(http.StatusOK, link), "0 handled, 0 failed again, 2 still waiting", "the depot moves", `http-equiv="refresh"`)
-	s.die("b", "2", "still no warehouse")
+	s.Die("b", "2", "still no warehouse")
 	s.has(s.get(http.StatusOK, link), "0 handled, 1 failed again, 1 still waiting", "still no warehouse")
-	if _, err := s.db.Exec(`DELETE FROM seambus_parked WHERE event_id = 'a'`); err != nil { // as the group does after it has handled the event
+	if _, err := s.DB.Exec(`DELETE FROM seambus_parked WHERE event_id = 'a'`); err != nil { // as the group does after it has handled the event
 		t.Fatal(err)
 	}
 	s.has(s.get(http.StatusOK, link), "1 handled, 1 failed again, 0 still waiting")
@@ -350,16 +266,16 @@ func TestRedriveShowsWhatHappenedToTheEvents(t *testing.T) {
 func TestRedrivenEventSaysWhichDeadLetterComesFirst(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.die("a", "1", "no warehouse")
-	s.die("b", "1", "no warehouse")
+	s.Die("a", "1", "no warehouse")
+	s.Die("b", "1", "no warehouse")
 	order := inbox.Order{Filter: inbox.Filter{ID: "b"}, By: "ada", Why: "try one"}
-	if out, err := s.in.Redrive(t.Context(), order); err != nil || out.Done != 1 {
+	if out, err := s.Inbox.Redrive(t.Context(), order); err != nil || out.Done != 1 {
 		t.Fatal(out, err)
 	}
 	const first = "the dead letter a of the same key comes first"
 	s.has(s.get(http.StatusOK, "event?id=b"), first)
 	order.Filter.ID = "a"
-	if out, err := s.in.Redrive(t.Context(), order); err != nil || out.Done != 1 {
+	if out, err := s.Inbox.Redrive(t.Context(), order); err != nil || out.Done != 1 {
 		t.Fatal(out, err)
 	}
 	if strings.Contains(s.get(http.StatusOK, "event?id=b"), first) {
@@ -372,10 +288,10 @@ func TestTimesOfACauseAfterAFailedRedrive(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	for n := range 3 {
-		s.die(fmt.Sprint("a", n), fmt.Sprint(n), "no warehouse")
+		s.Die(fmt.Sprint("a", n), fmt.Sprint(n), "no warehouse")
 	}
 	for id, age := range map[string]time.Duration{"a0": 10 * time.Minute, "a1": 3 * time.Hour, "a2": 2 * time.Hour} {
-		if _, err := s.db.Exec(`UPDATE seambus_parked SET parked_at = ? WHERE event_id = ?`, time.Now().Add(-age).UnixMicro(), id); err != nil {
+		if _, err := s.DB.Exec(`UPDATE seambus_parked SET parked_at = ? WHERE event_id = ?`, time.Now().Add(-age).UnixMicro(), id); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -391,9 +307,9 @@ func TestTimesOfACauseAfterAFailedRedrive(t *testing.T) {
 func TestRedriveKeepsItsRateAndCanBeStopped(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := newSiteWithoutServer(t, dialecttest.SQLite(t).Migrated(t, dialect.SetInbox, dialect.SetOutbox))
+		s := visit(t, consoletest.New(t))
 		for n := range 5 {
-			s.die(fmt.Sprint("a", n), fmt.Sprint(n), "no warehouse")
+			s.Die(fmt.Sprint("a", n), fmt.Sprint(n), "no warehouse")
 		}
 		choice := form(s.firstCause())
 		choice.Set("action", "redrive")
@@ -408,7 +324,7 @@ func TestRedriveKeepsItsRateAndCanBeStopped(t *testing.T) {
 		await.Virtual(time.Millisecond)
 		s.has(s.do(http.StatusOK, http.MethodPost, "stop", url.Values{"id": {id}}), "Stopped: 2 of 5")
 		await.Virtual(time.Minute)
-		if n := s.dead(); n != 3 {
+		if n := s.Dead(); n != 3 {
 			t.Errorf("%d dead letters are left, want 3", n)
 		}
 	})
@@ -417,27 +333,27 @@ func TestRedriveKeepsItsRateAndCanBeStopped(t *testing.T) {
 func TestReadingAndChangingAreSeparateRights(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.die("a", "1", "no warehouse")
+	s.Die("a", "1", "no warehouse")
 	order := form(s.firstCause())
 	order.Set("action", "discard")
 	order.Set("why", "because")
 	order.Set("rate", "10")
 
-	s.user = console.User{Name: "bob", Reads: true}
+	s.User = console.User{Name: "bob", Reads: true}
 	if page := s.firstCause(); strings.Contains(page, "<button name=\"action\"") {
 		t.Error("a reader is offered actions")
 	}
 	s.has(s.do(http.StatusForbidden, http.MethodPost, "act", order), "not change anything")
-	s.user = console.User{Reads: true, Changes: true} // the audit needs a name
+	s.User = console.User{Reads: true, Changes: true} // the audit needs a name
 	s.do(http.StatusForbidden, http.MethodPost, "act", order)
-	s.user = console.User{Name: "eve", Changes: true}
+	s.User = console.User{Name: "eve", Changes: true}
 	for _, page := range []string{"./", "dead", "event?id=a", "key?key=1", "audit", "search?q=a", "dead.csv?id=x"} {
 		if text := s.get(http.StatusForbidden, page); strings.Contains(text, "warehouse") {
 			t.Errorf("%s tells something", page)
 		}
 	}
 	s.do(http.StatusForbidden, http.MethodPost, "act", order)
-	if s.dead() != 1 {
+	if s.Dead() != 1 {
 		t.Error("the letter is gone")
 	}
 }
@@ -445,7 +361,7 @@ func TestReadingAndChangingAreSeparateRights(t *testing.T) {
 func TestRequestsFromOtherSitesChangeNothing(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.die("a", "1", "no warehouse")
+	s.Die("a", "1", "no warehouse")
 	order := form(s.firstCause())
 	order.Set("action", "discard")
 	order.Set("why", "because")
@@ -453,7 +369,7 @@ func TestRequestsFromOtherSitesChangeNothing(t *testing.T) {
 	s.has(s.do(http.StatusForbidden, http.MethodPost, "act", order, "Sec-Fetch-Site", "cross-site"), "came from another site")
 	s.do(http.StatusForbidden, http.MethodPost, "act", order, "Origin", "https://elsewhere.example")
 	s.do(http.StatusMethodNotAllowed, http.MethodGet, "act?"+order.Encode(), nil)
-	if s.dead() != 1 {
+	if s.Dead() != 1 {
 		t.Error("the letter is gone")
 	}
 }
@@ -461,7 +377,7 @@ func TestRequestsFromOtherSitesChangeNothing(t *testing.T) {
 func TestEventPageHidesThePayloadUntilAskedFor(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.die("a", "41", "no warehouse")
+	s.Die("a", "41", "no warehouse")
 	page := s.get(http.StatusOK, "event?id=a")
 	s.has(page, "given up after 3 attempts: permanent: no warehouse", "order.shipped", `<a href="event?id=a&amp;payload=1">`, "&lt;script&gt;alert(1)&lt;/script&gt;")
 	if strings.Contains(page, "{&#34;order&#34;") || strings.Contains(page, "<script") {
@@ -471,7 +387,7 @@ func TestEventPageHidesThePayloadUntilAskedFor(t *testing.T) {
 	s.has(s.order(page, url.Values{"action": {"redrive"}}), "Done: 1 of 1 dead letter ")
 
 	s = newSite(t, console.WithoutPayloads())
-	s.die("a", "41", "no warehouse")
+	s.Die("a", "41", "no warehouse")
 	if page := s.get(http.StatusOK, "event?id=a&payload=1"); strings.Contains(page, "{&#34;") || strings.Contains(page, "{\n") {
 		t.Errorf("the payload is shown:\n%s", page)
 	}
@@ -480,12 +396,12 @@ func TestEventPageHidesThePayloadUntilAskedFor(t *testing.T) {
 func TestSearchAndKey(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.die("e-1", "41", "no warehouse")
+	s.Die("e-1", "41", "no warehouse")
 	s.has(s.get(http.StatusOK, "search?q=e-1"), `<a href="event?id=e-1">`)
 	s.has(s.get(http.StatusOK, "search?q=WAREhouse"), `<a href="cause?`, "dead letters such as e-1: order.shipped, no warehouse")
 	s.has(s.get(http.StatusOK, "search?q=order.shipped"), `<a href="cause?`)
-	s.die("n-1", "42", "no room for order 42")
-	s.die("n-2", "43", "no room for order 43")
+	s.Die("n-1", "42", "no room for order 42")
+	s.Die("n-2", "43", "no room for order 43")
 	found := s.get(http.StatusOK, "search?q=order+42") // not the latest error of its cause
 	s.has(found, "dead letters such as n-1: order.shipped, no room for order 42")
 	if strings.Index(found, `href="key?key=`) > strings.Index(found, `href="cause?`) {
@@ -505,7 +421,7 @@ func TestSearchAndKey(t *testing.T) {
 func TestTextOfEventsStaysText(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.die(`=cmd|'/c calc'!A1`, "@SUM(1)", "<img src=x onerror=alert(1)>\u202Egnp.exe")
+	s.Die(`=cmd|'/c calc'!A1`, "@SUM(1)", "<img src=x onerror=alert(1)>\u202Egnp.exe")
 	for _, page := range []string{"dead", "search?q=img", "key?key=%40SUM%281%29", "event?id=" + url.QueryEscape(`=cmd|'/c calc'!A1`)} {
 		text := s.get(http.StatusOK, page)
 		if strings.Contains(text, "<img") || strings.Contains(text, "\u202E") {
@@ -519,7 +435,7 @@ func TestTextOfEventsStaysText(t *testing.T) {
 
 func TestHandlerReportsInvalidServices(t *testing.T) {
 	t.Parallel()
-	in := newSite(t).in
+	in := newSite(t).Inbox
 	for want, services := range map[string][]console.Service{
 		"no services":                    nil,
 		"neither outbox nor inbox":       {{}},

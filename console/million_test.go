@@ -1,74 +1,83 @@
 package console_test
 
 import (
+	"cmp"
 	"database/sql"
 	"fmt"
 	"net/http"
 	"os"
-	"slices"
 	"strconv"
 	"testing"
 	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 const (
 	eventsOfKey = 10
 	manyCauses  = 40
-	// pageTarget is the longest time for a page if SEAMBUS_TEST_PARKED is set.
+	// pageTarget is the longest time for a page in the benchmark.
 	pageTarget = 100 * time.Millisecond
 )
 
-// Each page is as fast with a million events, handled ones and dead letters, as with a few. Set the
-// number in SEAMBUS_TEST_PARKED to check the times.
+var databases = map[string]func(testing.TB) dialecttest.Database{
+	"sqlite": dialecttest.SQLite, "postgres": dialecttest.Postgres, "mysql": dialecttest.MySQL,
+}
+
 func TestPagesWithManyEvents(t *testing.T) {
-	rows, timed := 3000, false
-	if text := os.Getenv("SEAMBUS_TEST_PARKED"); text != "" {
-		var err error
-		if rows, err = strconv.Atoi(text); err != nil || rows < 1000 {
-			t.Fatalf("SEAMBUS_TEST_PARKED is %q, want a number, 1000 at least", text)
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		s, pages := newFilledSite(t, d, testlevel.Size(1000, 3000, 1_000_000))
+		for _, page := range pages {
+			s.get(http.StatusOK, page)
 		}
-		timed = true
+	})
+}
+
+// Each page is fast with a million events, handled ones and dead letters. SEAMBUS_TEST_PARKED sets
+// another number.
+func BenchmarkPagesWithManyEvents(b *testing.B) {
+	text := cmp.Or(os.Getenv("SEAMBUS_TEST_PARKED"), "1000000")
+	rows, err := strconv.Atoi(text)
+	if err != nil || rows < 1000 {
+		b.Fatalf("SEAMBUS_TEST_PARKED is %q, want a number, 1000 at least", text)
 	}
-	for name, database := range map[string]func(testing.TB) dialecttest.Database{
-		"sqlite": dialecttest.SQLite, "postgres": dialecttest.Postgres, "mysql": dialecttest.MySQL,
-	} {
-		t.Run(name, func(t *testing.T) {
-			d := database(t)
-			db := d.Migrated(t, dialect.SetInbox, dialect.SetOutbox)
-			fill(t, d.Name, db, rows)
-			s := newSiteOn(t, db)
-			for _, page := range []string{
-				"./", "dead", "cause?id=7", fmt.Sprintf("event?id=%d", rows/2), "key?key=7", "key?key=7&topic=orders", "search?q=7", "search?q=nothing",
-				"audit", "scheduled", "stale", "waiting",
-			} {
-				times := make([]time.Duration, 1)
-				if timed {
-					times = make([]time.Duration, 5)
-				}
-				for i := range times {
-					began := time.Now()
-					s.get(http.StatusOK, page)
-					times[i] = time.Since(began)
-				}
-				slices.Sort(times)
-				middle := times[len(times)/2]
-				t.Logf("%-50s %7.1f ms", page, float64(middle.Microseconds())/1000)
-				if timed && middle > pageTarget {
-					t.Errorf("%s takes %v, want at most %v", page, middle, pageTarget)
-				}
+	for name, database := range databases {
+		b.Run(name, func(b *testing.B) {
+			s, pages := newFilledSite(b, database(b), rows)
+			for _, page := range pages {
+				b.Run(page, func(b *testing.B) {
+					visitor := visit(b, s.Site)
+					for b.Loop() {
+						visitor.get(http.StatusOK, page)
+					}
+					if mean := b.Elapsed() / time.Duration(b.N); mean > pageTarget {
+						b.Errorf("the page takes %v, want at most %v", mean, pageTarget)
+					}
+				})
 			}
 		})
+	}
+}
+
+// newFilledSite returns a site whose tables have this many rows, and the links to its pages.
+func newFilledSite(tb testing.TB, d dialecttest.Database, rows int) (s *site, pages []string) {
+	tb.Helper()
+	db := d.Migrated(tb, dialect.SetInbox, dialect.SetOutbox)
+	fill(tb, d.Name, db, rows)
+	return newSiteOn(tb, db), []string{
+		"./", "dead", "cause?id=7", fmt.Sprintf("event?id=%d", rows/2), "key?key=7", "key?key=7&topic=orders", "search?q=7", "search?q=nothing",
+		"audit", "scheduled", "stale", "waiting",
 	}
 }
 
 // fill adds n published rows to the outbox, n handled events, n dead letters with manyCauses
 // causes, and n entries to both audits. Their times are 600 ms apart, so a million rows cover a
 // week.
-func fill(t *testing.T, name dialect.Name, db *sql.DB, n int) {
-	t.Helper()
+func fill(tb testing.TB, name dialect.Name, db *sql.DB, n int) {
+	tb.Helper()
 	series := fmt.Sprintf(`WITH RECURSIVE s(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM s WHERE i < %d - 1)`, n)
 	text, payload, now, micros := "TEXT", "zeroblob(200)", fmt.Sprint(time.Now().UnixMicro()), "- (%d - i) * 600000"
 	statements := []string{`ANALYZE`}
@@ -99,9 +108,9 @@ SELECT %s, 'shop', 'orders', 'order.placed', %s, %s, %s, %s, 3 FROM s`, series, 
 SELECT 'billing', 'orders', %s, 'shop', %s, 'order.placed', 'h', %s, '{}', %s, 'dead', 0, 1, 'permanent', 'r', %s, %d + i * 600000 FROM s`,
 			series, key, id, id, payload, cause, time.Now().Add(-time.Duration(n)*600*time.Millisecond).UnixMicro()),
 	}, statements...)
-	conn, err := db.Conn(t.Context())
+	conn, err := db.Conn(tb.Context())
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	defer conn.Close()
 	if name == dialect.MySQL {
@@ -109,8 +118,8 @@ SELECT 'billing', 'orders', %s, 'shop', %s, 'order.placed', 'h', %s, '{}', %s, '
 		statements = append([]string{deep}, statements...) // MariaDB and MySQL have different names for this setting
 	}
 	for _, text := range statements {
-		if _, err := conn.ExecContext(t.Context(), text); err != nil {
-			t.Fatalf("%v: %s", err, text)
+		if _, err := conn.ExecContext(tb.Context(), text); err != nil {
+			tb.Fatalf("%v: %s", err, text)
 		}
 	}
 }

@@ -19,13 +19,13 @@ func TestEveryRouteRefusesUsersWithoutItsRight(t *testing.T) {
 	s := newSite(t)
 	for _, route := range console.Routes() {
 		method, link, _ := strings.Cut(strings.TrimSuffix(route, "{$}"), " /")
-		s.user = console.User{Name: "eve", Changes: true}
+		s.User = console.User{Name: "eve", Changes: true}
 		s.has(s.do(http.StatusForbidden, method, link, nil), "not allowed to see")
 		if method == http.MethodGet {
 			continue
 		}
 		for _, user := range []console.User{{Name: "bob", Reads: true}, {Name: " ", Reads: true, Changes: true}} {
-			s.user = user
+			s.User = user
 			s.has(s.do(http.StatusForbidden, method, link, nil), "not change anything")
 		}
 	}

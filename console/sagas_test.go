@@ -13,7 +13,7 @@ import (
 func (s *site) addInstance(id, status string, due time.Duration) {
 	s.t.Helper()
 	began := time.Now().Add(due - 24*time.Hour).UnixMicro()
-	_, err := s.db.Exec(`INSERT INTO seambus_sagas (id, saga, status, state, details, created_at, updated_at, due_at)
+	_, err := s.DB.Exec(`INSERT INTO seambus_sagas (id, saga, status, state, details, created_at, updated_at, due_at)
 VALUES (?, 'checkout', ?, '{"street":"<b>Elm","paid":true}', '{"deadlines":{"stock":{"at":"2031-01-02T03:04:05Z"}},
 "skipped":[{"eventId":"e9","type":"order.placed","reason":"started before"}]}', ?, ?, ?)`, id, status, began, began, time.Now().Add(due).UnixMicro())
 	if err != nil {
@@ -30,11 +30,11 @@ func TestSagaInstancesAreShownAndOverdueOnesListed(t *testing.T) {
 	s.addInstance("late", "open", -time.Hour)
 	s.has(s.get(http.StatusOK, "sagas"), `href="key?key=late"`, "stock")
 	s.has(s.get(http.StatusOK, "key?key=late&payload=1"), "should have finished", "2031-01-02", "&lt;b&gt;Elm", "started before")
-	private := newSiteOn(t, s.db, console.WithoutPayloads())
+	private := newSiteOn(t, s.DB, console.WithoutPayloads())
 	if strings.Contains(s.get(http.StatusOK, "key?key=late")+private.get(http.StatusOK, "key?key=late&payload=1"), "Elm") {
 		t.Error("a page shows the state without being asked or allowed to")
 	}
-	if _, err := s.db.Exec(`DROP TABLE seambus_sagas`); err != nil {
+	if _, err := s.DB.Exec(`DROP TABLE seambus_sagas`); err != nil {
 		t.Fatal(err)
 	}
 	s.has(s.get(http.StatusOK, "sagas"), "Some instances are unknown")
@@ -43,8 +43,8 @@ func TestSagaInstancesAreShownAndOverdueOnesListed(t *testing.T) {
 func TestErasedEventIsShownAsErased(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.die("e1", "41", "no such street")
-	_, err := s.in.Erase(t.Context(), inbox.EraseRequest{
+	s.Die("e1", "41", "no such street")
+	_, err := s.Inbox.Erase(t.Context(), inbox.EraseRequest{
 		Group: "shipping", Topic: "orders", Source: "shop", ID: "e1", Key: "41", Unhandled: true, By: "ada", Why: "request 7",
 	})
 	if err != nil {

@@ -18,11 +18,11 @@ func TestStaleEventsAreShownApartFromDeadLetters(t *testing.T) {
 		e.Source, e.Type, e.PartitionKey, e.HasVersion = "shop", "order.shipped", "41", true
 		msg := e.Message()
 		msg.SetContext(transport.WithDelivery(t.Context(), &transport.Delivery{Topic: "orders", Group: "shipping"}))
-		if _, err := s.in.Middleware("")(func(*message.Message) ([]*message.Message, error) { return nil, nil })(msg); err != nil {
+		if _, err := s.Inbox.Middleware("")(func(*message.Message) ([]*message.Message, error) { return nil, nil })(msg); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := s.db.Exec(`DELETE FROM seambus_inbox`); err != nil { // ids are kept for a shorter time
+	if _, err := s.DB.Exec(`DELETE FROM seambus_inbox`); err != nil { // ids are kept for a shorter time
 		t.Fatal(err)
 	}
 	overview := s.get(http.StatusOK, "./")

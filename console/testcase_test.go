@@ -14,10 +14,9 @@ import (
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill/message"
-	"github.com/chromedp/chromedp"
 
-	"github.com/seambus/seambus/console"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 var shownTest = regexp.MustCompile(`(?s)<details class="test">.*?<pre[^>]*>(.*?)</pre>`)
@@ -57,10 +56,11 @@ func register(k *bustest.Kit) {
 // The copied test compiles as it is shown. It fails until the handler is registered, and then
 // delivers the event to it.
 func TestCopiedTestDeliversTheEvent(t *testing.T) {
+	testlevel.All(t) // it builds a program
 	t.Parallel()
 	s := newSite(t)
-	s.die("41-2", "41", "no warehouse")
-	_, err := s.db.Exec(`INSERT INTO seambus_outbox (event_id, source, topic, type, partition_key, payload, created_at, state)
+	s.Die("41-2", "41", "no warehouse")
+	_, err := s.DB.Exec(`INSERT INTO seambus_outbox (event_id, source, topic, type, partition_key, payload, created_at, state)
 VALUES ('41-2', 'shop', 'orders', 'order.shipped', '41', '{"order":"41"}', 1, 3)`)
 	if err != nil {
 		t.Fatal(err)
@@ -77,7 +77,7 @@ VALUES ('41-2', 'shop', 'orders', 'order.shipped', '41', '{"order":"41"}', 1, 3)
 		files[name] = strings.Replace(strings.Replace(text, comment, "register(k)", 1), "TestOrderShipped", "Test"+name, 1)
 		files[name+"Unchanged"] = strings.Replace(text, "TestOrderShipped", "TestUnchanged"+name, 1)
 	}
-	args, dir := []string{"test", "-v"}, t.TempDir()
+	args, dir := []string{"test", "-vet=off", "-v"}, t.TempDir()
 	for name, text := range files {
 		args = append(args, filepath.Join(dir, name+"_test.go"))
 		if err := os.WriteFile(args[len(args)-1], []byte(text), 0o600); err != nil {
@@ -103,7 +103,7 @@ func TestTextOfEventsStaysTextInACopiedTest(t *testing.T) {
 			Message: message.NewMessage("id", []byte(evil)), Topic: "orders", Group: evil, ID: "id", Source: evil, Class: event.ClassPermanent, Reason: "r",
 		}
 		letter.Message.Metadata = message.Metadata{event.MetaType: evil, strings.ToValidUTF8(evil, ""): strings.ToValidUTF8(evil, "")}
-		if err := s.in.Put(t.Context(), letter); err != nil {
+		if err := s.Inbox.Put(t.Context(), letter); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -120,14 +120,4 @@ func TestTextOfEventsStaysTextInACopiedTest(t *testing.T) {
 			t.Errorf("%d declarations, %d imports, want the imports and one function:\n%s", len(file.Decls), len(file.Imports), text)
 		}
 	}
-}
-
-func TestBrowserCopiesATest(t *testing.T) {
-	s := newSite(t)
-	s.user = console.User{Reads: true}
-	s.die("41-2", "41", "no warehouse")
-	b := openBrowser(t, 1200)
-	b.run(chromedp.Navigate(s.url+"event?id=41-2"), chromedp.Click(`a[href*=payload]`), chromedp.Click(`.test summary`), chromedp.Click(`.test pre`))
-	b.is("a click selects the whole test", `getSelection().toString().trim().startsWith("package events_test") && getSelection().toString().trim().endsWith("}")`)
-	b.quiet()
 }

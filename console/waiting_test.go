@@ -21,16 +21,16 @@ func TestUsersWithTheRightMoveAWaitingEvent(t *testing.T) {
 	msg.Metadata = message.Metadata{event.MetaID: "a", event.MetaType: "order.shipped", event.MetaSource: "shop"}
 	msg.SetContext(transport.WithDelivery(t.Context(), &transport.Delivery{Topic: "orders", Group: "shipping"}))
 	consume.Of(msg).Waiting = &consume.Waiting{Attempts: 3, Last: event.Failure{Class: event.ClassTransient, Reason: "<b>closed"}}
-	if _, err := s.in.Delay(msg, 150*time.Minute); err != nil {
+	if _, err := s.Inbox.Delay(msg, 150*time.Minute); err != nil {
 		t.Fatal(err)
 	}
 	s.has(s.get(http.StatusOK, "waiting"), "in 2 hours", "transient: &lt;b&gt;closed", `<td class="n">3</td>`)
 
-	s.user.Changes = false
+	s.User.Changes = false
 	if strings.Contains(s.get(http.StatusOK, "event?id=a"), "Try now") {
 		t.Error("a reader sees the form")
 	}
-	s.user.Changes = true
+	s.User.Changes = true
 	order := form(s.get(http.StatusOK, "event?id=a"))
 	order.Set("action", "try-now")
 	s.do(http.StatusBadRequest, http.MethodPost, "move", order) // without a reason
