@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/store/storetest"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/verify"
 )
@@ -102,6 +103,24 @@ func TestARepairKeepsTheOrderOfEventsOnTheirWay(t *testing.T) {
 	s.start()
 	s.caughtUp()
 	s.applied("a1 a2 b2 b3")
+}
+
+// Live events wait only when the repair has begun. These events have no version, so the inbox would
+// apply aB after aC.
+func TestAnEventThatIsOvertakenJustBeforeTheRepairIsRefused(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		s := newScene(t, d, inMemory)
+		s.start()
+		s.publish("aA aB! bA!")
+		s.applied("aA")
+		s.services[0].Inbox = storetest.BeforeBegin(t, d, "FROM seambus_backfills", func() {
+			s.publish("aC")
+			s.applied("aA aC")
+		})
+		s.repair(signed, "missing Applied=1 Missing=2 Repaired=1 Refused=1 aB bA")
+		s.await(`SELECT event_id FROM seambus_audit WHERE action = 'repair'`, "bA")
+	})
 }
 
 // The snapshot a02 has version 2. The live a2 is parked behind it when the repairs begin.

@@ -1,0 +1,58 @@
+package erase_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/seambus/seambus/erase"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/store/storetest"
+	"github.com/seambus/seambus/outbox"
+)
+
+func TestEventThatIsReplayedAfterTheSearchIsKept(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		const pending = `SELECT event_id FROM seambus_outbox WHERE state = 0`
+		s := newScene(t, d)
+		stopRelay := s.start(s.box.Run)
+		s.record("a1")
+		s.awaitRows(s.shop, pending, "")
+		stopRelay()
+
+		shop := storetest.BeforeBegin(t, d, "FROM seambus_outbox_audit", func() { // the search reads the audit last
+			s.did(s.op.Replay(t.Context(), outbox.Order{All: true, By: "bob", Why: "test"}))
+		})
+		r, err := erase.Events(t.Context(), []erase.Service{{Outboxes: []erase.Tables{{DB: shop}}}}, signed(erase.Order{IDs: []string{"a1"}}))
+		if err != nil || with(r, erase.Kept) != "a1" || !slices.Contains(dialecttest.Search(t, s.shop, address), "seambus_outbox.payload") {
+			t.Fatalf("want a1 kept with its payload: %+v, %v", r, err)
+		}
+		s.awaitRows(s.shop, pending, "a1")
+	})
+}
+
+// The retention may delete a finished instance, and an event may then start a new one with its id.
+func TestInstanceThatStartsAgainAfterTheSearchIsKept(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		s := &scene{T: t, billing: d.Migrated(t, dialect.SetInbox)}
+		of, err := dialect.For(s.billing)
+		s.must(err)
+		run := dialect.NewRunner(s.billing, of, "")
+		replaceInstance := func(status string) {
+			s.did(run.Exec(t.Context(), s.billing, `DELETE FROM seambus_sagas {all}`))
+			s.did(run.Exec(t.Context(), s.billing, `INSERT INTO seambus_sagas (id, saga, status, state, details, created_at, updated_at, due_at)
+VALUES ('a', 'billing', $1, '{}', '{}', {now}, {now}, {now})`, status))
+		}
+		replaceInstance("finished")
+
+		billing := storetest.BeforeBegin(t, d, "FROM seambus_sagas WHERE id", func() { replaceInstance("open") })
+		r, err := erase.Events(t.Context(), []erase.Service{{Inbox: billing}}, signed(erase.Order{Keys: []string{"a"}}))
+		if err != nil || with(r, erase.Kept) != "a" {
+			t.Fatalf("want the instance kept: %+v, %v", r, err)
+		}
+		s.awaitRows(s.billing, `SELECT concat(id, ':', status) FROM seambus_sagas`, "a:open")
+		s.awaitRows(s.billing, `SELECT action FROM seambus_audit`, "")
+	})
+}
