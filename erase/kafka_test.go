@@ -11,18 +11,13 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport/kafka"
 )
 
 func TestEventThatOnlyKafkaHasIsFoundAndNeverStored(t *testing.T) {
 	t.Parallel()
-	const remedy = "SEAMBUS_TEST_KAFKA_BROKERS is not set: run scripts/services up all"
-	brokers := os.Getenv("SEAMBUS_TEST_KAFKA_BROKERS")
-	if brokers == "" && os.Getenv("CI") == "true" {
-		t.Fatal(remedy)
-	} else if brokers == "" {
-		t.Skip(remedy)
-	}
+	brokers := testlevel.Server(t, "SEAMBUS_TEST_KAFKA_BROKERS")
 	s, ctx := newScene(t, dialecttest.SQLite(t)), t.Context()
 	broker, err := kafka.New(ctx, strings.Split(brokers, ","), kafka.WithPrefix(rand.Text()+"-"), kafka.WithTopicCreation(kafka.TopicConfig{Partitions: 1}))
 	s.must(err)

@@ -2,22 +2,18 @@ package erase_test
 
 import (
 	"database/sql"
-	"os"
 	"testing"
-	"time"
 
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 // An open transaction locks a row of another key in each table. An erasure that locked what it reads would wait.
 func TestLargeTablesAreSearchedWithoutLocks(t *testing.T) {
 	t.Parallel()
 	const ten = `(SELECT 0 AS n UNION SELECT 1 UNION SELECT 2 UNION SELECT 3 UNION SELECT 4 UNION SELECT 5 UNION SELECT 6 UNION SELECT 7 UNION SELECT 8 UNION SELECT 9)`
-	numbers, digits := ten, 2
-	if os.Getenv("SEAMBUS_TEST_ERASE_MILLION") != "" {
-		digits = 6
-	}
+	numbers, digits := ten, testlevel.Size(2, 2, 6) // 100 rows, or a million
 	for range digits - 1 {
 		numbers = `(SELECT 10 * a.n + b.n AS n FROM ` + numbers + ` a, ` + ten + ` b)`
 	}
@@ -39,8 +35,6 @@ SELECT 'billing', 'shop', concat('e', n), 'customers', concat('k', n), now()` + 
 			defer tx.Rollback()
 			s.must(tx.QueryRow(`SELECT 1 FROM ` + rows + ` FOR UPDATE`).Scan(new(int)))
 		}
-		began := time.Now()
 		s.erase(erase.Order{Keys: []string{"k77"}, Unhandled: true}, "e77", "")
-		t.Log("the erasure took", time.Since(began))
 	})
 }

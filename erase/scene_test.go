@@ -63,7 +63,8 @@ func newScene(t *testing.T, d dialecttest.Database) *scene {
 	s := &scene{T: t, shop: d.Migrated(t, dialect.SetOutbox, dialect.SetLog), billing: d.Another(t).Migrated(t, dialect.SetInbox)}
 	s.logger = slog.New(slog.NewTextHandler(&s.output, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	var err error
-	s.log, err = sqllog.New(t.Context(), s.shop, sqllog.WithPartitions(1), sqllog.WithPoll(poll), sqllog.WithCommitInterval(poll), sqllog.WithLogger(s.logger))
+	s.log, err = sqllog.New(t.Context(), s.shop, sqllog.WithPartitions(1), sqllog.WithPoll(poll), sqllog.WithCommitInterval(poll),
+		sqllog.WithLease(time.Hour), sqllog.WithLogger(s.logger))
 	s.must(err)
 	t.Cleanup(func() { s.log.Close() })
 	s.in, err = inbox.New(s.billing)
@@ -74,7 +75,8 @@ func newScene(t *testing.T, d dialecttest.Database) *scene {
 
 func (s *scene) newRelay() {
 	var err error
-	s.box, err = outbox.New(s.shop, hooked{s.log, s}, outbox.WithSource("shop"), outbox.WithBaggage(), outbox.WithPoll(poll), outbox.WithLogger(s.logger))
+	s.box, err = outbox.New(s.shop, hooked{s.log, s}, outbox.WithSource("shop"), outbox.WithBaggage(), outbox.WithPoll(poll),
+		outbox.WithLeaseTTL(time.Hour), outbox.WithLogger(s.logger))
 	s.must(err)
 	s.op, err = s.box.Operator()
 	s.must(err)

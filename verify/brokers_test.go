@@ -6,7 +6,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/sqllog"
@@ -26,17 +26,9 @@ import (
 	"github.com/seambus/seambus/verify"
 )
 
-func server(t *testing.T, variable string) string {
-	if os.Getenv(variable) == "" && os.Getenv("CI") == "true" {
-		t.Fatalf("%s is not set: run scripts/services up all", variable)
-	} else if os.Getenv(variable) == "" {
-		t.Skipf("%s is not set: run scripts/services up all", variable)
-	}
-	return os.Getenv(variable)
-}
-
 func onSQL(t *testing.T, db *sql.DB) transport.Transport {
-	tr, err := sqllog.New(t.Context(), db, sqllog.WithMigrate(), sqllog.WithPartitions(2), sqllog.WithCommitInterval(10*time.Millisecond))
+	tr, err := sqllog.New(t.Context(), db, sqllog.WithMigrate(), sqllog.WithPartitions(2), sqllog.WithLease(time.Hour),
+		sqllog.WithCommitInterval(10*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +36,7 @@ func onSQL(t *testing.T, db *sql.DB) transport.Transport {
 }
 
 func onKafka(t *testing.T, _ *sql.DB) transport.Transport {
-	tr, err := kafka.New(t.Context(), strings.Split(server(t, "SEAMBUS_TEST_KAFKA_BROKERS"), ","), kafka.WithPrefix(rand.Text()+"-"),
+	tr, err := kafka.New(t.Context(), strings.Split(testlevel.Server(t, "SEAMBUS_TEST_KAFKA_BROKERS"), ","), kafka.WithPrefix(rand.Text()+"-"),
 		kafka.WithTopicCreation(kafka.TopicConfig{Partitions: 2}), kafka.WithCommitInterval(10*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
@@ -53,7 +45,7 @@ func onKafka(t *testing.T, _ *sql.DB) transport.Transport {
 }
 
 func onSQS(t *testing.T, _ *sql.DB) transport.Transport {
-	first, _, _ := strings.Cut(server(t, "SEAMBUS_TEST_SQS_ENDPOINT"), ",")
+	first, _, _ := strings.Cut(testlevel.Server(t, "SEAMBUS_TEST_SQS_ENDPOINT"), ",")
 	endpoint := first[strings.Index(first, "=")+1:] // without the emulator's name
 	client := awssqs.NewFromConfig(aws.Config{
 		Region: "us-east-1", BaseEndpoint: &endpoint, Credentials: credentials.NewStaticCredentialsProvider("test", "test", ""),

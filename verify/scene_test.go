@@ -178,7 +178,8 @@ func (s *scene) background(run func(context.Context) error) (stop func()) {
 }
 
 func (s *scene) producer(name, prefix string) *outbox.Outbox {
-	box, err := outbox.New(s.db, lossy{s.broker, &s.lost}, outbox.WithSource(name), outbox.WithTablePrefix(prefix), outbox.WithLogger(quiet))
+	box, err := outbox.New(s.db, lossy{s.broker, &s.lost}, outbox.WithSource(name), outbox.WithTablePrefix(prefix),
+		outbox.WithLeaseTTL(time.Hour), outbox.WithLogger(quiet))
 	s.must(err)
 	s.background(box.Run)
 	s.services = append(s.services, verify.Service{Name: name, Outboxes: []verify.Outbox{{DB: s.db, Prefix: prefix}}})

@@ -58,8 +58,9 @@ func TestOnlyRowsOfTheHandlingTimeAreSearched(t *testing.T) {
 		"shipping": {time.Hour - clockMargin, 5*time.Hour + longHandler},
 		"shop":     {-clockMargin, 5*time.Hour + untracked + longHandler}, // its handlers may have no inbox
 	} {
-		if from, to := e.causing(service); from.Sub(at) != want[0] || to.Sub(at) != want[1] {
-			t.Errorf("%s: %v to %v, want %v", service, from.Sub(at), to.Sub(at), want)
+		wantFrom, wantTo := at.Add(want[0]), at.Add(want[1])
+		if from, to := e.causing(service); !from.Equal(wantFrom) || !to.Equal(wantTo) {
+			t.Errorf("%s: %v to %v, want %v to %v", service, from, to, wantFrom, wantTo)
 		}
 	}
 	if from, to := new(Event).causing("shop"); !from.IsZero() || !to.IsZero() {
