@@ -31,6 +31,7 @@ func TestLettersWithASecondIDAreErased(t *testing.T) {
 		s.record("a1")
 		refuse("south", "b1", "x", address)
 		s.awaitRows(s.billing, `SELECT count(*) FROM seambus_parked WHERE state = 'dead'`, "4")
+		s.awaitRows(s.shop, `SELECT event_id FROM seambus_outbox WHERE state < 3`, "") // the group may be faster than the relay's mark
 
 		s.did(s.in.Discard(t.Context(), inbox.Order{Filter: inbox.Filter{Key: "a"}, By: "bob", Why: quote}))
 		s.erase(erase.Order{Keys: []string{"a"}}, "a1", "")
