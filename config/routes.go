@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -180,7 +181,7 @@ func hasRoutes(ctx context.Context, db *sql.DB, at store) (bool, error) {
 	case err != nil, at.set == dialect.SetLog:
 		return false, err
 	case at.set == dialect.SetInbox:
-		subs, err := swap.NewInbox(db, d).Subscriptions(ctx)
+		subs, err := inboxstore.NewRoutes(db, d).Subscriptions(ctx)
 		return len(subs) > 0, err
 	}
 	plans, err := outboxstore.Routes{SQL: dialect.NewRunner(db, d, at.prefix).Within(dialect.Patience), In: db}.Plans(ctx)

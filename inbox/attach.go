@@ -39,7 +39,7 @@ func (in *Inbox) Attach(topic string, cfg transport.SubscriberConfig, t consume.
 	share := func(ctx context.Context, limiter *ratelimit.Limiter) error {
 		return in.shareRate(ctx, cfg.Group, limiter)
 	}
-	return consume.Attachment{Replay: r, ShareRate: share}, swap.NewInbox(in.db, in.store.Dialect), nil
+	return consume.Attachment{Replay: r, ShareRate: share}, swap.NewInbox(store.NewRoutes(in.db, in.store.Dialect)), nil
 }
 
 // shareRate is [consume.Attachment.ShareRate]. It logs when renewals begin to fail, and when they

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -18,7 +19,7 @@ func newGroup(t *testing.T, db *sql.DB) *Group {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &Group{Subscription: transport.Subscription{Topic: "orders", Group: "billing"}, Inbox: NewInbox(db, d), Log: slog.New(slog.DiscardHandler)}
+	return &Group{Subscription: transport.Subscription{Topic: "orders", Group: "billing"}, Inbox: NewInbox(inboxstore.NewRoutes(db, d)), Log: slog.New(slog.DiscardHandler)}
 }
 
 func wantAdmitted(t *testing.T, g *Group) {

@@ -47,9 +47,6 @@ func (p Plan) next(want Route, used bool) Plan {
 
 const maxEarlier = 20
 
-// window is how many rows are searched for a topic. No index has the topics.
-const window = 100_000
-
 // PlanTable is where an outbox keeps its plans. Package outboxstore implements it.
 type PlanTable interface {
 	// Plans returns the stored plans by topic.

@@ -13,6 +13,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -193,7 +194,7 @@ func (f *facts) readProgress(ctx context.Context, g *group, until time.Time) err
 	if err != nil {
 		return err
 	}
-	in := swap.NewInbox(g.service.Inbox, d)
+	in := swap.NewInbox(inboxstore.NewRoutes(g.service.Inbox, d))
 	if !f.options.Record || !g.finished() || len(f.doubts) > 0 {
 		g.progress, err = in.Read(ctx, g.subscription())
 		return err

@@ -14,6 +14,7 @@
 //	seambus_retentions  the retentions and types of each subscription
 //	seambus_pauses      paused subscriptions
 //	seambus_rates       each process's share of a rate limit
+//	seambus_routes      how far each group is in a change of broker
 //	seambus_notes       operators' notes on the causes of dead letters
 //	seambus_audit       what operators have done
 //
@@ -45,6 +46,7 @@
 // Settings and deletion:
 //
 //	retentions.go, types.go, pauses.go, rates.go  the settings of a subscription
+//	routes.go               the [Routes] of package swap
 //	expire.go               deletes what is older than its retention
 //
 // For operators:

@@ -1,0 +1,71 @@
+package inboxstore
+
+import (
+	"context"
+	"database/sql"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/transport"
+)
+
+// Routes stores how far each group is in a change of broker; package swap decides what that means.
+// Times are in microseconds since 1970.
+type Routes struct {
+	db  *sql.DB
+	run *dialect.Runner
+}
+
+// NewRoutes returns the table of db. It runs no statement.
+func NewRoutes(db *sql.DB, d dialect.Dialect) *Routes {
+	return &Routes{db: db, run: dialect.NewRunner(db, d, dialect.DefaultPrefix).Within(dialect.Patience)}
+}
+
+// Subscriptions returns those that have a progress.
+func (r *Routes) Subscriptions(ctx context.Context) ([]transport.Subscription, error) {
+	return dialect.Collect(ctx, r.run, r.db, func(rows *sql.Rows) (s transport.Subscription, err error) {
+		err = rows.Scan(&s.Topic, &s.Group)
+		return s, err
+	}, `SELECT topic, grp FROM seambus_routes`)
+}
+
+// Progress returns what is stored for a group, or [sql.ErrNoRows].
+func (r *Routes) Progress(ctx context.Context, s transport.Subscription) (text string, revision int64, err error) {
+	err = r.run.Row(ctx, r.db, `SELECT revision, progress FROM seambus_routes WHERE grp = $1 AND topic = $2`, s.Group, s.Topic).Scan(&revision, &text)
+	return text, revision, err
+}
+
+// Insert stores the first revision of a group's progress. It does nothing if there is one.
+func (r *Routes) Insert(ctx context.Context, s transport.Subscription, text string) error {
+	_, err := r.run.Exec(ctx, r.db, `INSERT INTO seambus_routes (grp, topic, revision, progress) VALUES ($1, $2, 1, $3)
+ON CONFLICT (grp, topic) DO NOTHING`, s.Group, s.Topic, text)
+	return err
+}
+
+// Replace stores the next revision. It returns false if the stored one is not revision.
+func (r *Routes) Replace(ctx context.Context, s transport.Subscription, revision int64, text string) (bool, error) {
+	n, err := r.run.Exec(ctx, r.db, `UPDATE seambus_routes SET revision = revision + 1, progress = $4 WHERE grp = $1 AND topic = $2 AND revision = $3`,
+		s.Group, s.Topic, revision, text)
+	return n > 0, err
+}
+
+// Began returns when the group first stored its settings for the topic, or zero.
+func (r *Routes) Began(ctx context.Context, s transport.Subscription) (began int64, err error) {
+	err = r.run.Row(ctx, r.db, `SELECT coalesce(max(began_at), 0) FROM seambus_retentions WHERE grp = $1 AND topic = $2`, s.Group, s.Topic).Scan(&began)
+	return began, err
+}
+
+// window is how many rows are searched for a topic. No index has the topics.
+const window = 100_000
+
+// FirstHandled searches the oldest rows and then the latest ones. It returns zero if it finds nothing.
+func (r *Routes) FirstHandled(ctx context.Context, s transport.Subscription) (int64, error) {
+	for _, order := range []string{"ASC", "DESC"} {
+		var at sql.NullInt64
+		err := r.run.Row(ctx, r.db, `SELECT {micros min(handled_at)}
+FROM (SELECT grp, topic, handled_at FROM seambus_inbox ORDER BY seq `+order+` LIMIT $3) sample WHERE grp = $1 AND topic = $2`, s.Group, s.Topic, window).Scan(&at)
+		if err != nil || at.Valid {
+			return at.Int64, err
+		}
+	}
+	return 0, nil
+}
