@@ -22,6 +22,7 @@ import (
 	"github.com/seambus/seambus/config/rdsiam"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
@@ -170,7 +171,7 @@ type store struct {
 }
 
 // defaultRetention is the retention of an outbox whose configuration does not set it.
-const defaultRetention = 7 * 24 * time.Hour
+const defaultRetention = outboxstore.DefaultRetention
 
 // logTransport is the transport that keeps its messages in a database.
 var logTransport = sqllog.Driver().Scheme()
