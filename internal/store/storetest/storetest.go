@@ -18,20 +18,7 @@ import (
 // begins. fn is called once, and the test fails if it is never called.
 func BeforeBegin(tb testing.TB, d dialecttest.Database, text string, fn func()) *sql.DB {
 	tb.Helper()
-	return open(tb, d, &connector{text: text, fn: fn})
-}
-
-// BeforeCommit is like [BeforeBegin], but calls fn before the next commit. The transaction still has
-// all its locks then.
-func BeforeCommit(tb testing.TB, d dialecttest.Database, text string, fn func()) *sql.DB {
-	tb.Helper()
-	return open(tb, d, &connector{text: text, fn: fn, atCommit: true})
-}
-
-func open(tb testing.TB, d dialecttest.Database, c *connector) *sql.DB {
-	tb.Helper()
-	c.driver = d.Open(tb).Driver()
-	c.dsn = d.DSN
+	c := &connector{driver: d.Open(tb).Driver(), dsn: d.DSN, text: text, fn: fn}
 	db := sql.OpenDB(c)
 	tb.Cleanup(func() {
 		_ = db.Close()
@@ -48,7 +35,6 @@ type connector struct {
 
 	text         string
 	fn           func()
-	atCommit     bool
 	seen, called atomic.Bool
 }
 
@@ -76,11 +62,8 @@ func (c *connector) see(text string) {
 	}
 }
 
-// The short transactions of package dialect begin and end with statements.
-var (
-	begins  = regexp.MustCompile(`BEGIN IMMEDIATE|BEGIN ISOLATION|START TRANSACTION`)
-	commits = regexp.MustCompile(`\bCOMMIT\b`)
-)
+// begins matches the statements with which package dialect begins a short transaction.
+var begins = regexp.MustCompile(`BEGIN IMMEDIATE|BEGIN ISOLATION|START TRANSACTION`)
 
 // driverConn is what the connections of all three drivers implement.
 type driverConn interface {
@@ -103,11 +86,7 @@ func (c *conn) QueryContext(ctx context.Context, text string, args []driver.Name
 }
 
 func (c *conn) ExecContext(ctx context.Context, text string, args []driver.NamedValue) (driver.Result, error) {
-	point := begins
-	if c.connector.atCommit {
-		point = commits
-	}
-	if point.MatchString(text) {
+	if begins.MatchString(text) {
 		c.connector.callOnce()
 	}
 	c.connector.see(text)
@@ -115,25 +94,6 @@ func (c *conn) ExecContext(ctx context.Context, text string, args []driver.Named
 }
 
 func (c *conn) BeginTx(ctx context.Context, opts driver.TxOptions) (driver.Tx, error) {
-	if !c.connector.atCommit {
-		c.connector.callOnce()
-	}
-	inner, err := c.driverConn.BeginTx(ctx, opts)
-	if err != nil {
-		return nil, err
-	}
-	return &tx{Tx: inner, connector: c.connector}, nil
-}
-
-type tx struct {
-	driver.Tx
-
-	connector *connector
-}
-
-func (t *tx) Commit() error {
-	if t.connector.atCommit {
-		t.connector.callOnce()
-	}
-	return t.Tx.Commit()
+	c.connector.callOnce()
+	return c.driverConn.BeginTx(ctx, opts)
 }
