@@ -43,18 +43,9 @@ type connector struct {
 func (c *connector) Driver() driver.Driver { return c.driver }
 
 func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
-	link := c.db.URL
-	if link.reload != nil {
-		link = link.reload()
-	}
-	link, err := c.db.withCertificates(link)
+	link, err := c.db.currentLink(ctx)
 	if err != nil {
 		return nil, err
-	}
-	if c.db.Auth == rdsIAM {
-		if link, err = c.db.withToken(ctx, link); err != nil {
-			return nil, err
-		}
 	}
 	ctx, cancel := limitConnecting(ctx, &link)
 	defer cancel()
@@ -67,6 +58,19 @@ func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
 		return nil, err
 	}
 	return once.Connect(ctx)
+}
+
+// currentLink returns the URL with the credentials that a new connection needs.
+func (db Database) currentLink(ctx context.Context) (Link, error) {
+	link := db.URL
+	if link.reload != nil {
+		link = link.reload()
+	}
+	link, err := db.withCertificates(link)
+	if err != nil || db.Auth != rdsIAM {
+		return link, err
+	}
+	return db.withToken(ctx, link)
 }
 
 // connectTimeout is needed because database/sql opens connections for all waiting callers in one

@@ -83,5 +83,8 @@ func (s *Stack) closeParts() error {
 	for _, db := range s.owned {
 		errs = append(errs, db.Close())
 	}
+	for _, release := range s.releases {
+		release()
+	}
 	return errors.Join(errs...)
 }
