@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/jackc/pgx/v5/pgxpool"
 	_ "modernc.org/sqlite" // the driver of the kit's databases
 
 	"github.com/seambus/seambus/bus"
@@ -47,6 +48,7 @@ type Kit struct {
 	bus       *bus.Bus
 	used      bool // the bus has run
 	databases []database
+	pool      *pgxpool.Pool // nil until Pool is called
 	lives     map[*life]struct{}
 	replays   map[*subscriber]struct{}
 	running   sync.WaitGroup
@@ -95,6 +97,7 @@ func New(tb testing.TB, opts ...Option) *Kit {
 	if err := k.open(); err != nil {
 		tb.Fatalf("bustest: %v", err)
 	}
+	tb.Cleanup(k.closePool)
 	tb.Cleanup(k.Stop)
 	return k
 }

@@ -23,6 +23,7 @@ type server struct {
 	address
 
 	admin   *sql.DB
+	product dialect.Name
 	sql     serverSQL
 	prefix  string // of the names of this kit's databases
 	created atomic.Int64
@@ -73,12 +74,15 @@ func (k *Kit) connect(at address) *server {
 	if !d.Shared() {
 		k.tb.Fatalf("bustest: WithDatabase: the database is SQLite, want PostgreSQL, MariaDB or MySQL: for SQLite leave the option out")
 	}
-	return &server{address: at, admin: admin, sql: serverStatements[d.Name()], prefix: fmt.Sprintf("bustest_%016x_", rand.Uint64())}
+	return &server{address: at, admin: admin, product: d.Name(), sql: serverStatements[d.Name()], prefix: fmt.Sprintf("bustest_%016x_", rand.Uint64())}
 }
+
+// name returns the name of the kit's nth database.
+func (s *server) name(n int64) string { return fmt.Sprint(s.prefix, n) }
 
 // create returns a pool whose connections use a new, empty database.
 func (s *server) create(ctx context.Context) (db *sql.DB, remove func() error, err error) {
-	c := &connector{server: s, name: fmt.Sprint(s.prefix, s.created.Add(1))}
+	c := &connector{server: s, name: s.name(s.created.Add(1))}
 	if d, ok := s.admin.Driver().(driver.DriverContext); ok {
 		if c.inner, err = d.OpenConnector(s.dsn); err != nil {
 			return nil, nil, err
