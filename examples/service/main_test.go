@@ -1,0 +1,85 @@
+package main
+
+import (
+	"context"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io"
+	"log/slog"
+	"net/http"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
+)
+
+// This file checks the example itself. Leave it out when you copy the service.
+
+func TestProgramAnswersAsItsReadmeSays(t *testing.T) {
+	testlevel.Central(t)
+	d := dialecttest.Postgres(t)
+	db := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog)
+	if _, err := db.Exec(schema); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("DATABASE_URL", d.DSN)
+	log := new(await.Buffer)
+	defer slog.SetDefault(slog.Default())
+	slog.SetDefault(slog.New(slog.NewTextHandler(log, nil)))
+	ctx, stop := context.WithCancel(t.Context())
+	ended := make(chan error, 1)
+	go func() { ended <- run(ctx, "127.0.0.1:0") }()
+	defer func() {
+		stop()
+		if err := <-ended; err != nil || t.Failed() {
+			t.Errorf("%v\n%s", err, log)
+		}
+	}()
+	var address []string
+	await.That(t, "the service listens", func() bool {
+		address = regexp.MustCompile(`address=(\S+)\n`).FindStringSubmatch(log.String())
+		return address != nil || len(ended) > 0
+	})
+	if address == nil {
+		return
+	}
+	text := func(answer *http.Response, err error) string {
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer answer.Body.Close()
+		body, _ := io.ReadAll(answer.Body)
+		return answer.Status + " " + string(body)
+	}
+	for body, want := range map[string]string{`{"cents": 990}`: "201", `{"cents": -1}`: "400", `cents`: "400"} {
+		if got := text(http.Post("http://"+address[1]+"/orders", "", strings.NewReader(body))); !strings.HasPrefix(got, want) {
+			t.Errorf("%s: %s, want %s", body, got, want)
+		}
+	}
+	await.That(t, "the invoice is written and counted", func() bool {
+		var cents int64
+		err := db.QueryRow(`SELECT sum(cents) FROM invoices`).Scan(&cents)
+		return err == nil && cents == 990 && strings.Contains(text(http.Get("http://"+address[1]+"/metrics")), "seambus_bus_events_total")
+	})
+}
+
+func TestGlueHasAtMost25Lines(t *testing.T) {
+	text, err := os.ReadFile("main.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, err := parser.ParseFile(token.NewFileSet(), "", text, parser.ImportsOnly)
+	if err != nil {
+		t.Fatal(err)
+	}
+	afterImports := strings.TrimSpace(string(text[file.Decls[0].(*ast.GenDecl).End():]))
+	if lines := strings.Count(afterImports, "\n") + 1; lines > 25 {
+		t.Errorf("main.go has %d lines after its imports", lines)
+	}
+}
