@@ -1,5 +1,5 @@
 // Package config opens the databases, outboxes, inbox, bus and broker that one file describes. To
-// use another broker, change one line of the file.
+// use another broker, change one line of the file. Most services call it through seambus.Open.
 //
 //	version: 1
 //	service: fulfillment

@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -13,19 +12,24 @@ import (
 )
 
 func TestQuickstart(t *testing.T) {
-	t.Parallel()
-	db, err := sql.Open("sqlite", filepath.Join(t.TempDir(), "shop.db")+"?_pragma=busy_timeout(10000)&_txlock=immediate")
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(".")); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(dir)
+	db, err := sql.Open("sqlite", "test.db?_pragma=journal_mode(WAL)&_pragma=busy_timeout(10000)")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	if _, err := db.Exec(tables); err != nil {
+	if err := db.Ping(); err != nil {
 		t.Fatal(err)
 	}
+	t.Setenv("SEAMBUS_DATABASES_MAIN_URL", "sqlite://test.db") // shop.db may have the orders of earlier runs
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	ended := make(chan error, 1)
-	go func() { ended <- run(ctx, db) }()
+	go func() { ended <- run(ctx) }()
 	await.Success(t, "the invoice is written", func() error {
 		var n int
 		if err := db.QueryRow(`SELECT count(*) FROM invoices`).Scan(&n); err != nil || n == 0 {
@@ -49,6 +53,10 @@ func TestReadmeShowsThisProgram(t *testing.T) {
 	readme, err := os.ReadFile("../../README.md")
 	if err != nil {
 		t.Fatal(err)
+	}
+	file, err := os.ReadFile("seambus.yaml")
+	if err != nil || !strings.Contains(string(readme), "```yaml\n"+string(file)+"```") {
+		t.Errorf("README.md does not show examples/quickstart/seambus.yaml (%v)", err)
 	}
 	_, code, _ := strings.Cut(string(program), "\npackage main\n")
 	if !strings.Contains(string(readme), "```go\npackage main\n"+code+"```") {

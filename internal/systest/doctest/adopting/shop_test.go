@@ -3,22 +3,24 @@ package adopting_test
 import (
 	"context"
 	"database/sql"
-	"log/slog"
+	"math/rand/v2"
+	"net/http"
 	"strconv"
 	"testing"
 	"testing/synctest"
 
 	_ "modernc.org/sqlite" // the databases' drivers are the program's to import
 
+	"github.com/seambus/seambus"
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/outbox"
-	"github.com/seambus/seambus/transport/kafka"
+	"github.com/seambus/seambus/prom"
 	"github.com/seambus/seambus/transport/memory"
-	"github.com/seambus/seambus/transport/sqs"
+	"github.com/seambus/seambus/transport/sqllog"
 )
 
 // OrderPlaced says that a customer has placed an order.
@@ -77,18 +79,25 @@ func (s Shop) Place(ctx context.Context, e OrderPlaced) error {
 	})
 }
 
-// Open reads the file and registers the handler. The program then calls stack.Run(ctx), which works until ctx ends.
-func Open(ctx context.Context, file string) (*config.Stack, error) {
-	cfg, err := config.Load(file,
-		config.WithDrivers(memory.Driver, kafka.Driver, sqs.Driver), // what the transport line may name
-		config.WithLogger(slog.Default()))                           // default: no logs
+// Open reads the file and registers the handler.
+func Open(ctx context.Context, file string) (*seambus.App, error) {
+	app, err := seambus.Open(ctx, file, config.WithDrivers(memory.Driver, sqllog.Driver)) // what the transport line may name
 	if err != nil {
 		return nil, err
 	}
-	stack, err := config.Open(ctx, cfg)
-	if err != nil {
-		return nil, err
-	}
-	Billing{}.Register(stack.Bus())
-	return stack, nil
+	Billing{}.Register(app.Bus())
+	return app, nil
+}
+
+// Serve takes orders, and handles their events until SIGTERM.
+func Serve(ctx context.Context, app *seambus.App, address string) error {
+	shop := Shop{Box: app.Outbox("default")}
+	mux := http.NewServeMux()
+	mux.Handle("GET /metrics", prom.Handler())
+	mux.HandleFunc("POST /orders", func(w http.ResponseWriter, r *http.Request) {
+		if err := shop.Place(r.Context(), OrderPlaced{OrderID: rand.Int64(), Version: 1, Cents: 990}); err != nil {
+			http.Error(w, "the order was not placed", http.StatusInternalServerError)
+		}
+	})
+	return app.Serve(ctx, address, mux) // it adds /healthz and /readyz
 }
