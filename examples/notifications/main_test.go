@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -28,7 +27,7 @@ const testToken = "a token for the tests"
 // program runs the whole program in this process. Only the test creates orders.
 type program struct {
 	*app
-	*cuttableListener
+	net.Listener
 	t    *testing.T
 	addr string
 	stop func()
@@ -54,11 +53,10 @@ func start(t *testing.T, o options) *program {
 		cancel()
 		t.Fatal(err)
 	}
-	g := &cuttableListener{Listener: ln}
 	done := make(chan error, 1)
-	go func() { done <- a.serve(ctx, g, h) }()
+	go func() { done <- a.serve(ctx, ln, h) }()
 	var stopped atomic.Bool
-	p := &program{app: a, cuttableListener: g, t: t, addr: ln.Addr().String()}
+	p := &program{app: a, Listener: ln, t: t, addr: ln.Addr().String()}
 	p.stop = func() {
 		if stopped.Swap(true) {
 			return
@@ -111,49 +109,4 @@ func (p *program) ask(method, path string) (status int, body string, h http.Head
 		p.t.Fatal(err)
 	}
 	return res.StatusCode, string(text), res.Header
-}
-
-// cuttableListener is a listener whose connections can be closed all at once. Then it accepts no
-// new ones until restore is called.
-type cuttableListener struct {
-	net.Listener
-	mu    sync.Mutex
-	shut  bool
-	conns []net.Conn
-}
-
-func (g *cuttableListener) Accept() (net.Conn, error) {
-	for {
-		c, err := g.Listener.Accept()
-		if err != nil {
-			return nil, err
-		}
-		g.mu.Lock()
-		shut := g.shut
-		if !shut {
-			g.conns = append(g.conns, c)
-		}
-		g.mu.Unlock()
-		if !shut {
-			return c, nil
-		}
-		_ = c.Close()
-	}
-}
-
-// cut closes all connections and accepts no new ones until restore is called.
-func (g *cuttableListener) cut() {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.shut = true
-	for _, c := range g.conns {
-		_ = c.Close()
-	}
-	g.conns = nil
-}
-
-func (g *cuttableListener) restore() {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.shut = false
 }

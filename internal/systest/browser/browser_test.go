@@ -13,6 +13,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/log"
 	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 	"go.uber.org/goleak"
 
@@ -21,8 +22,13 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	var err error
+	if exampleDir, err = os.MkdirTemp("", "seambus-browser-"); err != nil {
+		panic(err)
+	}
 	code := m.Run()
 	chromium.stop()
+	_ = os.RemoveAll(exampleDir)
 	if code == 0 {
 		if err := goleak.Find(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
@@ -74,18 +80,12 @@ type browser struct {
 	problems []string // errors in the browser's log, for example of the content security policy
 }
 
-func openBrowser(t *testing.T, width int64) *browser {
+func openPage(t *testing.T, width, height int64, scale float64) *browser {
 	t.Helper()
 	ctx := chromium.started(t)
 	b := &browser{t: t}
 	var cancelTab context.CancelFunc
-	b.ctx, cancelTab = chromedp.NewContext(ctx, chromedp.WithListener(func(ev any) {
-		if e, ok := ev.(*log.EventEntryAdded); ok && (e.Entry.Level == log.EntryLevelError || e.Entry.Level == log.EntryLevelWarning) {
-			b.mu.Lock()
-			defer b.mu.Unlock()
-			b.problems = append(b.problems, e.Entry.Text+" "+e.Entry.URL)
-		}
-	}))
+	b.ctx, cancelTab = chromedp.NewContext(ctx, chromedp.WithListener(b.listen))
 	t.Cleanup(func() {
 		if err := chromedp.Cancel(b.ctx); err != nil && !errors.Is(err, context.Canceled) {
 			t.Log(err)
@@ -95,17 +95,41 @@ func openBrowser(t *testing.T, width int64) *browser {
 	b.run()
 	_, err := chromedp.Call(b.ctx, log.Enable, cdp.Empty{})
 	_, sizeErr := chromedp.Call(b.ctx, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{
-		Width: width, Height: 800, DeviceScaleFactor: 1, Mobile: width < 600,
+		Width: width, Height: height, DeviceScaleFactor: scale, Mobile: width < 600,
 	})
+	must(t, errors.Join(err, sizeErr))
+	return b
+}
+
+// openConsole opens a page for the console.
+func openConsole(t *testing.T, width int64) *browser {
+	t.Helper()
+	b := openPage(t, width, 800, 1)
 	// A click takes several commands, and fails if the page reloads between them. So a page's timer
 	// fires only in reloadsUntil.
-	_, timerErr := chromedp.Call(b.ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
+	_, err := chromedp.Call(b.ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
 		Source: `window.setInterval = (fire, ms) => { if (ms > 0) window.fireTimer = fire }`,
 	})
-	if err = errors.Join(err, sizeErr, timerErr); err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return b
+}
+
+// listen collects the errors and warnings of the page.
+func (b *browser) listen(ev any) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch ev := ev.(type) {
+	case *runtime.EventExceptionThrown:
+		b.problems = append(b.problems, ev.ExceptionDetails.Text)
+	case *runtime.EventConsoleAPICalled:
+		if ev.Type == runtime.ConsoleAPICalledTypeError || ev.Type == runtime.ConsoleAPICalledTypeWarning {
+			b.problems = append(b.problems, fmt.Sprint(ev.Type, " ", ev.Args))
+		}
+	case *log.EventEntryAdded:
+		if ev.Entry.Level == log.EntryLevelError || ev.Entry.Level == log.EntryLevelWarning {
+			b.problems = append(b.problems, ev.Entry.Text+" "+ev.Entry.URL)
+		}
+	}
 }
 
 func (b *browser) run(steps ...chromedp.Action[chromedp.Void]) {

@@ -30,7 +30,7 @@ func someScreens() map[string]int64 {
 // The overview is loaded again from time to time, but not while a user types a search or has clicked on
 // a link.
 func TestBrowserRefreshesOnlyIfThePageIsNotInUse(t *testing.T) {
-	b := openBrowser(t, 1200)
+	b := openConsole(t, 1200)
 	b.run(chromedp.Navigate(consoletest.New(t).Serve().URL))
 	b.is("the first page is marked", `window.first = true`)
 	b.run(chromedp.Click(`#q`))
@@ -50,7 +50,7 @@ func TestBrowserRepairsAnIncident(t *testing.T) {
 			for n := range 5 {
 				s.Die(fmt.Sprint("a", n), fmt.Sprint(40+n), fmt.Sprintf("order %d: depot does not answer", 40+n))
 			}
-			b := openBrowser(t, width)
+			b := openConsole(t, width)
 			b.run(chromedp.Navigate(s.URL))
 			b.is("the overview shows the letters", `document.querySelector("tr.bad a").textContent === "5"`)
 			b.run(chromedp.Click(`tr.bad a`))
@@ -91,7 +91,7 @@ func (b *browser) confirm(count string) {
 
 // Set SEAMBUS_TEST_SCREENSHOTS to a directory to keep pictures of the pages.
 func TestBrowserShowsARedOverview(t *testing.T) {
-	b := openBrowser(t, 1200)
+	b := openConsole(t, 1200)
 	for _, c := range []struct{ name, problem, lag, members string }{
 		{"consumer", "stopped", "2", "0"}, {"relay", "unpublished", "0", "1"}, {"broker", "unreachable", "unknown", "unknown"},
 	} {
@@ -137,7 +137,7 @@ func TestBrowserPausesAndResumesASubscription(t *testing.T) {
 			s := consoletest.NewCalm(t).Serve()
 			s.User = console.User{Name: "ada", Reads: true, Changes: true}
 			s.Handle("a")
-			b := openBrowser(t, width)
+			b := openConsole(t, width)
 			b.run(chromedp.Navigate(s.URL), chromedp.Click(`main a[href^=subscription]`))
 			b.is("the page explains a pause", `document.querySelector(".order button").textContent === "Pause"`)
 			b.run(chromedp.SendKeys(`#why`, "the depot moves"), chromedp.Click(`.order button`))
@@ -162,7 +162,7 @@ func TestBrowserCopiesATest(t *testing.T) {
 	s := consoletest.New(t).Serve()
 	s.User = console.User{Reads: true}
 	s.Die("41-2", "41", "no warehouse")
-	b := openBrowser(t, 1200)
+	b := openConsole(t, 1200)
 	b.run(chromedp.Navigate(s.URL+"event?id=41-2"), chromedp.Click(`a[href*=payload]`), chromedp.Click(`.test summary`), chromedp.Click(`.test pre`))
 	b.is("a click selects the whole test", `getSelection().toString().trim().startsWith("package events_test") && getSelection().toString().trim().endsWith("}")`)
 	b.quiet()
@@ -173,7 +173,7 @@ func TestBrowserSearchesAllEventsOfAKey(t *testing.T) {
 	for name, width := range someScreens() {
 		t.Run(name, func(t *testing.T) {
 			s := consoletest.NewHurried(t).Serve()
-			b := openBrowser(t, width)
+			b := openConsole(t, width)
 			b.run(chromedp.Navigate(s.URL), chromedp.SendKeys(`#q`, "old"), chromedp.Click(`.search button`))
 			b.run(chromedp.Click(`.found a[href^=key]`))
 			b.is("the page says that it has not searched all", `document.body.innerText.includes("No event of this key was found so far")`)

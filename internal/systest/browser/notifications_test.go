@@ -1,81 +1,25 @@
-package main
+package browser_test
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
-	"sync"
 	"testing"
-	"time"
 
-	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
-	"github.com/chromedp/cdproto/log"
-	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
 	"github.com/seambus/seambus/examples/fulfillment/contract"
-	"github.com/seambus/seambus/internal/await"
 )
 
-// browser is a Chromium with one page. It collects the messages on the page's console.
-type browser struct {
-	t   *testing.T
-	ctx context.Context
-
-	mu      sync.Mutex
-	console []string
-}
-
-func chromium(t *testing.T) string {
+// openBoard opens a page for examples/notifications.
+func openBoard(t *testing.T, width, height int64, dark bool) *browser {
 	t.Helper()
-	if path := os.Getenv("SEAMBUS_CHROMIUM"); path != "" {
-		return path
-	}
-	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
-		if path, err := exec.LookPath(name); err == nil {
-			return path
-		}
-	}
-	const remedy = "no Chromium here: run scripts/services chromium, which prints where it is, or name one in SEAMBUS_CHROMIUM"
-	if os.Getenv("CI") == "true" {
-		t.Fatal(remedy)
-	}
-	t.Skip(remedy)
-	return ""
-}
-
-func open(t *testing.T, width, height int64, dark bool) *browser {
-	t.Helper()
-	opts := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(chromium(t)), chromedp.NoSandbox,
-		chromedp.UserDataDir(t.TempDir()), chromedp.Flag("disable-background-networking", true), chromedp.WSURLReadTimeout(time.Minute))
-	ctx, cancelAll := chromedp.NewExecAllocator(t.Context(), opts...)
-	b := &browser{t: t}
-	var cancelTab context.CancelFunc
-	b.ctx, cancelTab = chromedp.NewContext(ctx, chromedp.WithListener(b.listen))
-	t.Cleanup(func() {
-		if err := chromedp.Cancel(b.ctx); err != nil && !errors.Is(err, context.Canceled) {
-			t.Log(err)
-		}
-		cancelTab()
-		cancelAll()
-	})
+	b := openPage(t, width, height, 2)
 	scheme := "light"
 	if dark {
 		scheme = "dark"
-	}
-	b.run()
-	_, err := chromedp.Call(b.ctx, log.Enable, cdp.Empty{})
-	_, sizeErr := chromedp.Call(b.ctx, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{
-		Width: width, Height: height, DeviceScaleFactor: 2, Mobile: width < 600,
-	})
-	if err = errors.Join(err, sizeErr); err != nil {
-		t.Fatal(err)
 	}
 	b.prefer("prefers-color-scheme", scheme)
 	return b
@@ -92,30 +36,6 @@ func (b *browser) prefer(feature, value string) {
 	}
 }
 
-func (b *browser) listen(ev any) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	switch ev := ev.(type) {
-	case *runtime.EventExceptionThrown:
-		b.console = append(b.console, ev.ExceptionDetails.Text)
-	case *runtime.EventConsoleAPICalled:
-		if ev.Type == runtime.ConsoleAPICalledTypeError || ev.Type == runtime.ConsoleAPICalledTypeWarning {
-			b.console = append(b.console, fmt.Sprint(ev.Type, " ", ev.Args))
-		}
-	case *log.EventEntryAdded:
-		if ev.Entry.Level == log.EntryLevelError || ev.Entry.Level == log.EntryLevelWarning {
-			b.console = append(b.console, ev.Entry.Text+" "+ev.Entry.URL)
-		}
-	}
-}
-
-func (b *browser) run(steps ...chromedp.Action[chromedp.Void]) {
-	b.t.Helper()
-	if err := chromedp.Do(b.ctx, steps...); err != nil {
-		b.t.Fatal(err)
-	}
-}
-
 // evaluate returns the value of a JavaScript expression.
 func evaluate[T any](b *browser, expression string) T {
 	b.t.Helper()
@@ -124,15 +44,6 @@ func evaluate[T any](b *browser, expression string) T {
 		b.t.Fatal(err)
 	}
 	return v
-}
-
-// is waits until an expression is true.
-func (b *browser) is(what, expression string) {
-	b.t.Helper()
-	if !await.Until(func() bool { return evaluate[bool](b, "Boolean("+expression+")") }) {
-		b.t.Fatalf("never happened: %s: %s\nthe focus is on %s\n%.1500s", what, expression,
-			evaluate[string](b, "document.activeElement.outerHTML + document.activeElement.value"), evaluate[string](b, "document.body.innerText"))
-	}
 }
 
 // in waits until an order's card is in a column.
@@ -145,16 +56,6 @@ func (b *browser) in(order int64, status string) {
 func (b *browser) count(status string, want int) {
 	b.t.Helper()
 	b.is(fmt.Sprintf("%d are %s", want, status), fmt.Sprintf(`document.querySelector('.column[data-status=%s] .count').textContent === "%d"`, status, want))
-}
-
-// silent fails the test if the console said anything.
-func (b *browser) silent() {
-	b.t.Helper()
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if len(b.console) > 0 {
-		b.t.Errorf("the console says:\n%s", strings.Join(b.console, "\n"))
-	}
 }
 
 // still waits until all animations have ended, so that a click hits its target.
@@ -202,9 +103,9 @@ func (p *program) fill(n int) (preparing, ready, pickedUp int64) {
 }
 
 func TestBrowserWatchesAnOrderMove(t *testing.T) {
-	p := start(t, options{listen: ":0"})
-	b := open(t, 1280, 800, false)
-	b.run(chromedp.Navigate("http://" + p.addr + "/"))
+	p := start(t)
+	b := openBoard(t, 1280, 800, false)
+	b.run(chromedp.Navigate(p.url))
 	b.is("the page is live", `document.body.dataset.state === "live"`)
 	b.is("the empty page says so", `!document.getElementById("welcome").hidden && document.getElementById("board").hidden`)
 	b.shoot("empty")
@@ -223,28 +124,26 @@ func TestBrowserWatchesAnOrderMove(t *testing.T) {
 	p.fill(15)
 	b.count(contract.Preparing, 4)
 	b.shoot("light")
-	b.silent()
+	b.quiet()
 }
 
 func TestBrowserResumesWhereItWas(t *testing.T) {
-	p := start(t, options{listen: ":0"})
-	b := open(t, 1280, 800, false)
-	b.run(chromedp.Navigate("http://" + p.addr + "/"))
+	p := start(t)
+	b := openBoard(t, 1280, 800, false)
+	b.run(chromedp.Navigate(p.url))
 	preparing, ready, pickedUp := p.fill(8)
 	b.in(pickedUp, contract.PickedUp)
 	b.in(preparing, contract.Preparing)
 
 	// The server disconnects the browser. The browser sends the id of the last event and receives
 	// all changes since then.
-	p.hub.Drop()
+	p.dropBrowser()
 	p.move(preparing, contract.Ready)
 	b.in(preparing, contract.Ready)
 	b.is("the page is live again", `document.body.dataset.state === "live"`)
 	b.count(contract.Ready, 3)
-	if s := p.hub.Stats(); s.Fresh != 1 || s.Resumed != 1 {
-		t.Errorf("%+v, want one fresh and one resumed", s)
-	}
-	b.silent()
+	p.wantResumed(1)
+	b.quiet()
 
 	// The server stops. The page shows this, and later loads the changes in between from SQL.
 	p.cut()
@@ -257,16 +156,14 @@ func TestBrowserResumesWhereItWas(t *testing.T) {
 	b.in(pickedUp, contract.Delivered)
 	b.is("the page is live again", `document.body.dataset.state === "live" && document.getElementById("banner").hidden`)
 	b.count(contract.Delivered, 3)
-	if s := p.hub.Stats(); s.Fresh != 1 || s.Resumed != 2 {
-		t.Errorf("%+v, want one fresh and two resumed", s)
-	}
+	p.wantResumed(2)
 }
 
 func TestBrowserByKeyboard(t *testing.T) {
-	p := start(t, options{listen: ":0"})
-	b := open(t, 1280, 800, true)
+	p := start(t)
+	b := openBoard(t, 1280, 800, true)
 	p.fill(16)
-	b.run(chromedp.Navigate("http://" + p.addr + "/"))
+	b.run(chromedp.Navigate(p.url))
 	for _, status := range contract.Statuses() {
 		b.count(status, 4)
 	}
@@ -317,16 +214,16 @@ func TestBrowserByKeyboard(t *testing.T) {
 	b.is("the sheet has said that it is closed", `window.sheetClosed`)
 	focus("the focus is where it was put", `a.id === "number"`)
 	b.shoot("dark")
-	b.silent()
+	b.quiet()
 }
 
 func TestBrowserOnAPhone(t *testing.T) {
 	for name, dark := range map[string]bool{"phone": false, "phone-dark": true} {
 		t.Run(name, func(t *testing.T) {
-			p := start(t, options{listen: ":0"})
-			b := open(t, 390, 844, dark)
+			p := start(t)
+			b := openBoard(t, 390, 844, dark)
 			p.fill(10)
-			b.run(chromedp.Navigate("http://" + p.addr + "/"))
+			b.run(chromedp.Navigate(p.url))
 			for status, n := range map[string]int{contract.Preparing: 3, contract.Ready: 3, contract.PickedUp: 2, contract.Delivered: 2} {
 				b.count(status, n)
 			}
@@ -342,21 +239,21 @@ func TestBrowserOnAPhone(t *testing.T) {
 			b.run(chromedp.Click(`.column[data-status=picked_up] .card`))
 			b.is("the timeline opens", `document.getElementById("sheet").open`)
 			b.shoot(name + "-timeline")
-			b.silent()
+			b.quiet()
 		})
 	}
 }
 
 // If the user prefers reduced motion, the page shows no animations.
 func TestBrowserWithoutMotion(t *testing.T) {
-	p := start(t, options{listen: ":0"})
-	b := open(t, 1280, 800, false)
+	p := start(t)
+	b := openBoard(t, 1280, 800, false)
 	b.prefer("prefers-reduced-motion", "reduce")
-	b.run(chromedp.Navigate("http://" + p.addr + "/"))
+	b.run(chromedp.Navigate(p.url))
 	o := p.place()
 	b.in(o.ID, contract.Preparing)
 	p.move(o.ID, contract.Ready)
 	b.in(o.ID, contract.Ready)
 	b.is("nothing is animated", `document.getAnimations().length === 0`)
-	b.silent()
+	b.quiet()
 }
