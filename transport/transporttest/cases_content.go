@@ -110,7 +110,20 @@ func publishNames(e *env) {
 	m := e.join(4)
 	msgs := ids("a1", "a2", "a3", "b1")
 	msgs[1].Payload = []byte(strings.Repeat("x", e.transport.Capabilities().Limits.MessageBytes+1))
-	err := e.send(msgs...)
+	// On some brokers a publisher waits while a member has an unfinished message.
+	sent := make(chan struct{})
+	var err error
+	go func() {
+		defer close(sent)
+		err = e.send(msgs...)
+	}()
+	seen := make(map[string]bool)
+	for range 2 {
+		msg := m.next("")
+		seen[msg.UUID] = true
+		msg.Ack()
+	}
+	e.within(sent, "the return of publish")
 	pe, ok := errors.AsType[*transport.PublishError](err)
 	if !ok {
 		e.failf("publish gave %v, want a PublishError", err)
@@ -118,12 +131,6 @@ func publishNames(e *env) {
 	failed := transport.Failed(pe, len(msgs))
 	if len(failed) != 2 || !errors.Is(failed[1], transport.ErrTooLarge) || !errors.Is(failed[2], transport.ErrSkipped) {
 		e.failf("failures are %v, want a2 too large and a3 skipped", failed)
-	}
-	seen := make(map[string]bool)
-	for range 2 {
-		msg := m.next("")
-		seen[msg.UUID] = true
-		msg.Ack()
 	}
 	if !seen["a1"] || !seen["b1"] {
 		e.failf("got %v, want a1 and b1", seen)
