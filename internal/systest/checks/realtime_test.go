@@ -18,8 +18,8 @@ var mayUseRealTime = []string{
 
 // testKits are the packages whose ordinary files are tests.
 var testKits = []string{
-	"internal/dialect/dialecttest", "internal/systest/outagetest", "internal/systest/tracetest",
-	"transport/internal/wmtest", "transport/transporttest",
+	"internal/dialect/dialecttest", "internal/systest/consoletest", "internal/systest/outagetest", "internal/systest/tracetest",
+	"transport/internal/kafkatest", "transport/internal/wmtest", "transport/transporttest",
 }
 
 // A test that compares elapsed time with a limit fails on a slow or busy machine.
