@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/spelling"
 )
 
 // Encryption configures the encrypted payloads of one topic; see [event.Topic.WithEncryption].
@@ -51,7 +52,7 @@ func (x *examination) encryption(ctx context.Context) {
 		known = append(known, s.Topic)
 	}
 	for _, topic := range slices.Sorted(maps.Keys(c.Encryption)) {
-		similar := func(name string) bool { return edits(topic, name) <= 2 && c.Encryption[name].Keys == "" }
+		similar := func(name string) bool { return spelling.Edits(topic, name) <= 2 && c.Encryption[name].Keys == "" }
 		if i := slices.IndexFunc(known, similar); i >= 0 && !slices.Contains(known, topic) {
 			x.warn(fmt.Sprintf("is similar to the topic %q, which is not encrypted", known[i]), "check the name", "encryption", topic)
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/spelling"
 )
 
 // Problem is something that is wrong with a configuration. Its fields contain no secrets.
@@ -73,7 +74,7 @@ func (e *Error) Error() string {
 func nearest(name string, names []string) string {
 	best, distance := "", max(2, len(name)/3)+1
 	for _, n := range names {
-		if d := edits(name, n); d < distance {
+		if d := spelling.Edits(name, n); d < distance {
 			best, distance = n, d
 		}
 	}
@@ -85,38 +86,6 @@ func nearest(name string, names []string) string {
 	default:
 		return "use one of " + strings.Join(names, ", ")
 	}
-}
-
-// edits returns the number of different letters in two words (Levenshtein distance).
-func edits(a, b string) int {
-	if len(a) > 100 {
-		return len(a)
-	}
-	one := func(byte) int { return 1 }
-	return distance([]byte(a), []byte(b), one, func(x, y byte) int {
-		if x == y {
-			return 0
-		}
-		return 1
-	})
-}
-
-// distance returns the lowest cost of changing a into b. Adding an element costs 1.
-func distance[T any](a, b []T, remove func(T) int, replace func(x, y T) int) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for _, x := range a {
-		diagonal := row[0]
-		row[0] += remove(x)
-		for j, y := range b {
-			replaced := diagonal + replace(x, y)
-			diagonal = row[j+1]
-			row[j+1] = min(replaced, row[j+1]+remove(x), row[j]+1)
-		}
-	}
-	return row[len(b)]
 }
 
 // shown returns a value for an error message.

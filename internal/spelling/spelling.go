@@ -1,0 +1,34 @@
+// Package spelling measures how similar two names are.
+package spelling
+
+// Edits returns the number of different letters in two words (Levenshtein distance).
+func Edits(a, b string) int {
+	if len(a) > 100 {
+		return len(a)
+	}
+	one := func(byte) int { return 1 }
+	return Distance([]byte(a), []byte(b), one, func(x, y byte) int {
+		if x == y {
+			return 0
+		}
+		return 1
+	})
+}
+
+// Distance returns the lowest cost of changing a into b. Adding an element costs 1.
+func Distance[T any](a, b []T, remove func(T) int, replace func(x, y T) int) int {
+	row := make([]int, len(b)+1)
+	for j := range row {
+		row[j] = j
+	}
+	for _, x := range a {
+		diagonal := row[0]
+		row[0] += remove(x)
+		for j, y := range b {
+			replaced := diagonal + replace(x, y)
+			diagonal = row[j+1]
+			row[j+1] = min(replaced, row[j+1]+remove(x), row[j]+1)
+		}
+	}
+	return row[len(b)]
+}
