@@ -2,14 +2,12 @@ package config
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/spelling"
 )
 
 // Encryption configures the encrypted payloads of one topic; see [event.Topic.WithEncryption].
@@ -47,15 +45,7 @@ func isKey(text string) bool {
 // encryption only warns, because an operator's machine need not have the keys.
 func (x *examination) encryption(ctx context.Context) {
 	c := x.config
-	known := slices.Clone(c.in().publishes)
-	for _, s := range c.needs().Subscriptions {
-		known = append(known, s.Topic)
-	}
 	for _, topic := range slices.Sorted(maps.Keys(c.Encryption)) {
-		similar := func(name string) bool { return spelling.Edits(topic, name) <= 2 && c.Encryption[name].Keys == "" }
-		if i := slices.IndexFunc(known, similar); i >= 0 && !slices.Contains(known, topic) {
-			x.warn(fmt.Sprintf("is similar to the topic %q, which is not encrypted", known[i]), "check the name", "encryption", topic)
-		}
 		dir := c.Encryption[topic].Keys
 		if _, err := os.ReadDir(dir); err != nil {
 			x.warn("cannot be read here: "+err.Error(), "give the directory to programs that record or handle the topic", "encryption", topic, "keys")

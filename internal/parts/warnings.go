@@ -6,20 +6,27 @@ import (
 	"sync"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/declared"
 )
 
-// Warner logs the warnings of topics. Its zero value is ready, and safe for concurrent use.
+// Warner logs the warnings of topics, and of the settings that name topics. Its zero value is ready,
+// and safe for concurrent use.
 type Warner struct {
-	logged sync.Map // by name, because a program may create a new Topic for each call
+	// Settings must be set before the first call.
+	Settings []declared.Setting
+
+	logged  sync.Map // by name, because a program may create a new Topic for each call
+	unknown sync.Map // the declared.Unknown values that were logged
 }
 
-// Once calls Warn, unless the warnings of a topic with this name were logged.
+// Once calls Warn and CheckSettings, unless the warnings of a topic with this name were logged.
 func (w *Warner) Once(ctx context.Context, log *slog.Logger, topic *event.Topic) {
 	if _, ok := w.logged.Load(topic.Name()); ok || !log.Enabled(ctx, slog.LevelWarn) { // an outbox may get its logger later
 		return
 	}
 	if _, ok := w.logged.LoadOrStore(topic.Name(), true); !ok {
 		w.Warn(log, topic)
+		w.CheckSettings(log, topic.Name())
 	}
 }
 

@@ -1,0 +1,99 @@
+package config_test
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
+)
+
+// No other test may create topics with names like these, because the names are global.
+var (
+	patients = event.NewTopic("patients", placed{})
+	_        = event.NewTopic("diagnoses", placed{})
+)
+
+// loggedStack opens a service with an outbox on memory, and more settings.
+func loggedStack(t *testing.T, more string) (*config.Stack, *await.Buffer) {
+	t.Helper()
+	log := new(await.Buffer)
+	text := fmt.Sprintf("version: 1\ntransport: memory\noutboxes: {default: {}}\ndatabases: {main: {url: %q}}\n%s",
+		"sqlite://"+filepath.Join(t.TempDir(), "shop.db"), more)
+	return open(t, text, config.WithLogger(slog.New(slog.NewTextHandler(log, nil)))), log
+}
+
+func recordPatient(t *testing.T, s *config.Stack) {
+	t.Helper()
+	box := s.Outbox("")
+	noError(t, box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, patients, placed{1}) }))
+}
+
+func publishPatient(t *testing.T, s *config.Stack) {
+	t.Helper()
+	noError(t, s.Bus().Publish(t.Context(), patients, placed{1}))
+}
+
+// runUntil runs the stack until the fact is true.
+func runUntil(t *testing.T, s *config.Stack, what string, fact func() bool) {
+	t.Helper()
+	noError(t, s.RunWith(t.Context(), func(context.Context) error {
+		await.Receive(t, "the start", s.Bus().Ready())
+		await.That(t, what, fact)
+		return nil
+	}))
+}
+
+func TestSettingThatNamesNoTopicIsLoggedOnce(t *testing.T) {
+	t.Parallel()
+	const line = ` msg="setting names no topic of this program" setting=`
+	uses := map[string]func(*testing.T, *config.Stack){
+		"record":  func(t *testing.T, s *config.Stack) { recordPatient(t, s); recordPatient(t, s) },
+		"publish": func(t *testing.T, s *config.Stack) { publishPatient(t, s); publishPatient(t, s) },
+		"start":   func(t *testing.T, s *config.Stack) { runUntil(t, s, "nothing", func() bool { return true }) },
+	}
+	for name, tc := range map[string]struct{ setting, want string }{
+		"misspelt encryption": {"encryption: {patient: {keys: /keys}}", "WARN" + line + "encryption name=patient similar_topic=patients"},
+		"other encryption":    {"encryption: {sick-people: {keys: /keys}}", "WARN" + line + "encryption name=sick-people remedy"},
+		"misspelt route":      {"topics: {Patients: {transport: memory}}", "WARN" + line + "topics name=Patients similar_topic=patients"},
+		"other route":         {"topics: {sick-people: {transport: memory}}", "INFO" + line + "topics name=sick-people remedy"},
+		"topic not yet used":  {"encryption: {diagnoses: {keys: /keys}}\ntopics: {diagnoses: {transport: memory}}", ""},
+	} {
+		for how, use := range uses {
+			t.Run(name+"/"+how, func(t *testing.T) {
+				t.Parallel()
+				s, log := loggedStack(t, tc.setting)
+				use(t, s)
+				if got := log.String(); !strings.Contains(got, tc.want) || strings.Count(got, line) != min(len(tc.want), 1) {
+					t.Errorf("the log is\n%swant only %q", got, tc.want)
+				}
+			})
+		}
+	}
+}
+
+func TestCheckWarnsOfMisspeltTopics(t *testing.T) {
+	t.Parallel()
+	c, err := parse(t, `version: 1
+transport: memory
+transports: {aws: {sqs: {region: eu-west-1, endpoint: "http://`+refusingAddress(t)+`", queues: {admision/ward: {}}}}}
+subscriptions: {admissions/ward: {}}
+encryption: {admission: {keys: /keys}, sick-people: {keys: /keys}}
+topics: {admisions: {transport: memory}}
+`)
+	noError(t, err)
+	ended, cancel := context.WithCancel(t.Context())
+	cancel() // the names need no broker
+	found, _ := config.Examine(ended, c)
+	wantAll(t, fmt.Sprint(found),
+		`encryption.admission: is similar to the topic "admissions", which is not encrypted`,
+		`encryption.sick-people no subscription has this topic`,
+		`topics.admisions: "admisions" is not a known topic: did you mean "admissions"?`,
+		`transports.aws: "admision" is not a known topic: did you mean "admissions"?`)
+}
