@@ -8,9 +8,16 @@ import (
 
 type key struct{}
 
-// WithLogger returns a context that carries the logger of a bus to the parts that the bus runs.
+// WithLogger returns a context that carries the logger of a bus to the parts that the bus runs, or
+// the logger of a publisher to the transport memory.
 func WithLogger(ctx context.Context, log *slog.Logger) context.Context {
 	return context.WithValue(ctx, key{}, log)
+}
+
+// LoggerIn returns the logger that [WithLogger] has stored in ctx, or nil.
+func LoggerIn(ctx context.Context) *slog.Logger {
+	log, _ := ctx.Value(key{}).(*slog.Logger)
+	return log
 }
 
 // Logger is the logger of an outbox or inbox. It is safe for concurrent use.
@@ -26,7 +33,7 @@ func NewLogger(own *slog.Logger) *Logger { return &Logger{own: own} }
 // Borrow takes the bus's logger from ctx, for a part without its own. The part keeps it after the
 // bus has ended.
 func (l *Logger) Borrow(ctx context.Context) {
-	if log, ok := ctx.Value(key{}).(*slog.Logger); ok && !l.own.Enabled(ctx, slog.LevelError) {
+	if log := LoggerIn(ctx); log != nil && !l.own.Enabled(ctx, slog.LevelError) {
 		l.lent.Store(log)
 	}
 }
