@@ -2,6 +2,7 @@ package middleware
 
 import (
 	"fmt"
+	"log/slog"
 	"runtime/debug"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -41,16 +42,34 @@ func (e *PanicError) Place() string { return e.At }
 // Recover turns a panic of the handler into a [PanicError], which is retried like other errors. It
 // does not stop runtime.Goexit. If the panic's value is an error that wraps itself, Recover uses
 // only its text, because errors.Is and errors.As would not end.
+//
+// In a plain router Recover logs the stack to slog.Default, because the router logs only the text of
+// an error, and none if [Retry] or [DeadLetter] settles it. The line does not have the panic's value.
+// A bus logs the stack to its own logger instead.
 func Recover() message.HandlerMiddleware {
 	return func(next message.HandlerFunc) message.HandlerFunc {
 		return func(msg *message.Message) (out []*message.Message, err error) {
 			defer func() {
 				if v := recover(); v != nil {
-					out, err = nil, errtext.Bounded(&PanicError{Value: v, At: consume.PanickedAt(), Stack: debug.Stack()})
+					p := &PanicError{Value: v, At: consume.PanickedAt(), Stack: debug.Stack()}
+					logPanic(msg, p)
+					out, err = nil, errtext.Bounded(p)
 				}
 			}()
 			out, err = next(msg)
 			return out, errtext.Bounded(err)
 		}
 	}
+}
+
+// logPanic leaves out the value, because it may quote a decrypted payload.
+func logPanic(msg *message.Message, p *PanicError) {
+	if msg == nil {
+		return
+	}
+	if state := consume.Find(msg); state != nil && state.LogsPanics {
+		return
+	}
+	ctx := msg.Context()
+	slog.ErrorContext(ctx, "handler panicked", "handler", message.HandlerNameFromCtx(ctx), "event_id", msg.UUID, "stack", consume.Frames(p.Stack))
 }

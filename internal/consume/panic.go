@@ -3,6 +3,7 @@ package consume
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"runtime"
 	"strings"
 )
@@ -20,4 +21,17 @@ func PanickedAt() string {
 			return ""
 		}
 	}
+}
+
+// arguments matches the words that a stack shows after the name of a function.
+var arguments = regexp.MustCompile(`(?m)^(\S+)\([^()]*\)$`)
+
+// Frames returns the functions and lines of a result of debug.Stack, from the panic on. It leaves
+// out the arguments, because they may be numbers or bytes of an event.
+func Frames(stack []byte) string {
+	text := arguments.ReplaceAllString(string(stack), "$1")
+	if _, below, ok := strings.Cut(text, "\npanic\n"); ok {
+		_, text, _ = strings.Cut(below, "\n") // the line of the runtime's own file
+	}
+	return strings.TrimSpace(text)
 }
