@@ -1,10 +1,15 @@
 package config
 
 import (
+	"errors"
 	"fmt"
+	"net"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/errtext"
 	"github.com/seambus/seambus/internal/spelling"
 )
 
@@ -59,15 +64,37 @@ func (e *Error) Unwrap() []error {
 }
 
 func (e *Error) Error() string {
-	if len(e.Problems) == 1 {
-		return "config: " + e.Problems[0].String()
+	problems := merged(e.Problems)
+	if len(problems) == 1 {
+		return "config: " + problems[0].String()
 	}
-	lines := make([]string, 0, len(e.Problems)+1)
-	lines = append(lines, fmt.Sprintf("config: %d problems", len(e.Problems)))
-	for _, p := range e.Problems {
+	lines := make([]string, 0, len(problems)+1)
+	lines = append(lines, fmt.Sprintf("config: %d problems", len(problems)))
+	for _, p := range problems {
 		lines = append(lines, p.String())
 	}
 	return strings.Join(lines, "\n  ")
+}
+
+// merged returns the problems for a message that says each thing once. Parts that fail in the same
+// way share a line, and only the last of the lines with the same remedy has it.
+func merged(problems []Problem) (lines []Problem) {
+	for _, p := range problems {
+		same := slices.IndexFunc(lines, func(l Problem) bool {
+			return l.cause != nil && p.cause != nil && l.Where == p.Where && l.Text == p.Text && l.Remedy == p.Remedy
+		})
+		if same < 0 {
+			lines = append(lines, p)
+		} else {
+			lines[same].Key += ", " + p.Key
+		}
+	}
+	for i, p := range lines {
+		if p.cause != nil && slices.ContainsFunc(lines[i+1:], func(l Problem) bool { return l.Remedy == p.Remedy }) {
+			lines[i].Remedy = ""
+		}
+	}
+	return lines
 }
 
 // nearest returns a remedy with the most similar name or, if none is similar, with all names.
@@ -96,13 +123,44 @@ func shown(text string) string {
 	return fmt.Sprintf("%q", text)
 }
 
+// partName matches the beginning of an error of a part. The key of a problem already names the part.
+var partName = regexp.MustCompile(`^(outbox: new|inbox|sql): `)
+
 // failed returns a problem for the setting at path. It contains the text of err without secrets.
 func (c *Config) failed(err error, path ...string) Problem {
 	text := c.in().resolver.scrub(strings.ReplaceAll(err.Error(), "\n", "; "))
+	if path[0] != "databases" {
+		text = partName.ReplaceAllString(text, "")
+	}
 	if len(c.in().databases) == 0 { // a database of [WithDatabase] may be missing in the file, so --config would not help
+		text = strings.ReplaceAll(text, dialect.MigrateUp+" --set "+dialect.SetLog+"`", dialect.MigrateUp+"`") // the file names all sets
 		text = dialect.WithFlags(text, "--config", c.in().name)
 	}
-	p := c.problem(text, "", path...)
+	remedy := ""
+	if i := strings.LastIndex(text, ": run `"+dialect.MigrateUp); i >= 0 && strings.HasSuffix(text, "`") {
+		remedy = text[i+len(": "):]
+		text = text[:i]
+	}
+	p := c.problem(text, remedy, path...)
 	p.cause = err
 	return p
+}
+
+// unreached returns the error for a database server that gives no connection. The drivers' own texts
+// repeat the address, the user, and the cause for each try.
+func (l Link) unreached(err error) error {
+	cause := err
+	if refusal, ok := errors.AsType[interface {
+		error
+		SQLState() string
+	}](err); ok {
+		cause = refusal
+	} else if network, ok := errors.AsType[*net.OpError](err); ok && network.Op == "dial" {
+		text := strings.TrimPrefix(network.Err.Error(), "connect: ")
+		return errtext.Reworded(fmt.Sprintf("%s does not answer: %s: check the address, and that the server runs", l, text), err)
+	}
+	if dialect.TroubleOf(err) == dialect.Denied {
+		return errtext.Reworded(fmt.Sprintf("%s refuses the login: %s: check the user, its password and its rights", l, cause), err)
+	}
+	return errtext.Reworded(fmt.Sprintf("%s does not answer: %s", l, cause), err)
 }

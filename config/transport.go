@@ -42,7 +42,7 @@ func (d *decoder) transport(n *node, t *Transport, key string) {
 	settings := d.settings(e.name)
 	if settings == nil {
 		if !d.lenient {
-			d.bad(e.at, join(key, printable(e.name)), "has no driver in this program", d.guessTransport(key, e.name)+" Otherwise pass its driver to config.Open")
+			d.bad(e.at, join(key, printable(e.name)), "has no driver in this program", d.driverRemedy(key, e.name))
 		}
 		return
 	}
@@ -60,8 +60,9 @@ func (d *decoder) transport(n *node, t *Transport, key string) {
 	}
 }
 
-// guessTransport returns a sentence with what the key may have meant by name.
-func (d *decoder) guessTransport(key, name string) string {
+// driverRemedy returns the remedy for a transport without a driver, with what the key may have meant
+// by name.
+func (d *decoder) driverRemedy(key, name string) string {
 	var known []string
 	for s := range settingsOf(d.drivers) {
 		known = append(known, s.Scheme())
@@ -69,11 +70,15 @@ func (d *decoder) guessTransport(key, name string) string {
 	if key == "transport" {
 		known = append(known, d.declared...)
 	}
+	const remedy = "pass its driver to config.WithDrivers"
+	if len(known) == 0 {
+		return remedy
+	}
 	guess := nearest(name, known)
 	if !strings.HasSuffix(guess, "?") {
 		guess += "."
 	}
-	return guess
+	return guess + " Otherwise " + remedy
 }
 
 // settingsOf returns new settings of each driver.

@@ -5,11 +5,15 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+
+	"github.com/seambus/seambus/internal/errtext"
 )
 
 // errFoundRows is the error for a MySQL connection that reports the number of found rows instead of
 // changed rows.
 var errFoundRows = errors.New("the connection counts found rows as changed rows: remove clientFoundRows from the data source name")
+
+const grantRights = "grant the rights in docs/databases.md"
 
 // Check returns an error if this release cannot work with the tables of a set in db. The error
 // wraps [ErrSchema] if the tables are missing or too old, and [ErrNewer] if a later release has
@@ -24,29 +28,36 @@ func (d Dialect) Check(ctx context.Context, db *sql.DB, set, prefix string) erro
 	}
 	versions, err := d.versions(ctx, db, set, prefix)
 	missing := d.missing(steps, versions, false)
-	switch {
-	case TroubleOf(err) == Pooled:
-		return fmt.Errorf("dialect: %s: %w", Pooled, err)
+	switch trouble := TroubleOf(err); {
+	case trouble == Pooled:
+		return fmt.Errorf("%s: %w", Pooled, err)
+	case trouble == NoTables, err == nil && len(versions) == 0:
+		return errtext.Reworded(string(NoTables), ErrSchema, err)
+	case trouble == Denied && db.PingContext(ctx) == nil: // MySQL also says so if the table is missing
+		return errtext.Reworded(errors.Unwrap(err).Error()+": "+grantRights, ErrSchema, err)
 	case err != nil && ctx.Err() == nil && db.PingContext(ctx) == nil:
-		return fmt.Errorf("dialect: %s tables are not there: %w: %w", set, ErrSchema, err)
+		return fmt.Errorf("%w: %w", err, ErrSchema)
 	case err != nil:
-		return fmt.Errorf("dialect: %s: %w", set, err)
+		return err
 	case len(missing) > 0:
-		return fmt.Errorf("dialect: %s tables are at version %d, want %d: %w", set, missing[0].Version-1, missing[len(missing)-1].Version, ErrSchema)
+		return fmt.Errorf("tables are at version %d, want %d: %w", missing[0].Version-1, missing[len(missing)-1].Version, ErrSchema)
 	}
 	if err := d.serves(ctx, db, len(steps), set, prefix); err != nil {
 		return err
 	}
 	if err := errors.Join(d.session(ctx, db), d.hiddenFrom(ctx, db, set, prefix)); err != nil {
-		return fmt.Errorf("dialect: %w", err)
+		return err
 	}
 	if set != SetOutbox && d.name == MySQL {
 		n, err := NewRunner(db, d, prefix).Exec(ctx, db, `UPDATE seambus_migrations SET name = name WHERE set_name = $1`, set)
 		if err == nil && n != 0 {
 			err = errFoundRows
 		}
+		if TroubleOf(err) == Denied {
+			return fmt.Errorf("%w: %s", err, grantRights)
+		}
 		if err != nil {
-			return fmt.Errorf("dialect: %s: %w", set, err)
+			return err
 		}
 	}
 	// A process that only records may have no right to insert leases. A relay reports this error

@@ -39,7 +39,7 @@ func (d Dialect) hidden(ctx context.Context, db *sql.DB, prefix string, needs ..
 		return h, rows.Scan(&h.table, &h.actions)
 	}, fmt.Sprintf(withoutPolicy, strings.Join(wanted, ", ")))
 	if err != nil {
-		return fmt.Errorf("dialect: row-level security: %w", err)
+		return fmt.Errorf("row-level security: %w", err)
 	}
 	return errors.Join(errs...)
 }

@@ -41,18 +41,18 @@ func (d Dialect) Migrations(set, prefix string) ([]Migration, error) {
 	dir := path.Join("schema", string(d.name), set)
 	files, err := fs.ReadDir(schema, dir) // sorted by name
 	if err != nil {
-		return nil, fmt.Errorf("dialect: migrations of %q on %s: %w", set, d.name, err)
+		return nil, fmt.Errorf("migrations of %q on %s: %w", set, d.name, err)
 	}
 	steps := make([]Migration, 0, len(files))
 	for _, f := range files {
 		number, _, _ := strings.Cut(f.Name(), "_")
 		version, err := strconv.Atoi(number)
 		if err != nil {
-			return nil, fmt.Errorf("dialect: migration %q of %q: name must begin with a number: %w", f.Name(), set, err)
+			return nil, fmt.Errorf("migration %q of %q: name must begin with a number: %w", f.Name(), set, err)
 		}
 		text, err := fs.ReadFile(schema, path.Join(dir, f.Name()))
 		if err != nil {
-			return nil, fmt.Errorf("dialect: migration %q of %q: %w", f.Name(), set, err)
+			return nil, fmt.Errorf("migration %q of %q: %w", f.Name(), set, err)
 		}
 		steps = append(steps, Migration{Version: version, Name: strings.TrimSuffix(f.Name(), ".sql"), SQL: named(string(text), prefix)})
 	}
@@ -63,7 +63,7 @@ func (d Dialect) Migrations(set, prefix string) ([]Migration, error) {
 func (d Dialect) Sets() ([]string, error) {
 	dirs, err := fs.ReadDir(schema, path.Join("schema", string(d.name)))
 	if err != nil {
-		return nil, fmt.Errorf("dialect: migrations on %q: %w", d.name, err)
+		return nil, fmt.Errorf("migrations on %q: %w", d.name, err)
 	}
 	sets := make([]string, len(dirs))
 	for i, dir := range dirs {
@@ -88,7 +88,7 @@ func (d Dialect) versions(ctx context.Context, q Querier, set, prefix string) (v
 	}
 	versions, err = Collect(ctx, NewRunner(nil, d, prefix), q, Column[int], `SELECT version FROM seambus_migrations WHERE set_name = $1`, set)
 	if err != nil {
-		return nil, fmt.Errorf("dialect: version of %q: %w", set, err)
+		return nil, fmt.Errorf("read the version of the %s tables: %w", set, err)
 	}
 	return versions, nil
 }
@@ -176,7 +176,7 @@ func (d Dialect) apply(ctx context.Context, db *sql.DB, steps []Migration, set, 
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("dialect: migrate %q: %w", set, err)
+		return fmt.Errorf("migrate %q: %w", set, err)
 	}
 	if err := d.serves(ctx, db, len(steps), set, prefix); err != nil {
 		return err
@@ -214,12 +214,11 @@ func (d Dialect) serves(ctx context.Context, db *sql.DB, known int, set, prefix 
 	bad, err := Collect(ctx, NewRunner(db, d, prefix), db, Column[string],
 		`SELECT name FROM seambus_migrations WHERE set_name = $1 AND version > $2 ORDER BY version`, set, known)
 	if err != nil {
-		return fmt.Errorf("dialect: steps of %q: %w", set, err)
+		return fmt.Errorf("steps of %q: %w", set, err)
 	}
 	bad = slices.DeleteFunc(bad, func(name string) bool { return !strings.Contains(name, Breaking) })
 	if len(bad) > 0 {
-		return fmt.Errorf("dialect: tables of %q have the steps %s, and this release knows the first %d only: %w", set, strings.Join(bad, ", "),
-			known, ErrNewer)
+		return fmt.Errorf("step %s is unknown: %w", strings.Join(bad, ", "), ErrNewer)
 	}
 	return nil
 }

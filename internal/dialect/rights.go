@@ -144,7 +144,7 @@ func (d Dialect) Room(ctx context.Context, db *sql.DB) (Room, error) {
 			Scan(&r.Version, &r.Connections, &r.Statement)
 	}
 	if err != nil {
-		return r, fmt.Errorf("dialect: what %s allows: %w", d.name, err)
+		return r, fmt.Errorf("what %s allows: %w", d.name, err)
 	}
 	return r, nil
 }

@@ -36,9 +36,9 @@ func (d Dialect) Seeded(ctx context.Context, db *sql.DB, set, prefix string) err
 	case TroubleOf(err) == Denied:
 		return nil
 	case err != nil:
-		return fmt.Errorf("dialect: rows of %q: %w", set, err)
+		return fmt.Errorf("rows of %q: %w", set, err)
 	case present < ranges+len(d.lockNames()):
-		return fmt.Errorf("dialect: %w: %w", errSeeds, ErrSchema)
+		return fmt.Errorf("%w: %w", errSeeds, ErrSchema)
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (d Dialect) Seed(ctx context.Context, x Execer, prefix string) error {
 		fmt.Sprintf(seedLeases, strings.Join(leases, ", ")), fmt.Sprintf(seedLocks, strings.Join(d.lockNames(), ", ")),
 	} {
 		if _, err := NewRunner(nil, d, prefix).Exec(ctx, x, text); err != nil {
-			return fmt.Errorf("dialect: %w: %w: %w", errSeeds, ErrSchema, err)
+			return fmt.Errorf("%w: %w: %w", errSeeds, ErrSchema, err)
 		}
 	}
 	return nil

@@ -36,10 +36,10 @@ func (d Dialect) repairSequences(ctx context.Context, db *sql.DB, set, prefix st
 		switch table = named(table, prefix); {
 		case TroubleOf(err).HidesTable(): // a later migration creates the table
 		case err != nil:
-			return fmt.Errorf("dialect: read the numbers of the rows in %s: %w", table, err)
+			return fmt.Errorf("read the numbers of the rows in %s: %w", table, err)
 		case behind:
 			if err := d.repairSequence(ctx, db, prefix, table); err != nil {
-				return fmt.Errorf("dialect: the numbers of new rows in %s are taken: %w: %w", table, ErrSchema, err)
+				return fmt.Errorf("the numbers of new rows in %s are taken: %w: %w", table, ErrSchema, err)
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/errtext"
 )
 
 // store runs the transport's statements. They are written once for all databases;
@@ -56,7 +57,7 @@ func (s *store) open(ctx context.Context, migrate bool) error {
 		}
 	}
 	if err := s.Check(ctx, s.db, dialect.SetLog, s.Prefix); errors.Is(err, dialect.ErrSchema) {
-		return fmt.Errorf("tables of --set log: %w", err)
+		return errtext.Reworded(dialect.WithFlags(err.Error(), "--set", dialect.SetLog), err)
 	} else if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ package scan
 import (
 	"context"
 	"database/sql"
+	"fmt"
 
 	"github.com/seambus/seambus/internal/dialect"
 )
@@ -25,5 +26,8 @@ func open(ctx context.Context, db *sql.DB, set, prefix string) (*dialect.Runner,
 	if err != nil {
 		return nil, err
 	}
-	return dialect.NewRunner(db, d, prefix), d.Check(ctx, db, set, prefix)
+	if err = d.Check(ctx, db, set, prefix); err != nil {
+		err = fmt.Errorf("%s: %w", set, err)
+	}
+	return dialect.NewRunner(db, d, prefix), err
 }
