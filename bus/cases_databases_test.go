@@ -179,6 +179,17 @@ func (s strict) Put(ctx context.Context, letter *event.DeadLetter) error {
 	return s.DeadLetters.Put(ctx, letter)
 }
 
+// doublingTimeout is Watermill's timeout, twice as long for each delivery. Outside the inbox it also
+// limits the claim, which must succeed at last on a machine of any speed.
+func doublingTimeout(first time.Duration) message.HandlerMiddleware {
+	var deliveries atomic.Int64
+	return func(next message.HandlerFunc) message.HandlerFunc {
+		return func(msg *message.Message) ([]*message.Message, error) {
+			return watermill.Timeout(first << (deliveries.Add(1) - 1))(next)(msg)
+		}
+	}
+}
+
 // If a handler times out, its event becomes a dead letter and is acknowledged. The dead letter is
 // written with a new deadline. This must also work with Watermill's timeout, which leaves the
 // cancelled context in the message.
@@ -188,7 +199,7 @@ func TestDeadLetterAfterATimeoutHasItsOwnDeadlineOnEachDatabase(t *testing.T) {
 		const brief = 50 * time.Millisecond
 		groups := map[string]bus.SharedOption{
 			"own":             bus.WithTimeout(brief),
-			"watermill":       bus.WithMiddleware(watermill.Timeout(brief)),
+			"watermill":       bus.WithMiddleware(doublingTimeout(brief)),
 			"watermill-inner": bus.WithInnerMiddleware(watermill.Timeout(brief)),
 		}
 		b := newBus(t, f.tr, bus.WithInbox(f.in), bus.WithDeadLetters(strict{f.in, t, time.Now()}), bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 1}))

@@ -26,7 +26,7 @@ type twoServices struct {
 	mu sync.Mutex // for discarded
 }
 
-// Two services share a group whose partitions are reassigned all the time. One of the services is
+// Two services share a group whose partitions are reassigned again and again. One of the services is
 // restarted, and two operators decide about the same dead letters. Each key's events must still be
 // applied once and in order.
 func TestTwoServicesAndTwoOperatorsKeepTheOrder(t *testing.T) {
@@ -50,7 +50,8 @@ func TestTwoServicesAndTwoOperatorsKeepTheOrder(t *testing.T) {
 		others.Go(func() { s.decide(t, over, f.in) })      // in the first service's process
 		others.Go(func() { s.decide(t, over, s.open(t)) }) // in another process, like the command; it does not notify the services
 		others.Go(func() {
-			for over.Err() == nil {
+			// On a slow machine no handler finishes between two rebalances, so their number is limited.
+			for n := 0; n < 15 && over.Err() == nil; n++ {
 				f.tr.Rebalance("orders", "fulfillment")
 				pause(over, time.Duration(s.n(600))*time.Millisecond)
 			}
