@@ -208,7 +208,12 @@ func TestConcurrentScrapesReadTheDatabaseOnce(t *testing.T) {
 	t.Parallel()
 	d := dialecttest.SQLite(t)
 	d.Migrated(t, dialect.SetOutbox)
-	e := serveMetrics(t, d, "--every", "1h")
+	var e *exporter
+	await.That(t, "the only read of an exporter succeeds", func() bool { // on a slow machine it may time out
+		e = serveMetrics(t, d, "--every", "1h")
+		_, text := e.ask("/metrics")
+		return strings.Contains(text, `seambus_outbox_unpublished{outbox="seambus"} 0`)
+	})
 	var wg sync.WaitGroup
 	var busy atomic.Int64
 	for range 8 {

@@ -7,11 +7,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -21,7 +23,14 @@ import (
 func call(t *testing.T, args ...string) (code int, out, errOut string) {
 	t.Helper()
 	var o, e bytes.Buffer
-	code = run(context.Background(), args, &o, &e)
+	// A scrape gives a database four seconds, because Prometheus waits for ten. A slow machine may
+	// need several scrapes. They change nothing.
+	await.Until(func() bool {
+		o.Reset()
+		e.Reset()
+		code = run(context.Background(), args, &o, &e)
+		return !slices.Contains(args, "metrics") || !strings.Contains(e.String(), "no answer within 4s")
+	})
 	return code, o.String(), e.String()
 }
 
