@@ -3,40 +3,188 @@ package config
 import (
 	"database/sql"
 	"fmt"
-	"maps"
-	"slices"
+	"sync"
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/transport"
 )
 
-// checkListeners reports databases whose max_open is too low. Each listener occupies a connection
-// all the time, and at least one more is needed for statements.
-func (s *Stack) checkListeners() (problems []Problem) {
-	if s.config.in().listen == nil {
-		return nil
+// This file compares each pool with what the parts of the program need from it, and with what its
+// server allows. The start and [Examine] use the same rules; the numbers are in package dialect.
+
+// poolUsage collects the pools, and the transports that use them. It is safe for concurrent use.
+type poolUsage struct {
+	mu         sync.Mutex
+	sizes      []poolSize
+	transports map[string]map[string]broker // by database and name
+}
+
+// poolSize describes the pool of one database.
+type poolSize struct {
+	database string
+	dialect  dialect.Dialect
+	size     int  // zero means no limit
+	programs bool // from WithDatabase, so max_open does not apply
+	hidden   bool // the program has set the size on a pgxpool
+}
+
+// addPool notes the size of a database's pool.
+func (u *poolUsage) addPool(c *Config, database string, d dialect.Dialect, db *sql.DB) poolSize {
+	p := poolSize{database: database, dialect: d, size: dialect.ConnectionsOf(db).Size(), programs: c.in().databases[database] != nil}
+	p.hidden = p.programs && p.size != db.Stats().MaxOpenConnections
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.sizes = append(u.sizes, p)
+	return p
+}
+
+// addTransport notes that a transport has asked for a database.
+func (u *poolUsage) addTransport(database string, b broker) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.transports == nil {
+		u.transports = make(map[string]map[string]broker)
 	}
-	listeners := make(map[string]int)
-	for _, box := range s.config.Outboxes {
-		if box.relays() {
-			listeners[s.config.database(box.Database)]++
+	if u.transports[database] == nil {
+		u.transports[database] = make(map[string]broker)
+	}
+	u.transports[database][b.name] = b
+}
+
+// demand returns what the program needs from a pool if it has these subscriptions.
+func (u *poolUsage) demand(c *Config, p poolSize, subs []transport.Subscription) (d dialect.Demand) {
+	if !p.dialect.Shared() { // nothing keeps a connection to SQLite
+		return d
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	shared := len(u.transports[p.database]) > 0
+	for _, box := range c.Outboxes {
+		shared = shared || c.database(box.Database) == p.database
+	}
+	d.Handlers = shared && c.InboxDatabase() == p.database
+	for _, b := range u.transports[p.database] {
+		for _, sub := range subs {
+			if !swap.Route(c.Route(sub.Topic)).Uses(b.name) {
+				continue
+			}
+			d.Subscriptions++
+			if _, isLog := b.Settings.(logSettings); isLog {
+				d.Members++
+			}
 		}
 	}
-	if at, _, ok := s.config.TransportTables(); ok && listeners[at] > 0 {
-		listeners[at]++
+	d.Listeners = c.listeners(p)
+	if d.Listeners == 0 && d.Members > 0 && p.dialect.Name() == dialect.Postgres {
+		d.Listeners = 1 // the transport sql needs no WithListener
 	}
-	for _, name := range slices.Sorted(maps.Keys(listeners)) {
-		most, kept := s.databases[name].Stats().MaxOpenConnections, listeners[name]
-		if listens(s.databases[name]) && most > 0 && most <= kept {
-			problems = append(problems, s.config.problem(
-				fmt.Sprintf("is %d, and %d connections wait for new rows all the time", most, kept),
-				fmt.Sprintf("set it to %d or more", kept+1), "databases", name, "max_open"))
+	return d
+}
+
+// listeners returns how many connections of a pool wait for new rows because of [WithListener]: one
+// for each relay, and with them one for the transport sql.
+func (c *Config) listeners(p poolSize) (n int) {
+	if c.in().listen == nil || p.dialect.Name() != dialect.Postgres {
+		return 0
+	}
+	for _, box := range c.Outboxes {
+		if box.relays() && c.database(box.Database) == p.database {
+			n++
 		}
 	}
+	if at, _, ok := c.TransportTables(); ok && at == p.database && n > 0 {
+		n++
+	}
+	return n
+}
+
+// judge returns a problem for each pool whose listeners would leave no connection for statements,
+// and a warning for each other pool that is too small.
+func (u *poolUsage) judge(c *Config, subs []transport.Subscription) (problems, warnings []Problem) {
+	for _, p := range u.sizes {
+		listeners, d := c.listeners(p), u.demand(c, p, subs)
+		switch {
+		case p.size == 0:
+		case p.size <= listeners && !p.hidden: // earlier releases started with such a pgxpool
+			problems = append(problems, c.problem(fmt.Sprintf("is %d, and %d connections wait for new rows all the time", p.size, listeners),
+				fmt.Sprintf("set it to %d or more", listeners+1), "databases", p.database, "max_open"))
+		case p.size < d.Size():
+			warnings = append(warnings, c.problem(
+				fmt.Sprintf("the pool's size is %d, and listeners and subscriptions keep %d connections, so slow handlers can stop other work", p.size, d.Kept()),
+				fmt.Sprintf("raise %s to %d", p.setting(), d.Size()), p.path()...))
+		}
+	}
+	return problems, warnings
+}
+
+// setting names what sets the size.
+func (p poolSize) setting() string {
+	switch {
+	case p.hidden:
+		return "MaxConns of the pgxpool"
+	case p.programs:
+		return "db.SetMaxOpenConns"
+	default:
+		return "max_open"
+	}
+}
+
+func (p poolSize) path() []string {
+	if p.programs {
+		return []string{"databases", p.database}
+	}
+	return []string{"databases", p.database, "max_open"}
+}
+
+// checkPools returns the problems of pools with which the program cannot start.
+func (s *Stack) checkPools() []Problem {
+	for _, name := range s.config.databaseNames() {
+		if len(s.config.stores(name)) == 0 && s.usage.transports[name] == nil {
+			continue
+		}
+		if d, err := dialect.For(s.databases[name]); err == nil { // otherwise the part that uses it fails
+			s.usage.addPool(s.config, name, d, s.databases[name])
+		}
+	}
+	problems, _ := s.usage.judge(s.config, nil)
 	return problems
 }
 
-// listens reports whether outboxes in db listen for new rows if the program sets [WithListener].
-func listens(db *sql.DB) bool {
-	d, err := dialect.For(db)
-	return err == nil && d.Name() == dialect.Postgres
+// warnOfSmallPools logs the pools that are too small. It runs after the handlers are registered,
+// because the file need not name all subscriptions.
+func (s *Stack) warnOfSmallPools() {
+	var subs []transport.Subscription
+	for _, sub := range s.bus.Describe().Subscriptions {
+		subs = append(subs, transport.Subscription{Topic: sub.Topic, Group: sub.Group})
+	}
+	_, warnings := s.usage.judge(s.config, subs)
+	for _, w := range warnings {
+		s.Logger().Warn("pool of connections is too small", "problem", w.String())
+	}
+}
+
+// connections reports the pools that are too small. It runs after all other parts of the examination.
+func (x *examination) connections() {
+	problems, warnings := x.usage.judge(x.config, x.config.needs().Subscriptions)
+	x.problems = append(x.problems, problems...)
+	x.found.Warnings = append(x.found.Warnings, warnings...)
+}
+
+// poolFits compares a pool with its server's limits. Two processes must fit, because a deployment
+// starts the new process before it stops the old one.
+func (x *examination) poolFits(p poolSize, room dialect.Room) {
+	allowed := fmt.Sprintf("the server allows this user %d", room.ForUser)
+	switch {
+	case room.Connections == 0:
+	case p.size == 0:
+		x.warn("the pool has no limit of connections, and "+allowed, "set one with db.SetMaxOpenConns", p.path()...)
+	case p.size > room.Connections && !p.programs:
+		x.wrong(fmt.Errorf("%d connections are more than the %d that the server allows for all its clients", p.size, room.Connections), p.path()...)
+	case 2*p.size > room.ForUser:
+		x.warn(fmt.Sprintf("two busy processes need %d connections, and %s", 2*p.size, allowed),
+			fmt.Sprintf("lower %s to %d, or raise the server's limit", p.setting(), max(1, room.ForUser/2)), p.path()...)
+	default:
+		x.fine(fmt.Sprintf("a process uses up to %d connections, and %s: enough for %d processes", p.size, allowed, room.ForUser/p.size), p.path()...)
+	}
 }

@@ -50,8 +50,10 @@ func noError(t *testing.T, err error) {
 // examineOn returns a configuration on d, and what a check of it finds.
 func examineOn(t *testing.T, d dialecttest.Database, text string, opts ...config.Option) (*config.Config, []config.Problem, error) {
 	t.Helper()
+	db := d.Open(t)
+	db.SetMaxOpenConns(20) // otherwise the check warns
 	c, err := config.Parse("seambus.yaml", []byte("version: 1\n"+text),
-		append(opts, config.WithEnvironment(nil), config.WithDrivers(drivers()...), config.WithDatabase("main", d.Open(t)))...)
+		append(opts, config.WithEnvironment(nil), config.WithDrivers(drivers()...), config.WithDatabase("main", db))...)
 	noError(t, err)
 	found, err := config.Examine(t.Context(), c)
 	return c, found.Warnings, err

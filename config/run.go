@@ -14,6 +14,7 @@ func (s *Stack) Run(ctx context.Context) error {
 	if err := s.checkRegistered(); err != nil {
 		return errors.Join(err, s.Close())
 	}
+	s.warnOfSmallPools()
 	return errors.Join(s.bus.Run(ctx), s.Close())
 }
 
@@ -28,6 +29,7 @@ func (s *Stack) RunWith(ctx context.Context, serve func(ctx context.Context) err
 	if err := s.checkRegistered(); err != nil {
 		return errors.Join(err, s.Close())
 	}
+	s.warnOfSmallPools()
 	busCtx, stopBus := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopBus()
 	serveCtx, stopServing := context.WithCancel(ctx)

@@ -36,6 +36,7 @@ func (in *Inbox) Attach(topic string, cfg transport.SubscriberConfig, t consume.
 		return consume.Attachment{}, nil, err
 	}
 	in.served.SetTypes(cfg.Group, topic, t)
+	in.slots.expect(cfg.Group, topic)
 	share := func(ctx context.Context, limiter *ratelimit.Limiter) error {
 		return in.shareRate(ctx, cfg.Group, limiter)
 	}

@@ -15,19 +15,18 @@ import (
 func TestHandlersWaitForSlots(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		db := new(sql.DB)
-		s := &slots{db: db, usable: 3}
+		s := &slots{conns: dialect.ConnectionsOf(new(sql.DB)), size: 4}
 		began := time.Now()
 		enter := func(ctx context.Context, want time.Duration) (leave func()) {
 			t.Helper()
-			leave = s.enter(ctx)
+			leave = s.enter(ctx, "mail", "users")
 			if waited := time.Since(began); waited != want {
 				t.Errorf("entered after %v, want %v", waited, want)
 			}
 			return leave
 		}
 		for range 5 {
-			defer dialect.KeepConn(db)()
+			defer s.conns.Keep()()
 		}
 		short, end := context.WithTimeout(t.Context(), time.Second)
 		defer end()
@@ -42,9 +41,9 @@ func TestHandlersWaitForSlots(t *testing.T) {
 		second()
 		third()
 		synctest.Wait()
-		if s.running != 0 || len(s.waiting) != 0 {
-			t.Errorf("%d handlers run and %d wait after all have ended", s.running, len(s.waiting))
+		if l := s.line("mail", "users"); l.running != 0 || len(l.waiting) != 0 {
+			t.Errorf("%d handlers run and %d wait after all have ended", l.running, len(l.waiting))
 		}
-		(*slots)(nil).enter(t.Context())()
+		(*slots)(nil).enter(t.Context(), "mail", "users")()
 	})
 }

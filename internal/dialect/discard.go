@@ -21,18 +21,44 @@ func Discard(c *sql.Conn) {
 // closePgx closes the connection under one of pgx's stdlib driver. With stdlib.OpenDBFromPool,
 // database/sql would only return it to pgx's own pool.
 func closePgx(raw any) {
-	get := reflect.ValueOf(raw).MethodByName("Conn")
-	if !get.IsValid() || get.Type().NumIn() != 0 || get.Type().NumOut() != 1 {
+	conn := findPgx(reflect.ValueOf(raw), ".Conn", reflect.TypeFor[driver.Conn](), wrappersMost)
+	if !conn.IsValid() {
 		return
 	}
-	if c, ok := reflect.TypeAssert[interface{ Close(context.Context) error }](get.Call(nil)[0]); ok {
+	if c, ok := reflect.TypeAssert[interface{ Close(context.Context) error }](conn); ok {
 		ctx, cancel := context.WithTimeout(context.Background(), pingPatience)
 		defer cancel()
 		_ = c.Close(ctx) // it is closed also after an error
 	}
 }
 
-// wrappersMost is through how many wrapping drivers closeSocket looks.
+// findPgx returns the field of v that points to a type of pgx, or the zero Value. name is the type's
+// name after the path of pgx's module. It also looks into the fields that implement wrapped.
+func findPgx(v reflect.Value, name string, wrapped reflect.Type, wrappers int) reflect.Value {
+	for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
+		v = v.Elem()
+	}
+	if v.Kind() != reflect.Struct || wrappers < 0 {
+		return reflect.Value{}
+	}
+	for _, field := range v.Fields() {
+		t := field.Type()
+		if t.Kind() == reflect.Pointer && t.Elem().PkgPath()+"."+t.Elem().Name() == pgxModule+name && !field.IsNil() {
+			return reflect.NewAt(t.Elem(), field.UnsafePointer()) // the field is not exported
+		}
+		if !t.Implements(wrapped) {
+			continue
+		}
+		if found := findPgx(field, name, wrapped, wrappers-1); found.IsValid() {
+			return found
+		}
+	}
+	return reflect.Value{}
+}
+
+const pgxModule = "github.com/jackc/pgx/v5"
+
+// wrappersMost is through how many wrapping drivers findPgx and closeSocket look.
 const wrappersMost = 8
 
 // closeSocket closes the network connection in the fields of a driver's connection, if it finds one.

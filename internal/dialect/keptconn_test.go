@@ -9,15 +9,15 @@ import (
 
 func TestConnectionsAreCountedForEachPool(t *testing.T) {
 	t.Parallel()
-	a, b := new(sql.DB), new(sql.DB)
+	a, b := dialect.ConnectionsOf(new(sql.DB)), dialect.ConnectionsOf(new(sql.DB))
 	want := func(ofA, ofB int) {
 		t.Helper()
-		if gotA, gotB := dialect.KeptConns(a), dialect.KeptConns(b); gotA != ofA || gotB != ofB {
+		if gotA, gotB := a.Kept(), b.Kept(); gotA != ofA || gotB != ofB {
 			t.Errorf("%d and %d connections are occupied, want %d and %d", gotA, gotB, ofA, ofB)
 		}
 	}
-	first, second := dialect.KeepConn(a), dialect.KeepConn(a)
-	other := dialect.KeepConn(b)
+	first, second := a.Keep(), a.Keep()
+	other := b.Keep()
 	want(2, 1)
 	first()
 	first()

@@ -29,6 +29,7 @@ var ErrNoAnswer = errors.New("the database did not answer")
 // SQLite it sets no deadline and closes nothing. It is safe for concurrent use.
 type Pool struct {
 	db       *sql.DB
+	conns    Connections
 	dialect  Dialect
 	patience time.Duration // zero means no deadline
 
@@ -40,8 +41,11 @@ type Pool struct {
 // NewPool returns a Pool for db. With a patience of zero, calls have only the caller's deadline.
 // If db is nil, the caller brings its own connection to [Pool.Do], and no connections are closed.
 func NewPool(db *sql.DB, d Dialect, patience time.Duration) *Pool {
-	return &Pool{db: db, dialect: d, patience: patience}
+	return &Pool{db: db, conns: ConnectionsOf(db), dialect: d, patience: patience}
 }
+
+// Connections returns the connections of the database.
+func (p *Pool) Connections() Connections { return p.conns }
 
 // Do calls fn with a deadline. If fn misses it or finds the database read-only, the idle
 // connections probably have the same problem. Do then closes the bad ones, so that later calls do
@@ -148,7 +152,7 @@ func (p *Pool) clean(ctx context.Context, err error) {
 // do not answer. SetMaxIdleConns(0) would close them too, but its former value cannot be read.
 func (p *Pool) closeIdle(ctx context.Context, all bool) {
 	var taken, done sync.WaitGroup
-	idle := p.db.Stats().Idle
+	idle := p.conns.idle()
 	taken.Add(idle)
 	for range idle {
 		done.Go(func() {

@@ -125,6 +125,8 @@ type Room struct {
 	Version string
 	// Connections is the maximum number of clients. Zero means no limit.
 	Connections int
+	// ForUser is how many of Connections this user may have in this database.
+	ForUser int
 	// Statement is the maximum size of a statement in bytes. Zero means that no limit is known.
 	Statement int
 }
@@ -146,7 +148,23 @@ func (d Dialect) Room(ctx context.Context, db *sql.DB) (Room, error) {
 	if err != nil {
 		return r, fmt.Errorf("what %s allows: %w", d.name, err)
 	}
+	r.ForUser = r.Connections
+	if text := userConnections[d.name]; text != "" {
+		var limit int
+		if db.QueryRowContext(ctx, text).Scan(&limit) == nil && limit > 0 { // the user may have no right to read it
+			r.ForUser = min(r.ForUser, limit)
+		}
+	}
 	return r, nil
+}
+
+// userConnections are the queries for [Room.ForUser].
+var userConnections = map[Name]string{
+	Postgres: `SELECT least(
+  CAST(current_setting('max_connections') AS integer) - CAST(current_setting('superuser_reserved_connections') AS integer),
+  (SELECT nullif(rolconnlimit, -1) FROM pg_roles WHERE rolname = session_user),
+  (SELECT nullif(datconnlimit, -1) FROM pg_database WHERE datname = current_database()))`,
+	MySQL: `SELECT @@max_user_connections`,
 }
 
 var createTable = regexp.MustCompile(`(?m)^CREATE TABLE (?:IF NOT EXISTS )?([a-z0-9_]+)`)
@@ -154,6 +172,11 @@ var createTable = regexp.MustCompile(`(?m)^CREATE TABLE (?:IF NOT EXISTS )?([a-z
 // Tables returns the names of a set's tables, in the order in which they are created.
 func (d Dialect) Tables(set, prefix string) ([]string, error) {
 	return d.created(createTable, set, prefix)
+}
+
+// TableNames is [Dialect.Tables] for callers that know no dialect. All databases have the same tables.
+func TableNames(set, prefix string) ([]string, error) {
+	return Dialect{name: Postgres}.Tables(set, prefix)
 }
 
 // created returns the names that create finds in the steps of a set.

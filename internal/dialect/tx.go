@@ -55,16 +55,11 @@ func (p *Pool) Begin(ctx context.Context, level sql.IsolationLevel) (t *Tx, err 
 		}
 		t.End(err)
 		switch taken, late := t.Conn != nil, errors.Is(err, ErrNoAnswer); {
-		case !taken && late && p.full():
+		case !taken && late && p.conns.Full():
 		case !taken, late, tries >= beginsMost, !errors.Is(err, driver.ErrBadConn):
 			return nil, err
 		}
 	}
-}
-
-func (p *Pool) full() bool {
-	s := p.db.Stats()
-	return s.MaxOpenConnections > 0 && s.InUse >= s.MaxOpenConnections
 }
 
 // begin takes a connection and starts the transaction on it.

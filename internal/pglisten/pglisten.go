@@ -37,8 +37,12 @@ func (l Listener) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer dialect.KeepConn(l.DB)()
 	pool := dialect.NewPool(l.DB, d, l.Patience)
+	conns := pool.Connections()
+	defer conns.Keep()()
+	if size := conns.Size(); size > 0 && conns.Kept() >= size {
+		return fmt.Errorf("the pool's size is %d, and listening would keep its last connection: allow more connections", size)
+	}
 	conn, err := pool.Take(ctx)
 	if err != nil {
 		return err

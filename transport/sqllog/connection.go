@@ -3,7 +3,6 @@ package sqllog
 import (
 	"context"
 	"database/sql"
-	"math"
 
 	"github.com/seambus/seambus/internal/dialect"
 )
@@ -22,7 +21,7 @@ type connection struct {
 }
 
 func keepConnection(db *sql.DB, broken func()) *connection {
-	return &connection{db: db, broken: broken, release: dialect.KeepConn(db)}
+	return &connection{db: db, broken: broken, release: dialect.ConnectionsOf(db).Keep()}
 }
 
 // use runs fn on the connection. After an error it keeps the connection only if a lock was the cause.
@@ -55,21 +54,3 @@ func (c *connection) end() {
 	}
 	c.release()
 }
-
-// keptConnections returns how many members of a process may keep a connection if the pool has at
-// most open connections. The other members take connections from the pool, as handlers do. Half of
-// the pool, and at least four connections, remain for handlers, publishers, relays and listeners. An
-// inbox that uses the same pool leaves some of these free; see dialect.KeepConn.
-func keptConnections(d dialect.Dialect, open int) int {
-	switch {
-	case !d.Shared(): // SQLite has one writer at a time, and no server that could lose commits
-		return 0
-	case open == 0: // no limit
-		return math.MaxInt
-	default:
-		return max(0, (open-4)/2)
-	}
-}
-
-// neededConnections returns how many connections the pool must have if so many members keep one.
-func neededConnections(members int) int { return 4 + 2*members }

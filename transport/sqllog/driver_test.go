@@ -125,7 +125,7 @@ func TestCheckComparesTheSubscriptionsWithThePool(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Migrated(t, dialect.SetLog)
-		for most, want := range map[int]string{5: "raise its max_open to 6", 6: ""} {
+		for most, want := range map[int]string{5: "raise db.SetMaxOpenConns to 6", 6: ""} {
 			db.SetMaxOpenConns(most)
 			found, err := config.Examine(t.Context(), parse(t, configuration, db))
 			check(t, err)

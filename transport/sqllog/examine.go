@@ -22,8 +22,7 @@ const allTopics = `SELECT p.topic, count(*), (SELECT count(*) FROM seambus_log_g
 FROM seambus_log_partitions p GROUP BY p.topic ORDER BY p.topic`
 
 // Examine returns an error if the database has too few connections for the log. It warns of abandoned
-// groups, and if handlers could use all connections.
-// Package config examines the tables itself, and the rights on them.
+// groups. Package config examines the tables, the rights on them, and what else needs connections.
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if needs.Database == nil {
 		return errNoDatabases
@@ -36,7 +35,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if err != nil {
 		return err
 	}
-	few := examineConnections(tables.Dialect, db.Stats().MaxOpenConnections, needs)
+	few := examineConnections(tables.Dialect, dialect.ConnectionsOf(db))
 	err = s.examineTopics(ctx, tables, needs)
 	if err == nil {
 		err = warnOfAbandoned(ctx, tables, needs)
@@ -47,17 +46,10 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	return errors.Join(few, err)
 }
 
-// examineConnections returns an error if the pool has too few connections for a subscription. It warns
-// if it has too few for each subscription to keep one; see [keptConnections].
-func examineConnections(d dialect.Dialect, most int, needs transport.Needs) error {
-	members := len(needs.Subscriptions)
-	switch {
-	case most == 0 || !d.Shared():
-	case d.Name() == dialect.Postgres && most < connectionsLeast:
-		return fmt.Errorf("the database may have %d connections, and the log needs %d: raise its max_open", most, connectionsLeast)
-	case keptConnections(d, most) < members && needs.Warn != nil:
-		needs.Warn(fmt.Sprintf("the database may have %d connections, too few for each subscription to keep one; slow handlers may make "+
-			"subscriptions lose their partitions: raise its max_open to %d", most, neededConnections(members)))
+// examineConnections returns an error if the pool has too few connections for a subscription.
+func examineConnections(d dialect.Dialect, conns dialect.Connections) error {
+	if size := conns.Size(); d.Name() == dialect.Postgres && size > 0 && size < connectionsLeast {
+		return fmt.Errorf("the database may have %d connections, and the log needs %d: raise its max_open", size, connectionsLeast)
 	}
 	return nil
 }

@@ -122,5 +122,9 @@ func (s subscriber) Subscribe(ctx context.Context, topic string) (<-chan *messag
 			return nil, err
 		}
 	}
-	return s.Subscriber.Subscribe(ctx, topic)
+	messages, err := s.Subscriber.Subscribe(ctx, topic)
+	if err == nil { // the subscriber keeps a transaction open while it has a message
+		context.AfterFunc(ctx, dialect.ConnectionsOf(s.database.db).Keep())
+	}
+	return messages, err
 }
