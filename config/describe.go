@@ -41,34 +41,26 @@ func (c *Config) complete(d wiring.Bus) wiring.Bus {
 		d.Databases = append(d.Databases, wiring.Database{Name: name, URL: c.Databases[name].URL.String()})
 	}
 	if at, prefix, ok := c.TransportTables(); ok {
-		d.Log = &wiring.Log{Database: at, Tables: c.tables(at, dialect.SetLog, prefix)}
+		d.Log = &wiring.Log{Database: at, Tables: tables(dialect.SetLog, prefix)}
 	}
 	d.Outboxes = nil
 	for _, name := range slices.Sorted(maps.Keys(c.Outboxes)) {
 		box := c.Outboxes[name]
 		at := c.database(box.Database)
 		d.Outboxes = append(d.Outboxes, wiring.Outbox{
-			Name: name, Database: at, Tables: c.tables(at, dialect.SetOutbox, box.prefix()), Relayed: box.relays(),
+			Name: name, Database: at, Tables: tables(dialect.SetOutbox, box.prefix()), Relayed: box.relays(),
 		})
 	}
 	if at := c.InboxDatabase(); at != "" {
-		d.Inbox = &wiring.Inbox{Database: at, Tables: c.tables(at, dialect.SetInbox, dialect.DefaultPrefix)}
+		d.Inbox = &wiring.Inbox{Database: at, Tables: tables(dialect.SetInbox, dialect.DefaultPrefix)}
 	}
 	return d
 }
 
-// tables returns the table names of a migration set in a database. It returns nothing if the
-// dialect is unknown.
-func (c *Config) tables(database, set, prefix string) []string {
-	d, err := dialect.Named(c.Databases[database].URL.Scheme)
-	if db := c.in().databases[database]; db != nil {
-		d, err = dialect.For(db)
-	}
-	if err != nil {
-		return nil
-	}
-	tables, _ := d.Tables(set, prefix) // an invalid prefix is reported elsewhere
-	return tables
+// tables returns the table names of a migration set.
+func tables(set, prefix string) []string {
+	names, _ := dialect.TableNames(set, prefix) // an invalid prefix is reported elsewhere
+	return names
 }
 
 // sketch is a transport that can only be described.
