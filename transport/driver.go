@@ -33,6 +33,7 @@ type Settings interface {
 	Scheme() string
 	// Open connects to the broker. It must return all errors at once and must leave nothing running
 	// if it fails. It may block until ctx ends, but must not keep ctx. It is called once.
+	// After [ErrUnreachable], package config may open new settings if they are a [Promiser].
 	Open(ctx context.Context, needs Needs) (Transport, error)
 }
 
@@ -62,6 +63,8 @@ type Needs struct {
 	// use. It may be nil.
 	Reload func() Settings
 	// Found reports to the operator what Examine has checked successfully. It may be nil.
+	// If Open has slow checks, it should call Found when the broker has answered. A service with an
+	// outbox then waits for their result, and does not start without the broker.
 	Found func(text string)
 	// Warn reports to the operator what Examine has found that does not prevent the use, but needs
 	// attention. It may be nil.

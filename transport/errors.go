@@ -16,6 +16,11 @@ var (
 	// ErrUnavailable means that the broker cannot be reached or is throttling. The message is not
 	// the cause.
 	ErrUnavailable = errors.New("broker unavailable")
+	// ErrUnreachable is the kind of [ErrUnavailable] that may end without a change of the settings:
+	// the broker does not answer, or says that it cannot work now. Wrong credentials, certificates or
+	// rights and missing topics must not match it. If [Settings] Open or Subscribe return it, a
+	// service with an outbox starts all the same, and tries again.
+	ErrUnreachable = fmt.Errorf("%w: no answer", ErrUnavailable)
 	// ErrTopicUnavailable means that the broker answers, but the topic or the message's partition
 	// takes no messages now. The message is not the cause, and other topics may work.
 	ErrTopicUnavailable = errors.New("topic unavailable")

@@ -85,6 +85,7 @@ func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 		return nil, fmt.Errorf("kafka: %w", err)
 	}
 	cfg := s.config(WithLogger(needs.Logger), WithRequiredTopics(needs.Publishes...), WithRequiredTopics(needs.DeadLetters...))
+	cfg.found = needs.Found
 	if needs.ReadOnly {
 		cfg.Create, cfg.RequiredTopics = nil, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sasl"
@@ -13,6 +14,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/reach"
 )
 
 // WithOAuthBearer authenticates with SASL OAUTHBEARER. The transport calls token for each new
@@ -56,7 +58,11 @@ func (a *SASLSettings) fetchToken(ctx context.Context) (token, error) {
 	client := clientcredentials.Config{ClientID: a.User, ClientSecret: a.Password.Reveal(), TokenURL: a.TokenURL, Scopes: a.Scopes}
 	got, err := client.Token(ctx)
 	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // its text has the whole answer, which may repeat the secret
-		return token{}, fmt.Errorf("token_url answers with status %d and error %.40q", refused.Response.StatusCode, refused.ErrorCode)
+		err := fmt.Errorf("token_url answers with status %d and error %.40q", refused.Response.StatusCode, refused.ErrorCode)
+		if refused.Response.StatusCode >= http.StatusInternalServerError {
+			err = reach.Mark(err)
+		}
+		return token{}, err
 	}
 	if err != nil {
 		return token{}, fmt.Errorf("token_url: %w", err)

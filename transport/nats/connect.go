@@ -6,7 +6,10 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
+	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,10 +43,10 @@ func (s *Settings) connect(ctx context.Context, needs transport.Needs) (*Transpo
 	t.engine = delivery.New("nats", t.join, t.log)
 	servers := strings.Join(s.Servers, ",")
 	if t.conn, err = dial(ctx, servers, t.settings.options(t.log, needs.Reload)); err != nil {
-		return nil, fmt.Errorf("connect to %s: %w", servers, err)
+		return nil, fmt.Errorf("connect to %s: %w", servers, t.reach(err))
 	}
 	if t.js, err = jetstream.New(t.conn, jetstream.WithDefaultTimeout(callTimeout)); err == nil {
-		err = t.Ping(ctx)
+		err = t.reach(t.Ping(ctx))
 	}
 	if most := t.conn.MaxPayload(); int64(s.MaxMessageBytes) > most {
 		err = errors.Join(err, fmt.Errorf("max_message_bytes is %d, but the server's max_payload is %d: lower the first or raise the second", s.MaxMessageBytes, most))
@@ -126,3 +129,48 @@ func (t *Transport) explain(err error) error {
 	}
 	return err
 }
+
+// clusterUnavailable is the code with which JetStream answers while its cluster has no leader.
+const clusterUnavailable = 10008
+
+var errNoLeader = errors.New("it has no leader now")
+
+// reach returns err. It matches [transport.ErrUnreachable] if the server is away or cannot work now.
+func (t *Transport) reach(err error) error {
+	if err == nil || t.refuses() || !unanswered(err) {
+		return err
+	}
+	return unreachableError{err}
+}
+
+// refuses reports whether the server has refused the login or a subject. The request itself then gets
+// no answer.
+func (t *Transport) refuses() bool {
+	if t.conn == nil {
+		return false
+	}
+	last := t.conn.LastError()
+	return errors.Is(last, natsgo.ErrPermissionViolation) || errors.Is(last, natsgo.ErrAuthorization)
+}
+
+func unanswered(err error) bool {
+	if answer, ok := errors.AsType[*jetstream.APIError](err); ok {
+		return answer.ErrorCode == clusterUnavailable
+	}
+	if op, ok := errors.AsType[*net.OpError](err); ok {
+		_, badAddress := errors.AsType[*net.AddrError](err)
+		return !badAddress && (op.Timeout() || op.Op != "remote error" && !errors.Is(err, natsgo.ErrTLS))
+	}
+	silences := []error{
+		natsgo.ErrNoServers, natsgo.ErrDisconnected, natsgo.ErrReconnectBufExceeded, natsgo.ErrTimeout,
+		natsgo.ErrNoResponders, jetstream.ErrNoStreamResponse, errNoLeader, context.DeadlineExceeded, io.EOF,
+	}
+	return !errors.Is(err, natsgo.ErrTLS) && slices.ContainsFunc(silences, func(s error) bool { return errors.Is(err, s) })
+}
+
+// unreachableError adds [transport.ErrUnreachable] to an error, without changing its text.
+type unreachableError struct{ error }
+
+func (e unreachableError) Unwrap() error { return e.error }
+
+func (unreachableError) Is(target error) bool { return errors.Is(transport.ErrUnreachable, target) }

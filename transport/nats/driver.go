@@ -110,9 +110,12 @@ func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 	if err != nil {
 		return nil, fmt.Errorf("nats: %w", err)
 	}
+	if needs.Found != nil {
+		needs.Found("the server answers")
+	}
 	for _, topic := range slices.Concat(needs.Publishes, needs.DeadLetters) {
 		_, failed := t.ensureStream(ctx, topic)
-		err = errors.Join(err, failed)
+		err = errors.Join(err, t.reach(failed))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("nats: %w", errors.Join(err, t.Close()))

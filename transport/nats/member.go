@@ -51,7 +51,7 @@ func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (deliv
 	m.life, m.end = context.WithCancel(context.Background())
 	if err := m.round(ctx, callTimeout); err != nil {
 		m.end()
-		return nil, err
+		return nil, t.reach(err)
 	}
 	m.running.Go(m.run)
 	return m, nil

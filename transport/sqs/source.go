@@ -10,6 +10,7 @@ import (
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/delivery"
 	"github.com/seambus/seambus/transport/internal/incident"
+	"github.com/seambus/seambus/transport/internal/reach"
 )
 
 // source receives the messages of one subscription. Receivers fill the lanes, and the
@@ -52,7 +53,7 @@ type source struct {
 func (t *Transport) open(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
 	q, err := t.subscribeTo(ctx, topicGroup{sub.Topic(), sub.Group()})
 	if err != nil {
-		return nil, err
+		return nil, reach.AWS(err)
 	}
 	return newSource(ctx, t, q, sub), nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/reach"
 	"github.com/seambus/seambus/transport/internal/wmdriver"
 	"github.com/seambus/seambus/transport/pubsub"
 )
@@ -58,7 +59,7 @@ func (s *Settings) open(ctx context.Context, needs transport.Needs) (*cluster, e
 		return nil, err
 	}
 	var pub *wmkafka.Publisher
-	if err = c.Ping(ctx); err == nil {
+	if err = c.reach(ctx, func() error { return c.Ping(ctx) }); err == nil {
 		pub, err = wmkafka.NewPublisher(wmkafka.PublisherConfig{
 			Brokers: s.Brokers, Marshaler: marshaler{c.settings.Marshaler}, OverwriteSaramaConfig: config,
 		}, nil)
@@ -118,8 +119,24 @@ func (c *cluster) subscriber(group string, log watermill.LoggerAdapter) (message
 }
 
 func (s subscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
-	if err := s.cluster.prepare(topic); err != nil {
-		return nil, err
+	var messages <-chan *message.Message
+	err := s.cluster.reach(ctx, func() (err error) {
+		if err = s.cluster.prepare(topic); err == nil {
+			messages, err = s.Subscriber.Subscribe(ctx, topic)
+		}
+		return err
+	})
+	return messages, err
+}
+
+// reach returns the error of call. It matches [transport.ErrUnreachable] if no broker answers, or if
+// the cluster lacks a leader or a controller, as it does while it starts.
+func (c *cluster) reach(ctx context.Context, call func() error) error {
+	err := reach.Kafka(ctx, c.settings.Brokers, call)
+	for _, temporary := range []error{sarama.ErrNotConnected, sarama.ErrLeaderNotAvailable, sarama.ErrControllerNotAvailable, sarama.ErrNotController} {
+		if errors.Is(err, temporary) {
+			return reach.Mark(err)
+		}
 	}
-	return s.Subscriber.Subscribe(ctx, topic)
+	return err
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/reach"
 	"github.com/seambus/seambus/transport/internal/wmdriver"
 	"github.com/seambus/seambus/transport/sqs"
 )
@@ -62,12 +63,19 @@ func (s *subscriber) refuseLateReceives(stack *middleware.Stack) error {
 }
 
 func (s *subscriber) Subscribe(ctx context.Context, queue string) (<-chan *message.Message, error) {
+	messages, err := s.subscribe(ctx, queue)
+	return messages, reach.AWS(err)
+}
+
+func (s *subscriber) subscribe(ctx context.Context, queue string) (<-chan *message.Message, error) {
 	if s.queues.settings.Create {
 		if err := s.inner.SubscribeInitializeWithContext(ctx, queue); err != nil {
 			return nil, err
 		}
 	}
-	url, err := s.queues.find(ctx, queue)
+	finding, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	url, err := s.queues.find(finding, queue)
 	if err != nil {
 		return nil, err
 	}

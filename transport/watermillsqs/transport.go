@@ -76,12 +76,15 @@ func (s *Settings) open(ctx context.Context, needs transport.Needs) (*queues, er
 	return q, err
 }
 
+// callTimeout limits a call to SQS, including a long poll.
+const callTimeout = 45 * time.Second
+
 // options makes Watermill's clients copies of ours. Their calls get a deadline, because Watermill
 // would wait forever on a silent connection.
 func (q *queues) options() []func(*awssqs.Options) {
 	deadline := middleware.InitializeMiddlewareFunc("SeambusDeadline",
 		func(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
-			ctx, cancel := context.WithTimeout(ctx, 45*time.Second)
+			ctx, cancel := context.WithTimeout(ctx, callTimeout)
 			defer cancel()
 			return next.HandleInitialize(ctx, in)
 		})
