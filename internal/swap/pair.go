@@ -8,21 +8,22 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/standby"
 	"github.com/seambus/seambus/transport"
 )
 
 // TransportFor returns the transport that answers questions about a topic: capabilities, lag, and so on. That is
-// t, unless t is a [Router]. Do not publish or subscribe with the result.
+// t, unless t is a [Router] or a stand-in. Do not publish or subscribe with the result.
 func TransportFor(t transport.Transport, topic string) transport.Transport {
 	r, ok := t.(*Router)
 	if !ok {
-		return t
+		return standby.Real(t)
 	}
 	route := r.Route(topic)
 	if route.From == "" {
-		return r.transports[route.Transport]
+		return standby.Real(r.transports[route.Transport])
 	}
-	return pair{r.transports[route.Transport], r.transports[route.From]}
+	return pair{standby.Real(r.transports[route.Transport]), standby.Real(r.transports[route.From])}
 }
 
 // Changing reports whether t is the result of [TransportFor] for a topic that changes its transport.

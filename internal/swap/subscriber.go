@@ -25,7 +25,7 @@ type Subscriber struct {
 	running sync.WaitGroup
 
 	mu      sync.Mutex
-	members []transport.Subscriber
+	members []*member
 }
 
 // Subscriber returns a new *[Subscriber].
@@ -53,14 +53,22 @@ func (s *Subscriber) Subscribe(ctx context.Context, topic string) (<-chan *messa
 	case s.group == nil && route.From != "":
 		return nil, fmt.Errorf("route: subscribe to %q: %s", topic, NeedsInbox)
 	case s.group == nil, !s.router.durable(route.Transport):
-		return s.subscribe(ctx, route.Transport, topic)
+		_, messages, err := s.subscribe(ctx, route.Transport, topic)
+		return messages, err
 	}
-	sides := make(map[string]<-chan *message.Message)
-	for _, name := range slices.Backward(route.Names()) { // the old one last: it delivers nothing until both are open
-		messages, err := s.subscribe(ctx, name, topic)
-		if err != nil {
+	for name, standIn := range StandIns(s.router) { // otherwise each attempt would join and leave the group on the other side
+		if err := standIn.Err(); err != nil && route.Uses(name) {
 			return nil, fmt.Errorf("transport %s: %w", name, err)
 		}
+	}
+	sides := make(map[string]<-chan *message.Message)
+	var opened []*member
+	for _, name := range slices.Backward(route.Names()) { // the old one last: it delivers nothing until both are open
+		side, messages, err := s.subscribe(ctx, name, topic)
+		if err != nil {
+			return nil, fmt.Errorf("transport %s: %w", name, errors.Join(err, each(opened, s.drop)))
+		}
+		opened = append(opened, side)
 		sides[name] = messages
 	}
 	m := &merger{follower: newFollower(s.router, s.group), out: make(chan *message.Message), places: make(chan struct{}, s.config.Concurrency)}
@@ -68,32 +76,48 @@ func (s *Subscriber) Subscribe(ctx context.Context, topic string) (<-chan *messa
 	return m.out, nil
 }
 
-func (s *Subscriber) subscribe(ctx context.Context, name, topic string) (<-chan *message.Message, error) {
-	member, err := s.router.transports[name].Subscriber(s.config)
+func (s *Subscriber) subscribe(ctx context.Context, name, topic string) (*member, <-chan *message.Message, error) {
+	sub, err := s.router.transports[name].Subscriber(s.config)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+	m := &member{sub}
 	s.mu.Lock()
-	s.members = append(s.members, member)
+	s.members = append(s.members, m)
 	s.mu.Unlock()
 	if s.live.Err() != nil {
-		return nil, errors.Join(fmt.Errorf("route: subscribe to %q: %w", topic, transport.ErrClosed), member.Close())
+		return nil, nil, errors.Join(fmt.Errorf("route: subscribe to %q: %w", topic, transport.ErrClosed), s.drop(m))
 	}
-	return member.Subscribe(ctx, topic)
+	messages, err := m.Subscribe(ctx, topic)
+	if err != nil {
+		return nil, nil, errors.Join(err, s.drop(m))
+	}
+	return m, messages, nil
+}
+
+// member is a subscriber on one transport. Its address identifies it.
+type member struct{ transport.Subscriber }
+
+// drop closes a member of a failed Subscribe, so that the caller can try again.
+func (s *Subscriber) drop(m *member) error {
+	s.mu.Lock()
+	s.members = slices.DeleteFunc(s.members, func(other *member) bool { return other == m })
+	s.mu.Unlock()
+	return m.Close()
 }
 
 // Drain implements [transport.Subscriber]. Messages that wait at a gate go back to their broker.
 func (s *Subscriber) Drain(ctx context.Context) error {
-	return each(s.end(), func(member transport.Subscriber) error { return member.Drain(ctx) })
+	return each(s.end(), func(m *member) error { return m.Drain(ctx) })
 }
 
 // Close implements [transport.Subscriber].
 func (s *Subscriber) Close() error {
 	defer s.running.Wait()
-	return each(s.end(), transport.Subscriber.Close)
+	return each(s.end(), (*member).Close)
 }
 
-func (s *Subscriber) end() []transport.Subscriber {
+func (s *Subscriber) end() []*member {
 	s.stop()
 	s.mu.Lock()
 	defer s.mu.Unlock()
