@@ -44,6 +44,9 @@ func (b *Bus) startBackground(ctx context.Context, failed chan<- error) *backgro
 		})
 	}
 	bg.wg.Go(func() { b.compareRetentions(ctx) })
+	for name, standIn := range swap.StandIns(b.transport) {
+		start("transport "+name, standIn.Refusal)
+	}
 	for _, box := range b.config.boxes {
 		start("relay "+box.Name(), box.Run)
 	}
@@ -91,6 +94,11 @@ const retentionTimeout = 10 * time.Second
 // deletes the events. If the group later reads the topic again from an earlier position, such
 // events are handled twice.
 func (b *Bus) compareRetentions(ctx context.Context) {
+	select {
+	case <-b.ready: // before that, the broker may be away
+	case <-ctx.Done():
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, retentionTimeout)
 	defer cancel()
 	for _, s := range b.effective {

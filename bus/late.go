@@ -1,0 +1,185 @@
+package bus
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/standby"
+	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/transport"
+)
+
+// WithLateSubscriptions lets Run start while a broker is unreachable; see
+// [transport.ErrUnreachable]. Run then waits for the broker at most five seconds, starts the relays,
+// and opens the remaining subscriptions when the broker is back. Until then [Bus.Health] has
+// problems that do not block, and [Bus.Ready] stays open. Any other error of a subscription ends Run.
+//
+// Package config sets this option if the file has an outbox. Default: Run fails at once.
+func WithLateSubscriptions() Option {
+	return busOption(func(c *config) { c.lateSubscriptions = true })
+}
+
+// opener opens the subscriptions of one Run. Each one that may be late has a goroutine.
+type opener struct {
+	late    []*opening
+	results chan *opening // has room for all of late
+	left    int           // results that Run has not taken yet
+	running sync.WaitGroup
+}
+
+// opening is a subscription that may be late.
+type opening struct {
+	members []*member          // the one at the broker, and the one for parked events
+	cancel  context.CancelFunc // ends the attempts, and also the open subscription
+	tried   chan struct{}      // closed when the first attempt has ended
+	waits   atomic.Pointer[error]
+	err     error // the result; valid after it was sent
+	taken   bool  // only Run uses it
+}
+
+// open returns the members that are open after the first attempts. The opener is never nil.
+func (b *Bus) open(ctx context.Context, members []*member) (*opener, []*member, error) {
+	o := &opener{results: make(chan *opening, len(members))}
+	var open []*member
+	for i, m := range members {
+		mayBeLate := b.config.lateSubscriptions && b.hasOwnBroker(m.subscription)
+		switch {
+		case !mayBeLate:
+			open = append(open, m)
+		case m.main == nil:
+			o.late = append(o.late, &opening{members: members[i : i+1], tried: make(chan struct{})})
+		default: // it follows its main member
+			o.late[len(o.late)-1].members = members[i-1 : i+1]
+		}
+	}
+	for _, l := range o.late {
+		o.start(ctx, l, b.config.logger)
+	}
+	errs := []error{subscribe(ctx, open)}
+	o.awaitFirstAttempts(ctx)
+	for len(o.results) > 0 {
+		opened, err := o.take(<-o.results)
+		open = append(open, opened...)
+		errs = append(errs, err)
+	}
+	return o, open, errors.Join(errs...)
+}
+
+func (b *Bus) hasOwnBroker(s *subscription) bool {
+	used, _ := swap.All(b.transport, s.Topic.Name())
+	for _, t := range used {
+		if standby.Applies(t.Capabilities()) {
+			return true
+		}
+	}
+	return false
+}
+
+func (o *opener) start(ctx context.Context, l *opening, log *slog.Logger) {
+	ctx, l.cancel = context.WithCancel(ctx)
+	l.waits.Store(&transport.ErrUnreachable)
+	o.left++
+	tried := sync.OnceFunc(func() { close(l.tried) })
+	o.running.Go(func() {
+		defer tried()
+		l.err = l.subscribe(ctx, log, tried)
+		o.results <- l
+	})
+}
+
+// subscribe tries until the broker answers. It calls failed after each attempt without an answer.
+func (l *opening) subscribe(ctx context.Context, log *slog.Logger, failed func()) error {
+	log = log.With("topic", l.members[0].Topic.Name(), "group", l.members[0].Group)
+	for attempt := 1; ; attempt++ {
+		err := subscribe(ctx, l.members[:1])
+		if err == nil {
+			if attempt > 1 {
+				log.InfoContext(ctx, "subscription opened")
+			}
+			l.waits.Store(nil)
+			return subscribe(ctx, l.members[1:])
+		}
+		if ctx.Err() != nil || !errors.Is(err, transport.ErrUnreachable) {
+			return err
+		}
+		if attempt == 1 {
+			log.WarnContext(ctx, "broker unreachable, subscription waits", "error", errtext.Clean(err))
+		}
+		l.waits.Store(&err)
+		failed()
+		if !standby.Pause(ctx, attempt) {
+			return err
+		}
+	}
+}
+
+// awaitFirstAttempts gives a broker the time to refuse a subscription before the process is ready.
+func (o *opener) awaitFirstAttempts(ctx context.Context) {
+	patience := time.NewTimer(standby.Patience)
+	defer patience.Stop()
+	for _, l := range o.late {
+		select {
+		case <-l.tried:
+		case <-patience.C:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// take returns the members of a result, or its error.
+func (o *opener) take(l *opening) ([]*member, error) {
+	o.left--
+	if l.err != nil {
+		return nil, l.err
+	}
+	l.taken = true
+	return l.members, nil
+}
+
+// stop ends the subscriptions that Run has not taken, and waits for their goroutines.
+func (o *opener) stop() {
+	for _, l := range o.late {
+		if !l.taken {
+			l.cancel()
+		}
+	}
+	o.running.Wait()
+}
+
+// waits says why s is not open yet, or returns nil. o may be nil.
+func (o *opener) waits(s *subscription) error {
+	if o == nil {
+		return nil
+	}
+	return o.firstWait(func(m *member) bool { return m.Name() == s.Name() })
+}
+
+// hold keeps the relays from publishing a topic whose subscriptions are not open. On some brokers,
+// such as SNS, a new group would never get what is published before it has subscribed.
+func (o *opener) hold(topic string) error {
+	return o.firstWait(func(m *member) bool { return m.Topic.Name() == topic })
+}
+
+func (o *opener) firstWait(matches func(*member) bool) error {
+	for _, l := range o.late {
+		if err := l.waits.Load(); err != nil && matches(l.members[0]) {
+			return waitError{*err}
+		}
+	}
+	return nil
+}
+
+// waitError is the latest error of a subscription that waits for its broker. It hides the causes,
+// because a relay would take some of them for a refusal of its row.
+type waitError struct{ cause error }
+
+func (e waitError) Error() string { return "not subscribed yet: " + e.cause.Error() }
+
+func (waitError) Unwrap() error { return transport.ErrUnreachable }

@@ -1,0 +1,131 @@
+package bus_test
+
+import (
+	"context"
+	"database/sql"
+	"sync/atomic"
+	"testing"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/memory"
+	"github.com/seambus/seambus/transport/route"
+)
+
+type lateEvent struct{ ID string }
+
+func (lateEvent) EventType() string      { return "late.event" }
+func (e lateEvent) PartitionKey() string { return e.ID }
+
+// lateBroker accepts messages at once, but subscriptions only after back is set.
+type lateBroker struct {
+	transport.Transport
+	back    atomic.Bool
+	failed  atomic.Int64
+	members atomic.Int64 // subscribers that are not closed
+}
+
+func newLateBroker(t *testing.T) *lateBroker {
+	t.Helper()
+	b := &lateBroker{Transport: memory.New()}
+	t.Cleanup(func() { _ = b.Close() })
+	return b
+}
+
+func (b *lateBroker) Capabilities() transport.Capabilities {
+	caps := b.Transport.Capabilities()
+	caps.Durable = true
+	return caps
+}
+
+func (b *lateBroker) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
+	s, err := b.Transport.Subscriber(cfg)
+	b.members.Add(1)
+	return lateSubscriber{s, b}, err
+}
+
+type lateSubscriber struct {
+	transport.Subscriber
+	of *lateBroker
+}
+
+func (s lateSubscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
+	if !s.of.back.Load() {
+		s.of.failed.Add(1)
+		return nil, transport.ErrUnreachable
+	}
+	return s.Subscriber.Subscribe(ctx, topic)
+}
+
+func (s lateSubscriber) Close() error {
+	s.of.members.Add(-1)
+	return s.Subscriber.Close()
+}
+
+// runLate runs a bus with an outbox, an inbox and one subscription, until the end of the test.
+func runLate(t *testing.T, tr transport.Transport, topic *event.Topic) (*bus.Bus, *outbox.Outbox, <-chan lateEvent) {
+	t.Helper()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	db := dialecttest.SQLite(t).Migrated(t, dialect.SetOutbox, dialect.SetInbox)
+	box, err := outbox.New(db, tr)
+	check(err)
+	in, err := inbox.New(db)
+	check(err)
+	b, err := bus.New(tr, bus.WithOutbox(box), bus.WithInbox(in), bus.WithLateSubscriptions())
+	check(err)
+	handled := make(chan lateEvent, 10)
+	bus.Handle(b, topic, "billing", func(_ context.Context, e lateEvent) error {
+		handled <- e
+		return nil
+	})
+	ended := make(chan error, 1)
+	go func() { ended <- b.Run(t.Context()) }()
+	t.Cleanup(func() { check(await.Receive(t, "the end of Run", ended)) })
+	return b, box, handled
+}
+
+// On SNS a new group gets only what is published after it has subscribed.
+func TestRelayHoldsATopicUntilItsSubscriptionIsOpen(t *testing.T) {
+	t.Parallel()
+	broker, topic := newLateBroker(t), event.NewTopic("late", lateEvent{})
+	_, box, handled := runLate(t, broker, topic)
+	if err := box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, topic, lateEvent{"1"}) }); err != nil {
+		t.Fatal(err)
+	}
+	await.That(t, "the relay has tried the row", func() bool { return box.Stats().Paused || box.Stats().Published > 0 })
+	if box.Stats().Published > 0 {
+		t.Error("the event was published before the group had subscribed")
+	}
+	broker.back.Store(true)
+	await.Receive(t, "the event", handled)
+}
+
+func TestFailedAttemptsLeaveNoMemberOnTheOtherBrokerOfAChange(t *testing.T) {
+	t.Parallel()
+	old, next := newLateBroker(t), newLateBroker(t)
+	next.back.Store(true)
+	tr, err := route.New(map[string]transport.Transport{"old": old, "next": next}, "old", map[string]route.Topic{"late": {Transport: "next", From: "old"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, _, _ := runLate(t, tr, event.NewTopic("late", lateEvent{}))
+	await.That(t, "two attempts have failed", func() bool { return old.failed.Load() >= 2 })
+	old.back.Store(true)
+	await.Receive(t, "Ready", b.Ready())
+	if onOld, onNext := old.members.Load(), next.members.Load(); onOld != 1 || onNext != 1 {
+		t.Errorf("got %d and %d members, want one on each broker", onOld, onNext)
+	}
+}
