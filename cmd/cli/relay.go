@@ -14,8 +14,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
+	"github.com/seambus/seambus/transport"
 )
 
 // configFlags name a configuration file and the keys to override.
@@ -75,6 +77,9 @@ func (f *relayFlags) run(ctx context.Context, errOut io.Writer) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
+	if err := awaitBrokers(ctx, stack.Outbox(names[0]).Transport()); err != nil {
+		return err
+	}
 	caps := stack.Transport().Capabilities()
 	if !caps.Durable {
 		return fmt.Errorf("%w: transport %s delivers within one process only: run the relay inside the service, or configure another transport",
@@ -88,6 +93,17 @@ func (f *relayFlags) run(ctx context.Context, errOut io.Writer) (err error) {
 	err = runAll(ctx, boxes)
 	log.Info("stopped", "outboxes", names)
 	return err
+}
+
+// awaitBrokers returns an error if a broker is unreachable. Unlike a service, the command has no work
+// without it.
+func awaitBrokers(ctx context.Context, t transport.Transport) error {
+	for name, standIn := range swap.StandIns(t) {
+		if err := standIn.Tried(ctx); err != nil {
+			return fmt.Errorf("transport %s: %w", name, err)
+		}
+	}
+	return nil
 }
 
 // names returns the outboxes to relay. It returns an error for a name that the configuration does

@@ -145,7 +145,7 @@ func TestConfigurationErrorsNameFileLineAndKey(t *testing.T) {
 		"an unknown key":            {"inbox: ", "inbocks: ", []string{"bad.yaml:7: inbocks: is unknown", "inbox"}},
 		"an unknown transport":      {"memory\n", "rabbit\n", []string{"bad.yaml:4: transport.rabbit"}},
 		"a variable that is not":    {"memory\n", "kafka://${env:NOT_SET_AT_ALL}\n", []string{"bad.yaml:4: transport", "NOT_SET_AT_ALL"}},
-		"a broker that is away":     {"memory\n", "kafka://127.0.0.1:1\n", []string{"bad.yaml:4: transport", "127.0.0.1:1"}},
+		"a broker that is wrong":    {"memory\n", "kafka://127.0.0.1:1?tls.ca=no.pem\n", []string{"bad.yaml:4: transport", "no.pem"}},
 		"no such subscription":      {"orders/fulfillment", "orders/shipping", []string{"orders/shipping"}},
 		"another version":           {"version: 1", "version: 2", []string{"bad.yaml:2: version"}},
 		"a number without a unit":   {"20ms", "20", []string{"bad.yaml:9: subscriptions.orders/fulfillment.retry.initial_delay"}},

@@ -1,0 +1,74 @@
+package config
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/standby"
+	"github.com/seambus/seambus/transport"
+)
+
+// startStandIns begins to open the transports without which the service can start. Their settings
+// must know the broker's limits, because Record checks them.
+func (s *Stack) startStandIns(ctx context.Context) map[string]transport.Transport {
+	started := make(map[string]transport.Transport)
+	for _, b := range s.config.brokers() {
+		promiser, ok := b.Settings.(transport.Promiser)
+		_, inDatabase := b.Settings.(logSettings)
+		if !ok || inDatabase || !standby.Applies(promiser.Capabilities()) {
+			continue
+		}
+		open := func(ctx context.Context, answered func()) (transport.Transport, error) {
+			return s.attempt(ctx, b, func(string) { answered() })
+		}
+		started[b.name] = standby.Start(ctx, sketch{b.Transport}, s.Logger().With("transport", b.name), open)
+	}
+	return started
+}
+
+// attempt opens a transport with new settings, because settings may be opened only once.
+func (s *Stack) attempt(ctx context.Context, b broker, found func(string)) (transport.Transport, error) {
+	fresh, err := s.config.reread(nil)
+	if err != nil { // a file of secrets may be missing while it is replaced
+		return nil, fmt.Errorf("%w: %w", transport.ErrUnreachable, err)
+	}
+	all := fresh.brokers()
+	i := slices.IndexFunc(all, func(now broker) bool { return now.name == b.name && now.Name == b.Name })
+	if i < 0 {
+		return nil, errors.New("the configuration names another transport now: restart the program to use it")
+	}
+	t, err := s.openTransport(ctx, all[i], found)
+	if err != nil {
+		return nil, scrubbedError{fresh.in().resolver.scrub(err.Error()), err}
+	}
+	return t, nil
+}
+
+// scrubbedError has the text of its cause without the secrets of the configuration.
+type scrubbedError struct {
+	text  string
+	cause error
+}
+
+func (e scrubbedError) Error() string { return e.text }
+
+func (e scrubbedError) Unwrap() error { return e.cause }
+
+// awaitBroker returns the real transport, or the stand-in if the broker is unreachable.
+func (s *Stack) awaitBroker(ctx context.Context, began time.Time, b broker, standIn *standby.Transport) (transport.Transport, error) {
+	err := standIn.Await(ctx, began)
+	switch {
+	case err == nil:
+		return standby.Real(standIn), nil
+	case ctx.Err() != nil:
+		return nil, errors.Join(ctx.Err(), err)
+	case !errors.Is(err, transport.ErrUnreachable):
+		return nil, err
+	}
+	s.Logger().WarnContext(ctx, "broker unreachable, starting without it", "transport", b.name, "error", errtext.Clean(err))
+	return standIn, nil
+}
