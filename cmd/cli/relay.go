@@ -74,11 +74,11 @@ func (f *relayFlags) run(ctx context.Context, errOut io.Writer) (err error) {
 	}
 	stack, err := config.Open(ctx, cfg)
 	if err != nil {
-		return err
+		return unlessInterrupted(ctx, err)
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
 	if err := awaitBrokers(ctx, stack.Outbox(names[0]).Transport()); err != nil {
-		return err
+		return unlessInterrupted(ctx, err)
 	}
 	caps := stack.Transport().Capabilities()
 	if !caps.Durable {
@@ -92,6 +92,14 @@ func (f *relayFlags) run(ctx context.Context, errOut io.Writer) (err error) {
 	log.Info("relaying", "outboxes", names, "transport", caps.Name)
 	err = runAll(ctx, boxes)
 	log.Info("stopped", "outboxes", names)
+	return err
+}
+
+// unlessInterrupted returns the error of a start, or nil if a signal has ended the start.
+func unlessInterrupted(ctx context.Context, err error) error {
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return nil
+	}
 	return err
 }
 

@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"testing"
@@ -25,5 +27,17 @@ func TestRelayFailsIfItsBrokerIsUnreachable(t *testing.T) {
 	code, _, errOut := call(t, "relay", "--config", file)
 	if code == 0 || strings.Contains(errOut, "relaying") || !strings.Contains(errOut, "no broker of") {
 		t.Errorf("exit %d, want a failure that names the brokers: %s", code, errOut)
+	}
+}
+
+func TestRelayThatIsInterruptedAtItsStartEndsCleanly(t *testing.T) {
+	t.Parallel()
+	file := writeConfig(t, fmt.Sprintf("version: 1\ntransport: kafka://%s\ndatabases: {main: {url: \"sqlite://%s/x.db\"}}\noutboxes: {default: {}}\n",
+		cluster(t, "orders")[0], t.TempDir()))
+	ctx, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	var errOut strings.Builder
+	if code := run(ctx, []string{"relay", "--config", file}, io.Discard, &errOut); code != exitOK {
+		t.Errorf("exit %d: %s", code, errOut.String())
 	}
 }
