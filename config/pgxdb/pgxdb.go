@@ -20,6 +20,7 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/internal/pool"
+	"github.com/seambus/seambus/internal/dialect"
 )
 
 // WithPools opens each PostgreSQL database of the file as a pgxpool.Pool; see [Pool]. The keys
@@ -51,9 +52,6 @@ type opener struct {
 	adjust []func(*pgxpool.Config)
 }
 
-// idleFor is how long a pool keeps a connection that it does not need.
-const idleFor = 30 * time.Second
-
 func (o opener) OpenPool(s pool.Settings) (*sql.DB, func(), error) {
 	settings, err := pgxpool.ParseConfig(s.Source)
 	if err != nil {
@@ -61,8 +59,8 @@ func (o opener) OpenPool(s pool.Settings) (*sql.DB, func(), error) {
 	}
 	settings.MaxConns = int32(min(s.MaxOpen, math.MaxInt32))
 	settings.MaxConnLifetime = s.MaxLifetime
-	settings.MaxConnIdleTime = idleFor
-	settings.HealthCheckPeriod = idleFor / 2
+	settings.MaxConnIdleTime = dialect.IdleConnTime
+	settings.HealthCheckPeriod = dialect.IdleConnTime / 2
 	for _, adjust := range o.adjust {
 		if adjust != nil {
 			adjust(settings)
