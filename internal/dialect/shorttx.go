@@ -35,9 +35,18 @@ func (p *Pool) ShortOn(ctx context.Context, c *sql.Conn, fn func(ctx context.Con
 	if err := fn(ctx, c); err != nil {
 		return err
 	}
-	err = p.end(ctx, c, `COMMIT`)
+	err = p.commit(ctx, c)
 	committed = err == nil
 	return err
+}
+
+func (p *Pool) commit(ctx context.Context, c *sql.Conn) error {
+	if p.dialect.name != Postgres {
+		return p.end(ctx, c, `COMMIT`)
+	}
+	var conn any
+	_ = c.Raw(func(raw any) error { conn = raw; return nil }) // if c is closed, COMMIT fails too
+	return CommitOnPostgres(ctx, conn, func(ctx context.Context) error { return p.end(ctx, c, `COMMIT`) })
 }
 
 func (p *Pool) begin(ctx context.Context, c *sql.Conn) error {

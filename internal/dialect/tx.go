@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// Tx is a transaction for code that needs a [sql.Tx], such as a handler. BEGIN, COMMIT and ROLLBACK
-// have the deadline of the [Pool]. The caller must call [Tx.End].
+// Tx is a transaction for code that needs a [sql.Tx], such as a handler. BEGIN and ROLLBACK have the
+// deadline of the [Pool]; for COMMIT see commit.go. The caller must call [Tx.End].
 type Tx struct {
 	SQL  *sql.Tx
 	Conn *sql.Conn // nil on SQLite
@@ -27,6 +27,9 @@ type Tx struct {
 	waits atomic.Bool    // on MySQL: the end of ctx must interrupt the running call
 	timed timedContext   // own, for calls under timer
 	armed sync.WaitGroup // done when timer is stopped, or has interrupted the call
+
+	driver driverContext // own, as the driver gets it
+	watch  commitWatch
 
 	mu      sync.Mutex
 	timer   *time.Timer   // of within; all its calls share it
@@ -77,13 +80,16 @@ func (t *Tx) begin(options *sql.TxOptions) error {
 		t.own, t.cancel = context.WithCancel(t.ctx)
 	}
 	t.timed.Context = t.own
+	t.driver.Context = t.own
 	err := t.take()
 	if err == nil {
 		if mysql {
 			_ = t.Conn.Raw(func(raw any) error { t.raw = raw; return nil })
+		} else {
+			_ = t.Conn.Raw(func(raw any) error { t.watch.pgx = pgxConnOf(raw); return nil })
 		}
 		err = t.within(t.pool.patience, func() (err error) {
-			t.SQL, err = t.Conn.BeginTx(t.own, options)
+			t.SQL, err = t.Conn.BeginTx(&t.driver, options)
 			return err
 		})
 	}
@@ -128,27 +134,46 @@ func (t *Tx) within(patience time.Duration, call func() error) error {
 	if !t.pool.dialect.Shared() || t.pool.patience == 0 {
 		return call()
 	}
-	t.armed.Add(1)
-	if t.timer == nil {
-		t.timer = time.AfterFunc(patience, t.interrupt)
-	} else {
-		t.timer.Reset(patience)
-	}
+	t.arm(patience)
 	err := call()
-	if t.timer.Stop() {
-		t.armed.Done()
-	} else {
-		t.armed.Wait()
-		if t.discard = true; err != nil {
-			err = noAnswer(patience, err)
-		}
+	if late := t.disarm(); late && err != nil {
+		err = noAnswer(patience, err)
 	}
 	t.pool.clean(t.ctx, err)
 	return err
 }
 
-func (t *Tx) interrupt() {
+func (t *Tx) arm(d time.Duration) {
+	t.armed.Add(1)
+	if t.timer == nil {
+		t.timer = time.AfterFunc(d, t.expire)
+	} else {
+		t.timer.Reset(d)
+	}
+}
+
+// disarm stops the timer. If it is too late for that, disarm waits for expire.
+func (t *Tx) disarm() (late bool) {
+	if t.timer.Stop() {
+		t.armed.Done()
+		return false
+	}
+	t.armed.Wait()
+	return true
+}
+
+// expire runs between arm and disarm, while their caller has locked mu.
+func (t *Tx) expire() {
 	defer t.armed.Done()
+	if t.watch.running.Load() {
+		t.watchCommit()
+	} else {
+		t.interrupt()
+	}
+}
+
+func (t *Tx) interrupt() {
+	t.discard = true
 	t.cancel()
 	closeSocket(reflect.ValueOf(t.raw), wrappersMost)
 }
@@ -201,8 +226,8 @@ func (t *Tx) ExpectIdle(limit time.Duration) {
 	t.idle = limit
 }
 
-// Commit commits, unless the context of Begin has ended. Deferred triggers may make it slow, so it
-// may also take as long as the transaction may be idle.
+// Commit commits, unless the context of Begin has ended. It waits while the server works on the
+// COMMIT. After an error the transaction may still be committed.
 func (t *Tx) Commit() error { return t.CommitBy(nil) }
 
 // CommitBy is [Tx.Commit] for a caller that saves a round trip on MariaDB: block runs its last
@@ -213,11 +238,14 @@ func (t *Tx) CommitBy(block func(ctx context.Context) error) error {
 	if t.ctx.Err() != nil {
 		return context.Cause(t.ctx)
 	}
-	patience := max(t.pool.patience, t.idle)
-	if block == nil {
-		return t.finish(patience, t.SQL.Commit)
+	if t.done {
+		return sql.ErrTxDone
 	}
-	if err := t.within(patience, func() error { return block(&t.timed) }); err != nil {
+	if block == nil {
+		t.done = true
+		return t.commit(t.SQL.Commit)
+	}
+	if err := t.commit(func() error { return block(&t.timed) }); err != nil {
 		return err
 	}
 	t.idle = 0
