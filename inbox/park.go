@@ -48,6 +48,9 @@ func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, holds bool) 
 		return fmt.Errorf("inbox: park %.80q: the letter has no message", letter.ID)
 	}
 	p := toPark(tidy(letter), string(store.GiveUp.To()), holds)
+	if s := consume.From(ctx); s != nil && s.Outcome == consume.Dead && in.store.Shared() {
+		p.Time = time.Time{} // the subscription has just given up, and the retention counts by the database's clock
+	}
 	in.served.Add(p.Group, "")
 	if env, ok := event.FromContext(ctx); ok && env.Source == letter.Source && (letter.ID == env.ID || strings.HasPrefix(letter.ID, env.ID+"#")) {
 		p.Type = cmp.Or(column(env.Type, nameBytes), p.Type) // the type may come from a decoder and not from the message
@@ -217,7 +220,7 @@ func (h *handling) parked(msg *message.Message, c store.Change) *store.Parked {
 	return p
 }
 
-// toPark converts a letter to a row of the table. It adds an id and a time if they are missing.
+// toPark converts a letter to a row of the table. It adds an id if that is missing.
 func toPark(letter *event.DeadLetter, state string, holds bool) *store.Parked {
 	p := &store.Parked{DeadLetter: *letter, State: state, Holds: holds}
 	msg := letter.Message
@@ -225,9 +228,6 @@ func toPark(letter *event.DeadLetter, state string, holds bool) *store.Parked {
 	p.Type = column(typeOf(msg), nameBytes)
 	p.ID = column(cmp.Or(letter.ID, msg.UUID, event.NewID()), nameBytes)
 	p.Lane = store.LaneOf(letter.Key, letter.Source, p.ID)
-	if letter.Time.IsZero() {
-		p.Time = time.Now()
-	}
 	return p
 }
 

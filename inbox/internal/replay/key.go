@@ -44,9 +44,9 @@ func (r *replay) step(lease inboxstore.Lease, renew <-chan time.Time) (more bool
 		return false, err
 	case !found || !inboxstore.Replay.AllowedIn(inboxstore.State(head.State)):
 		return false, r.Transact(r.taking, func(tx *sql.Tx) error { return r.Store.EndReplay(r.taking, tx, lease) })
-	case head.Waiting != nil && time.Until(head.Waiting.Due) > time.Millisecond: // databases round times
+	case head.Waiting != nil && head.Waiting.Due.Sub(head.Read) > time.Millisecond: // databases round times
 		// The key was due for an earlier event.
-		return false, r.wait(lease, &head, nil, time.Until(head.Waiting.Due))
+		return false, r.wait(lease, &head, nil, head.Waiting.Due.Sub(head.Read))
 	}
 	acked, failed, delay := r.deliver(lease, &head, renew)
 	if acked == nil {

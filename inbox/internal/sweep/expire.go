@@ -53,8 +53,7 @@ func (s *Sweeper) sweepLettersOf(ctx context.Context, r *retentions, group strin
 		switch retention := ofState(r.of(sub)); {
 		case err != nil || retention == 0:
 		case state == inboxstore.StateDead:
-			why := fmt.Sprintf("older than the retention of dead letters, %v", retention)
-			err = s.cfg.Discard(ctx, sub, time.Now().Add(-retention), auditName, why)
+			err = s.discardDead(ctx, sub, retention)
 		case state == inboxstore.StateStale:
 			err = untilNone(func() (int64, error) { return s.expireStale(ctx, sub, retention) })
 		default:
@@ -62,6 +61,15 @@ func (s *Sweeper) sweepLettersOf(ctx context.Context, r *retentions, group strin
 		}
 	}
 	return err
+}
+
+// discardDead discards the dead letters that are older than retention.
+func (s *Sweeper) discardDead(ctx context.Context, sub inboxstore.Subscription, retention time.Duration) error {
+	before, err := s.cfg.Store.Ago(ctx, retention)
+	if err != nil {
+		return err
+	}
+	return s.cfg.Discard(ctx, sub, before, auditName, fmt.Sprintf("older than the retention of dead letters, %v", retention))
 }
 
 // resumeApplying makes keys due again that still have an event to apply. A process of v0.2.0
@@ -79,7 +87,11 @@ func (s *Sweeper) resumeApplying(ctx context.Context, group string) error {
 
 // expireStale deletes some stale events that are older than retention, and returns how many it found.
 func (s *Sweeper) expireStale(ctx context.Context, sub inboxstore.Subscription, retention time.Duration) (int64, error) {
-	f := &inboxstore.Filter{Group: sub.Group, Topic: sub.Topic, State: string(inboxstore.StateStale), Until: time.Now().Add(-retention)}
+	before, err := s.cfg.Store.Ago(ctx, retention)
+	if err != nil {
+		return 0, err
+	}
+	f := &inboxstore.Filter{Group: sub.Group, Topic: sub.Topic, State: string(inboxstore.StateStale), Until: before}
 	old, err := s.cfg.Store.ListByTime(ctx, f, 0, staleBatch, false)
 	if err != nil || len(old) == 0 {
 		return 0, err
@@ -122,7 +134,11 @@ func (s *Sweeper) sweepVersions(ctx context.Context, r *retentions) error {
 		if !retention.ExpireVersions {
 			return nil
 		}
-		if last, err := s.cfg.Store.LastPast(ctx, s.cfg.DB, sub); err != nil || time.Since(last) < retention.IDs {
+		before, err := s.cfg.Store.Ago(ctx, retention.IDs)
+		if err != nil {
+			return err
+		}
+		if last, err := s.cfg.Store.LastPast(ctx, s.cfg.DB, sub); err != nil || last.After(before) {
 			return err
 		}
 		return untilNone(func() (int64, error) { return s.cfg.Store.SweepPastKeys(ctx, sub, batchSize) })

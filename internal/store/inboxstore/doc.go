@@ -28,6 +28,7 @@
 //	claimall.go             the same for a batch
 //	claimblock.go           the same in one round trip on MariaDB
 //	locked.go               finds ids that another transaction has locked
+//	standby.go              makes a duplicate wait for the synchronous standby
 //	server.go               detects a failover
 //	attempts.go             counts attempts
 //
@@ -38,6 +39,7 @@
 //	unreadable.go           the letters of messages that cannot be read
 //	lane.go, lanes.go       locks a lane; takes, renews and ends the lease of its replay
 //	waiting.go              events that wait for a delay
+//	clock.go                the database's time, for delays and retentions
 //	stale.go                events that came after a later version
 //	members.go              heartbeats
 //	backfill.go             parks past events
