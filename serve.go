@@ -99,9 +99,7 @@ func (s *server) run(ctx context.Context, listener net.Listener) error {
 	if s.probed.Load() {
 		time.Sleep(min(unreadyFor, s.drain))
 	}
-	err := s.finishRequests(ctx, web)
-	<-ended
-	return err
+	return s.finishRequests(ctx, web)
 }
 
 func (s *server) finishRequests(ctx context.Context, web *http.Server) error {

@@ -47,8 +47,14 @@ func (p *pipes) dial(context.Context, string, string) (net.Conn, error) {
 	}
 }
 
-// serveOnPipes starts a server whose path /hang never answers. get returns nil if it gets no answer.
-func serveOnPipes(t *testing.T) (get func(path string) *http.Response, stop func(), ended chan error) {
+// reply is what a client got. It is zero if the client got no answer.
+type reply struct {
+	status int
+	closes bool // the connection is not used again
+}
+
+// serveOnPipes starts a server whose path /hang never answers.
+func serveOnPipes(t *testing.T) (get func(path string) reply, stop func(), ended chan error) {
 	handler := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/hang" {
 			<-r.Context().Done()
@@ -61,13 +67,13 @@ func serveOnPipes(t *testing.T) (get func(path string) *http.Response, stop func
 	go func() { ended <- s.run(ctx, listener) }()
 	client := &http.Client{Transport: &http.Transport{DialContext: listener.dial}}
 	t.Cleanup(client.CloseIdleConnections)
-	return func(path string) *http.Response {
+	return func(path string) reply {
 		answer, err := client.Get("http://shop" + path)
 		if err != nil {
-			return nil
+			return reply{}
 		}
 		answer.Body.Close()
-		return answer
+		return reply{answer.StatusCode, answer.Close}
 	}, stop, ended
 }
 
@@ -75,18 +81,18 @@ func TestStoppingServiceIsUnreadyBeforeItsPortCloses(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		get, stop, ended := serveOnPipes(t)
-		if answer := get("/readyz"); answer == nil || answer.StatusCode != http.StatusOK || answer.Close {
+		if answer := get("/readyz"); answer != (reply{status: http.StatusOK}) {
 			t.Fatalf("before the stop: %+v", answer)
 		}
 		stop()
 		await.Virtual(unreadyFor - time.Millisecond)
 		for path, want := range map[string]int{"/readyz": http.StatusServiceUnavailable, "/healthz": http.StatusOK, "/orders": http.StatusOK} {
-			if answer := get(path); answer == nil || answer.StatusCode != want || !answer.Close {
+			if answer := get(path); answer != (reply{want, true}) {
 				t.Errorf("%s: %+v, want status %d on a connection that closes", path, answer, want)
 			}
 		}
 		await.Virtual(time.Millisecond)
-		if err := <-ended; err != nil || get("/orders") != nil {
+		if err := <-ended; err != nil || get("/orders") != (reply{}) {
 			t.Errorf("the server returned %v, or its port is open", err)
 		}
 	})

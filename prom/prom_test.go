@@ -2,7 +2,6 @@ package prom_test
 
 import (
 	"context"
-	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -61,7 +60,7 @@ func TestHandlerShowsTheMetricsOfAnAppThatWasOpenedBefore(t *testing.T) {
 	if err := os.WriteFile(file, []byte("version: 1\ntransport: memory\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	app, err := seambus.Open(t.Context(), file, config.WithDrivers(memory.Driver), config.WithLogger(slog.New(slog.NewTextHandler(io.Discard, nil))))
+	app, err := seambus.Open(t.Context(), file, config.WithDrivers(memory.Driver), config.WithLogger(slog.New(slog.DiscardHandler)))
 	if err != nil {
 		t.Fatal(err)
 	}

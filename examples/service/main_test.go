@@ -49,23 +49,28 @@ func TestProgramAnswersAsItsReadmeSays(t *testing.T) {
 	if address == nil {
 		return
 	}
-	text := func(answer *http.Response, err error) string {
+	ask := func(method, path, body string) string {
+		request, err := http.NewRequest(method, "http://"+address[1]+path, strings.NewReader(body))
+		if err != nil {
+			t.Fatal(err)
+		}
+		answer, err := http.DefaultClient.Do(request)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer answer.Body.Close()
-		body, _ := io.ReadAll(answer.Body)
-		return answer.Status + " " + string(body)
+		text, _ := io.ReadAll(answer.Body)
+		return answer.Status + " " + string(text)
 	}
 	for body, want := range map[string]string{`{"cents": 990}`: "201", `{"cents": -1}`: "400", `cents`: "400"} {
-		if got := text(http.Post("http://"+address[1]+"/orders", "", strings.NewReader(body))); !strings.HasPrefix(got, want) {
+		if got := ask(http.MethodPost, "/orders", body); !strings.HasPrefix(got, want) {
 			t.Errorf("%s: %s, want %s", body, got, want)
 		}
 	}
 	await.That(t, "the invoice is written and counted", func() bool {
 		var cents int64
 		err := db.QueryRow(`SELECT sum(cents) FROM invoices`).Scan(&cents)
-		return err == nil && cents == 990 && strings.Contains(text(http.Get("http://"+address[1]+"/metrics")), "seambus_bus_events_total")
+		return err == nil && cents == 990 && strings.Contains(ask(http.MethodGet, "/metrics", ""), "seambus_bus_events_total")
 	})
 }
 

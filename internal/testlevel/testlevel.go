@@ -54,7 +54,10 @@ var central sync.Map
 
 // Central marks a top-level test of a central promise. This test and its subtests use PostgreSQL
 // in make test too.
-func Central(tb testing.TB) { central.Store(tb.Name(), true) }
+func Central(tb testing.TB) {
+	tb.Helper()
+	central.Store(tb.Name(), true)
+}
 
 // Server returns the environment variable that has the address or path of a server. In make test
 // it skips the test, unless the test is [Central] and the server is PostgreSQL. If the variable is

@@ -153,7 +153,7 @@ func startLoad(t *testing.T, tr transport.Transport, topic string) *load {
 	l := &load{cancel: cancel, done: make(chan struct{})}
 	go func() {
 		defer close(l.done)
-		pause := testlevel.Size[time.Duration](100, 100, 30) * time.Millisecond
+		pause := time.Duration(testlevel.Size(100, 100, 30)) * time.Millisecond
 		for ; ctx.Err() == nil; await.Work(pause) {
 			if l.sent.Load() >= l.limit.Load() {
 				continue
