@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/errtext"
-	"github.com/seambus/seambus/internal/standby"
+	"github.com/seambus/seambus/internal/standin"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
@@ -73,7 +73,7 @@ func (b *Bus) open(ctx context.Context, members []*member) (*opener, []*member, 
 func (b *Bus) hasOwnBroker(s *subscription) bool {
 	used, _ := swap.All(b.transport, s.Topic.Name())
 	for _, t := range used {
-		if standby.Applies(t.Capabilities()) {
+		if standin.Applies(t.Capabilities()) {
 			return true
 		}
 	}
@@ -112,7 +112,7 @@ func (l *opening) subscribe(ctx context.Context, log *slog.Logger, failed func()
 		}
 		l.waits.Store(&err)
 		failed()
-		if !standby.Pause(ctx, attempt) {
+		if !standin.Pause(ctx, attempt) {
 			return err
 		}
 	}
@@ -120,7 +120,7 @@ func (l *opening) subscribe(ctx context.Context, log *slog.Logger, failed func()
 
 // awaitFirstAttempts gives a broker the time to refuse a subscription before the process is ready.
 func (o *opener) awaitFirstAttempts(ctx context.Context) {
-	patience := time.NewTimer(standby.Patience)
+	patience := time.NewTimer(standin.Patience)
 	defer patience.Stop()
 	for _, l := range o.late {
 		select {
@@ -161,9 +161,13 @@ func (o *opener) waits(s *subscription) error {
 	return o.firstWait(func(m *member) bool { return m.Name() == s.Name() })
 }
 
-// hold keeps the relays from publishing a topic whose subscriptions are not open. On some brokers,
-// such as SNS, a new group would never get what is published before it has subscribed.
+// hold keeps the relays and Publish from publishing a topic whose subscriptions are not open. On
+// some brokers, such as SNS, a new group would never get what is published before it has
+// subscribed. o may be nil.
 func (o *opener) hold(topic string) error {
+	if o == nil {
+		return nil
+	}
 	return o.firstWait(func(m *member) bool { return m.Topic.Name() == topic })
 }
 
@@ -177,7 +181,7 @@ func (o *opener) firstWait(matches func(*member) bool) error {
 }
 
 // waitError is the latest error of a subscription that waits for its broker. It hides the causes,
-// because a relay would take some of them for a refusal of its row.
+// because a caller would take some of them for a refusal of its message.
 type waitError struct{ cause error }
 
 func (e waitError) Error() string { return "not subscribed yet: " + e.cause.Error() }

@@ -3,6 +3,8 @@ package bus_test
 import (
 	"context"
 	"database/sql"
+	"errors"
+	"slices"
 	"sync/atomic"
 	"testing"
 
@@ -98,16 +100,31 @@ func runLate(t *testing.T, tr transport.Transport, topic *event.Topic) (*bus.Bus
 }
 
 // On SNS a new group gets only what is published after it has subscribed.
-func TestRelayHoldsATopicUntilItsSubscriptionIsOpen(t *testing.T) {
+func TestOnlyTheTopicOfAWaitingSubscriptionIsHeld(t *testing.T) {
 	t.Parallel()
-	broker, topic := newLateBroker(t), event.NewTopic("late", lateEvent{})
-	_, box, handled := runLate(t, broker, topic)
-	if err := box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, topic, lateEvent{"1"}) }); err != nil {
-		t.Fatal(err)
+	broker, topic, other := newLateBroker(t), event.NewTopic("late", lateEvent{}), event.NewTopic("other", lateEvent{})
+	b, box, handled := runLate(t, broker, topic)
+	record := func(topic *event.Topic, id string) {
+		t.Helper()
+		if err := box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, topic, lateEvent{id}) }); err != nil {
+			t.Fatal(err)
+		}
 	}
-	await.That(t, "the relay has tried the row", func() bool { return box.Stats().Paused || box.Stats().Published > 0 })
-	if box.Stats().Published > 0 {
-		t.Error("the event was published before the group had subscribed")
+	record(topic, "1")
+	await.That(t, "the relay has tried the row", func() bool { return box.Stats().Paused || box.Failing() != nil || box.Stats().Published > 0 })
+	if s := box.Stats(); s.Paused || s.Published > 0 {
+		t.Fatalf("the relay has stopped all topics, or has published before the group subscribed: %+v", s)
+	}
+	record(other, "2")
+	await.That(t, "the other topic is published", func() bool { return box.Stats().Published == 1 })
+	await.That(t, "the bus runs", func() bool {
+		return !slices.ContainsFunc(b.Health(t.Context()), func(p bus.Problem) bool { return p.Part == "bus" })
+	})
+	if err := b.Publish(t.Context(), topic, lateEvent{"3"}); !errors.Is(err, transport.ErrUnreachable) {
+		t.Errorf("Publish returned %v before the group subscribed", err)
+	}
+	if err := b.Publish(t.Context(), other, lateEvent{"4"}); err != nil {
+		t.Error(err)
 	}
 	broker.back.Store(true)
 	await.Receive(t, "the event", handled)

@@ -1,13 +1,13 @@
-// Package standby lets a service start before its broker answers.
+// Package standin lets a service start before its broker answers.
 //
 // A [Transport] opens the real transport in the background, and tries again until that succeeds.
 // Until then it knows what the settings promise, and each call that needs the broker fails as in an
 // outage. Afterwards it passes each call on. Whether a broker is unreachable or refuses is decided
 // by its own transport alone, with [transport.ErrUnreachable].
 //
-// standby.go opens the transport, and calls.go passes the calls on. A bus repeats Subscribe itself,
+// standin.go opens the transport, and calls.go passes the calls on. A bus repeats Subscribe itself,
 // because some transports first call their broker there; see bus/late.go.
-package standby
+package standin
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package standby_test
+package standin_test
 
 import (
 	"context"
@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/standby"
+	"github.com/seambus/seambus/internal/standin"
 	"github.com/seambus/seambus/transport"
 )
 
-type sketch struct{ standby.Sketch }
+type sketch struct{ standin.Sketch }
 
 func (sketch) Capabilities() transport.Capabilities { return transport.Capabilities{Name: "far"} }
 
@@ -23,7 +23,7 @@ func TestSilentBrokerDelaysTheStartByFiveSecondsAndTheStopNotAtAll(t *testing.T)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
-		s := standby.Start(t.Context(), sketch{}, discard, func(ctx context.Context, _ func()) (transport.Transport, error) {
+		s := standin.Start(t.Context(), sketch{}, discard, func(ctx context.Context, _ func()) (transport.Transport, error) {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		})
@@ -42,7 +42,7 @@ func TestSilentBrokerDelaysTheStartByFiveSecondsAndTheStopNotAtAll(t *testing.T)
 func TestStartWaitsForTheChecksOfABrokerThatAnswers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := standby.Start(t.Context(), sketch{}, discard, func(_ context.Context, answered func()) (transport.Transport, error) {
+		s := standin.Start(t.Context(), sketch{}, discard, func(_ context.Context, answered func()) (transport.Transport, error) {
 			answered()
 			await.Work(time.Minute)
 			return nil, transport.ErrRefused
