@@ -8,6 +8,7 @@
 package pgxdb
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"math"
@@ -52,6 +53,9 @@ type opener struct {
 	adjust []func(*pgxpool.Config)
 }
 
+// pingTimeout limits the test of an idle connection. After a failover it may never answer.
+const pingTimeout = 2 * time.Second
+
 func (o opener) OpenPool(s pool.Settings) (*sql.DB, func(), error) {
 	settings, err := pgxpool.ParseConfig(s.Source)
 	if err != nil {
@@ -61,6 +65,7 @@ func (o opener) OpenPool(s pool.Settings) (*sql.DB, func(), error) {
 	settings.MaxConnLifetime = s.MaxLifetime
 	settings.MaxConnIdleTime = dialect.IdleConnTime
 	settings.HealthCheckPeriod = dialect.IdleConnTime / 2
+	settings.PingTimeout = cmp.Or(settings.PingTimeout, pingTimeout)
 	for _, adjust := range o.adjust {
 		if adjust != nil {
 			adjust(settings)

@@ -56,6 +56,9 @@ func TestServiceAndStackShareOnePoolThatTheStackCloses(t *testing.T) {
 	if s := pool.Stat(); s.MaxConns() != 3 || s.AcquiredConns() != 1 || memory != "77kB" {
 		t.Errorf("%d of %d connections are in use, with work_mem %s", s.AcquiredConns(), s.MaxConns(), memory)
 	}
+	if pool.Config().PingTimeout == 0 {
+		t.Error("a silent idle connection would block Acquire")
+	}
 	must(t, conn.Close())
 	for range 3 {
 		must(t, db.Ping())
