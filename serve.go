@@ -33,8 +33,8 @@ const unreadyFor = 5 * time.Second
 //  3. Running handlers of events have drain_timeout to finish.
 //  4. The broker and the databases close.
 //
-// A second signal ends the process at once. Serve stops in the same order if the bus fails. It
-// returns nil after a clean stop. In each case the app is closed afterwards.
+// A second signal ends the process at once. If the bus fails, its handlers finish first, and the
+// other steps follow. Serve returns nil after a clean stop. In each case the app is closed afterwards.
 //
 // The server limits only how long headers may take and connections may be idle. For TLS or other
 // limits, give your own server to RunWith.

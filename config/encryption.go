@@ -52,7 +52,7 @@ func (x *examination) encryption(ctx context.Context) {
 		} else if _, err := new(event.Envelope).Encrypt(ctx, event.KeyFiles(dir)); err != nil {
 			x.warn(err.Error(), "only producers need a current key", "encryption", topic, "keys")
 		} else {
-			x.fine("the current key is valid", "encryption", topic, "keys")
+			x.fine("the current key is valid; only the program can tell whether it has a topic of this name", "encryption", topic, "keys")
 		}
 	}
 }

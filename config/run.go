@@ -19,7 +19,7 @@ func (s *Stack) Run(ctx context.Context) error {
 }
 
 // RunWith is like [Stack.Run], and also runs serve, such as a server whose requests record events.
-// The context of serve ends with ctx, or when the bus fails; serve must then finish its requests
+// The context of serve ends with ctx, or after the bus has failed; serve must then finish its requests
 // and return. Only after serve has returned do the handlers drain and the databases close. RunWith
 // returns the errors of both.
 func (s *Stack) RunWith(ctx context.Context, serve func(ctx context.Context) error) error {

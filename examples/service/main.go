@@ -1,5 +1,5 @@
-// Service is a complete service to copy: pgx, a configuration file, traces, metrics, probes and a
-// clean shutdown. This file has all of its glue, and shop.go its business. See README.md.
+// Service is a complete service to copy: pgx, a configuration file, metrics, probes and a clean
+// shutdown. This file has all of its glue, and shop.go its business. See README.md.
 package main
 
 import (
