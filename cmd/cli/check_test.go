@@ -89,7 +89,7 @@ func TestCheckSetsItsExitCode(t *testing.T) {
 	}
 	_, out, _ := call(t, "check", "--config", bad, "--json")
 	var v verdict
-	if err := json.Unmarshal([]byte(out), &v); err != nil || v.OK || len(v.Problems) != 1 || v.Problems[0].Line != 4 || len(v.Seen) != 2 {
+	if err := json.Unmarshal([]byte(out), &v); err != nil || v.OK || len(v.Problems) != 1 || v.Problems[0].Line != 4 || len(v.Seen) != 3 { // the database, its connections and the transport
 		t.Errorf("%v: %s", err, out)
 	}
 }
