@@ -25,6 +25,7 @@ func keepConnection(db *sql.DB, broken func()) *connection {
 }
 
 // use runs fn on the connection. After an error it keeps the connection only if a lock was the cause.
+// It also drops the connection if ctx has ended meanwhile: that closes it, even if fn still succeeds.
 func (c *connection) use(ctx context.Context, fn func(ctx context.Context, c *sql.Conn) error) (err error) {
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -35,7 +36,9 @@ func (c *connection) use(ctx context.Context, fn func(ctx context.Context, c *sq
 		}
 	}
 	err = fn(ctx, c.conn)
-	if trouble := dialect.TroubleOf(err); err != nil && trouble != dialect.Deadlock && trouble != dialect.Locked {
+	trouble := dialect.TroubleOf(err)
+	failed := err != nil && trouble != dialect.Deadlock && trouble != dialect.Locked
+	if failed || ctx.Err() != nil {
 		dialect.Discard(c.conn)
 		c.conn = nil
 		c.broken()
