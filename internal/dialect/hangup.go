@@ -38,7 +38,7 @@ func findPgxConn(v reflect.Value, wrappers int) pgxConn {
 		conn, _ := reflect.TypeAssert[pgxConn](addressOf(v))
 		return conn
 	}
-	for i := range v.NumField() {
+	for i := range v.NumField() { //nolint:modernize // Value.Fields allocates, and this runs in each transaction
 		field := v.Field(i)
 		name := field.Type().String()
 		if name != "*pgx.Conn" && name != "*pgconn.PgConn" && !field.Type().Implements(reflect.TypeFor[driver.Conn]()) {

@@ -54,7 +54,7 @@ func startMariaDB(t *testing.T) *primary {
 // a replica is started so that its primary has a binary log.
 func start(t *testing.T, variable string, names ...string) string {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "seambus-standby-") //nolint:usetesting // the server's user must reach it
+	dir, err := os.MkdirTemp("", "seambus-standby-") // the server's user cannot reach t.TempDir
 	check(t, err)
 	check(t, os.Chmod(dir, 0o755))
 	services := func(command string, names ...string) string {

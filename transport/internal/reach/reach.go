@@ -22,7 +22,9 @@ type unreachableError struct{ error }
 
 func (e unreachableError) Unwrap() error { return e.error }
 
-func (unreachableError) Is(target error) bool { return errors.Is(transport.ErrUnreachable, target) }
+func (unreachableError) Is(target error) bool {
+	return errors.Is(transport.ErrUnreachable, target) //nolint:staticcheck // it asks whether ErrUnreachable is or wraps target
+}
 
 // silent reports whether err says that no answer came through the network.
 func silent(err error) bool {
