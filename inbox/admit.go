@@ -2,9 +2,18 @@ package inbox
 
 import (
 	"context"
+	"database/sql"
+	"runtime"
+	"slices"
 	"sync"
 	"time"
+	"weak"
+
+	"github.com/seambus/seambus/internal/dialect"
 )
+
+// A handler waits for its turn before its transaction begins: on SQLite in a queue, and on a server
+// for a slot.
 
 // queuePatience limits how long a transaction waits in the queue. After that it waits for the
 // database's lock instead.
@@ -36,4 +45,231 @@ func (q queue) enter(ctx context.Context) (leave func()) {
 	once := sync.OnceFunc(func() { <-q })
 	stop := context.AfterFunc(ctx, once)
 	return func() { stop(); once() }
+}
+
+// slots limits how many handlers use a pool of connections at once, so that slow handlers do not
+// stop an outbox or a transport that shares the pool; see [dialect.HandlerConns].
+//
+// Subscriptions take turns: a free slot goes to the one with the fewest running handlers. This alone
+// would not help while all handlers hang, because a slot cannot be taken away. So a few slots are
+// reserved for the subscriptions that have no running handler. Nil slots have no limit.
+type slots struct {
+	conns dialect.Connections
+
+	mu       sync.Mutex
+	size     int // of the pool
+	groups   []*slotGroup
+	admitted uint64 // handlers so far
+}
+
+// slotGroup is a group's subscriptions. It has none while its topics are unknown.
+type slotGroup struct {
+	name  string
+	lines []*line
+}
+
+// line is the handlers of one subscription.
+type line struct {
+	topic    string
+	running  int
+	waiting  []chan struct{} // in the order of arrival; closed when the handler gets its slot
+	lastTurn uint64          // slots.admitted when its latest handler started
+}
+
+// reserveDivisor says which part of the slots is reserved at most: a fifth, and at least one.
+const reserveDivisor = 5
+
+// poolSlots has the slots of each pool, because several inboxes may share one. An entry is deleted
+// when its inboxes are garbage collected.
+var (
+	poolSlotsMu sync.Mutex
+	poolSlots   = make(map[any]weak.Pointer[slots]) // by dialect.Connections.ID
+)
+
+// slotsOf returns the slots of db. A pool with one connection or without a limit needs none.
+func slotsOf(db *sql.DB) *slots {
+	conns := dialect.ConnectionsOf(db)
+	size := conns.Size()
+	if size <= 1 {
+		return nil
+	}
+	poolSlotsMu.Lock()
+	defer poolSlotsMu.Unlock()
+	s := poolSlots[conns.ID()].Value()
+	if s == nil {
+		s = &slots{conns: conns}
+		poolSlots[conns.ID()] = weak.Make(s)
+		runtime.AddCleanup(s, forgetSlots, conns.ID())
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.size = size
+	return s
+}
+
+func forgetSlots(pool any) {
+	poolSlotsMu.Lock()
+	defer poolSlotsMu.Unlock()
+	if poolSlots[pool].Value() == nil { // otherwise a new inbox has replaced the entry
+		delete(poolSlots, pool)
+	}
+}
+
+// expect reserves a slot for a subscription before its first event.
+func (s *slots) expect(group, topic string) {
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.line(group, topic)
+}
+
+// expectGroup is expect for a plain router, which names no topics. No event has an empty group, so
+// its slot stays reserved for the handlers whose names are not known yet.
+func (s *slots) expectGroup(group string) {
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.group(group)
+}
+
+func (s *slots) group(name string) *slotGroup {
+	for _, g := range s.groups {
+		if g.name == name {
+			return g
+		}
+	}
+	g := &slotGroup{name: name}
+	s.groups = append(s.groups, g)
+	return g
+}
+
+func (s *slots) line(group, topic string) *line {
+	g := s.group(group)
+	for _, l := range g.lines {
+		if l.topic == topic {
+			return l
+		}
+	}
+	l := &line{topic: topic}
+	g.lines = append(g.lines, l)
+	return l
+}
+
+// enter waits for a slot, and returns the function that gives it back. When ctx ends, the slot is
+// also given back, because the transaction is then rolled back even if its handler continues.
+func (s *slots) enter(ctx context.Context, group, topic string) (leave func()) {
+	if s == nil {
+		return func() {}
+	}
+	turn := make(chan struct{})
+	s.mu.Lock()
+	l := s.line(group, topic)
+	l.waiting = append(l.waiting, turn)
+	s.admit()
+	s.mu.Unlock()
+	select {
+	case <-turn:
+	case <-ctx.Done():
+	}
+	stop := context.AfterFunc(ctx, func() { s.leave(l, turn) })
+	return func() {
+		if stop() {
+			s.leave(l, turn)
+		}
+	}
+}
+
+// leave gives back the slot of a handler, or ends its waiting.
+func (s *slots) leave(l *line, turn chan struct{}) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if i := slices.Index(l.waiting, turn); i >= 0 {
+		l.waiting = slices.Delete(l.waiting, i, i+1)
+	} else {
+		l.running--
+	}
+	s.admit()
+}
+
+// admit gives free slots to waiting handlers.
+func (s *slots) admit() {
+	for l := s.next(); l != nil; l = s.next() {
+		close(l.waiting[0])
+		l.waiting = slices.Delete(l.waiting, 0, 1)
+		l.running++
+		s.admitted++
+		l.lastTurn = s.admitted
+	}
+}
+
+// next returns the subscription whose turn it is, or nil if no handler may start.
+func (s *slots) next() (next *line) {
+	o := s.occupancy()
+	for _, g := range s.groups {
+		groupBusy := g.busy()
+		for _, l := range g.lines {
+			if len(l.waiting) > 0 && o.admits(l.running > 0, groupBusy) && (next == nil || l.before(next)) {
+				next = l
+			}
+		}
+	}
+	return next
+}
+
+func (g *slotGroup) busy() bool {
+	return slices.ContainsFunc(g.lines, func(l *line) bool { return l.running > 0 })
+}
+
+func (l *line) before(other *line) bool {
+	if l.running != other.running {
+		return l.running < other.running
+	}
+	return l.lastTurn < other.lastTurn
+}
+
+// occupancy counts the slots and their users. A subscription or group is busy while it has a running
+// handler, and otherwise idle.
+type occupancy struct {
+	free, reserve int // slots
+	busy, idle    int // subscriptions
+	idleGroup     bool
+}
+
+func (s *slots) occupancy() occupancy {
+	most := dialect.HandlerConns(s.size, s.conns.Kept())
+	o := occupancy{free: most, reserve: max(1, most/reserveDivisor)}
+	for _, g := range s.groups {
+		o.idleGroup = o.idleGroup || !g.busy()
+		if len(g.lines) == 0 {
+			o.idle++
+		}
+		for _, l := range g.lines {
+			o.free -= l.running
+			if l.running > 0 {
+				o.busy++
+			} else {
+				o.idle++
+			}
+		}
+	}
+	return o
+}
+
+// admits reports whether a subscription may start a handler.
+func (o occupancy) admits(busy, groupBusy bool) bool {
+	if busy {
+		return o.free > min(o.reserve, o.idle)
+	}
+	// The last slot is for another group, because all topics of a group may hang for one reason.
+	leave := 0
+	if groupBusy && o.idleGroup {
+		leave = 1
+	}
+	// The reserve also holds if handlers have started before this subscription, or before a listener
+	// took its connection. Then no slot is free, and the handler uses a spare connection.
+	return o.free > leave || o.busy+leave <= o.reserve
 }
