@@ -4,6 +4,8 @@
 // An operator may have fewer rights than a service. So opening a set of tables only checks its
 // version. It prepares no statement and writes nothing.
 //
+// Read scan.go first, then reader.go for verify and searcher.go for erase.
+//
 // reader.go has the [Reader] of a comparison, and searcher.go the [Searcher] of an erasure.
 package scan
 

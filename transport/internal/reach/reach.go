@@ -1,5 +1,7 @@
 // Package reach tells a broker that cannot be reached from one that refuses its client. An error
 // that it does not know counts as a refusal, so that wrong settings end a start.
+//
+// reach.go judges errors of the network and of AWS; kafka.go asks a broker that has hung up.
 package reach
 
 import (
