@@ -1,12 +1,9 @@
 package console_test
 
 import (
-	"cmp"
 	"database/sql"
 	"fmt"
 	"net/http"
-	"os"
-	"strconv"
 	"testing"
 	"time"
 
@@ -36,14 +33,9 @@ func TestPagesWithManyEvents(t *testing.T) {
 	})
 }
 
-// Each page is fast with a million events, handled ones and dead letters. SEAMBUS_TEST_PARKED sets
-// another number.
+// In make soak there are a million events, handled ones and dead letters, and a slow page fails.
 func BenchmarkPagesWithManyEvents(b *testing.B) {
-	text := cmp.Or(os.Getenv("SEAMBUS_TEST_PARKED"), "1000000")
-	rows, err := strconv.Atoi(text)
-	if err != nil || rows < 1000 {
-		b.Fatalf("SEAMBUS_TEST_PARKED is %q, want a number, 1000 at least", text)
-	}
+	rows := testlevel.Size(1000, 1000, 1_000_000)
 	for name, database := range databases {
 		b.Run(name, func(b *testing.B) {
 			s, pages := newFilledSite(b, database(b), rows)
@@ -53,7 +45,7 @@ func BenchmarkPagesWithManyEvents(b *testing.B) {
 					for b.Loop() {
 						visitor.get(http.StatusOK, page)
 					}
-					if mean := b.Elapsed() / time.Duration(b.N); mean > pageTarget {
+					if mean := b.Elapsed() / time.Duration(b.N); testlevel.Soaking() && mean > pageTarget {
 						b.Errorf("the page takes %v, want at most %v", mean, pageTarget)
 					}
 				})

@@ -1,12 +1,10 @@
 package inbox_test
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
 	"maps"
-	"os"
 	"runtime"
 	"slices"
 	"strconv"
@@ -60,14 +58,9 @@ func TestManyParkedEvents(t *testing.T) {
 	}
 }
 
-// BenchmarkManyParkedEvents fails if a read of an operator is slow with a million parked events.
-// SEAMBUS_TEST_PARKED sets another number.
+// In make soak there are a million parked events, and a slow read of an operator fails.
 func BenchmarkManyParkedEvents(b *testing.B) {
-	text := cmp.Or(os.Getenv("SEAMBUS_TEST_PARKED"), "1000000")
-	rows, err := strconv.Atoi(text)
-	if err != nil || rows < 2*parkedKeys {
-		b.Fatalf("SEAMBUS_TEST_PARKED is %q, want a number, 2000 at least", text)
-	}
+	rows := testlevel.Size(3000, 3000, 1_000_000)
 	for name, database := range map[string]func(testing.TB) dialecttest.Database{
 		"sqlite": dialecttest.SQLite, "postgres": dialecttest.Postgres, "mysql": dialecttest.MySQL,
 	} {
@@ -86,7 +79,7 @@ func benchmarkRead(b *testing.B, read func(testing.TB)) {
 	for b.Loop() {
 		read(b)
 	}
-	if each := b.Elapsed() / time.Duration(b.N); each > pageTarget {
+	if each := b.Elapsed() / time.Duration(b.N); testlevel.Soaking() && each > pageTarget {
 		b.Errorf("a read takes %v, want at most %v", each, pageTarget)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
 )
 
 var (
@@ -366,6 +367,7 @@ func TestAMigrationLeavesNoSettingsInThePool(t *testing.T) {
 
 // On an idle machine no writer waits for more than a second. Run it with -benchtime 1x.
 func BenchmarkWritersDuringAMigrationOfAMillionRows(b *testing.B) {
+	testlevel.Soak(b)
 	for name, database := range map[string]func(testing.TB) dialecttest.Database{"postgres": dialecttest.Postgres, "mysql": dialecttest.MySQL} {
 		b.Run(name, func(b *testing.B) {
 			o := newOldTables(b, alone(b, database(b)), allSets...)
