@@ -127,7 +127,7 @@ func (d *document) channel(topic string, only []string) ([]object, error) {
 
 // onBroker returns the broker's name for a topic, or for one of its groups.
 func onBroker(names map[string]string, topic, name string) string {
-	return strings.Replace(cmp.Or(names[topic], names["*"], "*"), "*", name, 1)
+	return strings.Replace(cmp.Or(names[topic+"/"+name], names[topic], names["*/"+name], names["*"], "*"), "*", name, 1)
 }
 
 // message describes the events of a wire name. pointer is the place of their schema in the document.

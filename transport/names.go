@@ -5,6 +5,7 @@ package transport
 type Namer interface {
 	// Names returns the names on the broker. Both maps have topics as keys, and "*" for all other
 	// topics. In a value, "*" stands for the program's name of the topic or of the group:
-	// {"*": "staging-*"}. A name without an entry is unchanged. Names must not ask the broker.
+	// {"*": "staging-*"}. A name without an entry is unchanged. To name a single group, a key of
+	// groups may end with a slash and that group: {"*/billing": "Billing"}. Names must not ask the broker.
 	Names() (topics, groups map[string]string)
 }

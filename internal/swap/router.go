@@ -211,6 +211,11 @@ func (r *Router) Names() (topics, groups map[string]string) {
 	for topic, route := range r.routes {
 		t, g := of(route.Transport)
 		topics[topic], groups[topic] = cmp.Or(t[topic], t["*"], "*"), cmp.Or(g[topic], g["*"], "*")
+		for key, name := range g {
+			if group, single := strings.CutPrefix(key, "*/"); single {
+				groups[topic+"/"+group] = name
+			}
+		}
 	}
 	return topics, groups
 }

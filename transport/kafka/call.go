@@ -210,7 +210,7 @@ func (c *call) prepare(i int) (*kgo.Record, error) {
 		limit := fmt.Sprintf("record bytes of topic %q", c.topic)
 		return nil, &transport.LimitError{ID: msg.UUID, Limit: limit, Max: info.maxBytes, Got: n}
 	}
-	return rec, info.fault(rec.Key)
+	return rec, info.fault(rec.Key, c.transport.cfg.place())
 }
 
 // known returns information about the topic. It asks the broker only once per call, unless the
@@ -342,5 +342,5 @@ func (c *call) trouble(failures []transport.Failure) error {
 	if c.info == nil {
 		return nil
 	}
-	return c.info.fault(nil)
+	return c.info.fault(nil, nil)
 }

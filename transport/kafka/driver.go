@@ -12,27 +12,30 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Settings are the configuration of a Kafka cluster. See [transport.Settings]. They correspond to
-// the options of [New].
+// Settings are the configuration of a Kafka cluster. See [transport.Settings]. Most correspond
+// to an option of [New]. For the others, set the fields in the result of [Driver] and call Open.
 type Settings struct {
-	Brokers         []string        `config:"brokers,host,required" doc:"Addresses of one or more brokers, host:port each."`
-	TLS             *TLSSettings    `config:"tls" doc:"Connect with TLS. An empty block trusts the system's certificate authorities. Default: no TLS."`
-	SASL            *SASLSettings   `config:"sasl" doc:"SASL authentication. Default: none."`
-	ProtocolVersion string          `config:"protocol_version" doc:"Newest Kafka release whose protocol is used, for example 2.8. Default: the newest that both sides support."`
-	ClientID        string          `config:"client_id" doc:"Names this process in the broker's logs and quotas."`
-	InstanceID      string          `config:"instance_id" doc:"Makes this process a static member of its groups. Each process of a group needs its own value, and must keep it after a restart."`
-	Create          *TopicSettings  `config:"create" doc:"Create missing topics with these settings. Default: a missing topic is an error."`
-	RequiredTopics  []string        `config:"required_topics" doc:"Topics that must exist and be writable at the start, for example those that an outbox publishes to."`
-	Prefix          string          `config:"prefix" doc:"Prefix of topic and group names on the cluster, for example staging-. Several environments can then share one cluster."`
-	MaxMessageBytes int             `config:"max_message_bytes,size" min:"1000B" max:"256MiB" doc:"Largest message, payload and metadata together."`
-	SessionTimeout  time.Duration   `config:"session_timeout" min:"100ms" max:"1h" doc:"How long the group waits for a member that no longer responds."`
-	CommitInterval  time.Duration   `config:"commit_interval" min:"1ms" max:"1h" doc:"How often offsets are committed. After a crash, messages that were finished after the last commit are delivered again."`
-	RevokeGrace     time.Duration   `config:"revoke_grace" min:"0s" max:"1h" doc:"How long the handlers of a revoked partition may take to finish."`
-	DeliveryTimeout time.Duration   `config:"delivery_timeout" min:"1s" max:"1h" doc:"How long a message may wait for the broker's acknowledgement."`
-	MaxWaiting      int             `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number the process stops reading the partition until some are finished."`
-	MaxGap          int             `config:"max_gap" min:"1" doc:"How many messages beyond the oldest unfinished one the process may read in a partition. After a crash they may be delivered again."`
-	Compression     string          `config:"compression" enum:"none|gzip|snappy|lz4|zstd" doc:"Compression of published batches. Azure Event Hubs refuses snappy."`
-	Client          *ClientSettings `config:"client" doc:"Options of the client library franz-go."`
+	Brokers         []string          `config:"brokers,host,required" doc:"Addresses of one or more brokers, host:port each."`
+	TLS             *TLSSettings      `config:"tls" doc:"Connect with TLS. An empty block trusts the system's certificate authorities. Default: no TLS."`
+	SASL            *SASLSettings     `config:"sasl" doc:"SASL authentication. Default: none."`
+	ProtocolVersion string            `config:"protocol_version" doc:"Newest Kafka release whose protocol is used, for example 2.8. Default: the newest that both sides support."`
+	ClientID        string            `config:"client_id" doc:"Names this process in the broker's logs and quotas."`
+	InstanceID      string            `config:"instance_id" doc:"Makes this process a static member of its groups. Each process of a group needs its own value, and must keep it after a restart."`
+	Create          *TopicSettings    `config:"create" doc:"Create missing topics with these settings. Default: a missing topic is an error."`
+	RequiredTopics  []string          `config:"required_topics" doc:"Topics that must exist and be writable at the start, for example those that an outbox publishes to."`
+	Prefix          string            `config:"prefix" doc:"Prefix of topic and group names on the cluster, for example staging-. Several environments can then share one cluster."`
+	Topics          map[string]string `config:"topics" doc:"Names on the cluster, by topic. Default: the prefix and the topic."`
+	Groups          map[string]string `config:"groups" doc:"Names on the cluster, by group. Default: the prefix and the group."`
+	Partitioner     string            `config:"partitioner" enum:"java|sarama" doc:"The client whose choice of a key's partition is followed. All publishers of a topic must agree. Services on watermill-kafka use sarama."`
+	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"256MiB" doc:"Largest message, payload and metadata together."`
+	SessionTimeout  time.Duration     `config:"session_timeout" min:"100ms" max:"1h" doc:"How long the group waits for a member that no longer responds."`
+	CommitInterval  time.Duration     `config:"commit_interval" min:"1ms" max:"1h" doc:"How often offsets are committed. After a crash, messages that were finished after the last commit are delivered again."`
+	RevokeGrace     time.Duration     `config:"revoke_grace" min:"0s" max:"1h" doc:"How long the handlers of a revoked partition may take to finish."`
+	DeliveryTimeout time.Duration     `config:"delivery_timeout" min:"1s" max:"1h" doc:"How long a message may wait for the broker's acknowledgement."`
+	MaxWaiting      int               `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number the process stops reading the partition until some are finished."`
+	MaxGap          int               `config:"max_gap" min:"1" doc:"How many messages beyond the oldest unfinished one the process may read in a partition. After a crash they may be delivered again."`
+	Compression     string            `config:"compression" enum:"none|gzip|snappy|lz4|zstd" doc:"Compression of published batches. Azure Event Hubs refuses snappy."`
+	Client          *ClientSettings   `config:"client" doc:"Options of the client library franz-go."`
 
 	// ClientOptions are those of [WithClientOptions]. A program can set them in a driver of its own.
 	ClientOptions []kgo.Opt
@@ -55,7 +58,7 @@ func defaults() *Settings {
 	return &Settings{
 		ClientID: "seambus", MaxMessageBytes: DefaultMaxMessageBytes, SessionTimeout: DefaultSessionTimeout,
 		CommitInterval: DefaultCommitInterval, RevokeGrace: DefaultRevokeGrace, DeliveryTimeout: DefaultDeliveryTimeout,
-		MaxWaiting: DefaultMaxWaiting, MaxGap: DefaultMaxGap, Compression: "snappy",
+		MaxWaiting: DefaultMaxWaiting, MaxGap: DefaultMaxGap, Compression: "snappy", Partitioner: likeJava,
 	}
 }
 

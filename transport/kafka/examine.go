@@ -28,18 +28,18 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	var checks []func() error
 	for _, sub := range needs.Subscriptions {
 		checks = append(checks,
-			func() error { return t.checkTopic(ctx, s.Prefix+sub.Topic, rightRead) },
-			func() error { return t.checkGroup(ctx, s.Prefix+sub.Group) })
+			func() error { return t.checkTopic(ctx, s.names().Topic(sub.Topic), rightRead) },
+			func() error { return t.checkGroup(ctx, s.names().Group(sub.Group)) })
 	}
 	writes := slices.Concat(needs.Publishes, needs.DeadLetters, s.RequiredTopics)
 	slices.Sort(writes)
 	writes = slices.Compact(writes)
 	for _, topic := range writes {
 		checks = append(checks, func() error {
-			if err := t.checkTopic(ctx, s.Prefix+topic, rightWrite); err != nil {
+			if err := t.checkTopic(ctx, s.names().Topic(topic), rightWrite); err != nil {
 				return err
 			}
-			return t.checkRoom(ctx, s.Prefix+topic)
+			return t.checkRoom(ctx, s.names().Topic(topic))
 		})
 	}
 	errs := make([]error, len(checks))

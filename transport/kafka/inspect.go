@@ -21,16 +21,16 @@ var _ transport.Inspector = (*Transport)(nil)
 // unfinished record of each partition. The age is unknown if this fails, for example without the
 // right to read the topic.
 func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
-	lag, next, err := t.lag(ctx, t.cfg.Prefix+topic, t.cfg.Prefix+group)
+	lag, next, err := t.lag(ctx, t.cfg.names().Topic(topic), t.cfg.names().Group(group))
 	state := transport.GroupState{Lag: lag}
 	if err == nil {
-		state.Members, err = t.countMembers(ctx, t.cfg.Prefix+topic, t.cfg.Prefix+group)
+		state.Members, err = t.countMembers(ctx, t.cfg.names().Topic(topic), t.cfg.names().Group(group))
 	}
 	if err != nil {
 		return state, fmt.Errorf("kafka: inspect group %q of topic %q: %w", group, topic, classify(err))
 	}
 	if lag > 0 {
-		state.Oldest = t.oldestAt(ctx, t.cfg.Prefix+topic, next)
+		state.Oldest = t.oldestAt(ctx, t.cfg.names().Topic(topic), next)
 	}
 	return state, nil
 }

@@ -18,7 +18,7 @@ var _ transport.Lagger = (*Transport)(nil)
 // partitions; see [transport.Lagger]. The marker that ends a producer's transaction counts as one
 // offset until the group has passed it.
 func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error) {
-	n, _, err := t.lag(ctx, t.cfg.Prefix+topic, t.cfg.Prefix+group)
+	n, _, err := t.lag(ctx, t.cfg.names().Topic(topic), t.cfg.names().Group(group))
 	if err != nil {
 		return 0, fmt.Errorf("kafka: lag of group %q on topic %q: %w", group, topic, classify(err))
 	}

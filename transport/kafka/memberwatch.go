@@ -22,7 +22,7 @@ func (m *member) watchStreams(ctx context.Context) {
 	defer m.mu.Unlock()
 	for _, st := range m.streams {
 		checking.Go(func() {
-			done := t.board.Try(t.plain(st.topic), t.plain(m.group), "read")
+			done := t.board.Try(t.ownTopic(st.topic), t.ownGroup(m.group), "read")
 			done(cmp.Or(m.checkStream(ctx, st), m.refusing(st.topic), m.refusing("")))
 		})
 	}
@@ -65,7 +65,7 @@ func (m *member) refusing(topic string) error {
 }
 
 func (m *member) lost(topic string, err error) {
-	m.transport.board.Lost(m.transport.plain(topic), m.transport.plain(m.group), err)
+	m.transport.board.Lost(m.transport.ownTopic(topic), m.transport.ownGroup(m.group), err)
 }
 
 // subscribed returns the stream of topic, or nil.

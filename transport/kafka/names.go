@@ -1,6 +1,9 @@
 package kafka
 
-import "github.com/seambus/seambus/transport"
+import (
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/names"
+)
 
 var (
 	_ transport.Namer = (*Transport)(nil)
@@ -12,8 +15,16 @@ func (t *Transport) Names() (topics, groups map[string]string) { return t.cfg.Na
 
 // Names returns the same as [Transport.Names] and needs no transport.
 func (s *Settings) Names() (topics, groups map[string]string) {
-	if s.Prefix == "" {
+	if s.Prefix == "" && len(s.Topics) == 0 && len(s.Groups) == 0 {
 		return nil, nil
 	}
-	return map[string]string{"*": s.Prefix + "*"}, map[string]string{"*": s.Prefix + "*"}
+	return s.names().Describe()
 }
+
+func (s *Settings) names() names.Map {
+	return names.Map{Prefix: s.Prefix, Topics: s.Topics, Groups: s.Groups}
+}
+
+// ownTopic and ownGroup return the program's name for a name on the cluster.
+func (t *Transport) ownTopic(name string) string { return t.cfg.names().OwnTopic(name) }
+func (t *Transport) ownGroup(name string) string { return t.cfg.names().OwnGroup(name) }

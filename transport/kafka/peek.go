@@ -22,9 +22,9 @@ const peekTimeout = time.Minute
 // Peek reads the records between the group's commits and the end of the topic; see
 // [transport.Peeker]. It does not join the group.
 func (t *Transport) Peek(ctx context.Context, topic, group string, see func(*message.Message)) error {
-	from, to, err := t.uncommitted(ctx, t.cfg.Prefix+topic, t.cfg.Prefix+group)
+	from, to, err := t.uncommitted(ctx, t.cfg.names().Topic(topic), t.cfg.names().Group(group))
 	if err == nil && len(from) > 0 {
-		err = t.peekRanges(ctx, t.cfg.Prefix+topic, from, to, see)
+		err = t.peekRanges(ctx, t.cfg.names().Topic(topic), from, to, see)
 	}
 	if err != nil {
 		return fmt.Errorf("kafka: peek at topic %q for group %q: %w", topic, group, classify(err))

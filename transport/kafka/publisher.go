@@ -26,7 +26,7 @@ func (p *publisher) Publish(topic string, msgs ...*message.Message) error {
 		return fmt.Errorf("kafka: publish %q: %w", topic, transport.ErrClosed)
 	}
 	c := &call{
-		transport: p.transport, topic: p.transport.cfg.Prefix + topic, msgs: msgs, done: make(chan struct{}),
+		transport: p.transport, topic: p.transport.cfg.names().Topic(topic), msgs: msgs, done: make(chan struct{}),
 		results: make([]result, len(msgs)), left: len(msgs),
 	}
 	done := p.transport.board.Try(topic, "", "publish")

@@ -20,7 +20,7 @@ var _ transport.Retainer = (*Transport)(nil)
 func (t *Transport) Retention(ctx context.Context, topic string) (time.Duration, error) {
 	values := make(map[string]string)
 	err := persist(ctx, unknownPatience, func() error {
-		configs, err := kadm.NewClient(t.client).DescribeTopicConfigs(ctx, t.cfg.Prefix+topic)
+		configs, err := kadm.NewClient(t.client).DescribeTopicConfigs(ctx, t.cfg.names().Topic(topic))
 		for _, rc := range configs {
 			err = errors.Join(err, rc.Err)
 			for _, c := range rc.Configs {

@@ -19,7 +19,7 @@ func (t *Transport) warnOfHiddenSettings(ctx context.Context, needs transport.Ne
 	}
 	slices.Sort(topics)
 	for _, topic := range slices.Compact(topics) {
-		name := t.cfg.Prefix + topic
+		name := t.cfg.names().Topic(topic)
 		if _, exists := t.topics.Load(name); !exists || needs.Warn == nil {
 			continue
 		}

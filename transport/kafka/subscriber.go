@@ -48,7 +48,7 @@ type source struct {
 
 // open checks that the topic exists and that this user may read it, and joins the group.
 func (t *Transport) open(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
-	topic, group := t.cfg.Prefix+sub.Topic(), t.cfg.Prefix+sub.Group()
+	topic, group := t.cfg.names().Topic(sub.Topic()), t.cfg.names().Group(sub.Group())
 	check := func() error { return errors.Join(t.checkTopic(ctx, topic, rightRead), t.checkGroup(ctx, group)) }
 	if err := t.reach(ctx, check); err != nil {
 		return nil, err

@@ -7,13 +7,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/seambus/seambus/partition"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -34,9 +33,6 @@ var _ transport.Reporter = (*Transport)(nil)
 // was created again. A disorder means that a topic got more partitions after this transport had
 // published to it.
 func (t *Transport) Incidents() []transport.Incident { return t.board.Incidents() }
-
-// plain returns the program's name for a topic or a group.
-func (t *Transport) plain(name string) string { return strings.TrimPrefix(name, t.cfg.Prefix) }
 
 // regularly calls fn at each watch interval until ctx ends.
 func (t *Transport) regularly(ctx context.Context, fn func(context.Context)) {
@@ -146,24 +142,24 @@ func (t *Transport) replace(name string, old, now *topicInfo) {
 	case !now.published.Load():
 	case now.id != old.id:
 		t.renewProducers()
-		t.board.Lost(t.plain(name), "", errCreatedAgain)
+		t.board.Lost(t.ownTopic(name), "", errCreatedAgain)
 	case now.partitions != old.partitions:
 		t.renewProducers() // otherwise each client would move the keys at another time
-		t.board.Disordered(t.plain(name), "", fmt.Errorf("the topic grew from %d to %d partitions while this process was a publisher, "+
+		t.board.Disordered(t.ownTopic(name), "", fmt.Errorf("the topic grew from %d to %d partitions while this process was a publisher, "+
 			"so events of one key may overtake each other; see seambus deadletter list --stale", old.partitions, now.partitions))
 	}
 }
 
 // fault returns the reason why the topic does not take a record with this key, or nil. A record
 // without a key may go to any partition.
-func (i *topicInfo) fault(key []byte) error {
+func (i *topicInfo) fault(key []byte, place kgo.PartitionerHasher) error {
 	switch {
 	case len(i.faults) == 0:
 		return nil
 	case len(key) == 0 || i.faults[wholeTopic] != nil:
 		return topicUnavailable(i.faults[slices.Min(slices.Collect(maps.Keys(i.faults)))])
 	}
-	return topicUnavailable(i.faults[int32(partition.Of(string(key), i.partitions))])
+	return topicUnavailable(i.faults[int32(place(key, i.partitions))])
 }
 
 func topicUnavailable(cause error) error {

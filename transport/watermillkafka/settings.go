@@ -5,7 +5,6 @@
 package watermillkafka
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -17,6 +16,7 @@ import (
 	"github.com/seambus/seambus/internal/tlsfiles"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/brokers"
+	"github.com/seambus/seambus/transport/internal/names"
 	"github.com/seambus/seambus/transport/internal/wmdriver"
 )
 
@@ -81,25 +81,23 @@ func (s *Settings) Locate(topic, group string) string {
 	return fmt.Sprintf("topic %s, consumer group %s", s.topic(topic), s.group(group))
 }
 
-// Names returns the names of the topics on the cluster; see [transport.Namer].
-func (s *Settings) Names() (topics, groups map[string]string) {
-	return wmdriver.Names(s.Topics, s.Prefix+"*")
+// Names returns the names on the cluster; see [transport.Namer].
+func (s *Settings) Names() (topics, groups map[string]string) { return s.names().Describe() }
+
+func (s *Settings) names() names.Map {
+	return names.Map{Prefix: s.Prefix, Topics: s.Topics, Groups: s.Groups}
 }
 
-func (s *Settings) topic(name string) string { return cmp.Or(s.Topics[name], s.Prefix+name) }
-func (s *Settings) group(name string) string { return cmp.Or(s.Groups[name], s.Prefix+name) }
+func (s *Settings) topic(name string) string { return s.names().Topic(name) }
+func (s *Settings) group(name string) string { return s.names().Group(name) }
 
-var (
-	validPrefix = regexp.MustCompile(`^[A-Za-z0-9._-]{0,100}$`)
-	validTopic  = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
-	validGroup  = regexp.MustCompile(`^[[:print:]]{1,255}$`)
-)
+var validPrefix = regexp.MustCompile(`^[A-Za-z0-9._-]{0,100}$`)
 
 // Check returns an error for each invalid name, and for a certificate without its key.
 func (s *Settings) Check() error {
 	errs := []error{
-		wmdriver.CheckName("prefix", s.Prefix, validPrefix),
-		wmdriver.CheckNames("topics", s.Topics, validTopic), wmdriver.CheckNames("groups", s.Groups, validGroup),
+		names.Check("prefix", s.Prefix, validPrefix),
+		s.names().CheckForKafka(),
 	}
 	if s.TLS != nil && (s.TLS.Cert == "") != (s.TLS.Key == "") {
 		errs = append(errs, &transport.SettingError{Key: "tls", Problem: "a certificate needs its key, and a key its certificate", Remedy: "set both cert and key"})

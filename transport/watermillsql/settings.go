@@ -17,6 +17,7 @@ import (
 	wmsql "github.com/ThreeDotsLabs/watermill-sql/v3/pkg/sql"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/names"
 	"github.com/seambus/seambus/transport/internal/wmdriver"
 )
 
@@ -56,8 +57,10 @@ func (s *Settings) Capabilities() transport.Capabilities {
 	return caps
 }
 
-// Names returns Watermill's names of the topics; see [transport.Namer].
-func (s *Settings) Names() (topics, groups map[string]string) { return wmdriver.Names(s.Topics, "*") }
+// Names returns Watermill's names of topics and groups; see [transport.Namer].
+func (s *Settings) Names() (topics, groups map[string]string) {
+	return names.Map{Topics: s.Topics, Groups: s.Groups}.Describe()
+}
 
 func (s *Settings) topic(name string) string { return cmp.Or(s.Topics[name], name) }
 
@@ -78,5 +81,5 @@ var (
 
 // Check returns an error for each invalid name.
 func (s *Settings) Check() error {
-	return errors.Join(wmdriver.CheckNames("topics", s.Topics, validTopic), wmdriver.CheckNames("groups", s.Groups, validGroup))
+	return errors.Join(names.CheckList("topics", s.Topics, validTopic), names.CheckList("groups", s.Groups, validGroup))
 }

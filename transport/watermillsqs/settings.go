@@ -17,6 +17,7 @@ import (
 
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/brokers"
+	"github.com/seambus/seambus/transport/internal/names"
 	"github.com/seambus/seambus/transport/internal/wmdriver"
 )
 
@@ -68,7 +69,7 @@ func (s *Settings) Locate(topic, _ string) string { return "queue " + s.queue(to
 
 // Names returns the names of the queues; see [transport.Namer].
 func (s *Settings) Names() (topics, groups map[string]string) {
-	return wmdriver.Names(s.Topics, s.Prefix+"*.fifo")
+	return names.Topics(s.Topics, s.Prefix+"*.fifo"), nil
 }
 
 func (s *Settings) queue(topic string) string { return cmp.Or(s.Topics[topic], s.Prefix+topic+".fifo") }
@@ -80,7 +81,7 @@ var (
 
 // Check returns an error for each invalid name, and for settings without their defaults.
 func (s *Settings) Check() error {
-	errs := []error{wmdriver.CheckName("prefix", s.Prefix, validPrefix), wmdriver.CheckNames("topics", s.Topics, validQueue)}
+	errs := []error{names.Check("prefix", s.Prefix, validPrefix), names.CheckList("topics", s.Topics, validQueue)}
 	if s.Receivers < 1 || s.Lease < 2*time.Second || s.LongPoll < time.Second {
 		errs = append(errs, &transport.SettingError{Problem: "receivers, lease or long_poll is too small", Remedy: "set at least 1, 2s and 1s"})
 	}

@@ -5,9 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"maps"
-	"regexp"
 	"slices"
 	"time"
 
@@ -28,39 +25,6 @@ const (
 // Capabilities returns those of a durable Pub/Sub that keeps the order.
 func Capabilities(name string, limits transport.Limits) transport.Capabilities {
 	return transport.Capabilities{Name: name, Durable: true, MaxDelay: MaxDelay, LongDelay: longDelay, Limits: limits}
-}
-
-// CheckNames checks the setting key, which maps names of the program to those on the broker.
-func CheckNames(key string, names map[string]string, valid *regexp.Regexp) error {
-	var errs []error
-	owners := make(map[string]string)
-	for _, own := range slices.Sorted(maps.Keys(names)) {
-		name := names[own]
-		errs = append(errs, CheckName(key+"."+own, name, valid))
-		if other, taken := owners[name]; taken {
-			errs = append(errs, &transport.SettingError{
-				Key: key + "." + own, Problem: fmt.Sprintf("%.80q is also the name of %.80q", name, other), Remedy: "give each its own name",
-			})
-		}
-		owners[name] = own
-	}
-	return errors.Join(errs...)
-}
-
-// Names returns the result of [transport.Namer] for topics that are listed in names, or else follow
-// pattern. It has no groups, because their names do not depend on the topic.
-func Names(names map[string]string, pattern string) (topics, groups map[string]string) {
-	topics = map[string]string{"*": pattern}
-	maps.Copy(topics, names)
-	return topics, nil
-}
-
-// CheckName checks the value of the setting key.
-func CheckName(key, name string, valid *regexp.Regexp) error {
-	if valid.MatchString(name) {
-		return nil
-	}
-	return &transport.SettingError{Key: key, Problem: fmt.Sprintf("%.80q is not a valid name", name), Remedy: "it must match " + valid.String()}
 }
 
 // Unmarshal returns the result of a program's unmarshaler. If that fails, Unmarshal returns the raw
