@@ -123,16 +123,17 @@ func (f *follower) update(ctx context.Context, seen *view, change func(*Progress
 	return p, nil
 }
 
-// admit waits until msg may be handled. It returns false if ctx ends first.
-func (f *follower) admit(ctx context.Context, on string, msg *message.Message, m mark) bool {
+// admit waits until msg may be handled, or skipped as a left-over copy. ok is false if ctx ends first.
+func (f *follower) admit(ctx context.Context, on string, msg *message.Message, m mark) (skip, ok bool) {
 	for {
 		v := f.view.Load()
+		m.aged = m.olderThan(f.Retention)
 		err := f.judge(ctx, v, on, msg, m)
 		if err == nil {
 			if on == f.route.From && m.kind == oldCopy && len(v.Closed) == 0 && slices.Contains(v.Open, m.Change) {
 				sleep(ctx, min(time.Until(m.sent.Add(headStart)), headStart))
 			}
-			return true
+			return v.leftOver(on, m), true
 		}
 		if !errors.Is(err, errGateClosed) && ctx.Err() == nil {
 			select {
@@ -143,7 +144,7 @@ func (f *follower) admit(ctx context.Context, on string, msg *message.Message, m
 		select {
 		case <-v.replaced:
 		case <-ctx.Done():
-			return false
+			return false, false
 		}
 	}
 }
@@ -156,7 +157,7 @@ func (f *follower) judge(ctx context.Context, v *view, on string, msg *message.M
 	}
 	news := func(p *Progress) func(*Progress) {
 		if !f.moving(p) {
-			return nil
+			return p.learnEnding(on, m)
 		}
 		return p.learn(on, fmt.Sprintf("%.200s", cmp.Or(msg.Metadata[event.MetaSource], "a foreign producer")), m)
 	}
@@ -169,13 +170,6 @@ func (f *follower) judge(ctx context.Context, v *view, on string, msg *message.M
 		}
 	})
 	return cmp.Or(err, errGateClosed) // the next view decides
-}
-
-// leftOver reports whether an admitted message is a copy that an earlier change has left on the new
-// transport, and whose id the inbox may have deleted. The group has got the other copy.
-func (f *follower) leftOver(on string, m mark) bool {
-	p := f.view.Load()
-	return on == p.Transport && m.other() != "" && m.sent.UnixMicro() < p.Entered && time.Since(m.sent) > f.Retention-f.Retention/10
 }
 
 func sleep(ctx context.Context, d time.Duration) {

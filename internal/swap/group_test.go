@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -19,7 +20,7 @@ func newGroup(t *testing.T, db *sql.DB) *Group {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &Group{Subscription: transport.Subscription{Topic: "orders", Group: "billing"}, Inbox: NewInbox(inboxstore.NewRoutes(db, d)), Log: slog.New(slog.DiscardHandler)}
+	return &Group{Subscription: transport.Subscription{Topic: "orders", Group: "billing"}, Inbox: NewInbox(inboxstore.NewRoutes(db, d)), Retention: time.Hour, Log: slog.New(slog.DiscardHandler)}
 }
 
 func wantAdmitted(t *testing.T, g *Group) {

@@ -35,6 +35,7 @@ type mark struct {
 	Change
 	kind string
 	sent time.Time
+	aged bool // set by the reader: its inbox may have deleted the event's id
 }
 
 func (m mark) String() string {
@@ -52,7 +53,7 @@ func markOf(msg *message.Message) mark {
 	if err1 != nil || err2 != nil {
 		return mark{}
 	}
-	return mark{Change{f[0], f[1], began, f[3] == "true"}, f[4], time.UnixMilli(sent)}
+	return mark{Change: Change{f[0], f[1], began, f[3] == "true"}, kind: f[4], sent: time.UnixMilli(sent)}
 }
 
 // gate returns the change that has brought the message to its transport, or the zero Change.

@@ -24,7 +24,13 @@ type Plan struct {
 // next returns the plan of a relay that is configured with want. used is true if the outbox is known
 // to have published the topic.
 func (p Plan) next(want Route, used bool) Plan {
+	begin := func(from, to string) Change {
+		return Change{from, to, max(time.Now().UnixMicro(), p.Change.Began+1), used}
+	}
 	stay := Plan{Route: p.Route, Change: p.Change}
+	if old := p.strayedTo(want); old != "" { // the gate of the finished change is open, so a new one is needed
+		stay.Change = begin(old, p.Transport)
+	}
 	switch {
 	case want.From == "" && want.Transport == p.Transport: // the last step, or no change
 		return Plan{Route: Route{Transport: p.Transport}, Change: p.Change}
@@ -42,7 +48,21 @@ func (p Plan) next(want Route, used bool) Plan {
 			p.Route, remedy(p.Transport, want.Transport))
 		return stay
 	}
-	return Plan{Route: want, Change: Change{want.From, want.Transport, max(time.Now().UnixMicro(), p.Change.Began+1), used}}
+	return Plan{Route: want, Change: begin(want.From, want.Transport)}
+}
+
+// strayedTo returns the dropped transport to which a relay without routes may have published, or
+// nothing. Such a relay does not say where it publishes to, so only a transport that want names counts.
+func (p Plan) strayedTo(want Route) string {
+	switch {
+	case !p.Interrupted || p.From != "":
+		return ""
+	case want.Transport == p.Transport:
+		return want.From
+	case want.Transport == p.Change.From:
+		return want.Transport
+	}
+	return ""
 }
 
 const maxEarlier = 20

@@ -16,7 +16,7 @@ type Progress struct {
 	Since int64 `json:"since"`
 	// Arrived is when the group had passed the change before this one.
 	Arrived int64 `json:"arrived,omitempty"`
-	// Entered is when a member had first subscribed to both transports.
+	// Entered is when a member had first subscribed to both transports, or had returned to the new one.
 	Entered int64 `json:"entered,omitempty"`
 	// Passed is when the gate of a producer last opened in this change.
 	Passed int64 `json:"passed,omitempty"`
@@ -27,6 +27,8 @@ type Progress struct {
 	// Open and Closed are the gates that the group has met.
 	Open   []Change `json:"open,omitempty"`
 	Closed []Change `json:"closed,omitempty"`
+	// Ended has the changes whose last copies the group has read only on the new transport.
+	Ended []Ending `json:"ended,omitempty"`
 
 	handled bool // nothing is stored yet, and the group is known to have handled events of the topic
 }
@@ -108,6 +110,11 @@ func (p *Progress) refuses(want Route, on string, m mark) error {
 		return nil
 	case !moving && p.Lacks(on) != nil:
 		return p.Lacks(on)
+	case on == p.Transport && p.leftOver(on, m) && slices.Contains(p.Closed, Change{}):
+		if moving {
+			return errGateClosed
+		}
+		return fmt.Errorf("%w: %s", p.Waits(), remedy(p.From, on))
 	case !moving, on == p.From:
 		return p.Misses(c)
 	case slices.Contains(p.Open, c) && (c != Change{} || len(p.Closed) == 0):
@@ -139,7 +146,7 @@ func (p *Progress) learn(on, source string, m mark) func(*Progress) {
 	case m.kind == onlyCopy && m.From == p.From && m.Began > p.Arrived && !p.Dropped:
 		return func(p *Progress) { p.Dropped = true }
 	}
-	return nil
+	return p.learnReturn(on, m)
 }
 
 // Pass opens gates. The caller has seen that the group has finished all events that were published

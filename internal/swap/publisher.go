@@ -56,7 +56,7 @@ func (p *Publisher) Publish(topic string, msgs ...*message.Message) error {
 	case plan.From != "":
 		err = p.both(topic, plan, msgs)
 	default:
-		if err = p.send(plan.Transport, topic, mark{plan.Change, onlyCopy, time.Now()}, msgs); !p.router.durable(plan.Transport) {
+		if err = p.send(plan.Transport, topic, mark{Change: plan.Change, kind: onlyCopy, sent: time.Now()}, msgs); !p.router.durable(plan.Transport) {
 			return err
 		}
 	}
@@ -85,7 +85,7 @@ func (p *Publisher) both(topic string, plan Plan, msgs []*message.Message) error
 		if len(rest) == 0 {
 			break
 		}
-		err := p.send(to.name, topic, mark{plan.Change, to.kind, now}, rest)
+		err := p.send(to.name, topic, mark{Change: plan.Change, kind: to.kind, sent: now}, rest)
 		if _, listed := errors.AsType[*transport.PublishError](err); err != nil && !listed {
 			return err // the caller decides what an error of the whole call means
 		}

@@ -168,9 +168,9 @@ func (m *merger) pass(ctx context.Context, on string, msg *message.Message) {
 	defer context.AfterFunc(leased, cancel)()
 
 	mark := markOf(msg)
-	switch {
-	case !m.admit(ctx, on, msg, mark):
-	case m.leftOver(on, mark):
+	switch skip, admitted := m.admit(ctx, on, msg, mark); {
+	case !admitted:
+	case skip:
 		m.Log.Warn("copy from an earlier change of broker skipped", "topic", m.Topic, "group", m.Group.Group, "event_id", msg.UUID, "read_from", mark.other())
 		msg.Ack()
 		return

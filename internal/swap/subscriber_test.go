@@ -42,7 +42,7 @@ func (m *manual) Close() error {
 func (m *manual) deliver(kind, id, key string) {
 	msg := message.NewMessage(id, nil)
 	msg.Metadata[event.MetaPartitionKey] = key
-	msg.Metadata[header] = mark{Change{"a", "b", 1, true}, kind, time.Now()}.String()
+	msg.Metadata[header] = mark{Change: Change{"a", "b", 1, true}, kind: kind, sent: time.Now()}.String()
 	m.messages <- msg
 }
 

@@ -1,0 +1,67 @@
+package swap
+
+import (
+	"slices"
+	"time"
+)
+
+// The inbox drops the second copy of an event only while it has the event's id. A group that stops
+// reading one transport leaves copies there, and may meet them again much later. So for each aged copy
+// the progress names the one transport that delivers the event, and the other copy is skipped:
+//
+//   - After an [Ending] it is the new transport.
+//   - Otherwise it is the old one. The new copy waits until the group has finished the old transport,
+//     because the group may only have been down, and then has handled neither copy.
+
+// Ending says that the group has read only the new transport when the relays dropped the old one.
+type Ending struct {
+	Change
+	// Since is [Progress.Entered] at that time. The old transport has delivered the earlier events.
+	Since int64 `json:"since"`
+}
+
+// olderThan reports whether an inbox with this retention may soon have deleted the event's id.
+func (m mark) olderThan(retention time.Duration) bool {
+	return time.Since(m.sent) > retention-retention/10
+}
+
+// ended reports whether the new transport delivers the event of this copy.
+func (p *Progress) ended(m mark) bool {
+	return slices.ContainsFunc(p.Ended, func(e Ending) bool { return e.Change == m.Change && m.sent.UnixMicro() >= e.Since })
+}
+
+// leftOver reports whether the message is an aged copy of an event that the other transport delivers.
+func (p *Progress) leftOver(on string, m mark) bool {
+	switch {
+	case !m.aged || m.other() == "":
+		return false
+	case p.ended(m):
+		return on == m.From
+	}
+	return on == p.Transport && m.sent.UnixMicro() < p.Entered
+}
+
+// learnReturn is like learn. An aged copy on the new transport shows that the group has not read there
+// for a long time, so the group enters the change again. Members that went back have stored nothing:
+// they may have no router.
+func (p *Progress) learnReturn(on string, m mark) func(*Progress) {
+	if !m.aged || m.other() != p.From || on != p.Transport || p.ended(m) || p.leftOver(on, m) {
+		return nil
+	}
+	return func(p *Progress) {
+		p.Entered = time.Now().UnixMicro()
+		p.Open = without(p.Open, Change{})
+		p.Closed = append(without(p.Closed, Change{}), Change{})
+	}
+}
+
+// learnEnding is like learn, for a member that reads only one transport. An aged message shows nothing:
+// the broker may have deleted the copies before it.
+func (p *Progress) learnEnding(on string, m mark) func(*Progress) {
+	last := m.kind == onlyCopy && p.Route == Route{Transport: on, From: m.From} && slices.Contains(p.Open, m.Change)
+	known := func(e Ending) bool { return e.Change == m.Change }
+	if !last || m.aged || len(p.Ended) >= maxGates || slices.ContainsFunc(p.Ended, known) {
+		return nil
+	}
+	return func(p *Progress) { p.Ended = append(p.Ended, Ending{m.Change, p.Entered}) }
+}
