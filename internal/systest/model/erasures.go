@@ -10,6 +10,8 @@ type Erasure struct {
 	Unhandled bool
 	// Erased and Kept are the ids in the report. Groups are those that it vouches for.
 	Erased, Kept, Groups []string
+	// Instance is true if the report says that a saga's instance with the id Key is erased.
+	Instance bool
 	// Partly has the kept ids that the report shows as erased in some place. One group may have forgotten
 	// its id while the others were erased.
 	Partly []string

@@ -1,8 +1,6 @@
 package simulation
 
 import (
-	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -20,10 +18,9 @@ const longestDelay = 80 * time.Millisecond
 
 // broker outlives all processes, and remembers each message.
 type broker struct {
-	*memory.Transport
+	queues
 
 	journal *journal
-	waiting sync.Map // the topic of each *message.Message that is not settled
 	mu      sync.Mutex
 	sent    []*message.Message
 }
@@ -33,17 +30,9 @@ func newBroker(w *world) *broker {
 	if mode == memory.SQS && !w.virtual {
 		mode = 0 // each retry would take a second
 	}
-	return &broker{journal: &w.journal, Transport: memory.New(memory.WithStrict(mode), memory.WithLease(300*time.Millisecond), memory.WithDedupWindow(0))}
-}
-
-// addGroup makes the broker keep all further messages for a group.
-func (b *broker) addGroup(ctx context.Context, topic, group string) error {
-	s, err := b.Subscriber(transport.SubscriberConfig{Group: group})
-	if err != nil {
-		return err
-	}
-	_, err = s.Subscribe(ctx, topic)
-	return errors.Join(err, s.Close())
+	b := &broker{journal: &w.journal, queues: queues{mode: mode}}
+	b.caps = b.open().Capabilities()
+	return b
 }
 
 func (b *broker) send(msg *message.Message) error {
@@ -56,7 +45,7 @@ func (b *broker) send(msg *message.Message) error {
 		return nil
 	}
 	b.sent = append(b.sent, msg)
-	return b.Publisher().Publish(content.Topic, b.watched(content.Topic, msg))
+	return b.publish(content.Topic, msg)
 }
 
 func (b *broker) messages() []*message.Message {
@@ -104,7 +93,7 @@ type loseLeases struct{ Member int }
 func (s loseLeases) run(w *world) {
 	group := w.process(s.Member).service.Name
 	for _, msg := range w.broker.messages() {
-		if w.broker.ExpireLease(bodyIn(msg).Topic, group, msg.UUID) {
+		if w.broker.of(group).ExpireLease(bodyIn(msg).Topic, group, msg.UUID) {
 			w.disturbf("%s loses the lease of %s", group, msg.UUID)
 		}
 	}
@@ -117,7 +106,7 @@ func (c client) Publisher() message.Publisher { return c }
 func (client) Close() error                   { return nil }
 
 func (c client) Capabilities() transport.Capabilities {
-	caps := c.p.world.broker.Capabilities()
+	caps := c.p.world.broker.caps
 	if caps.Durable = true; c.p.world.plan.has("long-delays") {
 		caps.MaxDelay, caps.LongDelay = longestDelay, 0
 	}
@@ -125,20 +114,30 @@ func (c client) Capabilities() transport.Capabilities {
 	return caps
 }
 
-func (c client) Publish(_ string, msgs ...*message.Message) error {
-	return c.publishTo(c.p.world.broker, msgs)
+func (c client) Publish(topic string, msgs ...*message.Message) error {
+	return c.publishTo(c.p.world.broker, topic, msgs)
 }
 
-func (c client) publishTo(b *broker, msgs []*message.Message) error {
+func (c client) publishTo(b *broker, topic string, msgs []*message.Message) error {
+	w := c.p.world
+	send := func(msg *message.Message) error {
+		if w.plan.has("decoders") {
+			msg.Metadata[foreignType] = msg.Metadata[event.MetaType]
+			delete(msg.Metadata, event.MetaType)
+		}
+		return b.send(msg)
+	}
+	if ofSaga := w.topics[topic] == nil; ofSaga { // the history has no Sends of a saga
+		send = func(msg *message.Message) error { return b.publish(topic, msg) }
+		if w.plan.has("late-copies") {
+			msgs = slices.Repeat(msgs, 2)
+		}
+	}
 	for _, msg := range msgs {
 		if c.p.dead.Load() {
 			return errDead
 		}
-		if msg = msg.Copy(); c.p.world.plan.has("decoders") {
-			msg.Metadata[foreignType] = msg.Metadata[event.MetaType]
-			delete(msg.Metadata, event.MetaType)
-		}
-		if err := b.send(msg); err != nil {
+		if err := send(msg.Copy()); err != nil {
 			return err
 		}
 	}
@@ -153,7 +152,7 @@ func (c client) join(b *broker, cfg transport.SubscriberConfig) (transport.Subsc
 	if c.p.world.plan.broker == memory.Kafka {
 		c.p.world.disturbf("%s joins, so partitions move", c.p.name)
 	}
-	s, err := b.Subscriber(cfg)
+	s, err := b.of(cfg.Group).Subscriber(cfg)
 	if member, ok := s.(*memory.Subscriber); ok {
 		c.p.subscribers.Store(member, nil)
 	}

@@ -43,8 +43,8 @@ type deployment struct {
 }
 
 func (s deployment) run(w *world) {
-	if s.Route == onSecond && (w.count(`seambus_routes`) < len(w.plan.services)*len(w.topics) || w.count(`seambus_outbox_routes`) < 1) {
-		return // nothing shows yet that the system has begun on the first broker
+	if s.Route == onSecond && !w.beganOnFirst() {
+		return
 	}
 	w.route = s.Route
 	for i, p := range *w.members.Load() {
@@ -53,6 +53,17 @@ func (s deployment) run(w *world) {
 			w.restart()
 		}
 	}
+	w.deploySagas(s.Member)
+}
+
+// beganOnFirst reports whether the tables show that all groups and relays have begun on the first broker.
+func (w *world) beganOnFirst() bool {
+	for _, prefix := range w.plan.outboxPrefixes() {
+		if w.count(prefix+`outbox_routes`) < 1 {
+			return false
+		}
+	}
+	return w.count(`seambus_routes`) >= len(w.plan.services)*len(w.topics)+len(w.plan.sagaTopicNames())
 }
 
 // endSwap deploys what a waiting group or relay asks for.
@@ -69,7 +80,7 @@ func (p *process) connect(r route.Topic) transport.Transport {
 		return client{p}
 	}
 	topics := make(map[string]route.Topic)
-	for topic := range w.topics {
+	for _, topic := range slices.Concat(w.plan.topics(), w.plan.sagaTopicNames()) {
 		topics[topic] = r
 	}
 	t, err := route.New(map[string]transport.Transport{"first": side{client{p}, w.broker}, "second": side{client{p}, w.second}}, "first", topics)
@@ -85,17 +96,14 @@ type side struct {
 
 func (s side) Publisher() message.Publisher { return s }
 
-func (s side) Publish(_ string, msgs ...*message.Message) error { return s.publishTo(s.broker, msgs) }
+func (s side) Publish(topic string, msgs ...*message.Message) error {
+	return s.publishTo(s.broker, topic, msgs)
+}
 
 func (s side) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
 	return s.join(s.broker, cfg)
 }
 
-func (s side) Peek(_ context.Context, topic, _ string, see func(*message.Message)) error {
-	for msg, of := range s.broker.waiting.Range {
-		if of == topic {
-			see(msg.(*message.Message))
-		}
-	}
-	return nil
+func (s side) Peek(ctx context.Context, topic, group string, see func(*message.Message)) error {
+	return s.broker.Peek(ctx, topic, group, see)
 }

@@ -105,24 +105,11 @@ func (c counter) Lag(ctx context.Context, topic, group string) (int64, error) {
 	return c.p.world.broker.Lag(ctx, topic, group)
 }
 
-// peeker shows the waiting messages, as Kafka does. A message waits until all groups have acknowledged it.
+// peeker shows the waiting messages, as Kafka does.
 type peeker struct{ client }
 
-func (c peeker) Peek(_ context.Context, topic, _ string, see func(*message.Message)) error {
-	for msg, of := range c.p.world.broker.waiting.Range {
-		if of == topic {
-			see(msg.(*message.Message))
-		}
-	}
-	return nil
-}
-
-// watched returns a copy of msg that is in b.waiting until it is settled.
-func (b *broker) watched(topic string, msg *message.Message) *message.Message {
-	msg = msg.Copy()
-	msg.SetContext(transport.OnSettled(context.Background(), func() { b.waiting.Delete(msg) }))
-	b.waiting.Store(msg, topic)
-	return msg
+func (c peeker) Peek(ctx context.Context, topic, group string, see func(*message.Message)) error {
+	return c.p.world.broker.Peek(ctx, topic, group, see)
 }
 
 // loss records events that the broker accepts and loses. An operator repairs them while the services work,
@@ -156,7 +143,7 @@ func (w *world) repairable() bool {
 	if w.plan.has("backfill") {
 		groups++
 	}
-	return w.count(`seambus_retentions WHERE types IS NOT NULL`) == groups*len(w.topics) && w.count(`seambus_backfills WHERE finished_at = 0`) == 0
+	return w.count(`seambus_retentions WHERE types IS NOT NULL AND topic IN ('orders', 'returns')`) == groups*len(w.topics) && w.count(`seambus_backfills WHERE finished_at = 0`) == 0
 }
 
 // awaitsTimer reports whether a scheduled event could overtake the event of x.

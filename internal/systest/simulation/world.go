@@ -67,11 +67,13 @@ type world struct {
 	written, started int
 	sagas            sagaService
 	unreadable       []string
+	erasedFollowUps  map[string]int // by the id of a saga's instance
 }
 
 func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 	tb.Helper()
 	w := &world{tb: tb, plan: plan, ctx: tb.Context(), virtual: d.Name == dialect.SQLite, topics: map[string]*event.Topic{}}
+	w.erasedFollowUps = map[string]int{}
 	w.quiet = context.WithValue(w.ctx, quietKey{}, true)
 	w.members.Store(new([]*process))
 	w.calm.Store(true)
@@ -97,6 +99,9 @@ func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 func (w *world) run(patience time.Duration) *model.History {
 	for _, s := range w.plan.services {
 		w.startService(s)
+	}
+	if w.plan.has("sagas") {
+		w.restartSagas()
 	}
 	w.calm.Store(false)
 	last := make(chan struct{})
@@ -141,8 +146,7 @@ func (w *world) startService(s service) {
 	}
 	w.note(func(h *model.History) { h.Groups = append(h.Groups, s.Group) })
 	for _, topic := range w.plan.topics() {
-		w.must(w.broker.addGroup(w.ctx, topic, s.Name))
-		w.must(w.second.addGroup(w.ctx, topic, s.Name))
+		w.addGroup(topic, s.Name)
 	}
 	for range s.Members {
 		w.members.Store(new(append(slices.Clone(*w.members.Load()), w.startProcess(s))))
@@ -215,8 +219,8 @@ func (w *world) close() {
 	}
 	w.stopSagas()
 	w.running.Wait()
-	w.must(w.broker.Close())
-	w.must(w.second.Close())
+	w.must(w.broker.close())
+	w.must(w.second.close())
 	_ = w.db.Close() // reports connections that a crash has broken
 	if w.virtual {
 		await.Virtual(time.Minute) // handlers of dead processes must end inside the bubble
