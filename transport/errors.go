@@ -37,7 +37,8 @@ var (
 	ErrShutdown = errors.New("shutting down")
 )
 
-// Permanent reports whether publishing the message again would fail too.
+// Permanent reports whether publishing the message again would fail too. A transport gives such an
+// error only to a message that was refused alone, for a cause in that message.
 func Permanent(err error) bool { return errors.Is(err, ErrTooLarge) || errors.Is(err, ErrRefused) }
 
 // Failure is a message that was not published. If Err is [ErrSkipped], an earlier message of the

@@ -89,6 +89,7 @@ func TestBrokenTransportsFailTheRightCase(t *testing.T) {
 		{"lets later events pass a nack", "a nacked message is delivered again before later messages of its key, and other keys continue", "", dropsNacks},
 		{"delivers keys one after the other", "messages of different keys are delivered at the same time", "in flight at once", serial},
 		{"swallows publish errors", "a failed publish names the failed messages and no later message of their keys is sent", "PublishError", swallows},
+		{"blames all messages of a call", "a message fails for good only if it is refused alone", "m0", blamesAll},
 		{"ignores the publisher's context", "a publish whose context has ended is refused", "want context", ignoresContext},
 		{"changes headers", "bytes and headers arrive unchanged", "header", dropsEmpty},
 		{"forgets delays", "a nacked message is delivered again after its delay", "no sooner than", forgetsDelays},
@@ -323,6 +324,17 @@ func swallows(b *memory.Transport) *faulty {
 	return &faulty{Transport: b, pub: func(p message.Publisher) message.Publisher {
 		return publishFunc(func(topic string, msgs ...*message.Message) error {
 			_ = p.Publish(topic, msgs...)
+			return nil
+		})
+	}}
+}
+
+func blamesAll(b *memory.Transport) *faulty {
+	return &faulty{Transport: b, pub: func(p message.Publisher) message.Publisher {
+		return publishFunc(func(topic string, msgs ...*message.Message) error {
+			if p.Publish(topic, msgs...) != nil {
+				return transport.ErrTooLarge
+			}
 			return nil
 		})
 	}}

@@ -26,6 +26,7 @@ func Cases() []Case {
 		{Name: "drain lets handlers finish and receives no new messages", run: drainFinishes},
 		{Name: "drain returns unfinished messages to the broker at its deadline", run: drainCutsOff},
 		{Name: "a failed publish names the failed messages and no later message of their keys is sent", Needs: Limits, order: true, run: publishNames},
+		{Name: "a message fails for good only if it is refused alone", Needs: Limits, run: refusedAlone},
 		{Name: "a publish whose context has ended is refused", run: publishEnded},
 		{Name: "a message is settled when every group has acknowledged it", Needs: Settled, groups: 2, run: settled},
 		{Name: "the lag is the number of messages that a group has not finished", Needs: Lag, run: lagCounted},

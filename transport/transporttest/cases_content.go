@@ -138,6 +138,29 @@ func publishNames(e *env) {
 	m.silent("though it was reported as failed")
 }
 
+// refusedAlone publishes messages of which any four are too large together. A client may put them into
+// one batch. They may fail for the moment, but an outbox never tries again after a permanent error.
+func refusedAlone(e *env) {
+	limit := e.transport.Capabilities().Limits.MessageBytes
+	if limit == 0 {
+		e.failf("the transport declares no limit for message bytes")
+	}
+	e.must(e.join(1).Close()) // some brokers take messages only for a known group
+	const messages, tooLarge = 16, 3
+	msgs := make([]*message.Message, messages)
+	for i := range msgs {
+		msgs[i] = newMessage(fmt.Sprint("k", i), fmt.Sprint("m", i))
+		msgs[i].Payload = bytes.Repeat([]byte("x"), min(limit/4+limit/200, 1<<20))
+	}
+	msgs[tooLarge].Payload = bytes.Repeat([]byte("x"), limit+1)
+	failed := transport.Failed(e.send(msgs...), messages)
+	for i, msg := range msgs {
+		if transport.Permanent(failed[i]) != (i == tooLarge) {
+			e.failf("message %s of %d bytes gave %v, want a permanent error only above %d bytes", msg.UUID, len(msg.Payload), failed[i], limit)
+		}
+	}
+}
+
 func publishEnded(e *env) {
 	m := e.join(1)
 	cancelled, cancel := context.WithCancel(e.ctx)

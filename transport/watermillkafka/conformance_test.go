@@ -45,6 +45,7 @@ func quick(c *sarama.Config) {
 func TestConformance(t *testing.T) {
 	t.Parallel()
 	base := settings(t)
+	base.MaxMessageBytes = 1_040_000           // sarama's batches can then be larger than the broker's default limit
 	var prefixes, networks, clientIDs sync.Map // by transport
 	var sessions sync.WaitGroup
 	t.Cleanup(sessions.Wait)

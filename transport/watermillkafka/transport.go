@@ -60,15 +60,13 @@ func (s *Settings) open(ctx context.Context, needs transport.Needs) (*cluster, e
 	}
 	var pub *wmkafka.Publisher
 	if err = c.reach(ctx, func() error { return c.Ping(ctx) }); err == nil {
-		pub, err = wmkafka.NewPublisher(wmkafka.PublisherConfig{
-			Brokers: s.Brokers, Marshaler: marshaler{c.settings.Marshaler}, OverwriteSaramaConfig: config,
-		}, nil)
+		pub, err = c.newPublisher(config)
 	}
 	if err != nil {
 		return nil, errors.Join(err, c.client.Close())
 	}
 	c.Transport, err = pubsub.New(pubsub.Config{
-		Name: scheme, Publisher: publisher{pub, c}, Subscriber: c.subscriber, Ordered: true,
+		Name: scheme, Publisher: &publisher{cluster: c, batched: pub}, Subscriber: c.subscriber, Ordered: true,
 		Limits: s.Capabilities().Limits, Topic: c.settings.topic, Logger: needs.Logger,
 	})
 	return c, err
@@ -78,32 +76,6 @@ func (c *cluster) Capabilities() transport.Capabilities { return c.settings.Capa
 func (c *cluster) Locate(topic, group string) string    { return c.settings.Locate(topic, group) }
 
 func (c *cluster) Names() (topics, groups map[string]string) { return c.settings.Names() }
-
-type publisher struct {
-	*wmkafka.Publisher
-	cluster *cluster
-}
-
-func (p publisher) Publish(topic string, msgs ...*message.Message) error {
-	if err := p.cluster.prepare(topic); err != nil {
-		return classified(err)
-	}
-	return classified(p.Publisher.Publish(topic, msgs...))
-}
-
-func (p publisher) Close() error { return errors.Join(p.Publisher.Close(), p.cluster.client.Close()) }
-
-// classified tells an outbox what an error means. It tries others again, without stopping other keys.
-func classified(err error) error {
-	switch {
-	case errors.Is(err, sarama.ErrMessageSizeTooLarge):
-		return fmt.Errorf("%w: %w", transport.ErrTooLarge, err)
-	case errors.Is(err, sarama.ErrOutOfBrokers):
-		return fmt.Errorf("%w: %w", transport.ErrUnavailable, err)
-	default:
-		return err
-	}
-}
 
 type subscriber struct {
 	*wmkafka.Subscriber

@@ -25,7 +25,7 @@ type offsetsTable interface {
 
 // insertOnMySQL makes sure that no group skips the messages. An insert gets its offsets before it
 // waits for a subscriber's locks. So a later insert can overtake it, and a group can move past it.
-func (d *database) insertOnMySQL(ctx context.Context, topic, query string, args []any) (result sql.Result, err error) {
+func (e executor) insertOnMySQL(query string, args []any) (result sql.Result, err error) {
 	for i, arg := range args {
 		if payload, ok := arg.(message.Payload); ok {
 			arg = []byte(payload)
@@ -35,7 +35,10 @@ func (d *database) insertOnMySQL(ctx context.Context, topic, query string, args 
 		}
 	}
 	for range insertsMost {
-		if result, err = d.insertUnlessPassed(ctx, topic, query, args); !errors.Is(err, errPassed) {
+		result, err = e.inTx(&sql.TxOptions{Isolation: sql.LevelReadCommitted}, func(tx *sql.Tx) (sql.Result, error) {
+			return e.database.insertUnlessPassed(e.ctx, tx, e.topic, query, args)
+		})
+		if !errors.Is(err, errPassed) {
 			break
 		}
 	}
@@ -44,12 +47,7 @@ func (d *database) insertOnMySQL(ctx context.Context, topic, query string, args 
 
 // insertUnlessPassed relies on the locks of the subscribers. One that has read past the new rows
 // has committed before the insert ends. Later ones wait for this transaction.
-func (d *database) insertUnlessPassed(ctx context.Context, topic, query string, args []any) (sql.Result, error) {
-	tx, err := d.db.BeginTx(ctx, &sql.TxOptions{Isolation: sql.LevelReadCommitted})
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = tx.Rollback() }()
+func (d *database) insertUnlessPassed(ctx context.Context, tx *sql.Tx, topic, query string, args []any) (sql.Result, error) {
 	result, err := tx.ExecContext(ctx, query, args...)
 	if err != nil {
 		return nil, err
@@ -66,7 +64,7 @@ func (d *database) insertUnlessPassed(ctx context.Context, topic, query string, 
 	if acked >= first {
 		return nil, errPassed
 	}
-	return result, tx.Commit()
+	return result, nil
 }
 
 func (d *database) offsets(topic string) string {

@@ -37,11 +37,16 @@ func (p publisher) Publish(topic string, msgs ...*message.Message) error {
 			msg.UUID = uuid.NewSHA1(uuid.Nil, []byte(msg.UUID)).String()
 		}
 	}
-	pub, err := wmsql.NewPublisher(executor{d.db, ctx, d, topic}, wmsql.PublisherConfig{SchemaAdapter: d.settings.Schema}, nil)
-	if err != nil {
-		return err
+	err := executor{DB: d.db, ctx: ctx, database: d, topic: topic}.insert(msgs...)
+	if !isBadValue(err) {
+		return classified(err)
 	}
-	return classified(dialect.RetryDeadlocks(ctx, func() error { return pub.Publish(topic, msgs...) }))
+	// The messages are the cause only if the table takes a plain one.
+	plain := message.NewMessage(uuid.NewString(), []byte("{}"))
+	if trial := (executor{DB: d.db, ctx: ctx, database: d, topic: topic, trial: true}).insert(plain); trial != nil {
+		return fmt.Errorf("%w: its table takes no plain message either, check its columns: %w", transport.ErrTopicUnavailable, trial)
+	}
+	return fmt.Errorf("%w: %w", transport.ErrRefused, err)
 }
 
 func (publisher) Close() error { return nil }
@@ -52,28 +57,54 @@ type executor struct {
 	ctx      context.Context
 	database *database
 	topic    string
+	trial    bool // the insert is rolled back
+}
+
+func (e executor) insert(msgs ...*message.Message) error {
+	pub, err := wmsql.NewPublisher(e, wmsql.PublisherConfig{SchemaAdapter: e.database.settings.Schema}, nil)
+	if err != nil {
+		return err
+	}
+	return dialect.RetryDeadlocks(e.ctx, func() error { return pub.Publish(e.topic, msgs...) })
 }
 
 func (e executor) ExecContext(_ context.Context, query string, args ...any) (sql.Result, error) {
-	if e.database.kind == dialect.MySQL {
-		return e.database.insertOnMySQL(e.ctx, e.topic, query, args)
+	switch {
+	case e.database.kind == dialect.MySQL:
+		return e.insertOnMySQL(query, args)
+	case e.database.guessesTypes:
+		return e.inTx(nil, func(tx *sql.Tx) (sql.Result, error) { return execPrepared(e.ctx, tx, query, args) })
+	case e.trial:
+		return e.inTx(nil, func(tx *sql.Tx) (sql.Result, error) { return tx.ExecContext(e.ctx, query, args...) })
+	default:
+		return e.DB.ExecContext(e.ctx, query, args...)
 	}
-	return e.DB.ExecContext(e.ctx, query, args...)
+}
+
+func (e executor) inTx(opts *sql.TxOptions, insert func(*sql.Tx) (sql.Result, error)) (sql.Result, error) {
+	tx, err := e.BeginTx(e.ctx, opts)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = tx.Rollback() }()
+	result, err := insert(tx)
+	if err != nil || e.trial {
+		return result, err
+	}
+	return result, tx.Commit()
 }
 
 // badValue matches errors for a value that does not fit its column: invalid JSON or text, or too long.
 var badValue = regexp.MustCompile(`SQLSTATE 22(P02|021|001)|Error (1366|1406|3140|3144|4025)`)
 
+func isBadValue(err error) bool {
+	return err != nil && dialect.TroubleOf(err) == dialect.NoTrouble && badValue.MatchString(err.Error())
+}
+
 // classified tells an outbox what an error means. It tries others again, without stopping other keys.
 func classified(err error) error {
-	switch trouble := dialect.TroubleOf(err); {
-	case err == nil, trouble.HidesTable(), trouble == dialect.Locked:
-		return err
-	case trouble != dialect.NoTrouble:
-		return fmt.Errorf("%w: %w", transport.ErrUnavailable, err)
-	case badValue.MatchString(err.Error()):
-		return fmt.Errorf("%w: %w", transport.ErrRefused, err)
-	default:
+	if trouble := dialect.TroubleOf(err); err == nil || trouble == dialect.NoTrouble || trouble.HidesTable() || trouble == dialect.Locked {
 		return err
 	}
+	return fmt.Errorf("%w: %w", transport.ErrUnavailable, err)
 }

@@ -24,6 +24,8 @@ type database struct {
 	db       *sql.DB
 	kind     dialect.Name
 	created  sync.Map // names of topics
+
+	guessesTypes bool // see the function
 }
 
 // Open uses the database that needs.Database returns. Tables are looked for, or created, at the
@@ -74,6 +76,11 @@ func (s *Settings) open(ctx context.Context, needs transport.Needs) (*database, 
 		return nil, err
 	}
 	d := &database{settings: *s, db: db, kind: of.Name()}
+	if d.kind == dialect.Postgres {
+		if d.guessesTypes, err = guessesTypes(ctx, db); err != nil {
+			return nil, err
+		}
+	}
 	schema, offsets := defaultAdapters(d.kind)
 	if s.Schema == nil {
 		d.settings.Schema = schema
