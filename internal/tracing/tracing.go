@@ -95,9 +95,9 @@ func System(transport string) attribute.KeyValue {
 	switch transport {
 	case "":
 		return semconv.MessagingSystemKey.String("seambus")
-	case "sqs":
+	case "sqs", "watermill-sqs":
 		return semconv.MessagingSystemAWSSQS
-	case "kafka":
+	case "kafka", "watermill-kafka":
 		return semconv.MessagingSystemKafka
 	default:
 		return semconv.MessagingSystemKey.String(transport)

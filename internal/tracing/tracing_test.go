@@ -26,3 +26,14 @@ func TestTraceContextTravelsInMetadata(t *testing.T) {
 		t.Error("garbage made a span")
 	}
 }
+
+func TestSystemHasTheNamesOfOpenTelemetry(t *testing.T) {
+	t.Parallel()
+	for transport, want := range map[string]string{
+		"kafka": "kafka", "watermill-kafka": "kafka", "sqs": "aws_sqs", "watermill-sqs": "aws_sqs", "nats": "nats", "": "seambus",
+	} {
+		if got := tracing.System(transport).Value.AsString(); got != want {
+			t.Errorf("transport %q has the system %q, want %q", transport, got, want)
+		}
+	}
+}
