@@ -31,6 +31,8 @@ func (s *Source) In(ctx context.Context, region string) (aws.Config, error) {
 		err = errors.New("no region: set region, or AWS_REGION in the environment")
 	case cfg.Credentials == nil:
 		err = errors.New("no credentials: set Credentials in the aws.Config")
+	default:
+		cfg.Credentials = renewing{cfg.Credentials}
 	}
 	return cfg, err
 }
