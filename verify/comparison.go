@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/fate"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/store/scan"
@@ -22,7 +23,7 @@ type comparison struct {
 	options *Options
 	seed    maphash.Seed
 	sides   []*side
-	known   knowledge
+	known   fate.Group
 	matched numbers // of the inbox's ids whose events were found in an outbox
 	result  Group
 
@@ -62,7 +63,11 @@ func (c *comparison) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.known = knowledge{began: c.inbox.Began, backfilled: past > 0 && !c.inbox.Began.IsZero(), types: make(map[string]bool)}
+	c.known = c.inbox.Facts
+	c.known.Retention = cmp.Or(c.known.Retention, inbox.DefaultRetention)
+	c.known.Backfilled = past > 0
+	c.known.Broker = c.service.Broker
+	c.known.Seen = make(map[string]bool)
 	c.matched = make(numbers)
 	for _, s := range c.sides {
 		if err := s.Walk(ctx, c.Topic, s.Spans[c.Topic], func(rows []outboxstore.Entry) error { return c.match(ctx, s, rows) }); err != nil {
@@ -93,10 +98,18 @@ func (c *comparison) match(ctx context.Context, s *side, rows []outboxstore.Entr
 	for i := range rows {
 		row := &rows[i]
 		record := records[row.Identity]
-		c.known.learn(row, record)
+		if record.State != "" {
+			e := s.event(row)
+			c.known.Learn(&e, record.Place != 0)
+		}
 		c.matched.add(record.Seq)
-		if !c.tooLate(row.Recorded) && !c.count(row, record) {
+		if c.tooLate(row.Recorded) {
+			continue
+		}
+		if a := c.fate(s, row, record, inboxstore.KeyVersion{}, fate.Broker{}); a.Inferred {
 			s.suspects = append(s.suspects, suspect{row.Seq, maphash.Comparable(c.seed, row.Identity)})
+		} else {
+			c.count(row, a)
 		}
 	}
 	c.progress(len(rows))
@@ -107,40 +120,55 @@ func (c *comparison) tooLate(t time.Time) bool {
 	return !c.options.Until.IsZero() && !t.Before(c.options.Until)
 }
 
-// count adds an event to the result. It returns false if the two tables do not say where the event is.
-func (c *comparison) count(row *outboxstore.Entry, record inboxstore.Receipt) bool {
-	ignored, _ := c.inbox.Ignores(row.Type)
-	switch g := &c.result; {
-	case record.State == inboxstore.Applied:
-		g.Applied++
-	case record.State == inbox.StateDead:
-		g.Dead++
-	case record.State == inbox.StateHeld:
-		g.Held++
-	case record.State == inbox.StateStale:
-		g.Stale++
-	case record.State == inbox.StateDiscarded:
-		g.Discarded++
-	case record.State != "":
-		g.OnItsWay++
-	case ignored:
-		g.Ignored++
-	case row.State == outboxstore.Discarded:
-		g.Discarded++
-	case row.State == outboxstore.Failed:
-		g.Failed++
-	case row.State != outboxstore.Published:
-		g.OnItsWay++
-	default:
-		return false
+func (s *side) event(row *outboxstore.Entry) fate.Event {
+	return fate.Event{
+		Type: row.Type, Key: row.Key, Row: row.State.String(), Recorded: row.Recorded, Published: row.Published,
+		Producer: s.service.Name, Broker: s.service.Broker,
 	}
-	return true
+}
+
+func (c *comparison) fate(s *side, row *outboxstore.Entry, r inboxstore.Receipt, v inboxstore.KeyVersion, b fate.Broker) fate.Answer {
+	return fate.Of(&fate.Facts{Event: s.event(row), Group: &c.known, Record: r.State, InSnapshot: inSnapshot(row, v), Broker: b, Now: time.Now()})
+}
+
+// advice says how to get a complete report despite events in a state.
+var advice = map[fate.State]string{
+	fate.IDDeleted:   ": compare a shorter time",
+	fate.BeforeGroup: ": compare a shorter time, or give it to the group with `seambus backfill`",
+}
+
+// count adds an event to the result.
+func (c *comparison) count(row *outboxstore.Entry, a fate.Answer) {
+	switch g := &c.result; {
+	case a.Kind == inbox.StateStale, a.Kind == fate.RecordDropped:
+		g.Stale++
+	case a.State == fate.Applied:
+		g.Applied++
+	case a.Kind == inbox.StateDead:
+		g.Dead++
+	case a.State == fate.Stored:
+		g.Held++
+	case a.Kind == outboxstore.Failed.String():
+		g.Failed++
+	case a.State == fate.NotDue, a.State == fate.Unpublished, a.State == fate.OnItsWay:
+		g.OnItsWay++
+	case a.State == fate.Discarded, a.State == fate.Erased:
+		g.Discarded++
+	case a.State == fate.Ignored:
+		g.Ignored++
+	case a.State == fate.Missing:
+		g.Missing++
+	default:
+		g.Unknown++
+		c.list(&g.UnknownEvents, eventOf(row))
+		c.doubt(a.Reason + advice[a.State])
+	}
 }
 
 // judge decides about the suspects. Those that a repair may give to the group stay in the list.
 func (c *comparison) judge(ctx context.Context) error {
 	answer := c.askBroker(ctx)
-	if err := c.recheck(ctx, c.unexplained); err != nil || c.suspects() == 0 {
+	if err := c.recheck(ctx, nil); err != nil || c.suspects() == 0 {
 		return err
 	}
 	if err := c.findLatest(ctx, false, func(*side, *outboxstore.Entry, inboxstore.KeyVersion) {}); err != nil {
@@ -152,29 +180,22 @@ func (c *comparison) judge(ctx context.Context) error {
 		}
 	}
 	return c.recheck(ctx, func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) bool {
-		if !c.unexplained(s, row, version) { // a sweep may have run meanwhile
-			return false
-		}
-		switch {
-		case answer.exact || c.passed(s, row) || answer.empty && !answer.young(row):
+		lacks := answer.exact || c.passed(s, row) || answer.empty && !answer.young(row)
+		a := c.fate(s, row, inboxstore.Receipt{}, version, fate.Broker{Has: !lacks && answer.young(row), Lacks: lacks, Doubt: answer.doubt})
+		c.count(row, a)
+		if a.State == fate.Missing {
 			e := eventOf(row)
 			if e.Overtaken = c.overtaken(s, row, version); e.Overtaken {
 				c.result.Overtaken++
 			}
-			c.result.Missing++
 			c.list(&c.result.MissingEvents, e)
-		case answer.young(row):
-			c.result.OnItsWay++
-			return false
-		default:
-			c.unknown(row, answer.doubt)
 		}
-		return true
+		return a.Repairable
 	})
 }
 
-// recheck reads the suspects and their records again, and counts those that are clear now. Each other one
-// stays a suspect if keep returns true.
+// recheck reads the suspects and their records again, and counts those about which the broker has nothing
+// to say. Each other one stays a suspect if keep is nil or returns true.
 func (c *comparison) recheck(ctx context.Context, keep func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) bool) error {
 	for _, s := range c.sides {
 		kept := s.suspects[:0]
@@ -196,7 +217,10 @@ func (c *comparison) recheck(ctx context.Context, keep func(s *side, row *outbox
 				c.doubt("the outbox deleted events during the comparison")
 			}
 			for i := range rows {
-				if row := &rows[i]; !c.count(row, records[row.Identity]) && keep(s, row, versions[row.Key]) {
+				row := &rows[i]
+				if a := c.fate(s, row, records[row.Identity], versions[row.Key], fate.Broker{}); !a.Repairable {
+					c.count(row, a)
+				} else if keep == nil || keep(s, row, versions[row.Key]) {
 					kept = append(kept, suspect{row.Seq, c.keyOf(row)})
 				}
 			}
@@ -222,7 +246,7 @@ func (c *comparison) read(ctx context.Context, rows []outboxstore.Entry) (record
 	if records, err = c.records(ctx, rows); err != nil {
 		return nil, nil, err
 	}
-	c.known.forgotten, err = c.inbox.Forgotten(ctx)
+	c.known.Forgotten, err = c.inbox.Forgotten(ctx)
 	return records, versions, err
 }
 
@@ -244,12 +268,6 @@ func (c *comparison) suspects() (n int) {
 		n += len(s.suspects)
 	}
 	return n
-}
-
-func (c *comparison) unknown(row *outboxstore.Entry, why string) {
-	c.result.Unknown++
-	c.list(&c.result.UnknownEvents, eventOf(row))
-	c.doubt(why)
 }
 
 func (c *comparison) doubt(why string) {

@@ -132,3 +132,22 @@ func madeAt(e *inboxstore.Effect) (time.Time, bool) {
 	made := time.Unix(id.Time().UnixTime())
 	return made, made.Before(e.Handled.Add(idSkew))
 }
+
+// doubtProducers notes if the group may lack events that the comparison does not see.
+func (c *comparison) doubtProducers() {
+	switch {
+	case c.partial:
+		c.doubt("an outbox that may have events of the topic was not compared")
+	case len(c.sides) == 0:
+		c.doubt("no given outbox has events of the topic: also name the service that publishes it")
+	}
+	for _, s := range c.sides {
+		if s.KeptFrom.After(c.options.Since) && s.KeptFrom.After(c.result.KeptFrom) {
+			c.result.KeptFrom = s.KeptFrom.UTC()
+		}
+		if since := c.options.Since; !since.IsZero() && since.Before(s.DeletedBefore) {
+			c.doubt(fmt.Sprintf("the outbox of %s keeps no events from before %s: compare a shorter time",
+				s.service.Name, s.DeletedBefore.UTC().Format(time.RFC3339)))
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/fate"
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
@@ -134,7 +135,7 @@ func (c *comparison) plan(ctx context.Context, order Order) ([]step, error) {
 func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error) {
 	turns := make(map[*side]int64)
 	err = c.findLatest(ctx, true, func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) {
-		if row.State != outboxstore.Published || c.ignored(row) || inSnapshot(row, version) || c.explain(s, row) != "" {
+		if !c.fate(s, row, inboxstore.Receipt{}, version, fate.Broker{}).Repairable {
 			return
 		}
 		_, found := slices.BinarySearchFunc(s.suspects, row.Seq, func(a suspect, seq int64) int { return cmp.Compare(a.seq, seq) })

@@ -1,6 +1,7 @@
 package trail
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/fate"
 )
 
 // readInbox adds an inbox's records of the events with these ids.
@@ -33,6 +35,9 @@ func (s *search) readInbox(ctx context.Context, service string, in *inbox.Inbox,
 				text += "; it had been " + n.Detail
 			}
 			r.add(e, n.Group, n.At, what, text)
+			if at := (groupIn{in, n.Group}); what == Discarded && n.Action != "skip" && e.records[at] == "" {
+				e.records[at] = inbox.StateDiscarded // the retention has deleted the letter
+			}
 		}
 	}
 	for _, h := range known.Handled {
@@ -65,6 +70,10 @@ func (r *inboxReader) parked(ctx context.Context, p *inbox.Parked) error {
 	e := r.event(p.Topic, p.ID)
 	e.learn(p.Type, p.Key, p.Source, cause(p.Message.Metadata))
 	r.failures(e, p.Group, p.History)
+	e.records[groupIn{r.in, p.Group}] = p.State
+	if IsErased(p.State, p.Class) {
+		e.records[groupIn{r.in, p.Group}] = fate.RecordErased
+	}
 	switch p.State {
 	case inbox.StateDead:
 		text := fmt.Sprintf("given up after %s: %s: %s", count(p.Attempts, "attempt"), p.Class, p.Reason)
@@ -146,7 +155,11 @@ func (r *inboxReader) failures(e *Event, group string, history []event.Failure) 
 }
 
 func (r *inboxReader) handled(e *Event, h inbox.Handled) {
-	at := place(h.Group)
+	at, in := place(h.Group), groupIn{r.in, h.Group}
+	e.records[in] = cmp.Or(e.records[in], fate.RecordDropped)
+	if !h.Dropped {
+		e.records[in] = fate.RecordApplied
+	}
 	switch {
 	case !h.Dropped && h.Parked:
 		r.add(e, h.Group, h.At, Handled, "after it had been parked")
@@ -168,6 +181,7 @@ func (r *inboxReader) trying(t inbox.Trying) {
 		if key[1] != t.ID || e.Source != "" && e.Source != t.Source || e.in(r.service, place(t.Group)) {
 			continue
 		}
+		e.records[groupIn{r.in, t.Group}] = fate.RecordTrying
 		r.failures(e, t.Group, t.History)
 		r.add(e, t.Group, time.Time{}, Waiting, "for its next attempt, after "+count(t.Attempts, "attempt"))
 	}
@@ -176,52 +190,6 @@ func (r *inboxReader) trying(t inbox.Trying) {
 // in reports whether the history has a step at this place.
 func (e *Event) in(service, place string) bool {
 	return slices.ContainsFunc(e.Steps, func(s Step) bool { return s.Service == service && s.Place == place })
-}
-
-// unknown adds a step for each missing record: that of the outbox, and that of each group of the
-// topic.
-func (s *search) unknown(ctx context.Context, e *Event) error {
-	if !e.Has(Recorded) {
-		e.add(Step{Place: "outbox", What: Unknown, Text: "no outbox here has its row: " + Kept(s.services)})
-	}
-	for _, service := range s.services {
-		if service.Inbox == nil {
-			continue
-		}
-		groups, err := s.groupsIn(ctx, service.Inbox, e.Topic)
-		if err != nil {
-			return err
-		}
-		for _, group := range groups {
-			if e.in(service.Name, place(group)) {
-				continue
-			}
-			step, err := s.absent(ctx, e, service.Inbox, group)
-			if err != nil {
-				return err
-			}
-			if step.Service, step.Place = service.Name, place(group); step.What != "" {
-				e.add(step)
-			}
-		}
-	}
-	return nil
-}
-
-// absent explains why a group has no record of an event. The step is empty if the event's row in the
-// outbox explains it.
-func (s *search) absent(ctx context.Context, e *Event, in *inbox.Inbox, group string) (Step, error) {
-	unpublished := e.Has(Recorded) && !e.Has(Published)
-	pause, err := s.pause(ctx, in, e.Topic, group)
-	switch {
-	case err != nil:
-		return Step{}, err
-	case pause != nil && !e.Has(Discarded) && !e.Has(Erased) && (unpublished || slices.ContainsFunc(e.Steps, func(s Step) bool { return s.What == Published && s.Time.After(pause.At) })):
-		return Step{What: Waiting, Text: "for the end of a pause: " + paused(pause)}, nil
-	case unpublished:
-		return Step{}, nil
-	}
-	return Step{What: Unknown, Text: missing(e, in.Retention())}, nil
 }
 
 func paused(p *inbox.Pause) string {
@@ -241,17 +209,6 @@ func Kept(services []Service) string {
 		}
 	}
 	return strings.Join(all, ", ")
-}
-
-// missing explains why a group may have no record of an event.
-func missing(e *Event, retention time.Duration) string {
-	for _, s := range e.Steps {
-		if s.What == Published && time.Since(s.Time) < retention {
-			return "no record: it is on its way, or its type is ignored, or it was published before the group subscribed; " +
-				"it may also wait on the broker, in the first seconds of its retries or during an outage (see /readyz)"
-		}
-	}
-	return "no longer known: ids of handled events are kept for " + long(retention)
 }
 
 // long returns a retention in days if it has only whole ones.

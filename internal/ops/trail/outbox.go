@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/fate"
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/outbox"
 )
@@ -32,6 +33,10 @@ func (s *search) readOutbox(ctx context.Context, service string, box *outbox.Ope
 
 // recorded adds the steps of a row. Each is like step, which names the place.
 func (e *Event) recorded(row *outbox.Row, audit []outbox.Note, step Step) {
+	e.facts = fate.Event{Row: row.State, Recorded: row.Recorded, Published: row.Published, Erased: IsErased(row.State, row.Class)}
+	if e.facts.Erased {
+		e.facts.Row = row.Error
+	}
 	step.Time, step.What = row.Recorded, Recorded
 	e.add(step)
 	latest := row.Recorded

@@ -13,7 +13,10 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/fate"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
 )
 
 // Service is a program's outboxes and inbox.
@@ -21,6 +24,8 @@ type Service struct {
 	Name     string // empty if there is only one
 	Outboxes []*outbox.Operator
 	Inbox    *inbox.Inbox // nil if the service has no inbox
+	// Retired are the groups that will not run again.
+	Retired []transport.Subscription
 }
 
 // The kinds of a [Step].
@@ -62,17 +67,21 @@ func (s *Step) order() time.Time {
 
 // Event is an event and its history.
 type Event struct {
-	ID       string   `json:"id"`
-	Topic    string   `json:"topic"`
-	Type     string   `json:"type,omitempty"`
-	Key      string   `json:"key,omitempty"`
-	Source   string   `json:"source,omitempty"`
-	CausedBy string   `json:"caused_by,omitempty"`
-	Steps    []Step   `json:"steps"`
-	Caused   []*Event `json:"caused,omitempty"`
+	ID       string `json:"id"`
+	Topic    string `json:"topic"`
+	Type     string `json:"type,omitempty"`
+	Key      string `json:"key,omitempty"`
+	Source   string `json:"source,omitempty"`
+	CausedBy string `json:"caused_by,omitempty"`
+	// Answers has an entry for each known group of the topic.
+	Answers []Answer `json:"answers"`
+	Steps   []Step   `json:"steps"`
+	Caused  []*Event `json:"caused,omitempty"`
 
 	seen     time.Time // the earliest step
 	complete bool      // all steps are known
+	facts    fate.Event
+	records  map[groupIn]string // see [fate.Facts] Record
 }
 
 // learn fills in the fields that are still empty.
@@ -109,26 +118,15 @@ type search struct {
 	upTo     map[rowsOf]time.Time // see [search.ended]
 	cut      bool
 	events   map[[2]string]*Event
-	groups   map[groupsOf][]string
+	groups   map[*inbox.Inbox]*inboxstore.Reader
 	pauses   map[*inbox.Inbox][]inbox.Pause
-}
-
-// groupsOf identifies the groups of a topic in an inbox.
-type groupsOf struct {
-	in    *inbox.Inbox
-	topic string
 }
 
 func newSearch(services []Service, scope Scope) *search {
 	return &search{
-		Scope: scope, services: services, began: time.Now(), events: make(map[[2]string]*Event), groups: make(map[groupsOf][]string),
+		Scope: scope, services: services, began: time.Now(), events: make(map[[2]string]*Event), groups: make(map[*inbox.Inbox]*inboxstore.Reader),
 		pauses: make(map[*inbox.Inbox][]inbox.Pause), upTo: make(map[rowsOf]time.Time),
 	}
-}
-
-// groupsIn returns the groups of an inbox that have handled events of a topic. It asks the inbox once.
-func (s *search) groupsIn(ctx context.Context, in *inbox.Inbox, topic string) ([]string, error) {
-	return once(s.groups, groupsOf{in, topic}, func() ([]string, error) { return in.Groups(ctx, topic) })
 }
 
 // once returns the value of a key in known. If it is not there, once asks for it and remembers it.
@@ -164,7 +162,7 @@ func (s *search) pause(ctx context.Context, in *inbox.Inbox, topic, group string
 func (s *search) event(topic, id string) *Event {
 	e := s.events[[2]string{topic, id}]
 	if e == nil {
-		e = &Event{ID: id, Topic: topic, Steps: []Step{}}
+		e = &Event{ID: id, Topic: topic, Answers: []Answer{}, Steps: []Step{}, records: make(map[groupIn]string)}
 		s.events[[2]string{topic, id}] = e
 	}
 	return e
@@ -225,7 +223,7 @@ func (s *search) find(ctx context.Context, ids ...string) error {
 		if e.complete { // found earlier
 			continue
 		}
-		if err := s.unknown(ctx, e); err != nil {
+		if err := s.answer(ctx, e); err != nil {
 			return err
 		}
 		slices.SortStableFunc(e.Steps, func(a, b Step) int {

@@ -6,8 +6,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/fate"
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/internal/store/scan"
 )
@@ -19,18 +19,14 @@ type GroupReader struct {
 	Topic, Group string
 	// Span has the ids that were not handled before the time given to [OpenReader].
 	Span scan.Span
-	// Began is when the subscription first stored its settings, and Stamp the same by the database's
-	// clock. They are zero if it has stored none, and so are the following fields.
-	Began time.Time
+	// Facts are the stored settings. Stamp is their Began by the database's clock. Both are zero if the
+	// subscription has stored none.
+	Facts fate.Group
 	Stamp int64
-	// Retention is how long ids are kept. An earlier retention may have deleted those before KeptFrom.
-	Retention time.Duration
-	KeptFrom  time.Time
-	Types     consume.Types
 }
 
-// Reader reads one inbox for package verify. It writes nothing. All times in its results are by
-// this process's clock.
+// Reader reads one inbox for the callers of package fate. It writes nothing. All times in its results
+// are by this process's clock.
 type Reader struct {
 	tables *scan.Reader
 
@@ -39,8 +35,8 @@ type Reader struct {
 	Subscriptions []*GroupReader
 }
 
-// OpenReader reads which subscriptions an inbox has. It scans the table of ids once.
-func OpenReader(ctx context.Context, db *sql.DB, since time.Time) (*Reader, error) {
+// OpenSettings reads the subscriptions that have stored their settings. It scans no large table.
+func OpenSettings(ctx context.Context, db *sql.DB) (*Reader, error) {
 	tables, err := scan.OpenReader(ctx, db, dialect.SetInbox, dialect.DefaultPrefix)
 	if err != nil {
 		return nil, err
@@ -50,15 +46,36 @@ func OpenReader(ctx context.Context, db *sql.DB, since time.Time) (*Reader, erro
 	var types []byte
 	var began, kept int64
 	var retention time.Duration
-	err = tables.Each(ctx, `SELECT topic, grp, ids, began_at, kept_from, coalesce(types, '') FROM seambus_retentions`,
+	return in, tables.Each(ctx, `SELECT topic, grp, ids, began_at, kept_from, coalesce(types, '') FROM seambus_retentions ORDER BY grp, topic`,
 		nil, []any{&topic, &group, &retention, &began, &kept, &types}, func() {
 			s := in.Of(topic, group)
-			s.Retention, s.Began, s.Stamp, s.KeptFrom = retention, tables.Time(began), began, tables.Time(kept)
-			s.Types = decodeTypes(types)
+			s.Stamp = began
+			s.Facts = fate.Group{Began: tables.Time(began), Retention: retention, KeptFrom: tables.Time(kept)}
+			s.setTypes(types)
 		})
+}
+
+func (s *GroupReader) setTypes(stored []byte) {
+	t := decodeTypes(stored)
+	s.Facts.OwnLetters = t.OwnLetters
+	s.Facts.Decoder = t.Decoder
+	if t.Ignored != nil {
+		s.Facts.Types = make(map[string]fate.Type)
+	}
+	for name, ignored := range t.Ignored {
+		until := s.tables.Time(t.Until[name])
+		s.Facts.Types[name] = fate.Type{Ignored: ignored, Sure: until, Until: until}
+	}
+}
+
+// OpenReader reads which subscriptions an inbox has. It scans the table of ids once.
+func OpenReader(ctx context.Context, db *sql.DB, since time.Time) (*Reader, error) {
+	in, err := OpenSettings(ctx, db)
 	if err != nil {
 		return nil, err
 	}
+	tables := in.tables
+	var topic, group string
 	var span scan.Span
 	return in, tables.Each(ctx, `SELECT topic, grp, coalesce(min(n), 0), coalesce(max(n), 0), count(n)
 FROM (SELECT topic, grp, CASE WHEN {micros handled_at} >= $1 THEN seq END AS n FROM seambus_inbox) e GROUP BY topic, grp
@@ -77,21 +94,15 @@ func (in *Reader) Of(topic, group string) *GroupReader {
 			return s
 		}
 		if s.Group == group && s.Topic == "" {
-			added.Retention, added.KeptFrom = s.Retention, s.KeptFrom
+			added.Facts = fate.Group{Retention: s.Facts.Retention, KeptFrom: s.Facts.KeptFrom}
 		}
 	}
 	in.Subscriptions = append(in.Subscriptions, added)
 	return added
 }
 
-// Ignores reports whether the subscription ignores a type now, and until when it did earlier.
-func (s *GroupReader) Ignores(eventType string) (now bool, until time.Time) {
-	now, micros := s.Types.Of(eventType)
-	return now, s.tables.Time(micros)
-}
-
 // Applied is the state of an event whose handler has committed. The other states are those of parked events.
-const Applied = "applied"
+const Applied = fate.RecordApplied
 
 // Receipt is what a group has of an event. It is zero if the group has nothing.
 type Receipt struct {
