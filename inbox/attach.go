@@ -24,6 +24,9 @@ import (
 // in the handler's transaction. After a nack, the event is delivered again after its delay, and
 // before later events of its key. A dead letter stays; with [Inbox.Hold] it ends the replay of its
 // key.
+//
+// A plain router also needs [Inbox.Run], which stores that the group replays. Otherwise redrives,
+// repairs and backfills of other processes may refuse the group.
 func (in *Inbox) Replay(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
 	return in.replays.New(cfg)
 }
@@ -40,7 +43,10 @@ func (in *Inbox) Attach(topic string, cfg transport.SubscriberConfig, t consume.
 	share := func(ctx context.Context, limiter *ratelimit.Limiter) error {
 		return in.shareRate(ctx, cfg.Group, limiter)
 	}
-	return consume.Attachment{Replay: r, ShareRate: share}, swap.NewInbox(store.NewRoutes(in.db, in.store.Dialect)), nil
+	waits := func(ctx context.Context) error {
+		return in.awaited(ctx, store.Subscription{Group: cfg.Group, Topic: topic})
+	}
+	return consume.Attachment{Replay: r, ShareRate: share, Waits: waits}, swap.NewInbox(store.NewRoutes(in.db, in.store.Dialect)), nil
 }
 
 // shareRate is [consume.Attachment.ShareRate]. It logs when renewals begin to fail, and when they

@@ -21,7 +21,7 @@ import (
 //   - Decide about them: [Operator.Redrive], [Operator.Discard].
 //   - End the wait for a retry: [Operator.TryNow], [Operator.GiveUp].
 //   - Stop a subscription: [Operator.Pause], [Operator.Resume].
-//   - Handle past events: [Operator.Backfill], [Operator.Forget].
+//   - Handle past events: [Operator.Backfill], [Operator.HandleAgain].
 //   - Monitor: [Operator.Backlog], [Operator.Activities], [Operator.Observe].
 //   - See what happened: [Operator.Records], [Operator.Audits].
 type Operator struct {

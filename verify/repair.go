@@ -38,7 +38,8 @@ type Order struct {
 // does have them, the inbox drops its copies.
 //
 // If the repair of a group fails, Repair continues with the others, and returns the report with the error.
-// Live events of that group may then wait until Repair is called again; see [inbox.Operator.Repair].
+// Live events of that group may then wait until Repair is called again; see [inbox.Operator.Repair]. Repair
+// refuses a plain Watermill router that does not replay parked events, and changes nothing in its inbox.
 func Repair(ctx context.Context, services []Service, o Options, order Order) (*Report, error) {
 	err := check(services, &o)
 	if !order.DryRun && !dialect.Signed(order.By, order.Why) {
@@ -49,7 +50,10 @@ func Repair(ctx context.Context, services []Service, o Options, order Order) (*R
 	}
 	var failed error
 	r, err := compare(ctx, services, &o, func(c *comparison) {
-		if err := c.repair(ctx, order); err != nil {
+		if err := c.repair(ctx, order); errors.Is(err, inboxstore.ErrNoReplay) {
+			c.result.Repaired = 0
+			failed = errors.Join(failed, fmt.Errorf("verify: %w; or send the missing events again with `seambus outbox replay`", err))
+		} else if err != nil {
 			c.result.Repaired = 0
 			failed = errors.Join(failed, fmt.Errorf("verify: %w; live events of group %q may wait until you repeat the repair", err, c.Group))
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -25,21 +26,26 @@ type backfillFlags struct {
 	end        bool
 	skip       bool
 	past       inbox.Backfill
+	again      againFlags
 }
 
 func backfillCommand() *cobra.Command {
 	f := new(backfillFlags)
 	c := &cobra.Command{
-		Use: "backfill", Short: "Let a new group handle the past events of a topic", Args: usage(cobra.NoArgs),
+		Use: "backfill", Short: "Let a new group handle the past events of a topic, or a group handle them again", Args: usage(cobra.NoArgs),
 		Long: `Lets a new group handle the events that an outbox has already published. No other group gets them.
 
 Start this command before the group's service runs for the first time, then start the service. The group first handles the past events, each
 key in its order. Its live events wait meanwhile. An event that is in the outbox and also arrives live is handled once. The command ends when all past
 events are in the inbox's database. If it is interrupted, start it again: it continues where it stopped.
 
-The group needs an inbox. On Kafka, and with the transport sql, a new group gets all events that the topic still has without this command.`,
-		Example: "  seambus backfill --config search.yaml --from shop.yaml --group search --topic orders --since 2026-01-31T00:00:00Z",
-		RunE:    f.run,
+The group needs an inbox. On Kafka, and with the transport sql, a new group gets all events that the topic still has without this command.
+
+With --again, a group handles the events a second time that it has applied: each once, in order, and before new events of their keys. The services
+may keep running. If the command is interrupted, start it again with the same flags.`,
+		Example: `  seambus backfill --config search.yaml --from shop.yaml --group search --topic orders --since 2026-01-31T00:00:00Z
+  seambus backfill --again --config shipping.yaml --from shop.yaml --group shipping --topic orders --key 41 --by ada --why "bug in totals"`,
+		RunE: f.run,
 	}
 	flags := c.Flags()
 	f.bind(flags)
@@ -53,6 +59,7 @@ The group needs an inbox. On Kafka, and with the transport sql, a new group gets
 	flags.BoolVar(&f.past.OutOfOrder, "out-of-order", false, "do this even if the group has already handled newer events of the topic")
 	flags.BoolVar(&f.skip, "skip-deleted", false, "continue if the outbox has deleted past events before they were read; the group does not get them")
 	flags.BoolVar(&f.end, "end", false, "end an unfinished backfill: the group continues with its live events, without the rest of the past ones")
+	f.again.bind(flags)
 	return c
 }
 
@@ -67,7 +74,7 @@ func (f *backfillFlags) run(c *cobra.Command, _ []string) error {
 	if math.IsNaN(f.past.Rate) || f.past.Rate < 0 {
 		err = errors.Join(err, fmt.Errorf("--rate is %v, want 0 or more", f.past.Rate))
 	}
-	if err != nil {
+	if err = errors.Join(err, f.checkAgain(c)); err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}
 	if err := f.checkConfig(c); err != nil {
@@ -92,6 +99,9 @@ func (f *backfillFlags) run(c *cobra.Command, _ []string) error {
 		}
 		f.past.History = f.skipping(c, op.History(f.past.Topic, since))
 		return f.withInbox(c, func(in *inbox.Inbox) error {
+			if f.again.set {
+				return f.handleAgain(c, in)
+			}
 			if err := f.resume(c, in); err != nil {
 				return err
 			}
@@ -103,7 +113,7 @@ func (f *backfillFlags) run(c *cobra.Command, _ []string) error {
 // resume checks that an unfinished backfill continues with the same --since.
 func (f *backfillFlags) resume(c *cobra.Command, in *inbox.Inbox) error {
 	s, found, err := in.BackfillStatus(c.Context(), f.past.Group, f.past.Topic)
-	if err != nil || !found || !s.Finished.IsZero() || s.Position == "" {
+	if err != nil || !found || !s.Finished.IsZero() || s.Position == "" || s.Position == metadata.RepairPosition { // Backfill refuses to continue a repair
 		return err
 	}
 	began, _, err := outbox.HistoryProgress(s.Position)
@@ -193,6 +203,9 @@ func (f *backfillFlags) stop(c *cobra.Command, in *inbox.Inbox) error {
 	if err == nil && !ended {
 		c.Println("no backfill of this group and topic is unfinished")
 	} else if err == nil {
+		if s.Position == metadata.RepairPosition {
+			c.PrintErrln("this was a repair, or a backfill with --again: live events now overtake the events that it had not read; repeat that command")
+		}
 		c.Printf("ended after %d%s past events: the group continues with its live events\n", s.Events, total(s))
 	}
 	return err
@@ -241,7 +254,7 @@ func (f *backfillFlags) fill(c *cobra.Command, in *inbox.Inbox) error {
 	s, err := in.Backfill(c.Context(), f.past)
 	switch {
 	case errors.Is(err, context.Canceled):
-		return fmt.Errorf("interrupted after %d events: start the command again to continue, or add --end; until then live events of the group wait", s.Events)
+		return fmt.Errorf("interrupted after %d events: start the command again to continue; until then live events of the group wait", s.Events)
 	case errors.Is(err, inbox.ErrNotNew):
 		return fmt.Errorf("%w; with --out-of-order it handles the past events anyway, older events after newer ones", err)
 	case errors.As(err, new(*outbox.HistoryGapError)):

@@ -24,6 +24,10 @@ func inboxCommand() *cobra.Command {
 	f.bind(group.PersistentFlags())
 	forget := &cobra.Command{
 		Use: "forget", Short: "Delete the record that a group has handled events, so that it handles them again after a replay", Args: usage(cobra.NoArgs),
+		Long: `Deletes the record that a group has handled events, so that it handles them again after "seambus outbox replay".
+
+If a new event of a key arrives between the two commands, the replayed events follow it, or become stale. So while producers run, use
+"seambus backfill --again" instead.`,
 		Example: "  seambus inbox forget --config seambus.yaml --group shipping --key 41 --by ann --why 'replay after a bug' --dry-run",
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if o.Since, err = parseTime(since, time.Now()); err != nil {

@@ -32,6 +32,7 @@ type Set struct {
 
 	cfg     Config
 	polling sync.Map // the keys are the replays whose loop runs
+	groups  sync.Map // the keys are the groups that have a replay
 
 	mu    sync.Mutex
 	wakes map[chan struct{}]struct{}
@@ -48,7 +49,14 @@ func (s *Set) New(cfg transport.SubscriberConfig) (consume.Replay, error) {
 	if err != nil {
 		return nil, fmt.Errorf("inbox: replay: %w", err)
 	}
+	s.groups.Store(cfg.Group, nil)
 	return &replay{Config: s.cfg, set: s, group: cfg.Group, slots: make(chan struct{}, cfg.Concurrency)}, nil
+}
+
+// Has reports whether New was called for a group.
+func (s *Set) Has(group string) bool {
+	_, found := s.groups.Load(group)
+	return found
 }
 
 // Check returns an error if the statements of a replay have failed for 30 seconds.

@@ -41,6 +41,16 @@ func (s *Served) SetTypes(group, topic string, t consume.Types) {
 	s.types.Store(inboxstore.Subscription{Group: group, Topic: topic}, t)
 }
 
+// onBus reports whether a bus has attached a subscription of the group.
+func (s *Served) onBus(group string) bool {
+	for sub := range s.types.Range {
+		if sub.(inboxstore.Subscription).Group == group {
+			return true
+		}
+	}
+	return false
+}
+
 // changed returns a channel that receives a signal after a subscription was added.
 func (s *Served) changed() chan struct{} {
 	s.once.Do(func() { s.grown = make(chan struct{}, 1) })
@@ -75,7 +85,11 @@ func (s *Sweeper) retentions(ctx context.Context, starting bool) (*retentions, e
 	own := s.cfg.Own
 	known, err := s.cfg.Store.Retentions(ctx)
 	for _, sub := range subscriptionsOf(groups, known) {
-		if err == nil && known[sub] != own {
+		// A row without a topic tells operators that the group is a plain router. A bus that waits for
+		// its broker has no topics yet either.
+		_, stored := known[sub]
+		startingBus := sub.Topic == "" && !stored && s.cfg.Served.onBus(sub.Group)
+		if err == nil && known[sub] != own && !startingBus {
 			err = dialect.RetryDeadlocks(ctx, func() error { return s.cfg.Store.SetRetention(ctx, sub, own) })
 		}
 		known[sub] = own

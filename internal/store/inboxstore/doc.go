@@ -44,6 +44,8 @@
 //	members.go              heartbeats
 //	backfill.go             parks past events
 //	pastkeys.go             keeps older events from following them
+//	again.go                parks handled events again
+//	unfinished.go           what live events wait for; whether a group replays parked events
 //
 // Settings and deletion:
 //
