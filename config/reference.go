@@ -91,3 +91,23 @@ func (r *resolver) scrub(text string) string {
 	}
 	return text
 }
+
+// DatabaseReferences returns the references from which a database takes its server or its name, such
+// as ${env:DATABASE_URL}. A variable that overrides the URL has the same form. References to the
+// user, the password and parameters are left out. The result contains no values.
+func (c *Config) DatabaseReferences(name string) (references []string) {
+	n := c.in().root.lookup([]string{"databases", name, "url"})
+	if n == nil {
+		return nil
+	}
+	if n.at.trusted && strings.HasPrefix(n.at.where, Prefix) {
+		references = append(references, "${env:"+n.at.where+"}")
+	}
+	address, _, _ := strings.Cut(n.text, "?")
+	for _, ref := range reference.FindAllString(address[strings.LastIndex(address, "@")+1:], -1) {
+		if strings.HasSuffix(ref, "}") {
+			references = append(references, ref)
+		}
+	}
+	return references
+}

@@ -50,7 +50,7 @@ may keep running. If the command is interrupted, start it again with the same fl
 	flags := c.Flags()
 	f.bind(flags)
 	flags.Lookup("config").Usage = "configuration `FILE` of the group's service, whose inbox gets the events"
-	flags.StringVar(&f.from, "from", "", "configuration `FILE` of the service that publishes the events (default: that of --config)")
+	flags.StringVar(&f.from, "from", "", "configuration `FILE` of the service that publishes the events (default: that of --config)"+envHelp)
 	flags.StringVar(&f.name, "outbox", "", "name of the outbox in the configuration (default: the only one)")
 	flags.StringVar(&f.past.Group, "group", "", "the new group; required")
 	flags.StringVar(&f.past.Topic, "topic", "", "the topic; required")
@@ -168,6 +168,11 @@ func (f *backfillFlags) checkConfig(c *cobra.Command) error {
 		return nil
 	case f.from == "" && len(cfg.Outboxes) == 0:
 		return fmt.Errorf("%w: %s has no outboxes: name the configuration of the service that publishes the events with --from", errUsage, f.config)
+	}
+	if f.from != "" {
+		var both services // only for the warnings about their variables; withSource reports the errors
+		_, _ = both.load(c, f.config)
+		_, _ = both.load(c, f.from)
 	}
 	name := f.past.Topic + "/" + f.past.Group
 	if _, known := cfg.Subscriptions[name]; !known && len(cfg.Subscriptions) > 0 {

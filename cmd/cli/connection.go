@@ -140,7 +140,7 @@ func (f *connection) load(c *cobra.Command) (*config.Config, error) {
 
 // loadConfig reads a configuration whose databases may use every way to log in.
 func loadConfig(file string, opts ...config.Option) (*config.Config, error) {
-	return config.Load(file, append(opts, config.WithRDSIAM(rdsiam.Tokens(nil)), config.WithMySQLCertificates(mysql.RegisterTLSConfig))...)
+	return loadWithVariables(file, append(opts, config.WithRDSIAM(rdsiam.Tokens(nil)), config.WithMySQLCertificates(mysql.RegisterTLSConfig))...)
 }
 
 // configured returns a database of the configuration.

@@ -40,7 +40,7 @@ Exit codes: 0 erased, 4 nothing was found, 5 something is kept, 7 something coul
 		RunE: f.run,
 	}
 	flags := c.Flags()
-	flags.StringArrayVar(&f.files, "config", nil, "configuration `FILE` of a service; repeat it for each producer and consumer")
+	flags.StringArrayVar(&f.files, "config", nil, "configuration `FILE` of a service; repeat it for each producer and consumer"+envHelp)
 	flags.StringArrayVar(&f.order.Keys, "key", nil, "all events of this partition key, and the saga instances with this id; may be repeated")
 	flags.StringArrayVar(&f.order.IDs, "id", nil, "the event with this id; may be repeated")
 	flags.StringArrayVar(&f.order.Topics, "topic", nil, "only events of this topic, and no saga instances; may be repeated")

@@ -41,7 +41,7 @@ With --config it also asks the broker, and reports the judgement of seambus stat
   SEAMBUS_DSN=postgres://shop@db/shop seambus metrics --prefix seambus_,mail_`,
 		RunE: f.run,
 	}
-	c.Flags().Var((*fileList)(&f.files), "config", "the configuration `FILE` of a service, see docs/configuration.md; repeat it for several services")
+	c.Flags().Var((*fileList)(&f.files), "config", "the configuration `FILE` of a service, see docs/configuration.md; repeat it for several services"+envHelp)
 	f.bindSource(c.Flags())
 	f.retired.bind(c.Flags())
 	f.verify.bind(c.Flags())

@@ -43,7 +43,7 @@ Exit codes: 0 nothing is lost, 5 events are missing or orphans, also after a suc
 		RunE: f.run,
 	}
 	flags := c.Flags()
-	flags.StringArrayVar(&f.files, "config", nil, "configuration `FILE` of a service; repeat it for each producer and consumer")
+	flags.StringArrayVar(&f.files, "config", nil, "configuration `FILE` of a service; repeat it for each producer and consumer"+envHelp)
 	flags.StringVar(&f.since, "since", "", "leave out events that were published before this time: RFC 3339, or a duration before now, for example 48h")
 	flags.StringArrayVar(&f.options.Topics, "topic", nil, "only this topic; may be repeated")
 	flags.StringArrayVar(&f.options.Groups, "group", nil, "only this group; may be repeated")
