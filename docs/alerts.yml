@@ -124,10 +124,10 @@ groups:
         # Ignored events are not counted, but they reduce the lag. Parking an event for a retry reduces it too.
         expr: |
           max by (topic, group) (seambus_bus_lag) > 0
-          unless sum by (topic, group) (increase(seambus_bus_events_total{outcome!~"retried|released"}[15m])) > 0
+          unless sum by (topic, group) (increase(seambus_bus_events_total{outcome!~"retried|released|delayed|held"}[15m])) > 0
           unless (
             max by (topic, group) (resets(seambus_bus_lag[15m])) > 0
-            unless sum by (topic, group) (increase(seambus_bus_events_total{outcome="retried"}[15m])) > 0
+            unless sum by (topic, group) (increase(seambus_bus_events_total{outcome=~"retried|delayed|held"}[15m])) > 0
           )
         for: 15m
         labels:
@@ -135,6 +135,17 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} handles no events of {{ $labels.topic }}, and {{ $value }} events wait"
           description: "Its handlers fail or do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
+      - alert: SeambusGroupOnlyParks
+        # Parked events leave the broker, so the lag may be 0.
+        expr: |
+          sum by (topic, group) (increase(seambus_bus_events_total{outcome=~"delayed|held"}[15m])) > 0
+          unless sum by (topic, group) (increase(seambus_bus_events_total{outcome!~"retried|released|delayed|held"}[15m])) > 0
+        for: 20m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Group {{ $labels.group }} moves events of {{ $labels.topic }} to the inbox, and handles none"
+          description: "They wait for retries, a dead letter, a backfill or a repair. See seambus status."
       - alert: SeambusTransportStalled
         expr: max by (topic, group) (seambus_bus_incident{kind="stall"}) > 0
         for: 1m

@@ -334,3 +334,30 @@ tests:
             exp_annotations:
               summary: "Events of orders may be out of order"
               description: "/readyz and the log have the cause. See seambus deadletter list --stale."
+  - interval: 1m
+    input_series: # mail parks all that comes, billing also handles events, and audit has delayed one
+      - series: seambus_bus_lag{topic="orders",group="mail"}
+        values: 5x40
+      - series: seambus_bus_events_total{topic="orders",group="mail",outcome="held"}
+        values: 0+100x40
+      - series: seambus_bus_events_total{topic="orders",group="billing",outcome="delayed"}
+        values: 0+100x40
+      - series: seambus_bus_events_total{topic="orders",group="billing",outcome="handled"}
+        values: 0+10x40
+      - series: seambus_bus_events_total{topic="orders",group="audit",outcome="delayed"}
+        values: 0x10 1x30
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: SeambusGroupOnlyParks
+        exp_alerts:
+          - exp_labels: {severity: warning, topic: orders, group: mail}
+            exp_annotations:
+              summary: "Group mail moves events of orders to the inbox, and handles none"
+              description: "They wait for retries, a dead letter, a backfill or a repair. See seambus status."
+      - eval_time: 25m
+        alertname: SeambusGroupStandsStill
+        exp_alerts:
+          - exp_labels: {severity: warning, topic: orders, group: mail}
+            exp_annotations:
+              summary: "Group mail handles no events of orders, and 5 events wait"
+              description: "Its handlers fail or do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."

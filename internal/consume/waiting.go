@@ -17,6 +17,8 @@ type Waiting struct {
 	// Last is the latest failure. It may have cost no attempt.
 	Last event.Failure `json:"last,omitzero"`
 	Due  time.Time     `json:"due,omitzero"`
+	// BySchedule is true if the retry schedule has chosen Due, and not the handler.
+	BySchedule bool `json:"by_schedule,omitempty"`
 
 	// Handler and Holds are what a dead letter of the subscription would have.
 	Handler string `json:"handler,omitempty"`
@@ -39,6 +41,8 @@ func (w *Waiting) Hurry() int64 {
 // Waiting describes the event after the attempt has ended with v.
 func (a *Attempt) Waiting(ctx context.Context, v Verdict) *Waiting {
 	w := &Waiting{Attempts: a.Number, Last: failure(ctx, a.Number, v.Cause), Due: time.Now().Add(v.Delay).UTC()}
+	asked, _ := event.Delay(v.Cause)
+	w.BySchedule = asked == 0
 	if !v.Counts {
 		w.Attempts--
 	}

@@ -17,6 +17,7 @@ type Facts struct {
 	Declared, Retired []transport.Subscription
 	Outboxes          []OutboxFacts
 	Inbox             []inbox.Activity
+	Parked            map[transport.Subscription]ParkedFacts
 	InboxErr          error
 	Broker            BrokerFacts
 	Transports        func(topic string) []string // see Router; may be nil

@@ -88,7 +88,7 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 
 func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	g := &Group{Place: Place{Service: f.Service, Topic: sub.Topic, Group: sub.Group}, Inbox: f.activity(sub), declared: slices.Contains(f.Declared, sub)}
-	g.seenBy = f
+	g.seenBy, g.Parked = f, f.Parked[sub]
 	in := cmp.Or(g.Inbox, new(inbox.Activity))
 	broker, asked := f.Broker.Groups[sub]
 	if !asked || broker.Err != nil {
@@ -146,6 +146,12 @@ func (g *Group) judgeFlow(in *inbox.Activity, progresses bool) {
 			"Start its service. If the topic has moved to another broker, check that all producers have moved, and see seambus log remove.")
 	case g.Members == 0:
 		g.note(Critical, "stopped", "No process of the group runs. Start its service.")
+	case g.Parked.ForBackfill:
+		g.note(Critical, "stalled", "Events have waited in the inbox for more than 3 minutes for a backfill or a repair, and no progress was seen. "+
+			"If its command no longer runs, run it again.")
+	case g.Parked.Stuck:
+		g.note(Critical, "stalled", "Events have waited in the inbox for more than 3 minutes, and no progress was seen. "+
+			"See seambus waiting list, /readyz and the log of its service.")
 	case g.Oldest > groupLimit && progresses:
 		g.note(Warning, "behind", "It handles events, but some have waited for more than 3 minutes.")
 	case g.Oldest > groupLimit:
@@ -163,7 +169,7 @@ func (g *Group) addInbox(in *inbox.Activity) {
 		g.Oldest = max(g.Oldest, in.Oldest)
 	}
 	if in.Dead > 0 {
-		g.note(Critical, "dead", "It has given up events. Redrive or discard the dead letters.")
+		g.note(Critical, "dead", deadText(in, g.Parked))
 	}
 	if in.Stale > 0 {
 		g.note(Warning, "stale", "It keeps stale events that it has not handled. Apply or discard them.")

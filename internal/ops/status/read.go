@@ -36,10 +36,13 @@ func (f *OutboxFacts) read(ctx context.Context, source OutboxSource) error {
 }
 
 func (f *Facts) readInbox(ctx context.Context, s *Service) error {
-	f.Inbox = nil
+	f.Inbox, f.Parked = nil, nil
 	in, err := s.Inbox(ctx)
 	if err == nil {
 		f.Inbox, err = in.Activities(ctx)
+	}
+	if err == nil {
+		err = f.readParked(ctx, in)
 	}
 	return err
 }

@@ -92,7 +92,8 @@ type Group struct {
 	// Estimated is true if the age does not come from the broker.
 	Estimated bool
 	// Inbox is nil if no inbox knows the group.
-	Inbox *inbox.Activity
+	Inbox  *inbox.Activity
+	Parked ParkedFacts
 
 	declared bool
 	seenBy   *Facts

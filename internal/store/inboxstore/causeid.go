@@ -1,6 +1,7 @@
 package inboxstore
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"regexp"
@@ -24,4 +25,19 @@ var varying = regexp.MustCompile(strings.Join([]string{
 func causeOf(group, topic, kind, class, reason string) string {
 	sum := sha256.Sum256([]byte(strings.Join([]string{group, topic, kind, class, varying.ReplaceAllString(reason, "#")}, "\x00")))
 	return hex.EncodeToString(sum[:8])
+}
+
+// titleHalf is how many characters a title has before and after the gap in a long reason.
+const titleHalf = 50
+
+// CauseTitle returns one short line that is true for all letters of the cause of reason. The values
+// that differ between them are left out. A long text keeps its end, which names the root of a wrapped
+// error.
+func CauseTitle(reason string) string {
+	line, _, _ := strings.Cut(strings.TrimSpace(varying.ReplaceAllString(reason, "…")), "\n")
+	title := []rune(strings.Join(strings.Fields(line), " "))
+	if len(title) > 2*titleHalf {
+		return string(title[:titleHalf]) + " … " + string(title[len(title)-titleHalf:])
+	}
+	return cmp.Or(string(title), "no error text")
 }

@@ -1,0 +1,115 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/transport"
+)
+
+// sampledLanes is how many keys of a subscription a reading examines: those that are due first.
+const sampledLanes = 100
+
+// ParkedFacts say more about a subscription's events in the inbox than an [inbox.Activity].
+type ParkedFacts struct {
+	// Stuck is true if events have waited for longer than groupLimit without a purpose, and the group has
+	// handled none in that time.
+	Stuck bool
+	// ForBackfill is true if these events wait for a backfill or a repair.
+	ForBackfill bool
+	// Cause is the title of the largest cause of dead letters. It has OfCause letters.
+	Cause   string
+	OfCause int
+}
+
+// readParked reads more only about subscriptions that have dead letters, or seem to stand still.
+func (f *Facts) readParked(ctx context.Context, in *inbox.Inbox) error {
+	inspector, err := inboxstore.NewInspector(in.DB())
+	if err != nil {
+		return err
+	}
+	f.Parked = make(map[transport.Subscription]ParkedFacts)
+	for i := range f.Inbox {
+		a := &f.Inbox[i]
+		sub := inboxstore.Subscription{Group: a.Group, Topic: a.Topic}
+		var p ParkedFacts
+		if a.Dead > 0 {
+			p.Cause, p.OfCause, err = inspector.LargestCause(ctx, sub, inbox.MaxCause)
+		}
+		seemsStuck := a.Oldest > groupLimit && time.Since(a.LastHandled) > groupLimit && a.Pause == nil
+		if err == nil && seemsStuck {
+			err = p.readStuck(ctx, inspector, sub, a.LastHandled.IsZero())
+		}
+		if err != nil && dialect.TroubleOf(err) != dialect.Denied { // without the rights, the events still cause a warning
+			return fmt.Errorf("inbox: read the parked events of group %q: %w", a.Group, err)
+		}
+		err = nil
+		f.Parked[transport.Subscription{Topic: a.Topic, Group: a.Group}] = p
+	}
+	return nil
+}
+
+// readStuck sets Stuck and ForBackfill. If hidden is true, the ids of other groups may hide progress.
+func (p *ParkedFacts) readStuck(ctx context.Context, in *inboxstore.Inspector, sub inboxstore.Subscription, hidden bool) error {
+	began, runs, err := in.BackfillBegan(ctx, sub)
+	if err != nil {
+		return err
+	}
+	lanes, err := in.PendingLanes(ctx, sub, sampledLanes)
+	forBackfill := runs && began > groupLimit
+	if err != nil || !forBackfill && !stuck(lanes) {
+		return err
+	}
+	// Redriven and resumed events are old, so the group gets groupLimit from the operator's action.
+	ago, found, err := in.LastOperated(ctx, sub)
+	if err != nil || found && ago <= groupLimit {
+		return err
+	}
+	if hidden {
+		if ago, found, err = in.LastHandled(ctx, sub); err != nil || found && ago <= groupLimit {
+			return err
+		}
+	}
+	p.Stuck, p.ForBackfill = true, forBackfill
+	return nil
+}
+
+// stuck reports whether events have waited for longer than groupLimit without a purpose. Two waits
+// have one: a longer delay that the handler has asked for, and the retries of a single event, which
+// says nothing about its group. Both end when the event is due.
+func stuck(lanes []inboxstore.PendingLane) bool {
+	failing := 0
+	for _, l := range lanes {
+		w := l.Waiting
+		switch {
+		case l.Age <= groupLimit:
+		case w == nil, l.Overdue > groupLimit:
+			return true
+		case !w.BySchedule && w.Due.Sub(w.Last.Time) > groupLimit:
+		case !l.Alone:
+			return true
+		default:
+			failing++
+		}
+	}
+	return failing > 1
+}
+
+// deadText describes the dead letters of a subscription.
+func deadText(in *inbox.Activity, p ParkedFacts) string {
+	text := fmt.Sprintf("It has given up %d events.", in.Dead)
+	switch {
+	case in.Partial:
+		text = fmt.Sprintf("It has given up %d or more events.", in.Dead)
+	case in.Dead == 1:
+		text = "It has given up 1 event."
+	}
+	if p.OfCause > 0 {
+		text += fmt.Sprintf(" The largest cause has %d of them: %s.", p.OfCause, p.Cause)
+	}
+	return text + " Redrive or discard the dead letters."
+}

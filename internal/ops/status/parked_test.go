@@ -1,0 +1,151 @@
+package status
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/middleware"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+type placed struct{ Key string }
+
+func (placed) EventType() string      { return "order.placed" }
+func (e placed) PartitionKey() string { return e.Key }
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func watchInbox(in *inbox.Inbox) *Watcher {
+	return NewWatcher([]Service{{Inbox: func(context.Context) (*inbox.Inbox, error) { return in, nil }}})
+}
+
+func TestNoProgressInTheInboxIsCriticalUnlessEventsWaitOnPurpose(t *testing.T) {
+	t.Parallel()
+	down := errors.New("down")
+	for _, c := range []struct {
+		name, keys string
+		err        error
+		want       string
+	}{
+		{"two keys fail", "a b", down, "critical stalled {2 "},
+		{"events wait behind one that fails", "a a a", down, "critical stalled {3 "},
+		{"short delays never end", "a b", bus.RetryAfter(down, time.Minute), "critical stalled {2 "},
+		{"one event fails", "a", down, "warning retrying {1 "},
+		{"the handler asks for an hour", "a a b", bus.RetryAfter(down, time.Hour), "warning retrying {3 "},
+		{"another key is handled", "a b good", down, "warning retrying {2 "},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				in, err := inbox.New(dialecttest.SQLite(t).Migrated(t, dialect.SetInbox))
+				must(t, err)
+				tr, orders := memory.New(), event.NewTopic("orders", placed{})
+				defer tr.Close()
+				hourly := middleware.RetryPolicy{InitialDelay: time.Hour, MaxDelay: time.Hour, Jitter: func() float64 { return 1 }}
+				b, err := bus.New(tr, bus.WithInbox(in), bus.WithHeartbeat(), bus.WithRetry(hourly))
+				must(t, err)
+				bus.Handle(b, orders, "mail", func(_ context.Context, e placed) error {
+					if e.Key == "good" {
+						return nil
+					}
+					return c.err
+				})
+				go b.Run(t.Context())
+				defer b.Shutdown(t.Context())
+				<-b.Ready()
+				for key := range strings.FieldsSeq(c.keys) {
+					if key == "good" {
+						await.Virtual(2 * time.Minute)
+					}
+					must(t, b.Publish(t.Context(), orders, placed{key}))
+				}
+				await.Virtual(150 * time.Second)
+				if got := summary(watchInbox(in).Look(t.Context())); strings.HasPrefix(got, "critical") {
+					t.Errorf("too early: %s", got)
+				}
+				if !strings.Contains(c.keys, "good") {
+					await.Virtual(time.Minute)
+				}
+				if got := summary(watchInbox(in).Look(t.Context())); !strings.HasPrefix(got, c.want) {
+					t.Errorf("got %q, want %q", got, c.want)
+				}
+			})
+		})
+	}
+}
+
+func TestParkedEventsAreExplainedOnEachDatabase(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetInbox)
+		in, err := inbox.New(db)
+		must(t, err)
+		kind, err := dialect.For(db)
+		must(t, err)
+		exec := func(text string, args ...any) {
+			t.Helper()
+			_, err := dialect.NewRunner(db, kind, dialect.DefaultPrefix).Exec(t.Context(), db, text, args...)
+			must(t, err)
+		}
+		const hour = int64(time.Hour / time.Microsecond)
+		want := func(why string, stuck, forBackfill bool) *Group {
+			t.Helper()
+			exec(`UPDATE seambus_parked SET parked_at = parked_at - $1`, hour)
+			exec(`UPDATE seambus_held SET since = {ago $1}`, hour)
+			r := watchInbox(in).Look(t.Context())
+			if len(r.Groups) != 1 || r.Groups[0].Parked.Stuck != stuck || r.Groups[0].Parked.ForBackfill != forBackfill {
+				t.Fatalf("%s: %v", why, r.Problems)
+			}
+			return r.Groups[0]
+		}
+		newMessage := func(id string) *message.Message {
+			msg := (&event.Envelope{ID: id, Source: "shop", Type: "order.placed", PartitionKey: id}).Message()
+			msg.SetContext(transport.WithDelivery(t.Context(), &transport.Delivery{Topic: "orders", Group: "mail", Key: id}))
+			return msg
+		}
+
+		_, err = in.Delay(newMessage("later"), 24*time.Hour)
+		must(t, err)
+		for i, reason := range []string{"card declined", `no address for "ann" in order 41`, `no address for "bob" in order 42`} {
+			id := strconv.Itoa(i)
+			must(t, in.Hold().Put(t.Context(), &event.DeadLetter{
+				Message: newMessage(id), Topic: "orders", Group: "mail", ID: id, Source: "shop", Key: id, Class: event.ClassPermanent, Reason: reason, Time: time.Now(),
+			}))
+		}
+		const dead = "It has given up 3 events. The largest cause has 2 of them: no address for … in order …."
+		if got := fmt.Sprint(want("a delay and dead letters", false, false).Problems); !strings.Contains(got, dead) {
+			t.Errorf("got %s, want %s", got, dead)
+		}
+
+		exec(`INSERT INTO seambus_held (grp, topic, partition_key, state, since) VALUES ('mail', 'orders', '', 'replay', {now})`)
+		want("an interrupted backfill", true, true)
+		exec(`DELETE FROM seambus_held WHERE partition_key = ''`)
+
+		_, err = in.Redrive(t.Context(), inbox.Order{Filter: inbox.Filter{ID: "0"}, By: "ann", Why: "fixed"})
+		must(t, err)
+		exec(`UPDATE seambus_audit SET at = {later $1}`, hour) // stays recent on a slow machine
+		want("a recent redrive", false, false)
+		exec(`UPDATE seambus_audit SET at = {ago $1}`, hour)
+		want("a redrive that nothing replays", true, false)
+	})
+}
