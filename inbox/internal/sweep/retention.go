@@ -84,7 +84,11 @@ func (s *Sweeper) retentions(ctx context.Context, starting bool) (*retentions, e
 	groups := s.cfg.Served.topics()
 	own := s.cfg.Own
 	known, err := s.cfg.Store.Retentions(ctx)
-	for _, sub := range subscriptionsOf(groups, known) {
+	subs := subscriptionsOf(groups, known)
+	if err == nil {
+		s.warnOfSuccessors(ctx, subs, known)
+	}
+	for _, sub := range subs {
 		// A row without a topic tells operators that the group is a plain router. A bus that waits for
 		// its broker has no topics yet either.
 		_, stored := known[sub]

@@ -59,6 +59,7 @@
 //	causeid.go, causes.go   groups dead letters by their cause
 //	history.go              finds the records of an event, for a trace
 //	activity.go, subscriptions.go  what each subscription has handled
+//	standstill.go, renamed.go  the [Inspector]: why events wait; groups that may be renamed
 //	operate.go              writes the audit; forgets ids
 //	search.go               the [Searcher] of package erase; it only reads
 //	erase.go                erases a dead letter, or whatever else a group has of an event

@@ -1,0 +1,150 @@
+package cli
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+)
+
+// renaming has services on one database, which is also their broker.
+type renaming struct {
+	t  *testing.T
+	d  dialecttest.Database
+	db *sql.DB
+}
+
+func newRenaming(t *testing.T, d dialecttest.Database) *renaming {
+	t.Helper()
+	return &renaming{t, d, d.Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog)}
+}
+
+func (r *renaming) must(err error) {
+	r.t.Helper()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *renaming) file(service, group string) string {
+	r.t.Helper()
+	text, err := os.ReadFile(configOf(r.t, r.d, service))
+	r.must(err)
+	link := fmt.Sprintf("%q\nsubscriptions: {orders/%s: {}}", layout{log: "main"}.transport(r.t, "sql"), group)
+	return writeConfig(r.t, strings.Replace(string(text), "memory", link, 1))
+}
+
+// run runs a service until its group has handled a new event, which follows all earlier ones of its
+// key. It returns the number of calls of the handler, and the log.
+func (r *renaming) run(service, group string) (int64, string) {
+	r.t.Helper()
+	log, err := os.Create(filepath.Join(r.t.TempDir(), "log"))
+	r.must(err)
+	defer log.Close()
+	cfg, err := (&configFlags{file: r.file(service, group)}).load(config.WithLogger(slog.New(slog.NewTextHandler(log, nil))))
+	r.must(err)
+	stack, err := config.Open(r.t.Context(), cfg)
+	r.must(err)
+	defer stack.Close()
+	orders := event.NewTopic("orders", renamedEvent{})
+	var calls atomic.Int64
+	var done atomic.Bool
+	bus.Handle(stack.Bus(), orders, group, func(_ context.Context, e renamedEvent) error {
+		calls.Add(1)
+		done.CompareAndSwap(false, e.Group == group)
+		return nil
+	})
+	runEach(r.t, stack.Bus().Run)
+	box := stack.Outbox(service)
+	r.must(box.InTx(r.t.Context(), func(tx *sql.Tx) error { return box.Record(r.t.Context(), tx, orders, renamedEvent{group}) }))
+	await.That(r.t, "the group has handled the event, and stored its settings", func() bool {
+		var stored int
+		r.must(r.db.QueryRow(`SELECT count(types) FROM seambus_retentions WHERE grp = '` + group + `'`).Scan(&stored))
+		return done.Load() && stored == 1
+	})
+	r.must(stack.Close())
+	text, err := os.ReadFile(log.Name())
+	r.must(err)
+	return calls.Load(), string(text)
+}
+
+type renamedEvent struct{ Group string }
+
+func (renamedEvent) EventType() string    { return "order.placed" }
+func (renamedEvent) PartitionKey() string { return "41" }
+
+const (
+	checkWarnsOfRename = "will apply the events again that group mail has handled"
+	startWarnsOfRename = "new group may apply the events of an earlier group again"
+)
+
+func TestCheckAndStartWarnOfARenamedGroupButNotOfAnotherService(t *testing.T) {
+	t.Parallel()
+	r := newRenaming(t, dialecttest.SQLite(t))
+	r.run("shop", "mail")
+	for _, c := range []struct {
+		service, group string
+		warns          bool
+	}{{"billing", "invoices", false}, {"shop", "letters", true}} {
+		code, out, errOut := call(t, "check", "--config", r.file(c.service, c.group))
+		if code != exitOK || strings.Contains(out, checkWarnsOfRename) != c.warns {
+			t.Errorf("check of %s: exit %d: %s%s", c.group, code, out, errOut)
+		}
+		if calls, log := r.run(c.service, c.group); calls < 2 || strings.Contains(log, startWarnsOfRename) != c.warns {
+			t.Errorf("start of %s: %d calls: %s", c.group, calls, log)
+		}
+	}
+}
+
+func TestAGroupThatIsRenamedAsTheManualSaysAppliesNothingAgain(t *testing.T) {
+	t.Parallel()
+	manual, err := os.ReadFile("../../docs/operations.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	statements := regexp.MustCompile(`UPDATE \w+ +SET grp = 'letters'.*`).FindAllString(string(manual), -1)
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		r := newRenaming(t, d)
+		r.run("shop", "mail")
+		for _, text := range statements {
+			_, err := r.db.Exec(text)
+			r.must(err)
+		}
+		file := r.file("shop", "letters")
+		if code, out, errOut := call(t, "check", "--config", file); code != exitOK || strings.Contains(out, checkWarnsOfRename) {
+			t.Errorf("check: exit %d: %s%s", code, out, errOut)
+		}
+		if calls, log := r.run("shop", "letters"); calls != 1 || strings.Contains(log, startWarnsOfRename) {
+			t.Errorf("%d calls, want 1: %s", calls, log)
+		}
+	})
+
+	tables, err := newRenaming(t, dialecttest.SQLite(t)).db.Query(`SELECT t.name FROM sqlite_master t JOIN pragma_table_info(t.name) c
+WHERE t.type = 'table' AND c.name = 'grp' AND t.name NOT LIKE 'seambus_log%'`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer tables.Close()
+	for tables.Next() {
+		var name string
+		if err := tables.Scan(&name); err != nil || !strings.Contains(strings.Join(statements, ""), " "+name+" ") {
+			t.Errorf("the manual does not rename the group in %s: %v", name, err)
+		}
+	}
+	if err := tables.Err(); err != nil {
+		t.Error(err)
+	}
+}

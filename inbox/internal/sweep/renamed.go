@@ -1,0 +1,45 @@
+package sweep
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+)
+
+// warnOfSuccessors warns of each new subscription that may be a renamed one. It must run before their
+// retentions are stored.
+func (s *Sweeper) warnOfSuccessors(ctx context.Context, running []inboxstore.Subscription, stored map[inboxstore.Subscription]inboxstore.Retention) {
+	fresh := slices.DeleteFunc(slices.Clone(running), func(sub inboxstore.Subscription) bool {
+		_, known := stored[sub]
+		return known || sub.Topic == "" && s.cfg.Served.onBus(sub.Group)
+	})
+	if len(fresh) == 0 || len(stored) == 0 {
+		return
+	}
+	service, own := "", slices.Clone(running)
+	for sub, t := range s.cfg.Served.types.Range { // these include subscriptions that still wait for the broker
+		service = t.(consume.Types).Service
+		if sub := sub.(inboxstore.Subscription); !slices.Contains(own, sub) {
+			own = append(own, sub)
+		}
+	}
+	inspector, err := inboxstore.NewInspector(s.cfg.DB)
+	var found []inboxstore.Successor
+	if err == nil {
+		found, err = inspector.Successors(ctx, service, own)
+	}
+	if err != nil && ctx.Err() == nil {
+		s.cfg.Log.Get().WarnContext(ctx, "new groups not compared with earlier ones", slog.Any("error", err))
+	}
+	for _, sub := range found {
+		if !slices.Contains(fresh, sub.Subscription) {
+			continue
+		}
+		s.cfg.Log.Get().WarnContext(ctx, "new group may apply the events of an earlier group again",
+			slog.String("topic", sub.Topic), slog.String("group", sub.Group), slog.String("earlier_group", sub.Old),
+			slog.String("remedy", inboxstore.RenameAdvice))
+	}
+}
