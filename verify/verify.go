@@ -66,7 +66,7 @@ func Compare(ctx context.Context, services []Service, o Options) (*Report, error
 	if err := check(services, &o); err != nil {
 		return nil, fmt.Errorf("verify: %w", err)
 	}
-	return compare(ctx, services, &o, func(*comparison) {})
+	return compare(ctx, services, &o, func(c *comparison) { c.doubtRepair(ctx) })
 }
 
 // compare calls then for each subscription that it could compare.

@@ -199,6 +199,9 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 		} else if g.Repaired > 0 {
 			sayf(out, "%s: repaired %d; they wait in the inbox for the group\n", name, g.Repaired)
 		}
+		if g.Reused > 0 {
+			sayf(out, "%s: %d have reused ids; a repair stores them as stale, and `seambus deadletter redrive --stale` then applies them\n", name, g.Reused)
+		}
 	}
 	for _, topic := range r.UnreadTopics {
 		sayf(out, "unknown: no group of these services reads topic %s\n", printable(topic))
@@ -221,6 +224,9 @@ func printIDs(out io.Writer, title string, events []verify.Event, total int64) {
 		}
 		if e.Overtaken {
 			line += "  (the group has a later event of this key)"
+		}
+		if e.Reused {
+			line += "  (the group has applied another event with this id)"
 		}
 		sayf(out, "  %s\n", line)
 	}

@@ -17,6 +17,8 @@ type Facts struct {
 	// Record is the state of the group's record of the event, or empty. It is the state of a parked event,
 	// or one of the constants.
 	Record string
+	// Reuse is nil unless [Event.MayReuse] is true.
+	Reuse *Reuse
 	// InSnapshot is true if a backfill has given the group a snapshot that contains the event's change.
 	InSnapshot bool
 	Broker     Broker

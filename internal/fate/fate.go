@@ -64,6 +64,9 @@ var (
 // row, and then the broker.
 func Of(f *Facts) Answer {
 	e, g := &f.Event, f.Group
+	if a, other := f.reused(); other {
+		return a
+	}
 	a, decided := byRecord[f.Record]
 	switch {
 	case decided:

@@ -8,6 +8,8 @@ const (
 	Snapshot = "seambus_snapshot"
 	// Overtaken is set if a repair lets the event reach the handler although its version may be old.
 	Overtaken = "seambus_overtaken"
+	// Reused is set if the group has applied another event with this id. A repair keeps the event as stale.
+	Reused = "seambus_reused"
 )
 
 // RepairPosition is the stored position of a backfill that is a repair.

@@ -123,7 +123,7 @@ func (r *inboxReader) behind(ctx context.Context, p *inbox.Parked) (string, erro
 		return fmt.Sprintf("behind the dead letter %s, until an operator redrives or discards it", dead.ID), nil
 	}
 	if running, err := r.backfill(ctx, p); err != nil || running {
-		return "until a backfill has read the past events of its group", err
+		return "until a backfill has read the past events of its group, or a repair has ended; if that command was interrupted, repeat it", err
 	}
 	return "behind earlier events of its key, which are handled again", nil
 }

@@ -26,6 +26,7 @@ func (s *search) readOutbox(ctx context.Context, service string, box *outbox.Ope
 		row := &known.Rows[i]
 		e := s.event(row.Topic, row.ID)
 		e.learn(row.Type, row.Key, row.Source, cause(row.Metadata))
+		e.origin = origin{box, row.Sequence}
 		e.recorded(row, audit[row.ID], Step{Service: service, Place: "outbox " + box.Name()})
 	}
 	return nil

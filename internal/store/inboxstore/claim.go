@@ -40,13 +40,13 @@ const (
 	heldRow   = heldKey + ` IN ($5, '')`
 	parkedRow = `SELECT 1 FROM seambus_parked {index seambus_parked_id} WHERE event_id = $3 AND grp = $1 AND topic = $4 AND source IN ($2, $6)`
 
-	claimStart  = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) SELECT $1, $2, $3, $4, $5, {now} {dual}`
+	claimStart  = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, checksum, handled_at) SELECT $1, $2, $3, $4, $5, $8, {now} {dual}`
 	unlessKnown = ` ON CONFLICT (grp, source, event_id, topic) DO NOTHING`
 
 	fromClaimed = ` FROM claimed WHERE NOT seambus_one_may_be_parked($1, $4, $2, $3) `
 
-	insertIDText = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, place, handled_at)
-VALUES ($1, $2, $3, $4, $5, $6, {now})` + unlessKnown
+	insertIDText = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, place, checksum, handled_at)
+VALUES ($1, $2, $3, $4, $5, $6, $7, {now})` + unlessKnown
 
 	advanceStart = `INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ($1, $2, $3, $4) `
 	keepGreatest = `ON DUPLICATE KEY UPDATE version = GREATEST(version, VALUES(version))`
@@ -66,7 +66,7 @@ var (
 	// that the number of inserted rows shows whether both succeeded. A SELECT over both results
 	// takes a fifth longer.
 	claimAndAdvanceText = withKey + `INSERT INTO seambus_versions (grp, topic, partition_key, version)
-SELECT $1, $4, $5, CAST($8 AS numeric)` + fromClaimed + unlessLater
+SELECT $1, $4, $5, CAST($9 AS numeric)` + fromClaimed + unlessLater
 )
 
 // claimText returns the statement that claims a new event. An event without a key is never held.
@@ -86,7 +86,7 @@ func claimText(name dialect.Name, keyed bool) string {
 }
 
 func (e Event) claimArgs() []any {
-	return []any{e.Group, e.Source, e.ID, e.Topic, e.Key, sourceFor(e.Source, e.Topic), e.Server}
+	return []any{e.Group, e.Source, e.ID, e.Topic, e.Key, sourceFor(e.Source, e.Topic), e.Server, e.Checksum}
 }
 
 func advanceText(name dialect.Name) string {
@@ -157,7 +157,7 @@ func (s *Store) claimNew(ctx context.Context, tx *sql.Tx, e Event, idle int64) (
 }
 
 func (s *Store) claimOnPostgres(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
-	text, args := claimText(s.Name(), e.Key != ""), append(make([]any, 0, 8), e.Group, e.Source, e.ID, e.Topic, e.Key, e.Server, idle)
+	text, args := claimText(s.Name(), e.Key != ""), append(make([]any, 0, 9), e.Group, e.Source, e.ID, e.Topic, e.Key, e.Server, idle, e.Checksum)
 	if e.Version.Known && e.Key != "" {
 		text, args = claimAndAdvanceText, append(args, s.version(e.Version))
 	}
@@ -233,7 +233,7 @@ func (s *Store) ClaimParked(ctx context.Context, tx *sql.Tx, e Event, p consume.
 // insertID locks and stores the id of e. It returns false if the id is stored already. place is the
 // event's sequence among the parked events, or zero if it was not parked.
 func (s *Store) insertID(ctx context.Context, tx *sql.Tx, e Event, place int64) (bool, error) {
-	return s.change(ctx, tx, insertIDText, e.Group, e.Source, e.ID, e.Topic, e.Key, place)
+	return s.change(ctx, tx, insertIDText, e.Group, e.Source, e.ID, e.Topic, e.Key, place, e.Checksum)
 }
 
 func (s *Store) deleteID(ctx context.Context, tx *sql.Tx, e Event) error {

@@ -42,11 +42,11 @@ func (s *Store) ClaimAll(ctx context.Context, tx *sql.Tx, all []Event) (bool, er
 // claimAllText returns one number, which shows whether all events were claimed and all versions
 // raised. The function runs after the count, and so after all ids are locked.
 const claimAllText = `WITH wanted AS MATERIALIZED (
-  SELECT source, id, key, version FROM json_to_recordset(CAST($3 AS json)) AS e (source text, id text, key text, version numeric)
+  SELECT source, id, key, version, sum FROM json_to_recordset(CAST($3 AS json)) AS e (source text, id text, key text, version numeric, sum bigint)
   WHERE $4` + answers + `
 ), claimed AS (
-  INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at)
-  SELECT $1, w.source, w.id, $2, w.key, {now} FROM wanted w WHERE NOT EXISTS (
+  INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, checksum, handled_at)
+  SELECT $1, w.source, w.id, $2, w.key, w.sum, {now} FROM wanted w WHERE NOT EXISTS (
     SELECT 1 FROM seambus_held h WHERE h.grp = $1 AND h.topic = $2 AND h.partition_key IN (w.key, ''))
   ON CONFLICT (grp, source, event_id, topic) DO NOTHING RETURNING source, event_id
 ), advanced AS (
@@ -61,10 +61,11 @@ func (s *Store) claimJSON(ctx context.Context, tx *sql.Tx, lane Lane, all []Even
 		ID      string `json:"id"`
 		Key     string `json:"key"`
 		Version any    `json:"version"`
+		Sum     int64  `json:"sum"`
 	}
 	rows, want := make([]row, len(all)), int64(len(all))
 	for i, e := range all {
-		rows[i] = row{Source: e.Source, ID: e.ID, Key: e.Key}
+		rows[i] = row{Source: e.Source, ID: e.ID, Key: e.Key, Sum: e.Checksum}
 		if e.Version.Known {
 			rows[i].Version = s.version(e.Version)
 			want++
@@ -90,14 +91,14 @@ func (s *Store) claimRows(ctx context.Context, tx *sql.Tx, lane Lane, all []Even
 	for _, e := range all {
 		id, key := param(e.ID), param(e.Key)
 		ids, keys = append(ids, id), append(keys, key)
-		events = append(events, fmt.Sprintf("($1, %s, %s, $2, %s, {now})", param(e.Source), id, key))
+		events = append(events, fmt.Sprintf("($1, %s, %s, $2, %s, %s, {now})", param(e.Source), id, key, param(e.Checksum)))
 		if e.Version.Known {
 			version := param(s.version(e.Version))
 			versions = append(versions, fmt.Sprintf("($1, $2, %s, %s)", key, version))
 			later = append(later, fmt.Sprintf("partition_key = %s AND version > %s", key, version))
 		}
 	}
-	insert := s.Statement(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) VALUES ` +
+	insert := s.Statement(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, checksum, handled_at) VALUES ` +
 		strings.Join(events, ", ") + ` ON CONFLICT (grp, source, event_id, topic) DO NOTHING`)
 	if n, err := dialect.Changed(s.execOnce(ctx, tx, insert, args...)); err != nil || n != int64(len(all)) {
 		return false, err

@@ -23,12 +23,13 @@ const (
 
 	blockClaim = `
 IF n OR NOT ($7` + answers + `) THEN SELECT 'refused'; ELSE
-  INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) VALUES ($1, $2, $3, $4, $5, {now})` + unlessKnown + `;
+  INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, checksum, handled_at)
+  VALUES ($1, $2, $3, $4, $5, $8, {now})` + unlessKnown + `;
   IF ROW_COUNT() = 0 THEN SELECT 'refused'; ELSE
     ` + countParked + `
     IF n THEN SELECT 'parked'; `
 	blockAdvance = `ELSE
-      INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ($1, $4, $5, $9) ` + keepGreatest + `;
+      INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ($1, $4, $5, $10) ` + keepGreatest + `;
       IF ROW_COUNT() = 0 THEN SELECT 'not raised'; END IF; `
 	blockEnd = `END IF; END IF; END IF; END`
 
@@ -38,7 +39,7 @@ ELSE SIGNAL SQLSTATE '25000' SET MESSAGE_TEXT = '` + rolledBack + `'; END IF`
 )
 
 var (
-	blockStart = `BEGIN NOT ATOMIC DECLARE n INT; IF $8 THEN ` + dialect.IdleOnMySQL(`$8`) + `; END IF; `
+	blockStart = `BEGIN NOT ATOMIC DECLARE n INT; IF $9 THEN ` + dialect.IdleOnMySQL(`$9`) + `; END IF; `
 
 	// The first count keeps the copy of a waiting event from locking the id that the replay needs.
 	blockWithoutKey  = blockStart + countParked + blockClaim + blockEnd

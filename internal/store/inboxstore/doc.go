@@ -45,6 +45,7 @@
 //	backfill.go             parks past events
 //	pastkeys.go             keeps older events from following them
 //	again.go                parks handled events again
+//	reused.go               events whose ids the group has applied for other events
 //	unfinished.go           what live events wait for; whether a group replays parked events
 //
 // Settings and deletion:

@@ -111,6 +111,9 @@ type Receipt struct {
 	Place int64
 	// Seq is the number of the event's id. It is zero if the record is a parked event.
 	Seq int64
+	// Handled and Checksum are stored with the id.
+	Handled  time.Time
+	Checksum int64
 
 	sourceless bool   // the record of an unreadable message
 	from       string // the source in the headers of its letter, unless they are erased
@@ -126,15 +129,17 @@ func (s *GroupReader) Receipts(ctx context.Context, events []scan.Identity) (map
 	all := make(map[scan.Identity]Receipt, len(events))
 	for source, ids := range bySource {
 		q := new(dialect.Query)
-		s.tables.LookUp(q, `event_id`, ids, `SELECT event_id, source, CASE stale WHEN 0 THEN 'applied' ELSE 'stale' END, place, seq, ''
+		s.tables.LookUp(q, `event_id`, ids, `SELECT event_id, source, CASE stale WHEN 0 THEN 'applied' ELSE 'stale' END, place, seq, '', {micros handled_at}, checksum
 FROM seambus_inbox {mysql FORCE INDEX (seambus_inbox_event)} WHERE grp = ? AND source = ? AND topic = ?`, s.Group, source, s.Topic)
 		q.Add(` UNION ALL `)
 		// coalesce hides group and topic from their indexes.
-		s.tables.LookUp(q, `event_id`, ids, `SELECT event_id, source, state, seq, 0, CASE source WHEN '' THEN metadata ELSE '' END
+		s.tables.LookUp(q, `event_id`, ids, `SELECT event_id, source, state, seq, 0, CASE source WHEN '' THEN metadata ELSE '' END, 0, 0
 FROM seambus_parked {index seambus_parked_id} WHERE coalesce(grp = ? AND topic = ?, false)`, s.Group, s.Topic)
 		var id, stored, headers string
 		var r Receipt
-		err := s.tables.Each(ctx, q.String(), q.Args, []any{&id, &stored, &r.State, &r.Place, &r.Seq, &headers}, func() {
+		var handled int64
+		err := s.tables.Each(ctx, q.String(), q.Args, []any{&id, &stored, &r.State, &r.Place, &r.Seq, &headers, &handled, &r.Checksum}, func() {
+			r.Handled = s.tables.Time(handled)
 			e := scan.Identity{Source: source, ID: id}
 			other := all[e].State
 			r.sourceless, r.from = sameSource(stored, ""), sourceIn(headers)
