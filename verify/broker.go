@@ -47,7 +47,7 @@ func (c *comparison) askBroker(ctx context.Context) answer {
 		return answer{doubt: "the broker cannot be asked: there is no connection"}
 	}
 	if p, ok := t.(transport.Peeker); ok {
-		if err := c.peek(ctx, p); err != nil {
+		if err := c.peek(ctx, p, keepsOrder(t)); err != nil {
 			return noAnswer(err)
 		}
 		return answer{exact: true}
@@ -59,8 +59,20 @@ func (c *comparison) askBroker(ctx context.Context) answer {
 	return answer{counter: counter, doubt: "the broker does not show which events wait: compare again when the group has caught up, or repair"}
 }
 
-func (c *comparison) peek(ctx context.Context, p transport.Peeker) error {
-	const waits = 0 // takes the place of a suspect's number
+// keepsOrder reports whether t delivers the events of a key in the order in which it shows them.
+func keepsOrder(t transport.Transport) bool {
+	return t != nil && !swap.Changing(t) && !t.Capabilities().Unordered
+}
+
+// peek removes the suspects that wait. After a restore, a late copy of a lost event may wait behind a later
+// event of its key. For a repair that event stays a suspect, because the copy would be handled out of order.
+func (c *comparison) peek(ctx context.Context, p transport.Peeker, ordered bool) error {
+	type lane struct {
+		from *side
+		key  uint64
+	}
+	ahead := make(map[lane]int64) // the highest number of the suspects that were shown
+	const waits = 0               // takes the place of a suspect's number
 	for _, s := range c.sides {
 		slices.SortFunc(s.suspects, func(a, b suspect) int { return cmp.Compare(a.hash, b.hash) })
 	}
@@ -68,10 +80,18 @@ func (c *comparison) peek(ctx context.Context, p transport.Peeker) error {
 		hash := maphash.Comparable(c.seed, scan.Identity{Source: msg.Metadata[event.MetaSource], ID: msg.Metadata[event.MetaID]})
 		for _, s := range c.sides {
 			i, found := slices.BinarySearchFunc(s.suspects, hash, func(a suspect, hash uint64) int { return cmp.Compare(a.hash, hash) })
-			if found && s.suspects[i].seq != waits {
-				s.suspects[i].seq = waits
-				c.result.OnItsWay++
+			if !found || s.suspects[i].seq == waits {
+				continue
 			}
+			if key := transport.Key(msg); c.repairs && ordered && key != "" {
+				l := lane{s, maphash.String(c.seed, key)}
+				if s.suspects[i].seq < ahead[l] {
+					continue
+				}
+				ahead[l] = s.suspects[i].seq
+			}
+			s.suspects[i].seq = waits
+			c.result.OnItsWay++
 		}
 	})
 	for _, s := range c.sides {

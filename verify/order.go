@@ -18,6 +18,8 @@ type latest struct {
 	seq, recorded int64
 	// live is when the last event was recorded that the group has applied straight from the broker.
 	live int64
+	// version is the highest one of these events.
+	version uint64
 }
 
 // keyOf returns the hash of an event's key. An event without a key has no order, so it gets its own.
@@ -102,12 +104,15 @@ func (s *side) note(key uint64, row *outboxstore.Entry, r inboxstore.Receipt) {
 	if l.seq, l.recorded = row.Seq, row.Recorded.UnixMicro(); r.Place == 0 {
 		l.live = l.recorded
 	}
+	l.version = max(l.version, row.Version)
 	s.latest[key] = l
 }
 
 // overtaken reports whether an event would be handled after a later one of its key.
 func (c *comparison) overtaken(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) bool {
-	return outdated(row, version) || c.hasLater(s, c.keyOf(row), row.Seq, row.Recorded.UnixMicro())
+	key := c.keyOf(row)
+	// If an earlier event has the group's version, this one is stale in its right place too.
+	return outdated(row, version) && s.latest[key].version < version.Handled || c.hasLater(s, key, row.Seq, row.Recorded.UnixMicro())
 }
 
 // outdated reports whether the group has handled a later version than the row's.
@@ -128,6 +133,5 @@ func (c *comparison) hasLater(s *side, key uint64, seq, recorded int64) bool {
 // passed reports whether the broker has delivered an event of the key that was recorded after this one was
 // published. A broker that keeps order will then not deliver this one.
 func (c *comparison) passed(s *side, row *outboxstore.Entry) bool {
-	t := swap.TransportFor(c.service.Transport, c.Topic)
-	return t != nil && !swap.Changing(t) && !t.Capabilities().Unordered && s.latest[c.keyOf(row)].live > row.Published.UnixMicro()
+	return keepsOrder(swap.TransportFor(c.service.Transport, c.Topic)) && s.latest[c.keyOf(row)].live > row.Published.UnixMicro()
 }

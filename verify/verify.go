@@ -66,18 +66,19 @@ func Compare(ctx context.Context, services []Service, o Options) (*Report, error
 	if err := check(services, &o); err != nil {
 		return nil, fmt.Errorf("verify: %w", err)
 	}
-	return compare(ctx, services, &o, func(c *comparison) { c.doubtRepair(ctx) })
+	return compare(ctx, services, &o, nil)
 }
 
-// compare calls then for each subscription that it could compare.
-func compare(ctx context.Context, services []Service, o *Options, then func(*comparison)) (*Report, error) {
+// compare calls repair, unless it is nil, for each subscription that it could compare.
+func compare(ctx context.Context, services []Service, o *Options, repair func(*comparison)) (*Report, error) {
 	r := &Report{At: time.Now().UTC(), Groups: []Group{}}
 	for _, sub := range survey(ctx, services, o, r) {
 		c := newComparison(sub, o)
+		c.repairs = repair != nil
 		if err := c.run(ctx); err != nil {
 			c.result.Doubts = doubt(c.result.Doubts, "not compared completely: %v", err)
-		} else {
-			then(c)
+		} else if c.repairs {
+			repair(c)
 		}
 		c.result.Status = c.result.status()
 		r.Groups = append(r.Groups, c.result)
