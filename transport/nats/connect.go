@@ -130,11 +130,6 @@ func (t *Transport) explain(err error) error {
 	return err
 }
 
-// clusterUnavailable is the code with which JetStream answers while its cluster has no leader.
-const clusterUnavailable = 10008
-
-var errNoLeader = errors.New("it has no leader now")
-
 // reach returns err. It matches [transport.ErrUnreachable] if the server is away or cannot work now.
 func (t *Transport) reach(err error) error {
 	if err == nil || t.refuses() || !unanswered(err) {

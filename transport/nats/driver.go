@@ -10,7 +10,6 @@ import (
 	"time"
 
 	natsgo "github.com/nats-io/nats.go"
-	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seambus/seambus/transport"
 )
@@ -121,36 +120,4 @@ func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 		return nil, fmt.Errorf("nats: %w", errors.Join(err, t.Close()))
 	}
 	return t, nil
-}
-
-// Examine checks the login, the streams and the bucket; see [transport.Examiner]. NATS cannot be asked
-// for the right to publish.
-func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
-	t, err := s.connect(ctx, needs)
-	if err != nil {
-		return err
-	}
-	topics := slices.Concat(needs.Publishes, needs.DeadLetters)
-	for _, sub := range needs.Subscriptions {
-		topics = append(topics, sub.Topic)
-	}
-	slices.Sort(topics)
-	var errs []error
-	note := func(what string, err, missing error) {
-		if s.Create != nil && errors.Is(err, missing) {
-			what, err = what+" will be created", nil
-		}
-		if errs = append(errs, err); err == nil && needs.Found != nil {
-			needs.Found(what)
-		}
-	}
-	for _, topic := range slices.Compact(topics) {
-		_, err := t.stream(ctx, topic)
-		note("stream "+s.streamName(topic), err, jetstream.ErrStreamNotFound)
-	}
-	if len(needs.Subscriptions) > 0 {
-		_, err := t.bucket(ctx)
-		note("bucket "+bucketName, err, jetstream.ErrBucketNotFound)
-	}
-	return errors.Join(append(errs, t.Close())...)
 }

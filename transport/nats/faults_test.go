@@ -73,7 +73,7 @@ func newTrial(t *testing.T, s *Settings) *trial {
 	r := &trial{t: t, tr: open(t, s), handled: file}
 	await.Success(t, "stream and bucket", func() error {
 		_, noStream := r.tr.ensureStream(t.Context(), "orders")
-		_, noBucket := r.tr.ensureBucket(t.Context())
+		_, noBucket := r.tr.bucket(t.Context(), bucketName, s.Create)
 		return errors.Join(noStream, noBucket)
 	})
 	return r
@@ -152,14 +152,7 @@ func TestOrderSurvivesKilledAndFrozenMembersAndAKilledServer(t *testing.T) {
 func TestOrderSurvivesTheLossOfEachNodeOfACluster(t *testing.T) {
 	t.Parallel()
 	testlevel.Soak(t)
-	routes := []string{freeAddress(t), freeAddress(t), freeAddress(t)}
-	conf := func(i int) string {
-		return fmt.Sprintf(`server_name: n%d, cluster: {name: test, listen: %q, routes: ["nats://%s"]}`, i, routes[i], strings.Join(routes, `", "nats://`))
-	}
-	nodes := []*server{newServer(t, conf(0)), newServer(t, conf(1)), newServer(t, conf(2))}
-	s := Defaults(nodes[0].address, nodes[1].address, nodes[2].address)
-	s.Create = &StreamSettings{Partitions: 4, Replicas: 3}
-	await.Success(t, "a leader", func() error { return s.Examine(t.Context(), transport.Needs{Publishes: []string{"orders"}}) })
+	nodes, conf, s := newCluster(t)
 	r := newTrial(t, s)
 	r.member()
 	r.member()

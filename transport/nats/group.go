@@ -1,33 +1,26 @@
 package nats
 
 import (
-	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/nats-io/nats.go/jetstream"
 )
 
 // group is the entry of a group in the bucket. Its times come from the server's clock.
 type group struct {
 	Stream sighting `json:"stream"`
+	// Unchecked is an earlier sighting that checkEnd has not yet compared with the stream.
+	Unchecked *sighting `json:"unchecked,omitempty"`
 	// Members has the end of each member's lease.
 	Members    map[string]time.Time `json:"members"`
 	Partitions []slot               `json:"partitions"`
 
-	revision uint64 // zero if the bucket has no entry
+	revision, overflowRevision uint64 // zero if that bucket has no entry
+	rewound                    bool   // the result of checkEnd
 }
 
-// sighting is the stream as a member last saw it. Positions mean nothing in another stream of that name.
-type sighting struct {
-	At      time.Time `json:"at"`
-	Created time.Time `json:"created"`
-	LastSeq uint64    `json:"last_seq"`
-}
+func newGroup() *group { return &group{Members: make(map[string]time.Time)} }
 
 // slot is the state of a partition in a group.
 type slot struct {
@@ -66,65 +59,27 @@ func (p position) finished(seq uint64) bool {
 	return seq < p.Next && !open
 }
 
-func loadGroup(ctx context.Context, kv jetstream.KeyValue, key string) (*group, error) {
-	g := new(group)
-	entry, err := kv.Get(ctx, key)
-	if err == nil {
-		g.revision, err = entry.Revision(), json.Unmarshal(entry.Value(), g)
-	}
-	if err != nil && !errors.Is(err, jetstream.ErrKeyNotFound) {
-		return nil, fmt.Errorf("read key %s in bucket %s: %w", key, bucketName, err)
-	}
-	if g.Members == nil {
-		g.Members = make(map[string]time.Time)
-	}
-	return g, nil
-}
-
-var errConflict = errors.New("another member has changed the group")
-
-// writeInProgress is the error of a cluster for a compare-and-set during another one.
-const writeInProgress jetstream.ErrorCode = 10164
-
-// store returns errConflict if the entry has changed since loadGroup.
-func (g *group) store(ctx context.Context, kv jetstream.KeyValue, key string) error {
-	value, err := json.Marshal(g)
-	if err != nil {
-		return err
-	}
-	if g.revision == 0 {
-		_, err = kv.Create(ctx, key, value)
-	} else {
-		_, err = kv.Update(ctx, key, value, g.revision)
-	}
-	if answer, ok := errors.AsType[*jetstream.APIError](err); ok && answer.ErrorCode == writeInProgress || errors.Is(err, jetstream.ErrKeyExists) {
-		return errConflict
-	} else if err != nil {
-		return fmt.Errorf("write key %s in bucket %s: %w", key, bucketName, err)
-	}
-	return nil
-}
-
 // align removes expired members, and starts at the oldest message if the positions do not belong to
 // s. s must have been read after g. reset is true if positions were given up.
 func (g *group) align(s *stream) (reset bool, err error) {
 	maps.DeleteFunc(g.Members, func(_ string, until time.Time) bool { return until.Before(s.TimeStamp) })
 	if !g.fits(s) {
 		reset = len(g.Partitions) > 0
+		g.Unchecked = nil
 		g.Partitions = slices.Repeat([]slot{{position: position{Next: max(s.State.FirstSeq, 1)}}}, len(s.subjects))
 	}
 	if len(g.Partitions) != len(s.subjects) {
 		return false, fmt.Errorf("stream %s has %d subjects, but had %d, so keys would lose their order: restore its subjects",
 			s.Config.Name, len(s.subjects), len(g.Partitions))
 	}
-	g.Stream = sighting{At: s.TimeStamp, Created: s.Created, LastSeq: s.State.LastSeq}
+	g.Stream = sighting{At: s.TimeStamp, Created: s.Created, LastSeq: s.State.LastSeq, LastTime: s.State.LastTime}
 	return reset, nil
 }
 
 // fits reports whether the positions belong to s.
 func (g *group) fits(s *stream) bool {
 	beyond := func(p slot) bool { return p.Next > s.State.LastSeq+1 }
-	if len(g.Partitions) == 0 || s.State.LastSeq < g.Stream.LastSeq || slices.ContainsFunc(g.Partitions, beyond) {
+	if len(g.Partitions) == 0 || g.rewound || s.State.LastSeq < g.Stream.LastSeq || slices.ContainsFunc(g.Partitions, beyond) {
 		return false
 	}
 	// Another time of creation proves nothing: a server may change it after an update and a restart.
@@ -155,7 +110,8 @@ func (g *group) take(member string) {
 			continue
 		}
 		if p.Owner = ""; missing > 0 {
-			p.Owner, p.Token = member, g.revision+1
+			p.Owner = member
+			p.Token = max(p.Token, g.revision) + 1 // the revision stands still in the overflow
 			missing--
 		}
 	}

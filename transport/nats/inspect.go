@@ -1,9 +1,11 @@
 package nats
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -12,37 +14,73 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Inspect describes a group by its stored positions; see [transport.Inspector]. It counts with a
-// temporary consumer for each partition that is behind.
+// countWindow is the largest distance between the positions of partitions that one consumer counts.
+// The consumer reads the headers between them.
+const countWindow = 2048
+
+// Inspect describes a group by its stored positions; see [transport.Inspector]. It uses one temporary
+// consumer at a time, and none for a group that is at the end of the stream.
 func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
 	var state transport.GroupState
 	g, s, err := t.look(ctx, topic, group)
-	for p := 0; err == nil && p < len(g.Partitions); p++ {
-		err = s.count(ctx, p, g.Partitions[p].position, &state)
+	if err == nil {
+		state.Members = len(g.Members)
+		err = s.countOpen(ctx, g, &state)
+	}
+	if err == nil {
+		err = s.countUnread(ctx, g, &state)
 	}
 	if err != nil {
 		return transport.GroupState{Lag: -1, Oldest: -1, Members: -1}, fmt.Errorf("nats: inspect %q as %q: %w", topic, group, err)
 	}
-	state.Members = len(g.Members)
 	return state, nil
 }
 
-// count adds the unfinished messages of a partition to state.
-func (s *stream) count(ctx context.Context, p int, at position, state *transport.GroupState) error {
-	if at.Open = at.openFrom(s.State.FirstSeq); at.first() > s.State.LastSeq {
+// countOpen adds the unfinished messages before the positions to state.
+func (s *stream) countOpen(ctx context.Context, g *group, state *transport.GroupState) error {
+	var open []uint64
+	for _, at := range g.Partitions {
+		open = append(open, at.openFrom(s.State.FirstSeq)...)
+	}
+	if len(open) == 0 {
 		return nil
 	}
-	oldest, err := s.stored(ctx, p, at.first())
-	if oldest == nil {
-		return err
+	state.Lag += int64(len(open))
+	oldest, err := s.first(ctx, slices.Min(open))
+	if oldest != nil {
+		state.Oldest = max(state.Oldest, s.TimeStamp.Sub(oldest.Time))
 	}
-	c, err := s.consumer(ctx, p, at.Next, true)
-	if err != nil {
-		return err
+	return err
+}
+
+// countUnread adds the messages from the positions on to state.
+func (s *stream) countUnread(ctx context.Context, g *group, state *transport.GroupState) error {
+	next := make(map[string]uint64)
+	for p, at := range g.Partitions {
+		next[s.subjects[p]] = at.Next
 	}
-	s.discard(c)
-	state.Lag += int64(len(at.Open)) + int64(c.CachedInfo().NumPending)
-	state.Oldest = max(state.Oldest, s.TimeStamp.Sub(oldest.Time))
+	rest := slices.SortedFunc(slices.Values(s.subjects), func(a, b string) int { return cmp.Compare(next[a], next[b]) })
+	for len(rest) > 0 {
+		from, n := next[rest[0]], 1
+		for n < len(rest) && next[rest[n]] <= from+countWindow {
+			n++
+		}
+		to := next[rest[n-1]]
+		err := s.scan(ctx, rest[:n], from, int(min(to-from+1, pullMessages)), func(msg *fetched) bool {
+			if msg.Sequence >= next[msg.Subject] {
+				state.Lag++
+				state.Oldest = max(state.Oldest, s.TimeStamp.Sub(msg.Time))
+			}
+			if msg.Sequence >= to { // all later messages are unread too
+				state.Lag += int64(msg.pending)
+			}
+			return msg.Sequence < to
+		})
+		if err != nil {
+			return err
+		}
+		rest = rest[n:]
+	}
 	return nil
 }
 
@@ -56,7 +94,13 @@ func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error)
 func (t *Transport) Peek(ctx context.Context, topic, group string, see func(*message.Message)) error {
 	g, s, err := t.look(ctx, topic, group)
 	for p := 0; err == nil && p < len(g.Partitions); p++ {
-		err = t.peek(ctx, s, p, g.Partitions[p].position, see)
+		at := g.Partitions[p]
+		err = s.scan(ctx, s.subjects[p:p+1], at.first(), pullMessages, func(msg *fetched) bool {
+			if !at.finished(msg.Sequence) {
+				see(decode(&msg.RawStreamMsg).message())
+			}
+			return true
+		})
 	}
 	if err != nil {
 		return fmt.Errorf("nats: peek %q as %q: %w", topic, group, err)
@@ -64,36 +108,21 @@ func (t *Transport) Peek(ctx context.Context, topic, group string, see func(*mes
 	return nil
 }
 
-func (t *Transport) peek(ctx context.Context, s *stream, p int, at position, see func(*message.Message)) error {
-	last, err := s.api.GetLastMsgForSubject(ctx, s.subjects[p])
-	if errors.Is(err, jetstream.ErrMsgNotFound) {
-		return nil
-	}
-	c := &cursor{t: t, stream: s, partition: p, seq: at.first(), idle: time.Second, headersOnly: true}
-	defer c.close()
-	for err == nil && c.seq <= last.Sequence {
-		var r *record
-		if r, err = c.next(ctx, last.Sequence); r != nil && !at.finished(r.seq) {
-			see(r.message())
-		}
-	}
-	return err
-}
-
 // look returns a group as a new member would find it.
 func (t *Transport) look(ctx context.Context, topic, name string) (*group, *stream, error) {
 	if err := errors.Join(checkName("topic", topic), checkName("group", name)); err != nil {
 		return nil, nil, err
 	}
-	g := new(group)
-	kv, err := t.bucket(ctx)
-	if err == nil {
-		g, err = loadGroup(ctx, kv, t.settings.groupKey(topic, name))
-	}
-	if err != nil && !errors.Is(err, jetstream.ErrBucketNotFound) {
+	g, err := t.entry(topic, name).load(ctx, nil)
+	if errors.Is(err, jetstream.ErrBucketNotFound) {
+		g = newGroup()
+	} else if err != nil {
 		return nil, nil, err
 	}
 	s, err := t.stream(ctx, topic)
+	if err == nil {
+		err = g.checkEnd(ctx, s, len(g.Members) == 0)
+	}
 	if err == nil {
 		_, err = g.align(s)
 	}

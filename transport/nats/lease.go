@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/seambus/seambus/transport/delivery"
@@ -19,9 +20,12 @@ const maxWaitingBytes = 8 << 20
 type lease struct {
 	m         *member
 	partition int
+	subject   string
 	token     uint64
 	start     position
-	checked   uint64 // no message before it was removed unread; only rounds use it
+	checked   uint64        // no message before it was removed unread; only rounds use it
+	reported  uint64        // read, in the previous round; only rounds use it
+	known     atomic.Uint64 // a message that the partition has
 	active    context.Context
 	cancel    context.CancelFunc
 	room      chan struct{}
@@ -39,12 +43,13 @@ type lease struct {
 
 func (m *member) startLease(s *stream, p int, at slot, until time.Time) *lease {
 	l := &lease{
-		m: m, partition: p, token: at.Token, start: at.position, checked: at.first(), read: at.first(),
+		m: m, partition: p, subject: s.subjects[p], token: at.Token, start: at.position, checked: at.first(), read: at.first(),
 		until: until, room: make(chan struct{}, 1), unfinished: make(map[uint64]struct{}),
 	}
 	l.active, l.cancel = context.WithCancel(m.life)
 	l.expiry = time.AfterFunc(time.Until(until), l.revoke)
-	m.running.Go(func() { l.fill(&cursor{t: m.t, stream: s, partition: p, seq: at.first(), idle: m.interval}) })
+	c := s.cursor(s.subjects[p:p+1], at.first(), pullMessages, m.interval)
+	m.running.Go(func() { l.fill(c) })
 	return l
 }
 
@@ -55,11 +60,17 @@ func (l *lease) fill(c *cursor) {
 	// Each lease has its own lanes, so that it does not wait for the delays of an earlier one.
 	lanes, what := fmt.Sprintf("%d/%d/", l.partition, l.token), fmt.Sprint("read partition ", l.partition)
 	for failed := false; l.awaitRoom(); {
-		r, err := c.next(l.active, m.lastSeq.Load())
-		if err != nil || failed {
-			m.t.engine.Try(m.sub.Topic, m.sub.Group, what)(m.t.explain(err))
+		msg, err := c.next(l.active, l.known.Load())
+		var r *record
+		if msg != nil {
+			r = decode(&msg.RawStreamMsg)
 		}
-		if failed = err != nil; failed {
+		// A new consumer alone does not end a stall: it may be stuck like the one before.
+		if err != nil || failed && c.stuck == 0 {
+			m.t.engine.Try(m.sub.Topic, m.sub.Group, what)(m.t.explain(err))
+			failed = err != nil
+		}
+		if err != nil {
 			pause(l.active, m.interval)
 		} else if l.advance(c.seq, r) {
 			key := r.key
@@ -96,7 +107,7 @@ func (l *lease) full() bool {
 func (l *lease) advance(read uint64, r *record) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.read = read
+	l.read = max(l.read, read) // skip may be ahead of the cursor
 	if r == nil || l.start.finished(r.seq) {
 		return false
 	}
@@ -139,13 +150,13 @@ func (l *lease) ended() bool { return l.handlers == 0 && l.active.Err() != nil }
 // progress is the state of a lease at one moment.
 type progress struct {
 	position
-	read           uint64
-	ended, blocked bool
+	read                 uint64
+	ended, full, blocked bool
 }
 
 func (l *lease) progress() progress {
 	l.mu.Lock()
-	p := progress{read: l.read, ended: l.ended(), blocked: l.failing && l.full()}
+	p := progress{read: l.read, ended: l.ended(), full: l.full(), blocked: l.failing && l.full()}
 	open, untouched := slices.Collect(maps.Keys(l.unfinished)), max(l.acked+1, l.start.Next)
 	l.mu.Unlock()
 	slices.Sort(open)

@@ -9,8 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/nats-io/nats.go/jetstream"
-
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/partition"
 	"github.com/seambus/seambus/transport/delivery"
@@ -28,16 +26,19 @@ type member struct {
 	interval time.Duration // between two rounds
 	lanes    *partition.Lanes[*item]
 	wake     chan struct{} // asks for a round now
-	lastSeq  atomic.Uint64 // of the stream, in the latest round
 
-	life    context.Context
-	end     context.CancelFunc
-	running sync.WaitGroup
-	gone    atomic.Bool // has crashed or left
+	life     context.Context
+	end      context.CancelFunc
+	running  sync.WaitGroup
+	gone     atomic.Bool // has crashed or left
+	skipping atomic.Bool // skipIdle runs
 
 	// Only rounds use these, one at a time.
-	bucket jetstream.KeyValue
-	leases map[int]*lease
+	entry      *entry
+	leases     map[int]*lease
+	steady     bool      // the latest round has succeeded
+	reconnects uint64    // of the connection, before that round
+	skipped    time.Time // the latest start of skipIdle
 }
 
 func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
@@ -47,6 +48,7 @@ func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (deliv
 	m := &member{
 		t: t, sub: sub, id: event.NewID(), interval: min(t.settings.Lease/10, 500*time.Millisecond),
 		lanes: partition.NewLanes[*item](partition.LanesConfig{}), wake: make(chan struct{}, 1), leases: make(map[int]*lease),
+		entry: t.entry(sub.Topic, sub.Group),
 	}
 	m.life, m.end = context.WithCancel(context.Background())
 	if err := m.round(ctx, callTimeout); err != nil {
@@ -70,20 +72,19 @@ func (m *member) run() {
 	}
 }
 
-func (m *member) round(ctx context.Context, timeout time.Duration) (err error) {
+func (m *member) round(ctx context.Context, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if m.bucket == nil {
-		if m.bucket, err = m.t.ensureBucket(ctx); err != nil {
-			return err
-		}
-	}
-	err = m.update(ctx)
-	for errors.Is(err, errConflict) && pause(ctx, rand.N(m.interval/10)) {
+	reconnects := m.t.conn.Stats().Reconnects
+	hadRoom := m.entry.full == nil
+	err := m.update(ctx)
+	for (errors.Is(err, errConflict) || electing(err)) && pause(ctx, rand.N(m.interval/10)) {
 		err = m.update(ctx)
 	}
-	if err != nil {
-		m.bucket = nil // it may be gone
+	m.steady = err == nil
+	m.reconnects = reconnects
+	if err == nil && hadRoom && m.entry.full != nil {
+		m.t.log.Warn("broker storage full, positions kept in its memory", "topic", m.sub.Topic, "group", m.sub.Group, "error", m.entry.full)
 	}
 	return m.t.explain(err)
 }
@@ -96,8 +97,7 @@ func (m *member) update(ctx context.Context) error {
 	for p, l := range m.leases {
 		reports[p] = l.progress()
 	}
-	key := m.t.settings.groupKey(m.sub.Topic, m.sub.Group)
-	g, err := loadGroup(ctx, m.bucket, key)
+	g, err := m.entry.load(ctx, m.t.settings.Create)
 	if err != nil {
 		return err
 	}
@@ -105,6 +105,7 @@ func (m *member) update(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	m.checkEnd(ctx, g, s)
 	m.record(g, reports)
 	reset, err := g.align(s)
 	if err != nil {
@@ -115,11 +116,23 @@ func (m *member) update(ctx context.Context) error {
 		delete(g.Members, m.id)
 	}
 	g.take(m.id)
-	if err := g.store(ctx, m.bucket, key); err != nil {
+	if err := m.entry.store(ctx, g); err != nil {
 		return err
 	}
+	m.watchIdle(s, reports)
 	m.follow(g, s, began.Add(length*9/10)) // handlers stop a little before another member may begin
 	return nil
+}
+
+// checkEnd uses at most half of the round's time. The lease must be renewed also while the server
+// creates no consumers.
+func (m *member) checkEnd(ctx context.Context, g *group, s *stream) {
+	deadline, _ := ctx.Deadline()
+	ctx, cancel := context.WithTimeout(ctx, time.Until(deadline)/2)
+	defer cancel()
+	interrupted := !m.steady || m.t.conn.Stats().Reconnects != m.reconnects
+	done := m.t.engine.Try(m.sub.Topic, m.sub.Group, "check the end of the stream")
+	done(g.checkEnd(ctx, s, interrupted))
 }
 
 // record puts the positions of valid leases into g, and frees partitions that the member no longer reads.
@@ -172,7 +185,6 @@ func (m *member) follow(g *group, s *stream, until time.Time) {
 			delete(m.leases, p)
 		}
 	}
-	m.lastSeq.Store(s.State.LastSeq)
 	keep := g.share(m.id)
 	for p, at := range g.Partitions {
 		if at.Owner != m.id {
@@ -213,6 +225,9 @@ func (m *member) leave(ctx context.Context) error {
 	if m.gone.Swap(true) {
 		return nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
+	defer cancel()
+	m.skipBeforeLeaving(ctx)
 	return m.round(ctx, leaveTimeout)
 }
 

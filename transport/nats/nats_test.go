@@ -197,7 +197,7 @@ func TestInvalidSettingsAreReportedTogether(t *testing.T) {
 func TestLargestGroupFitsIntoOneMessage(t *testing.T) {
 	t.Parallel()
 	const base = 1e13
-	l := &lease{m: new(member), active: t.Context(), read: base + 3*maxOpen, acked: base + 2*maxOpen, unfinished: map[uint64]struct{}{}}
+	l := &lease{m: &member{t: new(Transport)}, active: t.Context(), read: base + 3*maxOpen, acked: base + 2*maxOpen, unfinished: map[uint64]struct{}{}}
 	for i := range uint64(2 * maxOpen) {
 		l.unfinished[base+i] = struct{}{}
 	}

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"os"
+	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -71,10 +72,11 @@ func TestReleasedStreamsAreReadAndGroupsContinue(t *testing.T) {
 	})
 }
 
-// restore creates the streams again. A group knows its stream by the time of creation, which only
-// the server can set. So restore replaces these times in the bucket.
+// restore creates the streams again. A group knows its stream by the times of its creation and
+// of its messages, which only the server can set. So restore replaces the times in the bucket.
 func (r *releasedServer) restore(t *testing.T, js jetstream.JetStream) {
 	t.Helper()
+	seenAt := regexp.MustCompile(`"at":"[^"]+"`)
 	created := make(map[string]string)
 	for _, s := range r.Streams {
 		stream, err := js.CreateStream(t.Context(), s.Config)
@@ -84,6 +86,9 @@ func (r *releasedServer) restore(t *testing.T, js jetstream.JetStream) {
 		for _, msg := range s.Messages {
 			for then, now := range created {
 				msg.Data = bytes.ReplaceAll(msg.Data, []byte(then), []byte(now))
+			}
+			if s.Config.Name == "KV_"+bucketName {
+				msg.Data = seenAt.ReplaceAll(msg.Data, []byte(`"at":"`+info.TimeStamp.Format(time.RFC3339Nano)+`"`))
 			}
 			msg.Header.Del(jetstream.ExpectedLastSubjSeqHeader) // the bucket has no earlier revision here
 			_, err := js.PublishMsg(t.Context(), msg)

@@ -37,11 +37,17 @@ type server struct {
 	program      string
 	dir, address string
 	process      *exec.Cmd
+	jetstream    string // more for the block jetstream
 }
 
 func newServer(t *testing.T, conf string) *server {
 	t.Helper()
-	s := &server{t: t, program: testlevel.Server(t, "SEAMBUS_TEST_NATS_SERVER"), dir: t.TempDir(), address: freeAddress(t)}
+	return newServerWith(t, "", conf)
+}
+
+func newServerWith(t *testing.T, jetstream, conf string) *server {
+	t.Helper()
+	s := &server{t: t, program: testlevel.Server(t, "SEAMBUS_TEST_NATS_SERVER"), dir: t.TempDir(), address: freeAddress(t), jetstream: jetstream}
 	s.start(conf)
 	t.Cleanup(s.kill)
 	return s
@@ -63,7 +69,7 @@ func freeAddress(t *testing.T) (address string) {
 func (s *server) start(conf string) {
 	file, log := filepath.Join(s.dir, "conf"), filepath.Join(s.dir, "log")
 	os.Remove(log)
-	must(s.t, os.WriteFile(file, fmt.Appendf(nil, "listen: %q\njetstream: {store_dir: %q}\n%s\n", s.address, s.dir, conf), 0o600))
+	must(s.t, os.WriteFile(file, fmt.Appendf(nil, "listen: %q\njetstream: {store_dir: %q, %s}\n%s\n", s.address, s.dir, s.jetstream, conf), 0o600))
 	s.process = exec.Command(s.program, "-c", file, "-l", log)
 	s.process.Stderr = os.Stderr
 	must(s.t, s.process.Start())

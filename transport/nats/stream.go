@@ -9,15 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	natsgo "github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seambus/seambus/transport"
 )
 
-const (
-	bucketName = "seambus_groups"
-	nameRemedy = "use 1 to 120 letters, digits, dots, hyphens and underscores"
-)
+const nameRemedy = "use 1 to 120 letters, digits, dots, hyphens and underscores"
 
 var validName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,120}$`)
 
@@ -50,11 +48,18 @@ func (s *Settings) subjects(topic string, partitions int) []string {
 type stream struct {
 	*jetstream.StreamInfo
 	api      jetstream.Stream
+	conn     *natsgo.Conn
 	subjects []string // by partition
+
+	knownEnds *ends // only scan uses it
 }
 
 // stream returns the current state of a topic's stream.
 func (t *Transport) stream(ctx context.Context, topic string) (*stream, error) {
+	return ask(ctx, func(ctx context.Context) (*stream, error) { return t.findStream(ctx, topic) })
+}
+
+func (t *Transport) findStream(ctx context.Context, topic string) (*stream, error) {
 	if err := checkName("topic", topic); err != nil {
 		return nil, fmt.Errorf("%w: %w", transport.ErrRefused, err)
 	}
@@ -65,9 +70,8 @@ func (t *Transport) stream(ctx context.Context, topic string) (*stream, error) {
 	} else if err != nil {
 		return nil, fmt.Errorf("stream %s: %w", name, t.explain(err))
 	}
-	s := &stream{StreamInfo: api.CachedInfo(), api: api}
+	s := &stream{StreamInfo: api.CachedInfo(), api: api, conn: t.conn}
 	s.subjects = t.settings.subjects(topic, min(max(len(s.Config.Subjects), 1), maxPartitions))
-	s.Config.AllowDirect = false // makes api.GetMsg ask the leader; a replica may lack the latest messages
 	if err := s.check(t.settings.MaxMessageBytes); err != nil {
 		return nil, fmt.Errorf("%w: stream %s: %w", transport.ErrTopicUnavailable, name, err)
 	}
@@ -96,51 +100,44 @@ func (s *stream) check(messageBytes int) error {
 	return errors.Join(errs...)
 }
 
-// stored returns the first message of a partition from seq on, or nil.
-func (s *stream) stored(ctx context.Context, p int, seq uint64) (*jetstream.RawStreamMsg, error) {
-	msg, err := s.api.GetMsg(ctx, seq, jetstream.WithGetMsgSubject(s.subjects[p]))
-	if errors.Is(err, jetstream.ErrMsgNotFound) {
-		return nil, nil
-	}
-	return msg, err
-}
-
 // ensureStream is like stream, but creates a missing one if the settings allow it.
 func (t *Transport) ensureStream(ctx context.Context, topic string) (*stream, error) {
-	s, err := t.stream(ctx, topic)
-	c := t.settings.Create
-	if c == nil || !errors.Is(err, jetstream.ErrStreamNotFound) {
-		return s, err
+	if t.settings.Create == nil {
+		return t.stream(ctx, topic)
 	}
-	name := t.settings.streamName(topic)
-	_, failed := t.js.CreateStream(ctx, jetstream.StreamConfig{
-		Name: name, Subjects: t.settings.subjects(topic, cmp.Or(c.Partitions, defaultPartitions)),
-		Replicas: c.Replicas, MaxAge: cmp.Or(c.Retention, defaultRetention), Discard: jetstream.DiscardNew,
+	find := func(ctx context.Context) (*stream, error) { return t.findStream(ctx, topic) }
+	return ensure(ctx, "stream "+t.settings.streamName(topic), find, func(ctx context.Context) error {
+		_, err := t.js.CreateStream(ctx, t.settings.streamConfig(topic, t.settings.Create))
+		return err
 	})
-	if s, err = t.stream(ctx, topic); err != nil && failed != nil { // otherwise another process was faster
-		return nil, fmt.Errorf("create stream %s: %w", name, failed)
-	}
-	return s, err
 }
 
-func (t *Transport) bucket(ctx context.Context) (jetstream.KeyValue, error) {
-	kv, err := t.js.KeyValue(ctx, bucketName)
-	if errors.Is(err, jetstream.ErrBucketNotFound) {
-		return nil, fmt.Errorf("bucket %s is missing; create it, or set create: %w", bucketName, err)
-	} else if err != nil {
-		return nil, fmt.Errorf("bucket %s: %w", bucketName, t.explain(err))
+func (s *Settings) streamConfig(topic string, c *StreamSettings) jetstream.StreamConfig {
+	return jetstream.StreamConfig{
+		Name: s.streamName(topic), Subjects: s.subjects(topic, cmp.Or(c.Partitions, defaultPartitions)),
+		Replicas: c.Replicas, MaxAge: cmp.Or(c.Retention, defaultRetention), Discard: jetstream.DiscardNew,
 	}
-	return kv, nil
 }
 
-func (t *Transport) ensureBucket(ctx context.Context) (jetstream.KeyValue, error) {
-	kv, err := t.bucket(ctx)
-	if t.settings.Create == nil || !errors.Is(err, jetstream.ErrBucketNotFound) {
-		return kv, err
-	}
-	_, failed := t.js.CreateKeyValue(ctx, jetstream.KeyValueConfig{Bucket: bucketName, Replicas: t.settings.Create.Replicas})
-	if kv, err = t.bucket(ctx); err != nil && failed != nil {
-		return nil, fmt.Errorf("create bucket %s: %w", bucketName, failed)
-	}
-	return kv, err
+// ensure finds a stream or bucket, and creates it if it is missing. Other processes may do the same
+// at the same time.
+func ensure[T any](ctx context.Context, what string, find func(context.Context) (T, error), create func(context.Context) error) (T, error) {
+	return ask(ctx, func(ctx context.Context) (T, error) {
+		found, err := find(ctx)
+		if !isMissing(err) {
+			return found, err
+		}
+		failed := create(ctx)
+		if found, err = find(ctx); !isMissing(err) {
+			return found, err
+		}
+		if failed == nil || errors.Is(failed, jetstream.ErrStreamNameAlreadyInUse) {
+			failed = errNoLeader // the cluster has accepted it, but its nodes have not started it yet
+		}
+		return found, fmt.Errorf("create %s: %w", what, failed)
+	})
+}
+
+func isMissing(err error) bool {
+	return errors.Is(err, jetstream.ErrStreamNotFound) || errors.Is(err, jetstream.ErrBucketNotFound)
 }
