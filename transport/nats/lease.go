@@ -23,9 +23,10 @@ type lease struct {
 	subject   string
 	token     uint64
 	start     position
-	checked   uint64        // no message before it was removed unread; only rounds use it
-	reported  uint64        // read, in the previous round; only rounds use it
-	known     atomic.Uint64 // a message that the partition has
+	checked   uint64                   // no message before it was removed unread; only rounds use it
+	reported  uint64                   // read, in the previous round; only rounds use it
+	known     atomic.Uint64            // a message that the partition has
+	unchecked atomic.Pointer[sighting] // the last message of a consumer that has failed
 	active    context.Context
 	cancel    context.CancelFunc
 	room      chan struct{}
@@ -59,11 +60,16 @@ func (l *lease) fill(c *cursor) {
 	m := l.m
 	// Each lease has its own lanes, so that it does not wait for the delays of an earlier one.
 	lanes, what := fmt.Sprintf("%d/%d/", l.partition, l.token), fmt.Sprint("read partition ", l.partition)
+	var newest sighting
 	for failed := false; l.awaitRoom(); {
 		msg, err := c.next(l.active, l.known.Load())
 		var r *record
 		if msg != nil {
 			r = decode(&msg.RawStreamMsg)
+			newest = sighting{LastSeq: msg.Sequence, LastTime: msg.Time}
+		} else if err != nil && newest.LastSeq > 0 {
+			l.unchecked.CompareAndSwap(nil, new(newest))
+			newest = sighting{}
 		}
 		// A new consumer alone does not end a stall: it may be stuck like the one before.
 		if err != nil || failed && c.stuck == 0 {
@@ -152,11 +158,12 @@ type progress struct {
 	position
 	read                 uint64
 	ended, full, blocked bool
+	unchecked            *sighting
 }
 
 func (l *lease) progress() progress {
 	l.mu.Lock()
-	p := progress{read: l.read, ended: l.ended(), full: l.full(), blocked: l.failing && l.full()}
+	p := progress{read: l.read, ended: l.ended(), full: l.full(), blocked: l.failing && l.full(), unchecked: l.unchecked.Load()}
 	open, untouched := slices.Collect(maps.Keys(l.unfinished)), max(l.acked+1, l.start.Next)
 	l.mu.Unlock()
 	slices.Sort(open)

@@ -45,18 +45,23 @@ func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (deliv
 	if err := errors.Join(checkName("topic", sub.Topic), checkName("group", sub.Group)); err != nil {
 		return nil, err
 	}
-	m := &member{
-		t: t, sub: sub, id: event.NewID(), interval: min(t.settings.Lease/10, 500*time.Millisecond),
-		lanes: partition.NewLanes[*item](partition.LanesConfig{}), wake: make(chan struct{}, 1), leases: make(map[int]*lease),
-		entry: t.entry(sub.Topic, sub.Group),
-	}
-	m.life, m.end = context.WithCancel(context.Background())
+	m := t.newMember(sub)
 	if err := m.round(ctx, callTimeout); err != nil {
 		m.end()
 		return nil, t.reach(err)
 	}
 	m.running.Go(m.run)
 	return m, nil
+}
+
+func (t *Transport) newMember(sub *delivery.Subscription) *member {
+	m := &member{
+		t: t, sub: sub, id: event.NewID(), interval: min(t.settings.Lease/10, 500*time.Millisecond),
+		lanes: partition.NewLanes[*item](partition.LanesConfig{}), wake: make(chan struct{}, 1),
+		entry: t.entry(sub.Topic, sub.Group), leases: make(map[int]*lease),
+	}
+	m.life, m.end = context.WithCancel(context.Background())
+	return m
 }
 
 func (m *member) run() {
@@ -105,7 +110,7 @@ func (m *member) update(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	m.checkEnd(ctx, g, s)
+	m.checkEnd(ctx, g, s, reports)
 	m.record(g, reports)
 	reset, err := g.align(s)
 	if err != nil {
@@ -122,17 +127,6 @@ func (m *member) update(ctx context.Context) error {
 	m.watchIdle(s, reports)
 	m.follow(g, s, began.Add(length*9/10)) // handlers stop a little before another member may begin
 	return nil
-}
-
-// checkEnd uses at most half of the round's time. The lease must be renewed also while the server
-// creates no consumers.
-func (m *member) checkEnd(ctx context.Context, g *group, s *stream) {
-	deadline, _ := ctx.Deadline()
-	ctx, cancel := context.WithTimeout(ctx, time.Until(deadline)/2)
-	defer cancel()
-	interrupted := !m.steady || m.t.conn.Stats().Reconnects != m.reconnects
-	done := m.t.engine.Try(m.sub.Topic, m.sub.Group, "check the end of the stream")
-	done(g.checkEnd(ctx, s, interrupted))
 }
 
 // record puts the positions of valid leases into g, and frees partitions that the member no longer reads.
