@@ -10,5 +10,6 @@
 //	instance.go  a row and its statuses
 //	writer.go    the [Writer] of package saga; it locks and saves an instance in a handler's transaction
 //	store.go     the [Store] of operators and of the inbox's sweep; it lists and deletes instances
+//	running.go   lists the open instances in pages, for the console
 //	erase.go     erases an instance or one of its early events, for package erase
 package sagastore
