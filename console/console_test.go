@@ -154,7 +154,7 @@ func TestRedriveTakesExactlyWhatThePageShowed(t *testing.T) {
 		s.Die(fmt.Sprint("a", n), fmt.Sprint(n), fmt.Sprintf("no warehouse for order %d", n))
 	}
 	s.Die("b", "9", "no such customer")
-	s.has(s.get(http.StatusOK, "dead"), `<span class="count">3</span>`, "no warehouse for order 2", "no such customer")
+	s.has(s.get(http.StatusOK, "dead"), `<span class="count">3</span>`, "no warehouse for order …", "no such customer")
 	page := s.get(http.StatusOK, "cause?id="+s.causeOf("a0"))
 	s.Die("late", "7", "no warehouse for order 7")
 	end := s.order(page, url.Values{"scope": {"all"}, "action": {"redrive"}})
@@ -421,13 +421,13 @@ func TestSearchAndKey(t *testing.T) {
 func TestTextOfEventsStaysText(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.Die(`=cmd|'/c calc'!A1`, "@SUM(1)", "<img src=x onerror=alert(1)>\u202Egnp.exe")
+	s.Die(`=cmd|'/c calc'!A1`, "@SUM(1)", "<img src=x onerror=alert(x)>\u202Egnp.exe")
 	for _, page := range []string{"dead", "search?q=img", "key?key=%40SUM%281%29", "event?id=" + url.QueryEscape(`=cmd|'/c calc'!A1`)} {
 		text := s.get(http.StatusOK, page)
 		if strings.Contains(text, "<img") || strings.Contains(text, "\u202E") {
 			t.Errorf("%s has the text as it is:\n%s", page, text)
 		}
-		s.has(text, `&lt;img src=x onerror=alert(1)&gt;\u202e`)
+		s.has(text, `&lt;img src=x onerror=alert(x)&gt;\u202e`)
 	}
 	csv := s.get(http.StatusOK, "dead.csv?id="+s.causeOf(`=cmd|'/c calc'!A1`))
 	s.has(csv, `,'@SUM(1),order.shipped,'=cmd|'/c calc'!A1,`)

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
 //go:embed pages
@@ -29,6 +30,7 @@ func parse(names ...string) map[string]*template.Template {
 
 var functions = template.FuncMap{
 	"ago": ago, "due": due, "number": number, "bounded": bounded, "visible": visible, "span": span, "hourly": hourly, "tone": tone, "count": count,
+	"steps": shownSteps, "stateTone": stateTone, "causeTitle": inboxstore.CauseTitle,
 	"boundedRows": func(n int64) string { return bounded(int(n)) },
 	"letters":     func(n int) string { return plural(n, "dead letter") },
 	"attempts":    func(n int) string { return plural(n, "attempt") },

@@ -108,7 +108,10 @@ func deadText(in *inbox.Activity, p ParkedFacts) string {
 	case in.Dead == 1:
 		text = "It has given up 1 event."
 	}
-	if p.OfCause > 0 {
+	switch {
+	case p.OfCause == in.Dead && !in.Partial:
+		text += " The cause: " + p.Cause + "."
+	case p.OfCause > 0:
 		text += fmt.Sprintf(" The largest cause has %d of them: %s.", p.OfCause, p.Cause)
 	}
 	return text + " Redrive or discard the dead letters."

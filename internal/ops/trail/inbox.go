@@ -151,6 +151,7 @@ func (r *inboxReader) backfill(ctx context.Context, p *inbox.Parked) (running bo
 func (r *inboxReader) failures(e *Event, group string, history []event.Failure) {
 	for _, f := range history {
 		r.add(e, group, f.Time, Failed, fmt.Sprintf("attempt %d: %s: %s", f.Attempt, f.Class, f.Reason))
+		e.Steps[len(e.Steps)-1].Attempt = &f
 	}
 }
 

@@ -54,6 +54,8 @@ type Step struct {
 	Place   string    `json:"place"` // for example "outbox default" or "group shipping"
 	What    string    `json:"what"`  // one of the constants
 	Text    string    `json:"text,omitempty"`
+	// Attempt is set if the step is a failed attempt of a handler.
+	Attempt *event.Failure `json:"-"`
 
 	place time.Time // sorts the step instead of Time, if set
 }

@@ -27,7 +27,10 @@ func causeOf(group, topic, kind, class, reason string) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// titleHalf is how many characters a title has before and after the gap in a long reason.
+// gaps matches values that follow each other, as in JSON or a date.
+var gaps = regexp.MustCompile(`…(?:[ :,;./-]*…)+`)
+
+// titleHalf is how many characters a title may have before and after the gap in a long reason.
 const titleHalf = 50
 
 // CauseTitle returns one short line that is true for all letters of the cause of reason. The values
@@ -35,9 +38,13 @@ const titleHalf = 50
 // error.
 func CauseTitle(reason string) string {
 	line, _, _ := strings.Cut(strings.TrimSpace(varying.ReplaceAllString(reason, "…")), "\n")
-	title := []rune(strings.Join(strings.Fields(line), " "))
+	title := []rune(gaps.ReplaceAllString(strings.Join(strings.Fields(line), " "), "…"))
 	if len(title) > 2*titleHalf {
-		return string(title[:titleHalf]) + " … " + string(title[len(title)-titleHalf:])
+		head, tail := string(title[:titleHalf]), string(title[len(title)-titleHalf:])
+		if i := strings.LastIndex(head, " "); i > 0 {
+			head = head[:i]
+		}
+		return gaps.ReplaceAllString(head+" … "+tail[strings.Index(tail, " ")+1:], "…")
 	}
 	return cmp.Or(string(title), "no error text")
 }
