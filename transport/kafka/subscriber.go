@@ -67,9 +67,7 @@ func (t *Transport) open(ctx context.Context, sub *delivery.Subscription) (deliv
 
 // Next returns the next message. Its partition may already be revoked; [claim.Begin] checks this.
 func (s *source) Next(ctx context.Context) (delivery.Claim, error) {
-	s.idle.Add(1)
 	taken, err := s.lanes.Take(ctx)
-	s.idle.Add(-1)
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,8 @@
 //
 // # Path of a message
 //
-//  1. Subscribe opens a [Source] and starts its workers, one for each message that may be in flight.
+//  1. Subscribe opens a [Source] and starts one worker. When the last idle worker takes a message, it
+//     starts another one, up to the number of messages that may be in flight.
 //  2. A worker takes a [Claim] with [Source.Next] and sends its message to the channel that
 //     Subscribe has returned. Watermill's router receives the message and calls the handler.
 //  3. The router acks or nacks the message. The worker calls Ack or Nack of the claim, which tells

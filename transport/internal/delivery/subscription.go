@@ -27,6 +27,9 @@ type Subscription struct {
 	stopTaking context.CancelCauseFunc
 	unwatch    func() bool
 	workers    []worker
+	started    atomic.Int64 // how many of the workers
+	waiting    atomic.Int64 // started workers that have no claim
+	running    sync.WaitGroup
 	stopped    chan struct{} // closed when all workers have ended
 	ending     atomic.Bool
 	ended      chan struct{} // closed after end has finished
@@ -39,9 +42,6 @@ func newSubscription(ctx context.Context, s *Subscriber, topic string) *Subscrip
 		values: context.WithoutCancel(ctx), workers: make([]worker, n), stopped: make(chan struct{}), ended: make(chan struct{}),
 	}
 	sub.taking, sub.stopTaking = context.WithCancelCause(sub.values)
-	for i := range sub.workers {
-		sub.workers[i].interrupted = make(chan struct{}, 1)
-	}
 	return sub
 }
 
@@ -59,6 +59,11 @@ func (sub *Subscription) Source() Source { return sub.source }
 
 // Workers returns the number of messages that may be in flight.
 func (sub *Subscription) Workers() int { return len(sub.workers) }
+
+// Idle returns the number of workers that could take a message now.
+func (sub *Subscription) Idle() int {
+	return len(sub.workers) - int(sub.started.Load()) + int(sub.waiting.Load())
+}
 
 // Each calls fn for each claim of a worker. acked is true if its message was acked, even if the
 // worker has not noticed this yet. fn must not call methods of the subscription.
@@ -88,7 +93,7 @@ func (sub *Subscription) Revoke(cause error, of func(Claim) bool) {
 
 // each calls fn for every message in flight. While fn runs, the worker of the message waits.
 func (sub *Subscription) each(fn func(*inFlight)) {
-	for i := range sub.workers {
+	for i := range sub.started.Load() {
 		w := &sub.workers[i]
 		w.mu.Lock()
 		if w.current != nil {
@@ -100,15 +105,23 @@ func (sub *Subscription) each(fn func(*inFlight)) {
 
 func (sub *Subscription) start(ctx context.Context, source Source) {
 	sub.source = source
-	var running sync.WaitGroup
-	for i := range sub.workers {
-		running.Go(func() { sub.workers[i].run(sub) })
-	}
+	sub.addWorker()
 	go func() {
-		running.Wait()
+		sub.running.Wait()
 		close(sub.stopped)
 	}()
 	sub.unwatch = context.AfterFunc(ctx, sub.end)
+}
+
+// addWorker starts the next worker, unless all are running. So an idle subscription has only one.
+func (sub *Subscription) addWorker() {
+	for n := sub.started.Load(); n < int64(len(sub.workers)); n = sub.started.Load() {
+		if sub.started.CompareAndSwap(n, n+1) {
+			sub.waiting.Add(1)
+			sub.running.Go(func() { sub.workers[n].run(sub) })
+			return
+		}
+	}
 }
 
 // stop stops taking messages. It does not affect messages that a handler has received.
