@@ -36,6 +36,7 @@
 // Batches:
 //
 //	gatherer.go      forms batches, and bisects those that fail
+//	batch_size.go    makes the batches of Each smaller if its calls are slow
 //	batcher.go       limits the concurrent calls, also after deadlocks
 //	batch_places.go  finds the events that an error of a batch is about
 package dispatch

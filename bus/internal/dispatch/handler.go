@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"time"
 
 	"github.com/seambus/seambus/event"
 )
@@ -52,8 +53,11 @@ func Each[E event.Event](ctx context.Context, events []E, fn func(context.Contex
 	if err != nil {
 		return err
 	}
+	watch, _ := ctx.Value(stopwatchKey{}).(*stopwatch)
 	for i, e := range events {
+		began := time.Now()
 		err := fn(contexts[i], e)
+		watch.add(began)
 		if err == nil {
 			continue
 		}

@@ -1,0 +1,100 @@
+package bus_test
+
+import (
+	"context"
+	"fmt"
+	"runtime/pprof"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seambus/seambus/bus"
+)
+
+const rounds = 8
+
+// timeOf returns how long a subscription needs in virtual time for some events of each key. A
+// transaction costs rest, and the handler needs call for each event.
+func timeOf(t *testing.T, batches bool, keys int, rest, call time.Duration) (took time.Duration, transactions int64) {
+	synctest.Test(t, func(t *testing.T) {
+		var begun, handled atomic.Int64
+		begin := func() { begun.Add(1); time.Sleep(rest) }
+		handle := func(context.Context, placed) error { time.Sleep(call); handled.Add(1); return nil }
+		b, topic := newBus(t, newMemory(t), bus.WithConcurrency(8)), orders()
+		if batches {
+			bus.HandleBatch(b, topic, "billing", func(ctx context.Context, events []placed) error {
+				begin()
+				return bus.Each(handle)(ctx, events)
+			}, bus.Ignore[delivered]())
+		} else {
+			bus.Handle(b, topic, "billing", func(ctx context.Context, e placed) error { begin(); return handle(ctx, e) }, bus.Ignore[delivered]())
+		}
+		r := start(t, b)
+		run := func(from, to uint64) {
+			for n := from; n <= to; n++ {
+				publishOrders(t, r, topic, keys, n)
+			}
+			for handled.Load() < int64(to)*int64(keys) {
+				time.Sleep(time.Millisecond)
+			}
+		}
+		run(1, 1) // the bus learns the times
+		began := time.Now()
+		begun.Store(0)
+		run(2, 1+rounds)
+		took, transactions = time.Since(began), begun.Load()
+		if err := r.stop(); err != nil {
+			t.Fatal(err)
+		}
+	})
+	return took, transactions
+}
+
+func TestEachWithSlowCallsIsNoSlowerThanHandle(t *testing.T) {
+	t.Parallel()
+	for _, keys := range []int{1, 4, 16, 200} {
+		single, _ := timeOf(t, false, keys, 2*time.Millisecond, 10*time.Millisecond)
+		each, _ := timeOf(t, true, keys, 2*time.Millisecond, 10*time.Millisecond)
+		if each > single {
+			t.Errorf("%d keys: Each needs %v, and Handle %v", keys, each, single)
+		}
+	}
+}
+
+func TestEachWithQuickCallsFillsItsBatches(t *testing.T) {
+	t.Parallel()
+	const keys = 200
+	_, transactions := timeOf(t, true, keys, 2*time.Millisecond, 100*time.Microsecond)
+	if want := int64(rounds * keys / bus.DefaultBatchSize); transactions > want+2 {
+		t.Errorf("%d transactions, want about %d", transactions, want)
+	}
+}
+
+func TestAnIdleSubscriptionHasFewGoroutines(t *testing.T) {
+	t.Parallel()
+	const subscriptions, most = 20, 16
+	pprof.Do(t.Context(), pprof.Labels("test", t.Name()), func(context.Context) { // new goroutines inherit the label
+		b := newBus(t, newMemory(t))
+		for i := range subscriptions {
+			bus.Handle(b, orders(), fmt.Sprint("group-", i), func(context.Context, placed) error { return nil }, bus.Ignore[delivered]())
+		}
+		start(t, b)
+	})
+	var profile strings.Builder
+	if err := pprof.Lookup("goroutine").WriteTo(&profile, 1); err != nil {
+		t.Fatal(err)
+	}
+	goroutines := 0
+	_, stacks, _ := strings.Cut(profile.String(), "\n") // the first line has the total
+	for stack := range strings.SplitSeq(stacks, "\n\n") {
+		var n int
+		if _, err := fmt.Sscanf(stack, "%d @", &n); err == nil && strings.Contains(stack, t.Name()+`"`) {
+			goroutines += n
+		}
+	}
+	if goroutines < subscriptions || goroutines > subscriptions*most {
+		t.Errorf("%d subscriptions have %d goroutines, want 1 to %d each:\n%s", subscriptions, goroutines, most, stacks)
+	}
+}
