@@ -22,11 +22,16 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/internal/pool"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/pgxpipe"
 )
 
 // WithPools opens each PostgreSQL database of the file as a pgxpool.Pool; see [Pool]. The keys
 // max_open, max_lifetime and auth apply to that pool, and new connections read rotated credentials.
 // max_idle has no effect. The stack closes the pools.
+//
+// Transactions of handlers and of Outbox.InTx send BEGIN together with their first statement, unless
+// the pool has a tracer. For pgx's connection behind a sql.Conn, use the method Conn() *pgx.Conn of the
+// driver's connection; it is not a *stdlib.Conn.
 //
 // The functions may change the settings of each pool before it opens, for example to set a tracer.
 // User, password and TLS always come from the file.
@@ -76,7 +81,8 @@ func (o opener) OpenPool(s pool.Settings) (*sql.DB, func(), error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	db := stdlib.OpenDBFromPool(p)
+	db := sql.OpenDB(pgxpipe.Wrap(stdlib.GetPoolConnector(p), settings.ConnConfig))
+	db.SetMaxIdleConns(0) // idle connections belong to the pool
 	pools.Store(db, p)
 	return db, func() {
 		pools.Delete(db)

@@ -62,7 +62,7 @@ func (t *Tx) commitResult(err error) error {
 	case t.ctx.Err() != nil:
 		return unconfirmed(t.ctx)
 	}
-	return noAnswer(w.patience, err)
+	return NoAnswer(w.patience, err)
 }
 
 // begin returns a context that ends when the COMMIT has returned.
@@ -152,7 +152,28 @@ func (t *Tx) stillCommits(ctx context.Context, age time.Duration) (busy bool) {
 type driverContext struct {
 	context.Context
 
-	state atomic.Int32
+	patience time.Duration // of the pool
+	state    atomic.Int32
+}
+
+type patienceKey struct{}
+
+// Value implements [context.Context].
+func (c *driverContext) Value(key any) any {
+	if key == (patienceKey{}) {
+		return c
+	}
+	return c.Context.Value(key)
+}
+
+// BeginPatience tells a driver whether ctx is that of [Pool.Begin], and how long BEGIN may take. Such a
+// driver may send BEGIN later, if it keeps this deadline. Zero means none.
+func BeginPatience(ctx context.Context) (patience time.Duration, ours bool) {
+	c, ours := ctx.Value(patienceKey{}).(*driverContext)
+	if !ours {
+		return 0, false
+	}
+	return c.patience, true
 }
 
 // The states of a driverContext.

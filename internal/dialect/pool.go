@@ -62,7 +62,7 @@ func (p *Pool) Do(ctx context.Context, fn func(ctx context.Context) error) error
 	}
 	err := fn(within)
 	if err != nil && within.Err() != nil && ctx.Err() == nil {
-		err = noAnswer(p.patience, err)
+		err = NoAnswer(p.patience, err)
 	}
 	p.clean(ctx, err)
 	return err
@@ -70,7 +70,8 @@ func (p *Pool) Do(ctx context.Context, fn func(ctx context.Context) error) error
 
 var errPatience = fmt.Errorf("%w", context.DeadlineExceeded) // differs from a caller's deadline
 
-func noAnswer(patience time.Duration, err error) error {
+// NoAnswer returns the error of a call that has taken longer than patience.
+func NoAnswer(patience time.Duration, err error) error {
 	return fmt.Errorf("%w within %v (a silent connection, a full pool, a lock or a slow statement): %w", ErrNoAnswer, patience, err)
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/url"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -38,8 +39,14 @@ func (d Database) Schema() string { return d.schema }
 // Open returns a pool of connections, closed at the end of the test.
 func (d Database) Open(tb testing.TB) *sql.DB {
 	tb.Helper()
-	db, err := sql.Open(d.Driver, d.DSN)
-	check(tb, err)
+	var db *sql.DB
+	if d.Driver == "pgx" && os.Getenv(pipelinedVariable) != "" {
+		db = sql.OpenDB(d.Pipelined(tb))
+	} else {
+		var err error
+		db, err = sql.Open(d.Driver, d.DSN)
+		check(tb, err)
+	}
 	db.SetMaxIdleConns(20) // with the default of 2, half of all statements would open a new connection under load
 	tb.Cleanup(func() { _ = db.Close() })
 	return db

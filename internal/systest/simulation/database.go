@@ -33,7 +33,13 @@ func (w *world) openDatabase(d dialecttest.Database) {
 		_, err = plain.ExecContext(w.ctx, `CREATE TABLE counters (grp text, n integer)`)
 		w.must(err)
 	}
-	w.db = sql.OpenDB(&connector{world: w, driver: plain.Driver(), dsn: d.DSN, random: rand.New(rand.NewPCG(w.plan.pauses, 0))})
+	c := &connector{world: w, driver: plain.Driver(), random: rand.New(rand.NewPCG(w.plan.pauses, 0))}
+	c.open = func() (driver.Conn, error) { return c.driver.Open(d.DSN) }
+	if d.Name == dialect.Postgres && w.plan.pauses%2 == 1 {
+		pipelined := d.Pipelined(w.tb)
+		c.open = func() (driver.Conn, error) { return pipelined.Connect(context.Background()) }
+	}
+	w.db = sql.OpenDB(c)
 	w.must(plain.Close())
 	if w.db.SetMaxIdleConns(16); w.virtual {
 		w.db.SetMaxOpenConns(1) // virtual time would stand still while SQLite waits for a lock
@@ -53,7 +59,7 @@ type quietKey struct{}
 type connector struct {
 	world  *world
 	driver driver.Driver
-	dsn    string
+	open   func() (driver.Conn, error)
 
 	mu     sync.Mutex
 	random *rand.Rand
@@ -65,7 +71,7 @@ func (c *connector) Connect(context.Context) (driver.Conn, error) {
 	var inner driver.Conn
 	var err error
 	await.Until(func() bool { // other tests use the same server
-		inner, err = c.driver.Open(c.dsn)
+		inner, err = c.open()
 		return dialect.TroubleOf(err) != dialect.Crowded
 	})
 	if err != nil {
