@@ -193,6 +193,7 @@ func TestRunbookForARestoredProducer(t *testing.T) {
 	r.publish("a2again")
 	r.consume("a1 a2 a3 b1")
 	r.next(exitBroken, `"orphans": 2`, `"stale": 1`, `"missing": 0`, `"key": "a"`)
+	r.next(exitBroken, "orphans")
 	r.next(exitOK, "version 2 came after version 3")
 	r.next(exitOK)
 	r.consume("a1 a2 a3 a2again b1")
