@@ -1,0 +1,43 @@
+package bus
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
+)
+
+// Parts is what a subscription works with. It is for packages that build on a bus, such as saga.
+type Parts struct {
+	Transport transport.Transport
+	// Inbox is nil if the subscription has none.
+	Inbox    *inbox.Inbox
+	Outboxes []*outbox.Outbox
+	Logger   *slog.Logger
+}
+
+// Parts returns the parts of the subscription of group on topic. If there is no such subscription,
+// it returns those that a new one would have.
+func (b *Bus) Parts(topic, group string) Parts {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	p := Parts{Transport: b.transport, Inbox: b.config.shared.Inbox, Outboxes: slices.Clone(b.config.boxes), Logger: b.config.logger}
+	subs, _ := b.overridden() // Run reports what is wrong
+	if i := indexOf(subs, topic, group); i >= 0 {
+		p.Inbox = subs[i].Settings.Inbox
+	}
+	return p
+}
+
+// WithHealthCheck adds the error of check to the subscription's problem in [Bus.Health]. The process
+// stays ready. check must be safe for concurrent use. A nil check is ignored.
+func WithHealthCheck(check func(context.Context) error) SubscribeOption {
+	return subscribeOption{apply: func(s *subscription) {
+		if check != nil {
+			s.checks = append(slices.Clip(s.checks), check)
+		}
+	}}
+}
