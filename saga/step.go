@@ -10,14 +10,15 @@ import (
 	"github.com/seambus/seambus/event"
 )
 
-// Step is a function of a saga, and says when it is called. [Start], [On], [AfterEnd] and
-// [OnDeadline] create steps. After a rollback a function is called again, so it should change only
-// its instance and the database of inbox.Tx.
+// Step is a function of a saga, and says when it is called. [Start], [On], [AfterEnd],
+// [OnDeadline] and [Ignore] create steps. After a rollback a function is called again, so it should
+// change only its instance and the database of inbox.Tx.
 type Step[S any] struct {
 	trigger
 
 	topic   *event.Topic
 	starts  bool
+	id      func(event.Event) string // nil unless the step is a Start or an On
 	call    func(context.Context, *Instance[S], event.Event) error
 	handler func(*runner[S]) bus.SubscribeOption
 	err     error
@@ -33,6 +34,10 @@ const (
 	onDeadline = "OnDeadline"
 )
 
+// NoInstance is the result of a step's function for the id if the event belongs to no instance. The
+// event then counts as handled, and nothing is stored for it.
+const NoInstance = "\x00no instance"
+
 var errNilFunc = errors.New("a function is nil")
 
 // Start is like [On], but the event also starts the instance if it has not started. fn then gets the
@@ -44,7 +49,7 @@ func Start[S any, E event.Event](topic *event.Topic, id func(E) string, fn func(
 }
 
 // On calls fn for each event of type E whose instance is open. id returns the instance's id: printable
-// text of 1 to 255 bytes. With any other id the event becomes a dead letter.
+// text of 1 to 255 bytes, or [NoInstance]. With any other id the event becomes a dead letter.
 //
 // An event that comes before the start is stored. fn then runs directly after the start, in its
 // transaction; an error of fn counts for the start event. So an event that always fails prevents the
@@ -54,9 +59,19 @@ func On[S any, E event.Event](topic *event.Topic, id func(E) string, fn func(con
 	if id == nil {
 		s.err = errors.Join(s.err, errors.New("the function for the id is nil"))
 	}
+	s.id = func(e event.Event) string { return id(e.(E)) }
 	s.handler = func(r *runner[S]) bus.SubscribeOption {
 		return bus.On(func(ctx context.Context, e E) error { return r.handleEvent(ctx, s.trigger, id(e), e) })
 	}
+	return s
+}
+
+// Ignore acknowledges the events of type E, and calls no step. Each type of a topic needs a step.
+//
+//	saga.Ignore[Order, Shipped](Orders)
+func Ignore[S any, E event.Event](topic *event.Topic) Step[S] {
+	s := eventStep(onEvent, topic, func(context.Context, *Instance[S], E) error { return nil })
+	s.handler = func(*runner[S]) bus.SubscribeOption { return bus.Ignore[E]() }
 	return s
 }
 
@@ -85,6 +100,9 @@ func eventStep[S any, E event.Event](kind string, topic *event.Topic, fn func(co
 
 // OnDeadline calls fn when the deadline of this name has passed; see [Instance.SetDeadline]. The name
 // must match [a-z0-9][a-z0-9-]{0,29}.
+//
+// If an event that was recorded after the deadline arrives first, fn runs in that event's transaction.
+// An error of fn then counts for that event too.
 func OnDeadline[S any](name string, fn func(context.Context, *Instance[S]) error) Step[S] {
 	s := Step[S]{trigger: trigger{kind: onDeadline, name: name}, err: event.CheckName("deadline", name)}
 	if fn == nil {
@@ -110,7 +128,7 @@ func (r *runner[S]) addSteps() error {
 		r.steps[s.trigger], starts = s, starts || s.starts
 	}
 	for i, s := range r.Steps {
-		if _, ok := r.steps[trigger{onEvent, s.topicName, s.name}]; s.kind == afterEnd && s.err == nil && !ok {
+		if s.kind == afterEnd && s.err == nil && r.steps[trigger{onEvent, s.topicName, s.name}].id == nil {
 			errs = append(errs, fmt.Errorf("step %d: %q has only an AfterEnd: add an On, which finds the id", i+1, s.name))
 		}
 	}

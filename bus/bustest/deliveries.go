@@ -82,15 +82,20 @@ func (ds *deliveries) number(log []*logged, recorded []Entry) {
 }
 
 // next returns the deliveries that may be sent now, sorted by name: the first unfinished one of each lane,
-// unless it was sent already.
+// unless it was sent already or a saga would keep it back.
 func (ds *deliveries) next(unordered bool, finished func(*delivery) bool) (next []*delivery) {
+	var first []*delivery
 	busy := make(map[place]bool)
 	for _, d := range ds.all {
 		lane := place{topic: d.Topic, group: d.group, key: d.Key}
 		if busy[lane] || d.sent && finished(d) {
 			continue
 		}
-		if busy[lane] = d.Key != "" && !unordered; !d.sent {
+		busy[lane] = d.Key != "" && !unordered
+		first = append(first, d)
+	}
+	for _, d := range first {
+		if !d.sent && !d.waitsInSaga(first) {
 			next = append(next, d)
 		}
 	}

@@ -11,7 +11,8 @@ const maxOrders = 1000
 
 // EveryOrder runs scenario once for each order in which its events may reach their groups. Events of
 // one key in one topic keep their order. All others may overtake each other, also those that handlers
-// record. Each run is a subtest with its own synctest bubble and kit.
+// record. A saga's deadline comes after the events that were recorded until its time, and before later
+// ones. Each run is a subtest with its own synctest bubble and kit.
 //
 // With [WithDatabase] there is no bubble, and EveryOrder also tries each pair of deliveries at the same
 // time: the second handler runs after the first one has returned, and before its inbox transaction

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"time"
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/saga"
@@ -13,7 +12,7 @@ type Order struct{ Paid, Reserved bool }
 
 var checkout = saga.Saga[Order]{Name: "checkout", Steps: []saga.Step[Order]{
 	saga.Start(Orders, Placed.PartitionKey, func(_ context.Context, o *saga.Instance[Order], e Placed) error {
-		o.SetDeadline("answers", time.Now().Add(e.Patience))
+		o.SetDeadline("answers", o.Time().Add(e.Patience))
 		return nil
 	}),
 	saga.On(Payments, Paid.PartitionKey, func(ctx context.Context, o *saga.Instance[Order], _ Paid) error {

@@ -25,8 +25,7 @@ type (
 	Paid     struct{ OrderID string }
 	Reserved struct{ OrderID string }
 	SoldOut  struct{ OrderID string }
-	// Decided has no EventID, so that the report would notice a decision that is made twice. Give your
-	// events one: a step that runs again after a restore then has no second effect.
+	// Decided needs no EventID: the saga derives an id that is the same after a restore.
 	Decided struct{ OrderID, Action string }
 )
 

@@ -13,7 +13,7 @@ var correct = map[string][]string{
 	"":       {"ship"},
 	soldOut:  {"cancel refund"},
 	unpaid:   {"cancel release"},
-	paidLate: {"ship", "cancel refund release"},
+	paidLate: {"cancel refund release"},
 }
 
 type report struct{ completed, compensated, wrong int }

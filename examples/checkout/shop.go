@@ -14,7 +14,7 @@ import (
 const (
 	soldOut  = "sold out"
 	unpaid   = "never paid"
-	paidLate = "paid at the deadline"
+	paidLate = "paid just after the deadline"
 )
 
 // order returns the order with number n. Three of ten have trouble.
@@ -50,13 +50,17 @@ func register(b *bus.Bus, box *outbox.Outbox) error {
 		}
 		return box.Record(ctx, inbox.Tx(ctx), Stock, Reserved{e.OrderID})
 	})
+	keepLedger(b, box.Dialect())
+	return checkout.Register(b, box)
+}
+
+func keepLedger(b *bus.Bus, dialect string) {
 	insert := `INSERT INTO ledger VALUES (?, ?)`
-	if box.Dialect() == "postgres" {
+	if dialect == "postgres" {
 		insert = `INSERT INTO ledger VALUES ($1, $2)`
 	}
 	bus.Handle(b, Decisions, "ledger", func(ctx context.Context, e Decided) error {
 		_, err := inbox.Tx(ctx).ExecContext(ctx, insert, e.OrderID, e.Action)
 		return err
 	})
-	return checkout.Register(b, box)
 }

@@ -41,6 +41,7 @@
 //	waiting.go              events that wait for a delay
 //	clock.go                the database's time, for delays and retentions
 //	stale.go                events that came after a later version
+//	queued.go               which events a saga has not finished
 //	members.go              heartbeats
 //	backfill.go             parks past events
 //	pastkeys.go             keeps older events from following them

@@ -3,7 +3,7 @@
 // # Tables
 //
 // seambus_sagas has one row for each instance, with its state, deadlines and early events. It is
-// created with the tables of the inbox. An erasure also adds entries to the inbox's seambus_audit.
+// created with the tables of the inbox. An erasure or an expiry also adds entries to the inbox's seambus_audit.
 //
 // # Files in reading order
 //
@@ -11,5 +11,7 @@
 //	writer.go    the [Writer] of package saga; it locks and saves an instance in a handler's transaction
 //	store.go     the [Store] of operators and of the inbox's sweep; it lists and deletes instances
 //	running.go   lists the open instances in pages, for the console
+//	expire.go    deletes instances that never started, with a record
+//	database.go  whether two pools lead to one database
 //	erase.go     erases an instance or one of its early events, for package erase
 package sagastore

@@ -11,7 +11,7 @@ import (
 	"github.com/seambus/seambus/internal/errtext"
 )
 
-// EachWaiting calls fn for each instance that no event has started. fn must not use the database.
+// EachWaiting calls fn for each instance that has early events. fn must not use the database.
 func (s *Store) EachWaiting(ctx context.Context, fn func(*Instance)) error {
 	return s.run.Within(dialect.LongPatience).Rows(ctx, s.db, func(rows *sql.Rows) error {
 		i, err := scanAll(rows)
@@ -19,29 +19,34 @@ func (s *Store) EachWaiting(ctx context.Context, fn func(*Instance)) error {
 			fn(&i)
 		}
 		return err
-	}, selectAll+`WHERE status = $1`, string(Waiting))
+	}, selectAll+`WHERE `+hasEarly)
 }
 
 // Erase deletes a finished instance, and any other one if unfinished is true. The audit gets an entry
 // for the instance and for each of its early events.
 func (s *Store) Erase(ctx context.Context, saga, id string, unfinished bool, by, why string) error {
-	const note = `INSERT INTO seambus_audit (who, why, action, grp, topic, partition_key, source, event_id, detail, at)
-VALUES ($1, $2, 'erase', $3, $4, $5, $6, $7, $8, {now})`
 	return s.locked(ctx, saga, id, func(ctx context.Context, tx dialect.Querier, i *Instance) error {
 		if i.Status != Finished && !unfinished {
 			return nil
 		}
-		for _, e := range i.Early {
-			if _, err := s.run.Exec(ctx, tx, note, by, why, saga, e.Topic, e.Envelope.PartitionKey, e.Envelope.Source, e.Envelope.ID, ""); err != nil {
-				return err
-			}
-		}
-		if _, err := s.run.Exec(ctx, tx, note, by, why, saga, "", id, "", "", "saga instance, "+string(i.Status)); err != nil {
+		return s.deleteWithRecord(ctx, tx, i, "erase", by, why)
+	})
+}
+
+// deleteWithRecord deletes a locked instance, and writes it and its early events to the audit.
+func (s *Store) deleteWithRecord(ctx context.Context, tx dialect.Querier, i *Instance, action, by, why string) error {
+	const note = `INSERT INTO seambus_audit (who, why, action, grp, topic, partition_key, source, event_id, detail, at)
+VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, {now})`
+	for _, e := range i.Early {
+		if _, err := s.run.Exec(ctx, tx, note, by, why, action, i.Saga, e.Topic, e.Envelope.PartitionKey, e.Envelope.Source, e.Envelope.ID, ""); err != nil {
 			return err
 		}
-		_, err := s.Delete(ctx, tx, saga, id)
+	}
+	if _, err := s.run.Exec(ctx, tx, note, by, why, action, i.Saga, "", i.ID, "", "", "saga instance, "+string(i.Status)); err != nil {
 		return err
-	})
+	}
+	_, err := s.Delete(ctx, tx, i.Saga, i.ID)
+	return err
 }
 
 // EraseEarly removes an early event from an instance. It deletes an instance that has no other one.
@@ -65,7 +70,7 @@ func (s *Store) EraseEarly(ctx context.Context, saga, id string, early Early) er
 // locked waits for a running step, and calls fn if the instance still exists.
 func (s *Store) locked(ctx context.Context, saga, id string, fn func(context.Context, dialect.Querier, *Instance) error) error {
 	return s.run.Pool.Short(ctx, func(ctx context.Context, tx dialect.Querier) error {
-		i := new(Instance)
+		i := &Instance{Saga: saga, ID: id}
 		switch err := i.scan(s.run.Row(ctx, tx, `SELECT `+content+` FROM seambus_sagas`+byKey+` {server FOR UPDATE}`, id, saga).Scan); {
 		case errors.Is(err, sql.ErrNoRows):
 			return nil

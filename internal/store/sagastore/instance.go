@@ -35,15 +35,35 @@ type Details struct {
 	Deadlines map[string]Deadline `json:"deadlines,omitempty"`
 	Early     []Early             `json:"early,omitempty"`
 	Skipped   []Skipped           `json:"skipped,omitempty"`
+	Recorded  *Recorded           `json:"recorded,omitempty"`
+	// Expiry is how long a waiting instance stays after its last event. It is zero in a row of an
+	// earlier release, which stays forever.
+	Expiry time.Duration `json:"expiry,omitempty"`
 }
+
+// Recorded is what the ids of an instance's events are derived from.
+type Recorded struct {
+	Seed string `json:"seed"`
+	// Counts says how often each content was recorded with this seed.
+	Counts map[string]int `json:"counts,omitempty"`
+}
+
+// DeadlineType is the type of a deadline's event.
+const DeadlineType = "seambus.saga.deadline"
 
 // Deadline is a deadline that is set. Only a scheduled event with this token is valid.
 type Deadline struct {
 	At    time.Time `json:"at"`
 	Token string    `json:"token"`
+	// These come from the event that has set the deadline. Its step needs them if it runs before its own
+	// event arrives.
+	Cause       string `json:"cause,omitempty"`
+	Correlation string `json:"correlation,omitempty"`
+	Baggage     string `json:"baggage,omitempty"`
 }
 
-// Early is an event that waits for the start of its instance.
+// Early is an event that waits for the start of its instance. If it was recorded after a deadline that
+// the start has set, it then waits for that deadline.
 type Early struct {
 	Topic    string          `json:"topic"`
 	Envelope *event.Envelope `json:"envelope"`

@@ -67,18 +67,29 @@ func (s *Store) Delete(ctx context.Context, x dialect.Execer, saga, id string) (
 	return s.run.Exec(ctx, x, deleteIt, id, saga)
 }
 
-// Sweep deletes about limit finished instances whose retention has ended, and returns their number.
-// It does nothing for a user without rights on the table, because most programs have no sagas.
-func (s *Store) Sweep(ctx context.Context, limit int) (n int64, _ error) {
-	ids, err := dialect.Collect(ctx, s.run, s.db, dialect.Column[string], `SELECT id FROM seambus_sagas `+firstDue, string(Finished), limit)
+// Sweep deletes about limit instances that have finished or never started, and whose time is over. It
+// returns their number. It does nothing for a user without rights on the table, because most programs
+// have no sagas.
+func (s *Store) Sweep(ctx context.Context, limit int) (int64, error) {
+	n, err := s.sweepFinished(ctx, limit)
 	if dialect.TroubleOf(err).HidesTable() {
 		return 0, nil
 	}
+	if err != nil || n > 0 {
+		return n, err
+	}
+	return s.expire(ctx, limit)
+}
+
+func (s *Store) sweepFinished(ctx context.Context, limit int) (n int64, _ error) {
+	const over = isDue + ` AND NOT (` + hasEarly + `)`
+	ids, err := dialect.Collect(ctx, s.run, s.db, dialect.Column[string],
+		`SELECT id FROM seambus_sagas {index seambus_sagas_due} WHERE `+over+` ORDER BY due_at LIMIT $2`, string(Finished), limit)
 	if err != nil || ids == nil {
 		return 0, err
 	}
 	q := &dialect.Query{Args: []any{string(Finished)}}
-	q.Add(`DELETE {mysql s} FROM seambus_sagas {mysql s FORCE INDEX (PRIMARY)} WHERE ` + isDue + ` AND `)
+	q.Add(`DELETE {mysql s} FROM seambus_sagas {mysql s FORCE INDEX (PRIMARY)} WHERE ` + over + ` AND `)
 	q.In(`id`, ids)
 	err = s.run.Pool.Short(ctx, func(ctx context.Context, tx dialect.Querier) (err error) { // READ COMMITTED locks no gaps
 		n, err = s.run.Exec(ctx, tx, q.String(), q.Args...)

@@ -1,0 +1,32 @@
+package sagastore
+
+import (
+	"context"
+	"database/sql"
+)
+
+// identity tells databases apart by their names, and by when their tables were created. It does not
+// name the server, because two addresses or two nodes of a cluster may lead to one database.
+const identity = `SELECT {postgres current_database()}{mysql database()}{sqlite (SELECT file FROM pragma_database_list WHERE name = 'main')},
+  coalesce({micros min(applied_at)}, 0) FROM seambus_migrations`
+
+// Differ reports whether two pools certainly lead to different databases or schemas. It returns false
+// if one does not answer.
+func Differ(ctx context.Context, a, b *sql.DB) bool {
+	var found [2]struct {
+		name    string
+		created int64
+	}
+	for i, db := range []*sql.DB{a, b} {
+		s, err := For(db)
+		if err != nil || s.run.Row(ctx, db, identity).Scan(&found[i].name, &found[i].created) != nil {
+			return false
+		}
+	}
+	return found[0] != found[1]
+}
+
+// Has reports whether the saga is known to have an instance.
+func (s *Store) Has(ctx context.Context, saga string) bool {
+	return s.run.Row(ctx, s.db, `SELECT 1 FROM seambus_sagas WHERE saga = $1 LIMIT 1`, saga).Scan(new(int)) == nil
+}

@@ -1,0 +1,109 @@
+package backlog
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+)
+
+// payloadsAtOnce is how many parked events one statement reads.
+const payloadsAtOnce = 100
+
+type lane struct{ topic, key string }
+
+// parkedKey has the id, because a database may give a number again after a failover.
+type parkedKey struct {
+	sequence int64
+	id       string
+}
+
+type parkedEvent struct {
+	instance string // empty if it is unknown
+	recorded time.Time
+}
+
+// readParked adds the events that wait in the inbox: retries, held keys and repairs. They delay only
+// the deadlines of their own instances. Dead letters delay none.
+func (r *Reader) readParked(ctx context.Context, v *View) error {
+	for _, topic := range r.cfg.Topics {
+		if awaits, err := r.cfg.Inbox.AwaitsPast(ctx, r.cfg.Group, topic); err != nil {
+			return err
+		} else if awaits {
+			v.add(time.Time{}, "a repair or backfill of topic %q has not ended", topic)
+		}
+	}
+	queued, err := r.cfg.Inbox.Queued(ctx, r.cfg.Group)
+	if err != nil {
+		return err
+	}
+	for _, q := range queued {
+		v.queued[q.Sequence] = q
+	}
+	queued = slices.DeleteFunc(queued, func(q inboxstore.Queued) bool { return r.topics[q.Topic] == nil })
+	if err := r.decodeNew(ctx, queued); err != nil {
+		return err
+	}
+	reasons := make(map[string]string)
+	for _, topic := range r.cfg.Topics {
+		reasons[topic] = fmt.Sprintf("earlier events of topic %q wait in the inbox", topic)
+	}
+	// An event cannot run before those ahead of it in its lane, so it counts with their time if that is
+	// later. Otherwise it would block the deadline for which one of them waits.
+	latest := make(map[lane]time.Time)
+	for _, q := range queued {
+		e, exists := r.parked[parkedKey{q.Sequence, q.ID}]
+		if !exists {
+			continue
+		}
+		l := lane{q.Topic, q.Lane}
+		if e.recorded.After(latest[l]) {
+			latest[l] = e.recorded
+		}
+		if p := (pending{latest[l], reasons[q.Topic], l}); e.instance == "" {
+			v.anyInstance = append(v.anyInstance, p)
+		} else {
+			v.byInstance[e.instance] = append(v.byInstance[e.instance], p)
+		}
+	}
+	return nil
+}
+
+// decodeNew makes r.parked describe the queued events. It reads each payload only once.
+func (r *Reader) decodeNew(ctx context.Context, queued []inboxstore.Queued) error {
+	before := r.parked
+	r.parked = make(map[parkedKey]parkedEvent, len(queued))
+	var missing []int64
+	for _, q := range queued {
+		key := parkedKey{q.Sequence, q.ID}
+		if e, known := before[key]; known {
+			r.parked[key] = e
+		} else {
+			missing = append(missing, q.Sequence)
+		}
+	}
+	for page := range slices.Chunk(missing, payloadsAtOnce) {
+		rows, err := r.cfg.Inbox.BySequences(ctx, page)
+		if err != nil {
+			return err
+		}
+		for i := range rows {
+			r.parked[parkedKey{rows[i].Sequence, rows[i].ID}] = r.decode(ctx, &rows[i])
+		}
+	}
+	return nil
+}
+
+func (r *Reader) decode(ctx context.Context, p *inboxstore.Parked) parkedEvent {
+	e := parkedEvent{recorded: p.Time}
+	if env, err := event.FromMessage(p.Message); err == nil {
+		e.instance = r.cfg.InstanceOf(ctx, p.Topic, env)
+		if !env.Time.IsZero() {
+			e.recorded = env.Time
+		}
+	}
+	return e
+}

@@ -1,0 +1,159 @@
+// Package backlog finds out whether a saga still has to handle events from before a time.
+//
+// An event passes an outbox, the broker, and perhaps the inbox's parked events. A [Reader] asks them
+// in this order, so that it misses no event that moves on meanwhile. The result is a [View].
+//
+// # Files in reading order
+//
+//	reader.go  shares one reading among many deadlines; asks the outboxes
+//	broker.go  what each kind of transport can tell
+//	parked.go  the inbox's parked events, whose instances are known
+package backlog
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
+)
+
+// Pause is the shortest time between two readings.
+const Pause = 100 * time.Millisecond
+
+// Config describes a saga.
+type Config struct {
+	Group string
+	// Topics are those of the saga's events, without the topic of its deadlines.
+	Topics    []string
+	Transport transport.Transport
+	Inbox     *inboxstore.QueueReader
+	Outboxes  []*outbox.Outbox
+	Log       *slog.Logger
+	// Ignores reports whether the saga calls no step for events of a type.
+	Ignores func(topic, eventType string) bool
+	// InstanceOf returns the id of an event's instance, or an empty string if it is unknown.
+	InstanceOf func(ctx context.Context, topic string, env *event.Envelope) string
+}
+
+// Reader reads the backlog of one saga. It is safe for concurrent use.
+type Reader struct {
+	cfg    Config
+	topics map[string]*topic
+
+	turn   chan struct{} // a lock for the fields below
+	last   *View
+	expiry time.Time // of last
+	parked map[parkedKey]parkedEvent
+}
+
+// New returns a reader. It sends no request.
+func New(cfg Config) *Reader {
+	r := &Reader{cfg: cfg, topics: make(map[string]*topic), turn: make(chan struct{}, 1)}
+	for _, name := range cfg.Topics {
+		r.topics[name] = &topic{name: name}
+	}
+	return r
+}
+
+// View is what a saga had not finished at one moment. It does not change.
+type View struct {
+	// Began is when the reading began.
+	Began time.Time
+
+	anyInstance []pending // events whose instance is unknown
+	byInstance  map[string][]pending
+	queued      map[int64]inboxstore.Queued
+}
+
+// pending stands for unfinished events. The zero time is before all deadlines.
+type pending struct {
+	since  time.Time
+	reason string
+	lane   lane // only of a parked event
+}
+
+// Blocks says why a deadline of an instance must wait, or returns an empty string. own is the number of
+// the parked event that asks, or zero. The events of its lane do not count, because they wait for it.
+func (v *View) Blocks(id string, deadline time.Time, own int64) string {
+	q, parked := v.queued[own]
+	for _, list := range [][]pending{v.anyInstance, v.byInstance[id]} {
+		for _, p := range list {
+			behindOwn := parked && p.lane == lane{q.Topic, q.Lane}
+			if !p.since.After(deadline) && !behindOwn {
+				return p.reason
+			}
+		}
+	}
+	return ""
+}
+
+// Waited returns for how long the event with this number was parked, or zero.
+func (v *View) Waited(sequence int64) time.Duration { return v.queued[sequence].Waited }
+
+func (v *View) add(since time.Time, format string, args ...any) {
+	v.anyInstance = append(v.anyInstance, pending{since: since, reason: fmt.Sprintf(format, args...)})
+}
+
+// Read returns a recent view that began at notBefore or later; a time in the future counts as now.
+// What cannot be read blocks all deadlines. Read fails only if ctx ends. Do not call it in a
+// transaction: it needs a connection of its own.
+func (r *Reader) Read(ctx context.Context, notBefore time.Time) (*View, error) {
+	if now := time.Now(); notBefore.After(now) {
+		notBefore = now
+	}
+	select {
+	case r.turn <- struct{}{}:
+		defer func() { <-r.turn }()
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	if left := time.Until(r.expiry); left > 0 {
+		if !r.last.Began.Before(notBefore) {
+			return r.last, nil
+		}
+		select {
+		case <-time.After(left):
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+	v := r.read(ctx)
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	r.last = v
+	r.expiry = time.Now().Add(max(Pause, time.Since(v.Began))) // reading takes half of the time at most
+	return v, nil
+}
+
+func (r *Reader) read(ctx context.Context) *View {
+	v := &View{Began: time.Now(), byInstance: make(map[string][]pending), queued: make(map[int64]inboxstore.Queued)}
+	for _, name := range r.cfg.Topics {
+		for _, box := range r.cfg.Outboxes {
+			readOutbox(ctx, v, box, name)
+		}
+		r.readBroker(ctx, v, r.topics[name])
+	}
+	if err := r.readParked(ctx, v); err != nil {
+		v.add(time.Time{}, "the inbox cannot be read: %v", err)
+	}
+	return v
+}
+
+// readOutbox adds the rows that are not published. A row that the broker has refused for good does not
+// count, like a dead letter.
+func readOutbox(ctx context.Context, v *View, box *outbox.Outbox, topic string) {
+	switch since, err := box.Oldest(ctx, topic); {
+	case dialect.TroubleOf(err) == dialect.Denied: // a process that only records may lack the right
+	case err != nil:
+		v.add(time.Time{}, "outbox %s cannot be read: %v", box.Name(), err)
+	case !since.IsZero():
+		v.add(since, "outbox %s has not published earlier events of topic %q", box.Name(), topic)
+	}
+}

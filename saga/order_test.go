@@ -1,0 +1,264 @@
+package saga_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/bus/bustest"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/saga"
+)
+
+var deadlines = event.NewTopic("test-deadlines", command{})
+
+func (k kit) pause(t *testing.T, topics ...*event.Topic) (resume func()) {
+	for _, topic := range topics {
+		must(t, k.Bus().Pause(topic, "test"))
+	}
+	return func() {
+		for _, topic := range topics {
+			must(t, k.Bus().Resume(topic, "test"))
+		}
+	}
+}
+
+// publishAt publishes an event whose producer's clock has shown at.
+func (k kit) publishAt(t *testing.T, topic *event.Topic, at time.Time, c command) {
+	env, err := topic.Encode(t.Context(), c)
+	must(t, err)
+	env.Time = at
+	must(t, k.Transport().Publisher().Publish(topic.Name(), env.Message()))
+}
+
+func waitOf(t *testing.T, b *bus.Bus) string {
+	for _, p := range b.Health(t.Context()) {
+		if p.Part == "subscription test-deadlines/test" && strings.Contains(p.Err.Error(), "waits, for") {
+			return fmt.Sprint(p.Err, " blocks=", p.Blocks)
+		}
+	}
+	return ""
+}
+
+func wantText(t *testing.T, got string, want ...string) {
+	t.Helper()
+	for _, part := range want {
+		if !strings.Contains(got, part) {
+			t.Errorf("want %q in %q", part, got)
+		}
+	}
+}
+
+func TestDeadlineAndLaterEventWaitForAnEarlierEvent(t *testing.T) {
+	inKit(t, newSaga(), func(t *testing.T, k kit) {
+		k.send(starts, do("after x 1m"))
+		resume := k.pause(t, answers)
+		k.Publish(answers, do("early"))
+		await.Virtual(2 * time.Minute)
+		k.Publish(rivals, do("late"))
+		await.Virtual(time.Minute)
+		must(t, hasLog(k.DB(), "after x 1m"))
+		wantText(t, waitOf(t, k.Bus()), `deadline "x"`, "1h0m0s at most", `topic "answers"`, "blocks=false")
+		resume()
+		k.wait(time.Minute)
+		must(t, hasLog(k.DB(), "after x 1m, early, due x, late"))
+		k.DeadLettered().Want(0)
+		if wait := waitOf(t, k.Bus()); wait != "" {
+			t.Errorf("health still says %s", wait)
+		}
+	})
+}
+
+func TestWaitOfADeadlineHasALimit(t *testing.T) {
+	s := newSaga()
+	s.DeadlineWait = 3 * time.Minute
+	inKit(t, s, func(t *testing.T, k kit) {
+		k.send(starts, do("after x 1m"))
+		resume := k.pause(t, answers)
+		k.Publish(answers, do("early"))
+		await.Virtual(4*time.Minute - time.Second)
+		must(t, hasLog(k.DB(), "after x 1m"))
+		await.Virtual(40 * time.Second)
+		must(t, hasLog(k.DB(), "after x 1m, due x"))
+		resume()
+	})
+}
+
+func TestDeadlineIsPunctualIfOnlyLaterEventsWait(t *testing.T) {
+	inKit(t, newSaga(), func(t *testing.T, k kit) {
+		k.send(starts, do("after x 1m"))
+		resumeDeadlines := k.pause(t, deadlines)
+		defer k.pause(t, answers)()
+		await.Virtual(70 * time.Second)
+		k.Publish(answers, do("late"))
+		resumeDeadlines()
+		synctest.Wait()
+		must(t, hasLog(k.DB(), "after x 1m, due x"))
+		k.Retried().Want(0)
+	})
+}
+
+func TestLaterEventRunsTheDeadlinesFromTheState(t *testing.T) {
+	inKit(t, newSaga(), func(t *testing.T, k kit) {
+		k.send(starts, do("after y 1m+after x 2m"))
+		resume := k.pause(t, deadlines)
+		await.Virtual(3 * time.Minute)
+		k.Record(answers, do("cancel x"))
+		await.Virtual(5 * time.Second)
+		const want = "after y 1m+after x 2m, due y, due x, cancel x"
+		must(t, hasLog(k.DB(), want))
+		resume()
+		k.Settle()
+		must(t, hasLog(k.DB(), want))
+	})
+}
+
+func TestEventBetweenTwoDeadlinesRunsBetweenThem(t *testing.T) {
+	inKit(t, newSaga(), func(t *testing.T, k kit) {
+		k.send(starts, do("after y 1m+after x 2m"))
+		resumeDeadlines, resume := k.pause(t, deadlines), k.pause(t, answers)
+		await.Virtual(90 * time.Second)
+		k.Publish(answers, do("between"))
+		await.Virtual(time.Minute)
+		resumeDeadlines()
+		await.Virtual(10 * time.Second)
+		must(t, hasLog(k.DB(), "after y 1m+after x 2m, due y"))
+		resume()
+		k.Settle()
+		must(t, hasLog(k.DB(), "after y 1m+after x 2m, due y, between, due x"))
+	})
+}
+
+func TestEarlyEventsAreOrderedWithTheDeadlinesOfTheStart(t *testing.T) {
+	inKit(t, newSaga(), func(t *testing.T, k kit) {
+		began := time.Now().Add(-time.Hour)
+		k.publishAt(t, answers, began.Add(2*time.Minute), do("late"))
+		k.publishAt(t, answers, began, do("behind it"))
+		k.Settle()
+		k.publishAt(t, starts, began, do("after x 1m"))
+		k.publishAt(t, starts, began.Add(time.Second), do("in time"))
+		k.Settle()
+		must(t, hasLog(k.DB(), "after x 1m, in time, due x, late, behind it"))
+	})
+}
+
+func TestEventInTheInboxDelaysOnlyItsOwnInstance(t *testing.T) {
+	for name, failure := range map[string]error{
+		"retry":    event.RetryAfter(errors.New("not yet"), 5*time.Minute),
+		"held key": event.Permanent(errors.New("never")),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				var fixed atomic.Bool
+				k := kit{bustest.New(t, bustest.WithBus(bus.WithOnDead(bus.HoldKey)))}
+				must(t, newSaga(saga.On(results, command.PartitionKey, func(ctx context.Context, in *instance, c command) error {
+					if !fixed.Load() {
+						return failure
+					}
+					return obey(ctx, in, c)
+				})).Register(k.Bus(), k.Outbox()))
+				k.Start()
+				k.send(starts, do("after x 1m"), command{ID: "b", Do: "after x 1m"})
+				k.Record(results, do("one"), do("two"))
+				await.Virtual(70 * time.Second)
+				must(t, hasLog(k.DB(), "after x 1m"))
+				wantText(t, string(rowOf(t, k.DB(), "b").State), "due x")
+				wantText(t, waitOf(t, k.Bus()), "in the inbox")
+				fixed.Store(true)
+				if errors.Is(failure, event.ErrPermanent) {
+					_, err := k.Inbox().Redrive(t.Context(), inbox.Order{Filter: inbox.Filter{Group: "test"}, By: "test", Why: "fixed"})
+					must(t, err)
+				}
+				k.wait(5 * time.Minute)
+				must(t, hasLog(k.DB(), "after x 1m, one, two, due x"))
+			})
+		})
+	}
+}
+
+func TestDeadlineWaitsForAnAnswerInTheOutboxOfItsService(t *testing.T) {
+	inKit(t, newSaga(), func(t *testing.T, k kit) {
+		k.send(starts, do("after x 10s"))
+		k.Stop()
+		k.Record(answers, do("early"))
+		await.Virtual(time.Minute)
+		_, err := k.DB().Exec(`UPDATE seambus_outbox SET state = 1, available_at = ? WHERE topic = 'answers'`, time.Now().Add(time.Minute).UnixMicro())
+		must(t, err)
+		k.Start()
+		await.Virtual(20 * time.Second)
+		wantText(t, waitOf(t, k.Bus()), "has not published")
+		k.Settle()
+		must(t, hasLog(k.DB(), "after x 10s, early, due x"))
+	})
+}
+
+func TestWrongOrMissingTimeRunsNoDeadlineEarly(t *testing.T) {
+	inKit(t, newSaga(), func(t *testing.T, k kit) {
+		k.send(starts, do("after x 1m"))
+		k.publishAt(t, answers, time.Now().Add(time.Hour), do("ahead"))
+		k.publishAt(t, answers, time.Time{}, do("after y 2m"))
+		k.Settle()
+		must(t, hasLog(k.DB(), "after x 1m, ahead, after y 2m"))
+	})
+}
+
+func TestDeadlineThatSetsItselfAgainCatchesUp(t *testing.T) {
+	inKit(t, saga.Saga[int]{Name: "test", Steps: []saga.Step[int]{
+		saga.Start(starts, command.PartitionKey, func(_ context.Context, in *saga.Instance[int], _ command) error {
+			in.SetDeadline("tick", in.Time())
+			return nil
+		}),
+		saga.On(answers, command.PartitionKey, func(_ context.Context, in *saga.Instance[int], _ command) error {
+			in.Finish()
+			return nil
+		}),
+		saga.OnDeadline("tick", func(_ context.Context, in *saga.Instance[int]) error {
+			in.State++
+			in.SetDeadline("tick", in.Time().Add(time.Second))
+			return nil
+		}),
+	}}, func(t *testing.T, k kit) {
+		began := time.Now().Add(-time.Hour)
+		resume := k.pause(t, deadlines)
+		k.publishAt(t, starts, began, do("start"))
+		await.Virtual(time.Second)
+		k.publishAt(t, answers, began.Add(105*time.Second), do("finish"))
+		await.Virtual(time.Second)
+		resume()
+		k.Settle()
+		if ticks := string(rowOf(t, k.DB(), "a").State); ticks != "105" {
+			t.Errorf("%s ticks, want 105", ticks)
+		}
+	})
+}
+
+func TestEveryOrderOffersOnlyOrdersThatASagaAllows(t *testing.T) {
+	t.Parallel()
+	var got []string
+	bustest.EveryOrder(t, func(t *testing.T, k *bustest.Kit) {
+		must(t, newSaga().Register(k.Bus(), k.Outbox()))
+		k.Start()
+		kit{k}.send(starts, do("after x 1m"))
+		k.Record(answers, do("a"))
+		k.Record(rivals, do("b"))
+		await.Virtual(2 * time.Minute)
+		k.Record(starts, do("late"))
+		k.Settle()
+		s, _, err := newSaga().Read(t.Context(), k.DB(), "a")
+		must(t, err)
+		got = append(got, strings.Join(s.Log[1:], " "))
+	})
+	if slices.Sort(got); !slices.Equal(got, []string{"a b due x late", "b a due x late"}) {
+		t.Errorf("the orders are %q", got)
+	}
+}
