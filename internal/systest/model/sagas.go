@@ -20,6 +20,9 @@ type SagaEvent struct {
 	Name, Topic                    string
 	Starts, Cancels, Finishes, Far bool
 	Due                            Time
+	// The event's time is not before Earliest. The saga could know of the event from Known on; zero
+	// means never.
+	Earliest, Known Time
 }
 
 // SagaStep is a committed call. Event is empty for the deadline.
@@ -58,10 +61,12 @@ func (s Saga) replay(forbid func(broken bool, p Promise, rule string)) {
 		i := slices.IndexFunc(s.Events, func(e SagaEvent) bool { return e.Name == step.Event })
 		if i < 0 {
 			forbid(deadline.Due == 0 || step.At < deadline.Due, OneState, "moved or cancelled deadline reached the saga")
+			forbid(s.overtakes(deadline.Due, s.Steps[n:]), InOrder, "saga's deadline overtook an earlier event")
 			deadline = SagaEvent{}
 			continue
 		}
 		e := s.Events[i]
+		forbid(deadline.Due != 0 && e.Earliest > deadline.Due, InOrder, "event overtook an earlier deadline of its saga")
 		forbid(n == 0 && !e.Starts, InOrder, "saga's step came before the start")
 		forbid(i < last[e.Topic], InOrder, "saga got a topic's events out of order")
 		last[e.Topic], finished = i, finished || e.Finishes
@@ -73,4 +78,11 @@ func (s Saga) replay(forbid func(broken bool, p Promise, rule string)) {
 	}
 	forbid(!finished && len(s.Skipped) > 0, OneState, "open saga has skipped an event")
 	forbid(deadline.Due != 0 && !deadline.Far, WorkEnds, "deadline never reached the saga")
+}
+
+// overtakes reports whether one of the steps is that of an event which was known before due.
+func (s Saga) overtakes(due Time, steps []SagaStep) bool {
+	return slices.ContainsFunc(s.Events, func(e SagaEvent) bool {
+		return e.Known != 0 && e.Known < due && slices.ContainsFunc(steps, func(step SagaStep) bool { return step.Event == e.Name })
+	})
 }
