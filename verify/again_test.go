@@ -90,6 +90,7 @@ func TestAnInterruptedOrderHandlesEachEventAgainOnlyOnce(t *testing.T) {
 		s.publish("a121")
 		await.Virtual(time.Minute)
 		s.applied(all)
+		s.want("unknown Applied=20 OnItsWay=100 Held=1", "repeat it")
 		if err := s.in.Repair(s.Context(), "billing", "orders", interrupt, "ada", "test"); !strings.Contains(fmt.Sprint(err), "backfill --again") {
 			s.Fatalf("a repair continues the order: %v", err)
 		}

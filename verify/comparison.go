@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/store/scan"
+	"github.com/seambus/seambus/outbox"
 )
 
 const defaultMaxIDs = 1000
@@ -26,6 +27,7 @@ type comparison struct {
 	sides   []*side
 	known   fate.Group
 	matched numbers // of the inbox's ids whose events were found in an outbox
+	reuses  []reuse
 	result  Group
 
 	done, total int64
@@ -37,6 +39,7 @@ type side struct {
 
 	suspects []suspect
 	latest   map[uint64]latest // by the hash of a key
+	operator *outbox.Operator  // reads payloads; nil until then
 }
 
 // suspect is a published event of which the group had no record. A stopped group may have millions, so the
@@ -96,6 +99,10 @@ func (c *comparison) match(ctx context.Context, s *side, rows []outboxstore.Entr
 	if err != nil {
 		return err
 	}
+	reuses, err := s.readReuses(ctx, rows, records)
+	if err != nil {
+		return err
+	}
 	for i := range rows {
 		row := &rows[i]
 		record := records[row.Identity]
@@ -107,7 +114,9 @@ func (c *comparison) match(ctx context.Context, s *side, rows []outboxstore.Entr
 		if c.tooLate(row.Recorded) {
 			continue
 		}
-		if a := c.fate(s, row, record, inboxstore.KeyVersion{}, fate.Broker{}); a.Inferred {
+		if facts := reuses[row.Seq]; facts != nil {
+			c.countReuse(s, row, facts)
+		} else if a := c.fate(s, row, record, inboxstore.KeyVersion{}, fate.Broker{}); a.Inferred {
 			s.suspects = append(s.suspects, suspect{row.Seq, maphash.Comparable(c.seed, row.Identity)})
 		} else {
 			c.count(row, a)

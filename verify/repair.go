@@ -15,7 +15,6 @@ import (
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
-	"github.com/seambus/seambus/outbox"
 )
 
 // Order is an operator's request for a repair.
@@ -26,7 +25,8 @@ type Order struct {
 	DryRun bool
 	// OutOfOrder also repairs keys of which the group already has a later event, or lacks one from before
 	// [Options] Since. The missing events then reach the handler whatever their versions, and may
-	// overwrite newer data with older data.
+	// overwrite newer data with older data. OutOfOrder also stores events as stale of which it is unknown
+	// whether their ids were reused.
 	OutOfOrder bool
 }
 
@@ -36,6 +36,9 @@ type Order struct {
 //
 // Repair includes events that are unknown only because the broker does not say whether it has them. If it
 // does have them, the inbox drops its copies.
+//
+// If the group has applied another event with the id of a missing one, Repair stores the missing one as a
+// stale event. A redrive of stale events then applies it once; see [inbox.Operator.Redrive].
 //
 // If the repair of a group fails, Repair continues with the others, and returns the report with the error.
 // Live events of that group may then wait until Repair is called again; see [inbox.Operator.Repair]. Repair
@@ -59,6 +62,15 @@ func Repair(ctx context.Context, services []Service, o Options, order Order) (*R
 		}
 	})
 	return r, cmp.Or(failed, err)
+}
+
+// doubtRepair notes an unfinished repair, because no event of the group moves until it ends.
+func (c *comparison) doubtRepair(ctx context.Context) {
+	if unfinished, _, err := c.inbox.Repairing(ctx); err != nil {
+		c.doubt(fmt.Sprintf("not compared completely: %v", err))
+	} else if unfinished {
+		c.doubt("live events wait for a repair or a backfill with --again: if it was interrupted, repeat it with the same flags")
+	}
 }
 
 func (c *comparison) repair(ctx context.Context, order Order) error {
@@ -92,6 +104,7 @@ type step struct {
 	suspect       bool
 	overtaken     bool
 	early         bool // published before [Options] Since
+	reused        bool // the group has applied another event with its id
 }
 
 // given is false for an event that the operator has not selected, or that is not missing and already overtaken.
@@ -100,9 +113,18 @@ func (s *step) given() bool { return s.suspect || !s.early && !s.overtaken }
 // breaksOrder is true for a missing event that is overtaken, and for an event that the repair would overtake.
 func (s *step) breaksOrder() bool { return s.suspect && s.overtaken || s.early && !s.overtaken }
 
-// plan returns the steps in order, and counts them in the result. An earlier event of a missing one's key
-// may still be on its way. It is a step too, because it would otherwise be handled later.
+// plan returns the steps in order, and counts them in the result.
 func (c *comparison) plan(ctx context.Context, order Order) ([]step, error) {
+	c.result.Repaired, c.result.Refused = 0, 0
+	steps, err := c.planAbsent(ctx, order)
+	reused := c.reuseSteps(order)
+	c.result.Repaired += int64(len(reused))
+	return append(steps, reused...), err
+}
+
+// planAbsent plans the events of which the group has no record. An earlier event of a missing one's key
+// may still be on its way. It is a step too, because it would otherwise be handled later.
+func (c *comparison) planAbsent(ctx context.Context, order Order) ([]step, error) {
 	if c.suspects() == 0 {
 		return nil, nil
 	}
@@ -120,7 +142,6 @@ func (c *comparison) plan(ctx context.Context, order Order) ([]step, error) {
 			refused[s.key] = true // also the key's other events, so that they do not overtake this one
 		}
 	}
-	c.result.Repaired, c.result.Refused = 0, 0
 	kept := steps[:0]
 	for i, s := range steps {
 		if s.suspect && refused[s.key] {
@@ -146,7 +167,7 @@ func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error)
 		recorded := row.Recorded.UnixMicro()
 		turns[s] = max(turns[s], recorded) // a clock that went back must not reorder the rows of one outbox
 		overtaken := outdated(row, version) && (!found || c.overtaken(s, row, version))
-		steps = append(steps, step{s, row.Seq, recorded, turns[s], c.keyOf(row), found, overtaken, row.Published.Before(c.options.Since)})
+		steps = append(steps, step{s, row.Seq, recorded, turns[s], c.keyOf(row), found, overtaken, row.Published.Before(c.options.Since), false})
 	})
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.turn, b.turn) })
 	return steps, err
@@ -155,16 +176,10 @@ func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error)
 // payloadPage is how many events with their payloads are read at once.
 const payloadPage = 100
 
-func (c *comparison) give(ctx context.Context, steps []step, add func(*message.Message, string) error) (err error) {
-	operators := make(map[*side]*outbox.Operator)
-	for _, s := range c.sides {
-		if operators[s], err = outbox.NewOperator(s.given.DB, outbox.WithTablePrefix(s.given.Prefix)); err != nil {
-			return err
-		}
-	}
+func (c *comparison) give(ctx context.Context, steps []step, add func(*message.Message, string) error) error {
 	c.total += int64(len(steps))
 	for page := range slices.Chunk(steps, payloadPage) {
-		msgs, err := load(ctx, operators, page)
+		msgs, err := load(ctx, page)
 		for i := 0; i < len(msgs) && err == nil; i++ {
 			err = add(msgs[i], "")
 		}
@@ -177,13 +192,13 @@ func (c *comparison) give(ctx context.Context, steps []step, add func(*message.M
 }
 
 // load returns the message of each step.
-func load(ctx context.Context, operators map[*side]*outbox.Operator, steps []step) (all []*message.Message, err error) {
+func load(ctx context.Context, steps []step) (all []*message.Message, err error) {
 	seqs, msgs := make(map[*side][]int64), make(map[*side]map[int64]*message.Message)
 	for _, s := range steps {
 		seqs[s.from] = append(seqs[s.from], s.seq)
 	}
 	for from := range seqs {
-		if msgs[from], err = operators[from].Messages(ctx, seqs[from]...); err != nil {
+		if msgs[from], err = from.messages(ctx, seqs[from]); err != nil {
 			return nil, err
 		}
 	}
@@ -197,6 +212,9 @@ func load(ctx context.Context, operators map[*side]*outbox.Operator, steps []ste
 		}
 		if delete(msg.Metadata, metadata.Overtaken); s.overtaken {
 			msg.Metadata[metadata.Overtaken] = "true"
+		}
+		if delete(msg.Metadata, metadata.Reused); s.reused {
+			msg.Metadata[metadata.Reused] = "true"
 		}
 		all = append(all, msg)
 	}

@@ -66,6 +66,9 @@ type Group struct {
 	// counts those that need [Order] OutOfOrder.
 	Repaired int64 `json:"repaired"`
 	Refused  int64 `json:"refused"`
+	// Reused counts the missing events whose ids the group has applied for other events. [Repair] stores
+	// them as stale events, which take effect only after a redrive.
+	Reused int64 `json:"reused"`
 
 	// Each list has at most [Options] MaxIDs events.
 	MissingEvents []Event `json:"missing_events,omitempty"`
@@ -84,6 +87,8 @@ type Event struct {
 	Type string `json:"type,omitempty"`
 	// Overtaken is true if the group has applied or parked a later event of the key.
 	Overtaken bool `json:"overtaken,omitempty"`
+	// Reused is true if the group has applied another event with this id.
+	Reused bool `json:"reused,omitempty"`
 }
 
 func (g *Group) status() Status {

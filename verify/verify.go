@@ -79,6 +79,8 @@ func compare(ctx context.Context, services []Service, o *Options, repair func(*c
 			c.result.Doubts = doubt(c.result.Doubts, "not compared completely: %v", err)
 		} else if c.repairs {
 			repair(c)
+		} else {
+			c.doubtRepair(ctx)
 		}
 		c.result.Status = c.result.status()
 		r.Groups = append(r.Groups, c.result)
