@@ -1,9 +1,9 @@
 // Package fate answers the question "what became of this event in this group?". It is the only place
 // that decides what it means that a group has no record of an event.
 //
-// The stores read [Facts]. The pure function [Of] makes an [Answer] of them. Packages verify, erase
-// and trail call it, and status and swapstatus get its answers from verify. A caller leaves out the
-// facts that it has not read, and then gets a less certain answer.
+// The stores read [Facts]. The pure function [Of] makes an [Answer] of them. Packages verify, erase,
+// trail and status call it, and swapstatus gets its answers from verify. A caller leaves out the facts
+// that it has not read, and then gets a less certain answer.
 //
 // Read facts.go first, then fate.go.
 package fate

@@ -3,6 +3,7 @@ package fate
 import (
 	"cmp"
 	"fmt"
+	"time"
 )
 
 // State is what became of an event in a group.
@@ -86,7 +87,7 @@ func Of(f *Facts) Answer {
 		a.Inferred = true
 	}
 	if e.Erased { // it stays open, because the broker may have a copy
-		return Answer{State: Erased, Open: a.Open}
+		return Answer{State: Erased, Open: a.Open, Inferred: a.Inferred}
 	}
 	return a
 }
@@ -97,6 +98,9 @@ func (g *Group) handling(name string) Type {
 	}
 	return g.Types[""]
 }
+
+// markDelay is how long a relay normally takes at most to mark a row that it has published.
+const markDelay = time.Minute
 
 // infer judges a published event of which the group has no record.
 func (f *Facts) infer() Answer {
@@ -110,7 +114,8 @@ func (f *Facts) infer() Answer {
 		return Answer{State: OnItsWay, Reason: "the group is paused", Open: true}
 	case f.InSnapshot: // the inbox would drop it, and a repair would apply its change twice
 		return Answer{State: Applied, Kind: RecordDropped, Reason: "a backfill's snapshot contains its change"}
-	case mayBeIgnored && (t.Sure.Equal(t.Until) || e.Published.Before(t.Sure)):
+	case mayBeIgnored && e.Recorded.Before(t.Sure) && e.Published.Before(t.Sure.Add(markDelay)),
+		mayBeIgnored && t.Sure.Equal(t.Until):
 		return Answer{State: Ignored, Reason: "the group ignored its type at that time", Open: open}
 	}
 	if state, why := f.excuse(); why != "" {

@@ -187,7 +187,28 @@ func (s *Sweeper) storeTypes(ctx context.Context, r *retentions) (err error) {
 		return nil
 	}
 	for sub, t := range s.cfg.Served.types.Range {
-		err = errors.Join(err, s.cfg.Store.SetTypes(ctx, sub.(inboxstore.Subscription), t.(consume.Types)))
+		err = errors.Join(err, s.cfg.Store.UpdateTypes(ctx, sub.(inboxstore.Subscription), t.(consume.Types).After))
 	}
 	return err
+}
+
+// stopPatience limits how long confirmTypes delays a shutdown.
+const stopPatience = 2 * time.Second
+
+// confirmTypes stores that this process has ignored its types until now. Otherwise, if the next release
+// handles such a type, the events since the last sweep would look like those that a restore has lost.
+func (s *Sweeper) confirmTypes(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopPatience)
+	defer cancel()
+	for sub, value := range s.cfg.Served.types.Range {
+		t := value.(consume.Types)
+		if !slices.Contains(slices.Collect(maps.Values(t.Ignored)), true) {
+			continue
+		}
+		err := s.cfg.Store.UpdateTypes(ctx, sub.(inboxstore.Subscription), t.Confirm)
+		if err != nil && dialect.TroubleOf(err) != dialect.Denied { // each sweep reports missing rights
+			s.cfg.Log.Get().WarnContext(ctx, "ignored types not stored at shutdown", slog.Any("error", err))
+			return
+		}
+	}
 }

@@ -56,6 +56,7 @@ func New(cfg Config) *Sweeper { return &Sweeper{cfg: cfg} }
 // returns when ctx ends.
 func (s *Sweeper) Run(ctx context.Context) {
 	s.cfg.Log.Borrow(ctx)
+	defer s.confirmTypes(ctx)
 	if s.cfg.Store.Shared() {
 		var watcher sync.WaitGroup
 		defer watcher.Wait()

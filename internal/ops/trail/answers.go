@@ -90,7 +90,7 @@ func (s *search) answerFor(ctx context.Context, e *Event, service *Service, g *i
 	case pause != nil && slices.Contains([]fate.State{fate.NotDue, fate.Unpublished, fate.OnItsWay}, a.State):
 		step.What, step.Text = Waiting, "for the end of a pause: "+paused(pause)
 		e.add(step)
-	case a.Inferred:
+	case a.Inferred && a.State != fate.Erased:
 		e.add(step)
 	}
 	return nil

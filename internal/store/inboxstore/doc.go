@@ -66,5 +66,5 @@
 //	search.go               the [Searcher] of package erase; it only reads
 //	erase.go                erases a dead letter, or whatever else a group has of an event
 //	                        (a discard that erases its letter uses [Store.Erase] in parked.go)
-//	verify.go, verifyunreadable.go  the [Reader] of package verify; it only reads
+//	verify.go, verifyunreadable.go  the [Reader] of the facts for package fate; it only reads
 package inboxstore

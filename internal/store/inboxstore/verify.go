@@ -1,6 +1,7 @@
 package inboxstore
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"math"
@@ -19,6 +20,8 @@ type GroupReader struct {
 	Topic, Group string
 	// Span has the ids that were not handled before the time given to [OpenReader].
 	Span scan.Span
+	// Parked is true if the group has a parked event that is not discarded.
+	Parked bool
 	// Facts are the stored settings. Stamp is their Began by the database's clock. Both are zero if the
 	// subscription has stored none.
 	Facts fate.Group
@@ -63,8 +66,8 @@ func (s *GroupReader) setTypes(stored []byte) {
 		s.Facts.Types = make(map[string]fate.Type)
 	}
 	for name, ignored := range t.Ignored {
-		until := s.tables.Time(t.Until[name])
-		s.Facts.Types[name] = fate.Type{Ignored: ignored, Sure: until, Until: until}
+		sure := cmp.Or(t.Sure[name], t.Until[name])
+		s.Facts.Types[name] = fate.Type{Ignored: ignored, Sure: s.tables.Time(sure), Until: s.tables.Time(t.Until[name])}
 	}
 }
 
@@ -77,12 +80,14 @@ func OpenReader(ctx context.Context, db *sql.DB, since time.Time) (*Reader, erro
 	tables := in.tables
 	var topic, group string
 	var span scan.Span
-	return in, tables.Each(ctx, `SELECT topic, grp, coalesce(min(n), 0), coalesce(max(n), 0), count(n)
+	var parked int
+	return in, tables.Each(ctx, `SELECT topic, grp, coalesce(min(n), 0), coalesce(max(n), 0), count(n), 0
 FROM (SELECT topic, grp, CASE WHEN {micros handled_at} >= $1 THEN seq END AS n FROM seambus_inbox) e GROUP BY topic, grp
-UNION ALL SELECT DISTINCT topic, grp, 0, 0, 0 FROM seambus_parked`,
-		[]any{tables.Micros(since)}, []any{&topic, &group, &span.First, &span.Last, &span.Rows}, func() {
+UNION ALL SELECT DISTINCT topic, grp, 0, 0, 0, CASE state WHEN 'discarded' THEN 0 ELSE 1 END FROM seambus_parked`,
+		[]any{tables.Micros(since)}, []any{&topic, &group, &span.First, &span.Last, &span.Rows, &parked}, func() {
 			s := in.Of(topic, group)
 			s.Span = s.Span.With(span)
+			s.Parked = s.Parked || parked != 0
 		})
 }
 
