@@ -140,3 +140,13 @@ func (c *comparison) lag(ctx context.Context, counter transport.Lagger) (n int64
 	}
 	return n, err
 }
+
+// lags reports whether the broker is known to have messages for the group.
+func (c *comparison) lags(ctx context.Context) bool {
+	counter, ok := swap.TransportFor(c.service.Transport, c.Topic).(transport.Lagger)
+	if !ok {
+		return false
+	}
+	n, err := c.lag(ctx, counter)
+	return err == nil && n > 0
+}

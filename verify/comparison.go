@@ -81,7 +81,7 @@ func (c *comparison) run(ctx context.Context) error {
 			return err
 		}
 	}
-	c.doubtProducers()
+	c.doubtProducers(ctx)
 	if c.suspects() > 0 {
 		if err := c.judge(ctx); err != nil {
 			return err

@@ -98,9 +98,24 @@ func (c *comparison) judgeEffect(e *inboxstore.Effect, reached time.Time) {
 		if _, dated := madeAt(e); !dated && slices.ContainsFunc(owners, func(s *side) bool { return !s.KeptFrom.IsZero() }) {
 			c.doubt("an orphan whose id has no time may also have waited, for retries or an operator, until the outbox deleted it: compare with your data")
 		}
-	case len(owners) == 0 && slices.ContainsFunc(c.sides, func(s *side) bool { return e.Handled.After(s.DeletedBefore) }):
+	case len(owners) == 0 && slices.ContainsFunc(c.sidesOf(e.Source), func(s *side) bool { return e.Handled.After(s.DeletedBefore) }):
 		c.doubt(fmt.Sprintf("the group also gets events from %q, which no given outbox has: also name that service", e.Source))
 	}
+}
+
+// sidesOf returns the outboxes that have events of a source in any topic. If there are none, it returns all.
+func (c *comparison) sidesOf(source string) (found []*side) {
+	for _, s := range c.sides {
+		for _, sources := range s.Sources {
+			if slices.Contains(sources, source) {
+				found = append(found, s)
+			}
+		}
+	}
+	if found == nil {
+		return c.sides
+	}
+	return found
 }
 
 // idSkew is how far the clock of a producer, which is in its ids, may be ahead.
@@ -134,11 +149,11 @@ func madeAt(e *inboxstore.Effect) (time.Time, bool) {
 }
 
 // doubtProducers notes if the group may lack events that the comparison does not see.
-func (c *comparison) doubtProducers() {
+func (c *comparison) doubtProducers(ctx context.Context) {
 	switch {
 	case c.partial:
 		c.doubt("an outbox that may have events of the topic was not compared")
-	case len(c.sides) == 0:
+	case len(c.sides) == 0, c.quiet && (c.inbox.Parked || c.lags(ctx)):
 		c.doubt("no given outbox has events of the topic: also name the service that publishes it")
 	}
 	for _, s := range c.sides {

@@ -31,6 +31,7 @@ type subscription struct {
 	inbox     *inboxstore.GroupReader
 	noInbox   error // why inbox is nil
 	producers []*producer
+	quiet     bool // no outbox has an event of the topic, so each may be its producer
 	partial   bool // an outbox could not be read, or keeps nothing
 }
 
@@ -56,6 +57,9 @@ func survey(ctx context.Context, services []Service, o *Options, r *Report) []*s
 	r.UnreadTopics = slices.Compact(r.UnreadTopics)
 	for _, s := range subs {
 		s.partial = partial
+		if s.quiet = s.producers == nil; s.quiet {
+			s.producers = producers
+		}
 	}
 	doubtSelection(subs, o, r)
 	return subs

@@ -39,6 +39,9 @@ func (f *facts) judge() Topic {
 	t := Topic{Topic: f.topic, Route: f.target()}
 	for i := range f.plans {
 		state, text := f.plans[i].judge(t.Route)
+		if f.quiet && state == Waiting {
+			text += "; if this service never publishes the topic, leave it out"
+		}
 		t.Parts = append(t.Parts, Part{"outbox of " + f.plans[i].service.Name, state, text})
 	}
 	for _, g := range f.groups {

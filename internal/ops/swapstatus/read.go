@@ -94,12 +94,13 @@ type facts struct {
 	services []Service
 	options  Options
 
+	quiet  bool // no outbox has an event of the topic
 	plans  []plan
 	groups []*group
 	doubts []string
 }
 
-// plan is the plan of an outbox that has events of the topic.
+// plan is the plan of an outbox that may publish the topic.
 type plan struct {
 	swap.Plan
 	service *Service
@@ -123,20 +124,33 @@ func (g *group) finished() bool {
 }
 
 func (f *facts) read(ctx context.Context, producers []producer) error {
+	var routed, others []plan
 	for _, p := range producers {
-		stored := p.plans[f.topic]
+		stored, planned := p.plans[f.topic]
 		has, err := p.tables.Has(ctx, f.topic)
 		if err != nil {
 			return fmt.Errorf("an outbox of %s cannot be read: %w", p.service.Name, err)
 		}
-		if has || stored.Change.Follows {
-			stored.Transport = cmp.Or(stored.Transport, p.service.route("").Transport)
+		stored.Transport = cmp.Or(stored.Transport, p.service.route("").Transport)
+		switch _, configured := p.service.Routes[f.topic]; {
+		case has || stored.Change.Follows:
 			f.plans = append(f.plans, plan{stored, p.service})
+		case planned || configured:
+			routed = append(routed, plan{stored, p.service})
+		default:
+			others = append(others, plan{stored, p.service})
 		}
 	}
 	until := time.Now() // after the plans were read, so after their changes began
 	if err := f.compare(ctx, until); err != nil {
 		return err
+	}
+	// Each outbox may publish a quiet topic. Only a saga's own service publishes its deadlines.
+	if f.quiet = f.plans == nil; f.quiet {
+		f.plans = routed
+		if routed == nil || !slices.ContainsFunc(f.groups, func(g *group) bool { return f.topic == g.Group.Group+"-deadlines" }) {
+			f.plans = slices.Concat(routed, others)
+		}
 	}
 	for _, g := range f.groups {
 		if err := f.readProgress(ctx, g, until); err != nil {
