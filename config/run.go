@@ -9,7 +9,7 @@ import (
 )
 
 // Run runs the bus until ctx ends, and then closes everything; see [bus.Bus.Run]. If the file has
-// settings for a subscription that is not registered, Run returns an [Error] at once.
+// settings for a subscription that is not registered, or retires one that is, Run returns an [Error] at once.
 func (s *Stack) Run(ctx context.Context) error {
 	if err := s.checkRegistered(); err != nil {
 		return errors.Join(err, s.Close())
@@ -44,7 +44,8 @@ func (s *Stack) RunWith(ctx context.Context, serve func(ctx context.Context) err
 	return errors.Join(err, <-ended, s.Close())
 }
 
-// checkRegistered reports the settings that belong to nothing in this program.
+// checkRegistered reports the settings that belong to nothing in this program, and retired
+// subscriptions that it still handles.
 func (s *Stack) checkRegistered() error {
 	var problems []Problem
 	for name := range s.config.Subscriptions {
@@ -52,6 +53,11 @@ func (s *Stack) checkRegistered() error {
 		if !s.bus.Handles(topic, group) {
 			problems = append(problems, s.config.problem("is not handled by this program",
 				"register a handler of group "+group+" on topic "+topic+", or remove the subscription from the configuration", "subscriptions", name))
+		}
+	}
+	for _, name := range s.config.Retired {
+		if topic, group, _ := strings.Cut(name, "/"); s.bus.Handles(topic, group) {
+			problems = append(problems, s.config.problem(shown(name)+" is handled by this program", "remove its handlers, or remove it from the list", "retired"))
 		}
 	}
 	if len(problems) > 0 {

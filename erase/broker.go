@@ -11,6 +11,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/fate"
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -18,14 +19,21 @@ import (
 
 const retentionTimeout = 30 * time.Second
 
-// peek finds events that only the broker has, because their producer has no outbox.
+// peek finds the events that wait on brokers. Only the broker has those of a producer without an outbox.
 func (in *inboxTables) peek(ctx context.Context, s *search) error {
 	for _, service := range in.users {
 		for _, sub := range in.groups {
+			if !s.coversTopic(sub.Topic) || slices.Contains(s.Retired, sub) {
+				continue
+			}
 			used, _ := swap.All(service.Transport, sub.Topic)
 			for _, t := range used {
-				if broker, ok := t.(transport.Peeker); ok && !isLog(t) {
+				switch broker, ok := t.(transport.Peeker); {
+				case isLog(t), t == nil && len(service.Logs) > 0:
+				case ok:
 					s.peek(ctx, broker, sub)
+				case t == nil || t.Capabilities().Durable:
+					s.unseen = append(s.unseen, sub)
 				}
 			}
 		}
@@ -36,12 +44,20 @@ func (in *inboxTables) peek(ctx context.Context, s *search) error {
 func (s *search) peek(ctx context.Context, broker transport.Peeker, sub subscription) {
 	err := broker.Peek(ctx, sub.Topic, sub.Group, func(msg *message.Message) {
 		if e := eventOf(sub.Topic, msg); e.ID != "" && s.concerns(e) {
-			s.item(e)
+			it := s.item(e)
+			it.waits = append(it.waits, sub)
 		}
 	})
 	if err != nil {
+		s.unseen = append(s.unseen, sub)
 		s.doubtf("it is unknown which events wait on the broker for group %q: %v", sub.Group, err)
 	}
+}
+
+// onBroker says whether an event waits for a group.
+func (s *search) onBroker(it *item, sub subscription) fate.Broker {
+	has := slices.Contains(it.waits, sub) || slices.ContainsFunc(s.logs, func(l *logTables) bool { return l.hasFor(it, sub.Group) })
+	return fate.Broker{Has: has, Lacks: !has && !slices.Contains(s.unseen, sub)}
 }
 
 // eventOf names the event of a message as an inbox without a decoder does.

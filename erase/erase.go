@@ -49,8 +49,11 @@ type Order struct {
 	// Keys selects all events of these partition keys, and the saga instances with these ids. IDs
 	// selects single events. Together they must have between 1 and 1,000 values.
 	Keys, IDs []string
-	// Topics limits the order to these topics, and leaves out saga instances. Default: all.
+	// Topics limits the order to these topics and their dead letters, and leaves out saga instances.
+	// Default: all.
 	Topics []string
+	// Retired are groups that will not run again. No event waits for them, unless their inbox has parked it.
+	Retired []transport.Subscription
 	// Unhandled also erases events that a group has yet to handle, and unfinished saga instances. Their
 	// work then never happens. By default they are listed and stay unchanged in all tables.
 	Unhandled bool

@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/fate"
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/internal/store/scan"
 	"github.com/seambus/seambus/transport"
@@ -56,7 +57,7 @@ func (l *logTables) read(ctx context.Context, s *search) error {
 	err := l.run.Each(ctx, `SELECT topic, part FROM seambus_log_partitions ORDER BY topic, part`, nil, []any{&r.topic, &r.part},
 		func() { parts = append(parts, r.position) })
 	for _, p := range parts {
-		if err == nil && s.coversTopic(p.topic) {
+		if err == nil { // any topic may have dead letters of a selected one
 			err = l.readPartition(ctx, s, p)
 		}
 	}
@@ -84,31 +85,41 @@ FROM seambus_log WHERE topic = $1 AND part = $2 AND position >= $3 ORDER BY posi
 					e.ID = fmt.Sprintf("partition %d, position %d", at.part, at.next)
 				}
 				if s.concerns(e) {
-					l.add(s, e, at, uuid, strings.HasPrefix(headers, metadata.ErasedInLog))
+					l.add(s, e, at, uuid, msg.Metadata[event.MetaDeadTopic], strings.HasPrefix(headers, metadata.ErasedInLog))
 				}
 			})
 	}
 	return err
 }
 
-func (l *logTables) add(s *search, e *Item, at position, uuid string, erased bool) {
+// add notes a message. If it is a dead letter, diedOn is the topic of its event.
+func (l *logTables) add(s *search, e *Item, at position, uuid, diedOn string, erased bool) {
 	p := place{Place: Place{Service: l.service, Name: "log", State: metadata.Erased}, stage: inLog}
 	if erased {
 		e.Type = ""
-		s.item(e).add(p)
+	}
+	it := s.item(e)
+	kept := map[string]string{event.MetaID: e.ID, event.MetaSource: e.Source, event.MetaPartitionKey: e.Key, event.MetaType: erasedType}
+	if diedOn != "" {
+		kept[event.MetaDeadTopic] = diedOn
+		it.letter = true
+		ofSelected := slices.ContainsFunc(s.byID[e.ID], func(other *item) bool { return other.selected && other.Topic == diedOn })
+		it.selected = it.selected || (s.coversTopic(diedOn) || ofSelected) && s.names(e)
+	}
+	if erased {
+		it.add(p)
 		return
 	}
 	p.State, p.erase = "published", func(ctx context.Context) error {
 		// The log has no audit, so the row says who has erased it.
 		headers := metadata.ErasedInLog + encode(fmt.Sprintf("at %s by %s: %s", time.Now().UTC().Format(time.RFC3339), s.By, s.Why)) + "," +
-			encode(map[string]string{event.MetaID: e.ID, event.MetaSource: e.Source, event.MetaPartitionKey: e.Key, event.MetaType: erasedType})[1:]
+			encode(kept)[1:]
 		return l.run.Pool.Short(ctx, func(ctx context.Context, tx dialect.Querier) error {
 			_, err := l.run.Exec(ctx, tx, `UPDATE seambus_log SET metadata = $5, payload = $6 WHERE topic = $1 AND part = $2 AND position = $3 AND message_uuid = $4`,
 				at.topic, at.part, at.next, uuid, headers, []byte(erasedPayload))
 			return err
 		})
 	}
-	it := s.item(e)
 	it.add(p)
 	l.rows[it] = append(l.rows[it], at)
 }
@@ -116,6 +127,15 @@ func (l *logTables) add(s *search, e *Item, at position, uuid string, erased boo
 func encode[T string | map[string]string](v T) string {
 	text, _ := json.Marshal(v) //nolint:errchkjson // strings always encode
 	return errtext.ASCIIJSON(text)
+}
+
+// hasFor reports whether the log has a copy of the event that a group has not passed.
+func (l *logTables) hasFor(it *item, group string) bool {
+	return slices.ContainsFunc(l.rows[it], func(at position) bool {
+		return !slices.ContainsFunc(l.readers, func(r reader) bool {
+			return r.group == group && r.topic == at.topic && r.part == at.part && r.next > at.next
+		})
+	})
 }
 
 // addUnread adds the groups without an inbox that have not passed the event.
@@ -131,10 +151,9 @@ func (l *logTables) addUnread(s *search, it *item) {
 		if hasReaders = true; !s.hasGroup(r.topic, r.group) {
 			s.doubtf("group %q reads topic %q, but no given service has this subscription: also name that service", r.group, r.topic)
 		}
-		hasInbox := slices.ContainsFunc(s.inboxes, func(in *inboxTables) bool {
-			return slices.Contains(in.groups, subscription{Topic: r.topic, Group: r.group})
-		})
-		if !hasInbox && slices.ContainsFunc(l.rows[it], func(at position) bool { return at.part == r.part && at.next >= r.next }) {
+		sub := subscription{Topic: r.topic, Group: r.group}
+		hasInbox := slices.ContainsFunc(s.inboxes, func(in *inboxTables) bool { return slices.Contains(in.groups, sub) })
+		if !hasInbox && l.hasFor(it, r.group) && s.fate(it, sub, fate.Group{}, "").Open {
 			unread(groupName(r.group))
 		}
 	}

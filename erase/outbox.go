@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/seambus/seambus/internal/fate"
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/outbox"
@@ -32,7 +33,7 @@ func (o *outboxTables) read(ctx context.Context, s *search) error {
 	return o.store.EachWithID(ctx, s.ids(), func(row outboxstore.Found) {
 		it := s.item(&Item{Topic: row.Topic, Source: row.Source, ID: row.ID, Key: row.Key, Type: row.Type})
 		p := place{Place: Place{Service: o.service, Name: "outbox", State: metadata.Erased}, stage: inOutbox, sequence: row.Seq}
-		it.discarded = it.discarded || row.State == outbox.StateDiscarded
+		it.event = fate.Event{Row: row.State, Erased: row.Erased, Recorded: row.Recorded, Published: time.Now().Add(-row.Age)}
 		if row.State == outbox.StateScheduled {
 			p.sequence = math.MaxInt64
 		}

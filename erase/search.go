@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
+	"github.com/seambus/seambus/internal/fate"
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/internal/store/scan"
 )
@@ -23,9 +25,12 @@ type search struct {
 	keys map[string]bool
 	// byID has the ids to look up. Another topic or source may use the same id for an event that is not
 	// selected.
-	byID   map[string][]*item
-	items  []*item
-	doubts []string // of the latest run
+	byID  map[string][]*item
+	items []*item
+
+	// These fields are those of the latest run.
+	doubts []string
+	unseen []subscription // whose broker has not shown what waits
 }
 
 // item is an event or a saga instance.
@@ -33,15 +38,17 @@ type item struct {
 	Item
 
 	selected bool
+	letter   bool    // a dead letter on a topic, which need not have a group
 	before   []place // when the item was first erased
 	sighting
 }
 
 // sighting is what one run of a search has seen of an item.
 type sighting struct {
-	places    []place
-	discarded bool // in the outbox, so no group expects it
-	inFlight  bool // a relay may still be sending it
+	places   []place
+	event    fate.Event
+	waits    []subscription // on a broker other than the transport sql
+	inFlight bool           // a relay may still be sending it
 }
 
 // stage orders the erasure. Groups are first, so each has its record before the event is gone. Sagas
@@ -95,7 +102,7 @@ func newSearch(ctx context.Context, services []Service, o Order) (*search, error
 // run first collects the ids of the keys from all tables, and then reads all places of these ids. One
 // pass would not do: a decoder may give an event a key that only the inbox knows.
 func (s *search) run(ctx context.Context) error {
-	s.doubts = nil
+	s.doubts, s.unseen = nil, nil
 	for _, it := range s.items {
 		it.sighting = sighting{}
 	}
@@ -142,7 +149,7 @@ func (s *search) addGroups(it *item) {
 	for _, l := range s.logs {
 		l.addUnread(s, it)
 	}
-	if !s.hasGroup(it.Topic, "") {
+	if !it.letter && !s.hasGroup(it.Topic, "") {
 		s.doubtf("no given service has a group of topic %q: also name its consumers", it.Topic)
 	}
 	if it.inFlight && s.logs != nil {
@@ -153,7 +160,8 @@ func (s *search) addGroups(it *item) {
 // hasGroup reports whether a given service has this group of a topic. An empty group means any.
 func (s *search) hasGroup(topic, group string) bool {
 	fits := func(sub subscription) bool { return sub.Topic == topic && cmp.Or(group, sub.Group) == sub.Group }
-	return slices.ContainsFunc(s.services, func(of Service) bool { return slices.ContainsFunc(of.Subscriptions, fits) }) ||
+	return slices.ContainsFunc(s.Retired, fits) ||
+		slices.ContainsFunc(s.services, func(of Service) bool { return slices.ContainsFunc(of.Subscriptions, fits) }) ||
 		slices.ContainsFunc(s.inboxes, func(in *inboxTables) bool { return slices.ContainsFunc(in.groups, fits) })
 }
 
@@ -172,8 +180,13 @@ func (s *search) lookForHit(h scan.Hit) {
 
 func (s *search) ids() []string { return slices.Sorted(maps.Keys(s.byID)) }
 
+// coversTopic reports whether the order selects a topic, or the one whose dead letters it has by default.
 func (s *search) coversTopic(topic string) bool {
-	return len(s.Topics) == 0 || slices.Contains(s.Topics, topic)
+	name, dead := strings.CutSuffix(topic, "_dead")
+	return len(s.Topics) == 0 || slices.ContainsFunc(s.Topics, func(chosen string) bool {
+		group, found := strings.CutPrefix(name, chosen+"_")
+		return topic == chosen || dead && found && s.hasGroup(chosen, group)
+	})
 }
 
 // concerns reports whether e may be a selected event.
@@ -195,9 +208,11 @@ func (s *search) item(e *Item) *item {
 	}
 	it := same[i]
 	it.Source, it.Key, it.Type = cmp.Or(it.Source, e.Source), cmp.Or(it.Key, e.Key), cmp.Or(it.Type, e.Type)
-	it.selected = it.selected || s.coversTopic(e.Topic) && (s.keys[e.Key] || slices.Contains(s.IDs, e.ID))
+	it.selected = it.selected || s.coversTopic(e.Topic) && s.names(e)
 	return it
 }
+
+func (s *search) names(e *Item) bool { return s.keys[e.Key] || slices.Contains(s.IDs, e.ID) }
 
 func (s *search) selected() []*item {
 	return slices.DeleteFunc(slices.Clone(s.items), func(it *item) bool { return !it.selected })

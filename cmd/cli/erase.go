@@ -43,7 +43,7 @@ Exit codes: 0 erased, 4 nothing was found, 5 something is kept, 7 something coul
 	flags.StringArrayVar(&f.files, "config", nil, "configuration `FILE` of a service; repeat it for each producer and consumer"+envHelp)
 	flags.StringArrayVar(&f.order.Keys, "key", nil, "all events of this partition key, and the saga instances with this id; may be repeated")
 	flags.StringArrayVar(&f.order.IDs, "id", nil, "the event with this id; may be repeated")
-	flags.StringArrayVar(&f.order.Topics, "topic", nil, "only events of this topic, and no saga instances; may be repeated")
+	flags.StringArrayVar(&f.order.Topics, "topic", nil, "only events of this topic and their dead letters, and no saga instances; may be repeated")
 	flags.BoolVar(&f.order.Unhandled, "unhandled", false, "also erase unhandled events and unfinished sagas; their work then never happens")
 	flags.BoolVar(&f.order.DryRun, "dry-run", false, "list the events and change nothing")
 	flags.StringVar(&f.order.By, "by", "", "who you are, for the audit")
@@ -64,6 +64,7 @@ func (f *eraseFlags) run(c *cobra.Command, _ []string) (err error) {
 			return err
 		}
 	}
+	f.order.Retired = all.retired(nil)
 	r, err := erase.Events(c.Context(), searched, f.order)
 	switch {
 	case err != nil:
@@ -161,7 +162,8 @@ func (f *eraseFlags) print(out io.Writer, r *erase.Report) error {
 func (f *eraseFlags) verdict(r *erase.Report) error {
 	switch kept := slices.ContainsFunc(r.Items, func(it erase.Item) bool { return it.Result == erase.Kept }); {
 	case kept && !f.order.Unhandled:
-		return fmt.Errorf("%w: repeat the command when the events are handled, or add --unhandled to give them up", errKept)
+		return fmt.Errorf("%w: repeat the command when the events are handled, or add --unhandled to give them up; "+
+			"if a group will not run again, list it under retired in its configuration", errKept)
 	case kept:
 		return errKept
 	case len(r.Doubts) > 0:

@@ -66,6 +66,9 @@ func (f *serviceFlags) open(c *cobra.Command) (_ *traced, err error) {
 		}
 		t.all = append(t.all, to)
 	}
+	for i := range t.all {
+		t.all[i].Retired = t.retired(nil)
+	}
 	return t, nil
 }
 

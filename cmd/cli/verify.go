@@ -71,6 +71,7 @@ func (f *verifyFlags) run(c *cobra.Command, _ []string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, all.close()) }()
+	f.options.Retired = all.retired(f.options.Retired)
 	r, err := all.with(c.Context(), func(services []verify.Service) (*verify.Report, error) {
 		if f.repair {
 			return verify.Repair(c.Context(), services, f.options, f.order)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/fate"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -52,13 +53,13 @@ func (w *Watcher) ageOfLag(ctx context.Context, s *Service, sub transport.Subscr
 	if age <= groupLimit && int64(len(rows)) < lag { // the other events may be much older
 		return nil
 	}
-	if age > groupLimit && s.mayHaveHandled(ctx, sub, row.ID) { // the waiting events may be from another producer
+	if age > groupLimit && s.mayHaveFinished(ctx, sub, row) { // the waiting events may be from another producer
 		return nil
 	}
 	return &transport.GroupState{Lag: lag, Oldest: age}
 }
 
-func (s *Service) mayHaveHandled(ctx context.Context, sub transport.Subscription, id string) bool {
+func (s *Service) mayHaveFinished(ctx context.Context, sub transport.Subscription, row *outbox.Row) bool {
 	if s.Inbox == nil {
 		return true
 	}
@@ -66,8 +67,19 @@ func (s *Service) mayHaveHandled(ctx context.Context, sub transport.Subscription
 	if err != nil {
 		return true
 	}
-	found, err := in.HandledByID(ctx, id)
-	return err != nil || slices.ContainsFunc(found, func(h inbox.Handled) bool { return h.Group == sub.Group && h.Topic == sub.Topic })
+	known, err := in.Inspect(ctx)
+	if err != nil {
+		return true
+	}
+	f := &fate.Facts{
+		Event: fate.Event{Type: row.Type, Row: row.State, Recorded: row.Recorded, Published: row.Published},
+		Group: &known.Of(sub.Topic, sub.Group).Facts, Now: time.Now(),
+	}
+	found, err := in.HandledByID(ctx, row.ID)
+	if slices.ContainsFunc(found, func(h inbox.Handled) bool { return h.Group == sub.Group && h.Topic == sub.Topic }) {
+		f.Record = fate.RecordApplied
+	}
+	return err != nil || !fate.Of(f).Open
 }
 
 // unpublished returns the lag of a stopped service whose broker was in its process. Such a service

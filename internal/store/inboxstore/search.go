@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 
-	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/store/scan"
 )
@@ -20,14 +19,6 @@ func OpenSearcher(ctx context.Context, db *sql.DB) (*Searcher, error) {
 		return nil, err
 	}
 	return &Searcher{run: run}, nil
-}
-
-// EachSubscription calls fn for each subscription that has stored its settings.
-func (s *Searcher) EachSubscription(ctx context.Context, fn func(Subscription, consume.Types)) error {
-	var sub Subscription
-	var types []byte
-	return s.run.Each(ctx, `SELECT topic, grp, types FROM seambus_retentions ORDER BY grp`, nil, []any{&sub.Topic, &sub.Group, &types},
-		func() { fn(sub, decodeTypes(types)) })
 }
 
 // EachOfKeys calls fn for the parked and handled events of these keys. It also calls fn without an

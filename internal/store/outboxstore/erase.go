@@ -57,18 +57,21 @@ type Found struct {
 	Erased bool
 	// Age is the time since the row was published, discarded or erased. Otherwise it is undefined.
 	Age time.Duration
+	// Recorded is by this process's clock.
+	Recorded time.Time
 }
 
 // EachWithID calls fn for the events with these ids.
 func (o *Eraser) EachWithID(ctx context.Context, ids []string, fn func(Found)) error {
 	var f Found
-	var micros int64
+	var micros, recorded int64
 	add := func() {
 		f.Age = -duration(micros)
+		f.Recorded = time.Now().Add(duration(recorded))
 		fn(f)
 	}
-	const names = `SELECT topic, source, event_id, partition_key, type, seq, `
-	dest := []any{&f.Topic, &f.Source, &f.ID, &f.Key, &f.Type, &f.Seq, &f.State, &f.Erased, &micros}
+	const names = `SELECT topic, source, event_id, partition_key, type, seq, coalesce({until created_at}, 0), `
+	dest := []any{&f.Topic, &f.Source, &f.ID, &f.Key, &f.Type, &f.Seq, &recorded, &f.State, &f.Erased, &micros}
 	if err := o.run.EachWithID(ctx, names+`'scheduled', false, 0 FROM seambus_outbox_scheduled WHERE seq > 0 AND `, ids, dest, add); err != nil {
 		return err
 	}
