@@ -19,6 +19,8 @@ type fault struct {
 	// cause returns when the infrastructure is back, or calls world.isBack at that time.
 	cause func(*world)
 	round round
+	// prepare changes the world before its files are written. It may be nil.
+	prepare func(*world)
 
 	replica bool
 	// only is the role whose database has the fault. Default: both roles share one database.
@@ -34,6 +36,8 @@ type fault struct {
 	// unseen is true if the broker leaves the waiting events with a frozen process for 30 s or more.
 	// No other process knows of that stall.
 	unseen bool
+	// reusesIDs is true if two events have one id. The ids that verify lists then cannot be compared.
+	reusesIDs bool
 }
 
 // harm says whether something that Seambus cannot prevent follows from a fault.
@@ -120,5 +124,5 @@ func allCases() (all []testCase) {
 	add(fault{name: "migration from v0.2.0 behind a reader", cause: migrateBehindReaders, release: secondRelease, round: last},
 		postgresSQL, mariadbSQL)
 	add(fault{name: "migration from v0.2.0 with another search_path", cause: migrateWithSearchPath, release: secondRelease}, postgresSQL)
-	return all
+	return append(all, runbookCases()...)
 }

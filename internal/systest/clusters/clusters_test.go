@@ -83,7 +83,9 @@ func runCase(t *testing.T, s *shared, c testCase, r *result) {
 	w.awaitFlow()
 	w.endLoad()
 	*r = w.judge()
-	w.verifyAndRepair(r)
+	if !c.reusesIDs {
+		w.verifyAndRepair(r)
+	}
 	w.stop(producer)
 	w.stop(consumer)
 }

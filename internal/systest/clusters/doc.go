@@ -6,5 +6,7 @@
 // unless it sees that the fault has happened. Package model then compares what the producers have
 // committed with what the handlers have committed, and `seambus verify` must agree with it.
 //
-// To add a case, write its fault and list it in cases_test.go.
+// Other cases follow the runbooks of the manual under the same load, with the real command.
+//
+// To add a case, write its fault and list it in cases_test.go, or in runbooks_test.go.
 package clusters

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -38,20 +39,36 @@ func (w *world) startAll(release string) {
 // start starts two processes and waits until they are ready.
 func (w *world) start(r role, release string, settings ...string) {
 	for n := range 2 {
-		p := &process{role: r, name: fmt.Sprint(r, n+1)}
-		p.log = filepath.Join(w.dir, fmt.Sprintf("%s-%d.log", p.name, len(w.processes)))
-		log, err := os.Create(p.log)
-		check(w.t, err)
-		p.cmd = exec.CommandContext(w.t.Context(), w.services[release], p.name, w.file(r))
-		p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = append(w.environment(p.name), settings...), log, log
-		p.input, err = p.cmd.StdinPipe()
-		check(w.t, err)
-		check(w.t, p.cmd.Start())
-		check(w.t, log.Close())
-		w.t.Cleanup(func() { _ = p.cmd.Wait() }) // after a failure, the end of the context kills the process
-		w.processes = append(w.processes, p)
-		w.awaitLine(p, "service: ready")
+		w.startOne(r, fmt.Sprint(r, n+1), release, settings)
 	}
+}
+
+func (w *world) startOne(r role, name, release string, settings []string) {
+	p := &process{role: r, name: name}
+	p.log = filepath.Join(w.dir, fmt.Sprintf("%s-%d.log", p.name, len(w.processes)))
+	log, err := os.Create(p.log)
+	check(w.t, err)
+	p.cmd = exec.CommandContext(w.t.Context(), w.services[release], p.name, w.file(r))
+	p.cmd.Env = slices.Concat(w.environment(p.name), w.variables, settings, []string{"SERVICE_GROUPS=" + strings.Join(w.groups, " ")})
+	p.cmd.Stdout = log
+	p.cmd.Stderr = log
+	p.input, err = p.cmd.StdinPipe()
+	check(w.t, err)
+	check(w.t, p.cmd.Start())
+	check(w.t, log.Close())
+	w.t.Cleanup(func() { _ = p.cmd.Wait() }) // after a failure, the end of the context kills the process
+	w.processes = append(w.processes, p)
+	w.awaitLine(p, "service: ready")
+}
+
+// deploy writes the role's file again, and replaces its processes one after the other.
+func (w *world) deploy(r role, settings ...string) {
+	w.configure(r)
+	for _, p := range w.running(r) {
+		w.shutDown(p)
+		w.startOne(r, p.name, "", settings)
+	}
+	w.notef("the %ss are deployed", r)
 }
 
 func (w *world) running(r role) []*process {
@@ -68,11 +85,13 @@ func (w *world) endLoad() {
 	}
 }
 
-func (w *world) stop(r role) {
-	for _, p := range w.running(r) {
+func (w *world) stop(r role) { w.shutDown(w.running(r)...) }
+
+func (w *world) shutDown(processes ...*process) {
+	for _, p := range processes {
 		check(w.t, p.input.Close())
 	}
-	for _, p := range w.running(r) {
+	for _, p := range processes {
 		timer := time.AfterFunc(2*time.Minute, func() { _ = p.cmd.Process.Kill() })
 		if err := p.cmd.Wait(); err != nil {
 			w.t.Errorf("%s did not shut down: %v", p.name, err)

@@ -80,7 +80,7 @@ func (w *world) verifyFinds(want findings) {
 	w.expect("missing only for verify", never, without(got.lost, want.lost))
 	w.expect("orphans only for the checker", never, without(want.orphans, got.orphans))
 	w.expect("orphans only for verify", never, without(got.orphans, want.orphans))
-	wantStatus, wantApplied := 0, len(groups)*w.dbOf[producer].primary.count(`SELECT count(*) FROM writes`)-len(want.lost)
+	wantStatus, wantApplied := 0, len(w.groups)*w.dbOf[producer].primary.count(`SELECT count(*) FROM writes`)-len(want.lost)
 	if len(want.lost)+len(want.orphans) > 0 {
 		wantStatus = exitMissing
 	}

@@ -1,14 +1,18 @@
 package clusters
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/systest/model"
 )
 
 type role string
@@ -33,12 +37,25 @@ type world struct {
 	processes []*process
 	// began and back are the start and the end of the fault.
 	began, back time.Time
+
+	// groups are those of the consumers that start next.
+	groups []string
+	// retired is a subscription that the consumers' file lists as retired.
+	retired string
+	// transports replaces the files' line for the transport, if it is set.
+	transports string
+	// events has the tables of the transport sql. Default: they are in the services' database.
+	events *database
+	// variables are given to each process that starts.
+	variables []string
+	// addFacts tells the checker what an operator has done. It may be nil.
+	addFacts func(*model.History)
 }
 
 func newWorld(t *testing.T, s *shared, c testCase) *world {
 	s.starting.Lock()
 	defer s.starting.Unlock()
-	w := &world{shared: s, testCase: c, t: t, dir: newDirectory(t, "case-"), dbOf: map[role]*database{}}
+	w := &world{shared: s, testCase: c, t: t, dir: newDirectory(t, "case-"), dbOf: map[role]*database{}, groups: slices.Clone(groups)}
 	w.db = newDatabase(t, c.layout, c.replica)
 	w.notef("logs are in %s, servers in %s", w.dir, w.db.dir)
 	if c.transport == "Kafka" {
@@ -49,6 +66,11 @@ func newWorld(t *testing.T, s *shared, c testCase) *world {
 		if c.only != "" && c.only != r {
 			w.dbOf[r] = newDatabase(t, c.layout, false)
 		}
+	}
+	if c.prepare != nil {
+		c.prepare(w)
+	}
+	for _, r := range []role{producer, consumer} {
 		w.configure(r)
 		if c.release == "" {
 			run(t, w.migration(r))
@@ -58,17 +80,31 @@ func newWorld(t *testing.T, s *shared, c testCase) *world {
 }
 
 func (w *world) configure(r role) {
-	transport := map[string]string{
+	text := fmt.Sprintf("version: 1\nservice: %s\n%s\ndatabases:\n  main: {url: \"${env:%[1]s_URL}\"}\n",
+		r, cmp.Or(w.transports, "transport: "+w.transportURL()))
+	if w.events != nil {
+		text += "  events: {url: \"${env:events_URL}\"}\n"
+	}
+	if r == producer {
+		text += "outboxes:\n  default: {database: main}\n"
+	} else {
+		text += "inbox: {database: main}\nsubscriptions:\n"
+		for _, g := range w.groups {
+			text += "  orders/" + g + ": {}\n"
+		}
+		if w.retired != "" {
+			text += "retired: [" + w.retired + "]\n"
+		}
+	}
+	check(w.t, os.WriteFile(w.file(r), []byte(text), 0o600))
+}
+
+func (w *world) transportURL() string {
+	return map[string]string{
 		"sql":   "sql://main",
 		"Kafka": "kafka://" + w.kafka + "?prefix=" + w.prefix(),
 		"SQS":   "sqs://eu-west-1?fanout=sns&create=true&endpoint=" + w.sqs + "&prefix=" + w.prefix(),
 	}[w.transport]
-	parts := map[role]string{
-		producer: "outboxes:\n  default: {database: main}",
-		consumer: "inbox: {database: main}\nsubscriptions:\n  orders/single: {}\n  orders/batch: {}",
-	}[r]
-	text := fmt.Sprintf("version: 1\nservice: %s\ntransport: %s\ndatabases:\n  main: {url: \"${env:%[1]s_URL}\"}\n%[3]s\n", r, transport, parts)
-	check(w.t, os.WriteFile(w.file(r), []byte(text), 0o600))
 }
 
 func (w *world) file(r role) string { return filepath.Join(w.dir, string(r)+".yaml") }
@@ -81,6 +117,9 @@ func (w *world) environment(name string) []string {
 	env := []string{"HOME=" + w.dir, "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test", "AWS_EC2_METADATA_DISABLED=true"}
 	for r, d := range w.dbOf {
 		env = append(env, string(r)+"_URL="+d.url(name))
+	}
+	if w.events != nil {
+		env = append(env, "events_URL="+strings.Replace(w.events.url(name), "/shop", "/events", 1))
 	}
 	return env
 }

@@ -2,7 +2,7 @@
 //
 // `service NAME FILE` runs the bus of a configuration file until its standard input ends. With an
 // outbox it records events until it reads a line. With an inbox it handles them in two groups. It
-// logs JSON to its standard output.
+// logs JSON to its standard output. variants.go has the variables that change what it does.
 //
 // The tests also build it with earlier releases. What v0.1.0 lacks is in recent.go.
 package main
@@ -10,12 +10,12 @@ package main
 import (
 	"bufio"
 	"context"
-	"crypto/rand"
 	"database/sql"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,7 +25,6 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 )
 
@@ -36,20 +35,7 @@ const (
 	probePeriod    = 10 * time.Second // as in Kubernetes; frequent probes would clear the pool of bad connections
 )
 
-// changed has no version, so that the inbox cannot hide a wrong order.
-type changed struct {
-	ID  string `json:"id"`
-	Key string `json:"key"`
-}
-
-func (changed) EventType() string      { return "order.changed" }
-func (e changed) EventID() string      { return e.ID }
-func (e changed) PartitionKey() string { return e.Key }
-
-var (
-	orders = event.NewTopic("orders", changed{})
-	log    = slog.New(slog.NewJSONHandler(os.Stdout, nil))
-)
+var log = slog.New(slog.NewJSONHandler(os.Stdout, nil))
 
 func main() {
 	if err := run(os.Args[1], os.Args[2]); err != nil {
@@ -77,13 +63,13 @@ func run(name, file string) error {
 		}
 		stop()
 	}()
-	if stack.Inbox() == nil {
+	switch {
+	case stack.Inbox() == nil:
 		go produce(load, stack, name)
-	} else {
-		bus.Handle(stack.Bus(), orders, "single", func(ctx context.Context, e changed) error {
-			return apply(ctx, "single", e)
-		}, bus.WithMiddleware(timeHandler))
-		handleBatches(stack.Bus())
+	case hasVersions:
+		consume[counted](stack.Bus())
+	default:
+		consume[changed](stack.Bus())
 	}
 	go probe(ctx, stack.Bus())
 	return errors.Join(stack.Run(ctx), stack.Close())
@@ -110,23 +96,47 @@ func write(stack *config.Stack, key string) error {
 	defer logWait(time.Now())
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	box, a, b := stack.Outbox("default"), changed{rand.Text(), key}, changed{rand.Text(), key}
+	box, a, b := stack.Outbox("default"), newChanged(key), newChanged(key)
 	return box.InTx(ctx, func(tx *sql.Tx) error {
 		if err := insert(ctx, tx, "writes", key, a, b); err != nil {
 			return err
 		}
-		return box.Record(ctx, tx, orders, a, b)
+		if !hasVersions {
+			return box.Record(ctx, tx, orders, a, b)
+		}
+		var version uint64
+		//nolint:gosec // placeholders differ between databases, and this program has made the key
+		if err := tx.QueryRowContext(ctx, `SELECT count(*) FROM writes WHERE owner = '`+key+`'`).Scan(&version); err != nil {
+			return err
+		}
+		return box.Record(ctx, tx, orders, counted{a, version - 1}, counted{b, version})
 	})
 }
 
-func apply(ctx context.Context, group string, events ...changed) error {
+func consume[E order](b *bus.Bus) {
+	for _, group := range singleGroups {
+		bus.Handle(b, orders, group, func(ctx context.Context, e E) error {
+			switch {
+			case group != "single":
+			case e.PartitionKey() == rejectedKey:
+				return bus.Permanent(errors.New("no such warehouse"))
+			case slices.Contains(delayedKeys, e.PartitionKey()):
+				return bus.RetryAfter(errors.New("out of stock"), time.Hour)
+			}
+			return apply(ctx, group, e)
+		}, bus.WithMiddleware(timeHandler))
+	}
+	handleBatches[E](b)
+}
+
+func apply[E order](ctx context.Context, group string, events ...E) error {
 	return insert(ctx, inbox.Tx(ctx), "effects", group, events...)
 }
 
-func insert(ctx context.Context, tx *sql.Tx, table, owner string, events ...changed) error {
+func insert[E order](ctx context.Context, tx *sql.Tx, table, owner string, events ...E) error {
 	for _, e := range events {
 		//nolint:gosec // placeholders differ between databases, and this program has made all values
-		text := fmt.Sprintf(`INSERT INTO %s (owner, id, micros) VALUES ('%s', '%s', %d)`, table, owner, e.ID, time.Now().UnixMicro())
+		text := fmt.Sprintf(`INSERT INTO %s (owner, id, micros) VALUES ('%s', '%s', %d)`, table, owner, e.name(), time.Now().UnixMicro())
 		if _, err := tx.ExecContext(ctx, text); err != nil { //nolint:gosec // see above
 			return err
 		}

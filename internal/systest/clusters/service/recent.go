@@ -12,8 +12,8 @@ import (
 
 var drivers = []transport.Driver{kafka.Driver, sqs.Driver, sqllog.Driver}
 
-func handleBatches(b *bus.Bus) {
-	bus.HandleBatch(b, orders, "batch", func(ctx context.Context, events []changed) error {
+func handleBatches[E order](b *bus.Bus) {
+	bus.HandleBatch(b, orders, "batch", func(ctx context.Context, events []E) error {
 		return apply(ctx, "batch", events...)
 	}, bus.WithMiddleware(timeHandler))
 }

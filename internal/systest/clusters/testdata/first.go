@@ -12,6 +12,6 @@ import (
 
 var drivers = []transport.Driver{kafka.Driver}
 
-func handleBatches(b *bus.Bus) {
-	bus.Handle(b, orders, "batch", func(ctx context.Context, e changed) error { return apply(ctx, "batch", e) })
+func handleBatches[E order](b *bus.Bus) {
+	bus.Handle(b, orders, "batch", func(ctx context.Context, e E) error { return apply(ctx, "batch", e) })
 }

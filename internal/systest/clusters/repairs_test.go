@@ -1,0 +1,117 @@
+package clusters
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/seambus/seambus/internal/systest/model"
+)
+
+// separateBroker gives the transport sql a database that a restore or a failover does not affect.
+func separateBroker(w *world) {
+	w.events = w.dbOf[producer]
+	if w.only == producer {
+		w.events = w.dbOf[consumer]
+	}
+	w.events.primary.exec(`CREATE DATABASE events`)
+	w.transports = "transport: sql://events"
+}
+
+func countVersions(w *world) {
+	separateBroker(w)
+	w.variables = []string{"SERVICE_VERSIONS=true"}
+}
+
+// countIDs lets ids repeat. The checker knows the events by the unique names in their payloads.
+func countIDs(w *world) {
+	countVersions(w)
+	w.variables = append(w.variables, "SERVICE_COUNTED_IDS=true")
+	w.addFacts = func(h *model.History) {
+		var id, name string
+		names := map[string]string{}
+		const query = `SELECT event_id, convert_from(payload, 'UTF8')::json->>'id' FROM seambus_outbox`
+		w.db.primary.each(query, func() { names[id] = name }, &id, &name)
+		for i, r := range h.End.Records {
+			h.End.Records[i].ID = names[r.ID]
+		}
+	}
+}
+
+// restore stops the role's processes, and gives them an earlier state of their database. A replica
+// that gets no more changes is the backup.
+func (w *world) restore(r role) {
+	d := w.db
+	committed := d.primary.committed()
+	w.await("the replica has caught up", func() bool { return d.replica.committed() >= committed })
+	d.replica.exec(d.engine.detach...)
+	w.awaitFlow()
+	w.stop(r)
+	before := d.primary.committed()
+	d.do("down", d.engine.server)
+	if w.promote() >= before {
+		w.t.Fatal("the backup lacks nothing")
+	}
+}
+
+func restoreConsumer(w *world) {
+	w.restore(consumer)
+	w.try(`seambus verify --config shop.yaml --config billing.yaml --repair --dry-run`).exits(exitMissing)
+	w.operate(`seambus verify --config shop.yaml --config billing.yaml --repair --by ada --why 'billing was restored'`)
+	w.isBack()
+	w.start(consumer, "")
+	w.operate(`seambus verify --config shop.yaml --config billing.yaml`)
+}
+
+func restoreProducer(w *world) {
+	w.restore(producer)
+	restored := time.Now()
+	var r report
+	found := w.try(`seambus verify --config shop.yaml --config billing.yaml --json --ids 1000000`).exits(exitMissing)
+	check(w.t, json.Unmarshal([]byte(found.stdout), &r))
+	for _, g := range r.Groups {
+		if len(g.OrphanEvents) == 0 {
+			w.t.Errorf("verify lists no orphan of %s", g.Group)
+		}
+	}
+	w.start(producer, "")
+	w.awaitFlow() // so the counters have passed their lost values
+	w.try(`seambus verify --config shop.yaml --config billing.yaml --repair --by ada --why 'shop was restored'`).exits(0, exitMissing)
+	w.operate(`seambus deadletter list --config billing.yaml --stale`).prints("stale")
+	w.isBack()
+	w.operate(`seambus deadletter redrive --config billing.yaml --stale --topic orders --by ada --why 'shop was restored'`)
+	w.operate(`seambus verify --config shop.yaml --config billing.yaml --since 2026-01-31T08:00:00Z`, since(restored))
+}
+
+func since(t time.Time) string { return "--since=" + t.UTC().Format(time.RFC3339Nano) }
+
+func repairAfterFailover(w *world) {
+	failOverWithLoss(w)
+	w.awaitFlow() // so later events have overtaken the lost ones
+	w.try(`seambus verify --config shop.yaml --config billing.yaml --repair --by ada --why failover`).exits(exitMissing)
+	w.isBack()
+	w.operate(`seambus verify --config shop.yaml --config billing.yaml --repair --out-of-order --by ada --why failover`)
+}
+
+func repairAfterBrokerLoss(w *world) {
+	w.stop(consumer)
+	w.awaitPublished()
+	w.events.primary.exec(`DROP DATABASE events WITH (FORCE)`, `CREATE DATABASE events`)
+	run(w.t, w.migration(consumer))
+	w.awaitPublished()
+	w.operate(`seambus verify --config shop.yaml --config billing.yaml --repair --by ada --why 'the broker lost its data'`)
+	if w.parked("ready", "held") == 0 {
+		w.t.Fatal("the repair has found nothing")
+	}
+	w.isBack()
+	w.start(consumer, "")
+	w.operate(`seambus verify --config shop.yaml --config billing.yaml`)
+}
+
+// awaitPublished waits until the relays have published about one more transaction of each key.
+func (w *world) awaitPublished() {
+	published := func() int {
+		return w.dbOf[producer].primary.count(`SELECT count(published_at) FROM seambus_outbox`)
+	}
+	before := published()
+	w.await("the relays publish", func() bool { return published() >= before+4*keysOfAProducer })
+}
