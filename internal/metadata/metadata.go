@@ -68,3 +68,6 @@ func cutString(text string) (value, after string, ok bool) {
 	}
 	return "", "", false
 }
+
+// CQRSName is the header in which the marshalers of Watermill's package cqrs name an event.
+const CQRSName = "name"

@@ -1,0 +1,98 @@
+package event
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/internal/metadata"
+)
+
+// cqrsNames translates between wire names and the names of Watermill's package cqrs. Its zero value
+// is for a topic without such names.
+type cqrsNames struct{ byWire, wires map[string]string }
+
+// WithCQRS returns a copy of t that shares its events with the event buses and processors of
+// Watermill's package cqrs. Pass the marshaler that these use, such as cqrs.JSONMarshaler{}. For
+// cqrs.ProtoMarshaler also call WithCodec(protoevent.Codec{}).
+//
+// The topic's events get the header "name", without which a processor skips or refuses them. A
+// message that has only this header is read as the event of that name. An event that embeds a
+// protobuf message has the name of that message. By default Watermill's names contain the Go
+// package and type, so do not rename these.
+//
+// If marshaler is nil, WithCQRS returns t. It panics if a name is empty or repeated, or if marshaler
+// reads the name from another header.
+func (t *Topic) WithCQRS(marshaler interface {
+	Name(event any) string
+	NameFromMessage(msg *message.Message) string
+},
+) *Topic {
+	if marshaler == nil {
+		return t
+	}
+	u := *t
+	u.cqrs = cqrsNames{byWire: make(map[string]string), wires: make(map[string]string)}
+	for _, wire := range t.order {
+		rt := t.types[wire]
+		name := marshaler.Name(reflect.New(protoMessageOr(rt)).Interface())
+		probe := message.NewMessage("", nil)
+		probe.Metadata[metadata.CQRSName] = name
+		switch other, taken := u.cqrs.wires[name]; {
+		case name == "":
+			panic(fmt.Errorf("event: topic %q: the cqrs name of %s is empty: check the marshaler's GenerateName", t.name, rt))
+		case taken:
+			panic(fmt.Errorf("event: topic %q: %s and %s have the same cqrs name %q: set the marshaler's GenerateName", t.name, t.types[other], rt, name))
+		case marshaler.NameFromMessage(probe) != name:
+			panic(fmt.Errorf("event: topic %q: %T does not read the header %q: let it read %s, and use a decoder for its messages",
+				t.name, marshaler, metadata.CQRSName, MetaType))
+		}
+		u.cqrs.byWire[wire], u.cqrs.wires[name] = name, wire
+	}
+	return &u
+}
+
+// protoMessageOr returns the protobuf message that rt embeds, or else rt.
+func protoMessageOr(rt reflect.Type) reflect.Type {
+	if rt.Kind() != reflect.Struct {
+		return rt
+	}
+	for _, f := range reflect.VisibleFields(rt) {
+		if _, proto := f.Type.MethodByName("ProtoReflect"); proto && f.Anonymous && f.Type.Kind() == reflect.Pointer {
+			return f.Type.Elem()
+		}
+	}
+	return rt
+}
+
+// Decoder returns the decoder with which a bus reads the topic's messages: next, and then the names of
+// [Topic.WithCQRS] if the envelope has no type. For other topics it returns next. A nil Decoder
+// stands for [FromMessage].
+func (t *Topic) Decoder(next Decoder) Decoder {
+	if t == nil || t.cqrs.wires == nil {
+		return next
+	}
+	if next == nil {
+		next = FromMessage
+	}
+	return func(msg *message.Message) (*Envelope, error) {
+		env, err := next(msg)
+		if err != nil || env == nil {
+			return env, err
+		}
+		return t.cqrs.typed(env), nil
+	}
+}
+
+// typed returns env with a type. An unknown name stays as it is, so that errors and logs show it.
+func (n cqrsNames) typed(env *Envelope) *Envelope {
+	if n.wires == nil || env.Type != "" {
+		return env
+	}
+	name := env.Metadata[metadata.CQRSName]
+	typed := *env // a decoder may share its envelope
+	typed.Type = cmp.Or(n.wires[name], name)
+	return &typed
+}
