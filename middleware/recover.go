@@ -67,7 +67,7 @@ func logPanic(msg *message.Message, p *PanicError) {
 	if msg == nil {
 		return
 	}
-	if state := consume.Find(msg); state != nil && state.LogsPanics {
+	if state := consume.Find(msg); state != nil && state.InBus {
 		return
 	}
 	ctx := msg.Context()

@@ -62,8 +62,8 @@ type State struct {
 	DropStale bool
 	// Decrypted is true if an error of this delivery may quote a decrypted payload.
 	Decrypted bool
-	// LogsPanics is true inside a bus. It logs the stack of a panic with the failed attempt.
-	LogsPanics bool
+	// InBus is true inside a bus. A bus logs the stack of a panic with the failed attempt.
+	InBus bool
 	// Observe is set by the test kit.
 	Observe Observer
 

@@ -15,6 +15,7 @@
 //	seambus_pauses      paused subscriptions
 //	seambus_rates       each process's share of a rate limit
 //	seambus_routes      how far each group is in a change of broker
+//	seambus_handlers    which handler of a plain router uses a group
 //	seambus_notes       operators' notes on the causes of dead letters
 //	seambus_audit       what operators have done
 //
@@ -31,6 +32,7 @@
 //	standby.go              makes a duplicate wait for the synchronous standby
 //	server.go               detects a failover
 //	attempts.go             counts attempts
+//	routers.go              the handlers of a plain router, and the messages that they return
 //
 // It parks an event and replays it:
 //

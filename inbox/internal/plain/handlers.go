@@ -1,0 +1,195 @@
+package plain
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+)
+
+// A router gives a message to each handler of its topic, so these handlers must not share ids or
+// versions. One of them, the owner, uses the group that the program has named. So a topic with one
+// handler has the same rows as in earlier releases. Each other one uses "group/handler". The
+// database stores who is who, so all replicas agree.
+//
+// A new name may also be the owner's after a rename. A middleware learns the names of its handlers
+// only from their messages. So a handler replaces the owner only if all handlers of this process
+// have had a message, and the owner is not among them. In doubt it gets a group of its own: it may
+// then handle a message again, but never misses one.
+
+// startPatience is how long a handler with a new name waits for the others of its process. A router
+// starts its handlers one after the other.
+const startPatience = 5 * time.Second
+
+// Handlers are the handlers that use one inbox. It is safe for concurrent use.
+type Handlers struct {
+	// Patience is startPatience, except in tests.
+	Patience time.Duration
+
+	cfg Config
+
+	mu     sync.Mutex
+	silent map[string]int // by group: handlers that have had no message yet
+	seen   map[reader]*progress
+	owners map[inboxstore.Subscription]string // the handlers of this process that use the named group
+}
+
+// reader is a handler of a topic, with the group that the program has named.
+type reader struct {
+	inboxstore.Subscription
+
+	name string
+}
+
+type progress struct {
+	first time.Time // of its first message
+	place *Place    // nil until it is decided
+}
+
+// Place says where a handler stores its ids.
+type Place struct {
+	Group string
+	// Shared is when the handlers stopped sharing the named group. Its earlier ids count for this
+	// handler too. Shared is zero for the owner.
+	Shared inboxstore.Moment
+}
+
+// NewHandlers returns an empty set. It sends no request.
+func NewHandlers(cfg Config) *Handlers {
+	return &Handlers{
+		Patience: startPatience, cfg: cfg,
+		silent: make(map[string]int), seen: make(map[reader]*progress), owners: make(map[inboxstore.Subscription]string),
+	}
+}
+
+// Handler is one handler in the middleware of a group.
+type Handler struct {
+	all   *Handlers
+	group string
+	heard bool // it has had a message; guarded by all.mu
+}
+
+// Add notes that the middleware of group wraps one more handler.
+func (hs *Handlers) Add(group string) *Handler {
+	hs.mu.Lock()
+	defer hs.mu.Unlock()
+	hs.silent[group]++
+	return &Handler{all: hs, group: group}
+}
+
+// Place returns where the handler stores the ids of a topic. Only its first call uses the database.
+func (h *Handler) Place(ctx context.Context, topic, name string) (Place, error) {
+	hs := h.all
+	r := reader{Subscription: inboxstore.Subscription{Group: h.group, Topic: topic}, name: name}
+	known := h.hear(r)
+	if known.place != nil {
+		return *known.place, nil
+	}
+	place, err := hs.register(ctx, r, false)
+	if err == nil && place == nil {
+		select {
+		case <-time.After(hs.Patience - time.Since(known.first)):
+			place, err = hs.register(ctx, r, true)
+		case <-ctx.Done():
+			err = context.Cause(ctx)
+		}
+	}
+	if dialect.TroubleOf(err).HidesTable() {
+		place, err = hs.withoutTable(r, err)
+	}
+	if err != nil {
+		return Place{}, fmt.Errorf("find the group of handler %.80q: %w", name, err)
+	}
+	hs.mu.Lock()
+	defer hs.mu.Unlock()
+	hs.seen[r].place = place
+	return *place, nil
+}
+
+// hear notes a message for r, and returns what is known about r.
+func (h *Handler) hear(r reader) progress {
+	hs := h.all
+	hs.mu.Lock()
+	defer hs.mu.Unlock()
+	if !h.heard {
+		h.heard = true
+		hs.silent[h.group]--
+	}
+	if hs.seen[r] == nil {
+		hs.seen[r] = &progress{first: time.Now()}
+	}
+	return *hs.seen[r]
+}
+
+// register reads or stores the place of r. If r has not waited yet and may be the renamed owner,
+// the place is nil.
+func (hs *Handlers) register(ctx context.Context, r reader, waited bool) (place *Place, err error) {
+	store, name := hs.cfg.Store, hs.cfg.Column(r.name)
+	own := inboxstore.Subscription{Group: hs.cfg.Column(r.Group + "/" + r.name), Topic: r.Topic}
+	last, err := store.LastSequence(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var news string
+	var owner inboxstore.Owner
+	err = hs.cfg.Transact(ctx, func(tx *sql.Tx) (err error) {
+		if owner, err = store.LockOwner(ctx, tx, r.Subscription, name, last); err != nil {
+			return err
+		}
+		_, hasOwn, err := store.Owner(ctx, tx, own)
+		place, news = &Place{Group: own.Group, Shared: owner.Since}, ""
+		switch here, sure := hs.runs(r.Subscription, owner.Handler); {
+		case err != nil || hasOwn:
+		case owner.Handler == name && hs.own(r):
+			place = &Place{Group: r.Group}
+		case !here && !waited:
+			place = nil
+		case !here && sure && hs.own(r):
+			place, news = &Place{Group: r.Group}, "handler continues with the ids of another one"
+			err = store.RenameOwner(ctx, tx, r.Subscription, name)
+		default:
+			news = "handler gets an inbox group of its own"
+			_, err = store.LockOwner(ctx, tx, own, name, 0)
+		}
+		return err
+	})
+	if err == nil && news != "" {
+		hs.cfg.Log.Get().InfoContext(ctx, news, "handler", r.name, "topic", r.Topic, "group", place.Group, "other_handler", owner.Handler)
+	}
+	return place, err
+}
+
+// runs reports whether this process has a handler with this stored name. If it has none, sure says
+// that no handler is left whose name is unknown.
+func (hs *Handlers) runs(sub inboxstore.Subscription, name string) (here, sure bool) {
+	hs.mu.Lock()
+	defer hs.mu.Unlock()
+	for r := range hs.seen {
+		here = here || r.Subscription == sub && hs.cfg.Column(r.name) == name
+	}
+	return here, hs.silent[sub.Group] == 0
+}
+
+// own lets r use the named group. It returns false if another handler of this process uses it.
+func (hs *Handlers) own(r reader) bool {
+	hs.mu.Lock()
+	defer hs.mu.Unlock()
+	if name, taken := hs.owners[r.Subscription]; taken {
+		return name == r.name
+	}
+	hs.owners[r.Subscription] = r.name
+	return true
+}
+
+// withoutTable keeps a topic with one handler working if the database user has no rights to the table.
+func (hs *Handlers) withoutTable(r reader, cause error) (*Place, error) {
+	if hs.own(r) {
+		return &Place{Group: r.Group}, nil
+	}
+	return nil, fmt.Errorf("topic %.80q has several handlers in group %.80q: grant SELECT, INSERT and UPDATE on seambus_handlers, and restart: %w",
+		r.Topic, r.Group, cause)
+}
