@@ -24,8 +24,9 @@ type DedupStore interface {
 }
 
 // Dedup acknowledges events that were handled before, and does not call the handler again. It
-// remembers an event only after success. If two copies arrive at the same time, the second one
-// waits for the result of the first. Messages with neither id nor UUID are always handled.
+// remembers an event only after success, which includes that the router has published the messages
+// that the handler returned. If two copies arrive at the same time, the second one waits for the
+// result of the first. Messages with neither id nor UUID are always handled.
 //
 // With [NewMemoryDedup] a restart forgets all handled events. Package inbox remembers them in the
 // handler's transaction instead.
@@ -51,12 +52,27 @@ func Dedup(store DedupStore) message.HandlerMiddleware {
 				}
 			}()
 			out, err := next(msg)
-			if err == nil {
-				store.Commit(k)
-				done = true
+			if err != nil {
+				return out, err
 			}
-			return out, err
+			if len(out) > 0 && consume.InPlainRouter(msg.Context()) {
+				go commitIfPublished(store, k, msg)
+			} else {
+				store.Commit(k)
+			}
+			done = true
+			return out, nil
 		}
+	}
+}
+
+// commitIfPublished ends the claim of an event whose handler has returned messages. If the router fails
+// to publish them, the next delivery must call the handler again.
+func commitIfPublished(store DedupStore, k Key, msg *message.Message) {
+	if consume.AwaitPublished(msg) {
+		store.Commit(k)
+	} else {
+		store.Release(k)
 	}
 }
 
