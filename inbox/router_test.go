@@ -152,7 +152,7 @@ func TestEachHandlerOfATopicGetsEachMessageOnce(t *testing.T) {
 		startProcess(t, b, kitchen, "bill").give("-bill:3 bill:4") // it keeps its ids without cook
 		replica.give("cook:4")
 
-		if n := one[int](t, b.db, `SELECT count(*) FROM seambus_inbox WHERE grp = 'kitchen/bill'`); n != 5 {
+		if n := one[int](t, b.db, `SELECT count(*) FROM seambus_inbox WHERE grp = 'kitchen-bill-6f5f79'`); n != 5 {
 			t.Errorf("the second handler has %d ids, want 5", n)
 		}
 	})
@@ -189,7 +189,9 @@ func TestRenamedHandlerKeepsItsIDsAndAnAddedOneGetsAll(t *testing.T) {
 	before.give("-cook:2")
 	startProcess(t, b, kitchen, "prepare", "bill").give("bill:1 bill:2 -prepare:2")
 
-	asBill := func(in *inbox.Inbox) message.HandlerMiddleware { return in.MiddlewareAs("orders", "kitchen/bill") }
+	asBill := func(in *inbox.Inbox) message.HandlerMiddleware {
+		return in.MiddlewareAs("orders", "kitchen-bill-6f5f79")
+	}
 	startProcess(t, b, asBill, "invoice", "spare").give("-invoice:1 invoice:3")
 }
 
@@ -268,11 +270,6 @@ func TestReturnedMessagesSurviveAFailedPublishAndARestart(t *testing.T) {
 func TestReplayedEventMayNotReturnMessages(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, 1)
-	letter := &event.DeadLetter{Message: message.NewMessage("1", nil), ID: "1", Topic: "orders", Group: "kitchen"}
-	if err := b.in.Put(t.Context(), letter); err != nil {
-		t.Fatal(err)
-	}
-	mustExec(t, b.db, `UPDATE seambus_parked SET state = 'ready'`)
 	var failure error
 	p := startProcess(t, b, func(in *inbox.Inbox) message.HandlerMiddleware {
 		return func(next message.HandlerFunc) message.HandlerFunc {
@@ -284,10 +281,40 @@ func TestReplayedEventMayNotReturnMessages(t *testing.T) {
 		}
 	}, "replay")
 	p.returns = true
-	msg := message.NewMessage("1", nil)
-	msg.SetContext(transport.WithDelivery(t.Context(), &transport.Delivery{Topic: "orders", Group: "kitchen"}))
-	consume.Of(msg).Parked = consume.Parked{ID: "1", Sequence: one[int64](t, b.db, `SELECT seq FROM seambus_parked`)}
+	msg := replayed(t, b, "kitchen", "1")
 	if p.send("replay", msg) || !strings.Contains(fmt.Sprint(errors.Unwrap(failure)), "outbox") || b.ids(t) != 0 {
 		t.Errorf("error %v and %d ids, want a refusal before the commit", failure, b.ids(t))
 	}
+}
+
+// A dead letter is parked under the handler's name, and a repaired event under the handler's group.
+func TestReplayUsesTheIDsOfItsHandler(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, 1)
+	p := startProcess(t, b, kitchen, "cook", "bill", "replay")
+	p.give("cook:0 cook:1 bill:2")
+	for i, group := range []string{"bill", "kitchen-bill-6f5f79"} {
+		if err := event.CheckName("group", group); err != nil {
+			t.Fatal(err)
+		}
+		p.calls = nil
+		id := fmt.Sprint(i)
+		if !p.send("replay", replayed(t, b, group, id)) || len(p.calls) != 1 {
+			t.Errorf("the replay of %s has handled %v, want the event", group, p.calls)
+		}
+		p.give("-bill:" + id)
+	}
+}
+
+// replayed parks an event, and returns it as a replay delivers it.
+func replayed(t *testing.T, b *bundle, group, id string) *message.Message {
+	t.Helper()
+	msg := message.NewMessage(id, nil)
+	if err := b.in.Put(t.Context(), &event.DeadLetter{Message: msg.Copy(), ID: id, Topic: "orders", Group: group}); err != nil {
+		t.Fatal(err)
+	}
+	mustExec(t, b.db, `UPDATE seambus_parked SET state = 'ready'`)
+	msg.SetContext(transport.WithDelivery(t.Context(), &transport.Delivery{Topic: "orders", Group: group}))
+	consume.Of(msg).Parked = consume.Parked{ID: id, Sequence: one[int64](t, b.db, `SELECT max(seq) FROM seambus_parked`)}
+	return msg
 }

@@ -2,18 +2,23 @@ package plain
 
 import (
 	"context"
+	"crypto/sha256"
 	"database/sql"
+	"encoding/hex"
 	"fmt"
+	"regexp"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
 // A router gives a message to each handler of its topic, so these handlers must not share ids or
 // versions. One of them, the owner, uses the group that the program has named. So a topic with one
-// handler has the same rows as in earlier releases. Each other one uses "group/handler". The
+// handler has the same rows as in earlier releases. Each other one gets a group of its own. The
 // database stores who is who, so all replicas agree.
 //
 // A new name may also be the owner's after a rename. A middleware learns the names of its handlers
@@ -42,7 +47,20 @@ type Handlers struct {
 type reader struct {
 	inboxstore.Subscription
 
-	name string
+	name   string
+	replay bool // it gets parked events, and name is the group under which they are parked
+}
+
+var notInName = regexp.MustCompile(`[^a-z0-9]+`)
+
+// ownGroup returns the group of r if it is not the owner, such as "kitchen-bill-6f5f79". Replays, repairs
+// and a bus accept only valid names, so the digest stands for what had to be left out.
+func (r reader) ownGroup() string {
+	sum := sha256.Sum256([]byte(r.Group + "\x00" + r.name))
+	digest := "-" + hex.EncodeToString(sum[:3])
+	text := notInName.ReplaceAllString(strings.ToLower(r.Group+"-"+r.name), "-")
+	text = strings.TrimRight(text[:min(len(text), event.MaxNameBytes-len(digest))], "-")
+	return strings.TrimLeft(text+digest, "-")
 }
 
 type progress struct {
@@ -82,14 +100,18 @@ func (hs *Handlers) Add(group string) *Handler {
 }
 
 // Place returns where the handler stores the ids of a topic. Only its first call uses the database.
-func (h *Handler) Place(ctx context.Context, topic, name string) (Place, error) {
+// If replay is true, name is the group of a parked event.
+func (h *Handler) Place(ctx context.Context, topic, name string, replay bool) (Place, error) {
 	hs := h.all
-	r := reader{Subscription: inboxstore.Subscription{Group: h.group, Topic: topic}, name: name}
+	r := reader{Subscription: inboxstore.Subscription{Group: h.group, Topic: topic}, name: name, replay: replay}
 	known := h.hear(r)
 	if known.place != nil {
 		return *known.place, nil
 	}
-	place, err := hs.register(ctx, r, false)
+	place, err := hs.parkedPlace(ctx, r)
+	if err == nil && place == nil {
+		place, err = hs.register(ctx, r, false)
+	}
 	if err == nil && place == nil {
 		select {
 		case <-time.After(hs.Patience - time.Since(known.first)):
@@ -125,16 +147,35 @@ func (h *Handler) hear(r reader) progress {
 	return *hs.seen[r]
 }
 
+// parkedPlace returns the place of a replay whose events are parked under a handler's group. It returns
+// nil for other readers: dead letters are parked under the handler's name.
+func (hs *Handlers) parkedPlace(ctx context.Context, r reader) (place *Place, err error) {
+	switch {
+	case !r.replay:
+		return nil, nil
+	case r.name == r.Group:
+		return &Place{Group: r.Group}, nil
+	}
+	err = hs.cfg.Transact(ctx, func(tx *sql.Tx) error {
+		_, found, err := hs.cfg.Store.Owner(ctx, tx, inboxstore.Subscription{Group: r.name, Topic: r.Topic})
+		if found {
+			place = &Place{Group: r.name}
+		}
+		return err
+	})
+	return place, err
+}
+
 // register reads or stores the place of r. If r has not waited yet and may be the renamed owner,
 // the place is nil.
 func (hs *Handlers) register(ctx context.Context, r reader, waited bool) (place *Place, err error) {
 	store, name := hs.cfg.Store, hs.cfg.Column(r.name)
-	own := inboxstore.Subscription{Group: hs.cfg.Column(r.Group + "/" + r.name), Topic: r.Topic}
+	own := inboxstore.Subscription{Group: r.ownGroup(), Topic: r.Topic}
 	last, err := store.LastSequence(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var news string
+	var news string // for the log
 	var owner inboxstore.Owner
 	err = hs.cfg.Transact(ctx, func(tx *sql.Tx) (err error) {
 		if owner, err = store.LockOwner(ctx, tx, r.Subscription, name, last); err != nil {
@@ -149,16 +190,16 @@ func (hs *Handlers) register(ctx context.Context, r reader, waited bool) (place 
 		case !here && !waited:
 			place = nil
 		case !here && sure && hs.own(r):
-			place, news = &Place{Group: r.Group}, "handler continues with the ids of another one"
+			place, news = &Place{Group: r.Group}, "handler continues with the ids of another one: if it is not a renamed handler, give it a group of its own"
 			err = store.RenameOwner(ctx, tx, r.Subscription, name)
 		default:
-			news = "handler gets an inbox group of its own"
+			news = "handler gets an inbox group of its own: if it is the other handler with a new name, use MiddlewareAs"
 			_, err = store.LockOwner(ctx, tx, own, name, 0)
 		}
 		return err
 	})
 	if err == nil && news != "" {
-		hs.cfg.Log.Get().InfoContext(ctx, news, "handler", r.name, "topic", r.Topic, "group", place.Group, "other_handler", owner.Handler)
+		hs.cfg.Log.Get().WarnContext(ctx, news, "handler", r.name, "topic", r.Topic, "group", place.Group, "other_handler", owner.Handler)
 	}
 	return place, err
 }
@@ -187,7 +228,7 @@ func (hs *Handlers) own(r reader) bool {
 
 // withoutTable keeps a topic with one handler working if the database user has no rights to the table.
 func (hs *Handlers) withoutTable(r reader, cause error) (*Place, error) {
-	if hs.own(r) {
+	if r.replay || hs.own(r) {
 		return &Place{Group: r.Group}, nil
 	}
 	return nil, fmt.Errorf("topic %.80q has several handlers in group %.80q: grant SELECT, INSERT and UPDATE on seambus_handlers, and restart: %w",
