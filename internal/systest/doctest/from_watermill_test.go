@@ -87,7 +87,7 @@ func fromPlain(msg *message.Message) (*event.Envelope, error) {
 		return nil, fmt.Errorf("order: %w", err)
 	}
 	return &event.Envelope{
-		ID: msg.UUID, Source: "shop", Type: body.EventType(), PartitionKey: body.PartitionKey(),
+		ID: msg.UUID, Type: body.EventType(), PartitionKey: body.PartitionKey(),
 		ContentType: "application/json", Data: msg.Payload,
 	}, nil
 }
