@@ -30,7 +30,7 @@ func TestOnlyACompleteRunReplacesThePublishedReport(t *testing.T) {
 func TestFullRunKeepsItsTime(t *testing.T) {
 	t.Parallel()
 	o := parsed(t, "")
-	if sum := planned(o.chosen); sum > 16*time.Minute {
+	if sum := planned(o.chosen); sum > 19*time.Minute {
 		t.Errorf("the experiments are planned for %v", sum)
 	}
 	first := o.chosen[0]

@@ -10,7 +10,7 @@ import (
 )
 
 // All returns every experiment, in the order of the run and of the report. The seconds are for a
-// full run on two cores. Without "steady" they must add up to at most 16 minutes.
+// full run on two cores. Without "steady" they must add up to at most 19 minutes.
 func All() []frame.Experiment {
 	plan := func(e frame.Experiment, seconds, least, most int) frame.Experiment {
 		e.Time, e.Least, e.Most = time.Duration(seconds)*time.Second, least, most
@@ -21,11 +21,17 @@ func All() []frame.Experiment {
 		return plan(e, 300, 3, 3)
 	}
 	return []frame.Experiment{
-		plan(wholePath(), 200, 5, 9),
+		plan(wholePath(), 150, 5, 9),
+		plan(wholePathWays(), 55, 3, 5),
+		plan(wholePathSlow(), 18, 3, 5),
 		plan(wholePathElsewhere(), 80, 3, 5),
 		plan(wholePathLatency(), 30, 3, 5),
+		plan(wholePathQuiet(), 25, 3, 5),
 		plan(wholePathKafka(), 55, 3, 5),
 		plan(roundTrips(), 30, 1, 1),
+		plan(topicsCost(), 30, 3, 5),
+		plan(topicsLatency(), 25, 3, 5),
+		plan(topicsIdle(), 35, 1, 1),
 		plan(drain(), 50, 3, 5),
 		plan(sqlLog(), 45, 3, 5),
 		plan(kafkaConsume(), 35, 3, 5),

@@ -59,7 +59,7 @@ func recordTrips(ctx context.Context, d *stand.Database, events int, pause time.
 		if n == 0 {
 			before = d.Link.Trips()
 		}
-		err = s.record(ctx, box, placed{n + warmUp, padding})
+		err = s.record(ctx, box, ordersTopic, placed{n + warmUp, padding})
 		time.Sleep(pause)
 	}
 	if err != nil {

@@ -85,11 +85,9 @@ func execIn(ctx context.Context, tx *sql.Tx) txExec {
 // open creates the tables and starts the path. It then sends the first orders through it, so that
 // connections are open and leases are taken before the clock starts.
 func (s *shop) open(ctx context.Context, start startPath, first int) (err error) {
-	if s.db, err = s.d.Open(); err != nil {
+	if s.db, err = s.d.OpenSized(connections); err != nil {
 		return err
 	}
-	s.db.SetMaxOpenConns(connections)
-	s.db.SetMaxIdleConns(connections)
 	s.insertOrder, s.insertInvoice = s.d.Bind(`INSERT INTO orders VALUES (?)`), s.d.Bind(`INSERT INTO invoices VALUES (?)`)
 	for _, table := range []string{"orders", "invoices"} {
 		if _, err := s.db.ExecContext(ctx, `CREATE TABLE `+table+` (n int PRIMARY KEY)`); err != nil {
@@ -217,7 +215,7 @@ func (l load) side(name string, start startPath) frame.Side {
 		before, walErr := s.walPosition(ctx)
 		meter := frame.Start()
 		err := s.sell(ctx, func(i int) bool { return i < l.events })
-		sample := meter.Stop(l.events).Only(frame.Rate, frame.CPU, frame.Allocs, frame.RSS)
+		sample := meter.StopWithServers(l.events).Only(frame.Rate, frame.MachineCPU, frame.CPU, frame.Allocs, frame.RSS)
 		if err := errors.Join(err, walErr, s.close(ctx)); err != nil {
 			return nil, err
 		}

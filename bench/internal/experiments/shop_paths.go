@@ -4,12 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"log/slog"
+	"fmt"
 	"time"
-
-	"github.com/jackc/pgx/v5"
-	"github.com/riverqueue/river"
-	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 
 	"github.com/seambus/seambus/bench/internal/stand"
 	"github.com/seambus/seambus/bus"
@@ -26,6 +22,9 @@ var ordersTopic = event.NewTopic(stand.KafkaTopic, placed{})
 type viaSeambus struct {
 	each      bool          // HandleBatch with Each instead of Handle
 	retention time.Duration // of outbox, log and inbox
+	topics    int           // among which the keys are divided; default 1
+	apart     bool          // the producer shares only the database with the consumer
+	sqlOpen   bool          // the pool comes from sql.Open, and not from a configuration file
 }
 
 // onSQL uses the transport sql, in the shop's database.
@@ -34,33 +33,46 @@ func (v viaSeambus) onSQL(ctx context.Context, s *shop) (path, error) {
 	if v.retention > 0 {
 		opts = append(opts, sqllog.WithRetention(v.retention))
 	}
-	broker, err := sqllog.New(ctx, s.db, opts...)
+	connect := func(db *sql.DB) (transport.Transport, error) { return sqllog.New(ctx, db, opts...) }
+	consumer, err := v.on(ctx, s, connect, true)
+	if err != nil || !v.apart {
+		return consumer, err
+	}
+	producer, err := v.on(ctx, s, connect, false)
+	if err != nil {
+		return path{}, errors.Join(err, consumer.stop())
+	}
+	return path{ordered: true, place: producer.place, stop: func() error { return errors.Join(producer.stop(), consumer.stop()) }}, nil
+}
+
+// on starts one process with its own pool.
+func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (transport.Transport, error), consumes bool) (_ path, err error) {
+	db := s.db
+	if !v.sqlOpen {
+		if db, err = s.d.OpenAsService(ctx, connections); err != nil {
+			return path{}, err
+		}
+	}
+	broker, err := connect(db)
 	if err != nil {
 		return path{}, err
 	}
-	return v.on(ctx, s, broker)
-}
-
-func (v viaSeambus) on(ctx context.Context, s *shop, broker transport.Transport) (path, error) {
-	forOutbox, forInbox := []outbox.Option{outbox.WithMigrate()}, []inbox.Option{inbox.WithMigrate()}
-	if v.retention > 0 {
-		forOutbox = append(forOutbox, outbox.WithRetention(v.retention))
-		forInbox = append(forInbox, inbox.WithRetention(v.retention), inbox.WithSweepInterval(v.retention))
-	}
-	box, boxErr := outbox.New(s.db, broker, forOutbox...)
-	in, err := inbox.New(s.db, forInbox...)
-	if err := errors.Join(boxErr, err); err != nil {
-		return path{}, errors.Join(err, broker.Close())
-	}
-	b, err := bus.New(broker, bus.WithOutbox(box), bus.WithInbox(in))
+	b, box, err := v.newBus(db, broker, !consumes || !v.apart)
 	if err != nil {
 		return path{}, errors.Join(err, broker.Close())
 	}
+	topics := []*event.Topic{ordersTopic}
+	for len(topics) < v.topics {
+		topics = append(topics, event.NewTopic(fmt.Sprint("orders-", len(topics)), placed{}))
+	}
 	handle := func(ctx context.Context, e placed) error { return s.bill(e, execIn(ctx, inbox.Tx(ctx))) }
-	if v.each {
-		bus.HandleBatch(b, ordersTopic, "billing", bus.Each(handle))
-	} else {
-		bus.Handle(b, ordersTopic, "billing", handle)
+	for _, topic := range topics {
+		switch {
+		case consumes && v.each:
+			bus.HandleBatch(b, topic, "billing", bus.Each(handle))
+		case consumes:
+			bus.Handle(b, topic, "billing", handle)
+		}
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- b.Run(ctx) }()
@@ -71,67 +83,37 @@ func (v viaSeambus) on(ctx context.Context, s *shop, broker transport.Transport)
 	}
 	return path{
 		ordered: true,
-		place:   func(e placed) error { return s.record(ctx, box, e) },
+		place:   func(e placed) error { return s.record(ctx, box, topics[e.N%shopKeys%len(topics)], e) },
 		stop:    func() error { return errors.Join(b.Shutdown(ctx), <-ended, broker.Close()) },
 	}, nil
 }
 
-func (s *shop) record(ctx context.Context, box *outbox.Outbox, e placed) error {
+func (v viaSeambus) newBus(db *sql.DB, broker transport.Transport, relays bool) (*bus.Bus, *outbox.Outbox, error) {
+	forOutbox, forInbox := []outbox.Option{outbox.WithMigrate()}, []inbox.Option{inbox.WithMigrate()}
+	if v.retention > 0 {
+		forOutbox = append(forOutbox, outbox.WithRetention(v.retention))
+		forInbox = append(forInbox, inbox.WithRetention(v.retention), inbox.WithSweepInterval(v.retention))
+	}
+	box, boxErr := outbox.New(db, broker, forOutbox...)
+	in, err := inbox.New(db, forInbox...)
+	if err := errors.Join(boxErr, err); err != nil {
+		return nil, nil, err
+	}
+	opts := []bus.Option{bus.WithInbox(in)}
+	if relays {
+		opts = append(opts, bus.WithOutbox(box))
+	}
+	b, err := bus.New(broker, opts...)
+	return b, box, err
+}
+
+func (s *shop) record(ctx context.Context, box *outbox.Outbox, topic *event.Topic, e placed) error {
 	return box.InTx(ctx, func(tx *sql.Tx) error {
 		if err := execIn(ctx, tx)(s.insertOrder, e.N); err != nil {
 			return err
 		}
-		return box.Record(ctx, tx, ordersTopic, e)
+		return box.Record(ctx, tx, topic, e)
 	})
-}
-
-// viaRiver inserts the job in the order's transaction, and completes it in the invoice's. Its
-// settings were the best of five for this workload. They differ from [stand.BestRiver], which is
-// for a table that is already full.
-func viaRiver(ctx context.Context, s *shop) (path, error) {
-	pool, err := stand.RiverPool(ctx, s.d, connections)
-	if err != nil {
-		return path{}, err
-	}
-	in := func(ctx context.Context, tx pgx.Tx) txExec {
-		return func(statement string, n int) error {
-			_, err := tx.Exec(ctx, statement, n)
-			return err
-		}
-	}
-	workers := river.NewWorkers()
-	river.AddWorker(workers, river.WorkFunc(func(ctx context.Context, job *river.Job[placed]) error {
-		return pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error {
-			if err := s.bill(job.Args, in(ctx, tx)); err != nil {
-				return err
-			}
-			_, err := river.JobCompleteTx[*riverpgxv5.Driver](ctx, tx, job)
-			return err
-		})
-	}))
-	client, err := river.NewClient(riverpgxv5.New(pool), &river.Config{
-		Workers: workers, Logger: slog.New(slog.DiscardHandler), FetchCooldown: 100 * time.Millisecond, FetchPollInterval: 100 * time.Millisecond,
-		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: 500}},
-	})
-	if err == nil {
-		err = client.Start(ctx)
-	}
-	if err != nil {
-		pool.Close()
-		return path{}, err
-	}
-	return path{
-		place: func(e placed) error {
-			return pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error {
-				if err := in(ctx, tx)(s.insertOrder, e.N); err != nil {
-					return err
-				}
-				_, err := client.InsertTx(ctx, tx, e, nil)
-				return err
-			})
-		},
-		stop: func() error { defer pool.Close(); return client.Stop(ctx) },
-	}, nil
 }
 
 // direct is the limit: the producer runs both business transactions, and there is no event.

@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/bench/internal/frame"
 	"github.com/seambus/seambus/bench/internal/stand"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 )
 
@@ -55,11 +56,10 @@ func withTopic(fake bool, start func(context.Context, *shop, *stand.Cluster) (pa
 }
 
 func seambusOnKafka(ctx context.Context, s *shop, c *stand.Cluster) (path, error) {
-	broker, err := kafka.New(ctx, c.Brokers, kafka.WithPrefix(c.Prefix))
-	if err != nil {
-		return path{}, err
+	connect := func(*sql.DB) (transport.Transport, error) {
+		return kafka.New(ctx, c.Brokers, kafka.WithPrefix(c.Prefix))
 	}
-	return viaSeambus{}.on(ctx, s, broker)
+	return viaSeambus{}.on(ctx, s, connect, true)
 }
 
 func watermillOnKafka(ctx context.Context, s *shop, c *stand.Cluster) (path, error) {

@@ -36,30 +36,58 @@ func (l load) atHalfRate(name string, start startPath, length time.Duration) fra
 			rate = highest[frame.Rate] / 2
 			return func() {}, err
 		},
-		Sides: []frame.Side{{Name: "seambus", Run: onDatabase(l.service, func(ctx context.Context, d *stand.Database) (frame.Sample, error) {
-			first, billed := l.first(), make([]atomic.Pointer[time.Time], int(rate*length.Seconds())+1)
-			s := &shop{d: d, billed: func(n int) {
-				if n >= first {
-					billed[n-first].Store(new(time.Now()))
-				}
-			}}
-			if err := s.open(ctx, start, first); err != nil {
-				return nil, err
-			}
-			began := time.Now()
-			due := func(i int) time.Time { return began.Add(time.Duration(float64(i) / rate * float64(time.Second))) }
-			err := s.sell(ctx, func(i int) bool {
-				time.Sleep(time.Until(due(i)))
-				return i < len(billed)
-			})
-			if err := errors.Join(err, s.close(ctx)); err != nil {
-				return nil, err
-			}
-			took := make([]time.Duration, len(billed))
-			for i := range took {
-				took[i] = billed[i].Load().Sub(due(i))
-			}
-			return frame.Percentiles(took).With(frame.Sample{frame.Rate: rate}), nil
-		})}},
+		Sides: []frame.Side{{Name: "seambus", Run: func(ctx context.Context) (frame.Sample, error) { return l.paced(start, rate, length)(ctx) }}},
 	}
+}
+
+func wholePathQuiet() frame.Experiment {
+	return frame.Experiment{
+		Name:     "wholepath-quiet",
+		Question: "How long does an event take on the whole path, at 100 events a second?",
+		How: "The measurement of \"wholepath-latency\", at 100 orders a second for 2 seconds. River has the settings of \"wholepath\", and then " +
+			"its shortest fetch cooldown, 1 ms.",
+		Needs:  []string{frame.Postgres},
+		Metric: frame.P50, LowerIsBetter: true,
+		Cases: func(size frame.Size) []frame.Case {
+			return []frame.Case{{Name: "postgres", Sides: []frame.Side{
+				quietSide(size, "seambus", viaSeambus{}.onSQL),
+				quietSide(size, "river, cooldown 1 ms", viaRiver{once: idWithBegin, fetch: time.Millisecond}.start),
+				quietSide(size, "river, cooldown 100 ms", viaRiver{once: idWithBegin}.start),
+			}}}
+		},
+	}
+}
+
+func quietSide(size frame.Size, name string, start startPath) frame.Side {
+	l := load{service: frame.Postgres, events: frame.Of(size, 0, 2000, 2000)} // decides only how many orders come first
+	return frame.Side{Name: name, Run: l.paced(start, 100, frame.Of(size, 100*time.Millisecond, time.Second, 2*time.Second, 20*time.Second))}
+}
+
+// paced returns a run in which orders are due at even intervals.
+func (l load) paced(start startPath, rate float64, length time.Duration) run {
+	return onDatabase(l.service, func(ctx context.Context, d *stand.Database) (frame.Sample, error) {
+		first, billed := l.first(), make([]atomic.Pointer[time.Time], int(rate*length.Seconds())+1)
+		s := &shop{d: d, billed: func(n int) {
+			if n >= first {
+				billed[n-first].Store(new(time.Now()))
+			}
+		}}
+		if err := s.open(ctx, start, first); err != nil {
+			return nil, err
+		}
+		began := time.Now()
+		due := func(i int) time.Time { return began.Add(time.Duration(float64(i) / rate * float64(time.Second))) }
+		err := s.sell(ctx, func(i int) bool {
+			time.Sleep(time.Until(due(i)))
+			return i < len(billed)
+		})
+		if err := errors.Join(err, s.close(ctx)); err != nil {
+			return nil, err
+		}
+		took := make([]time.Duration, len(billed))
+		for i := range took {
+			took[i] = billed[i].Load().Sub(due(i))
+		}
+		return frame.Percentiles(took).With(frame.Sample{frame.Rate: rate}), nil
+	})
 }

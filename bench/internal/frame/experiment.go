@@ -110,10 +110,12 @@ const (
 	CPU    = "cpu µs/event"
 	RSS    = "peak RSS MiB"
 	Calls  = "calls/event"
+
+	MachineCPU = "cpu µs/event with servers"
 )
 
 // metricOrder is the order of metrics in tables.
-var metricOrder = []string{Rate, Marked, P50, P90, P99, Max, Calls, CPU, Allocs, Bytes, RSS}
+var metricOrder = []string{Rate, Marked, P50, P90, P99, Max, Calls, MachineCPU, CPU, Allocs, Bytes, RSS}
 
 // Metrics returns the names of all metrics in the samples, in the order for tables.
 func Metrics(samples []Sample) []string {

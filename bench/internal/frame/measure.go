@@ -15,9 +15,10 @@ import (
 
 // Meter measures time, CPU and memory of this process between Start and Stop.
 type Meter struct {
-	began  time.Time
-	cpu    time.Duration
-	memory runtime.MemStats
+	began   time.Time
+	cpu     time.Duration
+	machine time.Duration
+	memory  runtime.MemStats
 }
 
 // Start returns a running meter. It collects garbage first, so that the measurement does not
@@ -27,6 +28,7 @@ func Start() *Meter {
 	_ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0) // Linux: resets the peak of resident memory
 	m := new(Meter)
 	runtime.ReadMemStats(&m.memory)
+	m.machine = machineCPU()
 	m.cpu, m.began = processCPU(), time.Now()
 	return m
 }
@@ -48,6 +50,12 @@ func (m *Meter) Stop(n int) Sample {
 		s[RSS] = rss
 	}
 	return s
+}
+
+// StopWithServers is Stop, and adds the processor time of the whole machine (Linux).
+func (m *Meter) StopWithServers(n int) Sample {
+	used := machineCPU() - m.machine
+	return m.Stop(n).With(Sample{MachineCPU: float64(used.Microseconds()) / float64(max(n, 1))})
 }
 
 func processCPU() time.Duration {

@@ -33,20 +33,40 @@ func Busy(while time.Duration) float64 {
 	return 1 - (idleAfter-idle)/(allAfter-all)
 }
 
-func ticks() (idle, all float64) {
-	text, err := os.ReadFile("/proc/stat")
-	if err != nil {
-		return 0, 0
-	}
+// The places of the times in the first line of /proc/stat. Those after stolen are part of earlier ones.
+const (
+	idleField   = 4
+	diskField   = 5 // idle, while a process waits for a disk
+	stolenField = 8
+)
+
+// times returns the first line of /proc/stat, in hundredths of a second.
+func times() (all [stolenField + 1]float64) {
+	text, _ := os.ReadFile("/proc/stat")
 	line, _, _ := strings.Cut(string(text), "\n")
 	for i, field := range strings.Fields(line) {
-		v, _ := strconv.ParseFloat(field, 64) // the first is a name
-		if i == 4 {                           // idle time without waiting for a disk
-			idle = v
-		}
-		if i <= 8 { // the first fields already include the later ones
-			all += v
+		if i < len(all) {
+			all[i], _ = strconv.ParseFloat(field, 64) // the first is a name
 		}
 	}
-	return idle, all
+	return all
+}
+
+func ticks() (idle, all float64) {
+	t := times()
+	for _, v := range t {
+		all += v
+	}
+	return t[idleField], all
+}
+
+// machineCPU returns how long all processors have worked.
+func machineCPU() time.Duration {
+	worked := 0.0
+	for i, v := range times() {
+		if i != idleField && i != diskField && i != stolenField {
+			worked += v
+		}
+	}
+	return time.Duration(worked) * 10 * time.Millisecond
 }

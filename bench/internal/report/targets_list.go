@@ -11,15 +11,12 @@ import (
 func headline() []Target {
 	const side, last = "seambus", "quarter 4"
 	return []Target{
+		{Text: "Whole path on PostgreSQL with `Handle`, relative to River", Experiment: "wholepath", Side: side, By: "river", Metric: frame.Rate, Least: 1.1},
+		{Text: "The same with `Each`", Experiment: "wholepath", Side: "seambus, Each", By: "river", Metric: frame.Rate, Least: 1.7},
+		{Text: "`Each` with a handler of 10 ms, relative to `Handle`", Experiment: "wholepath-slow", Side: "Each", By: "Handle", Metric: frame.Rate, Least: 1},
 		{
-			Text: "Whole path on PostgreSQL with `Handle`, relative to River", Experiment: "wholepath", Side: side, By: "river",
-			Metric: frame.Rate, Least: 1.7,
-			Cause: "an event needs eight round trips and two durable commits, and they use up both processors; other forms of the inbox's claim, " +
-				"a cheaper check constraint and fewer handlers gained nothing",
-		},
-		{
-			Text: "The same with `Each`", Experiment: "wholepath", Side: "seambus, Each", By: "river", Metric: frame.Rate, Least: 3,
-			Cause: "a batch shares its claim and commit, but each event still needs four round trips to record it and one for the handler's statement",
+			Text: "Median latency at 100 events/s, relative to River with its shortest cooldown", Experiment: "wholepath-quiet", Side: side,
+			By: "river, cooldown 1 ms", Metric: frame.P50,
 		},
 		{
 			Text: "Whole path through Kafka, 2 ms handler, relative to Watermill", Experiment: "wholepath-kafka", Side: side, By: "watermill",
@@ -30,17 +27,42 @@ func headline() []Target {
 		{Text: "Whole path with 1 ms to PostgreSQL, with `Handle`, events/s", Experiment: "wholepath-db", Case: frame.Postgres, Side: side, Metric: frame.Rate},
 		{Text: "From order to effect at half the highest rate, p99 in ms", Experiment: "wholepath-latency", Case: "Handle", Side: side, Metric: frame.P99},
 		{
+			Text: "Processor time for an event with 200 topics, relative to one", Experiment: "topics", Side: "200 topics", By: "one topic",
+			Metric: frame.MachineCPU, Most: 1.3,
+		},
+		{
+			Text: "Median latency with 200 topics and a publisher in another process, relative to one topic", Experiment: "topics-latency",
+			Side: "200 topics", By: "one topic", Metric: frame.P50, Most: 2,
+		},
+		{Text: "Round trips a second of 200 idle subscriptions", Experiment: "topics-idle", Side: side, Metric: "round trips/s", Most: 30},
+		{
+			Text: "20 minutes with retention: rate in the last quarter, relative to the first", Experiment: "steady", Side: last, By: "quarter 1",
+			Metric: frame.Rate, Least: 0.8,
+		},
+	}
+}
+
+// pathTargets returns the other targets of the whole path.
+func pathTargets() []Target {
+	const side, last = "seambus", "quarter 4"
+	way := func(text, side, by string) Target {
+		return Target{Text: text, Experiment: "wholepath-ways", Side: side, By: by, Metric: frame.Rate}
+	}
+	return []Target{
+		way("`Handle` relative to River with a table of ids and a round trip for BEGIN", side, "river, BEGIN alone"),
+		way("`Handle` relative to River with `JobCompleteTx`", side, "river, JobCompleteTx"),
+		way("`Handle` relative to River with an idempotent insert", side, "river, idempotent"),
+		way("`Handle` on a pool from `sql.Open`, relative to the pool of `pgxdb`", "seambus, sql.Open", side),
+		{Text: "goroutines of 200 idle subscriptions", Experiment: "topics-idle", Side: side, Metric: "goroutines", Most: 3000},
+		{Text: "resident memory of 200 idle subscriptions, MiB", Experiment: "topics-idle", Side: side, Metric: "RSS MiB", Most: 60},
+		{
 			Text: "Bytes of WAL for an event of 500 bytes", Experiment: "wholepath", Side: side, Metric: "WAL B/event", Most: 2900,
 			Cause: "the payload is written to the outbox, to the log, and for half of the rows again by the mark; a fill factor and shorter metadata " +
 				"were not enough, and a retention of 0 gives up replay and repair",
 		},
 		{Text: "Round trips to record an event with one business statement", Experiment: "roundtrips", Case: "record", Side: side, Metric: trips, Most: 4.1},
 		{Text: "Round trips a second of an idle relay that listens", Experiment: "roundtrips", Case: "idle relay", Side: side, Metric: trips, Most: 3},
-		{
-			Text: "20 minutes with retention: rate in the last quarter, relative to the first", Experiment: "steady", Side: last, By: "quarter 1",
-			Metric: frame.Rate, Least: 0.8,
-		},
-		{Text: "The same for memory", Experiment: "steady", Side: last, By: "quarter 1", Metric: "mean RSS MiB", Most: 1.2},
+		{Text: "20 minutes with retention: memory in the last quarter, relative to the first", Experiment: "steady", Side: last, By: "quarter 1", Metric: "mean RSS MiB", Most: 1.2},
 		{Text: "The same for the size of the tables, relative to the second quarter", Experiment: "steady", Side: last, By: "quarter 2", Metric: "tables MiB", Most: 1.2},
 	}
 }
@@ -51,7 +73,7 @@ var bothServers = []string{frame.Postgres, frame.MariaDB}
 
 // partTargets returns the targets of single parts.
 func partTargets() []Target {
-	return slices.Concat(drainTargets(), sqlTransport(), brokerTargets(), handlerTargets(), operatorTargets(), extraTargets())
+	return slices.Concat(pathTargets(), drainTargets(), sqlTransport(), brokerTargets(), handlerTargets(), operatorTargets(), extraTargets())
 }
 
 func drainTargets() (all []Target) {

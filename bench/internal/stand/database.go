@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"io"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -45,7 +46,7 @@ type Database struct {
 	Schema  string
 	// Link, if set, carries the connections to PostgreSQL that are opened later.
 	Link *Link
-	open []*sql.DB
+	open []io.Closer
 	dir  string
 }
 

@@ -1,0 +1,48 @@
+package stand
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/seambus/seambus/bench/internal/frame"
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/config/pgxdb"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+// OpenAsService returns a pool of this size, as a service gets it from its configuration file: on
+// PostgreSQL with pgxdb.WithPools. Close closes it.
+func (d *Database) OpenAsService(ctx context.Context, connections int) (*sql.DB, error) {
+	if d.Service != frame.Postgres {
+		return d.OpenSized(connections)
+	}
+	text := fmt.Sprintf("version: 1\ntransport: memory\ndatabases: {main: {url: %q, max_open: %d}}\n", d.DSN, connections)
+	link := func(c *pgxpool.Config) {
+		if d.Link != nil {
+			c.ConnConfig.DialFunc = d.Link.dial
+		}
+	}
+	cfg, err := config.Parse("bench.yaml", []byte(text), pgxdb.WithPools(link), config.WithEnvironment(nil))
+	if err != nil {
+		return nil, err
+	}
+	stack, err := config.Open(ctx, cfg, memory.Driver)
+	if err != nil {
+		return nil, err
+	}
+	d.open = append(d.open, stack)
+	return stack.DB("main"), nil
+}
+
+// OpenSized is like Open, for a pool that keeps this number of connections.
+func (d *Database) OpenSized(connections int) (*sql.DB, error) {
+	db, err := d.Open()
+	if err == nil {
+		db.SetMaxOpenConns(connections)
+		db.SetMaxIdleConns(connections)
+	}
+	return db, err
+}
