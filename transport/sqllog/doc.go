@@ -30,7 +30,7 @@
 // # Wake-up
 //
 // Publishers wake the members of their own process directly. On PostgreSQL they wake other
-// processes by NOTIFY. This takes one connection of the pool. On other databases, and behind a
+// processes by a NOTIFY that names the topics. This takes one connection of the pool. On other databases, and behind a
 // pooler that does not support LISTEN, a process looks for new messages every [WithPoll]. The
 // number of messages in the log does not make this query slower.
 //

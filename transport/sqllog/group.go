@@ -35,11 +35,13 @@ func (m *member) leaseLeft() time.Duration {
 
 func (m *member) leaseOver() bool { return m.leaseLeft() <= 0 }
 
+func (m *member) mustRenew() bool { return m.leaseLeft() < m.transport.cfg.Lease*2/3 }
+
 // tellGroup notifies the other members, which then divide the partitions again.
 func (m *member) tellGroup(ctx context.Context) error {
 	_, err := m.log.exec(ctx, noteChange, m.topic.name, m.group)
-	signal(m.transport.look)
-	m.transport.notify()
+	m.transport.lookAt(m.topic.name)
+	m.transport.notify(m.topic.name)
 	return err
 }
 
@@ -78,10 +80,7 @@ func (m *member) divide(ctx context.Context) error {
 	if place < 0 {
 		return errors.New("the lease ended before it could be used: is it shorter than the database's response time?")
 	}
-	share := len(all) / len(alive)
-	if place < len(all)%len(alive) {
-		share++
-	}
+	share := shareOf(place, len(alive), len(all))
 	if err := m.takeShare(ctx, all, alive, m.keepShare(all, share), share); err != nil {
 		return err
 	}
@@ -93,6 +92,19 @@ func (m *member) divide(ctx context.Context) error {
 		_, err = s.exec(ctx, removeDead, m.topic.name, m.group, m.transport.cfg.Lease.Microseconds())
 	}
 	return err
+}
+
+// shareOf returns how many partitions the member at this place gets.
+func shareOf(place, members, partitions int) int {
+	if place < partitions%members {
+		return partitions/members + 1
+	}
+	return partitions / members
+}
+
+// matches reports whether the database agrees with o. Its position or its end is lower if it has lost commits.
+func (o *ownership) matches(p position) bool {
+	return !o.fence.Broken() && p.owner == o.member.name && p.token == o.token && p.position >= o.stored && p.end >= o.next.Load()
 }
 
 var errNoGroup = errors.New("the group was removed while this program subscribes to it")
@@ -131,9 +143,7 @@ func (m *member) keepShare(all []position, share int) (kept int) {
 		o := m.owned[p.part]
 		switch {
 		case o == nil:
-		case o.fence.Broken():
-			m.lose(o)
-		case p.owner != m.name || p.token != o.token || p.position < o.stored || p.end < o.next.Load(): // the last two hold if the database has lost commits
+		case !o.matches(p):
 			m.lose(o)
 		case o.leaving.Load():
 		case kept == share:

@@ -1,0 +1,170 @@
+package sqllog_test
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/stdlib"
+
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/transport/sqllog"
+)
+
+// statements remembers what a pool has sent.
+type statements struct {
+	mu  sync.Mutex
+	all []pgx.TraceQueryStartData
+}
+
+func (s *statements) TraceQueryStart(ctx context.Context, _ *pgx.Conn, q pgx.TraceQueryStartData) context.Context {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.all = append(s.all, q)
+	return ctx
+}
+
+func (*statements) TraceQueryEnd(context.Context, *pgx.Conn, pgx.TraceQueryEndData) {}
+
+// with returns the arguments of the statements that contain text.
+func (s *statements) with(text string) (args [][]any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, q := range s.all {
+		if strings.Contains(q.SQL, text) {
+			args = append(args, q.Args)
+		}
+	}
+	return args
+}
+
+func traced(t *testing.T, d dialecttest.Database) (*sql.DB, *statements) {
+	cfg, err := pgx.ParseConfig(d.DSN)
+	check(t, err)
+	sent := new(statements)
+	cfg.Tracer = sent
+	db := stdlib.OpenDB(*cfg)
+	t.Cleanup(func() { check(t, db.Close()) })
+	return db, sent
+}
+
+func topicNumber(i int) string { return "topic-" + strconv.Itoa(i) }
+
+func TestANotificationMakesOthersLookOnlyAtItsTopic(t *testing.T) {
+	t.Parallel()
+	testlevel.Central(t)
+	d := dialecttest.Postgres(t)
+	prefix := sqllog.WithTablePrefix(fmt.Sprintf("t%x_", rand.Uint32())) // a channel of its own
+	slow := []sqllog.Option{prefix, sqllog.WithMigrate(), sqllog.WithPoll(time.Hour), sqllog.WithLease(time.Hour)}
+	db, sent := traced(t, d)
+	consumer, producer := openQuiet(t, db, slow...), openQuiet(t, d.Open(t), slow...)
+	first, _ := subscribe(t, consumer, topicNumber(0), "billing"), subscribe(t, consumer, topicNumber(1), "billing")
+
+	await.That(t, "a notification names its topic", func() bool {
+		before := len(sent.with("AS grp, p.part"))
+		check(t, producer.Publisher().Publish(topicNumber(0), newMessage("a", "1")))
+		next(t, first).Ack()
+		looks := sent.with("AS grp, p.part")[before:]
+		return len(looks) > 0 && strings.Contains(fmt.Sprint(looks), topicNumber(0)) && !strings.Contains(fmt.Sprint(looks), topicNumber(1))
+	})
+}
+
+func TestMembersRenewTogetherUntilTheirGroupChanges(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		const topics = 5
+		db := d.Migrated(t, dialect.SetLog)
+		tr := openQuiet(t, db, sqllog.WithLease(time.Hour), sqllog.WithPoll(time.Hour), sqllog.WithPartitions(2))
+		for i := range topics {
+			subscribe(t, tr, topicNumber(i), "billing")
+		}
+		awaitColumn(t, db, `SELECT count(*) FROM seambus_log_positions WHERE owner <> ''`, strconv.Itoa(2*topics))
+		await.That(t, "all members have their partitions", func() bool { return tr.Owned() == 2*topics })
+		tr.Freeze()
+		if got := tr.RenewTogether(); len(got) != topics {
+			t.Errorf("the members of %s have extended their leases, want all", got)
+		}
+
+		for _, change := range []string{ // none of them tells the group
+			`UPDATE seambus_log_positions SET token = token + 1 WHERE topic = 'topic-0' AND part = 0`,
+			`UPDATE seambus_log_positions SET owner = 'another' WHERE topic = 'topic-1' AND part = 0`,
+			`INSERT INTO seambus_log_members (topic, grp, member, expires_at) VALUES ('topic-2', 'billing', 'another', '2999-01-01')`,
+		} {
+			_, err := db.Exec(change)
+			check(t, err)
+		}
+		if got := strings.Join(tr.RenewTogether(), " "); got != "topic-3 topic-4" {
+			t.Errorf("the members of %s have extended their leases, want only those of the unchanged groups", got)
+		}
+
+		_, err := db.Exec(`UPDATE seambus_log_members SET expires_at = '2001-01-01' WHERE topic = 'topic-3'`)
+		check(t, err)
+		if got := strings.Join(tr.RenewTogether(), " "); strings.Contains(got, "topic-3") {
+			t.Errorf("the members of %s have extended their leases, although one has ended", got)
+		}
+	})
+}
+
+func TestTopicsShareATransactionThatWaitsForNoLock(t *testing.T) {
+	t.Parallel()
+	testlevel.Central(t)
+	const locked, topics, each = 3, 12, 20
+	d := dialecttest.Postgres(t)
+	admin := d.Migrated(t, dialect.SetLog)
+	db, sent := traced(t, d)
+	tr := openQuiet(t, db, sqllog.WithPartitions(2), sqllog.WithPatience(time.Hour), sqllog.WithWriteTimeout(time.Hour))
+	publish := func(topic, from, to int) {
+		for n := from; n < to; n++ {
+			if err := tr.Publisher().Publish(topicNumber(topic), newMessage("a", strconv.Itoa(n)), newMessage("d", "other")); err != nil {
+				t.Error(err)
+			}
+		}
+	}
+	for i := range topics {
+		publish(i, 0, 1)
+	}
+	blocker, err := admin.Begin()
+	check(t, err)
+	defer func() { _ = blocker.Rollback() }()
+	_, err = blocker.Exec(`SELECT FROM seambus_log_partitions WHERE topic IN ('topic-0', 'topic-1', 'topic-2') FOR UPDATE`)
+	check(t, err)
+
+	var waiting, free sync.WaitGroup
+	for i := range locked { // the last one is a guest first
+		waiting.Go(func() { publish(i, 1, each) })
+		await.That(t, "the topic waits for its lock", func() bool { return len(sent.with("ORDER BY part FOR UPDATE")) == topics+i+1 })
+	}
+	for i := locked; i < topics; i++ {
+		free.Go(func() { publish(i, 1, each) })
+	}
+	free.Wait()
+	if alone := len(sent.with("ORDER BY part FOR UPDATE")) - topics - locked; alone > 0 {
+		t.Errorf("%d batches had a transaction of their own", alone)
+	}
+	check(t, blocker.Rollback())
+	waiting.Wait()
+
+	for i := range topics {
+		out := subscribe(t, tr, topicNumber(i), "billing")
+		for n := 0; n < each; {
+			msg := next(t, out)
+			if msg.UUID == strconv.Itoa(n) {
+				n++
+			} else if msg.UUID != "other" {
+				t.Fatalf("topic %d has message %s, want %d", i, msg.UUID, n)
+			}
+			msg.Ack()
+		}
+	}
+	awaitColumn(t, admin, `SELECT count(*) FROM seambus_log`, strconv.Itoa(2*topics*each))
+}

@@ -1,0 +1,173 @@
+package sqllog
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"sync"
+
+	"github.com/seambus/seambus/internal/dialect"
+)
+
+// Each topic has its own writer, so that a topic that is locked or refuses messages delays no other.
+// If events are spread over many topics, each transaction then has only one or two of them. So on
+// PostgreSQL, batches that arrive while several others are being written share one transaction. It
+// waits for no lock. A batch that it cannot write goes back to its own writer.
+
+// aloneMost is how many topics are written at the same time in transactions of their own.
+const aloneMost = 2
+
+// together holds the batches that wait for a shared transaction.
+type together struct {
+	mu      sync.Mutex
+	alone   int // running transactions of single topics
+	waiting []*guest
+	writing bool
+}
+
+// guest is a batch in a shared transaction.
+type guest struct {
+	*batch
+
+	calls []*call
+	done  chan error // errAlone if nothing was written
+}
+
+var errAlone = errors.New("the batch needs a transaction of its own")
+
+// writeBatch writes b, alone or together with the batches of other topics.
+func (t *Transport) writeBatch(b *batch, calls []*call, alone func() error) error {
+	g := &t.together
+	g.mu.Lock()
+	if t.store.Name() == dialect.Postgres && g.alone >= aloneMost && len(b.rows) <= severalRows {
+		own := &guest{b, calls, make(chan error, 1)}
+		if g.writing = g.writing || t.start(t.writeGuests); g.writing {
+			g.waiting = append(g.waiting, own)
+			g.mu.Unlock()
+			if err := <-own.done; !errors.Is(err, errAlone) {
+				return err
+			}
+			g.mu.Lock()
+		}
+	}
+	g.alone++
+	g.mu.Unlock()
+	defer func() {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		g.alone--
+	}()
+	return alone()
+}
+
+// take returns the batches of the next transaction. After nil, the next guest must start a writer.
+func (g *together) take() (guests []*guest) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	topics := make(map[string]bool) // a topic that was created again may have two writers for a moment
+	for bytes := 0; len(g.waiting) > 0 && bytes < maxBytes && !topics[g.waiting[0].topic]; g.waiting = g.waiting[1:] {
+		guests = append(guests, g.waiting[0])
+		topics[g.waiting[0].topic] = true
+		for _, c := range g.waiting[0].calls {
+			bytes += c.bytes
+		}
+		g.waiting[0] = nil
+	}
+	g.writing = guests != nil
+	return guests
+}
+
+// writeGuests writes until no batch is waiting.
+func (t *Transport) writeGuests() {
+	for guests := t.together.take(); guests != nil; guests = t.together.take() {
+		ctx, cancel := context.WithTimeout(t.ctx, t.cfg.writeTimeout)
+		var written map[*guest]bool // nil until COMMIT is sent
+		err := t.store.tx(ctx, func(ctx context.Context, tx dialect.Querier) (err error) {
+			written, err = t.store.appendGuests(ctx, tx, guests)
+			return err
+		})
+		cancel()
+		for _, g := range guests {
+			if written[g] || err != nil && written == nil && concernsAll(err) {
+				g.done <- err
+			} else {
+				g.done <- errAlone
+			}
+		}
+	}
+}
+
+// These are lockPartitions and insertArrays for several topics.
+const (
+	lockFree = `SELECT p.topic FROM unnest(CAST($1 AS text[]), CAST($2 AS integer[])) AS w (topic, part), LATERAL (
+  SELECT topic FROM seambus_log_partitions WHERE topic = w.topic AND part = w.part FOR UPDATE SKIP LOCKED) AS p`
+	insertGuests = `WITH ends AS MATERIALIZED (
+  SELECT p.topic, p.part, ` + newestEnd + ` AS next FROM unnest(CAST($1 AS text[]), CAST($2 AS integer[]), CAST($3 AS integer[])) AS p (topic, part, parts)
+  WHERE (SELECT count(*) FROM seambus_log_partitions c WHERE c.topic = p.topic) = p.parts),
+added AS (INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at)
+SELECT m.topic, m.part, ends.next + m.place, m.id, m.key, m.metadata, m.payload, {now}
+FROM unnest(CAST($4 AS text[]), CAST($5 AS integer[]), CAST($6 AS bigint[]), CAST($7 AS text[]), CAST($8 AS text[]), CAST($9 AS text[]), CAST($10 AS bytea[]))
+  AS m (topic, part, place, id, key, metadata, payload)
+JOIN ends ON ends.topic = m.topic AND ends.part = m.part)
+SELECT DISTINCT ON (topic) topic, next, ` + dialect.ServerID + ` FROM ends ORDER BY topic, part`
+)
+
+// partitionsOf lists each partition of the guests, with the number of partitions of its topic.
+func partitionsOf(guests []*guest) (topics []string, parts, counts []int32) {
+	for _, g := range guests {
+		for _, part := range g.parts {
+			topics, parts, counts = append(topics, g.topic), append(parts, part), append(counts, int32(g.partitions))
+		}
+	}
+	return topics, parts, counts
+}
+
+// lockGuests returns the guests whose partitions it could all lock at once.
+func (s *store) lockGuests(ctx context.Context, tx dialect.Querier, guests []*guest) (free []*guest, err error) {
+	locked := make(map[string]int)
+	topics, parts, _ := partitionsOf(guests)
+	err = s.Rows(ctx, tx, func(r *sql.Rows) error {
+		topic, err := dialect.Column[string](r)
+		locked[topic]++
+		return err
+	}, lockFree, topics, parts)
+	for _, g := range guests {
+		if locked[g.topic] == len(g.parts) {
+			free = append(free, g)
+		}
+	}
+	return free, err
+}
+
+// appendGuests returns the guests that it has written, or nil and an error.
+func (s *store) appendGuests(ctx context.Context, tx dialect.Querier, guests []*guest) (map[*guest]bool, error) {
+	guests, err := s.lockGuests(ctx, tx, guests)
+	if err != nil {
+		return nil, err
+	}
+	var rowTopics []string
+	var rows columns
+	byTopic, written := make(map[string]*guest), make(map[*guest]bool)
+	for _, g := range guests {
+		byTopic[g.topic] = g
+		rows.add(g.rows)
+		for range g.rows {
+			rowTopics = append(rowTopics, g.topic)
+		}
+	}
+	topics, parts, counts := partitionsOf(guests)
+	err = s.Rows(ctx, tx, func(r *sql.Rows) error {
+		var topic string
+		var first, server int64
+		if err := r.Scan(&topic, &first, &server); err != nil {
+			return err
+		}
+		g := byTopic[topic]
+		g.first, g.server, written[g] = first, server, true
+		return checkFences(g.calls, server)
+	}, insertGuests, topics, parts, counts, rowTopics, rows.parts, rows.offsets, rows.ids, rows.keys, rows.metadata, rows.payloads)
+	if err != nil {
+		return nil, err
+	}
+	return written, nil
+}
