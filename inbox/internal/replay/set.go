@@ -36,6 +36,9 @@ type Set struct {
 
 	mu    sync.Mutex
 	wakes map[chan struct{}]struct{}
+	woken time.Time
+
+	survey survey
 }
 
 // NewSet returns a set without replays.
@@ -83,6 +86,7 @@ func (s *Set) LongestPoll() time.Duration {
 func (s *Set) Wake() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.woken = time.Now()
 	for wake := range s.wakes {
 		signal(wake)
 	}

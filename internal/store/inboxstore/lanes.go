@@ -99,6 +99,21 @@ func (s *Store) NextDue(ctx context.Context, group, topic string) (in time.Durat
 	return time.Duration(micros.Int64) * time.Microsecond, err == nil, err
 }
 
+// Replaying returns the subscriptions that have a lane in replay, due or not. It reads at most limit
+// lanes, and says whether these were all.
+func (s *Store) Replaying(ctx context.Context, limit int) (found map[Subscription]bool, all bool, err error) {
+	found = make(map[Subscription]bool)
+	lanes := 0
+	err = s.Rows(ctx, s.db, func(r *sql.Rows) error {
+		var sub Subscription
+		err := r.Scan(&sub.Group, &sub.Topic)
+		found[sub] = true
+		lanes++
+		return err
+	}, `SELECT grp, topic FROM seambus_held {index seambus_held_due} WHERE state = 'replay' ORDER BY grp, topic LIMIT $1`, limit)
+	return found, err == nil && lanes < limit, err
+}
+
 // Lease is the right of one process to replay a lane.
 type Lease struct {
 	Lane
