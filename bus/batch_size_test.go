@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/await"
 )
 
 const rounds = 8
@@ -20,8 +21,8 @@ const rounds = 8
 func timeOf(t *testing.T, batches bool, keys int, rest, call time.Duration) (took time.Duration, transactions int64) {
 	synctest.Test(t, func(t *testing.T) {
 		var begun, handled atomic.Int64
-		begin := func() { begun.Add(1); time.Sleep(rest) }
-		handle := func(context.Context, placed) error { time.Sleep(call); handled.Add(1); return nil }
+		begin := func() { begun.Add(1); await.Work(rest) }
+		handle := func(context.Context, placed) error { await.Work(call); handled.Add(1); return nil }
 		b, topic := newBus(t, newMemory(t), bus.WithConcurrency(8)), orders()
 		if batches {
 			bus.HandleBatch(b, topic, "billing", func(ctx context.Context, events []placed) error {
@@ -37,7 +38,7 @@ func timeOf(t *testing.T, batches bool, keys int, rest, call time.Duration) (too
 				publishOrders(t, r, topic, keys, n)
 			}
 			for handled.Load() < int64(to)*int64(keys) {
-				time.Sleep(time.Millisecond)
+				await.Work(time.Millisecond)
 			}
 		}
 		run(1, 1) // the bus learns the times
@@ -74,7 +75,7 @@ func TestEachWithQuickCallsFillsItsBatches(t *testing.T) {
 
 func TestAnIdleSubscriptionHasFewGoroutines(t *testing.T) {
 	t.Parallel()
-	const subscriptions, most = 20, 16
+	const subscriptions, most = 200, 8
 	pprof.Do(t.Context(), pprof.Labels("test", t.Name()), func(context.Context) { // new goroutines inherit the label
 		b := newBus(t, newMemory(t))
 		for i := range subscriptions {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/awslogin"
 )
 
@@ -25,7 +26,7 @@ func TestCredentialsAreRenewedBeforeTheyEnd(t *testing.T) {
 		source := &awslogin.Source{Given: &aws.Config{Region: "eu-west-1", Credentials: aws.NewCredentialsCache(role)}}
 		after := func(d time.Duration, want string) {
 			t.Helper()
-			time.Sleep(d)
+			await.Work(d)
 			cfg, err := source.In(t.Context(), "")
 			if err != nil {
 				t.Fatal(err)
