@@ -2,6 +2,7 @@ package clusters
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -124,5 +125,5 @@ func allCases() (all []testCase) {
 	add(fault{name: "migration from v0.2.0 behind a reader", cause: migrateBehindReaders, release: secondRelease, round: last},
 		postgresSQL, mariadbSQL)
 	add(fault{name: "migration from v0.2.0 with another search_path", cause: migrateWithSearchPath, release: secondRelease}, postgresSQL)
-	return append(all, runbookCases()...)
+	return slices.Concat(all, natsCases(), runbookCases())
 }

@@ -44,6 +44,11 @@ func (w *world) start(r role, release string, settings ...string) {
 }
 
 func (w *world) startOne(r role, name, release string, settings []string) {
+	w.awaitLine(w.launch(r, name, release, settings), "service: ready")
+}
+
+// launch starts a process and does not wait for it.
+func (w *world) launch(r role, name, release string, settings []string) *process {
 	p := &process{role: r, name: name}
 	p.log = filepath.Join(w.dir, fmt.Sprintf("%s-%d.log", p.name, len(w.processes)))
 	log, err := os.Create(p.log)
@@ -58,7 +63,7 @@ func (w *world) startOne(r role, name, release string, settings []string) {
 	check(w.t, log.Close())
 	w.t.Cleanup(func() { _ = p.cmd.Wait() }) // after a failure, the end of the context kills the process
 	w.processes = append(w.processes, p)
-	w.awaitLine(p, "service: ready")
+	return p
 }
 
 // deploy writes the role's file again, and replaces its processes one after the other.

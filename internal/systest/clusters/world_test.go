@@ -35,6 +35,7 @@ type world struct {
 	db        *database // has the fault
 	dbOf      map[role]*database
 	processes []*process
+	nats      natsCluster
 	// began and back are the start and the end of the fault.
 	began, back time.Time
 
@@ -60,6 +61,9 @@ func newWorld(t *testing.T, s *shared, c testCase) *world {
 	w.notef("logs are in %s, servers in %s", w.dir, w.db.dir)
 	if c.transport == "Kafka" {
 		w.createTopic()
+	}
+	if c.transport == "NATS" {
+		w.startNATS()
 	}
 	for _, r := range []role{producer, consumer} {
 		w.dbOf[r] = w.db
@@ -103,6 +107,7 @@ func (w *world) transportURL() string {
 	return map[string]string{
 		"sql":   "sql://main",
 		"Kafka": "kafka://" + w.kafka + "?prefix=" + w.prefix(),
+		"NATS":  "nats://" + w.nats.addresses + "?create.replicas=3",
 		"SQS":   "sqs://eu-west-1?fanout=sns&create=true&endpoint=" + w.sqs + "&prefix=" + w.prefix(),
 	}[w.transport]
 }
