@@ -46,7 +46,8 @@ func (s *Settings) connect(ctx context.Context, needs transport.Needs) (*Transpo
 		return nil, fmt.Errorf("connect to %s: %w", servers, t.reach(err))
 	}
 	if t.js, err = jetstream.New(t.conn, jetstream.WithDefaultTimeout(callTimeout)); err == nil {
-		err = t.reach(t.Ping(ctx))
+		_, err = ask(ctx, func(ctx context.Context) (any, error) { return nil, t.Ping(ctx) })
+		err = t.reach(err)
 	}
 	if most := t.conn.MaxPayload(); int64(s.MaxMessageBytes) > most {
 		err = errors.Join(err, fmt.Errorf("max_message_bytes is %d, but the server's max_payload is %d: lower the first or raise the second", s.MaxMessageBytes, most))
