@@ -10,9 +10,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/transport"
@@ -84,7 +86,21 @@ func TestDeadNodeHidesNeitherLagNorEvents(t *testing.T) {
 		return err
 	})
 
-	for range 8 {
+	// One request in several thousands picks the dead node each time until its timeout.
+	var failed atomic.Int32
+	var placing sync.WaitGroup
+	stream := ordersStream(t, tr)
+	for range 24 {
+		placing.Go(func() {
+			if c, err := stream.consumer(t.Context(), jetstream.ConsumerConfig{}); err == nil {
+				c.close()
+			} else if failed.Add(1) > 1 {
+				t.Error(err)
+			}
+		})
+	}
+	placing.Wait()
+	for range 3 {
 		if lag, err := tr.Lag(t.Context(), "orders", "billing"); err != nil || lag != events {
 			t.Fatalf("the lag is %d, %v, want %d", lag, err, events)
 		}

@@ -13,8 +13,8 @@ const skipInterval = 3 * time.Second
 func (m *member) watchIdle(s *stream, reports map[int]progress) {
 	idle := false
 	for p, l := range m.leases {
-		now, known := reports[p]
-		idle = idle || known && now.read == l.reported && now.read <= s.State.LastSeq && !now.full
+		now := reports[p]
+		idle = idle || now.read == l.reported && now.read <= s.State.LastSeq && !now.full
 		l.reported = now.read
 	}
 	interval := skipInterval

@@ -45,7 +45,7 @@ type lease struct {
 func (m *member) startLease(s *stream, p int, at slot, until time.Time) *lease {
 	l := &lease{
 		m: m, partition: p, subject: s.subjects[p], token: at.Token, start: at.position, checked: at.first(), read: at.first(),
-		until: until, room: make(chan struct{}, 1), unfinished: make(map[uint64]struct{}),
+		reported: at.first(), until: until, room: make(chan struct{}, 1), unfinished: make(map[uint64]struct{}),
 	}
 	l.active, l.cancel = context.WithCancel(m.life)
 	l.expiry = time.AfterFunc(time.Until(until), l.revoke)
