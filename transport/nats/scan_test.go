@@ -31,7 +31,7 @@ func TestLagIsExactForAnyPositions(t *testing.T) {
 	seed := rand.Uint64()
 	random, end := rand.New(rand.NewPCG(seed, 0)), uint64(len(msgs))+1
 	for range 12 {
-		g, want := newGroup(), transport.GroupState{}
+		g, lag, oldest := newGroup(), int64(0), s.TimeStamp
 		g.Partitions = make([]slot, len(s.subjects))
 		for p := range g.Partitions {
 			g.Partitions[p].Next = []uint64{1, end, end - 2, 1 + random.Uint64N(end)}[random.IntN(4)]
@@ -42,15 +42,17 @@ func TestLagIsExactForAnyPositions(t *testing.T) {
 				at.Open = append(at.Open, msg.Sequence)
 			}
 			if !at.finished(msg.Sequence) {
-				want.Lag++
-				want.Oldest = max(want.Oldest, s.TimeStamp.Sub(msg.Time))
+				lag++
+				if lag == 1 {
+					oldest = msg.Time
+				}
 			}
 		}
 		var got transport.GroupState
 		must(t, s.countOpen(t.Context(), g, &got))
 		must(t, s.countUnread(t.Context(), g, &got))
-		if got != want {
-			t.Fatalf("seed %d: got %+v, want %+v for %+v", seed, got, want, g.Partitions)
+		if got.Lag != lag || !oldest.Add(got.Oldest).Equal(s.TimeStamp) {
+			t.Fatalf("seed %d: got %+v at %v, want %d messages since %v for %+v", seed, got, s.TimeStamp, lag, oldest, g.Partitions)
 		}
 	}
 }
