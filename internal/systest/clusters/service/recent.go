@@ -10,7 +10,7 @@ import (
 	"github.com/seambus/seambus/transport/sqs"
 )
 
-var drivers = []transport.Driver{kafka.Driver, sqs.Driver, sqllog.Driver}
+var drivers = append([]transport.Driver{kafka.Driver, sqs.Driver, sqllog.Driver}, natsDrivers...)
 
 func handleBatches[E order](b *bus.Bus) {
 	bus.HandleBatch(b, orders, "batch", func(ctx context.Context, events []E) error {
