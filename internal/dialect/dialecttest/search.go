@@ -21,14 +21,7 @@ var tablesText = map[dialect.Name]string{
 // the tables from the catalog, so it also searches tables that are added later.
 func Search(tb testing.TB, db *sql.DB, marker string) (found []string) {
 	tb.Helper()
-	d, err := dialect.For(db)
-	check(tb, err)
-	var tables []string
-	eachValue(tb, db, tablesText[d.Name()], func(_ string, name []byte) { tables = append(tables, string(name)) })
-	if tables == nil {
-		tb.Fatal("the database has no tables to search")
-	}
-	for _, table := range tables {
+	for _, table := range Tables(tb, db) {
 		eachValue(tb, db, `SELECT * FROM `+table, func(column string, value []byte) { //nolint:unqueryvet // every column is searched
 			if Contains(value, marker) {
 				found = append(found, table+"."+column)
@@ -37,6 +30,18 @@ func Search(tb testing.TB, db *sql.DB, marker string) (found []string) {
 	}
 	slices.Sort(found)
 	return slices.Compact(found)
+}
+
+// Tables returns the names of all tables of db.
+func Tables(tb testing.TB, db *sql.DB) (tables []string) {
+	tb.Helper()
+	d, err := dialect.For(db)
+	check(tb, err)
+	eachValue(tb, db, tablesText[d.Name()], func(_ string, name []byte) { tables = append(tables, string(name)) })
+	if tables == nil {
+		tb.Fatal("the database has no tables")
+	}
+	return tables
 }
 
 func eachValue(tb testing.TB, db *sql.DB, query string, fn func(column string, value []byte)) {

@@ -34,8 +34,10 @@ func Check(h *History) []Violation {
 	c := newChecker(h)
 	c.oneState()
 	c.twins()
+	c.secondTries()
 	c.schedules()
 	c.comparisons()
+	c.traces()
 	c.inOrder()
 	c.workEnds()
 	c.shutdowns()
@@ -82,7 +84,8 @@ type story struct {
 	orders  []Order
 	records []Record
 
-	erasures []Erasure
+	erasures   []Erasure
+	lostOrders int // undone by a restore
 }
 
 func newChecker(h *History) *checker {
@@ -112,7 +115,11 @@ func newChecker(h *History) *checker {
 		with(try.Group, try.ID, func(s *story) { s.tries = append(s.tries, try) })
 	}
 	for _, o := range h.Orders {
-		with(o.Group, o.ID, func(s *story) { s.orders = append(s.orders, o) })
+		if c.lostByConsumer(&o) {
+			with(o.Group, o.ID, func(s *story) { s.lostOrders++ })
+		} else {
+			with(o.Group, o.ID, func(s *story) { s.orders = append(s.orders, o) })
+		}
 	}
 	for _, r := range h.End.Records {
 		with(r.Group, r.ID, func(s *story) { s.records = append(s.records, r) })
@@ -130,7 +137,7 @@ func (c *checker) expect(g *Group, w *Write, e Event) {
 		first.sent = slices.Concat(first.sent, sent)
 		return
 	}
-	s := &story{Event: e, group: g, write: w, place: len(c.stories), sent: sent, erasures: c.erasuresOf(e.ID)}
+	s := &story{Event: e, group: g, write: w, place: len(c.stories), sent: sent, erasures: c.erasuresIn(g, e.ID)}
 	c.stories, c.byID[groupID{g.Name, e.ID}] = append(c.stories, s), s
 	if w.Key != "" {
 		c.byKey[s.key()] = append(c.byKey[s.key()], s)

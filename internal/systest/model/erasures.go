@@ -8,24 +8,74 @@ type Erasure struct {
 	Key        string
 	// Unhandled is true if the operator has allowed to give up events.
 	Unhandled bool
+	// Complete and Doubts are those of the report.
+	Complete bool
+	Doubts   []string
 	// Erased and Kept are the ids in the report. Groups are those that it vouches for.
 	Erased, Kept, Groups []string
 	// Instance is true if the report says that a saga's instance with the id Key is erased.
 	Instance bool
-	// Partly has the kept ids that the report shows as erased in some place. One group may have forgotten
-	// its id while the others were erased.
-	Partly []string
+	// Partly has the places in which the report shows a kept event as erased.
+	Partly []Place
+	// Left is not from the report. It has the columns in which a search has then found the selected content.
+	Left []string
 }
+
+// Place is an event in a group. An empty Group stands for the outbox.
+type Place struct{ Group, ID string }
 
 // erasures checks promise 5 for them. Promise 1 notices an event that was erased without permission.
 func (c *checker) erasures() {
 	for i := range c.Erasures {
 		e := &c.Erasures[i]
-		if e.Unhandled && len(e.Kept) > 0 {
-			c.reportf(DecisionsStand, "erasure kept events against the order", "%v", e.Kept)
-		}
+		c.erasureReport(e)
 		for _, s := range c.stories {
 			c.erasure(e, s)
+		}
+		c.erasureOfSaga(e)
+	}
+}
+
+// erasureReport checks that a report is complete if it can be, and that this is then true.
+func (c *checker) erasureReport(e *Erasure) {
+	forbid := func(broken bool, rule string, detail any) {
+		if broken {
+			c.reportf(DecisionsStand, rule, "%v, at %s", detail, seconds(e.Begin))
+		}
+	}
+	// A late copy is new to a group that has deleted its id, and a backfill may have read the event before.
+	forgets := slices.ContainsFunc(c.Groups, func(g Group) bool { return g.KeepsIDs > 0 })
+	backfills := slices.ContainsFunc(c.Groups, func(g Group) bool { return g.From != 0 && !slices.Contains(e.Groups, g.Name) })
+	forbid(e.Unhandled && len(e.Kept) > 0, "erasure kept events against the order", e.Kept)
+	forbid(e.Complete && len(e.Kept) > 0, "complete erasure has kept events", e.Kept)
+	forbid(e.Complete && len(e.Left) > 0 && !forgets, "complete erasure has left content", e.Left)
+	forbid(!e.Complete && len(e.Kept) == 0 && !backfills, "erasure is not complete without a reason", e.Doubts)
+	for _, p := range e.Partly {
+		earlier := slices.ContainsFunc(c.erasuresOf(p.ID), func(o Erasure) bool { return o.End < e.Begin })
+		forbid(!earlier && !c.mayReopen(p.ID, e), "event is partly erased without a reason", p)
+	}
+}
+
+// mayReopen reports whether an event may have become unhandled again between its first erasure in some
+// place and the end of e: a group has deleted its id, or an operator has ordered to apply it. One
+// transaction cannot cover all groups, so the event is then kept although some places are erased.
+func (c *checker) mayReopen(id string, e *Erasure) bool {
+	return slices.ContainsFunc(c.Groups, func(g Group) bool {
+		s := c.byID[groupID{g.Name, id}]
+		return s != nil && (s.outlived(g.KeepsIDs, e.End) || s.orderedBetween(0, e.End, Apply))
+	})
+}
+
+// erasureOfSaga checks that no instance has a step from before its erasure, or one of an erased event
+// from after it.
+func (c *checker) erasureOfSaga(e *Erasure) {
+	for i := range c.Sagas {
+		s := &c.Sagas[i]
+		back := func(step SagaStep) bool {
+			return e.Instance && step.At < e.Begin || step.At > e.End && slices.Contains(e.Erased, step.Event)
+		}
+		if s.ID == e.Key && slices.ContainsFunc(s.Steps, back) {
+			c.reportf(DecisionsStand, "erased step is in a saga", "%+v, erased at %s", *s, seconds(e.Begin))
 		}
 	}
 }
@@ -47,9 +97,21 @@ func (c *checker) erasure(e *Erasure, s *story) {
 	}
 }
 
-// erasuresOf returns the erasures that have erased an id in some or all places.
+// erasuresOf returns the erasures that have erased an id in all places.
 func (c *checker) erasuresOf(id string) []Erasure {
-	return slices.DeleteFunc(slices.Clone(c.Erasures), func(e Erasure) bool { return !slices.Contains(e.Erased, id) && !slices.Contains(e.Partly, id) })
+	return slices.DeleteFunc(slices.Clone(c.Erasures), func(e Erasure) bool { return !slices.Contains(e.Erased, id) })
+}
+
+// erasuresIn adds those that have erased it only in g, or in the outbox from which g has its backfill.
+func (c *checker) erasuresIn(g *Group, id string) []Erasure {
+	all := c.erasuresOf(id)
+	for i := range c.Erasures {
+		e := &c.Erasures[i]
+		if slices.Contains(e.Partly, Place{g.Name, id}) || g.From != 0 && slices.Contains(e.Partly, Place{ID: id}) {
+			all = append(all, *e)
+		}
+	}
+	return all
 }
 
 func unhandledIn(erasures []Erasure) bool {

@@ -8,7 +8,7 @@ import (
 func TestRulesAboutErasures(t *testing.T) {
 	erases := func(unhandled bool, kept ...string) change {
 		return func(h *History) {
-			h.Erasures = []Erasure{{Begin: 50, End: 51, Key: "k", Unhandled: unhandled, Erased: []string{"a"}, Kept: kept, Groups: []string{"g"}}}
+			h.Erasures = []Erasure{{Begin: 50, End: 51, Key: "k", Complete: kept == nil, Unhandled: unhandled, Erased: []string{"a"}, Kept: kept, Groups: []string{"g"}}}
 		}
 	}
 	stores := func(id string) change { return func(h *History) { h.End.Stored = []string{id} } }
@@ -35,7 +35,9 @@ func TestRulesAboutErasures(t *testing.T) {
 }
 
 func TestCopyOfAnErasedEventMayWaitBehindABackfillButNotFollowIt(t *testing.T) {
-	erased := func(h *History) { h.Erasures = []Erasure{{Begin: 50, End: 51, Key: "k", Erased: []string{"a"}}} }
+	erased := func(h *History) {
+		h.Erasures = []Erasure{{Begin: 50, End: 51, Key: "k", Complete: true, Erased: []string{"a"}}}
+	}
 	backfilled := func(h *History) { h.Groups[0].From = 1 }
 	waits := all(applies("b"), is("a", Waiting))
 	for name, c := range map[string]struct {
@@ -61,25 +63,48 @@ func TestCopyOfAnErasedEventMayWaitBehindABackfillButNotFollowIt(t *testing.T) {
 	}
 }
 
-func TestAKeptEventMayLackItsStaleCopyOnlyIfTheReportSaysSo(t *testing.T) {
-	dropped := all(versions(1, 2), applies("b"), is("a", Dropped))
-	for name, c := range map[string]struct {
-		history change
-		partly  []string
-		want    string
-	}{
-		"partly erased": {dropped, []string{"a"}, ""},
-		"kept whole":    {dropped, nil, "stale event not kept"},
-		"no record":     {applies("b"), []string{"a"}, "lost"},
-	} {
-		h, got := good(), ""
-		c.history(h)
-		h.Erasures = []Erasure{{Begin: 50, End: 51, Kept: []string{"a"}, Partly: c.partly}}
-		for _, v := range Check(h) {
-			got += v.Rule
-		}
-		if got != c.want {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
+func TestAPartlyErasedEventExcusesOnlyThePlaceThatTheReportNames(t *testing.T) {
+	t.Parallel()
+	stale := all(versions(1, 2), applies("b"), is("a", Dropped))
+	forgetful := func(h *History) { // has applied both events, and deleted their ids
+		h.Groups = append(h.Groups, Group{Name: "other", KeepsIDs: 1})
+		h.End.Effects = append(h.End.Effects, Effect{30, "other", "a"}, Effect{31, "other", "b"})
+	}
+	partly := func(places ...Place) change {
+		return func(h *History) { h.Erasures = []Erasure{{Begin: 50, End: 51, Kept: ids("a"), Partly: places}} }
+	}
+	backfilled := func(h *History) { h.Groups[0].From = 1 }
+	checkCases(t, map[string]ruleCase{
+		"in this group":        {all(stale, forgetful, partly(Place{"g", "a"})), ""},
+		"nowhere":              {all(stale, forgetful, partly()), "stale event not kept"},
+		"in another group":     {all(stale, forgetful, partly(Place{"other", "a"})), "stale event not kept"},
+		"in the outbox":        {all(stale, forgetful, partly(Place{ID: "a"})), "stale event not kept"},
+		"no id was deleted":    {all(stale, partly(Place{"g", "a"})), "event is partly erased without a reason"},
+		"no record":            {all(applies("b"), forgetful, partly(Place{"g", "a"})), "lost"},
+		"not in the backfill":  {all(applies("b"), backfilled, forgetful, partly(Place{ID: "a"})), ""},
+		"lost by the backfill": {all(applies("b"), backfilled, forgetful, partly(Place{"other", "a"})), "lost"},
+	})
+}
+
+func TestAnErasureIsCompleteExactlyIfNothingIsLeft(t *testing.T) {
+	t.Parallel()
+	erases := func(e Erasure) change {
+		e.Begin, e.End, e.Key = 150, 151, "k"
+		return func(h *History) { h.Erasures = []Erasure{e} }
+	}
+	step := func(at Time) change {
+		return func(h *History) {
+			h.Sagas = []Saga{{ID: "k", Events: []SagaEvent{{Name: "s", Starts: true}}, Steps: []SagaStep{{At: at, Event: "s"}}, FollowUps: 1}}
 		}
 	}
+	checkCases(t, map[string]ruleCase{
+		"complete":            {erases(Erasure{Complete: true}), ""},
+		"kept":                {erases(Erasure{Kept: ids("a")}), ""},
+		"complete but kept":   {erases(Erasure{Complete: true, Kept: ids("a")}), "complete erasure has kept events"},
+		"complete but found":  {erases(Erasure{Complete: true, Left: ids("parked.payload")}), "complete erasure has left content"},
+		"doubts":              {erases(Erasure{Doubts: ids("why")}), "erasure is not complete without a reason"},
+		"new instance":        {all(step(160), erases(Erasure{Complete: true, Instance: true})), ""},
+		"old instance":        {all(step(140), erases(Erasure{Complete: true, Instance: true})), "erased step is in a saga"},
+		"erased event's step": {all(step(160), erases(Erasure{Complete: true, Erased: ids("s")})), "erased step is in a saga"},
+	})
 }

@@ -13,8 +13,8 @@ func Explain(h *History, v Violation) string {
 	for i := range h.Writes {
 		x.write(&h.Writes[i])
 	}
-	for _, id := range h.Twins {
-		x.events[id] = x.Key == ""
+	for _, twin := range h.Twins {
+		x.events[twin.ID] = x.Key == ""
 	}
 	for _, s := range h.Sends {
 		x.addf(x.events[s.Name], s.At, "broker accepts %s", s.Name)
@@ -32,6 +32,12 @@ func Explain(h *History, v Violation) string {
 	for i := range h.Erasures {
 		e := &h.Erasures[i]
 		x.addf(e.Key == "" || x.Key == "" || e.Key == x.Key, e.Begin, "operator until %s: erases %v, keeps %v", seconds(e.End), e.Erased, e.Kept)
+	}
+	for _, r := range h.Restores {
+		x.addf(true, r.Backup, "backup")
+	}
+	for _, try := range h.SecondTries {
+		x.addf(true, try.At, "the change of broker begins again")
 	}
 	for _, d := range h.Disturbances {
 		x.addf(true, d.At, "! %s", d.What)

@@ -26,10 +26,12 @@ type History struct {
 	Disturbances []Disturbance
 	Shutdowns    []Shutdown
 	Comparisons  []Comparison
+	Traces       []Trace
+	Restores     []Restore
+	SecondTries  []SecondTry
 	// Lost has the ids of events that the broker has lost, and that an operator has then repaired.
-	Lost []string
-	// Twins has the ids that two sources have each used for an unreadable message.
-	Twins []string
+	Lost  []string
+	Twins []Twin
 	Sagas []Saga
 	// Errors are errors of calls that had no reason to fail.
 	Errors []string
@@ -62,6 +64,8 @@ type Group struct {
 	DropsStale bool
 	// From is set for a group that was added later. It may miss events that were written before.
 	From Time
+	// Joined is set if the broker has no messages for the group from before that time.
+	Joined Time
 	// These are the retentions of handled ids, dead letters, discarded letters and stale events. Zero
 	// means longer than the history. Other retentions must have been carried out at the end.
 	KeepsIDs, KeepsDead, KeepsDiscarded, KeepsStale time.Duration

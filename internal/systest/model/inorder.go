@@ -10,7 +10,7 @@ func (c *checker) inOrder() {
 			if !o.applied() || s.applied() && s.effects[0] <= o.effects[0] {
 				continue
 			}
-			if rule := overtaking(s, o); rule != "" && !c.staleBehindRepair(s, o) {
+			if rule := overtaking(s, o); rule != "" && !c.staleBehindRepair(s, o) && !c.orphanBehindRepair(s, o) {
 				c.blame(s, InOrder, rule, "overtaken by ", o.ID)
 				break
 			}

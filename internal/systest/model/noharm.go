@@ -45,7 +45,7 @@ func (c *checker) attempts(s *story) {
 	}
 
 	// A batch is divided after an error, so only single calls show a repetition.
-	chances := max(len(s.sent), 1) + s.ordered(Redrive, RedriveOutOfOrder, Apply) + len(c.Disturbances)
+	chances := max(len(s.sent), 1) + s.ordered(Redrive, RedriveOutOfOrder, Apply) + s.lostOrders + len(c.Disturbances)
 	if s.group.From != 0 {
 		chances++ // the backfill has a copy
 	}

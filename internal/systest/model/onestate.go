@@ -1,5 +1,7 @@
 package model
 
+import "math"
+
 // oneState checks promise 1: for each group, each committed event ends in exactly one state. It is
 // applied once, or recorded with the reason why not.
 func (c *checker) oneState() {
@@ -44,12 +46,13 @@ func (c *checker) appliedOnce(s *story) {
 }
 
 func (c *checker) hasReason(s *story) {
-	inSnapshot := c.keyHas(s, func(o *story) bool { return o.contains(s) })
+	inSnapshot := c.inSnapshot(s)
 	stale := inSnapshot || c.keyHas(s, func(o *story) bool { return o.applied() && o.outdates(s) })
 	switch {
 	case s.is(Handled):
 		c.blame(s, OneState, "recorded as handled without an effect")
 	case s.is(Dead, Waiting), s.discarded(), s.optional(), s.erasedForGood():
+	case inSnapshot && c.setBackBetween(s.write.Begin, math.MaxInt64): // a repair leaves it out, because its change is applied
 	case stale && (s.is(Dropped) || s.group.KeepsIDs > 0):
 		if !inSnapshot && !s.group.DropsStale && !s.is(Stale, StaleExpired) && len(s.erasures) == 0 {
 			c.blame(s, OneState, "stale event not kept")

@@ -120,6 +120,9 @@ func (c client) Publish(topic string, msgs ...*message.Message) error {
 
 func (c client) publishTo(b *broker, topic string, msgs []*message.Message) error {
 	w := c.p.world
+	if err := c.p.reachBroker(); err != nil {
+		return err
+	}
 	send := func(msg *message.Message) error {
 		if w.plan.has("decoders") {
 			msg.Metadata[foreignType] = msg.Metadata[event.MetaType]
@@ -155,6 +158,7 @@ func (c client) join(b *broker, cfg transport.SubscriberConfig) (transport.Subsc
 	s, err := b.of(cfg.Group).Subscriber(cfg)
 	if member, ok := s.(*memory.Subscriber); ok {
 		c.p.subscribers.Store(member, nil)
+		s = lateSubscriber{member, c.p}
 	}
 	return s, err
 }

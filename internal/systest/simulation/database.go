@@ -40,7 +40,7 @@ func (w *world) openDatabase(d dialecttest.Database) {
 		c.open = func() (driver.Conn, error) { return pipelined.Connect(context.Background()) }
 	}
 	w.db = sql.OpenDB(c)
-	w.must(plain.Close())
+	w.plain = plain
 	if w.db.SetMaxIdleConns(16); w.virtual {
 		w.db.SetMaxOpenConns(1) // virtual time would stand still while SQLite waits for a lock
 	}

@@ -2,11 +2,11 @@ package simulation
 
 import (
 	"context"
-	"slices"
+	"fmt"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/systest/model"
+	"github.com/seambus/seambus/internal/await"
 )
 
 // This file combines the saga with the other features: its topics are encrypted, moved, compared and
@@ -67,13 +67,12 @@ func (w *world) deploySagas(member int) {
 	w.restartSagas()
 }
 
-// eraseInstance begins the facts of an instance again if an erasure has ended it. Later events then
-// belong to a new instance.
-func (w *world) eraseInstance(n int, e *model.Erasure) {
-	if !e.Unhandled && !e.Instance {
-		return
-	}
-	facts := &w.sagas.facts[n]
-	facts.Events = slices.DeleteFunc(slices.Clone(facts.Events), func(s model.SagaEvent) bool { return slices.Contains(e.Erased, s.Name) })
-	w.erasedFollowUps[e.Key] = w.count(sagaPrefix + `outbox WHERE topic = '` + sagaFollowUps.Name() + `' AND partition_key = '` + e.Key + `'`)
+// forgetInstance begins the facts of an erased instance again, because later events belong to a new one.
+func (w *world) forgetInstance(n int) {
+	id := sagaEvent{Instance: n}.PartitionKey()
+	w.sagas.facts[n].Events = nil
+	await.Until(func() bool {
+		w.erasedFollowUps[id] = w.count(fmt.Sprintf(`%soutbox WHERE topic = '%s' AND partition_key = '%s'`, sagaPrefix, sagaFollowUps.Name(), id))
+		return w.erasedFollowUps[id] >= 0
+	})
 }

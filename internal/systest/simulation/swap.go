@@ -2,10 +2,15 @@ package simulation
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/systest/model"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/route"
 )
@@ -22,9 +27,7 @@ var (
 // drawSwap inserts deployments into the steps of a plan.
 func drawSwap(d dice, offer func(name string, percent int)) {
 	p, percent := d.plan, 40
-	// An inbox must keep its ids during a change, and a group that begins on the second broker has no claim
-	// to the events of the first.
-	if p.has("inbox-retention") || p.has("backfill") {
+	if p.has("backfill") { // a group that begins on the second broker has no claim to the events of the first
 		percent = 0
 	}
 	offer("swap", percent)
@@ -64,6 +67,64 @@ func (w *world) beganOnFirst() bool {
 		}
 	}
 	return w.count(`seambus_routes`) >= len(w.plan.services)*len(w.topics)+len(w.plan.sagaTopicNames())
+}
+
+// drawSecondTry inserts a secondTry before the first deployment that would make it impossible.
+func drawSecondTry(d dice, offer func(name string, percent int)) {
+	p := d.plan
+	if !p.has("swap") {
+		return
+	}
+	offer("second-try", 60)
+	s := secondTry{First: drawWrites(d, drawRecord), Between: drawWrites(d, drawRecord), Lasts: d.milliseconds(5, 100, 700)}
+	last := slices.IndexFunc(p.steps, func(s step) bool { d, ok := s.(deployment); return ok && d.Route == onSecond })
+	if last < 0 {
+		last = len(p.steps)
+	}
+	if at := d.below(last + 1); p.has("second-try") {
+		p.steps = slices.Insert(p.steps, at, step(s))
+	}
+}
+
+// secondTry begins a change, and takes it back while the second broker has copies. It begins again when
+// a short retention has deleted their ids.
+type secondTry struct {
+	First, Between writes
+	Lasts          time.Duration
+}
+
+func (s secondTry) run(w *world) {
+	deployment{Member: -1, Route: onBoth}.run(w)
+	s.First.run(w)
+	await.Work(s.Lasts)
+	deployment{Member: -1, Route: onFirst}.run(w)
+	s.Between.run(w)
+	await.Work(3 * retention)
+	if w.finishedFirst() {
+		fact := model.SecondTry{}
+		parked, err := w.inbox.Parked(w.quiet, inbox.Filter{NoPayload: true, Limit: all})
+		stale, staleErr := w.inbox.Parked(w.quiet, inbox.Filter{State: inbox.StateStale, NoPayload: true, Limit: all})
+		parked = append(parked, stale...)
+		for i := range parked {
+			fact.Parked = append(fact.Parked, parked[i].ID)
+		}
+		if fact.At = w.now(); w.ok("list events", errors.Join(err, staleErr)) && w.finishedFirst() {
+			w.note(func(h *model.History) { h.SecondTries = append(h.SecondTries, fact) })
+		}
+	}
+	deployment{Member: -1, Route: onBoth}.run(w)
+}
+
+// finishedFirst reports whether the first broker has nothing for the groups.
+func (w *world) finishedFirst() bool {
+	for _, g := range w.facts().Groups {
+		for topic := range w.topics {
+			if lag, err := w.broker.Lag(w.quiet, topic, g.Name); !w.ok("lag", err) || lag > 0 {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // endSwap deploys what a waiting group or relay asks for.

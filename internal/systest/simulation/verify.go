@@ -29,10 +29,8 @@ func drawVerify(d dice, offer func(name string, percent int)) {
 	for range 4 {
 		insert(p.has("verify"), comparison{d.milliseconds(0, 2, 50, 400)})
 	}
-	// With these features a lost event may be unknown, and is then not repaired.
-	certain := !p.has("inbox-retention") && !p.has("outbox-retention") && !p.has("decoders")
 	for range 2 {
-		insert(p.has("lost-messages") && certain, loss{drawWrites(d, func(d dice, x write) write {
+		insert(p.has("lost-messages") && p.certain(), loss{drawWrites(d, func(d dice, x write) write {
 			x = drawRecord(d, x)
 			x.advance = 1
 			return x
@@ -40,14 +38,20 @@ func drawVerify(d dice, offer func(name string, percent int)) {
 	}
 }
 
+// certain is false if a lost event may be unknown. It is then not repaired.
+func (p *Plan) certain() bool {
+	return !p.has("inbox-retention") && !p.has("outbox-retention") && !p.has("decoders")
+}
+
 // comparison runs beside the next steps. It pauses after each page, so that events move on meanwhile.
 type comparison struct{ Pause time.Duration }
 
-func (s comparison) run(w *world) { w.operators.Go(func() { w.compare(s.Pause, false) }) }
+func (s comparison) run(w *world) { w.comparing.Go(func() { w.compare(s.Pause, false) }) }
 
 func (w *world) compareAtEnd() {
 	if w.plan.has("verify") {
-		w.compare(0, !w.plan.has("outbox-retention"))
+		w.compare(0, true)
+		w.trace()
 	}
 }
 
@@ -58,37 +62,57 @@ func (w *world) compare(pause time.Duration, final bool) {
 	} else if w.plan.broker == memory.SQS {
 		t = counter{client{w.process(0)}}
 	}
+	fact := model.Comparison{Begin: w.now(), Final: final}
 	r, err := verify.Compare(w.ctx, w.compared(t), verify.Options{Progress: func(string, string, int64, int64) { await.Work(pause) }})
 	if w.ok("compare", err) {
-		w.noteReport(r, final)
+		w.noteReport(fact, r, nil)
 	}
 }
 
 func (w *world) compared(t transport.Transport) []verify.Service {
-	if w.plan.has("swap") {
-		t = w.process(0).connect(onBoth)
+	all := verify.Service{Name: "all", Inbox: w.db, Transport: w.operatorsTransport(t)}
+	for _, prefix := range w.plan.outboxPrefixes() {
+		all.Outboxes = append(all.Outboxes, verify.Outbox{DB: w.db, Prefix: prefix})
 	}
-	return []verify.Service{{Name: "all", Outboxes: []verify.Outbox{{DB: w.db}}, Inbox: w.db, Transport: t}}
+	return []verify.Service{all}
 }
 
-// noteReport also notes subscriptions that the report lacks, with counts of zero.
-func (w *world) noteReport(r *verify.Report, final bool) {
+// operatorsTransport returns t, or both brokers if the plan has two.
+func (w *world) operatorsTransport(t transport.Transport) transport.Transport {
+	if w.plan.has("swap") {
+		return w.process(0).connect(onBoth)
+	}
+	return t
+}
+
+// noteReport completes fact. It adds an empty row for each subscription that the report lacks. lacks has
+// the ids that each group is known to lack.
+func (w *world) noteReport(fact model.Comparison, r *verify.Report, lacks map[string]model.Lacks) {
+	fact.End, fact.Verdict, fact.Doubts = w.now(), model.Verdict(r.Status), slices.Concat(r.Doubts, r.UnreadTopics)
+	if w.plan.has("outbox-retention") {
+		fact.KeepsEvents = retention
+	}
+	groups := slices.Clone(r.Groups)
 	for _, group := range w.facts().Groups {
 		for _, topic := range w.plan.topics() {
-			var g verify.Group
-			if i := slices.IndexFunc(r.Groups, func(g verify.Group) bool { return g.Group == group.Name && g.Topic == topic }); i >= 0 {
-				g = r.Groups[i]
+			if !slices.ContainsFunc(groups, func(g verify.Group) bool { return g.Group == group.Name && g.Topic == topic }) {
+				groups = append(groups, verify.Group{Group: group.Name, Topic: topic})
 			}
-			fact := model.Comparison{
-				Group: group.Name, Topic: topic, Missing: eventIDs(g.MissingEvents), Orphans: eventIDs(g.OrphanEvents), Final: final,
-				Applied: int(g.Applied), Dead: int(g.Dead), Waiting: int(g.OnItsWay + g.Held), Dropped: int(g.Stale + g.Discarded), Unknown: int(g.Unknown),
-			}
-			if w.plan.has("outbox-retention") && slices.ContainsFunc(g.Doubts, func(d string) bool { return strings.Contains(d, "may also have waited") }) {
-				fact.Late = retention / 2
-			}
-			w.note(func(h *model.History) { h.Comparisons = append(h.Comparisons, fact) })
 		}
 	}
+	for i := range groups {
+		g := &groups[i]
+		row := model.Row{
+			Group: g.Group, Topic: g.Topic, Verdict: model.Verdict(g.Status), Doubts: g.Doubts,
+			Missing: eventIDs(g.MissingEvents), Orphans: eventIDs(g.OrphanEvents), Lacks: lacks[g.Group],
+			Applied: int(g.Applied), Dead: int(g.Dead), Waiting: int(g.OnItsWay + g.Held), Dropped: int(g.Stale + g.Discarded), Unknown: int(g.Unknown),
+		}
+		if slices.ContainsFunc(g.Doubts, func(d string) bool { return strings.Contains(d, "may also have waited") }) {
+			row.Late = fact.KeepsEvents / 2
+		}
+		fact.Rows = append(fact.Rows, row)
+	}
+	w.note(func(h *model.History) { h.Comparisons = append(h.Comparisons, fact) })
 }
 
 func eventIDs(events []verify.Event) (ids []string) {
@@ -121,20 +145,26 @@ func (s loss) run(w *world) {
 		return
 	}
 	s.Writes.List = slices.DeleteFunc(slices.Clone(s.Writes.List), w.awaitsTimer)
+	var lost []string
 	for i := range s.Writes.List {
-		w.note(func(h *model.History) { h.Lost = append(h.Lost, fmt.Sprint("e", w.written+1+i)) })
+		lost = append(lost, fmt.Sprint("e", w.written+1+i))
 	}
+	w.note(func(h *model.History) { h.Lost = append(h.Lost, lost...) })
 	s.Writes.run(w)
+	w.awaitRelays()
+	lacks := map[string]model.Lacks{}
+	for _, g := range w.facts().Groups {
+		lacks[g.Name] = model.Lacks{Gone: lost}
+	}
+	w.repair(lacks)
+}
+
+// awaitRelays waits until the outbox has published all that is due.
+func (w *world) awaitRelays() {
 	await.Until(func() bool {
 		w.restart()
 		return w.count(`seambus_outbox WHERE state < 3`) == 0
 	})
-	var err error
-	await.Until(func() bool {
-		err = w.repair()
-		return !w.conflict(err)
-	})
-	w.ok("repair", err)
 }
 
 // repairable reports whether all groups have begun, and no backfill runs.
@@ -159,11 +189,19 @@ func (w *world) count(rows string) (n int) {
 	return n
 }
 
-func (w *world) repair() error {
-	w.disturbf("a repair copies events that are on their way")
-	r, err := verify.Repair(w.ctx, w.compared(peeker{client{w.process(0)}}), verify.Options{}, verify.Order{By: operatorName, Why: "simulation"})
-	if r != nil {
-		w.noteReport(r, false)
-	}
-	return err
+// repair gives the groups what they lack. After a conflict it begins again, and some may then lack less.
+func (w *world) repair(lacks map[string]model.Lacks) {
+	var err error
+	await.Until(func() bool {
+		w.disturbf("a repair copies events that are on their way")
+		fact := model.Comparison{Begin: w.now()}
+		var r *verify.Report
+		r, err = verify.Repair(w.ctx, w.compared(peeker{client{w.process(0)}}), verify.Options{}, verify.Order{By: operatorName, Why: "simulation"})
+		if r != nil && lacks != nil {
+			w.noteReport(fact, r, lacks)
+		}
+		lacks = nil
+		return !w.conflict(err)
+	})
+	w.ok("repair", err)
 }

@@ -49,7 +49,8 @@ type world struct {
 	plan                  *Plan
 	ctx, quiet            context.Context
 	virtual, serializable bool
-	db                    *sql.DB
+	dialect               dialect.Name
+	db, plain             *sql.DB // plain has no pauses and the default isolation
 	broker, second        *broker
 	topics                map[string]*event.Topic
 	inbox                 *inbox.Inbox // belongs to no process, like that of the command seambus
@@ -58,9 +59,12 @@ type world struct {
 	members            atomic.Pointer[[]*process]
 	down               atomic.Pointer[downtime]
 	slow               atomic.Pointer[slowness]
+	brokerReturns      atomic.Int64 // see [lateStart]
 	keyArrives         atomic.Int64 // when consumers get the new key; zero before the rotation
 	calm               atomic.Bool  // statements have no pauses
 	running, operators sync.WaitGroup
+	comparing          sync.WaitGroup
+	desk               chan struct{} // see [world.alone]
 
 	// Only the goroutine of the steps uses these.
 	route            route.Topic // of the next process
@@ -73,6 +77,8 @@ type world struct {
 func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 	tb.Helper()
 	w := &world{tb: tb, plan: plan, ctx: tb.Context(), virtual: d.Name == dialect.SQLite, topics: map[string]*event.Topic{}}
+	w.dialect = d.Name
+	w.desk = make(chan struct{}, 1)
 	w.erasedFollowUps = map[string]int{}
 	w.quiet = context.WithValue(w.ctx, quietKey{}, true)
 	w.members.Store(new([]*process))
@@ -181,6 +187,7 @@ func (w *world) stopFaults() {
 	}
 	w.restart()
 	w.operators.Wait()
+	w.comparing.Wait()
 }
 
 // settle returns the state in which the work has ended. Reading it takes several statements, so it
@@ -221,6 +228,7 @@ func (w *world) close() {
 	w.running.Wait()
 	w.must(w.broker.close())
 	w.must(w.second.close())
+	w.must(w.plain.Close())
 	_ = w.db.Close() // reports connections that a crash has broken
 	if w.virtual {
 		await.Virtual(time.Minute) // handlers of dead processes must end inside the bubble

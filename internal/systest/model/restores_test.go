@@ -1,0 +1,51 @@
+package model
+
+import "testing"
+
+func TestARestoreOfTheConsumerUndoesOnlyTheOrdersSinceItsBackup(t *testing.T) {
+	t.Parallel()
+	restores := func(r Restore) change { return func(h *History) { h.Restores = []Restore{r} } }
+	discarded := func(h *History) { order(Discard)(h); h.Orders[0].Of = Waiting }
+	for name, c := range map[string]struct {
+		Restore
+		stands bool
+	}{
+		"undone":             {Restore{Backup: 40, At: 60}, false},
+		"before the backup":  {Restore{Backup: 55, At: 60}, true},
+		"after the restore":  {Restore{Backup: 40, At: 45}, true},
+		"the other database": {Restore{Backup: 40, At: 60, Producer: true}, true},
+	} {
+		want := ""
+		if c.stands {
+			want = "discarded letter deleted without a retention; discarded event came back"
+		}
+		checkCases(t, map[string]ruleCase{name: {all(discarded, restores(c.Restore)), want}})
+	}
+}
+
+func TestEventsThatTheirProducerHasLostAreOrphans(t *testing.T) {
+	t.Parallel()
+	losesA := func(h *History) { h.Restores = []Restore{{Backup: 5, At: 15, Producer: true}} }
+	repairsB := func(h *History) { h.Lost = ids("b") }
+	checkCases(t, map[string]ruleCase{
+		"named":     {all(losesA, finally(Row{Verdict: IsMissing, Applied: 1, Orphans: ids("a")})), ""},
+		"not named": {all(losesA, finally(Row{Verdict: IsComplete, Applied: 1})), "lost by its producer, but not reported"},
+		"too many":  {all(losesA, finally(Row{Verdict: IsMissing, Applied: 1, Orphans: ids("a b")})), "reported as lost by its producer"},
+
+		"overtaken":             {all(losesA, applies("b", "a")), "applied out of order"},
+		"overtaken by a repair": {all(losesA, repairsB, applies("b", "a")), ""},
+		"no orphan":             {all(repairsB, applies("b", "a")), "applied out of order"},
+	})
+}
+
+func TestARestoreMayLoseTheRecordOfAnEventOnlyIfASnapshotContainsIt(t *testing.T) {
+	t.Parallel()
+	restored := func(h *History) { h.Restores = []Restore{{Backup: 40, At: 60}} }
+	snapshot := func(h *History) { h.Writes[1].Events[0].SnapshotFor = "g" }
+	lacksA := all(versions(1, 2), applies("b"))
+	checkCases(t, map[string]ruleCase{
+		"in the snapshot": {all(lacksA, snapshot, restored), ""},
+		"no restore":      {all(lacksA, snapshot), "lost"},
+		"only stale":      {all(lacksA, restored), "lost"},
+	})
+}

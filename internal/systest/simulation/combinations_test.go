@@ -1,0 +1,43 @@
+package simulation_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/systest/model"
+	"github.com/seambus/seambus/internal/systest/simulation"
+)
+
+// The fixed seeds of TestRandomHistoriesKeepThePromises seldom have these combinations.
+func TestRareCombinationsKeepThePromises(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		features string
+		seed     int // the search for a plan with the features begins here
+		happened func(*model.History) bool
+	}{
+		{"sagas,erase,verify,swap,encryption", 553, func(h *model.History) bool {
+			return slices.ContainsFunc(h.Erasures, func(e model.Erasure) bool { return e.Instance })
+		}},
+		{"swap,inbox-retention,second-try", 975, func(h *model.History) bool { return len(h.SecondTries) > 0 }},
+		{"consumer-restore,producer-restore,verify,versions", 574, func(h *model.History) bool { return len(h.Restores) == 2 }},
+		{"late-start,verify", 974, func(h *model.History) bool { return len(h.Traces) > 0 }},
+	} {
+		t.Run(c.features, func(t *testing.T) {
+			n := c.seed
+			for !simulation.Plans().Example(n).HasAll(strings.Split(c.features, ",")...) {
+				n++
+			}
+			plan := simulation.Plans().Example(n)
+			h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
+			if found := model.Check(h); len(found) > 0 {
+				t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d", report(h, found), plan, n)
+			}
+			if !c.happened(h) {
+				t.Errorf("the steps of these features had no effect in seed %d: choose another seed", n)
+			}
+		})
+	}
+}

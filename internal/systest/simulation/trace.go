@@ -1,0 +1,28 @@
+package simulation
+
+import (
+	"github.com/seambus/seambus/internal/ops/trail"
+	"github.com/seambus/seambus/internal/systest/model"
+	"github.com/seambus/seambus/outbox"
+)
+
+// trace notes what `seambus trace` says about the events of each key.
+func (w *world) trace() {
+	services := []trail.Service{{Outboxes: []*outbox.Operator{w.operator}, Inbox: w.inbox}}
+	traced := map[string]bool{"": true}
+	var facts []model.Trace
+	for _, x := range w.facts().Writes {
+		if traced[x.Key] {
+			continue
+		}
+		traced[x.Key] = true
+		r, err := trail.ByKey(w.quiet, services, x.Key, "", trail.Everything)
+		w.ok("trace", err)
+		for _, e := range r.Events {
+			for _, a := range e.Answers {
+				facts = append(facts, model.Trace{Group: a.Group, ID: e.ID, State: string(a.State)})
+			}
+		}
+	}
+	w.note(func(h *model.History) { h.Traces = facts })
+}
