@@ -17,6 +17,7 @@ const (
 
 	goroutines = "goroutines"
 	residence  = "RSS MiB"
+	private    = "RSS without code MiB"
 	idleTrips  = "round trips/s"
 )
 
@@ -58,7 +59,8 @@ func topicsIdle() frame.Experiment {
 		Name:     "topics-idle",
 		Question: "What do 200 subscriptions cost while no event arrives?",
 		How: "A service with outbox, inbox and 200 subscriptions on the transport sql. After a pause of 10 seconds its round trips are counted " +
-			"for 20 seconds. Goroutines and resident memory are those of the whole process at the end.",
+			"for 20 seconds. Every two minutes each subscription makes five more, which are not in this time: add 8 a second. Goroutines and " +
+			"resident memory are those of the whole process at the end. Its code includes the clients of all brokers and all peers.",
 		Needs:  []string{frame.Postgres},
 		Metric: idleTrips, LowerIsBetter: true,
 		Cases: func(size frame.Size) []frame.Case {
@@ -81,7 +83,7 @@ func idleService(ctx context.Context, d *stand.Database, v viaSeambus, length ti
 	time.Sleep(length * 3 / 10) // tripsPerSecond waits for the rest of the pause
 	rate := tripsPerSecond(d.Link, length)
 	debug.FreeOSMemory()
-	sample := frame.Sample{idleTrips: rate, goroutines: float64(runtime.NumGoroutine()), residence: frame.Resident()}
+	sample := frame.Sample{idleTrips: rate, goroutines: float64(runtime.NumGoroutine()), residence: frame.Resident(), private: frame.Private()}
 	if err := s.sell(ctx, func(i int) bool { return i < v.topics }); err != nil {
 		return nil, errors.Join(fmt.Errorf("an event for each idle subscription: %w", err), s.path.stop())
 	}

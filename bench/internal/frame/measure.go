@@ -72,6 +72,12 @@ func Resident() float64 {
 	return rss
 }
 
+// Private is [Resident] without the pages of files, such as the program's code.
+func Private() float64 {
+	rss, _ := memoryMiB("RssAnon:")
+	return rss
+}
+
 // memoryMiB returns a field of this process's status.
 func memoryMiB(field string) (float64, bool) {
 	f, err := os.Open("/proc/self/status")
