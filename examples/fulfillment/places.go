@@ -13,12 +13,16 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/jackc/pgx/v5/stdlib"
 
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/config/pgxdb"
 	"github.com/seambus/seambus/examples/fulfillment/monolith"
 	"github.com/seambus/seambus/examples/fulfillment/report"
 	"github.com/seambus/seambus/examples/fulfillment/service"
 	"github.com/seambus/seambus/examples/internal/sqlitefile"
+	"github.com/seambus/seambus/transport/memory"
 )
 
 // places says where the two databases are: files of SQLite, schemas of PostgreSQL, or databases of
@@ -96,13 +100,12 @@ func newSchemas(ctx context.Context, p places, drop bool) (places, func(), error
 // longer than a transaction.
 const connections = 20
 
-// connect opens a schema of the server. If name is empty, it opens the database in the URL.
+// connect opens a database of MySQL. If name is empty, it opens the database in the URL, on either server.
 func connect(p places, name string) (*sql.DB, error) {
-	open := openPostgres
-	if p.kind == report.MySQL {
-		open = openMySQL
+	if p.kind == report.Postgres {
+		return openPostgres(p.url)
 	}
-	db, err := open(p.url, name)
+	db, err := openMySQL(p.url, name)
 	if err != nil {
 		return nil, err
 	}
@@ -111,15 +114,28 @@ func connect(p places, name string) (*sql.DB, error) {
 	return db, nil
 }
 
-func openPostgres(link, schema string) (*sql.DB, error) {
+func openPostgres(link string) (*sql.DB, error) {
 	cfg, err := pgx.ParseConfig(link)
 	if err != nil {
 		return nil, err
 	}
-	if schema != "" {
-		cfg.RuntimeParams["search_path"] = schema
-	}
 	return stdlib.OpenDB(*cfg), nil
+}
+
+// openPool opens a schema as a pool of pgx. A service would name its database in its one configuration
+// file. This program has two sides, and creates their schemas first.
+func openPool(link, schema string) (*sql.DB, func(), error) {
+	inSchema := func(c *pgxpool.Config) { c.ConnConfig.RuntimeParams["search_path"] = schema }
+	text := fmt.Sprintf(`{version: 1, transport: memory, databases: {main: {url: "${env:DB}", max_open: %d}}}`, connections)
+	cfg, err := config.Parse("--db", []byte(text), config.WithEnvironment([]string{"DB=" + link}), pgxdb.WithPools(inSchema))
+	if err != nil {
+		return nil, nil, err
+	}
+	stack, err := config.Open(context.Background(), cfg, memory.Driver)
+	if err != nil {
+		return nil, nil, err
+	}
+	return stack.DB("main"), func() { _ = stack.Close() }, nil
 }
 
 func openMySQL(link, database string) (*sql.DB, error) {
@@ -143,6 +159,9 @@ func openMySQL(link, database string) (*sql.DB, error) {
 func (p places) open(name string) (*sql.DB, func(), error) {
 	if p.kind == report.SQLite {
 		return sqlitefile.Open(name)
+	}
+	if p.kind == report.Postgres {
+		return openPool(p.url, name)
 	}
 	db, err := connect(p, name)
 	if err != nil {

@@ -47,7 +47,7 @@ func main() {
 func run(name, file string) error {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	cfg, err := config.Load(file, config.WithDrivers(drivers...), config.WithLogger(log))
+	cfg, err := config.Load(file, append(pools(name), config.WithDrivers(drivers...), config.WithLogger(log))...)
 	if err != nil {
 		return err
 	}
