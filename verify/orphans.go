@@ -98,9 +98,15 @@ func (c *comparison) judgeEffect(e *inboxstore.Effect, reached time.Time) {
 		if _, dated := madeAt(e); !dated && slices.ContainsFunc(owners, func(s *side) bool { return !s.KeptFrom.IsZero() }) {
 			c.doubt("an orphan whose id has no time may also have waited, for retries or an operator, until the outbox deleted it: compare with your data")
 		}
-	case len(owners) == 0 && slices.ContainsFunc(c.sidesOf(e.Source), func(s *side) bool { return e.Handled.After(s.DeletedBefore) }):
+	case len(owners) == 0 && allKeep(c.sidesOf(e.Source), e.Handled):
 		c.doubt(fmt.Sprintf("the group also gets events from %q, which no given outbox has: also name that service", e.Source))
 	}
+}
+
+// allKeep reports whether each outbox still has its events of that time. Otherwise a retention explains why
+// none has an event that a group got then. It returns false for the zero time.
+func allKeep(sides []*side, at time.Time) bool {
+	return !slices.ContainsFunc(sides, func(s *side) bool { return !at.After(s.DeletedBefore) })
 }
 
 // sidesOf returns the outboxes that have events of a source in any topic. If there are none, it returns all.
@@ -153,7 +159,7 @@ func (c *comparison) doubtProducers(ctx context.Context) {
 	switch {
 	case c.partial:
 		c.doubt("an outbox that may have events of the topic was not compared")
-	case len(c.sides) == 0, c.quiet && (c.inbox.Parked || c.lags(ctx)):
+	case len(c.sides) == 0, c.quiet && (allKeep(c.sides, c.inbox.LastParked) || c.lags(ctx)):
 		c.doubt("no given outbox has events of the topic: also name the service that publishes it")
 	}
 	for _, s := range c.sides {

@@ -20,8 +20,8 @@ type GroupReader struct {
 	Topic, Group string
 	// Span has the ids that were not handled before the time given to [OpenReader].
 	Span scan.Span
-	// Parked is true if the group has a parked event that is not discarded.
-	Parked bool
+	// LastParked is when the latest event was parked that is not discarded, or zero.
+	LastParked time.Time
 	// Facts are the stored settings. Stamp is their Began by the database's clock. Both are zero if the
 	// subscription has stored none.
 	Facts fate.Group
@@ -80,14 +80,16 @@ func OpenReader(ctx context.Context, db *sql.DB, since time.Time) (*Reader, erro
 	tables := in.tables
 	var topic, group string
 	var span scan.Span
-	var parked int
+	var parked int64
 	return in, tables.Each(ctx, `SELECT topic, grp, coalesce(min(n), 0), coalesce(max(n), 0), count(n), 0
 FROM (SELECT topic, grp, CASE WHEN {micros handled_at} >= $1 THEN seq END AS n FROM seambus_inbox) e GROUP BY topic, grp
-UNION ALL SELECT DISTINCT topic, grp, 0, 0, 0, CASE state WHEN 'discarded' THEN 0 ELSE 1 END FROM seambus_parked`,
+UNION ALL SELECT topic, grp, 0, 0, 0, max(CASE state WHEN 'discarded' THEN 0 ELSE parked_at END) FROM seambus_parked GROUP BY topic, grp`,
 		[]any{tables.Micros(since)}, []any{&topic, &group, &span.First, &span.Last, &span.Rows, &parked}, func() {
 			s := in.Of(topic, group)
 			s.Span = s.Span.With(span)
-			s.Parked = s.Parked || parked != 0
+			if parked != 0 {
+				s.LastParked = tables.Time(parked)
+			}
 		})
 }
 

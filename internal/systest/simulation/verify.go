@@ -50,6 +50,9 @@ func (s comparison) run(w *world) { w.comparing.Go(func() { w.compare(s.Pause, f
 
 func (w *world) compareAtEnd() {
 	if w.plan.has("verify") {
+		if w.plan.has("outbox-retention") { // a younger record without a row could be from another producer
+			await.Work(retention + retention/5)
+		}
 		w.compare(0, true)
 		w.trace()
 	}

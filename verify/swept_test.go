@@ -1,0 +1,23 @@
+package verify_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/internal/await"
+)
+
+func TestRecordsOfEventsThatAnOutboxHasDeletedShowNoOtherProducer(t *testing.T) {
+	bubble(t, func(s *scene) {
+		s.producer("till", "till_") // is younger than its retention
+		s.start()
+		s.publish("a1 x1")
+		s.applied("a1")
+		s.await(`SELECT state FROM seambus_parked`, "dead")
+		await.Virtual(2 * time.Minute)
+		s.exec(`DELETE FROM seambus_outbox`)
+		s.want("unknown", "also name the service", `events from "shop"`)
+		s.exec(`UPDATE seambus_outbox_retentions SET retention = $1`, int64(time.Minute))
+		s.want("complete")
+	})
+}
