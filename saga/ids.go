@@ -27,8 +27,10 @@ func (in *Instance[S]) newSeed(cause string) *sagastore.Recorded {
 	return &sagastore.Recorded{Seed: base64.RawURLEncoding.EncodeToString(sum[:15])}
 }
 
+// causeOf identifies an event. It has the payload, because a restored producer may give an id to
+// another event. It does not have the time, which changes if the producer records the same event again.
 func causeOf(topic string, env *event.Envelope) string {
-	return fmt.Sprintf("%q %q %q", topic, env.Source, env.ID)
+	return fmt.Sprintf("%q %q %q %q %x", topic, env.Source, env.ID, env.Type, sha256.Sum256(env.Data))
 }
 
 // nextID returns the id for an event with this digest, in the form of a UUID of version 8.
