@@ -32,12 +32,8 @@ func (b *Bus) Parts(topic, group string) Parts {
 	return p
 }
 
-// WithHealthCheck adds the error of check to the subscription's problem in [Bus.Health]. The process
-// stays ready. check must be safe for concurrent use. A nil check is ignored.
-func WithHealthCheck(check func(context.Context) error) SubscribeOption {
-	return subscribeOption{apply: func(s *subscription) {
-		if check != nil {
-			s.checks = append(slices.Clip(s.checks), check)
-		}
-	}}
+// healthChecker is a [SubscribeOption] of package saga. Its error joins the subscription's problem in
+// [Bus.Health], and the process stays ready.
+type healthChecker interface {
+	CheckHealth(ctx context.Context) error
 }

@@ -41,8 +41,14 @@ func (r *runner[S]) subscribe(d dialect.Dialect) {
 		bus.Subscribe(r.bus, topic, r.Name, append(handlers[topic], around)...)
 	}
 	if timed {
-		bus.Handle(r.bus, r.deadlines, r.Name, r.handleDeadline, bus.WithMiddleware(r.waitsOn(r.deadlines)), bus.WithHealthCheck(r.waits.check))
+		bus.Handle(r.bus, r.deadlines, r.Name, r.handleDeadline, withHealth{bus.WithMiddleware(r.waitsOn(r.deadlines)), r.waits})
 	}
+}
+
+// withHealth is an option that also shows the waits in Bus.Health, which looks for CheckHealth.
+type withHealth struct {
+	bus.SubscribeOption
+	*waits
 }
 
 func (r *runner[S]) waitsOn(topic *event.Topic) message.HandlerMiddleware {

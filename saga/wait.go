@@ -190,8 +190,8 @@ func (ws *waits) forgetOld() {
 	maps.DeleteFunc(ws.all, func(_ string, w wait) bool { return time.Since(w.seen) > forgetAfter })
 }
 
-// check describes the earliest deadline that waits.
-func (ws *waits) check(context.Context) error {
+// CheckHealth describes the earliest deadline that waits.
+func (ws *waits) CheckHealth(context.Context) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	ws.forgetOld()
