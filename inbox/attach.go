@@ -25,8 +25,8 @@ import (
 // before later events of its key. A dead letter stays; with [Inbox.Hold] it ends the replay of its
 // key.
 //
-// A plain router also needs [Inbox.Run], which stores that the group replays. Otherwise redrives,
-// repairs and backfills of other processes may refuse the group.
+// [Inbox.Run] stores whether a plain router replays. If it does not, redrives, repairs and backfills
+// refuse its group. Without Run they only warn.
 func (in *Inbox) Replay(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
 	return in.replays.New(cfg)
 }

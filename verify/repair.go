@@ -42,7 +42,7 @@ type Order struct {
 //
 // If the repair of a group fails, Repair continues with the others, and returns the report with the error.
 // Live events of that group may then wait until Repair is called again; see [inbox.Operator.Repair]. Repair
-// refuses a plain Watermill router that does not replay parked events, and changes nothing in its inbox.
+// refuses a plain Watermill router that is known not to replay parked events, also in a dry run.
 func Repair(ctx context.Context, services []Service, o Options, order Order) (*Report, error) {
 	err := check(services, &o)
 	if !order.DryRun && !dialect.Signed(order.By, order.Why) {
@@ -75,10 +75,17 @@ func (c *comparison) doubtRepair(ctx context.Context) {
 
 func (c *comparison) repair(ctx context.Context, order Order) error {
 	steps, err := c.plan(ctx, order)
-	if err != nil || order.DryRun {
+	if err != nil {
 		return err
 	}
-	if unfinished, _, err := c.inbox.Repairing(ctx); err != nil || len(steps) == 0 && !unfinished {
+	unfinished, _, err := c.inbox.Repairing(ctx)
+	if err != nil || len(steps) == 0 && !unfinished {
+		return err
+	}
+	if order.DryRun {
+		if !unfinished { // only a new repair is refused
+			_, err = c.inbox.Replays(ctx)
+		}
 		return err
 	}
 	in, err := inbox.New(c.service.Inbox)

@@ -2,7 +2,6 @@ package verify_test
 
 import (
 	"errors"
-	"fmt"
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill"
@@ -41,28 +40,39 @@ func (s *scene) route(replays bool) *inbox.Inbox {
 }
 
 func TestNothingIsParkedForARouterThatDoesNotReplay(t *testing.T) {
-	t.Parallel()
-	for _, runsInbox := range []bool{true, false} {
-		t.Run(fmt.Sprint("Inbox.Run ", runsInbox), func(t *testing.T) {
-			bubble(t, func(s *scene) {
-				if in := s.route(false); runsInbox {
-					s.background(in.Run)
-				}
-				s.publish("a1 a2!")
-				s.applied("a1")
-				s.wantRefusals()
-				s.publish("a4")
-				s.applied("a1 a4")
-			})
-		})
-	}
+	bubble(t, func(s *scene) {
+		s.background(s.route(false).Run)
+		s.publish("a1 a2!")
+		s.applied("a1")
+		s.wantRefusals()
+		s.publish("a4")
+		s.applied("a1 a4")
+	})
+}
+
+// A bus of release v0.2.0 stores nothing either, nor does one without rights on the retentions.
+func TestARouterThatReplaysAndStoresNothingIsRepairedAndRedriven(t *testing.T) {
+	bubble(t, func(s *scene) {
+		s.route(true)
+		s.publish("a1 a2!")
+		s.applied("a1")
+		s.repair(signed, "missing Applied=1 Missing=1 Repaired=1 a2")
+		s.applied("a1 a2")
+		msg := (&event.Envelope{ID: "a3", Source: "shop", Type: "changed", PartitionKey: "a"}).Message()
+		s.must(s.in.Put(s.Context(), &event.DeadLetter{Message: msg, Group: "billing", Topic: "orders", Source: "shop", ID: "a3", Key: "a", Handler: "serve"}))
+		if out, err := s.in.Redrive(s.Context(), inbox.Order{By: "ada", Why: "test"}); err != nil || out.Done != 1 {
+			s.Fatalf("the redrive is refused: %+v, %v", out, err)
+		}
+		s.applied("a1 a2 a3")
+	})
 }
 
 func (s *scene) wantRefusals() {
 	_, repair := verify.Repair(s.Context(), s.services, s.options, signed)
+	_, dry := verify.Repair(s.Context(), s.services, s.options, verify.Order{DryRun: true})
 	_, again := s.again(never)
 	_, backfill := s.in.Backfill(s.Context(), inbox.Backfill{Group: "billing", Topic: "orders", History: interrupt, OutOfOrder: true})
-	for name, err := range map[string]error{"repair": repair, "again": again, "backfill": backfill} {
+	for name, err := range map[string]error{"repair": repair, "dry run": dry, "again": again, "backfill": backfill} {
 		if !errors.Is(err, inboxstore.ErrNoReplay) {
 			s.Errorf("%s is not refused: %v", name, err)
 		}

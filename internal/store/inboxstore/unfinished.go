@@ -64,34 +64,35 @@ func (b *Backfill) Work() Work {
 }
 
 // ErrNoReplay is the reason why an operator may not park events for a group.
-var ErrNoReplay = errors.New("no process of the group is known to replay parked events, so their keys would stop: " +
-	"run the group with a bus of this release, which needs its rights on seambus_retentions; " +
-	"or give its Watermill router a handler for Inbox.Replay, and call Inbox.Run")
+var ErrNoReplay = errors.New("the group is a Watermill router that does not replay parked events, so their keys would stop: " +
+	"give it a handler for Inbox.Replay, or run the group with a bus")
 
-// Consumer is what the stored retentions say about the processes of a subscription.
-type Consumer int
+// A process names a topic in the retentions only if it replays the topic's parked events. A router
+// that replays nothing stores the empty topic.
+const storedTopics = `SELECT topic FROM seambus_retentions WHERE grp = $1`
 
-// A process names a topic in the retentions only if it replays the topic's parked events.
-const (
-	// ConsumerUnknown is a group that has stored nothing: it has never run, runs an early release, or
-	// does not call Inbox.Run.
-	ConsumerUnknown  Consumer = iota
-	ConsumerReplays           // of this topic
-	ConsumerOfOthers          // replays other topics only
-	ConsumerPlain             // a Watermill router that replays nothing
-)
+// Replays reports whether a process of a subscription is known to replay parked events. It returns
+// [ErrNoReplay] if the group is known to replay none. A group may replay without having stored
+// anything: it runs release v0.2.0, lacks the right, or does not call Inbox.Run.
+func (s *Store) Replays(ctx context.Context, sub Subscription) (bool, error) {
+	topics, err := dialect.Collect(ctx, s.Runner, s.db, dialect.Column[string], storedTopics, sub.Group)
+	return replays(sub.Topic, topics, err)
+}
 
-// ConsumerOf returns what is known about the processes of a subscription. If the database user may
-// not read it, the answer is [ConsumerReplays], so that the orders of this user keep working.
-func (s *Store) ConsumerOf(ctx context.Context, sub Subscription) (Consumer, error) {
-	topics, err := dialect.Collect(ctx, s.Runner, s.db, dialect.Column[string], `SELECT topic FROM seambus_retentions WHERE grp = $1`, sub.Group)
+// Replays is [Store.Replays] for a reader.
+func (s *GroupReader) Replays(ctx context.Context) (bool, error) {
+	var topic string
+	var topics []string
+	err := s.tables.Each(ctx, storedTopics, []any{s.Group}, []any{&topic}, func() { topics = append(topics, topic) })
+	return replays(s.Topic, topics, err)
+}
+
+func replays(topic string, stored []string, err error) (bool, error) {
 	switch {
-	case dialect.TroubleOf(err) == dialect.Denied, slices.Contains(topics, sub.Topic):
-		return ConsumerReplays, nil
-	case len(topics) == 0:
-		return ConsumerUnknown, err
-	case len(topics) == 1 && topics[0] == "":
-		return ConsumerPlain, err
+	case dialect.TroubleOf(err) == dialect.Denied: // the orders of this user keep working
+		return false, nil
+	case err == nil && topic != "" && slices.Equal(stored, []string{""}):
+		return false, ErrNoReplay
 	}
-	return ConsumerOfOthers, err
+	return slices.Contains(stored, topic), err
 }
