@@ -47,13 +47,19 @@ func (s *Store) eraseTexts(ctx context.Context, tx *sql.Tx, p *Parked, r Record)
 		_, err = s.Exec(ctx, tx, `UPDATE seambus_audit SET detail = '', why = $5 WHERE `+isEvent+` AND action <> 'erase' {all}`,
 			p.Group, p.Source, p.ID, p.Topic, metadata.Erased)
 	}
-	if err == nil { // a checksum could confirm a guess of the payload
-		_, err = s.Exec(ctx, tx, `UPDATE seambus_inbox SET checksum = 0 WHERE `+isEvent, p.Group, p.Source, p.ID, p.Topic)
+	if err == nil {
+		err = s.eraseChecksum(ctx, tx, p)
 	}
 	if err == nil { // the attempts of a message that cannot be read have no source
 		_, err = s.Exec(ctx, tx, `DELETE FROM seambus_attempts WHERE grp = $1 AND event_id = $2 AND source IN ($3, $4, $5)`,
 			p.Group, p.ID, p.Source, AttemptsSource(p.Source, p.Topic), AttemptsSource("", p.Topic))
 	}
+	return err
+}
+
+// eraseChecksum removes the checksum of an event, because it could confirm a guess of the payload.
+func (s *Store) eraseChecksum(ctx context.Context, tx *sql.Tx, p *Parked) error {
+	_, err := s.Exec(ctx, tx, `UPDATE seambus_inbox SET checksum = 0 WHERE `+isEvent, p.Group, p.Source, p.ID, p.Topic)
 	return err
 }
 
