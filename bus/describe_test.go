@@ -36,7 +36,7 @@ func TestBusDescribesItself(t *testing.T) {
 	bus.Handle(b, orders(), "billing", func(context.Context, placed) error { return nil }, bus.Ignore[delivered](), bus.WithMiddleware(audited),
 		bus.WithOnDead(bus.HoldKey))
 	d := b.Describe()
-	if d.Service != "shop" || d.Transport != "memory/kafka" || len(d.Inbox.Tables) != 15 ||
+	if d.Service != "shop" || d.Transport != "memory/kafka" || len(d.Inbox.Tables) != 16 ||
 		!cmp.Equal(d.Outboxes[0].Tables[:2], []string{"shop_outbox", "shop_outbox_leases"}) || d.Outboxes[0].Name != "shop" {
 		t.Errorf("got %+v", d)
 	}
