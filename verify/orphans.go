@@ -98,6 +98,8 @@ func (c *comparison) judgeEffect(e *inboxstore.Effect, reached time.Time) {
 		if _, dated := madeAt(e); !dated && slices.ContainsFunc(owners, func(s *side) bool { return !s.KeptFrom.IsZero() }) {
 			c.doubt("an orphan whose id has no time may also have waited, for retries or an operator, until the outbox deleted it: compare with your data")
 		}
+	case slices.ContainsFunc(owners, func(s *side) bool { return s.lacksUnexplained(e) }):
+		c.doubt("the group has applied events that the outbox lacks; an earlier retention may have deleted them, or a restore has lost them: compare with your data, or a shorter time")
 	case len(owners) == 0 && allKeep(c.sidesOf(e.Source), e.Handled):
 		c.doubt(fmt.Sprintf("the group also gets events from %q, which no given outbox has: also name that service", e.Source))
 	}
@@ -142,6 +144,13 @@ func (p *producer) mayHaveSwept(e *inboxstore.Effect, reached time.Time) bool {
 		return reached.Before(p.KeptFrom)
 	}
 	return reached.Before(p.KeptFrom.Add(time.Since(p.KeptFrom) / 2))
+}
+
+// lacksUnexplained reports whether only a gap before the outbox's oldest published row suggests that it has
+// deleted the event. A rollback or a discarded row leaves such a gap too.
+func (p *producer) lacksUnexplained(e *inboxstore.Effect) bool {
+	_, dated := madeAt(e)
+	return !dated && p.DeletedBefore.IsZero() && e.Handled.After(p.KeptFrom)
 }
 
 // madeAt returns the time in a generated id. It returns false for other ids, and if the producer's clock is wrong.

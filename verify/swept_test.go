@@ -21,3 +21,15 @@ func TestRecordsOfEventsThatAnOutboxHasDeletedShowNoOtherProducer(t *testing.T) 
 		s.want("complete")
 	})
 }
+
+func TestAGapBeforeTheOldestRowDoesNotHideALostEvent(t *testing.T) {
+	bubble(t, func(s *scene) {
+		s.start()
+		s.publish("a1! x1")
+		await.Virtual(time.Second)
+		s.publish("b1")
+		s.applied("b1")
+		s.exec(`DELETE FROM seambus_outbox WHERE event_id <> 'x1'`)
+		s.want("unknown Dead=1", "a restore has lost them")
+	})
+}

@@ -34,6 +34,8 @@ type Row struct {
 	Verdict          Verdict
 	Doubts           []string
 	Missing, Orphans []string // ids
+	// KeptFrom is set if the report says that it has not checked the events from before that time.
+	KeptFrom Time
 	// Lacks is not from the report.
 	Lacks Lacks
 	// Late is not zero if the report warns that an orphan may be an event that was applied so long after its write.
@@ -99,7 +101,8 @@ func (c *checker) silence(v *Comparison, r *Row) {
 	for _, s := range c.storiesOf(r) {
 		switch {
 		case c.lostByProducer(s, v.End):
-			if v.Final && s.applied() && !slices.Contains(r.Orphans, s.ID) && r.Verdict != IsUnknown {
+			doubted := len(r.Doubts) > 0 || s.write.Begin < r.KeptFrom
+			if v.Final && s.applied() && !slices.Contains(r.Orphans, s.ID) && !doubted {
 				c.blame(s, OneState, "lost by its producer, but not reported")
 			}
 		case s.optional(), c.inSnapshot(s), len(s.erasures) > 0:
@@ -155,7 +158,7 @@ func (c *checker) finalRow(v *Comparison, r *Row) {
 	possible := map[Verdict]bool{
 		IsComplete: true, // silence has checked it
 		IsWaiting:  open,
-		IsUnknown:  forgets || want.older > 0 || orphaned && want == tally{},
+		IsUnknown:  forgets || want.older > 0 || orphaned && (want == tally{} || r.KeptFrom != 0),
 		IsMissing:  len(r.Missing)+len(r.Orphans) > 0, // alarms has checked them
 	}
 	if !possible[r.Verdict] {

@@ -28,9 +28,11 @@ func TestEventsThatTheirProducerHasLostAreOrphans(t *testing.T) {
 	losesA := func(h *History) { h.Restores = []Restore{{Backup: 5, At: 15, Producer: true}} }
 	repairsB := func(h *History) { h.Lost = ids("b") }
 	checkCases(t, map[string]ruleCase{
-		"named":     {all(losesA, finally(Row{Verdict: IsMissing, Applied: 1, Orphans: ids("a")})), ""},
-		"not named": {all(losesA, finally(Row{Verdict: IsComplete, Applied: 1})), "lost by its producer, but not reported"},
-		"too many":  {all(losesA, finally(Row{Verdict: IsMissing, Applied: 1, Orphans: ids("a b")})), "reported as lost by its producer"},
+		"named":       {all(losesA, finally(Row{Verdict: IsMissing, Applied: 1, Orphans: ids("a")})), ""},
+		"not named":   {all(losesA, finally(Row{Verdict: IsComplete, Applied: 1})), "lost by its producer, but not reported"},
+		"not checked": {all(losesA, finally(Row{Verdict: IsComplete, Applied: 1, KeptFrom: 20})), ""},
+		"checked":     {all(losesA, finally(Row{Verdict: IsComplete, Applied: 1, KeptFrom: 5})), "lost by its producer, but not reported"},
+		"too many":    {all(losesA, finally(Row{Verdict: IsMissing, Applied: 1, Orphans: ids("a b")})), "reported as lost by its producer"},
 
 		"overtaken":             {all(losesA, applies("b", "a")), "applied out of order"},
 		"overtaken by a repair": {all(losesA, repairsB, applies("b", "a")), ""},

@@ -110,6 +110,9 @@ func (w *world) noteReport(fact model.Comparison, r *verify.Report, lacks map[st
 			Missing: eventIDs(g.MissingEvents), Orphans: eventIDs(g.OrphanEvents), Lacks: lacks[g.Group],
 			Applied: int(g.Applied), Dead: int(g.Dead), Waiting: int(g.OnItsWay + g.Held), Dropped: int(g.Stale + g.Discarded), Unknown: int(g.Unknown),
 		}
+		if !g.KeptFrom.IsZero() {
+			row.KeptFrom = max(g.KeptFrom.Sub(w.start), 1)
+		}
 		if slices.ContainsFunc(g.Doubts, func(d string) bool { return strings.Contains(d, "may also have waited") }) {
 			row.Late = fact.KeepsEvents / 2
 		}
