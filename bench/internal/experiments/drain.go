@@ -47,7 +47,8 @@ func drain() frame.Experiment {
 			"time for any number of messages. A side that sends one message at a time gets fewer rows. \"read and " +
 			"mark\" is the upper limit: one connection reads and marks 1,000 rows of this project's table per " +
 			"transaction and publishes nothing. Watermill marks no rows but stores an offset, and its table only " +
-			"grows. River also marks its jobs as completed. If a call takes time, the forwarder's settings make no difference.",
+			"grows. River also marks its jobs as completed. If a call takes time, the forwarder's settings make no difference. " +
+			"One forwarder sends one message at a time. A program that divides its keys among several tables, each with a forwarder, would multiply that rate.",
 		Metric: frame.Rate, Log: true,
 		Cases: func(size frame.Size) (cases []frame.Case) {
 			for _, service := range frame.Of(size, bothServers, bothServers, []string{frame.Postgres}, bothServers) {

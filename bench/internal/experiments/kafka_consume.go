@@ -25,7 +25,7 @@ func kafkaConsume() frame.Experiment {
 			"same bare Watermill router: this transport, watermill-kafka (one event per partition at a time), and " +
 			"franz-go without any promise. \"4 handlers\" is this transport with four handlers that share the events, " +
 			"as in the bus. The limits are franz-go and sarama alone: they commit offsets even if the handler has not " +
-			"finished. With a handler of 2 ms, watermill-kafka gets fewer events.",
+			"finished. With a handler of 2 ms, watermill-kafka gets fewer events; more partitions would raise its rate.",
 		Needs:  []string{frame.Kafka},
 		Metric: frame.Rate, Log: true,
 		Cases: func(size frame.Size) []frame.Case {

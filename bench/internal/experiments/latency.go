@@ -23,8 +23,8 @@ func latency() frame.Experiment {
 			"Measured is the time from the return of the commit to the call of the broker; a publish before the " +
 			"return counts as zero. In \"another process\", the recording Outbox shares only the database with the " +
 			"relay, which learns of the event by NOTIFY on PostgreSQL and by polling (200 ms) on MariaDB. If the " +
-			"writer falls behind its rate, it commits without a pause, so slow commits do not hide delays. River by " +
-			"default fetches at most every 100 ms.",
+			"writer falls behind its rate, it commits without a pause, so slow commits do not hide delays. River has " +
+			"its shortest fetch cooldown, 1 ms; the default is 100 ms.",
 		Metric: frame.P99, LowerIsBetter: true, Axis: "events/s asked for", Log: true,
 		Cases: func(size frame.Size) (cases []frame.Case) {
 			for _, service := range bothServers {
@@ -55,7 +55,7 @@ func latencyCase(size frame.Size, service string, rate int) frame.Case {
 		at("bare commit", latencySeambus(service, rate, n, bareCommit, false)),
 		at("forwarder", latencyForwarder(service, rate, n, stand.Forwarder{})))
 	if service == frame.Postgres {
-		c.Sides = append(c.Sides, at("river", latencyRiver(service, rate, n, stand.River{})))
+		c.Sides = append(c.Sides, at("river, best", latencyRiver(service, rate, n, stand.BestRiver())))
 	}
 	return c
 }

@@ -22,7 +22,8 @@ func roundTrips() frame.Experiment {
 		Question: "How many round trips to PostgreSQL does recording need, and how many does a program without work make?",
 		How: "All connections of the program are counted: a round trip begins when the driver writes after it has read. In \"record\", one producer " +
 			"commits orders with their events through `InTx`, one after the other, and no relay runs in its process. BEGIN, the order, the event " +
-			"and COMMIT are four round trips; the rest wakes relays in other processes. Above 200 commits a second, several commits share that " +
+			"and COMMIT are four round trips on this pool from `sql.Open`, and would be three on that of `pgxdb.WithPools`. " +
+			"The rest wakes relays in other processes. Above 200 commits a second, several commits share that " +
 			"notification; \"seldom\" pauses 20 ms after each commit. The idle relay has `pgxoutbox.Listen` and otherwise its " +
 			"defaults. It has published one event. The idle subscription is on the transport sql. Both are counted for 10 seconds, after a pause of 2.",
 		Needs:  []string{frame.Postgres},

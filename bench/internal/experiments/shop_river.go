@@ -16,11 +16,12 @@ import (
 	"github.com/seambus/seambus/bench/internal/stand"
 )
 
-// viaRiver inserts the job in the order's transaction. Its default settings were the best of five for
-// this workload. They differ from [stand.BestRiver], which is for a table that is already full.
+// viaRiver inserts the job in the order's transaction. Its default settings were the best of five with
+// [completeInTx]. They differ from [stand.BestRiver], which is for a table that is already full.
 type viaRiver struct {
-	once  riverOnce
-	fetch time.Duration // the cooldown; default 100 ms
+	once       riverOnce
+	fetch      time.Duration // the cooldown; default 100 ms
+	beginAlone bool          // the producer's BEGIN has a round trip of its own
 }
 
 // riverOnce is a way in which a job takes effect once.
@@ -31,10 +32,16 @@ const insertHandled = `INSERT INTO handled VALUES ($1) ON CONFLICT DO NOTHING`
 // idWithBegin inserts the job's id in the handler's transaction, in one round trip with BEGIN. River
 // completes the jobs later, in batches.
 func idWithBegin(ctx context.Context, pool *pgxpool.Pool, s *shop, job *river.Job[placed]) error {
+	return afterInsert(ctx, pool, insertHandled, job.ID, func(tx pgx.Tx) error { return s.bill(job.Args, execWith(ctx, tx)) })
+}
+
+// afterInsert runs a transaction whose BEGIN travels with an insert, as on the pool of pgxdb. It calls
+// rest only if the row is new.
+func afterInsert(ctx context.Context, pool *pgxpool.Pool, insert string, id any, rest func(pgx.Tx) error) error {
 	var first pgx.Batch
 	fresh := false
 	first.BeginTx(pgx.TxOptions{})
-	first.Queue(insertHandled, job.ID).Exec(func(tag pgconn.CommandTag) error {
+	first.Queue(insert, id).Exec(func(tag pgconn.CommandTag) error {
 		fresh = tag.RowsAffected() == 1
 		return nil
 	})
@@ -45,7 +52,7 @@ func idWithBegin(ctx context.Context, pool *pgxpool.Pool, s *shop, job *river.Jo
 	}
 	defer func() { _ = tx.Rollback(ctx) }()
 	if err == nil && fresh {
-		err = s.bill(job.Args, execWith(ctx, tx))
+		err = rest(tx)
 	}
 	if err != nil {
 		return err
@@ -115,12 +122,18 @@ func (v viaRiver) start(ctx context.Context, s *shop) (path, error) {
 	}
 	return path{
 		place: func(e placed) error {
+			insertJob := func(tx pgx.Tx) error {
+				_, err := client.InsertTx(ctx, tx, e, nil)
+				return err
+			}
+			if !v.beginAlone {
+				return afterInsert(ctx, pool, s.insertOrder, e.N, insertJob)
+			}
 			return pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error {
 				if err := execWith(ctx, tx)(s.insertOrder, e.N); err != nil {
 					return err
 				}
-				_, err := client.InsertTx(ctx, tx, e, nil)
-				return err
+				return insertJob(tx)
 			})
 		},
 		stop: func() error { defer pool.Close(); return client.Stop(ctx) },

@@ -31,9 +31,10 @@ func sqsEndToEnd() frame.Experiment {
 		How: "Events with 50 message groups are published, 50 per call of Publish, and each is handled in 2 ms. The " +
 			"queue is on the emulator fauxqs, and each call takes 5 ms longer. All HTTP calls from the first publish " +
 			"to the last ack are counted, because AWS charges for them: at $0.50 per million FIFO calls, 0.4 calls " +
-			"per event cost $0.20 per million events, and 3 calls cost $1.50. The emulator is not AWS, so use only " +
+			"per event cost $0.20 per million events, and 2 calls cost $1.00. The emulator is not AWS, so use only " +
 			"the ratio. watermill-aws gets group and deduplication ids from its own hook, because otherwise it could " +
-			"not use FIFO queues, and only two attributes. It receives one message per call by default. Sometimes a " +
+			"not use FIFO queues, and only two attributes. It has 16 subscriptions that receive up to ten messages per call, and " +
+			"publishes the 50 events from 50 goroutines, because it has no calls for batches. It gets fewer events. Sometimes a " +
 			"response of the emulator is lost, on either side. Its messages then arrive after the lease of 30 s, " +
 			"because the emulator does not support the id with which SQS repeats a response. Such a round has the " +
 			"lowest rate.",
@@ -42,7 +43,7 @@ func sqsEndToEnd() frame.Experiment {
 		Cases: func(size frame.Size) []frame.Case {
 			return []frame.Case{{Name: "50 groups, 2 ms handler", Sides: []frame.Side{
 				{Name: "seambus", Run: sqsRun(frame.Of(size, 100, 1000, 5000), sqsSeambus)},
-				{Name: "watermill-aws", Run: sqsRun(frame.Of(size, 50, 200, 250, 500), sqsWatermill)},
+				{Name: "watermill-aws", Run: sqsRun(frame.Of(size, 50, 200, 500, 2000), sqsWatermill)},
 			}}}
 		},
 	}
@@ -64,13 +65,13 @@ func (s *slowNetwork) RoundTrip(r *http.Request) (*http.Response, error) {
 // sqsPair is a publisher and a subscriber of the same queue.
 type sqsPair struct {
 	publish func(msgs []*message.Message) error
-	msgs    <-chan *message.Message
+	msgs    []<-chan *message.Message
 	end     func() error
 }
 
 func sqsRun(n int, connect func(ctx context.Context, cfg aws.Config) (*sqsPair, error)) run {
 	return func(ctx context.Context) (frame.Sample, error) {
-		inner := &http.Transport{MaxIdleConnsPerHost: 64}
+		inner := &http.Transport{MaxIdleConnsPerHost: 128}
 		defer inner.CloseIdleConnections()
 		network := &slowNetwork{RoundTripper: inner}
 		pair, err := connect(ctx, sqsConfig(&http.Client{Transport: network}))
@@ -78,15 +79,17 @@ func sqsRun(n int, connect func(ctx context.Context, cfg aws.Config) (*sqsPair, 
 			return nil, err
 		}
 		l := stand.NewLedger(sqsGroups, n)
-		go func() {
-			for m := range pair.msgs {
-				go func() {
-					time.Sleep(handlerTime)
-					l.See(m.UUID)
-					m.Ack()
-				}()
-			}
-		}()
+		for _, received := range pair.msgs {
+			go func() {
+				for m := range received {
+					go func() {
+						time.Sleep(handlerTime)
+						l.See(m.UUID)
+						m.Ack()
+					}()
+				}
+			}()
+		}
 		msgs, err := stand.Messages(notes, 0, n, sqsGroups)
 		if err != nil {
 			return nil, errors.Join(err, pair.end())

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -41,7 +42,7 @@ func sqsSeambus(ctx context.Context, cfg aws.Config) (*sqsPair, error) {
 		return nil, errors.Join(err, t.Close())
 	}
 	publish := func(batch []*message.Message) error { return t.Publisher().Publish(topic, batch...) }
-	return &sqsPair{publish, msgs, t.Close}, nil
+	return &sqsPair{publish, []<-chan *message.Message{msgs}, t.Close}, nil
 }
 
 func sqsWatermill(ctx context.Context, cfg aws.Config) (*sqsPair, error) {
@@ -60,20 +61,48 @@ func sqsWatermill(ctx context.Context, cfg aws.Config) (*sqsPair, error) {
 	if err != nil {
 		return nil, err
 	}
-	sub, err := wmsqs.NewSubscriber(wmsqs.SubscriberConfig{AWSConfig: cfg, QueueConfigAttributes: created}, watermill.NopLogger{})
+	sub, err := wmsqs.NewSubscriber(wmsqs.SubscriberConfig{
+		AWSConfig: cfg, QueueConfigAttributes: created,
+		GenerateReceiveMessageInput: func(_ context.Context, url wmsqs.QueueURL) (*awssqs.ReceiveMessageInput, error) {
+			return &awssqs.ReceiveMessageInput{
+				QueueUrl: aws.String(string(url)), MessageAttributeNames: []string{"All"}, WaitTimeSeconds: 20, MaxNumberOfMessages: 10,
+			}, nil
+		},
+	}, watermill.NopLogger{})
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	msgs, err := sub.Subscribe(ctx, queue)
-	// watermill-aws cannot send more than ten attributes, or an empty one.
-	publish := func(batch []*message.Message) error {
-		slim := make([]*message.Message, len(batch))
-		for i, m := range batch {
-			slim[i] = message.NewMessage(m.UUID, m.Payload)
-			slim[i].Metadata[event.MetaPartitionKey] = m.Metadata[event.MetaPartitionKey]
-		}
-		return pub.Publish(queue, slim...)
+	pair := &sqsPair{
+		publish: func(batch []*message.Message) error { return publishAtOnce(pub, queue, batch) },
+		end:     func() error { cancel(); return errors.Join(sub.Close(), pub.Close()) },
 	}
-	return &sqsPair{publish, msgs, func() error { cancel(); return errors.Join(sub.Close(), pub.Close()) }}, err
+	for range sqsReceivers {
+		msgs, err := sub.Subscribe(ctx, queue)
+		if err != nil {
+			return nil, errors.Join(err, pair.end())
+		}
+		pair.msgs = append(pair.msgs, msgs)
+	}
+	if _, _, err := pub.GetQueueUrl(ctx, queue, false); err != nil { // fills the publisher's cache before calls are counted
+		return nil, errors.Join(err, pair.end())
+	}
+	return pair, nil
+}
+
+// sqsReceivers is the number of subscriptions of watermill-aws. Each handles one message at a time.
+const sqsReceivers = 16
+
+// publishAtOnce sends messages of different groups at the same time. watermill-aws would send them one
+// after the other. It also cannot send more than ten attributes, or an empty one.
+func publishAtOnce(pub message.Publisher, queue string, batch []*message.Message) error {
+	errs := make([]error, len(batch))
+	var calls sync.WaitGroup
+	for i, m := range batch {
+		slim := message.NewMessage(m.UUID, m.Payload)
+		slim.Metadata[event.MetaPartitionKey] = m.Metadata[event.MetaPartitionKey]
+		calls.Go(func() { errs[i] = pub.Publish(queue, slim) })
+	}
+	calls.Wait()
+	return errors.Join(errs...)
 }

@@ -15,8 +15,8 @@ func wholePath() frame.Experiment {
 			"must have exactly one invoice, and a second insert of an invoice fails the run. Seambus uses outbox, transport sql and inbox with their " +
 			"defaults, on the pool of `pgxdb.WithPools`, and must keep the order of each key; \"Each\" is the same handler in `HandleBatch` with " +
 			"`bus.Each`. River runs in its fastest way that takes effect once with any handler: it uses `InsertTx`, inserts the job's id into a " +
-			"table in one round trip with the handler's BEGIN, and completes jobs in batches. It has the best of five settings: 500 workers and a " +
-			"fetch every 100 ms. It keeps no order, and a job has only one " +
+			"table in the handler's transaction, and completes jobs in batches. On both sides, BEGIN travels with the first statement of the producer " +
+			"and of the handler. River has 500 workers and a fetch every 100 ms. It keeps no order, and a job has only one " +
 			"consumer. The \"limit\" is the two business transactions alone, one after the other on 16 connections; batches or more connections can pass it. " +
 			"WAL is all that the server writes to its write-ahead log, business rows included. It leaves out the later deletion of three rows for " +
 			"an event, and of two rows for a job.",
@@ -42,7 +42,7 @@ func wholePathWays() frame.Experiment {
 			l := load{service: frame.Postgres, events: frame.Of(size, 50, 1000, 5000, 12_000)}
 			return []frame.Case{{Name: "postgres", Sides: []frame.Side{
 				l.side("seambus", viaSeambus{}.onSQL),
-				l.side("river, BEGIN alone", viaRiver{once: idAfterBegin}.start),
+				l.side("river, BEGIN alone", viaRiver{once: idAfterBegin, beginAlone: true}.start),
 				l.side("seambus, sql.Open", viaSeambus{sqlOpen: true}.onSQL),
 				l.side("river, JobCompleteTx", viaRiver{once: completeInTx}.start),
 				l.side("river, idempotent", viaRiver{once: idempotentInsert}.start),

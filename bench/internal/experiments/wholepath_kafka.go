@@ -3,11 +3,15 @@ package experiments
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"encoding/json"
 	"errors"
 
 	"github.com/ThreeDotsLabs/watermill"
+	wsql "github.com/ThreeDotsLabs/watermill-sql/v3/pkg/sql"
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/seambus/seambus/bench/internal/frame"
 	"github.com/seambus/seambus/bench/internal/stand"
@@ -23,7 +27,8 @@ func wholePathKafka() frame.Experiment {
 		How: "The workload of \"wholepath\", with 5,000 events and a handler that sleeps for 2 ms in its transaction. The topic has 16 partitions, " +
 			"because watermill-kafka handles one event of a partition at a time. Seambus has its defaults and `Handle`. The other side records " +
 			"with watermill-sql and publishes with Watermill's forwarder, which reads 1,000 rows at once and polls every 10 ms. Its handler inserts " +
-			"the event's id into a table of handled ids, in the invoice's transaction. Both sides must keep the order of each key. The broker has " +
+			"the event's id into a table of handled ids, in the invoice's transaction. Both sides use a pool of pgx, send BEGIN together with " +
+			"the first statement, and must keep the order of each key. The broker has " +
 			"no replicas. Only Seambus compresses, and the payload is one repeated letter. The forwarder publishes one event at a time, and does not mark its rows.",
 		Needs:  []string{frame.Postgres, frame.Kafka},
 		Metric: frame.Rate,
@@ -74,24 +79,42 @@ func watermillOnKafka(ctx context.Context, s *shop, c *stand.Cluster) (path, err
 	if err := errors.Join(routerErr, subErr, err); err != nil {
 		return path{}, err
 	}
-	relay, err := forwarder.Start(ctx, s.d, pub)
+	pool, err := s.d.PgxPool(ctx, connections)
 	if err != nil {
 		return path{}, errors.Join(err, pub.Close())
 	}
-	router.AddConsumerHandler("billing", c.Topic, sub, func(m *message.Message) error { return s.billOnce(ctx, m) })
+	relay, err := forwarder.Start(ctx, s.d, pub)
+	if err != nil {
+		pool.Close()
+		return path{}, errors.Join(err, pub.Close())
+	}
+	router.AddConsumerHandler("billing", c.Topic, sub, func(m *message.Message) error { return s.billOnce(ctx, pool, m) })
 	stop := runRouter(ctx, router)
 	return path{
 		ordered: true,
-		place:   func(e placed) error { return s.recordForForwarder(ctx, c.Topic, e) },
-		stop:    func() error { return errors.Join(relay.Stop(), pub.Close(), stop()) },
+		place:   func(e placed) error { return s.recordForForwarder(ctx, pool, c.Topic, e) },
+		stop:    func() error { defer pool.Close(); return errors.Join(relay.Stop(), pub.Close(), stop()) },
 	}, nil
 }
 
-func (s *shop) recordForForwarder(ctx context.Context, topic string, e placed) error {
-	return s.inTx(ctx, func(tx *sql.Tx) error {
+// pgxExecutor lets the publisher of watermill-sql write in a transaction of pgx.
+type pgxExecutor struct {
+	wsql.ContextExecutor // nil, because a publisher calls only ExecContext
+
+	tx pgx.Tx
+}
+
+// ExecContext runs a statement in the transaction.
+func (x pgxExecutor) ExecContext(ctx context.Context, text string, args ...any) (sql.Result, error) {
+	tag, err := x.tx.Exec(ctx, text, args...)
+	return driver.RowsAffected(tag.RowsAffected()), err
+}
+
+func (s *shop) recordForForwarder(ctx context.Context, pool *pgxpool.Pool, topic string, e placed) error {
+	return afterInsert(ctx, pool, s.insertOrder, e.N, func(tx pgx.Tx) error {
 		payload, jsonErr := json.Marshal(e) //nolint:musttag // the other sides use these names too
-		pub, err := stand.Best(frame.Postgres).Publisher(frame.Postgres, tx)
-		if err := errors.Join(jsonErr, err, execIn(ctx, tx)(s.insertOrder, e.N)); err != nil {
+		pub, err := stand.Best(frame.Postgres).Publisher(frame.Postgres, pgxExecutor{tx: tx})
+		if err := errors.Join(jsonErr, err); err != nil {
 			return err
 		}
 		m := message.NewMessage(watermill.NewULID(), payload)
@@ -101,19 +124,10 @@ func (s *shop) recordForForwarder(ctx context.Context, topic string, e placed) e
 }
 
 // billOnce skips a message whose id is in the table of handled ids.
-func (s *shop) billOnce(ctx context.Context, m *message.Message) error {
+func (s *shop) billOnce(ctx context.Context, pool *pgxpool.Pool, m *message.Message) error {
 	var e placed
 	if err := json.Unmarshal(m.Payload, &e); err != nil { //nolint:musttag // as above
 		return err
 	}
-	return s.inTx(ctx, func(tx *sql.Tx) error {
-		result, err := tx.ExecContext(ctx, `INSERT INTO handled VALUES ($1) ON CONFLICT DO NOTHING`, m.UUID)
-		if err != nil {
-			return err
-		}
-		if inserted, err := result.RowsAffected(); err != nil || inserted == 0 {
-			return err
-		}
-		return s.bill(e, execIn(ctx, tx))
-	})
+	return afterInsert(ctx, pool, insertHandled, m.UUID, func(tx pgx.Tx) error { return s.bill(e, execWith(ctx, tx)) })
 }

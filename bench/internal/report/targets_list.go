@@ -144,6 +144,7 @@ func brokerTargets() []Target {
 		{
 			Text: "SQS, 50 groups, 2 ms handler, relative to watermill-aws", Experiment: "sqs", Side: "seambus", By: "watermill-aws",
 			Metric: frame.Rate, Least: 20,
+			Cause: "the target was set against one subscription and one publishing goroutine; with many of both, only the number of calls differs",
 		},
 		{Text: "SQS calls per event", Experiment: "sqs", Side: "seambus", Metric: frame.Calls, Most: 0.4},
 		natsTarget("watermill-nats, 64 handlers"), natsTarget("watermill-nats, 256 handlers"), natsTarget("watermill-nats, 512 handlers"),

@@ -46,3 +46,16 @@ func (d *Database) OpenSized(connections int) (*sql.DB, error) {
 	}
 	return db, err
 }
+
+// PgxPool returns a pool of pgx with that many connections. The caller closes it.
+func (d *Database) PgxPool(ctx context.Context, connections int32) (*pgxpool.Pool, error) {
+	cfg, err := pgxpool.ParseConfig(d.DSN)
+	if err != nil {
+		return nil, err
+	}
+	cfg.MaxConns = connections
+	if d.Link != nil {
+		cfg.ConnConfig.DialFunc = d.Link.dial
+	}
+	return pgxpool.NewWithConfig(ctx, cfg)
+}

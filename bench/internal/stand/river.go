@@ -54,15 +54,7 @@ func RiverPool(ctx context.Context, d *Database, connections int32) (*pgxpool.Po
 	if d.Service != frame.Postgres {
 		return nil, errors.New("River runs on PostgreSQL")
 	}
-	cfg, err := pgxpool.ParseConfig(d.DSN)
-	if err != nil {
-		return nil, err
-	}
-	cfg.MaxConns = connections
-	if d.Link != nil {
-		cfg.ConnConfig.DialFunc = d.Link.dial
-	}
-	pool, err := pgxpool.NewWithConfig(ctx, cfg)
+	pool, err := d.PgxPool(ctx, connections)
 	if err != nil {
 		return nil, err
 	}
