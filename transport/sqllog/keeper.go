@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/seambus/seambus/internal/dialect"
 )
 
 // Each member can keep its lease alone, with five statements each time. In a process with many
@@ -23,15 +25,16 @@ const (
 	renewLeases = `UPDATE seambus_log_members SET expires_at = {later $1}
 WHERE topic IN (%s) AND member IN (%s) AND expires_at > {now} AND expires_at < {later $1}`
 	membersOfTopics   = `SELECT topic, grp, member FROM seambus_log_members WHERE topic IN (%s) AND expires_at > {now} ORDER BY member`
-	positionsOfTopics = `SELECT o.topic, o.grp, o.part, o.position, o.owner, o.token, {end} FROM seambus_log_positions o
+	positionsOfTopics = `SELECT o.topic, o.grp, o.part, o.position, o.owner, o.token, {end}, {instance} FROM seambus_log_positions o
 JOIN seambus_log_partitions p ON p.topic = o.topic AND p.part = o.part WHERE o.topic IN (%s)`
 )
 
 // renewal is the state of a group after the keeper has renewed the lease of its member.
 type renewal struct {
-	asked time.Duration // since began
-	alive []string
-	all   []position
+	asked  time.Duration // since began
+	alive  []string
+	all    []position
+	server int64 // that has answered
 }
 
 type groupID struct{ topic, name string }
@@ -85,9 +88,10 @@ func (s *store) readGroups(ctx context.Context, topics []any, groups map[groupID
 	}
 	return s.rows(ctx, func(r *sql.Rows) error {
 		var p position
-		err := r.Scan(&id.topic, &id.name, &p.part, &p.position, &p.owner, &p.token, &p.end)
+		var server int64
+		err := r.Scan(&id.topic, &id.name, &p.part, &p.position, &p.owner, &p.token, &p.end, &server)
 		if g := groups[id]; g != nil {
-			g.all = append(g.all, p)
+			g.all, g.server = append(g.all, p), server
 		}
 		return err
 	}, fmt.Sprintf(positionsOfTopics, list(1, len(topics))), topics...)
@@ -95,8 +99,11 @@ func (s *store) readGroups(ctx context.Context, topics []any, groups map[groupID
 
 // acceptRenewal extends the lease if the keeper has renewed it, and divide would have nothing to do.
 func (m *member) acceptRenewal() {
-	r := m.renewal.Swap(nil)
-	if r == nil || time.Since(m.divided) > aloneAfter {
+	r, limit := m.renewal.Swap(nil), aloneAfter
+	if m.log.kept != nil { // a proxy may close a connection that is idle for longer
+		limit = dialect.IdleConnTime
+	}
+	if r == nil || time.Since(m.divided) > limit {
 		return
 	}
 	place, kept := slices.Index(r.alive, m.name), 0
@@ -106,6 +113,8 @@ func (m *member) acceptRenewal() {
 			return
 		case o == nil:
 		case o.leaving.Load() || !o.matches(p):
+			return
+		case o.fence.Server() != r.server: // the member's own connection may still lead to the old server
 			return
 		default:
 			kept++

@@ -91,7 +91,7 @@ func TestMembersRenewTogetherUntilTheirGroupChanges(t *testing.T) {
 		awaitColumn(t, db, `SELECT count(*) FROM seambus_log_positions WHERE owner <> ''`, strconv.Itoa(2*topics))
 		await.That(t, "all members have their partitions", func() bool { return tr.Owned() == 2*topics })
 		tr.Freeze()
-		if got := tr.RenewTogether(); len(got) != topics {
+		if got := tr.RenewTogether(0); len(got) != topics {
 			t.Errorf("the members of %s have extended their leases, want all", got)
 		}
 
@@ -103,13 +103,13 @@ func TestMembersRenewTogetherUntilTheirGroupChanges(t *testing.T) {
 			_, err := db.Exec(change)
 			check(t, err)
 		}
-		if got := strings.Join(tr.RenewTogether(), " "); got != "topic-3 topic-4" {
+		if got := strings.Join(tr.RenewTogether(0), " "); got != "topic-3 topic-4" {
 			t.Errorf("the members of %s have extended their leases, want only those of the unchanged groups", got)
 		}
 
 		_, err := db.Exec(`UPDATE seambus_log_members SET expires_at = '2001-01-01' WHERE topic = 'topic-3'`)
 		check(t, err)
-		if got := strings.Join(tr.RenewTogether(), " "); strings.Contains(got, "topic-3") {
+		if got := strings.Join(tr.RenewTogether(0), " "); strings.Contains(got, "topic-3") {
 			t.Errorf("the members of %s have extended their leases, although one has ended", got)
 		}
 	})

@@ -1,0 +1,46 @@
+package sqllog_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/transport/sqllog"
+)
+
+// frozenMember returns a transport whose only member has its partition, and keeps a connection.
+func frozenMember(t *testing.T, d dialecttest.Database) *sqllog.Transport {
+	tr := openQuiet(t, d.Migrated(t, dialect.SetLog), sqllog.WithLease(time.Hour), sqllog.WithPoll(time.Hour), sqllog.WithPartitions(1))
+	subscribe(t, tr, "orders", "billing")
+	await.That(t, "the member has its partition", func() bool { return tr.Owned() == 1 })
+	tr.Freeze()
+	if len(tr.RenewTogether(0)) != 1 {
+		t.Fatal("the member has not extended its lease")
+	}
+	return tr
+}
+
+// The member's own connection may still lead to the old server, where no message will ever arrive.
+func TestAMemberRefusesARenewalOnAnotherServer(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		d, failOver := dialecttest.Replaceable(t, d)
+		tr := frozenMember(t, d)
+		check(t, failOver())
+		if len(tr.RenewTogether(0)) != 0 {
+			t.Error("the member has extended its lease without a round of its own")
+		}
+	})
+}
+
+// Proxies close connections that are idle for a minute, and the member would then drop its partitions.
+func TestAMemberUsesItsConnectionAlthoughTheKeeperRenews(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		if len(frozenMember(t, d).RenewTogether(45*time.Second)) != 0 {
+			t.Error("the member has extended its lease without a round of its own")
+		}
+	})
+}
