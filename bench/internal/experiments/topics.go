@@ -59,7 +59,8 @@ func topicsIdle() frame.Experiment {
 		Name:     "topics-idle",
 		Question: "What do 200 subscriptions cost while no event arrives?",
 		How: "A service with outbox, inbox and 200 subscriptions on the transport sql. After a pause of 10 seconds its round trips are counted " +
-			"for 20 seconds. Every two minutes each subscription makes five more, which are not in this time: add 8 a second. Goroutines and " +
+			"for 20 seconds. Every two minutes each subscription makes five more, and the 13 with a connection of their own do so every 30 seconds. " +
+			"These are not in this time: add 10 a second. Goroutines and " +
 			"resident memory are those of the whole process at the end. Its code includes the clients of all brokers and all peers.",
 		Needs:  []string{frame.Postgres},
 		Metric: idleTrips, LowerIsBetter: true,
