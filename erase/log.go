@@ -153,7 +153,7 @@ func (l *logTables) addUnread(s *search, it *item) {
 		}
 		sub := subscription{Topic: r.topic, Group: r.group}
 		hasInbox := slices.ContainsFunc(s.inboxes, func(in *inboxTables) bool { return slices.Contains(in.groups, sub) })
-		if !hasInbox && l.hasFor(it, r.group) && s.fate(it, sub, fate.Group{}, "").Open {
+		if !hasInbox && l.hasFor(it, r.group) && s.fate(it, sub, fate.Group{}, nil).Open {
 			unread(groupName(r.group))
 		}
 	}

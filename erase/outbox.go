@@ -34,6 +34,7 @@ func (o *outboxTables) read(ctx context.Context, s *search) error {
 		it := s.item(&Item{Topic: row.Topic, Source: row.Source, ID: row.ID, Key: row.Key, Type: row.Type})
 		p := place{Place: Place{Service: o.service, Name: "outbox", State: metadata.Erased}, stage: inOutbox, sequence: row.Seq}
 		it.event = fate.Event{Row: row.State, Erased: row.Erased, Recorded: row.Recorded, Published: time.Now().Add(-row.Age)}
+		it.box, it.seq = o, row.Seq
 		if row.State == outbox.StateScheduled {
 			p.sequence = math.MaxInt64
 		}

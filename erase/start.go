@@ -19,7 +19,7 @@ func (in *inboxTables) findStarts(ctx context.Context, s *search) error {
 	for _, sub := range in.groups {
 		g := in.settings.Of(sub.Topic, sub.Group)
 		tooOld := func(it *item) bool {
-			return it.selected && it.Topic == sub.Topic && s.fate(it, sub, g.Facts, "").State == fate.BeforeGroup
+			return it.selected && it.Topic == sub.Topic && s.fate(it, sub, g.Facts, nil).State == fate.BeforeGroup
 		}
 		if facts, found := in.learned[sub]; found {
 			g.Facts = facts

@@ -42,7 +42,7 @@ func (f *Facts) reused() (Answer, bool) {
 	}
 	if r.Applied != 0 && r.Recorded != 0 {
 		const reason = "the group has applied another event with its id, and drops this one as a copy"
-		return Answer{State: Missing, Kind: KindReused, Reason: reason}, r.Applied != r.Recorded
+		return Answer{State: Missing, Kind: KindReused, Reason: reason, Open: true}, r.Applied != r.Recorded
 	}
 	later := f.Event.Recorded.Sub(r.Handled)
 	afterRetention := r.Retention > 0 && later > r.Retention-clockSkew

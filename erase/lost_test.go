@@ -1,0 +1,45 @@
+package erase_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/erase"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+)
+
+func TestALostEventFromBeforeAGroupsFirstStartIsKept(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		s := newScene(t, d)
+		s.start(s.box.Run)
+		s.record("a1 a2")
+		s.awaitRows(s.shop, `SELECT event_id FROM seambus_outbox WHERE state = 3`, "a1 a2")
+		stop := s.consume("billing")
+		s.awaitHandled("billing", "a1 a2")
+		s.awaitRows(s.billing, `SELECT topic FROM seambus_retentions`, "customers")
+		stop()
+		s.did(s.billing.Exec(`DELETE FROM seambus_inbox WHERE event_id = 'a2'`))
+		s.erase(erase.Order{Keys: []string{"a"}}, "a1", "a2")
+	})
+}
+
+func TestAnEventThatAGroupHasDroppedForItsReusedIDIsKept(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		s := newScene(t, d)
+		s.start(s.box.Run)
+		s.consume("billing")
+		s.record("a1 a2")
+		s.awaitHandled("billing", "a1 a2")
+		s.awaitRows(s.shop, `SELECT event_id FROM seambus_outbox WHERE state = 3`, "a1 a2")
+		// Both were recorded again after a restore. Only a2 differs from the applied event.
+		of, err := dialect.For(s.billing)
+		s.must(err)
+		s.did(dialect.NewRunner(s.billing, of, "").Exec(t.Context(), s.billing, `UPDATE seambus_inbox SET handled_at = {ago $1} WHERE seq > 0 {all}`, time.Hour.Microseconds()))
+		s.did(s.billing.Exec(`UPDATE seambus_inbox SET checksum = 7 WHERE event_id = 'a2'`))
+		s.erase(erase.Order{Keys: []string{"a"}}, "a1", "a2")
+		s.erase(erase.Order{Keys: []string{"a"}, Unhandled: true}, "a1 a2", "")
+	})
+}
