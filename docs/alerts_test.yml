@@ -24,6 +24,7 @@ tests:
             exp_annotations:
               summary: "Group mail does not handle orders"
               description: "No process of the group runs, or its events wait without progress. See seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
       - eval_time: 5m
         alertname: SeambusGroupStopped
         exp_alerts:
@@ -31,10 +32,12 @@ tests:
             exp_annotations:
               summary: "Group mail does not handle orders"
               description: "No process of the group runs, or its events wait without progress. See seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
           - exp_labels: {severity: critical, service_name: shop, topic: orders, group: audit}
             exp_annotations:
               summary: "Group audit does not handle orders"
               description: "No process of the group runs, or its events wait without progress. See seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
       - eval_time: 14m
         alertname: SeambusGroupLate
         exp_alerts: []
@@ -45,6 +48,7 @@ tests:
             exp_annotations:
               summary: "Group search is late with orders"
               description: "It is too slow, or events wait in the inbox. See seambus status and seambus waiting list."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-is-late"
       - eval_time: 2m
         alertname: SeambusUnreachable
         exp_alerts:
@@ -52,6 +56,7 @@ tests:
             exp_annotations:
               summary: "The broker or a database of shop cannot be read"
               description: "Meanwhile no alert says whether its groups run. seambus status has the error."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
       - eval_time: 20m
         alertname: SeambusStatusUnknown
         exp_alerts: []
@@ -69,6 +74,7 @@ tests:
             exp_annotations:
               summary: "Group mail handles no events of orders, and 5 events wait"
               description: "Its handlers fail or do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
       - eval_time: 15m
         alertname: SeambusStatusUnknown
         exp_alerts:
@@ -76,6 +82,7 @@ tests:
             exp_annotations:
               summary: "It is unknown whether all groups work"
               description: "Run seambus metrics with the --config of each service. seambus status says what is unknown."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
   - interval: 1m
     input_series:
       - series: 'seambus_verify_missing_events{topic="orders",group="billing"}'
@@ -94,13 +101,15 @@ tests:
             exp_annotations:
               summary: "Group billing lacks 205 events of orders"
               description: "Run seambus verify, and repair before the outbox deletes the events."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#did-everything-arrive"
       - eval_time: 2m
         alertname: SeambusProducerLostEvents
         exp_alerts:
           - exp_labels: { severity: critical, topic: orders, group: billing }
             exp_annotations:
               summary: "Group billing has applied 2 events of orders that their producer has lost"
-              description: "seambus verify lists their keys. See docs/verify.md."
+              description: "seambus verify lists their keys."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#a-producers-database-was-restored"
       - eval_time: 62m
         alertname: SeambusNotVerified
         exp_alerts:
@@ -108,6 +117,7 @@ tests:
             exp_annotations:
               summary: "It is unknown whether all events have arrived"
               description: "seambus verify says what cannot be checked."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#did-everything-arrive"
   - interval: 1m
     input_series:
       - series: seambus_outbox_oldest_unpublished_seconds{outbox="seambus"}
@@ -128,6 +138,7 @@ tests:
             exp_annotations:
               summary: "Outbox seambus: the oldest event has waited for 6m 1s"
               description: "The relay is down or cannot reach the broker, or a key waits behind a failed row. See seambus outbox status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-does-not-empty"
       - eval_time: 11m
         alertname: SeambusOutboxFailed
         exp_alerts: []
@@ -141,6 +152,7 @@ tests:
             exp_annotations:
               summary: "Nothing watches the outboxes"
               description: "seambus metrics does not run, or Prometheus does not scrape it. Meanwhile no alert says whether events are published."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
   - interval: 1m
     input_series:
       - series: seambus_outbox_reader_up{outbox="seambus"}
@@ -170,6 +182,7 @@ tests:
             exp_annotations:
               summary: "Outbox seambus cannot be read"
               description: "The database does not answer, or its tables do not fit this release. Meanwhile no alert says whether events are published. See /readyz of seambus metrics."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
       - eval_time: 8m
         alertname: SeambusInboxReaderDown
         exp_alerts: []
@@ -183,6 +196,7 @@ tests:
             exp_annotations:
               summary: "Group mail: 3 events could not be handled"
               description: "See seambus deadletter list, then redrive or discard them."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - eval_time: 8m
         alertname: SeambusContractBreaks
         exp_alerts:
@@ -190,6 +204,7 @@ tests:
             exp_annotations:
               summary: "Group mail: 1 events break their contract"
               description: "A producer sends what the contract does not allow, or the consumer has an old contract. See seambus deadletter list --class contract."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - eval_time: 8m
         alertname: SeambusDeadLetterTopic
         exp_alerts:
@@ -197,6 +212,7 @@ tests:
             exp_annotations:
               summary: "Group mail gives up events of orders: contract"
               description: "See seambus deadletter list. Without an inbox the events are on the dead-letter topic, and no other alert fires."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - eval_time: 15m
         alertname: SeambusInboxKeysHeld
         exp_alerts:
@@ -204,6 +220,7 @@ tests:
             exp_annotations:
               summary: "Group mail: 3 keys wait behind a dead letter, a long delay or a backfill"
               description: "See seambus deadletter list --all, then redrive or discard the dead letter."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - eval_time: 15m
         alertname: SeambusParkedTooLong
         exp_alerts:
@@ -211,6 +228,7 @@ tests:
             exp_annotations:
               summary: "Group mail: an event has waited in the inbox for 1d 0h 15m 1s"
               description: "See seambus deadletter list, then redrive or discard the dead letter."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
   - interval: 1m
     input_series: # mail was removed from the program, billing runs
       - series: seambus_log_group_idle_seconds{topic="orders",group="mail"}
@@ -228,6 +246,7 @@ tests:
             exp_annotations:
               summary: "Group mail of orders has had no member for 1d 0h 19m 0s"
               description: "The table keeps the topic's events for this group and grows. Run the group again, or remove it: seambus log remove."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/groups.md#retire-a-group"
   - interval: 1m
     input_series: # mail stands still from minute 20 on, billing is behind and works
       - series: seambus_bus_lag{topic="orders",group="mail",instance="a"}
@@ -251,6 +270,7 @@ tests:
             exp_annotations:
               summary: "Group mail handles no events of orders, and 5 events wait"
               description: "Its handlers fail or do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
   - interval: 1m
     input_series: # audit ignores nearly all that comes, which is not counted, and keeps up
       - series: seambus_bus_lag{topic="orders",group="audit",instance="a"}
@@ -273,6 +293,7 @@ tests:
             exp_annotations:
               summary: "Group mail: 22 events came after a later version of their key, and were not handled"
               description: "See seambus deadletter list --stale, then apply or discard them. They are deleted after inbox.stale_retention."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#stale-events"
   - interval: 1m
     input_series: # a pause that was forgotten
       - series: seambus_bus_paused{topic="orders",group="mail"}
@@ -289,7 +310,8 @@ tests:
           - exp_labels: {severity: warning, topic: orders, group: mail}
             exp_annotations:
               summary: "Group mail has been paused on orders for an hour"
-              description: "Its events wait at the broker, which deletes them after its retention. See /readyz, then resume: seambus inbox resume."
+              description: "Its events wait at the broker, which deletes them after its retention. See seambus inbox pauses, then resume: seambus inbox resume."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#pause-a-subscription"
   - interval: 1m
     input_series: # a long outage and a short one
       - series: seambus_bus_outage{topic="orders",group="mail"}
@@ -303,7 +325,8 @@ tests:
           - exp_labels: { severity: warning, topic: orders, group: mail }
             exp_annotations:
               summary: "All handlers of group mail fail on orders"
-              description: "Its events wait, and continue when the cause is gone. After outage_wait they become dead letters. /readyz and the log have the error."
+              description: "Its events wait, and continue when the cause is gone. After outage_wait they become dead letters. The log has the error."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-called-system-is-down"
   - interval: 1m
     input_series: # one incident of each kind
       - series: seambus_bus_incident{topic="orders",group="stall",kind="stall"}
@@ -319,21 +342,24 @@ tests:
           - exp_labels: { severity: warning, topic: orders, group: stall }
             exp_annotations:
               summary: "Events of orders do not flow"
-              description: "Calls to the broker fail or hang. /readyz and the log have the cause."
+              description: "Calls to the broker fail or hang. The log has the cause."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-broker-is-down"
       - eval_time: 2m
         alertname: SeambusEventsLost
         exp_alerts:
           - exp_labels: { severity: critical, topic: orders, group: loss }
             exp_annotations:
               summary: "The broker has lost or deleted events of orders"
-              description: "/readyz and the log say which. Deliver them while the outbox has them: seambus verify --repair."
+              description: "The log says which. Deliver them while the outbox has them: seambus verify --repair."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#did-everything-arrive"
       - eval_time: 2m
         alertname: SeambusEventsOutOfOrder
         exp_alerts:
           - exp_labels: { severity: warning, topic: orders, group: disorder }
             exp_annotations:
               summary: "Events of orders may be out of order"
-              description: "/readyz and the log have the cause. See seambus deadletter list --stale."
+              description: "The log has the cause. See seambus deadletter list --stale."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#stale-events"
   - interval: 1m
     input_series: # mail parks all that comes, billing also handles events, and audit has delayed one
       - series: seambus_bus_lag{topic="orders",group="mail"}
@@ -354,6 +380,7 @@ tests:
             exp_annotations:
               summary: "Group mail moves events of orders to the inbox, and handles none"
               description: "They wait for retries, a dead letter, a backfill or a repair. See seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
       - eval_time: 25m
         alertname: SeambusGroupStandsStill
         exp_alerts:
@@ -361,3 +388,4 @@ tests:
             exp_annotations:
               summary: "Group mail handles no events of orders, and 5 events wait"
               description: "Its handlers fail or do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"

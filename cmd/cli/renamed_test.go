@@ -111,7 +111,7 @@ func TestCheckAndStartWarnOfARenamedGroupButNotOfAnotherService(t *testing.T) {
 
 func TestAGroupThatIsRenamedAsTheManualSaysAppliesNothingAgain(t *testing.T) {
 	t.Parallel()
-	manual, err := os.ReadFile("../../docs/operations.md")
+	manual, err := os.ReadFile("../../docs/operations/groups.md")
 	if err != nil {
 		t.Fatal(err)
 	}

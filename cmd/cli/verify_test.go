@@ -28,7 +28,8 @@ func (e booked) AggregateVersion() uint64 { return uint64(e.Name[1] - '0') }
 
 var bookings = event.NewTopic("orders", booked{})
 
-// runbook has a shop, billing and a broker, each with a file, and the commands of a section of docs/verify.md.
+// runbook has a shop, billing and a broker, each with a file, and the commands of a section of
+// docs/operations/restore.md.
 type runbook struct {
 	*testing.T
 	dir      string
@@ -38,12 +39,12 @@ type runbook struct {
 
 func newRunbook(t *testing.T, section string) *runbook {
 	r := &runbook{T: t, dir: t.TempDir()}
-	page, err := os.ReadFile("../../docs/verify.md")
+	page, err := os.ReadFile("../../docs/operations/restore.md")
 	r.must(err)
 	_, text, _ := strings.Cut(string(page), "# "+section+"\n")
 	text, _, _ = strings.Cut(text, "\n#")
 	for line := range strings.Lines(text) {
-		if command, ok := strings.CutPrefix(line, "    seambus "); ok {
+		if command, ok := strings.CutPrefix(strings.TrimSpace(line), "$ seambus "); ok {
 			r.commands = append(r.commands, command)
 		}
 	}

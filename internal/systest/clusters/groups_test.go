@@ -15,6 +15,7 @@ func pauseGroup(w *world) {
 	}
 	w.operate(`seambus inbox pause --config shipping.yaml --group shipping --by ann --why "the warehouse is down"`, "--group=single")
 	w.deploy(consumer) // the pause outlasts a restart
+	w.operate(`seambus inbox pauses --config shipping.yaml`).prints("single", "the warehouse is down")
 	paused, other := applied("single"), applied("batch")
 	w.await("the other group continues", func() bool { return applied("batch") >= other+4*keysOfAProducer })
 	if n := applied("single") - paused; n > 0 {
@@ -86,7 +87,7 @@ func renameGroup(w *world) {
 	w.isBack()
 	w.start(consumer, "")
 	w.awaitFlow()
-	w.operate(`seambus log remove --config seambus.yaml --topic orders --group mail --discard`, "--group=single")
+	w.operate(`seambus log remove --config billing.yaml --topic orders --group mail --discard`, "--group=single")
 }
 
 func addMailGroup(w *world) { w.groups = append(w.groups, "mail") }
@@ -98,9 +99,9 @@ func retireGroup(w *world) {
 	w.retired = "orders/mail"
 	w.deploy(consumer)
 	w.awaitFlow()
-	w.operate(`seambus log groups --config seambus.yaml`).prints("mail")
+	w.operate(`seambus log groups --config billing.yaml`).prints("mail")
 	remove := func(flags ...string) outcome {
-		return w.try(`seambus log remove --config seambus.yaml --topic orders --group billing`, append(flags, "--group=mail")...)
+		return w.try(`seambus log remove --config billing.yaml --topic orders --group mail`, flags...)
 	}
 	remove().exits(1)
 	run(w.t, w.seambus(w.verifyArgs()...))

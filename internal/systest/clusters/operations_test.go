@@ -25,10 +25,10 @@ const holdKeys = "SEAMBUS_DEFAULTS_ON_DEAD=hold"
 func redriveDeadLetters(w *world) {
 	w.deploy(consumer, holdKeys, "SERVICE_REJECTED_KEY="+chosenKey)
 	w.await("events wait behind a dead letter", func() bool { return w.parked("held") > 2 })
-	w.operate(`seambus deadletter list --config seambus.yaml --all --key 41`, "--key="+chosenKey).prints("dead, holds", "held", "no such warehouse")
+	w.operate(`seambus deadletter list --config shipping.yaml --all`, "--key="+chosenKey).prints("dead, holds", "held", "no such warehouse")
 	w.deploy(consumer, holdKeys)
 	w.isBack()
-	w.operate(`seambus deadletter redrive --config seambus.yaml --group shipping --by ada --why "warehouse is back"`, "--group=single")
+	w.operate(`seambus deadletter redrive --config shipping.yaml --group shipping --by ada --why "warehouse is back"`, "--group=single")
 }
 
 // endDelays ends the delay of one key. It gives up the first event of another, and then redrives that.
@@ -62,12 +62,12 @@ func retryRefusedEvents(w *world) {
 	w.await("events wait behind a refused one", func() bool {
 		return w.db.primary.count(`SELECT count(*) FROM seambus_outbox WHERE state = 1`) > 2
 	})
-	w.operate(`seambus outbox list --config seambus.yaml --state failed`, "--config=shop.yaml").prints(chosenKey)
+	w.operate(`seambus outbox list --config shop.yaml --state failed`).prints(chosenKey)
 	check(w.t, relay.Process.Signal(os.Interrupt))
 	check(w.t, relay.Wait())
 	w.deploy(producer)
 	w.isBack()
-	w.operate(`seambus outbox retry --config seambus.yaml --key 41 --by ada --why "limit raised"`, "--config=shop.yaml", "--key="+chosenKey)
+	w.operate(`seambus outbox retry --config shop.yaml --key 41 --by ada --why "limit raised"`, "--key="+chosenKey)
 }
 
 // eraseKey repeats the command until it keeps nothing, while the key gets new events.

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// manual is the directory of the manual. Runbooks are found by their headings, in any page.
-const manual = root + "/docs"
+// manual is the directory of the runbooks. They are found by their headings, in any page.
+const manual = root + "/docs/operations"
 
 // runbook is a section of the manual, and the case that follows it. The function cause of the fault
 // must contain the section's commands as string literals, in their order; see manual_test.go.
@@ -41,16 +41,28 @@ func allRunbooks() (all []runbook) {
 	add("Let a new group handle past events", fault{name: "backfill a new group", cause: backfillNewGroup}, postgresSQS)
 	add("Handle old events again", fault{name: "handle old events again", cause: handleAgain, prepare: countVersions}, postgresSQL)
 	add(renaming, fault{name: "rename a group", cause: renameGroup}, mariadbSQL)
-	add("Operations that need care", fault{name: "retire a group", cause: retireGroup, prepare: addMailGroup}, postgresSQL)
+	add("Retire a group", fault{name: "retire a group", cause: retireGroup, prepare: addMailGroup}, postgresSQL)
 	add("Erase events", fault{name: "erase a key", cause: eraseKey}, mariadbSQL)
 	add("Move a topic", fault{name: "leave sql, go back, and try again", cause: changeBrokerTwice, prepare: beginOnSQL}, postgresSQS)
 	return all
 }
 
+const onlyReads = "its commands change nothing"
+
 // withoutRunbook has the other sections with commands in numbered steps, or with one that changes data.
 // The steps for more partitions have no command; addPartitionsSafely follows them.
 var withoutRunbook = map[string]string{
-	"Update Seambus": "the cases in migrations_test.go follow it",
+	"Update Seambus":            "the cases in migrations_test.go follow it",
+	"Did everything arrive?":    "each case ends with its command",
+	"Is everything running?":    onlyReads,
+	"Something cannot be seen":  onlyReads,
+	"Find an event":             onlyReads,
+	"Change a retention":        onlyReads,
+	"The outbox does not empty": "it reads, and starts a relay as retryRefusedEvents does",
+	"Stale events":              "restoreProducer lists and redrives stale events",
+	"Discard a dead letter":     "the tests of cmd/cli run its commands",
+	"Use the console":           "the console has its own tests",
+	"Practise failures":         "a drill has its own database and broker",
 }
 
 func runbookCases() (all []testCase) {
@@ -65,7 +77,7 @@ func runbookCases() (all []testCase) {
 
 // exampleFiles says which role has the files that the manual's commands name.
 var exampleFiles = map[string]role{
-	"shop.yaml": producer, "billing.yaml": consumer, "shipping.yaml": consumer, "search.yaml": consumer, "seambus.yaml": consumer,
+	"shop.yaml": producer, "billing.yaml": consumer, "shipping.yaml": consumer, "search.yaml": consumer,
 }
 
 // documented prepares a command of the manual. Each of flags is "--name" or "--name=value". It replaces

@@ -18,7 +18,7 @@ func changeBrokerTwice(w *world) {
 		w.route("sql://main", "orders: {transport: next, from: sql}")
 		for _, r := range order {
 			w.configure(r)
-			w.operate(`seambus check`, "--config="+w.file(r))
+			w.operate(`seambus check --config billing.yaml`, "--config="+w.file(r))
 			w.deploy(r)
 		}
 	}
@@ -45,11 +45,11 @@ func changeBrokerTwice(w *world) {
 	w.awaitFlow()
 	for _, g := range w.groups {
 		remove := func(flags ...string) outcome {
-			return w.try(`seambus log remove`, append(flags, "--config=billing.yaml", "--topic=orders", "--group="+g)...)
+			return w.try(`seambus log remove --config billing.yaml --topic orders --group billing`, append(flags, "--group="+g)...)
 		}
 		if remove().status != 0 {
 			status().exits(0).prints("done")
-			w.operate(`seambus verify`, "--config=shop.yaml", "--config=billing.yaml")
+			w.operate(`seambus verify --config shop.yaml --config billing.yaml`)
 			remove("--discard").exits(0)
 		}
 	}

@@ -1,0 +1,39 @@
+package checks_test
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	runbookURL     = regexp.MustCompile(`runbook_url: ".*/docs/operations/([a-z-]+\.md)#([a-z-]+)"`)
+	runbookHeading = regexp.MustCompile(`(?m)^#+ (.+)`)
+	toAnchor       = strings.NewReplacer(" ", "-", "'", "", "?", "", ",", "")
+)
+
+// An alert and the table in on-call.md must lead to the same heading.
+func TestEachAlertLinksToItsRunbook(t *testing.T) {
+	t.Parallel()
+	rows := strings.Split(readFile(t, "docs/operations/on-call.md"), "\n")
+	for _, rule := range strings.Split(readFile(t, "docs/alerts.yml"), "- alert: ")[1:] {
+		alert, _, _ := strings.Cut(rule, "\n")
+		link := runbookURL.FindStringSubmatch(rule)
+		if link == nil {
+			t.Errorf("%s has no runbook_url with a page and a heading", alert)
+			continue
+		}
+		page, anchor := link[1], link[2]
+		headings := runbookHeading.FindAllStringSubmatch(readFile(t, "docs/operations/"+page), -1)
+		if !slices.ContainsFunc(headings, func(h []string) bool { return toAnchor.Replace(strings.ToLower(h[1])) == anchor }) {
+			t.Errorf("%s: %s has no heading for #%s", alert, page, anchor)
+		}
+		leadsThere := func(row string) bool {
+			return strings.Contains(row, "`"+alert+"`") && strings.Contains(row, "#"+anchor+")")
+		}
+		if !slices.ContainsFunc(rows, leadsThere) {
+			t.Errorf("on-call.md has no row that leads from %s to #%s", alert, anchor)
+		}
+	}
+}
