@@ -195,9 +195,11 @@ func whyUnreadable(lines []string) string {
 // environment returns the variables as NAME=value. It refuses doubtful ones that the configuration
 // uses. The others belong to the service's own code.
 func (all *dotenv) environment(configuration string) (pairs []string, err error) {
+	texts := []string{configuration}
 	for _, v := range all.byName {
-		configuration += v.value // a variable that sets a key may refer to another one
+		texts = append(texts, v.value) // a variable that sets a key may refer to another one
 	}
+	configuration = strings.Join(texts, "\n")
 	for _, name := range slices.Sorted(maps.Keys(all.byName)) {
 		v := all.byName[name]
 		used := strings.HasPrefix(name, config.Prefix) || strings.Contains(configuration, "${env:"+name+"}")

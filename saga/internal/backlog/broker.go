@@ -53,10 +53,10 @@ func (r *Reader) readBroker(ctx context.Context, v *View, t *topic) {
 	case err == nil:
 		t.answered = true
 		if found {
-			v.add(since, "the broker has earlier events of topic %q", t.name)
+			v.addf(since, "the broker has earlier events of topic %q", t.name)
 		}
 	case t.answered || ctx.Err() != nil || mayPass(err):
-		v.add(time.Time{}, "the backlog of topic %q cannot be read: %s", t.name, errtext.Clean(err))
+		v.addf(time.Time{}, "the backlog of topic %q cannot be read: %s", t.name, errtext.Clean(err))
 	case !t.warned:
 		t.warned = true
 		r.cfg.Log.WarnContext(ctx, "backlog unknown, deadlines do not wait for it", "saga", r.cfg.Group, "topic", t.name, "error", errtext.Clean(err))

@@ -33,7 +33,7 @@ func (r *Reader) readParked(ctx context.Context, v *View) error {
 		if awaits, err := r.cfg.Inbox.AwaitsPast(ctx, r.cfg.Group, topic); err != nil {
 			return err
 		} else if awaits {
-			v.add(time.Time{}, "a repair or backfill of topic %q has not ended", topic)
+			v.addf(time.Time{}, "a repair or backfill of topic %q has not ended", topic)
 		}
 	}
 	queued, err := r.cfg.Inbox.Queued(ctx, r.cfg.Group)

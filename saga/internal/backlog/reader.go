@@ -96,7 +96,7 @@ func (v *View) Blocks(id string, deadline time.Time, own int64) string {
 // Waited returns for how long the event with this number was parked, or zero.
 func (v *View) Waited(sequence int64) time.Duration { return v.queued[sequence].Waited }
 
-func (v *View) add(since time.Time, format string, args ...any) {
+func (v *View) addf(since time.Time, format string, args ...any) {
 	v.anyInstance = append(v.anyInstance, pending{since: since, reason: fmt.Sprintf(format, args...)})
 }
 
@@ -141,7 +141,7 @@ func (r *Reader) read(ctx context.Context) *View {
 		r.readBroker(ctx, v, r.topics[name])
 	}
 	if err := r.readParked(ctx, v); err != nil {
-		v.add(time.Time{}, "the inbox cannot be read: %v", err)
+		v.addf(time.Time{}, "the inbox cannot be read: %v", err)
 	}
 	return v
 }
@@ -152,8 +152,8 @@ func readOutbox(ctx context.Context, v *View, box *outbox.Outbox, topic string) 
 	switch since, err := box.Oldest(ctx, topic); {
 	case dialect.TroubleOf(err) == dialect.Denied: // a process that only records may lack the right
 	case err != nil:
-		v.add(time.Time{}, "outbox %s cannot be read: %v", box.Name(), err)
+		v.addf(time.Time{}, "outbox %s cannot be read: %v", box.Name(), err)
 	case !since.IsZero():
-		v.add(since, "outbox %s has not published earlier events of topic %q", box.Name(), topic)
+		v.addf(since, "outbox %s has not published earlier events of topic %q", box.Name(), topic)
 	}
 }
