@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/saga/internal/backlog"
 )
 
@@ -64,6 +65,7 @@ func (r *runner[S]) newWaiter(d dialect.Dialect) *waiter {
 	cfg := backlog.Config{
 		Group: r.Name, Transport: parts.Transport, Outboxes: parts.Outboxes, Log: r.log,
 		Inbox: inboxstore.NewQueueReader(parts.Inbox.DB(), d), Ignores: r.ignores, InstanceOf: r.instanceOf,
+		Routes: swap.NewInbox(inboxstore.NewRoutes(parts.Inbox.DB(), d)),
 	}
 	if !slices.Contains(cfg.Outboxes, r.box) {
 		cfg.Outboxes = append(cfg.Outboxes, r.box)

@@ -19,6 +19,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -33,6 +34,7 @@ type Config struct {
 	Topics    []string
 	Transport transport.Transport
 	Inbox     *inboxstore.QueueReader
+	Routes    *swap.Inbox
 	Outboxes  []*outbox.Outbox
 	Log       *slog.Logger
 	// Ignores reports whether the saga calls no step for events of a type.
@@ -137,6 +139,9 @@ func (r *Reader) read(ctx context.Context) *View {
 	for _, name := range r.cfg.Topics {
 		for _, box := range r.cfg.Outboxes {
 			readOutbox(ctx, v, box, name)
+		}
+		if err := r.cfg.Routes.Lacks(ctx, r.cfg.Transport, transport.Subscription{Topic: name, Group: r.cfg.Group}); err != nil {
+			v.add(time.Time{}, "another broker may have earlier events of topic %q: %v", name, err)
 		}
 		r.readBroker(ctx, v, r.topics[name])
 	}
