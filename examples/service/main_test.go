@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -16,10 +17,13 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/systest/doctest"
 	"github.com/seambus/seambus/internal/testlevel"
 )
 
 // This file checks the example itself. Leave it out when you copy the service.
+
+const page = "../../docs/guide/production.md"
 
 func TestProgramAnswersAsItsReadmeSays(t *testing.T) {
 	testlevel.Central(t)
@@ -67,11 +71,24 @@ func TestProgramAnswersAsItsReadmeSays(t *testing.T) {
 			t.Errorf("%s: %s, want %s", body, got, want)
 		}
 	}
-	await.That(t, "the invoice is written and counted", func() bool {
+	handled := func() string {
+		return doctest.Lines(ask(http.MethodGet, "/metrics", ""), `seambus_bus_events_total.*"order.placed".*"handled"`)
+	}
+	await.Success(t, "the invoice is written and counted", func() error {
 		var cents int64
-		err := db.QueryRow(`SELECT sum(cents) FROM invoices`).Scan(&cents)
-		return err == nil && cents == 990 && strings.Contains(ask(http.MethodGet, "/metrics", ""), "seambus_bus_events_total")
+		if err := db.QueryRow(`SELECT sum(cents) FROM invoices`).Scan(&cents); err != nil {
+			return err
+		}
+		if line := handled(); cents != 990 || !strings.HasSuffix(line, " 1") {
+			return fmt.Errorf("%d cents, and the metric is %q", cents, line)
+		}
+		return nil
 	})
+	doctest.Outputs(t, page, handled())
+}
+
+func TestGuideShowsThisService(t *testing.T) {
+	doctest.Same(t, 2, page, "main.go", "shop.go", "seambus.yaml")
 }
 
 func TestGlueHasAtMost25Lines(t *testing.T) {

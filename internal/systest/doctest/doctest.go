@@ -1,95 +1,125 @@
-// Package doctest checks that the Go snippets of a documentation page are also compiled and tested.
+// Package doctest checks that a page of the manual shows tested code and real output.
 package doctest
 
 import (
-	"fmt"
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"maps"
+	"log"
 	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/seambus/seambus/internal/await"
 )
 
-// Same compares the Go snippets of page with the files. It fails the test if a snippet has a
-// declaration that the files lack, or if its text differs. The files may have more than the page
-// shows. Paths are relative to the test's directory. Same also fails if the number of snippets is
-// below least. Otherwise a page without readable snippets would pass.
+// Same fails the test unless each Go block of page consists of excerpts of the files. If a file is
+// YAML, this also holds for the YAML blocks. Indentation is ignored in Go. A block may leave out
+// text only at an empty line that is followed by a line without indentation.
+//
+// Same also fails if the page has fewer than least Go blocks. Otherwise a page without readable
+// blocks would pass. Paths are relative to the test's directory.
 func Same(t *testing.T, least int, page string, files ...string) {
 	t.Helper()
-	run := make(map[string]string)
-	for _, f := range files {
-		maps.Copy(run, declarations(t, f, read(t, f)))
+	tested := make(map[string]string)
+	for _, file := range files {
+		tested[strings.TrimPrefix(filepath.Ext(file), ".")] += "\n" + Read(t, file)
 	}
-	snippets := strings.Split(read(t, page), "```go\n")[1:]
-	for i, s := range snippets {
-		text, _, closed := strings.Cut(s, "\n```\n")
-		if !closed {
-			t.Fatalf("snippet %d has no end", i+1)
-		}
-		for name, shown := range declarations(t, fmt.Sprintf("snippet %d", i+1), "package p\n"+text) {
-			switch is, ok := run[name]; {
-			case !ok:
-				t.Errorf("snippet %d has %s, but %v does not", i+1, name, files)
-			case is != shown:
-				t.Errorf("snippet %d shows %s as\n%s\nbut the tested code is\n%s", i+1, name, shown, is)
+	for language, text := range tested {
+		for _, block := range Blocks(t, page, language) {
+			for _, excerpt := range excerpts(block) {
+				if !strings.Contains(withoutTabs(text), withoutTabs("\n"+excerpt+"\n")) {
+					t.Errorf("%s shows this, but %v does not have it:\n%s", page, files, excerpt)
+				}
 			}
 		}
 	}
-	if len(snippets) < least {
-		t.Errorf("found %d snippets, want at least %d", len(snippets), least)
+	if n := len(Blocks(t, page, "go")); n < least {
+		t.Errorf("%s has %d Go blocks, want at least %d", page, n, least)
 	}
 }
 
-func read(t *testing.T, path string) string {
+func excerpts(block string) []string {
+	var all []string
+	for paragraph := range strings.SplitSeq(block, "\n\n") {
+		if len(all) > 0 && strings.HasPrefix(paragraph, "\t") {
+			all[len(all)-1] += "\n\n" + paragraph
+			continue
+		}
+		all = append(all, paragraph)
+	}
+	return all
+}
+
+func withoutTabs(text string) string { return strings.ReplaceAll(text, "\t", "") }
+
+// Outputs compares the blocks of page that are marked "text" with the outputs, in their order. Each
+// block needs an output. In a block, "…" stands for any text within a line.
+func Outputs(t *testing.T, page string, outputs ...string) {
+	t.Helper()
+	blocks := Blocks(t, page, "text")
+	if len(blocks) != len(outputs) {
+		t.Fatalf("%s shows %d outputs, but the test has %d:\n%s", page, len(blocks), len(outputs), strings.Join(outputs, "\n\n"))
+	}
+	for i, block := range blocks {
+		pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(block), "…", ".*") + "$"
+		if !regexp.MustCompile(pattern).MatchString(strings.TrimSpace(outputs[i])) {
+			t.Errorf("%s shows\n%s\nbut the output is\n%s", page, block, outputs[i])
+		}
+	}
+}
+
+// Blocks returns the content of the fenced blocks of page that are marked with language.
+func Blocks(t *testing.T, page, language string) []string {
+	t.Helper()
+	blocks := strings.Split(Read(t, page), "```"+language+"\n")[1:]
+	for i, rest := range blocks {
+		block, _, closed := strings.Cut(rest, "\n```\n")
+		if !closed {
+			t.Fatalf("%s: %s block %d has no end", page, language, i+1)
+		}
+		blocks[i] = block
+	}
+	return blocks
+}
+
+// Log collects what package log and [log/slog.Default] write until the test ends, without the
+// times. The test must not be parallel.
+func Log(t *testing.T) *await.Buffer {
+	t.Helper()
+	writer := log.Writer()
+	flags := log.Flags()
+	t.Cleanup(func() {
+		log.SetOutput(writer)
+		log.SetFlags(flags)
+	})
+	lines := new(await.Buffer)
+	log.SetOutput(lines)
+	log.SetFlags(0)
+	return lines
+}
+
+// Lines returns the lines of text that match the regular expression.
+func Lines(text, pattern string) string {
+	return strings.Join(regexp.MustCompile("(?m)^.*(?:"+pattern+").*$").FindAllString(text, -1), "\n")
+}
+
+// Failures is a test that collects the messages of Errorf instead of failing.
+type Failures struct {
+	testing.TB
+	await.Buffer
+}
+
+// Errorf appends the message to the buffer.
+func (f *Failures) Errorf(format string, args ...any) {
+	log.New(&f.Buffer, "", 0).Printf(format, args...)
+}
+
+// Read returns the content of a file.
+func Read(t *testing.T, path string) string {
 	t.Helper()
 	text, err := os.ReadFile(path) //nolint:gosec // the test chooses the path
 	if err != nil {
 		t.Fatal(err)
 	}
 	return string(text)
-}
-
-// declarations returns the text of each top-level declaration by its name, including its comment.
-// It omits imports.
-func declarations(t *testing.T, name, text string) map[string]string {
-	t.Helper()
-	fset := token.NewFileSet()
-	file, err := parser.ParseFile(fset, name, text, parser.ParseComments|parser.SkipObjectResolution)
-	if err != nil {
-		t.Fatalf("%s is not Go: %v", name, err)
-	}
-	all := make(map[string]string)
-	for _, d := range file.Decls {
-		from, label, doc := d.Pos(), "", (*ast.CommentGroup)(nil)
-		switch d := d.(type) {
-		case *ast.FuncDecl:
-			label, doc = d.Name.Name, d.Doc
-			if d.Recv != nil {
-				at := d.Recv.List[0].Type
-				label = text[fset.Position(at.Pos()).Offset:fset.Position(at.End()).Offset] + "." + label
-			}
-		case *ast.GenDecl:
-			if d.Tok == token.IMPORT {
-				continue
-			}
-			label, doc = fmt.Sprint(d.Tok, " ", firstName(d)), d.Doc
-		}
-		if doc != nil {
-			from = doc.Pos()
-		}
-		all[label] = text[fset.Position(from).Offset:fset.Position(d.End()).Offset]
-	}
-	return all
-}
-
-func firstName(d *ast.GenDecl) string {
-	switch s := d.Specs[0].(type) {
-	case *ast.TypeSpec:
-		return s.Name.Name
-	case *ast.ValueSpec:
-		return s.Names[0].Name
-	}
-	return ""
 }

@@ -2,6 +2,7 @@ package extracting_test
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"testing/synctest"
 
@@ -12,11 +13,13 @@ import (
 	"github.com/seambus/seambus/internal/systest/doctest"
 )
 
+const page = "../../../../docs/guide/extracting-a-service.md"
+
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestSnippetsAreTested(t *testing.T) {
 	t.Parallel()
-	doctest.Same(t, 1, "../../../../docs/extracting-a-service.md", "fulfillment_test.go")
+	doctest.Same(t, 3, page, "fulfillment_test.go")
 }
 
 // The monolith sends plain JSON: one message late, one twice, and one broken. The copy must keep
@@ -51,6 +54,8 @@ func TestCopyKeepsTheNewestVersion(t *testing.T) {
 		if status, version, err := f.Status(t.Context(), 41, 2); err != nil || status != "ready" || version != 2 {
 			t.Errorf("got %s, %d, %v", status, version, err)
 		}
+		_, _, behind := f.Status(t.Context(), 41, 3)
+		doctest.Outputs(t, page, fmt.Sprint(behind))
 		for order, atLeast := range map[int64]uint64{41: 3, 42: 0} {
 			if _, _, err := f.Status(t.Context(), order, atLeast); !errors.Is(err, ErrBehind) {
 				t.Errorf("order %d: %v, want that it is behind", order, err)

@@ -1,6 +1,6 @@
 package testing_test
 
-// These tests are examples for users; docs/testing.md links to them and shows one.
+// These tests are examples for users; docs/guide/testing.md links to them and shows some.
 
 import (
 	"context"

@@ -1,0 +1,44 @@
+package main
+
+import (
+	"context"
+	"database/sql"
+	"log"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/outbox"
+)
+
+const tables = `
+	CREATE TABLE IF NOT EXISTS orders (id TEXT PRIMARY KEY);
+	CREATE TABLE IF NOT EXISTS invoices (order_id TEXT)`
+
+// OrderPlaced says that a customer has placed an order.
+type OrderPlaced struct {
+	OrderID string `json:"orderId"`
+}
+
+// EventType is the event's name in messages.
+func (OrderPlaced) EventType() string { return "order.placed" }
+
+// PartitionKey is the event's key.
+func (e OrderPlaced) PartitionKey() string { return e.OrderID }
+
+// Orders is the topic. It lists every event type that may be on it.
+var Orders = event.NewTopic("orders", OrderPlaced{})
+
+func placeOrder(ctx context.Context, box *outbox.Outbox, id string) error {
+	return box.InTx(ctx, func(tx *sql.Tx) error {
+		if _, err := tx.ExecContext(ctx, `INSERT INTO orders VALUES ($1)`, id); err != nil {
+			return err
+		}
+		return box.Record(ctx, tx, Orders, OrderPlaced{OrderID: id})
+	})
+}
+
+func writeInvoice(ctx context.Context, e OrderPlaced) error {
+	log.Print("write the invoice of order ", e.OrderID)
+	_, err := inbox.Tx(ctx).ExecContext(ctx, `INSERT INTO invoices VALUES ($1)`, e.OrderID)
+	return err
+}
