@@ -23,7 +23,7 @@ import (
 // documentedRights returns the grants that the manual lists for some parts.
 func documentedRights(t *testing.T, d dialecttest.Database, parts ...string) (grants []string) {
 	t.Helper()
-	page, err := os.ReadFile("../docs/databases.md")
+	page, err := os.ReadFile("../docs/reference/databases.md")
 	noError(t, err)
 	_, table, _ := strings.Cut(string(page), "| part | rights |")
 	table, _, _ = strings.Cut(table, "\n\n")
@@ -102,7 +102,7 @@ func TestTheDocumentedRightsSuffice(t *testing.T) {
 outboxes: {default: {}}
 inbox: {retention: 30d, dead_letter_retention: 1s, discarded_retention: 1s, stale_retention: 1s, expire_versions: true}
 defaults: {rate_limit: 1000, durable_attempts: true, keep_stale: true, on_dead: hold}
-`, "relay", "inbox", "log")
+`, "relay", "inbox", "sql")
 		var later atomic.Bool
 		bus.Handle(s.Bus(), topic, "g", func(_ context.Context, e revised) error {
 			if e.Key == "dead" {

@@ -31,10 +31,10 @@ func TestSchemaIsTheCommittedOne(t *testing.T) {
 	}
 }
 
-// docs/configuration.md must list every key.
+// docs/reference/configuration.md must list every key.
 func TestEveryKeyIsDocumented(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../docs/configuration.md")
+	page, err := os.ReadFile("../docs/reference/configuration.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +45,7 @@ func TestEveryKeyIsDocumented(t *testing.T) {
 			t.Errorf("%s has no doc tag", key)
 		}
 		if !strings.Contains(string(page), "\n| `"+key+"` |") {
-			t.Errorf("docs/configuration.md lacks %s: run make generate", key)
+			t.Errorf("docs/reference/configuration.md lacks %s: run make generate", key)
 		}
 	})
 	if n < 90 {

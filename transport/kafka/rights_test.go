@@ -18,7 +18,7 @@ import (
 )
 
 // rightOfRequest is the right that Kafka demands for each request of the transport. Read and Write
-// imply Describe. A new request needs a line here, and its right a row in docs/kafka.md.
+// imply Describe. A new request needs a line here, and its right a row in docs/reference/kafka.md.
 var rightOfRequest = map[kmsg.Key]string{
 	kmsg.ApiVersions: "", kmsg.SASLHandshake: "", kmsg.SASLAuthenticate: "", kmsg.GetTelemetrySubscriptions: "", kmsg.PushTelemetry: "",
 	kmsg.Produce: "Write topics", kmsg.InitProducerID: "Write topics", kmsg.CreateTopics: "Create topics", kmsg.DescribeConfigs: "DescribeConfigs topics",
@@ -41,7 +41,7 @@ func asClerk(c *secured) *kafka.Settings {
 
 func TestTableOfRightsCoversEveryRequest(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/kafka.md")
+	page, err := os.ReadFile("../../docs/reference/kafka.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 
 func TestEachArrowInTheManualIsAnAllowedChange(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/architecture.md")
+	page, err := os.ReadFile("../../../docs/reference/design.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,6 @@
 // Package clusters tests the promises of Seambus on replicated databases, a connection pooler, and
 // clusters of Kafka and NATS. `make test-clusters` runs it and writes the results into
-// docs/guarantees.md.
+// docs/reference/guarantees.md.
 //
 // Each case has its own database servers, two producers and two consumers. These are processes of
 // the program in service, with default settings. The case causes a fault under load, and fails

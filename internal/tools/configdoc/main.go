@@ -1,5 +1,5 @@
 // Command configdoc generates the JSON Schema of the configuration file and the tables of keys in
-// docs/configuration.md, both from the configuration's Go structs. With -check it only fails if one
+// docs/reference/configuration.md, both from the configuration's Go structs. With -check it only fails if one
 // of them is out of date.
 package main
 
@@ -27,7 +27,7 @@ import (
 
 const (
 	schemaFile = "config/seambus.schema.json"
-	docsFile   = "docs/configuration.md"
+	docsFile   = "docs/reference/configuration.md"
 	begin      = "<!-- keys: begin -->\n"
 	end        = "<!-- keys: end -->\n"
 )

@@ -38,7 +38,7 @@ func TestTableLinksEachTransportToItsTests(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := "| transport | tests |\n|---|---|\n" +
-		"| memory | [`TestConformance`](../transport/memory/conformance_test.go), [`TestWatermillSuite`](../transport/memory/pubsub_test.go) |\n" +
+		"| memory | [`TestConformance`](../../transport/memory/conformance_test.go), [`TestWatermillSuite`](../../transport/memory/pubsub_test.go) |\n" +
 		"\n| promise | passes on |\n|---|---|\n| bytes arrive | all |\n| Watermill's suite | all |\n"
 	if table != want {
 		t.Errorf("got\n%swant\n%s", table, want)

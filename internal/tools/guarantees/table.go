@@ -80,7 +80,7 @@ func (res results) outcome(c column, r row, tests map[string][]string) (link, re
 		top, _, _ := strings.Cut(name, "/")
 		for _, file := range tests[top] {
 			if path.Dir(file) == c.dir {
-				return fmt.Sprintf("[`%s`](../%s)", top, file), "", nil
+				return fmt.Sprintf("[`%s`](../../%s)", top, file), "", nil
 			}
 		}
 		return "", "", fmt.Errorf("%s: %s passed, but no file of %s defines it", c.title, name, c.dir)
@@ -193,12 +193,12 @@ func findTests(root string) (map[string][]string, error) {
 
 var named = regexp.MustCompile("`(Test[A-Za-z0-9_]+)")
 
-// checkNames returns an error if the page names a test that does not exist.
+// checkNames returns an error if a page names a test that does not exist.
 func checkNames(page []byte, tests map[string][]string) error {
 	var errs []error
 	for _, m := range named.FindAllSubmatch(page, -1) {
 		if name := string(m[1]); tests[name] == nil {
-			errs = append(errs, fmt.Errorf("the page names %s, but no package has this test", name))
+			errs = append(errs, fmt.Errorf("%s is named, but no package has this test", name))
 		}
 	}
 	return errors.Join(errs...)

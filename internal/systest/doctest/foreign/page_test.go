@@ -1,4 +1,4 @@
-// Package foreign_test checks docs/other-languages.md.
+// Package foreign_test checks docs/reference/other-languages.md.
 package foreign_test
 
 import (
@@ -69,7 +69,7 @@ func receive(t *testing.T, db *sql.DB) arrival {
 
 func TestDocumentedInsertKeepsEveryByte(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../../docs/other-languages.md")
+	page, err := os.ReadFile("../../../../docs/reference/other-languages.md")
 	check(t, err)
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		const payload = `{"Text":"j\u00f6rg jörg 🙂 C:\\new \"a\" 'b' \/ \n\u0000"}`
