@@ -141,7 +141,7 @@ func (r *Reader) read(ctx context.Context) *View {
 			readOutbox(ctx, v, box, name)
 		}
 		if err := r.cfg.Routes.Lacks(ctx, r.cfg.Transport, transport.Subscription{Topic: name, Group: r.cfg.Group}); err != nil {
-			v.add(time.Time{}, "another broker may have earlier events of topic %q: %v", name, err)
+			v.addf(time.Time{}, "another broker may have earlier events of topic %q: %v", name, err)
 		}
 		r.readBroker(ctx, v, r.topics[name])
 	}
