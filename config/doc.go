@@ -20,7 +20,7 @@
 // Environment variables override the file, and flags override both: SEAMBUS_TRANSPORT=memory, --set
 // outboxes.default.retention=24h (see [Set]). A secret must be a reference to an environment
 // variable or a file; a password in the file itself is refused. Secrets are never printed. All
-// problems are reported together, with file and line. docs/configuration.md lists every key.
+// problems are reported together, with file and line. docs/reference/configuration.md lists every key.
 //
 // Drivers of other modules work in the same way as those of this module: see [transport.Driver].
 // The program must import the drivers of its databases, as for database/sql.

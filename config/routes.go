@@ -137,7 +137,7 @@ func (c *Config) checkRoutes(d *decoder) {
 	}
 	for name := range c.Subscriptions {
 		if topic, _, _ := strings.Cut(name, "/"); c.Inbox == nil && c.Topics[topic].From != "" {
-			c.wrong(d, swap.NeedsInbox, "add inbox, or see docs/swapping-brokers.md", "topics", topic, "from")
+			c.wrong(d, swap.NeedsInbox, "add inbox, or see docs/operations/change-broker.md", "topics", topic, "from")
 		}
 	}
 }

@@ -1,7 +1,7 @@
 // Package erase removes the content of events from all tables of Seambus: payloads, headers, error
 // texts, operators' notes, and the states of sagas. Ids, keys, types, versions and times stay, because
 // deduplication and order need them. The command `seambus erase` calls [Events]; see
-// docs/personal-data.md.
+// docs/operations/erase.md.
 //
 // The services may be running. So Events searches, erases, and searches again: an event may have moved
 // to another table meanwhile. The report says what the last search has found.

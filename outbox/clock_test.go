@@ -124,7 +124,7 @@ func clockIsSet(t *testing.T, by time.Duration) {
 	shift(t, db, by)
 	healed.Store(true)
 	start(t, t.Context(), newBox(t, db, f, options...))
-	await.Virtual(2*ttl + 2*longest + time.Minute) // the limit that docs/databases.md states, not three hours
+	await.Virtual(2*ttl + 2*longest + time.Minute) // the limit that docs/reference/databases.md states, not three hours
 	if n := count(t, db, "state = 3"); n != 7 {
 		t.Errorf("%d rows are marked, want 7", n)
 	}

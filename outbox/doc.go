@@ -85,6 +85,6 @@
 // Any program in any language may insert rows. It sets event_id, topic, type, partition_key and
 // payload. The database sets seq, and the relay fills in the rest. The table refuses rows that a
 // relay could not read. A row that the relay can read but must not publish, for example because its
-// metadata is not a JSON object of strings, becomes a failed row. docs/other-languages.md has the
-// statement for each database.
+// metadata is not a JSON object of strings, becomes a failed row. docs/reference/other-languages.md
+// has the statement for each database.
 package outbox

@@ -1,6 +1,6 @@
 // Package verify answers the question "did everything arrive?". [Compare] checks the events in outboxes
 // against the records in inboxes, while the services run or are stopped. [Repair] gives a group the events
-// that it has missed. The command `seambus verify` calls both; see docs/verify.md.
+// that it has missed. The command `seambus verify` calls both; see docs/operations/restore.md.
 //
 // An event is missing if these facts were read in this order: the outbox has published it, the broker
 // does not have it for the group, and the group has no record of it. A group writes its record before it

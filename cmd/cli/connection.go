@@ -35,7 +35,7 @@ type connection struct {
 }
 
 func (f *connection) bind(flags *pflag.FlagSet) {
-	flags.StringVar(&f.config, "config", "", "take database, dialect and table prefix from this configuration `FILE`, see docs/configuration.md")
+	flags.StringVar(&f.config, "config", "", "take database, dialect and table prefix from this configuration `FILE`, see docs/reference/configuration.md")
 	f.bindSource(flags)
 }
 

@@ -32,7 +32,7 @@ func eraseCommand(own ownDrivers) *cobra.Command {
 		Use: "erase", Short: "Erase the content of events in all tables of Seambus", Args: usage(cobra.NoArgs),
 		Long: `Removes payloads, headers, error texts and saga states permanently. Ids, keys, types and times stay. Name the configurations of the producers
 and of the consumers; they may be running. Events that are not handled yet are only listed, unless you add --unhandled. You can repeat the command.
-See docs/personal-data.md.
+See docs/operations/erase.md.
 
 Exit codes: 0 erased, 4 nothing was found, 5 something is kept, 7 something could not be checked.`,
 		Example: `  seambus erase --key customer-41 --config shop.yaml --config billing.yaml --dry-run

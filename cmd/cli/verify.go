@@ -35,7 +35,7 @@ func verifyCommand(own ownDrivers) *cobra.Command {
 	c := &cobra.Command{
 		Use: "verify", Short: "Check that each group has got all published events, and repair what is missing", Args: usage(cobra.NoArgs),
 		Long: `Compares the events in the outboxes with what each group has done. Name the configurations of the producers and of the consumers. The services
-may be running or stopped. Without --repair the command changes nothing. docs/verify.md has the steps after a restore or a failover.
+may be running or stopped. Without --repair the command changes nothing. docs/operations/restore.md has the steps after a restore or a failover.
 
 Exit codes: 0 nothing is lost, 5 events are missing or orphans, also after a successful repair, 7 something could not be checked.`,
 		Example: `  seambus verify --config shop.yaml --config billing.yaml --since 24h
@@ -160,7 +160,7 @@ func orphansError(orphans int64, doubts int) error {
 If the producer recorded them in handlers, as a saga does, repair its groups and start it: it records them again.
 Those with a fixed EventID are then no longer orphans. The others take effect twice.
 For orphans that stay, correct the data of their keys, and then compare with --since.
-Events of b.Publish can also look like orphans. See docs/verify.md.`
+Events of b.Publish can also look like orphans. See docs/reference/commands.md#verify.`
 	if doubts > 0 {
 		advice += "\nSome things could not be checked; the report calls them unknown."
 	}

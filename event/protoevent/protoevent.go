@@ -14,7 +14,7 @@
 // AggregateVersion, EventID, SchemaVersion and Validate work as for any event.
 //
 // To find out whether a change of a .proto file breaks other programs, use `buf breaking`;
-// docs/contracts.md shows how.
+// docs/reference/contracts.md shows how.
 package protoevent
 
 import (

@@ -13,7 +13,7 @@ import (
 // changed rows.
 var errFoundRows = errors.New("the connection counts found rows as changed rows: remove clientFoundRows from the data source name")
 
-const grantRights = "grant the rights in docs/databases.md"
+const grantRights = "grant the rights in docs/reference/databases.md"
 
 // Check returns an error if this release cannot work with the tables of a set in db. The error
 // wraps [ErrSchema] if the tables are missing or too old, and [ErrNewer] if a later release has

@@ -93,7 +93,7 @@ const (
 	events  = "{event}"
 )
 
-// All returns all instruments in the order of docs/monitoring.md.
+// All returns all instruments in the order of docs/reference/metrics.md.
 func All() []Spec {
 	outbox, parked := []string{LabelOutbox}, []string{LabelGroup}
 	handled := []string{LabelTopic, LabelGroup, LabelType}

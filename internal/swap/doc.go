@@ -1,5 +1,5 @@
 // Package swap sends each topic to a named transport, and moves a topic from one transport to another
-// while everything runs. docs/swapping-brokers.md has the operator's steps.
+// while everything runs. docs/operations/change-broker.md has the operator's steps.
 //
 // A relay stores a [Plan] for each topic together with its leases. During a [Change] it publishes each
 // event to the old transport and then to the new one, and marks both copies with the change. When a

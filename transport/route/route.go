@@ -1,6 +1,6 @@
 // Package route lets one bus use several brokers, with a choice for each topic, and moves a topic to
 // another broker while everything runs. Package config uses it for the keys transports and topics.
-// docs/swapping-brokers.md has the steps.
+// docs/operations/change-broker.md has the steps.
 package route
 
 import (

@@ -39,7 +39,7 @@ func (e statusChanged) EventID() string          { return e.ID }
 func (e statusChanged) PartitionKey() string     { return strconv.FormatInt(e.OrderID, 10) }
 func (e statusChanged) AggregateVersion() uint64 { return e.Version }
 
-// readStatus is the decoder from docs/sqs.md. It takes the event id and the key from SQS. If the
+// readStatus is a decoder for bare JSON. It takes the event id and the key from SQS. If the
 // body has others, this is a contract break.
 func readStatus(msg *message.Message) (*event.Envelope, error) {
 	var body statusChanged

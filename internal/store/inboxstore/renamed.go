@@ -59,4 +59,4 @@ func (in *Inspector) runs(ctx context.Context, sub Subscription) bool {
 }
 
 // RenameAdvice is the remedy for a [Successor].
-const RenameAdvice = `if the group was renamed, see "Rename a group" in docs/operations.md`
+const RenameAdvice = `if the group was renamed, see "Rename a group" in docs/operations/groups.md`

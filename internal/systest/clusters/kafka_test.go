@@ -72,7 +72,7 @@ func addPartitions(w *world) {
 	w.awaitNewPartitions(admin)
 }
 
-// addPartitionsSafely follows docs/kafka.md. The producers record events meanwhile.
+// addPartitionsSafely follows docs/operations/update.md. The producers record events meanwhile.
 func addPartitionsSafely(w *world) {
 	admin := w.admin()
 	w.stop(producer)

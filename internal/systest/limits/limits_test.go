@@ -1,6 +1,6 @@
-// Package limits_test checks the limits of docs/reference/limits.md. Its tests are not parallel, because they
-// count the allocations and the processor time of the process. Other programs change neither, so the
-// caps hold on a busy machine too.
+// Package limits_test checks the limits of docs/reference/limits.md. Its tests are not parallel,
+// because they count the allocations and the processor time of the process. Other programs change
+// neither, so the caps hold on a busy machine too.
 package limits_test
 
 import (

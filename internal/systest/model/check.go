@@ -9,7 +9,7 @@ import (
 // Promise is one of the five promises.
 type Promise int
 
-// The promises have the numbers that docs/guarantees.md gives them.
+// The promises have the numbers that docs/reference/guarantees.md gives them.
 const (
 	OneState Promise = iota + 1
 	InOrder

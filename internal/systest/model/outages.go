@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// This file has the part of promise 4 that docs/outages.md describes. The numbers are from there.
+// This file has the part of promise 4 that docs/reference/handling.md#outages describes. The
+// numbers are from there.
 const (
 	outageKeys = 5               // so many failing keys are an outage
 	inboxDelay = 3 * time.Second // with this delay an event moves into the inbox at once

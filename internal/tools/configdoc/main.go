@@ -1,6 +1,6 @@
 // Command configdoc generates the JSON Schema of the configuration file and the tables of keys in
-// docs/reference/configuration.md, both from the configuration's Go structs. With -check it only fails if one
-// of them is out of date.
+// docs/reference/configuration.md, both from the configuration's Go structs. With -check it only
+// fails if one of them is out of date.
 package main
 
 import (
