@@ -10,11 +10,17 @@ import (
 )
 
 // EraseEvent removes all that the group has of an event's content, and writes an entry to the audit.
-// p names the event and has no content. If the event may still reach the handler, EraseEvent does
-// nothing unless unhandled is true.
+// p names the event and has no content. If the event may still reach the handler, or the handler's
+// messages may be unpublished, EraseEvent does nothing unless unhandled is true.
 func (s *Store) EraseEvent(ctx context.Context, tx *sql.Tx, p *Parked, unhandled bool, by, why string) (done bool, err error) {
 	err = s.Change(ctx, tx, p, EraseUnhandled, func(r Record) error {
-		if done = unhandled || !EraseUnhandled.AllowedIn(r.State); !done {
+		var returned bool
+		if err := s.Row(ctx, tx, `SELECT EXISTS (SELECT 1 FROM seambus_inbox WHERE `+isEvent+` AND returned IS NOT NULL)`,
+			p.Group, p.Source, p.ID, p.Topic).Scan(&returned); err != nil {
+			return err
+		}
+		open := returned || EraseUnhandled.AllowedIn(r.State)
+		if done = unhandled || !open; !done {
 			return nil
 		}
 		if err := s.eraseTexts(ctx, tx, p, r); err != nil {
@@ -26,7 +32,7 @@ func (s *Store) EraseEvent(ctx context.Context, tx *sql.Tx, p *Parked, unhandled
 		var noted bool
 		err := s.Row(ctx, tx, `SELECT EXISTS (SELECT 1 FROM seambus_audit WHERE `+isEvent+` AND action = 'erase')`,
 			p.Group, p.Source, p.ID, p.Topic).Scan(&noted)
-		if err != nil || noted && !EraseUnhandled.AllowedIn(r.State) {
+		if err != nil || noted && !open {
 			return err
 		}
 		return s.Note(ctx, tx, by, why, "erase", p.Event(), "")
@@ -49,6 +55,9 @@ func (s *Store) eraseTexts(ctx context.Context, tx *sql.Tx, p *Parked, r Record)
 	}
 	if err == nil {
 		err = s.eraseChecksum(ctx, tx, p)
+	}
+	if err == nil {
+		err = s.DropReturned(ctx, tx, p.Event())
 	}
 	if err == nil { // the attempts of a message that cannot be read have no source
 		_, err = s.Exec(ctx, tx, `DELETE FROM seambus_attempts WHERE grp = $1 AND event_id = $2 AND source IN ($3, $4, $5)`,

@@ -36,6 +36,14 @@ func (s *Searcher) EachAuditedOfKeys(ctx context.Context, keys []string, fn func
 	return s.run.OnlyKeys(ctx, keys, fn, `seambus_audit`)
 }
 
+// EachWithReturned calls fn for each event with one of these ids whose handler has returned messages
+// that are not known to be published. Only group, topic, source and id are set.
+func (s *Searcher) EachWithReturned(ctx context.Context, ids []string, fn func(Event)) error {
+	var e Event
+	return s.run.EachWithID(ctx, `SELECT grp, topic, source, event_id FROM seambus_inbox WHERE returned IS NOT NULL AND `, ids,
+		[]any{&e.Group, &e.Topic, &e.Source, &e.ID}, func() { fn(e) })
+}
+
 // EachSecondID calls fn for each letter without a source whose id has the form of a [SecondID].
 func (s *Searcher) EachSecondID(ctx context.Context, fn func(id string)) error {
 	var id string
