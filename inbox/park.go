@@ -47,7 +47,7 @@ func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, holds bool) 
 	if letter.Message == nil {
 		return fmt.Errorf("inbox: park %.80q: the letter has no message", letter.ID)
 	}
-	p := toPark(tidy(letter), string(store.GiveUp.To()), holds)
+	p := toPark(tidy(in.withIDs(ctx, letter, holds)), string(store.GiveUp.To()), holds)
 	if s := consume.From(ctx); s != nil && s.Outcome == consume.Dead && in.store.Shared() {
 		p.Time = time.Time{} // the subscription has just given up, and the retention counts by the database's clock
 	}
@@ -156,7 +156,7 @@ func remember(p *store.Parked, history []event.Failure, attempts int) {
 // this database park later events of such a key behind the dead letter, and acknowledge them. After
 // an operator has redriven or discarded the letter, the parked events are handled in order, and
 // then new ones again. A letter without a key holds no other event. With [Inbox.Put] the key is not
-// held.
+// held. In a plain router, call [Inbox.Replay] for the group of the handler's ids.
 func (in *Inbox) Hold() event.DeadLetters { return holding{in} }
 
 type holding struct{ in *Inbox }

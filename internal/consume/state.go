@@ -75,6 +75,10 @@ type State struct {
 	GivesUp bool
 	Letters event.DeadLetters
 
+	// InboxTopic and InboxGroup say where the inbox stores the ids of a plain router's handler. They are
+	// empty if the names of [Origin] apply.
+	InboxTopic, InboxGroup string
+
 	// Outcome says why the delivery is acknowledged. Cause is the error of a dead letter.
 	Outcome string
 	Cause   error
