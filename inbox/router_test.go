@@ -240,6 +240,9 @@ func TestSecondHandlerIsRefusedWithoutRightsToTheTable(t *testing.T) {
 		if p.send("bill", message.NewMessage("1", nil)) {
 			t.Error("the second handler has acknowledged a message")
 		}
+		if p.send("cook", message.NewMessage("2", nil)) {
+			t.Error("the first handler has stored an id that the second one will take for its own")
+		}
 	})
 }
 

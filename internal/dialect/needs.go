@@ -72,7 +72,7 @@ func (d Dialect) featureNeeds(set string, use Use) []featureNeed {
 			{need{"seambus_members", "topic", "riud"}, "the members of groups on SQS and memory are unknown"},
 			{need{"seambus_sagas", "state", "riud"}, "the steps of sagas fail"},
 			{need{"seambus_routes", "topic", "riu"}, "groups wait if the service has named transports"},
-			{need{"seambus_handlers", "topic", "riu"}, "a plain router refuses the second handler of a topic"},
+			{need{"seambus_handlers", "topic", "riu"}, "a plain router refuses a topic with several handlers"},
 			{rates, "a group with a rate limit does not start"},
 		}
 	case set == SetLog:

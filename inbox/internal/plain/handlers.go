@@ -41,6 +41,8 @@ type Handlers struct {
 	silent map[string]int // by group: handlers that have had no message yet
 	seen   map[reader]*progress
 	owners map[inboxstore.Subscription]string // the handlers of this process that use the named group
+	// refused has an error for each topic with several handlers, if the table cannot be used.
+	refused map[inboxstore.Subscription]error
 }
 
 // reader is a handler of a topic, with the group that the program has named.
@@ -81,6 +83,7 @@ func NewHandlers(cfg Config) *Handlers {
 	return &Handlers{
 		Patience: startPatience, cfg: cfg,
 		silent: make(map[string]int), seen: make(map[reader]*progress), owners: make(map[inboxstore.Subscription]string),
+		refused: make(map[inboxstore.Subscription]error),
 	}
 }
 
@@ -104,7 +107,10 @@ func (hs *Handlers) Add(group string) *Handler {
 func (h *Handler) Place(ctx context.Context, topic, name string, replay bool) (Place, error) {
 	hs := h.all
 	r := reader{Subscription: inboxstore.Subscription{Group: h.group, Topic: topic}, name: name, replay: replay}
-	known := h.hear(r)
+	known, err := h.hear(r)
+	if err != nil {
+		return Place{}, err
+	}
 	if known.place != nil {
 		return *known.place, nil
 	}
@@ -132,8 +138,8 @@ func (h *Handler) Place(ctx context.Context, topic, name string, replay bool) (P
 	return *place, nil
 }
 
-// hear notes a message for r, and returns what is known about r.
-func (h *Handler) hear(r reader) progress {
+// hear notes a message for r, and returns what is known about r, or why its topic is refused.
+func (h *Handler) hear(r reader) (progress, error) {
 	hs := h.all
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
@@ -144,7 +150,7 @@ func (h *Handler) hear(r reader) progress {
 	if hs.seen[r] == nil {
 		hs.seen[r] = &progress{first: time.Now()}
 	}
-	return *hs.seen[r]
+	return *hs.seen[r], hs.refused[r.Subscription]
 }
 
 // parkedPlace returns the place of a replay whose events are parked under a handler's group. It returns
@@ -193,7 +199,7 @@ func (hs *Handlers) register(ctx context.Context, r reader, waited bool) (place 
 			place, news = &Place{Group: r.Group}, "handler continues with the ids of another one: if it is not a renamed handler, give it a group of its own"
 			err = store.RenameOwner(ctx, tx, r.Subscription, name)
 		default:
-			news = "handler gets an inbox group of its own: if it is the other handler with a new name, use MiddlewareAs"
+			news = "handler gets an inbox group of its own: if it is the other handler with a new name, or shares its queue, use MiddlewareAs"
 			_, err = store.LockOwner(ctx, tx, own, name, 0)
 		}
 		return err
@@ -227,10 +233,14 @@ func (hs *Handlers) own(r reader) bool {
 }
 
 // withoutTable keeps a topic with one handler working if the database user has no rights to the table.
+// A second handler stops the first one too. The ids that it stored meanwhile would later count for both.
 func (hs *Handlers) withoutTable(r reader, cause error) (*Place, error) {
 	if r.replay || hs.own(r) {
 		return &Place{Group: r.Group}, nil
 	}
-	return nil, fmt.Errorf("topic %.80q has several handlers in group %.80q: grant SELECT, INSERT and UPDATE on seambus_handlers, and restart: %w",
+	hs.mu.Lock()
+	defer hs.mu.Unlock()
+	hs.refused[r.Subscription] = fmt.Errorf("topic %.80q has several handlers in group %.80q: grant SELECT, INSERT and UPDATE on seambus_handlers, and restart: %w",
 		r.Topic, r.Group, cause)
+	return nil, hs.refused[r.Subscription]
 }
