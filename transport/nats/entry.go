@@ -43,8 +43,8 @@ type entry struct {
 	key string
 
 	bucket, overflow jetstream.KeyValue // nil until needed, and after an error
-	hasRoom          bool               // the bucket has accepted the latest store
-	full             error              // why it has not
+	stored           time.Time          // when the bucket last accepted a store
+	full             error              // why it has refused the latest one
 }
 
 // overflowed is a group in the overflow.
@@ -70,14 +70,14 @@ func (e *entry) load(ctx context.Context, create *StreamSettings) (g *group, err
 		return nil, err
 	}
 	switch {
-	case e.hasRoom:
-		return g, nil
 	case e.full != nil:
 		if g, err = e.loadOverflow(ctx, g, create); err != nil {
 			err = fmt.Errorf(noOverflow, e.full, err)
 			e.full = nil // the next round tries the bucket again, which may have room by then
 		}
 		return g, err
+	case time.Since(e.stored) < e.t.settings.Lease*9/10: // nobody can have taken this member's partitions
+		return g, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, overflowTimeout)
 	defer cancel()
@@ -115,7 +115,7 @@ func (e *entry) store(ctx context.Context, g *group) error {
 		if g.overflowRevision != 0 { // the copy would count again if an operator deleted the key
 			_ = e.overflow.Delete(ctx, e.key, jetstream.LastRevision(g.overflowRevision))
 		}
-		e.hasRoom = true
+		e.stored = time.Now()
 		e.full = nil
 		return nil
 	}
@@ -123,7 +123,7 @@ func (e *entry) store(ctx context.Context, g *group) error {
 		return err
 	}
 	known := e.full != nil
-	e.hasRoom = false
+	e.stored = time.Time{}
 	e.full = err
 	if !known {
 		return errConflict // load has not prepared the overflow
