@@ -31,7 +31,7 @@ type Settings struct {
 	Linger       time.Duration            `config:"linger" min:"0s" max:"1m" doc:"How long a message waits for other messages, so that one call sends or deletes several."`
 	LongPoll     time.Duration            `config:"long_poll" min:"0s" max:"20s" doc:"How long a receive call waits for messages, in whole seconds."`
 	Receivers    int                      `config:"receivers" min:"1" max:"100" doc:"Maximum number of receive calls that a subscription makes at the same time."`
-	MessageBytes *int                     `config:"message_bytes,size" min:"1KiB" max:"1MiB" doc:"Size of the largest message, including attributes. It is an error if a queue or SNS topic has a lower limit. Default: the limit of each queue, at most 1MiB, or 256KiB behind SNS."`
+	MessageBytes *int                     `config:"message_bytes,size" min:"4097B" max:"1MiB" doc:"Size of the largest message, including attributes. It is an error if a queue or SNS topic has a lower limit. Default: the limit of each queue, at most 1MiB, or 256KiB behind SNS."`
 
 	// Client and TopicClient are used instead of new clients if a program sets them.
 	Client      Client

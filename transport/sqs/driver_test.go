@@ -147,6 +147,7 @@ func TestConfigurationProblemsAreReported(t *testing.T) {
 		"sqs: {queues: {orders/a: {}, orders/b: {}}}":                                      `has the groups "a" and "b", and needs SNS: use WithFanout, or fanout in the configuration`,
 		"sqs: {queues: {orders/a: {name: x.fifo}, stock/a: {name: x.fifo}}}":               "each needs its own queue",
 		"sqs: {fanout: sns, message_bytes: 2MiB}":                                          `seambus.yaml:2: transport.sqs.message_bytes: "2MiB" is too large`,
+		"sqs: {fanout: sns, message_bytes: 4KiB}":                                          `seambus.yaml:2: transport.sqs.message_bytes: "4KiB" is too small`,
 		"sqs: {sole_group: \"A B\"}":                                                       "sole group",
 		"sqs: {fanout: sns, fanout_topics: [stock], queues: {orders/a: {}, orders/b: {}}}": "needs SNS",
 	} {
