@@ -107,3 +107,36 @@ func TestEventsThatTheOldReleaseIgnoresDuringARolloutAreIgnored(t *testing.T) {
 		s.want("complete Ignored=1")
 	})
 }
+
+func TestAnEventThatStillWaitedForTheOldReleaseIsNotIgnoredAfterARestore(t *testing.T) {
+	bubble(t, func(s *scene) {
+		old, err := bus.New(s.broker, bus.WithInbox(s.in), bus.WithLogger(quiet))
+		s.must(err)
+		bus.Handle(old, orders, "billing", func(context.Context, changed) error { return nil }, bus.Ignore[viewed]())
+		stop := s.background(old.Run)
+		<-old.Ready()
+		s.must(s.record(orders, viewed{"ignored"}))
+		await.Virtual(time.Hour)
+		stop()
+
+		s.must(s.record(orders, viewed{"waiting"}))
+		await.Virtual(time.Hour)
+		slow, err := bus.New(s.broker, bus.WithInbox(s.in), bus.WithLogger(quiet))
+		s.must(err)
+		bus.Handle(slow, orders, "billing", func(context.Context, changed) error { return nil }, bus.Ignore[viewed]())
+		s.must(slow.Pause(orders, "billing"))
+		stop = s.background(slow.Run)
+		await.Virtual(time.Hour)
+		stop()
+		backup := s.column(`SELECT types FROM seambus_retentions`)
+
+		s.start(handleViewed)
+		s.await(`SELECT event_id FROM seambus_inbox`, "waiting")
+		s.stop()
+		s.exec(`UPDATE seambus_retentions SET types = $1`, backup)
+		s.exec(`DELETE FROM seambus_inbox`)
+		s.start(handleViewed)
+		await.Virtual(time.Hour)
+		s.want("unknown Ignored=1 Unknown=1", "a restore has lost")
+	})
+}

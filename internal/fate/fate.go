@@ -3,7 +3,6 @@ package fate
 import (
 	"cmp"
 	"fmt"
-	"time"
 )
 
 // State is what became of an event in a group.
@@ -99,9 +98,6 @@ func (g *Group) handling(name string) Type {
 	return g.Types[""]
 }
 
-// markDelay is how long a relay normally takes at most to mark a row that it has published.
-const markDelay = time.Minute
-
 // infer judges a published event of which the group has no record.
 func (f *Facts) infer() Answer {
 	e, g, open := &f.Event, f.Group, !f.Broker.Lacks
@@ -114,7 +110,7 @@ func (f *Facts) infer() Answer {
 		return Answer{State: OnItsWay, Reason: "the group is paused", Open: true}
 	case f.InSnapshot: // the inbox would drop it, and a repair would apply its change twice
 		return Answer{State: Applied, Kind: RecordDropped, Reason: "a backfill's snapshot contains its change"}
-	case mayBeIgnored && e.Recorded.Before(t.Sure) && e.Published.Before(t.Sure.Add(markDelay)),
+	case mayBeIgnored && e.Published.Before(t.Sure),
 		mayBeIgnored && t.Sure.Equal(t.Until):
 		return Answer{State: Ignored, Reason: "the group ignored its type at that time", Open: open}
 	}

@@ -186,26 +186,34 @@ func (s *Sweeper) storeTypes(ctx context.Context, r *retentions) (err error) {
 	if !r.stored {
 		return nil
 	}
+	asking, cancel := context.WithTimeout(ctx, sweepPatience)
+	defer cancel()
 	for sub, t := range s.cfg.Served.types.Range {
-		err = errors.Join(err, s.cfg.Store.UpdateTypes(ctx, sub.(inboxstore.Subscription), t.(consume.Types).After))
+		err = errors.Join(err, s.cfg.Store.UpdateTypes(ctx, sub.(inboxstore.Subscription), t.(consume.Types).Measured(asking).After))
 	}
 	return err
 }
 
-// stopPatience limits how long confirmTypes delays a shutdown.
-const stopPatience = 2 * time.Second
+const (
+	// stopPatience limits how long confirmTypes delays a shutdown.
+	stopPatience = 2 * time.Second
+	// sweepPatience limits how long the broker delays a sweep. Without its answer, verify knows less.
+	sweepPatience = 10 * time.Second
+)
 
 // confirmTypes stores that this process has ignored its types until now. Otherwise, if the next release
 // handles such a type, the events since the last sweep would look like those that a restore has lost.
 func (s *Sweeper) confirmTypes(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopPatience)
 	defer cancel()
+	asking, stopAsking := context.WithTimeout(ctx, stopPatience/2)
+	defer stopAsking()
 	for sub, value := range s.cfg.Served.types.Range {
 		t := value.(consume.Types)
-		if !slices.Contains(slices.Collect(maps.Values(t.Ignored)), true) {
+		if !t.Ignores() {
 			continue
 		}
-		err := s.cfg.Store.UpdateTypes(ctx, sub.(inboxstore.Subscription), t.Confirm)
+		err := s.cfg.Store.UpdateTypes(ctx, sub.(inboxstore.Subscription), t.Measured(asking).Confirm)
 		if err != nil && dialect.TroubleOf(err) != dialect.Denied { // each sweep reports missing rights
 			s.cfg.Log.Get().WarnContext(ctx, "ignored types not stored at shutdown", slog.Any("error", err))
 			return
