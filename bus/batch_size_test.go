@@ -20,9 +20,16 @@ const rounds = 8
 // transaction costs rest, and the handler needs call for each event.
 func timeOf(t *testing.T, batches bool, keys int, rest, call time.Duration) (took time.Duration, transactions int64) {
 	synctest.Test(t, func(t *testing.T) {
-		var begun, handled atomic.Int64
+		var begun, handled, wanted atomic.Int64
+		finished := make(chan time.Time, 1)
 		begin := func() { begun.Add(1); await.Work(rest) }
-		handle := func(context.Context, placed) error { await.Work(call); handled.Add(1); return nil }
+		handle := func(context.Context, placed) error {
+			await.Work(call)
+			if handled.Add(1) == wanted.Load() {
+				finished <- time.Now()
+			}
+			return nil
+		}
 		b, topic := newBus(t, newMemory(t), bus.WithConcurrency(8)), orders()
 		if batches {
 			bus.HandleBatch(b, topic, "billing", func(ctx context.Context, events []placed) error {
@@ -33,19 +40,19 @@ func timeOf(t *testing.T, batches bool, keys int, rest, call time.Duration) (too
 			bus.Handle(b, topic, "billing", func(ctx context.Context, e placed) error { begin(); return handle(ctx, e) }, bus.Ignore[delivered]())
 		}
 		r := start(t, b)
-		run := func(from, to uint64) {
+		run := func(from, to uint64) (took time.Duration) {
+			began := time.Now()
+			wanted.Store(int64(to) * int64(keys))
 			for n := from; n <= to; n++ {
 				publishOrders(t, r, topic, keys, n)
 			}
-			for handled.Load() < int64(to)*int64(keys) {
-				await.Work(time.Millisecond)
-			}
+			defer synctest.Wait()
+			return (<-finished).Sub(began)
 		}
 		run(1, 1) // the bus learns the times
-		began := time.Now()
 		begun.Store(0)
-		run(2, 1+rounds)
-		took, transactions = time.Since(began), begun.Load()
+		took = run(2, 1+rounds)
+		transactions = begun.Load()
 		if err := r.stop(); err != nil {
 			t.Fatal(err)
 		}
@@ -55,10 +62,11 @@ func timeOf(t *testing.T, batches bool, keys int, rest, call time.Duration) (too
 
 func TestEachWithSlowCallsIsNoSlowerThanHandle(t *testing.T) {
 	t.Parallel()
-	for _, keys := range []int{1, 4, 16, 200} {
-		single, _ := timeOf(t, false, keys, 2*time.Millisecond, 10*time.Millisecond)
-		each, _ := timeOf(t, true, keys, 2*time.Millisecond, 10*time.Millisecond)
-		if each > single {
+	const rest, call = 2 * time.Millisecond, 10 * time.Millisecond
+	for _, keys := range []int{1, 4, 12, 16, 200} {
+		single, _ := timeOf(t, false, keys, rest, call)
+		each, _ := timeOf(t, true, keys, rest, call)
+		if each > single+rest+call { // the last event may begin one round later, depending on which key goes first
 			t.Errorf("%d keys: Each needs %v, and Handle %v", keys, each, single)
 		}
 	}

@@ -50,14 +50,18 @@ func (t *times) learn(w *stopwatch, whole time.Duration) {
 	t.rest += (now.rest - t.rest) / 4
 }
 
+// slow reports whether sharing a transaction gains less than a call costs. A free call is then better
+// than a full batch.
+func (t *times) slow() bool { return t.call > max(t.rest, leastWork/workShare) }
+
 // size returns at how many events a batch is full. events is the number of those that wait or run.
 func (t *times) size(s *Settings, events int) int {
 	if t.call == 0 {
 		return s.BatchSize
 	}
 	n := int(max(workShare*t.rest, leastWork) / t.call)
-	if t.call > max(t.rest, leastWork/workShare) { // sharing gains less than a call costs, so first use all concurrent calls
-		n = min(n, (events+s.Concurrency-1)/s.Concurrency)
+	if t.slow() { // leave events for all concurrent calls
+		n = min(n, events/s.Concurrency)
 	}
 	return min(max(n, 1), s.BatchSize)
 }
