@@ -85,8 +85,12 @@ type story struct {
 	records []Record
 
 	erasures   []Erasure
-	lostOrders int // undone by a restore
+	lostOrders int  // undone by a restore
+	reusedAt   Time // when another event was written with its id; the outbox had forgotten it, and sent both
 }
+
+// hidesAnother reports whether the group drops another event as a copy of this one, at some time before at.
+func (s *story) hidesAnother(at Time) bool { return s.applied() && s.reusedAt != 0 && s.reusedAt < at }
 
 func newChecker(h *History) *checker {
 	c := &checker{History: h, sent: map[string][]Time{}, byID: map[groupID]*story{}, byKey: map[groupKey][]*story{}}
@@ -134,6 +138,9 @@ func (c *checker) expect(g *Group, w *Write, e Event) {
 		return
 	}
 	if first := c.byID[groupID{g.Name, e.ID}]; first != nil { // for a group, the same id is a copy
+		if len(first.sent) > 0 && len(sent) > 0 && sent[0] > first.sent[0] && first.reusedAt == 0 {
+			first.reusedAt = w.Begin
+		}
 		first.sent = slices.Concat(first.sent, sent)
 		return
 	}

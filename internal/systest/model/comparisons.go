@@ -76,6 +76,9 @@ func worse(a, b Verdict) Verdict {
 // alarms checks that each event that a row names is lost.
 func (c *checker) alarms(v *Comparison, r *Row) {
 	for _, id := range r.Missing {
+		if s := c.byID[groupID{r.Group, id}]; s != nil && s.hidesAnother(v.End) {
+			continue
+		}
 		if v.Final || !slices.Contains(slices.Concat(c.Lost, r.Lacks.Gone, r.Lacks.Copied), id) {
 			c.falseAlarm(r, id, "reported as missing, but not lost")
 		}

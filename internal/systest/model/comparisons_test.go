@@ -46,16 +46,24 @@ func TestAComparisonNamesExactlyTheLostEvents(t *testing.T) {
 	missing := func(list string, lacks Lacks) change {
 		return reports(50, Row{Verdict: IsMissing, Missing: ids(list), Lacks: lacks})
 	}
+	reusedB := func(at Time) change {
+		return func(h *History) {
+			h.write(at, Event{Name: "another", ID: "b"})
+			h.Sends = append(h.Sends, Send{Name: "b", At: 22}, Send{Name: "another", At: at + 2})
+		}
+	}
 	orphan := func(late Time) change { return reports(200, Row{Verdict: IsMissing, Orphans: ids("b"), Late: late}) }
 	checkCases(t, map[string]ruleCase{
-		"lost by the broker": {all(lostA, missing("a", Lacks{})), ""},
-		"not lost":           {all(lostA, missing("b", Lacks{})), "reported as missing, but not lost"},
-		"both lacked":        {missing("a b", Lacks{Gone: ids("a"), Copied: ids("b")}), ""},
-		"one has a copy":     {missing("a", Lacks{Gone: ids("a"), Copied: ids("b")}), ""},
-		"one is left out":    {missing("a", Lacks{Gone: ids("a b")}), "lost, but not reported as missing"},
-		"orphan":             {orphan(0), "reported as lost by its producer"},
-		"applied late":       {orphan(50), ""},
-		"applied in time":    {orphan(90), "reported as lost by its producer"},
+		"lost by the broker":  {all(lostA, missing("a", Lacks{})), ""},
+		"not lost":            {all(lostA, missing("b", Lacks{})), "reported as missing, but not lost"},
+		"both lacked":         {missing("a b", Lacks{Gone: ids("a"), Copied: ids("b")}), ""},
+		"one has a copy":      {missing("a", Lacks{Gone: ids("a"), Copied: ids("b")}), ""},
+		"one is left out":     {missing("a", Lacks{Gone: ids("a b")}), "lost, but not reported as missing"},
+		"id used again":       {all(reusedB(30), missing("b", Lacks{})), ""},
+		"id used again later": {all(reusedB(60), missing("b", Lacks{})), "reported as missing, but not lost"},
+		"orphan":              {orphan(0), "reported as lost by its producer"},
+		"applied late":        {orphan(50), ""},
+		"applied in time":     {orphan(90), "reported as lost by its producer"},
 	})
 }
 

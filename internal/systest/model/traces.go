@@ -21,6 +21,8 @@ func (c *checker) traces() {
 
 func (c *checker) answersFor(s *story) (fits []string) {
 	switch {
+	case s.applied() && s.reusedAt != 0: // the answer may be about the other event
+		return []string{"applied", "missing"}
 	case s.applied():
 		return []string{"applied"}
 	case s.is(Dead, Stale):
