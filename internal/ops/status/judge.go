@@ -145,7 +145,7 @@ func (g *Group) judgeFlow(in *inbox.Activity, progresses bool) {
 		g.note(Critical, "stopped", "No process of the group runs on this service's broker. The group may belong to another service. "+
 			"Start its service. If the topic has moved to another broker, check that all producers have moved, and see seambus log remove.")
 	case g.Members == 0:
-		g.note(Critical, "stopped", "No process of the group runs. Start its service.")
+		g.note(Critical, "stopped", "No process of the group runs. Start its service. If its database was restored, run seambus verify --repair first.")
 	case g.Parked.ForBackfill:
 		g.note(Critical, "stalled", "Events have waited in the inbox for more than 3 minutes for a backfill or a repair, and no progress was seen. "+
 			"If its command no longer runs, run it again.")
