@@ -44,7 +44,7 @@ func TestEveryKeyIsDocumented(t *testing.T) {
 		if text, _ := part["description"].(string); text == "" {
 			t.Errorf("%s has no doc tag", key)
 		}
-		if !strings.Contains(string(page), "\n| `"+key+"` |") {
+		if !regexp.MustCompile("(?m)^- (`[^`]+`, )*`" + regexp.QuoteMeta(key) + "`[,:] ").Match(page) {
 			t.Errorf("docs/reference/configuration.md lacks %s: run make generate", key)
 		}
 	})

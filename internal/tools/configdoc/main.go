@@ -1,4 +1,4 @@
-// Command configdoc generates the JSON Schema of the configuration file and the tables of keys in
+// Command configdoc generates the JSON Schema of the configuration file and the list of keys in
 // docs/reference/configuration.md, both from the configuration's Go structs. With -check it only
 // fails if one of them is out of date.
 package main
@@ -67,7 +67,7 @@ func put(name string, text []byte, check bool) error {
 	return nil
 }
 
-// part holds the fields of a JSON Schema that appear in the tables.
+// part holds the fields of a JSON Schema that appear in the list.
 type part struct {
 	Description string           `json:"description"`
 	Default     any              `json:"default"`
@@ -78,7 +78,7 @@ type part struct {
 	Enum        []string         `json:"enum"`
 }
 
-// document returns the page with new tables between its markers.
+// document returns the page with a new list between its markers.
 func document(page, schema []byte) ([]byte, error) {
 	var root part
 	if err := json.Unmarshal(schema, &root); err != nil {
@@ -87,50 +87,50 @@ func document(page, schema []byte) ([]byte, error) {
 	before, rest, ok := bytes.Cut(page, []byte(begin))
 	_, after, ok2 := bytes.Cut(rest, []byte(end))
 	if !ok || !ok2 {
-		return nil, fmt.Errorf("%s has no markers for the tables of keys", docsFile)
+		return nil, fmt.Errorf("%s has no markers for the list of keys", docsFile)
 	}
-	t := table{first: make(map[string]string)}
-	t.text.WriteString("| key | meaning |\n|---|---|\n")
-	if err := t.rows("", &root); err != nil {
+	l := list{first: make(map[string]string), repeats: make(map[[2]string]*entry)}
+	if err := l.addAll("", &root); err != nil {
 		return nil, err
 	}
-	return slices.Concat(before, []byte(begin), t.text.Bytes(), []byte(end), after), nil
+	var text []byte
+	for _, e := range l.entries {
+		text = fmt.Appendf(text, "- `%s`: %s\n", strings.Join(e.keys, "`, `"), e.text)
+	}
+	return slices.Concat(before, []byte(begin), text, []byte(end), after), nil
 }
 
-// table is the table of keys. It explains a setting once; later keys for the same setting refer to
-// the first one.
-type table struct {
-	text  bytes.Buffer
-	first map[string]string // the first key with each meaning
+// list is the list of keys. It explains a setting once. The keys of a block that repeat those of an
+// earlier block share one entry, which names each of them in full, so that a search finds it.
+type list struct {
+	entries []*entry
+	first   map[string]string    // the first key with each meaning
+	repeats map[[2]string]*entry // by the block and the earlier block
 }
 
-// shortMeaning is the length up to which a meaning is repeated, because a reference is no shorter.
-const shortMeaning = 40
+type entry struct {
+	keys []string
+	text string
+}
 
-func (t *table) rows(prefix string, p *part) error {
+func (l *list) addAll(prefix string, p *part) error {
 	for _, name := range slices.Sorted(maps.Keys(p.Properties)) {
-		if err := t.row(prefix+name, p.Properties[name]); err != nil {
+		if err := l.add(prefix+name, p.Properties[name]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (t *table) row(key string, p *part) error {
-	text := meaning(p)
-	if first, repeated := t.first[text]; repeated && len(text) > shortMeaning {
-		text = "See `" + first + "`."
-	} else {
-		t.first[text] = key
+func (l *list) add(key string, p *part) error {
+	if text := meaning(p); text != "" {
+		l.explain(key, text)
 	}
-	if text != "" {
-		fmt.Fprintf(&t.text, "| `%s` | %s |\n", key, text)
-	}
-	if err := t.rows(key+".", p); err != nil {
+	if err := l.addAll(key+".", p); err != nil {
 		return err
 	}
 	for _, choice := range p.AnyOf {
-		if err := t.rows(key+".", choice); err != nil {
+		if err := l.addAll(key+".", choice); err != nil {
 			return err
 		}
 	}
@@ -139,12 +139,38 @@ func (t *table) row(key string, p *part) error {
 		if err := json.Unmarshal(p.Others, &each); err != nil {
 			return err
 		}
-		return t.rows(key+".*.", &each)
+		return l.addAll(key+".*.", &each)
 	}
 	return nil
 }
 
-// meaning returns the description of a key with its values and its default, as the text of a cell.
+func (l *list) explain(key, text string) {
+	if l.first[text] == "" {
+		l.first[text] = key
+	}
+	pair, ok := blocks(key, l.first[text])
+	if !ok {
+		l.entries = append(l.entries, &entry{keys: []string{key}, text: text})
+		return
+	}
+	if l.repeats[pair] == nil {
+		l.repeats[pair] = &entry{text: "As under `" + pair[1] + "`."}
+		l.entries = append(l.entries, l.repeats[pair])
+	}
+	l.repeats[pair].keys = append(l.repeats[pair].keys, key)
+}
+
+// blocks returns two keys without the names at their ends that they have in common. It reports
+// false if they are the same key, or end differently.
+func blocks(key, other string) (pair [2]string, ok bool) {
+	a, b := strings.Split(key, "."), strings.Split(other, ".")
+	for key != other && len(a) > 1 && len(b) > 1 && a[len(a)-1] == b[len(b)-1] {
+		a, b, ok = a[:len(a)-1], b[:len(b)-1], true
+	}
+	return [2]string{strings.Join(a, "."), strings.Join(b, ".")}, ok
+}
+
+// meaning returns the description of a key with its values and its default, as Markdown.
 func meaning(p *part) string {
 	text := p.Description
 	if i := slices.IndexFunc(p.AnyOf, func(choice *part) bool { return len(choice.Enum) > 0 }); i >= 0 {
@@ -158,5 +184,5 @@ func meaning(p *part) string {
 	if p.Default != nil {
 		text += fmt.Sprintf(" Default: %v.", p.Default)
 	}
-	return strings.NewReplacer("|", "\\|", "<", "&lt;").Replace(text)
+	return strings.ReplaceAll(text, "<", "&lt;")
 }
