@@ -1,10 +1,13 @@
 package erase_test
 
 import (
+	"database/sql"
 	"slices"
 	"testing"
 
+	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/erase"
+	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/internal/store/storetest"
@@ -54,5 +57,33 @@ VALUES ('a', 'billing', $1, '{}', '{}', {now}, {now}, {now})`, status))
 		}
 		s.awaitRows(s.billing, `SELECT concat(id, ':', status) FROM seambus_sagas`, "a:open")
 		s.awaitRows(s.billing, `SELECT action FROM seambus_audit`, "")
+	})
+}
+
+// The inbox notes an early event as handled, although its step has yet to run.
+func TestEventThatASagaStoresDuringTheSearchIsKeptEverywhere(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		s, ctx := newScene(t, d), t.Context()
+		d.Migrated(t, dialect.SetInbox)
+		in, err := inbox.New(s.shop)
+		s.must(err)
+		b, err := bus.New(s.log, bus.WithInbox(in), bus.WithLogger(s.logger))
+		s.must(err)
+		s.must(moves.Register(b, s.box))
+		s.start(s.box.Run)
+		s.must(s.box.InTx(ctx, func(tx *sql.Tx) error { return s.box.Record(ctx, tx, answers, confirmed{"c1", "z", address}) }))
+		s.awaitRows(s.shop, `SELECT event_id FROM seambus_outbox WHERE state = 0`, "")
+
+		billing := storetest.BeforeNext(t, d, `"early":[`, func() {
+			s.start(b.Run)
+			s.awaitRows(s.shop, `SELECT event_id FROM seambus_inbox`, "c1")
+		})
+		services := []erase.Service{{Outboxes: []erase.Tables{{DB: s.shop}}, Inbox: billing}}
+		r, err := erase.Events(ctx, services, signed(erase.Order{IDs: []string{"c1"}}))
+		if err != nil || with(r, erase.Kept) != "c1" || !slices.Contains(dialecttest.Search(t, s.shop, address), "seambus_outbox.payload") {
+			t.Fatalf("want c1 kept with its payload: %+v, %v", r, err)
+		}
+		s.awaitRows(s.shop, `SELECT action FROM seambus_audit`, "")
 	})
 }

@@ -112,10 +112,11 @@ func (s *search) run(ctx context.Context) error {
 		each(ctx, s, s.outboxes, (*outboxTables).findIDs),
 		each(ctx, s, s.inboxes, (*inboxTables).findIDs),
 		each(ctx, s, s.inboxes, (*inboxTables).peek),
-		each(ctx, s, s.inboxes, (*inboxTables).readSagas),
+		each(ctx, s, s.inboxes, (*inboxTables).findEarly),
 		each(ctx, s, s.logs, (*logTables).read),
 		each(ctx, s, s.outboxes, (*outboxTables).read),
 		each(ctx, s, s.inboxes, (*inboxTables).read),
+		each(ctx, s, s.inboxes, (*inboxTables).readSagas),
 		each(ctx, s, s.inboxes, (*inboxTables).findStarts),
 		each(ctx, s, s.outboxes, (*outboxTables).readAudit),
 	} {

@@ -18,12 +18,23 @@ import (
 // begins. fn is called once, and the test fails if it is never called.
 func BeforeBegin(tb testing.TB, d dialecttest.Database, text string, fn func()) *sql.DB {
 	tb.Helper()
-	c := &connector{driver: d.Open(tb).Driver(), dsn: d.DSN, text: text, fn: fn}
+	return open(tb, d, &connector{text: text, fn: fn})
+}
+
+// BeforeNext is [BeforeBegin], but the next statement also calls fn.
+func BeforeNext(tb testing.TB, d dialecttest.Database, text string, fn func()) *sql.DB {
+	tb.Helper()
+	return open(tb, d, &connector{text: text, fn: fn, beforeStatement: true})
+}
+
+func open(tb testing.TB, d dialecttest.Database, c *connector) *sql.DB {
+	tb.Helper()
+	c.driver, c.dsn = d.Open(tb).Driver(), d.DSN
 	db := sql.OpenDB(c)
 	tb.Cleanup(func() {
 		_ = db.Close()
 		if !c.called.Load() {
-			tb.Errorf("no transaction followed a statement with %q, so the test shows nothing", c.text)
+			tb.Errorf("nothing that calls fn followed a statement with %q, so the test shows nothing", c.text)
 		}
 	})
 	return db
@@ -33,9 +44,10 @@ type connector struct {
 	driver driver.Driver
 	dsn    string
 
-	text         string
-	fn           func()
-	seen, called atomic.Bool
+	text            string
+	fn              func()
+	seen, called    atomic.Bool
+	beforeStatement bool
 }
 
 // Driver returns the real driver, because package dialect recognizes a database by it.
@@ -57,6 +69,9 @@ func (c *connector) callOnce() {
 
 // see notes a statement.
 func (c *connector) see(text string) {
+	if c.beforeStatement {
+		c.callOnce()
+	}
 	if strings.Contains(text, c.text) {
 		c.seen.Store(true)
 	}
