@@ -50,7 +50,7 @@ func (c *comparison) findLatest(ctx context.Context, whole bool, absent func(s *
 		err := c.walkKeys(ctx, s, whole, keys, func(rows []outboxstore.Entry) error {
 			records, versions, err := c.read(ctx, rows)
 			for i := 0; i < len(rows) && err == nil; i++ {
-				if r := records[rows[i].Identity]; r.State == "" || r.State == inbox.StateHeld && r.Place > upTo {
+				if r := records[rows[i].Identity]; r.State == "" || awaitsRepair(r, upTo) {
 					absent(s, &rows[i], versions[rows[i].Key])
 				} else {
 					s.note(c.keyOf(&rows[i]), &rows[i], r)
@@ -63,6 +63,12 @@ func (c *comparison) findLatest(ctx context.Context, whole bool, absent func(s *
 		}
 	}
 	return nil
+}
+
+// awaitsRepair reports whether an event was parked after the repair began, and so stands behind its
+// events. It may also be one that has failed, because its handler was already running.
+func awaitsRepair(r inboxstore.Receipt, upTo int64) bool {
+	return r.Place > upTo && (r.State == inbox.StateHeld || r.State == inbox.StateReady || r.State == inbox.StateDead)
 }
 
 // walkKeys calls fn with the events of the sorted keys, up to the newest. It fills each page, because few

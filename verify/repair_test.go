@@ -201,3 +201,36 @@ func (b showing) Peek(_ context.Context, _, _ string, see func(*message.Message)
 	see(b.msg)
 	return nil
 }
+
+// A handler that was running when the repair began may delay its event, or give it up.
+func TestAnEventThatFailsDuringARepairKeepsItsPlace(t *testing.T) {
+	t.Parallel()
+	for state, want := range map[string]string{"'ready'": "a1 a2 a3 b1", "'dead', holds = 1": "b1"} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+				s := newScene(t, d, inMemory)
+				s.start()
+				s.publish("b1")
+				s.applied("b1")
+				interrupted := errors.New("interrupted")
+				history := func(context.Context, string, func(*message.Message, string) error) error { return interrupted }
+				if err := s.in.Repair(t.Context(), "billing", "orders", history, signed.By, signed.Why); !errors.Is(err, interrupted) {
+					t.Fatal(err)
+				}
+				s.publish("a1 a2! a3")
+				s.await(`SELECT event_id FROM seambus_parked ORDER BY seq`, "a1 a3")
+				s.stop()
+				s.exec(`UPDATE seambus_parked SET state = ` + state + ` WHERE event_id = 'a1' {all}`)
+
+				_, err := verify.Repair(t.Context(), s.services, s.options, signed)
+				s.must(err)
+				if got := s.column(`SELECT event_id FROM seambus_parked ORDER BY seq`); got != "a1 a2 a3" {
+					t.Fatalf("the inbox has %s, want a1 a2 a3", got)
+				}
+				s.start()
+				s.applied(want)
+			})
+		})
+	}
+}
