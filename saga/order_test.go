@@ -140,12 +140,17 @@ func TestEventBetweenTwoDeadlinesRunsBetweenThem(t *testing.T) {
 
 func TestEarlyEventsAreOrderedWithTheDeadlinesOfTheStart(t *testing.T) {
 	inKit(t, newSaga(), func(t *testing.T, k kit) {
-		began := time.Now().Add(-time.Hour)
+		// The starts wait on the broker from their own times on, because this broker tells only their age.
+		began := time.Now()
+		must(t, k.Bus().Pause(starts, "test"))
+		k.publishAt(t, starts, began, do("after x 1m"))
+		k.publishAt(t, starts, began, do("in time"))
+		await.Virtual(time.Hour)
 		k.publishAt(t, answers, began.Add(2*time.Minute), do("late"))
 		k.publishAt(t, answers, began, do("behind it"))
-		k.Settle()
-		k.publishAt(t, starts, began, do("after x 1m"))
-		k.publishAt(t, starts, began.Add(time.Second), do("in time"))
+		await.Virtual(time.Minute)
+		must(t, k.Bus().Resume(starts, "test"))
+		await.Virtual(time.Minute)
 		k.Settle()
 		must(t, hasLog(k.DB(), "after x 1m, in time, due x, late, behind it"))
 	})
