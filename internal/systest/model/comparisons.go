@@ -42,6 +42,8 @@ type Row struct {
 	Late time.Duration
 	// Waiting includes held events. Dropped are stale or discarded.
 	Applied, Dead, Waiting, Dropped, Unknown int
+	// Refused counts the missing events that a repair has left out, because it cannot keep their order.
+	Refused int
 }
 
 // Lacks has the ids of the events that a group is known to have lost. The broker has a late copy of those
@@ -76,7 +78,7 @@ func worse(a, b Verdict) Verdict {
 // alarms checks that each event that a row names is lost.
 func (c *checker) alarms(v *Comparison, r *Row) {
 	for _, id := range r.Missing {
-		if s := c.byID[groupID{r.Group, id}]; s != nil && s.hidesAnother(v.End) {
+		if s := c.byID[groupID{r.Group, id}]; s != nil && (s.hidesAnother(v.End) || c.staysMissing(s, v.Begin)) {
 			continue
 		}
 		if v.Final || !slices.Contains(slices.Concat(c.Lost, r.Lacks.Gone, r.Lacks.Copied), id) {
@@ -109,7 +111,7 @@ func (c *checker) silence(v *Comparison, r *Row) {
 				c.blame(s, OneState, "lost by its producer, but not reported")
 			}
 		case s.optional(), c.inSnapshot(s), len(s.erasures) > 0:
-		case slices.Contains(r.Lacks.Gone, s.ID) && !slices.Contains(r.Missing, s.ID):
+		case (slices.Contains(r.Lacks.Gone, s.ID) || v.Final && c.staysMissing(s, v.Begin)) && !slices.Contains(r.Missing, s.ID):
 			c.blame(s, OneState, "lost, but not reported as missing", r.Doubts)
 		case r.Verdict == IsComplete && s.comparedBy(v) && !c.finishedBy(s, v.End):
 			c.blame(s, OneState, "reported as complete, but not finished", "from ", seconds(v.Begin), " to ", seconds(v.End))
@@ -181,6 +183,7 @@ func (c *checker) tally(v *Comparison, stories []*story) (n tally) {
 			n.waiting++
 		case s.is(Dropped, Stale, Discarded), len(s.erasures) > 0, c.inSnapshot(s):
 			n.dropped++
+		case c.staysMissing(s, v.Begin):
 		default:
 			n.older++
 		}

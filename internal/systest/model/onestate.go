@@ -59,6 +59,7 @@ func (c *checker) hasReason(s *story) {
 		}
 	case s.is(Dropped, Discarded, Stale):
 		c.blame(s, OneState, "dropped without a reason")
+	case c.lostByBoth(s), c.staysMissing(s, math.MaxInt64):
 	default:
 		c.blame(s, OneState, "lost")
 	}

@@ -107,7 +107,7 @@ func (w *world) noteReport(fact model.Comparison, r *verify.Report, lacks map[st
 		g := &groups[i]
 		row := model.Row{
 			Group: g.Group, Topic: g.Topic, Verdict: model.Verdict(g.Status), Doubts: g.Doubts,
-			Missing: eventIDs(g.MissingEvents), Orphans: eventIDs(g.OrphanEvents), Lacks: lacks[g.Group],
+			Missing: eventIDs(g.MissingEvents), Orphans: eventIDs(g.OrphanEvents), Lacks: lacks[g.Group], Refused: int(g.Refused),
 			Applied: int(g.Applied), Dead: int(g.Dead), Waiting: int(g.OnItsWay + g.Held), Dropped: int(g.Stale + g.Discarded), Unknown: int(g.Unknown),
 		}
 		if !g.KeptFrom.IsZero() {
