@@ -87,8 +87,9 @@ func eraseKey(w *world) {
 				e.Kept = append(e.Kept, item.ID)
 			}
 		}
+		e.Complete = o.status == 0
 		erasures = append(erasures, e)
-		return o.status == 0
+		return e.Complete
 	})
 	erased := erasures[len(erasures)-1].Erased
 	if len(erased) == 0 {
