@@ -76,7 +76,7 @@ func (e *entry) load(ctx context.Context, create *StreamSettings) (g *group, err
 			e.full = nil // the next round tries the bucket again, which may have room by then
 		}
 		return g, err
-	case time.Since(e.stored) < e.t.settings.Lease*9/10: // nobody can have taken this member's partitions
+	case time.Since(e.stored) < e.t.settings.Lease*9/10: // no other member can have taken this member's partitions
 		return g, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, overflowTimeout)

@@ -30,7 +30,7 @@ func (w *world) backUp(selects func(table string) bool) backup {
 }
 
 func (w *world) rowsOf(tx *sql.Tx, table string) (all [][]any, err error) {
-	rows, err := tx.QueryContext(w.ctx, `SELECT * FROM `+table) //nolint:unqueryvet // a backup has every column
+	rows, err := tx.QueryContext(w.ctx, `SELECT * FROM `+table) //nolint:unqueryvet,gosec // a backup has every column of the database's own tables
 	if err != nil {
 		return nil, err
 	}
@@ -57,10 +57,10 @@ func (b backup) restore(w *world) {
 	tx, err := w.plain.BeginTx(w.ctx, nil)
 	w.must(err)
 	for table, rows := range b {
-		_, err := tx.ExecContext(w.ctx, `DELETE FROM `+table)
+		_, err := tx.ExecContext(w.ctx, `DELETE FROM `+table) //nolint:gosec // the database has named the table
 		w.must(err)
 		for _, row := range rows {
-			_, err := tx.ExecContext(w.ctx, `INSERT INTO `+table+` VALUES (`+w.placeholders(len(row))+`)`, row...)
+			_, err := tx.ExecContext(w.ctx, `INSERT INTO `+table+` VALUES (`+w.placeholders(len(row))+`)`, row...) //nolint:gosec // as above
 			w.must(err)
 		}
 	}
