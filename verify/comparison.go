@@ -37,9 +37,10 @@ type comparison struct {
 type side struct {
 	*producer
 
-	suspects []suspect
-	latest   map[uint64]latest // by the hash of a key
-	operator *outbox.Operator  // reads payloads; nil until then
+	suspects     []suspect
+	latest       map[uint64]latest // by the hash of a key
+	staleInPlace numbers           // of the absent rows that follow a higher version of their key
+	operator     *outbox.Operator  // reads payloads; nil until then
 }
 
 // suspect is a published event of which the group had no record. A stopped group may have millions, so the

@@ -18,7 +18,7 @@ type latest struct {
 	seq, recorded int64
 	// live is when the last event was recorded that the group has applied straight from the broker.
 	live int64
-	// version is the highest one of these events.
+	// version is the highest one of these events, without dead letters.
 	version uint64
 }
 
@@ -47,14 +47,20 @@ func (c *comparison) findLatest(ctx context.Context, whole bool, absent func(s *
 	}
 	for _, s := range c.sides {
 		s.latest = make(map[uint64]latest)
+		s.staleInPlace = make(numbers)
 		err := c.walkKeys(ctx, s, whole, keys, func(rows []outboxstore.Entry) error {
 			records, versions, err := c.read(ctx, rows)
 			for i := 0; i < len(rows) && err == nil; i++ {
-				if r := records[rows[i].Identity]; r.State == "" || awaitsRepair(r, upTo) {
-					absent(s, &rows[i], versions[rows[i].Key])
-				} else {
-					s.note(c.keyOf(&rows[i]), &rows[i], r)
+				row := &rows[i]
+				key := c.keyOf(row)
+				if r := records[row.Identity]; r.State != "" && !awaitsRepair(r, upTo) {
+					s.note(key, row, r)
+					continue
 				}
+				if row.HasVersion && row.Version < s.latest[key].version {
+					s.staleInPlace.add(row.Seq)
+				}
+				absent(s, row, versions[row.Key])
 			}
 			return err
 		})
@@ -110,15 +116,19 @@ func (s *side) note(key uint64, row *outboxstore.Entry, r inboxstore.Receipt) {
 	if l.seq, l.recorded = row.Seq, row.Recorded.UnixMicro(); r.Place == 0 {
 		l.live = l.recorded
 	}
-	l.version = max(l.version, row.Version)
+	if r.State != inbox.StateDead {
+		l.version = max(l.version, row.Version)
+	}
 	s.latest[key] = l
 }
 
-// overtaken reports whether an event would be handled after a later one of its key.
+// overtaken reports whether an event would be handled after a later one of its key. An event that an
+// earlier one has made stale has no effect in any place, so nothing overtakes it.
 func (c *comparison) overtaken(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) bool {
-	key := c.keyOf(row)
-	// If an earlier event has the group's version, this one is stale in its right place too.
-	return outdated(row, version) && s.latest[key].version < version.Handled || c.hasLater(s, key, row.Seq, row.Recorded.UnixMicro())
+	if outdated(row, version) {
+		return !s.staleInPlace.has(row.Seq)
+	}
+	return c.hasLater(s, c.keyOf(row), row.Seq, row.Recorded.UnixMicro())
 }
 
 // outdated reports whether the group has handled a later version than the row's.

@@ -110,6 +110,7 @@ type step struct {
 	key           uint64
 	suspect       bool
 	overtaken     bool
+	stale         bool // the group will only record it, so its place does not matter
 	early         bool // published before [Options] Since
 	reused        bool // the group has applied another event with its id
 }
@@ -118,7 +119,7 @@ type step struct {
 func (s *step) given() bool { return s.suspect || !s.early && !s.overtaken }
 
 // breaksOrder is true for a missing event that is overtaken, and for an event that the repair would overtake.
-func (s *step) breaksOrder() bool { return s.suspect && s.overtaken || s.early && !s.overtaken }
+func (s *step) breaksOrder() bool { return s.suspect && s.overtaken || s.early && !s.overtaken && !s.stale }
 
 // plan returns the steps in order, and counts them in the result.
 func (c *comparison) plan(ctx context.Context, order Order) ([]step, error) {
@@ -145,7 +146,8 @@ func (c *comparison) planAbsent(ctx context.Context, order Order) ([]step, error
 		if s.suspect {
 			last[s.key] = i + 1
 		}
-		if s.overtaken = s.overtaken || c.hasLater(s.from, s.key, s.seq, s.recorded); s.breaksOrder() && !order.OutOfOrder {
+		s.overtaken = s.overtaken || !s.stale && c.hasLater(s.from, s.key, s.seq, s.recorded)
+		if s.breaksOrder() && !order.OutOfOrder {
 			refused[s.key] = true // also the key's other events, so that they do not overtake this one
 		}
 	}
@@ -173,8 +175,12 @@ func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error)
 		_, found := slices.BinarySearchFunc(s.suspects, row.Seq, func(a suspect, seq int64) int { return cmp.Compare(a.seq, seq) })
 		recorded := row.Recorded.UnixMicro()
 		turns[s] = max(turns[s], recorded) // a clock that went back must not reorder the rows of one outbox
-		overtaken := outdated(row, version) && (!found || c.overtaken(s, row, version))
-		steps = append(steps, step{s, row.Seq, recorded, turns[s], c.keyOf(row), found, overtaken, row.Published.Before(c.options.Since), false})
+		next := step{from: s, seq: row.Seq, recorded: recorded, turn: turns[s], key: c.keyOf(row), suspect: found, early: row.Published.Before(c.options.Since)}
+		if outdated(row, version) { // one that is on its way becomes stale, as the broker's copy would
+			next.overtaken = found && c.overtaken(s, row, version)
+			next.stale = !next.overtaken
+		}
+		steps = append(steps, next)
 	})
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.turn, b.turn) })
 	return steps, err

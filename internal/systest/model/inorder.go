@@ -10,7 +10,7 @@ func (c *checker) inOrder() {
 			if !o.applied() || s.applied() && s.effects[0] <= o.effects[0] {
 				continue
 			}
-			if rule := overtaking(s, o); rule != "" && !c.staleBehindRepair(s, o) && !c.orphanBehindRepair(s, o) {
+			if rule := overtaking(s, o); rule != "" && !c.orphanBehindRepair(s, o) {
 				c.blame(s, InOrder, rule, "overtaken by ", o.ID)
 				break
 			}
@@ -37,16 +37,6 @@ func overtaking(s, o *story) string {
 		return "held key went on"
 	}
 	return ""
-}
-
-// staleBehindRepair reports whether s waits, and was stale already when a repair put o in front of the
-// broker's events. A repair leaves such an event out, and it never reaches the handler.
-func (c *checker) staleBehindRepair(s, o *story) bool {
-	repaired := c.keyHas(s, func(lost *story) bool { return slices.Contains(c.Lost, lost.ID) })
-	return repaired && !s.applied() && s.is(Waiting) && len(s.calls) == 0 &&
-		c.keyHas(s, func(newer *story) bool {
-			return newer.applied() && newer.effects[0] < o.effects[0] && newer.before(s) && newer.outdates(s)
-		})
 }
 
 // before reports whether s comes before o in their key. A scheduled event gets its place when it is

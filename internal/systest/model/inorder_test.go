@@ -5,14 +5,14 @@ import (
 	"testing"
 )
 
-func TestOnlyAStaleEventMayWaitBehindARepair(t *testing.T) {
+func TestNoEventMayWaitBehindARepair(t *testing.T) {
 	repaired := func(h *History) { h.Lost = []string{"c"} }
 	third := func(h *History) { h.write(30, Event{Name: "c", ID: "c", Version: 3}) }
 	for name, c := range map[string]struct {
 		history change
 		want    string
 	}{
-		"stale":                 {all(repaired, versions(2, 1), is("b", Waiting)), ""},
+		"stale":                 {all(repaired, versions(2, 1), is("b", Waiting)), "held key went on"},
 		"not stale":             {all(repaired, versions(1, 2), is("b", Waiting)), "held key went on"},
 		"dead":                  {all(repaired, versions(2, 1), is("b", Dead)), "held key went on"},
 		"tried":                 {all(repaired, versions(2, 1), is("b", Waiting), call("b", 1, Failed)), "held key went on"},
