@@ -16,6 +16,7 @@ import (
 	"log/slog"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -134,14 +135,13 @@ func apply[E order](ctx context.Context, group string, events ...E) error {
 }
 
 func insert[E order](ctx context.Context, tx *sql.Tx, table, owner string, events ...E) error {
-	for _, e := range events {
-		//nolint:gosec // placeholders differ between databases, and this program has made all values
-		text := fmt.Sprintf(`INSERT INTO %s (owner, id, micros) VALUES ('%s', '%s', %d)`, table, owner, e.name(), time.Now().UnixMicro())
-		if _, err := tx.ExecContext(ctx, text); err != nil { //nolint:gosec // see above
-			return err
-		}
+	rows, now := make([]string, len(events)), time.Now().UnixMicro()
+	for i, e := range events { // the times give the checker the order
+		rows[i] = fmt.Sprintf(`('%s', '%s', %d)`, owner, e.name(), now+int64(i))
 	}
-	return nil
+	//nolint:gosec // placeholders differ between databases, and this program has made all values
+	_, err := tx.ExecContext(ctx, `INSERT INTO `+table+` (owner, id, micros) VALUES `+strings.Join(rows, ", "))
+	return err
 }
 
 // timeHandler measures the inbox's whole transaction.
