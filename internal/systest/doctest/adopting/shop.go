@@ -11,8 +11,8 @@ import (
 )
 
 const tables = `
-	CREATE TABLE IF NOT EXISTS orders (id TEXT PRIMARY KEY);
-	CREATE TABLE IF NOT EXISTS invoices (order_id TEXT)`
+	CREATE TABLE IF NOT EXISTS orders (id VARCHAR(64) PRIMARY KEY);
+	CREATE TABLE IF NOT EXISTS invoices (order_id VARCHAR(64))`
 
 // OrderPlaced says that a customer has placed an order.
 type OrderPlaced struct {
