@@ -87,6 +87,9 @@ func WithKeepStale(keep bool) SharedOption {
 // event in a row end in a crash, the event is handled only while no other such event is, so that the
 // next crash costs only its cause an attempt. New events do not wait meanwhile. So other events can
 // cost an event two attempts: set at least three, and more if its handler may also fail.
+//
+// Copies of an event that are delivered at the same time share its count, so each copy may cost
+// one attempt.
 func WithDurableAttempts() SharedOption {
 	return sharedOption{"bus.WithDurableAttempts", true, func(s *shared) error {
 		s.Durable = true
@@ -114,6 +117,11 @@ const DefaultOutageWait = outage.DefaultLimit
 //
 // The default is [DefaultOutageWait], or zero if [WithRetry] sets a policy. With zero, only errors of
 // [Unavailable] stop the subscription. Each process notices an outage by itself.
+//
+// A transport reads only a limited number of events ahead in a partition, and failing keys can
+// fill this window. If at most 20 keys fail, their events move into the inbox after about half a
+// minute, so that the events behind them are tried. With more keys, or without an inbox, those
+// wait.
 func WithOutageWait(d time.Duration) SharedOption {
 	return numberOption("bus.WithOutageWait", "outage wait", d, 0, func(s *shared) *time.Duration { return &s.OutageWait })
 }
@@ -153,6 +161,17 @@ func WithConcurrency(n int) SharedOption {
 // All subscriptions of a group that have a limit share it, so they need the same value and the same
 // inbox. With [WithInbox] the processes of the group share it too, according to their work. Without an
 // inbox each process has the whole limit.
+//
+// A process that has all the work gets about 90 % of the limit, or more. During a rollout the
+// lowest limit applies, and processes without one are not counted. The others take a crashed
+// process's share after ten seconds. If the database does not answer for ten seconds, the
+// processes continue with a tenth of the limit, which stays reserved for ten minutes; a new
+// process waits. Each process runs two statements a second, or two in ten seconds while it is
+// idle.
+//
+// After a quiet time, a process may exceed the limit by one event plus the events of 50 ms. After
+// the database has stalled, the excess may be the events of a second, four events, or the batches
+// that waited.
 func WithRateLimit(perSecond float64) SharedOption {
 	return sharedOption{"bus.WithRateLimit", perSecond, func(s *shared) error {
 		if perSecond < 0 || math.IsNaN(perSecond) || math.IsInf(perSecond, 0) {
@@ -181,6 +200,9 @@ func WithLargestEvent(n int) SharedOption {
 // WithMiddleware adds Watermill middleware between the attempt count and the inbox transaction. The
 // first one is the outermost. It runs for every attempt. An error that it returns counts as the
 // handler's.
+//
+// An event that follows a failing event of its key into the inbox passes the middleware twice:
+// when it is stored, and when it is handled.
 func WithMiddleware(m ...message.HandlerMiddleware) SharedOption {
 	return sharedOption{"bus.WithMiddleware", m, func(s *shared) error { return more(&s.Middleware, m) }}
 }

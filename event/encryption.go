@@ -25,6 +25,9 @@ type Keys interface {
 // If keys is nil, Encode returns an error.
 //
 // The error of a handler may quote the payload, so the bus hides its text; see [Disclose].
+//
+// Middleware, decoders and the lists of package bustest see the ciphertext. A decoder must keep
+// the id, the type and the schema version, because the ciphertext is bound to them.
 func (t *Topic) WithEncryption(keys Keys) *Topic {
 	u := *t
 	u.keys = orNoKeys(keys)

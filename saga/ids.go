@@ -22,6 +22,8 @@ const maxCounted = 100
 
 // newSeed returns a seed for the ids from the step with this cause on. An instance of an earlier release
 // has no seed, and such a release also drops it. A cause comes only once, so no id is used again.
+//
+// A start event with the same id and payload counts as the same start, also after the Retention.
 func (in *Instance[S]) newSeed(cause string) *sagastore.Recorded {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", in.row.Saga, in.row.ID, cause))
 	return &sagastore.Recorded{Seed: base64.RawURLEncoding.EncodeToString(sum[:15])}

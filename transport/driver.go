@@ -92,6 +92,9 @@ type NeedsChecker interface {
 
 // Promiser may be implemented by [Settings] that know the capabilities of the transport before it
 // is open. Then a configuration can be checked without a broker.
+//
+// A service with an outbox starts without its broker only if the settings are a Promiser; see also
+// [ErrUnreachable].
 type Promiser interface {
 	Capabilities() Capabilities
 }

@@ -4,6 +4,17 @@
 // A [Gate] is open at first. When events of several keys have failed and none has succeeded, it stops,
 // and lets only single events pass (stop.go). After a success it speeds up gradually (pace.go). The
 // package never waits, and its caller tells it the time.
+//
+// A stopped gate lets at most 480 events an hour pass. Each success lets all waiting events be
+// tried once. After a stop of five seconds or more, failures cost no attempts for another minute.
+// If calls still fail at one a second, the gate blames the events, and opens fully.
+//
+// The gate cannot tell bad events from a system that is down, which has two costs. If more than
+// one event in nine is bad, the subscription may slow down for some tens of seconds every ten
+// minutes. And a good event between two long runs of bad ones may wait until a newer event
+// succeeds.
+//
+// An event that fails again after five others have succeeded does not count towards a stop.
 package outage
 
 import (

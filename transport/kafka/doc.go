@@ -36,4 +36,11 @@
 //   - If a header is repeated, the last one counts.
 //
 // Publish sends a nil payload as an empty value, never as a tombstone.
+//
+// If a partition has too few replicas or no leader, its messages fail at once with
+// [transport.ErrTopicUnavailable], from about ten seconds after the fault. The number in a
+// reported loss includes compacted records and transaction markers.
+//
+// If a leader is killed or frozen, the clients move to the new one. A publish to a frozen leader
+// waits for 20 seconds.
 package kafka

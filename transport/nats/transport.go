@@ -8,6 +8,13 @@
 // from its position (cursor.go, consumer.go) and tracks what is finished (lease.go, idle.go). Lag
 // and waiting messages are read without joining (inspect.go, scan.go). Requests are repeated while a
 // cluster lacks a node or a leader (ask.go).
+//
+// Keys go to the same partitions as on Kafka. Metadata travels in headers; what NATS would change
+// or obey is URL-encoded in the header Seambus-Escaped.
+//
+// While the storage is full, positions are kept in a bucket in memory. When they return to the
+// disk, two members can own a partition for a moment. This gives duplicates but no loss, and so
+// can a restart of the full server.
 package nats
 
 import (

@@ -14,4 +14,7 @@
 // SQS charges for each call. So sends, deletes and changes of visibility of all goroutines share
 // calls with up to ten entries. Message groups are handled in parallel, and each one in order. The
 // transport extends the lease of a message until it is settled.
+//
+// A call sends only one message of each key. While handlers are slow, a subscription makes a call
+// every half lease. Reading the lag costs one call, and reading the status two.
 package sqs

@@ -4,6 +4,9 @@
 //
 // Each call sends, receives or deletes one message. Package sqs uses batches, and SNS for several
 // groups.
+//
+// After a shutdown, unfinished messages return within the long poll and a second. A message that a
+// cancelled poll still receives waits for a lease.
 package watermillsqs
 
 import (

@@ -9,7 +9,7 @@ import (
 
 func TestEachArrowInTheManualIsAnAllowedChange(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/reference/design.md")
+	page, err := os.ReadFile("../../../CONTRIBUTING.md")
 	if err != nil {
 		t.Fatal(err)
 	}

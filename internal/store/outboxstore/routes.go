@@ -17,6 +17,9 @@ type Routes struct {
 }
 
 // window is how many rows are searched for a topic. No index has the topics.
+//
+// So a relay notices a skipped step of a change of broker only for the topics of these latest
+// rows.
 const window = 100_000
 
 // Plans returns the stored plans by topic.
