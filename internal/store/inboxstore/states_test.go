@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestEachArrowInTheManualIsAnAllowedChange(t *testing.T) {
+func TestEachArrowInTheDrawingIsAnAllowedChange(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../../CONTRIBUTING.md")
 	if err != nil {

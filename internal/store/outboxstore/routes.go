@@ -16,10 +16,8 @@ type Routes struct {
 	In  dialect.Querier
 }
 
-// window is how many rows are searched for a topic. No index has the topics.
-//
-// So a relay notices a skipped step of a change of broker only for the topics of these latest
-// rows.
+// window is how many rows are searched for a topic. No index has the topics. So a relay notices a
+// skipped step of a change of broker only for the topics of the latest rows.
 const window = 100_000
 
 // Plans returns the stored plans by topic.
