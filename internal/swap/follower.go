@@ -135,17 +135,25 @@ func (f *follower) admit(ctx context.Context, on string, msg *message.Message, m
 			}
 			return v.leftOver(on, m), true
 		}
-		if !errors.Is(err, errGateClosed) && ctx.Err() == nil {
-			select {
-			case f.refusals <- err:
-			default:
-			}
+		if !errors.Is(err, errGateClosed) {
+			f.refuse(ctx, err)
 		}
 		select {
 		case <-v.replaced:
 		case <-ctx.Done():
 			return false, false
 		}
+	}
+}
+
+// refuse tells [follower.follow] why a message waits.
+func (f *follower) refuse(ctx context.Context, why error) {
+	if ctx.Err() != nil {
+		return
+	}
+	select {
+	case f.refusals <- why:
+	default:
 	}
 }
 

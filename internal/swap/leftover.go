@@ -1,8 +1,14 @@
 package swap
 
 import (
+	"context"
+	"fmt"
 	"slices"
 	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/internal/dialect"
 )
 
 // The inbox drops the second copy of an event only while it has the event's id. A group that stops
@@ -12,6 +18,9 @@ import (
 //   - After an [Ending] it is the new transport.
 //   - Otherwise it is the old one. The new copy waits until the group has finished the old transport,
 //     because the group may only have been down, and then has handled neither copy.
+//
+// In the second case the old broker may have deleted its copy before the group came back. The group
+// cannot tell that from an event whose id it has deleted, so the audit names each such event.
 
 // Ending says that the group has read only the new transport when the relays dropped the old one.
 type Ending struct {
@@ -39,6 +48,22 @@ func (p *Progress) leftOver(on string, m mark) bool {
 		return on == m.From
 	}
 	return on == p.Transport && m.sent.UnixMicro() < p.Entered
+}
+
+// noteSkipped records a left-over copy. It returns false if the message must come again.
+func (f *follower) noteSkipped(ctx context.Context, msg *message.Message, m mark) bool {
+	if f.view.Load().ended(m) {
+		return true
+	}
+	why := fmt.Sprintf("a copy from %s was skipped in a change of broker: the group has handled the event and deleted its id, unless %s had deleted the event by then",
+		m.sent.UTC().Format(time.RFC3339), m.other())
+	err := f.Inbox.table.NoteSkipped(ctx, f.Subscription, msg, why)
+	if err == nil || dialect.TroubleOf(err).HidesTable() { // an inbox also works without the right to write the audit
+		return true
+	}
+	f.refuse(ctx, fmt.Errorf("a skipped copy cannot be written to the audit: %w", dialect.Explain(err)))
+	sleep(ctx, pollEvery)
+	return false
 }
 
 // learnReturn is like learn. An aged copy on the new transport shows that the group has not read there

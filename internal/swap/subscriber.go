@@ -171,9 +171,11 @@ func (m *merger) pass(ctx context.Context, on string, msg *message.Message) {
 	switch skip, admitted := m.admit(ctx, on, msg, mark); {
 	case !admitted:
 	case skip:
-		m.Log.Warn("copy from an earlier change of broker skipped", "topic", m.Topic, "group", m.Group.Group, "event_id", msg.UUID, "read_from", mark.other())
-		msg.Ack()
-		return
+		if m.noteSkipped(ctx, msg, mark) {
+			m.Log.Warn("copy from an earlier change of broker skipped", "topic", m.Topic, "group", m.Group.Group, "event_id", msg.UUID, "read_from", mark.other())
+			msg.Ack()
+			return
+		}
 	case m.route.From == "" && m.offer(ctx, msg), m.route.From != "" && m.offerInTurn(ctx, leased, msg):
 		return
 	}

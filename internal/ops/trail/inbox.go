@@ -11,7 +11,14 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/fate"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 )
+
+// auditSteps has the kind of step for each action of an inbox's audit.
+var auditSteps = map[string]string{
+	"redrive": Redriven, "apply": Redriven, "discard": Discarded, "expire": Discarded, "skip": Discarded, "erase": Erased,
+	inboxstore.ActionSkipCopy: Dropped,
+}
 
 // readInbox adds an inbox's records of the events with these ids.
 func (s *search) readInbox(ctx context.Context, service string, in *inbox.Inbox, ids []string) error {
@@ -27,7 +34,7 @@ func (s *search) readInbox(ctx context.Context, service string, in *inbox.Inbox,
 	}
 	for _, n := range known.Audits {
 		r.moved(&n)
-		if what, ok := map[string]string{"redrive": Redriven, "discard": Discarded, "apply": Redriven, "expire": Discarded, "skip": Discarded, "erase": Erased}[n.Action]; ok {
+		if what, ok := auditSteps[n.Action]; ok {
 			e := r.event(n.Topic, n.ID)
 			e.learn("", n.Key, n.Source, "")
 			text := by(n.By, n.Why)
@@ -163,7 +170,7 @@ func (r *inboxReader) handled(e *Event, h inbox.Handled) {
 	}
 	switch {
 	case !h.Dropped && h.Parked:
-		r.add(e, h.Group, h.At, Handled, "after it had been parked")
+		r.add(e, h.Group, h.At, Handled, "after it had been stored")
 	case !h.Dropped:
 		r.add(e, h.Group, h.At, Handled, "")
 	case slices.ContainsFunc(e.Steps, func(s Step) bool {

@@ -42,7 +42,7 @@ const (
 	Stopped   = "stopped"
 	Discarded = "discarded"
 	Erased    = "erased"
-	Dropped   = "dropped" // not this event, but a scheduled one with its id
+	Dropped   = "dropped" // not this event, but a copy, or a scheduled event with its id
 	Unknown   = "unknown"
 )
 

@@ -17,10 +17,12 @@ type Audit struct {
 	Detail                        string // what the dead letter said
 }
 
+const insertAudit = `INSERT INTO seambus_audit (who, why, action, grp, topic, partition_key, source, event_id, detail, at)
+VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, {now})`
+
 // Note adds an entry to the audit, with the current time.
 func (s *Store) Note(ctx context.Context, tx *sql.Tx, by, why, action string, e Event, detail string) error {
-	_, err := s.Exec(ctx, tx, `INSERT INTO seambus_audit (who, why, action, grp, topic, partition_key, source, event_id, detail, at)
-VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, {now})`, by, why, action, e.Group, e.Topic, e.Key, e.Source, e.ID, detail)
+	_, err := s.Exec(ctx, tx, insertAudit, by, why, action, e.Group, e.Topic, e.Key, e.Source, e.ID, detail)
 	return err
 }
 

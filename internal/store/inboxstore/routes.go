@@ -1,10 +1,15 @@
 package inboxstore
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -52,6 +57,26 @@ func (r *Routes) Replace(ctx context.Context, s transport.Subscription, revision
 func (r *Routes) Began(ctx context.Context, s transport.Subscription) (began int64, err error) {
 	err = r.run.Row(ctx, r.db, `SELECT coalesce(max(began_at), 0) FROM seambus_retentions WHERE grp = $1 AND topic = $2`, s.Group, s.Topic).Scan(&began)
 	return began, err
+}
+
+// ActionSkipCopy is the action of the audit entries of [Routes.NoteSkipped]. They quote no content, and
+// their time says nothing about the event's age.
+const ActionSkipCopy = "skip copy"
+
+// NoteSkipped writes to the audit that a group has skipped msg. It does nothing if the group has the
+// event's id, the event itself, or such an entry.
+func (r *Routes) NoteSkipped(ctx context.Context, s transport.Subscription, msg *message.Message, why string) error {
+	// A header may have any bytes. KeyText makes it fit its column.
+	id, source := metadata.KeyText(cmp.Or(msg.Metadata[event.MetaID], msg.UUID)), metadata.KeyText(msg.Metadata[event.MetaSource])
+	var known bool
+	err := r.run.Row(ctx, r.db, `SELECT EXISTS (SELECT 1 FROM seambus_inbox WHERE `+isEvent+`)
+  OR EXISTS (SELECT 1 FROM seambus_parked {index seambus_parked_id} WHERE `+isEvent+`)
+  OR EXISTS (SELECT 1 FROM seambus_audit WHERE `+isEvent+` AND action = $5)`, s.Group, source, id, s.Topic, ActionSkipCopy).Scan(&known)
+	if err != nil || known {
+		return err
+	}
+	_, err = r.run.Exec(ctx, r.db, insertAudit, "seambus", why, ActionSkipCopy, s.Group, s.Topic, metadata.KeyText(transport.EventKey(msg)), source, id, "")
+	return err
 }
 
 // window is how many rows are searched for a topic. No index has the topics.
