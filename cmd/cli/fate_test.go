@@ -36,8 +36,8 @@ VALUES ('@group', '@topic', 'k', 'shop', 'e', 'due', 'h', 'e', x'7b7d', '{}', 'd
 type fateCase struct {
 	state  fate.State
 	tables string
-	// trace asks no broker. It says unknown if only the broker can tell.
-	needsBroker bool
+	// trace says unknown if only the broker, or the group's other events, can tell.
+	needsVerify bool
 	verify      string // a part of the JSON
 	verifyExit  int
 	kept        bool   // by erase
@@ -56,7 +56,7 @@ var fateCases = []fateCase{
 		state: fate.Unpublished, tables: publishedRow + `UPDATE seambus_outbox SET state = 0, published_at = NULL`,
 		verify: `"on_its_way": 1`, kept: true, status: "Events are not published", swap: swapUnfinished,
 	},
-	{state: fate.OnItsWay, tables: publishedRow, needsBroker: true, verify: `"on_its_way": 1`, kept: true, swap: swapUnfinished},
+	{state: fate.OnItsWay, tables: publishedRow, needsVerify: true, verify: `"on_its_way": 1`, kept: true, swap: swapUnfinished},
 	{state: fate.Applied, tables: publishedRow + handledID, verify: `"applied": 1`, swap: swapFinished},
 	{
 		state: fate.Ignored, tables: publishedRow + `UPDATE seambus_retentions SET types = '{"ignored":{"due":true}}'`,
@@ -76,11 +76,16 @@ var fateCases = []fateCase{
 		verify: "its id may be deleted", verifyExit: exitUnknown, swap: "its id may be deleted",
 	},
 	{
-		state: fate.BeforeGroup, tables: publishedRow + `UPDATE seambus_retentions SET began_at = @now`,
+		state: fate.BeforeGroup, tables: publishedRow + `UPDATE seambus_retentions SET began_at = @now`, needsVerify: true,
 		verify: "before the group began", verifyExit: exitUnknown, swap: "before the group began",
 	},
 	{state: fate.Retired, tables: publishedRow, verify: `"groups": []`, verifyExit: exitUnknown, swap: "no group of topic"},
-	{state: fate.Missing, tables: publishedRow, needsBroker: true, verify: `"missing": 1`, verifyExit: exitBroken, kept: true, swap: swapUnfinished},
+	{state: fate.Missing, tables: publishedRow, needsVerify: true, verify: `"missing": 1`, verifyExit: exitBroken, kept: true, swap: swapUnfinished},
+	{ // the group has got an earlier event, so the broker served it before its first start
+		state: fate.Missing, needsVerify: true, verify: `"missing": 1`, verifyExit: exitBroken, kept: true, swap: swapUnfinished,
+		tables: strings.NewReplacer("'e'", "'d'", "'k'", "'j'", "@hour", "2 * @hour").Replace(publishedRow+handledID) +
+			strings.Replace(publishedRow, "(1,", "(2,", 1) + `UPDATE seambus_retentions SET began_at = @now`,
+	},
 	{
 		state: fate.Unknown, tables: publishedRow + `INSERT INTO seambus_audit (at, who, why, action, grp, topic, partition_key, source, event_id)
 VALUES (@now, 'ada', 'test', 'forget', '@group', '', 'k', '', '')`,
@@ -92,8 +97,8 @@ func TestAllCommandsAgreeOnEachStateOfAnEvent(t *testing.T) {
 	t.Parallel()
 	empty := dialecttest.SQLite(t).Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog)
 	for topic, group := range map[string]string{"orders": "billing", "checkout-deadlines": "checkout"} {
-		for _, c := range fateCases {
-			t.Run(topic+"/"+string(c.state), func(t *testing.T) {
+		for i, c := range fateCases {
+			t.Run(fmt.Sprint(topic, "/", i, "_", c.state), func(t *testing.T) {
 				t.Parallel()
 				r := &runbook{T: t, dir: t.TempDir()}
 				c.prepare(r, empty, topic, group)
@@ -107,7 +112,7 @@ func (c *fateCase) check(r *runbook, group string) {
 	const shop = " --config shop.yaml"
 	r.run("verify --json"+shop, c.verifyExit, c.verify)
 	traced := c.state
-	if c.needsBroker {
+	if c.needsVerify {
 		traced = fate.Unknown
 	}
 	r.run("trace e"+shop, exitOK, fmt.Sprintf("source shop\n  group %s:  %s", group, traced))
@@ -185,4 +190,15 @@ func TestAChangeOfBrokerCanEndForAQuietTopic(t *testing.T) {
 		r.run("swap status --record --config moving.yaml --config till.yaml", code) // the till may publish orders, but no deadlines
 		r.run("swap status --record --config moving.yaml", exitOK, "remove from: sql")
 	}
+}
+
+func TestTheAuditOfASkippedCopyIsTracedAndDoesNotDelayAnErasure(t *testing.T) {
+	t.Parallel()
+	r := &runbook{T: t, dir: t.TempDir()}
+	c := fateCase{tables: `INSERT INTO seambus_audit (at, who, why, action, grp, topic, partition_key, source, event_id)
+VALUES (@now, 'seambus', 'a copy was skipped', 'skip copy', '@group', '@topic', 'k', 'shop', 'e')`}
+	c.prepare(r, dialecttest.SQLite(t).Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog), "orders", "billing")
+	r.run("trace e --config shop.yaml", exitOK, "group billing:  unknown", "by seambus: a copy was skipped")
+	_, out, errOut := call(t, r.args("erase --key k --by ada --why test --config shop.yaml")...)
+	wantText(t, out+errOut, "0 kept")
 }

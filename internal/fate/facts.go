@@ -79,6 +79,9 @@ type Group struct {
 
 	// Seen has the types of which the group has a record. It is nil if the caller has not read all records.
 	Seen map[string]bool
+	// Unlearned is true if the caller does not call [Group.Learn]. The broker may then have served the group
+	// before Began.
+	Unlearned bool
 	// served is when the first event was published that shows that the broker served the group before Began.
 	served time.Time
 }

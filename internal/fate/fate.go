@@ -154,6 +154,8 @@ func (f *Facts) excuse() (State, string) {
 		return Unknown, "it is not known when the event was recorded"
 	case e.Recorded.Before(kept):
 		return stateIf(e.Published.Before(kept), IDDeleted), "the event is older than the inbox's retention, so its id may be deleted"
+	case g.Unlearned && e.Recorded.Before(start):
+		return Unknown, "the event was recorded before the group began, so it may need a backfill: `seambus verify` says whether it was lost"
 	case start.IsZero(), g.served.IsZero() && e.Recorded.Before(start), !g.served.IsZero() && e.Published.Before(start):
 		return stateIf(e.Published.Before(start), BeforeGroup), "the event was recorded before the group began"
 	case !e.Recorded.After(g.Forgotten[""]) || !e.Recorded.After(g.Forgotten[e.Key]):

@@ -76,6 +76,7 @@ func (s *search) answerFor(ctx context.Context, e *Event, service *Service, g *i
 		g.Facts.Paused = pause.At
 	}
 	g.Facts.Retention = cmp.Or(g.Facts.Retention, service.Inbox.Retention())
+	g.Facts.Unlearned = true // learning would read the whole outbox
 	g.Facts.Retired = slices.ContainsFunc(s.services, func(of Service) bool { return slices.Contains(of.Retired, sub) })
 	reuse, err := e.reuse(ctx, g, record)
 	if err != nil {

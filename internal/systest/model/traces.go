@@ -32,7 +32,7 @@ func (c *checker) answersFor(s *story) (fits []string) {
 	case s.is(Dropped, Discarded):
 		fits = []string{"discarded"}
 	default:
-		fits = []string{"before the group's time", "unknown"}
+		fits = []string{"unknown"}
 	}
 	if c.inSnapshot(s) {
 		fits = append(fits, "applied")
