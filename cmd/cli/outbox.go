@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -56,7 +57,7 @@ func outboxCommand() *cobra.Command {
 	list.Flags().StringVar(&f.filter.State, "state", "", "only rows that are scheduled, pending, held, failed, published or discarded; by default all but scheduled rows, or with --id all")
 	list.Flags().IntVar(&f.filter.Limit, "limit", 100, "maximum length of the list")
 	show := add("show", "Show everything about one event except its payload", " --id 41-2 --payload", f.show)
-	show.Flags().BoolVar(&f.filter.Payload, "payload", false, "also show the payload")
+	show.Flags().BoolVar(&f.filter.Payload, "payload", false, "also show the payload: in base64, and as payload_json if it is JSON")
 	retry := add("retry", "Publish failed rows again, and held rows at once; each key keeps its order", " --key 41 --by ann --why 'broker is fixed'", f.retry)
 	discard := add("discard", "Discard failed rows: they are never published, and the rows that wait behind them continue", " --id 41-2 --by ann --why 'test data'", f.discard)
 	bindErase(discard, &f.order.Erase, "erase payload and metadata; the audit stays")
@@ -281,6 +282,7 @@ type outboxRow struct {
 	Published     time.Time         `json:"published,omitzero"`
 	Metadata      map[string]string `json:"metadata,omitempty"`
 	Payload       *[]byte           `json:"payload,omitempty"` // base64
+	PayloadJSON   json.RawMessage   `json:"payload_json,omitempty"`
 }
 
 func outboxRowOf(r *outbox.Row) outboxRow {
@@ -342,6 +344,7 @@ func (f *outboxFlags) show(c *cobra.Command, op *outbox.Operator) error {
 	row.Metadata = found[0].Metadata
 	if f.filter.Payload {
 		row.Payload = &found[0].Payload
+		row.PayloadJSON = readableJSON(found[0].Payload)
 	}
 	return printJSON(c.OutOrStdout(), row)
 }

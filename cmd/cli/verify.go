@@ -37,7 +37,7 @@ func verifyCommand(own ownDrivers) *cobra.Command {
 		Long: `Compares the events in the outboxes with what each group has done. Name the configurations of the producers and of the consumers. The services
 may be running or stopped. Without --repair the command changes nothing. docs/operations/restore.md has the steps after a restore or a failover.
 
-Exit codes: 0 nothing is lost, 5 events are missing or orphans, also after a successful repair, 7 something could not be checked.`,
+Exit codes: 0 nothing is lost, or all is repaired, 5 events are missing, or are orphans, which no repair removes, 7 something could not be checked.`,
 		Example: `  seambus verify --config shop.yaml --config billing.yaml --since 24h
   seambus verify --config shop.yaml --config billing.yaml --repair --by ada --why "billing was restored"`,
 		RunE: f.run,
@@ -167,12 +167,25 @@ Events of b.Publish can also look like orphans. See docs/reference/commands.md#v
 	return fmt.Errorf("%w: %d\n%s", errOrphans, orphans, advice)
 }
 
-// statusWord returns a group's status for people. In JSON, orphans also have the status missing.
-func statusWord(g *verify.Group) string {
-	if g.Orphans > 0 && g.Missing == 0 {
+// statusWord returns a group's status for people. In JSON, orphans and repaired events also have the
+// status missing.
+func (f *verifyFlags) statusWord(g *verify.Group) string {
+	switch {
+	case g.Missing > 0 && !f.repairedAll(g):
+		return string(verify.Missing)
+	case g.Orphans > 0:
 		return "orphans"
+	case len(g.Doubts) > 0:
+		return string(verify.Unknown)
+	case f.repairedAll(g):
+		return "repaired"
 	}
 	return string(g.Status)
+}
+
+// repairedAll reports whether this command has stored all events that the group lacked.
+func (f *verifyFlags) repairedAll(g *verify.Group) bool {
+	return g.Repaired > 0 && g.Refused == 0 && !f.order.DryRun
 }
 
 func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
@@ -180,13 +193,17 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 	t.row("TOPIC", "GROUP", "STATUS", "APPLIED", "ON ITS WAY", "FAILED", "DEAD", "HELD", "STALE", "DISCARDED", "IGNORED", "UNKNOWN", "MISSING", "ORPHANS")
 	for i := range r.Groups {
 		g := &r.Groups[i]
-		t.row(g.Topic, g.Group, statusWord(g), g.Applied, g.OnItsWay, g.Failed, g.Dead, g.Held, g.Stale, g.Discarded, g.Ignored, g.Unknown, g.Missing, g.Orphans)
+		t.row(g.Topic, g.Group, f.statusWord(g), g.Applied, g.OnItsWay, g.Failed, g.Dead, g.Held, g.Stale, g.Discarded, g.Ignored, g.Unknown, g.Missing, g.Orphans)
 	}
 	err := t.print(out)
 	for i := range r.Groups {
 		g := &r.Groups[i]
 		name := printable(g.Topic + "/" + g.Group)
-		printIDs(out, name+": missing", g.MissingEvents, g.Missing)
+		title := name + ": missing"
+		if f.repairedAll(g) {
+			title = name + ": were lost, and are now stored for the group"
+		}
+		printIDs(out, title, g.MissingEvents, g.Missing)
 		printIDs(out, name+": applied, but the producer does not have them", g.OrphanEvents, g.Orphans)
 		printIDs(out, name+": unknown", g.UnknownEvents, g.Unknown)
 		if !g.KeptFrom.IsZero() {
@@ -198,7 +215,7 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 		if g.Repaired > 0 && f.order.DryRun {
 			sayf(out, "%s: would repair %d\n", name, g.Repaired)
 		} else if g.Repaired > 0 {
-			sayf(out, "%s: repaired %d; they wait in the inbox for the group\n", name, g.Repaired)
+			sayf(out, "%s: repaired %d; they are now stored for the group\n", name, g.Repaired)
 		}
 		if g.Reused > 0 {
 			sayf(out, "%s: %d have reused ids; a repair stores them as stale, and `seambus deadletter redrive --stale` then applies them\n", name, g.Reused)
@@ -209,6 +226,9 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 	}
 	for _, doubt := range r.Doubts {
 		sayf(out, "unknown: %s\n", printable(doubt))
+	}
+	if !f.order.DryRun && slices.ContainsFunc(r.Groups, func(g verify.Group) bool { return g.Repaired > 0 }) {
+		sayf(out, "The counts are from before the repair. Let the groups run, and check with `seambus verify` until the status is complete.\n")
 	}
 	return err
 }

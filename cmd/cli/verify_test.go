@@ -179,7 +179,7 @@ func TestRunbookForARestoredConsumer(t *testing.T) {
 	r.run("metrics --config billing.yaml --verify-every 10m", exitOK, "seambus_verify_unknown 1", `problem="unverified"`)
 	r.run("metrics --config billing.yaml --verify-every 10m --verify-since 1m", exitUsage, "at least twice")
 	r.next(exitBroken, "would repair 3")
-	r.next(exitOK, "repaired 3")
+	r.next(exitOK, "billing  repaired", "were lost, and are now stored", "repaired 3", "until the status is complete")
 	r.consume("a1 a2 a3 a4 b1 b2")
 	r.next(exitOK, "complete")
 }
@@ -214,7 +214,7 @@ func TestARepairThatLeavesOrphansSaysThatItSucceeded(t *testing.T) {
 	restore()
 	const both = "verify --config shop.yaml --config billing.yaml"
 	r.run(both+" --repair --by ada --why restored", exitBroken,
-		"billing  missing", "the repair succeeded (events given to groups: 1), but", "(orphans): 1", "fixed EventID")
+		"billing  orphans", "the repair succeeded (events given to groups: 1), but", "(orphans): 1", "fixed EventID")
 	r.run(both, exitBroken, "billing  orphans", "seambus: groups have applied", "--since")
 	r.run(both+" --json", exitBroken, `"status": "missing"`)
 }
@@ -228,7 +228,7 @@ func TestRunbookForAFailover(t *testing.T) {
 	failOver()
 	r.publish("a3")
 	r.consume("a1 a3 b1")
-	r.next(exitBroken, "repaired 1", `key "a"  booked  (the group has a later event`, "add --out-of-order")
+	r.next(exitBroken, "billing  missing", "repaired 1", `key "a"  booked  (the group has a later event`, "add --out-of-order")
 	r.next(exitOK, "repaired 1")
 	r.consume("a1 a3 a2 b1 b2")
 }

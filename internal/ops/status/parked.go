@@ -45,7 +45,7 @@ func (f *Facts) readParked(ctx context.Context, in *inbox.Inbox) error {
 			err = p.readStuck(ctx, inspector, sub, a.LastHandled.IsZero())
 		}
 		if err != nil && dialect.TroubleOf(err) != dialect.Denied { // without the rights, the events still cause a warning
-			return fmt.Errorf("inbox: read the parked events of group %q: %w", a.Group, err)
+			return fmt.Errorf("inbox: read the stored events of group %q: %w", a.Group, err)
 		}
 		err = nil
 		f.Parked[transport.Subscription{Topic: a.Topic, Group: a.Group}] = p
