@@ -26,7 +26,8 @@ type comparison struct {
 	seed    maphash.Seed
 	sides   []*side
 	known   fate.Group
-	matched numbers // of the inbox's ids whose events were found in an outbox
+	matched numbers         // of the inbox's ids whose events were found in an outbox
+	orphans map[uint64]bool // the hashes of their keys
 	reuses  []reuse
 	result  Group
 
@@ -74,6 +75,7 @@ func (c *comparison) run(ctx context.Context) error {
 	c.known.Broker = c.service.Broker
 	c.known.Seen = make(map[string]bool)
 	c.matched = make(numbers)
+	c.orphans = make(map[uint64]bool)
 	for _, s := range c.sides {
 		if err := s.Walk(ctx, c.Topic, s.Spans[c.Topic], func(rows []outboxstore.Entry) error { return c.match(ctx, s, rows) }); err != nil {
 			return err

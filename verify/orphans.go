@@ -3,6 +3,7 @@ package verify
 import (
 	"context"
 	"fmt"
+	"hash/maphash"
 	"slices"
 	"time"
 
@@ -94,6 +95,7 @@ func (c *comparison) judgeEffect(e *inboxstore.Effect, reached time.Time) {
 	switch {
 	case len(owners) > 0 && !slices.ContainsFunc(owners, swept):
 		c.result.Orphans++
+		c.orphans[maphash.String(c.seed, e.Key)] = true
 		c.list(&c.result.OrphanEvents, Event{ID: e.ID, Source: e.Source, Key: e.Key})
 		if _, dated := madeAt(e); !dated && slices.ContainsFunc(owners, func(s *side) bool { return !s.KeptFrom.IsZero() }) {
 			c.doubt("an orphan whose id has no time may also have waited, for retries or an operator, until the outbox deleted it: compare with your data")

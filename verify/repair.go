@@ -40,6 +40,9 @@ type Order struct {
 // If the group has applied another event with the id of a missing one, Repair stores the missing one as a
 // stale event. A redrive of stale events then applies it once; see [inbox.Operator.Redrive].
 //
+// A missing event also becomes stale if it follows a higher version of its key, or if only an orphan can
+// have given the group a higher version.
+//
 // If the repair of a group fails, Repair continues with the others, and returns the report with the error.
 // Live events of that group may then wait until Repair is called again; see [inbox.Operator.Repair]. Repair
 // refuses a plain Watermill router that is known not to replay parked events, also in a dry run.
@@ -119,7 +122,9 @@ type step struct {
 func (s *step) given() bool { return s.suspect || !s.early && !s.overtaken }
 
 // breaksOrder is true for a missing event that is overtaken, and for an event that the repair would overtake.
-func (s *step) breaksOrder() bool { return s.suspect && s.overtaken || s.early && !s.overtaken && !s.stale }
+func (s *step) breaksOrder() bool {
+	return s.suspect && s.overtaken || s.early && !s.overtaken && !s.stale
+}
 
 // plan returns the steps in order, and counts them in the result.
 func (c *comparison) plan(ctx context.Context, order Order) ([]step, error) {
@@ -146,7 +151,7 @@ func (c *comparison) planAbsent(ctx context.Context, order Order) ([]step, error
 		if s.suspect {
 			last[s.key] = i + 1
 		}
-		s.overtaken = s.overtaken || !s.stale && c.hasLater(s.from, s.key, s.seq, s.recorded)
+		c.place(s, order)
 		if s.breaksOrder() && !order.OutOfOrder {
 			refused[s.key] = true // also the key's other events, so that they do not overtake this one
 		}
@@ -163,6 +168,19 @@ func (c *comparison) planAbsent(ctx context.Context, order Order) ([]step, error
 		}
 	}
 	return kept, nil
+}
+
+// place decides whether a step is overtaken, when all events of its key are known.
+func (c *comparison) place(s *step, order Order) {
+	switch {
+	case s.stale:
+	case c.hasLater(s.from, s.key, s.seq, s.recorded):
+		s.overtaken = true
+	case s.overtaken && c.orphans[s.key] && !order.OutOfOrder:
+		// A restored producer uses its versions again, and the operator decides about such stale events.
+		s.overtaken = false
+		s.stale = true
+	}
 }
 
 // absentEvents returns the events of the suspects' keys that were published and that the group lacks.

@@ -54,3 +54,18 @@ func TestARepairDoesNotPassAStaleEventOnItsWay(t *testing.T) {
 		s.want("complete Applied=2 Stale=1")
 	})
 }
+
+// The producer has lost a5, and has then used a lower version.
+func TestAnEventThatOnlyAnOrphanOutdatesIsStoredAsStale(t *testing.T) {
+	bubble(t, func(s *scene) {
+		s.start()
+		s.publish("a1 a5 b1 b5 a2! a6! b2! b6")
+		s.applied("a1 a5 b1 b5 b6")
+		s.stop()
+		s.exec(`DELETE FROM seambus_outbox WHERE event_id IN ('a5', 'b5')`)
+		s.repair(signed, "missing Applied=3 Missing=3 Orphans=2 Overtaken=2 Repaired=2 Refused=1 a2< a6 b2<")
+		s.start()
+		s.applied("a1 a5 a6 b1 b5 b6")
+		s.await(`SELECT event_id FROM seambus_parked WHERE state = 'stale'`, "a2")
+	})
+}
