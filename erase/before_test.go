@@ -1,0 +1,29 @@
+package erase_test
+
+import (
+	"testing"
+
+	"github.com/seambus/seambus/erase"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+)
+
+func TestAGroupGetsARecordOfAnErasedEventFromBeforeItsTime(t *testing.T) {
+	t.Parallel()
+	s := newScene(t, dialecttest.SQLite(t))
+	s.start(s.box.Run)
+	s.record("a1")
+	s.awaitRows(s.shop, `SELECT event_id FROM seambus_outbox WHERE state = 3`, "a1")
+	s.did(s.billing.Exec(`INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, began_at)
+VALUES ('billing', 'customers', 0, 0, 0, 0, (unixepoch() + 3600) * 1000000)`))
+	s.did(s.shop.Exec(`DELETE FROM seambus_log`))
+	for range 2 {
+		if r := s.erase(erase.Order{Keys: []string{"a"}}, "a1", ""); !r.Complete {
+			t.Errorf("not complete: %q", r.Doubts)
+		}
+	}
+	var ids int
+	s.must(s.billing.QueryRow(`SELECT count(*) FROM seambus_inbox WHERE grp = 'billing' AND event_id = 'a1'`).Scan(&ids))
+	if ids != 1 {
+		t.Errorf("the group has %d records, want one that stops a late copy", ids)
+	}
+}
