@@ -10,7 +10,7 @@ func (c *checker) inOrder() {
 			if !o.applied() || s.applied() && s.effects[0] <= o.effects[0] {
 				continue
 			}
-			if rule := overtaking(s, o); rule != "" && !c.orphanBehindRepair(s, o) {
+			if rule := c.overtaking(s, o); rule != "" {
 				c.blame(s, InOrder, rule, "overtaken by ", o.ID)
 				break
 			}
@@ -19,7 +19,7 @@ func (c *checker) inOrder() {
 }
 
 // overtaking returns the rule, if any, that forbids to apply o while s is not applied.
-func overtaking(s, o *story) string {
+func (c *checker) overtaking(s, o *story) string {
 	switch {
 	case s.ordered(Apply) > 0: // the operator knows that it is overtaken
 		return ""
@@ -30,6 +30,8 @@ func overtaking(s, o *story) string {
 	case s.optional() && (!s.applied() || len(s.sent) > 1): // the group may skip it, or have only a late copy
 		return ""
 	case s.leftOutOfBackfill() && !s.applied() && s.is(Waiting): // the broker's copy waits behind the history, and is dropped then
+		return ""
+	case c.placeLost(s, o):
 		return ""
 	case s.applied() && !s.mayFollow(o):
 		return "applied out of order"
