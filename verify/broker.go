@@ -74,6 +74,7 @@ func (c *comparison) peek(ctx context.Context, p transport.Peeker, ordered bool)
 	ahead := make(map[lane]int64) // the highest number of the suspects that were shown
 	const waits = 0               // takes the place of a suspect's number
 	for _, s := range c.sides {
+		s.waiting = make(numbers)
 		slices.SortFunc(s.suspects, func(a, b suspect) int { return cmp.Compare(a.hash, b.hash) })
 	}
 	err := p.Peek(ctx, c.Topic, c.Group, func(msg *message.Message) {
@@ -90,6 +91,7 @@ func (c *comparison) peek(ctx context.Context, p transport.Peeker, ordered bool)
 				}
 				ahead[l] = s.suspects[i].seq
 			}
+			s.waiting.add(s.suspects[i].seq)
 			s.suspects[i].seq = waits
 			c.result.OnItsWay++
 		}

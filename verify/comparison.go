@@ -41,6 +41,7 @@ type side struct {
 	suspects     []suspect
 	latest       map[uint64]latest // by the hash of a key
 	staleInPlace numbers           // of the absent rows that follow a higher version of their key
+	waiting      numbers           // of the former suspects that the broker has shown
 	operator     *outbox.Operator  // reads payloads; nil until then
 }
 

@@ -52,3 +52,18 @@ func TestARepairGivesALostEventWhoseCopyWaitsBehindALaterEvent(t *testing.T) {
 		s.applied("a1 c1")
 	})
 }
+
+func TestARepairDoesNotOvertakeAWaitingEventFromBeforeTheGroupBegan(t *testing.T) {
+	onEachDatabase(t, func(s *scene) {
+		s.publish("a1! b1!")
+		s.start()
+		s.publish("c1")
+		s.applied("c1")
+		s.stop()
+		s.publish("a2! b2!")
+		s.services[0].Transport = backlog{s.broker, "a1"}
+		s.repair(signed, "missing Applied=1 OnItsWay=1 Missing=2 Unknown=1 Repaired=2 a2 b2")
+		s.start()
+		s.applied("a1 a2 b2 c1")
+	})
+}

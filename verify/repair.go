@@ -187,7 +187,7 @@ func (c *comparison) place(s *step, order Order) {
 func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error) {
 	turns := make(map[*side]int64)
 	err = c.findLatest(ctx, true, func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) {
-		if !c.fate(s, row, inboxstore.Receipt{}, version, fate.Broker{}).Repairable {
+		if a := c.fate(s, row, inboxstore.Receipt{}, version, fate.Broker{}); !a.Repairable && !c.comesAnyway(s, row, a) {
 			return
 		}
 		_, found := slices.BinarySearchFunc(s.suspects, row.Seq, func(a suspect, seq int64) int { return cmp.Compare(a.seq, seq) })
@@ -202,6 +202,14 @@ func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error)
 	})
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.turn, b.turn) })
 	return steps, err
+}
+
+// comesAnyway reports whether an event from before the group began waits on the broker. The group need not
+// have such an event, but it will get this one, so a repair must not overtake it. A decoder could give the
+// broker's copy another id.
+func (c *comparison) comesAnyway(s *side, row *outboxstore.Entry, a fate.Answer) bool {
+	old := row.Recorded.Before(c.known.Began) && (a.State == fate.BeforeGroup || a.State == fate.Unknown)
+	return old && s.waiting.has(row.Seq) && !c.known.Decoder
 }
 
 // payloadPage is how many events with their payloads are read at once.
