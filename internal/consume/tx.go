@@ -3,12 +3,15 @@ package consume
 import (
 	"context"
 	"database/sql"
+	"time"
 )
 
 // Transaction is the inbox transaction in which a handler runs. It is not safe for concurrent use.
 type Transaction struct {
 	Tx   *sql.Tx
 	Conn *sql.Conn // the connection of Tx; only on PostgreSQL
+	// Began is when the transaction got its connection.
+	Began time.Time
 
 	after []func()
 }

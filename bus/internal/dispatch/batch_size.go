@@ -33,7 +33,7 @@ func (w *stopwatch) add(began time.Time) {
 // times are the moving averages of a gatherer. Both are zero unless its handler uses [Each].
 type times struct {
 	call time.Duration // for one event
-	rest time.Duration // of a transaction without its calls, with the wait for a connection
+	rest time.Duration // of a transaction without its calls
 }
 
 // learn adds a transaction that has committed.
