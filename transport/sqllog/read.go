@@ -48,6 +48,9 @@ func (m *member) read(ctx context.Context) (more bool, err error) {
 		}
 	}
 	m.logStops()
+	if queries == nil && m.sharesRead(several) {
+		return m.readWithOthers(ctx, several)
+	}
 	if queries = append(slices.Collect(slices.Chunk(several, severalParts)), queries...); queries == nil {
 		return false, nil
 	}
@@ -95,6 +98,11 @@ func (m *member) readPartitions(ctx context.Context, c *sql.Conn, parts []*owner
 		e.of, pages[i] = parts[i], page{append(pages[i].msgs, e), before}
 		return nil
 	}, text, args...)
+	return m.acceptAll(parts, pages, limit, err)
+}
+
+// acceptAll takes the result of a query, and reports whether to read again at once.
+func (m *member) acceptAll(parts []*ownership, pages []page, limit int, err error) (more bool, _ error) {
 	for i, o := range parts {
 		if err != nil {
 			o.more.Store(true)

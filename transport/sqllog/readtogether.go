@@ -1,0 +1,119 @@
+package sqllog
+
+import (
+	"context"
+	"database/sql"
+	"sync"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/transport"
+)
+
+// If events are spread over many topics, a member finds only one or two with each query. So on
+// PostgreSQL, the members that have no connection of their own share their queries. A query takes no
+// locks and reads no more partitions than that of one member, so no topic holds up the others.
+
+// readTopics is readSeveral for partitions of several topics. w.n counts them from 1.
+const readTopics = `SELECT w.n, l.* FROM unnest(CAST($1 AS text[]), CAST($2 AS integer[]), CAST($3 AS bigint[]))
+  WITH ORDINALITY AS w (topic, part, next, n), LATERAL (
+  SELECT position, message_uuid, partition_key, metadata, payload,
+    (SELECT b.message_uuid FROM seambus_log b WHERE b.topic = w.topic AND b.part = w.part AND b.position = w.next - 1)
+  FROM seambus_log WHERE topic = w.topic AND part = w.part AND position >= w.next ORDER BY position LIMIT 100) AS l`
+
+// readers holds the members that wait for a shared query.
+type readers struct {
+	mu      sync.Mutex
+	waiting []*reader
+	reading bool
+}
+
+// reader is one member's part of a shared query.
+type reader struct {
+	topic string
+	parts []*ownership
+	pages []page // belong to the query until done has a result
+	done  chan error
+}
+
+func (m *member) sharesRead(parts []*ownership) bool {
+	return m.log.Name() == dialect.Postgres && m.log.kept == nil && len(parts) > 0 && len(parts) <= severalParts
+}
+
+// readWithOthers is readPartitions with a shared query.
+func (m *member) readWithOthers(ctx context.Context, parts []*ownership) (more bool, err error) {
+	for _, o := range parts {
+		o.more.Store(false)
+	}
+	own, t := &reader{m.topic.name, parts, make([]page, len(parts)), make(chan error, 1)}, m.transport
+	r := &t.readers
+	r.mu.Lock()
+	if r.reading = r.reading || t.start(t.readForAll); r.reading {
+		r.waiting = append(r.waiting, own)
+	} else {
+		own.done <- transport.ErrClosed
+	}
+	r.mu.Unlock()
+	select {
+	case err = <-own.done:
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+	return m.acceptAll(parts, own.pages, severalRows, err)
+}
+
+// take returns the readers of the next query. After nil, the next reader must start readForAll.
+func (r *readers) take() (next []*reader) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for parts := 0; len(r.waiting) > 0 && parts+len(r.waiting[0].parts) <= severalParts; r.waiting = r.waiting[1:] {
+		parts += len(r.waiting[0].parts)
+		next = append(next, r.waiting[0])
+		r.waiting[0] = nil
+	}
+	r.reading = next != nil
+	return next
+}
+
+// readForAll reads until no member is waiting. After an error it also fails those that wait, because
+// each further query could take as long to fail.
+func (t *Transport) readForAll() {
+	var err error
+	for next := t.readers.take(); next != nil; next = t.readers.take() {
+		if err == nil {
+			ctx, cancel := context.WithTimeout(t.ctx, max(t.cfg.Lease, leaveTimeout))
+			err = t.store.readFor(ctx, next)
+			cancel()
+		}
+		for _, r := range next {
+			r.done <- err
+		}
+	}
+}
+
+// readFor fills the pages of the readers.
+func (s *store) readFor(ctx context.Context, readers []*reader) error {
+	var topics []string
+	var numbers []int32
+	var nexts []int64
+	var parts []*ownership
+	var pages []*page
+	for _, r := range readers {
+		for i, o := range r.parts {
+			topics, numbers, nexts = append(topics, r.topic), append(numbers, int32(o.part)), append(nexts, o.next.Load())
+			parts, pages = append(parts, o), append(pages, &r.pages[i])
+		}
+	}
+	var n int
+	var before sql.NullString
+	return s.conn(ctx, func(ctx context.Context, c *sql.Conn) error {
+		return s.Rows(ctx, c, func(r *sql.Rows) error {
+			e := new(entry)
+			if err := r.Scan(&n, &e.position, &e.id, &e.key, &e.metadata, &e.payload, &before); err != nil {
+				return err
+			}
+			e.of = parts[n-1]
+			*pages[n-1] = page{append(pages[n-1].msgs, e), before}
+			return nil
+		}, readTopics, topics, numbers, nexts)
+	})
+}
