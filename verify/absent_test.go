@@ -77,16 +77,23 @@ func TestAnEventOfAFormerlyIgnoredTypeThatARestoreHasLostIsNotIgnored(t *testing
 			s.start(handleViewed)
 			s.await(`SELECT count(*) FROM seambus_retentions WHERE types LIKE '%"viewed":false%'`, "1")
 		}
+		// An event that still waits may be handled by the next release, so it is not known to be ignored.
+		finish := func() {
+			s.caughtUp()
+			_, err := s.in.Sweep(t.Context())
+			s.must(err)
+			s.stop()
+		}
 		s.start()
 		s.must(s.record(orders, viewed{"before"}))
 		s.publish("a1")
-		s.stop()
+		finish()
 		backup := s.column(`SELECT types FROM seambus_retentions`)
 		deploy()
 		s.want("complete Applied=1 Ignored=1")
 		s.must(s.record(orders, viewed{"after"}))
 		s.publish("a2")
-		s.stop()
+		finish()
 
 		s.exec(`UPDATE seambus_retentions SET types = $1 {all}`, backup)
 		s.exec(`DELETE FROM seambus_inbox WHERE event_id = 'after' {all}`)

@@ -204,6 +204,7 @@ func (s *scene) start(opts ...bus.SubscribeOption) {
 		return err
 	}))...)
 	s.stop = s.background(b.Run)
+	await.Receive(s, "the bus is ready", b.Ready())
 	s.await(`SELECT topic FROM seambus_retentions WHERE types IS NOT NULL`, "orders")
 }
 
