@@ -11,8 +11,16 @@ import (
 func headline() []Target {
 	const side, last = "seambus", "quarter 4"
 	return []Target{
-		{Text: "Whole path on PostgreSQL with `Handle`, relative to River", Experiment: "wholepath", Side: side, By: "river", Metric: frame.Rate, Least: 1.1},
-		{Text: "The same with `Each`", Experiment: "wholepath", Side: "seambus, Each", By: "river", Metric: frame.Rate, Least: 1.7},
+		{
+			Text: "Whole path on PostgreSQL with `Handle`, relative to River", Experiment: "wholepath", Side: side, By: "river", Metric: frame.Rate, Least: 1.1,
+			Cause: "both sides have the same two transactions and six round trips, and ours also keep order. No cost dominates the profile. Sending the outbox's " +
+				"INSERT with COMMIT gained a tenth, but `Record` could then not return its error; without the outbox's checks the gain was a twentieth; " +
+				"keeping the handles of database/sql gained nothing",
+		},
+		{
+			Text: "The same with `Each`", Experiment: "wholepath", Side: "seambus, Each", By: "river", Metric: frame.Rate, Least: 1.7,
+			Cause: "what remains is mostly the producer's transaction. The three changes named for `Handle` gained a sixth together",
+		},
 		{Text: "`Each` with a handler of 10 ms, relative to `Handle`", Experiment: "wholepath-slow", Side: "Each", By: "Handle", Metric: frame.Rate, Least: 1},
 		{
 			Text: "Median latency at 100 events/s, relative to River with its shortest cooldown", Experiment: "wholepath-quiet", Side: side,
