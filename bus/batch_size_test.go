@@ -81,6 +81,35 @@ func TestEachWithQuickCallsFillsItsBatches(t *testing.T) {
 	}
 }
 
+// If the wait counted as the cost of a transaction, a few large batches would leave connections unused.
+func TestTheWaitForAConnectionDoesNotEnlargeTheBatchesOfEach(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const keys = 40
+		f := newFlowOn(t, openDB(t))
+		b := newBus(t, newMemory(t), bus.WithInbox(f.in), bus.WithConcurrency(8))
+		sizes := make(chan int, 2*keys)
+		bus.HandleBatch(b, f.topic, "billing", func(ctx context.Context, events []placed) error {
+			sizes <- len(events)
+			return bus.Each(func(context.Context, placed) error { await.Work(10 * time.Millisecond); return nil })(ctx, events)
+		}, bus.Ignore[delivered]())
+		r := start(t, b)
+		for version := range uint64(2) { // the bus learns the times from the first
+			publishOrders(t, r, f.topic, keys, version+1)
+			for handled := 0; handled < keys; {
+				size := await.Receive(t, "a batch", sizes)
+				if handled += size; version > 0 && size > 1 {
+					t.Errorf("a batch has %d events, want 1: a transaction costs no time", size)
+				}
+			}
+			await.Virtual(time.Second)
+		}
+		if err := r.stop(); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
 func TestAnIdleSubscriptionHasFewGoroutines(t *testing.T) {
 	t.Parallel()
 	const subscriptions, most = 200, 8

@@ -5,12 +5,15 @@ import (
 	"database/sql"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/stdlib"
 
@@ -168,3 +171,52 @@ func TestTopicsShareATransactionThatWaitsForNoLock(t *testing.T) {
 	}
 	awaitColumn(t, admin, `SELECT count(*) FROM seambus_log`, strconv.Itoa(2*topics*each))
 }
+
+func TestMembersWithoutConnectionsShareTheirQueries(t *testing.T) {
+	t.Parallel()
+	testlevel.Central(t)
+	const topics = 6
+	d := dialecttest.Postgres(t)
+	admin := d.Migrated(t, dialect.SetLog)
+	db, sent := traced(t, d)
+	db.SetMaxOpenConns(4) // no member keeps one
+	tr := openQuiet(t, db, sqllog.WithPartitions(2), sqllog.WithCommitInterval(10*time.Millisecond))
+	var outs []<-chan *message.Message
+	for i := range topics {
+		outs = append(outs, subscribe(t, tr, topicNumber(i), "billing"))
+	}
+	round, published := 0, 0
+	await.That(t, "a query reads several topics", func() bool {
+		round++
+		id := func(topic, n int) string { return fmt.Sprint(topic, "-", round, "-", n) }
+		var publishing sync.WaitGroup
+		for i := range topics {
+			var msgs []*message.Message
+			for n := range i + 1 { // so the topics have different positions
+				msgs = append(msgs, newMessage(strconv.Itoa(round), id(i, n)))
+			}
+			published += len(msgs)
+			publishing.Go(func() {
+				if err := tr.Publisher().Publish(topicNumber(i), msgs...); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		publishing.Wait()
+		for i, out := range outs {
+			for n := range i + 1 {
+				msg := next(t, out)
+				if msg.UUID != id(i, n) {
+					t.Fatalf("topic %d has message %s, want %s", i, msg.UUID, id(i, n))
+				}
+				msg.Ack()
+			}
+		}
+		return round >= 10 && slices.ContainsFunc(sent.with("AS w (topic, part, next, n)"), func(args []any) bool {
+			return len(slices.Compact(topicName.FindAllString(fmt.Sprint(args), -1))) > 1
+		})
+	})
+	awaitColumn(t, admin, `SELECT CAST(sum(position) AS bigint) FROM seambus_log_positions`, strconv.Itoa(published))
+}
+
+var topicName = regexp.MustCompile(`topic-\d+`)
