@@ -17,7 +17,7 @@ const (
 
 func table(cases []testCase, results []result) string {
 	var b strings.Builder
-	b.WriteString("| fault | on | lost | doubled | out of order | stall | reported |\n|---|---|--:|--:|--:|--:|---|\n")
+	b.WriteString("| fault | on | lost | doubled | out of order | longest wait | reported |\n|---|---|--:|--:|--:|--:|---|\n")
 	for i, c := range cases {
 		cells := "? | ? | ? | ? | ?"
 		if r := results[i]; r.judged {
