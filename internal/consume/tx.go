@@ -10,7 +10,7 @@ import (
 type Transaction struct {
 	Tx   *sql.Tx
 	Conn *sql.Conn // the connection of Tx; only on PostgreSQL
-	// Began is when the transaction got its connection.
+	// Began is when BEGIN had returned, so after the wait for a connection.
 	Began time.Time
 
 	after []func()

@@ -220,3 +220,21 @@ func TestMembersWithoutConnectionsShareTheirQueries(t *testing.T) {
 }
 
 var topicName = regexp.MustCompile(`topic-\d+`)
+
+func TestAMemberReadsAloneIfTheSharedQueryHangs(t *testing.T) {
+	t.Parallel()
+	testlevel.Central(t)
+	db := dialecttest.Postgres(t).Migrated(t, dialect.SetLog)
+	db.SetMaxOpenConns(4) // no member keeps one
+	tr := openQuiet(t, db)
+	tr.HangSharedRead()
+	out := subscribe(t, tr, "orders", "billing")
+	for _, id := range []string{"1", "2"} {
+		check(t, tr.Publisher().Publish("orders", newMessage("a", id)))
+		msg := next(t, out)
+		if msg.UUID != id {
+			t.Fatalf("got message %s, want %s", msg.UUID, id)
+		}
+		msg.Ack()
+	}
+}

@@ -86,7 +86,8 @@ func (m *member) storeEach(ctx context.Context, changed []advance) (stored []int
 }
 
 // storeAtOnce is storeEach with one round trip. If events are spread over many topics, nearly each of
-// them changes another position.
+// them changes another position. The server chooses the order of the locks. If that causes a deadlock
+// with a member that takes the partitions over, one of the two repeats its round.
 func (m *member) storeAtOnce(ctx context.Context, changed []advance) (stored []int, err error) {
 	n := len(changed)
 	parts, ids := make([]int32, n), make([]string, n)

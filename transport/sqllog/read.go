@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -49,7 +50,9 @@ func (m *member) read(ctx context.Context) (more bool, err error) {
 	}
 	m.logStops()
 	if queries == nil && m.sharesRead(several) {
-		return m.readWithOthers(ctx, several)
+		if more, err = m.readWithOthers(ctx, several); !errors.Is(err, errAlone) {
+			return more, err
+		}
 	}
 	if queries = append(slices.Collect(slices.Chunk(several, severalParts)), queries...); queries == nil {
 		return false, nil

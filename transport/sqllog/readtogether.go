@@ -4,14 +4,18 @@ import (
 	"context"
 	"database/sql"
 	"sync"
+	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/transport"
 )
 
 // If events are spread over many topics, a member finds only one or two with each query. So on
-// PostgreSQL, the members that have no connection of their own share their queries. A query takes no
-// locks and reads no more partitions than that of one member, so no topic holds up the others.
+// PostgreSQL, the members that have no connection of their own share their queries. If that takes
+// long, for example because its connection is silent, each member reads alone, and so keeps its lease.
+
+// shareFor is the longest time that a member waits for a shared query.
+const shareFor = time.Second
 
 // readTopics is readSeveral for partitions of several topics. w.n counts them from 1.
 const readTopics = `SELECT w.n, l.* FROM unnest(CAST($1 AS text[]), CAST($2 AS integer[]), CAST($3 AS bigint[]))
@@ -39,7 +43,7 @@ func (m *member) sharesRead(parts []*ownership) bool {
 	return m.log.Name() == dialect.Postgres && m.log.kept == nil && len(parts) > 0 && len(parts) <= severalParts
 }
 
-// readWithOthers is readPartitions with a shared query.
+// readWithOthers is readPartitions with a shared query. It returns [errAlone] if that is too slow.
 func (m *member) readWithOthers(ctx context.Context, parts []*ownership) (more bool, err error) {
 	for _, o := range parts {
 		o.more.Store(false)
@@ -55,6 +59,8 @@ func (m *member) readWithOthers(ctx context.Context, parts []*ownership) (more b
 	r.mu.Unlock()
 	select {
 	case err = <-own.done:
+	case <-time.After(min(shareFor, t.cfg.Lease/6)):
+		err = errAlone
 	case <-ctx.Done():
 		err = ctx.Err()
 	}

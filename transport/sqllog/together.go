@@ -33,7 +33,7 @@ type guest struct {
 	done  chan error // errAlone if nothing was written
 }
 
-var errAlone = errors.New("the batch needs a transaction of its own")
+var errAlone = errors.New("the call cannot be shared with other topics")
 
 // writeBatch writes b, alone or together with the batches of other topics.
 func (t *Transport) writeBatch(b *batch, calls []*call, alone func() error) error {
