@@ -19,7 +19,7 @@ func headline() []Target {
 		},
 		{
 			Text: "The same with `Each`", Experiment: "wholepath", Side: "seambus, Each", By: "river", Metric: frame.Rate, Least: 1.7,
-			Cause: "what remains is mostly the producer's transaction. The three changes named for `Handle` gained a sixth together",
+			Cause: "each event still has the producer's transaction for itself. The three changes named for `Handle` gained a sixth together",
 		},
 		{Text: "`Each` with a handler of 10 ms, relative to `Handle`", Experiment: "wholepath-slow", Side: "Each", By: "Handle", Metric: frame.Rate, Least: 1},
 		{
@@ -37,6 +37,8 @@ func headline() []Target {
 		{
 			Text: "Processor time for an event with 200 topics, relative to one", Experiment: "topics", Side: "200 topics", By: "one topic",
 			Metric: frame.MachineCPU, Most: 1.3,
+			Cause: "topics share their writes and reads, and a member stores its positions with one statement. But each subscription still " +
+				"stores them once a second, and asks for backfills as often; writes have five times as many transactions as with one topic",
 		},
 		{
 			Text: "Median latency with 200 topics and a publisher in another process, relative to one topic", Experiment: "topics-latency",
