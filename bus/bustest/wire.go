@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -29,7 +30,7 @@ func (w *wire) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber,
 	if err != nil {
 		return nil, err
 	}
-	return &subscriber{Subscriber: s, kit: w.kit, group: cfg.Group, done: make(chan struct{})}, nil
+	return &subscriber{Subscriber: s, kit: w.kit, group: cfg.Group, done: make(chan struct{}), draining: make(chan struct{})}, nil
 }
 
 // brokerOf returns the broker from which a group receives.
@@ -101,6 +102,9 @@ type subscriber struct {
 	once  sync.Once
 	pumps sync.WaitGroup
 
+	draining  chan struct{} // closed by Drain
+	drainOnce sync.Once
+
 	topic  string
 	replay consume.Replay // nil without an inbox
 }
@@ -144,8 +148,24 @@ func (s *subscriber) pass(msg *message.Message, out chan<- *message.Message) {
 	s.kit.seen.delivered(at, msg, s.kit.moved)
 	select {
 	case out <- msg:
+		return
 	case <-s.done: // closing the member returns the message to the transport
+		return
+	case <-s.draining:
 	}
+	// The transport takes the message for delivered, so Drain would wait forever if it has no reader.
+	select {
+	case out <- msg:
+	case <-s.done:
+	case <-time.After(time.Second):
+		msg.Nack()
+	}
+}
+
+// Drain also returns a message to the transport that is not read from its channel.
+func (s *subscriber) Drain(ctx context.Context) error {
+	s.drainOnce.Do(func() { close(s.draining) })
+	return s.Subscriber.Drain(ctx)
 }
 
 // Close returns messages in flight to the transport and closes the channels.
