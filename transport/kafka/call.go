@@ -33,6 +33,13 @@ type call struct {
 	suspects []int           // messages of a batch that the broker refused; each is sent alone
 }
 
+func newCall(t *Transport, topic string, msgs []*message.Message) *call {
+	return &call{
+		transport: t, topic: t.cfg.names().Topic(topic), msgs: msgs, done: make(chan struct{}),
+		results: make([]result, len(msgs)), left: len(msgs),
+	}
+}
+
 // result is the result of a message. Only the first result counts.
 type result struct {
 	settled bool
@@ -55,26 +62,32 @@ func (c *call) publish() {
 		last = ctx.Done()
 		defer context.AfterFunc(ctx, func() { c.abandon(context.Context.Err) })()
 	}
+	for todo := range slices.Chunk(c.all(), chunkSize) {
+		c.publishChunk(todo)
+	}
+}
+
+// all returns the index of each message.
+func (c *call) all() []int {
 	all := make([]int, len(c.msgs))
 	for i := range all {
 		all[i] = i
 	}
-	for todo := range slices.Chunk(all, chunkSize) {
-		c.publishChunk(todo)
-	}
+	return all
 }
 
 // backstop is how long a call waits after the delivery timeout. Usually the client enforces that
 // timeout itself.
 const backstop = 2 * time.Second
 
+// giveUp settles all messages that the broker has not acknowledged in time.
+func (c *call) giveUp() {
+	late := fmt.Errorf("no acknowledgement within %v: %w", c.transport.cfg.DeliveryTimeout+backstop, transport.ErrUnavailable)
+	c.abandon(func(context.Context) error { return late })
+}
+
 func (c *call) publishChunk(todo []int) {
-	limit := c.transport.cfg.DeliveryTimeout + backstop
-	timer := time.AfterFunc(limit, func() {
-		late := fmt.Errorf("no acknowledgement within %v: %w", limit, transport.ErrUnavailable)
-		c.abandon(func(context.Context) error { return late })
-	})
-	defer timer.Stop()
+	defer time.AfterFunc(c.transport.cfg.DeliveryTimeout+backstop, c.giveUp).Stop()
 	for alone := false; len(todo) > 0; {
 		if alone {
 			c.send(todo[:1], false)
@@ -113,7 +126,11 @@ func (c *call) send(which []int, shared bool) {
 	interrupted, drop := context.WithCancel(context.Background())
 	defer c.onFault(drop)()
 	c.await(func() {
-		t.returnProducer(client, t.flush(interrupted, client))
+		err := t.flush(interrupted, client)
+		if errors.Is(err, context.DeadlineExceeded) {
+			c.giveUp() // before the client is closed, which would report a closed transport
+		}
+		t.returnProducer(client, err)
 		sending.Wait()
 	})
 }

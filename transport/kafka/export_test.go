@@ -8,7 +8,10 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
 	"github.com/seambus/seambus/partition"
+	"github.com/seambus/seambus/transport"
 )
 
 // Gate lets a test cut all connections of a transport to its broker, as if the process had been
@@ -143,6 +146,13 @@ func (t *Transport) Generation(group string) int32 {
 
 // Classify converts an error of the client into one of package transport.
 var Classify = classify
+
+// SendWithoutTimer sends msgs as Publish does if its timer is late.
+func (t *Transport) SendWithoutTimer(topic string, msgs ...*message.Message) []transport.Failure {
+	c := newCall(t, topic, msgs)
+	c.send(c.all(), false)
+	return c.failures()
+}
 
 // WithWatchInterval sets how often topics and partitions are checked.
 func WithWatchInterval(d time.Duration) Option {

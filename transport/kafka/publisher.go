@@ -25,10 +25,7 @@ func (p *publisher) Publish(topic string, msgs ...*message.Message) error {
 	if p.closed.Load() || p.transport.isClosed() {
 		return fmt.Errorf("kafka: publish %q: %w", topic, transport.ErrClosed)
 	}
-	c := &call{
-		transport: p.transport, topic: p.transport.cfg.names().Topic(topic), msgs: msgs, done: make(chan struct{}),
-		results: make([]result, len(msgs)), left: len(msgs),
-	}
+	c := newCall(p.transport, topic, msgs)
 	done := p.transport.board.Try(topic, "", "publish")
 	c.publish()
 	failures := c.failures()

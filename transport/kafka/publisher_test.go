@@ -240,10 +240,15 @@ func TestFrozenBrokerIsErrUnavailable(t *testing.T) {
 		c.fake.SleepControl(func() { <-t.Context().Done() })
 		return nil, nil, false
 	})
-	result := make(chan error, 1)
+	result := make(chan error, 2)
 	go func() { result <- tr.Publisher().Publish(topic, keyed("k", "1"), keyed("k", "2")) }()
-	if err := await.Receive(t, "Publish returns", result); !errors.Is(err, transport.ErrUnavailable) {
-		t.Errorf("got %v, want ErrUnavailable", err)
+	go func() { // the flush has the same limit as the call, and may be the first to notice it
+		result <- &transport.PublishError{Topic: topic, Failures: tr.SendWithoutTimer(topic, keyed("l", "1"), keyed("l", "2"))}
+	}()
+	for range cap(result) {
+		if err := await.Receive(t, "Publish returns", result); !errors.Is(err, transport.ErrUnavailable) || errors.Is(err, transport.ErrClosed) {
+			t.Errorf("got %v, want only ErrUnavailable", err)
+		}
 	}
 	if err := kafka.Classify(kgo.ErrRecordTimeout); !errors.Is(err, transport.ErrUnavailable) {
 		t.Errorf("%v is not ErrUnavailable", err)
