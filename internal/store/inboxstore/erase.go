@@ -14,9 +14,8 @@ import (
 // messages may be unpublished, EraseEvent does nothing unless unhandled is true.
 func (s *Store) EraseEvent(ctx context.Context, tx *sql.Tx, p *Parked, unhandled bool, by, why string) (done bool, err error) {
 	err = s.Change(ctx, tx, p, EraseUnhandled, func(r Record) error {
-		var returned bool
-		if err := s.Row(ctx, tx, `SELECT EXISTS (SELECT 1 FROM seambus_inbox WHERE `+isEvent+` AND returned IS NOT NULL)`,
-			p.Group, p.Source, p.ID, p.Topic).Scan(&returned); err != nil {
+		returned, err := s.HasReturned(ctx, tx, p.Event())
+		if err != nil {
 			return err
 		}
 		open := returned || EraseUnhandled.AllowedIn(r.State)
@@ -30,7 +29,7 @@ func (s *Store) EraseEvent(ctx context.Context, tx *sql.Tx, p *Parked, unhandled
 			return err
 		}
 		var noted bool
-		err := s.Row(ctx, tx, `SELECT EXISTS (SELECT 1 FROM seambus_audit WHERE `+isEvent+` AND action = 'erase')`,
+		err = s.Row(ctx, tx, `SELECT EXISTS (SELECT 1 FROM seambus_audit WHERE `+isEvent+` AND action = 'erase')`,
 			p.Group, p.Source, p.ID, p.Topic).Scan(&noted)
 		if err != nil || noted && !open {
 			return err

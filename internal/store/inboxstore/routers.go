@@ -79,6 +79,13 @@ func (s *Store) Returned(ctx context.Context, e Event) (messages []byte, err err
 	return messages, err
 }
 
+// HasReturned reports whether [Store.KeepReturned] has stored something for e.
+func (s *Store) HasReturned(ctx context.Context, tx *sql.Tx, e Event) (stored bool, err error) {
+	err = s.Row(ctx, tx, `SELECT EXISTS (SELECT 1 FROM seambus_inbox WHERE `+isEvent+` AND returned IS NOT NULL)`,
+		e.Group, e.Source, e.ID, e.Topic).Scan(&stored)
+	return stored, err
+}
+
 // DropReturned deletes what [Store.KeepReturned] has stored for e.
 func (s *Store) DropReturned(ctx context.Context, tx *sql.Tx, e Event) error {
 	_, err := s.Exec(ctx, tx, `UPDATE seambus_inbox SET returned = NULL WHERE `+isEvent, e.Group, e.Source, e.ID, e.Topic)
