@@ -74,9 +74,9 @@ func Of(f *Facts) Answer {
 		return a
 	case g.Retired && (f.Record == "" || f.Record == RecordTrying):
 		return Answer{State: Retired}
-	case f.Record == RecordTrying && e.Row == "" && !f.Broker.Has:
+	case f.Record == RecordTrying && !f.Broker.Has:
 		// A count of attempts does not contain the event, and a restore brings back those of finished events.
-		const why = "the group has tried it, but no outbox here has it: it gets another attempt only if the broker still has it"
+		const why = "the group has tried it, and it gets another attempt if the broker still has it: run `seambus verify`"
 		return Answer{State: Unknown, Kind: f.Record, Reason: why, Open: true}
 	case f.Record != "":
 		return Answer{State: OnItsWay, Kind: f.Record, Reason: "it waits for an attempt", Open: true}

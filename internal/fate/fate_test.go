@@ -30,7 +30,7 @@ func TestAnswersForAPublishedEventWithoutARecord(t *testing.T) {
 		"due after the group began":   {func(f *Facts) { f.Group.Began, f.Event.Published = ago(5), now }, Unknown, true, false},
 		"the group has never run":     {func(f *Facts) { f.Group.Began = time.Time{} }, Unknown, true, false},
 		"no outbox has it":            {func(f *Facts) { f.Event = Event{} }, Unknown, true, false},
-		"tried":                       {func(f *Facts) { f.Record, f.Broker = RecordTrying, Broker{} }, OnItsWay, true, false},
+		"tried":                       {func(f *Facts) { f.Record, f.Broker = RecordTrying, Broker{} }, Unknown, true, false},
 		"tried, and in no outbox":     {func(f *Facts) { f.Record, f.Event, f.Broker = RecordTrying, Event{}, Broker{} }, Unknown, true, false},
 		"tried, and on the broker":    {func(f *Facts) { f.Record, f.Event, f.Broker = RecordTrying, Event{}, Broker{Has: true} }, OnItsWay, true, false},
 		"parked, and in no outbox":    {func(f *Facts) { f.Record, f.Event = "ready", Event{} }, OnItsWay, true, false},
