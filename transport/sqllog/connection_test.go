@@ -206,3 +206,34 @@ func TestSubscriptionMayEndDuringDrain(t *testing.T) {
 		}
 	})
 }
+
+func TestSlowRoundDoesNotCostThePositionsAtTheEnd(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetLog)
+		tr, err := sqllog.New(t.Context(), db, sqllog.WithLease(time.Hour), sqllog.WithCommitInterval(time.Hour), sqllog.WithLogger(logger()))
+		check(t, err)
+		defer func() { check(t, tr.Close()) }()
+		sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing"})
+		check(t, err)
+		out, err := sub.Subscribe(t.Context(), "orders")
+		check(t, err)
+		check(t, tr.Publisher().Publish("orders", newMessage("a", "1")))
+		receive(t, out, "1")
+
+		blocker, err := d.Open(t).BeginTx(t.Context(), nil)
+		check(t, err)
+		_, err = blocker.Exec(`UPDATE seambus_log_members SET member = member`)
+		check(t, err)
+		go func() {
+			await.Work(1500 * time.Millisecond)
+			_ = blocker.Rollback()
+		}()
+		tr.Renew()
+		await.That(t, "a round has begun", tr.Renewing)
+		check(t, sub.Drain(t.Context()))
+		if lag, err := tr.Lag(t.Context(), "orders", "billing"); lag != 0 || err != nil {
+			t.Errorf("after Drain %d messages are left, %v", lag, err)
+		}
+	})
+}
