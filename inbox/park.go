@@ -89,6 +89,9 @@ func (in *Inbox) giveUp(ctx context.Context, tx *sql.Tx, p *store.Parked, r stor
 	if !stored && store.Replay.AllowedIn(r.State) {
 		return false, in.keepPlace(ctx, tx, p, r)
 	}
+	if !stored && consume.From(ctx) != nil { // the subscription would acknowledge the event
+		return false, in.refuseUnpublished(ctx, tx, p.Event())
+	}
 	if !stored {
 		return false, nil
 	}
@@ -194,7 +197,12 @@ func (in *Inbox) Delay(msg *message.Message, d time.Duration) (parked bool, err 
 }
 
 func (in *Inbox) delay(ctx context.Context, p *store.Parked, w *consume.Waiting, d time.Duration) error {
-	if err := in.transactFenced(ctx, func(tx *sql.Tx) error { return in.store.Delay(ctx, tx, p, w, d) }); err != nil {
+	if err := in.transactFenced(ctx, func(tx *sql.Tx) error {
+		if err := in.store.Delay(ctx, tx, p, w, d); err != nil {
+			return err
+		}
+		return in.refuseUnpublished(ctx, tx, p.Event())
+	}); err != nil {
 		return err
 	}
 	if handled, err := in.store.Overtook(ctx, p.Event()); err != nil || !handled {

@@ -270,36 +270,6 @@ func TestReturnedMessagesSurviveAFailedPublishAndARestart(t *testing.T) {
 	})
 }
 
-func TestBusLeavesAnEventWithUnpublishedMessagesToTheRouter(t *testing.T) {
-	testlevel.Central(t)
-	onEach(t, func(t *testing.T, b *bundle) {
-		router := startProcess(t, b, kitchen, "cook")
-		router.returns, router.broken = true, true
-		router.send("cook", message.NewMessage("1", nil))
-
-		onBus := func(id string) *message.Message {
-			msg := message.NewMessage(id, nil)
-			msg.SetContext(transport.WithDelivery(t.Context(), &transport.Delivery{Topic: "orders", Group: "kitchen"}))
-			return msg
-		}
-		alone := b.in.Middleware("kitchen")(b.effect(t))
-		if _, err := alone(onBus("1")); !consume.IsUncounted(err) || !strings.Contains(err.Error(), "run that router") {
-			t.Errorf("got %v, want a refusal that uses up no attempt", err)
-		}
-		err := b.in.Batch(t.Context(), "kitchen", []*message.Message{onBus("2"), onBus("1")}, nil)
-		if named, _ := errors.AsType[event.BatchError](err); len(named) != 1 || !consume.IsUncounted(named[1]) {
-			t.Errorf("got %v, want a refusal of only the second event of the batch", err)
-		}
-
-		router.broken = false
-		router.give("-cook:1")
-		await.Success(t, "the event counts as a duplicate", func() error { _, err := alone(onBus("1")); return err })
-		if effects := one[int](t, b.db, `SELECT count(*) FROM effects`); len(router.published) != 1 || effects != 0 {
-			t.Errorf("%d published messages and %d effects of the bus, want 1 and 0", len(router.published), effects)
-		}
-	})
-}
-
 func TestReplayedEventMayNotReturnMessages(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, 1)

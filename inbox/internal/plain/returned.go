@@ -15,7 +15,8 @@ import (
 	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
-// dropTimeout limits the deletion of published messages. After an error they are deleted with their id.
+// dropTimeout limits the deletion of published messages. After an error they are deleted with their id,
+// and until then a bus refuses a copy of the event.
 const dropTimeout = 10 * time.Second
 
 // Returned keeps the messages that handlers return. A router publishes them after the commit. If that
