@@ -191,7 +191,7 @@ func (r *inboxReader) trying(t inbox.Trying) {
 		}
 		e.records[groupIn{r.in, t.Group}] = fate.RecordTrying
 		r.failures(e, t.Group, t.History)
-		r.add(e, t.Group, time.Time{}, Waiting, "for its next attempt, after "+count(t.Attempts, "attempt"))
+		r.add(e, t.Group, time.Time{}, Waiting, "on the broker, unless it is lost, after "+count(t.Attempts, "attempt"))
 	}
 }
 
