@@ -15,6 +15,8 @@ const (
 	pollEvery = 500 * time.Millisecond
 	// syncEvery limits how far the table of orders is behind the journal.
 	syncEvery = 2 * time.Second
+	// lastSyncWithin limits how long the last Sync delays a shutdown.
+	lastSyncWithin = 10 * time.Second
 	// History is the number of changes that are kept for clients that reconnect.
 	History = 1024
 )
@@ -62,7 +64,7 @@ func (b *Board) Follow(ctx context.Context, to Audience, log *slog.Logger) error
 
 // end synchronises the table once more, so that the next start has less to do.
 func (b *Board) end(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, syncEvery)
+	ctx, cancel := context.WithTimeout(ctx, lastSyncWithin)
 	defer cancel()
 	return b.Sync(ctx)
 }
