@@ -240,7 +240,7 @@ func TestGivenUpEventIsLoggedWithoutItsPayload(t *testing.T) {
 			return bus.Permanent(errors.New("no such order"))
 		}, bus.Ignore[delivered]())
 		r := start(t, b)
-		if err := b.Publish(t.Context(), topic, placed{OrderID: 7, N: 4711}); err != nil {
+		if err := b.Publish(t.Context(), topic, placed{OrderID: 7, N: 4711471147114}); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
@@ -252,7 +252,7 @@ func TestGivenUpEventIsLoggedWithoutItsPayload(t *testing.T) {
 				t.Errorf("%q is missing in the log: %s", want, log.String())
 			}
 		}
-		if strings.Contains(log.String(), "4711") {
+		if strings.Contains(log.String(), "4711471147114") {
 			t.Errorf("the log has the payload: %s", log.String())
 		}
 	})

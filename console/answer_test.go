@@ -105,7 +105,7 @@ func TestRunningSagaInstancesAreListedInPagesWithoutTheirState(t *testing.T) {
 			for _, row := range regexp.MustCompile(`k\d\d</a></td><td>saga\d`).FindAllString(page, -1) {
 				seen[row]++
 			}
-			if !strings.Contains(page, "stock <time") || strings.Contains(page, "2032") || strings.Contains(page, "Elm") {
+			if !strings.Contains(page, "stock <time") || strings.Contains(page, "2032-01-02") || strings.Contains(page, "Elm") {
 				t.Fatalf("want the next deadline, and no state:\n%s", page)
 			}
 			link = ""

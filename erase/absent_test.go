@@ -22,6 +22,7 @@ func TestNoEventWaitsForARetiredGroup(t *testing.T) {
 		s.record("z1")
 		s.awaitHandled("old", "z1")
 		s.awaitHandled("mail", "z1")
+		s.awaitRows(s.billing, `SELECT topic FROM seambus_retentions WHERE grp = 'old' AND topic <> ''`, "customers")
 		stopOld()
 		stopMail()
 		s.record("a1")

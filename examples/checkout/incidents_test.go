@@ -194,7 +194,7 @@ func (m *market) setDeadlines(db *sql.DB) {
 	m.place(0, storyOrders/2)
 	m.awaitCount(db, storyOrders/2, `seambus_sagas`)
 	m.awaitPublished(s.box)
-	m.awaitCount(db, len(s.bus.Describe().Subscriptions), `seambus_retentions WHERE topic <> ''`)
+	m.awaitCount(db, len(s.bus.Describe().Subscriptions), `seambus_retentions WHERE topic <> '' AND types IS NOT NULL`)
 	s.stop()
 	_, err := db.Exec(`UPDATE seambus_retentions SET began_at = ?`, m.began.Add(-time.Hour).UnixMicro()) // before the first order
 	must(m.t, err)

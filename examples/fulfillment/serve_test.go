@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/examples/fulfillment/contract"
 	"github.com/seambus/seambus/examples/fulfillment/monolith"
 	"github.com/seambus/seambus/examples/fulfillment/report"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -82,9 +83,7 @@ func TestServesUntilInterrupted(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := do(t, r); got != http.StatusOK {
-			t.Errorf("%s: status %d", path, got)
-		}
+		await.That(t, path+" answers with status 200", func() bool { return do(t, r) == http.StatusOK })
 	}
 	if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)

@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -149,12 +149,16 @@ func (b *ownBrokers) inSync(topic string) bool {
 	return true
 }
 
-// freeAddress returns an address with a port that the system does not use for outgoing connections.
-// So a broker can use it again after a restart.
+// portsTried counts the ports that freeAddress has tried. No two brokers get the same one, because a
+// broker does not listen before its start and during a restart.
+var portsTried atomic.Int64
+
+// freeAddress returns an address with a port that neither outgoing connections nor the tests of NATS
+// use. So a broker can use it again after a restart.
 func freeAddress(t *testing.T) string {
 	t.Helper()
 	for {
-		address := fmt.Sprintf("127.0.0.1:%d", 12000+rand.IntN(8000))
+		address := fmt.Sprintf("127.0.0.1:%d", 15000+(int64(os.Getpid())*100+portsTried.Add(1))%5000)
 		if l, err := net.Listen("tcp", address); err == nil {
 			l.Close()
 			return address

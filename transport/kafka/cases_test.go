@@ -62,6 +62,7 @@ func (c *cluster) names(t *testing.T) (topic *event.Topic, dead string) {
 		if resp, err := c.admin.CreateTopic(t.Context(), 1, 1, nil, n); err != nil || resp.Err != nil {
 			t.Fatal(err, resp.Err)
 		}
+		c.awaitTopic(t, n)
 	}
 	return event.NewTopic(name, placed{}), dead
 }

@@ -106,7 +106,20 @@ func (c *cluster) mustTopic(t testing.TB, partitions int32) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	c.awaitTopic(t, name)
 	return name
+}
+
+// awaitTopic waits until the broker knows a new topic. It learns of it later than the controller.
+func (c *cluster) awaitTopic(t testing.TB, name string) {
+	t.Helper()
+	await.Success(t, "the broker knows the topic", func() error {
+		configs, err := c.admin.DescribeTopicConfigs(t.Context(), name)
+		if err != nil {
+			return err
+		}
+		return configs[0].Err
+	})
 }
 
 // quick sets short intervals, so that a member notices a rebalance soon. The session is long, so

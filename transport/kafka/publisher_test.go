@@ -111,6 +111,7 @@ func TestLimitOfATopicIsNamed(t *testing.T) {
 	if _, err := c.admin.CreateTopic(t.Context(), 1, 1, map[string]*string{"max.message.bytes": &limit}, name); err != nil {
 		t.Fatal(err)
 	}
+	c.awaitTopic(t, name)
 	tr := c.open(t)
 	big := keyed("b", "big")
 	big.Payload = make([]byte, 3000)

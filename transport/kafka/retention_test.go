@@ -22,6 +22,7 @@ func TestRetentionIsTheTopicsOwn(t *testing.T) {
 		if _, err := c.admin.CreateTopic(t.Context(), 1, 1, map[string]*string{tc.setting: &tc.value}, name); err != nil {
 			t.Fatal(err)
 		}
+		c.awaitTopic(t, name)
 		if got, err := tr.Retention(t.Context(), name); err != nil || got != tc.want {
 			t.Errorf("%s=%s: %v, %v; want %v", tc.setting, tc.value, got, err, tc.want)
 		}

@@ -85,10 +85,16 @@ func TestLostEndIsFoundLaterIfNoConsumerCanBeCreated(t *testing.T) {
 	s.Config.MaxConsumers = 1
 	_, err := tr.js.UpdateStream(t.Context(), s.Config)
 	must(t, err)
-	taken, err := s.consumer(t.Context(), jetstream.ConsumerConfig{})
-	must(t, err)
+	var taken *consumer
+	await.Success(t, "the only consumer is taken", func() (err error) {
+		taken, err = s.consumer(t.Context(), jetstream.ConsumerConfig{})
+		return err
+	})
 	subscribe(t, tr).Close()
 	taken.close()
+	s.Config.MaxConsumers = -1 // the server may still count that consumer
+	_, err = tr.js.UpdateStream(t.Context(), s.Config)
+	must(t, err)
 	subscribe(t, tr)
 	awaitLoss(t, tr, "lost its end")
 }

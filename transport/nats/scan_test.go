@@ -10,6 +10,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -72,6 +73,14 @@ func TestMemberThatLeavesMovesItsIdlePartitions(t *testing.T) {
 	publish(t, tr, "a1")
 	b.next("a1").Ack()
 	must(t, b.Drain(t.Context()))
+	await.That(t, "a member that leaves has moved them", func() bool { // it does not wait long for a slow server
+		g, _, err := tr.look(t.Context(), "orders", "billing")
+		if err == nil && !slices.ContainsFunc(g.Partitions, func(p slot) bool { return p.Next < 2 }) {
+			return true
+		}
+		subscribe(t, tr).Close()
+		return false
+	})
 	must(t, ordersStream(t, tr).api.Purge(t.Context()))
 	subscribe(t, tr).Close()
 	if got := tr.Incidents(); got != nil {

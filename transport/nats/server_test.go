@@ -5,12 +5,12 @@ package nats
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -53,10 +53,14 @@ func newServerWith(t *testing.T, jetstream, conf string) *server {
 	return s
 }
 
-// freeAddress avoids the ports of outgoing connections, which could take it during a restart.
+// portsTried counts the ports that freeAddress has tried. No two servers get the same one, because a
+// server does not listen before its start and during a restart.
+var portsTried atomic.Int64
+
+// freeAddress avoids the ports of outgoing connections and of Kafka's tests, which could take it during a restart.
 func freeAddress(t *testing.T) (address string) {
 	await.Success(t, "a free port", func() error {
-		address = fmt.Sprint("127.0.0.1:", 10000+rand.N(10000))
+		address = fmt.Sprint("127.0.0.1:", 10000+(int64(os.Getpid())*100+portsTried.Add(1))%5000)
 		l, err := net.Listen("tcp", address)
 		if err != nil {
 			return err
