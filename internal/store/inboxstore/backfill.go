@@ -68,6 +68,15 @@ func (s *Store) Backfills(ctx context.Context) ([]Backfill, error) {
 	}, `SELECT grp, topic, {micros since} FROM seambus_held WHERE partition_key = $1 ORDER BY grp, topic`, everyKey)
 }
 
+// LockSQLite takes SQLite's write lock. Call it first in a transaction that reads before it writes:
+// after a read, SQLite refuses the lock instead of waiting for it.
+func (s *Store) LockSQLite(ctx context.Context, tx *sql.Tx) (err error) {
+	if !s.Shared() {
+		_, err = s.Exec(ctx, tx, `DELETE FROM seambus_backfills WHERE 1 = 0`)
+	}
+	return err
+}
+
 // BeginBackfill reserves numbers for past events and holds all keys of the topic for the group. It
 // replaces the record of an earlier backfill, which must have ended.
 func (s *Store) BeginBackfill(ctx context.Context, tx *sql.Tx, group, topic string) (b Backfill, err error) {
