@@ -11,6 +11,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
@@ -143,6 +144,31 @@ func TestAttemptsWithoutAResultAreCounted(t *testing.T) {
 			if _, n, err := store.Interrupted(t.Context(), k); err != nil || n != tc.want {
 				t.Errorf("%s: %d attempts without a result, want %d: %v", name, n, tc.want, err)
 			}
+		}
+	})
+}
+
+// The bus gives back only an attempt that Begin has reported.
+func TestAttemptThatIsCountedDuringAShutdownIsReported(t *testing.T) {
+	onEach(t, func(t *testing.T, b *bundle) {
+		attempts, k := b.in.Attempts(), middleware.Key{Group: "billing", Topic: "orders", Source: "shop", ID: "1"}
+		reported, err := attempts.Begin(t.Context(), k)
+		must(t, err)
+		blocker, err := b.db.Begin()
+		must(t, err)
+		_, err = blocker.Exec(`UPDATE seambus_attempts SET attempts = attempts`)
+		must(t, err)
+		ctx, shutDown := context.WithCancel(t.Context())
+		go func() {
+			await.Work(200 * time.Millisecond) // Begin waits for the lock
+			shutDown()
+			_ = blocker.Rollback()
+		}()
+		if _, err := attempts.Begin(ctx, k); err == nil {
+			reported++
+		}
+		if n, err := attempts.Begin(t.Context(), k); err != nil || n != reported+1 {
+			t.Errorf("the next attempt is number %d (%v), want %d", n, err, reported+1)
 		}
 	})
 }
