@@ -12,8 +12,6 @@ import (
 )
 
 const (
-	// A statement waits for a lock if the server lists it lockChecks times in a row.
-	lockChecks    = 5
 	lockCheckEach = 10 * time.Millisecond
 	// longestOverlap ends an overlap whose second delivery waits for something else than the database,
 	// such as a limit of concurrency.
@@ -80,7 +78,7 @@ func (o *order) awaitEndOrLock(d *delivery) {
 		}
 		seen := make(map[string]int)
 		for _, statement := range waiting {
-			if seen[statement] = before[statement] + 1; seen[statement] == lockChecks {
+			if seen[statement] = before[statement] + 1; seen[statement] == o.kit.server.sql.sightings {
 				return
 			}
 		}

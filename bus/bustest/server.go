@@ -35,19 +35,23 @@ type serverSQL struct {
 	enter        []string
 	// waiting lists the statements of the kit that may wait for a lock.
 	waiting string
+	// sightings is how often in a row a statement must be listed to count as waiting.
+	sightings int
 }
 
 var serverStatements = map[dialect.Name]serverSQL{
 	dialect.Postgres: {
 		create: `CREATE SCHEMA {name}`, drop: `DROP SCHEMA {name} CASCADE`,
 		// With public in the path, the kit would find the real tables of a developer's database.
-		enter:   []string{`SET search_path = {name}`, `SET application_name = {name}`},
-		waiting: `SELECT concat(pid, query) FROM pg_stat_activity WHERE application_name LIKE '{name}%' AND wait_event_type = 'Lock'`,
+		enter:     []string{`SET search_path = {name}`, `SET application_name = {name}`},
+		waiting:   `SELECT concat(pid, query) FROM pg_stat_activity WHERE application_name LIKE '{name}%' AND wait_event_type = 'Lock'`,
+		sightings: 5,
 	},
 	dialect.MySQL: {
 		create: `CREATE DATABASE {name}`, drop: `DROP DATABASE {name}`, enter: []string{`USE {name}`},
 		// InnoDB's own tables of locks need the right PROCESS, and are stale while they are polled.
-		waiting: `SELECT concat(id, info) FROM information_schema.processlist WHERE db LIKE '{name}%' AND info IS NOT NULL`,
+		waiting:   `SELECT concat(id, info) FROM information_schema.processlist WHERE db LIKE '{name}%' AND info IS NOT NULL`,
+		sightings: 150, // a slow statement looks the same as one that waits
 	},
 }
 
