@@ -45,8 +45,24 @@ func (p *path) handlerOutage(ctx context.Context) error {
 		return err
 	}
 	_, err := p.orders(ctx, 0, p.cfg.Orders, 0)
+	if err == nil {
+		err = p.awaitPublished(ctx, min(p.cfg.Orders, outage.Keys)) // fewer keys could use up their attempts before the outage is noticed
+	}
 	if err = errors.Join(err, p.bus.Resume(p.topic, Group)); err != nil {
 		return err
 	}
 	return sleep(ctx, p.cfg.For/time.Duration(p.cfg.Scale))
+}
+
+// awaitPublished waits for n published events, at most for as long as patience.
+func (p *path) awaitPublished(ctx context.Context, n int) error {
+	for began := time.Now(); time.Since(began) < patience; {
+		if c, err := p.tables.count(ctx); err != nil || c.Published >= int64(n) {
+			return err
+		}
+		if err := sleep(ctx, 20*time.Millisecond); err != nil {
+			return err
+		}
+	}
+	return nil
 }
