@@ -46,16 +46,17 @@ func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int)
 		ended := make(chan error, 1)
 		go func() { ended <- s.Run(ctx) }()
 		<-s.Bus().Ready()
+		kept := subscriptions
+		if d.Name == dialect.Postgres {
+			kept += 2 // the relay and the transport listen
+		}
+		await.That(t, "subscriptions and listeners keep their connections", func() bool { return dialect.ConnectionsOf(db).Kept() == kept })
 		for n := range events {
 			if err := s.Bus().Publish(t.Context(), topic, placed{int64(n)}); err != nil {
 				t.Fatal(err)
 			}
 		}
-		handlers := connections - free - subscriptions
-		if d.Name == dialect.Postgres {
-			handlers -= 2 // the relay and the transport listen
-		}
-		for range handlers {
+		for range connections - free - kept {
 			await.Receive(t, "a handler runs on each free connection", called)
 		}
 		published := make(chan error, 1)

@@ -1,10 +1,8 @@
 package outbox_test
 
 import (
-	"bytes"
 	"context"
 	"database/sql"
-	"log/slog"
 	"net/url"
 	"strings"
 	"testing"
@@ -14,17 +12,6 @@ import (
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
 )
-
-// firstLine is a log writer that sends its first line to a channel.
-type firstLine chan string
-
-func (l firstLine) Write(p []byte) (int, error) {
-	select {
-	case l <- string(bytes.Clone(p)):
-	default:
-	}
-	return len(p), nil
-}
 
 // If row-level security is on and no policy names the user, PostgreSQL returns no rows and no
 // error.
@@ -65,13 +52,13 @@ func TestHiddenRowsAreReported(t *testing.T) {
 	// With a policy for inserts a process may record events. The relay must not publish them if it
 	// may not mark them, because it would send them again and again.
 	run("CREATE POLICY records ON seambus_outbox FOR INSERT WITH CHECK (true)", "CREATE POLICY reads ON seambus_outbox FOR SELECT USING (true)")
-	f, log := newFake(), make(firstLine, 1)
-	box := newBox(t, db, f, outbox.WithLogger(slog.New(slog.NewTextHandler(log, nil))))
+	f, log := newFake(), new(journal)
+	box := newBox(t, db, f, logged(log))
 	check(t, box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, notes, note{Key: "k"}) }))
 	stop := start(t, t.Context(), box)
-	if line := <-log; !strings.Contains(line, "row-level security hides the rows of seambus_outbox from this user (update)") {
-		t.Errorf("the relay reports %s", line)
-	}
+	await.That(t, "the relay reports the hidden rows", func() bool {
+		return log.has("row-level security hides the rows of seambus_outbox from this user (update)")
+	})
 	run("CREATE POLICY marks ON seambus_outbox FOR UPDATE USING (true)", "CREATE POLICY leases ON seambus_outbox_leases TO "+role+" USING (true)")
 	f.await(t, 1)
 	check(t, stop())

@@ -30,6 +30,16 @@ func next(t *testing.T, of dialect.Dialect, set, name string) []dialect.Migratio
 	}[set]
 	var text strings.Builder
 	for _, table := range tables {
+		if of.Name() == dialect.MySQL { // the migrator repeats the whole step if a table is in use
+			fmt.Fprintf(&text, `SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = '%[1]s' AND column_name = 'later'), 'DO 0', 'ALTER TABLE %[1]s
+	ADD COLUMN later VARCHAR(10) NOT NULL DEFAULT ''x'', ADD COLUMN more INTEGER, ADD INDEX %[1]s_later (later)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+`, table)
+			continue
+		}
 		kind := "VARCHAR(10)"
 		if of.Name() == dialect.SQLite {
 			kind = "TEXT"
@@ -37,7 +47,7 @@ func next(t *testing.T, of dialect.Dialect, set, name string) []dialect.Migratio
 		fmt.Fprintf(&text, "ALTER TABLE %s ADD COLUMN later %s NOT NULL DEFAULT 'x';\nALTER TABLE %s ADD COLUMN more INTEGER;\n", table, kind, table)
 		fmt.Fprintf(&text, "CREATE INDEX %s_later ON %s (later);\n", table, table)
 	}
-	fmt.Fprintf(&text, "CREATE TABLE seambus_later_%s (x INTEGER);\n", set)
+	fmt.Fprintf(&text, "CREATE TABLE IF NOT EXISTS seambus_later_%s (x INTEGER);\n", set)
 	version := len(steps) + 1
 	return append(steps, dialect.Migration{Version: version, Name: fmt.Sprintf("%04d_%s", version, name), SQL: text.String()})
 }

@@ -21,16 +21,16 @@ func TestIdleRelayDeletesTheRowsOfOtherRelays(t *testing.T) {
 		for _, box := range []*outbox.Outbox{idle, busy} {
 			start(t, t.Context(), box)
 		}
+		var other int // a range that does not belong to the owner of the first one
 		await.That(t, "the relays share the keys", func() bool {
 			idle.Committed()
 			busy.Committed()
 			var owners, leased int
-			check(t, db.QueryRow("SELECT count(DISTINCT owner), count(*) FROM seambus_outbox_leases WHERE owner <> ''").Scan(&owners, &leased))
+			check(t, db.QueryRow(`SELECT count(DISTINCT owner), count(*),
+  coalesce(min(CASE WHEN owner <> (SELECT owner FROM seambus_outbox_leases WHERE range_id = 0) THEN range_id END), 0)
+FROM seambus_outbox_leases WHERE owner <> ''`).Scan(&owners, &leased, &other))
 			return owners == 2 && leased == 16
 		})
-		var other int
-		check(t, db.QueryRow(`SELECT min(range_id) FROM seambus_outbox_leases
-WHERE owner <> (SELECT owner FROM seambus_outbox_leases WHERE range_id = 0)`).Scan(&other))
 		for i := range 3 {
 			execute(t, db, fmt.Sprintf(`INSERT INTO seambus_outbox (event_id, source, topic, type, partition_key, payload, shard)
 VALUES ('%d', 's', 'notes', 'note.taken', 'a', '{}', %d)`, i, other*64))

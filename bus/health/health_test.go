@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -55,12 +56,15 @@ func ask(t *testing.T, h http.Handler, path string, want int) (body, []string) {
 	return b, parts
 }
 
+// late matches a check that has missed its deadline, whether or not it has returned.
+var late = regexp.MustCompile(`no answer in time|deadline exceeded`)
+
 // patient repeats a request as long as a component does not answer in time. On a busy test machine
 // this can happen although the component works.
 func patient(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer := httptest.NewRecorder()
-		for h.ServeHTTP(answer, r); strings.Contains(answer.Body.String(), "no answer in time"); h.ServeHTTP(answer, r) {
+		for h.ServeHTTP(answer, r); late.MatchString(answer.Body.String()); h.ServeHTTP(answer, r) {
 			answer = httptest.NewRecorder()
 		}
 		w.WriteHeader(answer.Code)

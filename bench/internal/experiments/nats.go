@@ -84,8 +84,9 @@ func (p pausedStart) Subscribe(ctx context.Context, topic string) (messages <-ch
 		if err == nil {
 			messages, err = p.Subscriber.Subscribe(ctx, topic)
 		}
-		if err == nil {
-			_, err = js.PauseConsumer(ctx, "seambus_"+topic, "bench", time.Now().Add(time.Second)) // ResumeConsumer would not wake it
+		// Only the end of a pause wakes the consumer. ResumeConsumer does not, nor does a time that has passed.
+		for answer := new(jetstream.ConsumerPauseResponse); err == nil && !answer.Paused; {
+			answer, err = js.PauseConsumer(ctx, "seambus_"+topic, "bench", time.Now().Add(time.Second))
 		}
 		return err
 	})

@@ -163,7 +163,9 @@ func TestBrowserCopiesATest(t *testing.T) {
 	s.User = console.User{Reads: true}
 	s.Die("41-2", "41", "no warehouse")
 	b := openConsole(t, 1200)
-	b.run(chromedp.Navigate(s.URL+"event?id=41-2"), chromedp.Click(`a[href*=payload]`), chromedp.Click(`.test summary`), chromedp.Click(`.test pre`))
+	b.run(chromedp.Navigate(s.URL+"event?id=41-2"), chromedp.Click(`a[href*=payload]`))
+	b.is("the page has a test", `document.querySelector(".test summary")`) // the stylesheet moves what is clicked next
+	b.run(chromedp.Click(`.test summary`), chromedp.Click(`.test pre`))
 	b.is("a click selects the whole test", `getSelection().toString().trim().startsWith("package events_test") && getSelection().toString().trim().endsWith("}")`)
 	b.quiet()
 }
@@ -175,6 +177,7 @@ func TestBrowserSearchesAllEventsOfAKey(t *testing.T) {
 			s := consoletest.NewHurried(t).Serve()
 			b := openConsole(t, width)
 			b.run(chromedp.Navigate(s.URL), chromedp.SendKeys(`#q`, "old"), chromedp.Click(`.search button`))
+			b.is("the search offers the key", `document.querySelector(".found a[href^=key]")`)
 			b.run(chromedp.Click(`.found a[href^=key]`))
 			b.is("the page says that it has not searched all", `document.body.innerText.includes("No event of this key was found so far")`)
 			b.is("nothing is wider than the screen", `document.documentElement.scrollWidth <= innerWidth`)

@@ -224,9 +224,8 @@ func TestBrowserOnAPhone(t *testing.T) {
 			b := openBoard(t, 390, 844, dark)
 			p.fill(10)
 			b.run(chromedp.Navigate(p.url))
-			for status, n := range map[string]int{contract.Preparing: 3, contract.Ready: 3, contract.PickedUp: 2, contract.Delivered: 2} {
-				b.count(status, n)
-			}
+			b.is("all changes have arrived", `["preparing", "ready", "picked_up", "delivered"].map(
+				(s) => document.querySelector(".column[data-status=" + s + "] .count").textContent).join() === "3,3,2,2"`)
 			b.still()
 			b.is("nothing is wider than the screen", `document.documentElement.scrollWidth <= 390`)
 			b.is("targets are large enough for a thumb", `[...document.querySelectorAll(".card, #number")].every((x) => x.getBoundingClientRect().height >= 44)`)
