@@ -148,11 +148,10 @@ func TestAttemptsWithoutAResultAreCounted(t *testing.T) {
 	})
 }
 
-// The bus gives back only an attempt that Begin has reported.
-func TestAttemptThatIsCountedDuringAShutdownIsReported(t *testing.T) {
+func TestInterruptedBeginCountsNoAttempt(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
 		attempts, k := b.in.Attempts(), middleware.Key{Group: "billing", Topic: "orders", Source: "shop", ID: "1"}
-		reported, err := attempts.Begin(t.Context(), k)
+		_, err := attempts.Begin(t.Context(), k)
 		must(t, err)
 		blocker, err := b.db.Begin()
 		must(t, err)
@@ -162,13 +161,14 @@ func TestAttemptThatIsCountedDuringAShutdownIsReported(t *testing.T) {
 		go func() {
 			await.Work(200 * time.Millisecond) // Begin waits for the lock
 			shutDown()
+			await.Work(200 * time.Millisecond) // the driver notices it
 			_ = blocker.Rollback()
 		}()
-		if _, err := attempts.Begin(ctx, k); err == nil {
-			reported++
+		if _, err := attempts.Begin(ctx, k); !errors.Is(err, context.Canceled) {
+			t.Errorf("got %v, want the error of the context", err)
 		}
-		if n, err := attempts.Begin(t.Context(), k); err != nil || n != reported+1 {
-			t.Errorf("the next attempt is number %d (%v), want %d", n, err, reported+1)
+		if n, err := attempts.Begin(t.Context(), k); err != nil || n != 2 {
+			t.Errorf("the next attempt is number %d (%v), want 2", n, err)
 		}
 	})
 }
