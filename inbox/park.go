@@ -73,10 +73,14 @@ func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, holds bool) 
 func (in *Inbox) putDead(ctx context.Context, letter *store.Parked) (stored bool, err error) {
 	err = in.transactFenced(ctx, func(tx *sql.Tx) error {
 		p := *letter
-		return in.store.ChangeToLetter(ctx, tx, &p, func(r store.Record) (err error) {
+		err := in.store.ChangeToLetter(ctx, tx, &p, func(r store.Record) (err error) {
 			stored, err = in.giveUp(ctx, tx, &p, r)
 			return err
 		})
+		if err != nil || stored || consume.From(ctx) == nil {
+			return err
+		}
+		return in.refuseUnpublished(ctx, tx, letter.Event()) // the subscription would acknowledge it as a duplicate
 	})
 	return stored, err
 }
@@ -88,9 +92,6 @@ func (in *Inbox) giveUp(ctx context.Context, tx *sql.Tx, p *store.Parked, r stor
 	}
 	if !stored && store.Replay.AllowedIn(r.State) {
 		return false, in.keepPlace(ctx, tx, p, r)
-	}
-	if !stored && consume.From(ctx) != nil { // the subscription would acknowledge the event
-		return false, in.refuseUnpublished(ctx, tx, p.Event())
 	}
 	if !stored {
 		return false, nil
@@ -173,7 +174,8 @@ func (h holding) Put(ctx context.Context, letter *event.DeadLetter) error {
 // transport cannot delay the message for so long. Delay returns when the event is parked; this
 // costs no attempt. It also returns true, and parks nothing, if the event was handled or parked
 // in the meantime. It returns false for an event that [Inbox.Replay] delivers. Such an event is already
-// parked, so nack it with any delay.
+// parked, so nack it with any delay. Outside a router, it fails for an event whose returned messages
+// may be unpublished (see [Inbox.Middleware]).
 func (in *Inbox) Delay(msg *message.Message, d time.Duration) (parked bool, err error) {
 	if msg == nil {
 		return false, errors.New("inbox: delay: message is nil")

@@ -2,6 +2,7 @@ package inbox_test
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"strings"
 	"testing"
@@ -23,12 +24,14 @@ func TestBusLeavesAnEventWithUnpublishedMessagesToTheRouter(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
 		orders, broker := event.NewTopic("orders", placed{}), memory.New()
 		defer broker.Close()
-		readable := func(id string) *message.Message {
+		placedAs := func(id string) *message.Message {
 			msg := message.NewMessage(id, []byte(`{"order":"41"}`))
 			msg.Metadata = message.Metadata{event.MetaID: id, event.MetaType: "order.placed", event.MetaPartitionKey: id}
 			return msg
 		}
-		unreadable := func(id string) *message.Message { return message.NewMessage(id, nil) }
+		reject := bus.WithMiddleware(func(message.HandlerFunc) message.HandlerFunc {
+			return func(*message.Message) ([]*message.Message, error) { return nil, bus.Permanent(errBoom) }
+		})
 		handle := func(context.Context, placed) error {
 			t.Error("the bus has handled an event again")
 			return nil
@@ -38,15 +41,14 @@ func TestBusLeavesAnEventWithUnpublishedMessagesToTheRouter(t *testing.T) {
 
 		for _, c := range []struct {
 			id       string
-			message  func(id string) *message.Message
 			register func(*bus.Bus)
 		}{
-			{"alone", readable, func(to *bus.Bus) { bus.Handle(to, orders, "kitchen", handle) }},
-			{"batch", readable, func(to *bus.Bus) { bus.HandleBatch(to, orders, "kitchen", bus.Each(handle)) }},
-			{"unreadable", unreadable, func(to *bus.Bus) { bus.Handle(to, orders, "kitchen", handle) }},
+			{"alone", func(to *bus.Bus) { bus.Handle(to, orders, "kitchen", handle) }},
+			{"batch", func(to *bus.Bus) { bus.HandleBatch(to, orders, "kitchen", bus.Each(handle)) }},
+			{"rejected", func(to *bus.Bus) { bus.Handle(to, orders, "kitchen", handle, reject) }},
 		} {
 			router.broken = true
-			router.send("cook", c.message(c.id))
+			router.send("cook", placedAs(c.id))
 
 			var log await.Buffer
 			successor, err := bus.New(broker, bus.WithInbox(b.in), bus.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
@@ -56,11 +58,11 @@ func TestBusLeavesAnEventWithUnpublishedMessagesToTheRouter(t *testing.T) {
 			ended := make(chan error, 1)
 			go func() { ended <- successor.Run(ctx) }()
 			await.Receive(t, "the start of the bus", successor.Ready())
-			must(t, broker.Publisher().Publish("orders", c.message(c.id)))
+			must(t, broker.Publisher().Publish("orders", placedAs(c.id)))
 			await.That(t, c.id+": the bus refuses the event", func() bool { return strings.Contains(log.String(), "run that router again") })
 
 			router.broken = false
-			router.send("cook", c.message(c.id))
+			router.send("cook", placedAs(c.id))
 			await.That(t, c.id+": the bus acknowledges the copy", func() bool {
 				lag, err := broker.Lag(t.Context(), "orders", "kitchen")
 				return err == nil && lag == 0
@@ -74,17 +76,30 @@ func TestBusLeavesAnEventWithUnpublishedMessagesToTheRouter(t *testing.T) {
 	})
 }
 
-// A bus acknowledges an event that Delay has accepted.
-func TestEventWithUnpublishedMessagesIsNotDelayed(t *testing.T) {
+func TestRefusalOfAnEventWithUnpublishedMessagesUsesUpNoAttempt(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
 		router := startProcess(t, b, kitchen, "cook")
 		router.returns, router.broken = true, true
 		router.send("cook", message.NewMessage("1", nil))
+		onBus := func(id string) *message.Message {
+			msg := message.NewMessage(id, nil)
+			msg.SetContext(transport.WithDelivery(t.Context(), &transport.Delivery{Topic: "orders", Group: "kitchen"}))
+			return msg
+		}
 
-		msg := message.NewMessage("1", nil)
-		msg.SetContext(transport.WithDelivery(t.Context(), &transport.Delivery{Topic: "orders", Group: "kitchen"}))
-		if parked, err := b.in.Delay(msg, time.Hour); parked || !consume.IsUncounted(err) {
-			t.Errorf("got %t and %v, want a refusal", parked, err)
+		err := b.in.Batch(t.Context(), "kitchen", []*message.Message{onBus("2"), onBus("1")}, func(context.Context, []*message.Message) error { return nil })
+		if named, _ := errors.AsType[event.BatchError](err); len(named) != 1 || !consume.IsUncounted(named[1]) {
+			t.Errorf("batch: got %v, want a refusal of only the second event", err)
+		}
+		if parked, err := b.in.Delay(onBus("1"), time.Hour); parked || !consume.IsUncounted(err) {
+			t.Errorf("delay: got %t and %v, want a refusal", parked, err)
+		}
+
+		// As after the redrive of a letter that a decoder could not read at first.
+		stored := replayed(t, b, "kitchen", "3")
+		mustExec(t, b.db, `UPDATE seambus_inbox SET event_id = '3' WHERE event_id = '1'`)
+		if _, err := b.in.Middleware("kitchen")(b.effect(t))(stored); !consume.IsUncounted(err) {
+			t.Errorf("replay: got %v, want a refusal", err)
 		}
 	})
 }

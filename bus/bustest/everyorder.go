@@ -16,7 +16,8 @@ const maxOrders = 1000
 //
 // With [WithDatabase] there is no bubble, and EveryOrder also tries each pair of deliveries at the same
 // time: the second handler runs after the first one has returned, and before its inbox transaction
-// commits. This finds lost updates. SQLite runs one transaction at a time, so it cannot show them.
+// commits. This finds lost updates. SQLite runs one transaction at a time, so it cannot show them. On
+// MariaDB and MySQL, a pair in which one handler waits for the other's lock takes about two seconds.
 //
 // The scenario registers handlers, starts the kit, records events, calls [Kit.Settle] and checks the
 // result. It must do the same in each run. Events are delivered only during Settle, so those before a
