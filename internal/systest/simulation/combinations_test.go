@@ -41,3 +41,21 @@ func TestRareCombinationsKeepThePromises(t *testing.T) {
 		})
 	}
 }
+
+// The plan has no other feature that cancels a handler.
+func TestHandlersOnThePoolOfPgxAreCancelledInStatements(t *testing.T) {
+	t.Parallel()
+	const others = "crashes,lost-leases,shutdowns,late-start,consumer-restore,producer-restore,swap,serializable,slow-renewals"
+	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
+	for !plans.Example(n).HasAll("pgxpool", "cancelled-statements", "batches", "two-services") {
+		n++
+	}
+	h := simulation.Run(t, dialecttest.Postgres(t), plans.Example(n), *patience)
+	if found := model.Check(h); len(found) > 0 {
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=postgres SEED=%d WITHOUT=%s", report(h, found), plans.Example(n), n, others)
+	}
+	lost := slices.ContainsFunc(h.Disturbances, func(d model.Disturbance) bool { return strings.HasSuffix(d.What, "in a statement") })
+	if !lost || !slices.ContainsFunc(h.Calls, func(c model.Call) bool { return c.Result == model.Interrupted }) {
+		t.Errorf("no handler was cancelled in seed %d: choose another seed", n)
+	}
+}

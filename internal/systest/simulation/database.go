@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"database/sql/driver"
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
 	"strings"
@@ -33,14 +34,13 @@ func (w *world) openDatabase(d dialecttest.Database) {
 		_, err = plain.ExecContext(w.ctx, `CREATE TABLE counters (grp text, n integer)`)
 		w.must(err)
 	}
-	c := &connector{world: w, driver: plain.Driver(), random: rand.New(rand.NewPCG(w.plan.pauses, 0))}
-	c.open = func() (driver.Conn, error) { return c.driver.Open(d.DSN) }
-	if d.Name == dialect.Postgres && w.plan.pauses%2 == 1 {
-		pipelined := d.Pipelined(w.tb)
-		c.open = func() (driver.Conn, error) { return pipelined.Connect(context.Background()) }
-	}
-	w.db = sql.OpenDB(c)
 	w.plain = plain
+	if d.Name == dialect.Postgres && w.plan.has("pgxpool") {
+		w.openPool(d.DSN)
+		return
+	}
+	w.db = sql.OpenDB(&connector{world: w, driver: plain.Driver(), dsn: d.DSN})
+	w.closeDB = w.db.Close
 	if w.db.SetMaxIdleConns(16); w.virtual {
 		w.db.SetMaxOpenConns(1) // virtual time would stand still while SQLite waits for a lock
 	}
@@ -55,14 +55,69 @@ func (w *world) conflict(err error) bool {
 // quietKey marks the contexts in which the simulation itself reads. They have no pauses.
 type quietKey struct{}
 
+// user is the sender of a statement.
+type user struct {
+	process *process // nil for producers and operators
+	quiet   bool
+}
+
+func userOf(ctx context.Context) *user {
+	p, _ := ctx.Value(processKey{}).(*process)
+	return &user{process: p, quiet: ctx.Value(quietKey{}) != nil}
+}
+
+func (u *user) dead() bool { return u.process != nil && u.process.dead.Load() }
+
+// failed notes a failure in a process as a disturbance. u may be nil.
+func (u *user) failed(what string, err error) {
+	if u != nil && u.process != nil {
+		u.process.world.disturbf("%s: %s fails: %v", u.process.name, what, err)
+	}
+}
+
+// answerToCommit has pauses like the text of a statement.
+const answerToCommit = "answer to COMMIT"
+
+// pauseFor lets a statement wait. It must not pause in virtual time: database/sql holds a mutex, and a
+// goroutine that waits for a mutex stops the clock.
+func (w *world) pauseFor(u *user, text string) {
+	if !w.virtual && !w.calm.Load() && !u.quiet {
+		await.Work(w.pauses.draw(text) + w.renewalPause(text))
+	}
+}
+
+// pauses are the random waits of statements.
+type pauses struct {
+	seed uint64
+
+	mu     sync.Mutex
+	random *rand.Rand
+}
+
+func newPauses(seed uint64) *pauses {
+	return &pauses{seed: seed, random: rand.New(rand.NewPCG(seed, 0))}
+}
+
+// draw returns how long a statement waits. In each plan a few statements are often slow: a race
+// needs one place to wait while several other transactions pass.
+func (p *pauses) draw(text string) time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	slow := (uint64(crc32.ChecksumIEEE([]byte(text)))+p.seed)%8 == 0
+	switch n := p.random.IntN(100); {
+	case n < 1, slow && n < 30:
+		return time.Duration(p.random.Int64N(int64(120 * time.Millisecond)))
+	case n < 15:
+		return time.Duration(p.random.Int64N(int64(4 * time.Millisecond)))
+	}
+	return 0
+}
+
 // connector opens connections that pause at random, and refuse the statements of dead processes.
 type connector struct {
 	world  *world
 	driver driver.Driver
-	open   func() (driver.Conn, error)
-
-	mu     sync.Mutex
-	random *rand.Rand
+	dsn    string
 }
 
 func (c *connector) Driver() driver.Driver { return c.driver }
@@ -71,7 +126,7 @@ func (c *connector) Connect(context.Context) (driver.Conn, error) {
 	var inner driver.Conn
 	var err error
 	await.Until(func() bool { // other tests use the same server
-		inner, err = c.open()
+		inner, err = c.driver.Open(c.dsn)
 		return dialect.TroubleOf(err) != dialect.Crowded
 	})
 	if err != nil {
@@ -80,34 +135,14 @@ func (c *connector) Connect(context.Context) (driver.Conn, error) {
 	return &conn{inner.(fullConn), c}, nil
 }
 
-// pause returns how long a statement waits. In each plan a few statements are often slow: a race
-// needs one place to wait while several other transactions pass.
-func (c *connector) pause(text string) time.Duration {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	slow := (uint64(crc32.ChecksumIEEE([]byte(text)))+c.world.plan.pauses)%8 == 0
-	switch n := c.random.IntN(100); {
-	case n < 1, slow && n < 30:
-		return time.Duration(c.random.Int64N(int64(120 * time.Millisecond)))
-	case n < 15:
-		return time.Duration(c.random.Int64N(int64(4 * time.Millisecond)))
-	}
-	return 0
-}
-
-// send runs one statement. It must not pause in virtual time: database/sql holds a mutex, and a
-// goroutine that waits for a mutex stops the clock.
+// send runs one statement.
 func send[T any](ctx context.Context, c *connector, text string, run func() (T, error)) (v T, err error) {
-	w := c.world
-	if !w.virtual && !w.calm.Load() && ctx.Value(quietKey{}) == nil {
-		await.Work(c.pause(text) + w.renewalPause(text))
-	}
-	p, _ := ctx.Value(processKey{}).(*process)
-	if p != nil && p.dead.Load() {
+	u := userOf(ctx)
+	if c.world.pauseFor(u, text); u.dead() {
 		return v, errDead
 	}
-	if v, err = run(); err != nil && p != nil && !errors.Is(err, driver.ErrSkip) {
-		w.disturbf("%s: %.50q fails: %v", p.name, text, err)
+	if v, err = run(); err != nil && !errors.Is(err, driver.ErrSkip) {
+		u.failed(fmt.Sprintf("%.50q", text), err)
 	}
 	return v, err
 }
@@ -192,7 +227,7 @@ func (t *transaction) Commit() error {
 		return errors.Join(err, t.Rollback())
 	}
 	if err == nil { // the answer may be late too
-		_, err = send(t.ctx, t.of, "answer to COMMIT", func() (bool, error) { return true, nil })
+		_, err = send(t.ctx, t.of, answerToCommit, func() (bool, error) { return true, nil })
 	}
 	return err
 }

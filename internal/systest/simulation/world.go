@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgxpool"
+
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
@@ -50,7 +52,10 @@ type world struct {
 	ctx, quiet            context.Context
 	virtual, serializable bool
 	dialect               dialect.Name
-	db, plain             *sql.DB // plain has no pauses and the default isolation
+	db, plain             *sql.DB       // plain has no pauses and the default isolation
+	pool                  *pgxpool.Pool // behind db; nil unless the plan runs with pgx
+	closeDB               func() error
+	pauses                *pauses
 	broker, second        *broker
 	topics                map[string]*event.Topic
 	inbox                 *inbox.Inbox // belongs to no process, like that of the command seambus
@@ -62,6 +67,7 @@ type world struct {
 	brokerReturns      atomic.Int64 // see [lateStart]
 	keyArrives         atomic.Int64 // when consumers get the new key; zero before the rotation
 	calm               atomic.Bool  // statements have no pauses
+	cancelled          sync.Map     // see [world.loseLeaseInStatement]
 	running, operators sync.WaitGroup
 	comparing          sync.WaitGroup
 	desk               chan struct{} // see [world.alone]
@@ -78,6 +84,7 @@ func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 	tb.Helper()
 	w := &world{tb: tb, plan: plan, ctx: tb.Context(), virtual: d.Name == dialect.SQLite, topics: map[string]*event.Topic{}}
 	w.dialect = d.Name
+	w.pauses = newPauses(plan.pauses)
 	w.desk = make(chan struct{}, 1)
 	w.erasedFollowUps = map[string]int{}
 	w.quiet = context.WithValue(w.ctx, quietKey{}, true)
@@ -229,7 +236,7 @@ func (w *world) close() {
 	w.must(w.broker.close())
 	w.must(w.second.close())
 	w.must(w.plain.Close())
-	_ = w.db.Close() // reports connections that a crash has broken
+	_ = w.closeDB() // reports connections that a crash has broken
 	if w.virtual {
 		await.Virtual(time.Minute) // handlers of dead processes must end inside the bubble
 	}
