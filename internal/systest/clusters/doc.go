@@ -3,7 +3,8 @@
 // docs/reference/guarantees.md.
 //
 // Each case has its own database servers, two producers and two consumers. These are processes of
-// the program in service, with default settings. The case causes a fault under load, and fails
+// the program in service, with default settings. On PostgreSQL they use a pool of pgx, and cancel
+// some handlers in the middle of a statement. The case causes a fault under load, and fails
 // unless it sees that the fault has happened. Package model then compares what the producers have
 // committed with what the handlers have committed, and `seambus verify` must agree with it.
 //

@@ -4,7 +4,7 @@
 // outbox it records events until it reads a line. With an inbox it handles them in two groups. It
 // logs JSON to its standard output. variants.go has the variables that change what it does.
 //
-// The tests also build it with earlier releases. What v0.1.0 lacks is in recent.go.
+// The tests also build it with earlier releases. What they lack is in pools.go and recent.go.
 package main
 
 import (
@@ -26,7 +26,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/outbox"
 )
 
 const (
@@ -48,7 +48,7 @@ func main() {
 func run(name, file string) error {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	cfg, err := config.Load(file, append(pools(name), config.WithDrivers(drivers...), config.WithLogger(log))...)
+	cfg, err := config.Load(file, append(pools, config.WithDrivers(drivers...), config.WithLogger(log))...)
 	if err != nil {
 		return err
 	}
@@ -98,19 +98,31 @@ func write(stack *config.Stack, key string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	box, a, b := stack.Outbox("default"), newChanged(key), newChanged(key)
-	return box.InTx(ctx, func(tx *sql.Tx) error {
+	return inTx(ctx, stack, func(tx transaction) error {
 		if err := insert(ctx, tx, "writes", key, a, b); err != nil {
 			return err
 		}
 		if !hasVersions {
-			return box.Record(ctx, tx, orders, a, b)
+			return box.Record(ctx, tx.Execer, orders, a, b)
 		}
 		var version uint64
-		//nolint:gosec // placeholders differ between databases, and this program has made the key
-		if err := tx.QueryRowContext(ctx, `SELECT count(*) FROM writes WHERE owner = '`+key+`'`).Scan(&version); err != nil {
+		if err := tx.scan(`SELECT count(*) FROM writes WHERE owner = '`+key+`'`, &version); err != nil {
 			return err
 		}
-		return box.Record(ctx, tx, orders, counted{a, version - 1}, counted{b, version})
+		return box.Record(ctx, tx.Execer, orders, counted{a, version - 1}, counted{b, version})
+	})
+}
+
+// transaction is that of a producer, with either driver.
+type transaction struct {
+	outbox.Execer
+
+	scan func(query string, into any) error
+}
+
+func inSQLTx(ctx context.Context, stack *config.Stack, fn func(tx transaction) error) error {
+	return stack.Outbox("default").InTx(ctx, func(tx *sql.Tx) error {
+		return fn(transaction{tx, func(query string, into any) error { return tx.QueryRowContext(ctx, query).Scan(into) }})
 	})
 }
 
@@ -125,21 +137,17 @@ func consume[E order](b *bus.Bus) {
 				return bus.RetryAfter(errors.New("out of stock"), time.Hour)
 			}
 			return apply(ctx, group, e)
-		}, bus.WithMiddleware(timeHandler))
+		}, bus.WithMiddleware(timeHandler, cancellable(group)))
 	}
 	handleBatches[E](b)
 }
 
-func apply[E order](ctx context.Context, group string, events ...E) error {
-	return insert(ctx, inbox.Tx(ctx), "effects", group, events...)
-}
-
-func insert[E order](ctx context.Context, tx *sql.Tx, table, owner string, events ...E) error {
+// insert has its values in the text, because placeholders differ between databases.
+func insert[E order](ctx context.Context, tx outbox.Execer, table, owner string, events ...E) error {
 	rows, now := make([]string, len(events)), time.Now().UnixMicro()
 	for i, e := range events { // the times give the checker the order
 		rows[i] = fmt.Sprintf(`('%s', '%s', %d)`, owner, e.name(), now+int64(i))
 	}
-	//nolint:gosec // placeholders differ between databases, and this program has made all values
 	_, err := tx.ExecContext(ctx, `INSERT INTO `+table+` (owner, id, micros) VALUES `+strings.Join(rows, ", "))
 	return err
 }

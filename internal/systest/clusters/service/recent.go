@@ -15,5 +15,5 @@ var drivers = append([]transport.Driver{kafka.Driver, sqs.Driver, sqllog.Driver}
 func handleBatches[E order](b *bus.Bus) {
 	bus.HandleBatch(b, orders, "batch", func(ctx context.Context, events []E) error {
 		return apply(ctx, "batch", events...)
-	}, bus.WithMiddleware(timeHandler))
+	}, bus.WithMiddleware(timeHandler, cancellable("batch")))
 }

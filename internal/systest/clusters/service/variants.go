@@ -39,6 +39,7 @@ func newTopic() *event.Topic {
 type order interface {
 	event.Event
 	name() string
+	EventID() string
 	PartitionKey() string
 }
 
