@@ -1,0 +1,2 @@
+// Package stops stops a real service again and again, while its handlers run statements through pgx.
+package stops
