@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/seambus/seambus/internal/dbpool"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -31,7 +33,7 @@ type poolSize struct {
 
 // addPool notes the size of a database's pool.
 func (u *poolUsage) addPool(c *Config, database string, d dialect.Dialect, db *sql.DB) poolSize {
-	p := poolSize{database: database, dialect: d, size: dialect.ConnectionsOf(db).Size(), programs: c.in().databases[database] != nil}
+	p := poolSize{database: database, dialect: d, size: dbpool.ConnectionsOf(db).Size(), programs: c.in().databases[database] != nil}
 	p.hidden = p.programs && p.size != db.Stats().MaxOpenConnections
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -53,7 +55,7 @@ func (u *poolUsage) addTransport(database string, b broker) {
 }
 
 // demand returns what the program needs from a pool if it has these subscriptions.
-func (u *poolUsage) demand(c *Config, p poolSize, subs []transport.Subscription) (d dialect.Demand) {
+func (u *poolUsage) demand(c *Config, p poolSize, subs []transport.Subscription) (d dbpool.Demand) {
 	if !p.dialect.Shared() { // nothing keeps a connection to SQLite
 		return d
 	}
@@ -173,7 +175,7 @@ func (x *examination) connections() {
 
 // poolFits compares a pool with its server's limits. Two processes must fit, because a deployment
 // starts the new process before it stops the old one.
-func (x *examination) poolFits(p poolSize, room dialect.Room) {
+func (x *examination) poolFits(p poolSize, room dbschema.Room) {
 	allowed := fmt.Sprintf("the server allows this user %d", room.ForUser)
 	switch {
 	case room.Connections == 0:

@@ -9,6 +9,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
@@ -50,7 +51,7 @@ func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int)
 		if d.Name == dialect.Postgres {
 			kept += 2 // the relay and the transport listen
 		}
-		await.That(t, "subscriptions and listeners keep their connections", func() bool { return dialect.ConnectionsOf(db).Kept() == kept })
+		await.That(t, "subscriptions and listeners keep their connections", func() bool { return dbpool.ConnectionsOf(db).Kept() == kept })
 		for n := range events {
 			if err := s.Bus().Publish(t.Context(), topic, placed{int64(n)}); err != nil {
 				t.Fatal(err)

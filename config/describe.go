@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/wiring"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/transport"
 )
@@ -59,7 +60,7 @@ func (c *Config) complete(d wiring.Bus) wiring.Bus {
 
 // tables returns the table names of a migration set.
 func tables(set, prefix string) []string {
-	names, _ := dialect.TableNames(set, prefix) // an invalid prefix is reported elsewhere
+	names, _ := dbschema.TableNames(set, prefix) // an invalid prefix is reported elsewhere
 	return names
 }
 

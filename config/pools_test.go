@@ -20,6 +20,8 @@ import (
 	"github.com/seambus/seambus/config/pgxdb"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbpool"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/internal/testlevel"
@@ -83,7 +85,7 @@ func TestHangingGroupStopsNeitherTheOutboxNorAnotherGroup(t *testing.T) {
 		return nil
 	})
 	runUntilCleanup(t, s)
-	await.That(t, "the relay listens", func() bool { return dialect.ConnectionsOf(db).Kept() == 1 })
+	await.That(t, "the relay listens", func() bool { return dbpool.ConnectionsOf(db).Kept() == 1 })
 	recordPlaced(t, s, users, 20)
 	const want = 4 // two connections are spare, one listens, and one is for billing
 	await.That(t, "the handlers of mail hang", func() bool { return hanging.Load() >= want })
@@ -140,7 +142,7 @@ func TestCheckComparesThePoolWithTheProgramAndTheServer(t *testing.T) {
 	d := dialecttest.Postgres(t)
 	db := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog)
 	of, _ := dialect.For(db)
-	room, err := of.Room(t.Context(), db)
+	room, err := dbschema.Of(of).Room(t.Context(), db)
 	if err != nil || room.ForUser <= 0 || room.ForUser >= room.Connections {
 		t.Fatalf("%+v, %v", room, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/errtext"
 	"github.com/seambus/seambus/internal/spelling"
@@ -133,11 +134,11 @@ func (c *Config) failed(err error, path ...string) Problem {
 		text = partName.ReplaceAllString(text, "")
 	}
 	if len(c.in().databases) == 0 { // a database of [WithDatabase] may be missing in the file, so --config would not help
-		text = strings.ReplaceAll(text, dialect.MigrateUp+" --set "+dialect.SetLog+"`", dialect.MigrateUp+"`") // the file names all sets
-		text = dialect.WithFlags(text, "--config", c.in().name)
+		text = strings.ReplaceAll(text, dbschema.MigrateUp+" --set "+dialect.SetLog+"`", dbschema.MigrateUp+"`") // the file names all sets
+		text = dbschema.WithFlags(text, "--config", c.in().name)
 	}
 	remedy := ""
-	if i := strings.LastIndex(text, ": run `"+dialect.MigrateUp); i >= 0 && strings.HasSuffix(text, "`") {
+	if i := strings.LastIndex(text, ": run `"+dbschema.MigrateUp); i >= 0 && strings.HasSuffix(text, "`") {
 		remedy = text[i+len(": "):]
 		text = text[:i]
 	}

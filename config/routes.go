@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
@@ -184,6 +185,6 @@ func hasRoutes(ctx context.Context, db *sql.DB, at store) (bool, error) {
 		subs, err := inboxstore.NewRoutes(db, d).Subscriptions(ctx)
 		return len(subs) > 0, err
 	}
-	plans, err := outboxstore.Routes{SQL: dialect.NewRunner(db, d, at.prefix).Within(dialect.Patience), In: db}.Plans(ctx)
+	plans, err := outboxstore.Routes{SQL: dbpool.NewRunner(db, d, at.prefix).Within(dbpool.Patience), In: db}.Plans(ctx)
 	return len(plans) > 0, err
 }

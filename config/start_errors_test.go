@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/internal/testlevel"
@@ -69,21 +70,21 @@ func TestErrorsAboutTablesSayEachThingOnce(t *testing.T) {
 		change, file, want string // with a change, the tables of the outbox exist
 		is                 error
 	}{
-		"outbox": {"", anOutbox, "config: seambus.yaml:3: outboxes.default: tables are missing: " + migrate, dialect.ErrSchema},
-		"sql":    {"", "transport: sql://main", "config: seambus.yaml:3: transport: tables are missing: " + migrate, dialect.ErrSchema},
+		"outbox": {"", anOutbox, "config: seambus.yaml:3: outboxes.default: tables are missing: " + migrate, dbschema.ErrSchema},
+		"sql":    {"", "transport: sql://main", "config: seambus.yaml:3: transport: tables are missing: " + migrate, dbschema.ErrSchema},
 		"three parts": {
 			"", "outboxes: {a: {}, b: {prefix: b_}}\ninbox: {}\ntransport: memory",
-			"config: seambus.yaml:3: outboxes.a, outboxes.b, inbox: tables are missing: " + migrate, dialect.ErrSchema,
+			"config: seambus.yaml:3: outboxes.a, outboxes.b, inbox: tables are missing: " + migrate, dbschema.ErrSchema,
 		},
 		"older and missing": {
 			older, anOutbox + "\ninbox: {}",
 			"config: 2 problems\n  seambus.yaml:3: outboxes.default: tables are at version 1, want …\n" +
-				"  seambus.yaml:5: inbox: tables are missing: " + migrate, dialect.ErrSchema,
+				"  seambus.yaml:5: inbox: tables are missing: " + migrate, dbschema.ErrSchema,
 		},
 		"newer": {
-			"INSERT INTO seambus_migrations (set_name, version, name) VALUES ('outbox', 99, '099" + dialect.Breaking + "')", anOutbox,
-			"config: seambus.yaml:3: outboxes.default: step 099" + dialect.Breaking + " is unknown: a later release has changed the tables: update this program",
-			dialect.ErrNewer,
+			"INSERT INTO seambus_migrations (set_name, version, name) VALUES ('outbox', 99, '099" + dbschema.Breaking + "')", anOutbox,
+			"config: seambus.yaml:3: outboxes.default: step 099" + dbschema.Breaking + " is unknown: a later release has changed the tables: update this program",
+			dbschema.ErrNewer,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

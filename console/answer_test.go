@@ -13,6 +13,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 )
@@ -85,7 +86,7 @@ func TestRunningSagaInstancesAreListedInPagesWithoutTheirState(t *testing.T) {
 		}
 		exec := func(text string) {
 			t.Helper()
-			if _, err := dialect.NewRunner(s.DB, kind, "").Exec(t.Context(), s.DB, text); err != nil {
+			if _, err := dbpool.NewRunner(s.DB, kind, "").Exec(t.Context(), s.DB, text); err != nil {
 				t.Fatal(err)
 			}
 		}

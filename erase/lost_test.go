@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/erase"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 )
@@ -37,7 +38,7 @@ func TestAnEventThatAGroupHasDroppedForItsReusedIDIsKept(t *testing.T) {
 		// Both were recorded again after a restore. Only a2 differs from the applied event.
 		of, err := dialect.For(s.billing)
 		s.must(err)
-		s.did(dialect.NewRunner(s.billing, of, "").Exec(t.Context(), s.billing, `UPDATE seambus_inbox SET handled_at = {ago $1} WHERE seq > 0 {all}`, time.Hour.Microseconds()))
+		s.did(dbpool.NewRunner(s.billing, of, "").Exec(t.Context(), s.billing, `UPDATE seambus_inbox SET handled_at = {ago $1} WHERE seq > 0 {all}`, time.Hour.Microseconds()))
 		s.did(s.billing.Exec(`UPDATE seambus_inbox SET checksum = 7 WHERE event_id = 'a2'`))
 		s.erase(erase.Order{Keys: []string{"a"}}, "a1", "a2")
 		s.erase(erase.Order{Keys: []string{"a"}, Unhandled: true}, "a1 a2", "")

@@ -8,6 +8,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/internal/store/storetest"
@@ -42,7 +43,7 @@ func TestInstanceThatStartsAgainAfterTheSearchIsKept(t *testing.T) {
 		s := &scene{T: t, billing: d.Migrated(t, dialect.SetInbox)}
 		of, err := dialect.For(s.billing)
 		s.must(err)
-		run := dialect.NewRunner(s.billing, of, "")
+		run := dbpool.NewRunner(s.billing, of, "")
 		replaceInstance := func(status string) {
 			s.did(run.Exec(t.Context(), s.billing, `DELETE FROM seambus_sagas {all}`))
 			s.did(run.Exec(t.Context(), s.billing, `INSERT INTO seambus_sagas (id, saga, status, state, details, created_at, updated_at, due_at)

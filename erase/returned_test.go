@@ -5,6 +5,7 @@ import (
 
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 )
@@ -21,7 +22,7 @@ func TestUnpublishedMessagesOfAHandlerAreErasedOnlyAsUnhandled(t *testing.T) {
 		s.awaitRows(s.billing, `SELECT event_id FROM seambus_inbox`, "a1 a2")
 		of, err := dialect.For(s.billing)
 		s.must(err)
-		s.did(dialect.NewRunner(s.billing, of, "").Exec(t.Context(), s.billing,
+		s.did(dbpool.NewRunner(s.billing, of, "").Exec(t.Context(), s.billing,
 			`UPDATE seambus_inbox SET returned = $1 WHERE event_id = 'a1'`, []byte(address)))
 
 		s.erase(erase.Order{Keys: []string{"a"}}, "a2", "a1")

@@ -19,6 +19,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -196,7 +197,7 @@ func (s *scene) awaitRows(db *sql.DB, query, want string) {
 	d, err := dialect.For(db)
 	s.must(err)
 	await.Success(s, query, func() error {
-		got, err := dialect.Collect(s.Context(), dialect.NewRunner(db, d, ""), db, dialect.Column[string], query)
+		got, err := dbpool.Collect(s.Context(), dbpool.NewRunner(db, d, ""), db, dbpool.Column[string], query)
 		s.must(err)
 		if slices.Sort(got); strings.Join(got, " ") != want {
 			return fmt.Errorf("got %q, want %q", got, want)

@@ -9,7 +9,7 @@ import (
 	"time"
 	"weak"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dbpool"
 )
 
 // A handler waits for its turn before its transaction begins: on SQLite in a queue, and on a server
@@ -48,13 +48,13 @@ func (q queue) enter(ctx context.Context) (leave func()) {
 }
 
 // slots limits how many handlers use a pool of connections at once, so that slow handlers do not
-// stop an outbox or a transport that shares the pool; see [dialect.HandlerConns].
+// stop an outbox or a transport that shares the pool; see [dbpool.HandlerConns].
 //
 // Subscriptions take turns: a free slot goes to the one with the fewest running handlers. This alone
 // would not help while all handlers hang, because a slot cannot be taken away. So a few slots are
 // reserved for the subscriptions that have no running handler. Nil slots have no limit.
 type slots struct {
-	conns dialect.Connections
+	conns dbpool.Connections
 
 	mu       sync.Mutex
 	size     int // of the pool
@@ -83,12 +83,12 @@ const reserveDivisor = 5
 // when its inboxes are garbage collected.
 var (
 	poolSlotsMu sync.Mutex
-	poolSlots   = make(map[any]weak.Pointer[slots]) // by dialect.Connections.ID
+	poolSlots   = make(map[any]weak.Pointer[slots]) // by dbpool.Connections.ID
 )
 
 // slotsOf returns the slots of db. A pool with one connection or without a limit needs none.
 func slotsOf(db *sql.DB) *slots {
-	conns := dialect.ConnectionsOf(db)
+	conns := dbpool.ConnectionsOf(db)
 	size := conns.Size()
 	if size <= 1 {
 		return nil
@@ -240,7 +240,7 @@ type occupancy struct {
 }
 
 func (s *slots) occupancy() occupancy {
-	most := dialect.HandlerConns(s.size, s.conns.Kept())
+	most := dbpool.HandlerConns(s.size, s.conns.Kept())
 	o := occupancy{free: most, reserve: max(1, most/reserveDivisor)}
 	for _, g := range s.groups {
 		o.idleGroup = o.idleGroup || !g.busy()

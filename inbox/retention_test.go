@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/transport"
@@ -36,11 +37,11 @@ func (b *bundle) service(t *testing.T, group, topic string, opts ...inbox.Option
 	return in
 }
 
-func (b *bundle) runner(t *testing.T) *dialect.Runner {
+func (b *bundle) runner(t *testing.T) *dbpool.Runner {
 	t.Helper()
 	d, err := dialect.For(b.db)
 	must(t, err)
-	return dialect.NewRunner(b.db, d, "")
+	return dbpool.NewRunner(b.db, d, "")
 }
 
 func (b *bundle) oldID(t *testing.T, group, topic, id string, age time.Duration) {

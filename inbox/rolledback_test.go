@@ -9,6 +9,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 )
@@ -32,7 +33,7 @@ func TestADeadlockThatTheHandlerIgnoresFailsTheEvent(t *testing.T) {
 		}
 		return nil, nil
 	})
-	if _, err := h(deliver(versioned("a", "k", 1))); !errors.Is(err, dialect.ErrRolledBack) {
+	if _, err := h(deliver(versioned("a", "k", 1))); !errors.Is(err, dbpool.ErrRolledBack) {
 		t.Errorf("got %v, want ErrRolledBack", err)
 	}
 	wantStats(t, in, inbox.Stats{})

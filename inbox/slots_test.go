@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dbpool"
 )
 
 // A handler waits until another one ends, or until the context of one ends. Handlers that give up
@@ -15,7 +15,7 @@ import (
 func TestHandlersWaitForSlots(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := &slots{conns: dialect.ConnectionsOf(new(sql.DB)), size: 4}
+		s := &slots{conns: dbpool.ConnectionsOf(new(sql.DB)), size: 4}
 		began := time.Now()
 		enter := func(ctx context.Context, want time.Duration) (leave func()) {
 			t.Helper()

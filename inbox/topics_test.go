@@ -8,6 +8,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/transport"
@@ -144,11 +145,11 @@ func TestTablesOfTheFirstReleaseMigrateWhileItRuns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		steps, err := of.Migrations(dialect.SetInbox, dialect.DefaultPrefix)
+		steps, err := dbschema.Of(of).Migrations(dialect.SetInbox, dialect.DefaultPrefix)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := of.Apply(t.Context(), db, steps[:releasedSteps], dialect.SetInbox, dialect.DefaultPrefix); err != nil {
+		if err := dbschema.Of(of).Apply(t.Context(), db, steps[:releasedSteps], dialect.SetInbox, dialect.DefaultPrefix); err != nil {
 			t.Fatal(err)
 		}
 		mustExec(t, db, `CREATE TABLE effects (id VARCHAR(255) NOT NULL)`)
@@ -181,7 +182,7 @@ func TestTablesOfTheFirstReleaseMigrateWhileItRuns(t *testing.T) {
 		if n, err := in.BeginAttempt(t.Context(), group, "shop", "e2"); err != nil || n != 3 {
 			t.Errorf("attempt %d, %v, want 3", n, err)
 		}
-		if err := of.Apply(t.Context(), db, steps[:releasedSteps], dialect.SetInbox, dialect.DefaultPrefix); err != nil {
+		if err := dbschema.Of(of).Apply(t.Context(), db, steps[:releasedSteps], dialect.SetInbox, dialect.DefaultPrefix); err != nil {
 			t.Errorf("the first release does not start: %v", err)
 		}
 	})

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 
 	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dbpool"
 )
 
 // hanging runs handlers that end only when the test says so. Use it in a bubble.
@@ -21,7 +21,7 @@ type hanging struct {
 }
 
 func newHanging(t *testing.T, size int) *hanging {
-	return &hanging{&slots{conns: dialect.ConnectionsOf(new(sql.DB)), size: size}, t.Context(), make(map[*line]chan struct{})}
+	return &hanging{&slots{conns: dbpool.ConnectionsOf(new(sql.DB)), size: size}, t.Context(), make(map[*line]chan struct{})}
 }
 
 // deliver starts n handlers, and returns how many handlers of the subscription run.
@@ -171,7 +171,7 @@ func TestInboxesOfOnePoolShareItsSlots(t *testing.T) {
 }
 
 func BenchmarkSlots(b *testing.B) {
-	s := &slots{conns: dialect.ConnectionsOf(new(sql.DB)), size: 20}
+	s := &slots{conns: dbpool.ConnectionsOf(new(sql.DB)), size: 20}
 	for n := range 10 {
 		s.expect(fmt.Sprint("group", n), "orders")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -56,7 +57,7 @@ func TestTwoOutboxesOnOneServer(t *testing.T) {
 		check(t, err)
 		fakes, boxes := make(map[string]*fake), make(map[string]*outbox.Outbox)
 		for _, prefix := range []string{"shop_", "mail_"} {
-			check(t, of.MigrateAs(t.Context(), db, dialect.SetOutbox, prefix))
+			check(t, dbschema.Of(of).MigrateAs(t.Context(), db, dialect.SetOutbox, prefix))
 			fakes[prefix] = newFake()
 			boxes[prefix] = newBox(t, db, fakes[prefix], outbox.WithTablePrefix(prefix))
 			start(t, t.Context(), boxes[prefix])

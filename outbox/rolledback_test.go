@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 )
@@ -22,7 +23,7 @@ func TestInTxFailsIfADeadlockEndedTheTransaction(t *testing.T) {
 		}
 		return box.Record(t.Context(), tx, notes, note{Key: "a"})
 	})
-	if !errors.Is(err, dialect.ErrRolledBack) {
+	if !errors.Is(err, dbpool.ErrRolledBack) {
 		t.Errorf("got %v, want ErrRolledBack", err)
 	}
 	record(t, box, note{Key: "a"}) // the connection can still be used

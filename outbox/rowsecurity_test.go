@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -44,8 +45,8 @@ func TestHiddenRowsAreReported(t *testing.T) {
 	hidden(t, err, "seambus_outbox")
 	of, err := dialect.For(db)
 	check(t, err)
-	hidden(t, of.Check(t.Context(), db, dialect.SetInbox, dialect.DefaultPrefix), "seambus_inbox")
-	err = of.Rights(t.Context(), db, dialect.SetOutbox, dialect.DefaultPrefix, dialect.Full)
+	hidden(t, dbschema.Of(of).Check(t.Context(), db, dialect.SetInbox, dialect.DefaultPrefix), "seambus_inbox")
+	err = dbschema.Of(of).Rights(t.Context(), db, dialect.SetOutbox, dialect.DefaultPrefix, dbschema.Full)
 	hidden(t, err, "seambus_outbox")
 	hidden(t, err, "seambus_outbox_leases")
 

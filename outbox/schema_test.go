@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -20,9 +21,9 @@ import (
 
 // next returns the migrations of a set as a later release could have them: those of this release,
 // and one more with the given name.
-func next(t *testing.T, of dialect.Dialect, set, name string) []dialect.Migration {
+func next(t *testing.T, of dialect.Dialect, set, name string) []dbschema.Migration {
 	t.Helper()
-	steps, err := of.Migrations(set, dialect.DefaultPrefix)
+	steps, err := dbschema.Of(of).Migrations(set, dialect.DefaultPrefix)
 	check(t, err)
 	tables := map[string][]string{
 		dialect.SetOutbox: {"seambus_outbox", "seambus_outbox_leases", "seambus_outbox_relays", "seambus_outbox_locks", "seambus_outbox_audit"},
@@ -49,7 +50,7 @@ DEALLOCATE PREPARE seambus_step;
 	}
 	fmt.Fprintf(&text, "CREATE TABLE IF NOT EXISTS seambus_later_%s (x INTEGER);\n", set)
 	version := len(steps) + 1
-	return append(steps, dialect.Migration{Version: version, Name: fmt.Sprintf("%04d_%s", version, name), SQL: text.String()})
+	return append(steps, dbschema.Migration{Version: version, Name: fmt.Sprintf("%04d_%s", version, name), SQL: text.String()})
 }
 
 // This release's outbox and inbox run while the next release's migrations are applied. Afterwards
@@ -85,16 +86,16 @@ func TestThisReleaseServesTheNextSchema(t *testing.T) {
 		serve(func(box *outbox.Outbox) {
 			for _, set := range []string{dialect.SetOutbox, dialect.SetInbox} {
 				steps := next(t, of, set, "later")
-				check(t, of.Apply(t.Context(), db, steps, set, dialect.DefaultPrefix))
+				check(t, dbschema.Of(of).Apply(t.Context(), db, steps, set, dialect.DefaultPrefix))
 				batch(box)
-				if v, err := of.Applied(t.Context(), db, set, dialect.DefaultPrefix); err != nil || v != len(steps) {
+				if v, err := dbschema.Of(of).Applied(t.Context(), db, set, dialect.DefaultPrefix); err != nil || v != len(steps) {
 					t.Fatalf("%s: version %d, %v; want the next one's %d", set, v, err, len(steps))
 				}
 			}
 		})
 		serve(func(*outbox.Outbox) {
-			check(t, of.Migrate(t.Context(), db, dialect.SetOutbox)) // must not change a newer schema
-			check(t, of.Migrate(t.Context(), db, dialect.SetInbox))
+			check(t, dbschema.Of(of).Migrate(t.Context(), db, dialect.SetOutbox)) // must not change a newer schema
+			check(t, dbschema.Of(of).Migrate(t.Context(), db, dialect.SetInbox))
 		})
 		op, err := outbox.NewOperator(db)
 		check(t, err)
@@ -139,13 +140,13 @@ func TestABreakingStepOfALaterReleaseIsRefused(t *testing.T) {
 		of, err := dialect.For(db)
 		check(t, err)
 		for _, set := range []string{dialect.SetOutbox, dialect.SetInbox} {
-			check(t, of.Apply(t.Context(), db, next(t, of, set, "breaking_states"), set, dialect.DefaultPrefix))
+			check(t, dbschema.Of(of).Apply(t.Context(), db, next(t, of, set, "breaking_states"), set, dialect.DefaultPrefix))
 		}
 		_, boxErr := outbox.New(db, newFake())
 		_, inErr := inbox.New(db)
 		_, opErr := outbox.NewOperator(db)
 		for what, err := range map[string]error{"outbox": boxErr, "inbox": inErr, "operator": opErr} {
-			if !errors.Is(err, dialect.ErrNewer) || !strings.Contains(err.Error(), "_breaking_states") || !strings.Contains(err.Error(), "later release") {
+			if !errors.Is(err, dbschema.ErrNewer) || !strings.Contains(err.Error(), "_breaking_states") || !strings.Contains(err.Error(), "later release") {
 				t.Errorf("%s: %v, want an error that names the step and what to do", what, err)
 			}
 		}
@@ -159,7 +160,7 @@ func TestTablesOfAnEarlierReleaseAreNamed(t *testing.T) {
 		_, err := db.Exec("DELETE FROM seambus_migrations WHERE version > 1")
 		check(t, err)
 		_, err = outbox.New(db, newFake())
-		if !errors.Is(err, dialect.ErrSchema) || !strings.Contains(err.Error(), "seambus migrate up") || !strings.Contains(err.Error(), "version 1") {
+		if !errors.Is(err, dbschema.ErrSchema) || !strings.Contains(err.Error(), "seambus migrate up") || !strings.Contains(err.Error(), "version 1") {
 			t.Errorf("%v, want an error that names the version and what to do", err)
 		}
 	})

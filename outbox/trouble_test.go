@@ -22,6 +22,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -83,7 +84,7 @@ func TestUnreachableDatabaseAtTheStart(t *testing.T) {
 		p.Cut()
 		db := through.Open(t)
 		_, err := outbox.New(db, newFake())
-		if err == nil || !strings.HasPrefix(err.Error(), "outbox: new: ") || errors.Is(err, dialect.ErrSchema) || errors.Is(err, context.DeadlineExceeded) {
+		if err == nil || !strings.HasPrefix(err.Error(), "outbox: new: ") || errors.Is(err, dbschema.ErrSchema) || errors.Is(err, context.DeadlineExceeded) {
 			t.Fatalf("%v; want an error that is not a timeout and does not speak of tables", err)
 		}
 		p.Restore()

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/store/sagastore"
 )
 
@@ -21,7 +21,7 @@ func (r *runner[S]) checkDatabase() error {
 	if own == other {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), dialect.Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), dbpool.Patience)
 	defer cancel()
 	if parts.Inbox.Dialect() == r.box.Dialect() && !sagastore.Differ(ctx, own, other) {
 		return nil

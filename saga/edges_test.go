@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -61,7 +62,7 @@ func TestInstanceThatNeverStartsExpiresWithARecord(t *testing.T) {
 		s := serve(t, d, of, sql.LevelDefault)
 		sqlOf, err := dialect.For(s.db)
 		must(t, err)
-		run := dialect.NewRunner(s.db, sqlOf, "")
+		run := dbpool.NewRunner(s.db, sqlOf, "")
 		for id, days := range map[string]int64{"old": 41, "young": 39, "released": 41} {
 			s.send(answers, command{ID: id, Do: "early"})
 			if id == "released" {

@@ -20,6 +20,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -84,7 +85,7 @@ func (l lossy) Publish(topic string, msgs ...*message.Message) error {
 type scene struct {
 	*testing.T
 	db       *sql.DB
-	run      *dialect.Runner
+	run      *dbpool.Runner
 	broker   transport.Transport
 	box      *outbox.Outbox
 	in       *inbox.Inbox
@@ -102,7 +103,7 @@ func newScene(t *testing.T, d dialecttest.Database, open func(*testing.T, *sql.D
 	}
 	of, err := dialect.For(s.db)
 	s.must(err)
-	s.run, s.broker = dialect.NewRunner(s.db, of, ""), open(t, s.db)
+	s.run, s.broker = dbpool.NewRunner(s.db, of, ""), open(t, s.db)
 	t.Cleanup(func() { s.broker.Close() })
 	s.exec(`CREATE TABLE effects (n {sqlite integer}{postgres serial}{mysql serial} PRIMARY KEY, id varchar(40))`)
 	s.in, err = inbox.New(s.db)
@@ -139,7 +140,7 @@ func (s *scene) exec(text string, args ...any) {
 
 func (s *scene) column(text string) string {
 	s.Helper()
-	all, err := dialect.Collect(s.Context(), s.run, s.db, dialect.Column[string], text)
+	all, err := dbpool.Collect(s.Context(), s.run, s.db, dbpool.Column[string], text)
 	s.must(err)
 	return strings.Join(all, " ")
 }

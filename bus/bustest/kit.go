@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
@@ -174,7 +175,7 @@ func migrate(db *sql.DB) error {
 		return err
 	}
 	ctx := context.Background()
-	return errors.Join(d.Migrate(ctx, db, dialect.SetOutbox), d.Migrate(ctx, db, dialect.SetInbox))
+	return errors.Join(dbschema.Of(d).Migrate(ctx, db, dialect.SetOutbox), dbschema.Of(d).Migrate(ctx, db, dialect.SetInbox))
 }
 
 // Watch adds the outbox in db to those that [Kit.Settle] waits for and [Kit.Recorded] lists. db is

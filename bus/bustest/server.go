@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -93,7 +94,7 @@ func (s *server) create(ctx context.Context) (db *sql.DB, remove func() error, e
 		}
 	}
 	run := func(statement string) error {
-		ctx, cancel := context.WithTimeout(ctx, dialect.LongPatience)
+		ctx, cancel := context.WithTimeout(ctx, dbpool.LongPatience)
 		defer cancel()
 		_, err := s.admin.ExecContext(ctx, withName(statement, c.name))
 		return err

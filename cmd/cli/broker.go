@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqllog"
@@ -126,5 +127,5 @@ func (s store) usable(ctx context.Context, db *sql.DB) error {
 	if err := s.ping(ctx, db); err != nil {
 		return err
 	}
-	return s.dialect.Check(ctx, db, s.set, s.prefix)
+	return dbschema.Of(s.dialect).Check(ctx, db, s.set, s.prefix)
 }

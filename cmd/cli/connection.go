@@ -21,6 +21,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/rdsiam"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/transport/sqllog"
@@ -271,7 +272,7 @@ func (p place) exists() error {
 	if _, err := dialect.CheckFile(p.file); err != nil {
 		return fmt.Errorf("%w: %s names a file that cannot be created: %w", errUsage, p.where, err)
 	}
-	return fmt.Errorf("%w: %s names a file that does not exist: %s; to create it, %w", errUsage, p.where, p.file, dialect.ErrSchema)
+	return fmt.Errorf("%w: %s names a file that does not exist: %s; to create it, %w", errUsage, p.where, p.file, dbschema.ErrSchema)
 }
 
 // with runs fn on the database.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/cmd/internal/drill"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/internal/testlevel"
@@ -42,7 +43,7 @@ func TestDrillAll(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v, err := of.Applied(t.Context(), db, dialect.SetOutbox, dialect.DefaultPrefix); err != nil || v != 0 {
+		if v, err := dbschema.Of(of).Applied(t.Context(), db, dialect.SetOutbox, dialect.DefaultPrefix); err != nil || v != 0 {
 			t.Errorf("the drill left tables in the database it was given: %d, %v", v, err)
 		}
 	})

@@ -21,6 +21,7 @@ import (
 	_ "modernc.org/sqlite" // registers the driver sqlite
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
@@ -144,7 +145,7 @@ func exitCode(err error) int {
 
 // migrateUp is the command that errors of the library recommend. The library does not know the
 // flags that reach the database.
-const migrateUp = dialect.MigrateUp
+const migrateUp = dbschema.MigrateUp
 
 // withMigrateFlags adds the flags of the failed command to migrateUp in an error, so that users can
 // paste the command.
@@ -161,7 +162,7 @@ func withMigrateFlags(c *cobra.Command, text string) string {
 		}
 		flags = append(flags, "--"+name, value)
 	}
-	return dialect.WithFlags(text, flags...)
+	return dbschema.WithFlags(text, flags...)
 }
 
 // chosen returns an error for a filter flag with an empty value, for example from a shell variable

@@ -14,6 +14,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/errtext"
 	"github.com/seambus/seambus/internal/metrics"
 	"github.com/seambus/seambus/outbox"
@@ -36,7 +37,7 @@ func (e *exposition) addOutbox(p *sdkmetric.MeterProvider, db *sql.DB, at store,
 	reader := metrics.NewReader(every, func(ctx context.Context) (metrics.Unpublished, error) {
 		err := at.ping(ctx, db)
 		if err == nil && at.optional {
-			err = absent(at.dialect.Applied(ctx, db, at.set, at.prefix))
+			err = absent(dbschema.Of(at.dialect).Applied(ctx, db, at.set, at.prefix))
 		}
 		if err == nil && op == nil {
 			op, err = outbox.NewOperator(db, outbox.WithTablePrefix(at.prefix))
@@ -61,7 +62,7 @@ func (e *exposition) addInbox(p *sdkmetric.MeterProvider, db *sql.DB, at store, 
 	reader := metrics.NewReader(every, func(ctx context.Context) (map[string]metrics.Parked, error) {
 		err := at.ping(ctx, db)
 		if err == nil {
-			err = absent(at.dialect.Applied(ctx, db, at.set, at.prefix))
+			err = absent(dbschema.Of(at.dialect).Applied(ctx, db, at.set, at.prefix))
 		}
 		if err == nil && in == nil {
 			in, err = inbox.New(db)

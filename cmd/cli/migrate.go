@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -79,7 +80,7 @@ func (f *migrateFlags) tables(c *cobra.Command) ([]store, error) {
 	if p.dialect.Name() == "" {
 		return nil, err
 	}
-	sets, setsErr := p.dialect.Sets()
+	sets, setsErr := dbschema.Of(p.dialect).Sets()
 	if setsErr != nil {
 		return nil, setsErr
 	}
@@ -162,15 +163,15 @@ type state struct {
 func (s *state) label() string { return strings.TrimSpace(s.Set + " " + s.Outbox) }
 
 func stateOf(ctx context.Context, db *sql.DB, s store) (state, error) {
-	steps, err := s.dialect.Migrations(s.set, s.prefix)
+	steps, err := dbschema.Of(s.dialect).Migrations(s.set, s.prefix)
 	if err != nil {
 		return state{}, err
 	}
-	applied, err := s.dialect.Applied(ctx, db, s.set, s.prefix)
+	applied, err := dbschema.Of(s.dialect).Applied(ctx, db, s.set, s.prefix)
 	if err != nil {
 		return state{}, err
 	}
-	due, left, err := s.dialect.Missing(ctx, db, s.set, s.prefix)
+	due, left, err := dbschema.Of(s.dialect).Missing(ctx, db, s.set, s.prefix)
 	if err != nil {
 		return state{}, err
 	}
@@ -214,15 +215,15 @@ const whyLeft = "which an earlier release cannot work with: apply it with `seamb
 
 func (f *migrateFlags) up(c *cobra.Command, all []store) error {
 	return onEach(c.Context(), all, false, func(db *sql.DB, s store, before state) error {
-		migrate := s.dialect.MigrateAs
+		migrate := dbschema.Of(s.dialect).MigrateAs
 		if f.breaking {
-			migrate = s.dialect.MigrateBreaking
+			migrate = dbschema.Of(s.dialect).MigrateBreaking
 			before.Pending, before.Breaking = append(before.Pending, before.Breaking...), nil
 		}
 		if err := sayIfSlow(c.ErrOrStderr(), before.label(), func() error { return migrate(c.Context(), db, s.set, s.prefix) }); err != nil {
 			return err
 		}
-		if err := s.dialect.Shadowed(c.Context(), db, s.set, s.prefix); err != nil {
+		if err := dbschema.Of(s.dialect).Shadowed(c.Context(), db, s.set, s.prefix); err != nil {
 			sayf(c.ErrOrStderr(), "%s: warning: %v\n", before.label(), err)
 		}
 		if len(before.Pending) == 0 {
@@ -295,7 +296,7 @@ func (f *migrateFlags) show(c *cobra.Command, states []state) error {
 
 func (f *migrateFlags) print(c *cobra.Command, all []store) error {
 	for _, s := range all {
-		steps, err := s.dialect.Migrations(s.set, s.prefix)
+		steps, err := dbschema.Of(s.dialect).Migrations(s.set, s.prefix)
 		if err != nil {
 			return err
 		}

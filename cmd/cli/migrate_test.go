@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -66,7 +67,7 @@ func TestMigrate(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			steps, err := of.Migrations(dialect.SetOutbox, dialect.DefaultPrefix)
+			steps, err := dbschema.Of(of).Migrations(dialect.SetOutbox, dialect.DefaultPrefix)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -101,14 +102,14 @@ func TestABreakingStepWaitsForItsFlag(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps, err := of.Migrations(dialect.SetOutbox, dialect.DefaultPrefix)
+	steps, err := dbschema.Of(of).Migrations(dialect.SetOutbox, dialect.DefaultPrefix)
 	if err == nil {
-		err = of.Apply(t.Context(), db, steps[:1], dialect.SetOutbox, dialect.DefaultPrefix)
+		err = dbschema.Of(of).Apply(t.Context(), db, steps[:1], dialect.SetOutbox, dialect.DefaultPrefix)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	left := dialect.WithFlags(whyLeft, "--dialect", "postgres", "--dsn-env", variable)
+	left := dbschema.WithFlags(whyLeft, "--dialect", "postgres", "--dsn-env", variable)
 	var applied strings.Builder
 	for _, step := range steps[3:] {
 		applied.WriteString("outbox: applied " + step.Name + "\n")
@@ -132,7 +133,7 @@ func TestABreakingStepWaitsForItsFlag(t *testing.T) {
 // lastOutboxVersion returns the number of the outbox's last migration on PostgreSQL.
 func lastOutboxVersion(t *testing.T) string {
 	t.Helper()
-	files, err := filepath.Glob("../../internal/dialect/schema/postgres/outbox/*.sql")
+	files, err := filepath.Glob("../../internal/dbschema/schema/postgres/outbox/*.sql")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("migrations: %v, %v", files, err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/outbox"
@@ -90,7 +91,7 @@ func (f *serviceFlags) openGiven(ctx context.Context, t *traced) error {
 	for _, set := range []string{dialect.SetOutbox, dialect.SetInbox} {
 		has := false
 		err := p.with(ctx, func(db *sql.DB) error {
-			version, err := p.dialect.Applied(ctx, db, set, dialect.DefaultPrefix)
+			version, err := dbschema.Of(p.dialect).Applied(ctx, db, set, dialect.DefaultPrefix)
 			has = version > 0
 			return err
 		})
@@ -106,7 +107,7 @@ func (f *serviceFlags) openGiven(ctx context.Context, t *traced) error {
 		}
 	}
 	if to.Inbox == nil && len(to.Outboxes) == 0 {
-		return fmt.Errorf("the database in %s has neither an outbox nor an inbox: %w", p.where, dialect.ErrSchema)
+		return fmt.Errorf("the database in %s has neither an outbox nor an inbox: %w", p.where, dbschema.ErrSchema)
 	}
 	t.all = append(t.all, to)
 	return nil

@@ -21,7 +21,7 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/internal/pool"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/pgxpipe"
 )
 
@@ -68,8 +68,8 @@ func (o opener) OpenPool(s pool.Settings) (*sql.DB, func(), error) {
 	}
 	settings.MaxConns = int32(min(s.MaxOpen, math.MaxInt32))
 	settings.MaxConnLifetime = s.MaxLifetime
-	settings.MaxConnIdleTime = dialect.IdleConnTime
-	settings.HealthCheckPeriod = dialect.IdleConnTime / 2
+	settings.MaxConnIdleTime = dbpool.IdleConnTime
+	settings.HealthCheckPeriod = dbpool.IdleConnTime / 2
 	settings.PingTimeout = cmp.Or(settings.PingTimeout, pingTimeout)
 	for _, adjust := range o.adjust {
 		if adjust != nil {

@@ -12,6 +12,9 @@ import (
 	"time"
 )
 
+// ErrNoAnswer is wrapped by the error of a call that took longer than the patience of its pool.
+var ErrNoAnswer = errors.New("the database did not answer")
+
 // Trouble is the reason why a database refuses statements, if an error shows it.
 type Trouble string
 

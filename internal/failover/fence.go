@@ -15,6 +15,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -92,7 +93,7 @@ func serverOf(ctx context.Context, db *sql.DB) (server int64, err error) {
 	if err != nil || !d.Shared() {
 		return 0, err
 	}
-	err = dialect.NewPool(db, d, dialect.Patience).Short(ctx, func(ctx context.Context, tx dialect.Querier) error {
+	err = dbpool.NewPool(db, d, dbpool.Patience).Short(ctx, func(ctx context.Context, tx dialect.Querier) error {
 		return tx.QueryRowContext(ctx, d.Statement(`SELECT `+dialect.ServerID).Text).Scan(&server)
 	})
 	return server, err

@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/stdlib"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dbpool"
 )
 
 // plain lets conn embed pgx's connection, and have a method Conn too.
@@ -46,7 +46,7 @@ const (
 
 // BeginTx sends nothing for a transaction of package dialect. Others begin as they do with pgx.
 func (c *conn) BeginTx(ctx context.Context, opts driver.TxOptions) (driver.Tx, error) {
-	patience, ours := dialect.BeginPatience(ctx)
+	patience, ours := dbpool.BeginPatience(ctx)
 	text, known := begins[sql.IsolationLevel(opts.Isolation)]
 	if pg := c.session.pgx.PgConn(); !ours || !known || opts.ReadOnly || pg.IsClosed() || pg.TxStatus() != idle {
 		return c.plain.BeginTx(ctx, opts)

@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/internal/pgxpipe"
@@ -88,7 +89,7 @@ func exec(text string, args ...any) step {
 func (s *scene) inTx(patience time.Duration, steps ...step) error {
 	of, err := dialect.For(s.db)
 	s.must(err)
-	tx, err := dialect.NewPool(s.db, of, patience).Begin(s.Context(), sql.LevelDefault)
+	tx, err := dbpool.NewPool(s.db, of, patience).Begin(s.Context(), sql.LevelDefault)
 	s.must(err)
 	defer tx.End(nil)
 	var errs []error

@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dbpool"
 )
 
 // knownMost limits the statements that a session prepares. A program that builds its texts would
@@ -168,7 +168,7 @@ func within(pg *pgconn.PgConn, patience time.Duration, call func() error) error 
 	timer := time.AfterFunc(patience, func() { _ = socket.Close() })
 	err := call()
 	if !timer.Stop() {
-		return dialect.NoAnswer(patience, context.DeadlineExceeded)
+		return dbpool.NoAnswer(patience, context.DeadlineExceeded)
 	}
 	return err
 }

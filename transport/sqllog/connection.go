@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -21,7 +22,7 @@ type connection struct {
 }
 
 func keepConnection(db *sql.DB, broken func()) *connection {
-	return &connection{db: db, broken: broken, release: dialect.ConnectionsOf(db).Keep()}
+	return &connection{db: db, broken: broken, release: dbpool.ConnectionsOf(db).Keep()}
 }
 
 // use runs fn on the connection. After an error it keeps the connection only if a lock was the cause.
@@ -39,7 +40,7 @@ func (c *connection) use(ctx context.Context, fn func(ctx context.Context, c *sq
 	trouble := dialect.TroubleOf(err)
 	failed := err != nil && trouble != dialect.Deadlock && trouble != dialect.Locked
 	if failed || ctx.Err() != nil {
-		dialect.Discard(c.conn)
+		dbpool.Discard(c.conn)
 		c.conn = nil
 		c.broken()
 	}

@@ -5,7 +5,7 @@ import (
 	"database/sql"
 	"testing"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 )
 
@@ -19,7 +19,7 @@ func TestConnectionIsReplacedIfItsContextEndsDuringACallThatSucceeds(t *testing.
 	defer stop()
 	first := kept.use(ctx, func(_ context.Context, c *sql.Conn) error {
 		stop()
-		dialect.Discard(c)
+		dbpool.Discard(c)
 		return nil
 	})
 	second := kept.use(t.Context(), func(ctx context.Context, c *sql.Conn) error { return c.PingContext(ctx) })

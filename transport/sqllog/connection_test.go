@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/transport"
@@ -139,7 +140,7 @@ func TestMessagesAreReadAgainIfTheirStoredPositionIsLost(t *testing.T) {
 		check(t, tr.Publisher().Publish("orders", newMessage("a", "1")))
 		receive(t, out, "1")
 		await.Success(t, "the position is lost", func() error {
-			n, err := dialect.Changed(db.Exec(`UPDATE seambus_log_positions SET position = 0 WHERE position = 1`))
+			n, err := dbpool.Changed(db.Exec(`UPDATE seambus_log_positions SET position = 0 WHERE position = 1`))
 			if n == 0 {
 				err = errors.Join(err, errors.New("it is not stored yet"))
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/internal/testlevel"
@@ -97,7 +98,7 @@ func TestCheckNamesMissingTablesAndAbandonedGroups(t *testing.T) {
 		if got := examine(); !strings.Contains(got, "transport: tables are at version 0, want 2: run seambus migrate up --dialect "+string(d.Name)+" --set log") {
 			t.Errorf("the check of an empty database says %s", got)
 		}
-		if _, err := sqllog.New(t.Context(), db); !errors.Is(err, dialect.ErrSchema) {
+		if _, err := sqllog.New(t.Context(), db); !errors.Is(err, dbschema.ErrSchema) {
 			t.Errorf("New without tables = %v, want ErrSchema", err)
 		}
 		db = d.Migrated(t, dialect.SetLog)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/transport"
 )
@@ -35,7 +36,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if err != nil {
 		return err
 	}
-	few := examineConnections(tables.Dialect, dialect.ConnectionsOf(db))
+	few := examineConnections(tables.Dialect, dbpool.ConnectionsOf(db))
 	err = s.examineTopics(ctx, tables, needs)
 	if err == nil {
 		err = warnOfAbandoned(ctx, tables, needs)
@@ -47,7 +48,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 }
 
 // examineConnections returns an error if the pool has too few connections for a subscription.
-func examineConnections(d dialect.Dialect, conns dialect.Connections) error {
+func examineConnections(d dialect.Dialect, conns dbpool.Connections) error {
 	if size := conns.Size(); d.Name() == dialect.Postgres && size > 0 && size < connectionsLeast {
 		return fmt.Errorf("the database may have %d connections, and the log needs %d: raise its max_open", size, connectionsLeast)
 	}

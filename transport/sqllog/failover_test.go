@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/internal/failover"
@@ -55,7 +56,7 @@ func column(t *testing.T, db *sql.DB, query string) string {
 	t.Helper()
 	d, err := dialect.For(db)
 	check(t, err)
-	all, err := dialect.Collect(t.Context(), dialect.NewRunner(db, d, ""), db, dialect.Column[string], query)
+	all, err := dbpool.Collect(t.Context(), dbpool.NewRunner(db, d, ""), db, dbpool.Column[string], query)
 	check(t, err)
 	return strings.Join(all, " ")
 }

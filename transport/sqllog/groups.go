@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -130,7 +131,7 @@ func RemoveTopic(ctx context.Context, db *sql.DB, topic string, opts ...Option) 
 func removal(db *sql.DB, opts []Option, what string, remove func(*store) error) error {
 	s, err := defaults().tables(db, opts...)
 	if err == nil {
-		s.Runner = s.Within(dialect.LongPatience) // a topic may have millions of messages
+		s.Runner = s.Within(dbpool.LongPatience) // a topic may have millions of messages
 		err = remove(s)
 	}
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dbpool"
 )
 
 // Each member can keep its lease alone, with five statements each time. In a process with many
@@ -101,7 +101,7 @@ func (s *store) readGroups(ctx context.Context, topics []any, groups map[groupID
 func (m *member) acceptRenewal() {
 	r, limit := m.renewal.Swap(nil), aloneAfter
 	if m.log.kept != nil { // a proxy may close a connection that is idle for longer
-		limit = dialect.IdleConnTime
+		limit = dbpool.IdleConnTime
 	}
 	if r == nil || time.Since(m.divided) > limit {
 		return

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -97,7 +98,7 @@ func (m *member) storeAtOnce(ctx context.Context, changed []advance) (stored []i
 		servers[i], lasts[i], ids[i] = a.fence.Server(), a.next.Load()-1, a.last
 	}
 	err = m.log.rows(ctx, func(r *sql.Rows) error {
-		part, err := dialect.Column[int](r)
+		part, err := dbpool.Column[int](r)
 		stored = append(stored, part)
 		return err
 	}, storePositions, m.topic.name, m.group, parts, positions, tokens, servers, lasts, ids)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/errtext"
 )
@@ -19,7 +21,7 @@ import (
 //	{by key}    finds the rows to change by the primary key, so that MySQL locks no others
 //	{instance}  a number that another server does not have, see [dialect.ServerID]
 type store struct {
-	*dialect.Runner
+	*dbpool.Runner
 
 	db    *sql.DB
 	words *strings.Replacer
@@ -37,7 +39,7 @@ func newStore(db *sql.DB, prefix string, patience time.Duration) (*store, error)
 	if err != nil {
 		return nil, err
 	}
-	s := &store{Runner: dialect.NewRunner(db, d, prefix).Within(patience), db: db}
+	s := &store{Runner: dbpool.NewRunner(db, d, prefix).Within(patience), db: db}
 	switch d.Name() {
 	case dialect.Postgres:
 		s.words = strings.NewReplacer("{end}", newestEnd, "{by key}", "", "{instance}", dialect.ServerID)
@@ -52,12 +54,12 @@ func newStore(db *sql.DB, prefix string, patience time.Duration) (*store, error)
 // open checks the tables, or creates them.
 func (s *store) open(ctx context.Context, migrate bool) error {
 	if migrate || s.CreatesTables() {
-		if err := s.MigrateAs(ctx, s.db, dialect.SetLog, s.Prefix); err != nil {
+		if err := dbschema.Of(s.Dialect).MigrateAs(ctx, s.db, dialect.SetLog, s.Prefix); err != nil {
 			return err
 		}
 	}
-	if err := s.Check(ctx, s.db, dialect.SetLog, s.Prefix); errors.Is(err, dialect.ErrSchema) {
-		return errtext.Reworded(dialect.WithFlags(err.Error(), "--set", dialect.SetLog), err)
+	if err := dbschema.Of(s.Dialect).Check(ctx, s.db, dialect.SetLog, s.Prefix); errors.Is(err, dbschema.ErrSchema) {
+		return errtext.Reworded(dbschema.WithFlags(err.Error(), "--set", dialect.SetLog), err)
 	} else if err != nil {
 		return err
 	}
@@ -85,7 +87,7 @@ func (s *store) conn(ctx context.Context, fn func(ctx context.Context, c *sql.Co
 	return s.Pool.Do(ctx, func(ctx context.Context) error { return s.kept.use(ctx, fn) })
 }
 
-// tx runs fn in a transaction; see [dialect.Pool.Short].
+// tx runs fn in a transaction; see [dbpool.Pool.Short].
 func (s *store) tx(ctx context.Context, fn func(ctx context.Context, tx dialect.Querier) error) error {
 	return s.conn(ctx, func(ctx context.Context, c *sql.Conn) error { return s.Pool.ShortOn(ctx, c, fn) })
 }
@@ -111,7 +113,7 @@ func (s *store) rows(ctx context.Context, scan func(*sql.Rows) error, text strin
 // liveMembers returns the names of a group's members whose leases have not ended, in order.
 func (s *store) liveMembers(ctx context.Context, topic, group string) (names []string, err error) {
 	err = s.rows(ctx, func(r *sql.Rows) error {
-		name, err := dialect.Column[string](r)
+		name, err := dbpool.Column[string](r)
 		names = append(names, name)
 		return err
 	}, `SELECT member FROM seambus_log_members WHERE topic = $1 AND grp = $2 AND expires_at > {now} ORDER BY member`, topic, group)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -127,7 +128,7 @@ func (s *store) lockGuests(ctx context.Context, tx dialect.Querier, guests []*gu
 	locked := make(map[string]int)
 	topics, parts, _ := partitionsOf(guests)
 	err = s.Rows(ctx, tx, func(r *sql.Rows) error {
-		topic, err := dialect.Column[string](r)
+		topic, err := dbpool.Column[string](r)
 		locked[topic]++
 		return err
 	}, lockFree, topics, parts)

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport"
@@ -15,7 +15,7 @@ func TestSubscriptionCountsAsAKeptConnection(t *testing.T) {
 	testlevel.Central(t)
 	t.Parallel()
 	db := dialecttest.Postgres(t).Open(t)
-	conns := dialect.ConnectionsOf(db)
+	conns := dbpool.ConnectionsOf(db)
 	tr, err := settings().Open(t.Context(), on(db))
 	if err != nil {
 		t.Fatal(err)

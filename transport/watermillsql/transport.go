@@ -11,6 +11,7 @@ import (
 	wmsql "github.com/ThreeDotsLabs/watermill-sql/v3/pkg/sql"
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/wmdriver"
@@ -131,7 +132,7 @@ func (s subscriber) Subscribe(ctx context.Context, topic string) (<-chan *messag
 	}
 	messages, err := s.Subscriber.Subscribe(ctx, topic)
 	if err == nil { // the subscriber keeps a transaction open while it has a message
-		context.AfterFunc(ctx, dialect.ConnectionsOf(s.database.db).Keep())
+		context.AfterFunc(ctx, dbpool.ConnectionsOf(s.database.db).Keep())
 	}
 	return messages, err
 }

@@ -5,12 +5,14 @@ import (
 	"database/sql"
 	"fmt"
 
+	"github.com/seambus/seambus/internal/dbpool"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
 // tables contains the tables and queries of a drill, in a separate schema or database.
 type tables struct {
-	*dialect.Runner
+	*dbpool.Runner
 
 	db *sql.DB
 }
@@ -46,11 +48,11 @@ func openTables(ctx context.Context, db *sql.DB) (*tables, error) {
 		return nil, err
 	}
 	for _, set := range []string{dialect.SetOutbox, dialect.SetInbox} {
-		if err := d.Migrate(ctx, db, set); err != nil {
+		if err := dbschema.Of(d).Migrate(ctx, db, set); err != nil {
 			return nil, err
 		}
 	}
-	t := &tables{dialect.NewRunner(db, d, dialect.DefaultPrefix), db}
+	t := &tables{dbpool.NewRunner(db, d, dialect.DefaultPrefix), db}
 	for _, text := range []string{createOrders, createEffects, createIndex} {
 		if _, err := t.Exec(ctx, db, text); err != nil {
 			return nil, fmt.Errorf("drill: %w", err)

@@ -15,6 +15,7 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib" // registers the driver pgx
 	_ "modernc.org/sqlite"             // registers the driver sqlite
 
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/testlevel"
 )
@@ -59,7 +60,7 @@ func (d Database) Migrated(tb testing.TB, sets ...string) *sql.DB {
 	of, err := dialect.For(db)
 	check(tb, err)
 	for _, set := range sets {
-		check(tb, of.Migrate(context.Background(), db, set))
+		check(tb, dbschema.Of(of).Migrate(context.Background(), db, set))
 	}
 	return db
 }

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"testing"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/testlevel"
 )
@@ -27,9 +28,9 @@ func PgBouncer(tb testing.TB) (direct, pooled Database) {
 
 	lock, err := Database{Driver: "pgx", DSN: testlevel.Server(tb, PostgresVariable)}.Open(tb).Conn(tb.Context())
 	check(tb, err)
-	tb.Cleanup(func() { dialect.Discard(lock) })
+	tb.Cleanup(func() { dbpool.Discard(lock) })
 	run := func(x dialect.Execer, text string) int64 {
-		n, err := dialect.Changed(x.ExecContext(context.Background(), text))
+		n, err := dbpool.Changed(x.ExecContext(context.Background(), text))
 		check(tb, err)
 		return n
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/middleware"
@@ -104,7 +105,7 @@ func TestParkedEventsAreExplainedOnEachDatabase(t *testing.T) {
 		must(t, err)
 		exec := func(text string, args ...any) {
 			t.Helper()
-			_, err := dialect.NewRunner(db, kind, dialect.DefaultPrefix).Exec(t.Context(), db, text, args...)
+			_, err := dbpool.NewRunner(db, kind, dialect.DefaultPrefix).Exec(t.Context(), db, text, args...)
 			must(t, err)
 		}
 		const hour = int64(time.Hour / time.Microsecond)

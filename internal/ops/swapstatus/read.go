@@ -12,6 +12,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
@@ -83,7 +84,7 @@ func readProducer(ctx context.Context, s *Service, box verify.Outbox) (p produce
 	if err != nil {
 		return p, err
 	}
-	p = producer{service: s, tables: outboxstore.Routes{SQL: dialect.NewRunner(box.DB, d, cmp.Or(box.Prefix, dialect.DefaultPrefix)), In: box.DB}}
+	p = producer{service: s, tables: outboxstore.Routes{SQL: dbpool.NewRunner(box.DB, d, cmp.Or(box.Prefix, dialect.DefaultPrefix)), In: box.DB}}
 	p.plans, err = p.tables.Plans(ctx)
 	return p, err
 }

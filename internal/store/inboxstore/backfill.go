@@ -11,6 +11,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/metadata"
 )
@@ -60,7 +61,7 @@ func (s *Store) Backfill(ctx context.Context, q dialect.Querier, group, topic st
 // Backfills returns the subscriptions whose live events wait for a backfill, and since when. It reads
 // a table on which every service has rights.
 func (s *Store) Backfills(ctx context.Context) ([]Backfill, error) {
-	return dialect.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (b Backfill, err error) {
+	return dbpool.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (b Backfill, err error) {
 		var began int64
 		err = rows.Scan(&b.Group, &b.Topic, &began)
 		b.Began = dialect.Time(began)

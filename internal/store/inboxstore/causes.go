@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -85,7 +86,7 @@ func (s *Store) LargestCauses(ctx context.Context, since time.Time, latest, limi
 	if err != nil {
 		return nil, err
 	}
-	ids, err := dialect.Collect(ctx, s.Runner, s.db, dialect.Column[string], `SELECT cause FROM (SELECT cause FROM seambus_parked {index seambus_parked_state}
+	ids, err := dbpool.Collect(ctx, s.Runner, s.db, dbpool.Column[string], `SELECT cause FROM (SELECT cause FROM seambus_parked {index seambus_parked_state}
   WHERE state >= 'dead' AND state <= 'dead' ORDER BY state DESC, seq DESC LIMIT $1) n
 WHERE cause <> '' GROUP BY cause ORDER BY count(*) DESC, cause LIMIT $2`, latest, limit)
 	if err != nil {
@@ -258,7 +259,7 @@ FROM seambus_parked {index seambus_parked_cause} WHERE state = 'dead' AND `, dia
 // FindCauses sets the cause of events that an earlier release has parked, at most limit of them. It
 // returns their number.
 func (s *Store) FindCauses(ctx context.Context, limit int) (int64, error) {
-	found, err := dialect.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (p Parked, err error) {
+	found, err := dbpool.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (p Parked, err error) {
 		err = rows.Scan(&p.Sequence, &p.Revision, &p.State, &p.Group, &p.Topic, &p.Type, &p.Class, &p.Reason)
 		return p, err
 	}, `SELECT seq, revision, state, grp, topic, event_type, class, reason FROM seambus_parked {index seambus_parked_cause} WHERE cause IS NULL LIMIT $1`, limit)

@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -56,7 +57,7 @@ VALUES ($1, $2, $3, $4, $5, $6, $7, {now})` + unlessKnown
 
 // The claims for PostgreSQL. CASE makes the server set the idle limit also if it claims nothing.
 var (
-	withLimit = `WITH claimed AS (` + claimStart + ` WHERE CASE WHEN ` + dialect.IdleOnPostgres(`$7`) + ` IS NOT NULL THEN $6` + answers
+	withLimit = `WITH claimed AS (` + claimStart + ` WHERE CASE WHEN ` + dbpool.IdleOnPostgres(`$7`) + ` IS NOT NULL THEN $6` + answers
 	withKey   = withLimit + ` AND NOT EXISTS (` + heldRow + `) END` + unlessKnown + ` RETURNING 1) `
 
 	claimWithKeyText    = withKey + `SELECT` + fromClaimed
@@ -192,7 +193,7 @@ func (s *Store) Confirm(ctx context.Context, tx *sql.Tx, e Event) error {
 	case err != nil:
 		return err
 	case !open:
-		return dialect.ErrRolledBack
+		return dbpool.ErrRolledBack
 	case parked:
 		return ErrParked
 	}
@@ -201,7 +202,7 @@ func (s *Store) Confirm(ctx context.Context, tx *sql.Tx, e Event) error {
 
 // confirmText looks for the claimed id if the database cannot tell whether a transaction is open.
 // After a rollback the id is there only if another transaction has handled the event.
-func confirmText(w dialect.TxWatch) string {
+func confirmText(w dbpool.TxWatch) string {
 	return `SELECT ` + cmp.Or(w.Condition(), `EXISTS (SELECT 1 FROM seambus_inbox WHERE `+isEvent+`)`) + `, EXISTS (` + parkedRow + `)`
 }
 

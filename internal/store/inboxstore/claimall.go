@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -100,7 +101,7 @@ func (s *Store) claimRows(ctx context.Context, tx *sql.Tx, lane Lane, all []Even
 	}
 	insert := s.Statement(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, checksum, handled_at) VALUES ` +
 		strings.Join(events, ", ") + ` ON CONFLICT (grp, source, event_id, topic) DO NOTHING`)
-	if n, err := dialect.Changed(s.execOnce(ctx, tx, insert, args...)); err != nil || n != int64(len(all)) {
+	if n, err := dbpool.Changed(s.execOnce(ctx, tx, insert, args...)); err != nil || n != int64(len(all)) {
 		return false, err
 	}
 	refusals := `EXISTS (SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key IN ('', ` + strings.Join(keys, ", ") + `))`

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -34,12 +35,12 @@ IF n OR NOT ($7` + answers + `) THEN SELECT 'refused'; ELSE
 	blockEnd = `END IF; END IF; END IF; END`
 
 	rolledBack  = `seambus: rolled back`
-	blockCommit = `IF @@in_transaction THEN COMMIT; ` + dialect.RestoreOnMySQL + `;
+	blockCommit = `IF @@in_transaction THEN COMMIT; ` + dbpool.RestoreOnMySQL + `;
 ELSE SIGNAL SQLSTATE '25000' SET MESSAGE_TEXT = '` + rolledBack + `'; END IF`
 )
 
 var (
-	blockStart = `BEGIN NOT ATOMIC DECLARE n INT; IF $9 THEN ` + dialect.IdleOnMySQL(`$9`) + `; END IF; `
+	blockStart = `BEGIN NOT ATOMIC DECLARE n INT; IF $9 THEN ` + dbpool.IdleOnMySQL(`$9`) + `; END IF; `
 
 	// The first count keeps the copy of a waiting event from locking the id that the replay needs.
 	blockWithoutKey  = blockStart + countParked + blockClaim + blockEnd
@@ -77,7 +78,7 @@ func (s *Store) claimInBlock(ctx context.Context, tx *sql.Tx, e Event, idle int6
 
 // CommitIfOpen runs the Check of [Store.Watch], and commits. On MariaDB one block does both, and
 // also restores the session.
-func (s *Store) CommitIfOpen(ctx context.Context, tx *dialect.Tx) error {
+func (s *Store) CommitIfOpen(ctx context.Context, tx *dbpool.Tx) error {
 	if !s.blocks {
 		if err := s.Watch.Check(ctx, tx.SQL); err != nil {
 			return err
@@ -89,7 +90,7 @@ func (s *Store) CommitIfOpen(ctx context.Context, tx *dialect.Tx) error {
 		return err
 	})
 	if err != nil && strings.Contains(err.Error(), rolledBack) {
-		return dialect.ErrRolledBack
+		return dbpool.ErrRolledBack
 	}
 	return err
 }

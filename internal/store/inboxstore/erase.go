@@ -5,7 +5,7 @@ import (
 	"database/sql"
 	"strings"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/metadata"
 )
 
@@ -74,7 +74,7 @@ func (s *Store) eraseChecksum(ctx context.Context, tx *sql.Tx, p *Parked) error 
 // causesOfEvent returns the causes that the event has or had. After a redrive only the audit has
 // class and reason, in the form "given up in attempt 3: class: reason".
 func (s *Store) causesOfEvent(ctx context.Context, tx *sql.Tx, p *Parked, r Record) (causes []string, err error) {
-	details, err := dialect.Collect(ctx, s.Runner, tx, dialect.Column[string], `SELECT detail FROM seambus_audit WHERE `+isEvent,
+	details, err := dbpool.Collect(ctx, s.Runner, tx, dbpool.Column[string], `SELECT detail FROM seambus_audit WHERE `+isEvent,
 		p.Group, p.Source, p.ID, p.Topic)
 	if err != nil {
 		return nil, err

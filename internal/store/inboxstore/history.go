@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -64,7 +65,7 @@ func (s *Store) LatestHandled(ctx context.Context, key, topic string, after, upT
 }
 
 func (s *Store) handled(ctx context.Context, text string, args ...any) ([]Handled, error) {
-	return dialect.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (h Handled, err error) {
+	return dbpool.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (h Handled, err error) {
 		var at int64
 		err = rows.Scan(&h.Sequence, &h.Group, &h.Source, &h.ID, &h.Topic, &h.Key, &at, &h.Stale, &h.Place)
 		h.At = dialect.Time(at)
@@ -107,7 +108,7 @@ func (s *Store) AttemptsOf(ctx context.Context, ids []string) ([]Attempts, error
 	q := new(dialect.Query)
 	q.Add(`SELECT grp, source, event_id, attempts, {micros began_at}, history FROM seambus_attempts WHERE attempts > 0 AND `)
 	q.In(`event_id`, ids)
-	return dialect.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (a Attempts, err error) {
+	return dbpool.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (a Attempts, err error) {
 		var began int64
 		var history string
 		if err := rows.Scan(&a.Group, &a.Source, &a.ID, &a.Count, &began, &history); err != nil {

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -86,7 +87,7 @@ ORDER BY not_before LIMIT $3{postgres ) LIMIT $3}`
 
 // DueLanes returns the keys of lanes whose replay is due. An empty key stands for a running backfill.
 func (s *Store) DueLanes(ctx context.Context, group, topic string, limit int) ([]string, error) {
-	return dialect.Collect(ctx, s.Runner, s.db, dialect.Column[string], dueText, group, topic, limit)
+	return dbpool.Collect(ctx, s.Runner, s.db, dbpool.Column[string], dueText, group, topic, limit)
 }
 
 // NextDue returns the time until the next replay is due. It returns false if no replay is planned.
@@ -200,7 +201,7 @@ func (s *Store) EndReplay(ctx context.Context, tx *sql.Tx, l Lease) error {
 // ReplayStuck makes the lanes due that are held without a dead letter or a backfill. Earlier releases
 // could leave such lanes. A lane that gets a letter meanwhile is held again by its replay.
 func (s *Store) ReplayStuck(ctx context.Context, group, topic string) error {
-	keys, err := dialect.Collect(ctx, s.Runner, s.db, dialect.Column[string], `SELECT h.partition_key FROM seambus_held h
+	keys, err := dbpool.Collect(ctx, s.Runner, s.db, dbpool.Column[string], `SELECT h.partition_key FROM seambus_held h
 WHERE h.grp = $1 AND h.topic = $2 AND h.state = 'held'
   AND NOT EXISTS (SELECT 1 FROM seambus_held b WHERE b.grp = $1 AND b.topic = $2 AND b.partition_key = '')
   AND NOT EXISTS (SELECT 1 FROM seambus_parked p {index seambus_parked_key}

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -32,7 +33,7 @@ func (s *Store) Audits(ctx context.Context, after int64, limit int) ([]Audit, er
 }
 
 func (s *Store) audits(ctx context.Context, which string, args ...any) ([]Audit, error) {
-	return dialect.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (a Audit, err error) {
+	return dbpool.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (a Audit, err error) {
 		var at int64
 		err = rows.Scan(&a.Sequence, &at, &a.By, &a.Why, &a.Action, &a.Group, &a.Topic, &a.Key, &a.Source, &a.ID, &a.Detail)
 		a.At = dialect.Time(at)

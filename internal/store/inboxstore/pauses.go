@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -16,7 +17,7 @@ type Pause struct {
 
 // Pauses returns the paused subscriptions.
 func (s *Store) Pauses(ctx context.Context) ([]Pause, error) {
-	return dialect.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (p Pause, err error) {
+	return dbpool.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (p Pause, err error) {
 		var at int64
 		err = rows.Scan(&p.Group, &p.Topic, &p.By, &p.Why, &at)
 		p.At = dialect.Time(at)

@@ -7,18 +7,19 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
 // QueueReader tells a saga which events its group has not finished.
 type QueueReader struct {
 	db  *sql.DB
-	run *dialect.Runner
+	run *dbpool.Runner
 }
 
 // NewQueueReader returns the reader for db. It sends no request.
 func NewQueueReader(db *sql.DB, d dialect.Dialect) *QueueReader {
-	return &QueueReader{db: db, run: dialect.NewRunner(db, d, dialect.DefaultPrefix).Within(dialect.Patience)}
+	return &QueueReader{db: db, run: dbpool.NewRunner(db, d, dialect.DefaultPrefix).Within(dbpool.Patience)}
 }
 
 // Queued is a parked event that will reach its handler.
@@ -31,7 +32,7 @@ type Queued struct {
 
 // Queued returns the events of a group that are held or wait for their replay, in their order.
 func (s *QueueReader) Queued(ctx context.Context, group string) ([]Queued, error) {
-	all, err := dialect.Collect(ctx, s.run.Within(dialect.LongPatience), s.db, func(rows *sql.Rows) (q Queued, err error) {
+	all, err := dbpool.Collect(ctx, s.run.Within(dbpool.LongPatience), s.db, func(rows *sql.Rows) (q Queued, err error) {
 		var micros int64
 		err = rows.Scan(&q.Sequence, &q.Topic, &q.Lane, &q.ID, &micros)
 		q.Waited = time.Duration(micros) * time.Microsecond
@@ -66,7 +67,7 @@ func (s *QueueReader) Taken(ctx context.Context, group, topic, source string, id
 		q := new(dialect.Query)
 		q.Add(`SELECT event_id FROM `+table+` WHERE grp = ? AND source = ? AND topic = ? AND `, group, source, topic)
 		q.In(`event_id`, ids)
-		found, err := dialect.Collect(ctx, s.run, s.db, dialect.Column[string], q.String(), q.Args...)
+		found, err := dbpool.Collect(ctx, s.run, s.db, dbpool.Column[string], q.String(), q.Args...)
 		if err != nil {
 			return nil, err
 		}

@@ -5,7 +5,7 @@ import (
 	"database/sql"
 	"slices"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dbpool"
 )
 
 // Successor is a new subscription to a topic that its service has handled in another group. The new
@@ -53,7 +53,7 @@ func (in *Inspector) Successors(ctx context.Context, service string, own []Subsc
 
 // runs reports whether a subscription has a live heartbeat. It returns false if that cannot be read.
 func (in *Inspector) runs(ctx context.Context, sub Subscription) bool {
-	members, err := dialect.Collect(ctx, in.run, in.db, dialect.Column[string],
+	members, err := dbpool.Collect(ctx, in.run, in.db, dbpool.Column[string],
 		`SELECT member_id FROM seambus_members WHERE grp = $1 AND topic = $2 AND expires_at > {now} LIMIT 1`, sub.Group, sub.Topic)
 	return err == nil && len(members) > 0
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/transport"
@@ -17,17 +18,17 @@ import (
 // Times are in microseconds since 1970.
 type Routes struct {
 	db  *sql.DB
-	run *dialect.Runner
+	run *dbpool.Runner
 }
 
 // NewRoutes returns the table of db. It runs no statement.
 func NewRoutes(db *sql.DB, d dialect.Dialect) *Routes {
-	return &Routes{db: db, run: dialect.NewRunner(db, d, dialect.DefaultPrefix).Within(dialect.Patience)}
+	return &Routes{db: db, run: dbpool.NewRunner(db, d, dialect.DefaultPrefix).Within(dbpool.Patience)}
 }
 
 // Subscriptions returns those that have a progress.
 func (r *Routes) Subscriptions(ctx context.Context) ([]transport.Subscription, error) {
-	return dialect.Collect(ctx, r.run, r.db, func(rows *sql.Rows) (s transport.Subscription, err error) {
+	return dbpool.Collect(ctx, r.run, r.db, func(rows *sql.Rows) (s transport.Subscription, err error) {
 		err = rows.Scan(&s.Topic, &s.Group)
 		return s, err
 	}, `SELECT topic, grp FROM seambus_routes`)

@@ -7,6 +7,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/transport"
@@ -31,7 +32,7 @@ func TestASkippedCopyIsNotedOnceUnlessTheGroupHasItsID(t *testing.T) {
 			msg.Metadata[event.MetaSource] = "shop"
 			must(r.NoteSkipped(t.Context(), transport.Subscription{Topic: "orders", Group: "billing"}, msg, "test"))
 		}
-		ids, err := dialect.Collect(t.Context(), r.run, db, dialect.Column[string], `SELECT event_id FROM seambus_audit ORDER BY seq`)
+		ids, err := dbpool.Collect(t.Context(), r.run, db, dbpool.Column[string], `SELECT event_id FROM seambus_audit ORDER BY seq`)
 		must(err)
 		if len(ids) != 2 || ids[0] != "gone" {
 			t.Errorf("the audit names %q, want gone and the unreadable id", ids)

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"fmt"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -32,7 +33,7 @@ func (s *Store) StaleInOrder(ctx context.Context, f *Filter, after int64) ([]int
 	q.Add(`SELECT seq FROM seambus_parked WHERE seq > ?`, after)
 	f.where(q, everyColumn, "")
 	q.Add(` ORDER BY stale_version, seq`)
-	return dialect.Collect(ctx, s.slow, s.db, dialect.Column[int64], q.String(), q.Args...)
+	return dbpool.Collect(ctx, s.slow, s.db, dbpool.Column[int64], q.String(), q.Args...)
 }
 
 // apply moves a stale event to the end of its lane. p must have its payload.
@@ -93,7 +94,7 @@ func (s *Store) deleteForgotten(ctx context.Context, q dialect.Querier, e Event)
 
 // LanesLeftApplying returns the lanes of a group that have events in [StateApplying] and no replay.
 func (s *Store) LanesLeftApplying(ctx context.Context, group string) ([]Lane, error) {
-	return dialect.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (l Lane, err error) {
+	return dbpool.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (l Lane, err error) {
 		err = rows.Scan(&l.Group, &l.Topic, &l.Key)
 		return l, err
 	}, `SELECT DISTINCT p.grp, p.topic, p.partition_key FROM seambus_parked p WHERE p.grp = $1 AND p.state = 'applying' AND NOT EXISTS (

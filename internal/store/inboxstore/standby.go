@@ -5,7 +5,7 @@ import (
 	"crypto/rand"
 	"database/sql"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dbpool"
 )
 
 // A transaction may see a commit that no standby has yet. PostgreSQL shows such a commit after its
@@ -27,7 +27,7 @@ func (s *Store) WaitForStandbyAtCommit(ctx context.Context, tx *sql.Tx, l Lane) 
 	}
 	err = s.Rows(ctx, tx, func(*sql.Rows) error {
 		waits = true
-		return dialect.ErrEnough
+		return dbpool.ErrEnough
 	}, hasStandbyText)
 	if err != nil || !waits {
 		return false, err

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -13,7 +14,7 @@ import (
 // has a limit of rows.
 type Inspector struct {
 	db  *sql.DB
-	run *dialect.Runner
+	run *dbpool.Runner
 }
 
 // NewInspector returns the inspector of the inbox in db. It runs no statement.
@@ -22,7 +23,7 @@ func NewInspector(db *sql.DB) (*Inspector, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Inspector{db: db, run: dialect.NewRunner(db, d, dialect.DefaultPrefix).Within(dialect.Patience)}, nil
+	return &Inspector{db: db, run: dbpool.NewRunner(db, d, dialect.DefaultPrefix).Within(dbpool.Patience)}, nil
 }
 
 // PendingLane is a lane whose replay is planned or runs.
@@ -46,7 +47,7 @@ const inPendingLane = `SELECT e.seq FROM seambus_parked e {index seambus_parked_
 // PendingLanes returns at most limit lanes, those that are due first. Lanes that wait for an
 // operator or for a backfill are not among them.
 func (in *Inspector) PendingLanes(ctx context.Context, sub Subscription, limit int) ([]PendingLane, error) {
-	return dialect.Collect(ctx, in.run, in.db, func(rows *sql.Rows) (l PendingLane, err error) {
+	return dbpool.Collect(ctx, in.run, in.db, func(rows *sql.Rows) (l PendingLane, err error) {
 		var until, now int64
 		var second sql.NullInt64
 		var text sql.NullString

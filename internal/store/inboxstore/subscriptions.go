@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -20,7 +21,7 @@ type Rate struct {
 func (s *Store) Rates(ctx context.Context) (all []Rate, within time.Duration, err error) {
 	var rows int
 	var oldest time.Duration
-	all, err = dialect.Collect(ctx, s.slow, s.db, func(row *sql.Rows) (r Rate, err error) {
+	all, err = dbpool.Collect(ctx, s.slow, s.db, func(row *sql.Rows) (r Rate, err error) {
 		var n int
 		var until int64
 		err = row.Scan(&r.Group, &r.Topic, &r.Handled, &n, &until)
@@ -44,7 +45,7 @@ func (s *Store) Subscriptions(ctx context.Context, fn func(group, topic string))
 		return err
 	}
 	return s.eachPair(ctx, "seambus_inbox", "source", func(group, source string) error {
-		topics, err := dialect.Collect(ctx, s.slow, s.db, dialect.Column[string],
+		topics, err := dbpool.Collect(ctx, s.slow, s.db, dbpool.Column[string],
 			`SELECT DISTINCT topic FROM (SELECT topic FROM seambus_inbox WHERE grp = $1 AND source = $2 LIMIT 1000) sample`, group, source)
 		for _, topic := range topics {
 			fn(group, topic)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/metadata"
 )
@@ -75,7 +76,7 @@ const storedTopics = `SELECT topic FROM seambus_retentions WHERE grp = $1`
 // [ErrNoReplay] if the group is known to replay none. A group may replay without having stored
 // anything: it runs release v0.2.0, lacks the right, or does not call Inbox.Run.
 func (s *Store) Replays(ctx context.Context, sub Subscription) (bool, error) {
-	topics, err := dialect.Collect(ctx, s.Runner, s.db, dialect.Column[string], storedTopics, sub.Group)
+	topics, err := dbpool.Collect(ctx, s.Runner, s.db, dbpool.Column[string], storedTopics, sub.Group)
 	return replays(sub.Topic, topics, err)
 }
 

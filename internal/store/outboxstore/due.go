@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -80,7 +81,7 @@ var withoutVersion = strings.Replace(inserted, "aggregate_version", "NULL", 1)
 // dropUsed writes an audit entry for each of the scheduled events whose id is in the outbox. It returns
 // their ids, and the numbers of the other events.
 func (s *Store) dropUsed(ctx context.Context, tx dialect.Querier, seqs dialect.List) (ids []string, rest dialect.List, err error) {
-	used, err := dialect.Collect(ctx, s.Runner, tx, func(rows *sql.Rows) (r Row, err error) {
+	used, err := dbpool.Collect(ctx, s.Runner, tx, func(rows *sql.Rows) (r Row, err error) {
 		err = rows.Scan(&r.Seq, &r.ID, &r.Topic, &r.Type, &r.Key)
 		return r, err
 	}, `SELECT seq, event_id, topic, type, partition_key FROM seambus_outbox_scheduled e
@@ -142,7 +143,7 @@ func (s *Store) chooseDue(ctx context.Context, tx dialect.Querier, limit int, mo
 		return nil, err
 	}
 	for read := limit; read == limit && len(chosen) < limit; {
-		page, err := dialect.Collect(ctx, s.Runner, tx, scanDue, dueText(movable), last.at, last.seq, limit, blocking, newest)
+		page, err := dbpool.Collect(ctx, s.Runner, tx, scanDue, dueText(movable), last.at, last.seq, limit, blocking, newest)
 		if read = len(page); err != nil || read == 0 {
 			return chosen, err
 		}
@@ -182,7 +183,7 @@ FOR UPDATE SKIP LOCKED`
 	}
 	locked = make(map[int64]bool, len(events))
 	return locked, s.Rows(ctx, tx, func(rows *sql.Rows) error {
-		seq, err := dialect.Column[int64](rows)
+		seq, err := dbpool.Column[int64](rows)
 		locked[seq] = true
 		return err
 	}, text, seqs)

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -38,7 +39,7 @@ func (s *Store) Insert(ctx context.Context, x dialect.Execer, rows []Row) (n int
 			more, err = s.Exec(ctx, x, text, args...)
 		} else {
 			query := s.Once(text)
-			more, err = dialect.Changed(x.ExecContext(ctx, query.Text, query.Args(args...)...))
+			more, err = dbpool.Changed(x.ExecContext(ctx, query.Text, query.Args(args...)...))
 		}
 		if idTaken(err) {
 			err = fmt.Errorf("%w: %w", errIDTaken, err)
@@ -53,7 +54,7 @@ func (s *Store) Insert(ctx context.Context, x dialect.Execer, rows []Row) (n int
 
 // InsertQuery returns the statement that inserts rows, and its arguments. The caller runs it.
 func InsertQuery(d dialect.Dialect, prefix string, rows []Row) (query string, args []any) {
-	s := dialect.NewRunner(nil, d, prefix).Once(insertText(len(rows), own(rows)))
+	s := dbpool.NewRunner(nil, d, prefix).Once(insertText(len(rows), own(rows)))
 	return s.Text, s.Args(insertArgs(rows)...)
 }
 

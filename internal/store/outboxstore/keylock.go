@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -58,7 +59,7 @@ func (s *Store) SweepLocks(ctx context.Context, unused time.Duration, limit int)
 		return 0, nil
 	}
 	err = s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
-		seqs, err := dialect.Collect(ctx, s.Runner, tx, dialect.Column[int64], `SELECT seq FROM seambus_outbox_scheduled {index seambus_outbox_scheduled_due}
+		seqs, err := dbpool.Collect(ctx, s.Runner, tx, dbpool.Column[int64], `SELECT seq FROM seambus_outbox_scheduled {index seambus_outbox_scheduled_due}
 WHERE due_at > `+never+` AND due_at < `+never+` + `+now+` - $1 AND seq < 0 ORDER BY due_at LIMIT $2 FOR UPDATE SKIP LOCKED`, unused.Microseconds(), limit)
 		if err == nil && seqs != nil {
 			n, err = s.Exec(ctx, tx, s.deleteText(`seambus_outbox_scheduled`, `$1`), dialect.List(seqs))

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"encoding/json"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/swap"
 )
@@ -12,7 +13,7 @@ import (
 // Routes reads and writes the plans for changes of broker; package swap decides what they are.
 // Routes does not check the version of the tables.
 type Routes struct {
-	SQL *dialect.Runner
+	SQL *dbpool.Runner
 	In  dialect.Querier
 }
 
@@ -39,7 +40,7 @@ func (r Routes) Plans(ctx context.Context) (map[string]swap.Plan, error) {
 
 // Has reports whether any row has an event of the topic. It may read the whole table.
 func (r Routes) Has(ctx context.Context, topic string) (bool, error) {
-	found, err := dialect.Collect(ctx, r.SQL, r.In, dialect.Column[int], `SELECT 1 FROM seambus_outbox WHERE topic = $1 LIMIT 1`, topic)
+	found, err := dbpool.Collect(ctx, r.SQL, r.In, dbpool.Column[int], `SELECT 1 FROM seambus_outbox WHERE topic = $1 LIMIT 1`, topic)
 	return len(found) > 0, err
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -35,7 +36,7 @@ func (s *Store) fenced(ctx context.Context, token, server int64, fn func(ctx con
 		if !s.Shared() { // SQLite has one writer at a time, so each statement checks the token itself
 			return fn(ctx, tx, token)
 		}
-		ranges, err := dialect.Collect(ctx, s.Runner, tx, dialect.Column[int], `SELECT range_id FROM seambus_outbox_leases
+		ranges, err := dbpool.Collect(ctx, s.Runner, tx, dbpool.Column[int], `SELECT range_id FROM seambus_outbox_leases
 WHERE token = $1 AND owner <> '' AND $2 IN (0, `+dialect.ServerID+`) ORDER BY range_id {postgres FOR SHARE}{mysql LOCK IN SHARE MODE}`, token, server)
 		if err != nil || ranges == nil {
 			return err

@@ -7,13 +7,14 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/errtext"
 )
 
 // EachWaiting calls fn for each instance that has early events. fn must not use the database.
 func (s *Store) EachWaiting(ctx context.Context, fn func(*Instance)) error {
-	return s.run.Within(dialect.LongPatience).Rows(ctx, s.db, func(rows *sql.Rows) error {
+	return s.run.Within(dbpool.LongPatience).Rows(ctx, s.db, func(rows *sql.Rows) error {
 		i, err := scanAll(rows)
 		if err == nil {
 			fn(&i)

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -20,7 +21,7 @@ const hasEarly = `details LIKE '%"early":[%'`
 func (s *Store) expire(ctx context.Context, limit int) (n int64, _ error) {
 	var expired []Instance
 	for _, status := range []Status{Waiting, Finished} {
-		err := s.run.Within(dialect.LongPatience).Rows(ctx, s.db, func(rows *sql.Rows) error {
+		err := s.run.Within(dbpool.LongPatience).Rows(ctx, s.db, func(rows *sql.Rows) error {
 			var i Instance
 			var idle int64
 			if err := i.scan(rows.Scan, &i.Saga, &i.ID, &idle); err != nil {

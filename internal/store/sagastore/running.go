@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -34,7 +35,7 @@ const positionDue = `{sqlite $2}{postgres CAST('epoch' AS timestamptz) + CAST($2
 // Running returns at most limit open instances after a position. They have the order in which they
 // become overdue, so within a saga the oldest is first.
 func (s *Store) Running(ctx context.Context, after Position, limit int) ([]Summary, error) {
-	return dialect.Collect(ctx, s.run, s.db, scanSummary, `SELECT {micros due_at}, id, saga, {micros created_at}, details
+	return dbpool.Collect(ctx, s.run, s.db, scanSummary, `SELECT {micros due_at}, id, saga, {micros created_at}, details
 FROM seambus_sagas {index seambus_sagas_due}
 WHERE status = $1 AND due_at >= `+positionDue+` AND (due_at > `+positionDue+` OR id > $3 OR id = $3 AND saga > $4)
 ORDER BY due_at, id, saga LIMIT $5`, string(Open), after.Due, after.ID, after.Saga, limit)

@@ -5,18 +5,19 @@ import (
 	"database/sql"
 	"slices"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
 // Store reads and deletes the instances of all sagas in a database.
 type Store struct {
 	db  *sql.DB
-	run *dialect.Runner
+	run *dbpool.Runner
 }
 
 // New returns the store in db. It does not check that the table exists.
 func New(db *sql.DB, d dialect.Dialect) *Store {
-	return &Store{db: db, run: dialect.NewRunner(db, d, "").Within(dialect.Patience)}
+	return &Store{db: db, run: dbpool.NewRunner(db, d, "").Within(dbpool.Patience)}
 }
 
 // For is [New] for a caller that does not know the dialect.
@@ -46,13 +47,13 @@ func scanAll(rows *sql.Rows) (i Instance, err error) {
 
 // ByID returns the instances with this id, at most one for each saga.
 func (s *Store) ByID(ctx context.Context, id string) ([]Instance, error) {
-	return dialect.Collect(ctx, s.run, s.db, scanAll, selectAll+`WHERE id = $1 ORDER BY saga`, id)
+	return dbpool.Collect(ctx, s.run, s.db, scanAll, selectAll+`WHERE id = $1 ORDER BY saga`, id)
 }
 
 // Overdue returns at most limit instances that are open or waiting for too long, by their due time.
 func (s *Store) Overdue(ctx context.Context, limit int) (all []Instance, _ error) {
 	for _, status := range []Status{Waiting, Open} {
-		found, err := dialect.Collect(ctx, s.run, s.db, scanAll, selectAll+firstDue, string(status), limit)
+		found, err := dbpool.Collect(ctx, s.run, s.db, scanAll, selectAll+firstDue, string(status), limit)
 		if err != nil {
 			return nil, err
 		}
@@ -83,7 +84,7 @@ func (s *Store) Sweep(ctx context.Context, limit int) (int64, error) {
 
 func (s *Store) sweepFinished(ctx context.Context, limit int) (n int64, _ error) {
 	const over = isDue + ` AND NOT (` + hasEarly + `)`
-	ids, err := dialect.Collect(ctx, s.run, s.db, dialect.Column[string],
+	ids, err := dbpool.Collect(ctx, s.run, s.db, dbpool.Column[string],
 		`SELECT id FROM seambus_sagas {index seambus_sagas_due} WHERE `+over+` ORDER BY due_at LIMIT $2`, string(Finished), limit)
 	if err != nil || ids == nil {
 		return 0, err

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/errtext"
 )
@@ -73,5 +74,5 @@ func (w *Writer) Save(ctx context.Context, tx *sql.Tx, i *Instance) error {
 }
 
 func exec(ctx context.Context, tx *sql.Tx, s *dialect.Statement, args ...any) (int64, error) {
-	return dialect.Changed(tx.ExecContext(ctx, s.Text, s.Args(args...)...))
+	return dbpool.Changed(tx.ExecContext(ctx, s.Text, s.Args(args...)...))
 }

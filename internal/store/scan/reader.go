@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/errtext"
 )
@@ -15,7 +16,7 @@ const (
 	// a list into a join.
 	Page = 512
 	// patience limits one statement. The longest one reads a whole table.
-	patience = dialect.LongPatience
+	patience = dbpool.LongPatience
 )
 
 // Identity tells the events of a topic apart.
@@ -38,7 +39,7 @@ func (s Span) With(t Span) Span {
 // Reader runs the queries of a comparison. It cannot write. It converts times to this process's
 // clock, so that times of different databases can be compared.
 type Reader struct {
-	run   *dialect.Runner
+	run   *dbpool.Runner
 	db    *sql.DB
 	ahead time.Duration // of the database's clock
 }

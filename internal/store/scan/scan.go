@@ -14,11 +14,13 @@ import (
 	"database/sql"
 	"fmt"
 
+	"github.com/seambus/seambus/internal/dbpool"
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
 // open returns a runner without deadlines, if the database answers and has the tables.
-func open(ctx context.Context, db *sql.DB, set, prefix string) (*dialect.Runner, error) {
+func open(ctx context.Context, db *sql.DB, set, prefix string) (*dbpool.Runner, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	if err := dialect.Reach(ctx, db); err != nil {
@@ -28,8 +30,8 @@ func open(ctx context.Context, db *sql.DB, set, prefix string) (*dialect.Runner,
 	if err != nil {
 		return nil, err
 	}
-	if err = d.Check(ctx, db, set, prefix); err != nil {
+	if err = dbschema.Of(d).Check(ctx, db, set, prefix); err != nil {
 		err = fmt.Errorf("%s: %w", set, err)
 	}
-	return dialect.NewRunner(db, d, prefix), err
+	return dbpool.NewRunner(db, d, prefix), err
 }

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"slices"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -16,7 +17,7 @@ const (
 
 // Searcher runs the statements of an erasure on one set of tables.
 type Searcher struct {
-	*dialect.Runner
+	*dbpool.Runner
 
 	DB *sql.DB
 }
@@ -27,7 +28,7 @@ func OpenSearcher(ctx context.Context, db *sql.DB, set, prefix string) (*Searche
 	if err != nil {
 		return nil, err
 	}
-	return &Searcher{Runner: run.Within(dialect.Patience), DB: db}, nil
+	return &Searcher{Runner: run.Within(dbpool.Patience), DB: db}, nil
 }
 
 // Each scans each row of a query into dest, and calls fn.

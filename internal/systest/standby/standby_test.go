@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
@@ -180,13 +181,13 @@ func commitWaitsBeyondTheDeadline(t *testing.T, p *primary) {
 	check(t, await.Receive(t, "the COMMIT returns", result))
 }
 
-func poolOf(t *testing.T, db *sql.DB, patience time.Duration) *dialect.Pool {
+func poolOf(t *testing.T, db *sql.DB, patience time.Duration) *dbpool.Pool {
 	t.Helper()
 	d, err := dialect.For(db)
 	if err != nil {
 		t.Error(err)
 	}
-	return dialect.NewPool(db, d, patience)
+	return dbpool.NewPool(db, d, patience)
 }
 
 func background(call func() error) chan error {

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/errtext"
 	"github.com/seambus/seambus/internal/failover"
@@ -39,7 +40,7 @@ func (d *dbRetry) failed(err error) (pause time.Duration) {
 		d.since = now
 	}
 	d.attempts++
-	d.stall.Failed(dialect.Began(err), fmt.Errorf("%s: %w", d.failure, dialect.Explain(err)))
+	d.stall.Failed(dbpool.Began(err), fmt.Errorf("%s: %w", d.failure, dialect.Explain(err)))
 	if d.attempts == 1 || why != d.why || now.Sub(d.loggedAt) >= dbLogEvery {
 		d.why, d.loggedAt = why, now
 		args := []any{"error", errtext.Clean(err), "attempt", d.attempts}

@@ -15,6 +15,7 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib" // registers the driver pgx
 	_ "modernc.org/sqlite"             // registers the driver sqlite
 
+	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -165,7 +166,7 @@ func (s server) write(ctx context.Context, fill func(context.Context, *sql.DB) e
 func (s server) dump(ctx context.Context, db *sql.DB, d dialect.Dialect, b *bytes.Buffer, of schema) error {
 	tables := []string{of.prefix + "migrations"}
 	for _, set := range of.sets {
-		steps, err := d.Migrations(set, of.prefix)
+		steps, err := dbschema.Of(d).Migrations(set, of.prefix)
 		if err != nil {
 			return err
 		}
@@ -176,7 +177,7 @@ func (s server) dump(ctx context.Context, db *sql.DB, d dialect.Dialect, b *byte
 				}
 			}
 		}
-		names, err := d.Tables(set, of.prefix)
+		names, err := dbschema.Of(d).Tables(set, of.prefix)
 		if err != nil {
 			return err
 		}

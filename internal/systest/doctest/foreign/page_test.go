@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -116,7 +117,7 @@ func TestForeignMessagesPassTheOutboxWhole(t *testing.T) {
 			if got := receive(t, db); got.Text != "jörg" || got.Version != 7 || got.trace != id || got.payload != tc.stored {
 				t.Errorf("%q: got %+v with the version %d", tc.payload, got, got.Version)
 			}
-			if n, err := dialect.Changed(db.Exec(`DELETE FROM seambus_outbox WHERE type = 'noted' AND partition_key = 'k'`)); n != 1 {
+			if n, err := dbpool.Changed(db.Exec(`DELETE FROM seambus_outbox WHERE type = 'noted' AND partition_key = 'k'`)); n != 1 {
 				t.Fatalf("%q: the row lacks its type or key (%v)", tc.payload, err)
 			}
 		}

@@ -1,0 +1,157 @@
+package dbpool
+
+import (
+	"database/sql"
+	"database/sql/driver"
+	"reflect"
+	"sync"
+	"time"
+)
+
+// This file knows how large a pool is, and how its connections are divided. Some are kept all the
+// time, by listeners and subscriptions. Some are spare, for publishers, relays and the program's own
+// transactions. The others are for the handlers of an inbox.
+
+// IdleConnTime is how long a pool of the configuration keeps a connection that it does not use.
+// Otherwise each process would keep all the connections of its busiest moment, and a few processes
+// would fill the server.
+const IdleConnTime = 30 * time.Second
+
+// Connections describes the pool behind a [sql.DB]. Use it instead of [sql.DB.Stats]: the result of
+// pgx's stdlib.OpenDBFromPool reports no limit and no idle connections, because a pgxpool has them.
+type Connections struct {
+	db      *sql.DB
+	id      any
+	pgxStat reflect.Value // the method Stat of the pgxpool, if there is one
+	pgxSize int           // does not change
+}
+
+// pgxStats are the methods of pgxpool.Stat that Connections needs.
+type pgxStats interface {
+	MaxConns() int32
+	AcquiredConns() int32
+	IdleConns() int32
+}
+
+// ConnectionsOf returns the connections of db. It sends no request.
+func ConnectionsOf(db *sql.DB) Connections {
+	c := Connections{db: db, id: db}
+	if db == nil {
+		return c
+	}
+	connector := reflect.ValueOf(db).Elem().FieldByName("connector")
+	if pool := findPgx(connector, "/pgxpool.Pool", reflect.TypeFor[driver.Connector](), wrappersMost); pool.IsValid() {
+		c.id = pool.Interface()
+		c.pgxStat = pool.MethodByName("Stat")
+	}
+	if s := c.ofPgx(); s != nil {
+		c.pgxSize = int(s.MaxConns())
+	}
+	return c
+}
+
+// ofPgx returns the state of the pgxpool, or nil if there is none.
+func (c Connections) ofPgx() pgxStats {
+	if !c.pgxStat.IsValid() {
+		return nil
+	}
+	s, _ := reflect.TypeAssert[pgxStats](c.pgxStat.Call(nil)[0])
+	return s
+}
+
+// ID returns a comparable value that is equal for all handles of one pool.
+func (c Connections) ID() any { return c.id }
+
+// Size returns the maximum number of connections. Zero means no limit.
+func (c Connections) Size() int {
+	size := c.db.Stats().MaxOpenConnections
+	if size == 0 || c.pgxSize > 0 && c.pgxSize < size {
+		return c.pgxSize
+	}
+	return size
+}
+
+// Full reports whether all connections are in use.
+func (c Connections) Full() bool {
+	s := c.db.Stats()
+	if s.MaxOpenConnections > 0 && s.InUse >= s.MaxOpenConnections {
+		return true
+	}
+	pgx := c.ofPgx()
+	return pgx != nil && s.Idle == 0 && pgx.AcquiredConns() >= pgx.MaxConns()
+}
+
+// idle returns how many connections are open and not in use.
+func (c Connections) idle() int {
+	idle := c.db.Stats().Idle
+	if pgx := c.ofPgx(); pgx != nil {
+		idle += int(pgx.IdleConns())
+	}
+	return idle
+}
+
+// kept counts the connections of each pool that are occupied all the time, for example by a listener.
+// The inbox lets fewer handlers run at once because of them. Otherwise slow handlers could occupy all
+// other connections, and publishers and relays would wait.
+var (
+	keptMu sync.Mutex
+	kept   = make(map[any]int) // by Connections.ID
+)
+
+// Keep counts one connection as occupied until release is called. Later calls of release have no effect.
+func (c Connections) Keep() (release func()) {
+	c.addKept(1)
+	return sync.OnceFunc(func() { c.addKept(-1) })
+}
+
+func (c Connections) addKept(n int) {
+	keptMu.Lock()
+	defer keptMu.Unlock()
+	kept[c.id] += n
+	if kept[c.id] == 0 {
+		delete(kept, c.id) // so that the pool can be garbage collected
+	}
+}
+
+// Kept returns how many connections are occupied all the time.
+func (c Connections) Kept() int {
+	keptMu.Lock()
+	defer keptMu.Unlock()
+	return kept[c.id]
+}
+
+// handlersLeast is how many handlers may run even if the pool is too small.
+const handlersLeast = 2
+
+// spareConns returns how many connections of a pool handlers leave free.
+func spareConns(size int) int { return min(size/4, 5) }
+
+// HandlerConns returns how many handlers may use a pool at once, if so many of its connections are kept.
+func HandlerConns(size, kept int) int { return max(handlersLeast, size-spareConns(size)-kept) }
+
+// SizeForMembers returns the size of a pool in which so many subscriptions of the transport sql keep
+// a connection. Half of the pool, and at least four connections, remain for all other work.
+func SizeForMembers(members int) int { return 4 + 2*members }
+
+// Demand is what the parts of a program need from one pool.
+type Demand struct {
+	Listeners     int  // each keeps a connection
+	Subscriptions int  // of transports in this database; each keeps a connection
+	Members       int  // those of Subscriptions that are on the transport sql
+	Handlers      bool // an inbox shares the pool with an outbox or a transport
+}
+
+// Kept returns how many connections are occupied all the time.
+func (d Demand) Kept() int { return d.Listeners + d.Subscriptions }
+
+// Size returns the smallest pool in which slow handlers stop nothing else.
+func (d Demand) Size() int {
+	size := d.Kept() + 1
+	if d.Members > 0 {
+		size = max(size, SizeForMembers(d.Members))
+	}
+	for d.Handlers && (spareConns(size) == 0 || size < d.Kept()+spareConns(size)+handlersLeast) {
+		size++
+	}
+	return size
+}

@@ -1,0 +1,8 @@
+package dbschema
+
+// Parts of the migrator.
+var (
+	Statements = statements
+	Additions  = additions
+	RetryLocks = retryLocks
+)
