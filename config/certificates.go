@@ -5,11 +5,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/seambus/seambus/internal/tlsfiles"
-	"github.com/seambus/seambus/transport"
 )
 
 // WithMySQLCertificates lets URLs of MySQL name PEM files like those of PostgreSQL: sslrootcert,
@@ -25,8 +23,8 @@ var certificateParameters = [3]string{"sslrootcert", "sslcert", "sslkey"}
 // reads the files itself.
 func (l Link) certificates() (files [3]string, found bool) {
 	for i, name := range certificateParameters {
-		if values := l.query[name]; len(values) > 0 && l.Scheme == mysqlScheme {
-			files[i], found = values[0].Reveal(), true
+		if l.has(name) && l.Scheme == mysqlScheme {
+			files[i], found = l.value(name), true
 		}
 	}
 	return files, found
@@ -45,8 +43,8 @@ func (c *Config) checkCertificates(d *decoder, name string) {
 	if (files[1] == "") != (files[2] == "") {
 		bad("has only one of sslcert and sslkey", "set both")
 	}
-	if mode := db.URL.query["tls"]; len(mode) > 0 && mode[0].Reveal() != "true" {
-		bad("has certificate files and tls="+shown(mode[0].Reveal()), "leave tls out")
+	if mode := db.URL.value("tls"); db.URL.has("tls") && mode != "true" {
+		bad("has certificate files and tls="+shown(mode), "leave tls out")
 	}
 }
 
@@ -64,10 +62,6 @@ func (db Database) withCertificates(l Link) (Link, error) {
 		return l, fmt.Errorf("tls: %w", err)
 	}
 	name := fmt.Sprintf("seambus%x", sha256.Sum256(fmt.Appendf(nil, "%q", files))) // the same files replace their entry in the driver's registry
-	l.query = maps.Clone(l.query)
-	maps.DeleteFunc(l.query, func(parameter string, _ []transport.Secret) bool {
-		return slices.Contains(certificateParameters[:], parameter)
-	})
-	l.query["tls"] = []transport.Secret{transport.NewSecret(name)}
-	return l, db.logins.registerTLS(name, c)
+	l = l.without(func(parameter string) bool { return slices.Contains(certificateParameters[:], parameter) })
+	return l.with("tls", name), db.logins.registerTLS(name, c)
 }

@@ -13,7 +13,8 @@ func (db Database) Open(ctx context.Context) (*sql.DB, error) { return db.open(c
 
 // DataSource returns the database/sql driver and the data source name that [Database.Open] uses,
 // for tools that connect themselves. The name contains the password that [Load] has read; for
-// rotated passwords and for tokens use [Database.Connector].
+// rotated passwords and for tokens use [Database.Connector]. The name also keeps parameters such as
+// pool_max_conns, which only pgxpool accepts.
 func (l Link) DataSource() (driver string, name transport.Secret) {
 	return sqlDrivers()[l.Scheme].name, transport.NewSecret(l.dataSource())
 }

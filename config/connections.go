@@ -29,12 +29,15 @@ type poolSize struct {
 	size     int  // zero means no limit
 	programs bool // from WithDatabase, so max_open does not apply
 	hidden   bool // the program has set the size on a pgxpool
+	inURL    bool // pool_max_conns sets the size
 }
 
 // addPool notes the size of a database's pool.
 func (u *poolUsage) addPool(c *Config, database string, d dialect.Dialect, db *sql.DB) poolSize {
 	p := poolSize{database: database, dialect: d, size: dbpool.ConnectionsOf(db).Size(), programs: c.in().databases[database] != nil}
 	p.hidden = p.programs && p.size != db.Stats().MaxOpenConnections
+	settings := c.Databases[database]
+	p.inURL = !p.programs && settings.MaxOpen == nil && settings.URL.has(poolSizeName)
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.sizes = append(u.sizes, p)
@@ -108,7 +111,7 @@ func (u *poolUsage) judge(c *Config, subs []transport.Subscription) (problems, w
 		listeners, d := c.listeners(p), u.demand(c, p, subs)
 		switch {
 		case p.size == 0:
-		case p.size <= listeners && !p.hidden: // earlier releases started with such a pgxpool
+		case p.size <= listeners && !p.hidden && !p.inURL: // earlier releases started with such a pgxpool or URL
 			problems = append(problems, c.problem(fmt.Sprintf("is %d, and %d connections wait for new rows all the time", p.size, listeners),
 				fmt.Sprintf("set it to %d or more", listeners+1), "databases", p.database, "max_open"))
 		case p.size < d.Size():
@@ -127,13 +130,15 @@ func (p poolSize) setting() string {
 		return "MaxConns of the pgxpool"
 	case p.programs:
 		return "db.SetMaxOpenConns"
+	case p.inURL:
+		return poolSizeName
 	default:
 		return "max_open"
 	}
 }
 
 func (p poolSize) path() []string {
-	if p.programs {
+	if p.programs || p.inURL {
 		return []string{"databases", p.database}
 	}
 	return []string{"databases", p.database, "max_open"}

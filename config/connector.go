@@ -1,16 +1,14 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"database/sql"
 	"database/sql/driver"
 	"fmt"
-	"maps"
 	"os"
 	"time"
-
-	"github.com/seambus/seambus/transport"
 )
 
 // logins are functions of libraries that this package does not import, so that only programs that
@@ -43,55 +41,52 @@ type connector struct {
 func (c *connector) Driver() driver.Driver { return c.driver }
 
 func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
-	link, err := c.db.currentLink(ctx)
+	source, err := c.db.currentSource(ctx)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := limitConnecting(ctx, &link)
-	defer cancel()
+	if c.db.URL.Scheme == mysqlScheme { // the driver's own timeout does not cover the handshake
+		limit, _ := time.ParseDuration(c.db.URL.value("timeout"))
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, cmp.Or(max(limit, 0), connectTimeout))
+		defer cancel()
+	}
 	withContext, ok := c.driver.(driver.DriverContext)
 	if !ok {
-		return c.driver.Open(link.dataSource())
+		return c.driver.Open(source)
 	}
-	once, err := withContext.OpenConnector(link.dataSource())
+	once, err := withContext.OpenConnector(source)
 	if err != nil {
 		return nil, err
 	}
 	return once.Connect(ctx)
 }
 
-// currentLink returns the URL with the credentials that a new connection needs.
-func (db Database) currentLink(ctx context.Context) (Link, error) {
+// currentSource returns the data source name of a new connection, with the current credentials.
+func (db Database) currentSource(ctx context.Context) (string, error) {
 	link := db.URL
 	if link.reload != nil {
 		link = link.reload()
 	}
 	link, err := db.withCertificates(link)
-	if err != nil || db.Auth != rdsIAM {
-		return link, err
+	if err == nil && db.Auth == rdsIAM {
+		link, err = db.withToken(ctx, link)
 	}
-	return db.withToken(ctx, link)
+	if err != nil {
+		return "", err
+	}
+	return link.without(link.ofPool).withConnectTimeout().dataSource(), nil
 }
 
 // connectTimeout is needed because database/sql opens connections for all waiting callers in one
 // goroutine, without a deadline. One silent handshake would stop a full pool forever.
 const connectTimeout = 10 * time.Second
 
-// limitConnecting puts a timeout into l or into the context. A timeout that the user has set wins.
-func limitConnecting(ctx context.Context, l *Link) (context.Context, context.CancelFunc) {
-	switch {
-	case l.Scheme == mysqlScheme: // the driver's own timeout does not cover the handshake
-		limit := connectTimeout
-		for _, value := range l.query["timeout"] {
-			if d, err := time.ParseDuration(value.Reveal()); err == nil && d > 0 {
-				limit = d
-			}
-		}
-		return context.WithTimeout(ctx, limit)
-	case l.Scheme == postgresScheme && os.Getenv("PGCONNECT_TIMEOUT") == "": // it applies to each host, so the next host is tried
-		query := map[string][]transport.Secret{"connect_timeout": {transport.NewSecret(fmt.Sprint(connectTimeout.Seconds()))}}
-		maps.Copy(query, l.query)
-		l.query = query
+// withConnectTimeout gives a URL of PostgreSQL a timeout, unless the user has set one. It applies to
+// each host, so the next host is tried.
+func (l Link) withConnectTimeout() Link {
+	if l.Scheme != postgresScheme || os.Getenv("PGCONNECT_TIMEOUT") != "" {
+		return l
 	}
-	return ctx, func() {}
+	return l.withDefault("connect_timeout", fmt.Sprint(connectTimeout.Seconds()))
 }

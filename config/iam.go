@@ -38,19 +38,19 @@ func (c *Config) checkIAM(d *decoder, name string) {
 	if db.logins.token == nil {
 		bad("auth", "is rds_iam, which this program does not include", "pass config.WithRDSIAM(rdsiam.Tokens(nil)) to config.Load")
 	}
-	if l.user == "" || l.Host == "" || strings.Contains(l.Host, ",") || l.query["host"] != nil || l.query["port"] != nil || l.query["user"] != nil {
+	if l.user == "" || l.Host == "" || strings.Contains(l.Host, ",") || l.has("host", "port", "user") {
 		bad("url", "must name one user and one host for rds_iam", "write "+l.Scheme+"://user@host:port/name")
 	}
-	if l.password.Reveal() != "" || l.query["password"] != nil {
+	if l.password.Reveal() != "" || l.has("password") {
 		bad("url", "has a password, which rds_iam does not use", "leave it out")
 	}
 	unencrypted := map[string][]string{
 		"sslmode": {"", "disable", "allow", "prefer"}, "tls": {"", "false", "0", "preferred"}, "allowFallbackToPlaintext": {"true", "1"},
 	}
 	for _, parameter := range slices.Sorted(maps.Keys(unencrypted)) {
-		for _, value := range l.query[parameter] {
-			if slices.Contains(unencrypted[parameter], strings.ToLower(value.Reveal())) {
-				bad("url", fmt.Sprintf("has %s=%s, so the token could be sent without TLS", parameter, value.Reveal()), "leave the parameter out")
+		for _, value := range l.values(parameter) {
+			if slices.Contains(unencrypted[parameter], strings.ToLower(value)) {
+				bad("url", fmt.Sprintf("has %s=%s, so the token could be sent without TLS", parameter, value), "leave the parameter out")
 			}
 		}
 	}
@@ -68,12 +68,10 @@ func (db Database) withToken(ctx context.Context, l Link) (Link, error) {
 	if err != nil {
 		return l, fmt.Errorf("sign a token for rds_iam: %w", err)
 	}
-	query := map[string][]transport.Secret{"sslmode": {transport.NewSecret("verify-full")}}
+	l.Host = l.address()
+	l.password = transport.NewSecret(token)
 	if l.Scheme == mysqlScheme {
-		on := []transport.Secret{transport.NewSecret("true")}
-		query = map[string][]transport.Secret{"tls": on, "allowCleartextPasswords": on}
+		return l.withDefault("tls", "true").withDefault("allowCleartextPasswords", "true"), nil
 	}
-	maps.Copy(query, l.query)
-	l.Host, l.password, l.query = l.address(), transport.NewSecret(token), query
-	return l, nil
+	return l.withDefault("sslmode", "verify-full"), nil
 }

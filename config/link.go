@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -10,6 +11,9 @@ import (
 
 	"github.com/seambus/seambus/transport"
 )
+
+// Only this file reads and writes the text of a database's URL. Each parameter reaches the driver as
+// the user wrote it, and in the same order, because the drivers decode parameters differently.
 
 // Link is the URL of a database. When printed, it leaves out the user, the password and the
 // parameters.
@@ -22,8 +26,15 @@ type Link struct {
 	Name     string
 	user     string
 	password transport.Secret
-	query    map[string][]transport.Secret
+	rawHost  string // Host with its escapes: %3A in a socket's directory does not begin a port
+	query    []parameter
 	reload   func() Link // returns the link with the current credentials; nil if it refers to no file
+}
+
+type parameter struct {
+	name  string
+	value transport.Secret // decoded
+	text  transport.Secret // name=value for the driver
 }
 
 // String returns the link without user, password and parameters.
@@ -53,8 +64,9 @@ type pair struct{ name, value string }
 
 var errNoURL = errors.New("is not a URL")
 
-// takeApart splits a URL. It does not resolve references, so their values need no escaping.
-func takeApart(text string) (parts, error) {
+// takeApart splits a URL. It does not resolve references, so their values need no escaping. If decode
+// is false, the parts keep their escapes.
+func takeApart(text string, decode bool) (parts, error) {
 	var refs []string
 	text = reference.ReplaceAllStringFunc(text, func(ref string) string {
 		refs = append(refs, ref)
@@ -62,8 +74,11 @@ func takeApart(text string) (parts, error) {
 	})
 	var errs []error
 	back := func(s string) string {
-		s, err := url.PathUnescape(s)
+		plain, err := url.PathUnescape(s)
 		errs = append(errs, err)
+		if decode {
+			s = plain
+		}
 		for i, ref := range refs {
 			s = strings.ReplaceAll(s, "\x00"+strconv.Itoa(i)+"\x00", ref)
 		}
@@ -96,7 +111,10 @@ func takeApart(text string) (parts, error) {
 		if !has {
 			value = "true"
 		}
-		p.query = append(p.query, pair{back(name), back(strings.ReplaceAll(value, "+", "%20"))})
+		if decode {
+			value = strings.ReplaceAll(value, "+", "%20")
+		}
+		p.query = append(p.query, pair{back(name), back(value)})
 	}
 	if errors.Join(errs...) != nil {
 		return parts{}, errors.New("is a URL with a wrong escape")
@@ -125,7 +143,7 @@ func (r *resolver) link(text string, trusted bool) (Link, error) {
 		}
 		text, trusted = strings.ReplaceAll(value, "${", "$${"), true
 	}
-	p, err := takeApart(text)
+	p, err := takeApart(text, false)
 	if err != nil {
 		return Link{}, fmt.Errorf("%w: write postgres://user@host:5432/name, mysql://… or sqlite:///path", err)
 	}
@@ -133,30 +151,151 @@ func (r *resolver) link(text string, trusted bool) (Link, error) {
 		return Link{}, errPlainSecret
 	}
 	var errs []error
-	get := func(s string) string {
-		v, _, err := r.expand(s)
-		errs = append(errs, err)
-		return v
+	resolve := func(s string) string {
+		return reference.ReplaceAllStringFunc(s, func(ref string) string {
+			v, _, err := r.expand(ref)
+			errs = append(errs, err)
+			return escapeValue.Replace(v)
+		})
 	}
-	l := Link{Scheme: p.scheme, Host: get(p.host), Name: get(p.path), user: get(p.user), query: make(map[string][]transport.Secret)}
-	l.password = transport.NewSecret(get(p.password))
+	l := Link{
+		Scheme: cmp.Or(map[string]string{"postgresql": postgresScheme, "mariadb": mysqlScheme}[p.scheme], p.scheme),
+		Name:   unescape(resolve(p.path)), rawHost: resolve(p.host),
+		user: unescape(resolve(p.user)), password: transport.NewSecret(unescape(resolve(p.password))),
+	}
+	l.Host = unescape(l.rawHost)
 	if trusted && p.password != "" {
 		r.secrets = append(r.secrets, l.password.Reveal())
 	}
 	for _, q := range p.query {
-		if secretName(q.name) && !trusted && !onlyReferences(q.value) {
+		name := unescape(q.name)
+		if secretName(name) && !trusted && !onlyReferences(q.value) {
 			return Link{}, errPlainSecret
 		}
-		value := get(q.value)
-		l.query[q.name] = append(l.query[q.name], transport.NewSecret(value))
-		if trusted && secretName(q.name) && value != "" {
+		l = l.with(q.name, resolve(q.value))
+		value := l.value(name)
+		if trusted && secretName(name) && value != "" {
 			r.secrets = append(r.secrets, value)
 		}
-	}
-	if alias, ok := map[string]string{"postgresql": postgresScheme, "mariadb": mysqlScheme}[l.Scheme]; ok {
-		l.Scheme = alias
+		if l.Scheme == postgresScheme && (name == "dbname" || name == "database") {
+			l.Name = cmp.Or(value, l.Name)
+		}
 	}
 	return l, errors.Join(errs...)
+}
+
+var (
+	// escapeValue escapes the value of a reference, so that every driver reads it as plain text.
+	escapeValue = strings.NewReplacer("%", "%25", "+", "%2B", "&", "%26", " ", "%20")
+	// escapeSyntax escapes the characters that one of the drivers refuses or takes for the URL's syntax.
+	escapeSyntax = strings.NewReplacer(" ", "%20", "=", "%3D", "/", "%2F", ";", "%3B", "#", "%23", "?", "%3F", "@", "%40")
+)
+
+// unescape decodes a part whose escapes takeApart has checked.
+func unescape(s string) string {
+	plain, _ := url.PathUnescape(s)
+	return plain
+}
+
+// with returns l with one more parameter at its end. Name and value are written as in a URL.
+func (l Link) with(name, value string) Link {
+	plain := strings.ReplaceAll(value, "+", " ")
+	if l.Scheme == postgresScheme { // pgx keeps a plus sign, and ignores spaces around a value
+		value = strings.Trim(value, " ")
+		plain = value
+	}
+	text := strings.ReplaceAll(name, "/", "%2F") + "=" + escapeSyntax.Replace(value)
+	l.query = append(slices.Clip(l.query), parameter{unescape(name), transport.NewSecret(unescape(plain)), transport.NewSecret(text)})
+	return l
+}
+
+// withDefault is like with, but does nothing if l has the parameter.
+func (l Link) withDefault(name, value string) Link {
+	if l.has(name) {
+		return l
+	}
+	return l.with(name, value)
+}
+
+// without returns l without the parameters whose names match.
+func (l Link) without(match func(name string) bool) Link {
+	l.query = slices.DeleteFunc(slices.Clone(l.query), func(p parameter) bool { return match(p.name) })
+	return l
+}
+
+// values returns the values of the parameters with one of these names.
+func (l Link) values(names ...string) (values []string) {
+	for _, p := range l.query {
+		if slices.Contains(names, p.name) {
+			values = append(values, p.value.Reveal())
+		}
+	}
+	return values
+}
+
+func (l Link) has(names ...string) bool { return l.values(names...) != nil }
+
+// value returns the last value of a parameter, as the drivers of PostgreSQL and MySQL do.
+func (l Link) value(name string) (last string) {
+	for _, value := range l.values(name) {
+		last = value
+	}
+	return last
+}
+
+// dataSource returns the data source name for the driver. It appends the parameters that outbox and
+// inbox need.
+func (l Link) dataSource() string {
+	switch l.Scheme {
+	case sqliteScheme:
+		l = l.withPragma("journal_mode", "WAL", "_journal").withPragma("synchronous", "NORMAL", "_sync").withPragma("busy_timeout", "10000", "_timeout")
+		l = l.withDefault("_txlock", "immediate") // a transaction waits for the lock when it begins, instead of failing later
+		return "file:" + strings.NewReplacer("%", "%25", "?", "%3f", "#", "%23").Replace(l.Name) + l.queryText()
+	case mysqlScheme:
+		l = l.withDefault("interpolateParams", "true") // saves a round trip for each statement
+		server := "tcp(" + l.address() + ")"
+		if strings.HasPrefix(l.Host, "/") {
+			server = "unix(" + l.Host + ")"
+		}
+		return l.credentials() + server + "/" + url.PathEscape(l.Name) + l.queryText()
+	default:
+		if unescape(l.rawHost) != l.Host { // Host was changed after parsing
+			l.rawHost = escapeValue.Replace(l.Host)
+		}
+		return l.Scheme + "://" + l.credentials() + escapeSyntax.Replace(l.rawHost) + "/" + url.PathEscape(l.Name) + l.queryText()
+	}
+}
+
+// withPragma sets a pragma of SQLite, unless l sets it in one of the driver's three spellings.
+func (l Link) withPragma(name, value, alias string) Link {
+	sets := func(pragma string) bool { return strings.Contains(strings.ToLower(pragma), name) }
+	if l.has("_"+name, alias) || slices.ContainsFunc(l.values("_pragma"), sets) {
+		return l
+	}
+	return l.with("_pragma", name+"("+value+")")
+}
+
+func (l Link) credentials() string {
+	switch password := l.password.Reveal(); {
+	case l.Scheme == postgresScheme && l.user+password != "":
+		return url.UserPassword(l.user, password).String() + "@"
+	case l.user == "":
+		return ""
+	case password == "":
+		return l.user + "@"
+	default:
+		return l.user + ":" + password + "@" // MySQL's driver does not decode them
+	}
+}
+
+func (l Link) queryText() string {
+	var text strings.Builder
+	separator := "?"
+	for _, p := range l.query {
+		text.WriteString(separator + p.text.Reveal())
+		separator = "&"
+	}
+	return text.String()
 }
 
 var errPlainSecret = errors.New("contains a password in plain text: write ${env:NAME} or ${file:/path} instead")

@@ -235,10 +235,10 @@ func TestDataSources(t *testing.T) {
 	t.Parallel()
 	for url, want := range map[string]string{
 		"sqlite:///var/a b?.db":                          "bad",
-		"sqlite:///var/a b.db":                           "file:/var/a b.db?_pragma=journal_mode%28WAL%29&_pragma=synchronous%28NORMAL%29&_pragma=busy_timeout%2810000%29&_txlock=immediate",
-		"sqlite://rel%3f.db?_pragma=busy_timeout(1)":     "file:rel%3f.db?_pragma=busy_timeout%281%29&_pragma=journal_mode%28WAL%29&_pragma=synchronous%28NORMAL%29&_txlock=immediate",
+		"sqlite:///var/a b.db":                           "file:/var/a b.db?_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=busy_timeout(10000)&_txlock=immediate",
+		"sqlite://rel%3f.db?_pragma=busy_timeout(1)":     "file:rel%3f.db?_pragma=busy_timeout(1)&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_txlock=immediate",
 		"mysql://root@127.0.0.1:3307/shop":               "root@tcp(127.0.0.1:3307)/shop?interpolateParams=true",
-		"mariadb://app:${env:P}@db/shop?tls=true":        "app:p@s:s/w?rd@tcp(db:3306)/shop?interpolateParams=true&tls=true",
+		"mariadb://app:${env:P}@db/shop?tls=true":        "app:p@s:s/w?rd@tcp(db:3306)/shop?tls=true&interpolateParams=true",
 		"mysql://app@[::1]/shop?interpolateParams=false": "app@tcp([::1]:3306)/shop?interpolateParams=false",
 		"postgresql://app:${env:P}@db,db2/shop":          "postgres://app:p%40s%3As%2Fw%3Frd@db,db2/shop",
 		"postgres://db/shop?sslmode=require":             "postgres://db/shop?sslmode=require",

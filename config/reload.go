@@ -3,7 +3,6 @@ package config
 import (
 	"errors"
 	"log/slog"
-	"maps"
 	"reflect"
 	"strings"
 	"sync"
@@ -41,13 +40,9 @@ func (d *decoder) reloadLink(l Link, n *node, key string) func() Link {
 		if fresh.String() != l.String() {
 			return l, errors.New("names another server or database now: restart the program to use it")
 		}
-		query := maps.Clone(l.query)
-		for name, values := range fresh.query {
-			if secretName(name) || name == "user" {
-				query[name] = values
-			}
-		}
-		fresh.query = query
+		credential := func(name string) bool { return secretName(name) || name == "user" }
+		credentials := fresh.without(func(name string) bool { return !credential(name) })
+		fresh.query = append(l.without(credential).query, credentials.query...)
 		return fresh, fresh.check()
 	})
 }

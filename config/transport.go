@@ -119,7 +119,7 @@ func (d *decoder) unfold(n *node, key string) {
 	if !strings.Contains(text, ":") {
 		text += "://" // only a name
 	}
-	p, err := takeApart(text)
+	p, err := takeApart(text, true)
 	if err != nil {
 		d.wrong(n, key, "", fmt.Errorf("%w: write scheme://host?key=value", err))
 		return

@@ -15,6 +15,9 @@ import (
 	"time"
 
 	"github.com/go-sql-driver/mysql"
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/jackc/pgx/v5/stdlib"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -210,11 +213,6 @@ func (f *connection) stores(cfg *config.Config) ([]store, error) {
 	return all, nil
 }
 
-// driver returns the name under which database/sql knows the dialect's driver.
-func (p place) driver() string {
-	return map[dialect.Name]string{dialect.Postgres: "pgx", dialect.MySQL: "mysql", dialect.SQLite: "sqlite"}[p.dialect.Name()]
-}
-
 // connect returns a handle. It does not connect to the database yet.
 func (p place) connect() (*sql.DB, error) {
 	if p.server != nil {
@@ -224,11 +222,29 @@ func (p place) connect() (*sql.DB, error) {
 		}
 		return sql.OpenDB(connector), nil
 	}
-	db, err := sql.Open(p.driver(), p.source)
+	if p.dialect.Name() == dialect.Postgres {
+		return openPostgres(p.source, nil), nil
+	}
+	db, err := sql.Open(string(p.dialect.Name()), p.source) // the other drivers have the name of their dialect
 	if err != nil {
 		return nil, fmt.Errorf("open the database in %s: %w", p.where, err)
 	}
 	return db, nil
+}
+
+// openPostgres returns a handle whose connections also have these settings. It reads source as
+// pgxpool does, so that the server does not get parameters such as pool_max_conns. It does so for
+// each connection, because source may name files that change.
+func openPostgres(source string, settings map[string]string) *sql.DB {
+	return stdlib.OpenDB(pgx.ConnConfig{}, stdlib.OptionBeforeConnect(func(_ context.Context, c *pgx.ConnConfig) error {
+		parsed, err := pgxpool.ParseConfig(source)
+		if err != nil {
+			return err
+		}
+		*c = *parsed.ConnConfig
+		maps.Copy(c.RuntimeParams, settings)
+		return nil
+	}))
 }
 
 // open connects to the database.

@@ -13,8 +13,6 @@ import (
 	"time"
 
 	"github.com/go-sql-driver/mysql"
-	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/stdlib"
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/cmd/internal/drill"
@@ -209,12 +207,7 @@ func scratchFile() (*sql.DB, func() error, error) {
 // within opens the schema or database with that name on the server.
 func within(d dialect.Dialect, dsn, name string) (*sql.DB, error) {
 	if d.Name() == dialect.Postgres {
-		cfg, err := pgx.ParseConfig(dsn)
-		if err != nil {
-			return nil, err
-		}
-		cfg.RuntimeParams["search_path"] = name
-		return stdlib.OpenDB(*cfg), nil
+		return openPostgres(dsn, map[string]string{"search_path": name}), nil
 	}
 	cfg, err := mysql.ParseDSN(dsn)
 	if err != nil {

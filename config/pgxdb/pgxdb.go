@@ -8,10 +8,10 @@
 package pgxdb
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
-	"math"
+	"reflect"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,14 +20,14 @@ import (
 	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/config/internal/pool"
 	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/pgxpipe"
 )
 
 // WithPools opens each PostgreSQL database of the file as a pgxpool.Pool; see [Pool]. The keys
 // max_open, max_lifetime and auth apply to that pool, and new connections read rotated credentials.
-// max_idle has no effect. The stack closes the pools.
+// max_idle has no effect. The URL may have the parameters of pgxpool; max_open and max_lifetime win
+// over them. The stack closes the pools.
 //
 // Transactions of handlers and of Outbox.InTx send BEGIN together with their first statement, unless
 // the pool has a tracer. For pgx's connection behind a sql.Conn, use the method Conn() *pgx.Conn of the
@@ -50,7 +50,7 @@ func Pool(db *sql.DB) *pgxpool.Pool {
 	return p
 }
 
-// opener is an option that package config recognises as a [pool.Opener]. The embedded option
+// opener is an option that package config recognises as a pool.Opener. The embedded option
 // changes nothing.
 type opener struct {
 	config.Option
@@ -58,25 +58,21 @@ type opener struct {
 	adjust []func(*pgxpool.Config)
 }
 
-// pingTimeout limits the test of an idle connection. After a failover it may never answer.
-const pingTimeout = 2 * time.Second
-
-func (o opener) OpenPool(s pool.Settings) (*sql.DB, func(), error) {
-	settings, err := pgxpool.ParseConfig(s.Source)
+func (o opener) OpenPool(source string, current func(context.Context) (string, error)) (*sql.DB, func(), error) {
+	settings, err := pgxpool.ParseConfig(source)
 	if err != nil {
 		return nil, nil, err
 	}
-	settings.MaxConns = int32(min(s.MaxOpen, math.MaxInt32))
-	settings.MaxConnLifetime = s.MaxLifetime
-	settings.MaxConnIdleTime = dbpool.IdleConnTime
-	settings.HealthCheckPeriod = dbpool.IdleConnTime / 2
-	settings.PingTimeout = cmp.Or(settings.PingTimeout, pingTimeout)
+	if settings.HealthCheckPeriod <= 0 { // pgxpool would panic
+		settings.HealthCheckPeriod = dbpool.IdleConnTime / 2
+	}
+	parsed := settings.ConnConfig.Copy()
 	for _, adjust := range o.adjust {
 		if adjust != nil {
 			adjust(settings)
 		}
 	}
-	settings.BeforeConnect = withCredentials(s.Reload, settings.BeforeConnect)
+	settings.BeforeConnect = parseAgain(current, parsed, settings.BeforeConnect)
 	p, err := pgxpool.NewWithConfig(context.Background(), settings)
 	if err != nil {
 		return nil, nil, err
@@ -92,10 +88,12 @@ func (o opener) OpenPool(s pool.Settings) (*sql.DB, func(), error) {
 
 type beforeConnect = func(context.Context, *pgx.ConnConfig) error
 
-// withCredentials gives each new connection the current credentials, and then calls next.
-func withCredentials(reload func(context.Context) (string, error), next beforeConnect) beforeConnect {
+// parseAgain gives each new connection a configuration that is parsed from the current credentials
+// and certificate files, and then calls next. It replaces the configuration as a whole, because pgx
+// ties its TLS settings to private fields.
+func parseAgain(current func(context.Context) (string, error), parsed *pgx.ConnConfig, next beforeConnect) beforeConnect {
 	return func(ctx context.Context, c *pgx.ConnConfig) error {
-		source, err := reload(ctx)
+		source, err := current(ctx)
 		if err != nil {
 			return err
 		}
@@ -103,17 +101,27 @@ func withCredentials(reload func(context.Context) (string, error), next beforeCo
 		if err != nil {
 			return err
 		}
-		c.User = fresh.User
-		c.Password = fresh.Password
-		c.TLSConfig = fresh.TLSConfig
-		c.Fallbacks = fresh.Fallbacks
-		if c.ConnectTimeout == 0 {
-			c.ConnectTimeout = fresh.ConnectTimeout
-		}
+		repeatChanges(parsed, c, fresh)
+		*c = *fresh
 		if next == nil {
 			return nil
 		}
 		return next(ctx, c)
+	}
+}
+
+// repeatChanges sets those exported fields of fresh that the program has adjusted. A function always
+// counts as adjusted. The program's adjust functions do not run again, because they may have other
+// effects, such as registering a metric.
+func repeatChanges(parsed, adjusted, fresh *pgx.ConnConfig) {
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[pgx.ConnConfig]()) {
+		if !f.IsExported() || f.Anonymous || slices.Contains([]string{"User", "Password", "TLSConfig", "Fallbacks"}, f.Name) {
+			continue
+		}
+		of := func(c *pgx.ConnConfig) reflect.Value { return reflect.ValueOf(c).Elem().FieldByIndex(f.Index) }
+		if !reflect.DeepEqual(of(parsed).Interface(), of(adjusted).Interface()) {
+			of(fresh).Set(of(adjusted))
+		}
 	}
 }
 

@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"github.com/go-sql-driver/mysql"
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/jackc/pgx/v5/stdlib"
 
@@ -115,11 +114,11 @@ func connect(p places, name string) (*sql.DB, error) {
 }
 
 func openPostgres(link string) (*sql.DB, error) {
-	cfg, err := pgx.ParseConfig(link)
+	cfg, err := pgxpool.ParseConfig(link) // the URL may have parameters such as pool_max_conns
 	if err != nil {
 		return nil, err
 	}
-	return stdlib.OpenDB(*cfg), nil
+	return stdlib.OpenDB(*cfg.ConnConfig), nil
 }
 
 // openPool opens a schema as a pool of pgx. A service would name its database in its one configuration
@@ -143,8 +142,11 @@ func openMySQL(link, database string) (*sql.DB, error) {
 	if err != nil {
 		return nil, errors.New("not a URL, want mysql://user:password@host:port/")
 	}
-	cfg := mysql.NewConfig()
-	cfg.Net, cfg.Addr, cfg.User, cfg.InterpolateParams = "tcp", u.Host, u.User.Username(), true
+	cfg, err := mysql.ParseDSN("tcp(" + u.Host + ")/?interpolateParams=true&" + strings.ReplaceAll(u.RawQuery, "/", "%2F"))
+	if err != nil {
+		return nil, err
+	}
+	cfg.User = u.User.Username()
 	cfg.Passwd, _ = u.User.Password()
 	if cfg.DBName = database; database == "" {
 		cfg.DBName = strings.TrimPrefix(u.Path, "/")

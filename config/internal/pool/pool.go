@@ -4,21 +4,12 @@ package pool
 import (
 	"context"
 	"database/sql"
-	"time"
 )
 
 // Opener is implemented by an option of package config that opens the databases on PostgreSQL.
 type Opener interface {
-	// OpenPool does not connect. The caller calls release after it has closed db.
-	OpenPool(s Settings) (db *sql.DB, release func(), err error)
-}
-
-// Settings are those of one database in the file.
-type Settings struct {
-	// Source is the data source name with the credentials that the file had at the start.
-	Source string
-	// Reload returns the data source name for a new connection, with the current credentials.
-	Reload      func(ctx context.Context) (string, error)
-	MaxOpen     int
-	MaxLifetime time.Duration // zero means no limit
+	// OpenPool does not connect. source has the settings of the pool. current returns the data source
+	// name of a new connection, with the current credentials. The caller calls release after it has
+	// closed db.
+	OpenPool(source string, current func(context.Context) (string, error)) (db *sql.DB, release func(), err error)
 }
