@@ -75,6 +75,7 @@ func (db Database) limit(pool *sql.DB) {
 	pool.SetMaxIdleConns(*cmp.Or(db.MaxIdle, &size)) // a new connection costs more than a transaction
 	pool.SetConnMaxIdleTime(idleTime)
 	pool.SetConnMaxLifetime(lifetime)
+	dbpool.NoteLifetime(pool, lifetime)
 }
 
 // poolSource returns the data source name for a pgxpool, with all its settings.

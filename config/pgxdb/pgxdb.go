@@ -79,6 +79,7 @@ func (o opener) OpenPool(source string, current func(context.Context) (string, e
 	}
 	db := sql.OpenDB(pgxpipe.Wrap(stdlib.GetPoolConnector(p), settings.ConnConfig))
 	db.SetMaxIdleConns(0) // idle connections belong to the pool
+	dbpool.NoteLifetime(db, settings.MaxConnLifetime)
 	pools.Store(db, p)
 	return db, func() {
 		pools.Delete(db)

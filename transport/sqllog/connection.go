@@ -1,6 +1,7 @@
 package sqllog
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 
@@ -57,4 +58,59 @@ func (c *connection) end() {
 		c.conn = nil
 	}
 	c.release()
+}
+
+// successor is a connection that may replace the one that a member keeps.
+type successor struct {
+	conn   *sql.Conn
+	server int64
+}
+
+// offerSuccessors takes a connection for the member after each [dbpool.KeepTime], until the member
+// stops. It has its own goroutine, because the member must not wait for a full pool or a login.
+func (m *member) offerSuccessors(offers chan<- successor) {
+	s := m.transport.store
+	keepTime := dbpool.KeepTime(s.db)
+	if m.log.kept == nil || keepTime == 0 {
+		return
+	}
+	for wait(m.ctx, keepTime); !m.stopping(); wait(m.ctx, keepTime) {
+		var next successor
+		err := s.Pool.Do(m.ctx, func(ctx context.Context) (err error) {
+			if next.conn, err = s.db.Conn(ctx); err != nil {
+				return err
+			}
+			if next.server, err = s.server(ctx, next.conn); err != nil || ctx.Err() != nil {
+				dbpool.Discard(next.conn)
+			}
+			return cmp.Or(err, ctx.Err())
+		})
+		if err != nil {
+			if !m.stopping() {
+				m.warn("group member gets no new connection, keeping its old one", err)
+			}
+			continue
+		}
+		select {
+		case offers <- next:
+		case <-m.ctx.Done():
+			_ = next.conn.Close() // it was not used
+		}
+	}
+}
+
+// changeConnection keeps next, and gives the old connection back to the pool, which closes it if it
+// is too old. Handlers go on if the old connection still reaches the server of next: no crash or
+// failover then lies between the two.
+func (m *member) changeConnection(next successor) {
+	if old := m.log.kept.conn; old != nil {
+		ctx, cancel := context.WithTimeout(m.running, max(m.transport.cfg.Lease, leaveTimeout))
+		defer cancel()
+		if server, err := m.log.server(ctx, old); err != nil || server != next.server {
+			dbpool.Discard(old)
+			m.startAgain()
+		}
+		_ = old.Close() // fails only if it is closed already
+	}
+	m.log.kept.conn = next.conn
 }

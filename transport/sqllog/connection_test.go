@@ -238,3 +238,25 @@ func TestSlowRoundDoesNotCostThePositionsAtTheEnd(t *testing.T) {
 		}
 	})
 }
+
+// The old connection is the only witness of a crash or a failover.
+func TestMessagesAreReadAgainIfTheNextConnectionFollowsACrash(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetLog)
+		dbpool.NoteLifetime(db, time.Second)
+		tr, err := sqllog.New(t.Context(), db, sqllog.WithLease(time.Hour), sqllog.WithCommitInterval(time.Hour), sqllog.WithLogger(logger()))
+		check(t, err)
+		defer func() {
+			check(t, tr.Close())
+			if n := db.Stats().InUse; n != 0 {
+				t.Errorf("%d connections are in use after Close", n)
+			}
+		}()
+		out := subscribe(t, tr, "orders", "billing")
+		check(t, tr.Publisher().Publish("orders", newMessage("a", "1")))
+		receive(t, out, "1")
+		dropConnections(t, d) // the member is idle, and sends no statement
+		receive(t, out, "1")
+	})
+}

@@ -53,8 +53,9 @@ func (m *member) confirmRetries(ctx context.Context) error {
 		return nil
 	}
 	var server int64
-	err := m.log.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
-		return m.log.Row(ctx, tx, m.log.words.Replace(`SELECT {instance}`)).Scan(&server)
+	err := m.log.tx(ctx, func(ctx context.Context, tx dialect.Querier) (err error) {
+		server, err = m.log.server(ctx, tx)
+		return err
 	})
 	for _, o := range m.owned {
 		if err == nil && o.fence.Server() != server {

@@ -110,6 +110,12 @@ func (s *store) rows(ctx context.Context, scan func(*sql.Rows) error, text strin
 	return s.conn(ctx, func(ctx context.Context, c *sql.Conn) error { return s.Rows(ctx, c, scan, text, args...) })
 }
 
+// server returns the [dialect.ServerID] of the server that answers.
+func (s *store) server(ctx context.Context, q dialect.Querier) (server int64, err error) {
+	err = s.Row(ctx, q, `SELECT `+dialect.ServerID).Scan(&server)
+	return server, err
+}
+
 // liveMembers returns the names of a group's members whose leases have not ended, in order.
 func (s *store) liveMembers(ctx context.Context, topic, group string) (names []string, err error) {
 	err = s.rows(ctx, func(r *sql.Rows) error {
