@@ -28,25 +28,31 @@ type server struct {
 	quote string
 	// versions creates the table of the applied schema steps.
 	versions string
-	// number makes the database continue its sequence numbers after the last row of a table.
-	number string
+	// counter reads where the sequence numbers of a table continue, and setCounter sets it. The rows do not
+	// show it, because a backfill reserves numbers.
+	counter, setCounter string
 }
 
 var servers = []server{{
 	name: "sqlite", open: openSQLite, quote: "quote(%s)",
 	versions: `CREATE TABLE seambus_migrations (set_name VARCHAR(64) NOT NULL, version INTEGER NOT NULL, name VARCHAR(255) NOT NULL,
 	applied_at INTEGER NOT NULL, PRIMARY KEY (set_name, version))`,
+	counter:    "SELECT max(seq) FROM sqlite_sequence WHERE name = '%s'",
+	setCounter: "DELETE FROM sqlite_sequence WHERE name = '%[1]s';\nINSERT INTO sqlite_sequence VALUES ('%[1]s', %[2]d)",
 }, {
 	name: "postgres", open: openPostgres, quote: "quote_nullable(%s::text)",
 	versions: `CREATE TABLE seambus_migrations (set_name VARCHAR(64) NOT NULL, version INTEGER NOT NULL, name VARCHAR(255) NOT NULL,
 	applied_at timestamptz NOT NULL DEFAULT clock_timestamp(), PRIMARY KEY (set_name, version))`,
-	number: "SELECT setval(pg_get_serial_sequence('%[1]s', 'seq'), max(seq)) FROM %[1]s HAVING max(seq) > 0",
+	counter:    "SELECT pg_sequence_last_value(pg_get_serial_sequence('%s', 'seq')::regclass)",
+	setCounter: "SELECT setval(pg_get_serial_sequence('%s', 'seq'), %d)",
 }, {
 	name: "mysql", open: openMySQL,
 	// A ciphertext is written in hex, so that the file is text.
 	quote: "IF(CAST(CONVERT(%[1]s USING utf8mb4) AS BINARY) <=> CAST(%[1]s AS BINARY), quote(%[1]s), concat('0x', hex(%[1]s)))",
 	versions: `CREATE TABLE seambus_migrations (set_name VARCHAR(64) NOT NULL, version INTEGER NOT NULL, name VARCHAR(255) NOT NULL,
 	applied_at DATETIME(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)), PRIMARY KEY (set_name, version))`,
+	counter:    "SELECT auto_increment FROM information_schema.tables WHERE table_schema = database() AND table_name = '%s'",
+	setCounter: "ALTER TABLE %s AUTO_INCREMENT = %d",
 }}
 
 func openSQLite(context.Context) (*sql.DB, func() error, error) {
@@ -221,8 +227,13 @@ func (s server) rows(ctx context.Context, db *sql.DB, b *bytes.Buffer, table str
 		}
 		fmt.Fprintf(b, "INSERT INTO %s (%s) VALUES (%s);\n", table, strings.Join(columns, ", "), strings.Join(values, ", "))
 	}
-	if s.number != "" && columns[0] == "seq" {
-		fmt.Fprintf(b, s.number+";\n", table)
+	if err := rows.Err(); err != nil || columns[0] != "seq" {
+		return err
 	}
-	return rows.Err()
+	var counter sql.NullInt64
+	err = db.QueryRowContext(ctx, fmt.Sprintf(s.counter, table)).Scan(&counter)
+	if counter.Valid {
+		fmt.Fprintf(b, s.setCounter+";\n", table, counter.Int64)
+	}
+	return err
 }

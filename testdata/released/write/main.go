@@ -70,6 +70,7 @@ func run(ctx context.Context, dir string) error {
 		return errors.Join(fillOutbox(ctx, db), fillInbox(ctx, db))
 	}
 	own := []schema{{dialect.DefaultPrefix, []string{dialect.SetInbox, dialect.SetOutbox, dialect.SetLog}}}
+	twoLogs := []schema{own[0], {nextPrefix, []string{dialect.SetLog}}}
 	for _, scene := range []struct {
 		dir     string
 		fill    func(context.Context, *sql.DB) error
@@ -81,13 +82,21 @@ func run(ctx context.Context, dir string) error {
 		{"encrypted", fillEncrypted, own},
 		{"erased", fillErased, own},
 		{"operations", fillOperations, own},
-		{"swap", fillSwap, append(own, schema{nextPrefix, []string{dialect.SetLog}})},
+		{"swap", fillSwap, twoLogs},
+		{"swapped", fillSwapped, twoLogs},
+		{"reminders", fillReminders, own},
+		{"router", fillRouter, own},
+		{"again", fillAgain, own},
+		{"reused", fillReused, own},
 	} {
 		if err := writeDatabases(ctx, filepath.Join(dir, scene.dir), scene.fill, scene.schemas); err != nil {
 			return fmt.Errorf("%s: %w", scene.dir, err)
 		}
 	}
 	if err := writeNATS(ctx, filepath.Join(dir, "nats.json")); err != nil {
+		return err
+	}
+	if err := writeOverflow(ctx, filepath.Join(dir, "nats-overflow.json")); err != nil {
 		return err
 	}
 	c, err := contract.Of(invoices.Topic)

@@ -42,8 +42,12 @@ func (s *service) backfillSnapshot(ctx context.Context) error {
 	}
 	snapshot := history(notes.Revision(note("snapshot", 5)))
 	return during(ctx, b.Run, func() (bool, error) {
-		_, err := s.in.Backfill(ctx, inbox.Backfill{Group: "search", Topic: "plain", History: snapshot})
-		return true, err
+		status, began, err := s.in.BackfillStatus(ctx, "search", "plain")
+		if began || err != nil {
+			return status.Waiting == 0, err
+		}
+		_, err = s.in.Backfill(ctx, inbox.Backfill{Group: "search", Topic: "plain", History: snapshot})
+		return false, err
 	})
 }
 

@@ -7,6 +7,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/testdata/released/write/notes"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/route"
@@ -62,6 +64,48 @@ func (s *service) useBothBrokers(ctx context.Context) (err error) {
 		s.runUntil(ctx, behind, "billing", `seambus_routes WHERE grp = 'billing' AND progress LIKE '%"closed"%'`),
 		s.publish(ctx, notes.Plain, note("a", 4)),
 		s.record(ctx, notes.Plain, note("a", 5)))
+}
+
+// fillSwapped continues [fillSwap]. The relay has dropped the old log, and group mail has read
+// event 5 on the new one, and so has stored the end of the change. The audit says that group billing
+// has skipped a copy of the event old-1.
+var fillSwapped = withService((*service).useOldBroker, (*service).useBothBrokers, (*service).useNewBroker,
+	(*service).skipCopy)
+
+func (s *service) useNewBroker(ctx context.Context) (err error) {
+	next, err := newLog(ctx, s.db, sqllog.WithTablePrefix(nextPrefix))
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, next.Close()) }()
+	moved, err := route.New(map[string]transport.Transport{"old": s.log, "new": next}, "old",
+		map[string]route.Topic{"plain": {Transport: "new"}})
+	if err != nil {
+		return err
+	}
+	if s.box, err = newOutbox(s.db, moved); err != nil {
+		return err
+	}
+	return errors.Join(
+		s.publish(ctx, notes.Plain),
+		s.runUntil(ctx, moved, "mail", `seambus_routes r JOIN seambus_inbox i ON i.grp = r.grp
+			WHERE r.grp = 'mail' AND progress LIKE '%"ended"%' AND event_id = 'a-5'`))
+}
+
+// skipCopy calls the store itself, because a group skips only copies that are nearly as old as its
+// retention.
+func (s *service) skipCopy(ctx context.Context) error {
+	d, err := dialect.For(s.db)
+	if err != nil {
+		return err
+	}
+	env, err := notes.Plain.Encode(ctx, note("old", 1))
+	if err != nil {
+		return err
+	}
+	env.Source = "plain"
+	billing := transport.Subscription{Topic: "plain", Group: "billing"}
+	return inboxstore.NewRoutes(s.db, d).NoteSkipped(ctx, billing, env.Message(), "a copy was skipped in a change of broker")
 }
 
 func moving(old, next transport.Transport) (transport.Transport, error) {
