@@ -4,6 +4,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 
@@ -57,4 +58,66 @@ func TestReleasedSagaInstancesFinish(t *testing.T) {
 		}
 		s.wantNoSecret(t)
 	})
+}
+
+// The database is that of fillReminders in testdata/released/write/sagas.go.
+func TestReleasedSagaInstancesDeriveTheSameIDs(t *testing.T) {
+	t.Parallel()
+	eachDatabase(t, "reminders", func(t *testing.T, db *sql.DB) {
+		s := newScene(t, db)
+		readReminders(t, db)
+		before := s.idsOfMails(t, "twice")
+
+		// A restore has lost the instance twice, so its events come again.
+		execute(t, db, `DELETE FROM seambus_sagas WHERE id = 'twice'`)
+		execute(t, db, `DELETE FROM seambus_inbox WHERE partition_key = 'twice'`)
+		b, err := bus.New(s.log, bus.WithInbox(s.in))
+		check(t, err)
+		check(t, notes.Reminder.Register(b, s.box))
+		check(t, b.Publish(t.Context(), notes.Carts, notes.Note{Key: "twice", N: 1}, notes.Note{Key: "early", N: 1}))
+		check(t, b.Publish(t.Context(), notes.Plain, notes.Note{Key: "twice", N: 2}, notes.Note{Key: "once", N: 2}))
+		start(t, b)
+
+		for _, id := range []string{"once", "twice", "early"} {
+			await.Success(t, "instance "+id+" has run two steps", func() error {
+				order, _, err := notes.Reminder.Read(t.Context(), db, id)
+				if err == nil && len(order.Steps) != 2 {
+					err = fmt.Errorf("steps %q", order.Steps)
+				}
+				return err
+			})
+			if ids := s.idsOfMails(t, id); len(ids) != 4 {
+				t.Errorf("the mails of %s have the ids %v, want two on each topic", id, ids)
+			}
+		}
+		if after := s.idsOfMails(t, "twice"); !maps.Equal(before, after) {
+			t.Errorf("after a restore the mails have the ids %v, want %v", after, before)
+		}
+	})
+}
+
+// readReminders reads what has an effect only after a long time.
+func readReminders(t *testing.T, db *sql.DB) {
+	t.Helper()
+	store, err := sagastore.For(db)
+	check(t, err)
+	early, err := store.ByID(t.Context(), "early")
+	if err != nil || len(early) != 1 || early[0].Expiry != notes.Forever {
+		t.Errorf("the instance that has not started has lost its expiry: %+v, %v", early, err)
+	}
+	once, err := store.ByID(t.Context(), "once")
+	if err != nil || len(once) != 1 || once[0].Deadlines["give-up"].Cause != "once-1" {
+		t.Errorf("the deadline has lost its cause: %+v, %v", once, err)
+	}
+}
+
+func (s *scene) idsOfMails(t *testing.T, key string) map[string]bool {
+	t.Helper()
+	rows, err := s.op.Rows(t.Context(), outbox.Filter{Type: "mail", Key: key})
+	check(t, err)
+	ids := make(map[string]bool)
+	for _, row := range rows {
+		ids[row.ID] = true
+	}
+	return ids
 }

@@ -2,10 +2,14 @@ package released_test
 
 import (
 	"database/sql"
+	"slices"
 	"testing"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/testdata/released/write/notes"
 	"github.com/seambus/seambus/transport"
@@ -53,5 +57,33 @@ func TestReleasedChangeOfBrokerFinishes(t *testing.T) {
 				t.Errorf("the old broker has %d copies of %s", n, id)
 			}
 		}
+	})
+}
+
+// The database is that of fillSwapped in testdata/released/write/swap.go.
+func TestReleasedEndOfAChangeOfBrokerIsRemembered(t *testing.T) {
+	t.Parallel()
+	eachDatabase(t, "swapped", func(t *testing.T, db *sql.DB) {
+		s := newScene(t, db)
+		brokers := map[string]transport.Transport{"old": s.log, "new": newLog(t, db, sqllog.WithTablePrefix("next_"))}
+		moved, err := route.New(brokers, "old", map[string]route.Topic{"plain": {Transport: "new"}})
+		check(t, err)
+
+		// The end has an effect only on copies as old as the retention, so the test reads it.
+		d, err := dialect.For(db)
+		check(t, err)
+		p, err := swap.NewInbox(inboxstore.NewRoutes(db, d)).Read(t.Context(), transport.Subscription{Topic: "plain", Group: "mail"})
+		if err != nil || len(p.Ended) != 1 || p.Ended[0].Since != p.Entered || !slices.Contains(p.Open, p.Ended[0].Change) {
+			t.Errorf("progress: %+v, %v, want the end of the change", p, err)
+		}
+		audits, err := s.in.Audits(t.Context(), 0, 10)
+		if err != nil || len(audits) != 1 || audits[0].Action != inboxstore.ActionSkipCopy || audits[0].ID != "old-1" {
+			t.Errorf("audit: %+v, %v, want the skipped copy", audits, err)
+		}
+
+		s.box = newOutbox(t, db, moved)
+		s.consume(t, moved, notes.Plain, "mail", bus.WithInbox(s.in), bus.WithOutbox(s.box))
+		s.record(t, notes.Plain, notes.Note{Key: "a", N: 6})
+		s.await(t, arrived{"mail": {"a": {6}}})
 	})
 }

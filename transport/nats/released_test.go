@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,12 +21,13 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// releasedServer is the file of testdata/released/write/nats.go. The bucket is the last stream.
+// releasedServer is the file of testdata/released/write/nats.go. The buckets are the last streams.
 type releasedServer struct {
 	Events  []*event.Envelope
 	Streams []struct {
 		Config   jetstream.StreamConfig
 		Created  time.Time
+		FirstSeq uint64 // the overflow names a revision of the bucket
 		Messages []*natsgo.Msg
 	}
 }
@@ -33,15 +35,7 @@ type releasedServer struct {
 func TestReleasedStreamsAreReadAndGroupsContinue(t *testing.T) {
 	t.Parallel()
 	released.Each(t, "nats.json", func(t *testing.T, path string) {
-		text, err := os.ReadFile(path)
-		must(t, err)
-		var stored releasedServer
-		must(t, json.Unmarshal(text, &stored))
-		settings := newServer(t, "").settings()
-		settings.Create = nil // a changed name of a stream or of the bucket must fail
-		tr := open(t, settings)
-		stored.restore(t, tr.js)
-
+		tr, stored := openReleased(t, path)
 		sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing"})
 		must(t, err)
 		messages, err := sub.Subscribe(t.Context(), "orders")
@@ -72,13 +66,40 @@ func TestReleasedStreamsAreReadAndGroupsContinue(t *testing.T) {
 	})
 }
 
+func TestReleasedGroupContinuesFromTheOverflow(t *testing.T) {
+	t.Parallel()
+	released.Each(t, "nats-overflow.json", func(t *testing.T, path string) {
+		tr, _ := openReleased(t, path)
+		wantWaiting(t, tr, "a2", "a3")
+		b := subscribe(t, tr)
+		b.next("a2").Ack()
+		b.next("a3").Ack()
+		awaitLag(t, tr, 0)
+	})
+}
+
+// openReleased starts a server with the streams of a file.
+func openReleased(t *testing.T, path string) (*Transport, releasedServer) {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	must(t, err)
+	var stored releasedServer
+	must(t, json.Unmarshal(text, &stored))
+	settings := newServer(t, "").settings()
+	settings.Create = nil // a changed name of a stream or of a bucket must fail
+	tr := open(t, settings)
+	stored.restore(t, tr.js)
+	return tr, stored
+}
+
 // restore creates the streams again. A group knows its stream by the times of its creation and
-// of its messages, which only the server can set. So restore replaces the times in the bucket.
+// of its messages, which only the server can set. So restore replaces the times in the buckets.
 func (r *releasedServer) restore(t *testing.T, js jetstream.JetStream) {
 	t.Helper()
 	seenAt := regexp.MustCompile(`"at":"[^"]+"`)
 	created := make(map[string]string)
 	for _, s := range r.Streams {
+		s.Config.FirstSeq = s.FirstSeq
 		stream, err := js.CreateStream(t.Context(), s.Config)
 		must(t, err)
 		info, err := stream.Info(t.Context())
@@ -87,7 +108,7 @@ func (r *releasedServer) restore(t *testing.T, js jetstream.JetStream) {
 			for then, now := range created {
 				msg.Data = bytes.ReplaceAll(msg.Data, []byte(then), []byte(now))
 			}
-			if s.Config.Name == "KV_"+bucketName {
+			if strings.HasPrefix(s.Config.Name, "KV_") {
 				msg.Data = seenAt.ReplaceAll(msg.Data, []byte(`"at":"`+info.TimeStamp.Format(time.RFC3339Nano)+`"`))
 			}
 			msg.Header.Del(jetstream.ExpectedLastSubjSeqHeader) // the bucket has no earlier revision here
