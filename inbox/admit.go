@@ -10,6 +10,7 @@ import (
 	"weak"
 
 	"github.com/seambus/seambus/internal/dbpool"
+	"github.com/seambus/seambus/internal/dialect"
 )
 
 // A handler waits for its turn before its transaction begins: on SQLite in a queue, and on a server
@@ -55,6 +56,8 @@ func (q queue) enter(ctx context.Context) (leave func()) {
 // reserved for the subscriptions that have no running handler. Nil slots have no limit.
 type slots struct {
 	conns dbpool.Connections
+	// untilReturn is set on PostgreSQL. There a cancelled handler keeps its connection until it returns.
+	untilReturn bool
 
 	mu       sync.Mutex
 	size     int // of the pool
@@ -87,7 +90,7 @@ var (
 )
 
 // slotsOf returns the slots of db. A pool with one connection or without a limit needs none.
-func slotsOf(db *sql.DB) *slots {
+func slotsOf(db *sql.DB, product dialect.Name) *slots {
 	conns := dbpool.ConnectionsOf(db)
 	size := conns.Size()
 	if size <= 1 {
@@ -97,7 +100,7 @@ func slotsOf(db *sql.DB) *slots {
 	defer poolSlotsMu.Unlock()
 	s := poolSlots[conns.ID()].Value()
 	if s == nil {
-		s = &slots{conns: conns}
+		s = &slots{conns: conns, untilReturn: product == dialect.Postgres}
 		poolSlots[conns.ID()] = weak.Make(s)
 		runtime.AddCleanup(s, forgetSlots, conns.ID())
 	}
@@ -159,8 +162,8 @@ func (s *slots) line(group, topic string) *line {
 	return l
 }
 
-// enter waits for a slot, and returns the function that gives it back. When ctx ends, the slot is
-// also given back, because the transaction is then rolled back even if its handler continues.
+// enter waits for a slot, and returns the function that gives it back. On MySQL the slot is also
+// given back when ctx ends, because the connection is then free even if its handler continues.
 func (s *slots) enter(ctx context.Context, group, topic string) (leave func()) {
 	if s == nil {
 		return func() {}
@@ -174,6 +177,9 @@ func (s *slots) enter(ctx context.Context, group, topic string) (leave func()) {
 	select {
 	case <-turn:
 	case <-ctx.Done():
+	}
+	if s.untilReturn {
+		return func() { s.leave(l, turn) }
 	}
 	stop := context.AfterFunc(ctx, func() { s.leave(l, turn) })
 	return func() {

@@ -47,3 +47,19 @@ func TestHandlersWaitForSlots(t *testing.T) {
 		(*slots)(nil).enter(t.Context(), "mail", "users")()
 	})
 }
+
+func TestCancelledHandlerKeepsItsSlotWhileItHasItsConnection(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := &slots{conns: dbpool.ConnectionsOf(new(sql.DB)), size: 4, untilReturn: true}
+		ctx, cancel := context.WithCancel(t.Context())
+		leave := s.enter(ctx, "mail", "users")
+		cancel()
+		synctest.Wait()
+		before := s.line("mail", "users").running
+		leave()
+		if after := s.line("mail", "users").running; before != 1 || after != 0 {
+			t.Errorf("%d slots are taken before the handler returns, and %d after it", before, after)
+		}
+	})
+}

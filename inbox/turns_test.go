@@ -11,6 +11,7 @@ import (
 
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dbpool"
+	"github.com/seambus/seambus/internal/dialect"
 )
 
 // hanging runs handlers that end only when the test says so. Use it in a bubble.
@@ -157,8 +158,8 @@ func TestInboxesOfOnePoolShareItsSlots(t *testing.T) {
 	t.Parallel()
 	db := new(sql.DB)
 	db.SetMaxOpenConns(20)
-	first := slotsOf(db)
-	if first == nil || slotsOf(db) != first {
+	first := slotsOf(db, dialect.MySQL)
+	if first == nil || slotsOf(db, dialect.MySQL) != first {
 		t.Fatal("each inbox has its own slots")
 	}
 	await.That(t, "the pool is forgotten", func() bool {

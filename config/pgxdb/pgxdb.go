@@ -12,7 +12,6 @@ import (
 	"database/sql"
 	"reflect"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -29,8 +28,8 @@ import (
 // max_idle has no effect. The URL may have the parameters of pgxpool; max_open and max_lifetime win
 // over them. The stack closes the pools.
 //
-// Transactions of handlers and of Outbox.InTx send BEGIN together with their first statement, unless
-// the pool has a tracer. For pgx's connection behind a sql.Conn, use the method Conn() *pgx.Conn of the
+// The inbox sends BEGIN together with its first statement, unless the pool has a tracer.
+// For pgx's connection behind a sql.Conn, use the method Conn() *pgx.Conn of the
 // driver's connection; it is not a *stdlib.Conn.
 //
 // The functions may change the settings of each pool before it opens, for example to set a tracer.
@@ -39,16 +38,9 @@ func WithPools(adjust ...func(*pgxpool.Config)) config.Option {
 	return opener{Option: config.WithDrivers(), adjust: adjust}
 }
 
-// pools has the pool of each open handle. database/sql does not give its connector back.
-var pools sync.Map
-
 // Pool returns the pool behind a database that [WithPools] has opened. It returns nil for other
 // databases, and after the stack has closed. Do not close the pool.
-func Pool(db *sql.DB) *pgxpool.Pool {
-	found, _ := pools.Load(db)
-	p, _ := found.(*pgxpool.Pool)
-	return p
-}
+func Pool(db *sql.DB) *pgxpool.Pool { return dbpool.PgxPool(db) }
 
 // opener is an option that package config recognises as a pool.Opener. The embedded option
 // changes nothing.
@@ -80,9 +72,9 @@ func (o opener) OpenPool(source string, current func(context.Context) (string, e
 	db := sql.OpenDB(pgxpipe.Wrap(stdlib.GetPoolConnector(p), settings.ConnConfig))
 	db.SetMaxIdleConns(0) // idle connections belong to the pool
 	dbpool.NoteLifetime(db, settings.MaxConnLifetime)
-	pools.Store(db, p)
+	forget := dbpool.SetPgxPool(db, p)
 	return db, func() {
-		pools.Delete(db)
+		forget()
 		release(p)
 	}, nil
 }

@@ -10,6 +10,8 @@ import (
 type Transaction struct {
 	Tx   *sql.Tx
 	Conn *sql.Conn // the connection of Tx; only on PostgreSQL
+	// Owner is the *dbpool.Tx that ends Tx; only on PostgreSQL. With its type, package middleware would link pgx.
+	Owner any
 	// Began is when BEGIN had returned, so after the wait for a connection.
 	Began time.Time
 

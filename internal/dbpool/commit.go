@@ -12,7 +12,7 @@ import (
 // A COMMIT may be slow for good reasons: deferred triggers run, or the server waits for a standby.
 // So its deadline moves on while the server reports that it is still committing. If the connection
 // is silent, or the caller's context ends, the connection is closed without a cancel request; see
-// hangup.go. The result of such a COMMIT is unknown.
+// pgx.go. The result of such a COMMIT is unknown.
 
 // slowCommit is after how long a COMMIT is watched. A faster one costs no goroutine.
 const slowCommit = 50 * time.Millisecond
@@ -21,7 +21,8 @@ const slowCommit = 50 * time.Millisecond
 type commitWatch struct {
 	running  atomic.Bool
 	patience time.Duration
-	pgx      pgxConn // nil with other drivers
+	// beyondCaller is set if ending the COMMIT would cancel it. It then goes on after the caller's context.
+	beyondCaller atomic.Bool
 
 	mu       sync.Mutex
 	returned bool
@@ -35,9 +36,6 @@ func (t *Tx) commit(call func() error) error {
 	}
 	w := &t.watch
 	w.patience = max(t.pool.patience, t.idle)
-	if w.pgx != nil {
-		t.driver.state.Store(detaching)
-	}
 	w.running.Store(true)
 	t.arm(slowCommit)
 	err := call()
@@ -49,13 +47,28 @@ func (t *Tx) commit(call func() error) error {
 	return err
 }
 
+// commitOnPgx is the call of commit on a connection of pgx.
+func (t *Tx) commitOnPgx() (err error) {
+	sent := false
+	_ = t.Conn.Raw(func(any) error { // database/sql closes rows on its own goroutine, but not during Raw
+		if sent = !t.pgx.wrapped && t.pgx.canCommit(); sent {
+			err = t.pgx.commit()
+			t.driver.over = !t.pgx.canCommit()
+		}
+		return nil
+	})
+	// A user's driver must see the COMMIT, and only database/sql can close rows that are still open.
+	if !sent {
+		t.watch.beyondCaller.Store(true)
+		return t.SQL.Commit()
+	}
+	_ = t.SQL.Commit() // only tells database/sql and pgx
+	return err
+}
+
 // commitResult returns what the caller learns about a COMMIT that has returned err.
 func (t *Tx) commitResult(err error) error {
-	w := &t.watch
-	switch {
-	case err == nil && t.discard && w.pgx != nil:
-		closeHungUp(w.pgx)
-	case err == nil && w.pgx == nil && t.pool.dialect.Name() == dialect.Postgres:
+	if err == nil && t.pgx.Conn == nil && t.pool.dialect.Name() == dialect.Postgres {
 		err = t.own.Err() // the driver may have sent a cancel request, after which success proves nothing
 	}
 	switch {
@@ -64,7 +77,7 @@ func (t *Tx) commitResult(err error) error {
 	case t.ctx.Err() != nil:
 		return unconfirmed(t.ctx)
 	}
-	return NoAnswer(w.patience, err)
+	return NoAnswer(t.watch.patience, err)
 }
 
 // begin returns a context that ends when the COMMIT has returned.
@@ -93,15 +106,15 @@ func (t *Tx) watchCommit() {
 	running := t.watch.begin(t.ctx)
 	wanted, stop := context.WithCancel(running)
 	defer stop()
-	if t.watch.pgx != nil { // MySQL's driver commits whatever the context does
+	if t.pgx.Conn != nil && !t.watch.beyondCaller.Load() { // MySQL's driver commits whatever the context does
 		defer context.AfterFunc(t.ctx, stop)()
 	}
 	t.awaitSilence(wanted)
 	switch {
 	case running.Err() != nil:
-	case t.watch.pgx != nil:
+	case t.pgx.Conn != nil:
 		t.discard = true
-		hangUp(t.watch.pgx)
+		t.pgx.stopWaiting()
 	default:
 		t.interrupt()
 	}
@@ -122,7 +135,7 @@ func (t *Tx) awaitSilence(ctx context.Context) {
 		case <-time.After(half):
 		}
 		asking, stop := context.WithTimeout(ctx, half)
-		busy = t.ctx.Err() == nil && t.stillCommits(asking, time.Since(began))
+		busy = (t.ctx.Err() == nil || t.watch.beyondCaller.Load()) && t.stillCommits(asking, time.Since(began))
 		if !busy {
 			<-asking.Done() // the answer to the COMMIT may be on its way
 		}
@@ -143,69 +156,36 @@ func (t *Tx) stillCommits(ctx context.Context, age time.Duration) (busy bool) {
 	s := t.pool.dialect.Statement(committingText)
 	err := t.pool.db.QueryRowContext(ctx, s.Text, s.Args(age.Seconds()/2)...).Scan(&busy)
 	if err != nil && t.pool.conns.Full() { // no connection is free to ask, so the caller's deadline decides
-		_, busy = t.ctx.Deadline()
+		_, limited := t.ctx.Deadline()
+		return limited && t.ctx.Err() == nil
 	}
 	return busy
 }
 
-// driverContext is the context with which a transaction begins. pgx keeps it, and sends a cancel
-// request if it ends during the COMMIT. So it stops following its parent when the COMMIT starts.
-// [context.WithoutCancel] and [context.AfterFunc] would cost each transaction several allocations.
+// driverContext is the context with which a transaction begins on pgx. It has the caller's values, and
+// does not end with the caller's context: database/sql would then roll back on its own goroutine, while
+// a handler may be using the connection. pgx's driver keeps the context for its Commit.
 type driverContext struct {
 	context.Context
 
-	patience time.Duration // of the pool
-	state    atomic.Int32
+	over bool // COMMIT was sent, so the driver must not send it; see [pgxConn.commit]
 }
 
-type patienceKey struct{}
-
-// Value implements [context.Context].
-func (c *driverContext) Value(key any) any {
-	if key == (patienceKey{}) {
-		return c
-	}
-	return c.Context.Value(key)
-}
-
-// BeginPatience tells a driver whether ctx is that of [Pool.Begin], and how long BEGIN may take. Such a
-// driver may send BEGIN later, if it keeps this deadline. Zero means none.
-func BeginPatience(ctx context.Context) (patience time.Duration, ours bool) {
-	c, ours := ctx.Value(patienceKey{}).(*driverContext)
-	if !ours {
-		return 0, false
-	}
-	return c.patience, true
-}
-
-// The states of a driverContext.
-const (
-	attached int32 = iota
-	detaching
-	detached
-)
-
-// isDetached decides at its first call after the COMMIT was asked for. If the parent has ended by then,
-// no COMMIT is sent. database/sql may be rolling back instead, and this must not wait for the server.
-func (c *driverContext) isDetached() bool {
-	if c.state.Load() == detaching && c.Context.Err() == nil {
-		c.state.Store(detached)
-	}
-	return c.state.Load() == detached
-}
+// Deadline implements [context.Context].
+func (*driverContext) Deadline() (time.Time, bool) { return time.Time{}, false }
 
 // Done implements [context.Context].
 func (c *driverContext) Done() <-chan struct{} {
-	if c.isDetached() {
-		return nil
+	if c.over {
+		return ended.Done()
 	}
-	return c.Context.Done()
+	return nil
 }
 
 // Err implements [context.Context].
 func (c *driverContext) Err() error {
-	if c.isDetached() {
-		return nil
+	if c.over {
+		return ended.Err()
 	}
-	return c.Context.Err()
+	return nil
 }

@@ -3,9 +3,10 @@ package dbpool
 import (
 	"database/sql"
 	"database/sql/driver"
-	"reflect"
 	"sync"
 	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
 )
 
 // This file knows how large a pool is, and how its connections are divided. Some are kept all the
@@ -21,46 +22,45 @@ const IdleConnTime = 30 * time.Second
 // pgx's stdlib.OpenDBFromPool reports no limit and no idle connections, because a pgxpool has them.
 type Connections struct {
 	db      *sql.DB
-	id      any
-	pgxStat reflect.Value // the method Stat of the pgxpool, if there is one
+	pgx     *pgxpool.Pool // nil if database/sql has the connections
 	pgxSize int           // does not change
 }
 
-// pgxStats are the methods of pgxpool.Stat that Connections needs.
-type pgxStats interface {
-	MaxConns() int32
-	AcquiredConns() int32
-	IdleConns() int32
+// pgxPools has the pool of each open handle of package pgxdb. database/sql does not give a connector back.
+var pgxPools sync.Map
+
+// SetPgxPool records that db takes its connections from pool, until forget is called.
+func SetPgxPool(db *sql.DB, pool *pgxpool.Pool) (forget func()) {
+	pgxPools.Store(db, pool)
+	return func() { pgxPools.Delete(db) }
+}
+
+// PgxPool returns the pool of [SetPgxPool], or nil.
+func PgxPool(db *sql.DB) *pgxpool.Pool {
+	found, _ := pgxPools.Load(db)
+	pool, _ := found.(*pgxpool.Pool)
+	return pool
 }
 
 // ConnectionsOf returns the connections of db. It sends no request.
 func ConnectionsOf(db *sql.DB) Connections {
-	c := Connections{db: db, id: db}
-	if db == nil {
-		return c
+	c := Connections{db: db, pgx: PgxPool(db)}
+	if c.pgx == nil { // stdlib.OpenDBFromPool has no public way to its pool
+		c.pgx, _ = find[*pgxpool.Pool, driver.Connector](db, wrappersMost)
 	}
-	connector := reflect.ValueOf(db).Elem().FieldByName("connector")
-	if pool := findPgx(connector, "/pgxpool.Pool", reflect.TypeFor[driver.Connector](), wrappersMost); pool.IsValid() {
-		c.id = pool.Interface()
-		c.pgxStat = pool.MethodByName("Stat")
-	}
-	if s := c.ofPgx(); s != nil {
-		c.pgxSize = int(s.MaxConns())
+	if c.pgx != nil {
+		c.pgxSize = int(c.pgx.Stat().MaxConns())
 	}
 	return c
 }
 
-// ofPgx returns the state of the pgxpool, or nil if there is none.
-func (c Connections) ofPgx() pgxStats {
-	if !c.pgxStat.IsValid() {
-		return nil
-	}
-	s, _ := reflect.TypeAssert[pgxStats](c.pgxStat.Call(nil)[0])
-	return s
-}
-
 // ID returns a comparable value that is equal for all handles of one pool.
-func (c Connections) ID() any { return c.id }
+func (c Connections) ID() any {
+	if c.pgx != nil {
+		return c.pgx
+	}
+	return c.db
+}
 
 // Size returns the maximum number of connections. Zero means no limit.
 func (c Connections) Size() int {
@@ -77,15 +77,14 @@ func (c Connections) Full() bool {
 	if s.MaxOpenConnections > 0 && s.InUse >= s.MaxOpenConnections {
 		return true
 	}
-	pgx := c.ofPgx()
-	return pgx != nil && s.Idle == 0 && pgx.AcquiredConns() >= pgx.MaxConns()
+	return c.pgx != nil && s.Idle == 0 && int(c.pgx.Stat().AcquiredConns()) >= c.pgxSize
 }
 
 // idle returns how many connections are open and not in use.
 func (c Connections) idle() int {
 	idle := c.db.Stats().Idle
-	if pgx := c.ofPgx(); pgx != nil {
-		idle += int(pgx.IdleConns())
+	if c.pgx != nil {
+		idle += int(c.pgx.Stat().IdleConns())
 	}
 	return idle
 }
@@ -107,9 +106,9 @@ func (c Connections) Keep() (release func()) {
 func (c Connections) addKept(n int) {
 	keptMu.Lock()
 	defer keptMu.Unlock()
-	kept[c.id] += n
-	if kept[c.id] == 0 {
-		delete(kept, c.id) // so that the pool can be garbage collected
+	kept[c.ID()] += n
+	if kept[c.ID()] == 0 {
+		delete(kept, c.ID()) // so that the pool can be garbage collected
 	}
 }
 
@@ -117,7 +116,7 @@ func (c Connections) addKept(n int) {
 func (c Connections) Kept() int {
 	keptMu.Lock()
 	defer keptMu.Unlock()
-	return kept[c.id]
+	return kept[c.ID()]
 }
 
 // handlersLeast is how many handlers may run even if the pool is too small.

@@ -177,3 +177,29 @@ func (p *Pool) closeIdle(ctx context.Context, all bool) {
 	}
 	done.Wait()
 }
+
+// Unknowns returns what the pool could not find out about its driver, and what follows from that. A
+// start logs each text as a warning.
+func (p *Pool) Unknowns(ctx context.Context) (texts []string) {
+	if !p.dialect.Shared() {
+		return nil
+	}
+	hasPgx := false
+	_ = p.Conn(ctx, func(_ context.Context, c *sql.Conn) error { // other calls report an outage
+		return c.Raw(func(raw any) error {
+			hasPgx = pgxConnOf(raw).Conn != nil
+			if mysql := p.dialect.Name() == dialect.MySQL; mysql && socketOf(raw) == nil {
+				texts = append(texts, "the driver's socket was not found, so a COMMIT on a silent connection may wait forever: set readTimeout")
+			} else if !mysql && !hasPgx {
+				texts = append(texts, "no connection of pgx was found, so a cancelled COMMIT may stop waiting for a standby: use pgx's driver")
+			}
+			return nil
+		})
+	})
+	// A handle that keeps no idle connection probably takes them from a pool.
+	if s := p.db.Stats(); hasPgx && p.conns.Size() == 0 && s.Idle == 0 && s.MaxIdleClosed > 0 {
+		texts = append(texts, "the size of the pool was not found, so slow handlers may take all connections: "+
+			"call db.SetMaxOpenConns, or use pgxdb.WithPools")
+	}
+	return texts
+}

@@ -149,7 +149,10 @@ func TestSilentEndOfATransactionFreesItsConnection(t *testing.T) {
 				wantErr(t, end(tx), dialect.ErrNoAnswer)
 				tx.End(nil)
 			}
-			cancel()
+			if cancel(); d.Name == dialect.Postgres { // there only the owner ends a transaction
+				p.SetPatience(time.Hour)
+				tx.End(nil)
+			}
 			await.That(t, "the connection is free", func() bool { return db.Stats().InUse == 0 })
 			wantErr(t, writeNumbers(t.Context(), db), nil)
 		}
@@ -245,7 +248,11 @@ func (w wrapping) Connect(ctx context.Context) (driver.Conn, error) {
 
 func TestSilentCommitEndsBehindAWrappingDriver(t *testing.T) {
 	t.Parallel()
-	d, proxy := dialecttest.Behind(t, dialecttest.MySQL(t))
+	dialecttest.EachServer(t, silentCommitEndsBehindAWrappingDriver)
+}
+
+func silentCommitEndsBehindAWrappingDriver(t *testing.T, server dialecttest.Database) {
+	d, proxy := dialecttest.Behind(t, server)
 	connector, err := d.Open(t).Driver().(driver.DriverContext).OpenConnector(d.DSN)
 	wantErr(t, err, nil)
 	db := sql.OpenDB(wrapping{connector})

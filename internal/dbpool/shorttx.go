@@ -46,9 +46,14 @@ func (p *Pool) commit(ctx context.Context, c *sql.Conn) error {
 	if p.dialect.Name() != dialect.Postgres {
 		return p.end(ctx, c, `COMMIT`)
 	}
-	var conn any
-	_ = c.Raw(func(raw any) error { conn = raw; return nil }) // if c is closed, COMMIT fails too
-	return CommitOnPostgres(ctx, conn, func(ctx context.Context) error { return p.end(ctx, c, `COMMIT`) })
+	var pgx pgxConn
+	_ = c.Raw(func(raw any) error { pgx = pgxConnOf(raw); return nil }) // if c is closed, COMMIT fails too
+	return pgx.commitWithin(ctx, func(ctx context.Context) error {
+		if ctx == ended { // database/sql knows nothing of this transaction
+			return nil
+		}
+		return p.end(ctx, c, `COMMIT`)
+	})
 }
 
 func (p *Pool) begin(ctx context.Context, c *sql.Conn) error {

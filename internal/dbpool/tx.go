@@ -5,32 +5,40 @@ import (
 	"database/sql"
 	"database/sql/driver"
 	"errors"
-	"reflect"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/jackc/pgx/v5"
 
 	"github.com/seambus/seambus/internal/dialect"
 )
 
 // Tx is a transaction for code that needs a [sql.Tx], such as a handler. BEGIN and ROLLBACK have the
 // deadline of the [Pool]; for COMMIT see commit.go. The caller must call [Tx.End].
+//
+// A connection of pgx is not safe for concurrent use, and a handler may use it directly. So there only
+// the caller's goroutine ends the transaction. Other goroutines close the socket, and nothing else.
 type Tx struct {
 	SQL  *sql.Tx
 	Conn *sql.Conn // nil on SQLite
 
 	pool   *Pool
 	ctx    context.Context    // the caller's
-	own    context.Context    // the context of SQL
+	own    context.Context    // ends when a call is interrupted
 	cancel context.CancelFunc // ends own
-	stop   func() bool        // on MySQL: after it, the end of ctx no longer ends the transaction
+	stop   func() bool        // after it, the end of ctx no longer starts abandon or closeSocketSoon
 	raw    any                // on MySQL: the driver's connection
+
+	pgx      pgxConn
+	closable atomic.Bool      // on pgx: the end of ctx may close the socket
+	handlers pgx.BatchResults // on pgx: has the result of [Tx.Pgx]
 
 	waits atomic.Bool    // on MySQL: the end of ctx must interrupt the running call
 	timed timedContext   // own, for calls under timer
 	armed sync.WaitGroup // done when timer is stopped, or has interrupted the call
 
-	driver driverContext // own, as the driver gets it
+	driver driverContext
 	watch  commitWatch
 
 	mu      sync.Mutex
@@ -44,9 +52,19 @@ type Tx struct {
 // beginsMost is on how many closed connections Begin tries, as [sql.DB.BeginTx] does.
 const beginsMost = 3
 
-// Begin starts a transaction that is rolled back when ctx ends. While all connections of the pool
-// are in use, it waits without a deadline.
-func (p *Pool) Begin(ctx context.Context, level sql.IsolationLevel) (t *Tx, err error) {
+// Begin starts a transaction that cannot commit after ctx has ended, and then gives up its locks.
+// While all connections of the pool are in use, it waits without a deadline.
+func (p *Pool) Begin(ctx context.Context, level sql.IsolationLevel) (*Tx, error) {
+	return p.beginTx(ctx, level, false)
+}
+
+// BeginLate is [Pool.Begin] for a caller that runs the first statement itself, with a deadline. If the
+// driver can, it sends BEGIN together with that statement.
+func (p *Pool) BeginLate(ctx context.Context, level sql.IsolationLevel) (*Tx, error) {
+	return p.beginTx(ctx, level, true)
+}
+
+func (p *Pool) beginTx(ctx context.Context, level sql.IsolationLevel, late bool) (t *Tx, err error) {
 	options := &sql.TxOptions{Isolation: level}
 	if !p.dialect.Shared() {
 		t = &Tx{pool: p, ctx: ctx}
@@ -55,20 +73,20 @@ func (p *Pool) Begin(ctx context.Context, level sql.IsolationLevel) (t *Tx, err 
 	}
 	for tries := 1; ; tries++ {
 		t = &Tx{pool: p, ctx: ctx}
-		if err = t.begin(options); err == nil {
+		if err = t.begin(options, late); err == nil {
 			return t, nil
 		}
 		t.End(err)
-		switch taken, late := t.Conn != nil, errors.Is(err, dialect.ErrNoAnswer); {
-		case !taken && late && p.conns.Full():
-		case !taken, late, tries >= beginsMost, !errors.Is(err, driver.ErrBadConn):
+		switch taken, silent := t.Conn != nil, errors.Is(err, dialect.ErrNoAnswer); {
+		case !taken && silent && p.conns.Full():
+		case !taken, silent, tries >= beginsMost, !errors.Is(err, driver.ErrBadConn):
 			return nil, err
 		}
 	}
 }
 
 // begin takes a connection and starts the transaction on it.
-func (t *Tx) begin(options *sql.TxOptions) error {
+func (t *Tx) begin(options *sql.TxOptions, late bool) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	mysql := t.pool.dialect.Name() == dialect.MySQL
@@ -82,17 +100,22 @@ func (t *Tx) begin(options *sql.TxOptions) error {
 		t.own, t.cancel = context.WithCancel(t.ctx)
 	}
 	t.timed.Context = t.own
-	t.driver.Context = t.own
-	t.driver.patience = t.pool.patience
 	err := t.take()
 	if err == nil {
-		if mysql {
-			_ = t.Conn.Raw(func(raw any) error { t.raw = raw; return nil })
-		} else {
-			_ = t.Conn.Raw(func(raw any) error { t.watch.pgx = pgxConnOf(raw); return nil })
-		}
+		ctx := t.own
+		_ = t.Conn.Raw(func(raw any) error {
+			if mysql {
+				t.raw = raw
+			} else if t.pgx = pgxConnOf(raw); t.pgx.Conn != nil {
+				ctx = t.detach()
+			}
+			if c, ok := raw.(lateBeginner); ok && late {
+				c.BeginWithNextStatement()
+			}
+			return nil
+		})
 		err = t.within(t.pool.patience, func() (err error) {
-			t.SQL, err = t.Conn.BeginTx(&t.driver, options)
+			t.SQL, err = t.Conn.BeginTx(ctx, options)
 			return err
 		})
 	}
@@ -102,6 +125,9 @@ func (t *Tx) begin(options *sql.TxOptions) error {
 		err = NoAnswer(t.pool.patience, context.DeadlineExceeded)
 	}
 	t.done = t.SQL == nil
+	if t.done && t.pgx.Conn != nil && !t.closable.Swap(false) {
+		t.discard = true
+	}
 	return err
 }
 
@@ -122,6 +148,61 @@ func (t *Tx) take() error {
 		t.Conn = nil
 	}
 	return NoAnswer(t.pool.patience, context.DeadlineExceeded)
+}
+
+// detach returns the context for a transaction on pgx, and lets the end of ctx close the socket instead.
+func (t *Tx) detach() context.Context {
+	t.driver.Context = context.WithoutCancel(t.ctx)
+	t.closable.Store(true)
+	t.stop = context.AfterFunc(t.ctx, t.closeSocketSoon)
+	return &t.driver
+}
+
+// grace is how long a transaction on pgx may take to end after its context has ended. A handler that
+// returns in this time gets the error of its context, and its connection stays usable.
+const grace = 100 * time.Millisecond
+
+// closeSocketSoon makes the server roll back, even if the handler ignores its context.
+func (t *Tx) closeSocketSoon() {
+	time.AfterFunc(grace, func() {
+		if t.closable.Swap(false) {
+			t.pgx.closeSocket()
+		}
+	})
+}
+
+// Pgx returns the transaction as one of pgx's own, or nil with other drivers. The caller must not
+// commit it or roll it back. After [Tx.End] it is closed.
+func (t *Tx) Pgx() pgx.Tx {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch {
+	case t.handlers != nil:
+	case t.pgx.Conn == nil, t.ended:
+		return nil
+	default:
+		// database/sql has sent BEGIN already, so the batch stays empty, and sends nothing.
+		var batch pgx.Batch
+		batch.BeginTx(pgx.TxOptions{})
+		batch.QueuedQueries = nil
+		t.handlers = t.pgx.SendBatch(t.ctx, &batch)
+	}
+	return t.handlers.Tx()
+}
+
+// closePgx closes the result of [Tx.Pgx] before others get its connection. It sends nothing.
+func (t *Tx) closePgx() {
+	if t.handlers != nil {
+		_ = t.handlers.Close()              // closes the transaction if the server has ended it
+		_ = t.handlers.Tx().Rollback(ended) // closes it if the connection is lost
+	}
+}
+
+// Ended reports whether [Tx.End] was called.
+func (t *Tx) Ended() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.ended
 }
 
 // abandon ends a transaction on MySQL whose context has ended.
@@ -178,7 +259,11 @@ func (t *Tx) expire() {
 func (t *Tx) interrupt() {
 	t.discard = true
 	t.cancel()
-	closeSocket(reflect.ValueOf(t.raw), wrappersMost)
+	if t.pgx.Conn != nil {
+		t.pgx.closeSocket()
+	} else if socket := socketOf(t.raw); socket != nil {
+		_ = socket.Close()
+	}
 }
 
 // timedContext is the context of a call that the timer of a [Tx] interrupts. So [Pool.Do] needs no
@@ -244,6 +329,13 @@ func (t *Tx) CommitBy(block func(ctx context.Context) error) error {
 	if t.done {
 		return sql.ErrTxDone
 	}
+	if t.pgx.Conn != nil {
+		if !t.closable.Swap(false) { // ctx has just ended; closing the socket would cancel the COMMIT
+			return context.Cause(t.ctx)
+		}
+		t.done = true
+		return t.commit(t.commitOnPgx)
+	}
 	if block == nil {
 		t.done = true
 		return t.commit(t.SQL.Commit)
@@ -256,11 +348,28 @@ func (t *Tx) CommitBy(block func(ctx context.Context) error) error {
 	return nil
 }
 
-// Rollback rolls back. It returns [sql.ErrTxDone] if the transaction has ended before.
+// Rollback rolls back. It returns [sql.ErrTxDone] if the transaction or its context has ended before.
 func (t *Tx) Rollback() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.finish(t.pool.patience, t.SQL.Rollback)
+	return t.rollback()
+}
+
+func (t *Tx) rollback() error {
+	if t.done {
+		return sql.ErrTxDone
+	}
+	err := t.finish(t.pool.patience, t.SQL.Rollback)
+	if t.pgx.Conn == nil {
+		return err
+	}
+	if !t.closable.Swap(false) {
+		t.discard = true
+	}
+	if t.ctx.Err() != nil { // as with other drivers
+		return sql.ErrTxDone
+	}
+	return err
 }
 
 func (t *Tx) finish(patience time.Duration, call func() error) error {
@@ -276,8 +385,8 @@ func (t *Tx) finish(patience time.Duration, call func() error) error {
 func (t *Tx) End(cause error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	_ = t.finish(t.pool.patience, t.SQL.Rollback) // if the connection is lost, the server rolls back
-	if t.ended || t.cancel == nil {               // nil on SQLite
+	_ = t.rollback()                // if the connection is lost, the server rolls back
+	if t.ended || t.cancel == nil { // nil on SQLite
 		return
 	}
 	t.ended = true
@@ -288,6 +397,7 @@ func (t *Tx) End(cause error) {
 	if t.Conn == nil {
 		return
 	}
+	t.closePgx()
 	if dialect.TroubleOf(cause) == dialect.ReadOnly {
 		t.discard = true
 		defer t.pool.clean(t.ctx, cause)
@@ -296,8 +406,8 @@ func (t *Tx) End(cause error) {
 	if limited && !t.discard {
 		t.discard = t.pool.Do(t.own, t.restore) != nil
 	}
-	// If own has ended, database/sql may be closing the connection right now.
-	if t.discard && (limited || t.own.Err() == nil) {
+	// If own has ended, database/sql may be closing the connection of another driver than pgx right now.
+	if t.discard && (limited || t.pgx.Conn != nil || t.own.Err() == nil) {
 		Discard(t.Conn)
 	}
 	_ = t.Conn.Close() // fails only if it is closed already

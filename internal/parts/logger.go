@@ -3,6 +3,7 @@ package parts
 import (
 	"context"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 )
 
@@ -24,17 +25,32 @@ func LoggerIn(ctx context.Context) *slog.Logger {
 type Logger struct {
 	own  *slog.Logger
 	lent atomic.Pointer[slog.Logger]
+
+	announce func() // see WarnAtStart
 }
 
 // NewLogger returns a Logger for a part with its own logger. If that one discards even errors, the part
 // counts as one without a logger.
-func NewLogger(own *slog.Logger) *Logger { return &Logger{own: own} }
+func NewLogger(own *slog.Logger) *Logger { return &Logger{own: own, announce: func() {}} }
 
 // Borrow takes the bus's logger from ctx, for a part without its own. The part keeps it after the
 // bus has ended.
 func (l *Logger) Borrow(ctx context.Context) {
 	if log := LoggerIn(ctx); log != nil && !l.own.Enabled(ctx, slog.LevelError) {
 		l.lent.Store(log)
+		l.announce()
+	}
+}
+
+// WarnAtStart logs one warning for each problem, as soon as there is a logger. Only a constructor may call it.
+func (l *Logger) WarnAtStart(message string, problems []string) {
+	l.announce = sync.OnceFunc(func() {
+		for _, problem := range problems {
+			l.Get().Warn(message, "problem", problem)
+		}
+	})
+	if l.own.Enabled(context.Background(), slog.LevelError) {
+		l.announce()
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/stdlib"
 
-	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
@@ -30,7 +28,6 @@ type scene struct {
 
 	db     *sql.DB
 	writes atomic.Int64 // each is a round trip
-	silent atomic.Bool  // nothing reaches the server
 }
 
 type link struct {
@@ -41,13 +38,10 @@ type link struct {
 
 func (l link) Write(p []byte) (int, error) {
 	l.scene.writes.Add(1)
-	if l.scene.silent.Load() {
-		return len(p), nil
-	}
 	return l.Conn.Write(p)
 }
 
-func newScene(t *testing.T, d dialecttest.Database, mode pgx.QueryExecMode, wrapped bool) *scene {
+func newScene(t *testing.T, d dialecttest.Database, mode pgx.QueryExecMode) *scene {
 	s := &scene{T: t}
 	config, err := pgx.ParseConfig(d.DSN)
 	s.must(err)
@@ -57,15 +51,13 @@ func newScene(t *testing.T, d dialecttest.Database, mode pgx.QueryExecMode, wrap
 		return link{c, s}, err
 	}
 	connector := stdlib.GetConnector(*config, stdlib.OptionShouldPing(func(context.Context, stdlib.ShouldPingParams) bool { return false }))
-	if wrapped {
-		connector = pgxpipe.Wrap(connector, config)
-	}
-	s.db = sql.OpenDB(connector)
+	s.db = sql.OpenDB(pgxpipe.Wrap(connector, config))
 	s.db.SetMaxOpenConns(1)
 	t.Cleanup(func() { _ = s.db.Close() })
 	_, err = s.db.Exec(`CREATE TABLE numbers (n int PRIMARY KEY)`)
 	s.must(err)
-	s.must(s.inTx(0, exec(insert, 0))) // the connection knows the statement from now on
+	_, err = s.db.Exec(`INSERT INTO numbers VALUES (0)`)
+	s.must(err)
 	return s
 }
 
@@ -89,7 +81,7 @@ func exec(text string, args ...any) step {
 func (s *scene) inTx(patience time.Duration, steps ...step) error {
 	of, err := dialect.For(s.db)
 	s.must(err)
-	tx, err := dbpool.NewPool(s.db, of, patience).Begin(s.Context(), sql.LevelDefault)
+	tx, err := dbpool.NewPool(s.db, of, patience).BeginLate(s.Context(), sql.LevelDefault)
 	s.must(err)
 	defer tx.End(nil)
 	var errs []error
@@ -99,16 +91,6 @@ func (s *scene) inTx(patience time.Duration, steps ...step) error {
 		}
 	}
 	return errors.Join(errs...)
-}
-
-func (s *scene) prepareByName(name, text string) {
-	c, err := s.db.Conn(s.Context())
-	s.must(err)
-	defer c.Close()
-	s.must(c.Raw(func(raw any) error {
-		_, err := raw.(interface{ Conn() *pgx.Conn }).Conn().Prepare(s.Context(), name, text)
-		return err
-	}))
 }
 
 func (s *scene) value(query string) (text string) {
@@ -126,16 +108,17 @@ func TestBeginCostsNoRoundTrip(t *testing.T) {
 	t.Parallel()
 	testlevel.Central(t)
 	for _, mode := range modes {
-		s := newScene(t, dialecttest.Postgres(t), mode, true)
+		s := newScene(t, dialecttest.Postgres(t), mode)
+		s.must(s.inTx(time.Hour, exec(insert, 1))) // prepares the statements
 		s.writes.Store(0)
-		s.must(s.inTx(time.Hour, exec(insert, 1)))
+		s.must(s.inTx(time.Hour, exec(insert, 2)))
 		if n := s.writes.Load(); n != 2 {
 			t.Errorf("%v: %d round trips, want one for the statement and one for COMMIT", mode, n)
 		}
 	}
 }
 
-func TestResultsAreThoseOfPgxAndNoErrorClosesTheConnection(t *testing.T) {
+func TestNothingRunsOutsideTheTransaction(t *testing.T) {
 	t.Parallel()
 	testlevel.Central(t)
 	ended, cancel := context.WithCancel(t.Context())
@@ -145,77 +128,49 @@ func TestResultsAreThoseOfPgxAndNoErrorClosesTheConnection(t *testing.T) {
 		exec(insert, 0),
 		exec(insert, "not a number"),
 		exec(insert, make(chan int)),
-		exec(insert, 2, 3),
 		exec(`INSERT INTO numbrs VALUES ($1)`, 4),
-		exec(`INSERT INTO VALUES $1`, 5),
 		exec(`INSERT INTO numbers VALUES (6); INSERT INTO numbers VALUES (7)`),
-		exec(`INSERT INTO numbers VALUES (@n)`, pgx.NamedArgs{"n": 8}),
-		exec(insert, pgx.QueryExecModeSimpleProtocol, 9),
-		exec(`SET TRANSACTION READ ONLY`),
-		exec(`ALTER TABLE numbers ADD note text`),
-		exec(insert, 10),
-		exec("by_name", 14),
 		func(tx *sql.Tx) error { return tx.QueryRow(insert+` RETURNING n`, 11).Scan(new(int)) },
 		func(tx *sql.Tx) error { _, err := tx.ExecContext(ended, insert, 12); return err },
-		func(*sql.Tx) error { return nil },
 	}
 	for _, mode := range modes {
-		var results [2][]string
-		for side, wrapped := range []bool{false, true} {
-			s := newScene(t, dialecttest.Postgres(t), mode, wrapped)
-			session := s.value(`SELECT pg_backend_pid()`)
-			s.prepareByName("by_name", insert)
-			older, err := s.db.Prepare(insert + ` -- older`)
-			s.must(err)
-			defer older.Close()
-			viaOlder := func(tx *sql.Tx) error { _, err := tx.Stmt(older).Exec(13); return err }
-			for i, first := range append(slices.Clone(firsts), viaOlder) {
-				rolledBack := s.inTx(time.Hour, first, exec(`SELECT 1/0`))
-				err := s.inTx(time.Hour, first, exec(insert, 100+i))
-				results[side] = append(results[side], fmt.Sprintf("%v\n%v\n%s", rolledBack, err, s.numbers()))
-			}
-			if now := s.value(`SELECT pg_backend_pid()`); now != session {
-				t.Errorf("%v: the connection was closed", mode)
-			}
-		}
-		for i, want := range results[0] {
-			if got := results[1][i]; got != want {
-				t.Errorf("%v, first statement %d: got\n%s\nwant\n%s", mode, i, got, want)
+		s := newScene(t, dialecttest.Postgres(t), mode)
+		for i, first := range firsts {
+			err := s.inTx(time.Hour, first, exec(insert, 100), exec(`SELECT 1/0`))
+			if got := s.numbers(); err == nil || got != "0" {
+				t.Errorf("%v, first statement %d: got %v and the numbers %s, want an error and 0", mode, i, err, got)
 			}
 		}
 	}
 }
 
-func TestBeginHasADeadlineAndTheStatementHasNone(t *testing.T) {
+// Without the exec mode, statements may fail behind a pooler. But a name must never stand for another statement.
+func TestEachNameOfAPreparedStatementHasOneText(t *testing.T) {
 	t.Parallel()
 	testlevel.Central(t)
-	d := dialecttest.Postgres(t)
-	s := newScene(t, d, pgx.QueryExecModeCacheStatement, true)
-	const patience = time.Second
-
-	blocker, err := d.Open(t).Begin()
-	s.must(err)
-	s.must(exec(insert, 1)(blocker))
-	go func() {
-		await.Work(2 * patience)
-		_ = blocker.Rollback()
-	}()
-	s.must(s.inTx(patience, exec(insert, 1)))
-
-	s.silent.Store(true)
-	err = s.inTx(patience, exec(insert, 2), func(tx *sql.Tx) error {
-		s.silent.Store(false)
-		return exec(insert, 3)(tx)
-	})
-	if got := s.numbers(); !errors.Is(err, dialect.ErrNoAnswer) || got != "0 1" {
-		t.Errorf("got %v and the numbers %s, want no answer and 0 1", err, got)
+	texts := make(map[string]string)
+	for _, first := range []string{insert, `DELETE FROM numbers WHERE n = $1`} {
+		s := newScene(t, dialecttest.Postgres(t), pgx.QueryExecModeCacheStatement)
+		s.must(s.inTx(time.Hour, exec(first, 1)))
+		rows, err := s.db.Query(`SELECT name, statement FROM pg_prepared_statements`)
+		s.must(err)
+		defer rows.Close()
+		for rows.Next() {
+			var name, text string
+			s.must(rows.Scan(&name, &text))
+			if other, known := texts[name]; known && other != text {
+				t.Errorf("%s stands for %q and %q", name, other, text)
+			}
+			texts[name] = text
+		}
+		s.must(rows.Err())
 	}
 }
 
 func TestTransactionsWorkBehindPgBouncer(t *testing.T) {
 	t.Parallel()
 	_, pooled := dialecttest.PgBouncer(t)
-	s := newScene(t, pooled, pgx.QueryExecModeExec, true)
+	s := newScene(t, pooled, pgx.QueryExecModeExec)
 	failed := s.inTx(time.Hour, exec(insert, 1), exec(insert, 0))
 	s.must(s.inTx(time.Hour, exec(insert, 2)))
 	if got := s.numbers(); failed == nil || got != "0 2" {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/multitracer"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/jackc/pgx/v5/stdlib"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/pgxpipe"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 	"github.com/seambus/seambus/transport"
@@ -54,8 +56,18 @@ func noCommitIsCancelled(t *testing.T, p *primary) {
 	pool, err := pgxpool.NewWithConfig(t.Context(), config)
 	check(t, err)
 	t.Cleanup(pool.Close) // not deferred: it waits for transactions, which end with the context of t
+	traced := config.Copy()
+	traced.ConnConfig.Tracer = new(multitracer.Tracer)
+	tracedPool, err := pgxpool.NewWithConfig(t.Context(), traced)
+	check(t, err)
+	t.Cleanup(tracedPool.Close)
 	var transactions []func(context.Context) error
-	for _, db := range []*sql.DB{stdlib.OpenDB(*config.ConnConfig), stdlib.OpenDBFromPool(pool)} {
+	for db, pool := range map[*sql.DB]*pgxpool.Pool{
+		stdlib.OpenDB(*config.ConnConfig): pool,
+		sql.OpenDB(pgxpipe.Wrap(stdlib.GetConnector(*config.ConnConfig), config.ConnConfig)): pool,
+		stdlib.OpenDBFromPool(pool):       pool,
+		stdlib.OpenDBFromPool(tracedPool): tracedPool,
+	} {
 		t.Cleanup(func() { _ = db.Close() })
 		transactions = append(transactions, transactionsOf(t, db, pool)...)
 	}
@@ -69,7 +81,7 @@ func noCommitIsCancelled(t *testing.T, p *primary) {
 			t.Fatalf("transaction %d: got %v, want the error of its context", i, err)
 		}
 	}
-	await.That(t, "the pool has its connections back", func() bool { return pool.Stat().AcquiredConns() == 0 })
+	await.That(t, "the pool has its connections back", func() bool { return pool.Stat().AcquiredConns()+tracedPool.Stat().AcquiredConns() == 0 })
 	visible := p.count(t, `SELECT count(*) FROM effects WHERE id = 'unconfirmed'`)
 	if visible > 0 || cancels.Load() > 0 {
 		t.Errorf("%d unconfirmed commits are visible, after %d cancel requests", visible, cancels.Load())
