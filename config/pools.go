@@ -85,11 +85,13 @@ func (db Database) poolSource() string {
 	if lifetime > 0 { // only the check closes an old connection that is not used
 		check = min(check, max(lifetime/4, time.Second))
 	}
-	return db.URL.withConnectTimeout(). // pgx takes the last value of a parameter
-						with(poolSizeName, strconv.Itoa(min(size, math.MaxInt32))).with(poolLifetimeName, lifetime.String()).with(poolIdleTimeName, idleTime.String()).
-						withDefault("pool_health_check_period", check.String()).
-						withDefault("pool_ping_timeout", "2s"). // after a failover an idle connection may never answer
-						dataSource()
+	l := db.URL.withConnectTimeout()
+	l = l.with(poolSizeName, strconv.Itoa(min(size, math.MaxInt32))) // pgx takes the last value of a parameter
+	l = l.with(poolLifetimeName, lifetime.String())
+	l = l.with(poolIdleTimeName, idleTime.String())
+	l = l.withDefault("pool_health_check_period", check.String())
+	l = l.withDefault("pool_ping_timeout", "2s") // after a failover an idle connection may never answer
+	return l.dataSource()
 }
 
 // openDatabase opens a database that the stack owns, and checks that it answers.
