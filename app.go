@@ -8,16 +8,17 @@ import (
 	"go.opentelemetry.io/otel"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/bus/health"
 	"github.com/seambus/seambus/config"
 )
 
 // App is an opened configuration. Register handlers on its Bus, give its Outbox and DB to your own
-// code, and call [App.Serve]. A program without an HTTP server calls Run instead, and one with a
-// server of its own calls RunWith.
+// code, and call [App.Serve]. A program without an HTTP server calls [App.Run] instead, and one
+// with another kind of server calls [App.RunWith]. All of them stop in the same way.
 type App struct {
 	*config.Stack
 
-	drain time.Duration
+	life *lifecycle
 }
 
 // Open loads the configuration file and opens what it describes; see [config.Load] and
@@ -38,9 +39,20 @@ func Open(ctx context.Context, file string, opts ...config.Option) (*App, error)
 	if err != nil {
 		return nil, err
 	}
-	app := &App{Stack: stack, drain: bus.DefaultDrainTimeout}
+	drain := bus.DefaultDrainTimeout
 	if cfg.DrainTimeout != nil {
-		app.drain = *cfg.DrainTimeout
+		drain = *cfg.DrainTimeout
 	}
-	return app, nil
+	return &App{Stack: stack, life: lifecycleOf(stack, drain)}, nil
+}
+
+func lifecycleOf(stack *config.Stack, drain time.Duration) *lifecycle {
+	return newLifecycle(health.Public(stack.Bus(), stack.Logger()), stack.Logger(), drain)
+}
+
+func (a App) lifecycle() *lifecycle {
+	if a.life == nil { // the program has not used Open
+		return lifecycleOf(a.Stack, bus.DefaultDrainTimeout)
+	}
+	return a.life
 }

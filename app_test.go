@@ -206,13 +206,13 @@ func TestRequestsCanStillRecordAfterTheBusHasFailed(t *testing.T) {
 	}
 }
 
-func TestHandlersWorkUntilTheLastRequestHasEnded(t *testing.T) {
+func TestHandlersOfAStackWorkUntilTheLastRequestHasEnded(t *testing.T) {
 	t.Parallel()
 	app, handled := open(t, "", logTo(io.Discard)), make(chan struct{})
 	bus.Handle(app.Bus(), orders, "billing", func(context.Context, placed) error { close(handled); return nil })
 	ctx, stop := context.WithCancel(t.Context())
 	stop()
-	must(t, app.RunWith(ctx, func(context.Context) error {
+	must(t, app.Stack.RunWith(ctx, func(context.Context) error {
 		err := record(t.Context(), app, "7")
 		await.Receive(t, "the event of the last request is handled", handled)
 		return err

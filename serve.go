@@ -1,58 +1,49 @@
 package seambus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"net/http"
-	"os"
-	"os/signal"
-	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/seambus/seambus/bus/health"
 )
 
-// unreadyFor is how long a stopping service still accepts requests. A load balancer needs a moment
-// to notice the stop, and would otherwise send requests to a closed port.
-const unreadyFor = 5 * time.Second
-
 // Serve runs the bus, and serves handler on address. As in package net/http, ":8080" means all
-// interfaces. Serve itself answers /healthz and /readyz, without error texts; see [health.Public].
-// If handler is nil, it serves only these.
+// interfaces. Serve itself answers /healthz and /readyz; see [App.Probes]. If handler is nil, it serves
+// only these.
 //
-// When ctx ends or the process gets SIGTERM or SIGINT, Serve stops in this order:
+// When ctx ends or the process gets SIGTERM or SIGINT, Serve stops as [App.RunWith] does: within
+// drain_timeout (30 s), plus five seconds if /readyz was ever asked. A second signal ends the process
+// at once. A request that would run longer must watch [App.Stopping]. Serve returns nil after a clean
+// stop. In each case the app is closed afterwards.
 //
-//  1. /readyz fails. If it was ever asked, Serve accepts requests for five more seconds, or for
-//     drain_timeout if that is shorter.
-//  2. The port closes, and running requests have drain_timeout (30 s) to finish.
-//  3. Running handlers of events have drain_timeout to finish.
-//  4. The broker and the databases close.
-//
-// A second signal ends the process at once. If the bus fails, its handlers finish first, and the
-// other steps follow. Serve returns nil after a clean stop. In each case the app is closed afterwards.
-//
-// The server limits only how long headers may take and connections may be idle. For TLS or other
-// limits, give your own server to RunWith.
+// For TLS or your own limits, use [App.ServeWith].
 func (a *App) Serve(ctx context.Context, address string, handler http.Handler) error {
-	ctx, restoreSignals := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
-	defer restoreSignals()
-	context.AfterFunc(ctx, restoreSignals)
+	return a.ServeWith(ctx, &http.Server{Addr: address, Handler: handler}) //nolint:gosec // ServeWith sets the limits
+}
 
-	listener, err := listen(context.WithoutCancel(ctx), address)
+// ServeWith is [App.Serve] with your own server. It wraps the server's Handler, and uses TLS if TLSConfig
+// is set; that must then have the certificate. Do not start or stop the server yourself.
+//
+// By default headers may take 10 seconds, a connection may be idle for 2 minutes, and errors go to the
+// app's logger. IdleTimeout should be longer than that of your load balancer. As in package net/http,
+// ReadTimeout replaces both defaults, and a negative time means no limit.
+func (a *App) ServeWith(ctx context.Context, server *http.Server) error {
+	if server == nil {
+		return errors.Join(errors.New("seambus: server is nil"), a.Close())
+	}
+	listener, err := listen(context.WithoutCancel(ctx), server.Addr)
 	if err != nil {
 		return errors.Join(err, a.Close())
 	}
 	defer func() { _ = listener.Close() }() // the server closes it, unless RunWith fails before
-	if handler == nil {
-		handler = http.NotFoundHandler()
-	}
-	s := &server{handler: handler, probes: health.Public(a.Bus(), a.Logger()), log: a.Logger(), drain: a.drain}
-	return a.RunWith(ctx, func(ctx context.Context) error { return s.run(ctx, listener) })
+	life := a.lifecycle()
+	return App{Stack: a.Stack, life: life}.RunWith(ctx, func(ctx context.Context) error { return life.serve(ctx, server, listener) })
 }
 
 func listen(ctx context.Context, address string) (net.Listener, error) {
@@ -66,71 +57,54 @@ func listen(ctx context.Context, address string) (net.Listener, error) {
 	return listener, nil
 }
 
-// server is the HTTP server of one call of [App.Serve].
-type server struct {
-	handler http.Handler
-	probes  http.Handler
-	log     *slog.Logger
-	drain   time.Duration
-
-	probed   atomic.Bool // /readyz was asked, so a load balancer may send the requests
-	stopping atomic.Bool
-}
-
-// run serves until ctx ends, and then does the first two steps of the stop.
-func (s *server) run(ctx context.Context, listener net.Listener) error {
-	web := &http.Server{
-		Handler:           s,
-		ReadHeaderTimeout: 10 * time.Second,
-		IdleTimeout:       2 * time.Minute,
-		ErrorLog:          slog.NewLogLogger(s.log.Handler(), slog.LevelError),
-	}
-	s.log.InfoContext(ctx, "serving HTTP", "address", listener.Addr().String())
+// serve runs web until ctx ends, and then lets its requests finish.
+func (l *lifecycle) serve(ctx context.Context, web *http.Server, listener net.Listener) error {
+	web.Handler = l.withProbes(web.Handler)
+	web.ReadHeaderTimeout = cmp.Or(web.ReadHeaderTimeout, web.ReadTimeout, 10*time.Second)
+	web.IdleTimeout = cmp.Or(web.IdleTimeout, web.ReadTimeout, 2*time.Minute)
+	web.ErrorLog = cmp.Or(web.ErrorLog, slog.NewLogLogger(l.log.Handler(), slog.LevelError))
+	l.log.InfoContext(ctx, "serving HTTP", "address", listener.Addr().String())
 	ended := make(chan error, 1)
-	go func() { ended <- web.Serve(listener) }()
+	go func() {
+		if web.TLSConfig != nil {
+			ended <- web.ServeTLS(listener, "", "")
+		} else {
+			ended <- web.Serve(listener)
+		}
+	}()
 	select {
 	case err := <-ended:
-		return errors.Join(fmt.Errorf("seambus: serve: %w", err), s.finishRequests(ctx, web))
+		l.stopServing()
+		return errors.Join(fmt.Errorf("seambus: serve: %w", err), l.finishRequests(ctx, web))
 	case <-ctx.Done():
+		return l.finishRequests(ctx, web)
 	}
-
-	s.stopping.Store(true)
-	s.log.InfoContext(ctx, "service is stopping")
-	if s.probed.Load() {
-		time.Sleep(min(unreadyFor, s.drain))
-	}
-	return s.finishRequests(ctx, web)
 }
 
-func (s *server) finishRequests(ctx context.Context, web *http.Server) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.drain)
+func (l *lifecycle) finishRequests(ctx context.Context, web *http.Server) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), l.drain)
 	defer cancel()
 	if err := web.Shutdown(ctx); err != nil {
 		_ = web.Close() // it cancels the contexts of the remaining requests
-		return fmt.Errorf("seambus: requests did not finish within drain_timeout (%v): %w", s.drain, err)
+		return fmt.Errorf("seambus: requests did not finish within drain_timeout (%v); a stream must end with App.Stopping: %w", l.drain, err)
 	}
 	return nil
 }
 
-func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	stopping := s.stopping.Load()
-	if stopping {
-		// The client then opens a new connection. If the server closed an idle one later, the
-		// client's next request could already be on its way.
-		w.Header().Set("Connection", "close")
+func (l *lifecycle) withProbes(handler http.Handler) http.Handler {
+	if handler == nil {
+		handler = http.NotFoundHandler()
 	}
-	switch path := r.URL.Path; {
-	case path == health.ReadyPath && stopping:
-		w.Header().Set("Content-Type", "application/json")
-		w.Header().Set("Cache-Control", "no-store")
-		w.WriteHeader(http.StatusServiceUnavailable)
-		_, _ = io.WriteString(w, `{"status":"stopping"}`+"\n") // it fails only if the client has left
-	case path == health.ReadyPath:
-		s.probed.Store(true)
-		s.probes.ServeHTTP(w, r)
-	case path == health.LivePath:
-		s.probes.ServeHTTP(w, r)
-	default:
-		s.handler.ServeHTTP(w, r)
-	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if l.unready.Load() {
+			// The client then opens a new connection. If the server closed an idle one later, the
+			// client's next request could already be on its way.
+			w.Header().Set("Connection", "close")
+		}
+		if r.URL.Path == health.ReadyPath || r.URL.Path == health.LivePath {
+			l.ServeHTTP(w, r)
+		} else {
+			handler.ServeHTTP(w, r)
+		}
+	})
 }

@@ -53,18 +53,28 @@ type reply struct {
 	closes bool // the connection is not used again
 }
 
-// serveOnPipes starts a server whose path /hang never answers.
+// serveOnPipes starts a server whose path /hang never answers, and whose path /stream answers at the stop.
 func serveOnPipes(t *testing.T) (get func(path string) reply, stop func(), ended chan error) {
-	handler := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/hang" {
+	return serveBeside(t, new(http.Server), func(context.Context) error { return nil })
+}
+
+func serveBeside(t *testing.T, web *http.Server, stopBus runFunc) (get func(path string) reply, stop func(), ended chan error) {
+	life := newLifecycle(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), slog.New(slog.DiscardHandler), 30*time.Second)
+	web.Handler = http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/hang":
 			<-r.Context().Done()
+		case "/stream":
+			<-App{life: life}.Stopping()
 		}
 	})
-	s := &server{handler: handler, probes: handler, log: slog.New(slog.DiscardHandler), drain: 30 * time.Second}
 	listener := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
 	ctx, stop := context.WithCancel(t.Context())
 	ended = make(chan error, 1)
-	go func() { ended <- s.run(ctx, listener) }()
+	runStack := func(ctx context.Context, serve runFunc) error { return serve(ctx) }
+	go func() {
+		ended <- life.run(ctx, runStack, stopBus, func(ctx context.Context) error { return life.serve(ctx, web, listener) })
+	}()
 	client := &http.Client{Transport: &http.Transport{DialContext: listener.dial}}
 	t.Cleanup(client.CloseIdleConnections)
 	return func(path string) reply {
@@ -123,4 +133,62 @@ func TestRequestThatNeverEndsIsCutAfterTheDrainTimeout(t *testing.T) {
 			t.Errorf("the server returned %v after %v", err, time.Since(began))
 		}
 	})
+}
+
+func TestHandlersStopAtOnceAndShareTheDeadlineOfRequests(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var asked, deadline time.Time
+		get, stop, ended := serveBeside(t, new(http.Server), func(ctx context.Context) error {
+			asked = time.Now()
+			deadline, _ = ctx.Deadline()
+			return nil
+		})
+		get("/readyz")
+		go get("/hang")
+		synctest.Wait()
+		began := time.Now()
+		stop()
+		<-ended
+		if !asked.Equal(began) || !deadline.Equal(time.Now()) || deadline.Sub(began) != 35*time.Second {
+			t.Errorf("the stop began at %v and ended at %v; the bus was stopped at %v, with the deadline %v", began, time.Now(), asked, deadline)
+		}
+	})
+}
+
+func TestStreamEndsWhenThePortCloses(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		get, stop, ended := serveOnPipes(t)
+		get("/readyz")
+		streamed := make(chan reply)
+		go func() { streamed <- get("/stream") }()
+		synctest.Wait()
+		began := time.Now()
+		stop()
+		if answer := <-streamed; answer.status != http.StatusOK || time.Since(began) != unreadyFor {
+			t.Errorf("the stream ended with %+v after %v", answer, time.Since(began))
+		}
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestOwnLimitsOfAServerReplaceTheDefaults(t *testing.T) {
+	t.Parallel()
+	for own, want := range map[time.Duration]int{0: 2, time.Hour: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			opened := 0
+			web := &http.Server{IdleTimeout: own, ConnContext: func(ctx context.Context, _ net.Conn) context.Context { opened++; return ctx }}
+			get, stop, ended := serveBeside(t, web, func(context.Context) error { return nil })
+			get("/orders")
+			await.Virtual(10 * time.Minute)
+			get("/orders")
+			stop()
+			if err := <-ended; err != nil || opened != want {
+				t.Errorf("IdleTimeout %v: got %v and %d connections, want %d", own, err, opened, want)
+			}
+		})
+	}
 }

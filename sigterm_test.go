@@ -37,6 +37,12 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+	if way, file, ok := strings.Cut(os.Getenv(wayVariable), "\n"); ok {
+		if err := runOneHandler(way, file); err != nil {
+			log.Fatal(err)
+		}
+		return
+	}
 	m.Run()
 }
 

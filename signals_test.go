@@ -1,0 +1,122 @@
+package seambus_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"os/signal"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+
+	"github.com/seambus/seambus"
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+// wayVariable turns the test program into a service. Its lines are the way to run it, and its file.
+const wayVariable = "TEST_WAY"
+
+// runOneHandler runs a service whose handler works until standard input ends.
+func runOneHandler(way, file string) error {
+	ctx := context.Background()
+	if way == "NotifyContext" {
+		var release func()
+		ctx, release = signal.NotifyContext(ctx, syscall.SIGTERM)
+		defer release()
+	}
+	app, err := seambus.Open(ctx, file, config.WithDrivers(memory.Driver))
+	if err != nil {
+		return err
+	}
+	bus.Handle(app.Bus(), orders, "billing", func(ctx context.Context, _ placed) error {
+		log.Print("handler runs")
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		log.Print("handler ends: ", ctx.Err())
+		return nil
+	})
+	go func() {
+		<-app.Bus().Ready()
+		if err := app.Bus().Publish(ctx, orders, placed{Order: "1"}); err != nil {
+			log.Print(err)
+		}
+	}()
+	switch way {
+	case "Run":
+		return app.Run(ctx)
+	case "RunWith":
+		return app.RunWith(ctx, func(ctx context.Context) error { <-ctx.Done(); return nil })
+	default:
+		return app.Serve(ctx, "127.0.0.1:0", nil)
+	}
+}
+
+func TestFirstSignalLetsTheHandlerFinishAndTheSecondEndsTheProcess(t *testing.T) {
+	t.Parallel()
+	for _, way := range []string{"Run", "RunWith", "Serve", "NotifyContext"} {
+		for signals, want := range map[int]int{1: 0, 2: 128 + int(syscall.SIGTERM)} {
+			t.Run(fmt.Sprint(way, " with ", signals), func(t *testing.T) {
+				t.Parallel()
+				service, output := exec.CommandContext(t.Context(), os.Args[0]), new(await.Buffer)
+				service.Env = append(os.Environ(), wayVariable+"="+way+"\n"+writeFile(t, "version: 1\ntransport: memory\ndrain_timeout: 1m\n"))
+				service.Stderr = output
+				input, err := service.StdinPipe()
+				must(t, err)
+				must(t, service.Start())
+				await.That(t, "the handler runs", func() bool { return strings.Contains(output.String(), "handler runs") })
+				must(t, service.Process.Signal(syscall.SIGTERM))
+				await.That(t, "the stop begins", func() bool { return strings.Contains(output.String(), "service is stopping") })
+				if signals == 2 {
+					must(t, service.Process.Signal(syscall.SIGTERM))
+				} else {
+					must(t, input.Close())
+				}
+				_ = service.Wait()
+				finished := strings.Contains(output.String(), "handler ends: <nil>")
+				if code := service.ProcessState.ExitCode(); code != want || finished != (signals == 1) {
+					t.Errorf("exit code %d, want %d:\n%s", code, want, output)
+				}
+			})
+		}
+	}
+}
+
+func TestOwnServerHasProbesAndPublishesAfterTheHandlersHaveStopped(t *testing.T) {
+	t.Parallel()
+	file := writeFile(t, "version: 1\ntransport: memory\n")
+	synctest.Test(t, func(t *testing.T) {
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		app, err := seambus.Open(ctx, file, config.WithDrivers(memory.Driver))
+		must(t, err)
+		bus.Handle(app.Bus(), orders, "billing", func(context.Context, placed) error {
+			t.Error("a handler has begun after the stop")
+			return nil
+		})
+		probe := func(path string) int {
+			answer := httptest.NewRecorder()
+			app.Probes().ServeHTTP(answer, httptest.NewRequest(http.MethodGet, path, nil))
+			return answer.Code
+		}
+		must(t, app.RunWith(ctx, func(ctx context.Context) error {
+			<-app.Bus().Ready()
+			before := probe("/readyz")
+			stop()
+			synctest.Wait()
+			if ready, live := probe("/readyz"), probe("/healthz"); before != 200 || ready != 503 || live != 200 {
+				t.Errorf("/readyz gave %d, then %d; /healthz %d", before, ready, live)
+			}
+			err := app.Bus().Publish(ctx, orders, placed{Order: "1"}) // as a late request does
+			<-app.Stopping()
+			return err
+		}))
+	})
+}
