@@ -101,3 +101,24 @@ func TestCancelledHandlerLosesItsLocksAndWritesNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestCancelledHandlerReturnsFromAStatementOnItsConnection(t *testing.T) {
+	testlevel.Central(t)
+	t.Parallel()
+	eachDriver(t, func(t *testing.T, _ dialecttest.Database, in *inbox.Inbox) {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		result := make(chan error, 1)
+		go func() {
+			result <- handle(ctx, in, "e1", func(ctx context.Context, _ pgx.Tx) (err error) {
+				for cancel(); !errors.Is(err, sql.ErrConnDone); { // a context that has not ended reaches the driver
+					_, err = inbox.Conn(ctx).ExecContext(t.Context(), `SELECT 1`)
+				}
+				return err
+			})
+		}()
+		if await.Receive(t, "the handler returns", result) == nil {
+			t.Error("a cancelled handler has succeeded")
+		}
+	})
+}

@@ -52,8 +52,8 @@ func (t *Tx) commitOnPgx() (err error) {
 	sent := false
 	_ = t.Conn.Raw(func(any) error { // database/sql closes rows on its own goroutine, but not during Raw
 		if sent = !t.pgx.wrapped && t.pgx.canCommit(); sent {
-			err = t.pgx.commit()
-			t.driver.over = !t.pgx.canCommit()
+			err = t.pgx.commit(t.ctx)
+			t.driver.over = t.pgx.isOver()
 		}
 		return nil
 	})
@@ -155,9 +155,12 @@ const committingText = `SELECT count(*) > 0 FROM
 func (t *Tx) stillCommits(ctx context.Context, age time.Duration) (busy bool) {
 	s := t.pool.dialect.Statement(committingText)
 	err := t.pool.db.QueryRowContext(ctx, s.Text, s.Args(age.Seconds()/2)...).Scan(&busy)
-	if err != nil && t.pool.conns.Full() { // no connection is free to ask, so the caller's deadline decides
-		_, limited := t.ctx.Deadline()
-		return limited && t.ctx.Err() == nil
+	switch {
+	case err == nil:
+	case t.watch.beyondCaller.Load(): // a server that cannot be asked may be full of waiting commits
+		busy = t.pool.conns.Full() || dialect.TroubleOf(err) == dialect.Crowded
+	case t.pool.conns.Full(): // no connection is free to ask, so the caller's deadline decides
+		_, busy = t.ctx.Deadline()
 	}
 	return busy
 }

@@ -48,30 +48,52 @@ func (c pgxConn) canCommit() bool {
 	return c.Conn != nil && !c.IsClosed() && !c.PgConn().IsBusy() && c.PgConn().TxStatus() == 'T'
 }
 
+// isOver reports whether the server has no transaction that the driver must end.
+func (c pgxConn) isOver() bool { return c.IsClosed() || c.PgConn().TxStatus() == 'I' }
+
 // commit sends COMMIT, and waits for the answer or for [pgxConn.stopWaiting].
 //
 // Afterwards the caller must call the driver's own Commit, so that the driver's transaction ends too.
 // That call normally gets [ended], and so fails without a round trip. But a tracer or a wrapping
 // driver would report this failure. For these, commit leaves an empty transaction open.
-func (c pgxConn) commit() error {
-	pg, text := c.PgConn(), "COMMIT"
-	if c.wrapped || c.traced() {
+func (c pgxConn) commit(ctx context.Context) error {
+	tracer, text := c.tracer(), "COMMIT"
+	if tracer != nil || c.wrapped {
 		text = "COMMIT; BEGIN"
 	}
+	if tracer == nil {
+		return c.sendCommit(text)
+	}
+	ctx = tracer.TraceQueryStart(ctx, c.Conn, pgx.TraceQueryStartData{SQL: text})
+	err := c.sendCommit(text)
+	tracer.TraceQueryEnd(ctx, c.Conn, pgx.TraceQueryEndData{Err: err})
+	return err
+}
+
+// sendCommit returns the result of the first statement of text.
+func (c pgxConn) sendCommit(text string) error {
+	pg := c.PgConn()
 	pg.Frontend().SendQuery(&pgproto3.Query{String: text})
 	err := pg.Frontend().Flush()
-	var refusal error
+	var result error
+	committed := false
 	for err == nil {
 		var msg pgproto3.BackendMessage
 		msg, err = pg.ReceiveMessage(context.Background())
 		switch msg := msg.(type) {
+		case *pgproto3.CommandComplete:
+			committed = true
 		case *pgproto3.ErrorResponse:
-			refusal = pgconn.ErrorResponseToPgError(msg)
+			if !committed {
+				result = pgconn.ErrorResponseToPgError(msg)
+			}
 		case *pgproto3.ReadyForQuery:
-			return refusal
+			return result
 		}
 	}
-	c.close()
+	if c.close(); committed {
+		return nil
+	}
 	return fmt.Errorf("no answer to COMMIT: %w", withoutRetry{err})
 }
 
@@ -81,17 +103,18 @@ type withoutRetry struct{ error }
 func (withoutRetry) SafeToRetry() bool { return false }
 func (e withoutRetry) Unwrap() error   { return e.error }
 
-// traced reports whether the connection has a tracer. The connection keeps the answer, because
-// Config makes a deep copy.
-func (c pgxConn) traced() bool {
-	const key = "seambus: traced"
+// tracer returns the connection's tracer, or nil. The connection keeps the answer, because Config makes
+// a deep copy.
+func (c pgxConn) tracer() pgx.QueryTracer {
+	const key = "seambus: tracer"
 	data := c.PgConn().CustomData()
-	traced, known := data[key].(bool)
+	kept, known := data[key]
 	if !known {
-		traced = c.Config().Tracer != nil
-		data[key] = traced
+		kept = c.Config().Tracer
+		data[key] = kept
 	}
-	return traced
+	tracer, _ := kept.(pgx.QueryTracer)
+	return tracer
 }
 
 // stopWaiting makes a running commit fail. Another goroutine may call it. The connection must be
@@ -143,17 +166,17 @@ func (c pgxConn) commitWithin(ctx context.Context, ofDriver func(context.Context
 		defer close(interrupted)
 		c.stopWaiting()
 	})
-	err := c.commit()
+	err := c.commit(ctx)
 	if !stop() {
 		<-interrupted
 		if c.close(); err != nil {
 			err = unconfirmed(ctx)
 		}
 	}
-	if !c.canCommit() {
+	if c.isOver() {
 		ctx = ended
 	}
-	if ofDriver(ctx) != nil && c.canCommit() { // the empty transaction is still open
+	if ofDriver(ctx) != nil && !c.isOver() { // the empty transaction is still open
 		c.close()
 	}
 	return err

@@ -1,18 +1,22 @@
 package dbpool_test
 
 import (
+	"bytes"
 	"context"
 	"database/sql"
 	"database/sql/driver"
 	"errors"
-	"slices"
+	"fmt"
+	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/stdlib"
 
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/internal/testlevel"
@@ -25,7 +29,7 @@ type commitTracer struct {
 }
 
 func (c *commitTracer) TraceQueryStart(ctx context.Context, _ *pgx.Conn, data pgx.TraceQueryStartData) context.Context {
-	c.commit = strings.EqualFold(data.SQL, "commit")
+	c.commit = strings.HasPrefix(data.SQL, "COMMIT;")
 	return ctx
 }
 
@@ -73,10 +77,78 @@ func TestCommitHasTheResultsOfPgxAndKeepsTheConnection(t *testing.T) {
 		if first != last || rows != 2 {
 			t.Errorf("sessions %d and %d, and %d rows; want one session and 2 rows", first, last, rows)
 		}
-		if tracer != nil && len(slices.DeleteFunc(tracer.results, func(err error) bool { return err != nil })) != 2 {
-			t.Error("the tracer has not seen two successful commits")
+		if tracer != nil && strings.Count(fmt.Sprint(tracer.results), "<nil> ERROR: duplicate key") != 2 {
+			t.Errorf("the tracer has seen the results %v", tracer.results)
 		}
 	}
+}
+
+// atCommit makes each COMMIT that has inserted a number run a statement.
+func atCommit(t *testing.T, db *sql.DB, statement string) {
+	t.Helper()
+	_, err := db.ExecContext(t.Context(), `CREATE FUNCTION late() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN `+statement+`; RETURN NULL; END $$;
+CREATE CONSTRAINT TRIGGER late AFTER INSERT ON numbers DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION late()`)
+	wantErr(t, err, nil)
+}
+
+func insertNumber(ctx context.Context, q dialect.Querier) error {
+	_, err := q.ExecContext(ctx, `INSERT INTO numbers VALUES (1)`)
+	return err
+}
+
+// failingBegin makes the BEGIN that follows a COMMIT fail, as a cancel request does.
+type failingBegin struct{ net.Conn }
+
+func (c failingBegin) Write(p []byte) (int, error) {
+	return c.Conn.Write(bytes.Replace(p, []byte("COMMIT; BEGIN"), []byte("COMMIT;SHOW x"), 1))
+}
+
+func TestErrorAfterTheCommitIsNotItsResult(t *testing.T) {
+	testlevel.Central(t)
+	t.Parallel()
+	config, err := pgx.ParseConfig(dialecttest.Postgres(t).DSN)
+	wantErr(t, err, nil)
+	config.Tracer = new(commitTracer)
+	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, network, address)
+		return failingBegin{conn}, err
+	}
+	db := stdlib.OpenDB(*config)
+	defer db.Close()
+	wantErr(t, transactions["Begin"](t.Context(), poolWithTable(t, db), insertNumber), nil)
+	wantErr(t, db.QueryRowContext(t.Context(), `SELECT n FROM numbers`).Scan(new(int)), nil)
+}
+
+func TestCommitInsideAnotherDriverIsNotCancelledIfThePoolIsFull(t *testing.T) {
+	testlevel.Central(t)
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	other := d.Open(t)
+	connector, err := other.Driver().(driver.DriverContext).OpenConnector(d.DSN)
+	wantErr(t, err, nil)
+	db := sql.OpenDB(wrapping{connector})
+	defer db.Close()
+	db.SetMaxOpenConns(1)
+	p := poolWithTable(t, db)
+	atCommit(t, other, `LOCK TABLE gate`)
+	_, err = other.ExecContext(t.Context(), `CREATE TABLE gate ()`)
+	wantErr(t, err, nil)
+	gate, err := other.BeginTx(t.Context(), nil)
+	wantErr(t, err, nil)
+	defer gate.Rollback()
+	_, err = gate.ExecContext(t.Context(), `LOCK TABLE gate`)
+	wantErr(t, err, nil)
+
+	tx, err := p.Begin(t.Context(), sql.LevelDefault)
+	wantErr(t, err, nil)
+	defer tx.End(nil)
+	wantErr(t, insertNumber(t.Context(), tx.SQL), nil)
+	p.SetPatience(20 * time.Millisecond)
+	result := make(chan error, 1)
+	go func() { result <- tx.Commit() }()
+	await.That(t, "the pool has tried to ask the server", func() bool { return db.Stats().WaitCount > 2 || len(result) > 0 })
+	wantErr(t, gate.Rollback(), nil)
+	wantErr(t, await.Receive(t, "the COMMIT returns", result), nil)
 }
 
 func TestCommitClosesRowsThatAreStillOpen(t *testing.T) {

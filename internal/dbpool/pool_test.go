@@ -149,10 +149,7 @@ func TestSilentEndOfATransactionFreesItsConnection(t *testing.T) {
 				wantErr(t, end(tx), dialect.ErrNoAnswer)
 				tx.End(nil)
 			}
-			if cancel(); d.Name == dialect.Postgres { // there only the owner ends a transaction
-				p.SetPatience(time.Hour)
-				tx.End(nil)
-			}
+			cancel()
 			await.That(t, "the connection is free", func() bool { return db.Stats().InUse == 0 })
 			wantErr(t, writeNumbers(t.Context(), db), nil)
 		}

@@ -17,8 +17,8 @@ import (
 // Tx is a transaction for code that needs a [sql.Tx], such as a handler. BEGIN and ROLLBACK have the
 // deadline of the [Pool]; for COMMIT see commit.go. The caller must call [Tx.End].
 //
-// A connection of pgx is not safe for concurrent use, and a handler may use it directly. So there only
-// the caller's goroutine ends the transaction. Other goroutines close the socket, and nothing else.
+// A connection of pgx is not safe for concurrent use, and a handler may use it directly. So only the
+// handler's goroutine ends its transaction. Other goroutines close the socket, and nothing else.
 type Tx struct {
 	SQL  *sql.Tx
 	Conn *sql.Conn // nil on SQLite
@@ -30,9 +30,10 @@ type Tx struct {
 	stop   func() bool        // after it, the end of ctx no longer starts abandon or closeSocketSoon
 	raw    any                // on MySQL: the driver's connection
 
-	pgx      pgxConn
-	closable atomic.Bool      // on pgx: the end of ctx may close the socket
-	handlers pgx.BatchResults // on pgx: has the result of [Tx.Pgx]
+	forHandler bool
+	pgx        pgxConn
+	closable   atomic.Bool      // on pgx: the end of ctx may close the socket
+	handlers   pgx.BatchResults // on pgx: has the result of [Tx.Pgx]
 
 	waits atomic.Bool    // on MySQL: the end of ctx must interrupt the running call
 	timed timedContext   // own, for calls under timer
@@ -58,13 +59,13 @@ func (p *Pool) Begin(ctx context.Context, level sql.IsolationLevel) (*Tx, error)
 	return p.beginTx(ctx, level, false)
 }
 
-// BeginLate is [Pool.Begin] for a caller that runs the first statement itself, with a deadline. If the
-// driver can, it sends BEGIN together with that statement.
-func (p *Pool) BeginLate(ctx context.Context, level sql.IsolationLevel) (*Tx, error) {
+// BeginForHandler is [Pool.Begin] for a transaction whose connection a handler gets. The caller runs the
+// first statement itself, with a deadline. If the driver can, it sends BEGIN together with that statement.
+func (p *Pool) BeginForHandler(ctx context.Context, level sql.IsolationLevel) (*Tx, error) {
 	return p.beginTx(ctx, level, true)
 }
 
-func (p *Pool) beginTx(ctx context.Context, level sql.IsolationLevel, late bool) (t *Tx, err error) {
+func (p *Pool) beginTx(ctx context.Context, level sql.IsolationLevel, forHandler bool) (t *Tx, err error) {
 	options := &sql.TxOptions{Isolation: level}
 	if !p.dialect.Shared() {
 		t = &Tx{pool: p, ctx: ctx}
@@ -72,8 +73,8 @@ func (p *Pool) beginTx(ctx context.Context, level sql.IsolationLevel, late bool)
 		return t, err
 	}
 	for tries := 1; ; tries++ {
-		t = &Tx{pool: p, ctx: ctx}
-		if err = t.begin(options, late); err == nil {
+		t = &Tx{pool: p, ctx: ctx, forHandler: forHandler}
+		if err = t.begin(options); err == nil {
 			return t, nil
 		}
 		t.End(err)
@@ -86,7 +87,7 @@ func (p *Pool) beginTx(ctx context.Context, level sql.IsolationLevel, late bool)
 }
 
 // begin takes a connection and starts the transaction on it.
-func (t *Tx) begin(options *sql.TxOptions, late bool) error {
+func (t *Tx) begin(options *sql.TxOptions) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	mysql := t.pool.dialect.Name() == dialect.MySQL
@@ -109,7 +110,7 @@ func (t *Tx) begin(options *sql.TxOptions, late bool) error {
 			} else if t.pgx = pgxConnOf(raw); t.pgx.Conn != nil {
 				ctx = t.detach()
 			}
-			if c, ok := raw.(lateBeginner); ok && late {
+			if c, ok := raw.(lateBeginner); ok && t.forHandler {
 				c.BeginWithNextStatement()
 			}
 			return nil
@@ -167,8 +168,29 @@ func (t *Tx) closeSocketSoon() {
 	time.AfterFunc(grace, func() {
 		if t.closable.Swap(false) {
 			t.pgx.closeSocket()
+			t.leave()
 		}
 	})
+}
+
+// leave gives up the connection after its socket was closed, unless a handler may still use it.
+//
+// A handler may wait inside database/sql, which closes a bad sql.Conn only after the transaction has
+// ended. That handler does not use the connection, and only a rollback lets it go on.
+func (t *Tx) leave() {
+	if !t.forHandler {
+		t.End(nil)
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch {
+	case t.done:
+	case errors.Is(t.Conn.Raw(func(any) error { return nil }), sql.ErrConnDone):
+		_ = t.rollback()
+	default:
+		time.AfterFunc(grace, t.leave)
+	}
 }
 
 // Pgx returns the transaction as one of pgx's own, or nil with other drivers. The caller must not

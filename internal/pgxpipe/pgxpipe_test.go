@@ -81,7 +81,7 @@ func exec(text string, args ...any) step {
 func (s *scene) inTx(patience time.Duration, steps ...step) error {
 	of, err := dialect.For(s.db)
 	s.must(err)
-	tx, err := dbpool.NewPool(s.db, of, patience).BeginLate(s.Context(), sql.LevelDefault)
+	tx, err := dbpool.NewPool(s.db, of, patience).BeginForHandler(s.Context(), sql.LevelDefault)
 	s.must(err)
 	defer tx.End(nil)
 	var errs []error
