@@ -17,10 +17,12 @@ type Source interface {
 	// and only then: an error ends the worker.
 	Next(ctx context.Context) (Claim, error)
 	// Flush tells the broker all outstanding acks and nacks. Drain calls it after the workers have
-	// ended. ctx is the drain's context and may have ended.
+	// ended. ctx is the drain's context and may have ended. Flush must return at most five seconds after
+	// its end.
 	Flush(ctx context.Context) error
 	// Leave gives unfinished messages back and leaves the group. It is called once, after the
-	// workers have ended, with or without an earlier Flush.
+	// workers have ended, with or without an earlier Flush. Close waits for Leave at most until five
+	// seconds after the deadline of an earlier Drain.
 	Leave()
 	// Crash stops the member like a killed process, for tests and drills. From then on the source
 	// must tell the broker nothing, also in Flush and Leave. Crash may be called more than once.
@@ -59,10 +61,30 @@ func (s *Subscription) Revoke(lost func(Claim) bool) {
 	s.core.Revoke(transport.ErrLeaseLost, func(c core.Claim) bool { return lost(c.(claim).Claim) })
 }
 
+// Recall asks for the messages in flight back for which moves returns true. Call it when their
+// partition is to go to another member after its handlers have finished. A bus nacks the messages whose
+// handlers have not begun. Running handlers continue. moves must not block.
+func (s *Subscription) Recall(moves func(Claim) bool) {
+	s.core.Recall(func(c core.Claim) bool { return moves(c.(claim).Claim) })
+}
+
 // source and claim fill in the parts of the inner interfaces that only brokers like SQS need.
 type source struct{ Source }
 
 func (source) Release() {}
+
+// Leave stops waiting when ctx ends, because [Source.Leave] cannot be cancelled.
+func (s source) Leave(ctx context.Context) {
+	left := make(chan struct{})
+	go func() {
+		defer close(left)
+		s.Source.Leave()
+	}()
+	select {
+	case <-left:
+	case <-ctx.Done():
+	}
+}
 
 func (s source) Next(ctx context.Context) (core.Claim, error) {
 	c, err := s.Source.Next(ctx)

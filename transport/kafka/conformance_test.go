@@ -60,7 +60,7 @@ func harness(t *testing.T, c *cluster, gates *sync.Map) transporttest.Harness {
 		Unit: 100 * time.Millisecond, Patience: patience,
 		Declares: []transporttest.Feature{
 			transporttest.Bytes, transporttest.Delay, transporttest.Deliveries, transporttest.Leases, transporttest.Crash,
-			transporttest.Limits, transporttest.Lag, transporttest.Restart,
+			transporttest.Limits, transporttest.Lag, transporttest.Restart, transporttest.Outage,
 		},
 		Open: func(ctx context.Context, first transport.Transport) (_ transport.Transport, err error) {
 			s := settling{cluster: c, prefix: unique("c") + "-", clientID: unique("client-"), gate: new(kafka.Gate)}
@@ -71,6 +71,11 @@ func harness(t *testing.T, c *cluster, gates *sync.Map) transporttest.Harness {
 				kafka.WithTopicCreation(kafka.TopicConfig{Partitions: 4, Replication: 1}))...)
 			gates.Store(s.Transport, s.gate)
 			return s, err
+		},
+		Disconnect: func(tr transport.Transport) func() {
+			gate := tr.(settling).gate
+			gate.Shut()
+			return gate.Open
 		},
 		ExpireLease: func(tr transport.Transport, topic, group, _ string) error {
 			s, ctx := tr.(settling), context.Background()

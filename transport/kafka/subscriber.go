@@ -80,11 +80,13 @@ func (s *source) Release() {}
 
 // Flush commits the finished records. It takes at most [commitTimeout], even if the time of the
 // drain is over.
-func (s *source) Flush(context.Context) error { return s.member.commitNow() }
+func (s *source) Flush(ctx context.Context) error {
+	return s.member.commitNow(context.WithoutCancel(ctx))
+}
 
 // Leave ends the subscription. After the last one of a topic, the member stops consuming the topic;
 // after the last topic, it leaves the group.
-func (s *source) Leave() { s.member.leave(s.stream, s.sub) }
+func (s *source) Leave(ctx context.Context) { s.member.leave(ctx, s.stream, s.sub) }
 
 // Crash stops the whole member like a killed process.
 func (s *source) Crash() { s.member.crash() }

@@ -43,7 +43,7 @@ type source struct{}
 
 func (source) Release()                    {}
 func (source) Flush(context.Context) error { return nil }
-func (source) Leave()                      {}
+func (source) Leave(context.Context)       {}
 func (source) Crash()                      {}
 
 // direct is the default queue. Members take messages directly from the group's lanes, and leases of

@@ -184,8 +184,10 @@ func (l *lease) renew(until time.Time) {
 	}
 }
 
-// stop lets running handlers finish until the lease expires. The round after that frees the partition.
+// stop lets running handlers finish until the lease expires, and recalls the other messages. The round
+// after that frees the partition.
 func (l *lease) stop() {
+	defer l.m.sub.Recall(l.has)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.cancel(); l.ended() {
@@ -196,8 +198,10 @@ func (l *lease) stop() {
 // revoke stops the lease and interrupts its handlers.
 func (l *lease) revoke() {
 	l.cancel()
-	l.m.sub.Revoke(func(c delivery.Claim) bool { return c.(claim).Item.lease == l })
+	l.m.sub.Revoke(l.has)
 }
+
+func (l *lease) has(c delivery.Claim) bool { return c.(claim).Item.lease == l }
 
 func signal(c chan<- struct{}) {
 	select {

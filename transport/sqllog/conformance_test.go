@@ -52,10 +52,15 @@ func TestConformance(t *testing.T) {
 		if d.Name != dialect.SQLite { // which has no server
 			behind, proxy := dialecttest.Behind(t, d)
 			pool = behind.Open(t)
-			h.Declares = append(h.Declares, transporttest.Restart)
+			h.Declares = append(h.Declares, transporttest.Restart, transporttest.Outage)
+			h.Disconnect = func(transport.Transport) func() {
+				pool.SetMaxIdleConns(0) // the next case must not get a broken connection
+				proxy.Cut()
+				return proxy.Restore
+			}
 			h.Restart = func(context.Context) error {
 				pool.SetMaxIdleConns(0) // a publish on a broken connection returns ErrUnavailable, and the case does not repeat it
-				pool = db               // this case runs first, and the others need no proxy
+				pool = db               // the cases that run later need no proxy
 				proxy.Cut()
 				defer proxy.Restore()
 				if !await.Until(func() bool { return proxy.Refused() > 0 }) {

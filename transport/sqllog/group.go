@@ -149,6 +149,7 @@ func (m *member) keepShare(all []position, share int) (kept int) {
 		case kept == share:
 			o.leaveBy = time.Now().Add(m.transport.cfg.RevokeGrace)
 			o.leaving.Store(true)
+			m.sub.Recall(o.has)
 		default:
 			kept++
 		}

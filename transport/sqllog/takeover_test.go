@@ -1,13 +1,17 @@
 package sqllog_test
 
 import (
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/stopping"
 	"github.com/seambus/seambus/internal/testlevel"
 	"github.com/seambus/seambus/transport/sqllog"
 )
@@ -62,6 +66,35 @@ func TestLeaseLastsWhileItsHandlerRunsAndEndsAfterACrash(t *testing.T) {
 		receive(t, subscribe(t, openQuiet(t, db, sqllog.WithLease(lease)), "orders", "billing"), "1")
 		if took := time.Since(crashed); took < lease*2/3 || took > lease*4/3 {
 			t.Errorf("another member took over after %v, want the lease of %v, give or take a renewal", took, lease)
+		}
+	})
+}
+
+// returner nacks a message when it is recalled, as a bus does before the handler begins.
+type returner struct{ *message.Message }
+
+func (r returner) Recall() { r.Nack() }
+
+func TestMovingPartitionDoesNotWaitForMessagesWithoutAHandler(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		db := dialecttest.SQLite(t).Open(t)
+		db.SetMaxOpenConns(1)
+		opts := []sqllog.Option{sqllog.WithPartitions(2), sqllog.WithRevokeGrace(time.Hour)}
+		first := openQuiet(t, db, opts...)
+		const keys = 4 // as many as the subscription has workers
+		for k := range keys {
+			check(t, first.Publisher().Publish("orders", newMessage(strconv.Itoa(k), strconv.Itoa(k))))
+		}
+		out := subscribe(t, first, "orders", "billing")
+		for range keys {
+			msg := next(t, out)
+			stopping.OnRecall(msg.Context(), returner{msg})
+		}
+		began := time.Now()
+		next(t, subscribe(t, openQuiet(t, db, opts...), "orders", "billing"))
+		if took := time.Since(began); took > time.Minute {
+			t.Errorf("the partition moved after %v", took)
 		}
 	})
 }

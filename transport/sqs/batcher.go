@@ -16,7 +16,9 @@ import (
 // within a lane: it sends an entry only when all earlier ones have their results, and repeats a
 // failed entry before it sends the next. It has goroutines only while it has entries.
 type batcher struct {
-	cfg batchConfig
+	cfg   batchConfig
+	calls context.Context // of all calls
+	abort context.CancelFunc
 
 	mu      sync.Mutex
 	items   []*batchItem // in the order in which they were added; finished items are removed later
@@ -62,7 +64,11 @@ const (
 	maxBackoff = 5 * time.Second
 )
 
-func newBatcher(cfg batchConfig) *batcher { return &batcher{cfg: cfg} }
+func newBatcher(cfg batchConfig) *batcher {
+	b := &batcher{cfg: cfg}
+	b.calls, b.abort = context.WithCancel(context.Background())
+	return b
+}
 
 func (b *batcher) add(items ...*batchItem) {
 	now := time.Now()
@@ -162,7 +168,7 @@ func (b *batcher) end(it *batchItem) {
 }
 
 func (b *batcher) send(batch []*batchItem) {
-	ctx, cancel := context.WithTimeout(context.Background(), b.cfg.timeout)
+	ctx, cancel := context.WithTimeout(b.calls, b.cfg.timeout)
 	began := time.Now()
 	failed, err := b.cfg.call(ctx, batch)
 	cancel()
@@ -287,8 +293,11 @@ func (b *batcher) withdraw(items []*batchItem, ended <-chan struct{}, err error)
 	report(results)
 }
 
-// close refuses the entries that are not being sent, and waits for the others.
-func (b *batcher) close() {
+// close refuses the entries that are not being sent, and waits for the others. It cancels their calls
+// when ctx ends, or at once if all of them are withdrawn.
+func (b *batcher) close(ctx context.Context) {
+	defer b.abort()
+	defer context.AfterFunc(ctx, b.abort)()
 	var results []result
 	b.mu.Lock()
 	b.closed = true
@@ -300,6 +309,9 @@ func (b *batcher) close() {
 			b.end(it)
 			results = append(results, result{it, transport.ErrClosed})
 		}
+	}
+	if !slices.ContainsFunc(b.items, func(it *batchItem) bool { return !it.over }) {
+		b.abort()
 	}
 	b.mu.Unlock()
 	report(results)

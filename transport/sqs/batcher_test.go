@@ -17,7 +17,7 @@ func TestNoTimerRunsAfterAPublishWasGivenUp(t *testing.T) {
 			perLane: 1, parallel: 1, linger: DefaultLinger, timeout: time.Second,
 			call: func(context.Context, []*batchItem) (map[int]error, error) { return nil, nil },
 		})
-		defer b.close()
+		defer b.close(t.Context())
 		ctx := make(chan struct{})
 		it := &batchItem{lane: "a", ctx: ctx, owner: b, done: func(error) {}}
 		b.add(it)

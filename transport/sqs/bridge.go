@@ -66,7 +66,7 @@ func (t *Transport) bridge(ctx context.Context, from Queue, topic string) (Bridg
 		return Bridged{}, err
 	}
 	defer t.release(q)
-	defer sender.close()
+	defer sender.close(context.WithoutCancel(ctx))
 	open := func(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
 		return newSource(ctx, t, q, sub), nil
 	}

@@ -32,7 +32,7 @@ func harness(open func(*fakeaws.Broker) (transport.Transport, error)) transportt
 		Unit:   time.Second,
 		Declares: []transporttest.Feature{
 			transporttest.Bytes, transporttest.Delay, transporttest.Deliveries, transporttest.Leases, transporttest.Crash, transporttest.Limits,
-			transporttest.Lag,
+			transporttest.Lag, transporttest.Outage,
 		},
 		Open: func(_ context.Context, first transport.Transport) (transport.Transport, error) {
 			if first == nil {
@@ -45,6 +45,10 @@ func harness(open func(*fakeaws.Broker) (transport.Transport, error)) transportt
 				return errors.New("no such delivery")
 			}
 			return nil
+		},
+		Disconnect: func(t transport.Transport) func() {
+			broker(t).Inject(fakeaws.Faults{Latency: time.Hour})
+			return func() { broker(t).Inject(fakeaws.Faults{}) }
 		},
 		Crash: func(t transport.Transport, group string) error {
 			sqs.Crash(base(t), group)

@@ -4,9 +4,9 @@ import (
 	"context"
 	"log/slog"
 	"sync"
-	"time"
 
 	"github.com/seambus/seambus/internal/recent"
+	"github.com/seambus/seambus/internal/stopping"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/delivery"
 	"github.com/seambus/seambus/transport/internal/incident"
@@ -153,30 +153,37 @@ func (s *source) Flush(ctx context.Context) error {
 	select {
 	case <-s.idle:
 	case <-ctx.Done():
-		s.settle()
+		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopping.Grace)
+		defer cancel()
+		s.settle(last)
 	}
 	return nil
 }
 
 // settle cancels the receive calls. It waits until the broker knows about every ack and nack, but
-// only for the duration of a few calls.
-func (s *source) settle() {
+// only for the duration of a few calls, or until ctx ends.
+func (s *source) settle(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, 2*s.cfg.timeout)
+	defer cancel()
 	s.cutPolls()
 	select {
 	case <-s.idle:
-	case <-time.After(2 * s.cfg.timeout):
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.log.Warn("stopped before the broker knew all results; it delivers these messages again when their leases have ended", "messages", len(s.held))
+	case <-ctx.Done():
 	}
 }
 
 // Leave stops everything that newSource has started.
-func (s *source) Leave() {
-	s.settle()
+func (s *source) Leave(ctx context.Context) {
+	s.settle(ctx)
+	s.mu.Lock()
+	unsettled := len(s.held)
+	s.mu.Unlock()
+	if unsettled > 0 {
+		s.log.Warn("stopped before the broker knew all results; it delivers these messages again when their leases have ended", "messages", unsettled)
+	}
 	close(s.beating)
-	s.deletes.close()
-	s.visibility.close()
+	s.deletes.close(ctx)
+	s.visibility.close(ctx)
 	s.running.Wait()
 }
 

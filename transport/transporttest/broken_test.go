@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
 	"github.com/seambus/seambus/transport/transporttest"
@@ -275,6 +276,18 @@ func repeats(b *memory.Transport) *faulty {
 	}}
 }
 
+func lingers(b *memory.Transport) *faulty {
+	return &faulty{Transport: b, member: func(s transport.Subscriber) transport.Subscriber { return lingering{s} }}
+}
+
+// lingering waits for its broker after the deadline of its drain.
+type lingering struct{ transport.Subscriber }
+
+func (l lingering) Drain(ctx context.Context) error {
+	defer await.Work(10 * time.Second)
+	return l.Subscriber.Drain(ctx)
+}
+
 func ignoresLeases(b *memory.Transport) *faulty { return &faulty{Transport: b} }
 
 func dropsNacks(b *memory.Transport) *faulty {
@@ -440,6 +453,7 @@ func memoryHarness(make func() transport.Transport, declares ...transporttest.Fe
 		ExpireLease: func(transport.Transport, string, string, string) error { return nil },
 		Crash:       func(transport.Transport, string) error { return nil },
 		Restart:     func(context.Context) error { return errors.New("cannot be restarted") },
+		Disconnect:  func(transport.Transport) func() { return func() {} },
 	}
 }
 
@@ -470,6 +484,7 @@ func TestMissingDeclaredCapabilityFailsTheSuite(t *testing.T) {
 		transporttest.Leases:     plain, // its harness cannot end a lease
 		transporttest.Crash:      plain,
 		transporttest.Restart:    plain,
+		transporttest.Outage:     broken(lingers),
 		transporttest.Settled:    broken(settlesEarly),
 		transporttest.Limits:     plain,
 		transporttest.Lag:        func() transport.Transport { return plainTransport{memory.New()} },
@@ -483,6 +498,7 @@ func TestMissingDeclaredCapabilityFailsTheSuite(t *testing.T) {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
 			h := memoryHarness(lacking[c.Needs], c.Needs)
+			h.Bubble = true
 			synctest.Test(t, func(t *testing.T) {
 				err := transporttest.Check(t.Context(), h, c)
 				if want := fmt.Sprintf("capability %q", c.Needs); err == nil || !strings.Contains(err.Error(), want) {

@@ -25,6 +25,8 @@ func Cases() []Case {
 		{Name: "messages published after a crash wait for those of the crashed member", Needs: Crash, order: true, run: publishedAfterCrash},
 		{Name: "drain lets handlers finish and receives no new messages", run: drainFinishes},
 		{Name: "drain returns unfinished messages to the broker at its deadline", run: drainCutsOff},
+		{Name: "a message that is nacked during a drain goes to the next member", run: drainTakesBack},
+		{Name: "one deadline covers drain and close while the broker is away", Needs: Outage, run: stopsWithoutBroker},
 		{Name: "a failed publish names the failed messages and no later message of their keys is sent", Needs: Limits, order: true, run: publishNames},
 		{Name: "a message fails for good only if it is refused alone", Needs: Limits, run: refusedAlone},
 		{Name: "a publish whose context has ended is refused", run: publishEnded},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/stopping"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -122,17 +123,7 @@ func drainFinishes(e *env) {
 	m := e.join(4)
 	e.publish(ids("a1", "a2")...)
 	msg := m.next("a1")
-	drained := make(chan error, 1)
-	began := make(chan struct{})
-	ctx := &watchedContext{Context: e.ctx, used: sync.OnceFunc(func() { close(began) })}
-	go func() {
-		drained <- m.Drain(ctx)
-		ctx.used()
-	}()
-	select {
-	case <-began:
-	case <-e.giveUp(): // the checks below say what is wrong
-	}
+	drained := m.beginDrain()
 	m.silent("while draining")
 	if msg.Context().Err() != nil {
 		e.failf("draining ended the handler's context: %w", context.Cause(msg.Context()))
@@ -148,6 +139,22 @@ func drainFinishes(e *env) {
 	}
 	e.must(m.Close())
 	e.join(4).ack("a2")
+}
+
+// beginDrain returns when a drain has begun. The channel receives its result.
+func (m *member) beginDrain() <-chan error {
+	drained := make(chan error, 1)
+	began := make(chan struct{})
+	ctx := &watchedContext{Context: m.env.ctx, used: sync.OnceFunc(func() { close(began) })}
+	go func() {
+		drained <- m.Drain(ctx)
+		ctx.used()
+	}()
+	select {
+	case <-began:
+	case <-m.env.giveUp(): // the caller's checks say what is wrong
+	}
+	return drained
 }
 
 // watchedContext calls used when a function checks whether the context has ended. A drain must do
@@ -182,6 +189,47 @@ func drainCutsOff(e *env) {
 	e.must(m.Close())
 	msg.Ack() // too late
 	e.join(4).ack("a1", "a2")
+}
+
+// drainTakesBack does what a bus does at a stop with an event whose handler has not begun.
+func drainTakesBack(e *env) {
+	m := e.join(4)
+	e.publish(ids("a1", "a2")...)
+	msg := m.next("a1")
+	drained := m.beginDrain()
+	msg.Nack()
+	m.silent("again while draining")
+	if err := <-drained; err != nil {
+		e.failf("drain: %w", err)
+	}
+	e.must(m.Close())
+	e.join(4).ack("a1", "a2")
+}
+
+// stopsWithoutBroker leaves an ack and a message in flight, of which the broker cannot learn. Only
+// virtual time has an exact limit, because real time depends on the machine.
+func stopsWithoutBroker(e *env) {
+	m := e.join(4)
+	e.publish(ids("a1", "a2")...)
+	m.ack("a1")
+	msg := m.next("a2")
+	defer e.Disconnect(e.transport)()
+	ctx, cancel := context.WithTimeout(e.ctx, e.Unit)
+	defer cancel()
+	limit := e.Patience
+	if e.Bubble {
+		limit = e.Unit + stopping.Grace + time.Millisecond
+	}
+	late := time.AfterFunc(limit, func() {})
+	_ = m.Drain(ctx) // these calls may report the outage
+	_ = m.Close()
+	_ = e.transport.Close()
+	if !late.Stop() {
+		e.failf("a drain with a deadline of %v and the close took more than %v", e.Unit, limit)
+	}
+	if msg.Context().Err() == nil {
+		e.failf("the context of a message in flight has not ended")
+	}
 }
 
 func closes(e *env) {

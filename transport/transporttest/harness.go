@@ -45,6 +45,8 @@ const (
 	Crash Feature = "crash"
 	// Restart: the broker can stop and start again. Needs Harness.Restart.
 	Restart Feature = "restart"
+	// Outage: the broker can be away while a member stops. Needs Harness.Disconnect.
+	Outage Feature = "outage"
 	// Settled: OnSettled works. Transports that are not durable must declare it.
 	Settled Feature = "settled"
 	// Limits: messages that exceed the transport's Limits are refused. Do not declare it for
@@ -79,6 +81,9 @@ type Harness struct {
 	Crash func(t transport.Transport, group string) error
 	// Restart stops the broker and starts it again. No other case of this [Run] runs meanwhile.
 	Restart func(ctx context.Context) error
+	// Disconnect makes the broker unreachable for t until reconnect is called. No other case of this
+	// [Run] runs meanwhile.
+	Disconnect func(t transport.Transport) (reconnect func())
 	// Faults lists cases that fail because of a bug in an emulator of the broker, with a
 	// description of the bug. These cases are skipped. Leave it empty for the real broker.
 	Faults map[string]string
@@ -111,7 +116,7 @@ func (h *Harness) validate() error {
 	if h.Open == nil {
 		errs = append(errs, errors.New("harness: Open is nil"))
 	}
-	function := map[Feature]bool{Leases: h.ExpireLease != nil, Crash: h.Crash != nil, Restart: h.Restart != nil}
+	function := map[Feature]bool{Leases: h.ExpireLease != nil, Crash: h.Crash != nil, Restart: h.Restart != nil, Outage: h.Disconnect != nil}
 	for _, f := range h.Declares {
 		if ok, needed := function[f]; needed && !ok {
 			errs = append(errs, fmt.Errorf("harness: capability %q is declared, but its function is nil", f))
@@ -134,7 +139,7 @@ func (h *Harness) validate() error {
 }
 
 func features() []Feature {
-	return []Feature{Bytes, Delay, Deliveries, Leases, Crash, Restart, Settled, Limits, Lag}
+	return []Feature{Bytes, Delay, Deliveries, Leases, Crash, Restart, Outage, Settled, Limits, Lag}
 }
 
 func (h *Harness) declares(f Feature) bool { return slices.Contains(h.Declares, f) }
@@ -210,7 +215,7 @@ func Run(t *testing.T, h Harness) {
 				t.Skip("the server's fault: " + fault)
 			}
 			if !full.Bubble {
-				if c.Needs != Restart { // parallel cases begin only after this one has ended
+				if c.Needs != Restart && c.Needs != Outage { // parallel cases begin only after this one has ended
 					t.Parallel()
 				}
 				full.report(t, c)

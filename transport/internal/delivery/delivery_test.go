@@ -68,7 +68,7 @@ func (b *broker) Flush(context.Context) error {
 }
 
 // Leave takes a second, like a real broker.
-func (b *broker) Leave() {
+func (b *broker) Leave(context.Context) {
 	await.Work(time.Second)
 	b.tellf("leave")
 }

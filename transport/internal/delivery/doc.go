@@ -22,5 +22,6 @@
 //
 // Drain stops taking messages. Workers return those that the router has not received. Drain waits
 // for running handlers, at most until its context ends, and then for [Source.Flush]. Close
-// interrupts the remaining handlers, calls [Source.Leave] and closes the channel.
+// interrupts the remaining handlers, calls [Source.Leave] and closes the channel. Flush and Leave
+// together end at most stopping.Grace after the deadline of the drain.
 package delivery

@@ -26,11 +26,12 @@ type Source interface {
 	Release()
 	// Flush tells the broker all outstanding acks and nacks. It returns an error if this was not
 	// possible. Drain calls it after the workers have ended. ctx is the drain's context and may
-	// have ended.
+	// have ended. Flush must return at most stopping.Grace after its end.
 	Flush(ctx context.Context) error
 	// Leave ends the membership in the group. It is called once, after the workers have ended. It
-	// may be called without an earlier call of Flush.
-	Leave()
+	// may be called without an earlier call of Flush. It must return when ctx ends, which is
+	// stopping.Grace after the deadline of a drain. Without a drain, ctx does not end.
+	Leave(ctx context.Context)
 	// Crash stops the member like a killed process. The broker must receive no more calls, so its
 	// leases expire. Flush and Leave may be called later and must not call the broker either. Crash
 	// may be called more than once.

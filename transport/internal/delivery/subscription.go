@@ -10,6 +10,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/stopping"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -30,7 +31,8 @@ type Subscription struct {
 	started    atomic.Int64 // how many of the workers
 	waiting    atomic.Int64 // started workers that have no claim
 	running    sync.WaitGroup
-	stopped    chan struct{} // closed when all workers have ended
+	stopped    chan struct{}     // closed when all workers have ended
+	deadline   stopping.Deadline // of the drain; it also limits end
 	ending     atomic.Bool
 	ended      chan struct{} // closed after end has finished
 }
@@ -69,6 +71,16 @@ func (sub *Subscription) Idle() int {
 // worker has not noticed this yet. fn must not call methods of the subscription.
 func (sub *Subscription) Each(fn func(c Claim, acked bool)) {
 	sub.each(func(d *inFlight) { fn(d.claim, isClosed(d.msg.Acked())) })
+}
+
+// Recall asks for messages in flight back, because their partition moves to another member. A bus
+// nacks those whose handlers have not begun. Running handlers continue.
+func (sub *Subscription) Recall(of func(Claim) bool) {
+	sub.each(func(d *inFlight) {
+		if of(d.claim) {
+			d.recall.Raise()
+		}
+	})
 }
 
 // CancelContexts cancels the contexts of messages in flight with cause. Acks and nacks of their
@@ -133,6 +145,7 @@ func (sub *Subscription) stop() {
 
 // drain waits for the workers. It interrupts them when ctx ends.
 func (sub *Subscription) drain(ctx context.Context) error {
+	defer sub.deadline.Watch(ctx)()
 	left := 0
 	select {
 	case <-sub.stopped:
@@ -166,7 +179,9 @@ func (sub *Subscription) end() {
 	sub.stop()
 	sub.interrupt(transport.ErrShutdown)
 	<-sub.stopped
-	sub.source.Leave()
+	ctx, cancel := sub.deadline.Context()
+	defer cancel()
+	sub.source.Leave(ctx)
 	close(sub.out)
 	close(sub.ended)
 }
