@@ -297,7 +297,7 @@ func TestAShutdownDoesNotWaitForABatchToFill(t *testing.T) {
 		if must(t, c.Shutdown(t.Context())); time.Since(began) > time.Second {
 			t.Errorf("the shutdown took %v", time.Since(began))
 		}
-		c.want(t, 3, 0)
+		c.want(t, 0, 0)
 	})
 }
 

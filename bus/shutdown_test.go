@@ -3,6 +3,7 @@ package bus_test
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"runtime"
 	"strings"
 	"sync/atomic"
@@ -10,8 +11,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -208,6 +212,100 @@ func TestHandlerThatEndsItsGoroutineIsAFailedAttempt(t *testing.T) {
 		await.Virtual(time.Minute)
 		if err := r.stop(); err != nil || calls != 2 {
 			t.Errorf("%d calls, Run = %v", calls, err)
+		}
+	})
+}
+
+// One handler runs when the bus stops, and the other events wait for something. They return to the
+// broker at once and without a warning. The next bus handles them in their first attempt.
+func TestNoHandlerBeginsAfterTheStop(t *testing.T) {
+	t.Parallel()
+	for name, opts := range map[string][]bus.SubscribeOption{
+		"the database": nil,
+		"a permit":     {bus.WithRateLimit(0.001)},
+		"a middleware that drops errors": {bus.WithMiddleware(func(next message.HandlerFunc) message.HandlerFunc {
+			return func(msg *message.Message) ([]*message.Message, error) {
+				_, _ = next(msg)
+				return nil, nil
+			}
+		})},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) { stopWithWaitingEvents(t, opts) })
+		})
+	}
+}
+
+func stopWithWaitingEvents(t *testing.T, opts []bus.SubscribeOption) {
+	t.Helper()
+	const events = 5
+	f, finish := newFlow(t), make(chan struct{})
+	var log await.Buffer
+	var calls atomic.Int32
+	serve := func(opts ...bus.SubscribeOption) *running {
+		b := newBus(t, f.tr, bus.WithInbox(f.in), bus.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+		bus.Handle(b, f.topic, "g", func(ctx context.Context, e placed) error {
+			calls.Add(1)
+			<-finish
+			if n := middleware.Attempt(ctx); n != 1 || ctx.Err() != nil {
+				t.Errorf("attempt %d with the context's error %v, want the first and none", n, ctx.Err())
+			}
+			return insertEffect(ctx, e)
+		}, append(opts, bus.Ignore[delivered]())...)
+		return start(t, b)
+	}
+	r := serve(opts...)
+	for i := range int64(events) {
+		must(t, r.Publish(t.Context(), f.topic, placedEvent(i, 1)))
+	}
+	synctest.Wait()
+	for calls.Load() == 0 { // the first permit takes time
+		await.Virtual(500 * time.Millisecond)
+	}
+	before := len(log.String())
+	r.cancel()
+	synctest.Wait()
+	close(finish)
+	must(t, r.stop())
+	if logged := log.String()[before:]; calls.Load() != 1 || strings.Contains(logged, "WARN") {
+		t.Errorf("%d handlers have begun, want 1 and no warning; the log has %q", calls.Load(), logged)
+	}
+	r = serve()
+	settled(t, f)
+	must(t, r.stop())
+	if n := countRows(t, f, "effects"); n != events {
+		t.Errorf("%d effects, want %d", n, events)
+	}
+}
+
+// slowToLeave needs all the time that a transport may take after the deadline.
+type slowToLeave struct{ transport.Transport }
+
+func (t slowToLeave) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
+	sub, err := t.Transport.Subscriber(cfg)
+	return slowDrain{sub}, err
+}
+
+type slowDrain struct{ transport.Subscriber }
+
+func (s slowDrain) Drain(ctx context.Context) error {
+	defer await.Work(5 * time.Second)
+	return s.Subscriber.Drain(ctx)
+}
+
+func TestBrokerAndStuckHandlerShareTheTimeAfterTheDeadline(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b, topic, stuck := newBus(t, slowToLeave{newMemory(t)}, bus.WithDrainTimeout(time.Second)), orders(), make(chan struct{})
+		defer close(stuck)
+		bus.Handle(b, topic, "g", func(context.Context, placed) error { <-stuck; return nil }, bus.Ignore[delivered]())
+		r := start(t, b)
+		must(t, b.Publish(t.Context(), topic, placed{OrderID: 1}))
+		synctest.Wait()
+		began := time.Now()
+		if err := r.stop(); !errors.Is(err, bus.ErrDrain) || time.Since(began) != 6*time.Second {
+			t.Errorf("Run = %v after %v, want ErrDrain after 6s", err, time.Since(began))
 		}
 	})
 }

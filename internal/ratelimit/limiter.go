@@ -64,9 +64,9 @@ type Permit struct {
 // up before a stalled database, and then all reach the handler at once.
 func NewPermit(direct bool) *Permit { return &Permit{direct: direct} }
 
-// Wait makes p valid. It returns false if ctx ends or stop is closed first. A permit that was used
+// Wait makes p valid. It returns false if ctx ends first. A permit that was used
 // before goes to the front, because the other events of its batch wait for it.
-func (l *Limiter) Wait(ctx context.Context, stop <-chan struct{}, p *Permit) bool {
+func (l *Limiter) Wait(ctx context.Context, p *Permit) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if p.valid {
@@ -86,7 +86,6 @@ func (l *Limiter) Wait(ctx context.Context, stop <-chan struct{}, p *Permit) boo
 	}
 	select {
 	case <-given:
-	case <-stop:
 	case <-ctx.Done():
 	}
 	l.mu.Lock()

@@ -49,7 +49,7 @@ func (g *group) join(t *testing.T, limit float64, workers int, rest time.Duratio
 	running.Go(func() { _ = p.Share(ctx, update, func(error) error { return nil }) })
 	for range workers {
 		running.Go(func() {
-			for permit := NewPermit(true); p.Wait(ctx, nil, permit); permit = NewPermit(true) {
+			for permit := NewPermit(true); p.Wait(ctx, permit); permit = NewPermit(true) {
 				p.Use(permit)
 				p.calls.Add(1)
 				await.Work(rest)
@@ -139,7 +139,7 @@ func TestPermitsDoNotPileUpAndAWaitEndsWithItsContext(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		l, began, given := New(10, false), time.Now(), 0
-		for l.Wait(ctx, nil, NewPermit(true)) {
+		for l.Wait(ctx, NewPermit(true)) {
 			given++
 		}
 		if given != 10 || time.Since(began) != time.Minute {
@@ -153,7 +153,7 @@ func TestCallsWithoutAPermitDelayLaterOnes(t *testing.T) {
 		l, began := New(1, false), time.Now()
 		l.Use(nil)
 		l.Use(nil)
-		if l.Wait(t.Context(), nil, NewPermit(true)); time.Since(began).Round(time.Millisecond) != 3*time.Second {
+		if l.Wait(t.Context(), NewPermit(true)); time.Since(began).Round(time.Millisecond) != 3*time.Second {
 			t.Errorf("the third call came after %v", time.Since(began))
 		}
 	})

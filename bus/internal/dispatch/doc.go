@@ -16,6 +16,7 @@
 // The path of each message:
 //
 //	pool.go          the worker goroutines
+//	admission.go     ends each wait, and lets no handler begin, after a stop or when a partition moves
 //	deliver.go       waits, counts the attempt, decides, and then retries, parks or gives up
 //	invoke.go        timeout, recovery, decoding, and the call of the handler
 //	report.go        logs and metrics

@@ -33,15 +33,17 @@ type Config struct {
 
 // Host has what the subscriptions of one running bus share.
 type Host struct {
-	config Config
-	live   context.Context // of all deliveries; ends after the drain
-	turn   chan struct{}   // has an element while a suspect is handled; see crashes.go
-	rates  groupRates
+	config  Config
+	live    context.Context // of all deliveries; ends after the drain
+	running context.Context // ends when the bus stops; see admission.go
+	turn    chan struct{}   // has an element while a suspect is handled; see crashes.go
+	rates   groupRates
 }
 
-// NewHost returns a host without subscriptions. live must not end before they have drained.
-func NewHost(live context.Context, config Config) *Host {
-	return &Host{config: config, live: live, turn: make(chan struct{}, 1), rates: make(groupRates)}
+// NewHost returns a host without subscriptions. No handler begins after running has ended. live must
+// not end before the subscriptions have drained.
+func NewHost(live, running context.Context, config Config) *Host {
+	return &Host{config: config, live: live, running: running, turn: make(chan struct{}, 1), rates: make(groupRates)}
 }
 
 // Start starts the workers of s. Pass each message of s to [Pool.Handle]. caps describes the
@@ -50,7 +52,7 @@ func NewHost(live context.Context, config Config) *Host {
 func (h *Host) Start(s *Subscription, caps transport.Capabilities, move *swap.Group, outageLimit time.Duration) *Pool {
 	c := newConsumer(h, s, caps, move, outageLimit)
 	s.outage.Store(c.gate)
-	return newPool(inside(c.deliver, middleware.Recover()), s.waitWhilePaused, s.InFlight())
+	return newPool(inside(c.deliver, middleware.Recover()), c.admission, s.waitWhilePaused, s.InFlight())
 }
 
 // ShareRates calls start for each rate limit that the processes of a group share through an inbox.

@@ -57,7 +57,7 @@ func (r *replay) step(lease inboxstore.Lease, renew <-chan time.Time) (more bool
 	}
 	// If the subscription ignores this type of event, the message was acknowledged without the
 	// middleware, and the event is still parked.
-	_, err = r.Store.Take(context.WithoutCancel(r.taking), r.DB, head.Sequence, head.Revision, head.Server)
+	_, err = r.Store.Take(r.writing, r.DB, head.Sequence, head.Revision, head.Server)
 	return true, err
 }
 
@@ -100,24 +100,15 @@ func (r *replay) deliver(lease inboxstore.Lease, p *inboxstore.Parked, renew <-c
 	}
 }
 
-// wait stores the failure of p, if there is one, and postpones its key. It has no timeout before a
-// shutdown, because a slow handler may have the only connection.
+// wait stores the failure of p, if there is one, and postpones its key. It has no timeout of its
+// own, because a slow handler may have the only connection.
 func (r *replay) wait(lease inboxstore.Lease, p *inboxstore.Parked, failed *consume.Waiting, delay time.Duration) error {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(r.taking))
-	defer cancel()
-	defer context.AfterFunc(r.taking, func() {
-		defer cancel()
-		select {
-		case <-time.After(retryDelay):
-		case <-ctx.Done(): // wait has returned
-		}
-	})()
-	return r.Transact(ctx, func(tx *sql.Tx) error { return r.Store.Wait(ctx, tx, lease, p, failed, delay) })
+	return r.Transact(r.writing, func(tx *sql.Tx) error { return r.Store.Wait(r.writing, tx, lease, p, failed, delay) })
 }
 
 // update changes a lease, also during a shutdown.
 func (r *replay) update(change func(context.Context) error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.taking), retryDelay)
+	ctx, cancel := context.WithTimeout(r.writing, retryDelay)
 	defer cancel()
 	if err := change(ctx); err != nil { // the lease expires by itself
 		r.Log.Get().WarnContext(ctx, "parked events: key could not be postponed", slog.Any("error", err))

@@ -1,0 +1,132 @@
+package dispatch
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/internal/lazyctx"
+	"github.com/seambus/seambus/internal/stopping"
+	"github.com/seambus/seambus/transport"
+)
+
+// admission decides whether a handler may begin. After the bus has stopped, or the transport has
+// recalled a message, it may not. Then admission cancels the message's context, unless its handler
+// has begun. So code that makes an event wait needs to know nothing about a stop: it returns when
+// the context ends, and the event goes back to the broker without a counted attempt.
+type admission struct {
+	running context.Context // ends when the bus stops
+
+	mu      sync.Mutex
+	waiting map[*entrant]struct{}
+}
+
+// entrant is a delivery. It is also the message's context, which saves an allocation.
+type entrant struct {
+	lazyctx.Context
+
+	of       *admission
+	recalled bool // guarded by of.mu
+}
+
+type entrantKey struct{}
+
+// Value returns e for entrantKey, and asks the parent for other keys.
+func (e *entrant) Value(key any) any {
+	if key == (entrantKey{}) {
+		return e
+	}
+	return e.Context.Value(key)
+}
+
+// entrantOf returns nil if a middleware has replaced the message's context.
+func entrantOf(msg *message.Message) *entrant {
+	e, _ := msg.Context().Value(entrantKey{}).(*entrant)
+	return e
+}
+
+func newAdmission(running context.Context) *admission {
+	a := &admission{running: running, waiting: make(map[*entrant]struct{})}
+	context.AfterFunc(running, func() {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		for e := range a.waiting {
+			a.refuse(e)
+		}
+	})
+	return a
+}
+
+// enter gives msg its context, and notes that it waits. Call leave after the delivery.
+func (a *admission) enter(msg *message.Message) *entrant {
+	e := &entrant{of: a}
+	e.Init(msg.Context(), time.Time{})
+	msg.SetContext(e)
+	a.wait(e)
+	stopping.OnRecall(e, e)
+	return e
+}
+
+// wait notes that e waits for its handler. An event of a failed batch waits again.
+func (a *admission) wait(e *entrant) {
+	if e == nil {
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.waiting[e] = struct{}{}
+	a.refuse(e)
+}
+
+func (a *admission) leave(e *entrant) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.waiting, e)
+}
+
+// Recall implements [stopping.Receiver].
+func (e *entrant) Recall() {
+	e.of.mu.Lock()
+	defer e.of.mu.Unlock()
+	e.recalled = true
+	if _, waits := e.of.waiting[e]; waits {
+		e.of.refuse(e)
+	}
+}
+
+// refuse cancels e if its handler must not begin. The caller holds the lock.
+func (a *admission) refuse(e *entrant) {
+	switch {
+	case a.running.Err() != nil:
+		e.End(transport.ErrShutdown)
+	case e.recalled:
+		e.End(transport.ErrLeaseLost)
+	}
+}
+
+// begin returns nil if the handler may be called. msgs are all events of its transaction, because
+// the cancellation of any of them would end the call.
+func (a *admission) begin(msgs ...*message.Message) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	var refused error
+	if a.running.Err() != nil {
+		refused = transport.ErrShutdown
+	}
+	for _, msg := range msgs {
+		if e := entrantOf(msg); e != nil {
+			if a.refuse(e); e.Err() != nil {
+				refused = context.Cause(e)
+			}
+		}
+	}
+	if refused != nil {
+		return refused
+	}
+	for _, msg := range msgs {
+		delete(a.waiting, entrantOf(msg))
+	}
+	return nil
+}
