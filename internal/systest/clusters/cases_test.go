@@ -107,6 +107,8 @@ func allCases() (all []testCase) {
 	add(fault{name: "a relay freezes while it renews its lease", cause: freezeInLease}, postgresKafka, mariadbSQS)
 	add(fault{name: "a relay freezes while it publishes", cause: freezeInPublish}, postgresSQL, mariadbSQL)
 
+	add(fault{name: "a rollout under a backlog of slow handlers", cause: rollOutUnderBacklog, grace: handlerTimeout}, postgresSQL)
+
 	add(fault{name: "synchronous failover", cause: failOverWithoutLoss, replica: true}, postgresSQS, mariadbKafka)
 	add(fault{name: "a failover loses commits", cause: failOverWithLoss, replica: true, health: "loss: "}, postgresSQL, pgbouncerSQL, mariadbSQL)
 	add(fault{name: "a failover loses commits of the consumer", cause: failOverWithLoss, replica: true, only: consumer, lost: certain},

@@ -183,6 +183,11 @@ var cases = []struct {
 	{WorkEnds, "retention of the inbox not carried out", func(h *History) { h.Groups[0].KeepsIDs = 1 }, forgetsIDs},
 	{WorkEnds, "retention of the inbox not carried out", all(staleA, func(h *History) { h.Groups[0].KeepsStale = 1 }), all(droppedA, is("a", StaleExpired))},
 	{WorkEnds, "shutdown waited without a handler", func(h *History) { h.Shutdowns = []Shutdown{{Begin: 35, End: 65}} }, call("a", 1, Fine)},
+	{WorkEnds, "handler began after the stop", func(h *History) {
+		h.Virtual = true
+		h.Calls = append(h.Calls, Call{Begin: time.Second, End: time.Second, Group: "g", Process: "p", ID: "a", Attempt: 1, Result: Fine})
+		h.Shutdowns = []Shutdown{{Begin: 35, End: 35, Process: "p"}}
+	}, func(h *History) { h.Shutdowns[0].Process = "another" }},
 
 	{NoHarm, "call failed without a reason", func(h *History) { h.Errors = []string{"deadlock"} }, nil},
 	{NoHarm, "given up with attempts left", all(deadA, call("a", 1, Failed)), call("a", 2, Failed)},

@@ -3,6 +3,7 @@ package model
 import (
 	"cmp"
 	"slices"
+	"time"
 )
 
 // workEnds checks promise 3: when faults stop, all work ends.
@@ -42,13 +43,20 @@ func (s *story) unswept() bool {
 		g.KeepsStale > 0 && s.is(Stale)
 }
 
+// sameInstant covers facts of one moment in virtual time, which a history still gives different times.
+const sameInstant = time.Millisecond
+
 // shutdowns checks that a shutdown waits only for running handlers. Handlers of other processes
-// count too, because they may have locked what the stopping process needs.
+// count too, because they may have locked what the stopping process needs. It also checks that
+// the process begins no handler. The calls of a batch are left out, because they begin one by one.
 func (c *checker) shutdowns() {
 	calls := slices.SortedFunc(slices.Values(c.Calls), func(a, b Call) int { return cmp.Compare(a.Begin, b.Begin) })
 	for _, s := range c.Shutdowns {
 		idle, busyUntil := Time(0), s.Begin
 		for _, call := range calls {
+			if c.Virtual && call.Process == s.Process && !call.Batch && call.Begin > s.Begin+sameInstant {
+				c.reportf(WorkEnds, "handler began after the stop", "%s in %s at %s", call.ID, s.Process, seconds(call.Begin))
+			}
 			if call.Begin < s.End {
 				idle += max(call.Begin-busyUntil, 0)
 				busyUntil = max(busyUntil, call.End)

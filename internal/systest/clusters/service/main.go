@@ -32,6 +32,7 @@ import (
 const (
 	keys           = 16
 	pace           = 200 * time.Millisecond // between two transactions of a producer
+	slowCall       = 2 * time.Second
 	requestTimeout = 5 * time.Second
 	probePeriod    = 10 * time.Second // as in Kubernetes; frequent probes would clear the pool of bad connections
 )
@@ -62,6 +63,7 @@ func run(name, file string) error {
 		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 			rest()
 		}
+		log.Info("service: stopping")
 		stop()
 	}()
 	switch {
@@ -130,6 +132,8 @@ func consume[E order](b *bus.Bus) {
 	for _, group := range singleGroups {
 		bus.Handle(b, orders, group, func(ctx context.Context, e E) error {
 			switch {
+			case slow:
+				takeTime(ctx)
 			case group != "single":
 			case e.PartitionKey() == rejectedKey:
 				return bus.Permanent(errors.New("no such warehouse"))
@@ -140,6 +144,15 @@ func consume[E order](b *bus.Bus) {
 		}, bus.WithMiddleware(timeHandler, cancellable(group)))
 	}
 	handleBatches[E](b)
+}
+
+func takeTime(ctx context.Context) {
+	log.InfoContext(ctx, "service: slow handler begins")
+	select {
+	case <-time.After(slowCall):
+	case <-ctx.Done():
+		log.InfoContext(ctx, "service: slow handler cancelled")
+	}
 }
 
 // insert has its values in the text, because placeholders differ between databases.

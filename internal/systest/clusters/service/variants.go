@@ -17,6 +17,8 @@ var (
 	rejectedKey = os.Getenv("SERVICE_REJECTED_KEY")
 	// delayedKeys are keys whose events wait for an hour in the group single.
 	delayedKeys = strings.Fields(os.Getenv("SERVICE_DELAYED_KEYS"))
+	// slow is true if each call in the single groups takes slowCall.
+	slow = os.Getenv("SERVICE_SLOW") != ""
 	// largeKey is a key whose events have more than 32 kB.
 	largeKey = os.Getenv("SERVICE_LARGE_KEY")
 	// hasVersions is true if the events are of the type counted.
