@@ -8,6 +8,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/seambus/seambus/internal/stopping"
 	"github.com/seambus/seambus/partition"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/brokers"
@@ -78,10 +79,16 @@ func (s *source) Next(ctx context.Context) (delivery.Claim, error) {
 // Release does nothing, because records that were fetched but not handled are not committed.
 func (s *source) Release() {}
 
-// Flush commits the finished records. It takes at most [commitTimeout], even if the time of the
-// drain is over.
+// Flush commits the finished records. After the deadline of the drain it uses half of the remaining
+// time, so that the member can still leave its group.
 func (s *source) Flush(ctx context.Context) error {
-	return s.member.commitNow(context.WithoutCancel(ctx))
+	late, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopping.Grace/2, cancel) })()
+	if err := s.member.commitNow(late); err != nil {
+		return errors.Join(err, ctx.Err())
+	}
+	return nil
 }
 
 // Leave ends the subscription. After the last one of a topic, the member stops consuming the topic;
