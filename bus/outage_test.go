@@ -22,8 +22,9 @@ import (
 // outage is a flow whose inbox uses a database that can fail. In begin, ctx is that of a handler.
 type outage struct {
 	*flow
-	begin func(ctx context.Context) error
-	end   func()
+	begin   func(ctx context.Context) error
+	end     func()
+	refused func() int // connections
 }
 
 // onEachOutage runs a test on each database. A server is cut off; a SQLite file becomes read-only.
@@ -33,6 +34,7 @@ func onEachOutage(t *testing.T, test func(t *testing.T, o *outage)) {
 		o := &outage{flow: &flow{db: d.Migrated(t, dialect.SetInbox), tr: newMemory(t), topic: orders()}}
 		withEffects(t, o.db)
 		fails := o.db
+		o.refused = func() int { return 0 }
 		if d.Name == dialect.SQLite {
 			o.db.SetMaxOpenConns(1)
 			o.begin = func(ctx context.Context) error {
@@ -44,6 +46,7 @@ func onEachOutage(t *testing.T, test func(t *testing.T, o *outage)) {
 			through, proxy := dialecttest.Behind(t, d)
 			fails = through.Open(t)
 			o.begin, o.end = func(context.Context) error { proxy.Cut(); return nil }, proxy.Restore
+			o.refused = func() int { return int(proxy.Refused()) }
 		}
 		var err error
 		if o.in, err = inbox.New(fails); err != nil {
@@ -82,11 +85,11 @@ func TestAnOutageOfTheInboxUsesUpNoAttemptOnEachDatabase(t *testing.T) {
 			t.Run(fmt.Sprint(name, ", durable attempts ", durable), func(t *testing.T) {
 				t.Parallel()
 				onEachOutage(t, func(t *testing.T, o *outage) {
-					const events, notCounted = 5, `"attempt failed, not counted"`
+					const events = 5
 					var log await.Buffer
 					opts := []bus.Option{
 						bus.WithInbox(o.in), bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 1, InitialDelay: time.Millisecond}),
-						bus.WithLogger(slog.New(slog.NewTextHandler(&log, nil))),
+						bus.WithLogger(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))),
 					}
 					if durable {
 						opts = append(opts, bus.WithDurableAttempts())
@@ -106,13 +109,15 @@ func TestAnOutageOfTheInboxUsesUpNoAttemptOnEachDatabase(t *testing.T) {
 					})
 					r := start(t, b)
 					publishOrders(t, r, o.topic, 1, 1)
-					await.That(t, "the first handler has failed", func() bool { return strings.Contains(log.String(), notCounted) })
+					await.That(t, "the first handler has failed", func() bool { return strings.Contains(log.String(), `msg="attempt `) })
 					for i := range int64(events) {
 						if err := r.Publish(t.Context(), o.topic, placedEvent(i, 2)); err != nil {
 							t.Fatal(err)
 						}
 					}
-					await.That(t, "each event has failed", func() bool { return strings.Count(log.String(), notCounted) > 3*events })
+					await.That(t, "the database was asked again and again", func() bool {
+						return o.refused() > events || strings.Count(log.String(), "not counted") > 3*events
+					})
 					o.end()
 					settled(t, o.flow)
 					if err := r.stop(); err != nil {
@@ -129,6 +134,49 @@ func TestAnOutageOfTheInboxUsesUpNoAttemptOnEachDatabase(t *testing.T) {
 			})
 		}
 	}
+}
+
+// A failed attempt would wait for an hour, so the events are handled only if they go on at once.
+func TestEventsWaitForOneProbeWhileTheInboxIsAwayOnEachServer(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		const events = 40
+		groups := []string{"billing", "shipping"}
+		d.Migrated(t, dialect.SetInbox)
+		through, proxy := dialecttest.Behind(t, d)
+		db := through.Open(t)
+		db.SetMaxOpenConns(8)
+		in, err := inbox.New(db)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var log await.Buffer
+		b := newBus(t, newMemory(t), bus.WithInbox(in), bus.WithHeartbeat(), bus.WithLogger(slog.New(slog.NewTextHandler(&log, nil))),
+			bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 1, InitialDelay: time.Hour, MaxDelay: time.Hour}))
+		for _, group := range groups {
+			bus.Handle(b, orders(), group, func(context.Context, placed) error { return nil }, bus.Ignore[delivered]())
+		}
+		r := start(t, b)
+		publishOrders(t, r, orders(), 1, 1)
+		await.That(t, "the first event is handled", func() bool { return in.Stats().Handled == int64(len(groups)) })
+
+		before := len(log.String())
+		proxy.Cut()
+		publishOrders(t, r, orders(), events, 2)
+		await.That(t, "the log says that the database is away", func() bool { return strings.Contains(log.String(), "database unavailable") })
+		proxy.Restore()
+		await.That(t, "all events are handled", func() bool { return in.Stats().Handled == int64((1+events)*len(groups)) })
+		if text := log.String()[before:]; strings.Contains(text, "attempt failed") || !strings.Contains(text, "database available again") {
+			t.Errorf("want the beginning and the end of the outage, and no failed attempt:\n%s", text)
+		}
+
+		proxy.Cut()
+		publishOrders(t, r, orders(), events, 3)
+		await.That(t, "the database is away again", func() bool { return strings.Count(log.String(), "database unavailable") > 1 })
+		if err := r.stop(); err != nil {
+			t.Errorf("stop while events wait: %v", err)
+		}
+	})
 }
 
 // failures are statements that fail in the transaction of a handler.

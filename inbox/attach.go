@@ -46,7 +46,7 @@ func (in *Inbox) Attach(topic string, cfg transport.SubscriberConfig, t consume.
 	waits := func(ctx context.Context) error {
 		return in.awaited(ctx, store.Subscription{Group: cfg.Group, Topic: topic})
 	}
-	return consume.Attachment{Replay: r, ShareRate: share, Waits: waits}, swap.NewInbox(store.NewRoutes(in.db, in.store.Dialect)), nil
+	return consume.Attachment{Replay: r, ShareRate: share, Waits: waits, Database: in.probe}, swap.NewInbox(store.NewRoutes(in.db, in.store.Dialect)), nil
 }
 
 // shareRate is [consume.Attachment.ShareRate]. It logs when renewals begin to fail, and when they
@@ -61,6 +61,8 @@ func (in *Inbox) shareRate(ctx context.Context, group string, limiter *ratelimit
 		switch {
 		case !joined && dialect.TroubleOf(err).HidesTable():
 			return fmt.Errorf("inbox: grant SELECT, INSERT and UPDATE on seambus_rates: %w", err)
+		case in.probe.WaitOut(ctx, err, nil):
+			return nil
 		case err != nil && !failing:
 			in.log.Get().WarnContext(ctx, "share of the rate limit not renewed", "group", group, "error", err)
 		case err == nil && failing:
@@ -99,6 +101,9 @@ func (in *Inbox) Heartbeat(ctx context.Context, topic, group string, local trans
 		if err == nil && !tidy {
 			err = in.store.ForgetMembers(ctx, sub)
 			tidy = err == nil
+		}
+		if in.probe.WaitOut(ctx, err, nil) {
+			continue
 		}
 		if err != nil && !failing && ctx.Err() == nil {
 			in.log.Get().WarnContext(ctx, "heartbeat not stored", slog.String("topic", topic), slog.String("group", group), slog.Any("error", err))

@@ -18,7 +18,8 @@ import (
 
 // Three kinds of failure are not the event's fault, and cost no attempt: an outage of the database,
 // a conflict with another transaction, and a failover. Otherwise a long outage would turn healthy
-// events into dead letters.
+// events into dead letters. This file decides only that. [dbpool.Probe] decides whether the database
+// is away, and the bus lets its events wait for it.
 
 // classify decides whether err costs an attempt. An outage of the database does not, and is marked
 // with [consume.Uncounted]; a failure that the event causes does. classify is called before the

@@ -110,11 +110,11 @@ func TestUnreachableDatabaseLater(t *testing.T) {
 			if err := tryRecord(box, keyed("b", 1)...); err == nil {
 				t.Error("an event was recorded in a database that is away")
 			}
-			await.That(t, "the log says that the outbox cannot be read", func() bool { return j.has("WARN", "outbox could not be read, trying again", "error=") })
+			await.That(t, "the log says that the database is away", func() bool { return j.has("WARN", "database unavailable", "error=") })
 			await.Virtual(8 * time.Second)
 			ageLeases(t, watch, 8*time.Second)
-			if tries, lines := p.Refused(), j.lines(); tries < 12 || lines > 10 {
-				t.Errorf("%d lines for %d tries, want at most 10 for at least 12: a log must not drown in one outage", lines, tries)
+			if tries, lines := p.Refused(), j.lines(); tries < 8 || lines > 5 {
+				t.Errorf("%d lines for %d tries, want at most 5 for at least 8: a log must not drown in one outage", lines, tries)
 			}
 			record(t, newBox(t, watch, newFake()), keyed("c", 5)...) // by another process, which can reach the database
 			p.Restore()

@@ -2,7 +2,8 @@
 // deadline, closes bad connections, and commits without a cancel request.
 //
 // In reading order: pool.go has the deadlines, runner.go runs statements, tx.go and commit.go run a
-// transaction that a handler gets, and shorttx.go one of the library alone.
+// transaction that a handler gets, and shorttx.go one of the library alone. outage.go decides
+// whether the server is away.
 package dbpool
 
 import (

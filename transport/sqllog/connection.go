@@ -86,7 +86,7 @@ func (m *member) offerSuccessors(offers chan<- successor) {
 			return cmp.Or(err, ctx.Err())
 		})
 		if err != nil {
-			if !m.stopping() {
+			if !m.stopping() && !m.transport.probe.Away() {
 				m.warn("group member gets no new connection, keeping its old one", err)
 			}
 			continue

@@ -25,7 +25,7 @@
 //
 //	pause.go         the subscription is paused
 //	long_delays.go   its retry is not due yet, and the broker cannot delay it that long
-//	outage.go        the circuit breaker is open
+//	outage.go        the inbox's database is away, or the circuit breaker is open
 //	rate.go          the token bucket of the group is empty
 //	crashes.go       it may have killed a process, so it runs alone
 //

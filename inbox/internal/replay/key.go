@@ -22,6 +22,10 @@ func (r *replay) run(lease inboxstore.Lease) {
 		watch(&r.steps, err)
 		var delay time.Duration
 		switch {
+		case r.waitOut(err, &r.steps): // the key is due again at once
+			if r.taking.Err() == nil {
+				r.steps.Worked() // another process may take the key
+			}
 		case err != nil && r.taking.Err() == nil:
 			r.Log.Get().WarnContext(r.taking, "replay of parked events failed", slog.Any("error", err))
 			delay = retryDelay
@@ -108,9 +112,12 @@ func (r *replay) wait(lease inboxstore.Lease, p *inboxstore.Parked, failed *cons
 
 // update changes a lease, also during a shutdown.
 func (r *replay) update(change func(context.Context) error) {
+	if r.Probe.Away() { // the lease expires by itself
+		return
+	}
 	ctx, cancel := context.WithTimeout(r.writing, retryDelay)
 	defer cancel()
-	if err := change(ctx); err != nil { // the lease expires by itself
+	if err := change(ctx); err != nil && !r.Probe.Explains(ctx, err) {
 		r.Log.Get().WarnContext(ctx, "parked events: key could not be postponed", slog.Any("error", err))
 	}
 }

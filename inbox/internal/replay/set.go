@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/parts"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
@@ -19,6 +20,7 @@ type Config struct {
 	DB    *sql.DB
 	Store *inboxstore.Store
 	Log   *parts.Logger
+	Probe *dbpool.Probe
 	// Transact runs a function in a transaction, and again after a deadlock.
 	Transact func(context.Context, func(*sql.Tx) error) error
 	// Subscribed is called when a replay starts.

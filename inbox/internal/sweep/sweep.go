@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/parts"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/sagastore"
@@ -27,6 +28,7 @@ type Config struct {
 	DB    *sql.DB
 	Store *inboxstore.Store
 	Log   *parts.Logger
+	Probe *dbpool.Probe
 	// Served has the subscriptions that use the inbox. Own is their retention.
 	Served *Served
 	Own    inboxstore.Retention
@@ -74,6 +76,9 @@ func (s *Sweeper) Run(ctx context.Context) {
 	}
 	for starting := true; ; starting = false {
 		n, err := s.sweep(ctx, starting)
+		for s.cfg.Probe.WaitOut(ctx, err, nil) && ctx.Err() == nil {
+			n, err = s.sweep(ctx, starting)
+		}
 		switch {
 		case ctx.Err() != nil:
 			return

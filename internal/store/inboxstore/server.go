@@ -12,11 +12,8 @@ import (
 // write the event.
 const answers = ` IN (0, ` + dialect.ServerID + `)`
 
-// Server returns the [dialect.ServerID] of the server that answers.
-func (s *Store) Server(ctx context.Context) (server int64, err error) {
-	err = s.Row(ctx, s.db, `SELECT `+dialect.ServerID).Scan(&server)
-	return server, err
-}
+// EmptyWrite changes no row, and a read-only server refuses it.
+const EmptyWrite = `DELETE FROM seambus_inbox WHERE 1 = 0`
 
 // CheckServer returns [failover.ErrOtherServer] unless tx runs on server, or server is zero. Claims
 // have this condition in their statements, and call CheckServer only if they were refused.

@@ -34,6 +34,8 @@ type fault struct {
 	lost, orphans, disorder harm
 	// health is a regular expression for what Bus.Health must report.
 	health string
+	// outage is true if the database is away for long. The log then has only a few lines about it.
+	outage bool
 	// unseen is true if the broker leaves the waiting events with a frozen process for 30 s or more.
 	// No other process knows of that stall.
 	unseen bool
@@ -97,7 +99,7 @@ func allCases() (all []testCase) {
 	}
 	add(fault{name: "database connections go silent", cause: silenceConnections, grace: handlerTimeout},
 		postgresSQL, postgresKafka, mariadbSQL, mariadbSQS)
-	add(fault{name: "the former primary is read-only", cause: switchOver, replica: true, health: "(?i)read.only"},
+	add(fault{name: "the former primary is read-only", cause: switchOver, replica: true, health: "(?i)read.only", outage: true},
 		postgresSQL, postgresSQS, mariadbSQL, mariadbKafka)
 
 	add(fault{name: "a consumer freezes in a handler", cause: freezeInHandler, grace: handlerTimeout},

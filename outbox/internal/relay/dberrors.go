@@ -21,8 +21,10 @@ const (
 )
 
 // dbRetry is the exponential backoff of a statement that fails. It logs the first error, then one
-// every 10 seconds while errors continue, and the first success after them.
+// every 10 seconds while errors continue, and the first success after them. During an outage only
+// the probe logs.
 type dbRetry struct {
+	probe    *dbpool.Probe
 	log      *slog.Logger
 	failure  string // the log message
 	stall    *stall.Watch
@@ -41,7 +43,8 @@ func (d *dbRetry) failed(err error) (pause time.Duration) {
 	}
 	d.attempts++
 	d.stall.Failed(dbpool.Began(err), fmt.Errorf("%s: %w", d.failure, dialect.Explain(err)))
-	if d.attempts == 1 || why != d.why || now.Sub(d.loggedAt) >= dbLogEvery {
+	due := why != d.why || now.Sub(d.loggedAt) >= dbLogEvery
+	if due && !d.probe.Away() {
 		d.why, d.loggedAt = why, now
 		args := []any{"error", errtext.Clean(err), "attempt", d.attempts}
 		if why != dialect.NoTrouble {
@@ -52,12 +55,24 @@ func (d *dbRetry) failed(err error) (pause time.Duration) {
 	return min(dbPause<<min(d.attempts-1, 10), dbLongestPause)
 }
 
+// stillAway returns the error of an outage if the latest try has failed. The relay then sends no
+// statement of its own.
+func (d *dbRetry) stillAway(ctx context.Context) error {
+	if d.attempts == 0 {
+		return nil
+	}
+	return d.probe.Poll(ctx)
+}
+
 // succeeded ends a series of errors.
 func (d *dbRetry) succeeded() {
 	if d.attempts == 0 {
 		return
 	}
-	d.log.Info("outbox database available again", "after", time.Since(d.since).Round(time.Millisecond), "attempts", d.attempts)
+	if !d.loggedAt.IsZero() {
+		d.log.Info("outbox database available again", "after", time.Since(d.since).Round(time.Millisecond), "attempts", d.attempts)
+	}
+	d.loggedAt = time.Time{}
 	d.attempts = 0
 	d.stall.Worked()
 }
