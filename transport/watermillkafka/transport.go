@@ -2,8 +2,10 @@ package watermillkafka
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"sync"
 
 	"github.com/IBM/sarama"
@@ -104,11 +106,37 @@ func (s subscriber) Subscribe(ctx context.Context, topic string) (<-chan *messag
 // reach returns the error of call. It matches [transport.ErrUnreachable] if no broker answers, or if
 // the cluster lacks a leader or a controller, as it does while it starts.
 func (c *cluster) reach(ctx context.Context, call func() error) error {
-	err := reach.Kafka(ctx, c.settings.Brokers, call)
+	err := reach.Kafka(ctx, c.dial, c.settings.Brokers, call)
 	for _, temporary := range []error{sarama.ErrNotConnected, sarama.ErrLeaderNotAvailable, sarama.ErrControllerNotAvailable, sarama.ErrNotController} {
 		if errors.Is(err, temporary) {
 			return reach.Mark(err)
 		}
 	}
 	return err
+}
+
+// dial connects as sarama does, which does not export its dialer.
+func (c *cluster) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
+	settings := &c.config.Net
+	if settings.Proxy.Enable {
+		conn, err = settings.Proxy.Dialer.Dial(network, address)
+	} else {
+		conn, err = (&net.Dialer{Timeout: settings.DialTimeout, LocalAddr: settings.LocalAddr}).DialContext(ctx, network, address)
+	}
+	if err != nil || !settings.TLS.Enable {
+		return conn, err
+	}
+	config := new(tls.Config)
+	if settings.TLS.Config != nil {
+		config = settings.TLS.Config.Clone()
+	}
+	if config.ServerName == "" {
+		config.ServerName, _, _ = net.SplitHostPort(address)
+	}
+	secure := tls.Client(conn, config)
+	if err := secure.HandshakeContext(ctx); err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
+	return secure, nil
 }
