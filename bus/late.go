@@ -19,7 +19,8 @@ import (
 // and opens the remaining subscriptions when the broker is back. Until then [Bus.Health] has
 // problems that do not block, and [Bus.Ready] stays open. Any other error of a subscription ends Run.
 //
-// Package config sets this option if the file has an outbox. Default: Run fails at once.
+// Package config sets this option if the file has an outbox, unless it sets require_broker.
+// Default: Run fails at once.
 func WithLateSubscriptions() Option {
 	return busOption(func(c *config) { c.lateSubscriptions = true })
 }

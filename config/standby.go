@@ -12,6 +12,9 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
+// startsWithoutBroker reports whether the service may start while a broker is unreachable.
+func (c *Config) startsWithoutBroker() bool { return len(c.Outboxes) > 0 && !c.RequireBroker }
+
 // startStandIns begins to open the transports without which the service can start. Their settings
 // must know the broker's limits, because Record checks them.
 func (s *Stack) startStandIns(ctx context.Context) map[string]transport.Transport {

@@ -278,6 +278,16 @@ func TestServiceWithoutAnOutboxFailsAtOnce(t *testing.T) {
 	})
 }
 
+func TestRequiredBrokerEndsTheStartOfAServiceWithAnOutbox(t *testing.T) {
+	t.Parallel()
+	onEachBroker(t, func(t *testing.T, b broker, server string) {
+		text := "require_broker: true\n" + withRelay + transportOf(b.good, newPort(t, server, closedPort).address)
+		if err := startError(t, text); !errors.Is(err, transport.ErrUnreachable) {
+			t.Errorf("got %v, want ErrUnreachable", err)
+		}
+	})
+}
+
 func TestStandInAnswersAsItsTransport(t *testing.T) {
 	t.Parallel()
 	p := newPort(t, startKafka(t), closedPort)
