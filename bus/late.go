@@ -172,6 +172,13 @@ func (o *opener) hold(topic string) error {
 	return o.firstWait(func(m *member) bool { return m.Topic.Name() == topic })
 }
 
+// wakeRelays makes the relays publish the rows that they have held for a subscription.
+func (b *Bus) wakeRelays() {
+	for _, box := range b.config.boxes {
+		box.Committed()
+	}
+}
+
 func (o *opener) firstWait(matches func(*member) bool) error {
 	for _, l := range o.late {
 		if err := l.waits.Load(); err != nil && matches(l.members[0]) {

@@ -5,8 +5,11 @@ import (
 	"database/sql"
 	"errors"
 	"slices"
+	"strconv"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -88,7 +91,7 @@ func runLate(t *testing.T, tr transport.Transport, topic *event.Topic) (*bus.Bus
 	check(err)
 	b, err := bus.New(tr, bus.WithOutbox(box), bus.WithInbox(in), bus.WithLateSubscriptions())
 	check(err)
-	handled := make(chan lateEvent, 10)
+	handled := make(chan lateEvent, 1000)
 	bus.Handle(b, topic, "billing", func(_ context.Context, e lateEvent) error {
 		handled <- e
 		return nil
@@ -128,6 +131,31 @@ func TestOnlyTheTopicOfAWaitingSubscriptionIsHeld(t *testing.T) {
 	}
 	broker.back.Store(true)
 	await.Receive(t, "the event", handled)
+}
+
+func TestRowsLeaveAtOnceWhenTheirSubscriptionOpens(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const events = 300
+		broker, topic := newLateBroker(t), event.NewTopic("late", lateEvent{})
+		b, box, handled := runLate(t, broker, topic)
+		for i := range events {
+			e := lateEvent{[]string{"", "hot", strconv.Itoa(i)}[i%3]}
+			if err := box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, topic, e) }); err != nil {
+				t.Fatal(err)
+			}
+		}
+		await.Virtual(70 * time.Second)
+		broker.back.Store(true)
+		<-b.Ready()
+		await.Virtual(time.Second)
+		if s := box.Stats(); s.Published != events || s.Attempts != events || box.Failing() != nil {
+			t.Errorf("want %d rows with one attempt each, got %+v and %v", events, s, box.Failing())
+		}
+		for range events {
+			await.Receive(t, "an event", handled)
+		}
+	})
 }
 
 func TestFailedAttemptsLeaveNoMemberOnTheOtherBrokerOfAChange(t *testing.T) {

@@ -5,7 +5,7 @@ import "context"
 type holdKey struct{}
 
 // WithHold returns a context with which a bus keeps its relays from publishing some topics. While
-// hold returns an error for a topic, that is the result of publishing its rows.
+// hold returns an error for a topic, its rows wait. The bus wakes the relays when that has ended.
 func WithHold(ctx context.Context, hold func(topic string) error) context.Context {
 	return context.WithValue(ctx, holdKey{}, hold)
 }

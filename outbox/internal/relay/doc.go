@@ -21,7 +21,7 @@
 //
 // The other files can be read in any order:
 //
-//   - topics.go: limits and reports topics that refuse rows.
+//   - topics.go: limits and reports topics that refuse rows, and holds those that await a subscription.
 //   - cursor.go: where a read begins, and how rows are found that commit late.
 //   - pace.go: how often the relay reads under load (a token bucket), and polls while idle.
 //   - notify.go: wakes the relays of other processes with PostgreSQL's NOTIFY.

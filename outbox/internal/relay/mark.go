@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -119,7 +120,7 @@ func (r *runner) writeOutcomes(ctx context.Context, now time.Time, all bool) err
 		o.holds = append(rest, o.holds[n:]...)
 		for _, it := range some {
 			r.drop(it)
-			r.blocked.written(it, it.row.Available)
+			r.blocked.written(it, cmp.Or(it.row.Available, now))
 		}
 		if !all { // the next round writes more, because thousands of rows at once may exceed the statement's time limit
 			break

@@ -1,12 +1,14 @@
 package relay
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/seambus/seambus/internal/parts"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -61,6 +63,11 @@ func (t topicCalls) end(topic string, batch []*item, now time.Time) {
 // unsentError is the result of a row that was not sent, because its topic refuses all rows.
 type unsentError struct{ error }
 
+// Is lets the rows of an unavailable topic have the same delay, whether they were sent or not.
+func (e unsentError) Is(target error) bool {
+	return target == transport.ErrTopicUnavailable && errors.Is(e.error, target)
+}
+
 func isUnsent(err error) bool {
 	_, unsent := errors.AsType[unsentError](err)
 	return unsent
@@ -71,6 +78,33 @@ func refuse(batch []*item, err error) {
 	for i, it := range batch {
 		if it.err = err; i > 0 && it.row.Key != "" && it.row.Key == batch[i-1].row.Key {
 			it.err = transport.ErrSkipped
+		}
+	}
+}
+
+// awaitsSubscription reports whether a subscription of the relay's bus to topic still waits for its
+// broker. The subscription is then the probe: the topic's rows are held without an attempt or a delay.
+// The circuit breaker is not used, because it would stop the other topics too.
+func (r *runner) awaitsSubscription(ctx context.Context, topic string, now time.Time) bool {
+	if r.unsubscribed[topic] {
+		return true
+	}
+	err := parts.Held(ctx, topic)
+	if err != nil {
+		r.unsubscribed[topic] = true
+		r.failing.Store(topic, topicFailure{err, now})
+	}
+	return err != nil
+}
+
+// resumeSubscribed lets all keys of a topic continue once its subscriptions are open. The bus wakes
+// the relay for this.
+func (r *runner) resumeSubscribed(ctx context.Context, now time.Time) {
+	for topic := range r.unsubscribed {
+		if parts.Held(ctx, topic) == nil {
+			delete(r.unsubscribed, topic)
+			r.failing.Delete(topic)
+			r.blocked.resumeAt = now
 		}
 	}
 }
