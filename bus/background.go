@@ -53,6 +53,11 @@ func (b *Bus) startBackground(ctx context.Context, failed chan<- error) *backgro
 	for _, in := range b.inboxes() {
 		start("inbox sweep", in.Run)
 	}
+	for _, s := range b.effective {
+		for _, c := range s.checks {
+			bg.wg.Go(func() { c.Watch(ctx) })
+		}
+	}
 	b.host.ShareRates(start)
 	b.startHeartbeats(ctx, bg)
 	return bg

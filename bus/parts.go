@@ -33,7 +33,8 @@ func (b *Bus) Parts(topic, group string) Parts {
 }
 
 // healthChecker is a [SubscribeOption] of package saga. Its error joins the subscription's problem in
-// [Bus.Health], and the process stays ready.
+// [Bus.Health], and the process stays ready. Watch runs in the background until the bus stops.
 type healthChecker interface {
+	Watch(ctx context.Context)
 	CheckHealth(ctx context.Context) error
 }

@@ -42,15 +42,21 @@ func (r *runner[S]) subscribe(d dialect.Dialect) {
 		bus.Subscribe(r.bus, topic, r.Name, append(handlers[topic], around)...)
 	}
 	if timed {
-		bus.Handle(r.bus, r.deadlines, r.Name, r.handleDeadline, withHealth{bus.WithMiddleware(r.waitsOn(r.deadlines)), r.waits})
+		bus.Handle(r.bus, r.deadlines, r.Name, r.handleDeadline, watching{bus.WithMiddleware(r.waitsOn(r.deadlines)), r.waits, r.waiter})
 	}
 }
 
-// withHealth is an option that also shows the waits in Bus.Health, which looks for CheckHealth.
-type withHealth struct {
+// watching is an option with two more methods, which the bus looks for. CheckHealth shows the waits
+// in Bus.Health, and Watch runs as long as the bus.
+type watching struct {
 	bus.SubscribeOption
 	*waits
+
+	waiter func() *waiter
 }
+
+// Watch notices outages of the broker until ctx ends.
+func (w watching) Watch(ctx context.Context) { w.waiter().backlog.Watch(ctx) }
 
 func (r *runner[S]) waitsOn(topic *event.Topic) message.HandlerMiddleware {
 	return func(next message.HandlerFunc) message.HandlerFunc {
@@ -76,7 +82,7 @@ func (r *runner[S]) newWaiter(d dialect.Dialect) *waiter {
 		}
 	}
 	return &waiter{
-		saga: r.Name, limit: cmp.Or(r.DeadlineWait, defaultDeadlineWait), began: time.Now(),
+		saga: r.Name, limit: cmp.Or(r.DeadlineWait, defaultDeadlineWait), began: sync.OnceValue(time.Now),
 		backlog: backlog.New(cfg), inbox: parts.Inbox, log: r.log,
 	}
 }

@@ -34,7 +34,7 @@ var errNotCleared = event.Disclose(errors.New("earlier events may still wait"))
 type waiter struct {
 	saga    string
 	limit   time.Duration
-	began   time.Time // of the first delivery in this process
+	began   func() time.Time // of the first delivery in this process
 	backlog *backlog.Reader
 	inbox   *inbox.Inbox
 	log     *slog.Logger
@@ -70,6 +70,7 @@ func mayRun(ctx context.Context, d deadline) error {
 // deliver calls next, and again after it has cleared a deadline that next has met. Most events meet
 // none, and cost no request.
 func (w *waiter) deliver(msg *message.Message, topic string, next message.HandlerFunc, shown *waits) error {
+	w.began()
 	env, err := event.Of(msg)
 	if err != nil {
 		_, err = next(msg)
@@ -126,7 +127,7 @@ func (w *waiter) await(ctx context.Context, c *clearance, patience time.Duration
 		}
 		reason = c.view.Blocks(d.id, d.at, c.parked)
 		// The time while the service was stopped does not count, because the backlog grew then.
-		if reason != "" && min(c.view.Waited(c.parked), time.Since(w.began)) >= w.limit {
+		if reason != "" && min(c.view.Waited(c.parked), time.Since(w.began())) >= w.limit {
 			w.log.WarnContext(ctx, "deadline has waited too long, and runs before earlier events",
 				"saga", w.saga, "id", d.id, "deadline", d.name, "limit", w.limit, "reason", reason)
 			c.expired = true
@@ -150,6 +151,9 @@ func (w *waiter) postpone(msg *message.Message, why error) error {
 	if parked {
 		consume.Note(msg, consume.Delayed)
 		return nil
+	}
+	if err == nil { // it is parked already
+		err = consume.ErrPostponed
 	}
 	return consume.Uncounted(errors.Join(why, err))
 }

@@ -2,6 +2,9 @@ package consume
 
 import "errors"
 
+// ErrPostponed ends a delivery whose event only has to wait. It is not logged or reported as a failure.
+var ErrPostponed = errors.New("bus: the event must wait")
+
 // Uncounted marks the error of a delivery that uses up no attempt: a database failed before the
 // handler was called, or the handler's changes were rolled back with it. The event is delivered again,
 // and does not become a dead letter because of err.

@@ -41,6 +41,7 @@ func (r *Reader) Delivered(topic string, recorded time.Time) {
 		recorded = time.Now()
 	}
 	r.topics[topic].delivered.Store(recorded.UnixMicro())
+	r.outage.delivered(recorded)
 }
 
 // readBroker adds what the broker has. If the broker has refused the question from the start, for
@@ -49,6 +50,7 @@ func (r *Reader) readBroker(ctx context.Context, v *View, t *topic) {
 	ctx, cancel := context.WithTimeout(ctx, brokerPatience)
 	defer cancel()
 	since, found, err := r.oldest(ctx, t)
+	r.outage.answered(err)
 	switch {
 	case err == nil:
 		t.answered = true

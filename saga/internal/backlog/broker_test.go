@@ -95,6 +95,34 @@ func TestWhatEachKindOfBrokerTellsADeadline(t *testing.T) {
 	}
 }
 
+func TestWaitAfterAnOutageLastsWhileItsEventsArrive(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		broker, began := &counting{err: transport.ErrUnavailable}, time.Now()
+		r := newReader(t, broker)
+		waits := func() bool {
+			v, err := r.Read(t.Context(), time.Now())
+			must(t, err)
+			return v.Blocks("7", began, 0) != ""
+		}
+		waits()
+		broker.err = nil
+		await.Virtual(25 * time.Second)
+		for range 5 {
+			r.Delivered("payments", began.Add(-time.Minute))
+			await.Virtual(9 * time.Second)
+			if !waits() {
+				t.Fatal("the deadline runs while another relay catches up")
+			}
+		}
+		r.Delivered("payments", time.Now())
+		await.Virtual(2 * time.Second)
+		if waits() {
+			t.Error("a new event keeps the deadline waiting")
+		}
+	})
+}
+
 func TestDeadlinesShareAReadingThatBeganAfterThem(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

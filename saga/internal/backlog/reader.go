@@ -7,6 +7,7 @@
 //
 //	reader.go  shares one reading among many deadlines; asks the outboxes
 //	broker.go  what each kind of transport can tell
+//	outage.go  after an outage of the broker, waits for the relays of other services
 //	parked.go  the inbox's parked events, whose instances are known
 package backlog
 
@@ -47,6 +48,7 @@ type Config struct {
 type Reader struct {
 	cfg    Config
 	topics map[string]*topic
+	outage outage
 
 	turn   chan struct{} // a lock for the fields below
 	last   *View
@@ -145,6 +147,7 @@ func (r *Reader) read(ctx context.Context) *View {
 		}
 		r.readBroker(ctx, v, r.topics[name])
 	}
+	r.readOutage(v)
 	if err := r.readParked(ctx, v); err != nil {
 		v.addf(time.Time{}, "the inbox cannot be read: %v", err)
 	}

@@ -1,0 +1,117 @@
+package backlog
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/transport"
+)
+
+// During an outage of the broker, answers wait in the outboxes of other services, which a saga cannot
+// read. Each relay notices the broker's return by itself, so a deadline could come before them.
+const (
+	// catchUp is how long deadlines wait after the last sign of an outage. The broker may return up
+	// to 10 s after that sign, another relay may probe 10 s later, and it may wait 10 s for a lease.
+	catchUp = 30 * time.Second
+	// quiet extends that wait after each event that was recorded before the outage ended, because
+	// a relay may need long for its backlog.
+	quiet = 10 * time.Second
+
+	probeEvery    = 5 * time.Second
+	probePatience = 10 * time.Second
+)
+
+// outage is the latest outage of the broker. It is safe for concurrent use.
+type outage struct {
+	mu       sync.Mutex
+	lastSeen time.Time
+	until    time.Time // when other relays can have caught up
+}
+
+// seen notes that the broker was unavailable at a time.
+func (o *outage) seen(at time.Time) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if at.After(o.lastSeen) {
+		o.lastSeen = at
+		o.extend(at.Add(catchUp))
+	}
+}
+
+// answered notes the result of a request to the broker.
+func (o *outage) answered(err error) {
+	if errors.Is(err, transport.ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) {
+		o.seen(time.Now())
+	}
+}
+
+// delivered notes an event that has come from the broker.
+func (o *outage) delivered(recorded time.Time) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if now := time.Now(); now.Before(o.until) && recorded.Before(o.lastSeen) {
+		o.extend(now.Add(quiet))
+	}
+}
+
+// extend needs the lock.
+func (o *outage) extend(until time.Time) {
+	if until.After(o.until) {
+		o.until = until
+	}
+}
+
+func (o *outage) caughtUpAt() time.Time {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.until
+}
+
+// Watch probes the brokers until ctx ends. Otherwise a saga with nothing to publish would miss an
+// outage that ends shortly before a deadline.
+func (r *Reader) Watch(ctx context.Context) {
+	if !r.cfg.Transport.Capabilities().Durable {
+		return // no other process publishes to it
+	}
+	for ctx.Err() == nil {
+		r.askRelays()
+		for _, name := range r.cfg.Topics {
+			r.outage.answered(r.probe(ctx, name))
+		}
+		select {
+		case <-time.After(probeEvery):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// probe sends the cheapest request that the topic's transport has.
+func (r *Reader) probe(ctx context.Context, topic string) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, probePatience)
+	defer cancel()
+	switch broker := swap.TransportFor(r.cfg.Transport, topic).(type) {
+	case transport.Pinger:
+		err = broker.Ping(ctx)
+	case transport.Lagger:
+		_, err = broker.Lag(ctx, topic, r.cfg.Group)
+	}
+	return err
+}
+
+// askRelays notes what the relays of this process have seen. A broker may answer and accept no event.
+func (r *Reader) askRelays() {
+	for _, box := range r.cfg.Outboxes {
+		r.outage.seen(box.Stats().LastUnavailable)
+	}
+}
+
+// readOutage adds the events that other relays may still have.
+func (r *Reader) readOutage(v *View) {
+	r.askRelays()
+	if v.Began.Before(r.outage.caughtUpAt()) {
+		v.addf(time.Time{}, "the broker was unavailable, and other services may still publish earlier events")
+	}
+}
