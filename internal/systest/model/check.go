@@ -45,6 +45,7 @@ func Check(h *History) []Violation {
 	c.decisionsStand()
 	c.erasures()
 	c.sagas()
+	c.relayAttempts()
 	return c.found
 }
 

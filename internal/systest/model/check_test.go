@@ -179,6 +179,7 @@ var cases = []struct {
 	{WorkEnds, "events stay in transit", func(h *History) { h.End.Unacked = 1 }, nil},
 	{WorkEnds, "waits without a dead letter", all(holds, applies(), is("b", Waiting)), is("a", Dead)},
 	{WorkEnds, "key held without a dead letter", all(holds, applies("a"), func(h *History) { h.End.HeldKeys = map[string]int{"g": 1} }), is("b", Dead)},
+	{NoHarm, "outage of the broker cost an attempt", func(h *History) { h.End.Retried = 1 }, nil},
 	{WorkEnds, "retention of the outbox not carried out", func(h *History) { h.End.Unswept = 1 }, nil},
 	{WorkEnds, "retention of the inbox not carried out", func(h *History) { h.Groups[0].KeepsIDs = 1 }, forgetsIDs},
 	{WorkEnds, "retention of the inbox not carried out", all(staleA, func(h *History) { h.Groups[0].KeepsStale = 1 }), all(droppedA, is("a", StaleExpired))},

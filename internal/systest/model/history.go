@@ -186,6 +186,8 @@ type State struct {
 	// Unsent counts events in the outbox that are due. Unacked counts messages on the broker.
 	// Unswept counts published events that the outbox's retention has yet to delete.
 	Unsent, Unacked, Unswept int
+	// Retried counts rows of the outbox with a failed attempt, although no broker has refused a row.
+	Retried int
 	// HeldKeys counts the keys of each group whose new events would have to wait.
 	HeldKeys map[string]int
 	// Counters has, for groups whose transactions are serializable, a number that each effect has

@@ -88,3 +88,10 @@ func (c *checker) concurrency(g *Group) {
 		}
 	}
 }
+
+// relayAttempts checks that rows only wait while their broker is away.
+func (c *checker) relayAttempts() {
+	if c.End.Retried > 0 {
+		c.reportf(NoHarm, "outage of the broker cost an attempt", "%d rows", c.End.Retried)
+	}
+}
