@@ -28,6 +28,7 @@
 //	outage.go        the inbox's database is away, or the circuit breaker is open
 //	rate.go          the token bucket of the group is empty
 //	crashes.go       it may have killed a process, so it runs alone
+//	calls.go         enough handlers run already; after deadlocks fewer may run
 //
 // Around the call:
 //
@@ -38,6 +39,6 @@
 //
 //	gatherer.go      forms batches, and bisects those that fail
 //	batch_size.go    makes the batches of Each smaller if its calls are slow
-//	batcher.go       limits the concurrent calls, also after deadlocks
+//	batcher.go       decides which events may share a batch
 //	batch_places.go  finds the events that an error of a batch is about
 package dispatch
