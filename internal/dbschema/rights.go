@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seambus/seambus/internal/dialect"
 )
@@ -158,6 +159,43 @@ func (d Schema) Room(ctx context.Context, db *sql.DB) (Room, error) {
 		}
 	}
 	return r, nil
+}
+
+// TimeLimit is a setting with which the server ends a transaction while a handler works.
+type TimeLimit struct {
+	Setting string
+	After   time.Duration
+}
+
+// TimeLimits returns those that are set for the sessions of db.
+func (d Schema) TimeLimits(ctx context.Context, db *sql.DB) (limits []TimeLimit, err error) {
+	var text string
+	unit := time.Second
+	switch d.Name() {
+	case dialect.SQLite:
+		return nil, nil
+	case dialect.Postgres:
+		text = `SELECT name, setting FROM pg_settings WHERE name IN ('idle_in_transaction_session_timeout', 'transaction_timeout')`
+		unit = time.Millisecond
+	case dialect.MySQL: // only MariaDB has the last two
+		text = `SHOW SESSION VARIABLES WHERE Variable_name IN ('wait_timeout', 'idle_transaction_timeout', 'idle_write_transaction_timeout')`
+	}
+	rows, err := db.QueryContext(ctx, text)
+	if err != nil {
+		return nil, fmt.Errorf("time limits of %s: %w", d.Name(), err)
+	}
+	defer func() { _ = rows.Close() }() // Err reports a failure
+	for rows.Next() {
+		var setting string
+		var value int64
+		if err := rows.Scan(&setting, &value); err != nil {
+			return nil, fmt.Errorf("time limits of %s: %w", d.Name(), err)
+		}
+		if value > 0 {
+			limits = append(limits, TimeLimit{Setting: setting, After: time.Duration(value) * unit})
+		}
+	}
+	return limits, rows.Err()
 }
 
 // userConnections are the queries for [Room.ForUser].
