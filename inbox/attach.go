@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/ratelimit"
 	store "github.com/seambus/seambus/internal/store/inboxstore"
@@ -46,7 +47,23 @@ func (in *Inbox) Attach(topic string, cfg transport.SubscriberConfig, t consume.
 	waits := func(ctx context.Context) error {
 		return in.awaited(ctx, store.Subscription{Group: cfg.Group, Topic: topic})
 	}
-	return consume.Attachment{Replay: r, ShareRate: share, Waits: waits, Database: in.probe}, swap.NewInbox(store.NewRoutes(in.db, in.store.Dialect)), nil
+	attached := consume.Attachment{Replay: r, ShareRate: share, Waits: waits, Database: in.probe, PoolAllows: in.poolAllows}
+	return attached, swap.NewInbox(store.NewRoutes(in.db, in.store.Dialect)), nil
+}
+
+// poolAllows is [consume.Attachment.PoolAllows].
+func (in *Inbox) poolAllows() int {
+	switch {
+	case !in.store.Shared(): // SQLite has one writer
+		return 1
+	case in.slots == nil:
+		return in.store.Pool.Connections().Size()
+	}
+	in.slots.mu.Lock()
+	defer in.slots.mu.Unlock()
+	o := in.slots.occupancy()
+	reserved := min(o.reserve, o.busy+o.idle-1) // for the other subscriptions
+	return dbpool.HandlerConns(in.slots.size, in.slots.conns.Kept()) - reserved
 }
 
 // shareRate is [consume.Attachment.ShareRate]. It logs when renewals begin to fail, and when they

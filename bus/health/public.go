@@ -13,7 +13,8 @@ import (
 
 // Public is like [Handler], for an address that untrusted clients can reach. Its answers name the
 // parts that have a problem, but contain no error texts. It logs the text instead, when a part
-// begins to have a problem. Concurrent requests share one check. If log is nil, nothing is logged.
+// begins to have a problem. A probe before the start or after a clean stop is normal, so it is not
+// logged. Concurrent requests share one check. If log is nil, nothing is logged.
 func Public(b *bus.Bus, log *slog.Logger) http.Handler {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
@@ -41,8 +42,10 @@ func (p *public) check(ctx context.Context) answer {
 	defer cancel()
 	full := of(p.bus.Health(ctx))
 	shown := withoutTexts(full)
+	_, failure := p.bus.Ended()
 	for i, found := range full.Problems {
-		if !slices.Contains(p.last, shown.Problems[i]) {
+		normal := found.Part == "bus" && failure == nil
+		if !normal && !slices.Contains(p.last, shown.Problems[i]) {
 			p.log.WarnContext(ctx, "health check found a problem", "part", found.Part, "error", found.Error, "blocks", found.Blocks)
 		}
 	}
