@@ -3,7 +3,7 @@
 //
 // In reading order: pool.go has the deadlines, runner.go runs statements, tx.go and commit.go run a
 // transaction that a handler gets, and shorttx.go one of the library alone. outage.go decides
-// whether the server is away.
+// whether the server is away, and full.go tells a busy pool from a server that hangs.
 package dbpool
 
 import (

@@ -1,0 +1,107 @@
+package config_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/bus/health"
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/config/pgxdb"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
+)
+
+const busyService = "version: 1\ntransport: memory\noutboxes: {default: {migrate: true}}\ninbox: {migrate: true}\n"
+
+func TestAFullPoolIsReadyUntilItsDatabaseIsGone(t *testing.T) {
+	t.Parallel()
+	testlevel.Central(t)
+	for name, pools := range map[string]config.Option{"database/sql": config.WithDrivers(), "pgxpool": pgxdb.WithPools()} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d, proxy := dialecttest.Behind(t, dialecttest.Postgres(t))
+			s := open(t, fmt.Sprintf("%sdatabases: {main: {url: %q, max_open: 4}}\n", busyService, d.DSN), pools)
+			bus.Handle(s.Bus(), event.NewTopic("orders", revised{}), "billing", func(context.Context, revised) error { return nil })
+			runUntilCleanup(t, s)
+			<-s.Bus().Ready()
+			for range 4 {
+				held, err := s.DB("main").Conn(t.Context())
+				noError(t, err)
+				defer held.Close()
+			}
+			blocks := func() bool {
+				ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+				defer cancel()
+				found := s.Bus().Health(ctx)
+				wantAll(t, fmt.Sprint(found), "outbox default the pool is full", "inbox the pool is full")
+				return slices.ContainsFunc(found, func(p bus.Problem) bool { return p.Blocks })
+			}
+			if blocks() {
+				t.Error("a full pool makes the process unready")
+			}
+			proxy.Cut()
+			await.That(t, "the process is unready", blocks)
+			proxy.Restore()
+			await.That(t, "the process is ready, with the same full pool", func() bool { return !blocks() })
+		})
+	}
+}
+
+func TestStartLogsHowManyHandlersCanRunAndNoWarning(t *testing.T) {
+	t.Parallel()
+	testlevel.Central(t)
+	for url, want := range map[string]string{
+		dialecttest.Postgres(t).DSN:         "[orders/billing x5 orders/search x2]", // of 8, two are spare and one is for the other group
+		"sqlite://" + t.TempDir() + "/x.db": "[orders/billing x1 orders/search x1]",
+	} {
+		var out await.Buffer
+		log := slog.New(slog.NewTextHandler(&out, nil))
+		s := open(t, fmt.Sprintf("%sdatabases: {main: {url: %q, max_open: 8}}\n", busyService, url), config.WithLogger(log))
+		topic, handle := event.NewTopic("orders", revised{}), func(context.Context, revised) error { return nil }
+		bus.Handle(s.Bus(), topic, "billing", handle)
+		bus.Handle(s.Bus(), topic, "search", handle, bus.WithConcurrency(2))
+		early := httptest.NewRecorder()
+		health.Public(s.Bus(), log).ServeHTTP(early, httptest.NewRequest(http.MethodGet, health.ReadyPath, nil))
+		if early.Code != http.StatusServiceUnavailable || strings.Contains(out.String(), "part=bus") {
+			t.Errorf("a probe before the start gets %d, and logs %s", early.Code, out.String())
+		}
+		runUntilCleanup(t, s)
+		<-s.Bus().Ready()
+		wantAll(t, out.String(), want)
+	}
+}
+
+func TestCheckWarnsIfTheServerEndsTransactionsBeforeAHandlersTimeout(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		setting, value := "idle_in_transaction_session_timeout", "60s"
+		if d.Name == dialect.MySQL {
+			setting, value = "wait_timeout", "60"
+		}
+		d.DSN += "&" + setting + "=" + value
+		for more, want := range map[string]string{
+			"":                        "",
+			"defaults: {timeout: 2m}": "defaults.timeout",
+			"subscriptions: {orders/billing: {timeout: 2m}}": "subscriptions.orders/billing.timeout",
+		} {
+			_, warnings, err := examineOn(t, d, "transport: memory\ninbox: {migrate: true}\n"+more)
+			noError(t, err)
+			if want != "" {
+				wantAll(t, fmt.Sprint(warnings), setting+" is 1m, and a handler may run for 2m", "or lower "+want)
+			} else if warnings != nil {
+				t.Errorf("with the default timeout: %v", warnings)
+			}
+		}
+	})
+}
