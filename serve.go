@@ -17,10 +17,11 @@ import (
 // interfaces. Serve itself answers /healthz and /readyz; see [App.Probes]. If handler is nil, it serves
 // only these.
 //
-// When ctx ends or the process gets SIGTERM or SIGINT, Serve stops as [App.RunWith] does: within
-// drain_timeout (30 s), plus five seconds if /readyz was ever asked. A second signal ends the process
-// at once. A request that would run longer must watch [App.Stopping]. Serve returns nil after a clean
-// stop. In each case the app is closed afterwards.
+// When ctx ends or the process gets SIGTERM or SIGINT, Serve stops as [App.RunWith] does. Requests
+// and handlers have drain_timeout (30 s), plus five seconds if /readyz was ever asked. A second signal
+// ends the process at once. A request that would run longer must watch [App.Stopping].
+//
+// Serve returns nil after a clean stop. In each case the app is closed afterwards.
 //
 // For TLS or your own limits, use [App.ServeWith].
 func (a *App) Serve(ctx context.Context, address string, handler http.Handler) error {

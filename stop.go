@@ -27,7 +27,8 @@ func (a App) Run(ctx context.Context) error { return a.RunWith(ctx, nil) }
 //  1. No new handler of an event begins, the relays stop, and /readyz fails.
 //  2. If /readyz was ever asked, serve goes on for five seconds, or for drain_timeout if that is
 //     shorter. Then its context ends, and so does [App.Stopping].
-//  3. Running handlers and requests have drain_timeout (30 s) more to finish.
+//  3. Running handlers and requests have drain_timeout (30 s) more to finish. Then they are
+//     cancelled, and handlers have five seconds to return.
 //  4. When serve has returned, the broker and the databases close.
 //
 // A second signal ends the process at once, also if the program handles signals itself. RunWith returns
