@@ -73,7 +73,7 @@ func untilSignal(ctx context.Context, log *slog.Logger) (_ context.Context, rele
 		cancel()
 		if second, ok := (<-signals).(syscall.Signal); ok {
 			log.Warn("second signal, process ends at once", "signal", second.String())
-			os.Exit(128 + int(second)) //nolint:revive // the code with which a shell reports the signal
+			os.Exit(128 + int(second)) // the code with which a shell reports the signal
 		}
 	})
 	return ctx, func() {
@@ -87,7 +87,7 @@ func untilSignal(ctx context.Context, log *slog.Logger) (_ context.Context, rele
 // crashes the process. Only there does time.Now have no monotonic reading, which Round strips.
 func inVirtualTime() bool {
 	now := time.Now()
-	return now == now.Round(0) //nolint:staticcheck,revive // Equal ignores that reading
+	return now == now.Round(0) //nolint:staticcheck // Equal ignores that reading
 }
 
 // unreadyFor is how long a stopping service still accepts requests. A load balancer needs a moment

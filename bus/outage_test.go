@@ -46,7 +46,7 @@ func onEachOutage(t *testing.T, test func(t *testing.T, o *outage)) {
 			through, proxy := dialecttest.Behind(t, d)
 			fails = through.Open(t)
 			o.begin, o.end = func(context.Context) error { proxy.Cut(); return nil }, proxy.Restore
-			o.refused = func() int { return int(proxy.Refused()) }
+			o.refused = proxy.Refused
 		}
 		var err error
 		if o.in, err = inbox.New(fails); err != nil {

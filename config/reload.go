@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 
@@ -42,7 +43,7 @@ func (d *decoder) reloadLink(l Link, n *node, key string) func() Link {
 		}
 		credential := func(name string) bool { return secretName(name) || name == "user" }
 		credentials := fresh.without(func(name string) bool { return !credential(name) })
-		fresh.query = append(l.without(credential).query, credentials.query...)
+		fresh.query = slices.Concat(l.without(credential).query, credentials.query)
 		return fresh, fresh.check()
 	})
 }

@@ -79,7 +79,7 @@ func TestCancelledHandlerLosesItsLocksAndWritesNothing(t *testing.T) {
 				}
 				must(t, insert())
 				cancel()
-				for busy && insert() == nil { //nolint:revive // the condition does the work
+				for busy && insert() == nil { // until the socket is closed
 				}
 				// Another delivery of the event waits until the server has rolled back.
 				await.Success(t, "the event's id is free", func() error {

@@ -39,8 +39,8 @@ func (f *freezing) Ping(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// checkedOnce returns a pool of one connection. probe checks it, waits for the background, and checks it again.
-func checkedOnce(t *testing.T, server *freezing) (db *sql.DB, probe func() error) {
+// poolOfOne returns a pool of one connection. probe checks it, waits for the background, and checks it again.
+func poolOfOne(t *testing.T, server *freezing) (db *sql.DB, probe func() error) {
 	t.Helper()
 	db = sql.OpenDB(server)
 	db.SetMaxOpenConns(1)
@@ -65,7 +65,7 @@ func TestAFullPoolIsToldFromADatabaseThatHangs(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		server := new(freezing)
-		db, probe := checkedOnce(t, server)
+		db, probe := poolOfOne(t, server)
 		dbpool.NoteConnector(db, server)
 		held, err := db.Conn(t.Context())
 		if err != nil {
@@ -86,7 +86,7 @@ func TestPingOfAPoolWithoutAConnectorWaitsInItsQueue(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		server := new(freezing)
-		db, probe := checkedOnce(t, server)
+		db, probe := poolOfOne(t, server)
 		for range 3 {
 			go func() {
 				for t.Context().Err() == nil {

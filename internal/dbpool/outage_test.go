@@ -20,7 +20,7 @@ import (
 
 var (
 	errRefused  = errors.New("connection refused")
-	errReadOnly = errors.New("Error 1290: read-only") //nolint:staticcheck // the text of MySQL's driver
+	errReadOnly = errors.New("Error 1290: read-only") // the text of MySQL's driver
 )
 
 // probed is a server that counts the requests of probes. It is its own connector and connection.

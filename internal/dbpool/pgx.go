@@ -94,14 +94,14 @@ func (c pgxConn) sendCommit(text string) error {
 	if c.close(); committed {
 		return nil
 	}
-	return fmt.Errorf("no answer to COMMIT: %w", withoutRetry{err})
+	return fmt.Errorf("no answer to COMMIT: %w", unansweredError{err})
 }
 
-// withoutRetry corrects the error of ReceiveMessage, which says that the call may be repeated.
-type withoutRetry struct{ error }
+// unansweredError corrects the error of ReceiveMessage, which says that the call may be repeated.
+type unansweredError struct{ error }
 
-func (withoutRetry) SafeToRetry() bool { return false }
-func (e withoutRetry) Unwrap() error   { return e.error }
+func (unansweredError) SafeToRetry() bool { return false }
+func (e unansweredError) Unwrap() error   { return e.error }
 
 // tracer returns the connection's tracer, or nil. The connection keeps the answer, because Config makes
 // a deep copy.

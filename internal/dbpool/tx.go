@@ -103,18 +103,21 @@ func (t *Tx) begin(options *sql.TxOptions) error {
 	t.timed.Context = t.own
 	err := t.take()
 	if err == nil {
-		ctx := t.own
 		_ = t.Conn.Raw(func(raw any) error {
 			if mysql {
 				t.raw = raw
-			} else if t.pgx = pgxConnOf(raw); t.pgx.Conn != nil {
-				ctx = t.detach()
+			} else {
+				t.pgx = pgxConnOf(raw)
 			}
 			if c, ok := raw.(lateBeginner); ok && t.forHandler {
 				c.BeginWithNextStatement()
 			}
 			return nil
 		})
+		ctx := t.own
+		if t.pgx.Conn != nil {
+			ctx = t.detach()
+		}
 		err = t.within(t.pool.patience, func() (err error) {
 			t.SQL, err = t.Conn.BeginTx(ctx, options)
 			return err

@@ -1,2 +1,2 @@
-// Package stops stops a real service again and again, while its handlers run statements through pgx.
+// Package stops sends SIGTERM to a real service again and again, while its handlers run statements through pgx.
 package stops

@@ -124,7 +124,7 @@ type transaction struct {
 
 func inSQLTx(ctx context.Context, stack *config.Stack, fn func(tx transaction) error) error {
 	return stack.Outbox("default").InTx(ctx, func(tx *sql.Tx) error {
-		return fn(transaction{tx, func(query string, into any) error { return tx.QueryRowContext(ctx, query).Scan(into) }})
+		return fn(transaction{tx, func(query string, into any) error { return tx.QueryRowContext(ctx, query).Scan(into) }}) //nolint:gosec // the test writes the texts
 	})
 }
 
