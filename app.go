@@ -47,7 +47,9 @@ func Open(ctx context.Context, file string, opts ...config.Option) (*App, error)
 }
 
 func lifecycleOf(stack *config.Stack, drain time.Duration) *lifecycle {
-	return newLifecycle(health.Public(stack.Bus(), stack.Logger()), stack.Logger(), drain)
+	l := newLifecycle(health.Public(stack.Bus(), stack.Logger()), stack.Logger(), drain)
+	l.busDrain = stack.Bus().Parts("", "").DrainTimeout
+	return l
 }
 
 func (a App) lifecycle() *lifecycle {

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/seambus/seambus"
 	"github.com/seambus/seambus/bus"
@@ -116,6 +117,29 @@ func TestOwnServerHasProbesAndPublishesAfterTheHandlersHaveStopped(t *testing.T)
 			}
 			err := app.Bus().Publish(ctx, orders, placed{Order: "1"}) // as a late request does
 			<-app.Stopping()
+			return err
+		}))
+	})
+}
+
+func TestDrainTimeoutOfTheProgramAppliesToHandlers(t *testing.T) {
+	t.Parallel()
+	file := writeFile(t, "version: 1\ntransport: memory\n")
+	synctest.Test(t, func(t *testing.T) {
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		app, err := seambus.Open(ctx, file, config.WithDrivers(memory.Driver), config.WithBusOptions(bus.WithDrainTimeout(2*time.Minute)))
+		must(t, err)
+		bus.Handle(app.Bus(), orders, "billing", func(context.Context, placed) error {
+			stop()
+			await.Work(time.Minute)
+			return nil
+		}, bus.WithTimeout(time.Hour))
+		must(t, app.RunWith(ctx, func(ctx context.Context) error {
+			<-app.Bus().Ready()
+			err := app.Bus().Publish(ctx, orders, placed{Order: "1"})
+			<-ctx.Done()
+			await.Work(2 * time.Minute)
 			return err
 		}))
 	})

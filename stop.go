@@ -27,8 +27,8 @@ func (a App) Run(ctx context.Context) error { return a.RunWith(ctx, nil) }
 //  1. No new handler of an event begins, the relays stop, and /readyz fails.
 //  2. If /readyz was ever asked, serve goes on for five seconds, or for drain_timeout if that is
 //     shorter. Then its context ends, and so does [App.Stopping].
-//  3. Running handlers and requests have drain_timeout (30 s) more to finish. Then they are
-//     cancelled, and handlers have five seconds to return.
+//  3. Running handlers and requests have drain_timeout (30 s) more to finish. Then handlers
+//     are cancelled, and have five seconds to return. serve must end its own requests by then.
 //  4. When serve has returned, the broker and the databases close.
 //
 // A second signal ends the process at once, also if the program handles signals itself. RunWith returns
@@ -94,20 +94,27 @@ func inVirtualTime() bool {
 // to notice the stop, and would otherwise send requests to a closed port.
 const unreadyFor = 5 * time.Second
 
+// overdueAfter is how long after its deadline a stop may go on before /healthz fails. If the bus has
+// failed and serve hangs, only this probe ends the process.
+const overdueAfter = 10 * time.Second
+
 // lifecycle decides when each part of an app stops, and answers the probes.
 type lifecycle struct {
 	probes http.Handler
 	log    *slog.Logger
 	drain  time.Duration
+	// busDrain differs from drain only if the program has given the bus its own drain timeout.
+	busDrain time.Duration
 
 	probed      atomic.Bool // /readyz was asked, so a load balancer may send the requests
 	unready     atomic.Bool // the stop has begun
+	overdue     atomic.Bool // the stop has missed its deadline
 	stopping    chan struct{}
 	stopServing func() // closes stopping
 }
 
 func newLifecycle(probes http.Handler, log *slog.Logger, drain time.Duration) *lifecycle {
-	l := &lifecycle{probes: probes, log: log, drain: drain, stopping: make(chan struct{})}
+	l := &lifecycle{probes: probes, log: log, drain: drain, busDrain: drain, stopping: make(chan struct{})}
 	l.stopServing = sync.OnceFunc(func() { close(l.stopping) })
 	return l
 }
@@ -130,7 +137,7 @@ func (l *lifecycle) run(ctx context.Context, runStack func(context.Context, runF
 		steps.Go(func() {
 			<-stop.Done()
 			notice := l.beginStop(running)
-			deadline, cancel := context.WithTimeout(running, notice+l.drain)
+			deadline, cancel := context.WithTimeout(running, notice+l.busDrain)
 			defer cancel()
 			steps.Go(func() { _ = stopBus(deadline) }) // runStack returns the same error
 			select {
@@ -139,6 +146,7 @@ func (l *lifecycle) run(ctx context.Context, runStack func(context.Context, runF
 			}
 			l.stopServing()
 			stopServing()
+			defer time.AfterFunc(max(l.drain, l.busDrain)+overdueAfter, func() { l.overdue.Store(true) }).Stop()
 			<-running.Done()
 		})
 		return serve(serving)
@@ -166,7 +174,7 @@ func (l *lifecycle) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	// The bus may have ended, but the process must live until its requests have finished.
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
-	if ready {
+	if ready || l.overdue.Load() {
 		w.WriteHeader(http.StatusServiceUnavailable)
 	}
 	_, _ = io.WriteString(w, `{"status":"stopping"}`+"\n") // it fails only if the client has left

@@ -99,3 +99,31 @@ func TestEventsThatWaitAfterADeadlockDoNotBeginAfterAStop(t *testing.T) {
 		}
 	})
 }
+
+func TestEventThatWaitsAfterADeadlockIsNotLostToAMiddlewareThatDropsErrors(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const events = 40
+		var calls atomic.Int64
+		dropErrors := func(next message.HandlerFunc) message.HandlerFunc {
+			return func(msg *message.Message) ([]*message.Message, error) {
+				_, _ = next(msg)
+				return nil, nil
+			}
+		}
+		c := startCaller(t, newMemory(t), "single", func(context.Context, placed) error {
+			first := calls.Add(1) == 1
+			await.Work(time.Second)
+			if first {
+				return &pgconn.PgError{Code: "40P01"}
+			}
+			await.Work(time.Second)
+			return nil
+		}, bus.WithMiddleware(dropErrors), throughPool(8))
+		publishOrders(t, c.running, orders(), events, 1)
+		await.Virtual(time.Hour)
+		if calls.Load() != events {
+			t.Errorf("%d of %d events have reached their handler", calls.Load(), events)
+		}
+	})
+}

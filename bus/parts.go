@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/outbox"
@@ -17,6 +18,8 @@ type Parts struct {
 	Inbox    *inbox.Inbox
 	Outboxes []*outbox.Outbox
 	Logger   *slog.Logger
+	// DrainTimeout is that of the bus; see [WithDrainTimeout].
+	DrainTimeout time.Duration
 }
 
 // Parts returns the parts of the subscription of group on topic. If there is no such subscription,
@@ -25,6 +28,7 @@ func (b *Bus) Parts(topic, group string) Parts {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	p := Parts{Transport: b.transport, Inbox: b.config.shared.Inbox, Outboxes: slices.Clone(b.config.boxes), Logger: b.config.logger}
+	p.DrainTimeout = b.config.drain
 	subs, _ := b.overridden() // Run reports what is wrong
 	if i := indexOf(subs, topic, group); i >= 0 {
 		p.Inbox = subs[i].Settings.Inbox

@@ -88,6 +88,9 @@ func (c *cluster) Lag(ctx context.Context, topic, group string) (int64, error) {
 		lag, err = c.lag(c.settings.topic(topic), c.settings.group(group))
 		return err
 	})
+	if errors.Is(err, sarama.ErrOutOfBrokers) {
+		err = fmt.Errorf("%w: %w", transport.ErrUnavailable, err)
+	}
 	if err != nil {
 		return 0, fmt.Errorf("%s: lag of group %q on topic %q: %w", scheme, group, topic, err)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -119,6 +120,22 @@ func TestWaitAfterAnOutageLastsWhileItsEventsArrive(t *testing.T) {
 		await.Virtual(2 * time.Second)
 		if waits() {
 			t.Error("a new event keeps the deadline waiting")
+		}
+	})
+}
+
+func TestRefusedConnectionToTheBrokersDatabaseIsAnOutage(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		broker, began := &counting{err: syscall.ECONNREFUSED}, time.Now()
+		r := newReader(t, broker)
+		_, _ = r.Read(t.Context(), time.Now())
+		broker.err = nil
+		await.Virtual(10 * time.Second)
+		v, err := r.Read(t.Context(), time.Now())
+		must(t, err)
+		if v.Blocks("7", began, 0) == "" {
+			t.Error("the deadline runs before other relays have caught up")
 		}
 	})
 }

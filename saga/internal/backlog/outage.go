@@ -43,7 +43,7 @@ func (o *outage) seen(at time.Time) {
 
 // answered notes the result of a request to the broker.
 func (o *outage) answered(err error) {
-	if errors.Is(err, transport.ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) {
+	if mayPass(err) && !errors.Is(err, transport.ErrClosed) {
 		o.seen(time.Now())
 	}
 }
