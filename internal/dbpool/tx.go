@@ -156,7 +156,7 @@ func (t *Tx) take() error {
 
 // detach returns the context for a transaction on pgx, and lets the end of ctx close the socket instead.
 func (t *Tx) detach() context.Context {
-	t.driver.Context = context.WithoutCancel(t.ctx)
+	t.driver.Context = context.WithoutCancel(t.ctx) //nolint:fatcontext // set once for each transaction
 	t.closable.Store(true)
 	t.stop = context.AfterFunc(t.ctx, t.closeSocketSoon)
 	return &t.driver
