@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/sagastore"
 	"github.com/seambus/seambus/internal/store/scan"
 )
 
@@ -22,6 +23,11 @@ func (s numbers) has(n int64) bool { return n != 0 && s[n>>6]&(1<<(n&63)) != 0 }
 // findOrphans searches the outboxes for each applied event that was not matched before.
 func (c *comparison) findOrphans(ctx context.Context) error {
 	if c.partial || len(c.sides) == 0 { // the events may be in an outbox that was not read
+		return nil
+	}
+	// A deadline counts only while its instance has its token, and the token is committed with the outbox's
+	// row. So a deadline whose row a restore has taken back has no effect that anyone must correct.
+	if _, isSaga := c.known.Types[sagastore.DeadlineType]; isSaga {
 		return nil
 	}
 	var reached time.Time // when the last event was recorded that the group has applied and an outbox has
