@@ -57,7 +57,7 @@ func (s *search) learnStart(ctx context.Context, g *inboxstore.GroupReader) erro
 		return err
 	}
 	for _, o := range s.outboxes {
-		box, err := outboxstore.OpenReader(ctx, o.DB, o.Prefix, time.Time{})
+		box, err := outboxstore.OpenReader(ctx, o.DB, o.Prefix, time.Time{}, time.Time{})
 		if err == nil {
 			err = box.Walk(ctx, g.Topic, box.Spans[g.Topic], learn)
 		}

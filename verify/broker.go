@@ -10,32 +10,26 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/store/inboxstore"
-	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/store/scan"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
+// The limits of [comparison.awaitArrivals]. They only end the wait: what is left then is unknown.
 const (
-	// countDelay is how long a broker may take to include a message in its count. SQS needs a minute.
-	countDelay = time.Minute
-	countPoll  = time.Second
+	arrivalPoll     = 250 * time.Millisecond
+	arrivalPatience = 10 * time.Second // since the last arrival
+	arrivalLimit    = time.Minute
 )
+
+// notShown is the doubt about an event that a group lacks, if its broker is opaque.
+const notShown = "the group lacks published events, and the broker does not show which events wait: " +
+	"compare again when the group has caught up, or repair"
 
 // answer is what the broker says about the suspects.
 type answer struct {
 	exact bool   // the broker has none of them
 	doubt string // why the answer is not exact
-
-	// These fields are for a broker that only counts its messages.
-	counter transport.Lagger
-	counted time.Time // the count includes the events that were published until then
-	empty   bool
-}
-
-func (a *answer) young(row *outboxstore.Entry) bool {
-	return !a.counted.IsZero() && row.Published.After(a.counted)
 }
 
 func noAnswer(err error) answer { return answer{doubt: "the broker cannot be asked: " + err.Error()} }
@@ -55,8 +49,8 @@ func (c *comparison) askBroker(ctx context.Context) answer {
 	if !t.Capabilities().Durable { // a row is published when all groups have acknowledged it
 		return answer{exact: true}
 	}
-	counter, _ := t.(transport.Lagger)
-	return answer{counter: counter, doubt: "the broker does not show which events wait: compare again when the group has caught up, or repair"}
+	c.opaque = true
+	return answer{doubt: notShown}
 }
 
 // keepsOrder reports whether t delivers the events of a key in the order in which it shows them.
@@ -84,7 +78,7 @@ func (c *comparison) peek(ctx context.Context, p transport.Peeker, ordered bool)
 			if !found || s.suspects[i].seq == waits {
 				continue
 			}
-			if key := transport.Key(msg); c.repairs && ordered && key != "" {
+			if key := transport.Key(msg); c.order != nil && ordered && key != "" {
 				l := lane{s, maphash.String(c.seed, key)}
 				if s.suspects[i].seq < ahead[l] {
 					continue
@@ -103,52 +97,41 @@ func (c *comparison) peek(ctx context.Context, p transport.Peeker, ordered bool)
 	return err
 }
 
-// awaitCount waits until the broker counts enough messages to explain the young suspects. At the latest
-// this is so when none of them is young any more.
-func (c *comparison) awaitCount(ctx context.Context, a *answer) error {
-	for began := time.Now(); ; {
-		a.counted = time.Now().Add(-countDelay)
-		lag, err := c.lag(ctx, a.counter)
-		if err != nil {
-			*a = noAnswer(err)
-			return nil
-		}
-		a.empty = lag == 0
-		err = c.recheck(ctx, func(s *side, row *outboxstore.Entry, _ inboxstore.KeyVersion) bool {
-			if a.young(row) && !c.passed(s, row) {
-				lag--
-			}
-			return true
-		})
-		if err != nil || lag >= 0 || a.counted.After(began) {
-			return err
-		}
+// awaitArrivals gives a running group time to get the suspects. If the broker is opaque, only the group's
+// record shows that an event was on its way. Events that are published meanwhile are not suspects, so the
+// wait also ends under traffic.
+func (c *comparison) awaitArrivals(ctx context.Context) error {
+	began := time.Now()
+	for arrived := began; c.suspects() > 0 && time.Since(arrived) < arrivalPatience && time.Since(began) < arrivalLimit; {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(countPoll):
+		case <-time.After(arrivalPoll):
+		}
+		before := c.suspects()
+		if err := c.recheck(ctx, nil); err != nil {
+			return err
+		}
+		if c.suspects() < before {
+			arrived = time.Now()
 		}
 	}
+	return nil
 }
 
-// lag returns the broker's count. The count is approximate, so zero must be read three times.
-func (c *comparison) lag(ctx context.Context, counter transport.Lagger) (n int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, countDelay)
-	defer cancel()
-	for range 3 {
-		if n, err = counter.Lag(ctx, c.Topic, c.Group); err != nil || n > 0 {
-			break
-		}
-	}
-	return n, err
-}
-
-// lags reports whether the broker is known to have messages for the group.
+// lags reports whether the broker is known to have messages for the group. Its count may be approximate,
+// so lags reads a zero three times.
 func (c *comparison) lags(ctx context.Context) bool {
 	counter, ok := swap.TransportFor(c.service.Transport, c.Topic).(transport.Lagger)
 	if !ok {
 		return false
 	}
-	n, err := c.lag(ctx, counter)
-	return err == nil && n > 0
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	for range 3 {
+		if n, err := counter.Lag(ctx, c.Topic, c.Group); err != nil || n > 0 {
+			return err == nil
+		}
+	}
+	return false
 }

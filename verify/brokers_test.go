@@ -126,53 +126,90 @@ func TestLostEventsAreToldFromWaitingOnesAndRepaired(t *testing.T) {
 	})
 }
 
-func TestSQSShowsLostEventsWhenItsQueueIsEmpty(t *testing.T) {
+func TestARepairOnSQSGivesAllThatTheGroupLacks(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, dialecttest.SQLite(t), onSQS)
-	age := func() {
-		s.exec(`UPDATE seambus_outbox SET published_at = 1000000 * (unixepoch() - 120), created_at = 1000000 * (unixepoch() - 121)`)
-	}
 	s.start()
-	s.publish("a1 a2!")
-	s.caughtUp()
-	age()
-	s.want("missing Applied=1 Missing=1 a2")
+	s.publish("a1")
+	s.applied("a1")
 	s.stop()
-	s.publish("a3")
-	age()
-	s.want("unknown Applied=1 Unknown=2", "does not show which events wait")
-	s.repair(signed, "unknown Applied=1 Unknown=2 Repaired=2")
+	s.publish("a2! a3 b1")
+	s.repair(signed, "waiting Applied=1 Unknown=3 Repaired=3")
 	s.start()
-	s.applied("a1 a2 a3")
-	s.want("complete Applied=3")
+	s.publish("a4 b2")
+	s.applied("a1 a2 a3 a4 b1 b2")
+	s.want("complete Applied=6")
 }
 
-// counting is a broker that only counts its messages.
-type counting struct {
-	lossy
-	lag func() (int64, error)
-}
+// opaque is a broker that does not show its messages. Its count is always wrong.
+type opaque struct{ lossy }
 
-func (c counting) Lag(context.Context, string, string) (int64, error) { return c.lag() }
+func (opaque) Lag(context.Context, string, string) (int64, error) { return 100, nil }
 
-func TestALateCountIsNoProofOfALoss(t *testing.T) {
+func opaqueBubble(t *testing.T, fn func(*scene)) {
 	bubble(t, func(s *scene) {
-		count := func(lag func() (int64, error)) { s.services[0].Transport = counting{lossy{Transport: s.broker}, lag} }
+		s.services[0].Transport = opaque{lossy{Transport: s.broker}}
+		fn(s)
+	})
+}
+
+func TestOnAnOpaqueBrokerOnlyALaterEventProvesALoss(t *testing.T) {
+	opaqueBubble(t, func(s *scene) {
 		s.start()
 		s.publish("a1 b1! c1!")
 		s.publish("b2")
-		began := time.Now()
-		count(func() (int64, error) { return int64(time.Since(began) / (50 * time.Second)), nil })
-		s.want("missing Applied=2 OnItsWay=1 Missing=1 Overtaken=1 b1<")
-		count(func() (int64, error) { return 0, nil })
-		s.want("missing Applied=2 Missing=2 Overtaken=1 b1< c1")
-		if time.Since(began) < 59*time.Second {
-			s.Error("an event was called missing before the count could include it")
+		s.applied("a1 b2")
+		const found = "missing Applied=2 Missing=1 Unknown=1 Overtaken=1"
+		s.want(found+" b1<", "does not show which events wait")
+		s.repair(signed, found+" Repaired=1 Refused=1 b1<")
+		s.applied("a1 b2 c1")
+	})
+}
+
+func TestARepairOnAnOpaqueBrokerIncludesTheLatestEvents(t *testing.T) {
+	opaqueBubble(t, func(s *scene) {
+		s.start()
+		s.stop()
+		s.publish("a1! a2 b1")
+		s.repair(verify.Order{DryRun: true}, "unknown Unknown=3 Repaired=3")
+		s.publish("c1!")
+		s.repair(signed, "waiting Unknown=4 Repaired=4")
+		s.publish("a3 c2")
+		s.start()
+		s.applied("a1 a2 a3 b1 c1 c2")
+		s.want("complete Applied=6")
+	})
+}
+
+func TestAComparisonOnAnOpaqueBrokerEndsCompleteUnderTraffic(t *testing.T) {
+	opaqueBubble(t, func(s *scene) {
+		s.start()
+		s.stop()
+		s.publish("a1")
+		// From the third call on, the group handles what waits, and a new event waits again.
+		calls := 0
+		s.options.Progress = func(string, string, int64, int64) {
+			if calls++; calls == 3 {
+				s.start()
+				s.applied("a1")
+				s.stop()
+				s.publish("a2")
+			}
 		}
-		count(func() (int64, error) { return 100, nil })
-		s.want("missing Applied=2 Missing=1 Unknown=1 Overtaken=1 b1<")
-		count(func() (int64, error) { return 0, errors.New("refused") })
-		s.want("missing Applied=2 Missing=1 Unknown=1 Overtaken=1 b1<", "refused")
+		s.want("complete Applied=1")
+	})
+}
+
+func TestARepairOnAnOpaqueBrokerDoesNotOvertakeAnEventFromBeforeTheGroup(t *testing.T) {
+	opaqueBubble(t, func(s *scene) {
+		s.publish("a1!") // it could as well wait on the broker
+		s.start()
+		s.stop()
+		s.publish("a2 b1")
+		s.repair(signed, "unknown Unknown=3 Repaired=1 Refused=1")
+		s.repair(verify.Order{By: "ada", Why: "test", OutOfOrder: true}, "unknown OnItsWay=1 Unknown=2 Repaired=1")
+		s.start()
+		s.applied("a2 b1")
 	})
 }
 

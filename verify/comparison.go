@@ -22,7 +22,8 @@ type comparison struct {
 	*subscription
 
 	options *Options
-	repairs bool
+	order   *Order // nil unless the comparison is for a repair
+	opaque  bool   // the broker keeps messages, but does not show them
 	seed    maphash.Seed
 	sides   []*side
 	known   fate.Group
@@ -85,6 +86,7 @@ func (c *comparison) run(ctx context.Context) error {
 			return err
 		}
 	}
+	c.countDue()
 	c.doubtProducers(ctx)
 	if c.suspects() > 0 {
 		if err := c.judge(ctx); err != nil {
@@ -128,6 +130,18 @@ func (c *comparison) match(ctx context.Context, s *side, rows []outboxstore.Entr
 	}
 	c.progress(len(rows))
 	return nil
+}
+
+// countDue counts the scheduled events that are due, and that no relay has taken yet.
+func (c *comparison) countDue() {
+	for _, d := range c.due {
+		e := fate.Event{Type: d.Type, Row: outbox.StateScheduled, Due: d.Since}
+		if a := fate.Of(&fate.Facts{Event: e, Group: &c.known, Now: time.Now()}); a.State == fate.Ignored {
+			c.result.Ignored += d.Events
+		} else {
+			c.result.OnItsWay += d.Events
+		}
+	}
 }
 
 func (c *comparison) tooLate(t time.Time) bool {
@@ -182,20 +196,19 @@ func (c *comparison) count(row *outboxstore.Entry, a fate.Answer) {
 // judge decides about the suspects. Those that a repair may give to the group stay in the list.
 func (c *comparison) judge(ctx context.Context) error {
 	answer := c.askBroker(ctx)
-	if err := c.recheck(ctx, nil); err != nil || c.suspects() == 0 {
+	err := c.recheck(ctx, nil)
+	// A repair does not wait, because new events could overtake the lost ones meanwhile.
+	if err == nil && c.opaque && (c.order == nil || c.order.DryRun) {
+		err = c.awaitArrivals(ctx)
+	}
+	if err != nil || c.suspects() == 0 {
 		return err
 	}
 	if err := c.findLatest(ctx, false, func(*side, *outboxstore.Entry, inboxstore.KeyVersion) {}); err != nil {
 		return err
 	}
-	if answer.counter != nil {
-		if err := c.awaitCount(ctx, &answer); err != nil {
-			return err
-		}
-	}
 	return c.recheck(ctx, func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) bool {
-		lacks := answer.exact || c.passed(s, row) || answer.empty && !answer.young(row)
-		a := c.fate(s, row, inboxstore.Receipt{}, version, fate.Broker{Has: !lacks && answer.young(row), Lacks: lacks, Doubt: answer.doubt})
+		a := c.fate(s, row, inboxstore.Receipt{}, version, fate.Broker{Lacks: answer.exact || c.passed(s, row), Doubt: answer.doubt})
 		c.count(row, a)
 		if a.State == fate.Missing {
 			e := eventOf(row)

@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/internal/metadata"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
+	"github.com/seambus/seambus/internal/store/scan"
 )
 
 // Order is an operator's request for a repair.
@@ -23,10 +24,11 @@ type Order struct {
 	By, Why string
 	// DryRun counts the events and changes nothing.
 	DryRun bool
-	// OutOfOrder also repairs keys of which the group already has a later event, or lacks one from before
-	// [Options] Since. The missing events then reach the handler whatever their versions, and may
-	// overwrite newer data with older data. OutOfOrder also stores events as stale of which it is unknown
-	// whether their ids were reused.
+	// OutOfOrder also repairs keys of which the group already has a later event, or lacks an earlier one that
+	// the repair leaves out: one from before [Options] Since, or one from before the group began that
+	// may wait on a broker such as SQS. The missing events then reach the handler whatever their
+	// versions, and may overwrite newer data with older data. OutOfOrder also stores events as stale of
+	// which it is unknown whether their ids were reused.
 	OutOfOrder bool
 }
 
@@ -34,8 +36,9 @@ type Order struct {
 // them once, and before further events of their keys. It need not be running. The report shows the state
 // before the repair.
 //
-// Repair includes events that are unknown only because the broker does not say whether it has them. If it
-// does have them, the inbox drops its copies.
+// Repair includes events that are unknown only because the broker does not say whether it has them, whatever
+// their age. If it does have them, the inbox drops its copies. If the broker never shows its events, as SQS,
+// they leave no doubt in the report once they are all repaired.
 //
 // If the group has applied another event with the id of a missing one, Repair stores the missing one as a
 // stale event. A redrive of stale events then applies it once; see [inbox.Operator.Redrive].
@@ -55,13 +58,16 @@ func Repair(ctx context.Context, services []Service, o Options, order Order) (*R
 		return nil, fmt.Errorf("verify: %w", err)
 	}
 	var failed error
-	r, err := compare(ctx, services, &o, func(c *comparison) {
+	r, err := compare(ctx, services, &o, &order, func(c *comparison) {
 		if err := c.repair(ctx, order); errors.Is(err, inboxstore.ErrNoReplay) {
 			c.result.Repaired = 0
 			failed = errors.Join(failed, fmt.Errorf("verify: %w; or send the missing events again with `seambus outbox replay`", err))
 		} else if err != nil {
 			c.result.Repaired = 0
 			failed = errors.Join(failed, fmt.Errorf("verify: %w; live events of group %q may wait until you repeat the repair", err, c.Group))
+		} else if !order.DryRun && c.result.Refused == 0 {
+			// The group has these events now, so it does not matter whether the broker has them too.
+			c.result.Doubts = slices.DeleteFunc(c.result.Doubts, func(d string) bool { return d == notShown })
 		}
 	})
 	return r, cmp.Or(failed, err)
@@ -114,7 +120,7 @@ type step struct {
 	suspect       bool
 	overtaken     bool
 	stale         bool // the group will only record it, so its place does not matter
-	early         bool // published before [Options] Since
+	early         bool // published before [Options] Since, or before the group began
 	reused        bool // the group has applied another event with its id
 }
 
@@ -145,13 +151,18 @@ func (c *comparison) planAbsent(ctx context.Context, order Order) ([]step, error
 	if err != nil {
 		return nil, err
 	}
+	for i := range steps {
+		c.place(&steps[i], order)
+	}
+	if steps, err = c.dropArrived(ctx, steps); err != nil {
+		return nil, err
+	}
 	last, refused := make(map[uint64]int), make(map[uint64]bool)
 	for i := range steps {
 		s := &steps[i]
 		if s.suspect {
 			last[s.key] = i + 1
 		}
-		c.place(s, order)
 		if s.breaksOrder() && !order.OutOfOrder {
 			refused[s.key] = true // also the key's other events, so that they do not overtake this one
 		}
@@ -183,17 +194,55 @@ func (c *comparison) place(s *step, order Order) {
 	}
 }
 
+// dropArrived removes the overtaken steps that the group has got meanwhile. A running group may handle an
+// event after its record was looked for, and a later one of its key before. That is not a wrong order.
+func (c *comparison) dropArrived(ctx context.Context, steps []step) ([]step, error) {
+	_, upTo, err := c.inbox.Repairing(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, from := range c.sides {
+		var seqs []int64
+		for _, s := range steps {
+			if s.from == from && s.suspect && s.overtaken {
+				seqs = append(seqs, s.seq)
+			}
+		}
+		arrived := make(numbers)
+		for page := range slices.Chunk(seqs, scan.Page) {
+			rows, err := from.Rows(ctx, page)
+			if err != nil {
+				return nil, err
+			}
+			records, err := c.records(ctx, rows)
+			if err != nil {
+				return nil, err
+			}
+			for i := range rows {
+				if r := records[rows[i].Identity]; r.State != "" && !awaitsRepair(r, upTo) {
+					arrived.add(rows[i].Seq)
+				}
+			}
+		}
+		steps = slices.DeleteFunc(steps, func(s step) bool { return s.from == from && arrived.has(s.seq) })
+	}
+	return steps, nil
+}
+
 // absentEvents returns the events of the suspects' keys that were published and that the group lacks.
 func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error) {
 	turns := make(map[*side]int64)
 	err = c.findLatest(ctx, true, func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) {
-		if a := c.fate(s, row, inboxstore.Receipt{}, version, fate.Broker{}); !a.Repairable && !c.comesAnyway(s, row, a) {
+		a := c.fate(s, row, inboxstore.Receipt{}, version, fate.Broker{})
+		mayCome := c.opaque && c.beforeGroup(row, a) // the repair must neither give nor overtake it
+		if !a.Repairable && !mayCome && !c.comesAnyway(s, row, a) {
 			return
 		}
 		_, found := slices.BinarySearchFunc(s.suspects, row.Seq, func(a suspect, seq int64) int { return cmp.Compare(a.seq, seq) })
 		recorded := row.Recorded.UnixMicro()
 		turns[s] = max(turns[s], recorded) // a clock that went back must not reorder the rows of one outbox
-		next := step{from: s, seq: row.Seq, recorded: recorded, turn: turns[s], key: c.keyOf(row), suspect: found, early: row.Published.Before(c.options.Since)}
+		next := step{from: s, seq: row.Seq, recorded: recorded, turn: turns[s], key: c.keyOf(row), suspect: found}
+		next.early = mayCome || row.Published.Before(c.options.Since)
 		if outdated(row, version) { // one that is on its way becomes stale, as the broker's copy would
 			next.overtaken = found && c.overtaken(s, row, version)
 			next.stale = !next.overtaken
@@ -208,8 +257,12 @@ func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error)
 // have such an event, but it will get this one, so a repair must not overtake it. A decoder could give the
 // broker's copy another id.
 func (c *comparison) comesAnyway(s *side, row *outboxstore.Entry, a fate.Answer) bool {
-	old := row.Recorded.Before(c.known.Began) && (a.State == fate.BeforeGroup || a.State == fate.Unknown)
-	return old && s.waiting.has(row.Seq) && !c.known.Decoder
+	return c.beforeGroup(row, a) && s.waiting.has(row.Seq) && !c.known.Decoder
+}
+
+// beforeGroup reports whether an event cannot be repaired because it is older than the group.
+func (c *comparison) beforeGroup(row *outboxstore.Entry, a fate.Answer) bool {
+	return !a.Repairable && row.Recorded.Before(c.known.Began) && (a.State == fate.BeforeGroup || a.State == fate.Unknown)
 }
 
 // payloadPage is how many events with their payloads are read at once.

@@ -37,7 +37,7 @@ type Report struct {
 }
 
 // Group is the result for one group and topic. Each event is in one of the counts from Applied to Unknown.
-// Scheduled events count when a relay has found them due.
+// Scheduled events count when they are due.
 type Group struct {
 	Service string `json:"service"`
 	Topic   string `json:"topic"`
@@ -56,7 +56,7 @@ type Group struct {
 	Discarded int64 `json:"discarded"` // by an operator, in the outbox or the inbox
 	Ignored   int64 `json:"ignored"`   // the group does not handle the type
 	Missing   int64 `json:"missing"`
-	Unknown   int64 `json:"unknown"` // Doubts has the reasons
+	Unknown   int64 `json:"unknown"` // Doubts has the reasons, unless a repair has settled them
 
 	// Orphans counts applied events that their producer's outbox should still have, but does not.
 	Orphans int64 `json:"orphans"`
@@ -97,7 +97,7 @@ func (g *Group) status() Status {
 		return Missing
 	case len(g.Doubts) > 0:
 		return Unknown
-	case g.OnItsWay+g.Failed+g.Dead+g.Held > 0:
+	case g.OnItsWay+g.Failed+g.Dead+g.Held+g.Unknown > 0: // unknown events without a doubt are repaired
 		return Waiting
 	}
 	return Complete

@@ -31,6 +31,7 @@ type subscription struct {
 	inbox     *inboxstore.GroupReader
 	noInbox   error // why inbox is nil
 	producers []*producer
+	due       []outboxstore.Due
 	quiet     bool // no outbox has an event of the topic, so each may be its producer
 	partial   bool // an outbox could not be read, or keeps nothing
 }
@@ -57,6 +58,9 @@ func survey(ctx context.Context, services []Service, o *Options, r *Report) []*s
 	r.UnreadTopics = slices.Compact(r.UnreadTopics)
 	for _, s := range subs {
 		s.partial = partial
+		for _, p := range producers {
+			s.due = append(s.due, p.Due[s.Topic]...)
+		}
 		if s.quiet = s.producers == nil; s.quiet {
 			s.producers = producers
 		}
@@ -95,7 +99,7 @@ func findProducers(ctx context.Context, services []Service, o *Options, r *Repor
 				continue
 			}
 			seen[given] = true
-			box, err := outboxstore.OpenReader(ctx, given.DB, given.Prefix, o.Since)
+			box, err := outboxstore.OpenReader(ctx, given.DB, given.Prefix, o.Since, o.Until)
 			switch {
 			case err != nil:
 				r.Doubts = doubt(r.Doubts, "an outbox of %s cannot be read: %v", s.Name, err)

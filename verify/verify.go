@@ -61,23 +61,25 @@ type Options struct {
 // Compare reports what each group has done with the events of the outboxes. It changes nothing. It returns
 // an error only if the arguments are invalid or ctx ends: what it cannot read is [Unknown] in the report.
 //
-// If a durable transport is not a [transport.Peeker], Compare may wait for a minute for each group.
+// A durable transport that is not a [transport.Peeker], such as SQS, does not show which events wait. Compare
+// then waits for the events that a group lacks: until none has arrived for 10 seconds, and at most for a minute.
+// An event that is left is missing if a later one of its key has arrived, and otherwise unknown.
 func Compare(ctx context.Context, services []Service, o Options) (*Report, error) {
 	if err := check(services, &o); err != nil {
 		return nil, fmt.Errorf("verify: %w", err)
 	}
-	return compare(ctx, services, &o, nil)
+	return compare(ctx, services, &o, nil, nil)
 }
 
-// compare calls repair, unless it is nil, for each subscription that it could compare.
-func compare(ctx context.Context, services []Service, o *Options, repair func(*comparison)) (*Report, error) {
+// compare calls repair, unless order is nil, for each subscription that it could compare.
+func compare(ctx context.Context, services []Service, o *Options, order *Order, repair func(*comparison)) (*Report, error) {
 	r := &Report{At: time.Now().UTC(), Groups: []Group{}}
 	for _, sub := range survey(ctx, services, o, r) {
 		c := newComparison(sub, o)
-		c.repairs = repair != nil
+		c.order = order
 		if err := c.run(ctx); err != nil {
 			c.result.Doubts = doubt(c.result.Doubts, "not compared completely: %v", err)
-		} else if c.repairs {
+		} else if order != nil {
 			repair(c)
 		} else {
 			c.doubtRepair(ctx)

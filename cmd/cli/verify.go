@@ -141,10 +141,12 @@ func (f *verifyFlags) verdict(r *verify.Report) error {
 	}
 	switch repaired := f.repair && !f.order.DryRun; {
 	case refused > 0:
-		return fmt.Errorf("%w: %d cannot be repaired in order, because the group has later events of their keys, or lacks some from before --since; "+
-			"if its handlers accept older events after newer ones, add --out-of-order", errMissing, refused)
+		return fmt.Errorf("%w: %d cannot be repaired in order, because the group has later events of their keys, "+
+			"or lacks earlier ones from before --since or before its start; if its handlers accept older events after newer ones, add --out-of-order", errMissing, refused)
 	case missing > 0 && !repaired:
 		return fmt.Errorf("%w: %d; give them to their groups with --repair --by NAME --why REASON", errMissing, missing)
+	case given > 0 && !repaired: // the broker may not show whether it has them
+		return fmt.Errorf("%w, or have not arrived yet: %d; give them to their groups with --repair --by NAME --why REASON", errMissing, given)
 	case orphans > 0 && given > 0 && repaired:
 		return fmt.Errorf("the repair succeeded (events given to groups: %d), but %w", given, orphansError(orphans, doubts))
 	case orphans > 0:
@@ -205,7 +207,11 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 		}
 		printIDs(out, title, g.MissingEvents, g.Missing)
 		printIDs(out, name+": applied, but the producer does not have them", g.OrphanEvents, g.Orphans)
-		printIDs(out, name+": unknown", g.UnknownEvents, g.Unknown)
+		title = name + ": unknown"
+		if f.repairedAll(g) && len(g.Doubts) == 0 {
+			title = name + ": had not arrived, and are now stored for the group"
+		}
+		printIDs(out, title, g.UnknownEvents, g.Unknown)
 		if !g.KeptFrom.IsZero() {
 			sayf(out, "not checked: %s: events from before %s, which the outbox does not keep\n", name, g.KeptFrom.Format(time.RFC3339))
 		}

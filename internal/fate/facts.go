@@ -43,6 +43,8 @@ type Event struct {
 	// Recorded is zero if it is unknown. Published is when a relay marked the row, which may be long after
 	// the broker accepted it.
 	Recorded, Published time.Time
+	// Due is the time of a scheduled event, or zero.
+	Due time.Time
 	// Producer publishes to Broker. Both are optional.
 	Producer, Broker string
 }

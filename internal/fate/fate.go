@@ -85,6 +85,9 @@ func Of(f *Facts) Answer {
 	}
 	if a, decided = byRow[e.Row]; decided {
 		a.Kind = e.Row
+		if a.State == NotDue && !e.Due.IsZero() && !e.Due.After(f.Now) {
+			a.State, a.Reason = Unpublished, "it is due, and waits for the relay"
+		}
 	} else {
 		a = f.infer()
 		a.Inferred = true

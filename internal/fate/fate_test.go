@@ -38,6 +38,8 @@ func TestAnswersForAPublishedEventWithoutARecord(t *testing.T) {
 		"perhaps ignored":             {func(f *Facts) { f.Group.Types = ignored(11, 1) }, Unknown, true, true},
 		"due after it was ignored":    {func(f *Facts) { f.Group.Types, f.Event.Published = ignored(5, 1), ago(2) }, Unknown, true, true},
 		"erased, but the broker has":  {func(f *Facts) { f.Event.Erased, f.Broker = true, Broker{Has: true} }, Erased, true, false},
+		"scheduled":                   {func(f *Facts) { f.Event = Event{Row: "scheduled", Due: ago(-1)} }, NotDue, true, false},
+		"due":                         {func(f *Facts) { f.Event = Event{Row: "scheduled", Due: ago(1)} }, Unpublished, true, false},
 		"retired":                     {func(f *Facts) { f.Group.Retired = true }, Retired, false, false},
 		"retired, with a dead letter": {func(f *Facts) { f.Group.Retired, f.Record = true, "dead" }, Stored, true, false},
 		"the group got an earlier one": {func(f *Facts) {

@@ -35,6 +35,9 @@ func (s *search) readOutbox(ctx context.Context, service string, box *outbox.Ope
 // recorded adds the steps of a row. Each is like step, which names the place.
 func (e *Event) recorded(row *outbox.Row, audit []outbox.Note, step Step) {
 	e.facts = fate.Event{Row: row.State, Recorded: row.Recorded, Published: row.Published, Erased: IsErased(row.State, row.Class)}
+	if row.State == outbox.StateScheduled {
+		e.facts.Due = row.NotBefore
+	}
 	if e.facts.Erased {
 		e.facts.Row = row.Error
 	}
@@ -101,6 +104,9 @@ func standing(row *outbox.Row) (at time.Time, what, text string) {
 		}
 		return row.LastAttempt, Waiting, fmt.Sprintf("%s; the next one is at %s%s", tried, row.NotBefore.UTC().Format(time.RFC3339), trouble)
 	case outbox.StateScheduled:
+		if !row.NotBefore.After(time.Now()) {
+			return time.Time{}, Waiting, "for the relay; it is due since " + row.NotBefore.UTC().Format(time.RFC3339)
+		}
 		return time.Time{}, Waiting, "for its time, " + row.NotBefore.UTC().Format(time.RFC3339)
 	case outbox.StateDiscarded:
 		if IsErased(row.State, row.Class) && row.Error == outbox.StatePublished { // the error text is the former state

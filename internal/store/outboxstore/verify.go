@@ -18,6 +18,8 @@ type Reader struct {
 	Spans map[string]scan.Span
 	// Sources has the sources of each topic.
 	Sources map[string][]string
+	// Due has the scheduled events of each topic that are due, and not yet among the rows.
+	Due map[string][]Due
 	// Retention is how long published rows are kept.
 	Retention time.Duration
 	// Oldest is the first published row, or zero.
@@ -25,6 +27,13 @@ type Reader struct {
 	// DeletedBefore is the time before which the retention or an operator has deleted rows, or zero.
 	// KeptFrom also allows for an earlier, shorter retention.
 	DeletedBefore, KeptFrom time.Time
+}
+
+// Due describes the scheduled events of one type that are due.
+type Due struct {
+	Type   string
+	Events int64
+	Since  time.Time
 }
 
 // Entry is a row without its payload and headers.
@@ -42,12 +51,17 @@ type Entry struct {
 }
 
 // OpenReader reads what an outbox contains. It scans the table once, because no index has the times.
-func OpenReader(ctx context.Context, db *sql.DB, prefix string, since time.Time) (*Reader, error) {
+// Unless until is zero, it leaves out scheduled events that are due at that time or later.
+func OpenReader(ctx context.Context, db *sql.DB, prefix string, since, until time.Time) (*Reader, error) {
 	tables, err := scan.OpenReader(ctx, db, dialect.SetOutbox, prefix)
 	if err != nil {
 		return nil, err
 	}
 	o := &Reader{tables: tables, Spans: make(map[string]scan.Span), Sources: make(map[string][]string)}
+	// These come first: a relay may move an event to the rows between the two queries.
+	if err := o.readDue(ctx, until); err != nil {
+		return nil, err
+	}
 	const wanted = `CASE WHEN state < 3 OR {micros published_at} >= $1 THEN seq END`
 	var topic, source string
 	var s scan.Span
@@ -60,6 +74,22 @@ FROM (SELECT topic, source, `+wanted+` AS n FROM seambus_outbox) e GROUP BY topi
 		return nil, err
 	}
 	return o, o.ReadRetention(ctx)
+}
+
+func (o *Reader) readDue(ctx context.Context, until time.Time) error {
+	last := time.Now()
+	if !until.IsZero() && !until.After(last) {
+		last = until.Add(-time.Microsecond)
+	}
+	o.Due = make(map[string][]Due)
+	var topic string
+	var d Due
+	var since int64
+	return o.tables.Each(ctx, `SELECT topic, type, count(*), min(due_at) FROM seambus_outbox_scheduled WHERE due_at <= $1 GROUP BY topic, type`,
+		[]any{o.tables.Micros(last)}, []any{&topic, &d.Type, &d.Events, &since}, func() {
+			d.Since = o.tables.Time(since)
+			o.Due[topic] = append(o.Due[topic], d)
+		})
 }
 
 // ReadRetention sets Retention, Oldest, DeletedBefore and KeptFrom.
