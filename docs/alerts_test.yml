@@ -61,6 +61,31 @@ tests:
         alertname: SeambusStatusUnknown
         exp_alerts: []
   - interval: 1m
+    input_series: # on SQS one key of billing is late from minute 3 on; the age of mail's events stays unknown
+      - series: seambus_status_level
+        values: 2x20
+      - series: seambus_status_problem{service_name="shop",topic="orders",group="billing",problem="behind"}
+        values: _ _ _ 1x17
+      - series: seambus_status_problem{service_name="post",topic="parcels",group="mail",problem="unknown"}
+        values: 1x20
+    alert_rule_test:
+      - eval_time: 18m
+        alertname: SeambusGroupLate
+        exp_alerts:
+          - exp_labels: {severity: warning, service_name: shop, topic: orders, group: billing}
+            exp_annotations:
+              summary: "Group billing is late with orders"
+              description: "It is too slow, or events wait in the inbox. See seambus status and seambus waiting list."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-is-late"
+      - eval_time: 15m
+        alertname: SeambusStatusUnknown
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "It is unknown whether all groups work"
+              description: "Run seambus metrics with the --config of each service. seambus status says what is unknown."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
+  - interval: 1m
     input_series: # mail only retries, and nothing reports a status
       - series: seambus_bus_lag{topic="orders",group="mail"}
         values: 25-1x20

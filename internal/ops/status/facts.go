@@ -45,8 +45,10 @@ type BrokerFacts struct {
 type GroupFacts struct {
 	transport.GroupState
 	Err error
-	// Estimate is taken from the outboxes for what the broker does not say. It may be nil.
-	Estimate *transport.GroupState
+	// Age is nil unless events may wait, and the broker does not say for how long.
+	Age *Age
+	// Asked is the time of the question.
+	Asked time.Time
 	// At is the time of the answer. Events have been waiting in each answer since Since. Advanced is when
 	// the lag last fell or the oldest event changed.
 	At, Since, Advanced time.Time

@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seambus/seambus/inbox"
@@ -114,7 +115,7 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	return g
 }
 
-// measure takes each figure from the best source: the broker, heartbeats, the outboxes, or earlier answers.
+// measure takes each figure from the best source: the broker, heartbeats, or outboxes and inbox.
 func (g *Group) measure(broker *GroupFacts, in *inbox.Activity) {
 	g.GroupState = broker.GroupState
 	if r := in.Reported; r != nil && g.Members < 0 {
@@ -122,17 +123,21 @@ func (g *Group) measure(broker *GroupFacts, in *inbox.Activity) {
 			g.GroupState = *r
 		}
 	}
-	if g.Oldest >= 0 {
+	if g.waited = g.Oldest; g.Oldest >= 0 {
 		return
 	}
-	if e := broker.Estimate; e != nil {
-		g.Lag, g.Oldest = e.Lag, e.Oldest
+	if age := broker.Age; age != nil {
+		g.waited = age.Oldest
+		g.ageDoubt = age.Doubt
+		if g.Estimated = age.Doubt == ""; g.Estimated {
+			g.Oldest = age.Oldest
+			return
+		}
 	}
-	moved := slices.MaxFunc([]time.Time{broker.Since, broker.Advanced, in.LastHandled}, time.Time.Compare)
-	if still := broker.At.Sub(moved); broker.Lag > 0 && still > groupLimit {
-		g.Oldest = max(g.Oldest, still)
+	if broker.Lag > 0 { // a lag that stands still gives no age, but it shows a stall
+		moved := slices.MaxFunc([]time.Time{broker.Since, broker.Advanced, in.LastHandled}, time.Time.Compare)
+		g.waited = max(g.waited, broker.At.Sub(moved))
 	}
-	g.Estimated = g.Oldest > 0
 }
 
 func (g *Group) note(level Level, kind, text string) { g.Add(Problem{g.Place, level, kind, text}) }
@@ -152,9 +157,9 @@ func (g *Group) judgeFlow(in *inbox.Activity, progresses bool) {
 	case g.Parked.Stuck:
 		g.note(Critical, "stalled", "Events have waited in the inbox for more than 3 minutes, and no progress was seen. "+
 			"See seambus waiting list, /readyz and the log of its service.")
-	case g.Oldest > groupLimit && progresses:
+	case g.waited > groupLimit && progresses:
 		g.note(Warning, "behind", "It handles events, but some have waited for more than 3 minutes.")
-	case g.Oldest > groupLimit:
+	case g.waited > groupLimit:
 		g.note(Critical, "stalled", "Events have waited for more than 3 minutes, and no progress was seen. See /readyz and the log of its service.")
 	case in.Oldest > groupLimit && in.Dead == 0:
 		g.note(Warning, "retrying", "Events have waited in the inbox for more than 3 minutes: for a retry, a delay or a backfill.")
@@ -183,7 +188,7 @@ func (g *Group) judgeGaps(in *inbox.Activity) {
 	case g.Members < 0:
 		g.note(Unknown, "unknown", "Its members are unknown. On this broker they need an inbox and bus.WithHeartbeat.")
 	case g.Oldest < 0:
-		g.note(Unknown, "unknown", "The age of its events is unknown. On SQS, add the producer's configuration; on Kafka, allow reading the topic.")
+		g.note(Unknown, "unknown", strings.TrimSpace("The age of its events is unknown. "+g.ageDoubt))
 	case in.Partial && g.Level == Fine:
 		g.note(Unknown, "unknown", "The group has too many events in the inbox to check them all.")
 	}

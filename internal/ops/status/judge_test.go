@@ -46,7 +46,7 @@ func TestOnlyWhatWasSeenToWorkIsFine(t *testing.T) {
 		{"unknown unknown {5 1s 1}", func() { a.Partial = true }},
 		{"unknown unknown {5 1s -1}", func() { g.Members = -1 }},
 		{"unknown unknown {5 -1ns 1}", func() { g.Oldest = -1 }},
-		{"critical stalled {5 4m0s -1}", func() { g.Oldest, g.Members, g.Since = -1, -1, now.Add(-long) }},
+		{"critical stalled {5 -1ns -1}", func() { g.Oldest, g.Members, g.Since = -1, -1, now.Add(-long) }},
 		{"fine {5 1s 2}", func() { g.Members, a.Reported = -1, &transport.GroupState{Lag: -1, Members: 2} }},
 		{"fine {3 0s 2}", func() { g.GroupState, a.Reported = unknownState, &transport.GroupState{Lag: 3, Members: 2} }},
 		{"critical unreachable {-1 -1ns -1}", func() { g.Err = broken }},

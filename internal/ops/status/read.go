@@ -47,6 +47,34 @@ func (f *Facts) readInbox(ctx context.Context, s *Service) error {
 	return err
 }
 
+// unpublishedRows limits the rows of one state that unpublished counts in an outbox.
+const unpublishedRows = 10_000
+
+// unpublished returns the state of a stopped group whose broker was in its service's process. Such a
+// service marks a row as published only after its groups have finished it.
+func unpublished(ctx context.Context, s *Service, topic string) transport.GroupState {
+	state := transport.GroupState{Members: -1}
+	for _, source := range s.Outboxes {
+		op, err := source.Open(ctx)
+		if err != nil {
+			return unknownState
+		}
+		for _, waits := range []string{outbox.StatePending, outbox.StateHeld} {
+			rows, err := op.Rows(ctx, outbox.Filter{Topic: topic, State: waits, Limit: unpublishedRows})
+			if err != nil {
+				return unknownState
+			}
+			state.Lag += int64(len(rows))
+			for i := range rows {
+				if !rows[i].Recorded.IsZero() {
+					state.Oldest = max(state.Oldest, time.Since(rows[i].Recorded))
+				}
+			}
+		}
+	}
+	return state
+}
+
 // askBroker asks about all groups of a service at once. f.Broker has the previous answers.
 func askBroker(ctx context.Context, broker transport.Inspector, f *Facts) BrokerFacts {
 	b := BrokerFacts{Groups: make(map[transport.Subscription]GroupFacts)}
@@ -72,11 +100,12 @@ func askBroker(ctx context.Context, broker transport.Inspector, f *Facts) Broker
 			continue
 		}
 		wg.Go(func() {
+			asked := time.Now()
 			state, err := broker.Inspect(ctx, sub.Topic, sub.Group)
 			if err != nil {
 				state = unknownState
 			}
-			g, before := GroupFacts{GroupState: state, Err: err, At: time.Now()}, f.Broker.Groups[sub]
+			g, before := GroupFacts{GroupState: state, Err: err, Asked: asked, At: time.Now()}, f.Broker.Groups[sub]
 			g.follow(&before)
 			mu.Lock()
 			defer mu.Unlock()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/transport"
@@ -89,12 +90,14 @@ type Group struct {
 	Verdict
 	// GroupState includes the events that wait in the inbox.
 	transport.GroupState
-	// Estimated is true if the age does not come from the broker.
+	// Estimated is true if the age comes from outboxes and inbox, because the broker does not tell it.
 	Estimated bool
 	// Inbox is nil if no inbox knows the group.
 	Inbox  *inbox.Activity
 	Parked ParkedFacts
 
+	waited   time.Duration // an event has waited on the broker at least this long, also if the age is unknown
+	ageDoubt string        // why the age is unknown
 	declared bool
 	seenBy   *Facts
 }

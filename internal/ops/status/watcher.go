@@ -46,10 +46,26 @@ type Router interface {
 	Transports(topic string) []string
 }
 
+// Named may be implemented by a service's broker.
+type Named interface {
+	// Name tells the broker from those of other services, as in package verify. It may be empty.
+	Name() string
+}
+
+func (s *Service) brokerName() string {
+	if b, ok := s.Broker.(Named); ok {
+		return b.Name()
+	}
+	return ""
+}
+
 // Watcher reads facts, and remembers the last hour. Only one goroutine may call Look or Run. The other
 // methods are safe for concurrent use.
 type Watcher struct {
 	services []Service
+	// Only Look uses these two fields.
+	marks    map[groupOf]*marks
+	mostRows int64
 
 	mu      sync.Mutex
 	facts   []Facts // replaced by each reading, never changed
@@ -60,7 +76,7 @@ type Watcher struct {
 
 // NewWatcher returns a Watcher that has read nothing yet.
 func NewWatcher(services []Service) *Watcher {
-	w := &Watcher{services: services, history: make(history)}
+	w := &Watcher{services: services, marks: make(map[groupOf]*marks), mostRows: mostRows, history: make(history)}
 	for i := range services {
 		s := &services[i]
 		w.facts = append(w.facts, Facts{
@@ -95,7 +111,7 @@ func (w *Watcher) Look(ctx context.Context) *Report {
 		wg.Go(func() { facts[i].Broker = askBroker(ctx, w.services[i].Broker, &facts[i]) })
 	}
 	wg.Wait()
-	w.estimate(ctx, facts)
+	w.readAges(ctx, facts)
 	r := Judge(facts, time.Now())
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -41,7 +41,7 @@ func TestALagThatNeverFallsIsCriticalWithinFourMinutes(t *testing.T) {
 			await.Virtual(Every)
 			w.Look(t.Context())
 		}
-		if got := summary(w.Last()); got != "critical stalled {14 3m15s -1}" {
+		if got := summary(w.Last()); got != "critical stalled {14 -1ns -1}" {
 			t.Error(got)
 		}
 		broker.lag--

@@ -36,6 +36,7 @@
 //	history.go            reads rows for a backfill or a repair
 //	rate.go               counts the latest rows
 //	verify.go             the [Reader] of package verify; it only reads
+//	follow.go             lets the status read the rows page by page, from where it has stopped
 //	erase.go              the [Eraser] of package erase; it erases the content of an event
 //
 // Dead letters are not here, but in package inboxstore.

@@ -1,0 +1,210 @@
+package status
+
+import (
+	"context"
+	"database/sql"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/store/scan"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+// shop has an outbox, and a group on a broker that only counts. The test says which events arrive.
+type shop struct {
+	t       *testing.T
+	db      *sql.DB
+	in      *inbox.Inbox
+	tr      *memory.Transport
+	broker  countOnly
+	service Service
+	watcher *Watcher
+}
+
+// withShop runs fn when the group has just begun. The outbox has before rows from an hour earlier.
+func withShop(t *testing.T, before int, fn func(s *shop)) {
+	t.Helper()
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := &shop{t: t, db: dialecttest.SQLite(t).Migrated(t, dialect.SetInbox, dialect.SetOutbox), tr: memory.New()}
+		defer s.tr.Close()
+		op, err := outbox.NewOperator(s.db)
+		must(t, err)
+		s.in, err = inbox.New(s.db)
+		must(t, err)
+		s.service = Service{
+			Broker:   &s.broker,
+			Inbox:    func(context.Context) (*inbox.Inbox, error) { return s.in, nil },
+			Outboxes: []OutboxSource{{Open: func(context.Context) (*outbox.Operator, error) { return op, nil }}},
+		}
+		s.watcher = NewWatcher([]Service{s.service})
+		for seq := range before {
+			s.publish(seq+1, "order.placed")
+		}
+		await.Virtual(time.Hour)
+		b, err := bus.New(s.tr, bus.WithInbox(s.in), bus.WithHeartbeat())
+		must(t, err)
+		bus.Handle(b, event.NewTopic("orders", placed{}), "mail", func(context.Context, placed) error { return nil }, bus.WithIgnoreUnknown())
+		go b.Run(t.Context())
+		defer b.Shutdown(t.Context())
+		<-b.Ready()
+		await.Virtual(time.Second)
+		fn(s)
+	})
+}
+
+func (s *shop) exec(text string, args ...any) {
+	s.t.Helper()
+	_, err := s.db.Exec(text, args...)
+	must(s.t, err)
+}
+
+func (s *shop) publish(seq int, kind string) {
+	s.t.Helper()
+	s.exec(`INSERT INTO seambus_outbox (seq, event_id, source, topic, type, created_at, published_at, state) VALUES (?1, ?2, 'shop', 'orders', ?3, ?4, ?4, 3)`,
+		seq, strconv.Itoa(seq), kind, time.Now().UnixMicro())
+}
+
+func (s *shop) arrive(seq int) {
+	s.t.Helper()
+	e := &event.Envelope{ID: strconv.Itoa(seq), Source: "shop", Type: "order.placed", PartitionKey: "a", Data: []byte("{}")}
+	must(s.t, s.tr.Publisher().Publish("orders", e.Message()))
+	await.Virtual(time.Second)
+}
+
+// flow takes a second.
+func (s *shop) flow(seq int) {
+	s.t.Helper()
+	s.publish(seq, "order.placed")
+	s.arrive(seq)
+}
+
+// otherTopic adds rows of a topic that the group does not read.
+func (s *shop) otherTopic(first, last int) {
+	s.t.Helper()
+	s.exec(`WITH RECURSIVE n(i) AS (SELECT ?1 UNION ALL SELECT i + 1 FROM n WHERE i < ?2)
+INSERT INTO seambus_outbox (seq, event_id, topic, type, created_at, published_at, state) SELECT i, 'x' || i, 'other', 'x', ?3, ?3, 3 FROM n`,
+		first, last, time.Now().UnixMicro())
+}
+
+// want checks a reading at this lag. Its first problem must have the text.
+func (s *shop) want(lag int64, want, text string) {
+	s.t.Helper()
+	s.broker.lag = lag
+	r := s.watcher.Look(s.t.Context())
+	if got := summary(r); got != want || text != "" && !strings.Contains(r.Problems[0].Text, text) {
+		s.t.Errorf("got %q with %v, want %q with %q", got, r.Problems, want, text)
+	}
+}
+
+func TestOneLateKeyHasItsRealAgeWhileOtherKeysFlow(t *testing.T) {
+	withShop(t, 0, func(s *shop) {
+		s.publish(1, "order.noted") // ignored
+		s.flow(2)
+		s.publish(3, "order.placed")
+		s.flow(4)
+		s.want(1, "fine {1 1s 1}", "")
+		await.Virtual(211 * time.Second)
+		s.flow(5)
+		s.want(1, "warning behind {1 3m33s 1}", "")
+		s.watcher = NewWatcher([]Service{s.service})
+		s.want(1, "warning behind {1 3m33s 1}", "")
+		s.arrive(3)
+		s.want(1, "fine {1 0s 1}", "") // the count is out of date
+		await.Virtual(2 * time.Minute)
+		s.want(1, "unknown unknown {1 -1ns 1}", "Add the configuration of each producer")
+	})
+}
+
+func TestTheAgeIsUnknownWithoutTheOutboxOfEachProducer(t *testing.T) {
+	withShop(t, 0, func(s *shop) {
+		s.flow(1)
+		s.publish(2, "order.placed")
+		s.arrive(99)
+		s.want(2, "unknown unknown {2 -1ns 1}", "Add the configuration of each producer")
+		s.service.Outboxes = nil
+		s.watcher = NewWatcher([]Service{s.service})
+		s.want(2, "unknown unknown {2 -1ns 1}", "Add the configuration of each producer")
+	})
+}
+
+func TestTheAgeIsUnknownIfTheOutboxDeletesEventsBeforeTheyAreLate(t *testing.T) {
+	withShop(t, 0, func(s *shop) {
+		s.flow(1)
+		op, err := outbox.New(s.db, s.tr, outbox.WithRetention(time.Minute))
+		must(t, err)
+		ctx, stop := context.WithCancel(s.t.Context())
+		defer synctest.Wait()
+		defer stop()
+		go op.Run(ctx) // stores the retention
+		await.Virtual(time.Second)
+		s.want(1, "unknown unknown {1 -1ns 1}", "Raise its retention")
+	})
+}
+
+func TestEventsFromBeforeTheGroupGiveNoAgeButMayWait(t *testing.T) {
+	withShop(t, 2, func(s *shop) {
+		s.flow(3)
+		s.publish(4, "order.placed")
+		await.Virtual(time.Second)
+		s.want(2, "unknown unknown {2 -1ns 1}", "before the group began")
+		s.want(1, "fine {1 1s 1}", "") // the count leaves no room for them
+		s.want(2, "fine {2 1s 1}", "")
+	})
+}
+
+func TestRowsBehindTheMarkCountIfTheyArePublishedLater(t *testing.T) {
+	withShop(t, 0, func(s *shop) {
+		s.flow(1)
+		s.flow(3)
+		s.want(1, "fine {1 0s 1}", "")
+		s.publish(2, "order.placed") // a late commit
+		s.flow(4)
+		s.want(1, "fine {1 1s 1}", "")
+		s.arrive(2)
+
+		s.publish(5, "order.placed")
+		s.exec(`UPDATE seambus_outbox SET state = 0, published_at = NULL WHERE seq = 5`)
+		s.flow(6)
+		s.want(1, "fine {1 0s 1}", "")
+		s.exec(`UPDATE seambus_outbox SET state = 3, published_at = ? WHERE seq = 5`, time.Now().UnixMicro())
+		await.Virtual(2 * time.Second)
+		s.want(1, "fine {1 2s 1}", "")
+		s.arrive(5)
+		s.want(1, "fine {1 0s 1}", "")
+
+		s.publish(7, "order.noted")
+		s.want(1, "fine {1 0s 1}", "")
+		s.exec(`DELETE FROM seambus_outbox WHERE seq = 7`) // a restore
+		s.publish(7, "order.placed")
+		s.exec(`UPDATE seambus_outbox SET event_id = 'new' WHERE seq = 7`)
+		await.Virtual(3 * time.Second)
+		s.want(1, "fine {1 3s 1}", "")
+	})
+}
+
+func TestAReadingAtItsLimitSaysUnknownAndTheNextOneContinues(t *testing.T) {
+	withShop(t, 0, func(s *shop) {
+		s.watcher.mostRows = 2 * scan.Page
+		s.otherTopic(1, 3*scan.Page)
+		s.publish(3*scan.Page+1, "order.placed")
+		await.Virtual(time.Second)
+		s.want(1, "unknown unknown {1 -1ns 1}", "too many rows")
+		s.want(1, "fine {1 1s 1}", "")
+
+		// Behind a late event the search ends, however many rows follow.
+		await.Virtual(4 * time.Minute)
+		s.otherTopic(3*scan.Page+2, 9*scan.Page)
+		s.want(1, "critical stalled {1 4m1s 1}", "")
+	})
+}

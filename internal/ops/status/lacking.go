@@ -1,0 +1,259 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/fate"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/outboxstore"
+	"github.com/seambus/seambus/internal/store/scan"
+)
+
+// lateCommit is how long a gap in an outbox's numbers is watched. A transaction that is still open
+// leaves such a gap, but so does a rollback.
+const lateCommit = time.Hour
+
+var errLimit = errors.New("too many rows")
+
+// marks are what a [Watcher] remembers about a group, so that it reads each finished event only once.
+type marks struct {
+	began    int64 // the Stamp of the group's settings
+	outboxes map[*OutboxSource]*mark
+	seen     map[string]bool // see [fate.Group]
+	first    *fate.Event     // the earliest one that the group has got straight from the broker
+	moved    time.Time       // when an event of the topic was last published or handled
+
+	// A group need not have some events, such as those from before it began, but the broker may still hold
+	// them. doubtful is when the latest one was published, and doubt is its reason. The broker's count has
+	// shown that it has none from before cleared.
+	doubtful, cleared time.Time
+	doubt             string
+}
+
+// mark says how far an outbox was read.
+type mark struct {
+	last     outboxstore.Entry // of any topic
+	pages    []page            // before last, whose rows may still change the result
+	hasTopic bool
+}
+
+// page is a part of an outbox.
+type page struct {
+	scan.Span
+
+	open  bool      // it has an event that is not published, or that the group lacks
+	ended time.Time // when its last row was recorded
+}
+
+func (p page) finished() bool {
+	gapless := p.Rows == p.Last-p.First+1
+	return !p.open && (gapless || time.Since(p.ended) > lateCommit)
+}
+
+// search is one reading's search for the oldest published event that a group lacks.
+type search struct {
+	*marks
+
+	broker *GroupFacts
+	inbox  *inboxstore.GroupReader
+	group  fate.Group
+	left   int64 // rows that it may still read
+
+	oldest  time.Time              // when that event was published
+	counted map[scan.Identity]bool // the events that were on the broker while it counted
+}
+
+// late reports whether the search has found an event that has waited for too long.
+func (s *search) late() bool { return !s.oldest.IsZero() && time.Since(s.oldest) > groupLimit }
+
+func (s *search) begin(ctx context.Context, in *inboxstore.GroupReader, broker string) error {
+	if s.outboxes == nil || s.began != in.Stamp {
+		*s.marks = marks{began: in.Stamp, cleared: s.cleared, outboxes: make(map[*OutboxSource]*mark), seen: make(map[string]bool)}
+	}
+	past, err := in.PastEnd(ctx)
+	if err != nil {
+		return err
+	}
+	s.inbox = in
+	s.group = in.Facts
+	s.group.Retention = cmp.Or(s.group.Retention, inbox.DefaultRetention)
+	s.group.Backfilled = past > 0
+	s.group.Broker = broker
+	s.group.Seen = s.seen
+	if s.first != nil {
+		s.group.Learn(s.first, false)
+	}
+	s.group.Forgotten, err = in.Forgotten(ctx)
+	return err
+}
+
+// follow reads the unfinished pages of an outbox again, and then the rows behind its mark.
+func (s *search) follow(ctx context.Context, p producer) error {
+	m, err := s.markIn(ctx, p)
+	if err != nil {
+		return err
+	}
+	defer func() { m.pages = slices.DeleteFunc(m.pages, page.finished) }()
+	for i := 0; ; i++ {
+		if i < len(m.pages) {
+			err = s.readAgain(ctx, p, m, &m.pages[i])
+		} else {
+			err = s.readNext(ctx, p, m)
+		}
+		if err != nil || i == len(m.pages) {
+			return err
+		}
+		// Rows with higher numbers were inserted later, so they cannot have been published earlier.
+		if s.late() && m.pages[i].ended.After(s.oldest) {
+			return nil
+		}
+	}
+}
+
+// markIn returns the mark of an outbox. It begins again if the marked row is gone, because a restored
+// outbox gives its numbers to other rows.
+func (s *search) markIn(ctx context.Context, p producer) (*mark, error) {
+	if m := s.outboxes[p.source]; m != nil {
+		rows, err := p.Rows(ctx, []int64{m.last.Seq})
+		if err != nil || len(rows) == 1 && rows[0].Identity == m.last.Identity && rows[0].Stamp == m.last.Stamp {
+			return m, err
+		}
+	}
+	s.outboxes[p.source] = new(mark)
+	return s.outboxes[p.source], nil
+}
+
+func (s *search) readAgain(ctx context.Context, p producer, m *mark, at *page) error {
+	rows, err := p.Count(ctx, at.Span)
+	if err != nil || !at.open && rows == at.Rows {
+		return err
+	}
+	again := *at
+	again.Rows = rows
+	if err = s.read(ctx, p, m, &again); err == nil {
+		*at = again
+	}
+	return err
+}
+
+// readNext adds a page to m, unless the outbox has no further rows.
+func (s *search) readNext(ctx context.Context, p producer, m *mark) error {
+	span, err := p.NextPage(ctx, m.last.Seq)
+	if err != nil || span.Rows == 0 {
+		return err
+	}
+	last, err := p.Rows(ctx, []int64{span.Last})
+	if err != nil {
+		return err
+	}
+	if len(last) == 0 { // a sweep has just deleted it
+		last = []outboxstore.Entry{{Seq: span.Last}}
+	}
+	next := page{Span: span, ended: last[0].Recorded}
+	if err = s.read(ctx, p, m, &next); err == nil {
+		m.last = last[0]
+		m.pages = append(m.pages, next)
+	}
+	return err
+}
+
+// read judges the topic's events in a page.
+func (s *search) read(ctx context.Context, p producer, m *mark, at *page) error {
+	if s.left -= at.Rows; s.left < 0 {
+		return errLimit
+	}
+	rows, err := p.Page(ctx, s.inbox.Topic, at.Span)
+	if err != nil {
+		return err
+	}
+	records, versions, err := s.records(ctx, rows)
+	if err != nil {
+		return err
+	}
+	m.hasTopic = m.hasTopic || len(rows) > 0
+	events := make([]fate.Event, len(rows))
+	for i := range rows {
+		row := &rows[i]
+		events[i] = fate.Event{
+			Type: row.Type, Key: row.Key, Row: row.State.String(), Recorded: row.Recorded, Published: row.Published,
+			Producer: p.service.Name, Broker: p.service.brokerName(),
+		}
+		s.learn(row, events[i], records[row.Identity])
+	}
+	at.open = false
+	for i := range rows {
+		row := &rows[i]
+		v := versions[row.Key]
+		inSnapshot := row.HasVersion && v.HasSnapshot && row.Version <= v.Snapshot
+		a := fate.Of(&fate.Facts{Event: events[i], Group: &s.group, Record: records[row.Identity].State, InSnapshot: inSnapshot, Now: time.Now()})
+		s.note(row, a)
+		at.open = at.open || a.Repairable || a.State == fate.Unpublished
+	}
+	return nil
+}
+
+// records returns the group's records of the rows, and the versions of the keys of rows without a record.
+func (s *search) records(ctx context.Context, rows []outboxstore.Entry) (map[scan.Identity]inboxstore.Receipt, map[string]inboxstore.KeyVersion, error) {
+	events := make([]scan.Identity, len(rows))
+	for i := range rows {
+		events[i] = rows[i].Identity
+	}
+	records, err := s.inbox.Receipts(ctx, events)
+	if err == nil {
+		err = s.inbox.AddUnreadable(ctx, events, records)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	var keys []string
+	for i := range rows {
+		if rows[i].HasVersion && records[rows[i].Identity].State == "" {
+			keys = append(keys, rows[i].Key)
+		}
+	}
+	versions, err := s.inbox.Versions(ctx, keys)
+	return records, versions, err
+}
+
+// learn notes what the group's record of an event shows about the group.
+func (s *search) learn(row *outboxstore.Entry, e fate.Event, r inboxstore.Receipt) {
+	s.moved = slices.MaxFunc([]time.Time{s.moved, row.Published, r.Handled}, time.Time.Compare)
+	if r.State == "" {
+		return
+	}
+	s.group.Learn(&e, r.Place != 0)
+	if r.Place == 0 && row.State == outboxstore.Published && (s.first == nil || e.Published.Before(s.first.Published)) {
+		s.first = new(e)
+	}
+	if r.Handled.After(s.broker.At) {
+		s.count(row)
+	}
+}
+
+// note adds an event to the result. A repair could give the group exactly those events that it lacks.
+func (s *search) note(row *outboxstore.Entry, a fate.Answer) {
+	switch {
+	case a.Repairable:
+		s.count(row)
+		if s.oldest.IsZero() || row.Published.Before(s.oldest) {
+			s.oldest = row.Published
+		}
+	case a.State == fate.Unknown, a.State == fate.BeforeGroup:
+		if row.Published.After(s.doubtful) {
+			s.doubtful = row.Published
+			s.doubt = a.Reason
+		}
+	}
+}
+
+// count notes an event that the group did not have when the broker answered.
+func (s *search) count(row *outboxstore.Entry) {
+	if row.State == outboxstore.Published && row.Published.Before(s.broker.Asked) {
+		s.counted[row.Identity] = true
+	}
+}
