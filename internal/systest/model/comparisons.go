@@ -23,6 +23,8 @@ type Comparison struct {
 	Doubts     []string
 	// Final is true if the work had ended.
 	Final bool
+	// Opaque is true if the broker does not show which events wait. A lost event may then be unknown.
+	Opaque bool
 	// KeepsEvents is the retention of the outbox. Zero means longer than the history.
 	KeepsEvents time.Duration
 	Rows        []Row
@@ -34,6 +36,8 @@ type Row struct {
 	Verdict          Verdict
 	Doubts           []string
 	Missing, Orphans []string // ids
+	// Unsure has the ids of the events that the report calls unknown.
+	Unsure []string
 	// KeptFrom is set if the report says that it has not checked the events from before that time.
 	KeptFrom Time
 	// Lacks is not from the report.
@@ -111,12 +115,17 @@ func (c *checker) silence(v *Comparison, r *Row) {
 				c.blame(s, OneState, "lost by its producer, but not reported")
 			}
 		case s.optional(), c.inSnapshot(s), len(s.erasures) > 0:
-		case (slices.Contains(r.Lacks.Gone, s.ID) || v.Final && c.staysMissing(s, v.Begin)) && !slices.Contains(r.Missing, s.ID):
+		case (slices.Contains(r.Lacks.Gone, s.ID) || v.Final && c.staysMissing(s, v.Begin)) && !v.names(r, s.ID):
 			c.blame(s, OneState, "lost, but not reported as missing", r.Doubts)
 		case r.Verdict == IsComplete && s.comparedBy(v) && !c.finishedBy(s, v.End):
 			c.blame(s, OneState, "reported as complete, but not finished", "from ", seconds(v.Begin), " to ", seconds(v.End))
 		}
 	}
+}
+
+// names reports whether a row tells the operator about a lost event, as exactly as the broker allows.
+func (v *Comparison) names(r *Row, id string) bool {
+	return slices.Contains(r.Missing, id) || v.Opaque && r.Verdict != IsComplete && slices.Contains(r.Unsure, id)
 }
 
 // storiesOf returns the events of a row that were in an outbox.

@@ -52,6 +52,11 @@ func TestAComparisonNamesExactlyTheLostEvents(t *testing.T) {
 			h.Sends = append(h.Sends, Send{Name: "b", At: 22}, Send{Name: "another", At: at + 2})
 		}
 	}
+	opaque := func(h *History) { h.Comparisons[0].Opaque = true }
+	unsure := func(v Verdict, list string) change {
+		return reports(200, Row{Verdict: v, Unsure: ids(list), Lacks: Lacks{Gone: ids("a")}})
+	}
+	const unreported = "lost, but not reported as missing"
 	orphan := func(late Time) change { return reports(200, Row{Verdict: IsMissing, Orphans: ids("b"), Late: late}) }
 	checkCases(t, map[string]ruleCase{
 		"lost by the broker":  {all(lostA, missing("a", Lacks{})), ""},
@@ -61,6 +66,10 @@ func TestAComparisonNamesExactlyTheLostEvents(t *testing.T) {
 		"one is left out":     {missing("a", Lacks{Gone: ids("a b")}), "lost, but not reported as missing"},
 		"id used again":       {all(reusedB(30), missing("b", Lacks{})), ""},
 		"id used again later": {all(reusedB(60), missing("b", Lacks{})), "reported as missing, but not lost"},
+		"unknown":             {unsure(IsUnknown, "a"), unreported},
+		"opaque, unknown":     {all(unsure(IsUnknown, "a"), opaque), ""},
+		"opaque, left out":    {all(unsure(IsUnknown, "b"), opaque), unreported},
+		"opaque, complete":    {all(unsure(IsComplete, "a"), opaque), unreported},
 		"orphan":              {orphan(0), "reported as lost by its producer"},
 		"applied late":        {orphan(50), ""},
 		"applied in time":     {orphan(90), "reported as lost by its producer"},

@@ -12,7 +12,6 @@ import (
 	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/systest/model"
 	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/transport/memory"
 	"github.com/seambus/seambus/verify"
 )
 
@@ -59,20 +58,21 @@ func (w *world) compareAtEnd() {
 }
 
 func (w *world) compare(pause time.Duration, final bool) {
-	var t transport.Transport = peeker{client{w.process(0)}}
 	if !w.virtual {
 		pause /= 10
-	} else if w.plan.broker == memory.SQS {
-		t = counter{client{w.process(0)}}
 	}
 	fact := model.Comparison{Begin: w.now(), Final: final}
-	r, err := verify.Compare(w.ctx, w.compared(t), verify.Options{Progress: func(string, string, int64, int64) { await.Work(pause) }})
+	r, err := verify.Compare(w.ctx, w.compared(), verify.Options{Progress: func(string, string, int64, int64) { await.Work(pause) }})
 	if w.ok("compare", err) {
 		w.noteReport(fact, r, nil)
 	}
 }
 
-func (w *world) compared(t transport.Transport) []verify.Service {
+func (w *world) compared() []verify.Service {
+	var t transport.Transport = peeker{client{w.process(0)}}
+	if w.plan.has("opaque-broker") {
+		t = opaque{client{w.process(0)}}
+	}
 	all := verify.Service{Name: "all", Inbox: w.db, Transport: w.operatorsTransport(t)}
 	for _, prefix := range w.plan.outboxPrefixes() {
 		all.Outboxes = append(all.Outboxes, verify.Outbox{DB: w.db, Prefix: prefix})
@@ -92,6 +92,7 @@ func (w *world) operatorsTransport(t transport.Transport) transport.Transport {
 // the ids that each group is known to lack.
 func (w *world) noteReport(fact model.Comparison, r *verify.Report, lacks map[string]model.Lacks) {
 	fact.End, fact.Verdict, fact.Doubts = w.now(), model.Verdict(r.Status), slices.Concat(r.Doubts, r.UnreadTopics)
+	fact.Opaque = w.plan.has("opaque-broker")
 	if w.plan.has("outbox-retention") {
 		fact.KeepsEvents = retention
 	}
@@ -108,6 +109,7 @@ func (w *world) noteReport(fact model.Comparison, r *verify.Report, lacks map[st
 		row := model.Row{
 			Group: g.Group, Topic: g.Topic, Verdict: model.Verdict(g.Status), Doubts: g.Doubts,
 			Missing: eventIDs(g.MissingEvents), Orphans: eventIDs(g.OrphanEvents), Lacks: lacks[g.Group], Refused: int(g.Refused),
+			Unsure:  eventIDs(g.UnknownEvents),
 			Applied: int(g.Applied), Dead: int(g.Dead), Waiting: int(g.OnItsWay + g.Held), Dropped: int(g.Stale + g.Discarded), Unknown: int(g.Unknown),
 		}
 		if !g.KeptFrom.IsZero() {
@@ -126,13 +128,6 @@ func eventIDs(events []verify.Event) (ids []string) {
 		ids = append(ids, e.ID)
 	}
 	return ids
-}
-
-// counter only counts the waiting messages, as SQS does.
-type counter struct{ client }
-
-func (c counter) Lag(ctx context.Context, topic, group string) (int64, error) {
-	return c.p.world.broker.Lag(ctx, topic, group)
 }
 
 // peeker shows the waiting messages, as Kafka does.
@@ -202,7 +197,7 @@ func (w *world) repair(lacks map[string]model.Lacks) {
 		w.disturbf("a repair copies events that are on their way")
 		fact := model.Comparison{Begin: w.now()}
 		var r *verify.Report
-		r, err = verify.Repair(w.ctx, w.compared(peeker{client{w.process(0)}}), verify.Options{}, verify.Order{By: operatorName, Why: "simulation"})
+		r, err = verify.Repair(w.ctx, w.compared(), verify.Options{}, verify.Order{By: operatorName, Why: "simulation"})
 		if r != nil && lacks != nil {
 			w.noteReport(fact, r, lacks)
 		}
