@@ -38,6 +38,7 @@ func Check(h *History) []Violation {
 	c.schedules()
 	c.comparisons()
 	c.traces()
+	c.ages()
 	c.inOrder()
 	c.workEnds()
 	c.shutdowns()

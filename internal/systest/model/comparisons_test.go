@@ -117,3 +117,13 @@ func TestATraceAgreesWithEffectsAndRecords(t *testing.T) {
 		"dead as applied": {all(dead, says("applied")), wrong},
 	})
 }
+
+func TestAnAgeIsRealOrUnknown(t *testing.T) {
+	t.Parallel()
+	tells := func(told Time) change { return func(h *History) { h.Ages = []Age{{Told: told, Real: 213}} } }
+	checkCases(t, map[string]ruleCase{
+		"real":    {tells(213), ""},
+		"unknown": {tells(-1), ""},
+		"a guess": {tells(9), "status tells too small an age"},
+	})
+}

@@ -27,6 +27,7 @@ type History struct {
 	Shutdowns    []Shutdown
 	Comparisons  []Comparison
 	Traces       []Trace
+	Ages         []Age
 	Restores     []Restore
 	SecondTries  []SecondTry
 	// Lost has the ids of events that the broker has lost, and that an operator has then repaired.

@@ -59,3 +59,16 @@ func TestHandlersOnThePoolOfPgxAreCancelledInStatements(t *testing.T) {
 		t.Errorf("no handler was cancelled in seed %d: choose another seed", n)
 	}
 }
+
+func TestARepairOnAnOpaqueBrokerKeepsThePromises(t *testing.T) {
+	t.Parallel()
+	const others, n = "sagas,swap,producer-restore,inbox-retention,outbox-retention,decoders,outages", 13
+	plan := simulation.Plans(strings.Split(others, ",")...).Example(n)
+	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
+	if found := model.Check(h); len(found) > 0 {
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=%s", report(h, found), plan, n, others)
+	}
+	if !plan.HasAll("opaque-broker") || len(h.Restores) == 0 || len(h.Lost) == 0 || len(h.Ages) == 0 {
+		t.Errorf("seed %d has no restore, loss or age on an opaque broker: choose another seed", n)
+	}
+}

@@ -45,7 +45,13 @@ func (p *Plan) certain() bool {
 // comparison runs beside the next steps. It pauses after each page, so that events move on meanwhile.
 type comparison struct{ Pause time.Duration }
 
-func (s comparison) run(w *world) { w.comparing.Go(func() { w.compare(s.Pause, false) }) }
+func (s comparison) run(w *world) {
+	w.comparing.Go(func() {
+		await.Work(s.Pause)
+		w.readAges()
+	})
+	w.comparing.Go(func() { w.compare(s.Pause, false) })
+}
 
 func (w *world) compareAtEnd() {
 	if w.plan.has("verify") {

@@ -1,0 +1,65 @@
+package simulation
+
+import (
+	"context"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/ops/status"
+	"github.com/seambus/seambus/internal/systest/model"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
+)
+
+// Inspect tells no age. Its count is too high for every second number.
+func (c opaque) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
+	n, err := c.p.world.broker.Lag(ctx, topic, group)
+	if n == 0 {
+		return transport.GroupState{Members: -1}, err
+	}
+	return transport.GroupState{Lag: n + n%2, Oldest: -1, Members: -1}, err
+}
+
+// readAges notes the ages that `seambus status` gives on an opaque broker, beside the real ones. Without
+// virtual time, the clocks of database and test differ.
+func (w *world) readAges() {
+	if !w.plan.has("opaque-broker") || !w.virtual || !w.plan.certain() {
+		return
+	}
+	begin, at := time.Now(), w.now()
+	r := status.NewWatcher([]status.Service{{
+		Name:     "all",
+		Outboxes: []status.OutboxSource{{Open: func(context.Context) (*outbox.Operator, error) { return w.operator, nil }}},
+		Inbox:    func(context.Context) (*inbox.Inbox, error) { return w.inbox, nil },
+		Broker:   opaque{client{w.process(0)}},
+	}}).Look(w.quiet)
+
+	// An event that still waits after the reading has waited during all of it.
+	rows, err := w.operator.Rows(w.quiet, outbox.Filter{State: outbox.StatePublished, Limit: all})
+	var inboxes model.State
+	if !w.ok("list events", err) || !w.ok("read the inbox", w.observeInbox(&inboxes)) {
+		return
+	}
+	has := map[model.Place]bool{}
+	for _, record := range inboxes.Records {
+		has[model.Place{Group: record.Group, ID: record.ID}] = true
+	}
+	waited := map[string]time.Duration{}
+	for i := range rows {
+		waited[rows[i].ID] = begin.Sub(rows[i].Published)
+	}
+	for _, g := range r.Groups {
+		if w.topics[g.Topic] == nil || g.Group == w.plan.newcomer.Name { // a snapshot may contain its events
+			continue
+		}
+		fact := model.Age{At: at, Group: g.Group, Topic: g.Topic, Told: g.Oldest}
+		w.ok("peek", w.broker.Peek(w.quiet, g.Topic, g.Group, func(msg *message.Message) {
+			if !has[model.Place{Group: g.Group, ID: msg.UUID}] {
+				fact.Real = max(fact.Real, waited[msg.UUID])
+			}
+		}))
+		w.note(func(h *model.History) { h.Ages = append(h.Ages, fact) })
+	}
+}
