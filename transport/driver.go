@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"log/slog"
+	"slices"
 )
 
 // Driver adds a kind of transport to package config. It returns new settings with all defaults,
@@ -69,6 +70,19 @@ type Needs struct {
 	// Warn reports to the operator what Examine has found that does not prevent the use, but needs
 	// attention. It may be nil.
 	Warn func(text string)
+	// Changed reports to the operator what a [Creator] has done, for example `created topic "orders"`.
+	// It may be nil.
+	Changed func(text string)
+}
+
+// Topics returns the topics of Subscriptions, Publishes and DeadLetters, sorted and each once.
+func (n Needs) Topics() []string {
+	topics := slices.Concat(n.Publishes, n.DeadLetters)
+	for _, sub := range n.Subscriptions {
+		topics = append(topics, sub.Topic)
+	}
+	slices.Sort(topics)
+	return slices.Compact(topics)
 }
 
 // Subscription is a topic and a group that handles it.
@@ -107,6 +121,18 @@ type Examiner interface {
 	// that would not be created, missing permissions, and limits. It must not create or change
 	// anything and must leave nothing running. It must return when ctx ends.
 	Examine(ctx context.Context, needs Needs) error
+}
+
+// Creator may be implemented by [Settings] that can prepare the broker for a program before it runs.
+// `seambus create` uses it.
+type Creator interface {
+	// CreateMissing creates the topics, queues and subscriptions of needs and of the settings that do
+	// not exist, also if the settings do not let the program create them. It must not publish or
+	// receive a message, and must not move the position of a group. It reports each change to
+	// needs.Changed, and each part that now exists to needs.Found; these and needs.Warn must not be
+	// nil. It returns all errors, joined by errors.Join. It must leave nothing running, and must return
+	// when ctx ends.
+	CreateMissing(ctx context.Context, needs Needs) error
 }
 
 // SettingError names an invalid setting and says what to do.

@@ -98,7 +98,7 @@ func newRoot(own ...transport.Driver) *cobra.Command {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	})
 	root.AddCommand(statusCommand(own), migrateCommand(), backfillCommand(), deadLetterCommand(), waitingCommand(), inboxCommand(), logCommand(), outboxCommand(), drillCommand(own), metricsCommand(own), relayCommand(own),
-		bridgeCommand(), checkCommand(own), describeCommand(own), traceCommand(), consoleCommand(own), contractCommand(), verifyCommand(own), swapCommand(own), eraseCommand(own), versionCommand())
+		bridgeCommand(), checkCommand(own), createCommand(own), describeCommand(own), traceCommand(), consoleCommand(own), contractCommand(), verifyCommand(own), swapCommand(own), eraseCommand(own), versionCommand())
 	for _, group := range root.Commands() {
 		if group.HasSubCommands() {
 			group.Example = examplesOf(group)

@@ -89,6 +89,7 @@ func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 	}
 	cfg := s.config(WithLogger(needs.Logger), WithRequiredTopics(needs.Publishes...), WithRequiredTopics(needs.DeadLetters...))
 	cfg.found = needs.Found
+	cfg.changed = needs.Changed
 	if needs.ReadOnly {
 		cfg.Create, cfg.RequiredTopics = nil, nil
 	}

@@ -169,6 +169,9 @@ func (t *Transport) createTopic(ctx context.Context, name string) error {
 	if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
 		return fmt.Errorf("create: %w %s", err, resp.ErrMessage)
 	}
+	if err == nil && t.cfg.changed != nil {
+		t.cfg.changed(fmt.Sprintf("created topic %q", name))
+	}
 	return nil
 }
 

@@ -32,6 +32,13 @@ func (s *Settings) Open(context.Context, transport.Needs) (transport.Transport, 
 	return New(s.options()...), nil
 }
 
+// CreateMissing creates nothing, because the broker exists only while its process runs. See
+// [transport.Creator].
+func (*Settings) CreateMissing(_ context.Context, needs transport.Needs) error {
+	needs.Found("memory runs in the service's own process, so there is nothing to create")
+	return nil
+}
+
 func (s *Settings) options() []Option {
 	opts := []Option{WithPartitions(s.Partitions), WithLease(s.Lease), WithBuffer(s.Buffer)}
 	if s.DedupWindow != nil {

@@ -186,6 +186,6 @@ func (t *Transport) bucket(ctx context.Context, name string, create *StreamSetti
 	}
 	return ensure(ctx, "bucket "+name, find, func(ctx context.Context) error {
 		_, err := t.js.CreateKeyValue(ctx, config)
-		return err
+		return t.created("bucket "+name, err)
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -24,12 +23,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 		return errors.Join(fmt.Errorf("read the limits of the account: %w", t.explain(err)), t.Close())
 	}
 	e := &exam{t: t, create: s.Create, needs: needs, account: account}
-	topics := slices.Concat(needs.Publishes, needs.DeadLetters)
-	for _, sub := range needs.Subscriptions {
-		topics = append(topics, sub.Topic)
-	}
-	slices.Sort(topics)
-	for _, topic := range slices.Compact(topics) {
+	for _, topic := range needs.Topics() {
 		e.topic(ctx, topic)
 	}
 	if len(needs.Subscriptions) > 0 {

@@ -106,9 +106,10 @@ func (t *Transport) ensureStream(ctx context.Context, topic string) (*stream, er
 		return t.stream(ctx, topic)
 	}
 	find := func(ctx context.Context) (*stream, error) { return t.findStream(ctx, topic) }
-	return ensure(ctx, "stream "+t.settings.streamName(topic), find, func(ctx context.Context) error {
+	what := "stream " + t.settings.streamName(topic)
+	return ensure(ctx, what, find, func(ctx context.Context) error {
 		_, err := t.js.CreateStream(ctx, t.settings.streamConfig(topic, t.settings.Create))
-		return err
+		return t.created(what, err)
 	})
 }
 

@@ -35,6 +35,7 @@ import (
 type Transport struct {
 	settings Settings
 	log      *slog.Logger
+	changed  func(text string) // see transport.Needs; may be nil
 	conn     *natsgo.Conn
 	js       jetstream.JetStream
 	engine   *delivery.Engine

@@ -70,14 +70,19 @@ func (s *Settings) examineDelivery(ctx context.Context, t *Transport, tg topicGr
 	if q == nil {
 		return nil // reported already, or the program creates it
 	}
-	arn, text := cmp.Or(s.TopicARNs[tg.topic], t.arns[tg.topic]), q.attrs["Policy"]
+	arn, text := t.knownARN(tg.topic), q.attrs["Policy"]
 	if s.changesPolicy(q) {
 		merged, _ := mergePolicy(text, q.arn, arn) // subscribeTo has returned the error
 		text = cmp.Or(merged, text)
 	} else if arn == "" && s.Create {
 		t.cfg.unknown(fmt.Sprintf("it is unknown whether the policy of queue %q lets SNS deliver: check again when the SNS topic exists", q.name))
 	}
-	wrong, unknown := t.obstacles(ctx, q, arn, text)
+	return t.deliverable(ctx, q, arn, text)
+}
+
+// deliverable returns the obstacles between an SNS topic and a queue, and reports what it cannot judge.
+func (t *Transport) deliverable(ctx context.Context, q *queue, arn, policyText string) error {
+	wrong, unknown := t.obstacles(ctx, q, arn, policyText)
 	for _, text := range unknown {
 		t.cfg.unknown(text)
 	}

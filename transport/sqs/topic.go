@@ -62,10 +62,7 @@ func inRegionOf(arn string) func(*awssns.Options) {
 // topicARN finds the SNS topic of a topic. It creates a missing one if that is configured. The
 // caller must have the lock of resolve.
 func (t *Transport) topicARN(ctx context.Context, topic string) (string, error) {
-	t.mu.Lock()
-	arn := cmp.Or(t.cfg.TopicARNs[topic], t.arns[topic])
-	t.mu.Unlock()
-	if arn != "" {
+	if arn := t.knownARN(topic); arn != "" {
 		return arn, nil
 	}
 	name := t.cfg.Prefix + topic + ".fifo"
@@ -80,6 +77,13 @@ func (t *Transport) topicARN(ctx context.Context, topic string) (string, error) 
 	defer t.mu.Unlock()
 	t.arns[topic] = arn
 	return arn, nil
+}
+
+// knownARN returns the ARN of a topic's SNS topic, or "" if the transport has not found it yet.
+func (t *Transport) knownARN(topic string) string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return cmp.Or(t.cfg.TopicARNs[topic], t.arns[topic])
 }
 
 func (t *Transport) findTopic(ctx context.Context, name string) (string, error) {
@@ -109,6 +113,7 @@ func (t *Transport) createTopic(ctx context.Context, name string) (string, error
 	if err != nil {
 		return "", fmt.Errorf("create SNS topic %q: %w", name, ofCall(err))
 	}
+	t.cfg.reportChange("created SNS topic %s", name)
 	return aws.ToString(out.TopicArn), nil
 }
 

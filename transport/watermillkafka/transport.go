@@ -1,6 +1,7 @@
 package watermillkafka
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -43,9 +44,27 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", scheme, err)
 	}
-	return errors.Join(wmdriver.Examine(ctx, needs, s.Create != nil, func(ctx context.Context, topic string) error {
-		return within(ctx, func() error { return c.find(s.topic(topic)) })
-	}), c.Close())
+	return errors.Join(wmdriver.Examine(ctx, needs, s.Create != nil, c.lookUp), c.Close())
+}
+
+// CreateMissing creates the topics of needs. If Create is nil, they get the broker's defaults. See
+// [transport.Creator].
+func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) error {
+	c, err := s.open(ctx, needs)
+	if err != nil {
+		return fmt.Errorf("%s: %w", scheme, err)
+	}
+	c.settings.Create = cmp.Or(s.Create, new(TopicSettings))
+	create := func(ctx context.Context, topic string) error {
+		return within(ctx, func() error { return c.create(s.topic(topic)) })
+	}
+	return errors.Join(wmdriver.Create(ctx, needs, s.describe, c.lookUp, create), c.Close())
+}
+
+func (s *Settings) describe(topic string) string { return fmt.Sprintf("topic %q", s.topic(topic)) }
+
+func (c *cluster) lookUp(ctx context.Context, topic string) error {
+	return within(ctx, func() error { return c.find(c.settings.topic(topic)) })
 }
 
 func (s *Settings) open(ctx context.Context, needs transport.Needs) (*cluster, error) {

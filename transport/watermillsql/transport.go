@@ -48,9 +48,26 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", scheme, err)
 	}
-	return errors.Join(wmdriver.Examine(ctx, needs, s.Create, func(ctx context.Context, topic string) error {
-		return d.find(ctx, s.topic(topic))
-	}), d.Close())
+	return errors.Join(wmdriver.Examine(ctx, needs, s.Create, d.lookUp), d.Close())
+}
+
+// CreateMissing creates the tables of the topics of needs; see [transport.Creator].
+func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) error {
+	d, err := s.open(ctx, needs)
+	if err != nil {
+		return fmt.Errorf("%s: %w", scheme, err)
+	}
+	d.settings.Create = true
+	create := func(ctx context.Context, topic string) error { return d.create(ctx, s.topic(topic)) }
+	return errors.Join(wmdriver.Create(ctx, needs, s.describe, d.lookUp, create), d.Close())
+}
+
+func (s *Settings) describe(topic string) string {
+	return fmt.Sprintf("the pair of tables of topic %q", s.topic(topic))
+}
+
+func (d *database) lookUp(ctx context.Context, topic string) error {
+	return d.find(ctx, d.settings.topic(topic))
 }
 
 var errSQLite = errors.New("the database is SQLite: use PostgreSQL, MySQL or MariaDB, or the transport sql")

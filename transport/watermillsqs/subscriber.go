@@ -40,7 +40,11 @@ type subscriber struct {
 // receipt identifies one delivery of a message.
 type receipt struct{ queueURL, handle *string }
 
-func (q *queues) subscriber(_ string, log watermill.LoggerAdapter) (_ message.Subscriber, err error) {
+func (q *queues) subscriber(_ string, log watermill.LoggerAdapter) (message.Subscriber, error) {
+	return q.newSubscriber(log)
+}
+
+func (q *queues) newSubscriber(log watermill.LoggerAdapter) (_ *subscriber, err error) {
 	s := &subscriber{queues: q, log: log, lease: q.settings.Lease.Truncate(time.Second)}
 	options := append(q.options(), awssqs.WithAPIOptions(s.refuseLateReceives))
 	s.inner, err = wmsqs.NewSubscriber(wmsqs.SubscriberConfig{

@@ -44,10 +44,30 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", scheme, err)
 	}
-	return errors.Join(wmdriver.Examine(ctx, needs, s.Create, func(ctx context.Context, topic string) error {
-		_, err := q.find(ctx, s.queue(topic))
-		return err
-	}), q.Close())
+	return errors.Join(wmdriver.Examine(ctx, needs, s.Create, q.lookUp), q.Close())
+}
+
+// CreateMissing creates the queues of needs; see [transport.Creator].
+func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) error {
+	q, err := s.open(ctx, needs)
+	if err != nil {
+		return fmt.Errorf("%s: %w", scheme, err)
+	}
+	sub, err := q.newSubscriber(watermill.NopLogger{})
+	if err != nil {
+		return errors.Join(fmt.Errorf("%s: %w", scheme, err), q.Close())
+	}
+	create := func(ctx context.Context, topic string) error {
+		return sub.inner.SubscribeInitializeWithContext(ctx, s.queue(topic))
+	}
+	return errors.Join(wmdriver.Create(ctx, needs, s.describe, q.lookUp, create), sub.inner.Close(), q.Close())
+}
+
+func (s *Settings) describe(topic string) string { return "queue " + s.queue(topic) }
+
+func (q *queues) lookUp(ctx context.Context, topic string) error {
+	_, err := q.find(ctx, q.settings.queue(topic))
+	return err
 }
 
 func (s *Settings) open(ctx context.Context, needs transport.Needs) (*queues, error) {

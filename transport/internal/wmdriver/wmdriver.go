@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -59,19 +58,33 @@ var ErrMissing = errors.New("does not exist: create it, or set create")
 
 // Examine calls find for each topic of needs. If create is true, [ErrMissing] is not a problem.
 func Examine(ctx context.Context, needs transport.Needs, create bool, find func(ctx context.Context, topic string) error) error {
-	topics := slices.Concat(needs.Publishes, needs.DeadLetters)
-	for _, sub := range needs.Subscriptions {
-		topics = append(topics, sub.Topic)
-	}
-	slices.Sort(topics)
 	var errs []error
-	for _, topic := range slices.Compact(topics) {
+	for _, topic := range needs.Topics() {
 		if err := find(ctx, topic); !create || !errors.Is(err, ErrMissing) {
 			errs = append(errs, err)
 		}
 	}
 	if needs.Warn != nil {
 		needs.Warn("rights and size limits on the broker are unknown: this transport checks only that the topics exist")
+	}
+	return errors.Join(errs...)
+}
+
+// Create calls create for each topic of needs for which find returns [ErrMissing]. describe returns
+// what the topic is on the broker.
+func Create(ctx context.Context, needs transport.Needs, describe func(topic string) string, find, create func(ctx context.Context, topic string) error) error {
+	var errs []error
+	for _, topic := range needs.Topics() {
+		err := find(ctx, topic)
+		if errors.Is(err, ErrMissing) {
+			if err = create(ctx, topic); err == nil {
+				needs.Changed("created " + describe(topic))
+			}
+		}
+		if err == nil {
+			needs.Found(describe(topic) + " exists")
+		}
+		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
 }

@@ -1,0 +1,117 @@
+package cli
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/transport"
+)
+
+// billingFile writes the file of a service that handles orders and has no inbox.
+func billingFile(t *testing.T, rest string) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "billing.yaml")
+	succeeds(t, os.WriteFile(file, []byte("version: 1\nsubscriptions: {orders/billing: {}}\n"+rest+"\n"), 0o600))
+	return file
+}
+
+// printsAll runs a command, and checks its exit code and its output.
+func printsAll(t *testing.T, wantCode int, args []string, wants ...string) string {
+	t.Helper()
+	var out strings.Builder
+	code := run(t.Context(), args, &out, &out)
+	for _, want := range wants {
+		if code != wantCode || !strings.Contains(out.String(), want) {
+			t.Fatalf("%v: exit code %d, want %d and %q in\n%s", args, code, wantCode, want, &out)
+		}
+	}
+	return out.String()
+}
+
+// A file without the key create works after the command. Another run changes nothing, and the group
+// still gets the event that waits for it.
+func TestCreatePreparesEachBroker(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "test")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
+	const onSQS = "://eu-west-1?endpoint=${env:SEAMBUS_SQS_ENDPOINT}&long_poll=1s&prefix=PREFIX"
+	for name, c := range map[string]struct{ server, url, created string }{
+		"sql":             {"", "sql://main", "created group billing of topic orders"},
+		"kafka":           {"SEAMBUS_KAFKA_BROKERS", "kafka://${env:SEAMBUS_KAFKA_BROKERS}?prefix=PREFIX", `created topic "PREFIXorders"`},
+		"nats":            {"SEAMBUS_NATS_SERVERS", "nats://${env:SEAMBUS_NATS_SERVERS}?prefix=PREFIX", "created stream seambus_PREFIXorders\n"},
+		"sqs":             {"SEAMBUS_SQS_ENDPOINT", "sqs" + onSQS, "created queue PREFIXorders_billing.fifo"},
+		"sns":             {"SEAMBUS_SQS_ENDPOINT", "sqs" + onSQS + "&fanout=sns", "subscribed queue PREFIXorders_billing.fifo"},
+		"watermill-kafka": {"SEAMBUS_KAFKA_BROKERS", "watermill-kafka://${env:SEAMBUS_KAFKA_BROKERS}?prefix=PREFIX", `created topic "PREFIXorders"`},
+		"watermill-sqs":   {"SEAMBUS_SQS_ENDPOINT", "watermill-sqs" + onSQS, "created queue PREFIXorders.fifo"},
+		"watermill-sql":   {"", "watermill-sql://main", `created the pair of tables of topic "orders"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if c.server != "" {
+				testlevel.Server(t, c.server)
+			}
+			url := "sqlite://" + filepath.Join(t.TempDir(), "main.db")
+			if name == "watermill-sql" {
+				t.Setenv("BILLING_URL", dialecttest.Postgres(t).DSN)
+				url = "${env:BILLING_URL}"
+			}
+			own := strings.NewReplacer("PREFIX", fmt.Sprintf("c%x-", rand.Uint64()))
+			file := billingFile(t, fmt.Sprintf("transport: %q\ndatabases: {main: {url: %q}}", own.Replace(c.url), url))
+			create := []string{"create", "--config", file}
+			printsAll(t, exitOK, create, own.Replace(c.created), "orders_billing_dead")
+
+			cfg, err := (&configFlags{file: file}).load()
+			succeeds(t, err)
+			stack, err := config.Open(t.Context(), cfg)
+			succeeds(t, err)
+			defer stack.Close()
+			waiting := &event.Envelope{ID: "o1", Source: "shop", Type: "order.placed", PartitionKey: "1", Data: []byte("{}")}
+			succeeds(t, stack.Transport().Publisher().Publish("orders", waiting.Message()))
+			printsAll(t, exitOK, create, "billing.yaml: 0 changes\n")
+
+			sub, err := stack.Transport().Subscriber(transport.SubscriberConfig{Group: "billing"})
+			succeeds(t, err)
+			messages, err := sub.Subscribe(t.Context(), "orders")
+			succeeds(t, err)
+			msg := await.Receive(t, "the event that has waited", messages)
+			if msg.Ack(); msg.UUID != "o1" {
+				t.Errorf("got %s, want o1", msg.UUID)
+			}
+		})
+	}
+}
+
+func TestCreateSaysWhatItCouldNotDo(t *testing.T) {
+	t.Parallel()
+	printsAll(t, exitOK, []string{"create", "--config", billingFile(t, "transport: memory")}, "there is nothing to create", "0 changes")
+	printsAll(t, exitUsage, []string{"create"}, "--config FILE is required")
+
+	db := filepath.Join(t.TempDir(), "main.db")
+	onSQL := "transport: sql://main\ndatabases: {main: {url: \"sqlite://" + db + "\"}}"
+	good := billingFile(t, onSQL)
+	printsAll(t, exitUsage, []string{"create", "--config", good, "--config", billingFile(t, "transport: memroy")}, "memroy")
+	if _, err := os.Stat(db); err == nil {
+		t.Error("wrong usage has created the database")
+	}
+
+	var out strings.Builder
+	code := run(t.Context(), []string{"create", "--config", billingFile(t, "transport: pigeon://roof"), "--config", good}, &out, &out,
+		func() transport.Settings { return new(pigeon) })
+	for _, want := range []string{"the driver of pigeon cannot create", "0 changes, not complete", "migrated the tables", "created topic orders\n"} {
+		if code != exitFailed || !strings.Contains(out.String(), want) {
+			t.Errorf("exit code %d, want %q in\n%s", code, want, &out)
+		}
+	}
+
+	producer := filepath.Join(t.TempDir(), "shop.yaml")
+	succeeds(t, os.WriteFile(producer, []byte("version: 1\n"+onSQL), 0o600))
+	printsAll(t, exitOK, []string{"create", "--config", producer}, "no topic is named")
+	printsAll(t, exitOK, []string{"create", "--config", producer, "--set", "topics.stock.transport=sql"}, "created topic stock")
+}

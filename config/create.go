@@ -1,0 +1,80 @@
+package config
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/transport"
+)
+
+// Create creates the missing topics, queues and subscriptions that a configuration names, on all its
+// brokers. It does so also if the transport's settings have no key create. It receives no message and
+// moves no group's position, so services may run meanwhile. Pass the same drivers as to [Open].
+//
+// Create returns all problems together in an [Error], and also then what it has changed. A transport
+// whose settings are not a [transport.Creator] is a problem. Create returns when ctx ends.
+func Create(ctx context.Context, cfg *Config, drivers ...transport.Driver) (Findings, error) {
+	c, err := cfg.reread(drivers)
+	if err != nil {
+		return Findings{}, err
+	}
+	x := &examination{config: c, pools: c.in().databases}
+	for _, b := range c.brokers() {
+		x.wrong(x.create(ctx, b), b.path...)
+	}
+	if len(x.problems) > 0 {
+		return x.found, sorted(c.in().name, x.problems)
+	}
+	if len(x.found.Seen) == 0 {
+		x.warn("no topic is named, so nothing was created", "list the subscriptions, or add the files of the consumers", "transport")
+	}
+	return x.found, nil
+}
+
+// create creates what the configuration needs on one broker.
+func (x *examination) create(ctx context.Context, b broker) error {
+	creator, ok := b.Settings.(transport.Creator)
+	if !ok {
+		return fmt.Errorf("the driver of %s cannot create topics or queues: use the broker's own tools", b.Settings.Scheme())
+	}
+	needs := x.config.needsOf(b)
+	for _, topic := range slices.Sorted(maps.Keys(x.config.Topics)) {
+		if swap.Route(x.config.Route(topic)).Uses(b.name) {
+			needs.Publishes = append(needs.Publishes, topic)
+		}
+	}
+	needs.Found = func(text string) { x.fine(text, b.path...) }
+	needs.Warn = func(text string) { x.warn(text, "", b.path...) }
+	needs.Changed = func(text string) {
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		x.found.Changed = append(x.found.Changed, Seen{Key: strings.Join(b.path, "."), Text: text})
+	}
+	var opened []*sql.DB
+	needs.Database = func(name string) (*sql.DB, error) {
+		name = x.config.database(name)
+		if db := x.pools[name]; db != nil {
+			return db, nil
+		}
+		settings, ok := x.config.Databases[name]
+		if !ok {
+			return nil, fmt.Errorf("database %.60q is not configured", name)
+		}
+		db, err := settings.open(ctx)
+		if err == nil {
+			opened = append(opened, db)
+		}
+		return db, err
+	}
+	defer func() {
+		for _, db := range opened {
+			_ = db.Close() // the error does not matter, because all changes are committed
+		}
+	}()
+	return creator.CreateMissing(ctx, needs)
+}

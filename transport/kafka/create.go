@@ -1,0 +1,39 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/seambus/seambus/transport"
+)
+
+var _ transport.Creator = (*Settings)(nil)
+
+// CreateMissing creates the topics of needs and RequiredTopics. If Create is nil, they get the
+// broker's defaults. Groups need no creation, because a new group starts at the earliest record. See
+// [transport.Creator].
+func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) error {
+	settings := *s
+	settings.Create = cmp.Or(s.Create, new(TopicSettings))
+	settings.RequiredTopics = nil // Open would require the right to write
+	opened, err := settings.Open(ctx, transport.Needs{Logger: needs.Logger, Changed: needs.Changed})
+	if err != nil {
+		return err
+	}
+	t, _ := opened.(*Transport) // Open always returns this type
+	needs.Publishes = slices.Concat(needs.Publishes, s.RequiredTopics)
+	var errs []error
+	for _, topic := range needs.Topics() {
+		name := s.names().Topic(topic)
+		info, err := t.topic(ctx, name)
+		if err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		needs.Found(fmt.Sprintf("topic %q exists (partitions: %d)", name, info.partitions))
+	}
+	return errors.Join(append(errs, t.Close())...)
+}

@@ -1,0 +1,79 @@
+package sqs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/seambus/seambus/transport"
+)
+
+var _ transport.Creator = (*Settings)(nil)
+
+// CreateMissing creates the queues, SNS topics and subscriptions of needs, and the destinations of
+// the topics in Queues and FanoutTopics. It lets SNS deliver to the queues. With Alter it also corrects
+// what exists. A missing external queue is an error. See [transport.Creator].
+func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) error {
+	settings := *s
+	settings.Create = true
+	needs.Relays = false // nothing is published here, so an outbox needs no queue
+	opened, err := settings.Open(ctx, needs)
+	if err != nil {
+		return err
+	}
+	t, _ := opened.(*Transport) // Open always returns this type
+	t.cfg.changed = needs.Changed
+	t.cfg.unknown = needs.Warn
+	var errs []error
+	for _, sub := range needs.Subscriptions {
+		tg := topicGroup{sub.Topic, sub.Group}
+		q, err := t.subscribeTo(ctx, tg)
+		if err == nil && t.cfg.fansOut(tg.topic) {
+			err = t.deliverable(ctx, q, t.knownARN(tg.topic), q.attrs["Policy"])
+		}
+		if err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		needs.Found(t.Locate(sub.Topic, sub.Group) + " exists")
+	}
+	for _, topic := range s.otherTopics(needs) {
+		if _, err := t.sender(ctx, topic); err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		needs.Found(t.cfg.destination(topic) + " exists")
+	}
+	return errors.Join(append(errs, t.Close())...)
+}
+
+// otherTopics returns the topics of needs and of the settings that needs does not subscribe to.
+func (s *Settings) otherTopics(needs transport.Needs) []string {
+	needs.Publishes = slices.Concat(needs.Publishes, s.FanoutTopics, slices.Collect(maps.Keys(s.TopicARNs)))
+	for name := range s.Queues {
+		topic, _, _ := strings.Cut(name, "/")
+		needs.Publishes = append(needs.Publishes, topic)
+	}
+	return slices.DeleteFunc(needs.Topics(), func(topic string) bool {
+		return slices.ContainsFunc(needs.Subscriptions, func(sub transport.Subscription) bool { return sub.Topic == topic })
+	})
+}
+
+// destination names the SNS topic or the queue that a topic is published to.
+func (c *config) destination(topic string) string {
+	if c.fansOut(topic) {
+		return "SNS topic " + c.snsName(topic)
+	}
+	group, _ := c.groupOf(topic) // the caller has found the queue
+	return c.locate(topic, group)
+}
+
+// reportChange tells CreateMissing what the transport has done.
+func (c *config) reportChange(format string, args ...any) {
+	if c.changed != nil {
+		c.changed(fmt.Sprintf(format, args...))
+	}
+}
