@@ -70,6 +70,9 @@ type Needs struct {
 	// Warn reports to the operator what Examine has found that does not prevent the use, but needs
 	// attention. It may be nil.
 	Warn func(text string)
+	// Missing reports to the operator a topic or queue that Examine has not found, and that the
+	// program would create. what names it, for example `topic "orders"`. It may be nil.
+	Missing func(what string)
 	// Changed reports to the operator what a [Creator] has done, for example `created topic "orders"`.
 	// It may be nil.
 	Changed func(text string)
@@ -118,8 +121,9 @@ type Promiser interface {
 type Examiner interface {
 	// Examine connects and returns all problems that would prevent the use described in needs,
 	// joined by errors.Join. Examples are a broker that does not answer, missing topics or queues
-	// that would not be created, missing permissions, and limits. It must not create or change
-	// anything and must leave nothing running. It must return when ctx ends.
+	// that would not be created, missing permissions, and limits. It reports what the program
+	// would create to needs.Missing. It must not create or change anything and must leave nothing
+	// running. It must return when ctx ends.
 	Examine(ctx context.Context, needs Needs) error
 }
 

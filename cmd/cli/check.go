@@ -30,8 +30,10 @@ func checkCommand(own ownDrivers) *cobra.Command {
 		Long: `Reads a configuration as a service would, with the same environment variables, and checks it: Do databases and broker answer? Are the
 tables migrated? Do topics and queues exist? Are the rights on them sufficient, and the limits of the servers high enough? Are ids kept
 for as long as the broker may deliver an event again? The command prints all problems at once, each with file, line and remedy. It never
-prints secrets. It cannot check the topics to which a program publishes, because only the program knows them. The program checks them
-when it starts.
+prints secrets. It cannot check the topics to which a program publishes, or that the program has a handler for each subscription, because
+only the program knows these. The program checks them when it starts.
+
+A missing topic or queue that the service may create is a warning, because it is normal before the first start.
 
 Warnings do not prevent the start. For example, a variable that begins with SEAMBUS_ and sets no key may belong to the program, and a group
 of the transport sql that no process runs may belong to a service that starts next.

@@ -38,20 +38,31 @@ func printsAll(t *testing.T, wantCode int, args []string, wants ...string) strin
 }
 
 // A file without the key create works after the command. Another run changes nothing, and the group
-// still gets the event that waits for it.
+// still gets the event that waits for it. Before the command, check names what is missing, and passes
+// if the service may create it.
 func TestCreatePreparesEachBroker(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "test")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
+	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	const onSQS = "://eu-west-1?endpoint=${env:SEAMBUS_SQS_ENDPOINT}&long_poll=1s&prefix=PREFIX"
-	for name, c := range map[string]struct{ server, url, created string }{
-		"sql":             {"", "sql://main", "created group billing of topic orders"},
-		"kafka":           {"SEAMBUS_KAFKA_BROKERS", "kafka://${env:SEAMBUS_KAFKA_BROKERS}?prefix=PREFIX", `created topic "PREFIXorders"`},
-		"nats":            {"SEAMBUS_NATS_SERVERS", "nats://${env:SEAMBUS_NATS_SERVERS}?prefix=PREFIX", "created stream seambus_PREFIXorders\n"},
-		"sqs":             {"SEAMBUS_SQS_ENDPOINT", "sqs" + onSQS, "created queue PREFIXorders_billing.fifo"},
-		"sns":             {"SEAMBUS_SQS_ENDPOINT", "sqs" + onSQS + "&fanout=sns", "subscribed queue PREFIXorders_billing.fifo"},
-		"watermill-kafka": {"SEAMBUS_KAFKA_BROKERS", "watermill-kafka://${env:SEAMBUS_KAFKA_BROKERS}?prefix=PREFIX", `created topic "PREFIXorders"`},
-		"watermill-sqs":   {"SEAMBUS_SQS_ENDPOINT", "watermill-sqs" + onSQS, "created queue PREFIXorders.fifo"},
-		"watermill-sql":   {"", "watermill-sql://main", `created the pair of tables of topic "orders"`},
+	const onKafka = "://${env:SEAMBUS_KAFKA_BROKERS}?prefix=PREFIX"
+	for name, c := range map[string]struct{ server, url, created, mayCreate, missing string }{
+		"sql":   {url: "sql://main", created: "created group billing of topic orders"},
+		"kafka": {"SEAMBUS_KAFKA_BROKERS", "kafka" + onKafka, `created topic "PREFIXorders"`, "kafka.create.partitions=1", `topic "PREFIXorders"`},
+		"nats": {
+			"SEAMBUS_NATS_SERVERS", "nats://${env:SEAMBUS_NATS_SERVERS}?prefix=PREFIX", "created stream seambus_PREFIXorders\n",
+			"nats.create.partitions=1", "stream seambus_PREFIXorders",
+		},
+		"sqs": {"SEAMBUS_SQS_ENDPOINT", "sqs" + onSQS, "created queue PREFIXorders_billing.fifo", "sqs.create=true", `queue "PREFIXorders_billing.fifo"`},
+		"sns": {
+			"SEAMBUS_SQS_ENDPOINT", "sqs" + onSQS + "&fanout=sns", "subscribed queue PREFIXorders_billing.fifo",
+			"sqs.create=true", `queue "PREFIXorders_billing.fifo"`,
+		},
+		"watermill-kafka": {
+			"SEAMBUS_KAFKA_BROKERS", "watermill-kafka" + onKafka, `created topic "PREFIXorders"`, "watermill-kafka.create.partitions=1", `topic "PREFIXorders"`,
+		},
+		"watermill-sqs": {"SEAMBUS_SQS_ENDPOINT", "watermill-sqs" + onSQS, "created queue PREFIXorders.fifo", "watermill-sqs.create=true", "queue PREFIXorders.fifo"},
+		"watermill-sql": {"", "watermill-sql://main", `created the pair of tables of topic "orders"`, "watermill-sql.create=true", `tables of topic "orders"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c.server != "" {
@@ -65,7 +76,16 @@ func TestCreatePreparesEachBroker(t *testing.T) {
 			own := strings.NewReplacer("PREFIX", fmt.Sprintf("c%x-", rand.Uint64()))
 			file := billingFile(t, fmt.Sprintf("transport: %q\ndatabases: {main: {url: %q}}", own.Replace(c.url), url))
 			create := []string{"create", "--config", file}
+			check := []string{"check", "--config", file, "--set", "transport." + c.mayCreate}
+			if c.mayCreate != "" {
+				if out := printsAll(t, exitOK, check, own.Replace(c.missing)+" does not exist"); strings.Contains(out, "is ready") {
+					t.Errorf("before create:\n%s", out)
+				}
+			}
 			printsAll(t, exitOK, create, own.Replace(c.created), "orders_billing_dead")
+			if c.mayCreate != "" {
+				printsAll(t, exitOK, check, "is ready")
+			}
 
 			cfg, err := (&configFlags{file: file}).load()
 			succeeds(t, err)

@@ -34,7 +34,11 @@ func TestCommandsWorkOnWatermillsPubSubs(t *testing.T) {
 			link := "watermill-" + strings.Replace(layout{log: "main?create=true"}.transport(t, broker), "&sole_group=shipping", "", 1)
 			file := writeConfig(t, strings.Replace(string(text), "memory", fmt.Sprintf("%q\nsubscriptions: {orders/shipping: {}}", link), 1))
 			_, out, errOut := call(t, "check", "--config", file)
-			wantText(t, out+errOut, "watermill-"+broker+" is ready", "rights and size limits on the broker are unknown")
+			verdict := "does not exist: the service or `seambus create` creates it"
+			if broker == "kafka" { // its cluster has the topic
+				verdict = "watermill-kafka is ready"
+			}
+			wantText(t, out+errOut, verdict, "rights and size limits on the broker are unknown")
 
 			open := func() *config.Stack {
 				cfg, err := (&configFlags{file: file}).load()

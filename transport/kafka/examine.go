@@ -15,8 +15,8 @@ import (
 var _ transport.Examiner = (*Settings)(nil)
 
 // Examine checks that the topics and groups of needs exist, that this user may use them, and that
-// the topics accept the largest message. Topics that the transport would create may be missing. See
-// [transport.Examiner].
+// the topics accept the largest message. A missing topic that the transport would create is not an
+// error. See [transport.Examiner].
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	settings := *s
 	settings.Create, settings.RequiredTopics = nil, nil
@@ -25,34 +25,47 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 		return err
 	}
 	t, _ := opened.(*Transport) // Open always returns this type
+	var missing sync.Map        // names of the topics that the transport would create
+	unlessCreated := func(name string, err error) error {
+		if s.Create != nil && errors.Is(err, kerr.UnknownTopicOrPartition) {
+			missing.Store(name, true)
+			return nil
+		}
+		return err
+	}
 	var checks []func() error
 	for _, sub := range needs.Subscriptions {
+		name := s.names().Topic(sub.Topic)
 		checks = append(checks,
-			func() error { return t.checkTopic(ctx, s.names().Topic(sub.Topic), rightRead) },
+			func() error { return unlessCreated(name, t.checkTopic(ctx, name, rightRead)) },
 			func() error { return t.checkGroup(ctx, s.names().Group(sub.Group)) })
 	}
 	writes := slices.Concat(needs.Publishes, needs.DeadLetters, s.RequiredTopics)
 	slices.Sort(writes)
 	writes = slices.Compact(writes)
 	for _, topic := range writes {
+		name := s.names().Topic(topic)
 		checks = append(checks, func() error {
-			if err := t.checkTopic(ctx, s.names().Topic(topic), rightWrite); err != nil {
-				return err
+			if err := t.checkTopic(ctx, name, rightWrite); err != nil {
+				return unlessCreated(name, err)
 			}
-			return t.checkRoom(ctx, s.names().Topic(topic))
+			return t.checkRoom(ctx, name)
 		})
 	}
 	errs := make([]error, len(checks))
 	var wg sync.WaitGroup
 	for i, check := range checks { // in parallel, because a topic counts as missing only after some time
-		wg.Go(func() {
-			if err := check(); s.Create == nil || !errors.Is(err, kerr.UnknownTopicOrPartition) {
-				errs[i] = err
-			}
-		})
+		wg.Go(func() { errs[i] = check() })
 	}
 	wg.Wait()
 	t.warnOfHiddenSettings(ctx, needs, writes)
+	needs.Publishes = writes
+	for _, topic := range needs.Topics() {
+		name := s.names().Topic(topic)
+		if _, absent := missing.Load(name); absent && needs.Missing != nil {
+			needs.Missing(fmt.Sprintf("topic %q", name))
+		}
+	}
 	return errors.Join(errors.Join(errs...), t.Close())
 }
 

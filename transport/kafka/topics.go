@@ -78,7 +78,7 @@ func (t *Transport) topic(ctx context.Context, name string) (*topicInfo, error) 
 	}
 	if err != nil {
 		if errors.Is(err, kerr.UnknownTopicOrPartition) {
-			err = fmt.Errorf("%w; create it, or let the transport create it with WithTopicCreation or the setting create", err)
+			err = fmt.Errorf("%w; create it with `seambus create`, or let the transport create it with WithTopicCreation or the setting create", err)
 		}
 		return nil, fmt.Errorf("topic %q: %w", name, classify(err))
 	}

@@ -171,7 +171,7 @@ func (t *Transport) bucket(ctx context.Context, name string, create *StreamSetti
 	find := func(ctx context.Context) (jetstream.KeyValue, error) {
 		kv, err := t.js.KeyValue(ctx, name)
 		if errors.Is(err, jetstream.ErrBucketNotFound) {
-			return nil, fmt.Errorf("bucket %s is missing; create it, or set create: %w", name, err)
+			return nil, fmt.Errorf("bucket %s is missing; create it with `seambus create`, or set create: %w", name, err)
 		} else if err != nil {
 			return nil, fmt.Errorf("bucket %s: %w", name, t.explain(err))
 		}

@@ -61,15 +61,16 @@ func (e *exam) warnIf(bad bool, format string, args ...any) {
 
 // note reports the result of the search for a stream or bucket. It returns false after an error.
 func (e *exam) note(what string, err error) bool {
+	report := e.needs.Found
 	if e.create != nil && isMissing(err) {
-		what += " will be created"
+		report = e.needs.Missing
 		e.missing++
 	} else if err != nil {
 		e.errs = append(e.errs, err)
 		return false
 	}
-	if e.needs.Found != nil {
-		e.needs.Found(what)
+	if report != nil {
+		report(what)
 	}
 	return true
 }

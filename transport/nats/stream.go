@@ -66,7 +66,7 @@ func (t *Transport) findStream(ctx context.Context, topic string) (*stream, erro
 	name := t.settings.streamName(topic)
 	api, err := t.js.Stream(ctx, name)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
-		return nil, fmt.Errorf("stream %s is missing; create it, or set create: %w", name, err)
+		return nil, fmt.Errorf("stream %s is missing; create it with `seambus create`, or set create: %w", name, err)
 	} else if err != nil {
 		return nil, fmt.Errorf("stream %s: %w", name, t.explain(err))
 	}

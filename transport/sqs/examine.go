@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/seambus/seambus/transport"
 )
@@ -12,8 +13,8 @@ import (
 var _ transport.Examiner = (*Settings)(nil)
 
 // Examine checks that the queues, SNS topics and subscriptions of needs exist and have the right
-// attributes, and that SNS may deliver to the queues. It warns of what it cannot judge. It does not
-// report what the transport would create. See [transport.Examiner].
+// attributes, and that SNS may deliver to the queues. It warns of what it cannot judge. What the
+// transport would create is not an error. See [transport.Examiner].
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	look := *s
 	look.Create = false
@@ -23,37 +24,70 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	}
 	t, _ := opened.(*Transport) // Open always returns this type
 	t.cfg.dry = true
-	warned := make(map[string]bool)
-	t.cfg.unknown = func(text string) {
-		if needs.Warn != nil && !warned[text] {
-			warned[text] = true
-			needs.Warn(text)
-		}
-	}
+	warn := onceEach(needs.Warn)
+	reportMissing := onceEach(needs.Missing)
+	t.cfg.unknown = warn
 	var errs []error
 	late := false
-	note := func(err error) {
-		if late {
+	note := func(err error, required bool) {
+		if late || err == nil {
 			return // the calls after the end of ctx say nothing about the broker
 		}
 		late = ctx.Err() != nil
-		if created := s.Create && !errors.Is(err, errExternal); !created || !notFound(err) && !errors.Is(err, errMissing) {
+		switch absent, ok := errors.AsType[*missingError](err); {
+		case ok && s.Create:
+			reportMissing(absent.what)
+		case required:
 			errs = append(errs, err)
+		default:
+			warn("the outbox cannot publish to a topic of the settings: " + err.Error())
 		}
 	}
 	for _, sub := range needs.Subscriptions {
 		tg := topicGroup{sub.Topic, sub.Group}
 		_, err := t.subscribeTo(ctx, tg)
-		note(err)
-		note(s.examineDelivery(ctx, t, tg))
+		note(err, true)
+		note(s.examineDelivery(ctx, t, tg), true)
 	}
-	for _, topics := range [][]string{needs.Publishes, needs.DeadLetters} {
-		for _, topic := range topics {
+	required := slices.Concat(needs.Publishes, needs.DeadLetters)
+	for _, topic := range required {
+		_, err := t.sender(ctx, topic)
+		note(err, true)
+	}
+	for _, topic := range s.otherTopics(needs) {
+		if needs.Relays && !slices.Contains(required, topic) { // the service starts also without these
 			_, err := t.sender(ctx, topic)
-			note(err)
+			note(err, false)
 		}
 	}
+	s.warnOfProducer(needs, warn)
 	return errors.Join(append(errs, t.Close())...)
+}
+
+// onceEach returns a function that passes each text to report only once. report may be nil.
+func onceEach(report func(string)) func(string) {
+	seen := make(map[string]bool)
+	return func(text string) {
+		if report != nil && !seen[text] {
+			seen[text] = true
+			report(text)
+		}
+	}
+}
+
+// warnOfProducer warns of a file that may list a subscription only to name the queue for its outbox.
+// Only the program knows its handlers, so Examine goes by the signs: an outbox, no inbox, and no other
+// setting that names a queue.
+func (s *Settings) warnOfProducer(needs transport.Needs, warn func(string)) {
+	if !needs.Relays || s.Fanout != "" || s.SoleGroup != "" || len(s.Queues) > 0 {
+		return
+	}
+	for _, sub := range needs.Subscriptions {
+		if slices.Contains(needs.DeadLetters, sub.Topic+"_"+sub.Group+"_dead") {
+			warn(fmt.Sprintf("it is unknown whether the program handles %s/%s, and otherwise it does not start: "+
+				"if it only publishes, move the entry from subscriptions to queues; see docs/reference/sqs.md", sub.Topic, sub.Group))
+		}
+	}
 }
 
 // examineDelivery returns what would keep SNS from delivering to a group after the program's start.
@@ -68,7 +102,7 @@ func (s *Settings) examineDelivery(ctx context.Context, t *Transport, tg topicGr
 	}
 	q := t.queues[tg]
 	if q == nil {
-		return nil // reported already, or the program creates it
+		return nil // reported already
 	}
 	arn, text := t.knownARN(tg.topic), q.attrs["Policy"]
 	if s.changesPolicy(q) {

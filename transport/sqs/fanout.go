@@ -172,7 +172,7 @@ func (t *Transport) attach(ctx context.Context, q *queue, arn string, types []st
 		return t.checkSubscription(ctx, q, found, types)
 	}
 	if !t.cfg.Create {
-		return fmt.Errorf("subscription of queue %q to %q, with RawMessageDelivery, %w", q.name, arn, errMissing)
+		return missing("subscription of queue %q to %q, with RawMessageDelivery,", q.name, arn)
 	}
 	want := map[string]string{rawDelivery: "true"}
 	if want[filterPolicy], err = mergeFilter("", types); err != nil || want[filterPolicy] == "" {

@@ -103,7 +103,7 @@ func (t *Transport) findTopic(ctx context.Context, name string) (string, error) 
 
 func (t *Transport) createTopic(ctx context.Context, name string) (string, error) {
 	if !t.cfg.Create {
-		return "", fmt.Errorf("SNS topic %q %w", name, errMissing)
+		return "", missing("SNS topic %q", name)
 	}
 	attrs := map[string]string{"FifoTopic": "true", "FifoThroughputScope": "MessageGroup"}
 	if t.cfg.messageBytes > FanoutMessageBytes {

@@ -44,7 +44,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", scheme, err)
 	}
-	return errors.Join(wmdriver.Examine(ctx, needs, s.Create != nil, c.lookUp), c.Close())
+	return errors.Join(wmdriver.Examine(ctx, needs, s.Create != nil, s.describe, c.lookUp), c.Close())
 }
 
 // CreateMissing creates the topics of needs. If Create is nil, they get the broker's defaults. See

@@ -44,7 +44,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", scheme, err)
 	}
-	return errors.Join(wmdriver.Examine(ctx, needs, s.Create, q.lookUp), q.Close())
+	return errors.Join(wmdriver.Examine(ctx, needs, s.Create, s.describe, q.lookUp), q.Close())
 }
 
 // CreateMissing creates the queues of needs; see [transport.Creator].

@@ -54,14 +54,17 @@ func State(lag int64, err error) (transport.GroupState, error) {
 }
 
 // ErrMissing is the error for a topic, queue or table that the setting create would add.
-var ErrMissing = errors.New("does not exist: create it, or set create")
+var ErrMissing = errors.New("does not exist: create it with `seambus create`, or set create")
 
-// Examine calls find for each topic of needs. If create is true, [ErrMissing] is not a problem.
-func Examine(ctx context.Context, needs transport.Needs, create bool, find func(ctx context.Context, topic string) error) error {
+// Examine calls find for each topic of needs. If create is true, [ErrMissing] is not a problem, and
+// needs.Missing gets what describe returns.
+func Examine(ctx context.Context, needs transport.Needs, create bool, describe func(topic string) string, find func(ctx context.Context, topic string) error) error {
 	var errs []error
 	for _, topic := range needs.Topics() {
 		if err := find(ctx, topic); !create || !errors.Is(err, ErrMissing) {
 			errs = append(errs, err)
+		} else if needs.Missing != nil {
+			needs.Missing(describe(topic))
 		}
 	}
 	if needs.Warn != nil {
