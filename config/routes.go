@@ -122,6 +122,7 @@ func (c *Config) checkRoutes(d *decoder) {
 		case isLog && b.name != log.name:
 			c.wrong(d, "is a second transport "+b.Name, "keep one", b.path...)
 		}
+		c.warnOfUnprefixedNames(d, b)
 	}
 	for topic, t := range c.Topics {
 		if !topicName.MatchString(topic) {

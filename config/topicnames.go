@@ -2,7 +2,9 @@ package config
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/seambus/seambus/internal/declared"
 	"github.com/seambus/seambus/transport"
@@ -38,5 +40,28 @@ func (x *examination) topicNames() {
 			topics, _ := n.Names()
 			report(declared.NewSetting("transport", topics), func(string) []string { return b.path })
 		}
+	}
+}
+
+// warnOfUnprefixedNames warns of listed names, to which a transport does not add its prefix. Environments
+// that share a broker and a file would share these topics and groups.
+func (c *Config) warnOfUnprefixedNames(d *decoder, b broker) {
+	path := slices.Concat(b.path, []string{b.Name, "prefix"})
+	n, ok := b.Settings.(transport.Namer)
+	given := c.in().root.lookup(path)
+	if !ok || given == nil {
+		return
+	}
+	prefix, _, _ := (&resolver{env: d.env}).expand(given.text) // an error is reported with the key
+	var shared []string
+	topics, groups := n.Names()
+	for _, name := range slices.Concat(slices.Collect(maps.Values(topics)), slices.Collect(maps.Values(groups))) {
+		if !strings.Contains(name, prefix) && !strings.Contains(name, "*") {
+			shared = append(shared, name)
+		}
+	}
+	if slices.Sort(shared); len(shared) > 0 {
+		d.warnings = append(d.warnings, c.problem(fmt.Sprintf("is not added to the listed names %.80q, so other environments may use them too", shared),
+			"write the prefix into each of these names, unless it is meant to be shared", path...))
 	}
 }

@@ -23,7 +23,7 @@ type Settings struct {
 	InstanceID      string            `config:"instance_id" doc:"Makes this process a static member of its groups. Each process of a group needs its own value, and must keep it after a restart."`
 	Create          *TopicSettings    `config:"create" doc:"Create missing topics with these settings. Default: a missing topic is an error."`
 	RequiredTopics  []string          `config:"required_topics" doc:"Topics that must exist and be writable at the start, for example those that an outbox publishes to."`
-	Prefix          string            `config:"prefix" doc:"Prefix of topic and group names on the cluster, for example staging-. Several environments can then share one cluster."`
+	Prefix          string            `config:"prefix" doc:"Prefix of topic and group names on the cluster, for example staging-. Several environments can then share one cluster. It is not added to the names in topics and groups."`
 	Topics          map[string]string `config:"topics" doc:"Names on the cluster, by topic. Default: the prefix and the topic."`
 	Groups          map[string]string `config:"groups" doc:"Names on the cluster, by group. Default: the prefix and the group."`
 	Partitioner     string            `config:"partitioner" enum:"java|sarama" doc:"The client whose choice of a key's partition is followed. All publishers of a topic must agree. Services on watermill-kafka use sarama."`
