@@ -114,7 +114,8 @@ func WithIsolation(level sql.IsolationLevel) Option {
 }
 
 // WithLogger logs sweeps, replays and their errors to l. By default the inbox uses the logger of the
-// bus that runs it. Payloads are never logged.
+// bus that runs it; in a plain router, only warnings about the groups of handlers go to slog.Default.
+// Payloads are never logged.
 func WithLogger(l *slog.Logger) Option { return option(func(c *config) { c.logger = l }) }
 
 // WithDeadLetterRetention discards dead letters that are older than d, as [Operator.Discard] does. The

@@ -42,6 +42,15 @@ func (l *Logger) Borrow(ctx context.Context) {
 	}
 }
 
+// OrDefault is like [Logger.Get], but returns [slog.Default] if the part has no logger. It is for warnings
+// that must be seen where no bus lends its logger.
+func (l *Logger) OrDefault() *slog.Logger {
+	if log := l.Get(); log.Enabled(context.Background(), slog.LevelError) {
+		return log
+	}
+	return slog.Default()
+}
+
 // WarnAtStart logs one warning for each problem, as soon as there is a logger. Only a constructor may call it.
 func (l *Logger) WarnAtStart(message string, problems []string) {
 	l.announce = sync.OnceFunc(func() {

@@ -172,6 +172,8 @@ func (hs *Handlers) parkedPlace(ctx context.Context, r reader) (place *Place, er
 	return place, err
 }
 
+const hasOwnGroup = "handler gets an inbox group of its own: if it is the other handler with a new name, or shares its queue, use MiddlewareAs"
+
 // register reads or stores the place of r. If r has not waited yet and may be the renamed owner,
 // the place is nil.
 func (hs *Handlers) register(ctx context.Context, r reader, waited bool) (place *Place, err error) {
@@ -190,7 +192,9 @@ func (hs *Handlers) register(ctx context.Context, r reader, waited bool) (place 
 		_, hasOwn, err := store.Owner(ctx, tx, own)
 		place, news = &Place{Group: own.Group, Shared: owner.Since}, ""
 		switch here, sure := hs.runs(r.Subscription, owner.Handler); {
-		case err != nil || hasOwn:
+		case err != nil:
+		case hasOwn: // each process says it, because a shared queue cannot be told from two queues
+			news = hasOwnGroup
 		case owner.Handler == name && hs.own(r):
 			place = &Place{Group: r.Group}
 		case !here && !waited:
@@ -199,13 +203,13 @@ func (hs *Handlers) register(ctx context.Context, r reader, waited bool) (place 
 			place, news = &Place{Group: r.Group}, "handler continues with the ids of another one: if it is not a renamed handler, give it a group of its own"
 			err = store.RenameOwner(ctx, tx, r.Subscription, name)
 		default:
-			news = "handler gets an inbox group of its own: if it is the other handler with a new name, or shares its queue, use MiddlewareAs"
+			news = hasOwnGroup
 			_, err = store.LockOwner(ctx, tx, own, name, 0)
 		}
 		return err
 	})
 	if err == nil && news != "" {
-		hs.cfg.Log.Get().WarnContext(ctx, news, "handler", r.name, "topic", r.Topic, "group", place.Group, "other_handler", owner.Handler)
+		hs.cfg.Log.OrDefault().WarnContext(ctx, news, "handler", r.name, "topic", r.Topic, "group", place.Group, "other_handler", owner.Handler)
 	}
 	return place, err
 }
