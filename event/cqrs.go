@@ -12,7 +12,10 @@ import (
 
 // cqrsNames translates between wire names and the names of Watermill's package cqrs. Its zero value
 // is for a topic without such names.
-type cqrsNames struct{ byWire, wires map[string]string }
+type cqrsNames struct {
+	byWire, wires map[string]string
+	decorator     *decorator // nil if the marshaler sets only the name
+}
 
 // WithCQRS returns a copy of t that shares its events with the event buses and processors of
 // Watermill's package cqrs. Pass the marshaler that these use, such as cqrs.JSONMarshaler{}. For
@@ -22,6 +25,10 @@ type cqrsNames struct{ byWire, wires map[string]string }
 // message that has only this header is read as the event of that name. An event that embeds a
 // protobuf message has the name of that message. By default Watermill's names contain the Go
 // package and type, so do not rename these.
+//
+// The events also get the headers that a decorated marshaler sets; each event is then marshaled
+// twice. If the marshaler fails, or the topic is encrypted, the events lack these headers, and
+// slog.Default gets one warning.
 //
 // If marshaler is nil, WithCQRS returns t. It panics if a name is empty or repeated, or if marshaler
 // reads the name from another header.
@@ -34,7 +41,7 @@ func (t *Topic) WithCQRS(marshaler interface {
 		return t
 	}
 	u := *t
-	u.cqrs = cqrsNames{byWire: make(map[string]string), wires: make(map[string]string)}
+	u.cqrs = cqrsNames{byWire: make(map[string]string), wires: make(map[string]string), decorator: newDecorator(marshaler)}
 	for _, wire := range t.order {
 		rt := t.types[wire]
 		name := marshaler.Name(reflect.New(protoMessageOr(rt)).Interface())

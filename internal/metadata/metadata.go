@@ -69,5 +69,8 @@ func cutString(text string) (value, after string, ok bool) {
 	return "", "", false
 }
 
+// WatermillCorrelation is the header of Watermill's middleware CorrelationID.
+const WatermillCorrelation = "correlation_id"
+
 // CQRSName is the header in which the marshalers of Watermill's package cqrs name an event.
 const CQRSName = "name"

@@ -60,6 +60,8 @@ type Deadline struct {
 	Cause       string `json:"cause,omitempty"`
 	Correlation string `json:"correlation,omitempty"`
 	Baggage     string `json:"baggage,omitempty"`
+
+	WatermillCorrelation string `json:"watermillCorrelation,omitempty"`
 }
 
 // Early is an event that waits for the start of its instance. If it was recorded after a deadline that
