@@ -111,8 +111,13 @@ func parse(name string, text []byte, report func(Problem)) *node {
 		if at := tabIndent.FindIndex(text); at != nil {
 			report(Problem{Where: name, Line: 1 + strings.Count(string(text[:at[0]]), "\n"), Text: "is indented with a tab", Remedy: "use spaces"})
 		}
-		line, text := syntax(err)
-		report(Problem{Where: name, Line: line, Text: text, Remedy: "write one YAML document that begins with version: 1"})
+		line, cause := syntax(err)
+		if at := unquotedReference(string(text)); at > 0 {
+			report(Problem{Where: name, Line: at, Text: "has a reference without quotes inside { } or [ ], where YAML takes its braces for a mapping",
+				Remedy: `put the value in quotes, as in {url: "${env:NAME}"}`})
+			return root
+		}
+		report(Problem{Where: name, Line: line, Text: cause, Remedy: "write one YAML document that begins with version: 1"})
 		return root
 	}
 	if dec.Decode(&more) == nil {
@@ -156,6 +161,31 @@ func (d *decoder) pasted(name string) {
 }
 
 var tabIndent = regexp.MustCompile(`(?m)^ *\t`)
+
+var quotedOrComment = regexp.MustCompile(`"[^"]*"|'[^']*'|#.*`)
+
+// unquotedReference returns the line of the reference that causes a syntax error, or zero if the error has
+// another cause.
+func unquotedReference(text string) int {
+	if yaml.Unmarshal([]byte(reference.ReplaceAllString(text, "x")), new(yaml.Node)) != nil {
+		return 0
+	}
+	depth := 0
+	for i, line := range strings.Split(text, "\n") {
+		line = reference.ReplaceAllString(quotedOrComment.ReplaceAllString(line, ""), "\x00")
+		for _, c := range line {
+			switch {
+			case c == '{', c == '[':
+				depth++
+			case c == '}', c == ']':
+				depth--
+			case c == 0 && depth > 0:
+				return i + 1
+			}
+		}
+	}
+	return 0
+}
 
 var syntaxLine = regexp.MustCompile(`^line (\d+): (.*)$`)
 

@@ -55,6 +55,9 @@ func (r *resolver) follow(ref string) (string, error) {
 		if v := r.env[name]; v != "" {
 			return v, nil
 		}
+		if variable, _, hasDefault := strings.Cut(name, ":"); hasDefault { // the default may be a secret
+			return "", fmt.Errorf("gives the environment variable %s a default as a shell does, which a reference cannot have: write ${env:%[1]s}, and set the variable", variable)
+		}
 		return "", fmt.Errorf("refers to the environment variable %s, which is not set: set it", name)
 	case "file":
 		r.files = true
