@@ -1,8 +1,8 @@
-// Package orm shows how to record an event in a transaction of GORM, sqlc and ent. It is a module of its
-// own, so that Seambus depends on none of them.
+// Package orm shows how to use GORM, sqlc and ent with the outbox and inside a handler. It is a module
+// of its own, so that Seambus depends on none of them.
 //
-// Each function saves an order, records its event, and calls pay. If pay fails, neither the order nor
-// the event remains.
+// Each function whose name begins with Place saves an order, records its event, and calls pay. If pay
+// fails, neither the order nor the event remains. handlers.go has the handlers.
 package orm
 
 import (

@@ -1,0 +1,7 @@
+version: 1
+transport: memory
+databases:
+  main: {url: "${env:DATABASE_URL}", max_open: 8}
+inbox: {database: main}
+subscriptions:
+  orders/labels: {concurrency: 4, timeout: 2m}
