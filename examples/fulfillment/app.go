@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -32,6 +33,8 @@ type app struct {
 	service  *service.Service
 
 	otherRows int64 `wire:"-"` // rows that this process recorded and another one published, or that were repeated requests
+
+	valid, refused atomic.Int64 `wire:"-"` // lines of this run; the databases also have those of earlier runs
 }
 
 // newPHP returns the PHP monolith if the configuration marks its queue as external. Otherwise it

@@ -119,6 +119,34 @@ func TestInvalidLinesBecomeDeadLettersAndTheOthersAreProcessed(t *testing.T) {
 	}
 }
 
+func TestRunThatAppliesNothingIsNotASuccess(t *testing.T) {
+	t.Parallel()
+	const valid = `{"eventId":"a1","orderId":1,"status":"preparing","version":1}`
+	const unknownStatus = `{"eventId":"b1","orderId":2,"status":"vanished","version":1}`
+	keep := t.TempDir()
+	for _, tc := range []struct {
+		name, line string
+		status     int
+		says       string
+	}{
+		{"the monolith refuses the line", "not json", exitUsage, "NOT CHECKED: every line of the input was refused"},
+		{"the service refuses the line", unknownStatus, exitUsage, "NOT CHECKED: every line of the input was refused"},
+		{"the line is valid", valid, exitHeld, "every promise was kept"},
+		{"only an earlier run has applied an event", "not json", exitUsage, "NOT CHECKED: every line of the input was refused"},
+	} {
+		status, _, stdout, stderr := command(t, "--input", writeInput(t, tc.line), "--keep", keep)
+		if status != tc.status || !strings.Contains(stdout, tc.says) || strings.Contains(stdout, "was kept") != (status == exitHeld) {
+			t.Errorf("%s: status %d\n%s%s", tc.name, status, stdout, stderr)
+		}
+	}
+	if status, _, _, stderr := command(t, "--input", writeInput(t, "not json"), "--json"); status != exitUsage || !strings.Contains(stderr, "not checked: every line") {
+		t.Errorf("with --json: status %d\n%s", status, stderr)
+	}
+	if text := new(report.Report).String(); !strings.Contains(text, "NOT CHECKED: no event was applied") {
+		t.Errorf("the report of a run without events:\n%s", text)
+	}
+}
+
 func TestErrorsOfTheCommandLineSayWhatIsWrong(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

@@ -37,7 +37,7 @@ const usage = `Watch orders leave a monolith's database and be applied by a sepa
   go run ./examples/fulfillment --serve :8080          place orders with HTTP requests, on loopback, until interrupted
   go run ./examples/fulfillment --console              web pages with live events and an incident to repair, until interrupted
 
-The exit status is 0 if every promise was kept, 1 if one broke, 2 if the program could not run.
+The exit status is 0 if every promise was kept, 1 if one broke, 2 if the program could not run or had no event to check.
 
 `
 

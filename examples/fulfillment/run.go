@@ -63,6 +63,7 @@ func (a *app) report(ctx context.Context, took time.Duration) (*report.Report, e
 	r := &report.Report{
 		Delivered: a.clock.delivered.Load(), Duplicates: in.Duplicates, Stale: in.Stale,
 		Chaos: map[chaos.Kind]int{}, CommitToApplied: a.clock.latency(),
+		AllRefused: a.refused.Load() > 0 && a.valid.Load() == 0,
 	}
 	if a.faults != nil {
 		r.Chaos = a.faults.Counts()
@@ -144,8 +145,14 @@ func (a *app) change(ctx context.Context, line monolith.Line, show *progress) er
 	if line.Err == nil && a.faults != nil && a.faults.Strikes(chaos.ProducerRetry, line.Event.ID) {
 		line.Err = a.owner().Change(ctx, line.Event)
 	}
-	if err := line.Event.Validate(); err != nil && line.Err == nil && a.options.input != "" {
-		show.sayf("sent %s, but the service will refuse it: %v", line.ID, err) // the service does not know the line
+	invalid := line.Event.Validate()
+	if invalid != nil && line.Err == nil && a.options.input != "" {
+		show.sayf("sent %s, but the service will refuse it: %v", line.ID, invalid) // the service does not know the line
+	}
+	if invalid != nil || line.Err != nil {
+		a.refused.Add(1)
+	} else {
+		a.valid.Add(1)
 	}
 	show.add()
 	return a.refuse(ctx, line, show)

@@ -35,6 +35,8 @@ type Report struct {
 	StateSHA256     string             `json:"state_sha256"`
 	EventsPerSecond float64            `json:"events_per_second"`
 	CommitToApplied Latency            `json:"commit_to_applied_ms"`
+	// AllRefused is true if the monolith or the service has refused each line of this run.
+	AllRefused bool `json:"-"`
 
 	waiting, wrong int64
 }
@@ -236,6 +238,17 @@ func (r *Report) Broken() []string {
 	return broken
 }
 
+// Unchecked returns why the run shows nothing about the promises. Otherwise it returns "".
+func (r *Report) Unchecked() string {
+	switch {
+	case r.AllRefused:
+		return "every line of the input was refused; correct the lines that standard error names"
+	case r.Applied == 0:
+		return "no event was applied; change at least one order before the program ends"
+	}
+	return ""
+}
+
 // String returns the report as text.
 func (r *Report) String() string {
 	var b strings.Builder
@@ -256,9 +269,12 @@ func (r *Report) String() string {
 	}
 	line("%.0f events/s · commit to applied p50 %.1f ms, p99 %.1f ms", r.EventsPerSecond, r.CommitToApplied.P50, r.CommitToApplied.P99)
 	line("state %s", r.StateSHA256)
-	if broken := r.Broken(); len(broken) > 0 {
+	switch broken, unchecked := r.Broken(), r.Unchecked(); {
+	case len(broken) > 0:
 		line("BROKEN: %s", strings.Join(broken, "; "))
-	} else {
+	case unchecked != "":
+		line("NOT CHECKED: %s", unchecked)
+	default:
 		line("every promise was kept")
 	}
 	return b.String()
