@@ -95,3 +95,15 @@ INSERT INTO seambus_outbox_scheduled (event_id, topic, type, due_at) SELECT '<b>
 		t.Errorf("want 51 events:\n%s", pages)
 	}
 }
+
+func TestRunningGroupWithADeadLetterIsNotCalledDead(t *testing.T) {
+	t.Parallel()
+	s := visit(t, consoletest.NewCalm(t))
+	s.Die("e1", "41", "no such street")
+	overview, history := s.get(http.StatusOK, "./"), s.get(http.StatusOK, "event?id=e1")
+	s.has(overview, `<td><span class="state">has dead letters</span>`, `<span class="state">has dead letters</span> <strong>`, "Show them")
+	s.has(history, "<strong>dead letter</strong>", `<span class="what">dead letter</span>`)
+	if word := regexp.MustCompile(`>(dead|stored)<`).FindString(overview + history); word != "" {
+		t.Errorf("a page has the label %s", word)
+	}
+}

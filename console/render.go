@@ -12,18 +12,23 @@ import (
 	"unicode"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/ops/label"
+	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
 //go:embed pages
 var files embed.FS
 
-var templates = parse("overview", "dead", "stale", "cause", "confirm", "job", "event", "key", "search", "audit", "subscription", "waiting", "scheduled", "sagas", "verify", "error")
+var pageNames = []string{"overview", "dead", "stale", "cause", "confirm", "job", "event", "key", "search", "audit", "subscription", "waiting", "scheduled", "sagas", "verify", "error"}
 
-func parse(names ...string) map[string]*template.Template {
-	all := make(map[string]*template.Template, len(names))
-	for _, name := range names {
-		all[name] = template.Must(template.New(name).Funcs(functions).ParseFS(files, "pages/layout.html", "pages/parts.html", "pages/"+name+".html"))
+// parse returns the templates of one console, by the names of their pages.
+func parse(traces trail.TraceURL) map[string]*template.Template {
+	own := template.FuncMap{"traceURL": traces.Of}
+	shared := template.Must(template.New("").Funcs(functions).Funcs(own).ParseFS(files, "pages/layout.html", "pages/parts.html"))
+	all := make(map[string]*template.Template, len(pageNames))
+	for _, name := range pageNames {
+		all[name] = template.Must(template.Must(shared.Clone()).ParseFS(files, "pages/"+name+".html"))
 	}
 	return all
 }
@@ -31,6 +36,7 @@ func parse(names ...string) map[string]*template.Template {
 var functions = template.FuncMap{
 	"ago": ago, "due": due, "number": number, "bounded": bounded, "visible": visible, "span": span, "hourly": hourly, "tone": tone, "count": count,
 	"steps": shownSteps, "stateTone": stateTone, "causeTitle": inboxstore.CauseTitle,
+	"problem": label.Problem, "answer": label.Answer, "reason": label.Reason, "step": label.Step, "instance": label.Instance,
 	"boundedRows": func(n int64) string { return bounded(int(n)) },
 	"letters":     func(n int) string { return plural(n, "dead letter") },
 	"attempts":    func(n int) string { return plural(n, "attempt") },

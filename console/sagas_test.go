@@ -8,6 +8,9 @@ import (
 
 	"github.com/seambus/seambus/console"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/dbpool"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/dialect/dialecttest"
 )
 
 func (s *site) addInstance(id, status string, due time.Duration) {
@@ -38,6 +41,34 @@ func TestSagaInstancesAreShownAndOverdueOnesListed(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.has(s.get(http.StatusOK, "sagas"), "Some instances are unknown")
+}
+
+func TestSagaListShowsWhichInstancesWaitForADeadLetter(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		s := newSiteOn(t, d.Migrated(t, dialect.SetInbox, dialect.SetOutbox))
+		kind, err := dialect.For(s.DB)
+		must(t, err)
+		exec := func(text string) {
+			t.Helper()
+			_, err := dbpool.NewRunner(s.DB, kind, "").Exec(t.Context(), s.DB, text)
+			must(t, err)
+		}
+		const running, overdue = `'null', '{}', {now}, {now}, {later 86400000000})`, `'null', '{}', {now}, {now}, {ago 86400000000})`
+		exec(`INSERT INTO seambus_sagas (id, saga, status, state, details, created_at, updated_at, due_at) VALUES
+('stuck', 'shipping', 'open', ` + running + `, ('stuck', 'other', 'open', ` + running + `, ('free', 'shipping', 'open', ` + running + `,
+('early', 'shipping', 'waiting', ` + overdue)
+		for _, key := range []string{"stuck", "free", "early"} {
+			s.Die(key, key, "no such street")
+		}
+		exec(`UPDATE seambus_parked SET state = 'discarded' WHERE event_id = 'free'`)
+		page := s.get(http.StatusOK, "sagas")
+		const waits = `"><span class="state">waits for 1 dead letter<`
+		s.has(page, `stuck</a></td><td>shipping</td><td><a class="bad" href="key?key=stuck`+waits, `key=early`+waits, "<td>not started</td>",
+			"stuck</a></td><td>other</td><td>–", "free</a></td><td>shipping</td><td>–")
+		exec(`DROP TABLE seambus_parked`)
+		s.has(s.get(http.StatusOK, "sagas"), "free</a></td><td>shipping</td><td>unknown")
+	})
 }
 
 func TestErasedEventIsShownAsErased(t *testing.T) {

@@ -20,7 +20,7 @@ func TestMissingEventsMakeTheOverviewRed(t *testing.T) {
 		{Topic: "orders", Group: "shipping", Status: verify.Missing, KeptFrom: time.Now(), Missing: 205, MissingEvents: []verify.Event{{ID: "<b>"}}},
 	}})
 	s.has(s.get(http.StatusOK, "./"), "Status: critical", "lacks events")
-	s.has(s.get(http.StatusOK, "verify"), "205 missing", "Not checked", "&lt;b&gt;")
+	s.has(s.get(http.StatusOK, "verify"), "205 missing", `"state">events missing`, "0 dead letters", "Not checked", "&lt;b&gt;")
 }
 
 func TestOverviewSaysThatLossesWereNotChecked(t *testing.T) {

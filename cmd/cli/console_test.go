@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"database/sql"
 	"io"
 	"net/http"
 	"os"
@@ -70,6 +71,21 @@ func TestConsoleOnLoopbackUsesTheNameOfTheLocalUser(t *testing.T) {
 	}
 }
 
+func TestConsoleLinksTraceIDs(t *testing.T) {
+	address := serveConsole(t, "--trace-url", "https://traces.example/{trace_id}")
+	db, err := sql.Open("sqlite", os.Getenv(variable))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	if _, err := db.Exec(`INSERT INTO seambus_outbox (event_id, topic, type, metadata, created_at) VALUES ('e', 'orders', 'placed', '{"traceparent":"00-abc-def-01"}', 1)`); err != nil {
+		t.Fatal(err)
+	}
+	if _, text := fetch(t, address+"event?id=e", func(*http.Request) {}); !strings.Contains(text, `href="https://traces.example/abc"`) {
+		t.Errorf("the page has no link to the trace: %s", text)
+	}
+}
+
 func TestConsoleWithPasswords(t *testing.T) {
 	hash, err := bcrypt.GenerateFromPassword([]byte("correct horse"), bcrypt.MinCost)
 	if err != nil {
@@ -121,6 +137,7 @@ func TestConsoleRefusesAnAddressForAllWithoutALogin(t *testing.T) {
 	}
 	for want, args := range map[string][]string{
 		"can be reached from other machines: add --password-file or --user-header": {"--listen", "0.0.0.0:0"},
+		`--trace-url is "ftp://t/{trace_id}", want an http or https URL`:           {"--trace-url", "ftp://t/{trace_id}"},
 		"choose one of":                      {"--password-file", bad, "--user-header", "X"},
 		"line 1 is not name:hash":            {"--password-file", bad},
 		"--changers needs a login":           {"--changers", "ann"},

@@ -8,7 +8,7 @@ import (
 // State is what became of an event in a group.
 type State string
 
-// The states. Their texts appear in the output of `seambus trace`.
+// The states. Their texts appear in the JSON of `seambus trace`.
 const (
 	NotDue      State = "not due"
 	Unpublished State = "unpublished"

@@ -19,6 +19,7 @@ type Answer struct {
 	Group   string     `json:"group"`
 	State   fate.State `json:"state"`
 	Text    string     `json:"text,omitempty"`
+	Kind    string     `json:"-"` // see [fate.Answer]
 }
 
 // groupIn identifies a group of an event's topic.
@@ -83,7 +84,7 @@ func (s *search) answerFor(ctx context.Context, e *Event, service *Service, g *i
 		return err
 	}
 	a := fate.Of(&fate.Facts{Event: e.facts, Group: &g.Facts, Record: record, Reuse: reuse, Now: time.Now()})
-	e.Answers = append(e.Answers, Answer{service.Name, g.Group, a.State, a.Reason})
+	e.Answers = append(e.Answers, Answer{service.Name, g.Group, a.State, a.Reason, a.Kind})
 
 	step := Step{Service: service.Name, Place: place(g.Group), What: Unknown, Text: "no record"}
 	switch {

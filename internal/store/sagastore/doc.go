@@ -11,6 +11,7 @@
 //	writer.go    the [Writer] of package saga; it locks and saves an instance in a handler's transaction
 //	store.go     the [Store] of operators and of the inbox's sweep; it lists and deletes instances
 //	running.go   lists the open instances in pages, for the console
+//	letters.go   counts the dead letters of instances in the inbox's seambus_parked, for the console
 //	expire.go    deletes instances that never started, with a record
 //	database.go  whether two pools lead to one database
 //	erase.go     erases an instance or one of its early events, for package erase

@@ -53,6 +53,7 @@ func TestBrowserRepairsAnIncident(t *testing.T) {
 			b := openConsole(t, width)
 			b.run(chromedp.Navigate(s.URL))
 			b.is("the overview shows the letters", `document.querySelector("tr.bad a").textContent === "5"`)
+			b.is("the group is not called dead", `document.querySelector("tr.bad .state").textContent === "has dead letters"`)
 			b.run(chromedp.Click(`tr.bad a`))
 			b.is("the cause is there", `document.querySelector(".causes .reason").textContent.includes("depot does not answer")`)
 			b.run(chromedp.Click(`.causes a`))
@@ -93,7 +94,7 @@ func (b *browser) confirm(count string) {
 func TestBrowserShowsARedOverview(t *testing.T) {
 	b := openConsole(t, 1200)
 	for _, c := range []struct{ name, problem, lag, members string }{
-		{"consumer", "stopped", "2", "0"}, {"relay", "unpublished", "0", "1"}, {"broker", "unreachable", "unknown", "unknown"},
+		{"consumer", "stopped", "2", "0"}, {"relay", "events not published", "0", "1"}, {"broker", "cannot be checked", "unknown", "unknown"},
 	} {
 		tr, member := consoletest.Broker(t)
 		state := 3
