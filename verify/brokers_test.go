@@ -186,10 +186,11 @@ func TestAComparisonOnAnOpaqueBrokerEndsCompleteUnderTraffic(t *testing.T) {
 		s.start()
 		s.stop()
 		s.publish("a1")
-		// From the third call on, the group handles what waits, and a new event waits again.
-		calls := 0
+		// After a second the group handles what waits, and a new event waits again.
+		later, arrived := time.Now().Add(time.Second), false
 		s.options.Progress = func(string, string, int64, int64) {
-			if calls++; calls == 3 {
+			if !arrived && time.Now().After(later) {
+				arrived = true
 				s.start()
 				s.applied("a1")
 				s.stop()

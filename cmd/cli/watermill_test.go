@@ -60,7 +60,7 @@ func TestCommandsWorkOnWatermillsPubSubs(t *testing.T) {
 			runEach(t, box.Run)
 			awaitStatus(t, file, "exit 6, 2 waiting, 0 members, age true")
 			code, out, errOut := call(t, "verify", "--config", file)
-			if code != exitOK || !strings.Contains(out, "waiting") {
+			if code != exitUnknown || !strings.Contains(out, "orders/shipping: unknown") { // a count does not show which events wait
 				t.Errorf("verify: exit %d: %s%s", code, out, errOut)
 			}
 		})
