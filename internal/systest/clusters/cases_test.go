@@ -67,10 +67,16 @@ type layout struct {
 	pooler    bool
 }
 
+// plainSQS has one group for a topic. The transport "SQS" is behind SNS.
+const plainSQS = "SQS without SNS"
+
+func (l layout) onSQS() bool { return l.transport == "SQS" || l.transport == plainSQS }
+
 var (
 	postgresSQL   = layout{engine: postgres, transport: "sql"}
 	postgresKafka = layout{engine: postgres, transport: "Kafka"}
 	postgresSQS   = layout{engine: postgres, transport: "SQS"}
+	postgresPlain = layout{engine: postgres, transport: plainSQS}
 	pgbouncerSQL  = layout{engine: postgres, transport: "sql", pooler: true}
 	mariadbSQL    = layout{engine: mariadb, transport: "sql"}
 	mariadbKafka  = layout{engine: mariadb, transport: "Kafka"}

@@ -65,7 +65,7 @@ func prepare(t *testing.T, cases []testCase) *shared {
 			s.brokers.up("kafka-cluster")
 			s.kafka = s.brokers.variable("kafka-cluster", "SEAMBUS_TEST_KAFKA_CLUSTER")
 		}
-		if c.transport == "SQS" && s.sqs == "" {
+		if c.onSQS() && s.sqs == "" {
 			s.brokers.up("sqs")
 			s.sqs = s.brokers.variable("sqs", "SEAMBUS_SQS_ENDPOINT")
 		}
@@ -85,6 +85,9 @@ func runCase(t *testing.T, s *shared, c testCase, r *result) {
 	*r = w.judge()
 	if !c.reusesIDs {
 		w.verifyAndRepair(r)
+	}
+	if w.hasSaga() {
+		w.judgeSaga()
 	}
 	w.stop(producer)
 	w.stop(consumer)

@@ -4,11 +4,17 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+
 	"github.com/seambus/seambus/internal/systest/model"
 )
 
 // separateBroker gives the transport sql a database that a restore or a failover does not affect.
 func separateBroker(w *world) {
+	if w.transport != "sql" {
+		return
+	}
 	w.events = w.dbOf[producer]
 	if w.only == producer {
 		w.events = w.dbOf[consumer]
@@ -45,6 +51,9 @@ func (w *world) restore(r role) {
 	w.await("the replica has caught up", func() bool { return d.replica.committed() >= committed })
 	d.replica.exec(d.engine.detach...)
 	w.awaitFlow()
+	if w.hasSaga() {
+		w.keepDeadlinesOnBroker()
+	}
 	w.stop(r)
 	before := d.primary.committed()
 	d.do("down", d.engine.server)
@@ -59,6 +68,9 @@ func restoreConsumer(w *world) {
 	w.operate(`seambus verify --config shop.yaml --config billing.yaml --repair --by ada --why 'billing was restored'`)
 	w.isBack()
 	w.start(consumer, "")
+	if w.hasSaga() && w.onSQS() {
+		w.repairDroppedDeadlines()
+	}
 	w.operate(`seambus verify --config shop.yaml --config billing.yaml`)
 }
 
@@ -95,8 +107,20 @@ func repairAfterFailover(w *world) {
 func repairAfterBrokerLoss(w *world) {
 	w.stop(consumer)
 	w.awaitPublished()
-	w.events.primary.exec(`DROP DATABASE events WITH (FORCE)`, `CREATE DATABASE events`)
-	run(w.t, w.migration(consumer))
+	if w.onSQS() {
+		w.deleteQueues()
+	} else {
+		w.events.primary.exec(`DROP DATABASE events WITH (FORCE)`, `CREATE DATABASE events`)
+		run(w.t, w.migration(consumer))
+	}
+	behindSNS := w.transport == "SQS"
+	if behindSNS {
+		w.deploy(producer, "SEAMBUS_OUTBOXES_DEFAULT_RELAY=false")
+	}
+	w.operate(`seambus create --config shop.yaml --config billing.yaml`)
+	if behindSNS {
+		w.deploy(producer)
+	}
 	w.awaitPublished()
 	w.operate(`seambus verify --config shop.yaml --config billing.yaml --repair --by ada --why 'the broker lost its data'`)
 	if w.parked("ready", "held") == 0 {
@@ -105,6 +129,19 @@ func repairAfterBrokerLoss(w *world) {
 	w.isBack()
 	w.start(consumer, "")
 	w.operate(`seambus verify --config shop.yaml --config billing.yaml`)
+}
+
+func (w *world) deleteQueues() {
+	client := sqs.New(sqs.Options{Region: "eu-west-1", BaseEndpoint: &w.sqs, Credentials: credentials.NewStaticCredentialsProvider("test", "test", "")})
+	queues, err := client.ListQueues(w.t.Context(), &sqs.ListQueuesInput{QueueNamePrefix: new(w.prefix())})
+	check(w.t, err)
+	if len(queues.QueueUrls) != len(w.groups) {
+		w.t.Fatalf("the queues are %q, want one for each of %q", queues.QueueUrls, w.groups)
+	}
+	for _, url := range queues.QueueUrls {
+		_, err := client.DeleteQueue(w.t.Context(), &sqs.DeleteQueueInput{QueueUrl: &url})
+		check(w.t, err)
+	}
 }
 
 // awaitPublished waits until the relays have published about one more transaction of each key.

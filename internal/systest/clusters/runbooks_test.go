@@ -24,15 +24,17 @@ func allRunbooks() (all []runbook) {
 	add := func(heading string, f fault, layouts ...layout) { all = append(all, runbook{heading, f, layouts}) }
 
 	add("A consumer's database was restored", fault{name: "restore a consumer", cause: restoreConsumer,
-		prepare: separateBroker, replica: true, only: consumer}, postgresSQL)
+		prepare: separateBroker, replica: true, only: consumer}, postgresSQL, postgresPlain)
+	add("A consumer's database was restored", fault{name: "restore a saga", cause: restoreConsumer,
+		prepare: addSaga, replica: true, only: consumer}, postgresSQL, postgresSQS, postgresPlain)
 	add("A producer's database was restored", fault{name: "restore a producer", cause: restoreProducer,
 		prepare: countVersions, replica: true, only: producer, orphans: certain, disorder: possible}, postgresSQL)
 	add("A producer's database was restored", fault{name: "restore a producer whose ids come from a counter", cause: restoreProducer,
 		prepare: countIDs, replica: true, only: producer, orphans: certain, disorder: possible, reusesIDs: true}, postgresSQL)
 	add("A failover has lost commits", fault{name: "repair after a failover", cause: repairAfterFailover,
-		prepare: separateBroker, replica: true, only: consumer, disorder: possible, health: "loss: "}, postgresSQL)
+		prepare: separateBroker, replica: true, only: consumer, disorder: possible, health: "loss: "}, postgresSQL, postgresSQS)
 	add("The broker has lost its data", fault{name: "repair after the broker has lost its data", cause: repairAfterBrokerLoss,
-		prepare: separateBroker}, postgresSQL)
+		prepare: separateBroker}, postgresSQL, postgresSQS, postgresPlain)
 
 	add("Dead letters", fault{name: "redrive dead letters", cause: redriveDeadLetters}, mariadbSQL)
 	add("Try now, or give up now", fault{name: "end the delay of events", cause: endDelays}, postgresSQL)

@@ -65,6 +65,9 @@ func newWorld(t *testing.T, s *shared, c testCase) *world {
 	if c.transport == "NATS" {
 		w.startNATS()
 	}
+	if c.transport == plainSQS {
+		w.groups = []string{"batch"}
+	}
 	for _, r := range []role{producer, consumer} {
 		w.dbOf[r] = w.db
 		if c.only != "" && c.only != r {
@@ -89,12 +92,16 @@ func (w *world) configure(r role) {
 	if w.events != nil {
 		text += "  events: {url: \"${env:events_URL}\"}\n"
 	}
-	if r == producer {
+	if r == producer || w.hasSaga() {
 		text += "outboxes:\n  default: {database: main}\n"
-	} else {
+	}
+	if r == consumer {
 		text += "inbox: {database: main}\nsubscriptions:\n"
 		for _, g := range w.groups {
 			text += "  orders/" + g + ": {}\n"
+		}
+		if w.hasSaga() {
+			text += "  " + deadlines + "/" + sagaGroup + ": {}\n"
 		}
 		if w.retired != "" {
 			text += "retired: [" + w.retired + "]\n"
@@ -105,10 +112,11 @@ func (w *world) configure(r role) {
 
 func (w *world) transportURL() string {
 	return map[string]string{
-		"sql":   "sql://main",
-		"Kafka": "kafka://" + w.kafka + "?prefix=" + w.prefix(),
-		"NATS":  "nats://" + w.nats.addresses + "?create.replicas=3",
-		"SQS":   "sqs://eu-west-1?fanout=sns&create=true&endpoint=" + w.sqs + "&prefix=" + w.prefix(),
+		"sql":    "sql://main",
+		"Kafka":  "kafka://" + w.kafka + "?prefix=" + w.prefix(),
+		"NATS":   "nats://" + w.nats.addresses + "?create.replicas=3",
+		"SQS":    "sqs://eu-west-1?fanout=sns&create=true&endpoint=" + w.sqs + "&prefix=" + w.prefix(),
+		plainSQS: "sqs://eu-west-1?sole_group=" + w.groups[0] + "&create=true&endpoint=" + w.sqs + "&prefix=" + w.prefix(),
 	}[w.transport]
 }
 

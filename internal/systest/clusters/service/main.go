@@ -4,7 +4,7 @@
 // outbox it records events until it reads a line. With an inbox it handles them in two groups. It
 // logs JSON to its standard output. variants.go has the variables that change what it does.
 //
-// The tests also build it with earlier releases. What they lack is in pools.go and recent.go.
+// The tests also build it with earlier releases. What they lack is in pools.go, saga.go and recent.go.
 package main
 
 import (
@@ -73,6 +73,11 @@ func run(name, file string) error {
 		consume[counted](stack.Bus())
 	default:
 		consume[changed](stack.Bus())
+	}
+	if stack.Inbox() != nil && slices.Contains(groups, sagaGroup) {
+		if err := registerSaga(stack); err != nil {
+			return err
+		}
 	}
 	go probe(ctx, stack.Bus())
 	return errors.Join(stack.Run(ctx), stack.Close())
@@ -143,7 +148,9 @@ func consume[E order](b *bus.Bus) {
 			return apply(ctx, group, e)
 		}, bus.WithMiddleware(timeHandler, cancellable(group)))
 	}
-	handleBatches[E](b)
+	if slices.Contains(groups, "batch") {
+		handleBatches[E](b)
+	}
 }
 
 func takeTime(ctx context.Context) {

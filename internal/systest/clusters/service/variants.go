@@ -10,9 +10,12 @@ import (
 	"github.com/seambus/seambus/event"
 )
 
+const sagaGroup = "timer"
+
 var (
-	// singleGroups handle one event at a time. The group batch always runs too.
-	singleGroups = slices.DeleteFunc(strings.Fields(os.Getenv("SERVICE_GROUPS")), func(g string) bool { return g == "batch" })
+	groups = strings.Fields(os.Getenv("SERVICE_GROUPS"))
+	// singleGroups handle one event at a time.
+	singleGroups = slices.DeleteFunc(slices.Clone(groups), func(g string) bool { return g == "batch" || g == sagaGroup })
 	// rejectedKey is a key whose events fail permanently in the group single.
 	rejectedKey = os.Getenv("SERVICE_REJECTED_KEY")
 	// delayedKeys are keys whose events wait for an hour in the group single.

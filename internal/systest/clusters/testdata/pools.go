@@ -1,9 +1,11 @@
-// This file replaces service/pools.go in earlier releases. They use database/sql, and cancel no handler.
+// This file replaces service/pools.go and service/saga.go in earlier releases. They use database/sql, cancel
+// no handler, and run no saga.
 
 package main
 
 import (
 	"context"
+	"errors"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -15,6 +17,8 @@ var (
 	pools []config.Option
 	inTx  = inSQLTx
 )
+
+func registerSaga(*config.Stack) error { return errors.ErrUnsupported }
 
 func apply[E order](ctx context.Context, group string, events ...E) error {
 	return insert(ctx, inbox.Tx(ctx), "effects", group, events...)

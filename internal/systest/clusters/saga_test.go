@@ -1,0 +1,54 @@
+package clusters
+
+import (
+	"encoding/json"
+	"slices"
+)
+
+const (
+	sagaGroup = "timer"
+	deadlines = sagaGroup + "-deadlines"
+)
+
+// addSaga gives the consumers a saga, and an outbox for its deadlines.
+func addSaga(w *world) {
+	separateBroker(w)
+	w.groups = append(w.groups, sagaGroup)
+	if w.transport == plainSQS {
+		w.groups = []string{sagaGroup}
+	}
+}
+
+func (w *world) hasSaga() bool { return slices.Contains(w.groups, sagaGroup) }
+
+// keepDeadlinesOnBroker returns when a deadline that the backup lacks waits on the broker, as after a
+// crash at that moment. The restore takes the pause back.
+func (w *world) keepDeadlinesOnBroker() {
+	run(w.t, w.seambus("inbox", "pause", "--config", w.file(consumer), "--group", sagaGroup, "--topic", deadlines, "--by", operator, "--why", w.name))
+	w.awaitFlow()
+	last := w.db.primary.count(`SELECT max(seq) FROM seambus_outbox`)
+	w.await("a later deadline is published", func() bool {
+		return w.db.primary.count(`SELECT count(published_at) FROM seambus_outbox WHERE seq > $1`, last) > 0
+	})
+}
+
+// repairDroppedDeadlines follows the runbook's advice for a start less than five minutes after the loss. SQS
+// has then dropped the deadlines that the restored outbox has sent again.
+func (w *world) repairDroppedDeadlines() {
+	w.awaitFlow()
+	out := run(w.t, w.seambus("verify", "--config", w.file(consumer), "--topic", deadlines, "--repair", "--out-of-order", "--by", operator, "--why", w.name))
+	w.notef("%s", out)
+}
+
+// judgeSaga waits until each deadline has run, and verify finds all topics complete.
+func (w *world) judgeSaga() {
+	w.await("each deadline has run", func() bool {
+		return w.db.primary.count(`SELECT count(*) FROM seambus_sagas WHERE details LIKE '%"deadlines"%'`) == 0
+	})
+	w.await("verify is complete for all topics", func() bool {
+		var r struct{ Status string }
+		out, _ := w.seambus("verify", "--config", w.file(producer), "--config", w.file(consumer), "--json").Output()
+		check(w.t, json.Unmarshal(out, &r))
+		return r.Status == "complete"
+	})
+}
