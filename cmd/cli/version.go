@@ -1,24 +1,30 @@
 package cli
 
 import (
+	"cmp"
 	"runtime"
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
 )
 
+// The Dockerfile sets these with the linker's flag -X, because it builds without a repository.
+var linkedVersion, linkedCommit string
+
 // built is the version and commit of this program.
 type built struct{ version, commit string }
 
 func build() built {
-	b := built{version: "unknown", commit: "unknown"}
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return b
+	var found built
+	if info, ok := debug.ReadBuildInfo(); ok {
+		found = recorded(info)
 	}
-	if info.Main.Version != "" {
-		b.version = info.Main.Version
-	}
+	return built{version: cmp.Or(linkedVersion, found.version, "unknown"), commit: cmp.Or(linkedCommit, found.commit, "unknown")}
+}
+
+// recorded returns what Go has recorded in the program.
+func recorded(info *debug.BuildInfo) built {
+	b := built{version: info.Main.Version}
 	for _, s := range info.Settings {
 		switch {
 		case s.Key == "vcs.revision":
