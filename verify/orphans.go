@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/seambus/seambus/internal/naming"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/sagastore"
 	"github.com/seambus/seambus/internal/store/scan"
@@ -103,7 +104,7 @@ func (c *comparison) judgeEffect(e *inboxstore.Effect, reached time.Time) {
 		c.result.Orphans++
 		c.orphans[maphash.String(c.seed, e.Key)] = true
 		c.list(&c.result.OrphanEvents, Event{ID: e.ID, Source: e.Source, Key: e.Key})
-		if _, dated := madeAt(e); !dated && slices.ContainsFunc(owners, func(s *side) bool { return !s.KeptFrom.IsZero() }) {
+		if slices.ContainsFunc(owners, func(s *side) bool { return !s.KeptFrom.IsZero() && s.ageOf(e) == unknownAge }) {
 			c.doubt("an orphan whose id has no time may also have waited, for retries or an operator, until the outbox deleted it: compare with your data")
 		}
 	case slices.ContainsFunc(owners, func(s *side) bool { return s.lacksUnexplained(e) }):
@@ -145,8 +146,8 @@ func (p *producer) mayHaveSwept(e *inboxstore.Effect, reached time.Time) bool {
 	if p.KeptFrom.IsZero() {
 		return false
 	}
-	if made, dated := madeAt(e); dated {
-		return !made.After(p.KeptFrom) || made.Before(p.DeletedBefore.Add(idSkew))
+	if a := p.ageOf(e); a != unknownAge {
+		return a == older
 	}
 	if p.DeletedBefore.IsZero() {
 		return reached.Before(p.KeptFrom)
@@ -157,18 +158,35 @@ func (p *producer) mayHaveSwept(e *inboxstore.Effect, reached time.Time) bool {
 // lacksUnexplained reports whether only a gap before the outbox's oldest published row suggests that it has
 // deleted the event. A rollback or a discarded row leaves such a gap too.
 func (p *producer) lacksUnexplained(e *inboxstore.Effect) bool {
-	_, dated := madeAt(e)
-	return !dated && p.DeletedBefore.IsZero() && e.Handled.After(p.KeptFrom)
+	return p.ageOf(e) == unknownAge && p.DeletedBefore.IsZero() && e.Handled.After(p.KeptFrom)
 }
 
-// madeAt returns the time in a generated id. It returns false for other ids, and if the producer's clock is wrong.
-func madeAt(e *inboxstore.Effect) (time.Time, bool) {
+// age compares an event with the oldest one that an outbox keeps.
+type age int
+
+const (
+	unknownAge age = iota
+	older
+	younger
+)
+
+// ageOf reads the time in a generated id. The age is unknown for other ids, and if the producer's clock
+// is wrong. The id of a follow-up event has the time of its cause, which can only show that it is younger.
+func (p *producer) ageOf(e *inboxstore.Effect) age {
 	id, err := uuid.Parse(e.ID)
 	if err != nil || id.Version() != 7 {
-		return time.Time{}, false
+		return unknownAge
 	}
-	made := time.Unix(id.Time().UnixTime())
-	return made, made.Before(e.Handled.Add(idSkew))
+	switch made := time.Unix(id.Time().UnixTime()); {
+	case !made.Before(e.Handled.Add(idSkew)):
+		return unknownAge
+	case made.After(p.KeptFrom) && !made.Before(p.DeletedBefore.Add(idSkew)):
+		return younger
+	case naming.HasTimeOfCause(id):
+		return unknownAge
+	default:
+		return older
+	}
 }
 
 // doubtProducers notes if the group may lack events that the comparison does not see.

@@ -14,8 +14,11 @@ type Transaction struct {
 	Owner any
 	// Began is when BEGIN had returned, so after the wait for a connection.
 	Began time.Time
+	// Claims knows the events that the transaction handles.
+	Claims Claims
 
-	after []func()
+	after     []func()
+	followUps followUps
 }
 
 type transactionKey struct{}

@@ -1,5 +1,6 @@
-// Package naming lets a saga choose the ids of the events that it records. The id must be known
-// before the payload is encrypted, so the saga cannot set it afterwards.
+// Package naming derives the ids of the events that handlers and sagas record, so that the ids are
+// the same after a restore. An id must be known before the payload is encrypted, so a [Namer] travels
+// in the context. A [Series] computes the ids.
 package naming
 
 import "context"

@@ -75,7 +75,7 @@ func (s *Store) guarded(ctx context.Context, x dialect.Execer, g guard, statemen
 
 // enclosed runs a statement about the id of a row so that it locks no other ids.
 func (s *Store) enclosed(ctx context.Context, x dialect.Execer, r *Row, statement func() (int64, error)) (int64, error) {
-	if r.OwnID {
+	if r.Origin != Chosen {
 		return statement()
 	}
 	return s.guarded(ctx, x, aroundID(r.Topic, r.ID), statement)

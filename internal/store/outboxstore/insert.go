@@ -52,6 +52,27 @@ func (s *Store) Insert(ctx context.Context, x dialect.Execer, rows []Row) (n int
 	return n, nil
 }
 
+// SkipsDuplicates reports whether the database user may insert a row whose id is not [Generated].
+func (s *Store) SkipsDuplicates() bool { return !s.denied.readOutbox && !s.denied.skip }
+
+// Search looks for a row with the id and topic of r, in the caller's transaction.
+type Search func(ctx context.Context, x dialect.Execer, r *Row) (found bool, err error)
+
+// OtherIsRecorded is a [Search] for an event with another type or key. Call it after [Store.Insert].
+func (s *Store) OtherIsRecorded(ctx context.Context, x dialect.Execer, r *Row) (bool, error) {
+	return s.findOther(ctx, x, `seambus_outbox`, r)
+}
+
+// findOther locks on MySQL, because the snapshot may not show the row. The transaction has that lock
+// already.
+func (s *Store) findOther(ctx context.Context, x dialect.Execer, table string, r *Row) (bool, error) {
+	if r.Origin != Chosen {
+		return false, nil
+	}
+	n, err := s.Exec(ctx, x, s.findText(table)+withID+` AND (type <> $3 OR partition_key <> $4) {mysql FOR UPDATE}`, r.ID, r.Topic, r.Type, r.Key)
+	return n > 0, err
+}
+
 // InsertQuery returns the statement that inserts rows, and its arguments. The caller runs it.
 func InsertQuery(d dialect.Dialect, prefix string, rows []Row) (query string, args []any) {
 	s := dbpool.NewRunner(nil, d, prefix).Once(insertText(len(rows), own(rows)))
@@ -119,5 +140,5 @@ func insertArgs(rows []Row) []any {
 }
 
 func own(rows []Row) bool {
-	return !slices.ContainsFunc(rows, func(r Row) bool { return !r.OwnID })
+	return !slices.ContainsFunc(rows, func(r Row) bool { return r.Origin != Generated })
 }

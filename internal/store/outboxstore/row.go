@@ -47,10 +47,20 @@ type Row struct {
 	Available     time.Time
 	Attempts      int
 	Generation    int
-	Shard         int  // -1 if another program wrote the row; the relay then sets it
-	OwnID         bool // the id was generated for this row, so the row cannot be a duplicate
+	Shard         int // -1 if another program wrote the row; the relay then sets it
+	Origin        IDOrigin
 	State         State
 }
+
+// IDOrigin says where the id of a new row comes from, and so which checks the row needs.
+type IDOrigin int
+
+// The origins.
+const (
+	Chosen    IDOrigin = iota // by the user; any other event may have this id
+	Derived                   // from the event's content; only a copy has this id, and rarely
+	Generated                 // for this row; the row cannot be a duplicate
+)
 
 const columns = `seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version,
   payload, metadata, {micros created_at}, {until available_at}, attempts, generation, shard, state`

@@ -36,9 +36,10 @@ const (
 )
 
 // IsRecorded reports whether the caller's transaction sees a row with the id and topic of r, other
-// than a scheduled one. It locks nothing.
+// than a scheduled one. It locks nothing. It does not look for a [Derived] id: [Store.MoveDue] drops such
+// a copy.
 func (s *Store) IsRecorded(ctx context.Context, x dialect.Execer, r *Row) (bool, error) {
-	if r.OwnID || s.denied.readOutbox {
+	if r.Origin != Chosen || s.denied.readOutbox {
 		return false, nil
 	}
 	n, err := s.Exec(ctx, x, s.findText(`seambus_outbox`)+withID, r.ID, r.Topic)
@@ -48,13 +49,19 @@ func (s *Store) IsRecorded(ctx context.Context, x dialect.Execer, r *Row) (bool,
 // IsScheduled reports whether an event with the id and topic of r is scheduled. On MySQL it locks the
 // event, because the snapshot may still show one that was cancelled.
 func (s *Store) IsScheduled(ctx context.Context, x dialect.Execer, r *Row) (bool, error) {
-	if r.OwnID || s.denied.readScheduled {
+	if r.Origin != Chosen || s.denied.readScheduled {
 		return false, nil
 	}
 	n, err := s.enclosed(ctx, x, r, func() (int64, error) {
 		return s.Exec(ctx, x, s.findText(`seambus_outbox_scheduled`)+withID+` {mysql FOR UPDATE}`, r.ID, r.Topic)
 	})
 	return n > 0, err
+}
+
+// OtherIsScheduled is a [Search] for a scheduled event with another type or key. Call it only for an id
+// that is scheduled.
+func (s *Store) OtherIsScheduled(ctx context.Context, x dialect.Execer, r *Row) (bool, error) {
+	return s.findOther(ctx, x, `seambus_outbox_scheduled`, r)
 }
 
 // findText begins a statement that reports a found row as affected, and changes nothing. The caller's

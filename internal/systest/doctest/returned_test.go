@@ -20,11 +20,10 @@ type RoomBooked struct{ Room string }
 func (RoomBooked) EventType() string      { return "room.booked" }
 func (e RoomBooked) PartitionKey() string { return e.Room }
 
-type CleaningOrdered struct{ ID, Room string }
+type CleaningOrdered struct{ Room string }
 
 func (CleaningOrdered) EventType() string      { return "cleaning.ordered" }
 func (e CleaningOrdered) PartitionKey() string { return e.Room }
-func (e CleaningOrdered) EventID() string      { return e.ID }
 
 var (
 	bookings  = event.NewTopic("bookings", RoomBooked{})
@@ -41,8 +40,7 @@ func orderCleaning(msg *message.Message) ([]*message.Message, error) {
 
 // After: the new event commits with the handler's transaction.
 func (h Hotel) OrderCleaning(ctx context.Context, e RoomBooked) error {
-	next := CleaningOrdered{ID: bus.IdempotencyKey(ctx), Room: e.Room}
-	return h.box.Record(ctx, inbox.Tx(ctx), cleanings, next)
+	return h.box.Record(ctx, inbox.Tx(ctx), cleanings, CleaningOrdered{Room: e.Room})
 }
 
 func TestHandlerRecordsOnceWhatItReturnedBefore(t *testing.T) {

@@ -75,3 +75,24 @@ func registerSearch(b *bus.Bus) {
 		return nil
 	}, bus.Ignore[OrderChanged]())
 }
+
+type OrderCancelled struct {
+	RequestID string `json:"-"`
+	OrderID   string `json:"orderId"`
+}
+
+func (e OrderCancelled) EventID() string {
+	return event.DeriveID(e.RequestID, "order.cancelled", e.OrderID)
+}
+
+func (OrderCancelled) EventType() string      { return "order.cancelled" }
+func (e OrderCancelled) PartitionKey() string { return e.OrderID }
+
+func TestRepeatedRequestCancelsEachOrderOnce(t *testing.T) {
+	t.Parallel()
+	k, topic := bustest.New(t), event.NewTopic("cancellations", OrderCancelled{})
+	for range 2 {
+		k.Record(topic, OrderCancelled{"request-1", "7"}, OrderCancelled{"request-1", "8"})
+	}
+	k.Recorded().Want(2)
+}
