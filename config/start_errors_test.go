@@ -90,6 +90,7 @@ func TestErrorsAboutTablesSayEachThingOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+				d = d.Apart(t)
 				if tc.change != "" {
 					_, err := d.Migrated(t, dialect.SetOutbox).ExecContext(t.Context(), tc.change)
 					noError(t, err)

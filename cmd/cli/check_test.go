@@ -62,7 +62,7 @@ func TestCheckSetsItsExitCode(t *testing.T) {
 		}
 		return path
 	}
-	secret := file("secret", dialecttest.Postgres(t).DSN)
+	secret := file("secret", dialecttest.Postgres(t).Apart(t).DSN)
 	good := file("good.yaml", "version: 1\ntransport: memory\ndatabases: {main: {url: \"sqlite://"+dir+"/x.db\"}}\noutboxes: {default: {}}\n")
 	bad := file("bad.yaml", "version: 1\ntransport: memory\ndatabases: {main: {url: \"${file:"+secret+"}\"}}\noutboxes: {default: {}}\n")
 	last := lastOutboxVersion(t)

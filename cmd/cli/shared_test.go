@@ -11,7 +11,7 @@ import (
 func TestTraceReadsSharedTablesOnce(t *testing.T) {
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
-		shared, own := d, d.Another(t)
+		shared, own := d, d.Another(t).Apart(t)
 		record := func(d dialecttest.Database) {
 			payload := map[bool]string{true: "''", false: "x''"}[d.Name == dialect.Postgres]
 			_, err := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox).

@@ -34,6 +34,9 @@ func (d Schema) Check(ctx context.Context, db *sql.DB, set, prefix string) error
 	case trouble == dialect.Pooled:
 		return fmt.Errorf("%s: %w", dialect.Pooled, err)
 	case trouble == dialect.NoTables, err == nil && len(versions) == 0:
+		if misplaced := d.Misplaced(ctx, db, set, prefix); misplaced != nil {
+			return misplaced
+		}
 		return errtext.Reworded(string(dialect.NoTables), ErrSchema, err)
 	case trouble == dialect.Denied && db.PingContext(ctx) == nil: // MySQL also says so if the table is missing
 		return errtext.Reworded(errors.Unwrap(err).Error()+": "+grantRights, ErrSchema, err)

@@ -1,8 +1,9 @@
 // Package dbschema has the tables of outbox, inbox and log, as embedded migrations with versions. It
 // applies the migrations, and checks tables and rights before a program uses them.
 //
-// In reading order: migrate.go lists the steps, migrator.go applies them, check.go is the check at a
-// start, and needs.go and rights.go are about rights.
+// In reading order: migrate.go lists the steps, migrator.go applies them, script.go gives the same
+// statements to other tools, adopt.go takes over tables whose steps are not listed, check.go is the
+// check at a start, and needs.go and rights.go are about rights.
 package dbschema
 
 import (

@@ -27,8 +27,7 @@ type Migration struct {
 	SQL     string
 }
 
-// Migrations returns the steps of a set in order, with the prefix in the table names. `seambus
-// migrate` prints them.
+// Migrations returns the steps of a set in order, with the prefix in the table names.
 func (d Schema) Migrations(set, prefix string) ([]Migration, error) {
 	if err := dialect.CheckPrefix(prefix); err != nil {
 		return nil, err
@@ -183,9 +182,10 @@ func (d Schema) apply(ctx context.Context, db *sql.DB, steps []Migration, set, p
 }
 
 // errEmptied explains an error that occurs when a test suite empties all tables of a database
-// between two tests.
+// between two tests. Releases up to v0.4.0 also printed SQL that did not list its steps.
 var errEmptied = errors.New("the tables exist, but the table of migrations does not list their steps (was it emptied?): " +
-	"restore its rows, or drop the tables if they hold nothing")
+	"restore its rows, or drop the tables if they hold nothing; " +
+	"if `seambus migrate print` of v0.4.0 or earlier has created them, run `" + MigrateAdopt + "`")
 
 // Breaking is a part of the names of breaking steps. Releases that do not know such a step cannot
 // use the tables after it. All other steps are additive: they add tables, indexes, or columns that

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seambus/seambus/internal/dbpool"
 	"github.com/seambus/seambus/internal/dialect"
 )
 
@@ -58,8 +57,7 @@ func (m migrator) run(ctx context.Context) error {
 // applyMissing runs the statements of the missing steps as they are written. The caller has the
 // migration lock.
 func (m migrator) applyMissing(ctx context.Context, conn *sql.Conn) error {
-	r := dbpool.NewRunner(nil, m.Dialect, m.prefix)
-	if _, err := r.Exec(ctx, conn, migrationsTable); err != nil {
+	if _, err := conn.ExecContext(ctx, m.createList()); err != nil {
 		return err
 	}
 	versions, err := m.versions(ctx, conn, m.set, m.prefix)
@@ -72,12 +70,30 @@ func (m migrator) applyMissing(ctx context.Context, conn *sql.Conn) error {
 				return fmt.Errorf("%s: %w", step.Name, err)
 			}
 		}
-		if _, err := r.Exec(ctx, conn, `INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ($1, $2, $3, {now})`,
-			m.set, step.Version, step.Name); err != nil {
+		if err := m.list(ctx, conn, step); err != nil {
 			return fmt.Errorf("%s: %w", step.Name, err)
 		}
 	}
 	return nil
+}
+
+// createList returns the statement that creates the table of migrations.
+func (m migrator) createList() string {
+	return m.Statement(dialect.Prefixed(migrationsTable, m.prefix)).Text
+}
+
+// listing returns the statement that lists step as applied, unless it is listed. On SQLite its
+// parameter is the time.
+func (m migrator) listing(step Migration) *dialect.Statement {
+	return m.Statement(fmt.Sprintf(`INSERT INTO %[1]smigrations (set_name, version, name, applied_at) SELECT '%[2]s', %[3]d, '%[4]s', {now}{mysql  FROM DUAL}
+WHERE NOT EXISTS (SELECT 1 FROM %[1]smigrations WHERE set_name = '%[2]s' AND version = %[3]d)`, m.prefix, m.set, step.Version, step.Name))
+}
+
+// list lists step as applied.
+func (m migrator) list(ctx context.Context, conn *sql.Conn, step Migration) error {
+	s := m.listing(step)
+	_, err := conn.ExecContext(ctx, s.Text, s.Args()...)
+	return err
 }
 
 // errNoTableLock is the error of a try that the migration itself has ended or found incomplete.

@@ -17,13 +17,16 @@ func namedLock(prefix string) string {
 	return `sha2(concat('seambus', database(), '` + prefix + `'), 256)`
 }
 
+// limitLockWaits sets the shortest time for which MySQL can wait for a table.
+const limitLockWaits = `SET SESSION lock_wait_timeout = 1`
+
 // onMySQL applies the missing steps, and closes conn. MySQL commits each statement of a step
 // separately, so the statements are written to be repeated. It builds indexes while others write, but
 // needs the table for itself at the beginning and the end of each ALTER TABLE.
 func (m migrator) onMySQL(ctx context.Context, conn *sql.Conn) error {
 	// The settings must not get into the pool. wait_timeout frees the migration lock of a frozen process.
 	defer func() { _ = conn.Raw(func(any) error { return driver.ErrBadConn }) }()
-	if _, err := conn.ExecContext(ctx, `SET SESSION lock_wait_timeout = 1, wait_timeout = 50, autocommit = 1`); err != nil {
+	if _, err := conn.ExecContext(ctx, limitLockWaits+`, wait_timeout = 50, autocommit = 1`); err != nil {
 		return err
 	}
 	return m.locked(ctx, conn, m.prefix, func() error {

@@ -29,7 +29,7 @@ func (m migrator) onPostgres(ctx context.Context) error {
 		return err
 	}
 	if len(versions) == 0 && len(m.steps) > 0 {
-		if err := m.create(ctx); err != nil {
+		if err := m.perform(ctx, m.creation()); err != nil {
 			return err
 		}
 		if versions, err = m.versions(ctx, m.db, m.set, m.prefix); err != nil {
@@ -37,23 +37,43 @@ func (m migrator) onPostgres(ctx context.Context) error {
 		}
 	}
 	for _, step := range m.missing(m.steps, versions, m.breaking) {
-		if err := m.upgrade(ctx, step); err != nil {
+		if err := m.perform(ctx, m.upgrade(step)...); err != nil {
 			return fmt.Errorf("%s: %w", step.Name, err)
 		}
 	}
 	return nil
 }
 
-// create applies all steps in one transaction, because no process uses the tables yet.
-func (m migrator) create(ctx context.Context) error {
-	if err := m.wouldShadow(ctx); err != nil {
-		return err
+// action is one transaction of a migration. The migrator performs it, and [Schema.Scripts] prints it.
+type action struct {
+	step  Migration // the action does nothing if this step is listed
+	body  string    // in PL/pgSQL
+	index string    // a CREATE INDEX. If body leaves the index missing, it is built outside the transaction
+}
+
+// perform runs actions, and repeats one that has met the locks of other sessions.
+func (m migrator) perform(ctx context.Context, actions ...action) error {
+	for _, a := range actions {
+		if err := retryLocks(ctx, func() error {
+			if _, err := m.db.ExecContext(ctx, do(m.guarded(a))); err != nil || a.index == "" {
+				return err
+			}
+			return m.build(ctx, a.index)
+		}); err != nil {
+			return err
+		}
 	}
+	return nil
+}
+
+// creation applies all steps in one transaction, because no process uses the tables yet.
+func (m migrator) creation() action {
 	var body strings.Builder
+	body.WriteString(m.refuseShadowing())
 	for _, step := range m.steps {
-		body.WriteString(m.record(step) + execute(statements(step.SQL)...))
+		fmt.Fprintf(&body, "-- %s %s\n%s%s", m.set, step.Name, m.record(step), execute(statements(step.SQL)...))
 	}
-	return retryLocks(ctx, func() error { return m.block(ctx, m.steps[0], body.String()) })
+	return action{step: m.steps[0], body: body.String()}
 }
 
 var (
@@ -74,75 +94,88 @@ func additions(step Migration) (added, rest []string) {
 
 // upgrade applies a step to tables that are in use. It runs each of the [additions] by itself, in a
 // form that can be repeated. The rest commits together with the step's record.
-func (m migrator) upgrade(ctx context.Context, step Migration) error {
+func (m migrator) upgrade(step Migration) (actions []action) {
 	added, rest := additions(step)
+	var last strings.Builder
 	for _, statement := range added {
-		if err := retryLocks(ctx, func() error {
-			if createIndex.MatchString(statement) {
-				return m.index(ctx, step, statement)
-			}
-			return m.block(ctx, step, alter(addColumn.ReplaceAllString(statement, "${0}IF NOT EXISTS ")))
-		}); err != nil {
-			return err
+		if !createIndex.MatchString(statement) {
+			actions = append(actions, action{step: step, body: alter(addColumn.ReplaceAllString(statement, "${0}IF NOT EXISTS "))})
+			continue
 		}
+		actions = append(actions, action{step: step, body: prepareIndex(statement), index: statement})
+		// Another tool may have gone on after an interrupted build.
+		fmt.Fprintf(&last, `IF NOT EXISTS (SELECT %s AND indisvalid) THEN
+  RAISE 'index %s is incomplete: apply all parts of step %s again';
+END IF;
+`, fromIndex(statement), createIndex.FindStringSubmatch(statement)[1], step.Name)
 	}
-	return retryLocks(ctx, func() error { return m.block(ctx, step, m.record(step)+alter(rest...)) })
+	return append(actions, action{step: step, body: last.String() + m.record(step) + alter(rest...)})
 }
 
 // smallTable is the size in bytes up to which an index is built under a lock. This takes milliseconds.
 // CONCURRENTLY would wait for all long queries of the database, also for those on other tables.
 const smallTable = 128 << 10
 
-// index builds an index unless it is complete. An interrupted build leaves an invalid index, which
-// index drops first.
-func (m migrator) index(ctx context.Context, step Migration, statement string) error {
+// fromIndex returns the end of a query that finds the index of a CREATE INDEX.
+func fromIndex(statement string) string {
 	names := createIndex.FindStringSubmatch(statement)
-	from := fmt.Sprintf(`FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE relname = '%s' AND indrelid = to_regclass('%s')`, names[1], names[2])
-	prepare := reserve(names[2]) + fmt.Sprintf(`IF EXISTS (SELECT %[1]s AND NOT indisvalid) THEN
+	return fmt.Sprintf(`FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE relname = '%s' AND indrelid = to_regclass('%s')`, names[1], names[2])
+}
+
+// prepareIndex returns the part of a block that drops the invalid index of an interrupted build. On a
+// small table it also builds the index.
+func prepareIndex(statement string) string {
+	table := createIndex.FindStringSubmatch(statement)[2]
+	return reserve(table) + fmt.Sprintf(`IF EXISTS (SELECT %[1]s AND NOT indisvalid) THEN
   EXECUTE (SELECT format('DROP INDEX %%s', CAST(indexrelid AS regclass)) %[1]s);
 END IF;
 IF pg_relation_size('%[2]s') <= %[3]d AND NOT EXISTS (SELECT %[1]s) THEN %[4]s END IF;
-`, from, names[2], smallTable, execute(statement))
-	if err := m.block(ctx, step, prepare); err != nil {
-		return err
-	}
+`, fromIndex(statement), table, smallTable, execute(statement))
+}
+
+// concurrently returns a CREATE INDEX that lets others write. It cannot run in a transaction.
+func concurrently(statement string) string {
+	return strings.Replace(statement, "INDEX", "INDEX CONCURRENTLY IF NOT EXISTS", 1)
+}
+
+// build builds an index unless it exists.
+func (m migrator) build(ctx context.Context, statement string) error {
 	var exists, valid bool
 	look := func() error {
-		return m.db.QueryRowContext(ctx, `SELECT count(*) > 0, coalesce(bool_and(indisvalid), false) `+from).Scan(&exists, &valid)
+		return m.db.QueryRowContext(ctx, `SELECT count(*) > 0, coalesce(bool_and(indisvalid), false) `+fromIndex(statement)).Scan(&exists, &valid)
 	}
 	err := look()
 	if err == nil && !exists {
-		if _, err = m.db.ExecContext(ctx, strings.Replace(statement, "INDEX", "INDEX CONCURRENTLY IF NOT EXISTS", 1)); err == nil {
+		if _, err = m.db.ExecContext(ctx, concurrently(statement)); err == nil {
 			err = look()
 		}
 	}
 	if err == nil && !valid { // another process has begun to build it
-		return fmt.Errorf("index %s: %w", names[1], errNoTableLock)
+		return fmt.Errorf("index %s: %w", createIndex.FindStringSubmatch(statement)[1], errNoTableLock)
 	}
 	return err
 }
 
-// block runs body under the migration lock, unless step is recorded. New tables and functions go to
-// the schema that has the table of migrations, which may not be the first one of search_path.
-func (m migrator) block(ctx context.Context, step Migration, body string) error {
+// do returns the SQL that runs a block.
+func do(block string) string {
 	// At a higher level the block would not see what was committed while it waited for the lock.
-	_, err := m.db.ExecContext(ctx, fmt.Sprintf(`SET TRANSACTION ISOLATION LEVEL READ COMMITTED; DO $block$ BEGIN
-PERFORM pg_advisory_xact_lock(%[1]d);
+	return "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; DO $block$ BEGIN\n" + block + "END $block$"
+}
+
+// guarded returns the block that runs the body of a under the migration lock, unless its step is
+// recorded. New tables and functions go to the schema that has the table of migrations, which may not
+// be the first one of search_path.
+func (m migrator) guarded(a action) string {
+	return fmt.Sprintf(`PERFORM pg_advisory_xact_lock(%[1]d);
 PERFORM set_config('search_path', format('%%s, %%s', CAST(relnamespace AS regnamespace), current_setting('search_path')), true)
   FROM pg_class WHERE oid = to_regclass('%[2]smigrations');
-%[3]s
-IF EXISTS (SELECT FROM %[2]smigrations WHERE set_name = '%[4]s' AND version = %[5]d) THEN RETURN; END IF;
+%[3]sIF EXISTS (SELECT FROM %[2]smigrations WHERE set_name = '%[4]s' AND version = %[5]d) THEN RETURN; END IF;
 SET LOCAL lock_timeout = %[6]d;
-%[7]sEND $block$`, advisoryLock(m.prefix), m.prefix, execute(m.Statement(dialect.Prefixed(migrationsTable, m.prefix)).Text),
-		m.set, step.Version, tableLockWait.Milliseconds(), body))
-	return err
+%[7]s`, advisoryLock(m.prefix), m.prefix, execute(m.createList()), m.set, a.step.Version, tableLockWait.Milliseconds(), a.body)
 }
 
 // record returns the part of a block that lists step as applied.
-func (m migrator) record(step Migration) string {
-	return fmt.Sprintf("INSERT INTO %smigrations (set_name, version, name, applied_at) VALUES ('%s', %d, '%s', clock_timestamp());\n",
-		m.prefix, m.set, step.Version, step.Name)
-}
+func (m migrator) record(step Migration) string { return m.listing(step).Text + ";\n" }
 
 // execute returns the part of a block that runs statements.
 func execute(statements ...string) string {

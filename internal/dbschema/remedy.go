@@ -5,17 +5,23 @@ import (
 	"strings"
 )
 
-// MigrateUp is the command that errors recommend.
-const MigrateUp = "seambus migrate up"
+// The commands that errors recommend.
+const (
+	MigrateUp    = "seambus migrate up"
+	MigrateAdopt = "seambus migrate adopt"
+)
 
-// WithFlags adds flags and their values to each [MigrateUp] that text has between backquotes, so
-// that users can paste the command.
+// WithFlags adds flags and their values to each [MigrateUp] and [MigrateAdopt] that text has between
+// backquotes, so that users can paste the command.
 func WithFlags(text string, flags ...string) string {
-	line := []string{"`" + MigrateUp}
-	for _, word := range flags {
-		line = append(line, ShellWord(word))
+	for _, command := range []string{MigrateUp, MigrateAdopt} {
+		line := []string{"`" + command}
+		for _, word := range flags {
+			line = append(line, ShellWord(word))
+		}
+		text = strings.ReplaceAll(text, line[0], strings.Join(line, " "))
 	}
-	return strings.ReplaceAll(text, line[0], strings.Join(line, " "))
+	return text
 }
 
 var plainWord = regexp.MustCompile(`^[A-Za-z0-9_@%+=:,./-]+$`)

@@ -226,7 +226,10 @@ func (d Schema) created(create *regexp.Regexp, set, prefix string) ([]string, er
 	if err != nil {
 		return nil, err
 	}
-	var names []string
+	return namesIn(steps, create), nil
+}
+
+func namesIn(steps []Migration, create *regexp.Regexp) (names []string) {
 	for _, s := range steps {
 		for _, m := range create.FindAllStringSubmatch(s.SQL, -1) {
 			if !slices.Contains(names, m[1]) { // a step may create a table again
@@ -234,5 +237,5 @@ func (d Schema) created(create *regexp.Regexp, set, prefix string) ([]string, er
 			}
 		}
 	}
-	return names, nil
+	return names
 }

@@ -23,7 +23,7 @@ func check(tb testing.TB, err error) {
 func TestServersMigrateConcurrentlyAndOnce(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		db := d.Open(t)
+		db := d.Apart(t).Open(t)
 		of, err := dialect.For(db)
 		check(t, err)
 		if err := dbschema.Of(of).Check(t.Context(), db, dialect.SetOutbox, dialect.DefaultPrefix); !errors.Is(err, dbschema.ErrSchema) ||

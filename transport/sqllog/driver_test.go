@@ -90,7 +90,7 @@ func TestOneDatabaseIsEnough(t *testing.T) {
 func TestCheckNamesMissingTablesAndAbandonedGroups(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		db := d.Open(t)
+		db := d.Apart(t).Open(t)
 		examine := func() string {
 			found, err := config.Examine(t.Context(), parse(t, configuration, db))
 			return fmt.Sprint(found, err)

@@ -44,3 +44,14 @@ func (d Database) Limited(t *testing.T, grants ...string) Database {
 	}
 	return d
 }
+
+// Apart returns the database for a user who may create tables, and has no rights on those of other
+// tests. On PostgreSQL all tests share one database, and an error about missing tables would name
+// their schemas.
+func (d Database) Apart(t *testing.T) Database {
+	t.Helper()
+	if d.Name != dialect.Postgres {
+		return d
+	}
+	return d.Limited(t, "CREATE ON SCHEMA "+d.Schema())
+}
