@@ -33,6 +33,7 @@ type layoutCommand struct {
 var layoutCommands = []layoutCommand{
 	{"migrate up", "", exitOK, ""},
 	{"migrate status", "", exitOK, ""},
+	{"migrate adopt", "", exitOK, ""},
 	{"migrate print --database a", "", exitOK, ""},
 	{"check --timeout 2m", "", exitOK, ""},
 	{"describe", "", exitOK, "service s"},

@@ -24,6 +24,9 @@ type migrateFlags struct {
 	sets     []string
 	asJSON   bool
 	breaking bool
+	from     string
+	format   string
+	dir      string
 }
 
 func migrateCommand() *cobra.Command {
@@ -31,7 +34,7 @@ func migrateCommand() *cobra.Command {
 	group := &cobra.Command{
 		Use: "migrate", Short: "Create, inspect or print the tables", Args: usage(cobra.NoArgs),
 		RunE: func(*cobra.Command, []string) error {
-			return fmt.Errorf("%w: migrate needs a subcommand: up, status or print", errUsage)
+			return fmt.Errorf("%w: migrate needs a subcommand: up, status or print, or adopt", errUsage)
 		},
 	}
 	flags := group.PersistentFlags()
@@ -55,8 +58,11 @@ func migrateCommand() *cobra.Command {
 	up.Flags().BoolVar(&f.breaking, "breaking", false, "also apply steps that an earlier release cannot work with; stop that release's processes first")
 	status := add("status", "Show which steps are applied; exit code 3 if some are not", "  seambus migrate status --config seambus.yaml", f.status)
 	status.Flags().BoolVar(&f.asJSON, "json", false, "print JSON")
-	add("print", "Print the SQL of all steps, for your own migration tool",
-		"  seambus migrate print --dialect postgres --set outbox >outbox.sql", f.print)
+	f.bindPrint(add("print", "Print the SQL that up runs, or write it into files for goose or golang-migrate",
+		"  seambus migrate print --dialect postgres --set outbox >outbox.sql\n"+
+			"  seambus migrate print --config seambus.yaml --format goose --dir migrations", f.print))
+	add("adopt", "Take over tables that were created with the SQL of print up to v0.4.0, after comparing them with the steps",
+		"  seambus migrate adopt --config seambus.yaml", f.adopt)
 	return group
 }
 
@@ -294,15 +300,20 @@ func (f *migrateFlags) show(c *cobra.Command, states []state) error {
 	return err
 }
 
-func (f *migrateFlags) print(c *cobra.Command, all []store) error {
-	for _, s := range all {
-		steps, err := dbschema.Of(s.dialect).Migrations(s.set, s.prefix)
-		if err != nil {
+func (f *migrateFlags) adopt(c *cobra.Command, all []store) error {
+	return onEach(c.Context(), all, true, func(db *sql.DB, s store, before state) error {
+		adopted, err := dbschema.Of(s.dialect).Adopt(c.Context(), db, s.set, s.prefix)
+		switch {
+		case err != nil:
 			return err
+		case len(adopted) > 0:
+			version := max(before.Applied, adopted[len(adopted)-1].Version)
+			sayf(c.OutOrStdout(), "%s: adopted at version %d of %d\n", before.label(), version, before.Latest)
+		case before.Applied == 0:
+			sayf(c.OutOrStdout(), "%s: no tables to adopt\n", before.label())
+		default:
+			sayf(c.OutOrStdout(), "%s: nothing to adopt at version %d of %d\n", before.label(), before.Applied, before.Latest)
 		}
-		for _, step := range steps {
-			sayf(c.OutOrStdout(), "-- %s %s\n%s\n", s.set, step.Name, step.SQL)
-		}
-	}
-	return nil
+		return nil
+	})
 }

@@ -1,0 +1,111 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/internal/dbschema"
+)
+
+// The values of --format.
+const (
+	formatSQL           = "sql"
+	formatGoose         = "goose"
+	formatGolangMigrate = "golang-migrate"
+)
+
+func (f *migrateFlags) bindPrint(c *cobra.Command) {
+	flags := c.Flags()
+	flags.StringVar(&f.format, "format", formatSQL, "sql, which is printed; or goose or golang-migrate, whose files are written into --dir")
+	flags.StringVar(&f.dir, "dir", "", "the directory of your migrations; existing files stay as they are")
+	flags.StringVar(&f.from, "from", "", "upgrade the tables of this release, such as v0.3.0, or with this version in migrate status "+
+		"(default: continue after the files in --dir, or install)")
+	flags.BoolVar(&f.breaking, "breaking", false, "in an upgrade, include steps that an earlier release cannot work with")
+}
+
+func (f *migrateFlags) print(c *cobra.Command, all []store) error {
+	if err := f.checkPrint(c, all); err != nil {
+		return err
+	}
+	if f.format != formatSQL {
+		return f.writeFiles(c.OutOrStdout(), all, time.Now())
+	}
+	var b strings.Builder
+	for _, s := range all {
+		text, err := f.printed(s)
+		if err != nil {
+			return err
+		}
+		b.WriteString(text)
+	}
+	_, err := io.WriteString(c.OutOrStdout(), b.String())
+	return err
+}
+
+// checkPrint returns an error that names every invalid flag.
+func (f *migrateFlags) checkPrint(c *cobra.Command, all []store) error {
+	var errs []error
+	wrong := func(format string, args ...any) {
+		errs = append(errs, fmt.Errorf("%w: %s", errUsage, fmt.Sprintf(format, args...)))
+	}
+	switch {
+	case f.format == formatSQL && f.dir != "":
+		wrong("--dir needs --format goose or --format golang-migrate")
+	case f.format == formatSQL:
+	case f.format != formatGoose && f.format != formatGolangMigrate:
+		wrong("--format is %.40q, want sql, goose or golang-migrate", f.format)
+	case f.dir == "":
+		wrong("--format %s writes files: add --dir with the directory of your migrations", f.format)
+	case slices.ContainsFunc(all, func(s store) bool { return s.dialect.CreatesTables() }):
+		wrong("--format %s is for PostgreSQL and MySQL: on SQLite a program creates and upgrades its tables when it starts", f.format)
+	}
+	if c.Flags().Changed("from") && !slices.Contains(dbschema.Releases(), f.from) {
+		if version, err := strconv.Atoi(f.from); err != nil || version < 0 {
+			wrong("--from is %.40q, want a version that migrate status shows, or one of %s", f.from, strings.Join(dbschema.Releases(), ", "))
+		} else if slices.ContainsFunc(all, func(s store) bool { return s.set != all[0].set }) {
+			wrong("--from %d is the version of one set of tables: choose it with --set, or name a release", version)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// appliedBefore returns the numbers of the steps that tables have according to --from.
+func (f *migrateFlags) appliedBefore(s store) ([]int, error) {
+	schema := dbschema.Of(s.dialect)
+	steps, err := schema.Migrations(s.set, s.prefix)
+	if err != nil {
+		return nil, err
+	}
+	version, err := strconv.Atoi(f.from)
+	if err != nil {
+		version = schema.VersionIn(f.from, s.set)
+	}
+	if version > len(steps) {
+		return nil, fmt.Errorf("%w: --from is %d, and the latest version of the %s is %d: correct it, or update this command", errUsage, version, s.set, len(steps))
+	}
+	return schema.Implied(steps, version), nil
+}
+
+// printed returns the SQL for one set of tables.
+func (f *migrateFlags) printed(s store) (string, error) {
+	applied, err := f.appliedBefore(s)
+	if err != nil {
+		return "", err
+	}
+	if len(applied) == 0 {
+		return dbschema.Of(s.dialect).Plain(s.set, s.prefix)
+	}
+	scripts, err := dbschema.Of(s.dialect).Scripts(s.set, s.prefix, applied, f.breaking)
+	var b strings.Builder
+	for _, script := range scripts {
+		fmt.Fprintf(&b, "-- %s %s\n%s;\n\n", s.set, script.Name, strings.Join(script.Batches, ";\n"))
+	}
+	return b.String(), err
+}

@@ -1,0 +1,94 @@
+package migrationtools
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbschema"
+	"github.com/seambus/seambus/internal/dialect"
+)
+
+func TestAToolInstallsTheTablesBetweenTheTeamsMigrations(t *testing.T) {
+	eachTool(t, func(t *testing.T, s *service) {
+		s.configure("{default: {}, mail: {prefix: mail_}}")
+		if files := strings.Fields(s.print()); len(files) != 4 {
+			t.Fatalf("got %v, want a file for each of two outboxes, the inbox and the log", files)
+		}
+		s.addMigration("00006_guests", "CREATE TABLE guests (id VARCHAR(20));")
+		check(t, s.up())
+		s.exec("SELECT id FROM guests")
+		s.works()
+	})
+}
+
+// One directory serves the databases that `migrate up` of v0.3.0 has created, and new ones.
+func TestAToolUpgradesTheTablesOfAnEarlierRelease(t *testing.T) {
+	eachTool(t, func(t *testing.T, s *service) {
+		s.exec(s.released("v0.3.0"))
+		s.print()
+		s.print("--from", "v0.3.0")
+		check(t, s.up())
+		s.works()
+
+		fresh := newService(t, s.tool, s.Another(t))
+		fresh.dir = s.dir
+		check(t, fresh.up())
+		fresh.seambus("check")
+	})
+}
+
+func TestAToolUpgradesAdoptedTables(t *testing.T) {
+	eachTool(t, func(t *testing.T, s *service) {
+		printed, _, _ := strings.Cut(s.released("v0.3.0"), "CREATE TABLE seambus_migrations")
+		s.exec(printed)
+		if out := s.seambus("migrate", "adopt"); strings.Count(out, ": adopted at version") != 3 {
+			t.Errorf("adopt says %s", out)
+		}
+		s.print("--from", "v0.3.0")
+		check(t, s.up())
+		s.works()
+	})
+}
+
+// The steps since the first release build indexes. The outbox is too large to do that under a lock.
+func TestAToolBuildsIndexesAndWaitsForTablesWhileOthersWrite(t *testing.T) {
+	eachTool(t, func(t *testing.T, s *service) {
+		of, err := dialect.For(s.db)
+		check(t, err)
+		for _, set := range []string{dialect.SetOutbox, dialect.SetInbox} {
+			steps, err := dbschema.Of(of).Migrations(set, dialect.DefaultPrefix)
+			check(t, err)
+			check(t, dbschema.Of(of).Apply(t.Context(), s.db, steps[:dbschema.Of(of).VersionIn("v0.1.0", set)], set, dialect.DefaultPrefix))
+		}
+		s.print("--from", "v0.1.0")
+		if s.Name == dialect.MySQL {
+			check(t, s.up())
+			s.seambus("check")
+			return
+		}
+		s.exec(`INSERT INTO seambus_outbox (event_id, topic, type, state) SELECT n, 't', 't', 3 FROM generate_series(1, 3000) n`)
+		check(t, s.up())
+		if out := s.seambus("migrate", "status"); !strings.Contains(out, "left out [0003_breaking_topics]") {
+			t.Errorf("status says %s", out)
+		}
+
+		reader, err := s.db.BeginTx(t.Context(), nil)
+		check(t, err)
+		defer reader.Rollback()
+		_, err = reader.Exec("SELECT 1 FROM seambus_outbox LIMIT 1")
+		check(t, err)
+		s.print("--breaking")
+		done := make(chan error, 1)
+		go func() { done <- s.up() }()
+		await.Success(t, "the migration rests after a try", func() error {
+			return s.db.QueryRow(`SELECT 1 FROM pg_stat_activity WHERE application_name = $1 AND wait_event = 'PgSleep'`, s.Schema()).Scan(new(int))
+		})
+		s.exec(`INSERT INTO seambus_outbox (event_id, topic, type, state) VALUES ('e', 't', 't', 3)`)
+		check(t, reader.Commit())
+		check(t, <-done)
+		if out := s.seambus("check"); strings.Contains(out, "left out") {
+			t.Errorf("after the breaking step: %s", out)
+		}
+	})
+}
