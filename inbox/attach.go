@@ -44,10 +44,15 @@ func (in *Inbox) Attach(topic string, cfg transport.SubscriberConfig, t consume.
 	share := func(ctx context.Context, limiter *ratelimit.Limiter) error {
 		return in.shareRate(ctx, cfg.Group, limiter)
 	}
-	waits := func(ctx context.Context) error {
-		return in.awaited(ctx, store.Subscription{Group: cfg.Group, Topic: topic})
+	sub := store.Subscription{Group: cfg.Group, Topic: topic}
+	attached := consume.Attachment{
+		Replay: r, ShareRate: share, Database: in.probe, PoolAllows: in.poolAllows,
+		Waits: func(ctx context.Context) error { return in.awaited(ctx, sub) },
+		Past:  func(ctx context.Context) (consume.Past, error) { return in.store.EarlierRuns(ctx, sub) },
+		Begin: func(ctx context.Context, began time.Time) error {
+			return in.store.SetBeginning(ctx, sub, in.ownRetention(), t, began)
+		},
 	}
-	attached := consume.Attachment{Replay: r, ShareRate: share, Waits: waits, Database: in.probe, PoolAllows: in.poolAllows}
 	return attached, swap.NewInbox(store.NewRoutes(in.db, in.store.Dialect)), nil
 }
 

@@ -39,12 +39,27 @@ func (r *runner[S]) subscribe(d dialect.Dialect) {
 		if timed {
 			around = bus.WithMiddleware(r.waitsOn(topic), withoutVersion)
 		}
-		bus.Subscribe(r.bus, topic, r.Name, append(handlers[topic], around)...)
+		bus.Subscribe(r.bus, topic, r.Name, append(handlers[topic], r.marked(topic, around))...)
 	}
 	if timed {
 		bus.Handle(r.bus, r.deadlines, r.Name, r.handleDeadline, watching{bus.WithMiddleware(r.waitsOn(r.deadlines)), r.waits, r.waiter})
 	}
 }
+
+// marked returns o as a [starting] option if an event of topic starts instances.
+func (r *runner[S]) marked(topic *event.Topic, o bus.SubscribeOption) bus.SubscribeOption {
+	if slices.ContainsFunc(r.Steps, func(s Step[S]) bool { return s.topic == topic && s.starts }) {
+		return starting{o}
+	}
+	return o
+}
+
+// starting is an option with one more method, which the bus looks for. The bus then warns if the saga
+// is new and the topic has a backlog.
+type starting struct{ bus.SubscribeOption }
+
+// StartsInstances does nothing.
+func (starting) StartsInstances() {}
 
 // watching is an option with two more methods, which the bus looks for. CheckHealth shows the waits
 // in Bus.Health, and Watch runs as long as the bus.

@@ -184,6 +184,8 @@ func (c *comparison) count(row *outboxstore.Entry, a fate.Answer) {
 		g.Discarded++
 	case a.State == fate.Ignored:
 		g.Ignored++
+	case a.Kind == fate.KindLeftOut:
+		g.BeforeGroup++
 	case a.State == fate.Missing:
 		g.Missing++
 	default:

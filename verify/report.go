@@ -13,7 +13,8 @@ type Status string
 
 // The statuses, from best to worst.
 const (
-	// Complete means that each compared event is applied, stale, discarded or ignored.
+	// Complete means that each compared event is applied, stale, discarded or ignored, or that the group began
+	// with new events after it.
 	Complete Status = "complete"
 	// Waiting means that nothing is lost, but events are on their way, failed, dead or held.
 	Waiting Status = "waiting"
@@ -55,8 +56,10 @@ type Group struct {
 	Stale     int64 `json:"stale"`     // came after a later version, or a snapshot contains it
 	Discarded int64 `json:"discarded"` // by an operator, in the outbox or the inbox
 	Ignored   int64 `json:"ignored"`   // the group does not handle the type
-	Missing   int64 `json:"missing"`
-	Unknown   int64 `json:"unknown"` // Doubts has the reasons, unless a repair has settled them
+	// BeforeGroup counts the events that the group has left out, because it began with new ones.
+	BeforeGroup int64 `json:"before_group,omitempty"`
+	Missing     int64 `json:"missing"`
+	Unknown     int64 `json:"unknown"` // Doubts has the reasons, unless a repair has settled them
 
 	// Orphans counts applied events that their producer's outbox should still have, but does not.
 	Orphans int64 `json:"orphans"`

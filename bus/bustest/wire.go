@@ -33,6 +33,11 @@ func (w *wire) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber,
 	return &subscriber{Subscriber: s, kit: w.kit, group: cfg.Group, done: make(chan struct{}), draining: make(chan struct{})}, nil
 }
 
+// BeginWithNew implements [transport.Beginner].
+func (w *wire) BeginWithNew(ctx context.Context, topic, group string) (time.Time, error) {
+	return w.brokerOf(group).BeginWithNew(ctx, topic, group)
+}
+
 // brokerOf returns the broker from which a group receives.
 func (w *wire) brokerOf(group string) *memory.Transport {
 	if w.kit.order != nil {

@@ -212,6 +212,9 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 			title = name + ": had not arrived, and are now stored for the group"
 		}
 		printIDs(out, title, g.UnknownEvents, g.Unknown)
+		if g.BeforeGroup > 0 {
+			sayf(out, "%s: %d before the group's time; it began with new events\n", name, g.BeforeGroup)
+		}
 		if !g.KeptFrom.IsZero() {
 			sayf(out, "not checked: %s: events from before %s, which the outbox does not keep\n", name, g.KeptFrom.Format(time.RFC3339))
 		}

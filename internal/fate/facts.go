@@ -63,6 +63,8 @@ type Group struct {
 	Retired bool
 	// Began is when the group first stored its settings, and Paused when its pause began. Both may be zero.
 	Began, Paused time.Time
+	// Beginning is when the group began with new events, or zero.
+	Beginning time.Time
 	// Retention is how long ids are kept; zero means that none expire. An earlier retention may have deleted
 	// those before KeptFrom.
 	Retention time.Duration
@@ -106,6 +108,15 @@ func (g *Group) Learn(e *Event, parked bool) {
 	if start := g.start(); live && (start.IsZero() || e.Published.Before(start)) {
 		g.served = e.Published
 	}
+}
+
+// markDelay is how long after the broker a relay is taken to mark a row. An event that was recorded before a
+// group's beginning, and marked this soon after it, may have reached the broker on either side of it.
+const markDelay = time.Minute
+
+// leftOut reports whether the group has chosen to begin after e.
+func (g *Group) leftOut(e *Event) bool {
+	return !e.Recorded.IsZero() && e.Recorded.Before(g.Beginning) && e.Published.Before(g.Beginning.Add(markDelay))
 }
 
 // start returns since when the group should have all events, or zero.

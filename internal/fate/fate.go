@@ -25,6 +25,9 @@ const (
 	Unknown     State = "unknown"
 )
 
+// KindLeftOut is the kind of [BeforeGroup] in which the group has not asked for the event.
+const KindLeftOut = "left out"
+
 // Answer is the state of an event in a group, and what follows from it.
 type Answer struct {
 	State State
@@ -117,6 +120,8 @@ func (f *Facts) infer() Answer {
 		return Answer{State: OnItsWay, Reason: "the group is paused", Open: true}
 	case f.InSnapshot: // the inbox would drop it, and a repair would apply its change twice
 		return Answer{State: Applied, Kind: RecordDropped, Reason: "a backfill's snapshot contains its change"}
+	case g.leftOut(e):
+		return Answer{State: BeforeGroup, Kind: KindLeftOut, Reason: "the group began with new events after it", Open: open}
 	case mayBeIgnored && e.Published.Before(t.Sure),
 		mayBeIgnored && t.Sure.Equal(t.Until):
 		return Answer{State: Ignored, Reason: "the group ignored its type at that time", Open: open}

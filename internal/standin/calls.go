@@ -14,6 +14,7 @@ import (
 
 var _ interface {
 	transport.Transport
+	transport.Beginner
 	transport.Inspector
 	transport.Lagger
 	transport.Locator
@@ -83,6 +84,15 @@ func (t *Transport) CheckTopic(topic string) error {
 		return c.CheckTopic(topic)
 	}
 	return nil
+}
+
+// BeginWithNew implements [transport.Beginner].
+func (t *Transport) BeginWithNew(ctx context.Context, topic, group string) (time.Time, error) {
+	b, err := as[transport.Beginner](t)
+	if err != nil {
+		return time.Time{}, err
+	}
+	return b.BeginWithNew(ctx, topic, group)
 }
 
 // Inspect implements [transport.Inspector].

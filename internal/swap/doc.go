@@ -11,6 +11,6 @@
 // outbox of a topic has its own gate. The inbox's database stores the gates in a [Progress].
 //
 // Read the files in this order: router.go, mark.go, plan.go, publisher.go for the producer;
-// progress.go, inbox.go, group.go, subscriber.go, follower.go, barrier.go, leftover.go for the group.
-// The SQL is in routes.go of the packages outboxstore and inboxstore.
+// progress.go, inbox.go, group.go, begin.go, subscriber.go, follower.go, barrier.go, leftover.go for the
+// group. The SQL is in routes.go of the packages outboxstore and inboxstore.
 package swap

@@ -60,7 +60,7 @@ func harness(t *testing.T, c *cluster, gates *sync.Map) transporttest.Harness {
 		Unit: 100 * time.Millisecond, Patience: patience,
 		Declares: []transporttest.Feature{
 			transporttest.Bytes, transporttest.Delay, transporttest.Deliveries, transporttest.Leases, transporttest.Crash,
-			transporttest.Limits, transporttest.Lag, transporttest.Restart, transporttest.Outage,
+			transporttest.Limits, transporttest.Lag, transporttest.Beginning, transporttest.Restart, transporttest.Outage,
 		},
 		Open: func(ctx context.Context, first transport.Transport) (_ transport.Transport, err error) {
 			s := settling{cluster: c, prefix: unique("c") + "-", clientID: unique("client-"), gate: new(kafka.Gate)}

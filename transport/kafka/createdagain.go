@@ -39,7 +39,9 @@ func (m *member) followTopic(st *stream, info *topicInfo) {
 // id in its metadata. It also has the cluster's id, because offsets that were copied to another
 // cluster are valid there.
 
-func (i *topicInfo) stampPrefix() string { return "seambus " + i.cluster + " " }
+const stampWord = "seambus "
+
+func (i *topicInfo) stampPrefix() string { return stampWord + i.cluster + " " }
 
 func (i *topicInfo) stamp() string { return fmt.Sprintf("%s%x", i.stampPrefix(), i.id) }
 

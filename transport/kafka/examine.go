@@ -59,6 +59,16 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	}
 	wg.Wait()
 	t.warnOfHiddenSettings(ctx, needs, writes)
+	for _, sub := range needs.Subscriptions {
+		topic, group := s.names().Topic(sub.Topic), s.names().Group(sub.Group)
+		if needs.Warn == nil || t.knownTopic(topic) == nil {
+			continue
+		}
+		if partitions := t.uncommittedByOthers(ctx, topic, group); partitions != nil {
+			needs.Warn(fmt.Sprintf("group %q has no commit for the partitions %v of topic %q, so by default they begin at the oldest record: %s",
+				group, partitions, topic, partialRemedy))
+		}
+	}
 	needs.Publishes = writes
 	for _, topic := range needs.Topics() {
 		name := s.names().Topic(topic)

@@ -30,7 +30,10 @@ func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport
 		return state, fmt.Errorf("kafka: inspect group %q of topic %q: %w", group, topic, classify(err))
 	}
 	if lag > 0 {
-		state.Oldest = t.oldestAt(ctx, t.cfg.names().Topic(topic), next)
+		state.Oldest = -1
+		if at, err := t.earliestAt(ctx, t.cfg.names().Topic(topic), next); err == nil {
+			state.Oldest = max(time.Since(at), 0)
+		}
 	}
 	return state, nil
 }
@@ -49,32 +52,36 @@ func (t *Transport) countMembers(ctx context.Context, topic, group string) (n in
 	return n, nil
 }
 
-// oldestAt returns the age of the oldest of the records at these offsets, or -1.
-func (t *Transport) oldestAt(ctx context.Context, topic string, next map[int32]kgo.Offset) (oldest time.Duration) {
+var errNoTime = errors.New("the producer of a record has set no time")
+
+// earliestAt returns the time of the oldest of the records at these offsets.
+func (t *Transport) earliestAt(ctx context.Context, topic string, next map[int32]kgo.Offset) (earliest time.Time, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	client, err := kgo.NewClient(append(t.cfg.common(), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: maps.Clone(next)}),
 		kgo.KeepControlRecords(), kgo.FetchMaxPartitionBytes(64<<10), kgo.FetchMaxWait(fetchWait), kgo.DisableFetchSessions())...)
 	if err != nil {
-		return -1
+		return time.Time{}, err
 	}
 	defer client.Close()
 	for len(next) > 0 {
 		fetches := client.PollFetches(ctx)
-		if fetches.Err() != nil {
-			return -1
+		if err := fetches.Err(); err != nil {
+			return time.Time{}, err
 		}
 		for rec := range fetches.RecordsAll() {
 			if _, first := next[rec.Partition]; !first {
 				continue
 			}
-			if rec.Timestamp.Unix() <= 0 { // its producer has set no time
-				return -1
+			if rec.Timestamp.Unix() <= 0 {
+				return time.Time{}, errNoTime
 			}
-			oldest = max(oldest, time.Since(rec.Timestamp))
+			if earliest.IsZero() || rec.Timestamp.Before(earliest) {
+				earliest = rec.Timestamp
+			}
 			delete(next, rec.Partition)
 			client.PauseFetchPartitions(map[string][]int32{topic: {rec.Partition}})
 		}
 	}
-	return oldest
+	return earliest, nil
 }

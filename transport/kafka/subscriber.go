@@ -54,6 +54,7 @@ func (t *Transport) open(ctx context.Context, sub *delivery.Subscription) (deliv
 	if err := t.reach(ctx, check); err != nil {
 		return nil, err
 	}
+	t.warnOfPartialCommits(ctx, topic, group)
 	unlock, err := t.lockGroup(ctx, group)
 	if err != nil {
 		return nil, err

@@ -32,7 +32,7 @@ func harness(opts ...memory.Option) transporttest.Harness {
 		Unit:   time.Second,
 		Declares: []transporttest.Feature{
 			transporttest.Bytes, transporttest.Delay, transporttest.Deliveries, transporttest.Leases, transporttest.Crash,
-			transporttest.Settled, transporttest.Limits, transporttest.Lag,
+			transporttest.Settled, transporttest.Limits, transporttest.Lag, transporttest.Beginning,
 		},
 		Open: func(_ context.Context, first transport.Transport) (transport.Transport, error) {
 			if first != nil {

@@ -58,7 +58,8 @@ var _ interface {
 // acknowledgement between two messages of one key.
 func (t *Transport) Publisher() message.Publisher { return &publisher{t: t} }
 
-// Subscriber returns a new member of a group. A new group begins with the oldest stored message.
+// Subscriber returns a new member of a group. A new group begins with the oldest stored message,
+// unless [Transport.BeginWithNew] was called.
 func (t *Transport) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
 	return t.engine.Subscriber(cfg)
 }

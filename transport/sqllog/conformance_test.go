@@ -35,7 +35,7 @@ func TestConformance(t *testing.T) {
 			Unit: 30 * time.Millisecond,
 			Declares: []transporttest.Feature{
 				transporttest.Bytes, transporttest.Delay, transporttest.Deliveries, transporttest.Leases, transporttest.Crash,
-				transporttest.Limits, transporttest.Lag,
+				transporttest.Limits, transporttest.Lag, transporttest.Beginning,
 			},
 			Open: func(ctx context.Context, _ transport.Transport) (transport.Transport, error) {
 				return sqllog.New(ctx, pool, sqllog.WithLease(longLease), sqllog.WithRevokeGrace(longLease),

@@ -52,6 +52,16 @@ type position struct {
 	owner                string
 }
 
+// appendPosition returns a function that adds a row of groupPositions to all.
+func appendPosition(all *[]position) func(*sql.Rows) error {
+	return func(r *sql.Rows) error {
+		var p position
+		err := r.Scan(&p.part, &p.position, &p.owner, &p.token, &p.end)
+		*all = append(*all, p)
+		return err
+	}
+}
+
 // divide renews the lease. Then it takes partitions that are free, or stops delivering from some,
 // so that each member has its share.
 func (m *member) divide(ctx context.Context) error {
@@ -64,13 +74,7 @@ func (m *member) divide(ctx context.Context) error {
 		return err
 	}
 	var all []position
-	err = s.rows(ctx, func(r *sql.Rows) error {
-		var p position
-		err := r.Scan(&p.part, &p.position, &p.owner, &p.token, &p.end)
-		all = append(all, p)
-		return err
-	}, groupPositions, m.topic.name, m.group)
-	if err != nil {
+	if err := s.rows(ctx, appendPosition(&all), groupPositions, m.topic.name, m.group); err != nil {
 		return err
 	}
 	if all == nil {

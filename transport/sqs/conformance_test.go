@@ -21,9 +21,23 @@ func TestConformance(t *testing.T) {
 
 func TestConformanceBehindSNS(t *testing.T) {
 	t.Parallel()
-	transporttest.Run(t, harness(func(b *fakeaws.Broker) (transport.Transport, error) {
+	h := harness(func(b *fakeaws.Broker) (transport.Transport, error) {
 		return sqs.New(b, sqs.WithFanout(fakeaws.SNS{Broker: b}), sqs.WithCreate(), sqs.WithLease(10*time.Second))
-	}))
+	})
+	h.Declares = append(h.Declares, transporttest.Beginning)
+	transporttest.Run(t, h)
+}
+
+func TestGroupWithoutSNSCannotBeginWithNewMessages(t *testing.T) {
+	t.Parallel()
+	tr, err := sqs.New(fakeaws.New(), sqs.WithCreate(), sqs.WithSoleGroup("billing"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer tr.Close()
+	if _, err := tr.BeginWithNew(t.Context(), "orders", "billing"); !errors.Is(err, errors.ErrUnsupported) {
+		t.Errorf("got %v, want a refusal", err)
+	}
 }
 
 func harness(open func(*fakeaws.Broker) (transport.Transport, error)) transporttest.Harness {

@@ -436,6 +436,13 @@ func countsTooFew(b *memory.Transport) *faulty {
 	return &faulty{Transport: b, lag: func(n int64) int64 { return max(n-1, 0) }}
 }
 
+// skipsNothing accepts BeginWithNew, and begins with the oldest message all the same.
+type skipsNothing struct{ *memory.Transport }
+
+func (skipsNothing) BeginWithNew(context.Context, string, string) (time.Time, error) {
+	return time.Now(), nil
+}
+
 // plainTransport has only the methods that each transport needs.
 type plainTransport struct{ transport.Transport }
 
@@ -488,6 +495,7 @@ func TestMissingDeclaredCapabilityFailsTheSuite(t *testing.T) {
 		transporttest.Settled:    broken(settlesEarly),
 		transporttest.Limits:     plain,
 		transporttest.Lag:        func() transport.Transport { return plainTransport{memory.New()} },
+		transporttest.Beginning:  func() transport.Transport { return skipsNothing{memory.New()} },
 	}
 	tested := make(map[transporttest.Feature]bool)
 	for _, c := range transporttest.Cases() {

@@ -18,6 +18,7 @@ func Cases() []Case {
 		{Name: "a lease does not end while its handler runs", run: leaseOutlasts},
 		{Name: "a lost lease cancels the handler and ignores its ack", Needs: Leases, run: leaseLost},
 		{Name: "every group gets every message", groups: 2, run: everyGroup},
+		{Name: "a group that begins with new messages gets no earlier one and every later one", Needs: Beginning, run: beginsWithNew},
 		{Name: "members of a group share the messages", run: membersShare},
 		{Name: "order per key with two live members", order: true, run: orderAcrossMembers},
 		{Name: "other members continue when a member leaves", run: takenOver},

@@ -54,6 +54,8 @@ const (
 	Limits Feature = "limits"
 	// Lag: the transport reports a group's lag, as a [transport.Lagger].
 	Lag Feature = "lag"
+	// Beginning: a new group can begin with new messages, as a [transport.Beginner].
+	Beginning Feature = "beginning"
 )
 
 // Harness connects the suite to one transport.
@@ -139,7 +141,7 @@ func (h *Harness) validate() error {
 }
 
 func features() []Feature {
-	return []Feature{Bytes, Delay, Deliveries, Leases, Crash, Restart, Outage, Settled, Limits, Lag}
+	return []Feature{Bytes, Delay, Deliveries, Leases, Crash, Restart, Outage, Settled, Limits, Lag, Beginning}
 }
 
 func (h *Harness) declares(f Feature) bool { return slices.Contains(h.Declares, f) }

@@ -62,6 +62,7 @@ func (s *GroupReader) setTypes(stored []byte) {
 	t := decodeTypes(stored)
 	s.Facts.OwnLetters = t.OwnLetters
 	s.Facts.Decoder = t.Decoder
+	s.Facts.Beginning = s.tables.Time(t.Beginning)
 	if t.Ignored != nil {
 		s.Facts.Types = make(map[string]fate.Type)
 	}

@@ -1,0 +1,122 @@
+package bus
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/transport"
+)
+
+// Beginning says with which event a new group begins.
+type Beginning int
+
+const (
+	// BeginWithOldest begins with the oldest event that the broker has for the group.
+	BeginWithOldest Beginning = iota
+	// BeginWithNew leaves out the events that were published before the group's first start.
+	BeginWithNew
+)
+
+// WithBeginning sets with which event the group begins in the topic. The default is [BeginWithOldest].
+// The option acts only at the first start of a subscription, and never moves a position that the broker has.
+//
+// With [BeginWithNew] the position is stored on the broker before [Bus.Ready]. It needs [WithInbox],
+// which remembers the first start. So the group skips nothing later: not after a change of broker, and
+// not if the broker forgets the position. It then continues with the oldest event.
+//
+// The first start fails if the transport cannot leave out events; see [transport.Beginner].
+// docs/operations/groups.md describes each transport.
+func WithBeginning(b Beginning) SubscribeOption {
+	return subscribeOption{"bus.WithBeginning", b, func(s *subscription) {
+		if b != BeginWithOldest && b != BeginWithNew {
+			s.errs = append(s.errs, fmt.Errorf("beginning is %d, want bus.BeginWithOldest or bus.BeginWithNew", b))
+		}
+		s.beginning = b
+	}}
+}
+
+// sagaTopic is a [SubscribeOption] of package saga. It marks a subscription whose old events start
+// instances, with deadlines that may be over.
+type sagaTopic interface{ StartsInstances() }
+
+// beginner subscribes at the broker, and decides where a new group begins. It is not safe for
+// concurrent use.
+type beginner struct {
+	*subscription
+	transport transport.Transport
+	inbox     consume.Attachment
+	log       *slog.Logger
+	past      consume.Past
+	read      bool // past was read; once, because the inbox stores settings while the broker is away
+}
+
+// begin sets the position of a group that begins with new events. It runs before each attempt to
+// subscribe. b may be nil.
+//
+// The broker is written before the inbox. After a crash in between, the next start finds the position.
+func (b *beginner) begin(ctx context.Context) (err error) {
+	if b == nil || b.beginning != BeginWithNew {
+		return nil
+	}
+	if !b.read {
+		if b.past, err = b.inbox.Past(ctx); err != nil {
+			return fmt.Errorf("read the group's beginning from seambus_retentions: %w", dialect.Explain(err))
+		}
+		b.read = true
+	}
+	if b.past.Ran {
+		return nil
+	}
+	began, err := swap.BeginWithNew(ctx, b.transport, b.Topic.Name(), b.Group)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return fmt.Errorf("remove begin_with: new (bus.WithBeginning), or use another transport: %w", err)
+	} else if err != nil {
+		return err
+	}
+	if err := b.inbox.Begin(ctx, began); err != nil {
+		return fmt.Errorf("store the group's beginning in seambus_retentions: %w", dialect.Explain(err))
+	}
+	b.past = consume.Past{Ran: true, Beginning: began}
+	if began.IsZero() {
+		b.log.InfoContext(ctx, "group already has a position, and continues there")
+	} else {
+		b.log.InfoContext(ctx, "group begins with new events", slog.Time("since", began))
+	}
+	return nil
+}
+
+// clockSlack is how much older than a group's beginning a later event may seem.
+const clockSlack = time.Minute
+
+// warnOfBacklog warns if the subscription is about to handle old events that its owner may not expect.
+// It runs after the subscription has opened. Without an answer of the broker it logs nothing. b may be nil.
+func (b *beginner) warnOfBacklog(ctx context.Context) {
+	if b == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, lagPatience)
+	defer cancel()
+	broker := swap.TransportFor(b.transport, b.Topic.Name())
+	switch lagger, counts := broker.(transport.Lagger); {
+	case !b.past.Beginning.IsZero():
+		state, err := swap.Inspect(ctx, broker, b.Topic.Name(), b.Group)
+		if err == nil && state.Oldest > time.Since(b.past.Beginning)+clockSlack {
+			b.log.WarnContext(ctx, "group gets events from before its beginning", slog.Time("began", b.past.Beginning), slog.Int64("lag", state.Lag),
+				slog.String("remedy", "the broker may have lost the group's position; see docs/operations/groups.md"))
+		}
+	case b.saga && b.beginning == BeginWithOldest && counts:
+		if past, err := b.inbox.Past(ctx); err != nil || past.Ran {
+			return
+		}
+		if lag, err := lagger.Lag(ctx, b.Topic.Name(), b.Group); err == nil && lag > 0 {
+			b.log.WarnContext(ctx, "new saga handles earlier events, their deadlines may be over", slog.Int64("lag", lag),
+				slog.String("remedy", "to leave them out, set begin_with: new before a saga's first start; see docs/guide/sagas.md"))
+		}
+	}
+}

@@ -1,0 +1,28 @@
+package memory
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/seambus/seambus/transport"
+)
+
+var _ transport.Beginner = (*Transport)(nil)
+
+// BeginWithNew creates a missing group without the messages that the topic has kept. These stay for
+// the first group that begins with the oldest message. See [transport.Beginner].
+func (t *Transport) BeginWithNew(_ context.Context, topic, name string) (time.Time, error) {
+	tp, err := t.topic(topic)
+	if err != nil {
+		return time.Time{}, fmt.Errorf("memory: begin group %q of topic %q: %w", name, topic, err)
+	}
+	tp.mu.Lock()
+	defer tp.mu.Unlock()
+	if slices.ContainsFunc(tp.groups, func(g *group) bool { return g.name == name }) {
+		return time.Time{}, nil
+	}
+	tp.groups = append(slices.Clip(tp.groups), &group{name: name, queue: tp.cfg.newQueue()})
+	return time.Now(), nil
+}

@@ -1,0 +1,30 @@
+package transporttest
+
+import "github.com/seambus/seambus/transport"
+
+func beginsWithNew(e *env) {
+	begin := func(t transport.Transport) (set bool) {
+		b, ok := t.(transport.Beginner)
+		if !ok {
+			e.failf("is declared, but the transport does not implement transport.Beginner")
+		}
+		began, err := b.BeginWithNew(e.ctx, e.topic, groupName)
+		e.must(err)
+		return !began.IsZero()
+	}
+	e.publish(ids("a1", "b1", "c1")...)
+	if !begin(e.transport) {
+		e.failf("BeginWithNew returned no time for a new group")
+	}
+	e.publish(ids("a2")...)
+	begin(e.open()) // a second process, before the group has had a member
+	m := e.join(4)
+	m.ack("a2")
+	m.silent("although it was published before the beginning")
+	e.must(m.Drain(e.ctx))
+	e.must(m.Close())
+
+	e.publish(ids("b2")...)
+	begin(e.open()) // a restart
+	e.join(4).ack("b2")
+}
