@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -83,9 +85,9 @@ func (c *cluster) Inspect(ctx context.Context, topic, group string) (transport.G
 
 // Lag returns the number of offsets after those that the group has committed.
 func (c *cluster) Lag(ctx context.Context, topic, group string) (int64, error) {
-	var lag int64
+	var all []backlog
 	err := within(ctx, func() (err error) {
-		lag, err = c.lag(c.settings.topic(topic), c.settings.group(group))
+		all, err = c.backlogs(c.settings.topic(topic), c.settings.group(group))
 		return err
 	})
 	if errors.Is(err, sarama.ErrOutOfBrokers) {
@@ -94,39 +96,82 @@ func (c *cluster) Lag(ctx context.Context, topic, group string) (int64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("%s: lag of group %q on topic %q: %w", scheme, group, topic, err)
 	}
+	var lag int64
+	for _, b := range all {
+		lag += b.lag
+	}
 	return lag, nil
 }
 
-func (c *cluster) lag(topic, group string) (sum int64, err error) {
+// backlog is what waits for a group in one partition.
+type backlog struct {
+	partition int32
+	committed bool
+	lag       int64
+}
+
+func (c *cluster) backlogs(topic, group string) (all []backlog, err error) {
 	if err := c.find(topic); err != nil { // partitions and leaders may have changed
-		return 0, err
+		return nil, err
 	}
 	partitions, err := c.client.Partitions(topic)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	admin, err := sarama.NewClusterAdminFromClient(c.client)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	committed, err := admin.ListConsumerGroupOffsets(group, map[string][]int32{topic: partitions})
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	for _, p := range partitions {
 		at := committed.GetBlock(topic, p)
 		if at == nil {
-			return 0, sarama.ErrIncompleteResponse
+			return nil, sarama.ErrIncompleteResponse
 		}
 		if !errors.Is(at.Err, sarama.ErrNoError) {
-			return 0, at.Err
+			return nil, at.Err
 		}
 		first, firstErr := c.client.GetOffset(topic, p, sarama.OffsetOldest)
 		end, endErr := c.client.GetOffset(topic, p, sarama.OffsetNewest)
 		if err := cmp.Or(firstErr, endErr); err != nil {
-			return 0, err
+			return nil, err
 		}
-		sum += max(end-max(first, at.Offset), 0)
+		all = append(all, backlog{partition: p, committed: at.Offset >= 0, lag: max(end-max(first, at.Offset), 0)})
 	}
-	return sum, nil
+	return all, nil
+}
+
+// warnPatience limits how long warnOfPartialCommits delays a subscription.
+const warnPatience = 5 * time.Second
+
+// warnOfPartialCommits warns if a group has commits, but none for a partition that has records. Without an
+// answer of the broker it logs nothing.
+func (c *cluster) warnOfPartialCommits(ctx context.Context, topic, group string) {
+	if c.log == nil || c.config.Consumer.Offsets.Initial != sarama.OffsetOldest {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, warnPatience)
+	defer cancel()
+	var all []backlog
+	err := within(ctx, func() (err error) {
+		all, err = c.backlogs(topic, group)
+		return err
+	})
+	if err != nil || !slices.ContainsFunc(all, func(b backlog) bool { return b.committed }) {
+		return
+	}
+	var missing []int32
+	for _, b := range all {
+		if !b.committed && b.lag > 0 {
+			missing = append(missing, b.partition)
+		}
+	}
+	if missing != nil {
+		c.log.WarnContext(ctx, scheme+": group has commits for only some partitions, the others begin at the oldest record",
+			slog.String("topic", topic), slog.String("group", group), slog.Any("partitions", missing),
+			slog.String("remedy", "if the group began with the newest records, use the transport kafka with begin_with: new; see docs/operations/groups.md"))
+	}
 }

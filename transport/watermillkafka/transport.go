@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"sync"
 
@@ -26,7 +27,8 @@ type cluster struct {
 	settings Settings
 	config   *sarama.Config
 	client   sarama.Client
-	found    sync.Map // names of topics that exist
+	log      *slog.Logger // may be nil
+	found    sync.Map     // names of topics that exist
 }
 
 // Open connects to the cluster. Topics are looked for, or created, at their first use.
@@ -72,7 +74,7 @@ func (s *Settings) open(ctx context.Context, needs transport.Needs) (*cluster, e
 	if err := errors.Join(s.Check(), err); err != nil {
 		return nil, err
 	}
-	c := &cluster{settings: *s, config: config}
+	c := &cluster{settings: *s, config: config, log: needs.Logger}
 	if s.Marshaler == nil {
 		c.settings.Marshaler = wmkafka.DefaultMarshaler{}
 	}
@@ -101,6 +103,7 @@ func (c *cluster) Names() (topics, groups map[string]string) { return c.settings
 type subscriber struct {
 	*wmkafka.Subscriber
 	cluster *cluster
+	group   string // on the cluster
 }
 
 func (c *cluster) subscriber(group string, log watermill.LoggerAdapter) (message.Subscriber, error) {
@@ -108,13 +111,14 @@ func (c *cluster) subscriber(group string, log watermill.LoggerAdapter) (message
 	sub, err := wmkafka.NewSubscriber(wmkafka.SubscriberConfig{
 		Brokers: c.settings.Brokers, ConsumerGroup: c.settings.group(group), OverwriteSaramaConfig: c.config, Unmarshaler: m, Tracer: m,
 	}, log)
-	return subscriber{sub, c}, err
+	return subscriber{sub, c, c.settings.group(group)}, err
 }
 
 func (s subscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
 	var messages <-chan *message.Message
 	err := s.cluster.reach(ctx, func() (err error) {
 		if err = s.cluster.prepare(topic); err == nil {
+			s.cluster.warnOfPartialCommits(ctx, topic, s.group)
 			messages, err = s.Subscriber.Subscribe(ctx, topic)
 		}
 		return err
