@@ -5,6 +5,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/verify"
 )
 
 var withNew = []bus.SubscribeOption{bus.WithBeginning(bus.BeginWithNew), bus.Ignore[viewed]()}
@@ -50,5 +51,17 @@ func TestBeginningIsStoredOnEachDatabase(t *testing.T) {
 		s.publish("a2")
 		s.applied("a2")
 		s.want("complete Applied=1 BeforeGroup=1")
+	})
+}
+
+func TestEventsBeforeTheBeginningDoNotBlockARepairOnAnOpaqueBroker(t *testing.T) {
+	bubble(t, func(s *scene) {
+		s.services[0].Transport = lossy{s.broker, &s.lost} // durable, and it shows no messages
+		s.publish("a1")
+		s.start(withNew...)
+		s.publish("a2!")
+		_, err := verify.Repair(s.Context(), s.services, s.options, signed)
+		s.must(err)
+		s.applied("a2")
 	})
 }

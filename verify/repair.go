@@ -234,7 +234,8 @@ func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error)
 	turns := make(map[*side]int64)
 	err = c.findLatest(ctx, true, func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) {
 		a := c.fate(s, row, inboxstore.Receipt{}, version, fate.Broker{})
-		mayCome := c.opaque && c.beforeGroup(row, a) // the repair must neither give nor overtake it
+		neverComes := row.Published.Before(c.known.Beginning)
+		mayCome := c.opaque && c.beforeGroup(row, a) && !neverComes // the repair must neither give nor overtake it
 		if !a.Repairable && !mayCome && !c.comesAnyway(s, row, a) {
 			return
 		}

@@ -243,6 +243,7 @@ func (s *search) note(row *outboxstore.Entry, a fate.Answer) {
 		if s.oldest.IsZero() || row.Published.Before(s.oldest) {
 			s.oldest = row.Published
 		}
+	case a.Kind == fate.KindLeftOut: // it does not wait for the group
 	case a.State == fate.Unknown, a.State == fate.BeforeGroup:
 		if row.Published.After(s.doubtful) {
 			s.doubtful = row.Published
