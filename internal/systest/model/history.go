@@ -67,6 +67,8 @@ type Group struct {
 	From Time
 	// Joined is set if the broker has no messages for the group from before that time.
 	Joined Time
+	// LeavesOut is true if the group has chosen to begin with the events from Joined on.
+	LeavesOut bool
 	// These are the retentions of handled ids, dead letters, discarded letters and stale events. Zero
 	// means longer than the history. Other retentions must have been carried out at the end.
 	KeepsIDs, KeepsDead, KeepsDiscarded, KeepsStale time.Duration

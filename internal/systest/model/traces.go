@@ -31,6 +31,8 @@ func (c *checker) answersFor(s *story) (fits []string) {
 		return []string{"stored", "on its way"}
 	case s.is(Dropped, Discarded):
 		fits = []string{"discarded"}
+	case s.group.LeavesOut && s.optional(): // unknown if it was published much later
+		fits = []string{"before the group's time", "unknown"}
 	default:
 		fits = []string{"unknown"}
 	}

@@ -23,6 +23,9 @@ func TestRareCombinationsKeepThePromises(t *testing.T) {
 		}},
 		{"swap,inbox-retention,second-try", 975, func(h *model.History) bool { return len(h.SecondTries) > 0 }},
 		{"consumer-restore,producer-restore,verify,versions", 574, func(h *model.History) bool { return len(h.Restores) == 2 }},
+		{"begin-with-new,backfill,verify", 1, func(h *model.History) bool {
+			return slices.ContainsFunc(h.Groups, func(g model.Group) bool { return g.LeavesOut })
+		}},
 		{"late-start,verify", 974, func(h *model.History) bool { return len(h.Traces) > 0 }},
 	} {
 		t.Run(c.features, func(t *testing.T) {

@@ -58,5 +58,6 @@ func (s lateSubscriber) Subscribe(ctx context.Context, topic string) (<-chan *me
 	if err := s.p.reachBroker(); err != nil {
 		return nil, err
 	}
+	s.p.world.subscribed.Store([2]string{topic, s.p.service.Name}, nil)
 	return s.Subscriber.Subscribe(ctx, topic)
 }

@@ -116,7 +116,8 @@ func (w *world) noteReport(fact model.Comparison, r *verify.Report, lacks map[st
 			Group: g.Group, Topic: g.Topic, Verdict: model.Verdict(g.Status), Doubts: g.Doubts,
 			Missing: eventIDs(g.MissingEvents), Orphans: eventIDs(g.OrphanEvents), Lacks: lacks[g.Group], Refused: int(g.Refused),
 			Unsure:  eventIDs(g.UnknownEvents),
-			Applied: int(g.Applied), Dead: int(g.Dead), Waiting: int(g.OnItsWay + g.Held), Dropped: int(g.Stale + g.Discarded), Unknown: int(g.Unknown),
+			Applied: int(g.Applied), Dead: int(g.Dead), Waiting: int(g.OnItsWay + g.Held), Dropped: int(g.Stale + g.Discarded),
+			Unknown: int(g.Unknown + g.BeforeGroup),
 		}
 		if !g.KeptFrom.IsZero() {
 			row.KeptFrom = max(g.KeptFrom.Sub(w.start), 1)

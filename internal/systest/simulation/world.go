@@ -68,6 +68,7 @@ type world struct {
 	keyArrives         atomic.Int64 // when consumers get the new key; zero before the rotation
 	calm               atomic.Bool  // statements have no pauses
 	cancelled          sync.Map     // see [world.loseLeaseInStatement]
+	subscribed         sync.Map     // keys are topic and group
 	running, operators sync.WaitGroup
 	comparing          sync.WaitGroup
 	desk               chan struct{} // see [world.alone]
@@ -102,7 +103,7 @@ func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 	w.must(err)
 	for _, name := range plan.topics() {
 		w.topics[name] = w.withKeys(event.NewTopic(name, plan.event(0, body{}), plan.event(1, body{})), false)
-		if plan.has("backfill") && plan.broker != memory.SQS { // a log has past events for a new group; a queue has none
+		if plan.has("backfill") && !plan.has("begin-with-new") && plan.broker != memory.SQS { // a log has past events for a new group; a queue has none
 			w.must(w.broker.addGroup(w.ctx, name, plan.newcomer.Name))
 		}
 	}
