@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/seambus/seambus/inbox"
@@ -22,6 +23,13 @@ const (
 	mostRows = 500_000
 	// countDelay is how long a broker's count may be out of date. SQS needs a minute.
 	countDelay = time.Minute
+	// recounts is how often a reading asks the broker again for a count that it cannot explain.
+	recounts     = 5
+	recountPause = 200 * time.Millisecond
+	// A message is on the broker shortly before its row is marked, and shortly after it is handled. A
+	// group with busyEvents in busyTime nearly always has such messages, so its count is never exact.
+	busyEvents = 10
+	busyTime   = time.Second
 	// handledRows is how many of an inbox's latest ids a reading searches for events of other producers.
 	handledRows = 3000
 )
@@ -30,6 +38,7 @@ const (
 const (
 	noInbox    = "The broker does not tell it, and the group has no inbox that shows what it has handled."
 	noProducer = "The broker does not tell it, and the group gets events that no given outbox has. Add the configuration of each producer; on Kafka, allow reading the topic."
+	uncounted  = "The broker does not tell it, and counts messages that the given outboxes do not explain. Add the configuration of each producer. They may also be copies of events that the group has."
 	shortLived = "The broker does not tell it, and an outbox deletes published events too soon. Raise its retention."
 	tooMany    = "The outboxes have too many rows for one reading. seambus metrics and the console continue with their next reading."
 )
@@ -38,8 +47,12 @@ const (
 type Age struct {
 	// Oldest is the time since the oldest one was published, or zero.
 	Oldest time.Duration
+	// Repaired is the same for the events that a repair has stored, and that the group has not handled yet.
+	Repaired time.Duration
 	// Doubt says why an older event may wait. If it is not empty, the age is unknown.
 	Doubt string
+
+	recount bool // another count of the broker may remove the doubt
 }
 
 // groupOf names a subscription of a service.
@@ -47,6 +60,13 @@ type groupOf struct {
 	transport.Subscription
 
 	service *Service
+}
+
+// question is a group whose age a reading needs. Its answer goes into groups.
+type question struct {
+	groupOf
+
+	groups map[transport.Subscription]GroupFacts
 }
 
 // producer is an outbox during one reading.
@@ -61,25 +81,75 @@ type producer struct {
 func (w *Watcher) readAges(ctx context.Context, facts []Facts) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+	var waiting, empty []question
 	for i := range facts {
 		s, f := &w.services[i], &facts[i]
 		for sub := range f.subscriptions() {
 			g, asked := f.Broker.Groups[sub]
 			a := f.activity(sub)
-			at := groupOf{sub, s}
+			q := question{groupOf{sub, s}, f.Broker.Groups}
 			switch {
 			case s.Broker == nil && a != nil && a.Reported != nil && *a.Reported == transport.GroupState{}:
-				g = GroupFacts{GroupState: unpublished(ctx, s, sub.Topic)}
+				f.Broker.Groups[sub] = GroupFacts{GroupState: unpublished(ctx, s, sub.Topic)}
 			case !asked || g.Err != nil, g.Lag < 0 && a != nil && a.Reported != nil && a.Reported.Lag >= 0:
-				continue
-			case g.Lag == 0:
-				w.marksOf(at).cleared = g.Asked.Add(-countDelay)
-			case g.Oldest < 0:
-				g.Age = w.ageOf(ctx, at, &g)
+			case g.Lag != 0 && g.Oldest < 0:
+				waiting = append(waiting, q)
+			case g.Lag == 0 && s.opaque(sub.Topic):
+				empty = append(empty, q)
+			case g.Lag == 0: // during a change of broker, the next answer may have no age
+				w.marksOf(q.groupOf).cleared = g.Asked.Add(-countDelay)
 			}
-			f.Broker.Groups[sub] = g
 		}
 	}
+	w.answerWaiting(ctx, waiting)
+	for _, q := range empty { // last, because they must not use up the time of the others
+		w.answer(ctx, q)
+	}
+}
+
+// answerWaiting answers for groups with messages on the broker. Events that pass between the broker's
+// count and the search make the two differ, so it repeats both. A message that hangs stays in each count.
+func (w *Watcher) answerWaiting(ctx context.Context, open []question) {
+	open = slices.DeleteFunc(open, func(q question) bool { return w.answer(ctx, q) })
+	for i := 0; i < recounts && len(open) > 0; i++ {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(recountPause):
+		}
+		open = slices.DeleteFunc(open, func(q question) bool { return !q.recount(ctx) || w.answer(ctx, q) })
+	}
+}
+
+// recount asks the broker again. After an error it keeps the previous answer, and returns false.
+func (q question) recount(ctx context.Context) bool {
+	before, asked := q.groups[q.Subscription], time.Now()
+	state, err := q.service.Broker.Inspect(ctx, q.Topic, q.Group)
+	if err != nil {
+		return false
+	}
+	g := GroupFacts{GroupState: state, Asked: asked, At: time.Now()}
+	g.follow(&before)
+	q.groups[q.Subscription] = g
+	return true
+}
+
+// answer sets the age of a group. It returns false if another count may give a better one.
+func (w *Watcher) answer(ctx context.Context, q question) (final bool) {
+	g := q.groups[q.Subscription]
+	age := w.ageOf(ctx, q.groupOf, &g)
+	if g.Lag != 0 {
+		g.Age = age
+	} else {
+		// The doubts are about messages that may wait, and none does. But the group may lack lost events.
+		w.marksOf(q.groupOf).cleared = g.Asked.Add(-countDelay)
+		if age.Oldest > 0 || age.Repaired > 0 {
+			g.Oldest = -1
+			g.Age = &Age{Oldest: age.Oldest, Repaired: age.Repaired}
+		}
+	}
+	q.groups[q.Subscription] = g
+	return !age.recount
 }
 
 func (w *Watcher) marksOf(at groupOf) *marks {
@@ -101,11 +171,15 @@ func (w *Watcher) ageOf(ctx context.Context, at groupOf, broker *GroupFacts) *Ag
 	case err != nil:
 		doubt = "Outboxes and inbox cannot be compared: " + errtext.Clean(err)
 	}
-	age := &Age{Doubt: doubt}
-	if !s.oldest.IsZero() {
-		age.Oldest = max(time.Since(s.oldest), 0)
+	return &Age{Oldest: ageAt(s.oldest), Repaired: ageAt(s.repaired), Doubt: doubt, recount: s.unexplained}
+}
+
+// ageAt returns the time since t, or zero if t is zero or in the future.
+func ageAt(t time.Time) time.Duration {
+	if t.IsZero() {
+		return 0
 	}
-	return age
+	return max(time.Since(t), 0)
 }
 
 // compare runs a search in all outboxes, and returns why its result may be too young.
@@ -133,6 +207,9 @@ func (w *Watcher) compare(ctx context.Context, at groupOf, s *search) (doubt str
 		if s.outboxes[p.source].hasTopic {
 			kept = min(kept, p.Retention)
 		}
+	}
+	if s.broker.Lag == 0 {
+		return "", nil
 	}
 	if kept <= groupLimit { // a late event would be deleted before it counts as late
 		return shortLived, nil
@@ -210,11 +287,29 @@ func (s *search) doubtCount() string {
 	if s.broker.Lag > 0 && int64(len(s.counted)) >= s.broker.Lag {
 		s.cleared = s.broker.Asked.Add(-countDelay)
 	}
+	s.unexplained = s.broker.Lag > s.mayWait()
 	switch {
 	case s.doubtful.After(s.cleared):
 		return "The broker does not tell it, and may have events of which the group has no record for another reason: " + s.doubt + "."
-	case s.oldest.IsZero() && (s.broker.Lag < 0 || s.moved.Before(s.broker.Asked.Add(-countDelay))):
+	case s.unexplained:
+		return uncounted
+	case s.broker.Lag < 0 && s.oldest.IsZero():
 		return noProducer
 	}
 	return ""
+}
+
+// mayWait returns how many messages of the broker's count the outboxes explain.
+func (s *search) mayWait() int64 {
+	n := int64(len(s.counted))
+	for _, published := range s.ignored {
+		// An ignored event leaves no record. It may wait behind an event that the group lacks.
+		if !s.oldest.IsZero() && !published.Before(s.oldest) {
+			n++
+		}
+	}
+	if s.passing >= busyEvents {
+		n += s.passing
+	}
+	return n
 }

@@ -3,11 +3,15 @@ package status
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
@@ -29,6 +33,7 @@ type shop struct {
 	broker  countOnly
 	service Service
 	watcher *Watcher
+	fails   atomic.Bool // the handler asks for a delay
 }
 
 // withShop runs fn when the group has just begun. The outbox has before rows from an hour earlier.
@@ -54,7 +59,12 @@ func withShop(t *testing.T, before int, fn func(s *shop)) {
 		await.Virtual(time.Hour)
 		b, err := bus.New(s.tr, bus.WithInbox(s.in), bus.WithHeartbeat())
 		must(t, err)
-		bus.Handle(b, event.NewTopic("orders", placed{}), "mail", func(context.Context, placed) error { return nil }, bus.WithIgnoreUnknown())
+		bus.Handle(b, event.NewTopic("orders", placed{}), "mail", func(context.Context, placed) error {
+			if s.fails.Load() {
+				return bus.RetryAfter(errors.New("down"), time.Hour)
+			}
+			return nil
+		}, bus.WithIgnoreUnknown())
 		go b.Run(t.Context())
 		defer b.Shutdown(t.Context())
 		<-b.Ready()
@@ -75,10 +85,13 @@ func (s *shop) publish(seq int, kind string) {
 		seq, strconv.Itoa(seq), kind, time.Now().UnixMicro())
 }
 
+func placedMessage(seq int) *message.Message {
+	return (&event.Envelope{ID: strconv.Itoa(seq), Source: "shop", Type: "order.placed", PartitionKey: "a", Data: []byte("{}")}).Message()
+}
+
 func (s *shop) arrive(seq int) {
 	s.t.Helper()
-	e := &event.Envelope{ID: strconv.Itoa(seq), Source: "shop", Type: "order.placed", PartitionKey: "a", Data: []byte("{}")}
-	must(s.t, s.tr.Publisher().Publish("orders", e.Message()))
+	must(s.t, s.tr.Publisher().Publish("orders", placedMessage(seq)))
 	await.Virtual(time.Second)
 }
 
@@ -120,9 +133,88 @@ func TestOneLateKeyHasItsRealAgeWhileOtherKeysFlow(t *testing.T) {
 		s.watcher = NewWatcher([]Service{s.service})
 		s.want(1, "warning behind {1 3m33s 1}", "")
 		s.arrive(3)
-		s.want(1, "fine {1 0s 1}", "") // the count is out of date
-		await.Virtual(2 * time.Minute)
+		s.want(0, "fine {0 0s 1}", "")
+	})
+}
+
+func TestALostEventIsLateAlthoughTheBrokerCountsNothing(t *testing.T) {
+	withShop(t, 2, func(s *shop) {
+		s.flow(3)
+		s.publish(4, "order.noted") // ignored
+		await.Virtual(200 * time.Second)
+		s.want(0, "fine {0 0s 1}", "")
+		s.publish(5, "order.placed")
+		await.Virtual(200 * time.Second)
+		s.want(0, "critical stalled {0 3m20s 1}", "may also be lost")
+		s.arrive(5)
+		s.want(0, "fine {0 0s 1}", "")
+
+		s.exec(`DELETE FROM seambus_inbox`) // as the sweep does
+		s.exec(`UPDATE seambus_outbox SET created_at = created_at - ?1, published_at = published_at - ?1`, (2 * inbox.DefaultRetention).Microseconds())
+		s.watcher = NewWatcher([]Service{s.service})
+		s.want(0, "fine {0 0s 1}", "")
+		s.service.Outboxes = nil
+		s.watcher = NewWatcher([]Service{s.service})
+		s.want(0, "fine {0 0s 1}", "")
+	})
+}
+
+func TestTheEventsOfAPausedGroupExplainTheCount(t *testing.T) {
+	withShop(t, 0, func(s *shop) {
+		s.flow(1)
+		_, err := s.in.Pause(s.t.Context(), inbox.Pause{Group: "mail", Topic: "orders", By: "ada", Why: "test"})
+		must(t, err)
+		await.Virtual(time.Second)
+		s.publish(2, "order.placed")
+		await.Virtual(5 * time.Second)
+		s.want(1, "warning paused {1 5s 1}", "")
+	})
+}
+
+func TestAFreshEventDoesNotExplainAMessageThatHangs(t *testing.T) {
+	withShop(t, 0, func(s *shop) {
+		s.flow(1)
 		s.want(1, "unknown unknown {1 -1ns 1}", "Add the configuration of each producer")
+		s.publish(2, "order.placed")
+		s.want(2, "unknown unknown {2 -1ns 1}", "Add the configuration of each producer")
+	})
+}
+
+func TestEventsThatPassDuringAReadingLeaveTheAgeKnown(t *testing.T) {
+	withShop(t, 0, func(s *shop) {
+		s.flow(1)
+		s.broker.next = []int64{1, 2}
+		s.want(0, "fine {0 0s 1}", "")
+
+		s.publish(2, "order.placed")
+		s.publish(3, "order.noted") // ignored, but it waits behind the other one
+		await.Virtual(5 * time.Second)
+		s.want(2, "fine {2 5s 1}", "")
+		s.arrive(2)
+
+		for seq := 4; seq < 4+busyEvents; seq++ { // handled, but not acknowledged yet
+			s.publish(seq, "order.placed")
+			must(t, s.tr.Publisher().Publish("orders", placedMessage(seq)))
+		}
+		await.Virtual(busyTime / 2)
+		s.want(3, "fine {3 0s 1}", "")
+	})
+}
+
+func TestARepairKeepsTheAgeOfAnEventUntilItIsHandled(t *testing.T) {
+	withShop(t, 0, func(s *shop) {
+		s.flow(1)
+		s.publish(2, "order.placed")
+		await.Virtual(193 * time.Second)
+		s.fails.Store(true)
+		must(t, s.in.Repair(s.t.Context(), "mail", "orders", func(_ context.Context, _ string, add func(*message.Message, string) error) error {
+			return add(placedMessage(2), "")
+		}, "ada", "test"))
+		await.Virtual(27 * time.Second)
+		s.want(0, "warning retrying {1 3m40s 1}", "a repair has stored")
+
+		s.exec(`UPDATE seambus_backfills SET position = ''`) // the past events of a backfill are not late
+		s.want(0, "fine {1 27s 1}", "")
 	})
 }
 
@@ -158,8 +250,8 @@ func TestEventsFromBeforeTheGroupGiveNoAgeButMayWait(t *testing.T) {
 		s.publish(4, "order.placed")
 		await.Virtual(time.Second)
 		s.want(2, "unknown unknown {2 -1ns 1}", "before the group began")
-		s.want(1, "fine {1 1s 1}", "") // the count leaves no room for them
-		s.want(2, "fine {2 1s 1}", "")
+		s.want(1, "fine {1 2s 1}", "") // the count leaves no room for them
+		s.want(2, "unknown unknown {2 -1ns 1}", "do not explain")
 	})
 }
 
@@ -167,7 +259,7 @@ func TestRowsBehindTheMarkCountIfTheyArePublishedLater(t *testing.T) {
 	withShop(t, 0, func(s *shop) {
 		s.flow(1)
 		s.flow(3)
-		s.want(1, "fine {1 0s 1}", "")
+		s.want(0, "fine {0 0s 1}", "")
 		s.publish(2, "order.placed") // a late commit
 		s.flow(4)
 		s.want(1, "fine {1 1s 1}", "")
@@ -176,15 +268,15 @@ func TestRowsBehindTheMarkCountIfTheyArePublishedLater(t *testing.T) {
 		s.publish(5, "order.placed")
 		s.exec(`UPDATE seambus_outbox SET state = 0, published_at = NULL WHERE seq = 5`)
 		s.flow(6)
-		s.want(1, "fine {1 0s 1}", "")
+		s.want(0, "fine {0 0s 1}", "")
 		s.exec(`UPDATE seambus_outbox SET state = 3, published_at = ? WHERE seq = 5`, time.Now().UnixMicro())
 		await.Virtual(2 * time.Second)
 		s.want(1, "fine {1 2s 1}", "")
 		s.arrive(5)
-		s.want(1, "fine {1 0s 1}", "")
+		s.want(0, "fine {0 0s 1}", "")
 
 		s.publish(7, "order.noted")
-		s.want(1, "fine {1 0s 1}", "")
+		s.want(0, "fine {0 0s 1}", "")
 		s.exec(`DELETE FROM seambus_outbox WHERE seq = 7`) // a restore
 		s.publish(7, "order.placed")
 		s.exec(`UPDATE seambus_outbox SET event_id = 'new' WHERE seq = 7`)

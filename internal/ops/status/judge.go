@@ -128,9 +128,10 @@ func (g *Group) measure(broker *GroupFacts, in *inbox.Activity) {
 	}
 	if age := broker.Age; age != nil {
 		g.waited = age.Oldest
+		g.repaired = age.Repaired
 		g.ageDoubt = age.Doubt
 		if g.Estimated = age.Doubt == ""; g.Estimated {
-			g.Oldest = age.Oldest
+			g.Oldest = max(age.Oldest, age.Repaired)
 			return
 		}
 	}
@@ -143,6 +144,10 @@ func (g *Group) measure(broker *GroupFacts, in *inbox.Activity) {
 func (g *Group) note(level Level, kind, text string) { g.Add(Problem{g.Place, level, kind, text}) }
 
 func (g *Group) judgeFlow(in *inbox.Activity, progresses bool) {
+	orLost := ""
+	if g.Estimated {
+		orLost = " They may also be lost: see seambus verify."
+	}
 	switch {
 	case in.Pause != nil:
 		g.note(Warning, "paused", "An operator has paused it.")
@@ -158,11 +163,13 @@ func (g *Group) judgeFlow(in *inbox.Activity, progresses bool) {
 		g.note(Critical, "stalled", "Events have waited in the inbox for more than 3 minutes, and no progress was seen. "+
 			"See seambus waiting list, /readyz and the log of its service.")
 	case g.waited > groupLimit && progresses:
-		g.note(Warning, "behind", "It handles events, but some have waited for more than 3 minutes.")
+		g.note(Warning, "behind", "It handles events, but some have waited for more than 3 minutes."+orLost)
 	case g.waited > groupLimit:
-		g.note(Critical, "stalled", "Events have waited for more than 3 minutes, and no progress was seen. See /readyz and the log of its service.")
+		g.note(Critical, "stalled", "Events have waited for more than 3 minutes, and no progress was seen. See /readyz and the log of its service."+orLost)
 	case in.Oldest > groupLimit && in.Dead == 0:
 		g.note(Warning, "retrying", "Events have waited in the inbox for more than 3 minutes: for a retry, a delay or a backfill.")
+	case g.repaired > groupLimit && in.Dead == 0:
+		g.note(Warning, "retrying", "Events that a repair has stored were published more than 3 minutes ago, and are not handled yet. See seambus waiting list.")
 	}
 }
 

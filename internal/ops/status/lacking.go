@@ -26,7 +26,6 @@ type marks struct {
 	outboxes map[*OutboxSource]*mark
 	seen     map[string]bool // see [fate.Group]
 	first    *fate.Event     // the earliest one that the group has got straight from the broker
-	moved    time.Time       // when an event of the topic was last published or handled
 
 	// A group need not have some events, such as those from before it began, but the broker may still hold
 	// them. doubtful is when the latest one was published, and doubt is its reason. The broker's count has
@@ -46,7 +45,7 @@ type mark struct {
 type page struct {
 	scan.Span
 
-	open  bool      // it has an event that is not published, or that the group lacks
+	open  bool      // it has an event that the next search needs
 	ended time.Time // when its last row was recorded
 }
 
@@ -66,6 +65,11 @@ type search struct {
 
 	oldest  time.Time              // when that event was published
 	counted map[scan.Identity]bool // the events that were on the broker while it counted
+	ignored []time.Time            // when recent events of ignored types were published
+	passing int64                  // other events that were published or handled around the broker's count
+
+	repaired    time.Time // when the oldest event was published that a repair has stored, and that still waits
+	unexplained bool      // the broker counts more messages than the outboxes explain
 }
 
 // late reports whether the search has found an event that has waited for too long.
@@ -175,6 +179,10 @@ func (s *search) read(ctx context.Context, p producer, m *mark, at *page) error 
 	if err != nil {
 		return err
 	}
+	repair, err := s.lastRepair(ctx, records)
+	if err != nil {
+		return err
+	}
 	m.hasTopic = m.hasTopic || len(rows) > 0
 	events := make([]fate.Event, len(rows))
 	for i := range rows {
@@ -190,11 +198,36 @@ func (s *search) read(ctx context.Context, p producer, m *mark, at *page) error 
 		row := &rows[i]
 		v := versions[row.Key]
 		inSnapshot := row.HasVersion && v.HasSnapshot && row.Version <= v.Snapshot
-		a := fate.Of(&fate.Facts{Event: events[i], Group: &s.group, Record: records[row.Identity].State, InSnapshot: inSnapshot, Now: time.Now()})
+		r := records[row.Identity]
+		facts := fate.Facts{Event: events[i], Group: &s.group, Record: r.State, InSnapshot: inSnapshot, Now: time.Now()}
+		facts.Broker.Lacks = s.broker.Lag == 0
+		a := fate.Of(&facts)
 		s.note(row, a)
-		at.open = at.open || a.Repairable || a.State == fate.Unpublished
+		repaired := awaitsHandler(r) && repair.First <= r.Place && r.Place <= repair.Last
+		if repaired {
+			s.noteRepaired(row)
+		}
+		recent := s.noteRecent(row, r, a)
+		at.open = at.open || lacks(a) || a.State == fate.Unpublished || repaired || recent
 	}
 	return nil
+}
+
+// awaitsHandler reports whether an event is parked for its handler. It leaves out the state applying,
+// because the old events of `backfill --again` have it too, and they are not late.
+func awaitsHandler(r inboxstore.Receipt) bool {
+	return r.State == inbox.StateReady || r.State == inbox.StateHeld
+}
+
+// lastRepair returns the places of the last repair's events, if one of the records may be among them.
+// It is read after the records, so that it includes a repair that runs now.
+func (s *search) lastRepair(ctx context.Context, records map[scan.Identity]inboxstore.Receipt) (scan.Span, error) {
+	for _, r := range records {
+		if awaitsHandler(r) {
+			return s.inbox.LastRepair(ctx)
+		}
+	}
+	return scan.Span{}, nil
 }
 
 // records returns the group's records of the rows, and the versions of the keys of rows without a record.
@@ -222,7 +255,6 @@ func (s *search) records(ctx context.Context, rows []outboxstore.Entry) (map[sca
 
 // learn notes what the group's record of an event shows about the group.
 func (s *search) learn(row *outboxstore.Entry, e fate.Event, r inboxstore.Receipt) {
-	s.moved = slices.MaxFunc([]time.Time{s.moved, row.Published, r.Handled}, time.Time.Compare)
 	if r.State == "" {
 		return
 	}
@@ -235,10 +267,13 @@ func (s *search) learn(row *outboxstore.Entry, e fate.Event, r inboxstore.Receip
 	}
 }
 
-// note adds an event to the result. A repair could give the group exactly those events that it lacks.
+// lacks reports whether the group still needs an event: a repair could give it, or it waits for a pause to end.
+func lacks(a fate.Answer) bool { return a.Repairable || a.Inferred && a.State == fate.OnItsWay }
+
+// note adds an event to the result.
 func (s *search) note(row *outboxstore.Entry, a fate.Answer) {
 	switch {
-	case a.Repairable:
+	case lacks(a) && (s.broker.Lag != 0 || a.State == fate.Missing): // otherwise the group may have ignored it
 		s.count(row)
 		if s.oldest.IsZero() || row.Published.Before(s.oldest) {
 			s.oldest = row.Published
@@ -252,9 +287,31 @@ func (s *search) note(row *outboxstore.Entry, a fate.Answer) {
 	}
 }
 
+// noteRepaired notes an event that a repair has stored. Its row in the inbox has only the repair's time.
+func (s *search) noteRepaired(row *outboxstore.Entry) {
+	if s.repaired.IsZero() || row.Published.Before(s.repaired) {
+		s.repaired = row.Published
+	}
+}
+
+// noteRecent notes an event that the broker may have counted although the group does not lack it. It
+// reports whether the next search needs the event too.
+func (s *search) noteRecent(row *outboxstore.Entry, r inboxstore.Receipt, a fate.Answer) bool {
+	lately := s.broker.Asked.Add(-busyTime)
+	passes := row.Published.After(lately) || r.Handled.After(lately) || a.State == fate.Unpublished && row.Recorded.After(lately)
+	if passes && !s.counted[row.Identity] {
+		s.passing++
+	}
+	ignored := a.State == fate.Ignored && time.Since(row.Published) <= groupLimit
+	if ignored {
+		s.ignored = append(s.ignored, row.Published)
+	}
+	return passes || ignored
+}
+
 // count notes an event that the group did not have when the broker answered.
 func (s *search) count(row *outboxstore.Entry) {
-	if row.State == outboxstore.Published && row.Published.Before(s.broker.Asked) {
+	if row.State == outboxstore.Published && !row.Published.After(s.broker.Asked) {
 		s.counted[row.Identity] = true
 	}
 }

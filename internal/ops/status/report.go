@@ -97,6 +97,7 @@ type Group struct {
 	Parked ParkedFacts
 
 	waited   time.Duration // an event has waited on the broker at least this long, also if the age is unknown
+	repaired time.Duration // see Age.Repaired
 	ageDoubt string        // why the age is unknown
 	declared bool
 	seenBy   *Facts

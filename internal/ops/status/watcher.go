@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -57,6 +58,29 @@ func (s *Service) brokerName() string {
 		return b.Name()
 	}
 	return ""
+}
+
+// Hider may be implemented by a service's broker that is not a [transport.Transport].
+type Hider interface {
+	// Opaque returns the result of [Opaque] for the broker's transport.
+	Opaque(topic string) bool
+}
+
+// Opaque reports whether t keeps the messages of a topic, but does not show them.
+func Opaque(t transport.Transport, topic string) bool {
+	t = swap.TransportFor(t, topic)
+	_, shows := t.(transport.Peeker)
+	return t != nil && !shows && t.Capabilities().Durable
+}
+
+func (s *Service) opaque(topic string) bool {
+	switch b := s.Broker.(type) {
+	case Hider:
+		return b.Opaque(topic)
+	case transport.Transport:
+		return Opaque(b, topic)
+	}
+	return false
 }
 
 // Watcher reads facts, and remembers the last hour. Only one goroutine may call Look or Run. The other

@@ -21,14 +21,24 @@ import (
 // countOnly is a broker that knows as little as SQS.
 type countOnly struct {
 	lag  int64
+	next []int64 // the answers before lag
 	hang chan struct{}
 }
+
+func (*countOnly) Opaque(string) bool { return true }
 
 func (c *countOnly) Inspect(context.Context, string, string) (transport.GroupState, error) {
 	if c.hang != nil {
 		<-c.hang
 	}
-	return transport.GroupState{Lag: c.lag, Oldest: -1, Members: -1}, nil
+	lag := c.lag
+	if len(c.next) > 0 {
+		lag, c.next = c.next[0], c.next[1:]
+	}
+	if lag == 0 {
+		return transport.GroupState{Members: -1}, nil
+	}
+	return transport.GroupState{Lag: lag, Oldest: -1, Members: -1}, nil
 }
 
 func TestALagThatNeverFallsIsCriticalWithinFourMinutes(t *testing.T) {

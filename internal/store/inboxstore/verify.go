@@ -215,6 +215,13 @@ func (s *GroupReader) PastEnd(ctx context.Context) (seq int64, err error) {
 	return seq, err
 }
 
+// LastRepair returns the places of the events that the group's last backfill has parked, if it was a repair.
+func (s *GroupReader) LastRepair(ctx context.Context) (places scan.Span, err error) {
+	err = s.tables.One(ctx, `SELECT first_seq, next_seq - 1 FROM seambus_backfills WHERE grp = $1 AND topic = $2 AND position = $3`,
+		[]any{s.Group, s.Topic, metadata.RepairPosition}, &places.First, &places.Last)
+	return places, err
+}
+
 // Effect is an event that the group has applied.
 type Effect struct {
 	scan.Identity
