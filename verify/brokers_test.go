@@ -207,7 +207,13 @@ func TestARepairOnAnOpaqueBrokerDoesNotOvertakeAnEventFromBeforeTheGroup(t *test
 		s.start()
 		s.stop()
 		s.publish("a2 b1")
-		s.repair(signed, "unknown Unknown=3 Repaired=1 Refused=1")
+		r, err := verify.Repair(s.Context(), s.services, s.options, signed)
+		s.must(err)
+		s.check(r, "unknown Unknown=3 Repaired=1 Refused=1")
+		const why = "the group lacks an event of this key from before its first start"
+		if got := r.Groups[0].RefusedEvents; len(got) != 1 || got[0].ID != "a2" || got[0].Key != "a" || got[0].Refusal != why {
+			s.Errorf("refused: %+v", got)
+		}
 		s.repair(verify.Order{By: "ada", Why: "test", OutOfOrder: true}, "unknown OnItsWay=1 Unknown=2 Repaired=1")
 		s.start()
 		s.applied("a2 b1")

@@ -121,20 +121,38 @@ type step struct {
 	overtaken     bool
 	stale         bool // the group will only record it, so its place does not matter
 	early         bool // published before [Options] Since, or before the group began
+	beforeGroup   bool
 	reused        bool // the group has applied another event with its id
 }
 
 // given is false for an event that the operator has not selected, or that is not missing and already overtaken.
 func (s *step) given() bool { return s.suspect || !s.early && !s.overtaken }
 
-// breaksOrder is true for a missing event that is overtaken, and for an event that the repair would overtake.
-func (s *step) breaksOrder() bool {
-	return s.suspect && s.overtaken || s.early && !s.overtaken && !s.stale
+// Why a repair leaves a key alone.
+const (
+	hasLaterEvent    = "the group has a later event of this key"
+	lacksBeforeGroup = "the group lacks an event of this key from before its first start"
+	lacksBeforeSince = "the group lacks an event of this key from before the compared time"
+)
+
+// refusal returns why the step keeps a repair from giving its key in order, or nothing. That is so for a
+// missing event that is overtaken, and for an event that the repair would overtake.
+func (s *step) refusal() string {
+	switch {
+	case s.suspect && s.overtaken:
+		return hasLaterEvent
+	case !s.early || s.overtaken || s.stale:
+		return ""
+	case s.beforeGroup:
+		return lacksBeforeGroup
+	}
+	return lacksBeforeSince
 }
 
 // plan returns the steps in order, and counts them in the result.
 func (c *comparison) plan(ctx context.Context, order Order) ([]step, error) {
 	c.result.Repaired, c.result.Refused = 0, 0
+	c.result.RefusedEvents = nil
 	steps, err := c.planAbsent(ctx, order)
 	reused := c.reuseSteps(order)
 	c.result.Repaired += int64(len(reused))
@@ -157,28 +175,59 @@ func (c *comparison) planAbsent(ctx context.Context, order Order) ([]step, error
 	if steps, err = c.dropArrived(ctx, steps); err != nil {
 		return nil, err
 	}
-	last, refused := make(map[uint64]int), make(map[uint64]bool)
+	last, refused := make(map[uint64]int), make(map[uint64]string)
 	for i := range steps {
 		s := &steps[i]
 		if s.suspect {
 			last[s.key] = i + 1
 		}
-		if s.breaksOrder() && !order.OutOfOrder {
-			refused[s.key] = true // also the key's other events, so that they do not overtake this one
+		if why := s.refusal(); why != "" && !order.OutOfOrder {
+			refused[s.key] = why // also the key's other events, so that they do not overtake this one
 		}
+	}
+	if err := c.listRefused(ctx, steps, refused); err != nil {
+		return nil, err
 	}
 	kept := steps[:0]
 	for i, s := range steps {
-		if s.suspect && refused[s.key] {
-			c.result.Refused++
-		} else if s.suspect {
+		if refused[s.key] != "" {
+			continue
+		}
+		if s.suspect {
 			c.result.Repaired++
 		}
-		if i < last[s.key] && !refused[s.key] && s.given() {
+		if i < last[s.key] && s.given() {
 			kept = append(kept, s)
 		}
 	}
 	return kept, nil
+}
+
+// listRefused counts and lists the missing events of the refused keys. refused has the reason of each key.
+func (c *comparison) listRefused(ctx context.Context, steps []step, refused map[uint64]string) error {
+	seqs := make(map[*side][]int64)
+	for _, s := range steps {
+		if !s.suspect || refused[s.key] == "" {
+			continue
+		}
+		if c.result.Refused++; c.result.Refused <= int64(cmp.Or(c.options.MaxIDs, defaultMaxIDs)) {
+			seqs[s.from] = append(seqs[s.from], s.seq)
+		}
+	}
+	for _, from := range c.sides {
+		for page := range slices.Chunk(seqs[from], scan.Page) {
+			rows, err := from.Rows(ctx, page)
+			if err != nil {
+				return err
+			}
+			for i := range rows {
+				e := eventOf(&rows[i])
+				e.Refusal = refused[c.keyOf(&rows[i])]
+				c.list(&c.result.RefusedEvents, e)
+			}
+		}
+	}
+	return nil
 }
 
 // place decides whether a step is overtaken, when all events of its key are known.
@@ -243,6 +292,7 @@ func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error)
 		recorded := row.Recorded.UnixMicro()
 		turns[s] = max(turns[s], recorded) // a clock that went back must not reorder the rows of one outbox
 		next := step{from: s, seq: row.Seq, recorded: recorded, turn: turns[s], key: c.keyOf(row), suspect: found}
+		next.beforeGroup = mayCome
 		next.early = mayCome || row.Published.Before(c.options.Since)
 		if outdated(row, version) { // one that is on its way becomes stale, as the broker's copy would
 			next.overtaken = found && c.overtaken(s, row, version)

@@ -77,6 +77,7 @@ type Group struct {
 	MissingEvents []Event `json:"missing_events,omitempty"`
 	UnknownEvents []Event `json:"unknown_events,omitempty"`
 	OrphanEvents  []Event `json:"orphan_events,omitempty"`
+	RefusedEvents []Event `json:"refused_events,omitempty"`
 	// Doubts say for people what could not be checked.
 	Doubts []string `json:"doubts,omitempty"`
 }
@@ -92,6 +93,8 @@ type Event struct {
 	Overtaken bool `json:"overtaken,omitempty"`
 	// Reused is true if the group has applied another event with this id.
 	Reused bool `json:"reused,omitempty"`
+	// Refusal says for people why [Repair] leaves the event's key alone. It is set only in RefusedEvents.
+	Refusal string `json:"refusal,omitempty"`
 }
 
 func (g *Group) status() Status {

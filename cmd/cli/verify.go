@@ -141,8 +141,8 @@ func (f *verifyFlags) verdict(r *verify.Report) error {
 	}
 	switch repaired := f.repair && !f.order.DryRun; {
 	case refused > 0:
-		return fmt.Errorf("%w: %d cannot be repaired in order, because the group has later events of their keys, "+
-			"or lacks earlier ones from before --since or before its start; if its handlers accept older events after newer ones, add --out-of-order", errMissing, refused)
+		return fmt.Errorf("%w: %d cannot be repaired in order, and the output marks their keys with the reason; "+
+			"if the group's handlers accept older events after newer ones, add --out-of-order", errMissing, refused)
 	case missing > 0 && !repaired:
 		return fmt.Errorf("%w: %d; give them to their groups with --repair --by NAME --why REASON", errMissing, missing)
 	case given > 0 && !repaired: // the broker may not show whether it has them
@@ -212,6 +212,7 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 			title = name + ": had not arrived, and are now stored for the group"
 		}
 		printIDs(out, title, g.UnknownEvents, g.Unknown)
+		printIDs(out, name+": cannot be repaired in order", g.RefusedEvents, g.Refused)
 		if g.BeforeGroup > 0 {
 			sayf(out, "%s: %d before the group's time; it began with new events\n", name, g.BeforeGroup)
 		}
@@ -254,6 +255,9 @@ func printIDs(out io.Writer, title string, events []verify.Event, total int64) {
 		}
 		if e.Overtaken {
 			line += "  (the group has a later event of this key)"
+		}
+		if e.Refusal != "" {
+			line += "  (" + e.Refusal + ")"
 		}
 		if e.Reused {
 			line += "  (the group has applied another event with this id)"

@@ -228,7 +228,8 @@ func TestRunbookForAFailover(t *testing.T) {
 	failOver()
 	r.publish("a3")
 	r.consume("a1 a3 b1")
-	r.next(exitBroken, "billing  missing", "repaired 1", `key "a"  booked  (the group has a later event`, "add --out-of-order")
+	r.next(exitBroken, "billing  missing", "repaired 1", `key "a"  booked  (the group has a later event`, "add --out-of-order",
+		"cannot be repaired in order:\n", "(the group has a later event of this key)\norders/billing: repaired 1")
 	r.next(exitOK, "repaired 1")
 	r.consume("a1 a3 a2 b1 b2")
 }
