@@ -16,6 +16,8 @@ import (
 // brokers. It does so also if the transport's settings have no key create. It receives no message and
 // moves no group's position, so services may run meanwhile. Pass the same drivers as to [Open].
 //
+// If the configuration names no topic, the findings are empty.
+//
 // Create returns all problems together in an [Error], and also then what it has changed. A transport
 // whose settings are not a [transport.Creator] is a problem. Create returns when ctx ends.
 func Create(ctx context.Context, cfg *Config, drivers ...transport.Driver) (Findings, error) {
@@ -29,9 +31,6 @@ func Create(ctx context.Context, cfg *Config, drivers ...transport.Driver) (Find
 	}
 	if len(x.problems) > 0 {
 		return x.found, sorted(c.in().name, x.problems)
-	}
-	if len(x.found.Seen) == 0 {
-		x.warn("no topic is named, so nothing was created", "list the subscriptions, or add the files of the consumers", "transport")
 	}
 	return x.found, nil
 }

@@ -59,14 +59,20 @@ func (f *createFlags) run(ctx context.Context, out io.Writer) error {
 		}
 	}
 	var errs []error
+	named := false
 	for i, cfg := range configs {
-		errs = append(errs, f.create(ctx, out, f.files[i], cfg))
+		found, err := f.create(ctx, out, f.files[i], cfg)
+		errs = append(errs, err)
+		named = named || err != nil || len(found.Seen)+len(found.Changed) > 0
+	}
+	if !named { // a producer's file need not name a topic, because those of its consumers do
+		sayf(out, "warn   no topic is named, so nothing was created: list the subscriptions, or add the files of the consumers\n")
 	}
 	return errors.Join(errs...)
 }
 
 // create creates what one file names, and prints the result.
-func (f *createFlags) create(ctx context.Context, out io.Writer, file string, cfg *config.Config) error {
+func (f *createFlags) create(ctx context.Context, out io.Writer, file string, cfg *config.Config) (config.Findings, error) {
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
 	found, failed := config.Create(ctx, cfg)
@@ -84,5 +90,5 @@ func (f *createFlags) create(ctx context.Context, out io.Writer, file string, cf
 		end += ", not complete"
 	}
 	_, err := fmt.Fprintf(out, "%s: %s\n", file, end)
-	return errors.Join(failed, err)
+	return found, errors.Join(failed, err)
 }

@@ -133,5 +133,8 @@ func TestCreateSaysWhatItCouldNotDo(t *testing.T) {
 	producer := filepath.Join(t.TempDir(), "shop.yaml")
 	succeeds(t, os.WriteFile(producer, []byte("version: 1\n"+onSQL), 0o600))
 	printsAll(t, exitOK, []string{"create", "--config", producer}, "no topic is named")
+	if out := printsAll(t, exitOK, []string{"create", "--config", producer, "--config", good}, "shop.yaml: 0 changes"); strings.Contains(out, "warn") {
+		t.Errorf("with the consumer's file:\n%s", out)
+	}
 	printsAll(t, exitOK, []string{"create", "--config", producer, "--set", "topics.stock.transport=sql"}, "created topic stock")
 }
