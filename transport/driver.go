@@ -73,6 +73,9 @@ type Needs struct {
 	// Missing reports to the operator a topic or queue that Examine has not found, and that the
 	// program would create. what names it, for example `topic "orders"`. It may be nil.
 	Missing func(what string)
+	// Unready is like Warn, for something that lets the program start but keeps a part of it from
+	// working. The broker is then not called ready. If it is nil, use Warn.
+	Unready func(text string)
 	// Changed reports to the operator what a [Creator] has done, for example `created topic "orders"`.
 	// It may be nil.
 	Changed func(text string)

@@ -26,6 +26,10 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	t.cfg.dry = true
 	warn := onceEach(needs.Warn)
 	reportMissing := onceEach(needs.Missing)
+	unready := warn
+	if needs.Unready != nil {
+		unready = onceEach(needs.Unready)
+	}
 	t.cfg.unknown = warn
 	var errs []error
 	late := false
@@ -40,7 +44,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 		case required:
 			errs = append(errs, err)
 		default:
-			warn("the outbox cannot publish to a topic of the settings: " + err.Error())
+			unready("the outbox cannot publish to a topic of the settings: " + err.Error())
 		}
 	}
 	for _, sub := range needs.Subscriptions {

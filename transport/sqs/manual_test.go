@@ -50,7 +50,8 @@ func TestProducerAndConsumerOfTheManualRun(t *testing.T) {
 			producer, consumer := filesOfManual(t)
 			with := strings.NewReplacer("  sqs:\n", "  sqs:\n"+settings)
 			configs := []*config.Config{parsed(t, b, with.Replace(producer)), parsed(t, b, with.Replace(consumer))}
-			if found, err := config.Examine(t.Context(), configs[0]); err != nil || !strings.Contains(fmt.Sprint(found.Warnings), "does not exist") {
+			if found, err := config.Examine(t.Context(), configs[0]); err != nil || !strings.Contains(fmt.Sprint(found.Warnings), "does not exist") ||
+				strings.Contains(fmt.Sprint(found.Seen), "is ready") {
 				t.Errorf("check of the producer before create: %v, %v", found.Warnings, err)
 			}
 			for _, c := range configs {
