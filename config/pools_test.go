@@ -111,7 +111,7 @@ func (l logLines) Write(line []byte) (int, error) {
 func TestStartWarnsOfASmallPoolOfPgx(t *testing.T) {
 	testlevel.Central(t)
 	t.Parallel()
-	log := make(logLines, 1)
+	log := make(logLines, 16) // both warnings may come before the test reads one
 	s := open(t, outboxAndInbox, config.WithDatabase("main", pgxHandle(t, dialecttest.Postgres(t), 1)), config.WithListener(pgxoutbox.Listen),
 		config.WithLogger(slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))))
 	topic, handled := orders(), make(chan struct{}, 1)

@@ -35,6 +35,7 @@ var layoutCommands = []layoutCommand{
 	{"migrate status", "", exitOK, ""},
 	{"migrate adopt", "", exitOK, ""},
 	{"migrate print --database a", "", exitOK, ""},
+	{"create --timeout 2m", "", exitOK, ""},
 	{"check --timeout 2m", "", exitOK, ""},
 	{"describe", "", exitOK, "service s"},
 	{"metrics", "", exitOK, ""},

@@ -25,7 +25,7 @@ func TestNoCommandIgnoresARepeatedSelector(t *testing.T) {
 			name += " " + c.ValidArgs[0]
 		}
 		for _, flag := range []string{"config", "group", "id"} {
-			if f := c.Flag(flag); f == nil || f.Value.Type() != "string" || name == "metrics" && flag == "config" { // metrics reads each file
+			if f := c.Flag(flag); f == nil || f.Value.Type() != "string" || (name == "metrics" || name == "create") && flag == "config" { // these read each file
 				continue
 			}
 			code, _, errOut := call(t, append(words(name), "--"+flag, "a", "--"+flag, "b")...)
