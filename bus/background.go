@@ -50,6 +50,9 @@ func (b *Bus) startBackground(ctx context.Context, failed chan<- error) *backgro
 	for _, box := range b.config.boxes {
 		start("relay "+box.Name(), box.Run)
 	}
+	for _, box := range b.config.unrelayed {
+		start("outbox "+box.Name(), box.RunSchedules)
+	}
 	for _, in := range b.inboxes() {
 		start("inbox sweep", in.Run)
 	}

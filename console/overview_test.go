@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/dbschema"
+	"github.com/seambus/seambus/internal/dialect"
 	"github.com/seambus/seambus/internal/systest/consoletest"
 	"github.com/seambus/seambus/transport"
 )
@@ -94,6 +96,18 @@ INSERT INTO seambus_outbox_scheduled (event_id, topic, type, due_at) SELECT '<b>
 	if s.has(pages, "&lt;b&gt;51"); strings.Count(pages, "in 2 days") != 51 {
 		t.Errorf("want 51 events:\n%s", pages)
 	}
+}
+
+func TestSchedulesAreListedAndAnOverdueOneIsCritical(t *testing.T) {
+	t.Parallel()
+	s := visit(t, consoletest.NewCalm(t))
+	d, err := dialect.For(s.DB)
+	must(t, err)
+	must(t, dbschema.Of(d).Migrate(t.Context(), s.DB, dialect.SetRecurring))
+	_, err = s.DB.Exec(`INSERT INTO seambus_outbox_recurring VALUES ('shop', '<b>report', '@daily UTC', 86400, 86400, 172800)`)
+	must(t, err)
+	s.has(s.get(http.StatusOK, "scheduled"), "&lt;b&gt;report", "@daily UTC", "1970-01-02", "1970-01-03")
+	s.has(s.get(http.StatusOK, "./"), "schedule overdue")
 }
 
 func TestRunningGroupWithADeadLetterIsNotCalledDead(t *testing.T) {

@@ -11,6 +11,7 @@ type scheduledList struct {
 	Service, Outbox string
 	Events          []outbox.Row
 	Next            int64
+	Schedules       []outbox.Schedule
 }
 
 func (c *console) scheduled(q *request) error {
@@ -26,6 +27,9 @@ func (c *console) scheduled(q *request) error {
 				continue
 			}
 			if list.Events, err = box.Rows(q.Context(), outbox.Filter{State: outbox.StateScheduled, After: after, Limit: lettersPerPage}); err != nil {
+				return err
+			}
+			if list.Schedules, err = box.Schedules(q.Context()); err != nil {
 				return err
 			}
 			if len(list.Events) == lettersPerPage {

@@ -47,6 +47,15 @@ groups:
           summary: "Outbox {{ $labels.outbox }}: the oldest event has waited for {{ $value | humanizeDuration }}"
           description: "The relay is down or cannot reach the broker, or a key waits behind a failed row. See seambus outbox status."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-does-not-empty"
+      - alert: SeambusScheduleOverdue
+        expr: max by (service_name, outbox) (seambus_status_problem{problem="overdue"})
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A schedule of {{ $labels.service_name }} has not recorded its event"
+          description: "No process with the schedule runs, or it cannot record. seambus status names the schedule."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-schedule-is-overdue"
       - alert: SeambusOutboxUnseen
         expr: absent(seambus_outbox_reader_up)
         for: 10m

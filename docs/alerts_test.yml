@@ -414,3 +414,16 @@ tests:
               summary: "Group mail handles no events of orders, and 5 events wait"
               description: "Its handlers fail or do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+  - interval: 1m
+    input_series:
+      - series: seambus_status_problem{service_name="shop",outbox="default",problem="overdue"}
+        values: 1x5
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: SeambusScheduleOverdue
+        exp_alerts:
+          - exp_labels: {severity: critical, service_name: shop, outbox: default}
+            exp_annotations:
+              summary: "A schedule of shop has not recorded its event"
+              description: "No process with the schedule runs, or it cannot record. seambus status names the schedule."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-schedule-is-overdue"

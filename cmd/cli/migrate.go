@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/dbschema"
 	"github.com/seambus/seambus/internal/dialect"
 )
@@ -41,7 +42,7 @@ func migrateCommand() *cobra.Command {
 	f.bind(flags)
 	flags.StringVar(&f.prefix, "prefix", dialect.DefaultPrefix, "without --config: prefix of the table names")
 	flags.StringVar(&f.database, "database", "", "with --config: only the tables in the database of this name (default: all databases)")
-	flags.StringSliceVar(&f.sets, "set", nil, "outbox, inbox, log (default: those in the configuration, or without --config outbox and inbox)")
+	flags.StringSliceVar(&f.sets, "set", nil, "outbox, inbox, log, recurring (default: those in the configuration, or without --config outbox and inbox)")
 	add := func(use, short, example string, run func(c *cobra.Command, all []store) error) *cobra.Command {
 		c := &cobra.Command{Use: use, Short: short, Example: example, Args: usage(cobra.NoArgs), RunE: func(c *cobra.Command, _ []string) error {
 			all, err := f.tables(c)
@@ -94,8 +95,8 @@ func (f *migrateFlags) tables(c *cobra.Command) ([]store, error) {
 	for i, set := range sets {
 		all[i] = store{place: p, set: set, prefix: f.prefix}
 	}
-	if f.sets == nil { // the log is for programs that use the database as their broker
-		all = slices.DeleteFunc(all, func(s store) bool { return s.set == dialect.SetLog })
+	if f.sets == nil { // the others are for programs with the transport sql, or with schedules
+		all = slices.DeleteFunc(all, func(s store) bool { return s.set != dialect.SetOutbox && s.set != dialect.SetInbox })
 	}
 	all, setErr := f.chosen(all, string(p.dialect.Name()))
 	return all, errors.Join(err, setErr)
@@ -115,6 +116,7 @@ func (f *migrateFlags) configuredTables(c *cobra.Command) ([]store, error) {
 	if err != nil {
 		return nil, err
 	}
+	all = append(all, f.recurringTables(cfg, all)...)
 	if f.database != "" {
 		only, err := f.configured(cfg, f.database)
 		if err != nil {
@@ -133,6 +135,21 @@ func (f *migrateFlags) configuredTables(c *cobra.Command) ([]store, error) {
 		return nil, fmt.Errorf("%w: %s has neither an outbox nor an inbox there", errUsage, f.config)
 	}
 	return f.chosen(all, f.config)
+}
+
+// recurringTables returns the table of schedules for each outbox whose configuration lists one. With --set
+// recurring it does so for all outboxes, because a program may have schedules that its file does not list.
+func (f *migrateFlags) recurringTables(cfg *config.Config, stores []store) (all []store) {
+	for _, s := range stores {
+		listed := slices.ContainsFunc(slices.Collect(maps.Values(cfg.Schedules)), func(one config.Schedule) bool {
+			return !one.Off && (one.Outbox == "" || one.Outbox == s.name)
+		})
+		if s.set == dialect.SetOutbox && (listed || slices.Contains(f.sets, dialect.SetRecurring)) {
+			s.set = dialect.SetRecurring
+			all = append(all, s)
+		}
+	}
+	return all
 }
 
 // chosen keeps the sets that --set names.

@@ -159,7 +159,7 @@ func TestWrongUsage(t *testing.T) {
 		{"migrate", "up, status or print"},
 		{"migrate up", "--dialect"},
 		{"migrate up --dialect oracle --prefix A", "--prefix"},
-		{"migrate up --dialect postgres --set mail", `postgres has no tables "mail", choose from: inbox, log, outbox`},
+		{"migrate up --dialect postgres --set mail", `postgres has no tables "mail", choose from: inbox, log, outbox, recurring`},
 		{"migrate up --dialect postgres --dsn-env " + variable, variable + " is empty"},
 		{"migrate up now --dialect postgres", "unknown command"},
 		{"migrate up --no-such-flag", "no-such-flag"},

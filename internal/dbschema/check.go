@@ -15,6 +15,9 @@ import (
 // changed rows.
 var errFoundRows = errors.New("the connection counts found rows as changed rows: remove clientFoundRows from the data source name")
 
+// countsChanges reports whether the statements of a set depend on the number of changed rows.
+func countsChanges(set string) bool { return set == dialect.SetInbox || set == dialect.SetLog }
+
 const grantRights = "grant the rights in docs/reference/databases.md"
 
 // Check returns an error if this release cannot work with the tables of a set in db. The error
@@ -53,7 +56,7 @@ func (d Schema) Check(ctx context.Context, db *sql.DB, set, prefix string) error
 	if err := errors.Join(d.session(ctx, db), d.hiddenFrom(ctx, db, set, prefix)); err != nil {
 		return err
 	}
-	if set != dialect.SetOutbox && d.Name() == dialect.MySQL {
+	if countsChanges(set) && d.Name() == dialect.MySQL {
 		n, err := dbpool.NewRunner(db, d.Dialect, prefix).Exec(ctx, db, `UPDATE seambus_migrations SET name = name WHERE set_name = $1`, set)
 		if err == nil && n != 0 {
 			err = errFoundRows

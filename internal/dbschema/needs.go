@@ -40,6 +40,8 @@ func needs(set string, use Use) []need {
 			{"seambus_log", "topic", "rid"}, {"seambus_log_partitions", "topic", "riu"}, {"seambus_log_groups", "topic", "riu"},
 			{"seambus_log_positions", "topic", "riu"}, {"seambus_log_members", "topic", "riud"},
 		}
+	case set == dialect.SetRecurring:
+		return []need{{"seambus_outbox_recurring", "name", "riu"}}
 	case use == RecordOnly:
 		return []need{{"seambus_outbox", "topic", "i"}}
 	case use == Restore:
@@ -79,7 +81,7 @@ func (d Schema) featureNeeds(set string, use Use) []featureNeed {
 			{need{"seambus_handlers", "topic", "riu"}, "a plain router refuses a topic with several handlers"},
 			{rates, "a group with a rate limit does not start"},
 		}
-	case set == dialect.SetLog:
+	case set == dialect.SetLog, set == dialect.SetRecurring:
 		return nil
 	case use == RecordOnly:
 		return []featureNeed{

@@ -35,7 +35,7 @@ func (d Schema) Rights(ctx context.Context, db *sql.DB, set, prefix string, use 
 		return err
 	}
 	all := needs(set, use)
-	if set != dialect.SetOutbox && d.Name() == dialect.MySQL { // for the test of clientFoundRows in Check
+	if countsChanges(set) && d.Name() == dialect.MySQL { // for the test of clientFoundRows in Check
 		all = append(all, need{"seambus_migrations", "name", "u"})
 	}
 	var errs []error

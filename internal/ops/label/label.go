@@ -21,6 +21,7 @@ var (
 		"missing":     "events missing",
 		"refused":     "events refused",
 		"unpublished": "events not published",
+		"overdue":     "schedule overdue",
 		"retrying":    "events wait in the inbox",
 		"unreachable": "cannot be checked",
 		"unverified":  "losses unknown",

@@ -32,6 +32,9 @@ type OutboxFacts struct {
 	Untimed  bool     // a pending row has no time
 	Recorded int      // in the time Within
 	Within   time.Duration
+
+	Schedules    []outbox.Schedule
+	SchedulesErr error
 }
 
 // BrokerFacts are what a service's broker has answered.

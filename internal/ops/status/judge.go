@@ -2,6 +2,7 @@ package status
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -83,6 +84,15 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 	}
 	if f.Failed > 0 {
 		o.Add(Problem{o.Place, Critical, "refused", "The broker refused events. See seambus outbox list --state failed."})
+	}
+	if f.Err == nil && f.SchedulesErr != nil {
+		o.Add(Problem{o.Place, Unknown, "unknown", "Its schedules cannot be read: " + errtext.Clean(f.SchedulesErr)})
+	}
+	for _, s := range f.Schedules {
+		if f.Err == nil && s.Late > outboxLimit {
+			o.Add(Problem{o.Place, Critical, "overdue", fmt.Sprintf("The schedule %q was due at %s, and has no event. Check that its service runs. "+
+				"If the program no longer has the schedule, set off: true for it.", s.Name, s.Next.Format(time.RFC3339))})
+		}
 	}
 	return o
 }

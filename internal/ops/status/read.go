@@ -25,6 +25,7 @@ func (f *OutboxFacts) read(ctx context.Context, source OutboxSource) error {
 	if f.Recorded, f.Within, err = op.Rate(ctx); err != nil {
 		return err
 	}
+	f.Schedules, f.SchedulesErr = op.Schedules(ctx)
 	rows, err := op.Rows(ctx, outbox.Filter{Newest: true, Limit: topicRows})
 	for i := range rows {
 		f.Untimed = f.Untimed || rows[i].State == outbox.StatePending && rows[i].Recorded.IsZero()

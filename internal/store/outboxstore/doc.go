@@ -19,6 +19,7 @@
 //	store.go, row.go      Open; a row, its states and its range
 //	insert.go             records events
 //	schedule.go           schedules and cancels events
+//	recurring.go          the rows of recurring events
 //	guard.go, keylock.go  the locks that scheduling needs
 //	rights.go             what a user with few rights leaves out
 //	lease.go              claims, renews and releases a relay's leases

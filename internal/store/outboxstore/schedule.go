@@ -135,3 +135,9 @@ func (s *Store) overdue(ctx context.Context) (n int64, since time.Time, err erro
 	}
 	return n, inIf(due), err
 }
+
+// Hasten makes all scheduled events due earlier by d. It is for the test kit.
+func (s *Store) Hasten(ctx context.Context, d time.Duration) error {
+	_, err := s.bounded.Exec(ctx, s.db, `UPDATE seambus_outbox_scheduled SET due_at = due_at - $1 WHERE seq > 0`, d.Microseconds())
+	return err
+}

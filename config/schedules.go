@@ -1,0 +1,75 @@
+package config
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/recurrence"
+	"github.com/seambus/seambus/outbox"
+)
+
+// Schedule overrides what the program gives to [outbox.Outbox.Every].
+type Schedule struct {
+	Outbox string `config:"outbox" doc:"Name of the outbox. It is needed only if there are several."`
+	Cron   string `config:"cron" doc:"Rule with minute, hour, day, month and weekday, such as 30 2 * * *. Default: that of the program."`
+	Zone   string `config:"zone" doc:"Time zone of the rule, such as Europe/Berlin. Default: that of the program."`
+	Off    bool   `config:"off" doc:"Record no events. Also set it for a schedule that the program no longer has, because it is otherwise reported as overdue."`
+}
+
+// of reports whether the schedule belongs to an outbox.
+func (s Schedule) of(box string) bool { return s.Outbox == "" || s.Outbox == box }
+
+// hasSchedules reports whether an outbox is known to need the table of schedules.
+func (c *Config) hasSchedules(box string) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(c.Schedules)), func(s Schedule) bool { return s.of(box) && !s.Off })
+}
+
+func (c *Config) scheduleOptions(box string) (opts []outbox.Option) {
+	for name, s := range c.Schedules {
+		if !s.of(box) || s.wrongRule() != nil || event.CheckName("name", name) != nil { // checkSchedules reports these
+			continue
+		}
+		if s.Off {
+			s.Cron = outbox.ScheduleOff
+		}
+		zone, _ := s.zone() // checkSchedules reports the error
+		opts = append(opts, outbox.WithSchedule(name, s.Cron, zone))
+	}
+	return opts
+}
+
+// zone returns nil if the zone is not set or unknown.
+func (s Schedule) zone() (zone *time.Location, err error) {
+	if s.Zone != "" && s.Zone != "Local" {
+		zone, err = time.LoadLocation(s.Zone)
+	}
+	return zone, err
+}
+
+func (s Schedule) wrongRule() (err error) {
+	if s.Cron != "" {
+		_, err = recurrence.Parse(s.Cron, time.UTC)
+	}
+	return err
+}
+
+func (c *Config) checkSchedules(d *decoder) {
+	for name, s := range c.Schedules {
+		if event.CheckName("name", name) != nil {
+			c.wrong(d, "does not name a schedule", "write up to 30 lower-case letters, digits and -", "schedules", name)
+		}
+		if _, known := c.Outboxes[s.Outbox]; !known && (s.Outbox != "" || len(c.Outboxes) != 1) {
+			c.wrong(d, "names none of the file's outboxes", fmt.Sprintf("set outbox to one of %q", slices.Sorted(maps.Keys(c.Outboxes))), "schedules", name)
+		}
+		if err := s.wrongRule(); err != nil {
+			c.wrong(d, d.scrub(err.Error()), "", "schedules", name, "cron")
+		}
+		if _, err := s.zone(); err != nil || s.Zone == "Local" {
+			c.wrong(d, shown(s.Zone)+" is not a known time zone", "write a name such as Europe/Berlin or UTC; in an image without zones, import time/tzdata",
+				"schedules", name, "zone")
+		}
+	}
+}

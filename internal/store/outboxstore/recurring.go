@@ -1,0 +1,64 @@
+package outboxstore
+
+import (
+	"context"
+	"database/sql"
+	"time"
+
+	"github.com/seambus/seambus/internal/dbschema"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/recurrence"
+)
+
+// Recurring is the row of a schedule.
+type Recurring struct {
+	recurrence.State
+
+	Source, Name string
+	// Now is the database's time when the row was read.
+	Now time.Time
+}
+
+// Recurring returns the row of a schedule. Its state is zero if the table has none.
+func (s *Store) Recurring(ctx context.Context, source, name string) (Recurring, error) {
+	r := Recurring{Source: source, Name: name}
+	var micros int64
+	err := s.row(ctx, `SELECT `+now+`, coalesce(max(rule), ''), coalesce(max(done_at), 0), coalesce(max(last_at), 0), coalesce(max(next_at), 0)
+FROM seambus_outbox_recurring WHERE source = $1 AND name = $2`, []any{source, name}, &micros, &r.Rule, &r.Done, &r.Last, &r.Next)
+	r.Now = time.UnixMicro(micros)
+	return r, err
+}
+
+// AllRecurring returns the rows of all schedules. It needs no right on their table if that was never created.
+func (s *Store) AllRecurring(ctx context.Context) ([]Recurring, error) {
+	if version, err := dbschema.Of(s.Dialect).Applied(ctx, s.db, dialect.SetRecurring, s.prefix); err != nil || version == 0 {
+		return nil, err
+	}
+	return collect(ctx, s, func(rows *sql.Rows) (r Recurring, err error) {
+		var micros int64
+		err = rows.Scan(&micros, &r.Source, &r.Name, &r.Rule, &r.Done, &r.Last, &r.Next)
+		r.Now = time.UnixMicro(micros)
+		return r, err
+	}, `SELECT `+now+`, source, name, rule, done_at, last_at, next_at FROM seambus_outbox_recurring ORDER BY source, name`)
+}
+
+// ChangeRecurring gives a row another state, and calls record in the same transaction. It does neither, and
+// returns false, if the row has changed since it was read.
+func (s *Store) ChangeRecurring(ctx context.Context, read *Recurring, to recurrence.State, record func(context.Context, dialect.Querier) error) (won bool, _ error) {
+	text := `INSERT INTO seambus_outbox_recurring (source, name, rule, done_at, last_at, next_at) VALUES ($1, $2, $3, $4, $5, $6)
+ON CONFLICT (source, name) DO NOTHING`
+	args := []any{read.Source, read.Name, to.Rule, to.Done, to.Last, to.Next}
+	if read.Rule != "" {
+		text = `UPDATE seambus_outbox_recurring SET rule = $3, done_at = $4, last_at = $5, next_at = $6
+WHERE source = $1 AND name = $2 AND rule = $7 AND done_at = $8 AND next_at = $9`
+		args = append(args, read.Rule, read.Done, read.Next)
+	}
+	err := s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
+		n, err := s.Exec(ctx, tx, text, args...)
+		if won = n > 0; err != nil || !won {
+			return err
+		}
+		return record(ctx, tx)
+	})
+	return won && err == nil, err
+}

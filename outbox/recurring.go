@@ -1,0 +1,169 @@
+package outbox
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/recurrence"
+)
+
+// ScheduleOff is the rule that turns a schedule off.
+const ScheduleOff = recurrence.Off
+
+// Every records one event for each due time of a cron rule, however many processes run:
+//
+//	box.Every("nightly-report", "30 2 * * *", berlin, Reports, func(due time.Time) event.Event {
+//		return ReportDue{Day: due}
+//	})
+//
+// The rule has the fields minute, hour, day, month and weekday, perhaps after one for seconds. Or it is a
+// word such as "@daily". A time that the zone's clock skips is due when the clock jumps, and a time that it
+// shows twice is due once. The database's clock decides.
+//
+// The first start records nothing from the past. After downtime across several due times, only the latest
+// gets an event. Its id is derived from the source, the name and the due time, so the event must have no
+// EventID. fn gets the time in the zone. It must have no effects: each process may call it for one time, and
+// the start calls it to check its event.
+//
+// Call Every before the bus or [Outbox.Run] starts. A wrong name, rule, zone or event ends their Run. The name
+// must match [a-z0-9][a-z0-9-]{0,29}. Schedules need a table of their own; see docs/guide/events.md.
+func (o *Outbox) Every(name, rule string, zone *time.Location, topic *event.Topic, fn func(due time.Time) event.Event) {
+	s := &o.schedules
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.declared = append(s.declared, declaration{name: name, timing: timing{rule, zone}, topic: topic, fn: fn})
+	if s.running > 0 {
+		err := errors.New("it was declared after the start, and does not run: call Every before Run")
+		s.noteLocked(name, err)
+		o.log.OrDefault().Error("schedule does not run", "outbox", o.Name(), "schedule", name, "error", err)
+	}
+}
+
+// WithSchedule overrides the rule or the zone that [Outbox.Every] gives a schedule. An empty rule and a nil
+// zone change nothing. [ScheduleOff] turns the schedule off, also one that the program no longer has.
+func WithSchedule(name, rule string, zone *time.Location) Option {
+	return option(func(c *config) {
+		if c.timings == nil {
+			c.timings = make(map[string]timing)
+		}
+		c.timings[name] = timing{rule, zone}
+	})
+}
+
+type timing struct {
+	rule string
+	zone *time.Location
+}
+
+// checkTimings checks the values of [WithSchedule].
+func (c *config) checkTimings() error {
+	var errs []error
+	for _, name := range slices.Sorted(maps.Keys(c.timings)) {
+		t := c.timings[name]
+		_, err := recurrence.Parse(cmp.Or(t.rule, "@daily"), cmp.Or(t.zone, time.UTC))
+		if err = errors.Join(event.CheckName("name", name), err); err != nil {
+			errs = append(errs, fmt.Errorf("schedule %.80q: %w", name, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// declaration has the arguments of [Outbox.Every].
+type declaration struct {
+	timing
+
+	name  string
+	topic *event.Topic
+	fn    func(due time.Time) event.Event
+}
+
+// schedules is the state of an outbox's schedules in this process.
+type schedules struct {
+	mu       sync.Mutex
+	declared []declaration
+	running  int              // calls of RunSchedules
+	failing  map[string]error // by name
+}
+
+// begin returns the declarations for a run. Call end after the run.
+func (s *schedules) begin() []declaration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.running++
+	return slices.Clone(s.declared)
+}
+
+func (s *schedules) end() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.running--; s.running == 0 {
+		s.failing = nil
+	}
+}
+
+// note stores the latest result of a schedule. It returns true if failures begin or end with it.
+func (s *schedules) note(name string, err error) (changed bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.noteLocked(name, err)
+}
+
+func (s *schedules) noteLocked(name string, err error) (changed bool) {
+	_, failed := s.failing[name]
+	if delete(s.failing, name); err != nil {
+		if s.failing == nil {
+			s.failing = make(map[string]error)
+		}
+		s.failing[name] = fmt.Errorf("schedule %.80q: %w", name, err)
+	}
+	return failed != (err != nil)
+}
+
+func (s *schedules) errors() (all []error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(s.failing)) {
+		all = append(all, s.failing[name])
+	}
+	return all
+}
+
+// Schedule is what the database knows about a schedule of [Outbox.Every].
+type Schedule struct {
+	Name, Source string
+	// Rule is the rule and the zone of the process that started last, or [ScheduleOff].
+	Rule string
+	// Last is the latest due time that has an event, and Next the next one. Each is zero if there is none.
+	Last, Next time.Time
+	// Late is how long Next has been due, by the database's clock, or zero.
+	Late time.Duration
+}
+
+// Schedules returns the schedules of all sources that use the outbox's tables. A schedule is listed from
+// the first start of a process that has it.
+func (op *Operator) Schedules(ctx context.Context) ([]Schedule, error) {
+	rows, err := op.store.AllRecurring(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("outbox: schedules: %w", err)
+	}
+	all := make([]Schedule, len(rows))
+	for i, r := range rows {
+		s := Schedule{Name: r.Name, Source: r.Source, Rule: r.Rule}
+		if r.Last != 0 {
+			s.Last = time.Unix(r.Last, 0).UTC()
+		}
+		if r.Next != 0 {
+			s.Next = time.Unix(r.Next, 0).UTC()
+			s.Late = max(r.Now.Sub(s.Next), 0)
+		}
+		all[i] = s
+	}
+	return all, nil
+}

@@ -1,0 +1,221 @@
+package outbox
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/dbschema"
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/naming"
+	"github.com/seambus/seambus/internal/parts"
+	"github.com/seambus/seambus/internal/recurrence"
+	store "github.com/seambus/seambus/internal/store/outboxstore"
+)
+
+// The delays after a schedule has failed.
+const (
+	firstScheduleRetry   = time.Second
+	longestScheduleRetry = 15 * time.Second
+)
+
+// recurring is a schedule during one run.
+type recurring struct {
+	declaration
+
+	plan    recurrence.Rule
+	started bool          // the row knows this process's rule
+	wake    time.Time     // by the process's clock
+	backoff time.Duration // zero unless the latest look has failed
+}
+
+// RunSchedules records the events of [Outbox.Every] until ctx ends, and then returns nil. [Outbox.Run] calls
+// it, so it is for a process without a relay; see also bus.WithSchedules.
+//
+// RunSchedules returns an error at once if a schedule is wrong, or if its table or the rights on it are
+// missing. After other errors it tries again, and [Outbox.Failing] returns them meanwhile.
+func (o *Outbox) RunSchedules(ctx context.Context) error {
+	o.log.Borrow(ctx)
+	declared := o.schedules.begin()
+	defer o.schedules.end()
+	all, err := o.plan(ctx, declared)
+	if err != nil {
+		return err
+	}
+	_, once := recurrence.AheadBy(ctx)
+	if len(all) == 0 && !once {
+		<-ctx.Done()
+	}
+	for ctx.Err() == nil {
+		for _, r := range all {
+			if !time.Now().Before(r.wake) {
+				err = errors.Join(err, o.turn(ctx, r))
+			}
+		}
+		if err != nil || once {
+			return err
+		}
+		first := slices.MinFunc(all, func(a, b *recurring) int { return a.wake.Compare(b.wake) })
+		select {
+		case <-ctx.Done():
+		case <-time.After(time.Until(first.wake)):
+		}
+	}
+	return nil
+}
+
+// plan applies the options to the declarations, and returns the problems of all.
+func (o *Outbox) plan(ctx context.Context, declared []declaration) (all []*recurring, _ error) {
+	var errs []error
+	has := func(name string) bool {
+		return slices.ContainsFunc(all, func(r *recurring) bool { return r.name == name })
+	}
+	for _, d := range declared {
+		given := o.cfg.timings[d.name]
+		r := &recurring{declaration: d}
+		var err error
+		r.plan, err = recurrence.Parse(cmp.Or(given.rule, d.rule), cmp.Or(given.zone, d.zone))
+		switch {
+		case has(d.name):
+			err = errors.Join(err, errors.New("it is declared twice: give each schedule its own name"))
+		case d.topic == nil, d.fn == nil:
+			err = errors.Join(err, errors.New("the topic or the function is nil"))
+		case err == nil && r.plan.String() != ScheduleOff:
+			err = r.check(r.plan.Next(time.Now()))
+		}
+		if err = errors.Join(event.CheckName("name", d.name), err); err != nil {
+			errs = append(errs, fmt.Errorf("outbox: schedule %.80q: %w", d.name, err))
+		}
+		all = append(all, r)
+	}
+	for _, name := range slices.Sorted(maps.Keys(o.cfg.timings)) {
+		switch {
+		case has(name):
+		case o.cfg.timings[name].rule == ScheduleOff:
+			all = append(all, &recurring{declaration: declaration{name: name}})
+		case len(declared) > 0: // otherwise another program of the service has the schedules
+			o.log.Get().WarnContext(ctx, "setting names no schedule of this program", "outbox", o.Name(), "schedule", name)
+		}
+	}
+	return all, errors.Join(errs...)
+}
+
+// check returns an error if the schedule's event cannot be recorded.
+func (r *recurring) check(due time.Time) error {
+	e, err := r.event(due)
+	if err != nil {
+		return err
+	}
+	if _, listed := r.topic.TypeName(reflect.Indirect(reflect.ValueOf(e)).Type()); !listed {
+		return fmt.Errorf("%T is not in topic %q, which has %v: %w", e, r.topic.Name(), r.topic.Types(), event.ErrUnknownType)
+	}
+	return nil
+}
+
+func (r *recurring) event(due time.Time) (e event.Event, err error) {
+	defer func() {
+		if v := recover(); v != nil {
+			err = fmt.Errorf("the function panicked: %v", v)
+		}
+	}()
+	if e = r.fn(due); parts.IsNil(e) {
+		return nil, errors.New("the function returned nil: return an event")
+	}
+	if own, ok := e.(event.Identified); ok && own.EventID() != "" { // consumers would drop a constant id from the second time on
+		return nil, fmt.Errorf("%T has an EventID: leave it empty, because the schedule derives the id from the due time", e)
+	}
+	return e, nil
+}
+
+// turn looks at a schedule, and sets the time of its next look. It returns only errors that end the run.
+func (o *Outbox) turn(ctx context.Context, r *recurring) error {
+	rest, err := o.look(ctx, r)
+	_, once := recurrence.AheadBy(ctx)
+	hidden := dialect.TroubleOf(err).HidesTable() && !r.started
+	switch {
+	case ctx.Err() != nil:
+		return nil
+	case hidden && r.plan.String() == ScheduleOff: // there is nothing to turn off
+		rest, err = time.Hour, nil
+	case hidden:
+		return fmt.Errorf("outbox: schedule %q needs the table %soutbox_recurring: run `seambus migrate up` with --set %s, or after you have listed "+
+			"the schedule in the configuration, and grant SELECT, INSERT and UPDATE on the table: %w", r.name, o.cfg.prefix, dialect.SetRecurring, err)
+	case once && err != nil:
+		return fmt.Errorf("outbox: schedule %q: %w", r.name, err)
+	}
+	if changed := o.schedules.note(r.name, err); changed && err != nil {
+		o.log.Get().WarnContext(ctx, "schedule cannot record, trying again", "outbox", o.Name(), "schedule", r.name, "error", errtext.Clean(err))
+	} else if changed {
+		o.log.Get().InfoContext(ctx, "schedule works again", "outbox", o.Name(), "schedule", r.name)
+	}
+	if err == nil {
+		r.backoff = 0
+	} else {
+		r.backoff = min(max(2*r.backoff, firstScheduleRetry), longestScheduleRetry)
+		rest = r.backoff
+	}
+	r.wake = time.Now().Add(rest)
+	return nil
+}
+
+// look reads the schedule's row, and does what [recurrence.Rule.Plan] says. Each process does this at a due
+// time. The one that changes the row records the event in the same transaction.
+func (o *Outbox) look(ctx context.Context, r *recurring) (rest time.Duration, _ error) {
+	if d := o.store.Dialect; !r.started && r.plan.String() != ScheduleOff && (d.CreatesTables() || o.cfg.migrate) {
+		if err := dbschema.Of(d).MigrateAs(ctx, o.db, dialect.SetRecurring, o.cfg.prefix); err != nil {
+			return 0, err
+		}
+	}
+	ahead, _ := recurrence.AheadBy(ctx)
+	for {
+		row, err := o.store.Recurring(ctx, o.cfg.source, r.name)
+		if err != nil {
+			return 0, err
+		}
+		read := time.Now()
+		step := r.plan.Plan(row.State, row.Now.Add(ahead), !r.started)
+		done := step.State == row.State
+		if !done {
+			if done, err = o.apply(ctx, r, &row, step); err != nil {
+				return 0, err
+			}
+		}
+		if done {
+			r.started = true
+			return step.Rest - time.Since(read), nil
+		}
+	}
+}
+
+// apply returns false if another process has changed the row first.
+func (o *Outbox) apply(ctx context.Context, r *recurring, row *store.Recurring, step recurrence.Step) (won bool, err error) {
+	if step.Due.IsZero() {
+		return o.store.ChangeRecurring(ctx, row, step.State, func(context.Context, dialect.Querier) error { return nil })
+	}
+	e, err := r.event(step.Due)
+	if err != nil {
+		return false, err
+	}
+	id := event.DeriveID("schedule", row.Source, r.name, step.Due.UTC().Format(time.RFC3339))
+	won, err = o.store.ChangeRecurring(ctx, row, step.State, func(ctx context.Context, tx dialect.Querier) error {
+		return o.Record(naming.With(ctx, func([]byte) string { return id }), tx, r.topic, e)
+	})
+	if !won {
+		return false, err
+	}
+	o.Committed()
+	level := slog.LevelInfo
+	if step.Skipped > 0 {
+		level = slog.LevelWarn
+	}
+	o.log.Get().Log(ctx, level, "recurring event recorded", "outbox", o.Name(), "schedule", r.name, "due", step.Due, "event_id", id, "skipped", step.Skipped)
+	return true, nil
+}
