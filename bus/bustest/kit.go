@@ -44,6 +44,7 @@ type Kit struct {
 	seen    journal
 	changed chan struct{} // wakes Settle
 	moves   atomic.Int64  // counts calls of moved
+	ahead   atomic.Int64  // the duration that Advance has skipped outside a bubble
 
 	mu        sync.Mutex
 	bus       *bus.Bus
@@ -98,6 +99,7 @@ func New(tb testing.TB, opts ...Option) *Kit {
 	if err := k.open(); err != nil {
 		tb.Fatalf("bustest: %v", err)
 	}
+	tb.Cleanup(k.logFailures)
 	tb.Cleanup(k.closePool)
 	tb.Cleanup(k.Stop)
 	return k
@@ -175,7 +177,10 @@ func migrate(db *sql.DB) error {
 		return err
 	}
 	ctx := context.Background()
-	return errors.Join(dbschema.Of(d).Migrate(ctx, db, dialect.SetOutbox), dbschema.Of(d).Migrate(ctx, db, dialect.SetInbox))
+	if !d.CreatesTables() { // on SQLite the first schedule creates it
+		err = dbschema.Of(d).Migrate(ctx, db, dialect.SetRecurring)
+	}
+	return errors.Join(err, dbschema.Of(d).Migrate(ctx, db, dialect.SetOutbox), dbschema.Of(d).Migrate(ctx, db, dialect.SetInbox))
 }
 
 // Watch adds the outbox in db to those that [Kit.Settle] waits for and [Kit.Recorded] lists. db is

@@ -22,7 +22,7 @@ const (
 
 // Settle waits until no event is in flight, no event waits for a retry, and every watched outbox is
 // empty. Rows that the broker refused permanently do not count, nor do events that are scheduled for
-// later. In a synctest bubble this takes as much virtual time as the retries need.
+// later; see [Kit.Advance]. In a synctest bubble this takes as much virtual time as the retries need.
 //
 // Settle fails the test and says what is left if [WithPatience] has passed. It fails at once if a
 // process has ended by itself, or if no process runs that could finish the work.
@@ -111,6 +111,16 @@ func (k *Kit) idle() string {
 		return "nothing runs: call Start first"
 	}
 	return ""
+}
+
+// logFailures adds the errors of handlers to the output of a failed test. They often explain why an effect
+// is missing, also if the test has looked for it in its own tables.
+func (k *Kit) logFailures() {
+	k.seen.mu.Lock()
+	defer k.seen.mu.Unlock()
+	if failed := k.seen.failed; k.tb.Failed() && len(failed) > 0 {
+		k.tb.Logf("bustest: handlers have failed %d times, last:\n%s", len(failed), lines(failed[max(len(failed)-longest, 0):]))
+	}
 }
 
 // report lists what is not settled.

@@ -13,6 +13,7 @@
 //	running.go   lists the open instances in pages, for the console
 //	letters.go   counts the dead letters of instances in the inbox's seambus_parked, for the console
 //	expire.go    deletes instances that never started, with a record
+//	hasten.go    moves deadlines back, for the test kit
 //	database.go  whether two pools lead to one database
 //	erase.go     erases an instance or one of its early events, for package erase
 package sagastore

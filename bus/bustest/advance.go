@@ -1,0 +1,111 @@
+package bustest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/recurrence"
+	"github.com/seambus/seambus/internal/store/outboxstore"
+	"github.com/seambus/seambus/internal/store/sagastore"
+)
+
+// Advance lets d pass for scheduled events, the deadlines of sagas, and the schedules of Outbox.Every. They
+// become due one after the other, and Advance calls [Kit.Settle] after each. So it includes those that their
+// handlers schedule within d.
+//
+// In a synctest bubble, Advance sleeps. Elsewhere it moves the stored times back, and time.Now stays real. A
+// schedule's function then gets a time in the future. Retries, retentions and leases do not move, and
+// schedules must be those of [Kit.Outbox].
+func (k *Kit) Advance(d time.Duration) {
+	k.tb.Helper()
+	if d < 0 {
+		k.tb.Fatalf("bustest: advance by %v: want zero or more", d)
+	}
+	if k.bubble {
+		k.Settle()
+		time.Sleep(d)
+		k.Settle()
+		return
+	}
+	for end := k.now().Add(d); ; {
+		if err := k.box.RunSchedules(recurrence.Ahead(k.ctx, time.Duration(k.ahead.Load()))); err != nil {
+			k.tb.Fatalf("bustest: advance: %v", err)
+		}
+		k.Settle()
+		next, err := k.nextDue(k.ctx, end)
+		if err == nil && next.IsZero() {
+			return
+		}
+		if err == nil {
+			err = k.hasten(k.ctx, max(next.Sub(k.now()), 0)+time.Millisecond)
+		}
+		if err != nil {
+			k.tb.Fatalf("bustest: advance: %v", err)
+		}
+	}
+}
+
+// now returns the real time plus what Advance has skipped.
+func (k *Kit) now() time.Time { return time.Now().Add(time.Duration(k.ahead.Load())) }
+
+// nextDue returns the next time up to end at which something is due, or else end. After end it returns zero.
+func (k *Kit) nextDue(ctx context.Context, end time.Time) (time.Time, error) {
+	first, found := end, k.now().Before(end)
+	consider := func(t time.Time) {
+		if !t.After(first) {
+			first, found = t, true
+		}
+	}
+	for _, d := range k.watched() {
+		box, err := outboxstore.Open(ctx, d.db, dialect.DefaultPrefix, outboxstore.Patience)
+		if err != nil {
+			return time.Time{}, err
+		}
+		due, dueErr := box.NextDue(ctx)
+		schedules, err := d.store.Schedules(ctx)
+		if err = errors.Join(dueErr, err); err != nil {
+			return time.Time{}, err
+		}
+		if !due.IsZero() {
+			consider(due.Add(time.Duration(k.ahead.Load())))
+		}
+		for _, s := range schedules {
+			if !s.Next.IsZero() && k.now().Sub(s.Next) > k.cfg.patience {
+				return time.Time{}, fmt.Errorf("schedule %q was due at %v, and has no event: declare it on Kit.Outbox", s.Name, s.Next)
+			}
+			if !s.Next.IsZero() {
+				consider(s.Next)
+			}
+		}
+	}
+	if !found {
+		return time.Time{}, nil
+	}
+	return first, nil
+}
+
+// hasten moves the sagas first, so that an instance knows of its deadline's new time when the event comes.
+func (k *Kit) hasten(ctx context.Context, d time.Duration) error {
+	for _, w := range k.watched() {
+		sagas, err := sagastore.For(w.db)
+		if err == nil {
+			err = sagas.Hasten(ctx, d)
+		}
+		if err != nil && dialect.TroubleOf(err) != dialect.NoTables { // a watched database may have only an outbox
+			return err
+		}
+		box, err := outboxstore.Open(ctx, w.db, dialect.DefaultPrefix, outboxstore.Patience)
+		if err == nil {
+			err = box.Hasten(ctx, d)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	k.ahead.Add(int64(d))
+	k.box.Committed()
+	return nil
+}
