@@ -28,7 +28,7 @@ func allRunbooks() (all []runbook) {
 	add("A consumer's database was restored", fault{name: "restore a saga", cause: restoreConsumer,
 		prepare: addSaga, replica: true, only: consumer}, postgresSQL, postgresSQS, postgresPlain)
 	add("A producer's database was restored", fault{name: "restore a producer", cause: restoreProducer,
-		prepare: countVersions, replica: true, only: producer, orphans: certain, disorder: possible}, postgresSQL)
+		prepare: countVersions, replica: true, only: producer, orphans: certain, disorder: possible}, postgresSQL, postgresSQS)
 	add("A producer's database was restored", fault{name: "restore a producer whose ids come from a counter", cause: restoreProducer,
 		prepare: countIDs, replica: true, only: producer, orphans: certain, disorder: possible, reusesIDs: true}, postgresSQL)
 	add("A failover has lost commits", fault{name: "repair after a failover", cause: repairAfterFailover,
