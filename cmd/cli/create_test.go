@@ -3,6 +3,10 @@ package cli
 import (
 	"fmt"
 	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	neturl "net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -37,6 +41,19 @@ func printsAll(t *testing.T, wantCode int, args []string, wants ...string) strin
 	return out.String()
 }
 
+// untilCleanup returns an address that leads to endpoint until the test ends. The AWS SDK keeps its idle
+// connections open, and only the server can close them.
+func untilCleanup(t *testing.T, endpoint string) string {
+	t.Helper()
+	target, err := neturl.Parse(endpoint)
+	succeeds(t, err)
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	proxy.Transport = &http.Transport{DisableKeepAlives: true}
+	server := httptest.NewServer(proxy)
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
 // A file without the key create works after the command. Another run changes nothing, and the group
 // still gets the event that waits for it. Before the command, check names what is missing, and passes
 // if the service may create it.
@@ -67,6 +84,9 @@ func TestCreatePreparesEachBroker(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			if c.server != "" {
 				testlevel.Server(t, c.server)
+			}
+			if c.server == "SEAMBUS_SQS_ENDPOINT" {
+				t.Setenv(c.server, untilCleanup(t, os.Getenv(c.server)))
 			}
 			url := "sqlite://" + filepath.Join(t.TempDir(), "main.db")
 			if name == "watermill-sql" {
