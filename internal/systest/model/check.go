@@ -36,6 +36,7 @@ func Check(h *History) []Violation {
 	c.twins()
 	c.secondTries()
 	c.schedules()
+	c.recurring()
 	c.comparisons()
 	c.traces()
 	c.ages()

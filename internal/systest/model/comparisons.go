@@ -90,6 +90,9 @@ func (c *checker) alarms(v *Comparison, r *Row) {
 		}
 	}
 	for _, id := range r.Orphans {
+		if slices.Contains(c.orphanedTicks(v, r), id) {
+			continue
+		}
 		s := c.byID[groupID{r.Group, id}]
 		if s == nil || !c.lostByProducer(s, v.End) && (r.Late == 0 || !c.appliedAfter(s, s.write.Begin+r.Late)) {
 			c.falseAlarm(r, id, "reported as lost by its producer")
@@ -168,7 +171,8 @@ func (c *checker) finalRow(v *Comparison, r *Row) {
 	}
 
 	open := want.dead+want.waiting > 0
-	orphaned := slices.ContainsFunc(stories, func(s *story) bool { return s.applied() && c.lostByProducer(s, v.End) })
+	orphaned := slices.ContainsFunc(stories, func(s *story) bool { return s.applied() && c.lostByProducer(s, v.End) }) ||
+		r.Topic == c.Recurring.Topic && slices.ContainsFunc(c.Recurring.Ticks, func(t Tick) bool { return c.mayLose(t, v.End) })
 	possible := map[Verdict]bool{
 		IsComplete: true, // silence has checked it
 		IsWaiting:  open,

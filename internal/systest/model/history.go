@@ -34,6 +34,8 @@ type History struct {
 	Lost  []string
 	Twins []Twin
 	Sagas []Saga
+	// Recurring is zero if the producers have no schedule.
+	Recurring Recurring
 	// Errors are errors of calls that had no reason to fail.
 	Errors []string
 	// Plaintext has the places in which content of encrypted events was found.
@@ -181,6 +183,8 @@ type State struct {
 	// Effects has the committed effects of each key in their order.
 	Effects []Effect
 	Records []Record
+	// Ticks has the due time of each effect of a recurring event.
+	Ticks []Time
 	// Scheduled has the names of events that still wait for their time. Refused has the ids of
 	// scheduled events that the outbox has dropped with a record.
 	Scheduled, Refused []string

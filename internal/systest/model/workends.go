@@ -15,6 +15,7 @@ func (c *checker) workEnds() {
 		c.reportf(WorkEnds, "retention of the outbox not carried out", "%d events", c.End.Unswept)
 	}
 	c.twinsEnd()
+	c.recurringEnds()
 	held, heldKeys := map[groupKey]bool{}, map[string]int{}
 	for _, s := range c.stories {
 		if s.group.Holds && s.is(Dead) && s.write.Key != "" && !held[s.key()] {

@@ -130,8 +130,13 @@ func (c client) publishTo(b *broker, topic string, msgs []*message.Message) erro
 		}
 		return b.send(msg)
 	}
-	if ofSaga := w.topics[topic] == nil; ofSaga { // the history has no Sends of a saga
-		send = func(msg *message.Message) error { return b.publish(topic, msg) }
+	if w.topics[topic] == nil { // the history has no Sends of a saga or a reader
+		send = func(msg *message.Message) error {
+			if topic == ticks.Name() {
+				w.noteTick(msg)
+			}
+			return b.publish(topic, msg)
+		}
 		if w.plan.has("late-copies") {
 			msgs = slices.Repeat(msgs, 2)
 		}

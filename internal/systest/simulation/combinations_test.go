@@ -26,6 +26,9 @@ func TestRareCombinationsKeepThePromises(t *testing.T) {
 		{"begin-with-new,backfill,verify", 1, func(h *model.History) bool {
 			return slices.ContainsFunc(h.Groups, func(g model.Group) bool { return g.LeavesOut })
 		}},
+		{"schedules,crashes,producer-restore,verify", 197, func(h *model.History) bool {
+			return len(h.Restores) > 0 && len(h.End.Ticks) > 1
+		}},
 		{"late-start,verify", 974, func(h *model.History) bool { return len(h.Traces) > 0 }},
 	} {
 		t.Run(c.features, func(t *testing.T) {

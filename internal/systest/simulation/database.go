@@ -25,7 +25,11 @@ func (w *world) openDatabase(d dialecttest.Database) {
 	if w.plan.pauses%2 == 1 { // MySQL's driver then prepares each statement, as it does by default
 		d.DSN = strings.Replace(d.DSN, "interpolateParams=true", "interpolateParams=false", 1)
 	}
-	plain := d.Migrated(w.tb, "outbox", "inbox")
+	sets := []string{dialect.SetOutbox, dialect.SetInbox}
+	if w.plan.has("schedules") {
+		sets = append(sets, dialect.SetRecurring)
+	}
+	plain := d.Migrated(w.tb, sets...)
 	serial := map[dialect.Name]string{dialect.SQLite: "integer", dialect.Postgres: "serial", dialect.MySQL: "integer AUTO_INCREMENT"}[d.Name]
 	_, err := plain.ExecContext(w.ctx, `CREATE TABLE effects (n `+serial+` PRIMARY KEY, written bigint, grp text, id text)`)
 	w.must(err)
@@ -176,6 +180,9 @@ func (c *conn) CheckNamedValue(v *driver.NamedValue) error {
 }
 
 func (c *conn) ExecContext(ctx context.Context, text string, args []driver.NamedValue) (driver.Result, error) {
+	if c.of.world.virtual && text == "ROLLBACK" { // SQLite also ends the transaction of a dead process
+		return c.fullConn.ExecContext(ctx, text, args)
+	}
 	return send(ctx, c.of, text, func() (driver.Result, error) { return c.fullConn.ExecContext(ctx, text, args) })
 }
 

@@ -111,9 +111,11 @@ func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 }
 
 func (w *world) run(patience time.Duration) *model.History {
+	w.prepareSchedule()
 	for _, s := range w.plan.services {
 		w.startService(s)
 	}
+	w.awaitSchedule()
 	if w.plan.has("sagas") {
 		w.restartSagas()
 	}
