@@ -81,14 +81,14 @@ func ringInOrder(t *testing.T, k *bustest.Kit) {
 	k.Record(bells, rang{"start"})
 	k.Record(alarms, rang{"a"})
 	for _, step := range []struct {
-		hours time.Duration
+		hours int
 		want  string
 	}{
 		{11, "start"},
 		{20, "start schedule reminder deadline"},
 		{30, "start schedule reminder deadline schedule reminder deadline schedule"},
 	} {
-		k.Advance(step.hours * time.Hour)
+		k.Advance(time.Duration(step.hours) * time.Hour)
 		mu.Lock()
 		got := strings.Join(heard, " ")
 		mu.Unlock()

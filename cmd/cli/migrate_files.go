@@ -96,7 +96,7 @@ func (f *migrateFlags) readDir() ([]migrationFile, error) {
 		if strings.HasSuffix(entry.Name(), ".up.sql") != (f.format == formatGolangMigrate) {
 			return nil, fmt.Errorf("%w: %s in %s is not a file of %s: correct --format or --dir", errUsage, entry.Name(), f.dir, f.format)
 		}
-		text, err := os.ReadFile(filepath.Join(f.dir, entry.Name())) //nolint:gosec // the user names the directory
+		text, err := os.ReadFile(filepath.Join(f.dir, entry.Name()))
 		if err != nil {
 			return nil, fmt.Errorf("--dir: %w", err)
 		}

@@ -84,7 +84,7 @@ func TestWrongRulesAreRefusedWithTheReason(t *testing.T) {
 			t.Errorf("%.30q gives %v, want %q", text, err, want)
 		}
 	}
-	for _, zone := range []*time.Location{nil, time.Local} {
+	for _, zone := range []*time.Location{nil, time.Local} { //nolint:gosmopolitan // it must be refused
 		if _, err := recurrence.Parse("0 0 29 2 *", zone); err == nil || strings.Contains(err.Error(), "never") {
 			t.Errorf("the zone %v gives %v", zone, err)
 		}

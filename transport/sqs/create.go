@@ -71,8 +71,8 @@ func (c *config) destination(topic string) string {
 	return c.locate(topic, group)
 }
 
-// reportChange tells CreateMissing what the transport has done.
-func (c *config) reportChange(format string, args ...any) {
+// reportChangef tells CreateMissing what the transport has done.
+func (c *config) reportChangef(format string, args ...any) {
 	if c.changed != nil {
 		c.changed(fmt.Sprintf(format, args...))
 	}

@@ -184,7 +184,7 @@ func (t *Transport) attach(ctx context.Context, q *queue, arn string, types []st
 	if err != nil {
 		return fmt.Errorf("subscribe queue %q to %q: %w", q.name, arn, ofCall(err))
 	}
-	t.cfg.reportChange("subscribed queue %s to %s; it gets only events that are published from now on", q.name, arn)
+	t.cfg.reportChangef("subscribed queue %s to %s; it gets only events that are published from now on", q.name, arn)
 	return nil
 }
 
@@ -295,7 +295,7 @@ func (t *Transport) checkSubscription(ctx context.Context, q *queue, subscriptio
 				errs = append(errs, fmt.Errorf("alter the subscription of queue %q: %w", q.name, ofCall(err)))
 				continue
 			}
-			t.cfg.reportChange("set %s of the subscription of queue %s", name, q.name)
+			t.cfg.reportChangef("set %s of the subscription of queue %s", name, q.name)
 			if name == filterPolicy {
 				t.cfg.log.WarnContext(ctx, "subscription filter widened: SNS may drop the new event types for up to 15 minutes, publish them after that",
 					"queue", q.name, "was", is, "filter", want[name])

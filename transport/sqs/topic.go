@@ -113,7 +113,7 @@ func (t *Transport) createTopic(ctx context.Context, name string) (string, error
 	if err != nil {
 		return "", fmt.Errorf("create SNS topic %q: %w", name, ofCall(err))
 	}
-	t.cfg.reportChange("created SNS topic %s", name)
+	t.cfg.reportChangef("created SNS topic %s", name)
 	return aws.ToString(out.TopicArn), nil
 }
 
