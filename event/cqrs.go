@@ -27,8 +27,8 @@ type cqrsNames struct {
 // package and type, so do not rename these.
 //
 // The events also get the headers that a decorated marshaler sets; each event is then marshaled
-// twice. If the marshaler fails, or the topic is encrypted, the events lack these headers, and
-// slog.Default gets one warning.
+// twice. If the marshaler fails or writes another format than the topic's codec, or if the topic is
+// encrypted, the events lack these headers, and slog.Default gets one warning.
 //
 // If marshaler is nil, WithCQRS returns t. It panics if a name is empty or repeated, or if marshaler
 // reads the name from another header.

@@ -48,7 +48,7 @@ func (t *Topic) cqrsHeaders(wire string, e Event) map[string]string {
 	}
 	err := errors.New("the topic is encrypted, and headers are not")
 	if t.keys == nil {
-		err = d.addHeaders(headers, e)
+		err = d.addHeaders(headers, e, t.Codec(t.types[wire]))
 	}
 	if err != nil {
 		d.warned.Do(func() {
@@ -60,7 +60,7 @@ func (t *Topic) cqrsHeaders(wire string, e Event) map[string]string {
 
 // addHeaders gives the marshaler what a program on cqrs publishes: usually a pointer to the event or its
 // protobuf message, and otherwise the value.
-func (d *decorator) addHeaders(headers map[string]string, e Event) error {
+func (d *decorator) addHeaders(headers map[string]string, e Event, codec Codec) error {
 	value := reflect.Indirect(reflect.ValueOf(e))
 	pointer := reflect.New(value.Type())
 	pointer.Elem().Set(value)
@@ -78,6 +78,9 @@ func (d *decorator) addHeaders(headers map[string]string, e Event) error {
 		if err != nil {
 			errs = append(errs, err)
 			continue
+		}
+		if codec.Unmarshal(msg.Payload, reflect.New(value.Type()).Interface()) != nil {
+			return errors.New("the topic's codec cannot read the marshaler's payload, so headers such as a compression would not be true")
 		}
 		for key, text := range msg.Metadata {
 			if key != metadata.CQRSName && !strings.HasPrefix(key, "ce_") {

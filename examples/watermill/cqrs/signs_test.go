@@ -73,6 +73,11 @@ func TestDecoratorGetsTheFormThatItExpectsOrTheLogSaysWhyNot(t *testing.T) {
 		{json.WithCQRS(decorated(cqrs.JSONMarshaler{}, RoomBooked.PartitionKey)), RoomBooked{Room: "1"}, "1"},
 		{proto.WithCQRS(decorated(cqrs.ProtoMarshaler{}, (*wrapperspb.StringValue).GetValue)), RoomCleaned{wrapperspb.String("2")}, "2"},
 		{json.WithCQRS(decorated(cqrs.JSONMarshaler{}, RoomCleaned.PartitionKey)), RoomBooked{Room: "3"}, ""},
+		{json.WithCQRS(cqrs.CommandEventMarshalerDecorator{CommandEventMarshaler: cqrs.JSONMarshaler{}, DecorateFunc: func(_ any, msg *message.Message) error {
+			msg.Metadata.Set("room", "compressed")
+			msg.Payload = []byte{0x1f, 0x8b}
+			return nil
+		}}), RoomBooked{Room: "4"}, ""},
 	} {
 		for range 2 {
 			env, err := c.topic.Encode(t.Context(), c.event)
@@ -82,8 +87,8 @@ func TestDecoratorGetsTheFormThatItExpectsOrTheLogSaysWhyNot(t *testing.T) {
 			}
 		}
 	}
-	if n := strings.Count(log.String(), "lack the headers"); n != 1 {
-		t.Errorf("the log has %d warnings, want 1:\n%s", n, log)
+	if n := strings.Count(log.String(), "lack the headers"); n != 2 {
+		t.Errorf("the log has %d warnings, want one for each of two topics:\n%s", n, log)
 	}
 }
 
