@@ -138,7 +138,7 @@ func (s *schedules) errors() (all []error) {
 // Schedule is what the database knows about a schedule of [Outbox.Every].
 type Schedule struct {
 	Name, Source string
-	// Rule is the rule and the zone of the process that started last, or [ScheduleOff].
+	// Rule is the rule and the zone of the process that started or recorded last, or [ScheduleOff].
 	Rule string
 	// Last is the latest due time that has an event, and Next the next one. Each is zero if there is none.
 	Last, Next time.Time

@@ -27,11 +27,20 @@ const (
 	longestScheduleRetry = 15 * time.Second
 )
 
+// A process looks at its rows also between due times, because a failover or a process with another rule may
+// have changed them. On a server this is more often than a schedule can become overdue. SQLite has no failover,
+// and its idle polls would slow down tests in virtual time.
+const (
+	scheduleRestOnServer = 30 * time.Second
+	scheduleRestOnSQLite = time.Hour
+)
+
 // recurring is a schedule during one run.
 type recurring struct {
 	declaration
 
 	plan    recurrence.Rule
+	unknown bool          // a setting turns it off, but the program has only other schedules
 	started bool          // the row knows this process's rule
 	wake    time.Time     // by the process's clock
 	backoff time.Duration // zero unless the latest look has failed
@@ -100,7 +109,7 @@ func (o *Outbox) plan(ctx context.Context, declared []declaration) (all []*recur
 		switch {
 		case has(name):
 		case o.cfg.timings[name].rule == ScheduleOff:
-			all = append(all, &recurring{declaration: declaration{name: name}})
+			all = append(all, &recurring{declaration: declaration{name: name}, unknown: len(declared) > 0})
 		case len(declared) > 0: // otherwise another program of the service has the schedules
 			o.log.Get().WarnContext(ctx, "setting names no schedule of this program", "outbox", o.Name(), "schedule", name)
 		}
@@ -142,7 +151,7 @@ func (o *Outbox) turn(ctx context.Context, r *recurring) error {
 	hidden := dialect.TroubleOf(err).HidesTable() && !r.started
 	switch {
 	case ctx.Err() != nil:
-		return nil
+		return nil //nolint:nilerr // the end of the run has caused the error
 	case hidden && r.plan.String() == ScheduleOff: // there is nothing to turn off
 		rest, err = time.Hour, nil
 	case hidden:
@@ -169,10 +178,14 @@ func (o *Outbox) turn(ctx context.Context, r *recurring) error {
 // look reads the schedule's row, and does what [recurrence.Rule.Plan] says. Each process does this at a due
 // time. The one that changes the row records the event in the same transaction.
 func (o *Outbox) look(ctx context.Context, r *recurring) (rest time.Duration, _ error) {
-	if d := o.store.Dialect; !r.started && r.plan.String() != ScheduleOff && (d.CreatesTables() || o.cfg.migrate) {
-		if err := dbschema.Of(d).MigrateAs(ctx, o.db, dialect.SetRecurring, o.cfg.prefix); err != nil {
+	if !r.started && r.plan.String() != ScheduleOff {
+		if err := o.prepareSchedules(ctx); err != nil {
 			return 0, err
 		}
+	}
+	longest := scheduleRestOnSQLite
+	if o.store.Shared() {
+		longest = scheduleRestOnServer
 	}
 	ahead, _ := recurrence.AheadBy(ctx)
 	for {
@@ -181,18 +194,41 @@ func (o *Outbox) look(ctx context.Context, r *recurring) (rest time.Duration, _ 
 			return 0, err
 		}
 		read := time.Now()
-		step := r.plan.Plan(row.State, row.Now.Add(ahead), !r.started)
+		step := r.plan.Plan(row.State, row.Now.Add(ahead), !r.started, longest)
 		done := step.State == row.State
 		if !done {
 			if done, err = o.apply(ctx, r, &row, step); err != nil {
 				return 0, err
 			}
 		}
-		if done {
-			r.started = true
-			return step.Rest - time.Since(read), nil
+		if !done {
+			continue
+		}
+		switch log := o.log.Get().With("outbox", o.Name(), "schedule", r.name); {
+		case !step.Dropped.IsZero():
+			log.WarnContext(ctx, "missed time of the former rule gets no event", "due", step.Dropped, "former_rule", row.Rule)
+		case r.unknown && !r.started && row.Rule == "":
+			log.WarnContext(ctx, "setting names no schedule of this program")
+		}
+		r.started = true
+		return step.Rest - time.Since(read), nil
+	}
+}
+
+// prepareSchedules creates the table if the outbox may, and finds missing rights before the first due time.
+func (o *Outbox) prepareSchedules(ctx context.Context) error {
+	schema := dbschema.Of(o.store.Dialect)
+	if schema.CreatesTables() || o.cfg.migrate {
+		if err := schema.MigrateAs(ctx, o.db, dialect.SetRecurring, o.cfg.prefix); err != nil {
+			return err
 		}
 	}
+	if !schema.Shared() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, openTimeout)
+	defer cancel()
+	return schema.Rights(ctx, o.db, dialect.SetRecurring, o.cfg.prefix, dbschema.Full)
 }
 
 // apply returns false if another process has changed the row first.

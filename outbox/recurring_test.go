@@ -186,10 +186,29 @@ func TestRolloutWithTwoRulesGivesOneEventForACommonTime(t *testing.T) {
 
 func TestDeploymentAcrossACommonTimeRecordsIt(t *testing.T) {
 	inDays(t, func(d *days) {
-		d.deploy("0 6 * * *")()
+		d.deploy("0 5,6 * * *")()
 		d.sleepTo("1 06:01")
 		d.deploy("0 4,6 * * *")
 		d.want("1 06:00", "0 4,6 * * * UTC, next 2 04:00, late 0s")
+		if !strings.Contains(d.log.String(), "former rule gets no event") {
+			d.Errorf("the log does not name the time that only the former rule had:\n%s", &d.log)
+		}
+	})
+}
+
+func TestAbortedRolloutOfOffLosesNoLaterTime(t *testing.T) {
+	inDays(t, func(d *days) {
+		stop := d.deploy("0 6 * * *")
+		d.deploy("", outbox.WithSchedule("report", outbox.ScheduleOff, nil))()
+		d.sleepTo("1 07:00")
+		stop()
+		d.sleepTo("2 07:00")
+		d.want("1 06:00", "0 6 * * * UTC, next 2 06:00, late 1h0m0s")
+		d.deploy("0 6 * * *", outbox.WithSchedule("reprot", outbox.ScheduleOff, nil))
+		d.want("1 06:00, 2 06:00", "0 6 * * * UTC, next 3 06:00, late 0s")
+		if !strings.Contains(d.log.String(), `names no schedule of this program" outbox=seambus schedule=reprot`) {
+			d.Errorf("the log does not name the mistyped schedule:\n%s", &d.log)
+		}
 	})
 }
 
@@ -299,6 +318,14 @@ func TestOnlyAProgramWithSchedulesNeedsTheirTable(t *testing.T) {
 		box.Every("report", "@daily", time.UTC, notes, dueNote("report"))
 		if err := fmt.Sprint(box.Run(t.Context())); !strings.Contains(err, "--set recurring") {
 			t.Errorf("Run returns %s, want the command that creates the table", err)
+		}
+
+		d.Migrated(t, dialect.SetRecurring)
+		limited := d.Limited(t, "SELECT ON seambus_migrations", "SELECT, INSERT ON seambus_outbox", "SELECT, INSERT ON seambus_outbox_recurring")
+		box = newBox(t, limited.Open(t), broker)
+		box.Every("report", "@daily", time.UTC, notes, dueNote("report"))
+		if err := fmt.Sprint(box.RunSchedules(t.Context())); !strings.Contains(err, "may not update") {
+			t.Errorf("RunSchedules returns %s, want the missing right", err)
 		}
 	})
 }

@@ -17,7 +17,8 @@ import (
 // handlers schedule within d.
 //
 // In a synctest bubble, Advance sleeps. Elsewhere it moves the stored times back, and time.Now stays real. A
-// schedule's function then gets a time in the future. Retries, retentions and leases do not move, and
+// schedule's function then gets a time in the future, so an event that is scheduled relative to that time
+// comes too late. Retries, retentions and leases do not move, and
 // schedules must be those of [Kit.Outbox].
 func (k *Kit) Advance(d time.Duration) {
 	k.tb.Helper()

@@ -2,21 +2,18 @@ package recurrence
 
 import (
 	"context"
+	"strings"
 	"time"
 )
 
-const (
-	// abandonedAfter is how long a due time of another rule may pass before a process concludes that no
-	// process has that rule any more.
-	abandonedAfter = 30 * time.Second
-	// longestRest limits a wait, because a failover may take a row back, and clocks drift.
-	longestRest = time.Hour
-)
+// abandonedAfter is how long a due time of another rule may pass before a process concludes that no process
+// has that rule any more.
+const abandonedAfter = 20 * time.Second
 
 // State is the row of a schedule. The zero value stands for a missing row. Times are seconds since 1970.
 type State struct {
-	// Rule is that of the process that started last. During a rollout, processes with another rule record
-	// their due times too.
+	// Rule is that of the process that started or recorded last. During a rollout, each process records the
+	// times of its own rule.
 	Rule string
 	// No due time up to Done will be recorded any more. Done never falls.
 	Done int64
@@ -30,13 +27,16 @@ type Step struct {
 	// Due is the time to record, or zero. Skipped counts the earlier ones that get no event.
 	Due     time.Time
 	Skipped int
+	// Dropped is a time that the former rule still owed, and that gets no event, or zero.
+	Dropped time.Time
 	// Rest is the time until the process must look again.
 	Rest time.Duration
 }
 
-// Plan returns the step of a process with this rule. starts is true for its first look.
-func (r Rule) Plan(row State, now time.Time, starts bool) Step {
-	step := Step{State: row, Rest: longestRest}
+// Plan returns the step of a process with this rule. starts is true for its first look. The step's rest is
+// at most longest.
+func (r Rule) Plan(row State, now time.Time, starts bool, longest time.Duration) Step {
+	step := Step{State: row, Rest: longest}
 	s, mine := &step.State, r.String()
 	abandoned := time.Unix(row.Next, 0).Add(abandonedAfter)
 	switch {
@@ -46,6 +46,9 @@ func (r Rule) Plan(row State, now time.Time, starts bool) Step {
 	case starts || row.Rule == "":
 		s.Rule = mine
 		s.Done = max(row.Done, r.begin(row, now))
+		if row.Next > row.Done && row.Next <= s.Done && r.spec != nil {
+			step.Dropped = time.Unix(row.Next, 0).UTC()
+		}
 	case row.Next == 0:
 	case now.Before(abandoned):
 		step.Rest = min(step.Rest, abandoned.Sub(now))
@@ -61,6 +64,7 @@ func (r Rule) Plan(row State, now time.Time, starts bool) Step {
 		step.Due = coming
 		s.Done = coming.Unix()
 		s.Last = s.Done
+		s.Rule = mine // a process that has started with another rule may be gone
 	}
 	var next int64
 	if !coming.IsZero() {
@@ -76,10 +80,31 @@ func (r Rule) Plan(row State, now time.Time, starts bool) Step {
 // begin returns the time after which a new or changed rule counts. That is now, unless the former rule
 // still owes a time that the new one has too.
 func (r Rule) begin(row State, now time.Time) int64 {
-	if owed := row.Next; owed != 0 && owed <= now.Unix() && r.Next(time.Unix(owed-1, 0)).Unix() == owed {
-		return owed - 1
+	former := r.former(row.Rule)
+	for t := r.Next(time.Unix(row.Done, 0)); former.spec != nil && !t.IsZero() && !t.After(now); t = r.Next(t) {
+		if former.Next(t.Add(-time.Second)).Equal(t) {
+			return t.Unix() - 1
+		}
 	}
 	return now.Unix()
+}
+
+// former reads the result of [Rule.String]. It returns [Off] for any other text, and takes r's zone for one
+// that this machine does not know.
+func (r Rule) former(text string) Rule {
+	i := strings.LastIndexByte(text, ' ')
+	if i < 0 {
+		return Rule{}
+	}
+	zone, err := time.LoadLocation(text[i+1:])
+	if err != nil {
+		zone = r.zone
+	}
+	former, err := Parse(text[:i], zone)
+	if err != nil {
+		return Rule{}
+	}
+	return former
 }
 
 type aheadKey struct{}

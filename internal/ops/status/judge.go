@@ -90,8 +90,8 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 	}
 	for _, s := range f.Schedules {
 		if f.Err == nil && s.Late > outboxLimit {
-			o.Add(Problem{o.Place, Critical, "overdue", fmt.Sprintf("The schedule %q was due at %s, and has no event. Check that its service runs. "+
-				"If the program no longer has the schedule, set off: true for it.", s.Name, s.Next.Format(time.RFC3339))})
+			o.Add(Problem{o.Place, Critical, "overdue", fmt.Sprintf("The schedule %q was due at %s, and has no event. Check that its service, %q, runs. "+
+				"If that service no longer has the schedule, set off: true for it.", s.Name, s.Next.Format(time.RFC3339), s.Source)})
 		}
 	}
 	return o
