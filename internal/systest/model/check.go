@@ -37,6 +37,7 @@ func Check(h *History) []Violation {
 	c.secondTries()
 	c.schedules()
 	c.recurring()
+	c.followUps()
 	c.comparisons()
 	c.traces()
 	c.ages()

@@ -36,6 +36,8 @@ type History struct {
 	Sagas []Saga
 	// Recurring is zero if the producers have no schedule.
 	Recurring Recurring
+	// FollowUps is the number of equal events that each call of a handler records. It may be zero.
+	FollowUps int
 	// Errors are errors of calls that had no reason to fail.
 	Errors []string
 	// Plaintext has the places in which content of encrypted events was found.
@@ -185,6 +187,8 @@ type State struct {
 	Records []Record
 	// Ticks has the due time of each effect of a recurring event.
 	Ticks []Time
+	// FollowUps has the effects of follow-up events, in a group whose database no restore has changed.
+	FollowUps []FollowUp
 	// Scheduled has the names of events that still wait for their time. Refused has the ids of
 	// scheduled events that the outbox has dropped with a record.
 	Scheduled, Refused []string

@@ -26,8 +26,12 @@ func TestRareCombinationsKeepThePromises(t *testing.T) {
 		{"begin-with-new,backfill,verify", 1, func(h *model.History) bool {
 			return slices.ContainsFunc(h.Groups, func(g model.Group) bool { return g.LeavesOut })
 		}},
-		{"schedules,crashes,producer-restore,verify", 197, func(h *model.History) bool {
+		// The next two notice an id that changes when its event is recorded again after the restore.
+		{"schedules,producer-restore", 21476079, func(h *model.History) bool {
 			return len(h.Restores) > 0 && len(h.End.Ticks) > 1
+		}},
+		{"follow-ups,consumer-restore", 458487249, func(h *model.History) bool {
+			return len(h.Restores) > 0 && len(h.End.FollowUps) > 0
 		}},
 		{"late-start,verify", 974, func(h *model.History) bool { return len(h.Traces) > 0 }},
 	} {

@@ -53,6 +53,7 @@ type world struct {
 	virtual, serializable bool
 	dialect               dialect.Name
 	db, plain             *sql.DB       // plain has no pauses and the default isolation
+	downstream            *sql.DB       // of the reader of follow-up events; nil without that feature
 	pool                  *pgxpool.Pool // behind db; nil unless the plan runs with pgx
 	closeDB               func() error
 	pauses                *pauses
@@ -107,6 +108,7 @@ func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 			w.must(w.broker.addGroup(w.ctx, name, plan.newcomer.Name))
 		}
 	}
+	w.prepareFollowUps(d)
 	return w
 }
 
@@ -239,6 +241,9 @@ func (w *world) close() {
 	w.must(w.broker.close())
 	w.must(w.second.close())
 	w.must(w.plain.Close())
+	if w.downstream != nil {
+		w.must(w.downstream.Close())
+	}
 	_ = w.closeDB() // reports connections that a crash has broken
 	if w.virtual {
 		await.Virtual(time.Minute) // handlers of dead processes must end inside the bubble
