@@ -140,7 +140,7 @@ type Schedule struct {
 	Name, Source string
 	// Rule is the rule and the zone of the process that started or recorded last, or [ScheduleOff].
 	Rule string
-	// Last is the latest due time that has an event, and Next the next one. Each is zero if there is none.
+	// Last is the latest due time that has an event, and Next the next one. Both may be zero.
 	Last, Next time.Time
 	// Late is how long Next has been due, by the database's clock, or zero.
 	Late time.Duration

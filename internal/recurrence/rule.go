@@ -72,7 +72,7 @@ func (r Rule) String() string {
 	return r.text + " " + r.zone.String()
 }
 
-// Next returns the first due time after t, in the rule's zone. It returns the zero time if there is none.
+// Next returns the first due time after t, in the rule's zone. It returns zero if the rule is not due again.
 //
 // A rule with fixed hours follows the calendar: a time that the clock skips is due when the clock jumps,
 // and a time that it shows twice is due the first time. A rule for all hours is due whenever the clock shows
