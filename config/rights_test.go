@@ -74,7 +74,7 @@ const onlyRecords = "transport: memory\noutboxes: {default: {relay: false}}\n"
 func TestTheDocumentedRightsSuffice(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		d.Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog)
+		d.Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog, dialect.SetRecurring)
 		topic, log := event.NewTopic("orders", revised{}), new(await.Buffer)
 		openAs := func(t *testing.T, text string, parts ...string) *config.Stack {
 			c, warnings, err := examineOn(t, d.Limited(t, documentedRights(t, d, parts...)...), text, config.WithLogger(slog.New(slog.NewTextHandler(log, nil))))

@@ -118,7 +118,7 @@ func (k *Kit) idle() string {
 func (k *Kit) logFailures() {
 	k.seen.mu.Lock()
 	defer k.seen.mu.Unlock()
-	if failed := k.seen.failed; k.tb.Failed() && len(failed) > 0 {
+	if failed := k.seen.failed; len(failed) > 0 && k.tb.Failed() {
 		k.tb.Logf("bustest: handlers have failed %d times, last:\n%s", len(failed), lines(failed[max(len(failed)-longest, 0):]))
 	}
 }

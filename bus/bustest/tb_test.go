@@ -17,6 +17,8 @@ type fakeTB struct {
 func (*fakeTB) Helper()               {}
 func (f *fakeTB) Logf(string, ...any) {}
 
+func (f *fakeTB) Failed() bool { return len(f.said) > 0 }
+
 func (f *fakeTB) Cleanup(fn func()) { f.cleanups = append(f.cleanups, fn) }
 
 func (f *fakeTB) Error(args ...any) { f.said = append(f.said, fmt.Sprint(args...)) }
