@@ -338,8 +338,10 @@ func TestWaitingEventDuringAnOutage(t *testing.T) {
 		}}
 		w.restart(bus.WithRateLimit(100))
 		defer w.stop()
-		for order := range int64(50) {
-			w.publish(placedEvent(order, 1))
+		w.publish(placedEvent(0, 1))
+		w.await("e-0.1:ready:1") // behind five other keys, it would wait for the end of the outage
+		for order := range int64(49) {
+			w.publish(placedEvent(order+1, 1))
 		}
 		await.Virtual(10 * time.Minute)
 		if p := w.await("e-0.1:ready:1")[0]; !strings.Contains(p.Reason, "no stock") {
