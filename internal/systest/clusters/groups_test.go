@@ -29,6 +29,7 @@ func pauseGroup(w *world) {
 func backfillNewGroup(w *world) {
 	w.groups = append(w.groups, "search")
 	w.configure(consumer)
+	w.operate(`seambus create --config search.yaml`)
 	w.operate(`seambus migrate up --config search.yaml`)
 	backfill := w.documented(`seambus backfill --config search.yaml --from shop.yaml --group search --topic orders --since 2026-12-01T00:00:00Z`,
 		since(w.began.Add(-time.Hour)))

@@ -54,17 +54,20 @@ const onlyReads = "its commands change nothing"
 // withoutRunbook has the other sections with commands in numbered steps, or with one that changes data.
 // The steps for more partitions have no command; addPartitionsSafely follows them.
 var withoutRunbook = map[string]string{
-	"Update Seambus":            "the cases in migrations_test.go follow it",
-	"Did everything arrive?":    "each case ends with its command",
-	"Is everything running?":    onlyReads,
-	"Something cannot be seen":  onlyReads,
-	"Find an event":             onlyReads,
-	"Change a retention":        onlyReads,
-	"The outbox does not empty": "it reads, and starts a relay as retryRefusedEvents does",
-	"Stale events":              "restoreProducer lists and redrives stale events",
-	"Discard a dead letter":     "the tests of cmd/cli run its commands",
-	"Use the console":           "the console has its own tests",
-	"Practise failures":         "a drill has its own database and broker",
+	"Update Seambus":              "the cases in migrations_test.go follow it",
+	"Did everything arrive?":      "each case ends with its command",
+	"Use your own migration tool": "the module internal/systest/migrationtools follows it",
+	"Adopt printed tables":        "the tests of internal/dbschema and cmd/cli run its command",
+	"A group is late":             onlyReads,
+	"Is everything running?":      onlyReads,
+	"Something cannot be seen":    onlyReads,
+	"Find an event":               onlyReads,
+	"Change a retention":          onlyReads,
+	"The outbox does not empty":   "it reads, and starts a relay as retryRefusedEvents does",
+	"Stale events":                "restoreProducer lists and redrives stale events",
+	"Discard a dead letter":       "the tests of cmd/cli run its commands",
+	"Use the console":             "the console has its own tests",
+	"Practise failures":           "a drill has its own database and broker",
 }
 
 func runbookCases() (all []testCase) {

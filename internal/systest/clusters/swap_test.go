@@ -16,8 +16,10 @@ func changeBrokerTwice(w *world) {
 	w.isBack()
 	addBroker := func(order ...role) {
 		w.route("sql://main", "orders: {transport: next, from: sql}")
+		w.configure(producer)
+		w.configure(consumer)
+		w.operate(`seambus create --config shop.yaml --config billing.yaml`)
 		for _, r := range order {
-			w.configure(r)
 			w.operate(`seambus check --config billing.yaml`, "--config="+w.file(r))
 			w.deploy(r)
 		}
