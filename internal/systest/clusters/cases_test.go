@@ -37,7 +37,7 @@ type fault struct {
 	// outage is true if the database is away for long. The log then has only a few lines about it.
 	outage bool
 	// unseen is true if the broker leaves the waiting events with a frozen process for 30 s or more.
-	// No other process knows of that stall.
+	// No other process knows of that stall. It is also true if the runbook stops all consumers that long.
 	unseen bool
 	// reusesIDs is true if two events have one id. The ids that verify lists then cannot be compared.
 	reusesIDs bool

@@ -71,6 +71,9 @@ func restoreConsumer(w *world) {
 	if w.hasSaga() && w.onSQS() {
 		w.repairDroppedDeadlines()
 	}
+	if w.onSQS() {
+		w.awaitFlow() // until the group has caught up, verify says unknown
+	}
 	w.operate(`seambus verify --config shop.yaml --config billing.yaml`)
 }
 

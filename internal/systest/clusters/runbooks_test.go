@@ -24,15 +24,19 @@ func allRunbooks() (all []runbook) {
 	add := func(heading string, f fault, layouts ...layout) { all = append(all, runbook{heading, f, layouts}) }
 
 	add("A consumer's database was restored", fault{name: "restore a consumer", cause: restoreConsumer,
-		prepare: separateBroker, replica: true, only: consumer}, postgresSQL, postgresPlain)
+		prepare: separateBroker, replica: true, only: consumer}, postgresSQL)
+	add("A consumer's database was restored", fault{name: "restore a consumer", cause: restoreConsumer,
+		replica: true, only: consumer, unseen: true}, postgresPlain)
 	add("A consumer's database was restored", fault{name: "restore a saga", cause: restoreConsumer,
-		prepare: addSaga, replica: true, only: consumer}, postgresSQL, postgresSQS, postgresPlain)
+		prepare: addSaga, replica: true, only: consumer, unseen: true}, postgresSQL, postgresSQS, postgresPlain)
 	add("A producer's database was restored", fault{name: "restore a producer", cause: restoreProducer,
 		prepare: countVersions, replica: true, only: producer, orphans: certain, disorder: possible}, postgresSQL, postgresSQS)
 	add("A producer's database was restored", fault{name: "restore a producer whose ids come from a counter", cause: restoreProducer,
 		prepare: countIDs, replica: true, only: producer, orphans: certain, disorder: possible, reusesIDs: true}, postgresSQL)
 	add("A failover has lost commits", fault{name: "repair after a failover", cause: repairAfterFailover,
-		prepare: separateBroker, replica: true, only: consumer, disorder: possible, health: "loss: "}, postgresSQL, postgresSQS)
+		prepare: separateBroker, replica: true, only: consumer, disorder: possible, health: "loss: "}, postgresSQL)
+	add("A failover has lost commits", fault{name: "repair after a failover", cause: repairAfterFailover,
+		replica: true, only: consumer, disorder: possible}, postgresSQS) // only the transport sql tells Health of a loss
 	add("The broker has lost its data", fault{name: "repair after the broker has lost its data", cause: repairAfterBrokerLoss,
 		prepare: separateBroker}, postgresSQL, postgresSQS, postgresPlain)
 
