@@ -116,6 +116,7 @@ func (k *Kit) idle() string {
 // logFailures adds the errors of handlers to the output of a failed test. They often explain why an effect
 // is missing, also if the test has looked for it in its own tables.
 func (k *Kit) logFailures() {
+	defer func() { _ = recover() }() // a stand-in for testing.TB, as in the examples, may lack Failed and Logf
 	k.seen.mu.Lock()
 	defer k.seen.mu.Unlock()
 	if failed := k.seen.failed; len(failed) > 0 && k.tb.Failed() {
