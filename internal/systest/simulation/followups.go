@@ -84,7 +84,7 @@ func withContexts[E scripted](p *process, batch func(context.Context, []E) error
 		}
 		byName := map[string]context.Context{}
 		for i, e := range events {
-			byName[e.content().Name] = contexts[i]
+			byName[e.content().Name] = contexts[i] //nolint:fatcontext // siblings, not nested
 		}
 		return batch(context.WithValue(ctx, contextsKey{}, byName), events)
 	}
