@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/errtext"
-	"github.com/seambus/seambus/internal/parts"
+	"github.com/seambus/seambus/internal/observe/sharedlog"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
@@ -26,7 +26,7 @@ type background struct {
 
 func (b *Bus) startBackground(ctx context.Context, failed chan<- error) *background {
 	bg := new(background)
-	ctx, bg.cancel = context.WithCancel(parts.WithLogger(ctx, b.config.logger))
+	ctx, bg.cancel = context.WithCancel(sharedlog.WithLogger(ctx, b.config.logger))
 	start := func(what string, run func(context.Context) error) {
 		bg.wg.Go(func() {
 			err := run(ctx)

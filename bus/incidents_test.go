@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/bus"
-	"github.com/seambus/seambus/internal/metrics/metricstest"
+	"github.com/seambus/seambus/internal/testkit/metricstest"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
 )

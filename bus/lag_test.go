@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/bus"
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/metrics/metricstest"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/metricstest"
 	"github.com/seambus/seambus/transport/memory"
 )
 

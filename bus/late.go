@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/seambus/seambus/internal/errtext"
-	"github.com/seambus/seambus/internal/standin"
+	"github.com/seambus/seambus/internal/latestart"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
@@ -74,7 +74,7 @@ func (b *Bus) open(ctx context.Context, members []*member) (*opener, []*member, 
 func (b *Bus) hasOwnBroker(s *subscription) bool {
 	used, _ := swap.All(b.transport, s.Topic.Name())
 	for _, t := range used {
-		if standin.Applies(t.Capabilities()) {
+		if latestart.Applies(t.Capabilities()) {
 			return true
 		}
 	}
@@ -113,7 +113,7 @@ func (l *opening) subscribe(ctx context.Context, log *slog.Logger, failed func()
 		}
 		l.waits.Store(&err)
 		failed()
-		if !standin.Pause(ctx, attempt) {
+		if !latestart.Pause(ctx, attempt) {
 			return err
 		}
 	}
@@ -121,7 +121,7 @@ func (l *opening) subscribe(ctx context.Context, log *slog.Logger, failed func()
 
 // awaitFirstAttempts gives a broker the time to refuse a subscription before the process is ready.
 func (o *opener) awaitFirstAttempts(ctx context.Context) {
-	patience := time.NewTimer(standin.Patience)
+	patience := time.NewTimer(latestart.Patience)
 	defer patience.Stop()
 	for _, l := range o.late {
 		select {

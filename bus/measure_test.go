@@ -15,8 +15,8 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/metrics/metricstest"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/metricstest"
 	"github.com/seambus/seambus/middleware"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/bus"
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // The bus cannot stop a handler that ignores its context. It logs the call and shows it in Health

@@ -17,9 +17,9 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/metrics"
-	"github.com/seambus/seambus/internal/metrics/metricstest"
+	"github.com/seambus/seambus/internal/observe/metrics"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/metricstest"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport/memory"
 )

@@ -11,7 +11,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/outage"
+	"github.com/seambus/seambus/internal/flow/outage"
 	"github.com/seambus/seambus/middleware"
 )
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/seambus/seambus/internal/tlsfiles"
+	"github.com/seambus/seambus/internal/login/tlsfiles"
 )
 
 // WithMySQLCertificates lets URLs of MySQL name PEM files like those of PostgreSQL: sslrootcert,

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )

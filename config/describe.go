@@ -10,8 +10,8 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/wiring"
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/transport"
 )
 

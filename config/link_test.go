@@ -14,9 +14,9 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/pgxdb"
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/seambus/seambus/internal/input"
+	"github.com/seambus/seambus/internal/safetext/input"
 )
 
 // origin says where a value comes from.

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // connections is the default maximum number of connections to a database server.

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/errtext"
-	"github.com/seambus/seambus/internal/spelling"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/internal/safetext/spelling"
 )
 
 // Problem is something that is wrong with a configuration. Its fields contain no secrets.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/recurrence"
+	"github.com/seambus/seambus/internal/events/recurrence"
 	"github.com/seambus/seambus/outbox"
 )
 

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 func TestErrorsNameTheSchemaThatHasTheTables(t *testing.T) {

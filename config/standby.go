@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seambus/seambus/internal/errtext"
-	"github.com/seambus/seambus/internal/standin"
+	"github.com/seambus/seambus/internal/latestart"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -22,13 +22,13 @@ func (s *Stack) startStandIns(ctx context.Context) map[string]transport.Transpor
 	for _, b := range s.config.brokers() {
 		promiser, ok := b.Settings.(transport.Promiser)
 		_, inDatabase := b.Settings.(logSettings)
-		if !ok || inDatabase || !standin.Applies(promiser.Capabilities()) {
+		if !ok || inDatabase || !latestart.Applies(promiser.Capabilities()) {
 			continue
 		}
 		open := func(ctx context.Context, answered func()) (transport.Transport, error) {
 			return s.attempt(ctx, b, func(string) { answered() })
 		}
-		started[b.name] = standin.Start(ctx, sketch{b.Transport}, s.Logger().With("transport", b.name), open)
+		started[b.name] = latestart.Start(ctx, sketch{b.Transport}, s.Logger().With("transport", b.name), open)
 	}
 	return started
 }
@@ -62,11 +62,11 @@ func (e scrubbedError) Error() string { return e.text }
 func (e scrubbedError) Unwrap() error { return e.cause }
 
 // awaitBroker returns the real transport, or the stand-in if the broker is unreachable.
-func (s *Stack) awaitBroker(ctx context.Context, began time.Time, b broker, standIn *standin.Transport) (transport.Transport, error) {
+func (s *Stack) awaitBroker(ctx context.Context, began time.Time, b broker, standIn *latestart.Transport) (transport.Transport, error) {
 	err := standIn.Await(ctx, began)
 	switch {
 	case err == nil:
-		return standin.Real(standIn), nil
+		return latestart.Real(standIn), nil
 	case ctx.Err() != nil:
 		return nil, errors.Join(ctx.Err(), err)
 	case !errors.Is(err, transport.ErrUnreachable):

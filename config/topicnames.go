@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seambus/seambus/internal/declared"
+	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -16,13 +16,13 @@ import (
 func (x *examination) topicNames() {
 	c := x.config
 	needs := c.needs()
-	known := slices.Concat(declared.Topics(), needs.Publishes, needs.DeadLetters)
+	known := slices.Concat(topicnames.Topics(), needs.Publishes, needs.DeadLetters)
 	for _, s := range needs.Subscriptions {
 		known = append(known, s.Topic)
 	}
-	report := func(s declared.Setting, path func(topic string) []string) {
+	report := func(s topicnames.Setting, path func(topic string) []string) {
 		for _, u := range s.Unknown(known) {
-			switch encrypts := s.Name == declared.Encryption; {
+			switch encrypts := s.Name == topicnames.Encryption; {
 			case encrypts && u.Similar != "":
 				x.warn(fmt.Sprintf("is similar to the topic %q, which is not encrypted", u.Similar), "check the name", path(u.Topic)...)
 			case encrypts:
@@ -32,13 +32,13 @@ func (x *examination) topicNames() {
 			}
 		}
 	}
-	for _, s := range []declared.Setting{declared.NewSetting(declared.Encryption, c.Encryption), declared.NewSetting("topics", c.Topics)} {
+	for _, s := range []topicnames.Setting{topicnames.NewSetting(topicnames.Encryption, c.Encryption), topicnames.NewSetting("topics", c.Topics)} {
 		report(s, func(topic string) []string { return []string{s.Name, topic} })
 	}
 	for _, b := range c.brokers() {
 		if n, ok := b.Settings.(transport.Namer); ok {
 			topics, _ := n.Names()
-			report(declared.NewSetting("transport", topics), func(string) []string { return b.path })
+			report(topicnames.NewSetting("transport", topics), func(string) []string { return b.path })
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // No other test may create topics with names like these, because the names are global.

@@ -1,7 +1,7 @@
 package console
 
 import (
-	"github.com/seambus/seambus/internal/fate"
+	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/ops/trail"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/console"
-	"github.com/seambus/seambus/internal/released"
+	"github.com/seambus/seambus/internal/testkit/released"
 )
 
 func TestReleasedRoutesOfTheConsoleStay(t *testing.T) {

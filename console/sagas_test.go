@@ -8,9 +8,9 @@ import (
 
 	"github.com/seambus/seambus/console"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 func (s *site) addInstance(id, status string, due time.Duration) {

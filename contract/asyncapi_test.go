@@ -11,7 +11,7 @@ import (
 
 	"github.com/seambus/seambus/bus/wiring"
 	"github.com/seambus/seambus/contract"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // The document must match AsyncAPI's official JSON Schema. `make test` downloads the schema and

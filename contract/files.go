@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/seambus/seambus/internal/input"
+	"github.com/seambus/seambus/internal/safetext/input"
 )
 
 // ReadFiles reads the contract in the file path. If path is a directory, it reads all its files

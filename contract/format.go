@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/jsonschema-go/jsonschema"
 
-	"github.com/seambus/seambus/internal/shape"
+	"github.com/seambus/seambus/internal/events/jsonfields"
 )
 
 // currentFormat is the [Contract].Format that [Of] returns.
@@ -64,9 +64,9 @@ func ownInFirstFormat(rt reflect.Type) *jsonschema.Schema {
 		return &jsonschema.Schema{Type: "number"}
 	case len(values) > 0:
 		return &jsonschema.Schema{Enum: values}
-	case shape.Has[json.Marshaler](rt):
+	case jsonfields.Has[json.Marshaler](rt):
 		return &jsonschema.Schema{}
-	case shape.Has[encoding.TextMarshaler](rt):
+	case jsonfields.Has[encoding.TextMarshaler](rt):
 		return &jsonschema.Schema{Type: "string", Format: textFormat(rt)}
 	case isBytes(rt):
 		return base64Text()

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/jsonschema-go/jsonschema"
 
-	"github.com/seambus/seambus/internal/shape"
+	"github.com/seambus/seambus/internal/events/jsonfields"
 )
 
 // enumerated is implemented by types that have a fixed set of values.
@@ -43,15 +43,15 @@ func (in *inference) own(rt reflect.Type, place string) *jsonschema.Schema {
 		return &jsonschema.Schema{Enum: values}
 	}
 	switch {
-	case shape.Has[json.Marshaler](rt) && (place == "" || rt == reflect.TypeFor[json.RawMessage]()):
+	case jsonfields.Has[json.Marshaler](rt) && (place == "" || rt == reflect.TypeFor[json.RawMessage]()):
 		return &jsonschema.Schema{} // an event's Go type may be renamed
-	case shape.Has[json.Marshaler](rt) && shape.RefusesNull(rt):
+	case jsonfields.Has[json.Marshaler](rt) && jsonfields.RefusesNull(rt):
 		return &jsonschema.Schema{Types: slices.Clone(allButNull), Format: rt.String()}
-	case shape.Has[json.Marshaler](rt):
+	case jsonfields.Has[json.Marshaler](rt):
 		return &jsonschema.Schema{Format: rt.String()} // it may write any JSON, so only its name shows a change
-	case shape.Has[encoding.TextMarshaler](rt), rt.Kind() == reflect.String:
+	case jsonfields.Has[encoding.TextMarshaler](rt), rt.Kind() == reflect.String:
 		return &jsonschema.Schema{Type: "string", Format: textFormat(rt)}
-	case isBytes(rt) && !shape.WritesItself(rt.Elem()):
+	case isBytes(rt) && !jsonfields.WritesItself(rt.Elem()):
 		return base64Text()
 	}
 	return nil
@@ -100,7 +100,7 @@ func listed(rt reflect.Type) (values []any) {
 
 // typed converts an untyped integer constant in an enum to rt.
 func typed(value any, rt reflect.Type) any {
-	if _, ok := value.(int); ok && number(rt) != nil && shape.Has[encoding.TextMarshaler](rt) {
+	if _, ok := value.(int); ok && number(rt) != nil && jsonfields.Has[encoding.TextMarshaler](rt) {
 		return reflect.ValueOf(value).Convert(rt).Interface()
 	}
 	return value
@@ -109,10 +109,10 @@ func typed(value any, rt reflect.Type) any {
 // enumValues returns the values of an enum as the codec writes them.
 func enumValues(rt reflect.Type) (values []any) {
 	for _, v := range listed(rt) {
-		if rt.Kind() == reflect.Struct && !shape.WritesItself(rt) && reflect.TypeOf(v) != rt {
+		if rt.Kind() == reflect.Struct && !jsonfields.WritesItself(rt) && reflect.TypeOf(v) != rt {
 			return nil // Enum belongs to an embedded type
 		}
-		values = append(values, shape.Addressable(typed(v, rt)))
+		values = append(values, jsonfields.Addressable(typed(v, rt)))
 	}
 	return plain(values)
 }

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/shape"
+	"github.com/seambus/seambus/internal/events/jsonfields"
 )
 
 var (
@@ -31,7 +31,7 @@ func send(v reflect.Value, rt reflect.Type) (data []byte, got reflect.Value, err
 	if data, err = (event.JSON{}).Marshal(v.Interface()); err == nil {
 		err = event.JSON{}.Unmarshal(data, got.Interface())
 	}
-	if missing, _ := shape.Missing(rt, data); err == nil && len(missing) > 0 {
+	if missing, _ := jsonfields.Missing(rt, data); err == nil && len(missing) > 0 {
 		err = fmt.Errorf("%v missing", missing)
 	}
 	return data, got.Elem(), err
@@ -56,7 +56,7 @@ func checkArrival(t *testing.T, g generated) {
 			lost = fmt.Errorf("%s is sent as %s, and arrives as %s (%v)", content(v), data, content(got), err)
 		}
 	}
-	if losses := shape.Losses(g.rt()); lost != nil || losses != nil {
+	if losses := jsonfields.Losses(g.rt()); lost != nil || losses != nil {
 		if lost == nil || losses == nil {
 			t.Errorf("%s: lost: %v; reported: %v", g.rt(), lost, losses)
 		}
@@ -79,7 +79,7 @@ func TestEventsArriveAndMatchTheirSchemaOrAreReported(t *testing.T) {
 	t.Parallel()
 	for _, values := range wholeValues {
 		g := leaf(values).field("v")
-		if checkArrival(t, g); shape.Losses(g.rt()) != nil {
+		if checkArrival(t, g); jsonfields.Losses(g.rt()) != nil {
 			t.Errorf("%s is refused", g.rt())
 		}
 	}
@@ -130,7 +130,7 @@ func TestAcceptedChangesKeepEventsReadable(t *testing.T) {
 		before := steps.build()
 		steps[r.IntN(2)*r.IntN(len(steps))] = r.Int() // mostly the leaf
 		after := steps.build()
-		if before.rt() == after.rt() || shape.Losses(before.rt()) != nil || shape.Losses(after.rt()) != nil {
+		if before.rt() == after.rt() || jsonfields.Losses(before.rt()) != nil || jsonfields.Losses(after.rt()) != nil {
 			continue
 		}
 		changes := Compare(before.contract(t), after.contract(t))
@@ -154,7 +154,7 @@ func TestAcceptedChangesKeepEventsReadable(t *testing.T) {
 func TestSafeChangesAreAccepted(t *testing.T) {
 	t.Parallel()
 	accept := func(before, after generated) {
-		if shape.Losses(before.rt()) != nil || shape.Losses(after.rt()) != nil {
+		if jsonfields.Losses(before.rt()) != nil || jsonfields.Losses(after.rt()) != nil {
 			return
 		}
 		if changes := Compare(before.contract(t), after.contract(t)); slices.ContainsFunc(changes, Change.Breaks) {

@@ -12,7 +12,7 @@ import (
 	"github.com/google/jsonschema-go/jsonschema"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/input"
+	"github.com/seambus/seambus/internal/safetext/input"
 )
 
 // Limits of a contract file. Package jsonschema needs almost 1 kB for each schema, and parses each

@@ -7,7 +7,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 )

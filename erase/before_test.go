@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/erase"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 func TestAGroupGetsARecordOfAnErasedEventFromBeforeItsTime(t *testing.T) {

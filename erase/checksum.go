@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/seambus/seambus/internal/fate"
+	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/scan"
 	"github.com/seambus/seambus/outbox"

@@ -5,7 +5,7 @@ import (
 
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 func TestEachErasureRemovesTheChecksum(t *testing.T) {

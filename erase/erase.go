@@ -16,8 +16,8 @@ import (
 	"slices"
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )

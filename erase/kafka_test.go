@@ -10,8 +10,8 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/erase"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport/kafka"
 )
 

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/erase"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // An open transaction locks a row of another key in each table. An erasure that locked what it reads would wait.

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/erase"
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 func TestALostEventFromBeforeAGroupsFirstStartIsKept(t *testing.T) {

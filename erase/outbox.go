@@ -5,8 +5,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/seambus/seambus/internal/fate"
-	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/outbox"
 )

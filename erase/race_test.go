@@ -8,10 +8,10 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/store/storetest"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/storetest"
 	"github.com/seambus/seambus/outbox"
 )
 

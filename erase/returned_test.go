@@ -5,9 +5,9 @@ import (
 
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 // A plain router keeps the messages that a handler has returned until it has published them.

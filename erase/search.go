@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seambus/seambus/internal/fate"
-	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/store/scan"
 )
 

@@ -3,7 +3,7 @@ package event
 import (
 	"fmt"
 
-	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/events/metadata"
 )
 
 const noLimit = 1<<31 - 1

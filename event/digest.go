@@ -6,14 +6,14 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"github.com/seambus/seambus/internal/naming"
+	"github.com/seambus/seambus/internal/events/eventid"
 )
 
-// nameByContent gives env the id that the [naming.Namer] of ctx chooses, if there is one. On an
+// nameByContent gives env the id that the [eventid.Namer] of ctx chooses, if there is one. On an
 // encrypted topic the digest depends on the key. Otherwise a reader of the id could test guesses
 // about the payload.
 func (t *Topic) nameByContent(ctx context.Context, env *Envelope) error {
-	name := naming.From(ctx)
+	name := eventid.From(ctx)
 	if name == nil {
 		return nil
 	}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"github.com/seambus/seambus/internal/seal"
+	"github.com/seambus/seambus/internal/events/seal"
 )
 
 // Keys is a source of named keys for encrypted payloads: [KeyFiles], or your client of a key service.

@@ -14,7 +14,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/events/metadata"
 )
 
 var update = flag.Bool("update", false, "update the golden files")

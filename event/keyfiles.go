@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/seambus/seambus/internal/seal"
+	"github.com/seambus/seambus/internal/events/seal"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/seambus/seambus/internal/shape"
+	"github.com/seambus/seambus/internal/events/jsonfields"
 )
 
 // WithRequiredFields returns a copy of t that refuses a JSON payload that lacks a required field. Such
@@ -24,7 +24,7 @@ func (t *Topic) WithRequiredFields() *Topic {
 // unmarshal decodes data into the event that ptr points to.
 func (t *Topic) unmarshal(codec Codec, data []byte, ptr reflect.Value) error {
 	rt, inJSON := ptr.Type().Elem(), codec.ContentType() == JSON{}.ContentType()
-	if text := bytes.TrimSpace(data); inJSON && (len(text) == 0 || string(text) == "null") && shape.NeedsNoData(rt) {
+	if text := bytes.TrimSpace(data); inJSON && (len(text) == 0 || string(text) == "null") && jsonfields.NeedsNoData(rt) {
 		data = []byte("{}") // CloudEvents allows events without data
 	}
 	if err := codec.Unmarshal(data, ptr.Interface()); err != nil {
@@ -33,7 +33,7 @@ func (t *Topic) unmarshal(codec Codec, data []byte, ptr reflect.Value) error {
 	if !t.required || !isJSON(codec.ContentType()) {
 		return nil
 	}
-	missing, err := shape.Missing(rt, trimMark(data))
+	missing, err := jsonfields.Missing(rt, trimMark(data))
 	if len(missing) > 0 {
 		return fmt.Errorf("required fields are missing or null: %s: send them under these names, or add omitempty to their tags", strings.Join(missing, ", "))
 	}
@@ -55,5 +55,5 @@ func usualMedia(media string) string {
 
 // losses describes the fields of rt that do not arrive. It knows only the codecs of this module.
 func (t *Topic) losses(rt reflect.Type) []string {
-	return shape.LossesIn[JSON](t.Codec(rt), rt)
+	return jsonfields.LossesIn[JSON](t.Codec(rt), rt)
 }

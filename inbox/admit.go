@@ -9,8 +9,8 @@ import (
 	"time"
 	"weak"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // A handler waits for its turn before its transaction begins: on SQLite in a queue, and on a server

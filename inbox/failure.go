@@ -10,8 +10,8 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/failover"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/db/failover"
 	"github.com/seambus/seambus/internal/recent"
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 )

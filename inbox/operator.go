@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox/internal/replay"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/parts"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/observe/sharedlog"
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 )
 
@@ -28,7 +28,7 @@ type Operator struct {
 	// The handlers of the Inbox use these fields too.
 	db      *sql.DB
 	config  config
-	log     *parts.Logger
+	log     *sharedlog.Logger
 	store   *store.Store // nil after Plan
 	queue   queue        // nil on a server
 	past    pastKeys

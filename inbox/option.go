@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/parts"
+	"github.com/seambus/seambus/internal/events/topickeys"
 )
 
 // DefaultRetention is how long handled ids are kept by default. No supported broker keeps a message
@@ -38,7 +38,7 @@ type config struct {
 	logger    *slog.Logger
 	migrate   bool
 	isolation sql.IsolationLevel
-	keys      parts.TopicKeys
+	keys      topickeys.TopicKeys
 
 	deadRetention      time.Duration // zero: dead letters stay
 	discardedRetention time.Duration // zero: they stay

@@ -17,8 +17,8 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/seambus/seambus/internal/dbpool"
+	"github.com/seambus/seambus/internal/db/dbpool"
 )
 
 // A handler waits until another one ends, or until the context of one ends. Handlers that give up

@@ -8,7 +8,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
 // PanicError is the error for a handler's panic. Its text contains the panic's value and place. The

@@ -11,7 +11,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/tracing"
+	"github.com/seambus/seambus/internal/observe/tracing"
 	"github.com/seambus/seambus/transport"
 )
 

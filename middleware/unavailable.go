@@ -10,7 +10,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/outage"
+	"github.com/seambus/seambus/internal/flow/outage"
 	"github.com/seambus/seambus/internal/recent"
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/events/metadata"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )

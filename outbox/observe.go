@@ -6,8 +6,8 @@ import (
 
 	"go.opentelemetry.io/otel/metric"
 
-	"github.com/seambus/seambus/internal/errtext"
-	"github.com/seambus/seambus/internal/metrics"
+	"github.com/seambus/seambus/internal/observe/metrics"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
 // Observe reports the number and age of the outbox's rows as metrics on p, until stop is called.

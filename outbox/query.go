@@ -9,7 +9,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 	store "github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/outbox/internal/relay"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/naming"
+	"github.com/seambus/seambus/internal/events/eventid"
 	store "github.com/seambus/seambus/internal/store/outboxstore"
 )
 
@@ -18,10 +18,10 @@ import (
 // failed later. The next attempt then changes the data again, so its events are not copies.
 func (o *Outbox) withNamer(ctx context.Context, tx Execer) context.Context {
 	t := consume.TransactionOf(ctx)
-	if t == nil || naming.From(ctx) != nil || !isInboxTx(t, tx) || !o.store.SkipsDuplicates() {
+	if t == nil || eventid.From(ctx) != nil || !isInboxTx(t, tx) || !o.store.SkipsDuplicates() {
 		return ctx
 	}
-	return naming.With(ctx, t.Namer(ctx, o.cfg.source))
+	return eventid.With(ctx, t.Namer(ctx, o.cfg.source))
 }
 
 func isInboxTx(t *consume.Transaction, tx Execer) bool {
@@ -39,7 +39,7 @@ func originOf(ctx context.Context, e event.Event) store.IDOrigin {
 	if v, ok := e.(event.Identified); ok && v.EventID() != "" {
 		return store.Chosen
 	}
-	if naming.From(ctx) != nil {
+	if eventid.From(ctx) != nil {
 		return store.Derived
 	}
 	return store.Generated

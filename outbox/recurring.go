@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/recurrence"
+	"github.com/seambus/seambus/internal/events/recurrence"
 )
 
 // ScheduleOff is the rule that turns a schedule off.

@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/errtext"
-	"github.com/seambus/seambus/internal/naming"
-	"github.com/seambus/seambus/internal/parts"
-	"github.com/seambus/seambus/internal/recurrence"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/eventid"
+	"github.com/seambus/seambus/internal/events/recurrence"
+	"github.com/seambus/seambus/internal/nilcheck"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 	store "github.com/seambus/seambus/internal/store/outboxstore"
 )
 
@@ -135,7 +135,7 @@ func (r *recurring) event(due time.Time) (e event.Event, err error) {
 			err = fmt.Errorf("the function panicked: %v", v)
 		}
 	}()
-	if e = r.fn(due); parts.IsNil(e) {
+	if e = r.fn(due); nilcheck.IsNil(e) {
 		return nil, errors.New("the function returned nil: return an event")
 	}
 	if own, ok := e.(event.Identified); ok && own.EventID() != "" { // consumers would drop a constant id from the second time on
@@ -242,7 +242,7 @@ func (o *Outbox) apply(ctx context.Context, r *recurring, row *store.Recurring, 
 	}
 	id := event.DeriveID("schedule", row.Source, r.name, step.Due.UTC().Format(time.RFC3339))
 	won, err = o.store.ChangeRecurring(ctx, row, step.State, func(ctx context.Context, tx dialect.Querier) error {
-		return o.Record(naming.With(ctx, func([]byte) string { return id }), tx, r.topic, e)
+		return o.Record(eventid.With(ctx, func([]byte) string { return id }), tx, r.topic, e)
 	})
 	if !won {
 		return false, err

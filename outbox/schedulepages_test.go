@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 // The relay has read some of the due events when two events of another key are recorded, one after

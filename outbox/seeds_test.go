@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox"
 )
 

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/seambus/seambus/internal/dbpool"
+	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/store/sagastore"
 )
 

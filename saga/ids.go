@@ -2,7 +2,7 @@ package saga
 
 import (
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/naming"
+	"github.com/seambus/seambus/internal/events/eventid"
 	"github.com/seambus/seambus/internal/store/sagastore"
 )
 
@@ -22,22 +22,22 @@ const maxCounted = 100
 //
 // A start event with the same id and payload counts as the same start, also after the Retention.
 func (in *Instance[S]) newSeed(cause string) *sagastore.Recorded {
-	return &sagastore.Recorded{Seed: naming.Seed(in.row.Saga, in.row.ID, cause)}
+	return &sagastore.Recorded{Seed: eventid.Seed(in.row.Saga, in.row.ID, cause)}
 }
 
 func causeOf(topic string, env *event.Envelope) string {
-	return naming.Cause(topic, env.Source, env.ID, env.Type, env.Data)
+	return eventid.Cause(topic, env.Source, env.ID, env.Type, env.Data)
 }
 
 // nextID returns the id for an event with this digest.
 func (in *Instance[S]) nextID(digest []byte) string {
-	switch s := (*naming.Series)(in.row.Recorded); {
+	switch s := (*eventid.Series)(in.row.Recorded); {
 	case s == nil:
 		in.row.Recorded = in.newSeed(in.cause())
 	case len(s.Counts) >= maxCounted && !s.Has(digest):
 		in.row.Recorded = in.newSeed(s.Seed)
 	}
-	return (*naming.Series)(in.row.Recorded).Next(digest).String()
+	return (*eventid.Series)(in.row.Recorded).Next(digest).String()
 }
 
 // cause identifies the event or the deadline of the running step.

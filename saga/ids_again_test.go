@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/naming"
+	"github.com/seambus/seambus/internal/events/eventid"
 	"github.com/seambus/seambus/saga"
 )
 
@@ -56,7 +56,7 @@ func (k *keysThatFailOnce) Current(ctx context.Context) (string, error) {
 
 func TestFailureOfTheKeysGivesNoRandomID(t *testing.T) {
 	t.Parallel()
-	ctx := naming.With(t.Context(), func([]byte) string { return "derived" })
+	ctx := eventid.With(t.Context(), func([]byte) string { return "derived" })
 	env, err := results.WithEncryption(new(keysThatFailOnce)).Encode(ctx, do("secret"))
 	if err == nil {
 		t.Fatalf("the event has the id %q, which a second run does not find", env.ID)

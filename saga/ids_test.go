@@ -10,7 +10,7 @@ import (
 
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/naming"
+	"github.com/seambus/seambus/internal/events/eventid"
 )
 
 func recordedIDs(t *testing.T, k *bustest.Kit) (ids []string) {
@@ -85,7 +85,7 @@ func (k keyOfByte) Key(context.Context, string) ([]byte, error) {
 
 func TestIDOfAnEncryptedEventCannotBeComputedWithoutTheKey(t *testing.T) {
 	t.Parallel()
-	ctx := naming.With(t.Context(), func(digest []byte) string { return fmt.Sprintf("%x", digest) })
+	ctx := eventid.With(t.Context(), func(digest []byte) string { return fmt.Sprintf("%x", digest) })
 	id := func(topic *event.Topic) string {
 		env, err := topic.Encode(ctx, do("secret"))
 		must(t, err)

@@ -15,7 +15,7 @@ import (
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/saga"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/events/metadata"
 )
 
 // Delivery describes one delivery of a message. The transport puts it into the message's context

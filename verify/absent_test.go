@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/bus"
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/saga"
 	"github.com/seambus/seambus/transport"
 )

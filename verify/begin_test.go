@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/bus"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/verify"
 )
 

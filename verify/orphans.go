@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/seambus/seambus/internal/naming"
+	"github.com/seambus/seambus/internal/events/eventid"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/sagastore"
 	"github.com/seambus/seambus/internal/store/scan"
@@ -182,7 +182,7 @@ func (p *producer) ageOf(e *inboxstore.Effect) age {
 		return unknownAge
 	case made.After(p.KeptFrom) && !made.Before(p.DeletedBefore.Add(idSkew)):
 		return younger
-	case naming.HasTimeOfCause(id):
+	case eventid.HasTimeOfCause(id):
 		return unknownAge
 	default:
 		return older

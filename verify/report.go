@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
 // Status sums up a group or a report. The worst one that applies counts.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/naming"
+	"github.com/seambus/seambus/internal/events/eventid"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 func TestRecordsOfEventsThatAnOutboxHasDeletedShowNoOtherProducer(t *testing.T) {
@@ -38,7 +38,7 @@ func TestAGapBeforeTheOldestRowDoesNotHideALostEvent(t *testing.T) {
 func TestTimeInTheIDOfAFollowUpEventDoesNotHideAnOrphan(t *testing.T) {
 	bubble(t, func(s *scene) {
 		s.start(handleViewed)
-		followUp := viewed{naming.WithTimeOf(idAt(time.Now()), naming.Hash(nil)).String()}
+		followUp := viewed{eventid.WithTimeOf(idAt(time.Now()), eventid.Hash(nil)).String()}
 		s.publish("a1")
 		await.Virtual(2 * time.Minute)
 		s.publish("a2")

@@ -14,7 +14,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/transport"
 )
 

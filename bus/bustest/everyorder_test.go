@@ -16,7 +16,7 @@ import (
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/saga"
 )
 

@@ -3,7 +3,7 @@ package bustest
 import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // Pool returns a pool of pgx on the database of [Kit.DB], for code under test that uses pgx. The

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )

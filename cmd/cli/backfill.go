@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/outbox"
 )
 

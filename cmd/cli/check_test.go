@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 // For every broken file of package config, the command prints what the golden file contains, and no

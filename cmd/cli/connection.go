@@ -24,8 +24,8 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/rdsiam"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/transport/sqllog"
 )

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 func TestCommandsAcceptTheParametersOfPgxpool(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/internal/input"
+	"github.com/seambus/seambus/internal/safetext/input"
 )
 
 const (

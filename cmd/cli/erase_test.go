@@ -4,7 +4,7 @@ import (
 	"database/sql"
 	"testing"
 
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 func (r *runbook) open(name string) *sql.DB {

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/seambus/seambus/console"
-	"github.com/seambus/seambus/internal/input"
+	"github.com/seambus/seambus/internal/safetext/input"
 )
 
 // login identifies the sender of a request. who returns false if it has refused the request; it has

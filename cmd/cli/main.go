@@ -21,8 +21,8 @@ import (
 	_ "modernc.org/sqlite" // registers the driver sqlite
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )

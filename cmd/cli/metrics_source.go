@@ -14,9 +14,9 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/errtext"
-	"github.com/seambus/seambus/internal/metrics"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/observe/metrics"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/sqllog"
 )

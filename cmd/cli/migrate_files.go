@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // Seambus's files share a directory and its numbers with the team's own. So the numbers cannot be

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seambus/seambus/internal/dbschema"
+	"github.com/seambus/seambus/internal/db/dbschema"
 )
 
 // The values of --format.

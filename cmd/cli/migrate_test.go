@@ -13,10 +13,10 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -133,7 +133,7 @@ func TestABreakingStepWaitsForItsFlag(t *testing.T) {
 // lastOutboxVersion returns the number of the outbox's last migration on PostgreSQL.
 func lastOutboxVersion(t *testing.T) string {
 	t.Helper()
-	files, err := filepath.Glob("../../internal/dbschema/schema/postgres/outbox/*.sql")
+	files, err := filepath.Glob("../../internal/db/dbschema/schema/postgres/outbox/*.sql")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("migrations: %v, %v", files, err)
 	}

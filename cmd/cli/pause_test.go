@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 // An operator pauses a running service from another process, and resumes it.

@@ -6,7 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
 // readableJSON returns a payload for the output of [printJSON], or nil if it is not JSON. It escapes the

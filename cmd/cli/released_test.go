@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/seambus/seambus/internal/released"
+	"github.com/seambus/seambus/internal/testkit/released"
 )
 
 func TestReleasedCommandsAndFlagsStay(t *testing.T) {

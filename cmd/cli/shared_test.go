@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 func TestTraceReadsSharedTablesOnce(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 func TestOperatorFindsAndAppliesStaleEvents(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/outbox"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/nats"
 	"github.com/seambus/seambus/verify"

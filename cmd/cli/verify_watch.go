@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/pflag"
 	"go.opentelemetry.io/otel/metric"
 
-	"github.com/seambus/seambus/internal/errtext"
-	"github.com/seambus/seambus/internal/metrics"
+	"github.com/seambus/seambus/internal/observe/metrics"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/verify"
 )

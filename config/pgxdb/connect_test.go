@@ -23,8 +23,8 @@ import (
 	"github.com/jackc/pgx/v5/tracelog"
 
 	"github.com/seambus/seambus/config/pgxdb"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // rotate writes a new certificate and its key into dir. It serves as client, server and authority.

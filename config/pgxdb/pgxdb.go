@@ -19,8 +19,8 @@ import (
 	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/pgxpipe"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/pgxpipe"
 )
 
 // WithPools opens each PostgreSQL database of the file as a pgxpool.Pool; see [Pool]. The keys

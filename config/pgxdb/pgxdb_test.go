@@ -15,8 +15,8 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/pgxdb"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport/memory"
 )
 

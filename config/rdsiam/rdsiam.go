@@ -10,7 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/feature/rds/auth"
 
-	"github.com/seambus/seambus/internal/awslogin"
+	"github.com/seambus/seambus/internal/login/awslogin"
 )
 
 // Tokens returns a function that signs a token for the user of the database at address, host:port.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/bus/bustest"
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 func TestExampleRunsWithoutAServer(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/internal/systest/doctest"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 const page = "../../docs/guide/sagas.md"

@@ -16,7 +16,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/examples/fulfillment/contract"
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 func TestConsoleShowsAnIncidentThatOperatorsCanEnd(t *testing.T) {

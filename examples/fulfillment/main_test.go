@@ -19,8 +19,8 @@ import (
 	"github.com/seambus/seambus/examples/fulfillment/monolith"
 	"github.com/seambus/seambus/examples/fulfillment/report"
 	"github.com/seambus/seambus/examples/internal/sqlitefile"
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // TestMain runs the program itself if a test started this binary as a subprocess.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // The same orders end in the same state on every database.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/seambus/seambus/examples/fulfillment/contract"
 	"github.com/seambus/seambus/examples/notifications/board"
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // The board shows the same orders on each broker. The configurations differ only in the line

@@ -13,7 +13,7 @@ import (
 
 	"github.com/seambus/seambus/examples/fulfillment/contract"
 	"github.com/seambus/seambus/examples/internal/web"
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 func TestErrorsOfTheCommandLineSayWhatToDo(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"github.com/seambus/seambus/config/pgxdb"
 	"github.com/seambus/seambus/examples/orm"
 	"github.com/seambus/seambus/examples/orm/sqlc"
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport/memory"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/seambus/seambus/examples/orm"
 	"github.com/seambus/seambus/examples/orm/ent"
 	"github.com/seambus/seambus/examples/orm/sqlc"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/memory"
 )

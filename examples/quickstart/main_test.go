@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 func TestQuickstart(t *testing.T) {

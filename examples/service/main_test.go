@@ -14,11 +14,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/systest/doctest"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // This file checks the example itself. Leave it out when you copy the service.

@@ -14,10 +14,10 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/inbox/pgxinbox"
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 func must(tb testing.TB, err error) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
 var joined = reflect.TypeOf(errors.Join(errors.ErrUnsupported))

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/errtext"
-	"github.com/seambus/seambus/internal/tracing"
+	"github.com/seambus/seambus/internal/observe/tracing"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
 // NoResult is the reason of an attempt whose result is not known. Usually its process has crashed.

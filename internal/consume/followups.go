@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/naming"
+	"github.com/seambus/seambus/internal/events/eventid"
 )
 
 // Claims knows the events that a transaction handles.
@@ -27,7 +27,7 @@ type Claim struct {
 // so the next attempt gives the same ids. Nothing is computed until a handler records an event.
 type followUps struct {
 	mu     sync.Mutex
-	series map[recorder]*naming.Series
+	series map[recorder]*eventid.Series
 }
 
 // recorder is a handled event, and the source of the outbox that gets its follow-up events.
@@ -38,7 +38,7 @@ type recorder struct {
 
 // Namer returns what names the follow-up events of the event that ctx belongs to. It returns nil if
 // ctx does not belong to one event of this transaction, like the context of a batch.
-func (t *Transaction) Namer(ctx context.Context, source string) naming.Namer {
+func (t *Transaction) Namer(ctx context.Context, source string) eventid.Namer {
 	cause, ok := event.FromContext(ctx)
 	if !ok || t.Claims == nil {
 		return nil
@@ -52,12 +52,12 @@ func (t *Transaction) Namer(ctx context.Context, source string) naming.Namer {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if f.series == nil {
-			f.series = make(map[recorder]*naming.Series)
+			f.series = make(map[recorder]*eventid.Series)
 		}
 		if f.series[by] == nil {
-			handled := naming.Cause(claim.Topic, cause.Source, cause.ID, cause.Type, cause.Data)
-			f.series[by] = &naming.Series{Seed: naming.Seed(source, claim.Group, handled+" "+claim.Generation)}
+			handled := eventid.Cause(claim.Topic, cause.Source, cause.ID, cause.Type, cause.Data)
+			f.series[by] = &eventid.Series{Seed: eventid.Seed(source, claim.Group, handled+" "+claim.Generation)}
 		}
-		return naming.WithTimeOf(cause.ID, f.series[by].Next(digest)).String()
+		return eventid.WithTimeOf(cause.ID, f.series[by].Next(digest)).String()
 	}
 }

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/errtext"
-	"github.com/seambus/seambus/internal/outage"
+	"github.com/seambus/seambus/internal/flow/outage"
 	"github.com/seambus/seambus/internal/recent"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
 // Result is how an attempt has ended.

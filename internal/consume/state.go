@@ -8,8 +8,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/outage"
-	"github.com/seambus/seambus/internal/ratelimit"
+	"github.com/seambus/seambus/internal/flow/outage"
+	"github.com/seambus/seambus/internal/flow/ratelimit"
 )
 
 // Outcomes of a delivery in metrics and spans. The error alone is not enough: handled events,

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/recent"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 func has(t *testing.T, m *recent.Map[int, string], want map[int]string) {

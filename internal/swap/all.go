@@ -1,7 +1,7 @@
 package swap
 
 import (
-	"github.com/seambus/seambus/internal/standin"
+	"github.com/seambus/seambus/internal/latestart"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -9,27 +9,27 @@ import (
 func All(t transport.Transport, topic string) (used, others []transport.Transport) {
 	r, ok := t.(*Router)
 	if !ok {
-		return []transport.Transport{standin.Real(t)}, nil
+		return []transport.Transport{latestart.Real(t)}, nil
 	}
 	for _, name := range r.names() {
 		if r.Route(topic).Uses(name) {
-			used = append(used, standin.Real(r.transports[name]))
+			used = append(used, latestart.Real(r.transports[name]))
 		} else {
-			others = append(others, standin.Real(r.transports[name]))
+			others = append(others, latestart.Real(r.transports[name]))
 		}
 	}
 	return used, others
 }
 
 // StandIns returns the stand-ins behind t whose transports are not open yet, by name.
-func StandIns(t transport.Transport) map[string]*standin.Transport {
+func StandIns(t transport.Transport) map[string]*latestart.Transport {
 	all := map[string]transport.Transport{t.Capabilities().Name: t}
 	if r, ok := t.(*Router); ok {
 		all = r.transports
 	}
-	found := make(map[string]*standin.Transport)
+	found := make(map[string]*latestart.Transport)
 	for name, one := range all {
-		if s, ok := standin.Real(one).(*standin.Transport); ok {
+		if s, ok := latestart.Real(one).(*latestart.Transport); ok {
 			found[name] = s
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // The inbox drops the second copy of an event only while it has the event's id. A group that stops

@@ -8,7 +8,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/internal/standin"
+	"github.com/seambus/seambus/internal/latestart"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -17,13 +17,13 @@ import (
 func TransportFor(t transport.Transport, topic string) transport.Transport {
 	r, ok := t.(*Router)
 	if !ok {
-		return standin.Real(t)
+		return latestart.Real(t)
 	}
 	route := r.Route(topic)
 	if route.From == "" {
-		return standin.Real(r.transports[route.Transport])
+		return latestart.Real(r.transports[route.Transport])
 	}
-	return pair{standin.Real(r.transports[route.Transport]), standin.Real(r.transports[route.From])}
+	return pair{latestart.Real(r.transports[route.Transport]), latestart.Real(r.transports[route.From])}
 }
 
 // Changing reports whether t is the result of [TransportFor] for a topic that changes its transport.

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seambus/seambus/internal/parts"
+	"github.com/seambus/seambus/internal/nilcheck"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -88,7 +88,7 @@ func NewRouter(transports map[string]transport.Transport, fallback string, route
 		if !ValidName(name) {
 			errs = append(errs, fmt.Errorf("%.40q is not a valid name of a transport: %s", name, NameRule))
 		}
-		if t := transports[name]; parts.IsNil(t) {
+		if t := transports[name]; nilcheck.IsNil(t) {
 			errs = append(errs, fmt.Errorf("transport %.40q is nil (did you check the error from its constructor?)", name))
 		} else {
 			caps[name] = t.Capabilities()

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // ownBrokers is a real cluster for one test, which may kill its brokers.

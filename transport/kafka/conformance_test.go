@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/kafkatest"
 	"github.com/seambus/seambus/transport/kafka"

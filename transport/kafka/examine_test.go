@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 )

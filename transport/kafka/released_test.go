@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/released"
+	"github.com/seambus/seambus/internal/testkit/released"
 )
 
 func TestReleasedRecordsAreRead(t *testing.T) {

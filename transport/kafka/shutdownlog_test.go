@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport/kafka"
 )
 

@@ -7,7 +7,7 @@ import (
 	"net"
 	"sync/atomic"
 
-	"github.com/seambus/seambus/internal/tlsfiles"
+	"github.com/seambus/seambus/internal/login/tlsfiles"
 )
 
 // TLSSettings configure a TLS connection. The files are read again for each new connection.

@@ -18,8 +18,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // limited returns the configuration of a server whose only account has these limits.

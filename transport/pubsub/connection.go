@@ -9,7 +9,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/internal/parts"
+	"github.com/seambus/seambus/internal/nilcheck"
 )
 
 // connection is one subscriber of the Pub/Sub, subscribed to one topic.
@@ -42,7 +42,7 @@ func (s *source) connect(ctx context.Context) (*connection, error) {
 func (s *source) subscribe(c *connection) error {
 	cfg := &s.t.cfg
 	sub, err := cfg.Subscriber(s.sub.Group, logger{source: s})
-	if err != nil || parts.IsNil(sub) {
+	if err != nil || nilcheck.IsNil(sub) {
 		return cmp.Or(err, errors.New("the function Subscriber has returned neither a subscriber nor an error"))
 	}
 	if !reflect.ValueOf(sub).Comparable() || any(sub) != any(cfg.Publisher) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/internal/perkey"
+	"github.com/seambus/seambus/internal/flow/perkey"
 	"github.com/seambus/seambus/transport"
 )
 

@@ -23,7 +23,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/ThreeDotsLabs/watermill/pubsub/gochannel"
 
-	"github.com/seambus/seambus/internal/parts"
+	"github.com/seambus/seambus/internal/nilcheck"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/delivery"
 	"github.com/seambus/seambus/transport/internal/wmdriver"
@@ -79,7 +79,7 @@ var (
 func New(cfg Config) (*Transport, error) {
 	cfg.Name = cmp.Or(cfg.Name, "watermill")
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
-	if parts.IsNil(cfg.Publisher) {
+	if nilcheck.IsNil(cfg.Publisher) {
 		return nil, fmt.Errorf("%s: Publisher is nil (did you check the error from its constructor?)", cfg.Name)
 	}
 	if cfg.Topic == nil {

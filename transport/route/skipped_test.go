@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 func TestTheAuditNamesASkippedCopyThatTheOldBrokerHadDeleted(t *testing.T) {

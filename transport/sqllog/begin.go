@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/transport"
 )
 

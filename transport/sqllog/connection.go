@@ -5,8 +5,8 @@ import (
 	"context"
 	"database/sql"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // connection is a connection that a member keeps for its own statements. So the member can renew

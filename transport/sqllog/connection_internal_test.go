@@ -5,8 +5,8 @@ import (
 	"database/sql"
 	"testing"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 // A stop may interrupt a COMMIT whose answer has just arrived.

@@ -3,8 +3,8 @@ package sqllog
 import (
 	"context"
 
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/failover"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/db/failover"
 )
 
 // After a crash or a failover the database may lack its latest commits: messages, positions, and the

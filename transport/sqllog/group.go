@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // AbandonedAfter is how long a group may have no member before `seambus check` and the alerts report

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seambus/seambus/internal/dbpool"
+	"github.com/seambus/seambus/internal/db/dbpool"
 )
 
 // Each member can keep its lease alone, with five statements each time. In a process with many

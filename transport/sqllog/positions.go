@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // These statements leave a position alone if another server answers than the one that gave the

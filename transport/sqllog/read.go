@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // The queries also return the id of the message before the first new one. This must be the last

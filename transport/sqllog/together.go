@@ -6,8 +6,8 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // Each topic has its own writer, so that a topic that is locked or refuses messages delays no other.

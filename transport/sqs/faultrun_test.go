@@ -18,8 +18,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"

@@ -9,7 +9,7 @@ import (
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/released"
+	"github.com/seambus/seambus/internal/testkit/released"
 	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
 )
 

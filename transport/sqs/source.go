@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"sync"
 
+	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/internal/recent"
-	"github.com/seambus/seambus/internal/stopping"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/delivery"
 	"github.com/seambus/seambus/transport/internal/incident"

@@ -9,7 +9,7 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kfake"
 
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/kafkatest"
 	"github.com/seambus/seambus/transport/internal/wmtest"

@@ -13,7 +13,7 @@ import (
 	"github.com/IBM/sarama"
 	wmkafka "github.com/ThreeDotsLabs/watermill-kafka/v3/pkg/kafka"
 
-	"github.com/seambus/seambus/internal/tlsfiles"
+	"github.com/seambus/seambus/internal/login/tlsfiles"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/brokers"
 	"github.com/seambus/seambus/transport/internal/names"

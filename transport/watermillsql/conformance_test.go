@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/wmtest"
 	"github.com/seambus/seambus/transport/transporttest"

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/transport"
 )
 

@@ -11,8 +11,8 @@ import (
 	wmsql "github.com/ThreeDotsLabs/watermill-sql/v3/pkg/sql"
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/wmdriver"
 	"github.com/seambus/seambus/transport/pubsub"

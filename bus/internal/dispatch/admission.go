@@ -7,8 +7,8 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/internal/lazyctx"
-	"github.com/seambus/seambus/internal/stopping"
+	"github.com/seambus/seambus/internal/flow/lazyctx"
+	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/transport"
 )
 

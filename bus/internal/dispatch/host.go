@@ -8,9 +8,9 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/seambus/seambus/internal/metrics"
+	"github.com/seambus/seambus/internal/observe/metrics"
+	"github.com/seambus/seambus/internal/observe/tracing"
 	"github.com/seambus/seambus/internal/swap"
-	"github.com/seambus/seambus/internal/tracing"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/bus"
-	"github.com/seambus/seambus/internal/outage"
+	"github.com/seambus/seambus/internal/flow/outage"
 	"github.com/seambus/seambus/middleware"
 )
 

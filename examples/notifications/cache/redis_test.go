@@ -20,8 +20,8 @@ import (
 	"github.com/seambus/seambus/examples/fulfillment/contract"
 	"github.com/seambus/seambus/examples/notifications/board"
 	"github.com/seambus/seambus/examples/notifications/cache"
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/failover"
+	"github.com/seambus/seambus/internal/db/failover"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )

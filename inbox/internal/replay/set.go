@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/parts"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/observe/sharedlog"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )
@@ -19,7 +19,7 @@ import (
 type Config struct {
 	DB    *sql.DB
 	Store *inboxstore.Store
-	Log   *parts.Logger
+	Log   *sharedlog.Logger
 	Probe *dbpool.Probe
 	// Transact runs a function in a transaction, and again after a deadlock.
 	Transact func(context.Context, func(*sql.Tx) error) error

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 func TestIdleReplaysShareAPollThatIsNewEnough(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/seambus/seambus/internal/failover"
+	"github.com/seambus/seambus/internal/db/failover"
 )
 
 // serverInterval is how often a running inbox asks which server answers.

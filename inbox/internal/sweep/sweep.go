@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/parts"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/observe/sharedlog"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/sagastore"
 )
@@ -27,7 +27,7 @@ const (
 type Config struct {
 	DB    *sql.DB
 	Store *inboxstore.Store
-	Log   *parts.Logger
+	Log   *sharedlog.Logger
 	Probe *dbpool.Probe
 	// Served has the subscriptions that use the inbox. Own is their retention.
 	Served *Served

@@ -9,7 +9,7 @@ import (
 	"cmp"
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/fate"
+	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/store/sagastore"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/fate"
+	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )

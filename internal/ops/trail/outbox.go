@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/fate"
-	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/outbox"
 )
 

@@ -3,7 +3,7 @@ package trail
 import (
 	"context"
 
-	"github.com/seambus/seambus/internal/fate"
+	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/scan"
 	"github.com/seambus/seambus/outbox"

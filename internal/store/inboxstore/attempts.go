@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 const beginAttempt = `INSERT INTO seambus_attempts (grp, source, event_id, attempts, began_at, updated_at)

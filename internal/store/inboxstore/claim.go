@@ -10,8 +10,8 @@ import (
 	"strconv"
 
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // Claim says whether a transaction may handle an event.

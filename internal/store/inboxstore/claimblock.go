@@ -6,8 +6,8 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // On MariaDB, INSERT ... SELECT keeps the table's AUTO_INCREMENT lock while it waits for a locked id.

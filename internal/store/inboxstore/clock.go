@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // One process writes when an event was parked and when it is due, and another one compares these

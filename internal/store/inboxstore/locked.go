@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // Locked reports whether another transaction has locked the row of one of the events. It does not

@@ -5,7 +5,7 @@ import (
 	"database/sql"
 	"slices"
 
-	"github.com/seambus/seambus/internal/dbpool"
+	"github.com/seambus/seambus/internal/db/dbpool"
 )
 
 // Successor is a new subscription to a topic that its service has handled in another group. The new

@@ -5,7 +5,7 @@ import (
 	"database/sql"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // Subscription is a group with one of its topics. An empty topic stands for all topics of the group.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"database/sql"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/scan"
 )
 

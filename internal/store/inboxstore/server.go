@@ -4,8 +4,8 @@ import (
 	"context"
 	"database/sql"
 
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/failover"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/db/failover"
 )
 
 // answers follows a parameter with [Event.Server]. Together they are a condition: this server may

@@ -5,7 +5,7 @@ import (
 	"crypto/rand"
 	"database/sql"
 
-	"github.com/seambus/seambus/internal/dbpool"
+	"github.com/seambus/seambus/internal/db/dbpool"
 )
 
 // A transaction may see a commit that no standby has yet. PostgreSQL shows such a commit after its

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // Inspector reads why the parked events of a subscription wait. It only reads, and each statement

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // State is the state of an event for one group.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/metadata"
+	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/store/scan"
 )
 

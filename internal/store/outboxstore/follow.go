@@ -3,7 +3,7 @@ package outboxstore
 import (
 	"context"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/scan"
 )
 

@@ -9,7 +9,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // guard keeps MySQL's gap locks away from other keys. At REPEATABLE READ a statement locks an index

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // History returns the first rows of a topic, by sequence number, at most limit. It reads rows in

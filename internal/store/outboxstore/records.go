@@ -3,7 +3,7 @@ package outboxstore
 import (
 	"context"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // ByID returns the rows with these event ids, without their payloads. If the state is [Scheduled], it

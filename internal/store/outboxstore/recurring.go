@@ -5,9 +5,9 @@ import (
 	"database/sql"
 	"time"
 
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/recurrence"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/recurrence"
 )
 
 // Recurring is the row of a schedule.

@@ -3,7 +3,7 @@ package outboxstore
 import (
 	"context"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // denied says what the database user may not do. To schedule an event, a user needs rights only to the

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // State is the state of an outbox row.

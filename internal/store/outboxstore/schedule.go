@@ -5,7 +5,7 @@ import (
 	"database/sql"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // now is the current time in the format of the column due_at. PostgreSQL can search an index for it

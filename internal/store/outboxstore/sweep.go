@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // notNewest excludes the newest row on SQLite, because SQLite would use its number again.

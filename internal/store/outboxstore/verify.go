@@ -5,7 +5,7 @@ import (
 	"database/sql"
 	"time"
 
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/scan"
 )
 

@@ -7,9 +7,9 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
 // EachWaiting calls fn for each instance that has early events. fn must not use the database.

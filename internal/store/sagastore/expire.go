@@ -5,8 +5,8 @@ import (
 	"database/sql"
 	"time"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // ShortestExpiry is the least time for which an instance waits for its start after its last event.

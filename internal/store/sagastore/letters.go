@@ -4,8 +4,8 @@ import (
 	"context"
 	"database/sql"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // Letters counts the dead letters of an instance.

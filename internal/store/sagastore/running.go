@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // Position is the place of an instance in the list of [Store.Running]. Its zero value is before the

@@ -7,9 +7,9 @@ import (
 	"errors"
 	"time"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
 // Writer changes the instances of one saga in the transactions of handlers.

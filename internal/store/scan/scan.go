@@ -14,9 +14,9 @@ import (
 	"database/sql"
 	"fmt"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // open returns a runner without deadlines, if the database answers and has the tables.

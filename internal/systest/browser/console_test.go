@@ -13,7 +13,7 @@ import (
 
 	"github.com/seambus/seambus/console"
 	"github.com/seambus/seambus/internal/systest/consoletest"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // screens has widths in pixels.

@@ -12,13 +12,13 @@ import (
 
 // mayUseRealTime lists the packages whose tests may have limits in real time.
 var mayUseRealTime = []string{
-	"internal/await",            // it has the one limit that guards against a hang
+	"internal/testkit/await",    // it has the one limit that guards against a hang
 	"internal/systest/clusters", // make test-clusters runs on an idle machine
 }
 
 // testKits are the packages whose ordinary files are tests.
 var testKits = []string{
-	"internal/dialect/dialecttest", "internal/systest/consoletest", "internal/systest/outagetest", "internal/systest/tracetest",
+	"internal/testkit/dialecttest", "internal/systest/consoletest", "internal/systest/outagetest", "internal/systest/tracetest",
 	"transport/internal/kafkatest", "transport/internal/wmtest", "transport/transporttest",
 }
 
@@ -45,7 +45,7 @@ func TestNoResultDependsOnTheSpeedOfTheMachine(t *testing.T) {
 		}
 		for _, at := range realTimeLimits(files) {
 			where := positions.Position(at)
-			t.Errorf("%s/%s:%d depends on real time: count work, use testing/synctest, or use internal/await",
+			t.Errorf("%s/%s:%d depends on real time: count work, use testing/synctest, or use internal/testkit/await",
 				name, filepath.Base(where.Filename), where.Line)
 		}
 	}

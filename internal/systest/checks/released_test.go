@@ -15,8 +15,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seambus/seambus/internal/metrics"
-	"github.com/seambus/seambus/internal/released"
+	"github.com/seambus/seambus/internal/observe/metrics"
+	"github.com/seambus/seambus/internal/testkit/released"
 )
 
 // withdrawn is the only released line that may be missing. No other module could use this method,

@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 // engine has what differs between PostgreSQL and MariaDB.

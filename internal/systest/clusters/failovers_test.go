@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // switchOver makes the replica the primary. The address leads to the former primary for so long

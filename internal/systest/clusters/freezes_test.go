@@ -5,7 +5,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // silenceConnections forwards nothing more on the open connections, some of which have a handler's

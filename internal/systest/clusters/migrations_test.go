@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // longestLockWait is how long a migration may keep a transaction of a producer or a handler waiting.

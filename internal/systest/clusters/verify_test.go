@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // exitMissing is the exit status of `seambus verify` if it has found something.

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/systest/model"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 type role string

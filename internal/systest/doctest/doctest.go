@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // Same fails the test unless each Go block of page consists of excerpts of the files. If a file is

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 type zeroKey struct{}

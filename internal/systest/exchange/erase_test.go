@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/erase"
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 // wantErasedEventsDropped erases key a. The release then reads the whole log again: first as a group that

@@ -17,7 +17,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/sqs"
 )

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // This version migrates the tables while a process of a release runs. Then the rollout is

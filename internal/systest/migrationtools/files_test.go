@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 func TestAToolInstallsTheTablesBetweenTheTeamsMigrations(t *testing.T) {

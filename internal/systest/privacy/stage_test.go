@@ -28,7 +28,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/console"
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/memory"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // With the feature begin-with-new, all services have that setting, and the newcomer gets no backfill. The

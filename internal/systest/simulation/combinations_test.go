@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
 	"github.com/seambus/seambus/internal/systest/model"
 	"github.com/seambus/seambus/internal/systest/simulation"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 // The fixed seeds of TestRandomHistoriesKeepThePromises seldom have these combinations.

@@ -10,9 +10,9 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/systest/model"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // With the feature schedules, each process has the same schedule. Its rule is due in the first seconds of

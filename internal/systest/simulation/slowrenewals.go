@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/systest/model"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 const leaseTTL = 3 * time.Second // of the relays

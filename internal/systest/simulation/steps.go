@@ -3,9 +3,9 @@ package simulation
 import (
 	"time"
 
-	"github.com/seambus/seambus/internal/await"
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/systest/model"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // step is something that producers, operators or faults do. Steps run one after the other, while

@@ -21,7 +21,7 @@ import (
 	"github.com/seambus/seambus/config/pgxdb"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox/pgxinbox"
-	"github.com/seambus/seambus/internal/await"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 	"github.com/seambus/seambus/transport/sqllog"
 )

@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/seambus/seambus/internal/await"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
-	"github.com/seambus/seambus/internal/testlevel"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 func TestStopsDuringBusyHandlersCrashNothingAndLoseNothing(t *testing.T) {

@@ -7,11 +7,11 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/seambus/seambus/internal/dbpool"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/errtext"
-	"github.com/seambus/seambus/internal/failover"
-	"github.com/seambus/seambus/internal/stall"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/db/failover"
+	"github.com/seambus/seambus/internal/observe/stall"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
 const (

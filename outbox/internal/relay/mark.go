@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/crash"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/errtext"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 	store "github.com/seambus/seambus/internal/store/outboxstore"
 )
 

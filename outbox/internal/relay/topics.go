@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/seambus/seambus/internal/parts"
+	"github.com/seambus/seambus/internal/latestart"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -89,7 +89,7 @@ func (r *runner) awaitsSubscription(ctx context.Context, topic string, now time.
 	if r.unsubscribed[topic] {
 		return true
 	}
-	err := parts.Held(ctx, topic)
+	err := latestart.Held(ctx, topic)
 	if err != nil {
 		r.unsubscribed[topic] = true
 		r.failing.Store(topic, topicFailure{err, now})
@@ -101,7 +101,7 @@ func (r *runner) awaitsSubscription(ctx context.Context, topic string, now time.
 // the relay for this.
 func (r *runner) resumeSubscribed(ctx context.Context, now time.Time) {
 	for topic := range r.unsubscribed {
-		if parts.Held(ctx, topic) == nil {
+		if latestart.Held(ctx, topic) == nil {
 			delete(r.unsubscribed, topic)
 			r.failing.Delete(topic)
 			r.blocked.resumeAt = now

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"

@@ -15,8 +15,8 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib" // registers the driver pgx
 	_ "modernc.org/sqlite"             // registers the driver sqlite
 
-	"github.com/seambus/seambus/internal/dbschema"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // server creates databases of one kind, and writes their contents as SQL.

@@ -1,5 +1,5 @@
 // Command write creates databases, messages and contract files as services of this release write
-// them. `make release-record` runs it. The tests in internal/released check that later releases
+// them. `make release-record` runs it. The tests in internal/testkit/released check that later releases
 // finish the work in these databases.
 //
 //	go run ./testdata/released/write DIRECTORY
@@ -23,7 +23,7 @@ import (
 	"github.com/seambus/seambus/contract"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/dialect"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/testdata/released/write/invoices"

@@ -10,7 +10,7 @@ import (
 	"github.com/aws/aws-msk-iam-sasl-signer-go/signer"
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/seambus/seambus/internal/awslogin"
+	"github.com/seambus/seambus/internal/login/awslogin"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 )

@@ -12,8 +12,8 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config/pgxdb"
 	"github.com/seambus/seambus/inbox/pgxinbox"
-	"github.com/seambus/seambus/internal/dialect"
-	"github.com/seambus/seambus/internal/dialect/dialecttest"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 )
 

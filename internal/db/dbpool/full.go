@@ -1,0 +1,152 @@
+package dbpool
+
+import (
+	"context"
+	"database/sql"
+	"database/sql/driver"
+	"errors"
+	"fmt"
+	"runtime"
+	"sync"
+	"time"
+	"weak"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/seambus/seambus/internal/db/dialect"
+)
+
+// A health check that gets no connection has not seen the database. The pool may be full because the
+// service is busy, or because the database hangs. This file tells the two apart: it pings the database
+// in the background, if possible on a connection outside the pool.
+
+// ErrFull is wrapped by the error of a check that has only waited for a connection.
+var ErrFull = errors.New("the pool is full")
+
+// loginPatience is how long a new connection and its ping may take.
+const loginPatience = 5 * time.Second
+
+// connectors has the connectors of [NoteConnector] by weak pointers to handles. database/sql does not
+// give a connector back.
+var connectors sync.Map
+
+// NoteConnector records how to connect to the database of db outside its pool.
+func NoteConnector(db *sql.DB, c driver.Connector) {
+	connectors.Store(weak.Make(db), c)
+	runtime.AddCleanup(db, connectors.Delete, any(weak.Make(db)))
+}
+
+// Health follows the health checks of one database. It is safe for concurrent use.
+type Health struct {
+	db    *sql.DB
+	conns Connections
+	stop  <-chan struct{}
+
+	mu      sync.Mutex
+	failure error // of the latest check or ping that has reached for the database
+	pinging bool
+}
+
+// NewHealth returns the Health of db. Its ping ends when stop is closed.
+func NewHealth(db *sql.DB, stop <-chan struct{}) *Health {
+	return &Health{db: db, conns: ConnectionsOf(db), stop: stop}
+}
+
+// Begin is called before a check. Pass the check's error to explain. If the check has timed out in a
+// full pool, explain returns an error that wraps [ErrFull], unless the database is known not to
+// answer. It returns other errors unchanged, and does not block.
+func (h *Health) Begin() (explain func(err error, timedOut bool) error) {
+	full, waits := h.conns.Full(), h.conns.waits()
+	return func(err error, timedOut bool) error {
+		// Under load a connection is free for a moment whenever it passes to the next caller.
+		queued := full || h.conns.Full() || h.conns.allOpen() && h.conns.waits() > waits
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		if !timedOut || !queued {
+			h.failure = err
+			return err
+		}
+		if !h.pinging {
+			h.pinging = true
+			go h.ping()
+		}
+		if h.failure != nil {
+			return fmt.Errorf("the pool is full, and the database has failed: %w", h.failure)
+		}
+		return fmt.Errorf("%w: all %d connections are in use, so the check got none in time", ErrFull, h.conns.Size())
+	}
+}
+
+// waits returns a number that grows whenever a caller waits for a connection.
+func (c Connections) waits() int64 {
+	n := c.db.Stats().WaitCount
+	if c.pgx != nil {
+		s := c.pgx.Stat()
+		n += s.EmptyAcquireCount() + s.CanceledAcquireCount()
+	}
+	return n
+}
+
+// allOpen reports whether the pool may open no further connection.
+func (c Connections) allOpen() bool {
+	open := c.db.Stats().OpenConnections
+	if c.pgx != nil {
+		open = int(c.pgx.Stat().TotalConns())
+	}
+	return c.Size() > 0 && open >= c.Size()
+}
+
+// ping asks the database once, and stores the result.
+func (h *Health) ping() {
+	ask, patience := h.way()
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	go func() {
+		select {
+		case <-h.stop:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	err := ask(ctx)
+	switch trouble := dialect.TroubleOf(err); {
+	case err != nil && ctx.Err() != nil:
+		err = fmt.Errorf("%w within %v: %w", dialect.ErrNoAnswer, patience, err)
+	case trouble == dialect.Crowded, trouble == dialect.Denied: // the server answers, and the pool has its connections
+		err = nil
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.failure, h.pinging = err, false
+}
+
+// way returns how to ping the database. If no connection can be opened outside the pool, the ping
+// waits in the pool's queue.
+func (h *Health) way() (ask func(context.Context) error, patience time.Duration) {
+	if h.conns.pgx != nil {
+		return h.pingWithPgx, loginPatience
+	}
+	if c, known := connectors.Load(weak.Make(h.db)); known {
+		return func(ctx context.Context) error {
+			outside := sql.OpenDB(c.(driver.Connector))
+			defer func() { _ = outside.Close() }() // nothing was written
+			return outside.PingContext(ctx)
+		}, loginPatience
+	}
+	return h.db.PingContext, Patience
+}
+
+func (h *Health) pingWithPgx(ctx context.Context) error {
+	settings := h.conns.pgx.Config() // a copy
+	if settings.BeforeConnect != nil {
+		if err := settings.BeforeConnect(ctx, settings.ConnConfig); err != nil {
+			return err
+		}
+	}
+	conn, err := pgx.ConnectConfig(ctx, settings.ConnConfig)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close(ctx) }() // nothing was written
+	return conn.Ping(ctx)
+}

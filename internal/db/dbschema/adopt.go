@@ -1,0 +1,231 @@
+package dbschema
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/seambus/seambus/internal/db/dialect"
+)
+
+// Adopt lists steps as applied whose SQL has run without the table of migrations, and returns them.
+// Releases up to v0.4.0 printed such SQL. If the set has no tables, Adopt does nothing.
+//
+// Adopt runs the steps on empty tables with another prefix, and compares these with the set's tables
+// after each step. If no version is equal, it lists nothing and returns the differences. Additional
+// indexes that are not unique do not count.
+func (d Schema) Adopt(ctx context.Context, db *sql.DB, set, prefix string) (adopted []Migration, _ error) {
+	steps, err := d.Migrations(set, prefix)
+	if err != nil {
+		return nil, err
+	}
+	versions, err := d.versions(ctx, db, set, prefix)
+	if err != nil && dialect.TroubleOf(err) != dialect.NoTables {
+		return nil, err
+	}
+	unlisted := func(steps []Migration) []Migration { return d.missing(steps, versions, true) }
+	if len(unlisted(steps)) == 0 {
+		return nil, nil
+	}
+	conn, err := db.Conn(ctx)
+	if err != nil {
+		return nil, err
+	}
+	m := migrator{Schema: d, steps: steps, set: set, prefix: prefix}
+	err = d.locked(ctx, conn, prefix, func() error {
+		found, err := m.recognize(ctx, conn)
+		if adopted = unlisted(found); err != nil || len(adopted) == 0 {
+			return err
+		}
+		return m.listAll(ctx, conn, adopted)
+	})
+	if err = errors.Join(err, conn.Close()); err != nil {
+		return nil, fmt.Errorf("adopt %q: %w", set, err)
+	}
+	return adopted, nil
+}
+
+// recognize returns the steps that have created the set's tables.
+func (m migrator) recognize(ctx context.Context, conn *sql.Conn) ([]Migration, error) {
+	have, err := m.describe(ctx, conn, m.prefix)
+	if err != nil || len(have) == 0 {
+		return nil, err
+	}
+	ways := [][]int{numbers(m.steps)}
+	if withoutBreaking := m.Implied(m.steps, len(m.steps)); len(withoutBreaking) < len(m.steps) {
+		ways = append(ways, withoutBreaking)
+	}
+	var nearest []Migration
+	var fewest []string
+	for _, way := range ways {
+		var done []Migration
+		if err := m.rehearse(ctx, conn, way, func(step Migration, want description) {
+			done = append(done, step)
+			if found := m.differences(have, want); nearest == nil || len(found) < len(fewest) {
+				nearest, fewest = done, found
+			}
+		}); err != nil {
+			return nil, fmt.Errorf("create empty tables to compare with: %w", err)
+		}
+		if len(fewest) == 0 {
+			return nearest, nil
+		}
+	}
+	const most = 10
+	if len(fewest) > most {
+		fewest = append(fewest[:most], fmt.Sprintf("and %d more", len(fewest)-most))
+	}
+	return nil, fmt.Errorf("the tables are not those of any version, so they were not adopted: correct them and try again; they differ from version %d:\n  %s",
+		nearest[len(nearest)-1].Version, strings.Join(fewest, "\n  "))
+}
+
+// rehearse applies the steps with these numbers to tables of its own, and calls seen after each. It
+// leaves no tables behind.
+func (m migrator) rehearse(ctx context.Context, conn *sql.Conn, versions []int, seen func(Migration, description)) (err error) {
+	scratch := fmt.Sprintf("adopt_%08x_", uint32(advisoryLock(m.prefix))) // the migration lock protects it
+	steps, err := m.Migrations(m.set, scratch)
+	if err != nil {
+		return err
+	}
+	begin, end := `SAVEPOINT rehearsal`, `ROLLBACK TO SAVEPOINT rehearsal`
+	if m.Name() == dialect.MySQL { // it cannot roll back, so an interrupted call may have left tables
+		end = `DROP TABLE IF EXISTS ` + strings.Join(namesIn(steps, createTable), ", ")
+		begin = end
+	}
+	if _, err := conn.ExecContext(ctx, begin); err != nil {
+		return err
+	}
+	defer func() {
+		_, endErr := conn.ExecContext(context.WithoutCancel(ctx), end)
+		err = errors.Join(err, endErr)
+	}()
+	for _, version := range versions {
+		step := steps[version-1]
+		for _, statement := range statements(step.SQL) {
+			if _, err := conn.ExecContext(ctx, statement); err != nil {
+				return fmt.Errorf("%s: %w", step.Name, err)
+			}
+		}
+		want, err := m.describe(ctx, conn, scratch)
+		if err != nil {
+			return err
+		}
+		seen(m.steps[version-1], want)
+	}
+	return nil
+}
+
+// description maps the parts of a set's tables, such as "column seambus_inbox.grp", to their definitions.
+type description map[string]string
+
+// catalog has the queries for a [description]. {tables} and {functions} are lists of names. The checksum
+// of a function leaves out comments, spaces, and the prefix before the {names} of tables and functions.
+var catalog = map[dialect.Name]string{
+	dialect.Postgres: `WITH t AS (SELECT oid, relname FROM pg_class WHERE relname IN ({tables}) AND pg_table_is_visible(oid))
+SELECT format('column %s.%s', relname, attname), concat_ws(' ', format_type(atttypid, atttypmod),
+  (SELECT 'COLLATE ' || collname FROM pg_collation WHERE oid = attcollation AND collname <> 'default'), CASE WHEN attnotnull THEN 'NOT NULL' END,
+  'DEFAULT ' || pg_get_expr(adbin, adrelid), CASE WHEN attidentity <> '' THEN 'IDENTITY' END)
+FROM t JOIN pg_attribute ON attrelid = t.oid AND attnum > 0 AND NOT attisdropped LEFT JOIN pg_attrdef ON adrelid = t.oid AND adnum = attnum
+UNION ALL SELECT concat(CASE WHEN indisunique THEN 'unique ' END, 'index ', i.relname),
+  concat(t.relname, substring(pg_get_indexdef(indexrelid) FROM ' USING .*'), CASE WHEN NOT indisvalid THEN ' INVALID' END)
+FROM t JOIN pg_index ON indrelid = t.oid JOIN pg_class i ON i.oid = indexrelid
+UNION ALL SELECT 'constraint ' || conname, pg_get_constraintdef(c.oid) FROM t JOIN pg_constraint c ON conrelid = t.oid AND contype IN ('c', 'f', 'x')
+UNION ALL SELECT 'function ' || proname, 'code with the checksum ' || md5(regexp_replace(prosrc, '--[^\n]*|\s|\m{prefix}(?={names})', '', 'g'))
+FROM pg_proc WHERE proname IN ({functions}) AND pg_function_is_visible(oid)`,
+
+	dialect.MySQL: `SELECT concat('column ', table_name, '.', column_name), concat_ws(' ', column_type, collation_name,
+  IF(is_nullable = 'NO', 'NOT NULL', NULL), concat('DEFAULT ', regexp_replace(column_default, '^_[a-z0-9]+', '')), nullif(extra, ''))
+FROM information_schema.columns WHERE table_schema = database() AND table_name IN ({tables})
+UNION ALL SELECT concat(IF(non_unique, '', 'unique '), 'index ', table_name, '.', index_name),
+  group_concat(column_name, coalesce(concat('(', sub_part, ')'), '') ORDER BY seq_in_index)
+FROM information_schema.statistics WHERE table_schema = database() AND table_name IN ({tables}) GROUP BY table_name, index_name, non_unique
+UNION ALL SELECT concat('constraint ', table_name, '.', constraint_name), constraint_type
+FROM information_schema.table_constraints WHERE table_schema = database() AND table_name IN ({tables}) AND constraint_type IN ('CHECK', 'FOREIGN KEY')
+UNION ALL SELECT concat('engine of ', table_name), coalesce(engine, 'none')
+FROM information_schema.tables WHERE table_schema = database() AND table_name IN ({tables})`,
+
+	dialect.SQLite: `WITH t AS (SELECT name FROM sqlite_master WHERE type = 'table' AND name IN ({tables}))
+SELECT 'column ' || t.name || '.' || c.name, c.type || iif(c."notnull", ' NOT NULL', '') || coalesce(' DEFAULT ' || c.dflt_value, '') || iif(c.pk, ' KEY', '')
+FROM t, pragma_table_info(t.name) c
+UNION ALL SELECT iif(i."unique", 'unique ', '') || 'index ' || i.name, (SELECT coalesce(group_concat(name), '') FROM pragma_index_info(i.name))
+FROM t, pragma_index_list(t.name) i
+UNION ALL SELECT 'trigger ' || name, tbl_name FROM sqlite_master WHERE type = 'trigger' AND tbl_name IN ({tables})`,
+}
+
+// describe describes the set's tables that have a prefix. Their names get the prefix of m.
+func (m migrator) describe(ctx context.Context, conn *sql.Conn, prefix string) (description, error) {
+	steps, err := m.Migrations(m.set, prefix)
+	if err != nil {
+		return nil, err
+	}
+	list := func(names []string) string { return "'" + strings.Join(names, "', '") + "'" }
+	tables, functions := namesIn(steps, createTable), namesIn(steps, createFunction)
+	var names []string
+	for _, name := range slices.Concat(tables, functions) {
+		names = append(names, strings.TrimPrefix(name, prefix))
+	}
+	query := strings.NewReplacer("{tables}", list(tables), "{functions}", list(functions), "{prefix}", prefix, "{names}", strings.Join(names, "|"))
+	rows, err := conn.QueryContext(ctx, query.Replace(catalog[m.Name()]))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = rows.Close() }() // rows.Err reports the error
+	parts := make(description)
+	for rows.Next() {
+		var name, definition string
+		if err := rows.Scan(&name, &definition); err != nil {
+			return nil, err
+		}
+		parts[strings.ReplaceAll(name, prefix, m.prefix)] = strings.ReplaceAll(definition, prefix, m.prefix)
+	}
+	return parts, rows.Err()
+}
+
+// differences says in sentences how have differs from want.
+func (m migrator) differences(have, want description) (found []string) {
+	for _, name := range slices.Sorted(maps.Keys(want)) {
+		if is, exists := have[name]; !exists {
+			found = append(found, name+" is missing")
+		} else if is != want[name] {
+			found = append(found, fmt.Sprintf("%s is %s, want %s", name, is, want[name]))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(have)) {
+		if _, wanted := want[name]; !wanted && !m.isUsersIndex(name) {
+			found = append(found, name+" is not expected")
+		}
+	}
+	return found
+}
+
+// isUsersIndex reports whether a part is an index that is not unique, and that no step names.
+func (m migrator) isUsersIndex(part string) bool {
+	name := part[strings.LastIndexAny(part, " .")+1:]
+	return strings.HasPrefix(part, "index ") &&
+		!slices.ContainsFunc(m.steps, func(step Migration) bool { return strings.Contains(step.SQL, " "+name+" ") })
+}
+
+// listAll lists steps as applied. The caller has the migration lock.
+func (m migrator) listAll(ctx context.Context, conn *sql.Conn, steps []Migration) error {
+	if m.Name() == dialect.Postgres {
+		var body strings.Builder
+		for _, step := range steps {
+			body.WriteString(m.record(step))
+		}
+		_, err := conn.ExecContext(ctx, do(m.guarded(action{step: steps[len(steps)-1], body: m.refuseShadowing() + body.String()})))
+		return err
+	}
+	if _, err := conn.ExecContext(ctx, m.createList()); err != nil {
+		return err
+	}
+	for _, step := range steps {
+		if err := m.list(ctx, conn, step); err != nil {
+			return err
+		}
+	}
+	return nil
+}

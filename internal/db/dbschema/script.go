@@ -1,0 +1,144 @@
+package dbschema
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/seambus/seambus/internal/db/dialect"
+)
+
+// Script is a part of a migration, for another tool to run.
+type Script struct {
+	// Name is that of a step, or "install" for all steps.
+	Name string
+	// Batches are the SQL texts. Each must reach the server by itself. On PostgreSQL each is a
+	// transaction, or cannot run in one. On MySQL they are single statements that need one connection.
+	Batches []string
+	// Applied contains the numbers of all steps that are applied after the script.
+	Applied []int
+}
+
+// Scripts returns the statements that [Schema.MigrateAs] runs on tables with the applied steps. If
+// breaking is true, it returns those of [Schema.MigrateBreaking]. On a server, a script does nothing
+// if its steps are already applied.
+func (d Schema) Scripts(set, prefix string, applied []int, breaking bool) ([]Script, error) {
+	steps, err := d.Migrations(set, prefix)
+	if err != nil {
+		return nil, err
+	}
+	m := migrator{Schema: d, steps: steps, set: set, prefix: prefix}
+	if len(applied) == 0 {
+		return []Script{{Name: "install", Batches: m.installBatches(), Applied: numbers(steps)}}, nil
+	}
+	var scripts []Script
+	for _, step := range d.missing(steps, applied, breaking) {
+		applied = append(slices.Clone(applied), step.Version)
+		slices.Sort(applied)
+		scripts = append(scripts, Script{Name: step.Name, Batches: m.upgradeBatches(step), Applied: applied})
+	}
+	return scripts, nil
+}
+
+// Plain returns the statements of a first installation as they are written, with their comments.
+// Unlike those of [Schema.Scripts] they are not inside a block, so tools such as sqlc can read them.
+func (d Schema) Plain(set, prefix string) (string, error) {
+	steps, err := d.Migrations(set, prefix)
+	if err != nil {
+		return "", err
+	}
+	m := migrator{Schema: d, set: set, prefix: prefix}
+	var b strings.Builder
+	for i, step := range steps {
+		fmt.Fprintf(&b, "-- %s %s\n", set, step.Name)
+		if i == 0 {
+			b.WriteString(m.createList() + ";\n\n")
+		}
+		fmt.Fprintf(&b, "%s\n%s;\n\n", step.SQL, m.printedListing(step))
+	}
+	return b.String(), nil
+}
+
+func (m migrator) installBatches() []string {
+	if m.Name() == dialect.Postgres {
+		return m.printedActions(m.creation())
+	}
+	return append([]string{m.createList()}, m.printedSteps(m.steps...)...)
+}
+
+func (m migrator) upgradeBatches(step Migration) []string {
+	if m.Name() == dialect.Postgres {
+		return m.printedActions(m.upgrade(step)...)
+	}
+	return m.printedSteps(step)
+}
+
+// printedActions is [migrator.perform] as SQL. Other tools repeat nothing, so the block has the loop
+// of [retryLocks]. A failed try frees its locks.
+func (m migrator) printedActions(actions ...action) (batches []string) {
+	for _, a := range actions {
+		batches = append(batches, do(fmt.Sprintf(`LOOP BEGIN
+%sRETURN;
+EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
+  IF clock_timestamp() > statement_timestamp() + interval '%.0f seconds' THEN RAISE; END IF;
+  PERFORM pg_sleep(%g * (0.5 + random()));
+END; END LOOP;
+`, m.guarded(a), tableLockFor.Seconds(), tableLockRest.Seconds())))
+		if a.index != "" {
+			batches = append(batches, concurrently(a.index))
+		}
+	}
+	return batches
+}
+
+// printedSteps is [migrator.applyMissing] as SQL.
+func (m migrator) printedSteps(steps ...Migration) (batches []string) {
+	for _, step := range steps {
+		batches = append(append(batches, statements(step.SQL)...), m.printedListing(step))
+	}
+	if m.Name() != dialect.MySQL {
+		return batches
+	}
+	// The tool's later migrations use the same connection.
+	return slices.Concat([]string{`SET @lock_wait_before = @@lock_wait_timeout`, limitLockWaits}, batches,
+		[]string{`SET SESSION lock_wait_timeout = @lock_wait_before`})
+}
+
+// printedListing is [migrator.listing] without a parameter.
+func (m migrator) printedListing(step Migration) string {
+	return strings.Replace(m.listing(step).Text, "?", `CAST((julianday('now') - 2440587.5) * 86400000000 AS INTEGER)`, 1)
+}
+
+func numbers(steps []Migration) (versions []int) {
+	for _, step := range steps {
+		versions = append(versions, step.Version)
+	}
+	return versions
+}
+
+// released contains the versions of the tables of each release.
+var released = map[string]map[dialect.Name]struct{ outbox, inbox, log int }{
+	"v0.1.0": {dialect.Postgres: {1, 3, 0}, dialect.MySQL: {1, 3, 0}, dialect.SQLite: {2, 3, 0}},
+	"v0.2.0": {dialect.Postgres: {5, 9, 1}, dialect.MySQL: {4, 9, 1}, dialect.SQLite: {5, 9, 1}},
+	"v0.3.0": {dialect.Postgres: {7, 18, 2}, dialect.MySQL: {6, 17, 2}, dialect.SQLite: {7, 17, 2}},
+	"v0.4.0": {dialect.Postgres: {7, 20, 2}, dialect.MySQL: {6, 19, 2}, dialect.SQLite: {7, 19, 2}},
+}
+
+// Releases returns the names that [Schema.VersionIn] knows.
+func Releases() []string { return slices.Sorted(maps.Keys(released)) }
+
+// VersionIn returns the version of a set's tables in a release. It is zero if the release did not have
+// the set.
+func (d Schema) VersionIn(release, set string) int {
+	v := released[release][d.Name()]
+	return map[string]int{dialect.SetOutbox: v.outbox, dialect.SetInbox: v.inbox, dialect.SetLog: v.log}[set]
+}
+
+// Implied returns the numbers of those steps that tables at a version certainly have. On a server the
+// operators may have left out the breaking ones.
+func (d Schema) Implied(steps []Migration, version int) []int {
+	return numbers(slices.DeleteFunc(slices.Clone(steps), func(step Migration) bool {
+		return step.Version > version || d.Shared() && strings.Contains(step.Name, Breaking)
+	}))
+}

@@ -1,0 +1,31 @@
+package eventid_test
+
+import (
+	"testing"
+
+	"github.com/seambus/seambus/internal/events/eventid"
+)
+
+// The sagas of v0.4.0 give this id, and store this count.
+func TestIDsStayThoseOfTheLastRelease(t *testing.T) {
+	t.Parallel()
+	s := eventid.Series{Seed: eventid.Seed("checkout", "7", eventid.Cause("orders", "shop", "1", "placed", []byte("{}")))}
+	if got, want := s.Next([]byte("digest")).String(), "9c599653-3cbd-8250-9547-42f08416e0ce"; got != want || s.Counts["ZGlnZXN0"] != 1 {
+		t.Errorf("got %s and the counts %v, want %s", got, s.Counts, want)
+	}
+}
+
+func TestOnlyTheTimeOfAGeneratedIDIsInherited(t *testing.T) {
+	t.Parallel()
+	id := eventid.Hash([]byte("a"))
+	first := eventid.WithTimeOf("01a2b214-150c-7e25-81ec-a538f3c9aaee", id)
+	second := eventid.WithTimeOf(first.String(), eventid.Hash([]byte("b")))
+	if got := second.String(); got[:19] != "01a2b214-150c-7fff-" || !eventid.HasTimeOfCause(second) || first == second {
+		t.Errorf("a chain has the ids %s and %s", first, second)
+	}
+	for _, cause := range []string{"request-1", id.String()} {
+		if got := eventid.WithTimeOf(cause, id); got != id || eventid.HasTimeOfCause(got) {
+			t.Errorf("the cause %s gives %s, want %s", cause, got, id)
+		}
+	}
+}

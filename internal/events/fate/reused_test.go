@@ -1,0 +1,35 @@
+package fate_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/internal/events/fate"
+)
+
+func TestAnotherEventWithAnAppliedIDIsToldFromACopy(t *testing.T) {
+	t.Parallel()
+	const week, ofSaga = 7 * 24 * time.Hour, "0f8fad5b-d9cb-869f-a165-70867728950e"
+	now := time.Now()
+	for name, c := range map[string]struct {
+		id                string
+		applied, recorded int64
+		later             time.Duration
+		want              fate.State
+	}{
+		"other content":                     {"7-placed", 1, 2, time.Millisecond, fate.Missing},
+		"other content after the retention": {"7-placed", 1, 2, week, fate.Missing},
+		"same content":                      {"7-placed", 1, 1, time.Hour, fate.Applied},
+		"id of an earlier release":          {"7-placed", 0, 2, time.Hour, fate.Unknown},
+		"encrypted":                         {"7-placed", 0, 0, time.Hour, fate.Unknown},
+		"encrypted, clocks differ":          {"7-placed", 0, 0, 30 * time.Second, fate.Applied},
+		"encrypted, after the retention":    {"7-placed", 0, 0, week, fate.Applied},
+		"encrypted, of a saga":              {ofSaga, 0, 0, time.Hour, fate.Applied},
+	} {
+		reuse := &fate.Reuse{ID: c.id, Handled: now.Add(-c.later), Applied: c.applied, Recorded: c.recorded, Retention: week}
+		f := &fate.Facts{Event: fate.Event{Row: "published", Recorded: now}, Group: new(fate.Group), Record: fate.RecordApplied, Reuse: reuse}
+		if got := fate.Of(f); got.State != c.want {
+			t.Errorf("%s: %+v, want %s", name, got, c.want)
+		}
+	}
+}

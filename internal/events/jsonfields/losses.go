@@ -1,0 +1,212 @@
+package jsonfields
+
+import (
+	"encoding"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+const orExclude = ", or exclude the field with the tag `json:\"-\"`"
+
+// LossesIn describes the parts of rt that do not arrive with a codec. It knows the codec of the type
+// JSON, which uses encoding/json, and that of package protoevent. For others it returns nothing.
+func LossesIn[JSON any](codec any, rt reflect.Type) []string {
+	switch codec.(type) {
+	case interface{ MessageName(rt reflect.Type) string }:
+		return besideMessage(rt)
+	case JSON:
+		return Losses(rt)
+	}
+	return nil
+}
+
+// Losses describes the parts of rt that do not arrive if encoding/json writes and reads it. Each text
+// has the field, the cause and a remedy. Losses may call the marshal methods of sample values.
+func Losses(rt reflect.Type) []string {
+	s := search{seen: make(map[visit]bool)}
+	s.value(visit{rt: rt}, "")
+	return s.found
+}
+
+type search struct {
+	seen  map[visit]bool
+	found []string
+}
+
+type visit struct {
+	rt reflect.Type
+	// ownReader is true inside a type with UnmarshalJSON, which may read what encoding/json cannot.
+	ownReader bool
+}
+
+func (v visit) of(rt reflect.Type) visit { return visit{rt, v.ownReader} }
+
+func (s *search) addf(path, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if path != "" {
+		text = fmt.Sprintf("field %q: %s", strings.TrimPrefix(path, "."), text)
+	}
+	if !slices.Contains(s.found, text) {
+		s.found = append(s.found, text)
+	}
+}
+
+func (s *search) value(v visit, path string) {
+	rt := v.rt
+	if rt.Kind() == reflect.Interface {
+		if rt.NumMethod() > 0 && !v.ownReader {
+			s.addf(path, "encoding/json cannot decode the interface %s: use a concrete type"+orExclude, rt)
+		}
+		return
+	}
+	if rt.Kind() != reflect.Pointer {
+		if s.methods(v, path); WritesItself(rt) {
+			return
+		}
+		v.ownReader = v.ownReader || Has[json.Unmarshaler](rt)
+	}
+	if s.seen[v] {
+		return
+	}
+	s.seen[v] = rt.Name() != ""
+	switch rt.Kind() { //nolint:exhaustive // the others always arrive
+	case reflect.Pointer:
+		s.value(v.of(rt.Elem()), path)
+	case reflect.Slice, reflect.Array:
+		s.value(v.of(rt.Elem()), path+"[]")
+	case reflect.Map:
+		s.key(v.of(rt.Key()), path)
+		if needsAddress(rt.Elem()) {
+			s.addf(path, "encoding/json does not call marshal methods with pointer receivers in the values of a map: use *%s", rt.Elem())
+		}
+		s.value(v.of(rt.Elem()), path+"{}")
+	case reflect.Struct:
+		s.object(v, path)
+	case reflect.Chan, reflect.Func, reflect.Complex64, reflect.Complex128, reflect.UnsafePointer:
+		s.addf(path, "encoding/json cannot encode %s: use another type"+orExclude, rt)
+	}
+}
+
+// methods checks that the methods for writing and reading fit each other, and cover all fields.
+func (s *search) methods(v visit, path string) {
+	rt := v.rt
+	writes, reads := WritesItself(rt), readsItself(rt)
+	if rt.Kind() == reflect.Struct && (writes || reads) {
+		s.promoted(rt, path)
+	}
+	switch {
+	case v.ownReader || writes == reads || rt.Kind() == reflect.String:
+	case reads && !Has[json.Unmarshaler](rt):
+		s.addf(path, "%s is read as text, but not written as text: add a MarshalText method", rt)
+	case writes && !Has[json.Marshaler](rt):
+		s.addf(path, "%s has MarshalText, but cannot read this text: add an UnmarshalText method", rt)
+	case writes && (isOpaque(rt) || refusesOwnJSON(rt)):
+		s.addf(path, "%s has MarshalJSON, but cannot read this JSON: add an UnmarshalJSON method", rt)
+	}
+}
+
+// promoted finds fields beside an embedded type, such as time.Time, whose methods write or read the
+// whole struct.
+func (s *search) promoted(rt reflect.Type, path string) {
+	for embedded := range rt.Fields() {
+		inner := pointee(embedded.Type)
+		if !embedded.Anonymous || !WritesItself(inner) && !readsItself(inner) {
+			continue
+		}
+		for f := range rt.Fields() {
+			if f.Name != embedded.Name && carriesData(f) && isDropped(rt, embedded, f) {
+				s.addf(path+"."+f.Name, "the methods of the embedded %s leave it out: give the embedded field a name"+orExclude, inner)
+			}
+		}
+		if embedded.Type.Kind() == reflect.Struct {
+			s.promoted(inner, path)
+		}
+	}
+}
+
+func carriesData(f reflect.StructField) bool {
+	if rt := pointee(f.Type); f.Anonymous && rt.Kind() == reflect.Struct {
+		return !excluded(f) && (len(Fields(rt)) > 0 || WritesItself(rt))
+	}
+	return !excluded(f) && f.IsExported()
+}
+
+func (s *search) key(v visit, path string) {
+	rt, zero := v.rt, reflect.Zero(v.rt)
+	writes, reads := is[encoding.TextMarshaler](rt), is[encoding.TextUnmarshaler](reflect.PointerTo(rt))
+	switch {
+	case rt.Kind() == reflect.String:
+		if writes && reads && !v.ownReader && changesAsKey(rt) {
+			s.addf(path, "encoding/json ignores MarshalText of the key %s, but calls its UnmarshalText: use string", rt)
+		}
+	case !writes && !zero.CanInt() && !zero.CanUint():
+		s.addf(path, "encoding/json cannot encode the key %s: use strings or integers"+orExclude, rt)
+	case writes != reads && !v.ownReader:
+		s.addf(path, "the key %s is not read as it is written: give it MarshalText with a value receiver, and UnmarshalText", rt)
+	case writes && !v.ownReader && failsAsKey(rt):
+		s.addf(path, "the key %s cannot read the text of its zero value: use another type", rt)
+	case rt.Kind() == reflect.Struct:
+		s.promoted(rt, path+"{key}")
+	}
+}
+
+func (s *search) object(v visit, path string) {
+	l := layoutOf(v.rt)
+	if isOpaque(v.rt) && !v.ownReader {
+		s.addf(path, "%s has only unexported fields and is sent as {}: export them, add MarshalJSON and UnmarshalJSON"+orExclude, v.rt)
+	}
+	for _, f := range l.unexported {
+		if f.Tag.Get("json") != "" {
+			s.addf(path+"."+f.Name, "it has a tag, but is unexported and not sent: export it"+orExclude)
+		}
+	}
+	for _, f := range l.displaced {
+		s.addf(path+"."+f.Name, "it is not sent, because another field has the name %q too: rename one"+orExclude, f.JSON)
+	}
+	for _, f := range l.written {
+		for _, p := range append(slices.Clone(f.Behind), f.StructField) {
+			if !p.IsExported() && p.Type.Kind() == reflect.Pointer && !v.ownReader {
+				s.addf(path+"."+p.Name, "encoding/json cannot set an embedded pointer to an unexported type: embed the value, or export the type")
+			}
+		}
+		if rt := pointee(f.Type); f.Option("string") && !v.ownReader && failsQuoted(rt) {
+			s.addf(path+"."+f.JSON, "the option string does not work with the marshal methods of %s: remove it from the tag", rt)
+		}
+		s.value(v.of(f.Type), path+"."+f.JSON)
+	}
+}
+
+// isOpaque reports whether rt is a struct that has data, but only in unexported fields.
+func isOpaque(rt reflect.Type) bool {
+	return rt.Kind() == reflect.Struct && len(Fields(rt)) == 0 && !isMessage(reflect.PointerTo(rt)) &&
+		slices.ContainsFunc(layoutOf(rt).unexported, func(f reflect.StructField) bool { return f.Type.Size() > 0 })
+}
+
+func isMessage(rt reflect.Type) bool {
+	_, ok := rt.MethodByName("ProtoReflect")
+	return ok
+}
+
+// besideMessage is like [Losses] for a type of which only the embedded protobuf message is sent.
+func besideMessage(rt reflect.Type) []string {
+	if rt.Kind() != reflect.Struct {
+		return nil
+	}
+	var s search
+	sent := false
+	for f := range rt.Fields() {
+		switch {
+		case f.Anonymous && !sent && isMessage(f.Type):
+			sent, s.found = true, append(s.found, besideMessage(f.Type)...)
+		case carriesData(f):
+			s.addf(f.Name, "only the embedded protobuf message is sent: move the field into the message"+orExclude)
+		}
+	}
+	if !sent {
+		return nil
+	}
+	return s.found
+}

@@ -1,0 +1,109 @@
+package jsonfields
+
+import (
+	"bytes"
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Limits of the result of Missing.
+const (
+	maxMissing = 20
+	maxPath    = 16 // parts; only the last ones are shown
+)
+
+// NeedsNoData reports whether rt is a struct without required fields, so that {} is a whole value.
+func NeedsNoData(rt reflect.Type) bool {
+	return rt.Kind() == reflect.Struct && !ownsForm(rt) && !slices.ContainsFunc(Fields(rt), (*Field).Required)
+}
+
+var ownsForm = cached(func(rt reflect.Type) bool { return WritesItself(rt) || readsItself(rt) })
+
+// Missing returns the paths of the required fields of rt that the JSON in data lacks. A null counts as
+// missing unless the Go type can be nil. Missing does not look into types with their own marshal
+// methods. The paths contain nothing from data, so they can be logged.
+func Missing(rt reflect.Type, data []byte) ([]string, error) {
+	dec := json.NewDecoder(bytes.NewReader(data))
+	dec.UseNumber() // a float64 cannot hold every number
+	var value any
+	if err := dec.Decode(&value); err != nil {
+		return nil, err
+	}
+	var m missing
+	m.value(rt, value)
+	slices.Sort(m.found)
+	return m.found, nil
+}
+
+type missing struct{ path, found []string }
+
+func (m *missing) add(last string) {
+	path := strings.TrimPrefix(strings.Join(m.path[max(0, len(m.path)-maxPath):], "")+last, ".")
+	if len(m.found) < maxMissing && !slices.Contains(m.found, path) {
+		m.found = append(m.found, path)
+	}
+}
+
+func (m *missing) enter(part string, rt reflect.Type, value any) {
+	if value == nil {
+		if !allowsNull(rt) {
+			m.add(part)
+		}
+		return
+	}
+	m.path = append(m.path, part)
+	m.value(rt, value)
+	m.path = m.path[:len(m.path)-1]
+}
+
+func allowsNull(rt reflect.Type) bool {
+	switch rt.Kind() { //nolint:exhaustive // the others cannot be nil
+	case reflect.Pointer, reflect.Slice, reflect.Map, reflect.Interface:
+		return true
+	}
+	return rt != reflect.TypeFor[time.Time]() && (Has[json.Marshaler](rt) || Has[json.Unmarshaler](rt))
+}
+
+func (m *missing) value(rt reflect.Type, value any) {
+	list, _ := value.([]any)
+	object, _ := value.(map[string]any)
+	if list == nil && object == nil || ownsForm(rt) {
+		return
+	}
+	switch rt.Kind() { //nolint:exhaustive // the others contain no fields
+	case reflect.Pointer:
+		m.value(rt.Elem(), value)
+	case reflect.Slice, reflect.Array:
+		for _, v := range list {
+			m.enter("[]", rt.Elem(), v)
+		}
+	case reflect.Map:
+		for _, v := range object {
+			m.enter("{}", rt.Elem(), v)
+		}
+	case reflect.Struct:
+		m.object(Fields(rt), object)
+	}
+}
+
+func (m *missing) object(fields []*Field, object map[string]any) {
+	present := make([]bool, len(fields))
+	for name, v := range object {
+		i := slices.IndexFunc(fields, func(f *Field) bool { return f.JSON == name })
+		if i < 0 { // encoding/json then ignores the case
+			i = slices.IndexFunc(fields, func(f *Field) bool { return strings.EqualFold(f.JSON, name) })
+		}
+		if i >= 0 && (v != nil || fields[i].Required()) {
+			present[i] = true
+			m.enter("."+fields[i].JSON, fields[i].Type, v)
+		}
+	}
+	for i, f := range fields {
+		if !present[i] && f.Required() {
+			m.add("." + f.JSON)
+		}
+	}
+}

@@ -1,0 +1,123 @@
+package released_test
+
+import (
+	"database/sql"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/store/sagastore"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/testdata/released/write/notes"
+)
+
+// The database is that of testdata/released/write/sagas.go.
+func TestReleasedSagaInstancesFinish(t *testing.T) {
+	t.Parallel()
+	eachDatabase(t, "sagas", func(t *testing.T, db *sql.DB) {
+		s := newScene(t, db)
+		if _, _, err := notes.Checkout.Read(t.Context(), db, "early"); !errors.Is(err, sql.ErrNoRows) {
+			t.Errorf("the instance with only an early event has started: %v", err)
+		}
+		s.makeDue(t, "due")
+		s.record(t, notes.Carts, notes.Note{Key: "early", N: 1})
+		s.record(t, notes.Payments,
+			notes.Note{Key: "open", N: 2, Text: notes.Secret}, notes.Note{Key: "done", N: 4, Text: notes.Secret})
+		b, err := bus.New(s.log, bus.WithInbox(s.in), bus.WithOutbox(s.box))
+		check(t, err)
+		check(t, notes.Checkout.Register(b, s.box))
+		start(t, b)
+
+		for id, want := range map[string]string{
+			"open":    "start payment",
+			"early":   "start payment",
+			"due":     "start deadline",
+			"overdue": "start deadline",
+			"done":    "start payment refund",
+		} {
+			await.Success(t, "instance "+id+" has finished after "+want, func() error {
+				order, finished, err := notes.Checkout.Read(t.Context(), db, id)
+				if err == nil && (!finished || strings.Join(order.Steps, " ") != want) {
+					err = fmt.Errorf("steps %q, finished %t", order.Steps, finished)
+				}
+				return err
+			})
+		}
+		if rows, err := s.op.Rows(t.Context(), outbox.Filter{State: outbox.StateScheduled}); err != nil || len(rows) > 0 {
+			t.Errorf("deadlines of finished instances are still scheduled: %+v, %v", rows, err)
+		}
+		store, err := sagastore.For(db)
+		check(t, err)
+		done, err := store.ByID(t.Context(), "done")
+		if err != nil || len(done) != 1 || len(done[0].Skipped) != 1 || done[0].Skipped[0].EventID != "done-3" {
+			t.Errorf("the instance has lost its note of the late event done-3: %+v, %v", done, err)
+		}
+		s.wantNoSecret(t)
+	})
+}
+
+// The database is that of fillReminders in testdata/released/write/sagas.go.
+func TestReleasedSagaInstancesDeriveTheSameIDs(t *testing.T) {
+	t.Parallel()
+	eachDatabase(t, "reminders", func(t *testing.T, db *sql.DB) {
+		s := newScene(t, db)
+		readReminders(t, db)
+		before := s.idsOfMails(t, "twice")
+
+		// A restore has lost the instance twice, so its events come again.
+		execute(t, db, `DELETE FROM seambus_sagas WHERE id = 'twice'`)
+		execute(t, db, `DELETE FROM seambus_inbox WHERE partition_key = 'twice'`)
+		b, err := bus.New(s.log, bus.WithInbox(s.in))
+		check(t, err)
+		check(t, notes.Reminder.Register(b, s.box))
+		check(t, b.Publish(t.Context(), notes.Carts, notes.Note{Key: "twice", N: 1}, notes.Note{Key: "early", N: 1}))
+		check(t, b.Publish(t.Context(), notes.Plain, notes.Note{Key: "twice", N: 2}, notes.Note{Key: "once", N: 2}))
+		start(t, b)
+
+		for _, id := range []string{"once", "twice", "early"} {
+			await.Success(t, "instance "+id+" has run two steps", func() error {
+				order, _, err := notes.Reminder.Read(t.Context(), db, id)
+				if err == nil && len(order.Steps) != 2 {
+					err = fmt.Errorf("steps %q", order.Steps)
+				}
+				return err
+			})
+			if ids := s.idsOfMails(t, id); len(ids) != 4 {
+				t.Errorf("the mails of %s have the ids %v, want two on each topic", id, ids)
+			}
+		}
+		if after := s.idsOfMails(t, "twice"); !maps.Equal(before, after) {
+			t.Errorf("after a restore the mails have the ids %v, want %v", after, before)
+		}
+	})
+}
+
+// readReminders reads what has an effect only after a long time.
+func readReminders(t *testing.T, db *sql.DB) {
+	t.Helper()
+	store, err := sagastore.For(db)
+	check(t, err)
+	early, err := store.ByID(t.Context(), "early")
+	if err != nil || len(early) != 1 || early[0].Expiry != notes.Forever {
+		t.Errorf("the instance that has not started has lost its expiry: %+v, %v", early, err)
+	}
+	once, err := store.ByID(t.Context(), "once")
+	if err != nil || len(once) != 1 || once[0].Deadlines["give-up"].Cause != "once-1" {
+		t.Errorf("the deadline has lost its cause: %+v, %v", once, err)
+	}
+}
+
+func (s *scene) idsOfMails(t *testing.T, key string) map[string]bool {
+	t.Helper()
+	rows, err := s.op.Rows(t.Context(), outbox.Filter{Type: "mail", Key: key})
+	check(t, err)
+	ids := make(map[string]bool)
+	for _, row := range rows {
+		ids[row.ID] = true
+	}
+	return ids
+}
