@@ -100,7 +100,7 @@ func TestLongQueueOfAFailingKeyDoesNotSlowOthers(t *testing.T) {
 			attempts.Add(1)
 			return errors.New("not now")
 		}
-		db := sql.OpenDB(&failingDB{driver: plain.Driver(), dsn: d.DSN, onRow: func(row []driver.Value) {
+		db := d.Hooked(t, dialecttest.Hooks{Row: func(row []driver.Value) {
 			for _, value := range row {
 				var place int
 				if _, err := fmt.Sscanf(fmt.Sprintf("%s", value), "bad-%d", &place); err == nil {
@@ -108,7 +108,6 @@ func TestLongQueueOfAFailingKeyDoesNotSlowOthers(t *testing.T) {
 				}
 			}
 		}})
-		t.Cleanup(func() { check(t, db.Close()) })
 		box := newBox(t, db, f, outbox.WithBackoff(50*time.Millisecond, 200*time.Millisecond), outbox.WithLeaseTTL(longLease))
 		record(t, box, keyed("bad", queue)...)
 		stop := start(t, t.Context(), box)

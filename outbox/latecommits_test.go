@@ -95,17 +95,16 @@ func TestRelayLooksOnceForMissingNumbers(t *testing.T) {
 	const waves, each = 10, 300
 	d := dialecttest.Postgres(t)
 	plain := d.Migrated(t, dialect.SetOutbox)
-	watched, queries, numbers := &failingDB{driver: plain.Driver(), dsn: d.DSN}, 0, int64(0)
-	watched.reads = func(query string, args []driver.NamedValue) {
+	queries, numbers := 0, int64(0)
+	db := d.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, query string, args []driver.NamedValue) error {
 		if strings.Contains(query, "WHERE NOT (state = 0") {
 			after, _ := args[1].Value.(int64)
 			upTo, _ := args[2].Value.(int64)
 			queries, numbers = queries+1, numbers+upTo-after
 		}
-	}
-	db, f := sql.OpenDB(watched), newFake()
-	t.Cleanup(func() { check(t, db.Close()) })
-	box := newBox(t, db, f)
+		return nil
+	}})
+	box := newBox(t, db, newFake())
 	stop := start(t, t.Context(), box)
 	for i := range waves {
 		tx := begin(t, plain)

@@ -1,6 +1,7 @@
 package outbox_test
 
 import (
+	"context"
 	"database/sql"
 	"database/sql/driver"
 	"testing"
@@ -28,21 +29,20 @@ func TestDueEventsThatAppearDuringTheSearchKeepTheirOrder(t *testing.T) {
 			return err
 		}))
 	}
-	watched := &failingDB{driver: plain.Driver(), dsn: d.DSN}
-	watched.reads = func(query string, _ []driver.NamedValue) {
+	db := d.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, query string, _ []driver.NamedValue) error {
 		if nth(query, "seambus_outbox_scheduled e WHERE due_at", &pages) == 2 {
 			schedule(3*time.Hour, note{Key: "a", N: 1, ID: "a-1"})
 			schedule(time.Hour, note{Key: "a", N: 2, ID: "a-2"})
 		}
-	}
+		return nil
+	}})
 	schedule(2*time.Hour, keyed("cancelled", 600)...) // more than the relay reads at once
 	cancel := begin(t, plain)
 	defer func() { _ = cancel.Rollback() }()
 	if n, err := recorder.Cancel(t.Context(), cancel, notes, "cancelled-1"); err != nil || n != 1 {
 		t.Fatalf("cancelled %d, %v", n, err)
 	}
-	db, f := sql.OpenDB(watched), newFake()
-	t.Cleanup(func() { check(t, db.Close()) })
+	f := newFake()
 	start(t, t.Context(), newBox(t, db, f))
 	f.await(t, 2)
 	wantOrder(t, perKey(f.all())["a"], "a", 2)

@@ -14,6 +14,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -36,7 +37,7 @@ func newSlowRelays(t *testing.T, relays int, opts ...outbox.Option) *slowRelays 
 	conn, err := s.db.Connect(t.Context())
 	check(t, err)
 	t.Cleanup(func() { check(t, conn.Close()) })
-	pool := sql.OpenDB(lentConn{conn.(*failingConn)})
+	pool := sql.OpenDB(lentConn{conn.(dialecttest.Conn), s.db.driver})
 	pool.SetMaxOpenConns(1)
 	t.Cleanup(func() { check(t, pool.Close()) })
 	opts = append(opts, logged(&s.log), outbox.WithLeaseTTL(shortLease), outbox.WithPoll(time.Second))
@@ -48,10 +49,14 @@ func newSlowRelays(t *testing.T, relays int, opts ...outbox.Option) *slowRelays 
 
 // lentConn is one connection that the pool takes for a new one at each use. Otherwise a caller may
 // wait for the connection's mutex while the next caller sleeps with it, and virtual time stops.
-type lentConn struct{ *failingConn }
+type lentConn struct {
+	dialecttest.Conn
+
+	driver driver.Driver
+}
 
 func (c lentConn) Connect(context.Context) (driver.Conn, error) { return c, nil }
-func (c lentConn) Driver() driver.Driver                        { return c.d.driver }
+func (c lentConn) Driver() driver.Driver                        { return c.driver }
 func (lentConn) IsValid() bool                                  { return false }
 func (lentConn) Close() error                                   { return nil }
 

@@ -2,7 +2,6 @@ package saga_test
 
 import (
 	"context"
-	"database/sql"
 	"database/sql/driver"
 	"sync/atomic"
 	"testing"
@@ -21,9 +20,7 @@ import (
 type trips struct {
 	*memory.Transport
 
-	driver driver.Driver
-	dsn    string
-	n      atomic.Int64
+	n atomic.Int64
 }
 
 func (c *trips) Lag(ctx context.Context, topic, group string) (int64, error) {
@@ -37,52 +34,14 @@ func (c *trips) count(ctx context.Context) {
 	}
 }
 
-func (c *trips) Driver() driver.Driver { return c.driver }
-
-func (c *trips) Connect(context.Context) (driver.Conn, error) {
-	conn, err := c.driver.Open(c.dsn)
-	return countedConn{conn, c}, err
-}
-
-// countedConn has no Exec or Query, so each statement is prepared.
-type countedConn struct {
-	driver.Conn
-
-	trips *trips
-}
-
-func (c countedConn) Prepare(query string) (driver.Stmt, error) {
-	stmt, err := c.Conn.Prepare(query)
-	return countedStmt{stmt, c.trips}, err
-}
-
-func (c countedConn) BeginTx(ctx context.Context, opts driver.TxOptions) (driver.Tx, error) {
-	c.trips.count(ctx)
-	return c.Conn.(driver.ConnBeginTx).BeginTx(ctx, opts)
-}
-
-type countedStmt struct {
-	driver.Stmt
-
-	trips *trips
-}
-
-func (s countedStmt) ExecContext(ctx context.Context, args []driver.NamedValue) (driver.Result, error) {
-	s.trips.count(ctx)
-	return s.Stmt.(driver.StmtExecContext).ExecContext(ctx, args)
-}
-
-func (s countedStmt) QueryContext(ctx context.Context, args []driver.NamedValue) (driver.Rows, error) {
-	s.trips.count(ctx)
-	return s.Stmt.(driver.StmtQueryContext).QueryContext(ctx, args)
-}
-
 func TestStepNeedsTwoStatementsMoreThanAnEmptyHandler(t *testing.T) {
 	t.Parallel()
-	d := dialecttest.SQLite(t)
-	c := &trips{Transport: memory.New(), driver: d.Open(t).Driver(), dsn: d.DSN}
-	db := sql.OpenDB(c) // its Close also closes the transport
-	defer db.Close()
+	c := &trips{Transport: memory.New()}
+	defer c.Close()
+	db := dialecttest.SQLite(t).Hooked(t, dialecttest.Hooks{Before: func(ctx context.Context, _ string, _ []driver.NamedValue) error {
+		c.count(ctx)
+		return nil
+	}})
 	box, err := outbox.New(db, c)
 	must(t, err)
 	in, err := inbox.New(db)

@@ -189,7 +189,7 @@ func TestWritersPassAMigrationThatWaitsForAReader(t *testing.T) {
 			readers = append(readers, o.reader(t, table))
 		}
 		var ended atomic.Bool
-		db := sql.OpenDB(stopper{o.db.Driver(), o.DSN, func(statement string) error {
+		db := o.Hooked(t, dialecttest.Hooks{After: func(statement string, _ []driver.NamedValue) error {
 			ended.CompareAndSwap(false, strings.HasPrefix(statement, "KILL"))
 			return nil
 		}})
@@ -211,35 +211,6 @@ func TestWritersPassAMigrationThatWaitsForAReader(t *testing.T) {
 	})
 }
 
-// stopper is a connector that calls after when a statement without a result has succeeded.
-type stopper struct {
-	driver driver.Driver
-	dsn    string
-	after  func(statement string) error
-}
-
-func (s stopper) Driver() driver.Driver { return s.driver }
-
-func (s stopper) Connect(context.Context) (driver.Conn, error) {
-	conn, err := s.driver.Open(s.dsn)
-	return stoppedConn{conn, s.after}, err
-}
-
-type stoppedConn struct {
-	driver.Conn
-	after func(statement string) error
-}
-
-func (c stoppedConn) ExecContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Result, error) {
-	result, err := c.Conn.(driver.ExecerContext).ExecContext(ctx, query, args)
-	if err == nil {
-		if err = c.after(fmt.Sprint(query, args)); err != nil {
-			_ = c.Close()
-		}
-	}
-	return result, err
-}
-
 // After each statement the migrator first stands still while others write. Then it loses its
 // connection, and a new migrator begins.
 func TestAMigrationMayFreezeOrDieAfterEachStatement(t *testing.T) {
@@ -250,7 +221,8 @@ func TestAMigrationMayFreezeOrDieAfterEachStatement(t *testing.T) {
 		errDied, seen, concurrent := errors.New("died"), make(map[string]bool), 0
 		for err := errDied; errors.Is(err, errDied); {
 			var change string // MySQL's steps repeat the statements that follow a SET
-			db := sql.OpenDB(stopper{o.db.Driver(), o.DSN, func(statement string) error {
+			db := o.Hooked(t, dialecttest.Hooks{After: func(text string, args []driver.NamedValue) error {
+				statement := fmt.Sprint(text, args)
 				if strings.HasPrefix(statement, "SET @") {
 					change = statement
 				} else if strings.Contains(statement, "seambus_step") {

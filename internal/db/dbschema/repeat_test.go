@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dbschema"
@@ -74,52 +73,19 @@ func TestTheChecksAtAStartAreRepeatedAfterASerializationFailure(t *testing.T) {
 	d, err := dialect.For(owner)
 	check(t, err)
 	execAll(t, owner, "DELETE FROM seambus_outbox_leases") // so Check also writes
-	db := sql.OpenDB(unsureConnector{server.DSN})
-	t.Cleanup(func() { _ = db.Close() })
+
+	// The first try of each statement that names one of our tables fails.
+	failed := false
+	db := server.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, text string, _ []driver.NamedValue) error {
+		failed = !failed && strings.Contains(text, dialect.DefaultPrefix)
+		if failed {
+			return &pgconn.PgError{Code: "40001"}
+		}
+		return nil
+	}})
 	db.SetMaxOpenConns(1)
 	for _, set := range allSets {
 		check(t, dbschema.Of(d).Check(t.Context(), db, set, dialect.DefaultPrefix))
 	}
 	check(t, dbschema.Of(d).Seeded(t.Context(), owner, dialect.SetOutbox, dialect.DefaultPrefix))
-}
-
-// unsureConnector opens connections on which the first try of each statement that names one of our
-// tables has a serialization failure.
-type unsureConnector struct{ dsn string }
-
-func (unsureConnector) Driver() driver.Driver { return stdlib.GetDefaultDriver() }
-
-func (c unsureConnector) Connect(context.Context) (driver.Conn, error) {
-	conn, err := c.Driver().Open(c.dsn)
-	if err != nil {
-		return nil, err
-	}
-	return &unsureConn{Conn: conn.(*stdlib.Conn)}, nil
-}
-
-type unsureConn struct {
-	*stdlib.Conn
-
-	failed bool // the last statement
-}
-
-func (c *unsureConn) try(text string) error {
-	if c.failed = !c.failed && strings.Contains(text, dialect.DefaultPrefix); c.failed {
-		return &pgconn.PgError{Code: "40001"}
-	}
-	return nil
-}
-
-func (c *unsureConn) QueryContext(ctx context.Context, text string, args []driver.NamedValue) (driver.Rows, error) {
-	if err := c.try(text); err != nil {
-		return nil, err
-	}
-	return c.Conn.QueryContext(ctx, text, args)
-}
-
-func (c *unsureConn) ExecContext(ctx context.Context, text string, args []driver.NamedValue) (driver.Result, error) {
-	if err := c.try(text); err != nil {
-		return nil, err
-	}
-	return c.Conn.ExecContext(ctx, text, args)
 }
