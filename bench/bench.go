@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/seambus/seambus/bench/internal/experiments"
 	"github.com/seambus/seambus/bench/internal/frame"
 	"github.com/seambus/seambus/bench/internal/report"
 	"github.com/seambus/seambus/bench/internal/stand"
@@ -17,45 +18,76 @@ import (
 // errFailed means that at least one experiment failed. The report says which one and why.
 var errFailed = errors.New("not everything was measured")
 
-// bench runs each chosen experiment in its own process. It writes the report even if experiments
-// fail. The figures so far are saved after each experiment.
+// bench runs each chosen experiment in its own process. It writes the report after each one, so a
+// failure or an interrupt loses only the running experiment.
 func (o *options) bench(ctx context.Context) error {
 	began := time.Now()
 	log := logger(o.verbose)
 	if err := os.Setenv(stand.RunVariable, strconv.Itoa(os.Getpid())); err != nil {
 		return err
 	}
+	r, err := o.report(began)
+	if err != nil {
+		return err
+	}
 	missing, stop := o.services(ctx, log)
 	defer stop()
 	o.sweep(ctx, missing, log)
-	r := &report.Report{Machine: report.Look(ctx), Size: o.size, Began: began, Experiments: o.chosen}
-	start := time.Now()
+	machine := report.Look(ctx, frame.Of(o.size, 0, 2*time.Second, 2*time.Second))
+	if o.update {
+		r.Machine.Add(machine)
+	} else {
+		r.Machine = machine
+	}
 	for i, e := range o.chosen {
-		if ctx.Err() != nil {
-			r.Results = append(r.Results, frame.Result{Name: e.Name, Error: "interrupted"})
-			continue
-		}
 		frame.Settle(ctx, frame.Of(o.size, 0, time.Second, 3*time.Second, 20*time.Second))
 		fmt.Fprintf(os.Stderr, "%s %2d of %d, %s: %s\n", time.Now().Format(time.TimeOnly), i+1, len(o.chosen), e.Name, e.Question)
-		result := o.child(ctx, e, o.allowance(i, time.Since(start)), missing)
-		r.Results, r.Took = append(r.Results, result), time.Since(began)
-		if err := r.Save(o.unfinished()); err != nil {
-			log.Warn("figures could not be saved", "error", err)
+		result := o.child(ctx, e, missing)
+		if ctx.Err() != nil {
+			return fmt.Errorf("interrupted in %s; %s/latest.md has the finished experiments, and --update measures the missing ones", e.Name, o.out)
+		}
+		if o.update {
+			result.Again = &frame.Origin{Commit: machine.Commit, Began: began, Busy: machine.Busy}
+		} else {
+			r.Took = time.Since(began)
+		}
+		r.Put(result)
+		if err = o.write(r); err != nil {
+			log.Warn("report could not be written", "error", err)
 		}
 		if result.Failed() {
 			o.sweep(ctx, missing, log) // clean up first, so that leftovers do not slow down the next experiment
 		}
 	}
-	r.Took = time.Since(began)
-	out := o.out
-	if ctx.Err() != nil {
-		out = o.unfinished()
+	fmt.Fprintf(os.Stderr, "%s/latest.md: %d experiments in %v\n", o.out, len(o.chosen), time.Since(began).Round(time.Second))
+	return errors.Join(err, failures(r))
+}
+
+// report returns the report that gets the results. With --update it is the stored one, and without
+// --only the experiments that it lacks are chosen.
+func (o *options) report(began time.Time) (*report.Report, error) {
+	if !o.update {
+		return &report.Report{Size: o.size, Began: began, Experiments: o.chosen}, nil
 	}
-	if err := r.Write(out); err != nil {
+	r, err := report.Read(o.out, experiments.All())
+	if err != nil {
+		return nil, fmt.Errorf("--update needs an earlier report: %w", err)
+	}
+	if r.Size != o.size {
+		return nil, fmt.Errorf("--update: the report in %s has the size %s, and this run %s: use the same size", o.out, r.Size, o.size)
+	}
+	if !o.named {
+		o.chosen = r.Lacks()
+	}
+	return r, nil
+}
+
+// write writes the report. The figures of the published one also go into the pages.
+func (o *options) write(r *report.Report) error {
+	if err := r.Write(o.out); err != nil || o.out != published {
 		return err
 	}
-	fmt.Fprintf(os.Stderr, "wrote %s/latest.md after %v\n", out, time.Since(began).Round(time.Second))
-	return failures(r)
+	return r.WritePages("..")
 }
 
 // sweep removes schemas and topics that killed experiments have left on the servers.

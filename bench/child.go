@@ -29,8 +29,6 @@ type childPlan struct {
 	Name    string            `json:"name"`
 	Size    frame.Size        `json:"size"`
 	Rounds  int               `json:"rounds"`
-	Least   int               `json:"least"`
-	Budget  time.Duration     `json:"budget"`
 	Missing map[string]string `json:"missing"`
 	Verbose bool              `json:"verbose"`
 	Profile string            `json:"profile"`
@@ -39,16 +37,16 @@ type childPlan struct {
 
 // child runs an experiment in a child process. After the timeout it kills this process and all
 // processes that it started.
-func (o *options) child(ctx context.Context, e frame.Experiment, a allowance, missing map[string]string) frame.Result {
+func (o *options) child(ctx context.Context, e frame.Experiment, missing map[string]string) frame.Result {
 	began := time.Now()
-	result, err := o.runChild(ctx, e, a, missing)
+	result, err := o.runChild(ctx, e, missing)
 	if err != nil {
 		result.Name, result.Error, result.Took = e.Name, err.Error(), time.Since(began)
 	}
 	return result
 }
 
-func (o *options) runChild(ctx context.Context, e frame.Experiment, a allowance, missing map[string]string) (result frame.Result, err error) {
+func (o *options) runChild(ctx context.Context, e frame.Experiment, missing map[string]string) (result frame.Result, err error) {
 	dir, err := os.MkdirTemp("", "seambus-bench-")
 	if err != nil {
 		return result, err
@@ -61,7 +59,7 @@ func (o *options) runChild(ctx context.Context, e frame.Experiment, a allowance,
 			return result, err
 		}
 	}
-	text, err := json.Marshal(childPlan{e.Name, o.size, a.most, a.least, a.budget, missing, o.verbose, profile, file})
+	text, err := json.Marshal(childPlan{e.Name, o.size, o.roundsOf(e), missing, o.verbose, profile, file})
 	if err != nil {
 		return result, err
 	}
@@ -69,7 +67,7 @@ func (o *options) runChild(ctx context.Context, e frame.Experiment, a allowance,
 	if err != nil {
 		return result, err
 	}
-	timed, cancel := context.WithTimeout(ctx, a.timeout)
+	timed, cancel := context.WithTimeout(ctx, o.timeoutOf(e))
 	defer cancel()
 	cmd := exec.CommandContext(timed, self) //nolint:gosec // this very program
 	cmd.Env = append(os.Environ(), childVariable+"="+string(text), "TMPDIR="+dir)
@@ -88,10 +86,10 @@ func (o *options) runChild(ctx context.Context, e frame.Experiment, a allowance,
 	defer func() { _ = alive.Close() }()
 	err = cmd.Run()
 	if timed.Err() != nil && ctx.Err() == nil {
-		return partial(file), fmt.Errorf("stopped after the timeout of %v", a.timeout)
+		return partial(file), fmt.Errorf("stopped after the timeout of %v", o.timeoutOf(e))
 	}
 	if ctx.Err() != nil {
-		return partial(file), errors.New("interrupted")
+		return partial(file), ctx.Err()
 	}
 	if err != nil {
 		return partial(file), fmt.Errorf("%w: %s", err, strings.TrimSpace(stderr.String()))
@@ -160,7 +158,7 @@ func beChild(text string) error {
 	}
 	var failed error
 	e.Run(ctx, frame.Plan{
-		Size: o.Size, Rounds: o.Rounds, Budget: o.Budget, Least: o.Least, Missing: o.Missing, Log: logger(o.Verbose),
+		Size: o.Size, Rounds: o.Rounds, Missing: o.Missing, Log: logger(o.Verbose),
 		Save: func(r frame.Result) { failed = write(o.Result, r) },
 	})
 	return failed

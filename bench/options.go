@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -13,7 +14,8 @@ import (
 	"github.com/seambus/seambus/bench/internal/frame"
 )
 
-// Directories for reports. By default only a run of all experiments replaces the published report.
+// Directories for reports. By default only a run of all experiments, or --update, changes the
+// published report.
 const (
 	published   = "results"
 	partialRuns = ".partial"
@@ -28,8 +30,10 @@ type options struct {
 	profile string // directory
 	list    bool
 	render  bool
+	update  bool
 	verbose bool
 	chosen  []frame.Experiment
+	named   bool // chosen comes from --only
 }
 
 func parse(args []string) (*options, error) {
@@ -39,14 +43,15 @@ func parse(args []string) (*options, error) {
 	fs := pflag.NewFlagSet("bench", pflag.ContinueOnError)
 	fs.BoolVar(&quick, "quick", false, "run the experiments with less work, in about five minutes")
 	fs.BoolVar(&tiny, "tiny", false, "run each experiment once with very little work, to check that it works")
-	fs.BoolVar(&long, "long", false, "run more experiments, cases and rounds, with more events; takes hours")
+	fs.BoolVar(&long, "long", false, "run twice the rounds, with more events; takes hours")
 	fs.StringSliceVar(&only, "only", nil, "run only these experiments: NAME,NAME")
-	fs.IntVar(&o.rounds, "rounds", 0, "number of rounds (default: as many as fit into the time of the experiment)")
+	fs.IntVar(&o.rounds, "rounds", 0, "number of rounds (default: see --list)")
 	fs.DurationVar(&o.timeout, "timeout", 0, "time after which an experiment is stopped (default: twice its planned time and 2m; 3h with --long or --rounds)")
-	fs.StringVar(&o.out, "out", "", "directory for the report, plots and raw figures (default "+published+" for a complete run, otherwise "+partialRuns+")")
-	fs.BoolVar(&o.render, "render", false, "write the report again from its latest.json, without measuring")
+	fs.StringVar(&o.out, "out", "", "directory for the report, its chart and raw figures (default "+published+" for a complete run and --update, otherwise "+partialRuns+")")
+	fs.BoolVar(&o.update, "update", false, "keep the report, and measure again the experiments of --only (default: those that failed or are missing)")
+	fs.BoolVar(&o.render, "render", false, "write the report, its chart and the figures in the pages again from latest.json, without measuring")
 	fs.StringVar(&o.profile, "profile", "", "write a CPU profile of each experiment into this directory, with labels case and side")
-	fs.BoolVar(&o.list, "list", false, "list the experiments and exit")
+	fs.BoolVar(&o.list, "list", false, "list the experiments with their rounds and durations, and exit")
 	fs.BoolVarP(&o.verbose, "verbose", "v", false, "log every measurement")
 	if err := fs.Parse(args); err != nil {
 		return nil, err
@@ -63,12 +68,16 @@ func parse(args []string) (*options, error) {
 	}
 	o.sized(quick, tiny, long)
 	errs = append(errs, o.choose(only))
-	if o.out == "" {
+	if o.out != "" {
+		o.out = filepath.Clean(o.out)
+	} else {
 		o.out = partialRuns
-		if len(only) == 0 && !quick && !tiny {
+		if (len(only) == 0 || o.update) && !quick && !tiny {
 			o.out = published
 		}
 	}
+	o.named = len(only) > 0
+	errs = append(errs, o.checkPublished())
 	return o, errors.Join(errs...)
 }
 
@@ -83,18 +92,26 @@ func (o *options) sized(quick, tiny, long bool) {
 	}
 }
 
-// unfinished returns the directory for the figures of a run that has not ended, or was interrupted.
-func (o *options) unfinished() string {
-	if o.out == published {
-		return partialRuns
+// checkPublished keeps figures from too little work out of the README.
+func (o *options) checkPublished() error {
+	if o.out != published || o.render || o.list {
+		return nil
 	}
-	return o.out
+	if o.size == frame.Tiny || o.size == frame.Quick {
+		return fmt.Errorf("--%s cannot write to %s, which the README shows: choose another directory with --out", o.size, published)
+	}
+	for _, e := range o.chosen {
+		if o.roundsOf(e) < e.Rounds {
+			return fmt.Errorf("--rounds is %d, but %s needs %d for the published report: choose another directory with --out", o.rounds, e.Name, e.Rounds)
+		}
+	}
+	return nil
 }
 
 func (o *options) choose(only []string) error {
 	all := experiments.All()
 	if len(only) == 0 {
-		o.chosen = slices.DeleteFunc(all, func(e frame.Experiment) bool { return e.Extra && !o.list && frame.Of(o.size, false, true, true, false) })
+		o.chosen = all
 		return nil
 	}
 	names := make([]string, len(all))

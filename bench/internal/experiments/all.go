@@ -9,44 +9,29 @@ import (
 	"github.com/seambus/seambus/bench/internal/stand"
 )
 
-// All returns every experiment, in the order of the run and of the report. The seconds are for a
-// full run on two cores. Without "steady" they must add up to at most 19 minutes.
+// All returns every experiment, in the order of the run and of the report. The seconds are what a full
+// run needs on two cores. Each figure of the README needs at least nine rounds.
 func All() []frame.Experiment {
-	plan := func(e frame.Experiment, seconds, least, most int) frame.Experiment {
-		e.Time, e.Least, e.Most = time.Duration(seconds)*time.Second, least, most
+	plan := func(e frame.Experiment, rounds, seconds int) frame.Experiment {
+		e.Rounds, e.Time = rounds, time.Duration(seconds)*time.Second
 		return e
 	}
-	extra := func(e frame.Experiment) frame.Experiment {
-		e.Extra = true
-		return plan(e, 300, 3, 3)
-	}
 	return []frame.Experiment{
-		plan(wholePath(), 150, 5, 9),
-		plan(wholePathWays(), 55, 3, 5),
-		plan(wholePathSlow(), 18, 3, 5),
-		plan(wholePathElsewhere(), 80, 3, 5),
-		plan(wholePathLatency(), 30, 3, 5),
-		plan(wholePathQuiet(), 25, 3, 5),
-		plan(wholePathKafka(), 55, 3, 5),
-		plan(roundTrips(), 30, 1, 1),
-		plan(topicsCost(), 30, 3, 5),
-		plan(topicsLatency(), 25, 3, 5),
-		plan(topicsIdle(), 35, 1, 1),
-		plan(drain(), 50, 3, 5),
-		plan(sqlLog(), 45, 3, 5),
-		plan(kafkaConsume(), 35, 3, 5),
-		plan(sqsEndToEnd(), 25, 3, 5),
-		plan(natsConsume(), 42, 3, 5),
-		plan(chain(), 15, 5, 15),
-		plan(inboxCost(), 30, 5, 15),
-		plan(batches(), 20, 5, 9),
-		plan(encryption(), 48, 3, 9),
-		plan(swapPause(), 30, 1, 3),
-		plan(sagaStep(), 80, 5, 9),
-		plan(verifyAll(), 45, 1, 3),
-		plan(consolePages(), 100, 3, 3),
-		extra(latency()), extra(failingKey()), extra(growth()), extra(kafkaLag()),
-		plan(steady(), 1210, 1, 1),
+		plan(wholePath(), 9, 315),
+		plan(wholePathFar(), 9, 110),
+		plan(wholePathKafka(), 9, 205),
+		plan(wholePathMariaDB(), 5, 50),
+		plan(roundTrips(), 1, 5),
+		plan(chain(), 9, 40),
+		plan(wholePathWays(), 3, 85),
+		plan(wholePathLatency(), 3, 35),
+		plan(wholePathQuiet(), 3, 25),
+		plan(topicsCost(), 3, 45),
+		plan(topicsLatency(), 3, 35),
+		plan(topicsIdle(), 1, 35),
+		plan(sqsEndToEnd(), 3, 15),
+		plan(sagaStep(), 5, 145),
+		plan(consolePages(), 1, 145),
 	}
 }
 

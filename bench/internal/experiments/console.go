@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/bench/internal/stand"
 	"github.com/seambus/seambus/console"
 	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport/memory"
 )
 
 func consolePages() frame.Experiment {
@@ -24,7 +25,7 @@ func consolePages() frame.Experiment {
 		How: "SQL inserts a million each of published events, handled events, dead letters of 40 causes, and entries of both audits. " +
 			"Each key has ten events, spread over the whole tables. Then pages of the console are read, each for another event, key or " +
 			"cause. The time includes the rendering. A page whose search has no index ends it after 30 ms, and says what it has not read.",
-		Metric: frame.P99, LowerIsBetter: true,
+		Metric: frame.P99,
 		Cases: func(size frame.Size) (cases []frame.Case) {
 			all := []string{frame.Postgres, frame.MariaDB, stand.SQLite}
 			for _, service := range frame.Of(size, all, all, bothServers, all) {
@@ -61,7 +62,7 @@ const causes = 40
 func consoleCase(service string, rows, requests int) frame.Case {
 	var handler http.Handler
 	c := frame.Case{
-		Needs: needs(service), Name: service, X: float64(rows),
+		Needs: needs(service), Name: service,
 		Prepare: func(ctx context.Context) (undo func(), err error) {
 			d, err := stand.NewDatabase(ctx, service)
 			if err != nil {
@@ -92,7 +93,7 @@ func consoleCase(service string, rows, requests int) frame.Case {
 
 // consoleOn fills the tables and returns a console.
 func consoleOn(ctx context.Context, d *stand.Database, rows int) (http.Handler, error) {
-	_, db, err := stand.Outbox(d, new(stand.Broker))
+	_, db, err := stand.Outbox(d, memory.New())
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package experiments
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/saga"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -43,9 +45,13 @@ type openOrder struct {
 
 // openOrders has the same orders in a table of its own and in that of sagas.
 type openOrders struct {
-	shelf
+	d   *stand.Database
+	db  *sql.DB
+	in  *inbox.Inbox
+	box *outbox.Outbox
 
 	orders, events int
+	next           int // the number of the last event
 }
 
 func sagaCase(name, service string, orders, events int) frame.Case {
@@ -68,6 +74,23 @@ func sagaCase(name, service string, orders, events int) frame.Case {
 			{Name: "by hand", Run: o.side(o.byHand, `SELECT sum(answers) FROM orders`)},
 		},
 	}
+}
+
+func (o *openOrders) open(ctx context.Context, service string) (undo func(), err error) {
+	if o.d, err = stand.NewDatabase(ctx, service); err != nil {
+		return nil, err
+	}
+	if service == frame.MariaDB {
+		o.d.DSN += "&tx_isolation=%27READ-COMMITTED%27"
+	}
+	if o.db, err = o.d.OpenSized(16); err != nil {
+		return o.d.Close, err
+	}
+	if o.in, err = stand.Inbox(o.db); err != nil {
+		return o.d.Close, err
+	}
+	o.box, err = outbox.New(o.db, memory.New(), outbox.WithMigrate())
+	return o.d.Close, err
 }
 
 // firstOrder gives all ids the same length.

@@ -23,8 +23,11 @@ const (
 	shopKeys    = 1024
 )
 
-// walBytes is the metric for PostgreSQL's write-ahead log.
-const walBytes = "WAL B/event"
+// Metrics of the whole path: PostgreSQL's write-ahead log, and all round trips to the database.
+const (
+	walBytes  = "WAL B/event"
+	tripsEach = "round trips/event"
+)
 
 // placed is the event of the whole path. Its JSON has 500 bytes, and it gets a generated id.
 type placed struct {
@@ -85,6 +88,19 @@ func execIn(ctx context.Context, tx *sql.Tx) txExec {
 // open creates the tables and starts the path. It then sends the first orders through it, so that
 // connections are open and leases are taken before the clock starts.
 func (s *shop) open(ctx context.Context, start startPath, first int) (err error) {
+	if err := s.createTables(ctx); err != nil {
+		return err
+	}
+	if s.path, err = start(ctx, s); err != nil {
+		return err
+	}
+	if err := s.sell(ctx, func(i int) bool { return i < first }); err != nil {
+		return errors.Join(err, s.path.stop())
+	}
+	return nil
+}
+
+func (s *shop) createTables(ctx context.Context) (err error) {
 	if s.db, err = s.d.OpenSized(connections); err != nil {
 		return err
 	}
@@ -93,12 +109,6 @@ func (s *shop) open(ctx context.Context, start startPath, first int) (err error)
 		if _, err := s.db.ExecContext(ctx, `CREATE TABLE `+table+` (n int PRIMARY KEY)`); err != nil {
 			return err
 		}
-	}
-	if s.path, err = start(ctx, s); err != nil {
-		return err
-	}
-	if err := s.sell(ctx, func(i int) bool { return i < first }); err != nil {
-		return errors.Join(err, s.path.stop())
 	}
 	return nil
 }
@@ -205,17 +215,17 @@ func (l load) first() int { return producers * min(l.events/100+1, 16) }
 // side measures the highest rate: producers never wait for the handler.
 func (l load) side(name string, start startPath) frame.Side {
 	return frame.Side{Name: name, Run: onDatabase(l.service, func(ctx context.Context, d *stand.Database) (frame.Sample, error) {
-		if l.delay > 0 {
-			d.Link = &stand.Link{Delay: l.delay}
-		}
+		d.Link = &stand.Link{Delay: l.delay}
 		s := &shop{d: d, work: l.work}
 		if err := s.open(ctx, start, l.first()); err != nil {
 			return nil, err
 		}
 		before, walErr := s.walPosition(ctx)
+		tripsBefore := d.Link.Trips()
 		meter := frame.Start()
 		err := s.sell(ctx, func(i int) bool { return i < l.events })
 		sample := meter.StopWithServers(l.events).Only(frame.Rate, frame.MachineCPU, frame.CPU, frame.Allocs, frame.RSS)
+		sample[tripsEach] = float64(d.Link.Trips()-tripsBefore) / float64(l.events)
 		if err := errors.Join(err, walErr, s.close(ctx)); err != nil {
 			return nil, err
 		}

@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/seambus/seambus/bench/internal/stand"
 	"github.com/seambus/seambus/bus"
@@ -20,20 +19,15 @@ var ordersTopic = event.NewTopic(stand.KafkaTopic, placed{})
 
 // viaSeambus is the path through outbox, transport and inbox. Its zero value has the defaults.
 type viaSeambus struct {
-	each      bool          // HandleBatch with Each instead of Handle
-	retention time.Duration // of outbox, log and inbox
-	topics    int           // among which the keys are divided; default 1
-	apart     bool          // the producer shares only the database with the consumer
-	sqlOpen   bool          // the pool comes from sql.Open, and not from a configuration file
+	each    bool // HandleBatch with Each instead of Handle
+	topics  int  // among which the keys are divided; default 1
+	apart   bool // the producer shares only the database with the consumer
+	sqlOpen bool // the pool comes from sql.Open, and not from a configuration file
 }
 
 // onSQL uses the transport sql, in the shop's database.
 func (v viaSeambus) onSQL(ctx context.Context, s *shop) (path, error) {
-	opts := []sqllog.Option{sqllog.WithMigrate()}
-	if v.retention > 0 {
-		opts = append(opts, sqllog.WithRetention(v.retention))
-	}
-	connect := func(db *sql.DB) (transport.Transport, error) { return sqllog.New(ctx, db, opts...) }
+	connect := func(db *sql.DB) (transport.Transport, error) { return sqllog.New(ctx, db, sqllog.WithMigrate()) }
 	consumer, err := v.on(ctx, s, connect, true)
 	if err != nil || !v.apart {
 		return consumer, err
@@ -57,7 +51,7 @@ func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (tran
 	if err != nil {
 		return path{}, err
 	}
-	b, box, err := v.newBus(db, broker, !consumes || !v.apart)
+	b, box, err := newBus(db, broker, !consumes || !v.apart)
 	if err != nil {
 		return path{}, errors.Join(err, broker.Close())
 	}
@@ -88,14 +82,9 @@ func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (tran
 	}, nil
 }
 
-func (v viaSeambus) newBus(db *sql.DB, broker transport.Transport, relays bool) (*bus.Bus, *outbox.Outbox, error) {
-	forOutbox, forInbox := []outbox.Option{outbox.WithMigrate()}, []inbox.Option{inbox.WithMigrate()}
-	if v.retention > 0 {
-		forOutbox = append(forOutbox, outbox.WithRetention(v.retention))
-		forInbox = append(forInbox, inbox.WithRetention(v.retention), inbox.WithSweepInterval(v.retention))
-	}
-	box, boxErr := outbox.New(db, broker, forOutbox...)
-	in, err := inbox.New(db, forInbox...)
+func newBus(db *sql.DB, broker transport.Transport, relays bool) (*bus.Bus, *outbox.Outbox, error) {
+	box, boxErr := outbox.New(db, broker, outbox.WithMigrate())
+	in, err := inbox.New(db, inbox.WithMigrate())
 	if err := errors.Join(boxErr, err); err != nil {
 		return nil, nil, err
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // viaRiver inserts the job in the order's transaction. Its default settings were the best of five with
-// [completeInTx]. They differ from [stand.BestRiver], which is for a table that is already full.
+// [completeInTx].
 type viaRiver struct {
 	once       riverOnce
 	fetch      time.Duration // the cooldown; default 100 ms

@@ -39,7 +39,7 @@ func sqsEndToEnd() frame.Experiment {
 			"because the emulator does not support the id with which SQS repeats a response. Such a round has the " +
 			"lowest rate.",
 		Needs:  []string{frame.SQS},
-		Metric: frame.Rate, Log: true,
+		Metric: frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {
 			return []frame.Case{{Name: "50 groups, 2 ms handler", Sides: []frame.Side{
 				{Name: "seambus", Run: sqsRun(frame.Of(size, 100, 1000, 5000), sqsSeambus)},

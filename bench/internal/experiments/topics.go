@@ -28,7 +28,7 @@ func topicsCost() frame.Experiment {
 		How: "The workload of \"wholepath\" with `Handle` and 4,000 events. Each key belongs to one topic, and each topic has one subscription. " +
 			"The processor time is that of the whole machine, so it includes the database server.",
 		Needs:  []string{frame.Postgres},
-		Metric: frame.MachineCPU, LowerIsBetter: true,
+		Metric: frame.MachineCPU,
 		Cases: func(size frame.Size) []frame.Case {
 			l := load{service: frame.Postgres, events: frame.Of(size, 50, 2000, 4000, 12_000)}
 			many := viaSeambus{topics: frame.Of(size, 3, manyTopics, manyTopics)}
@@ -44,7 +44,7 @@ func topicsLatency() frame.Experiment {
 		How: "The measurement of \"wholepath-quiet\". The producer has its own pool, outbox and transport, so the consumer learns of its events " +
 			"only through the database, as it does from another process.",
 		Needs:  []string{frame.Postgres},
-		Metric: frame.P50, LowerIsBetter: true,
+		Metric: frame.P50,
 		Cases: func(size frame.Size) []frame.Case {
 			many := viaSeambus{apart: true, topics: frame.Of(size, 3, manyTopics, manyTopics)}
 			return []frame.Case{{Name: "postgres", Sides: []frame.Side{
@@ -63,7 +63,7 @@ func topicsIdle() frame.Experiment {
 			"These are not in this time: add 10 a second. Goroutines and " +
 			"resident memory are those of the whole process at the end. Its code includes the clients of all brokers and all peers.",
 		Needs:  []string{frame.Postgres},
-		Metric: idleTrips, LowerIsBetter: true,
+		Metric: idleTrips,
 		Cases: func(size frame.Size) []frame.Case {
 			v := viaSeambus{topics: frame.Of(size, 3, manyTopics, manyTopics)}
 			length := frame.Of(size, 250*time.Millisecond, 10*time.Second, 20*time.Second)
@@ -81,8 +81,10 @@ func idleService(ctx context.Context, d *stand.Database, v viaSeambus, length ti
 	if err := s.open(ctx, v.onSQL, 0); err != nil {
 		return nil, err
 	}
-	time.Sleep(length * 3 / 10) // tripsPerSecond waits for the rest of the pause
-	rate := tripsPerSecond(d.Link, length)
+	time.Sleep(length / 2)
+	before, began := d.Link.Trips(), time.Now()
+	time.Sleep(length)
+	rate := float64(d.Link.Trips()-before) / time.Since(began).Seconds()
 	debug.FreeOSMemory()
 	sample := frame.Sample{idleTrips: rate, goroutines: float64(runtime.NumGoroutine()), residence: frame.Resident(), private: frame.Private()}
 	if err := s.sell(ctx, func(i int) bool { return i < v.topics }); err != nil {

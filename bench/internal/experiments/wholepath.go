@@ -24,7 +24,7 @@ func wholePath() frame.Experiment {
 		Metric: frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {
 			l := load{service: frame.Postgres, events: frame.Of(size, 100, 2000, 12_000)}
-			return []frame.Case{{Name: "postgres", Sides: l.sides()}}
+			return []frame.Case{{Name: "postgres", Sides: append(l.sides(), l.side("limit: no events", direct))}}
 		},
 	}
 }
@@ -51,33 +51,30 @@ func wholePathWays() frame.Experiment {
 	}
 }
 
-func wholePathSlow() frame.Experiment {
+func wholePathFar() frame.Experiment {
 	return frame.Experiment{
-		Name:     "wholepath-slow",
-		Question: "Is `Each` at least as fast as `Handle` if the handler takes 10 ms?",
-		How:      "The workload of \"wholepath\", with 3,000 events and a handler that sleeps for 10 ms in its transaction.",
-		Needs:    []string{frame.Postgres},
-		Metric:   frame.Rate,
+		Name:     "wholepath-far",
+		Question: "How fast is the whole path with a network between program and database?",
+		How: "The workload of \"wholepath\", with 3,000 events. The program waits 1 ms before each round trip to PostgreSQL. The number of " +
+			"connections stays 30.",
+		Needs:  []string{frame.Postgres},
+		Metric: frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {
-			l := load{service: frame.Postgres, events: frame.Of(size, 50, 1000, 3000, 12_000), work: 10 * time.Millisecond}
-			return []frame.Case{{Name: "10 ms handler", Sides: []frame.Side{l.side("Each", viaSeambus{each: true}.onSQL), l.side("Handle", viaSeambus{}.onSQL)}}}
+			l := load{service: frame.Postgres, events: frame.Of(size, 50, 1000, 3000, 12_000), delay: time.Millisecond}
+			return []frame.Case{{Name: "postgres, 1 ms away", Sides: l.sides()}}
 		},
 	}
 }
 
-func wholePathElsewhere() frame.Experiment {
+func wholePathMariaDB() frame.Experiment {
 	return frame.Experiment{
-		Name:     "wholepath-db",
-		Question: "How fast is the whole path on MariaDB, and with a network between program and database?",
-		How: "The workload of \"wholepath\", with 3,000 events. River does not run on MariaDB. In the second case the program waits 1 ms before " +
-			"each round trip to PostgreSQL. The number of connections stays 30.",
-		Metric: frame.Rate,
+		Name:     "wholepath-mariadb",
+		Question: "How fast is the whole path on MariaDB?",
+		How:      "The workload of \"wholepath\", with 3,000 events. River does not run on MariaDB.",
+		Needs:    []string{frame.MariaDB},
+		Metric:   frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {
-			events := frame.Of(size, 50, 1000, 3000, 12_000)
-			return []frame.Case{
-				{Name: "mariadb", Needs: needs(frame.MariaDB), Sides: load{service: frame.MariaDB, events: events}.sides()},
-				{Name: "postgres, 1 ms away", Needs: needs(frame.Postgres), Sides: load{service: frame.Postgres, events: events, delay: time.Millisecond}.sides()},
-			}
+			return []frame.Case{{Name: "mariadb", Sides: load{service: frame.MariaDB, events: frame.Of(size, 50, 1000, 3000, 12_000)}.sides()}}
 		},
 	}
 }
@@ -87,5 +84,5 @@ func (l load) sides() []frame.Side {
 	if l.service == frame.Postgres { // between the sides that are compared with it, so that it runs close to both
 		sides = append(sides, l.side("river", viaRiver{once: idWithBegin}.start))
 	}
-	return append(sides, l.side("seambus, Each", viaSeambus{each: true}.onSQL), l.side("limit: no events", direct))
+	return append(sides, l.side("seambus, Each", viaSeambus{each: true}.onSQL))
 }

@@ -68,7 +68,7 @@ func seambusOnKafka(ctx context.Context, s *shop, c *stand.Cluster) (path, error
 }
 
 func watermillOnKafka(ctx context.Context, s *shop, c *stand.Cluster) (path, error) {
-	forwarder := stand.Best(frame.Postgres)
+	forwarder := stand.BestForwarder()
 	_, err := s.db.ExecContext(ctx, `CREATE TABLE handled (id text PRIMARY KEY)`)
 	if err := errors.Join(err, forwarder.Tables(s.d)); err != nil {
 		return path{}, err
@@ -113,7 +113,7 @@ func (x pgxExecutor) ExecContext(ctx context.Context, text string, args ...any) 
 func (s *shop) recordForForwarder(ctx context.Context, pool *pgxpool.Pool, topic string, e placed) error {
 	return afterInsert(ctx, pool, s.insertOrder, e.N, func(tx pgx.Tx) error {
 		payload, jsonErr := json.Marshal(e) //nolint:musttag // the other sides use these names too
-		pub, err := stand.Best(frame.Postgres).Publisher(frame.Postgres, pgxExecutor{tx: tx})
+		pub, err := stand.BestForwarder().Publisher(pgxExecutor{tx: tx})
 		if err := errors.Join(jsonErr, err); err != nil {
 			return err
 		}

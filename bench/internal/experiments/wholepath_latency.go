@@ -18,7 +18,7 @@ func wholePathLatency() frame.Experiment {
 			"3 seconds. Measured is the time from when an order is due until the handler has inserted its invoice. So it includes the producer's " +
 			"transaction and the time by which the producer is late, but not the handler's commit.",
 		Needs:  []string{frame.Postgres},
-		Metric: frame.P99, LowerIsBetter: true,
+		Metric: frame.P99,
 		Cases: func(size frame.Size) []frame.Case {
 			l := load{service: frame.Postgres, events: frame.Of(size, 50, 1000, 4000, 12_000)}
 			length := frame.Of(size, 200*time.Millisecond, time.Second, 3*time.Second, 30*time.Second)
@@ -47,7 +47,7 @@ func wholePathQuiet() frame.Experiment {
 		How: "The measurement of \"wholepath-latency\", at 100 orders a second for 2 seconds. River has the settings of \"wholepath\", and then " +
 			"its shortest fetch cooldown, 1 ms.",
 		Needs:  []string{frame.Postgres},
-		Metric: frame.P50, LowerIsBetter: true,
+		Metric: frame.P50,
 		Cases: func(size frame.Size) []frame.Case {
 			return []frame.Case{{Name: "postgres", Sides: []frame.Side{
 				quietSide(size, "seambus", viaSeambus{}.onSQL),

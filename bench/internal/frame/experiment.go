@@ -40,7 +40,6 @@ const (
 	MariaDB  = "mariadb"
 	Kafka    = "kafka"
 	SQS      = "sqs"
-	NATS     = "nats"
 )
 
 // Experiment answers one question.
@@ -52,23 +51,11 @@ type Experiment struct {
 	How string
 	// Needs lists services.
 	Needs []string
-	// Metric is the metric for the plot and the ratios. LowerIsBetter says whether low values are
-	// good.
-	Metric        string
-	LowerIsBetter bool
-	// Axis is the label for the X values of the cases. If it is set, the plot has lines, otherwise
-	// bars.
-	Axis string
-	// Log selects a logarithmic scale for the plot.
-	Log bool
-	// Time is the planned duration in a full run. A case has Least rounds, and up to Most if there is
-	// time. A long run has twice Most.
-	Time        time.Duration
-	Least, Most int
-	// Once gives the experiment one round in every run. Its duration does not depend on the machine.
-	Once bool
-	// Extra leaves the experiment out of quick and full runs, unless it is selected by name.
-	Extra bool
+	// Metric is the metric for the ratios.
+	Metric string
+	// Rounds is the number of rounds in a full run, and Time its expected duration.
+	Rounds int
+	Time   time.Duration
 	// Cases returns the cases. It must be fast; expensive preparation belongs in Case.Prepare.
 	Cases func(size Size) []Case
 }
@@ -76,8 +63,6 @@ type Experiment struct {
 // Case is one setting in which the sides are compared.
 type Case struct {
 	Name string
-	// X is the position of the case on the axis.
-	X float64
 	// Needs lists services that this case needs besides the experiment's.
 	Needs []string
 	// Prepare creates data that all sides use. undo removes it. Prepare may be nil.
@@ -100,7 +85,6 @@ type Sample map[string]float64
 // Names of metrics that several experiments use.
 const (
 	Rate   = "events/s"
-	Marked = "marked events/s" // until the last row was marked, not only published
 	P50    = "p50 ms"
 	P90    = "p90 ms"
 	P99    = "p99 ms"
@@ -115,7 +99,7 @@ const (
 )
 
 // metricOrder is the order of metrics in tables.
-var metricOrder = []string{Rate, Marked, P50, P90, P99, Max, Calls, MachineCPU, CPU, Allocs, Bytes, RSS}
+var metricOrder = []string{Rate, P50, P90, P99, Max, Calls, MachineCPU, CPU, Allocs, Bytes, RSS}
 
 // Metrics returns the names of all metrics in the samples, in the order for tables.
 func Metrics(samples []Sample) []string {

@@ -11,12 +11,20 @@ type Result struct {
 	Cases []CaseResult  `json:"cases"`
 	Error string        `json:"error,omitempty"`
 	Took  time.Duration `json:"took"`
+	// Again is set if the experiment was measured after the run that has made the report.
+	Again *Origin `json:"again,omitempty"`
+}
+
+// Origin says when an experiment was measured, and with which code.
+type Origin struct {
+	Commit string    `json:"commit"`
+	Began  time.Time `json:"began"`
+	Busy   float64   `json:"busy"` // processor usage by other programs just before the start
 }
 
 // CaseResult holds the samples of one case.
 type CaseResult struct {
 	Name  string       `json:"name"`
-	X     float64      `json:"x,omitempty"`
 	Error string       `json:"error,omitempty"`
 	Sides []SideResult `json:"sides"`
 }
@@ -30,15 +38,6 @@ type SideResult struct {
 // Failed reports whether the experiment or one of its cases failed.
 func (r *Result) Failed() bool {
 	return r.Error != "" || slices.ContainsFunc(r.Cases, func(c CaseResult) bool { return c.Error != "" })
-}
-
-// Case returns the case with this name.
-func (r *Result) Case(name string) (*CaseResult, bool) {
-	i := slices.IndexFunc(r.Cases, func(c CaseResult) bool { return c.Name == name })
-	if i < 0 {
-		return nil, false
-	}
-	return &r.Cases[i], true
 }
 
 // Side returns the side with this name.
@@ -82,16 +81,23 @@ func (s *SideResult) Of(metric string) Spread {
 	return SpreadOf(values)
 }
 
-// Ratio returns the spread of the ratio of s to other. It is calculated for each round separately,
-// so slow changes of the machine do not affect it.
+// Ratio compares s with other. All ratios in the report, the pages and the chart come from here.
+//
+// Its Median is the median of s divided by the median of other, so a reader can check it against the
+// two values. Min and Max are the smallest and the largest ratio within one round. The ratio of the
+// medians is always between them.
 func (s *SideResult) Ratio(other *SideResult, metric string) Spread {
-	var values []float64
+	var ours, theirs, ratios []float64
 	for i := range min(len(s.Samples), len(other.Samples)) {
 		a, okA := s.Samples[i][metric]
 		b, okB := other.Samples[i][metric]
 		if okA && okB && b != 0 {
-			values = append(values, a/b)
+			ours, theirs, ratios = append(ours, a), append(theirs, b), append(ratios, a/b)
 		}
 	}
-	return SpreadOf(values)
+	spread := SpreadOf(ratios)
+	if spread.N > 0 {
+		spread.Median = SpreadOf(ours).Median / SpreadOf(theirs).Median
+	}
+	return spread
 }

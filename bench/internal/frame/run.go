@@ -15,10 +15,6 @@ import (
 type Plan struct {
 	Size   Size
 	Rounds int
-	// Budget is the time after which no more rounds begin. Zero means no limit. Least is the number
-	// of rounds that begin in any case.
-	Budget time.Duration
-	Least  int
 	// Missing holds the services that are unavailable, with the reason.
 	Missing map[string]string
 	Log     *slog.Logger
@@ -30,15 +26,9 @@ type Plan struct {
 // runs once, and the order is reversed after each round. Errors are part of the result.
 func (e Experiment) Run(ctx context.Context, p Plan) Result {
 	began := time.Now()
-	cases := e.Cases(p.Size)
 	r := Result{Name: e.Name}
-	for i, c := range cases {
-		// The remaining time is divided among the remaining cases.
-		left := time.Duration(0)
-		if p.Budget > 0 {
-			left = max((p.Budget-time.Since(began))/time.Duration(len(cases)-i), time.Nanosecond)
-		}
-		r.Cases = append(r.Cases, p.one(ctx, e, c, left))
+	for _, c := range e.Cases(p.Size) {
+		r.Cases = append(r.Cases, p.one(ctx, e, c))
 		r.Took = time.Since(began)
 		if p.Save != nil {
 			p.Save(r)
@@ -47,8 +37,8 @@ func (e Experiment) Run(ctx context.Context, p Plan) Result {
 	return r
 }
 
-func (p Plan) one(ctx context.Context, e Experiment, c Case, budget time.Duration) (r CaseResult) {
-	r = CaseResult{Name: c.Name, X: c.X}
+func (p Plan) one(ctx context.Context, e Experiment, c Case) (r CaseResult) {
+	r = CaseResult{Name: c.Name}
 	for _, s := range c.Sides {
 		r.Sides = append(r.Sides, SideResult{Name: s.Name, Samples: []Sample{}})
 	}
@@ -59,7 +49,7 @@ func (p Plan) one(ctx context.Context, e Experiment, c Case, budget time.Duratio
 		}
 	}
 	if err == nil {
-		err = p.rounds(ctx, e.Name, c, &r, budget)
+		err = p.rounds(ctx, e.Name, c, &r)
 	}
 	if err != nil {
 		r.Error = err.Error()
@@ -68,8 +58,7 @@ func (p Plan) one(ctx context.Context, e Experiment, c Case, budget time.Duratio
 	return r
 }
 
-func (p Plan) rounds(ctx context.Context, name string, c Case, r *CaseResult, budget time.Duration) error {
-	began := time.Now()
+func (p Plan) rounds(ctx context.Context, name string, c Case, r *CaseResult) error {
 	if c.Prepare != nil {
 		undo, err := withRecover(func() (func(), error) { return c.Prepare(ctx) })
 		if err != nil {
@@ -77,11 +66,7 @@ func (p Plan) rounds(ctx context.Context, name string, c Case, r *CaseResult, bu
 		}
 		defer undo()
 	}
-	first := time.Now()
 	for round := range p.Rounds {
-		if round >= max(p.Least, 1) && budget > 0 && time.Since(began)+time.Since(first)/time.Duration(round) > budget {
-			return nil
-		}
 		for i := range c.Sides {
 			if round%2 == 1 {
 				i = len(c.Sides) - 1 - i // A B, B A, A B: so no side always benefits from warm caches

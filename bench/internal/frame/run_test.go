@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/seambus/seambus/bench/internal/frame"
 )
@@ -43,8 +42,8 @@ func TestSidesRunAlternately(t *testing.T) {
 	if s := b.Of(frame.Rate); s != (frame.Spread{Median: 3, Min: 2, Max: 6, N: 3}) {
 		t.Errorf("the spread of B is %+v", s)
 	}
-	if s := b.Ratio(&r.Cases[0].Sides[0], frame.Rate); s != (frame.Spread{Median: 1.2, Min: 0.75, Max: 2, N: 3}) {
-		t.Errorf("the ratio is not taken round by round: %+v", s)
+	if s := b.Ratio(&r.Cases[0].Sides[0], frame.Rate); s != (frame.Spread{Median: 0.75, Min: 0.75, Max: 2, N: 3}) {
+		t.Errorf("want the ratio of the medians 3 and 4, with the range of the rounds: %+v", s)
 	}
 }
 
@@ -74,16 +73,5 @@ func TestOtherCasesRunAfterAFailure(t *testing.T) {
 	}
 	if !r.Failed() || saved != 5 || len(r.Cases[4].Sides[0].Samples) != 2 {
 		t.Errorf("failed %v, %d cases saved, the last with %+v", r.Failed(), saved, r.Cases[4])
-	}
-}
-
-func TestWithoutTimeEachSideRunsOnce(t *testing.T) {
-	t.Parallel()
-	var ran []string
-	p := plan(5)
-	p.Budget = time.Nanosecond
-	experiment(&ran, "one", "two").Run(t.Context(), p)
-	if want := []string{"A", "B", "A", "B"}; !slices.Equal(ran, want) {
-		t.Errorf("ran %v, want %v", ran, want)
 	}
 }

@@ -1,9 +1,11 @@
-// Package report writes the results: tables, plots, raw figures, and a comparison with the targets.
+// Package report writes the results: tables, raw figures, a comparison with the targets, and the
+// chart and figures of the README and the manual.
 package report
 
 import (
 	"bufio"
 	"context"
+	"maps"
 	"os"
 	"os/exec"
 	"runtime"
@@ -32,13 +34,13 @@ type Machine struct {
 // peers are the modules whose versions the report shows.
 var peers = []string{
 	"github.com/ThreeDotsLabs/watermill", "github.com/ThreeDotsLabs/watermill-sql/v3", "github.com/ThreeDotsLabs/watermill-kafka/v3",
-	"github.com/ThreeDotsLabs/watermill-aws", "github.com/ThreeDotsLabs/watermill-nats/v2",
+	"github.com/ThreeDotsLabs/watermill-aws",
 	"github.com/riverqueue/river", "github.com/twmb/franz-go", "github.com/IBM/sarama",
-	"github.com/jackc/pgx/v5", "github.com/go-sql-driver/mysql", "modernc.org/sqlite", "github.com/aws/aws-sdk-go-v2/service/sqs",
+	"github.com/jackc/pgx/v5", "github.com/go-sql-driver/mysql", "github.com/aws/aws-sdk-go-v2/service/sqs",
 }
 
-// Look describes this machine. Unknown values are empty.
-func Look(ctx context.Context) Machine {
+// Look describes this machine. It watches the processors for the given time. Unknown values are empty.
+func Look(ctx context.Context, watch time.Duration) Machine {
 	m := Machine{
 		Cores: runtime.NumCPU(), Go: runtime.Version(), System: runtime.GOOS + "/" + runtime.GOARCH,
 		CPU: field("/proc/cpuinfo", "model name"), Commit: commit(ctx), Modules: make(map[string]string), Servers: stand.Versions(ctx),
@@ -46,7 +48,7 @@ func Look(ctx context.Context) Machine {
 	if kib, err := strconv.Atoi(strings.TrimSuffix(field("/proc/meminfo", "MemTotal"), " kB")); err == nil {
 		m.MemoryGB = (kib + 1<<19) >> 20
 	}
-	m.Busy = frame.Busy(2 * time.Second)
+	m.Busy = frame.Busy(watch)
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, dep := range info.Deps {
 			for _, name := range peers {
@@ -57,6 +59,13 @@ func Look(ctx context.Context) Machine {
 		}
 	}
 	return m
+}
+
+// Add adds the versions of servers and modules that only a later run has used.
+func (m *Machine) Add(later Machine) {
+	maps.Copy(later.Servers, m.Servers)
+	maps.Copy(later.Modules, m.Modules)
+	m.Servers, m.Modules = later.Servers, later.Modules
 }
 
 // field returns the value of the line "name: value" in a file.
@@ -80,7 +89,8 @@ func commit(ctx context.Context) string {
 	if err != nil {
 		return "unknown"
 	}
-	changed, err := exec.CommandContext(ctx, "git", "status", "--porcelain", "--untracked-files=no").Output()
+	// An earlier run has changed the report and the pages.
+	changed, err := exec.CommandContext(ctx, "git", "status", "--porcelain", "--untracked-files=no", "--", ":/", ":(top,exclude)*.md", ":(top,exclude)bench/results").Output()
 	suffix := ""
 	if err != nil || len(changed) > 0 {
 		suffix = ", with changes"

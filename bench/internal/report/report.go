@@ -21,8 +21,6 @@ type Report struct {
 	Began       time.Time          `json:"began"`
 	Took        time.Duration      `json:"took"`
 	Results     []frame.Result     `json:"results"`
-	Headline    []Verdict          `json:"headline"`
-	Targets     []Verdict          `json:"targets"`
 	Experiments []frame.Experiment `json:"-"`
 }
 
@@ -45,9 +43,35 @@ func Read(dir string, all []frame.Experiment) (*Report, error) {
 	return r, nil
 }
 
-// Save writes latest.json to dir.
-func (r *Report) Save(dir string) error {
-	r.Headline, r.Targets = r.judge(headline()), r.judge(partTargets())
+// Put adds a result. It replaces an earlier result of the same experiment.
+func (r *Report) Put(result frame.Result) {
+	if old := r.result(result.Name); old != nil {
+		*old = result
+		return
+	}
+	r.Results = append(r.Results, result)
+}
+
+// result returns the result of an experiment, or nil.
+func (r *Report) result(name string) *frame.Result {
+	if i := slices.IndexFunc(r.Results, func(result frame.Result) bool { return result.Name == name }); i >= 0 {
+		return &r.Results[i]
+	}
+	return nil
+}
+
+// Lacks returns the experiments that have failed or were not run.
+func (r *Report) Lacks() (lacking []frame.Experiment) {
+	for _, e := range r.Experiments {
+		if result := r.result(e.Name); result == nil || result.Failed() {
+			lacking = append(lacking, e)
+		}
+	}
+	return lacking
+}
+
+// Write writes latest.json, latest.md and the chart to dir.
+func (r *Report) Write(dir string) error {
 	raw, err := json.MarshalIndent(r, "", " ")
 	if err != nil {
 		return err
@@ -55,57 +79,41 @@ func (r *Report) Save(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // the report is readable for all users
 		return err
 	}
-	return write(dir, "latest.json", append(raw, '\n'))
+	return errors.Join(write(dir, "latest.json", append(raw, '\n')), write(dir, "latest.md", r.markdown()), write(dir, chartFile, r.chart()))
 }
 
-// Write writes latest.json, latest.md and a plot for each experiment to dir. It removes the plots
-// of earlier runs.
-func (r *Report) Write(dir string) error {
-	if err := r.Save(dir); err != nil {
-		return err
-	}
-	old, err := filepath.Glob(filepath.Join(dir, "*.svg"))
-	if err != nil {
-		return err
-	}
-	for _, file := range old {
-		err = errors.Join(err, os.Remove(file))
-	}
+func (r *Report) markdown() []byte {
 	var md bytes.Buffer
 	r.head(&md)
-	verdictTable(&md, "What a service gets", r.Headline)
+	verdictTable(&md, "What a service gets", r.judge(headline()))
+	verdictTable(&md, "Earlier goals", r.judge(earlierGoals()))
 	r.machine(&md)
-	verdictTable(&md, "Targets of single parts", r.Targets)
-	for i := range r.Results {
-		e := r.experiment(r.Results[i].Name)
-		r.section(&md, e, &r.Results[i])
-		drawn, plotErr := plotResult(filepath.Join(dir, e.Name+".svg"), e, &r.Results[i])
-		if drawn {
-			fmt.Fprintf(&md, "\n![%s, %s](%s.svg)\n", e.Name, e.Metric, e.Name)
+	verdictTable(&md, "Targets of single parts", r.judge(partTargets()))
+	for _, e := range r.Experiments {
+		if result := r.result(e.Name); result != nil {
+			section(&md, e, result)
 		}
-		err = errors.Join(err, plotErr)
 	}
-	return errors.Join(err, write(dir, "latest.md", md.Bytes()))
+	return md.Bytes()
 }
 
 func write(dir, name string, text []byte) error {
 	return os.WriteFile(filepath.Join(dir, name), text, 0o644) //nolint:gosec // the report is readable for all users
 }
 
-func (r *Report) experiment(name string) frame.Experiment {
-	i := slices.IndexFunc(r.Experiments, func(e frame.Experiment) bool { return e.Name == name })
-	return r.Experiments[i]
-}
-
 func (r *Report) head(md *bytes.Buffer) {
 	fmt.Fprintf(md, "# Results of the benchmarks\n\nOne run of `bench/run` at commit %s, on %d cores: %s, size %s, %v. The [README](../README.md) explains how it measures.\n",
-		r.Machine.Commit, r.Machine.Cores, r.Began.UTC().Format("2006-01-02 15:04 UTC"), r.Size, r.Took.Round(time.Second))
+		r.Machine.Commit, r.Machine.Cores, minute(r.Began), r.Size, r.Took.Round(time.Second))
 	md.WriteString("The whole path is: record, relay, broker, inbox, effect. A value is the median of the rounds, with the smallest and the largest in brackets. " +
-		"The targets were set before measuring.\n")
+		"A ratio divides two medians, and its brackets have the smallest and the largest ratio within one round. If they include 1, the run shows no " +
+		"clear difference. The targets were set before measuring.\n")
 	for _, doubt := range r.doubts() {
 		fmt.Fprintf(md, "\n**%s**\n", doubt)
 	}
+	fmt.Fprintf(md, "\n![Events a second on the whole path](%s)\n", chartFile)
 }
+
+func minute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 
 func (r *Report) machine(md *bytes.Buffer) {
 	m := r.Machine
@@ -119,8 +127,8 @@ func (r *Report) machine(md *bytes.Buffer) {
 			fmt.Fprintf(md, "| %s | %s |\n", name, v)
 		}
 	}
-	md.WriteString("\nRatios are calculated for each round. In the table of an experiment, a ratio is the value of the first side divided by the " +
-		"value of this side. Compare ratios, because absolute figures change with the load of the machine. Treat a ratio below 1.3 as no difference.\n")
+	md.WriteString("\nIn the table of an experiment, a ratio is the value of the first side divided by the value of this side. Compare ratios, " +
+		"because absolute figures change with the load of the machine.\n")
 }
 
 // doubts returns reasons why the figures should not be used.
@@ -128,17 +136,25 @@ func (r *Report) doubts() (doubts []string) {
 	if r.Size == frame.Tiny || r.Size == frame.Quick {
 		doubts = append(doubts, "This was not a full run. Its figures only show that everything works.")
 	}
-	if r.Machine.Busy > 0.2 {
-		doubts = append(doubts, "Other programs used the machine, which affects rates and latencies. Allocations, calls and ratios are more reliable.")
-	}
-	var failed []string
+	busy := r.Machine.Busy
+	var again, failed []string
 	for i := range r.Results {
-		if r.Results[i].Failed() {
-			failed = append(failed, r.Results[i].Name)
+		if origin := r.Results[i].Again; origin != nil {
+			busy = max(busy, origin.Busy)
+			again = append(again, r.Results[i].Name)
 		}
 	}
+	if busy > 0.2 {
+		doubts = append(doubts, "Other programs used the machine, which affects rates and latencies. Allocations, calls and ratios are more reliable.")
+	}
+	if again != nil {
+		doubts = append(doubts, "Measured in a later run: "+strings.Join(again, ", ")+".")
+	}
+	for _, e := range r.Lacks() {
+		failed = append(failed, e.Name)
+	}
 	if failed != nil {
-		doubts = append(doubts, "Not everything was measured; see "+strings.Join(failed, ", ")+".")
+		doubts = append(doubts, "Failed or not run: "+strings.Join(failed, ", ")+".")
 	}
 	return doubts
 }
@@ -152,8 +168,11 @@ func sortedKeys(m map[string]string) []string {
 	return keys
 }
 
-func (r *Report) section(md *bytes.Buffer, e frame.Experiment, result *frame.Result) {
+func section(md *bytes.Buffer, e frame.Experiment, result *frame.Result) {
 	fmt.Fprintf(md, "\n## %s\n\n%s\n\n%s\n", e.Name, e.Question, e.How)
+	if result.Again != nil {
+		fmt.Fprintf(md, "\nMeasured at commit %s: %s.\n", result.Again.Commit, minute(result.Again.Began))
+	}
 	if result.Error != "" {
 		fmt.Fprintf(md, "\n**Failed:** %s\n", cell(result.Error))
 	}

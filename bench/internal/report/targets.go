@@ -3,142 +3,89 @@ package report
 import (
 	"bytes"
 	"fmt"
-	"strings"
 
 	"github.com/seambus/seambus/bench/internal/frame"
 )
 
-// Target is a value that was set before measuring. It is never lowered. Without Least and Most, the
+// target is a value that was set before measuring. It is never lowered. Without least and most, the
 // report only shows the figure.
-type Target struct {
-	Text       string `json:"text"`
-	Experiment string `json:"experiment"`
-	// Case is the beginning of the case's name. If several cases match, the last one is used. Side
-	// is the full name of the side.
-	Case   string `json:"case"`
-	Side   string `json:"side"`
-	Metric string `json:"metric"`
-	// By is a side. If it is set, the target is the ratio of Side to By, calculated for each round.
-	// By is in the same case, or in the first case whose name begins with ByCase.
-	By     string  `json:"by,omitempty"`
-	ByCase string  `json:"by_case,omitempty"` //nolint:tagliatelle // the report uses snake case
-	Least  float64 `json:"least,omitempty"`
-	Most   float64 `json:"most,omitempty"`
-	// Long means that a full run leaves the case out.
-	Long bool `json:"-"`
-	// Cause explains a miss, if the cause is known.
-	Cause string `json:"cause,omitempty"`
+type target struct {
+	text        string
+	figure      figure
+	least, most float64
+	// cause explains a miss, if the cause is known.
+	cause string
 }
 
-// Verdict is a target with the measured value.
-type Verdict struct {
-	Target
+// verdict is a target with the measured value.
+type verdict struct {
+	target
 
-	Measured frame.Spread `json:"measured"`
-	// Parts are the medians of Side and By, if Measured is a ratio.
-	Parts []float64 `json:"parts,omitempty"`
-	Hit   bool      `json:"hit"`
-	// Why is the reason if nothing was measured.
-	Why string `json:"why,omitempty"`
+	value frame.Spread
+	parts []float64 // the two medians, if the value is a ratio
 }
 
 // judge compares the results with the targets of their experiments.
-func (r *Report) judge(targets []Target) (verdicts []Verdict) {
+func (r *Report) judge(targets []target) (verdicts []verdict) {
 	if r.Size == frame.Tiny { // a tiny run has no useful figures
 		return nil
 	}
 	for _, t := range targets {
-		for i := range r.Results {
-			if r.Results[i].Name == t.Experiment && (!t.Long || r.Size != frame.Full) {
-				verdicts = append(verdicts, t.judge(&r.Results[i]))
-			}
+		f := t.figure
+		if r.result(f.experiment) == nil {
+			continue
 		}
+		v := verdict{target: t, value: r.value(f)}
+		if f.by != "" {
+			v.parts = []float64{r.value(f.of(f.side)).Median, r.value(f.of(f.by)).Median}
+		}
+		verdicts = append(verdicts, v)
 	}
 	return verdicts
 }
 
-func (t Target) judge(r *frame.Result) Verdict {
-	v := Verdict{Target: t}
-	s := t.find(r, t.Case, t.Side, true)
-	if s == nil {
-		v.Why = fmt.Sprintf("%q of %q was not measured", t.Side, t.Case)
-		return v
-	}
-	v.Measured = s.Of(t.Metric)
-	if t.By != "" {
-		caseName, last := t.Case, true
-		if t.ByCase != "" {
-			caseName, last = t.ByCase, false
-		}
-		by := t.find(r, caseName, t.By, last)
-		if by == nil {
-			v.Why = fmt.Sprintf("%q was not measured", t.By)
-			return v
-		}
-		v.Measured, v.Parts = s.Ratio(by, t.Metric), []float64{v.Measured.Median, by.Of(t.Metric).Median}
-	}
-	if v.Measured.N == 0 {
-		v.Why = "not measured"
-		return v
-	}
-	v.Hit = (t.Least == 0 || v.Measured.Median >= t.Least) && (t.Most == 0 || v.Measured.Median <= t.Most)
-	return v
-}
-
-func (t Target) find(r *frame.Result, prefix, side string, last bool) (found *frame.SideResult) {
-	for i := range r.Cases {
-		if !strings.HasPrefix(r.Cases[i].Name, prefix) || r.Cases[i].Error != "" {
-			continue
-		}
-		if s, ok := r.Cases[i].Side(side); ok {
-			if found = s; !last {
-				return found
-			}
-		}
-	}
-	return found
-}
-
 // verdictTable writes a table of targets, if there are any.
-func verdictTable(md *bytes.Buffer, title string, verdicts []Verdict) {
+func verdictTable(md *bytes.Buffer, title string, verdicts []verdict) {
 	if len(verdicts) == 0 {
 		return
 	}
 	fmt.Fprintf(md, "\n## %s\n\n| | measured | target | |\n| --- | --- | --- | --- |\n", title)
 	for _, v := range verdicts {
-		fmt.Fprintf(md, "| %s ([%s](#%[2]s)) | %s | %s | %s |\n", v.Text, v.Experiment, v.measured(), v.wanted(), v.verdict())
+		fmt.Fprintf(md, "| %s ([%s](#%[2]s)) | %s | %s | %s |\n", v.text, v.figure.experiment, v.measured(), v.wanted(), v.outcome())
 	}
 }
 
-func (v Verdict) measured() string {
-	if v.Why != "" || v.Parts == nil {
-		return spread(v.Measured)
+func (v verdict) measured() string {
+	if v.value.N == 0 || v.parts == nil {
+		return spread(v.value)
 	}
-	return fmt.Sprintf("%s: %s and %s %s", spread(v.Measured), number(v.Parts[0]), number(v.Parts[1]), v.Metric)
+	return fmt.Sprintf("%s: %s and %s %s", spread(v.value), number(v.parts[0]), number(v.parts[1]), v.figure.metric)
 }
 
-func (v Verdict) wanted() string {
+func (v verdict) wanted() string {
 	switch {
-	case v.Least != 0:
-		return "at least " + number(v.Least)
-	case v.Most != 0:
-		return "at most " + number(v.Most)
+	case v.least != 0:
+		return "at least " + number(v.least)
+	case v.most != 0:
+		return "at most " + number(v.most)
 	default:
 		return "none"
 	}
 }
 
-func (v Verdict) verdict() string {
+func (v verdict) outcome() string {
 	switch {
-	case v.Why != "":
-		return "not measured: " + cell(v.Why)
-	case v.Least == 0 && v.Most == 0:
+	case v.value.N == 0:
+		return notMeasured
+	case v.least == 0 && v.most == 0:
 		return ""
-	case v.Hit:
+	case v.value.Median >= v.least && (v.most == 0 || v.value.Median <= v.most):
 		return "hit"
-	case v.Cause != "":
-		return "**missed**: " + v.Cause
+	case v.cause != "":
+		return "**missed**: " + v.cause
 	default:
 		return "**missed**, cause not found yet"
 	}
 }
+
+const notMeasured = "not measured"

@@ -3,7 +3,6 @@ package report
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -19,18 +18,17 @@ func result(ours, theirs float64) frame.Result {
 
 func TestVerdicts(t *testing.T) {
 	t.Parallel()
-	target := Target{Experiment: "x", Side: "seambus", By: "peer", Metric: frame.Rate, Least: 2, Cause: "the cause"}
 	for _, c := range []struct {
 		ours, theirs float64
 		side, want   string
 	}{
 		{20, 10, "seambus", "hit"}, // and no cause
 		{19, 10, "seambus", "**missed**: the cause"},
-		{19, 10, "unknown", `not measured: "unknown" of "" was not measured`},
+		{19, 10, "unknown", "not measured"},
 	} {
-		target.Side = c.side
-		r := result(c.ours, c.theirs)
-		if got := target.judge(&r).verdict(); got != c.want {
+		r := Report{Results: []frame.Result{result(c.ours, c.theirs)}}
+		twice := target{figure: rate("x", c.side).over("peer"), least: 2, cause: "the cause"}
+		if got := r.judge([]target{twice})[0].outcome(); got != c.want {
 			t.Errorf("%v by %v: %q, want %q", c.ours, c.theirs, got, c.want)
 		}
 	}
@@ -47,7 +45,7 @@ func TestReportIsWrittenAgainFromItsFigures(t *testing.T) {
 	t.Parallel()
 	dir, measured := t.TempDir(), result(12, 10)
 	measured.Name, measured.Cases[0].Sides[1].Name = "wholepath", "river"
-	if err := (&Report{Size: frame.Full, Results: []frame.Result{measured}}).Save(dir); err != nil {
+	if err := (&Report{Size: frame.Full, Results: []frame.Result{measured}}).Write(dir); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Read(dir, nil); err == nil || !strings.Contains(err.Error(), `unknown experiment "wholepath"`) {
@@ -63,24 +61,21 @@ func TestReportIsWrittenAgainFromItsFigures(t *testing.T) {
 	}
 }
 
-// Each target must name an existing experiment, case and side, because it would otherwise never be
-// checked.
-func TestTargetsNameExistingSides(t *testing.T) {
+func TestLaterResultReplacesOnlyItsExperiment(t *testing.T) {
 	t.Parallel()
-	for _, target := range append(headline(), partTargets()...) {
-		size := frame.Full
-		if target.Long {
-			size = frame.Long
-		}
-		has := func(prefix, side string) bool {
-			return slices.ContainsFunc(experiments.All(), func(e frame.Experiment) bool {
-				return e.Name == target.Experiment && slices.ContainsFunc(e.Cases(size), func(c frame.Case) bool {
-					return strings.HasPrefix(c.Name, prefix) && slices.ContainsFunc(c.Sides, func(s frame.Side) bool { return s.Name == side })
-				})
-			})
-		}
-		if !has(target.Case, target.Side) || target.By != "" && !has(target.Case, target.By) {
-			t.Errorf("%s: %q has no case %q with sides %q and %q", target.Text, target.Experiment, target.Case, target.Side, target.By)
+	r := Report{
+		Experiments: []frame.Experiment{{Name: "x"}, {Name: "y"}, {Name: "z"}},
+		Results:     []frame.Result{{Name: "x", Error: "failed"}, {Name: "y"}},
+	}
+	if lacks := r.Lacks(); len(lacks) != 2 || lacks[0].Name != "x" || lacks[1].Name != "z" {
+		t.Errorf("the report lacks %+v, want x and z", lacks)
+	}
+	again := result(20, 10)
+	again.Again = &frame.Origin{Commit: "abc"}
+	r.Put(again)
+	for _, want := range []string{"Measured in a later run: x.", "Measured at commit abc", "Failed or not run: z.", "## y"} {
+		if text := string(r.markdown()); !strings.Contains(text, want) {
+			t.Errorf("the report lacks %q:\n%s", want, text)
 		}
 	}
 }
@@ -99,12 +94,12 @@ func TestReportSaysWhatFailed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"Not everything was measured; see y.", "**Failed:** given up / after 2m0s", "| peer | 1 | 10.0 | 2.00 |", "![x, events/s](x.svg)"} {
+	for _, want := range []string{"Failed or not run: y.", "**Failed:** given up / after 2m0s", "| peer | 1 | 10.0 | 2.00 |"} {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("the report lacks %q:\n%s", want, text)
 		}
 	}
-	for _, file := range []string{"x.svg", "latest.json"} {
+	for _, file := range []string{chartFile, "latest.json"} {
 		if info, err := os.Stat(filepath.Join(dir, file)); err != nil || info.Size() == 0 {
 			t.Errorf("%s: %v", file, err)
 		}

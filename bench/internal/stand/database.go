@@ -44,7 +44,7 @@ type Database struct {
 	Driver  string
 	DSN     string
 	Schema  string
-	// Link, if set, carries the connections to PostgreSQL that are opened later.
+	// Link, if set, carries the connections to a server that are opened later.
 	Link *Link
 	open []io.Closer
 	dir  string
@@ -124,8 +124,20 @@ func (d *Database) Open() (*sql.DB, error) {
 }
 
 func (d *Database) pool() (*sql.DB, error) {
-	if d.Link == nil {
+	if d.Link == nil || d.Service == SQLite {
 		return sql.Open(d.Driver, d.DSN)
+	}
+	if d.Service == frame.MariaDB {
+		cfg, err := mysql.ParseDSN(d.DSN)
+		if err != nil {
+			return nil, err
+		}
+		cfg.DialFunc = d.Link.dial
+		connector, err := mysql.NewConnector(cfg)
+		if err != nil {
+			return nil, err
+		}
+		return sql.OpenDB(connector), nil
 	}
 	cfg, err := pgx.ParseConfig(d.DSN)
 	if err != nil {

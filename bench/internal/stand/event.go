@@ -1,6 +1,7 @@
 package stand
 
 import (
+	"context"
 	"strconv"
 	"strings"
 
@@ -15,6 +16,8 @@ const (
 	Keys         = 1000
 	PayloadBytes = 500
 )
+
+var background = context.Background()
 
 // Note is the event of the experiments.
 type Note struct {
@@ -41,15 +44,6 @@ func NewNote(i, keys int) Note {
 	const frame = len(`{"key":"","name":"","pad":""}`)
 	n.Pad = strings.Repeat("x", PayloadBytes-frame-len(n.Key)-len(n.Name))
 	return n
-}
-
-// Events returns n events, beginning with number from.
-func Events(from, n, keys int) []event.Event {
-	events := make([]event.Event, n)
-	for i := range events {
-		events[i] = NewNote(from+i, keys)
-	}
-	return events
 }
 
 // Messages returns events as the messages that a bus sends.

@@ -10,44 +10,26 @@ import (
 	wsql "github.com/ThreeDotsLabs/watermill-sql/v3/pkg/sql"
 	"github.com/ThreeDotsLabs/watermill/components/forwarder"
 	"github.com/ThreeDotsLabs/watermill/message"
-
-	"github.com/seambus/seambus/bench/internal/frame"
 )
 
-// The forwarder's topic and the table that watermill-sql creates for it.
-const (
-	forwarderTopic = "events"
-	ForwarderTable = "watermill_events"
-)
+const forwarderTopic = "events"
 
-// Forwarder is Watermill's forwarder on watermill-sql. Zero fields mean its defaults.
+// Forwarder is Watermill's forwarder on watermill-sql and PostgreSQL. Zero fields mean its defaults.
 type Forwarder struct {
 	Batch int
 	Poll  time.Duration
 }
 
-// Best returns the best settings for a database. A sweep over many settings found them.
-func Best(service string) Forwarder {
-	if service == frame.Postgres {
-		return Forwarder{Batch: 1000, Poll: 10 * time.Millisecond}
-	}
-	return Forwarder{Batch: 5000, Poll: 10 * time.Millisecond}
+// BestForwarder returns the best settings. A sweep over many settings found them.
+func BestForwarder() Forwarder { return Forwarder{Batch: 1000, Poll: 10 * time.Millisecond} }
+
+func (f Forwarder) schema() wsql.SchemaAdapter {
+	return wsql.DefaultPostgreSQLSchema{SubscribeBatchSize: f.Batch}
 }
 
-// Adapters returns watermill-sql's adapters for the database.
-func (f Forwarder) Adapters(service string) (wsql.SchemaAdapter, wsql.OffsetsAdapter) {
-	if service == frame.Postgres {
-		return wsql.DefaultPostgreSQLSchema{SubscribeBatchSize: f.Batch}, wsql.DefaultPostgreSQLOffsetsAdapter{}
-	}
-	return wsql.DefaultMySQLSchema{SubscribeBatchSize: f.Batch}, wsql.DefaultMySQLOffsetsAdapter{}
-}
-
-// Publisher returns a publisher that records messages for the forwarder. x is a transaction or a
-// database.
-func (f Forwarder) Publisher(service string, x wsql.ContextExecutor) (message.Publisher, error) {
-	schema, _ := f.Adapters(service)
-	_, isDB := x.(*sql.DB)
-	pub, err := wsql.NewPublisher(x, wsql.PublisherConfig{SchemaAdapter: schema, AutoInitializeSchema: isDB}, nil)
+// Publisher returns a publisher that records messages for the forwarder in a transaction.
+func (f Forwarder) Publisher(tx wsql.ContextExecutor) (message.Publisher, error) {
+	pub, err := wsql.NewPublisher(tx, wsql.PublisherConfig{SchemaAdapter: f.schema()}, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -68,43 +50,9 @@ func (f Forwarder) subscriber(d *Database) (*wsql.Subscriber, error) {
 	if err != nil {
 		return nil, err
 	}
-	schema, offsets := f.Adapters(d.Service)
 	return wsql.NewSubscriber(db, wsql.SubscriberConfig{
-		SchemaAdapter: schema, OffsetsAdapter: offsets, InitializeSchema: true, PollInterval: f.Poll,
+		SchemaAdapter: f.schema(), OffsetsAdapter: wsql.DefaultPostgreSQLOffsetsAdapter{}, InitializeSchema: true, PollInterval: f.Poll,
 	}, nil)
-}
-
-// Fill publishes n events for the forwarder. It publishes the first event of each key and copies it
-// with SQL, with new ids.
-func (f Forwarder) Fill(ctx context.Context, d *Database, topic string, n, keys int) error {
-	db, err := d.Open()
-	if err != nil {
-		return err
-	}
-	pub, err := f.Publisher(d.Service, db)
-	if err != nil {
-		return err
-	}
-	publish := func(from, n int) error {
-		msgs, err := Messages(Topic(topic), from, n, keys)
-		if err == nil {
-			err = pub.Publish(topic, msgs...)
-		}
-		return err
-	}
-	err = multiply(n, keys, publish, func(from, to int) error { return d.copies(ctx, db, copiedMessages[d.Service], from, to) })
-	return errors.Join(err, d.Analyze(ctx, db, ForwarderTable))
-}
-
-// copiedMessages replaces the number at the end of an event's name. Nothing else in the JSON of an
-// envelope ends in /0", because the payload is in base64.
-var copiedMessages = map[string]string{
-	frame.Postgres: `INSERT INTO watermill_events (uuid, payload, metadata, transaction_id)
-SELECT uuid, CAST(replace(CAST(payload AS text), '/0"', concat('/', i, '"')) AS json), metadata, pg_current_xact_id()
-FROM watermill_events, %s WHERE CAST(payload AS text) LIKE '%%/0"%%' ORDER BY i, "offset"`,
-	frame.MariaDB: "INSERT INTO watermill_events (uuid, payload, metadata) " +
-		"SELECT uuid, replace(payload, '/0\"', concat('/', i, '\"')), metadata " +
-		"FROM watermill_events, %s WHERE payload LIKE '%%/0\"%%' ORDER BY i, `offset`",
 }
 
 // Start runs the forwarder in the background until it is stopped.
@@ -137,9 +85,6 @@ func (f Forwarder) Start(ctx context.Context, d *Database, to message.Publisher)
 // PostgreSQL, the forwarder ignores rows that are newer than the oldest writing transaction on the
 // server.
 func checkOpenTransactions(ctx context.Context, d *Database) error {
-	if d.Service != frame.Postgres {
-		return nil
-	}
 	db, err := d.Open()
 	if err != nil {
 		return err

@@ -16,7 +16,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/transport/kafka"
 )
 
 const (
@@ -70,41 +69,9 @@ func (c *Cluster) Close() {
 	}
 }
 
-// Transport returns this project's transport for the cluster.
-func (c *Cluster) Transport(ctx context.Context) (*kafka.Transport, error) {
-	return kafka.New(ctx, c.Brokers)
-}
-
 // Group returns a new group name.
 func (c *Cluster) Group() string {
 	return fmt.Sprintf("bench-%x-%d", time.Now().UnixMilli(), serial.Add(1))
-}
-
-// Records returns events as the records that this project's transport writes.
-func (c *Cluster) Records(from, n int) []*kgo.Record {
-	records := make([]*kgo.Record, n)
-	for i := range records {
-		note := NewNote(from+i, Keys)
-		records[i] = &kgo.Record{Topic: c.Topic, Key: []byte(note.Key), Value: make([]byte, PayloadBytes), Headers: []kgo.RecordHeader{
-			{Key: wmkafka.UUIDHeaderKey, Value: []byte(note.Name)}, {Key: event.MetaPartitionKey, Value: []byte(note.Key)},
-		}}
-	}
-	return records
-}
-
-// Fill writes n events to the topic.
-func (c *Cluster) Fill(ctx context.Context, n int) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(c.Brokers...))
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	for from := 0; from < n; from += 10_000 {
-		if err := client.ProduceSync(ctx, c.Records(from, min(10_000, n-from))...).FirstErr(); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // Careful returns a configuration for watermill-kafka that does not lose events. The default

@@ -1,4 +1,4 @@
-// Package stand provides what the experiments need: events, slow brokers, separate databases, other
+// Package stand provides what the experiments need: events, separate databases, other
 // projects, and a ledger that checks that all work was done.
 package stand
 
@@ -26,7 +26,7 @@ type Ledger struct {
 	done       chan struct{}
 }
 
-// NewLedger returns a ledger that expects n events. The keys take turns, as in [Events].
+// NewLedger returns a ledger that expects n events. The keys take turns, as in [Messages].
 func NewLedger(keys, n int) *Ledger {
 	l := &Ledger{keys: keys, want: int64(n), last: make([]atomic.Int32, keys), seen: make([]atomic.Bool, n), done: make(chan struct{})}
 	if n == 0 {

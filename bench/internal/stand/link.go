@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Link is the network between the program and PostgreSQL. It counts round trips, and makes each of
+// Link is the network between the program and a database server. It counts round trips, and makes each of
 // them longer by Delay.
 type Link struct {
 	Delay time.Duration

@@ -1,0 +1,116 @@
+package report
+
+import (
+	"strings"
+
+	"github.com/seambus/seambus/bench/internal/frame"
+)
+
+// figure names a value of the report. Targets, pages and the chart all read their values through it.
+type figure struct {
+	experiment string
+	// setting is the beginning of the case's name, and side the full name of a side in it.
+	setting, side string
+	metric        string
+	// by is another side of the case. If it is set, the figure is the ratio of side to by.
+	by string
+}
+
+// of returns the same measurement of another side, without a ratio.
+func (f figure) of(side string) figure {
+	f.side = side
+	f.by = ""
+	return f
+}
+
+// over returns the ratio of the figure to another side.
+func (f figure) over(by string) figure {
+	f.by = by
+	return f
+}
+
+// value returns a figure. Its N is zero if it was not measured, or if its case has failed.
+func (r *Report) value(f figure) frame.Spread {
+	result := r.result(f.experiment)
+	if result == nil {
+		return frame.Spread{}
+	}
+	for _, c := range result.Cases {
+		if !strings.HasPrefix(c.Name, f.setting) || c.Error != "" {
+			continue
+		}
+		side, hasSide := c.Side(f.side)
+		by, hasBy := c.Side(f.by)
+		switch {
+		case hasSide && f.by == "":
+			return side.Of(f.metric)
+		case hasSide && hasBy:
+			return side.Ratio(by, f.metric)
+		}
+	}
+	return frame.Spread{}
+}
+
+// Names of sides.
+const (
+	ours     = "seambus"
+	oursEach = "seambus, Each"
+	river    = "river"
+)
+
+// figures has the names by which the templates in pages, the targets and the chart ask for a figure.
+var figures = map[string]figure{
+	"handle":           rate("wholepath", ours),
+	"each":             rate("wholepath", oursEach),
+	"no events":        rate("wholepath", "limit: no events"),
+	"handle/river":     rate("wholepath", ours).over(river),
+	"each/river":       rate("wholepath", oursEach).over(river),
+	"far.handle":       rate("wholepath-far", ours),
+	"far.each":         rate("wholepath-far", oursEach),
+	"far.handle/river": rate("wholepath-far", ours).over(river),
+	"far.each/river":   rate("wholepath-far", oursEach).over(river),
+	"mariadb.handle":   rate("wholepath-mariadb", ours),
+	"mariadb.each":     rate("wholepath-mariadb", oursEach),
+	"kafka":            rate("wholepath-kafka", ours),
+	"kafka/watermill":  rate("wholepath-kafka", ours).over("watermill"),
+
+	"sql.Open/pgxdb":       rate("wholepath-ways", "seambus, sql.Open").over(ours),
+	"handle/begin alone":   rate("wholepath-ways", ours).over("river, BEGIN alone"),
+	"handle/JobCompleteTx": rate("wholepath-ways", ours).over("river, JobCompleteTx"),
+	"handle/idempotent":    rate("wholepath-ways", ours).over("river, idempotent"),
+
+	"wal":           {experiment: "wholepath", side: ours, metric: "WAL B/event"},
+	"kafka.wal":     {experiment: "wholepath-kafka", side: ours, metric: "WAL B/event"},
+	"mariadb.trips": {experiment: "roundtrips", side: ours, metric: "round trips"},
+
+	"handle.p99":          {experiment: "wholepath-latency", setting: "Handle", side: ours, metric: frame.P99},
+	"each.p99":            {experiment: "wholepath-latency", setting: "Each", side: ours, metric: frame.P99},
+	"quiet":               {experiment: "wholepath-quiet", side: ours, metric: frame.P50},
+	"quiet.river":         {experiment: "wholepath-quiet", side: "river, cooldown 1 ms", metric: frame.P50},
+	"quiet.river default": {experiment: "wholepath-quiet", side: "river, cooldown 100 ms", metric: frame.P50},
+
+	"topics.cpu":      {experiment: "topics", side: "200 topics", by: "one topic", metric: frame.MachineCPU},
+	"topics.latency":  {experiment: "topics-latency", side: "200 topics", by: "one topic", metric: frame.P50},
+	"idle.goroutines": {experiment: "topics-idle", side: ours, metric: "goroutines"},
+	"idle.memory":     {experiment: "topics-idle", side: ours, metric: "RSS without code MiB"},
+	"idle.trips":      {experiment: "topics-idle", side: ours, metric: "round trips/s"},
+
+	"chain":           rate("chain", ours),
+	"chain/watermill": rate("chain", ours).over("watermill"),
+	"sqs":             rate("sqs", ours),
+	"sqs/watermill":   rate("sqs", ours).over("watermill-aws"),
+	"sqs.calls":       {experiment: "sqs", side: ours, metric: frame.Calls},
+
+	"saga.postgres":    sagaCost("many", frame.Postgres),
+	"saga.mariadb":     sagaCost("many", frame.MariaDB),
+	"console.postgres": {experiment: "console", setting: frame.Postgres, side: "key", metric: frame.P50},
+	"console.mariadb":  {experiment: "console", setting: frame.MariaDB, side: "key", metric: frame.P50},
+}
+
+func rate(experiment, side string) figure {
+	return figure{experiment: experiment, side: side, metric: frame.Rate}
+}
+
+func sagaCost(open, service string) figure {
+	return figure{experiment: "saga", setting: open + ", " + service, side: "by hand", by: "saga", metric: frame.Rate}
+}

@@ -1,0 +1,101 @@
+package report
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/seambus/seambus/bench/internal/experiments"
+	"github.com/seambus/seambus/bench/internal/frame"
+)
+
+const root = "../../.."
+
+func TestPagesAndChartShowThePublishedFigures(t *testing.T) {
+	t.Parallel()
+	r, err := Read(filepath.Join(root, "bench/results"), experiments.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := map[string][]byte{"bench/results/latest.md": r.markdown(), "bench/results/" + chartFile: r.chart()}
+	for page := range pages {
+		if want[page], err = r.page(root, page); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for file, text := range want {
+		if got, err := os.ReadFile(filepath.Join(root, file)); err != nil || !bytes.Equal(got, text) {
+			t.Errorf("%s differs from what bench/results/latest.json gives (%v): move changes of its text to bench/internal/report, and run bench/run --render", file, err)
+		}
+	}
+}
+
+func shownBy(t *testing.T, page string) []figure {
+	t.Helper()
+	_, shown, err := new(Report).fill(pages[page])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return shown
+}
+
+func TestReadmeHasTheRatiosOfItsChartFromNineRounds(t *testing.T) {
+	t.Parallel()
+	var drawn []figure
+	for _, c := range comparisons {
+		for _, b := range c.bars {
+			drawn = append(drawn, figures[b.ratio])
+		}
+	}
+	if shown := shownBy(t, "README.md"); !slices.Equal(shown, drawn) {
+		t.Errorf("the text has %v, and the chart %v", shown, drawn)
+	}
+	for _, e := range experiments.All() {
+		if e.Rounds < 9 && slices.ContainsFunc(drawn, func(f figure) bool { return f.experiment == e.Name }) {
+			t.Errorf("%s has %d rounds", e.Name, e.Rounds)
+		}
+	}
+}
+
+func TestAPageUsesEachExperiment(t *testing.T) {
+	t.Parallel()
+	var shown []figure
+	for page := range pages {
+		shown = append(shown, shownBy(t, page)...)
+	}
+	for _, e := range experiments.All() {
+		if !slices.ContainsFunc(shown, func(f figure) bool { return f.experiment == e.Name }) {
+			t.Errorf("no page shows a figure of %s: use it or remove it", e.Name)
+		}
+	}
+}
+
+// A figure with a wrong name would never be measured, and its target never checked.
+func TestFiguresNameExistingSides(t *testing.T) {
+	t.Parallel()
+	r := new(Report)
+	for _, e := range experiments.All() {
+		result := frame.Result{Name: e.Name}
+		for _, c := range e.Cases(frame.Full) {
+			measured := frame.CaseResult{Name: c.Name}
+			for _, s := range c.Sides {
+				measured.Sides = append(measured.Sides, frame.SideResult{Name: s.Name, Samples: []frame.Sample{{"any": 1}}})
+			}
+			result.Cases = append(result.Cases, measured)
+		}
+		r.Put(result)
+	}
+	check := func(name string, f figure) {
+		if f.metric = "any"; r.value(f).N == 0 {
+			t.Errorf("%s: no experiment measures %+v", name, f)
+		}
+	}
+	for name, f := range figures {
+		check(name, f)
+	}
+	for _, target := range slices.Concat(headline(), earlierGoals(), partTargets()) {
+		check(target.text, target.figure)
+	}
+}
