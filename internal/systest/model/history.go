@@ -194,6 +194,8 @@ type State struct {
 	Scheduled, Refused []string
 	// Stored has the ids of events whose payload is in the outbox.
 	Stored []string
+	// Numbers has the outbox's number of each event that is not scheduled any more, by its id.
+	Numbers map[string]int64
 	// Unsent counts events in the outbox that are due. Unacked counts messages on the broker.
 	// Unswept counts published events that the outbox's retention has yet to delete.
 	Unsent, Unacked, Unswept int

@@ -31,7 +31,7 @@ func (c *checker) overtaking(s, o *story) string {
 		return ""
 	case s.leftOutOfBackfill() && !s.applied() && s.is(Waiting): // the broker's copy waits behind the history, and is dropped then
 		return ""
-	case c.placeLost(s, o):
+	case c.placeLost(s, o), c.repairedByNumber(s, o):
 		return ""
 	case s.applied() && !s.mayFollow(o):
 		return "applied out of order"
@@ -60,4 +60,23 @@ func (s *story) mayFollow(o *story) bool {
 	return !s.group.Holds && slices.ContainsFunc(s.orders, func(r Order) bool {
 		return r.Action == RedriveOutOfOrder || r.Action == Redrive && (!known || !slices.Contains(r.Applied, o.ID))
 	})
+}
+
+// repairedByNumber reports whether a repair has rightly given the group o before s, although s was sent
+// first. That is so only if the two were concurrent, and the outbox has numbered o first: a relay sends
+// what has committed, and the lower number may commit later.
+func (c *checker) repairedByNumber(s, o *story) bool {
+	first, second := c.End.Numbers[o.ID], c.End.Numbers[s.ID]
+	concurrent := s.movedDuring(o) || o.movedDuring(s)
+	if !concurrent || first == 0 || first >= second {
+		return false
+	}
+	applied := c.End.Effects[o.effects[0]].At
+	return slices.Contains(c.Lost, o.ID) || c.afterSetBack(o, Lacks.all, func(v *Comparison, _ *Row) bool { return v.Begin < applied })
+}
+
+// movedDuring reports whether a relay may have moved the scheduled event s to the outbox while the
+// transaction that recorded o was open.
+func (s *story) movedDuring(o *story) bool {
+	return s.Due != 0 && o.Due == 0 && s.sent != nil && o.write.Begin < s.sent[0] && max(s.Due, s.write.Begin) < o.write.End
 }

@@ -51,3 +51,20 @@ func TestARestoreMayLoseTheRecordOfAnEventOnlyIfASnapshotContainsIt(t *testing.T
 		"only stale":      {all(lacksA, restored), "lost"},
 	})
 }
+
+func TestARepairOrdersOnlyConcurrentEventsByTheirNumbers(t *testing.T) {
+	t.Parallel()
+	// a is scheduled, and sent before b. The transaction of b lasts from 20 to 21.
+	due := func(at, sent Time) change {
+		return func(h *History) { h.Writes[0].Events[0].Due, h.Sends = at, []Send{{sent, "a"}, {50, "b"}} }
+	}
+	numbers := func(a, b int64) change { return func(h *History) { h.End.Numbers = map[string]int64{"a": a, "b": b} } }
+	repaired := func(h *History) { h.Lost = ids("a b") }
+	checkCases(t, map[string]ruleCase{
+		"concurrent":               {all(applies("b", "a"), due(15, 30), numbers(2, 1), repaired), ""},
+		"no repair":                {all(applies("b", "a"), due(15, 30), numbers(2, 1)), "applied out of order"},
+		"against the numbers":      {all(applies("b", "a"), due(15, 30), numbers(1, 2), repaired), "applied out of order"},
+		"sent before the write":    {all(applies("b", "a"), due(15, 19), numbers(2, 1), repaired), "applied out of order"},
+		"due only after the write": {all(applies("b", "a"), due(25, 30), numbers(2, 1), repaired), "applied out of order"},
+	})
+}
