@@ -3,6 +3,7 @@ package sqs
 import (
 	"context"
 	"errors"
+	"io"
 	"net/http"
 	"sync/atomic"
 
@@ -28,6 +29,9 @@ func renewing(client aws.HTTPClient) aws.HTTPClient {
 }
 
 func (r *renewingClient) Do(req *http.Request) (*http.Response, error) {
+	if req.Body != nil && req.Body != http.NoBody {
+		req.Body = plainBody{req.Body}
+	}
 	client := r.current.Load()
 	resp, err := client.Do(req)
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -35,3 +39,9 @@ func (r *renewingClient) Do(req *http.Request) (*http.Response, error) {
 	}
 	return resp, err
 }
+
+// plainBody hides the method WriteTo of a request's body. The SDK closes the body when the answer
+// begins. On a busy machine net/http may check only then that the body has ended. WriteTo would return
+// an error, so net/http would close the connection, and the messages in the answer would stay
+// invisible until their timeout.
+type plainBody struct{ io.ReadCloser }
