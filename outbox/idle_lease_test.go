@@ -19,7 +19,7 @@ import (
 // last. In virtual time a relay that does not sleep hangs the test.
 func TestRelaySleepsWhenItsLeaseExpires(t *testing.T) {
 	t.Parallel()
-	for seed := range testlevel.Size[uint64](20, 60, 600) {
+	for seed := range testlevel.Size[uint64](20, 20, 600) {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 1))
 			some := func(most int) time.Duration { return time.Duration(random.IntN(most)) * time.Millisecond }

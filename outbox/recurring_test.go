@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -135,7 +136,9 @@ func TestDailyScheduleRecordsOneEventOnEachDayOfAYear(t *testing.T) {
 		}
 		began := time.Now()
 		d.run(box)
-		await.Virtual(366*24*time.Hour - time.Second)
+		// A year is slow with the race detector. The first three months have a change in each zone.
+		days := testlevel.Size(366, 91, 366)
+		await.Virtual(time.Duration(days)*24*time.Hour - time.Second)
 
 		for name, at := range rules {
 			zone, _ := time.LoadLocation(name)
@@ -148,7 +151,7 @@ func TestDailyScheduleRecordsOneEventOnEachDayOfAYear(t *testing.T) {
 					}
 				}
 			}
-			if got, _ := recurringNotes(d.T, d.db, name); len(got) != 366 || !slices.EqualFunc(got, want, time.Time.Equal) {
+			if got, _ := recurringNotes(d.T, d.db, name); len(got) != days || !slices.EqualFunc(got, want, time.Time.Equal) {
 				d.Errorf("%s has %d events, want %d, or at other times", name, len(got), len(want))
 			}
 		}
