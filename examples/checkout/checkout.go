@@ -26,6 +26,7 @@ var checkout = saga.Saga[Order]{Name: "checkout", Steps: []saga.Step[Order]{
 	saga.On(Stock, SoldOut.PartitionKey, func(ctx context.Context, o *saga.Instance[Order], _ SoldOut) error {
 		return cancel(ctx, o)
 	}),
+	saga.Ignore[Order, Invoiced](Payments),
 	saga.OnDeadline("answers", cancel),
 	// An answer may come after the order was cancelled.
 	saga.AfterEnd(Payments, func(ctx context.Context, o *saga.Instance[Order], _ Paid) error {
