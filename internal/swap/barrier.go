@@ -86,7 +86,9 @@ func (b *barrier) passed(ctx context.Context, t transport.Transport) (bool, erro
 			return false, errOnlyCounts
 		}
 		for range 3 { // the count is approximate
-			if n, err := t.Lag(ctx, b.Topic, b.Group); err != nil {
+			if n, err := t.Lag(ctx, b.Topic, b.Group); errors.Is(err, errors.ErrUnsupported) {
+				return false, errCannotTell
+			} else if err != nil {
 				return false, fmt.Errorf("that broker cannot be asked: %w", err)
 			} else if n != 0 {
 				return false, errOnlyCounts

@@ -107,7 +107,7 @@ func common(a, b transport.Capabilities) transport.Capabilities {
 		Name: a.Name + "+" + b.Name, Durable: a.Durable && b.Durable, InDatabase: a.InDatabase || b.InDatabase,
 		MaxDelay: lower(a.MaxDelay, b.MaxDelay), LongDelay: lower(a.LongDelay, b.LongDelay),
 		LongestRedelivery: max(a.LongestRedelivery, b.LongestRedelivery), Unordered: a.Unordered || b.Unordered,
-		Groups: lower(a.Groups, b.Groups), Limits: commonLimits(a.Limits, b.Limits),
+		LagDelay: max(a.LagDelay, b.LagDelay), Groups: lower(a.Groups, b.Groups), Limits: commonLimits(a.Limits, b.Limits),
 	}
 }
 

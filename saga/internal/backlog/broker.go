@@ -32,7 +32,10 @@ type topic struct {
 	name      string
 	delivered atomic.Int64 // the time of the latest delivery's event, in microseconds
 
-	answered, warned bool // guarded by Reader.turn
+	// Reader.turn guards the rest.
+	answered, warned bool
+	published        mark      // zero unless the broker's count is delayed
+	counted          time.Time // the broker's count includes the events from before this time
 }
 
 // Delivered notes the time of an event that has come from the broker.
@@ -42,6 +45,25 @@ func (r *Reader) Delivered(topic string, recorded time.Time) {
 	}
 	r.topics[topic].delivered.Store(recorded.UnixMicro())
 	r.outage.delivered(recorded)
+}
+
+// mark says that at a time the outboxes had published all events that were recorded before another.
+type mark struct{ at, before time.Time }
+
+// noteOutboxes follows a broker whose count is up to delay old. Its zero covers only the events that
+// an earlier reading, at least delay ago, has found published. The reading of the outboxes began at
+// began, and found waiting.
+func (t *topic) noteOutboxes(began time.Time, waiting []pending, delay time.Duration) {
+	if delay == 0 || time.Since(t.published.at) < delay {
+		return
+	}
+	t.counted = t.published.before
+	t.published = mark{at: time.Now(), before: began}
+	for _, p := range waiting {
+		if p.since.Before(t.published.before) {
+			t.published.before = p.since
+		}
+	}
 }
 
 // readBroker adds what the broker has. If the broker has refused the question from the start, for
@@ -56,6 +78,8 @@ func (r *Reader) readBroker(ctx context.Context, v *View, t *topic) {
 		t.answered = true
 		if found {
 			v.addf(since, "the broker has earlier events of topic %q", t.name)
+		} else if !t.published.at.IsZero() {
+			v.addf(t.counted, "the broker may not have counted the latest events of topic %q", t.name)
 		}
 	case t.answered || ctx.Err() != nil || mayPass(err):
 		v.addf(time.Time{}, "the backlog of topic %q cannot be read: %s", t.name, errtext.Clean(err))

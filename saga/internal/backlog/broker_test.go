@@ -23,6 +23,8 @@ import (
 // silent tells nothing about its groups.
 type silent struct{ transport.Transport }
 
+func (silent) Capabilities() transport.Capabilities { return transport.Capabilities{} }
+
 type counting struct {
 	silent
 
@@ -94,6 +96,32 @@ func TestWhatEachKindOfBrokerTellsADeadline(t *testing.T) {
 			})
 		})
 	}
+}
+
+// late counts a message only 15 seconds after it was published.
+type late struct{ counting }
+
+func (late) Capabilities() transport.Capabilities {
+	return transport.Capabilities{LagDelay: 15 * time.Second}
+}
+
+func TestDelayedCountOfZeroFreesADeadlineOnlyAfterItsDelay(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r := newReader(t, late{})
+		for range 2 { // the second deadline must not rely on the readings for the first one
+			deadline := time.Now().Add(-time.Second)
+			for _, waits := range []bool{true, true, false} { // after 0, 8 and 16 seconds
+				v, err := r.Read(t.Context(), time.Now())
+				must(t, err)
+				if reason := v.Blocks("7", deadline, 0); (reason != "") != waits {
+					t.Errorf("after %v the reason to wait is %q", time.Since(deadline), reason)
+				}
+				await.Virtual(8 * time.Second)
+			}
+			await.Virtual(time.Minute)
+		}
+	})
 }
 
 func TestWaitAfterAnOutageLastsWhileItsEventsArrive(t *testing.T) {

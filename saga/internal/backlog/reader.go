@@ -139,9 +139,11 @@ func (r *Reader) Read(ctx context.Context, notBefore time.Time) (*View, error) {
 func (r *Reader) read(ctx context.Context) *View {
 	v := &View{Began: time.Now(), byInstance: make(map[string][]pending), queued: make(map[int64]inboxstore.Queued)}
 	for _, name := range r.cfg.Topics {
+		first := len(v.anyInstance)
 		for _, box := range r.cfg.Outboxes {
 			readOutbox(ctx, v, box, name)
 		}
+		r.topics[name].noteOutboxes(v.Began, v.anyInstance[first:], swap.TransportFor(r.cfg.Transport, name).Capabilities().LagDelay)
 		if err := r.cfg.Routes.Lacks(ctx, r.cfg.Transport, transport.Subscription{Topic: name, Group: r.cfg.Group}); err != nil {
 			v.addf(time.Time{}, "another broker may have earlier events of topic %q: %v", name, err)
 		}
