@@ -11,6 +11,7 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/transport/nats"
+	"github.com/seambus/seambus/transport/rabbitmq"
 	"github.com/seambus/seambus/transport/watermillkafka"
 	"github.com/seambus/seambus/transport/watermillsql"
 	"github.com/seambus/seambus/transport/watermillsqs"
@@ -18,7 +19,7 @@ import (
 
 func TestSchemaIsTheCommittedOne(t *testing.T) {
 	t.Parallel()
-	got, err := config.Schema(append(drivers(), nats.Driver, watermillkafka.Driver, watermillsqs.Driver, watermillsql.Driver)...)
+	got, err := config.Schema(append(drivers(), nats.Driver, rabbitmq.Driver, watermillkafka.Driver, watermillsqs.Driver, watermillsql.Driver)...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/memory"
 	"github.com/seambus/seambus/transport/nats"
+	"github.com/seambus/seambus/transport/rabbitmq"
 	"github.com/seambus/seambus/transport/sqllog"
 	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/watermillkafka"
@@ -42,7 +43,7 @@ func main() {
 }
 
 func run(check bool) error {
-	text, err := config.Schema(memory.Driver, kafka.Driver, sqs.Driver, sqllog.Driver, nats.Driver, watermillkafka.Driver, watermillsqs.Driver, watermillsql.Driver)
+	text, err := config.Schema(memory.Driver, kafka.Driver, sqs.Driver, sqllog.Driver, nats.Driver, rabbitmq.Driver, watermillkafka.Driver, watermillsqs.Driver, watermillsql.Driver)
 	if err != nil {
 		return err
 	}

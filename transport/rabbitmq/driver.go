@@ -1,0 +1,143 @@
+package rabbitmq
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/seambus/seambus/transport"
+)
+
+// Settings are the configuration of RabbitMQ. See [transport.Settings]. Begin with [Defaults].
+type Settings struct {
+	Servers         []string         `config:"servers,host,required" doc:"Addresses of one or more nodes of a cluster, host:port each."`
+	User            string           `config:"user,user" doc:"Log in as this user, with password. Default: the name in tls.cert, or else guest."`
+	Password        transport.Secret `config:"password,password" doc:"The user's password."`
+	VHost           string           `config:"vhost" doc:"The virtual host."`
+	TLS             *TLSSettings     `config:"tls" doc:"Connect with TLS. An empty block trusts the system's certificate authorities. Default: no TLS."`
+	Prefix          string           `config:"prefix" doc:"Prefix of the names of exchanges and queues, for example staging-. Several environments can then share one virtual host."`
+	Create          bool             `config:"create" doc:"Create missing exchanges, queues and bindings. Default: a missing exchange or queue is an error."`
+	Management      string           `config:"management" doc:"URL of the management API, for example https://mq:15671. It is asked with the same user and tls. Default: the lag and the policies are unknown."`
+	MaxMessageBytes int              `config:"max_message_bytes,size" min:"1000B" max:"512MiB" doc:"Largest message, payload and headers together. At most the broker's max_message_size."`
+}
+
+// TLSSettings configure a TLS connection. The files are read again for each new connection.
+type TLSSettings struct {
+	CA         string `config:"ca" doc:"PEM file of the certificate authorities to trust. Default: the system's."`
+	Cert       string `config:"cert" doc:"PEM file of this client's certificate."`
+	Key        string `config:"key" doc:"PEM file of this client's private key."`
+	ServerName string `config:"server_name" doc:"Name in the servers' certificates. Default: the server's host name."`
+}
+
+var _ interface {
+	transport.Checker
+	transport.Creator
+	transport.Examiner
+	transport.NeedsChecker
+	transport.Promiser
+} = (*Settings)(nil)
+
+// Driver adds RabbitMQ to package config: URLs of the form rabbitmq://host:port,host:port, and the block
+// rabbitmq.
+func Driver() transport.Settings { return Defaults() }
+
+// Defaults returns the default settings for these servers.
+func Defaults(servers ...string) *Settings {
+	return &Settings{Servers: servers, VHost: "/", MaxMessageBytes: 1 << 20}
+}
+
+// Scheme returns "rabbitmq".
+func (*Settings) Scheme() string { return "rabbitmq" }
+
+// Capabilities returns the capabilities of a transport with these settings.
+func (s *Settings) Capabilities() transport.Capabilities {
+	return transport.Capabilities{
+		Name: "rabbitmq", Durable: true, MaxDelay: maxDelay, LongDelay: longDelay, LagDelay: countDelay,
+		Limits: transport.Limits{MessageBytes: s.MaxMessageBytes},
+	}
+}
+
+// Locate returns the queue of a group.
+func (s *Settings) Locate(topic, group string) string { return "queue " + s.queue(topic, group) }
+
+// Names returns the exchanges of topics; see [transport.Namer].
+func (s *Settings) Names() (topics, groups map[string]string) {
+	return map[string]string{"*": s.exchange("*")}, nil
+}
+
+// Check returns all problems of the settings. It shows no address, because one may contain a password.
+func (s *Settings) Check() error {
+	var errs []error
+	check := func(ok bool, key, problem, remedy string) {
+		if !ok {
+			errs = append(errs, &transport.SettingError{Key: key, Problem: problem, Remedy: remedy})
+		}
+	}
+	check(len(s.Servers) > 0, "servers", "is empty", "name a server as host:port")
+	for i, server := range s.Servers {
+		host, port, _ := net.SplitHostPort(server)
+		isNumber := port != "" && strings.Trim(port, "0123456789") == ""
+		check(host != "" && isNumber && !strings.ContainsAny(server, "@/, "), "servers", fmt.Sprintf("entry %d is not host:port", i+1), "write it like localhost:5672")
+	}
+	check((s.User == "") == (s.Password.Reveal() == ""), "password", "a user needs a password, and a password its user", "set both")
+	check(s.VHost != "" && len(s.VHost) <= maxName, "vhost", fmt.Sprintf("has %d bytes", len(s.VHost)), "name a virtual host, such as /")
+	check(s.TLS == nil || (s.TLS.Cert == "") == (s.TLS.Key == ""), "tls", "a certificate needs its key, and a key its certificate", "set both cert and key")
+	check(s.Prefix == "" || validName(s.Prefix), "prefix", fmt.Sprintf("is %.80q", s.Prefix), nameRemedy)
+	check(s.MaxMessageBytes >= 1000, "max_message_bytes", fmt.Sprint("is ", s.MaxMessageBytes), "set 1000B or more")
+	if s.Management != "" {
+		u, err := url.Parse(s.Management)
+		isURL := err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && !strings.ContainsAny(s.Management, "@?#")
+		check(isURL, "management", "is not an HTTP URL without login and query", "write it like https://mq:15671")
+		check(!s.logsInWithCertificate(), "management", "does not accept a login by certificate", "set user and password")
+	}
+	return errors.Join(errs...)
+}
+
+func (s *Settings) logsInWithCertificate() bool {
+	return s.User == "" && s.TLS != nil && s.TLS.Cert != ""
+}
+
+// CheckNeeds returns an error for each name that RabbitMQ does not accept, and for subscriptions that
+// would share a queue. See [transport.NeedsChecker].
+func (s *Settings) CheckNeeds(needs transport.Needs) error {
+	var errs []error
+	for _, topic := range needs.Topics() {
+		errs = append(errs, checkName("exchange", s.exchange(topic)))
+	}
+	topics := make(map[string]string)
+	for _, q := range s.queues(needs) {
+		errs = append(errs, checkName("queue", q.name))
+		if other, taken := topics[q.name]; taken && other != q.topic {
+			errs = append(errs, fmt.Errorf("topics %q and %q would share queue %q: rename a topic or a group", other, q.topic, q.name))
+		}
+		topics[q.name] = q.topic
+	}
+	return errors.Join(errs...)
+}
+
+// Open connects, and returns a *[Transport]. It returns an error if a topic that needs publishes to
+// has no exchange, or if a topic for dead letters has no queue. needs may be zero.
+func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
+	t, err := s.connect(ctx, needs)
+	if err != nil {
+		return nil, fmt.Errorf("rabbitmq: %w", err)
+	}
+	if needs.Found != nil {
+		needs.Found("the broker answers")
+	}
+	for _, topic := range needs.Publishes {
+		err = errors.Join(err, t.ensureExchange(ctx, topic))
+	}
+	for _, q := range slices.DeleteFunc(s.queues(needs), func(q queue) bool { return !q.dead || needs.ReadOnly }) {
+		_, failed := t.ensureQueue(ctx, q)
+		err = errors.Join(err, failed)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("rabbitmq: %w", errors.Join(err, t.Close()))
+	}
+	return t, nil
+}

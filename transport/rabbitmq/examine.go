@@ -1,0 +1,230 @@
+package rabbitmq
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+
+	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/seambus/seambus/transport"
+)
+
+// Examine checks the login, the exchanges and the queues; see [transport.Examiner]. It needs the setting
+// management for bindings, arguments and policies. RabbitMQ cannot be asked for the user's rights.
+func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
+	t, err := s.connect(ctx, needs)
+	if err != nil {
+		return err
+	}
+	e := &exam{t: t, needs: needs, managed: s.Management != ""}
+	if !e.managed {
+		e.unready("unknown: whether the queues are bound, and whether arguments or policies drop messages; the lag is unknown too: set management")
+	}
+	queues := s.queues(needs)
+	for _, topic := range needs.Topics() {
+		e.exchange(ctx, s.exchange(topic), slices.ContainsFunc(queues, func(q queue) bool { return q.topic == topic }))
+	}
+	for _, q := range queues {
+		e.queue(ctx, q)
+	}
+	return errors.Join(append(e.errs, t.Close())...)
+}
+
+// exam collects the findings of Examine. An error means that events can be lost or reordered, or do not
+// arrive.
+type exam struct {
+	t       *Transport
+	needs   transport.Needs
+	managed bool // whether the management API can be asked
+	errs    []error
+}
+
+func (e *exam) failf(format string, args ...any) {
+	e.errs = append(e.errs, fmt.Errorf(format, args...))
+}
+
+func tell(to func(string), format string, args ...any) {
+	if to != nil {
+		to(fmt.Sprintf(format, args...))
+	}
+}
+
+func (e *exam) unready(format string, args ...any) {
+	if e.needs.Unready != nil {
+		tell(e.needs.Unready, format, args...)
+	} else {
+		tell(e.needs.Warn, format, args...)
+	}
+}
+
+// exists reports the result of the search for an exchange or a queue. It returns true if the management
+// API can be asked about it.
+func (e *exam) exists(what string, err error) bool {
+	switch {
+	case isMissing(err) && e.t.settings.Create:
+		tell(e.needs.Missing, "%s", what)
+	case isMissing(err):
+		e.failf("%s does not exist: %s", what, createRemedy)
+	case answered(err, amqp.AccessRefused) && !e.t.settings.Create: // some versions want the right to configure
+		if !e.managed {
+			e.unready("unknown: whether %s exists: %v", what, err)
+		}
+		return e.managed
+	case err != nil:
+		e.failf("%s: %w", what, err)
+	default:
+		tell(e.needs.Found, "%s exists", what)
+		return e.managed
+	}
+	return false
+}
+
+// read asks the management API for definitions, which are current, unlike its statistics. After an error
+// the API is not asked again.
+func (e *exam) read(ctx context.Context, into any, kind string, path ...string) bool {
+	if err := e.t.get(ctx, into, url.Values{"disable_stats": {"true"}}, kind, path...); err != nil {
+		e.failf("bindings and policies are unknown: %w", err)
+		e.managed = false
+	}
+	return e.managed
+}
+
+type binding struct {
+	Source string `json:"source"`
+}
+
+// exchange checks an exchange. read is true if the program has a queue for it.
+func (e *exam) exchange(ctx context.Context, name string, read bool) {
+	what := fmt.Sprintf("exchange %q", name)
+	var info struct {
+		Type       string `json:"type"`
+		Durable    bool   `json:"durable"`
+		AutoDelete bool   `json:"auto_delete"`
+		Internal   bool   `json:"internal"`
+		Arguments  table  `json:"arguments"`
+		Policy     string `json:"policy"`
+	}
+	var bindings []binding
+	if !e.exists(what, e.t.findExchange(ctx, name)) || !e.read(ctx, &info, "exchanges", name) || !e.read(ctx, &bindings, "exchanges", name, "bindings", "source") {
+		return
+	}
+	if info.Type != amqp.ExchangeFanout || !info.Durable || info.AutoDelete || info.Internal {
+		e.failf("%s (type %.80q) is not a durable fanout exchange without auto-delete and internal: create it again", what, info.Type)
+	}
+	if len(bindings) == 0 && !read {
+		e.unready("no queue is bound to %s, so its events wait in the outbox until a consumer has one", what)
+	}
+	var policy struct {
+		Definition table `json:"definition"`
+	}
+	if info.Policy != "" && e.t.get(ctx, &policy, nil, "policies", info.Policy) != nil { // it needs the tag policymaker
+		tell(e.needs.Warn, "unknown: whether policy %.80q gives %s an alternate-exchange, which would take events that no group gets", info.Policy, what)
+	}
+	if info.Arguments["alternate-exchange"] != nil || policy.Definition["alternate-exchange"] != nil {
+		e.failf("%s has an alternate-exchange, so an event that no group gets counts as published: remove it", what)
+	}
+}
+
+func (e *exam) queue(ctx context.Context, q queue) {
+	what, exchange := fmt.Sprintf("queue %q", q.name), e.t.settings.exchange(q.topic)
+	var info struct {
+		Arguments      table  `json:"arguments"`
+		Policy         string `json:"policy"`
+		OperatorPolicy string `json:"operator_policy"`
+		Effective      table  `json:"effective_policy_definition"`
+	}
+	var bindings []binding
+	_, found := e.t.findQueue(ctx, q.name)
+	if !e.exists(what, found) || !e.read(ctx, &info, "queues", q.name) || !e.read(ctx, &bindings, "queues", q.name, "bindings") {
+		return
+	}
+	if !slices.Contains(bindings, binding{exchange}) {
+		if e.t.settings.Create {
+			tell(e.needs.Missing, "the binding of %s", what)
+		} else {
+			e.failf("%s is not bound to exchange %q, so it gets no events: %s", what, exchange, createRemedy)
+		}
+	}
+	for _, b := range bindings {
+		if b.Source != "" && b.Source != exchange {
+			tell(e.needs.Warn, "%s is also bound to exchange %.80q, whose messages count as events of topic %q", what, b.Source, q.topic)
+		}
+	}
+	e.arguments(what, info.Arguments)
+	e.policies(what, policyNames(info.Policy, info.OperatorPolicy), info.Effective)
+}
+
+// arguments refuses all other arguments, as a subscription does.
+func (e *exam) arguments(what string, have table) {
+	if have["x-queue-type"] != "quorum" {
+		e.failf("%s is not a quorum queue, so it can lose events with its node: %s", what, argumentsRemedy)
+	}
+	if have["x-single-active-consumer"] != true {
+		e.failf("%s lacks x-single-active-consumer, so events of a key overtake each other: %s", what, argumentsRemedy)
+	}
+	if have["x-delivery-limit"] != float64(deliveryLimit) {
+		e.failf("%s lacks x-delivery-limit %d, so restarts of a consumer can delete waiting events: %s", what, deliveryLimit, argumentsRemedy)
+	}
+	own := queueArguments()
+	for _, name := range slices.Sorted(maps.Keys(have)) {
+		if own[name] == nil {
+			e.failf("%s has the argument %.80q, which may drop or reorder events: %s", what, name, argumentsRemedy)
+		}
+	}
+}
+
+func policyNames(policy, operatorPolicy string) string {
+	switch {
+	case operatorPolicy == "":
+		return fmt.Sprintf("policy %.80q", policy)
+	case policy == "":
+		return fmt.Sprintf("operator policy %.80q", operatorPolicy)
+	}
+	return fmt.Sprintf("policy %.80q or operator policy %.80q", policy, operatorPolicy)
+}
+
+// policies judges what the policy and the operator policy of a queue say together. The lower of two
+// limits applies, so the queue's own delivery limit does not protect it.
+func (e *exam) policies(what, names string, effective table) {
+	if effective == nil {
+		e.unready("unknown: whether policies drop messages of %s; the management API does not show them", what)
+		return
+	}
+	before := len(e.errs)
+	for _, key := range slices.Sorted(maps.Keys(effective)) {
+		number, _ := effective[key].(float64)
+		var harm string
+		switch key {
+		case "delivery-limit":
+			if number >= 0 && number < deliveryLimit {
+				harm = "restarts of a consumer delete waiting events"
+			}
+		case "max-length", "max-length-bytes":
+			if effective["overflow"] == "reject-publish" {
+				tell(e.needs.Warn, "%s gives %s a %s: while it is full, the topic takes no events, and other groups get copies", names, what, key)
+			} else {
+				harm = "without overflow reject-publish, a full queue deletes its oldest events"
+			}
+		case "message-ttl":
+			harm = "events that wait too long are deleted"
+		case "expires":
+			harm = "the queue is deleted with its events while the group is stopped"
+		case "delayed-retry-type":
+			if effective[key] != "disabled" {
+				harm = "after a restart of a consumer, later events overtake those that it had"
+			}
+		case "federation-upstream", "federation-upstream-set":
+			harm = "events move between the federated queues in any order"
+		}
+		if harm != "" {
+			e.failf("%s gives %s a %s: %s: remove the key, or leave this queue out of the policy", names, what, key, harm)
+		}
+	}
+	if len(e.errs) == before {
+		tell(e.needs.Found, "no policy drops messages of %s", what)
+	}
+}

@@ -1,0 +1,279 @@
+package rabbitmq
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"sync/atomic"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/seambus/seambus/partition"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/delivery"
+)
+
+const (
+	// prefetch is the number of unacknowledged messages that a member holds. It must be the same in all
+	// processes and releases: after a consumer with a smaller one has died, the queue can deliver the
+	// returned messages behind later ones.
+	prefetch = 1000
+
+	// A nacked message waits in this process, and later ones of its key fill the prefetch meanwhile.
+	longDelay = 30 * time.Second
+	maxDelay  = 5 * time.Minute
+
+	// The pause before a new connection doubles from the first value to the second.
+	firstPause, longestPause = 100 * time.Millisecond, 3 * time.Second
+	// leaveTimeout limits the wait for the broker to take the last acks.
+	leaveTimeout = 3 * time.Second
+)
+
+var (
+	errCancelled = errors.New("the broker has cancelled the consumer")
+	errFull      = fmt.Errorf("all %d prefetched messages wait for failing ones, so other keys wait too: fix the handler, or use an inbox", prefetch)
+)
+
+// source is one member of a group. It has one session after the other.
+type source struct {
+	t       *Transport
+	sub     *delivery.Subscription
+	queue   queue
+	session atomic.Pointer[session]
+	stop    context.CancelFunc
+	stopped chan struct{}
+	err     error // of the last session's close; set before stopped is closed
+}
+
+// session is one connection with its consumer. When it ends, the broker takes all its messages back.
+type session struct {
+	conn       *connection
+	ch         *amqp.Channel
+	deliveries <-chan amqp.Delivery
+	closes     chan *amqp.Error
+	lanes      *partition.Lanes[*item]
+	// ended ends the leases of all messages in one step. If they ended one by one, a later message of
+	// a key could begin after an earlier one was dropped.
+	ended    atomic.Bool
+	full     atomic.Bool   // errFull was reported
+	replaced chan struct{} // closed when the source has its next session
+}
+
+// item is a message in the lanes of a session.
+type item struct {
+	msg        *message.Message
+	tag        uint64
+	deliveries int
+}
+
+func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
+	s := &source{t: t, sub: sub, queue: queue{name: t.settings.queue(sub.Topic, sub.Group), topic: sub.Topic}, stopped: make(chan struct{})}
+	if _, err := t.ensureQueue(ctx, s.queue); err != nil {
+		return nil, err
+	}
+	first, err := s.consume(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s.session.Store(first)
+	t.sources.Store(s, true)
+	ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))
+	go s.run(ctx, first)
+	return s, nil
+}
+
+func (s *source) consume(ctx context.Context) (*session, error) {
+	conn, err := s.t.dialer.dial(ctx, s.queue.name)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	keep := context.AfterFunc(ctx, conn.cut)
+	n := &session{conn: conn, lanes: partition.NewLanes[*item](partition.LanesConfig{}), replaced: make(chan struct{})}
+	if n.ch, err = conn.Channel(); err == nil {
+		n.closes = n.ch.NotifyClose(make(chan *amqp.Error, 1))
+		err = n.ch.Qos(prefetch, 0, false)
+	}
+	if err == nil {
+		// From 4.3 on, a consumer timeout takes back only the oldest messages, and the next consumer
+		// would continue behind the others. Earlier versions ignore the argument, and close the channel.
+		n.deliveries, err = n.ch.Consume(s.queue.name, "", false, false, false, false, amqp.Table{"x-consumer-timeout": int32(math.MaxInt32)})
+	}
+	if !keep() {
+		err = ctx.Err()
+	}
+	if err != nil {
+		conn.close()
+		return nil, fmt.Errorf("consume from queue %q: %w", s.queue.name, reach(err))
+	}
+	return n, nil
+}
+
+func (s *source) run(ctx context.Context, n *session) {
+	defer close(s.stopped)
+	defer s.t.sources.Delete(s)
+	for {
+		lost := n.receive(ctx)
+		n.ended.Store(true)
+		n.lanes.Close()
+		if lost == nil {
+			s.err = n.leave()
+			return
+		}
+		s.sub.Revoke(func(delivery.Claim) bool { return true })
+		n.conn.close()
+		s.t.log.Warn("broker connection lost", "topic", s.sub.Topic, "group", s.sub.Group, "error", lost)
+		next := s.reconnect(ctx)
+		if next == nil {
+			return
+		}
+		s.t.log.Info("broker connected again", "topic", s.sub.Topic, "group", s.sub.Group)
+		s.session.Store(next)
+		close(n.replaced)
+		n = next
+	}
+}
+
+// receive returns why the consumer has ended, or nil when ctx ends.
+func (n *session) receive(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case d, open := <-n.deliveries:
+			if !open {
+				return n.whyEnded()
+			}
+			msg, earlier := decode(&d)
+			_ = n.lanes.TryAdd(transport.Key(msg), &item{msg: msg, tag: d.DeliveryTag, deliveries: earlier}) // the lanes are open and have no limit
+		}
+	}
+}
+
+func (n *session) whyEnded() error {
+	select {
+	case reason := <-n.closes:
+		if reason != nil {
+			return reason
+		}
+		return amqp.ErrClosed
+	default:
+		return errCancelled
+	}
+}
+
+// leave closes the channel, which gives all unfinished messages back at once. It must not cancel the
+// consumer first: the next one would get later messages while this one still has earlier ones.
+func (n *session) leave() error {
+	defer n.conn.close()
+	defer time.AfterFunc(leaveTimeout, n.conn.cut).Stop()
+	if err := n.ch.Close(); err != nil {
+		return fmt.Errorf("the latest acks may not have reached the broker: %w", err)
+	}
+	return nil
+}
+
+// reconnect returns nil when ctx ends.
+func (s *source) reconnect(ctx context.Context) *session {
+	reported := false
+	for pause := firstPause; ; pause = min(2*pause, longestPause) {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(pause/2 + rand.N(pause/2)):
+		}
+		done := s.t.engine.Try(s.sub.Topic, s.sub.Group, "receive")
+		created, err := s.t.ensureQueue(ctx, s.queue)
+		var n *session
+		if err == nil {
+			n, err = s.consume(ctx)
+		}
+		done(err)
+		if (created || isMissing(err)) && !reported {
+			reported = true
+			s.t.engine.Lost(s.sub.Topic, s.sub.Group, fmt.Errorf("queue %q or its exchange was deleted: see docs/operations/restore.md", s.queue.name))
+		}
+		if err == nil {
+			return n
+		}
+	}
+}
+
+func (s *source) Next(ctx context.Context) (delivery.Claim, error) {
+	for {
+		n := s.session.Load()
+		if taken, err := n.lanes.Take(ctx); err == nil {
+			return claim{taken, s, n}, nil
+		}
+		select {
+		case <-n.replaced:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// Flush leaves the group. The broker does not answer an ack, but it answers the close behind it.
+func (s *source) Flush(context.Context) error {
+	s.Leave()
+	return s.err
+}
+
+func (s *source) Leave() {
+	s.stop()
+	<-s.stopped
+}
+
+func (s *source) Crash() {
+	n := s.session.Load()
+	n.ended.Store(true)
+	n.conn.cut()
+	s.stop()
+}
+
+// claim is an item that a worker has taken.
+type claim struct {
+	*partition.Taken[*item]
+	source  *source
+	session *session
+}
+
+func (c claim) Message(d *transport.Delivery) *message.Message {
+	c.Item.deliveries++
+	d.Key, d.Partition, d.Deliveries = c.Key, -1, c.Item.deliveries
+	return clone(c.Item.msg)
+}
+
+// Begin leaves the message of an ended session unsettled, so that its key stays blocked.
+func (c claim) Begin() bool { return !c.session.ended.Load() && !c.session.ch.IsClosed() }
+
+func (c claim) Ack() {
+	if c.session.ended.Load() || c.session.ch.Ack(c.Item.tag, false) != nil {
+		return // the session is over, and the broker delivers the message again
+	}
+	c.Done()
+	if c.session.full.CompareAndSwap(true, false) {
+		c.report(nil)
+	}
+}
+
+// Nack tries again in this process. It sends no nack, because some versions and delivery limits put a
+// nacked message at the end of the queue.
+func (c claim) Nack(delay time.Duration) {
+	if c.session.lanes.Len() >= prefetch {
+		c.session.full.Store(true)
+		c.report(errFull)
+	}
+	c.Retry(min(delay, maxDelay))
+}
+
+func (c claim) Return(error) { c.Retry(0) }
+
+func (c claim) report(err error) {
+	c.source.t.engine.Try(c.source.sub.Topic, c.source.sub.Group, "receive more messages")(err)
+}

@@ -1,0 +1,191 @@
+package rabbitmq
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/seambus/seambus/transport"
+)
+
+// deliveryLimit stands for no limit. Each stop of a consumer counts as a delivery of all that it has
+// prefetched, so RabbitMQ 4 with its default of 20 deletes waiting messages after some restarts. The
+// value -1 means no limit only since 4.0; on 3.10 it deletes a message at its first return.
+const deliveryLimit = 1 << 30
+
+// queueArguments returns the arguments of every queue. Never change them: the broker refuses to declare
+// an existing queue with other ones.
+func queueArguments() amqp.Table {
+	return amqp.Table{"x-queue-type": "quorum", "x-single-active-consumer": true, "x-delivery-limit": int32(deliveryLimit)}
+}
+
+const (
+	maxName         = 255
+	nameRemedy      = "use up to 255 letters, digits and _ . : -, and begin neither with a dot nor with amq."
+	createRemedy    = "run `seambus create`, or set create to true"
+	argumentsRemedy = "create it again with `seambus create`, and set limits by policy; see docs/reference/rabbitmq.md"
+)
+
+var namePattern = regexp.MustCompile(`^[\w:-][\w.:-]*$`)
+
+func validName(name string) bool {
+	return len(name) <= maxName && namePattern.MatchString(name) && !strings.HasPrefix(name, "amq.")
+}
+
+func checkName(kind, name string) error {
+	if !validName(name) {
+		return fmt.Errorf("%s %.300q has an invalid name: %s", kind, name, nameRemedy)
+	}
+	return nil
+}
+
+func (s *Settings) exchange(topic string) string { return s.Prefix + topic }
+
+func (s *Settings) queue(topic, group string) string { return s.Prefix + topic + "_" + group }
+
+// queue is a queue that a program needs, and the topic to which it is bound.
+type queue struct {
+	name, topic string
+	dead        bool // it keeps dead letters, and has no consumer
+}
+
+// queues returns the queues of needs. A topic for dead letters that the program does not read gets a
+// queue with its own name, because an exchange alone keeps nothing.
+func (s *Settings) queues(needs transport.Needs) (all []queue) {
+	for _, sub := range needs.Subscriptions {
+		all = append(all, queue{name: s.queue(sub.Topic, sub.Group), topic: sub.Topic})
+	}
+	for _, topic := range needs.DeadLetters {
+		if !slices.ContainsFunc(all, func(q queue) bool { return q.topic == topic }) {
+			all = append(all, queue{name: s.exchange(topic), topic: topic, dead: true})
+		}
+	}
+	return all
+}
+
+// isMissing reports whether the broker has said that an exchange or a queue does not exist.
+func isMissing(err error) bool {
+	return answered(err, amqp.NotFound) && strings.Contains(err.Error(), "NOT_FOUND - no ")
+}
+
+func (t *Transport) findExchange(ctx context.Context, name string) error {
+	return t.request(ctx, func(ch *amqp.Channel) error {
+		return ch.ExchangeDeclarePassive(name, amqp.ExchangeFanout, true, false, false, false, nil)
+	})
+}
+
+func (t *Transport) findQueue(ctx context.Context, name string) (amqp.Queue, error) {
+	var found amqp.Queue
+	err := t.request(ctx, func(ch *amqp.Channel) (err error) {
+		found, err = ch.QueueDeclarePassive(name, true, false, false, false, nil)
+		return err
+	})
+	if err != nil {
+		return amqp.Queue{}, err // the request may still write to found
+	}
+	return found, nil
+}
+
+// ensure checks or creates an exchange or a queue. found is the result of the search for it. An
+// existing one is declared too, so that the broker compares its type and arguments.
+func (t *Transport) ensure(ctx context.Context, what string, found error, declare func(*amqp.Channel) error) (created bool, _ error) {
+	missing := isMissing(found)
+	switch {
+	case missing && !t.settings.Create:
+		return false, fmt.Errorf("%s does not exist: %s: %w", what, createRemedy, found)
+	case answered(found, amqp.AccessRefused) && !t.settings.Create: // some versions want the right to configure
+		return false, nil
+	case found != nil && !missing:
+		return false, fmt.Errorf("%s: %w", what, found)
+	case t.needs.ReadOnly:
+		return false, nil
+	}
+	switch err := t.request(ctx, declare); {
+	case answered(err, amqp.PreconditionFailed):
+		return false, fmt.Errorf("%s has other properties than Seambus needs: %s: %w", what, argumentsRemedy, err)
+	case answered(err, amqp.AccessRefused) && !missing: // only `seambus check` can compare it then
+	case err != nil:
+		return false, fmt.Errorf("declare %s: %w", what, err)
+	}
+	if missing && t.needs.Changed != nil {
+		t.needs.Changed("created " + what)
+	}
+	return missing, nil
+}
+
+func (t *Transport) ensureExchange(ctx context.Context, topic string) error {
+	name := t.settings.exchange(topic)
+	if err := checkName("exchange", name); err != nil {
+		return err
+	}
+	_, err := t.ensure(ctx, fmt.Sprintf("exchange %q", name), t.findExchange(ctx, name), func(ch *amqp.Channel) error {
+		return ch.ExchangeDeclare(name, amqp.ExchangeFanout, true, false, false, false, nil)
+	})
+	return err
+}
+
+// ensureQueue checks or creates a queue, its exchange and the binding. AMQP cannot ask for a binding,
+// so it is made each time, and not checked without the setting create.
+func (t *Transport) ensureQueue(ctx context.Context, q queue) (created bool, err error) {
+	if err := errors.Join(checkName("queue", q.name), t.ensureExchange(ctx, q.topic)); err != nil {
+		return false, err
+	}
+	_, found := t.findQueue(ctx, q.name)
+	created, err = t.ensure(ctx, fmt.Sprintf("queue %q", q.name), found, func(ch *amqp.Channel) error {
+		_, err := ch.QueueDeclare(q.name, true, false, false, false, queueArguments())
+		return err
+	})
+	if err != nil || !t.settings.Create {
+		return created, err
+	}
+	err = t.request(ctx, func(ch *amqp.Channel) error {
+		return ch.QueueBind(q.name, "", t.settings.exchange(q.topic), false, nil)
+	})
+	if err != nil {
+		return created, fmt.Errorf("bind queue %q: %w", q.name, err)
+	}
+	return created, nil
+}
+
+// BeginWithNew checks or creates the group's queue. The queue is the group's position: it has the
+// messages since it was bound, and BeginWithNew removes none. See [transport.Beginner].
+func (t *Transport) BeginWithNew(ctx context.Context, topic, group string) (time.Time, error) {
+	created, err := t.ensureQueue(ctx, queue{name: t.settings.queue(topic, group), topic: topic})
+	if err != nil {
+		return time.Time{}, fmt.Errorf("rabbitmq: begin group %q of topic %q: %w", group, topic, err)
+	}
+	if !created {
+		return time.Time{}, nil
+	}
+	return time.Now(), nil
+}
+
+// CreateMissing creates the exchanges, queues and bindings of needs. See [transport.Creator].
+func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) error {
+	settings := *s
+	settings.Create, needs.ReadOnly = true, false
+	t, err := settings.connect(ctx, needs)
+	if err != nil {
+		return err
+	}
+	var errs []error
+	note := func(text string, err error) {
+		if errs = append(errs, err); err == nil {
+			needs.Found(text)
+		}
+	}
+	for _, topic := range needs.Topics() {
+		note(fmt.Sprintf("exchange %q exists", s.exchange(topic)), t.ensureExchange(ctx, topic))
+	}
+	for _, q := range s.queues(needs) {
+		_, err := t.ensureQueue(ctx, q)
+		note(fmt.Sprintf("queue %q exists and is bound", q.name), err)
+	}
+	return errors.Join(append(errs, t.Close())...)
+}
