@@ -135,7 +135,8 @@ func publishNames(e *env) {
 	if !seen["a1"] || !seen["b1"] {
 		e.failf("got %v, want a1 and b1", seen)
 	}
-	m.silent("though it was reported as failed")
+	e.publish(ids("a4")...)
+	m.holdKey(m.next("a4")) // if a3 was sent, it comes first
 }
 
 // refusedAlone publishes messages of which any four are too large together. A client may put them into

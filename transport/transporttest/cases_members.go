@@ -2,7 +2,6 @@ package transporttest
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 )
@@ -22,6 +21,9 @@ func orderAcrossMembers(e *env) {
 	if !done {
 		e.failf("both members got messages in %d rounds within %v, want 2", shared, e.Patience)
 	}
+	// In a round the messages of many keys are mixed, so those of one key seldom are neighbours.
+	e.publish(ids("a1")...)
+	holdKeyIn(one, two, either(one, two, "a1"))
 }
 
 // orderedRound keeps messages in flight for a unit, so that the next one of the key has time to reach
@@ -66,25 +68,6 @@ func orderedRound(e *env, round int, one, two *member) bool {
 	return len(got) == 2
 }
 
-// gather returns the messages that arrive within a unit, and notes their members in got.
-func gather(one, two *member, got map[*member]bool) (held []*message.Message) {
-	for over := time.After(one.env.Unit); ; {
-		var msg *message.Message
-		select {
-		case msg = <-one.messages:
-			got[one] = true
-		case msg = <-two.messages:
-			got[two] = true
-		case <-over:
-			return held
-		}
-		if msg == nil {
-			one.env.failf("the channel of a member was closed")
-		}
-		held = append(held, msg)
-	}
-}
-
 // publishedAfterCrash publishes while the broker still counts on the crashed member.
 func publishedAfterCrash(e *env) {
 	first, other := e.join(4), e.open()
@@ -93,5 +76,7 @@ func publishedAfterCrash(e *env) {
 	e.must(e.Crash(e.transport, groupName))
 	e.transport = other // the first connection may have ended with the crash
 	e.publish(ids("a2", "a3")...)
-	e.join(4).ack("a1", "a2", "a3")
+	next := e.join(4)
+	next.ack("a1", "a2")
+	next.holdKey(next.next("a3"))
 }

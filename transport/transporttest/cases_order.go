@@ -28,7 +28,8 @@ func orderUnderPublishers(e *env) {
 		}()
 	}
 	seen := make(map[string]int)
-	for range publishers * each {
+	var last *message.Message
+	for left := publishers * each; left > 0; left-- {
 		msg, err := m.receive("")
 		if err != nil {
 			e.failf("lost: got %v of %d each: %w", seen, each, err)
@@ -38,11 +39,14 @@ func orderUnderPublishers(e *env) {
 			e.failf("reordered: key %s gave %s, want %s", key, n, want)
 		}
 		seen[key]++
-		msg.Ack()
+		if last = msg; left > 1 {
+			msg.Ack()
+		}
 	}
 	for range publishers {
 		e.must(<-errs)
 	}
+	m.holdKey(last)
 }
 
 func oneAtATime(e *env) {
@@ -51,7 +55,7 @@ func oneAtATime(e *env) {
 	first := m.next("a1")
 	m.silent("while an earlier one of its key was in flight")
 	first.Ack()
-	m.ack("a2")
+	m.holdKey(m.next("a2"))
 }
 
 // keysAtOnce acknowledges no message before one of each key was delivered.
@@ -99,7 +103,11 @@ func nackRedelivers(e *env) {
 	m := e.join(8)
 	e.publish(ids("a1", "a2", "b1", "b2")...)
 	nacked, got := false, map[string]string{}
+	var last *message.Message
 	for len(got["a"]) < 4 || len(got["b"]) < 4 {
+		if last != nil {
+			last.Ack()
+		}
 		msg, err := m.receive("")
 		if err != nil {
 			e.failf("lost: got %v: %w", got, err)
@@ -110,11 +118,13 @@ func nackRedelivers(e *env) {
 			continue
 		}
 		got[msg.UUID[:1]] += msg.UUID
-		msg.Ack()
+		last = msg
 	}
 	if got["a"] != "a1a2" || got["b"] != "b1b2" {
 		e.failf("reordered: got %v, want a1 before a2 and b1 before b2", got)
 	}
+	last.Nack()
+	m.holdKey(last)
 }
 
 func nackWaits(e *env) {

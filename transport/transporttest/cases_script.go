@@ -21,9 +21,12 @@ func script(e *env) {
 	chain := scriptChain(player, deadTopic, e)
 	m, dead := e.join(8), e.subscribe(e.ctx, e.transport, deadTopic, groupName, 8)
 	var running sync.WaitGroup
-	defer running.Wait()
 	stop := make(chan struct{})
-	defer close(stop)
+	stopHandlers := sync.OnceFunc(func() {
+		close(stop)
+		running.Wait()
+	})
+	defer stopHandlers()
 	running.Go(func() { consume(m.messages, stop, chain) })
 	running.Go(func() {
 		consume(dead.messages, stop, func(msg *message.Message) ([]*message.Message, error) {
@@ -44,6 +47,10 @@ func script(e *env) {
 	}
 	e.pause() // a message that arrives now is one too many
 	e.must(sameTrace(player.Trace(), ScriptTrace()))
+	stopHandlers()
+	e.must(dead.Close()) // otherwise a broker may balance the two members by giving each one topic
+	e.publish(ids("z1")...)
+	m.holdKey(m.next("z1"))
 }
 
 // scriptChain returns the handler with the middleware of a bus: dead letter, retry, attempts,

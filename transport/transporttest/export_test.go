@@ -1,9 +1,15 @@
 package transporttest
 
-import "context"
+import (
+	"context"
+	"slices"
+)
 
 // Check runs the case called name once.
 func Check(ctx context.Context, h Harness, c Case) error { return h.withDefaults().check(ctx, c) }
+
+// OrderCases returns the cases about order.
+func OrderCases() []Case { return slices.DeleteFunc(Cases(), func(c Case) bool { return !c.order }) }
 
 // Validate returns the mistakes in a harness.
 func Validate(h Harness) error { return h.withDefaults().validate() }

@@ -10,6 +10,9 @@
 // case "a lease does not end while its handler runs" needs a short lease to show anything: it holds
 // a message for 60 units.
 //
+// Each case about order ends with two members. While a message is unfinished, neither may get a
+// later message of its key. So a transport whose members compete for one queue fails all of them.
+//
 // The case with 16 publishers sends fewer messages with -short, and more if the environment
 // variable SEAMBUS_TEST_SOAK is set.
 package transporttest

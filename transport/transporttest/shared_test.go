@@ -16,7 +16,7 @@ import (
 	"github.com/seambus/seambus/transport/transporttest"
 )
 
-// Only the cases with a second member can tell this design from a correct one.
+// Only the cases about order, which have a second member, can tell this design from a correct one.
 func TestSharedConsumerFailsTheCasesOfOrderAcrossMembers(t *testing.T) {
 	t.Parallel()
 	h := memoryHarness(newSharedConsumer)
@@ -25,8 +25,8 @@ func TestSharedConsumerFailsTheCasesOfOrderAcrossMembers(t *testing.T) {
 		return nil
 	}
 	for name, want := range map[string]string{
-		"order per key with 16 publishers at the same time":                     "",
-		"messages of one key are delivered one at a time":                       "",
+		"order per key with 16 publishers at the same time":                     "reordered",
+		"messages of one key are delivered one at a time":                       "reordered",
 		"members of a group share the messages":                                 "",
 		"messages of a crashed member are delivered again":                      "",
 		"order per key with two live members":                                   "reordered",
