@@ -1,5 +1,5 @@
 version: 1
-transport: memory # for Kafka, SQS, NATS or SQL, change this line and the driver
+transport: memory # for another broker, change this line and the driver
 databases:
   main: {url: "sqlite://shop.db"}
 outboxes:
