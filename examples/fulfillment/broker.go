@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/memory"
 	"github.com/seambus/seambus/transport/nats"
+	"github.com/seambus/seambus/transport/rabbitmq"
 	"github.com/seambus/seambus/transport/sqllog"
 	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/watermillkafka"
@@ -27,7 +28,7 @@ import (
 
 // configurations holds the configuration files that --transport selects.
 //
-//go:embed memory.yaml sql.yaml kafka.yaml nats.yaml sqs.yaml
+//go:embed memory.yaml sql.yaml kafka.yaml nats.yaml rabbitmq.yaml sqs.yaml
 var configurations embed.FS
 
 // subscription is the name of the service's subscription in a configuration.
@@ -36,14 +37,14 @@ var subscription = contract.Orders.Name() + "/" + service.Group
 // newConfig reads the configuration of the service and its broker.
 func newConfig(o options, p prefix, db service.DB) (*config.Config, error) {
 	load := func(opts ...config.Option) (*config.Config, error) {
-		opts = append(opts, config.WithDrivers(memory.Driver, sqllog.Driver, kafka.Driver, sqs.Driver, nats.Driver,
+		opts = append(opts, config.WithDrivers(memory.Driver, sqllog.Driver, kafka.Driver, sqs.Driver, nats.Driver, rabbitmq.Driver,
 			watermillkafka.Driver, watermillsqs.Driver, watermillsql.Driver), config.WithDatabase("service", db.DB))
 		if o.config != "" {
 			return config.Load(o.config, opts...)
 		}
 		text, err := configurations.ReadFile(o.transport + ".yaml")
 		if err != nil {
-			return nil, fmt.Errorf("--transport is %.20q, want memory, sql, kafka, nats or sqs", o.transport)
+			return nil, fmt.Errorf("--transport is %.20q, want memory, sql, kafka, nats, rabbitmq or sqs", o.transport)
 		}
 		if o.transport == "memory" || o.transport == "sql" { // no broker address is needed, so environment variables have no effect
 			opts = append(opts, config.WithEnvironment([]string{}))

@@ -21,7 +21,7 @@ import (
 // files maps each configuration to the environment variable that it needs.
 var files = map[string]string{
 	"memory.yaml": "", "sql.yaml": "", "kafka.yaml": "SEAMBUS_KAFKA_BROKERS", "sqs.yaml": "SEAMBUS_SQS_ENDPOINT", "sqs-seam.yaml": "SEAMBUS_SQS_ENDPOINT",
-	"nats.yaml": "SEAMBUS_NATS_SERVERS",
+	"nats.yaml": "SEAMBUS_NATS_SERVERS", "rabbitmq.yaml": "SEAMBUS_RABBITMQ_SERVERS",
 }
 
 // onBrokers runs test for each configuration whose broker is available.
@@ -111,7 +111,7 @@ func TestConfigurationsDifferOnlyInTheTransport(t *testing.T) {
 		}
 		return lines
 	}
-	for _, file := range []string{"sql.yaml", "kafka.yaml", "nats.yaml", "sqs.yaml"} {
+	for _, file := range []string{"sql.yaml", "kafka.yaml", "nats.yaml", "rabbitmq.yaml", "sqs.yaml"} {
 		if diff := cmp.Diff(rest("memory.yaml"), rest(file)); diff != "" {
 			t.Errorf("memory.yaml and %s (-memory +%s):\n%s", file, file, diff)
 		}

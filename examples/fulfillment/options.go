@@ -53,7 +53,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 		fs.PrintDefaults()
 	}
 	fs.StringVar(&o.config, "config", "", "read the broker from `FILE`, for example memory.yaml, kafka.yaml or sqs.yaml in this directory. Default: see --transport")
-	fs.StringVar(&o.transport, "transport", "memory", "memory, sql, kafka, nats or sqs: use the file with this name in this directory")
+	fs.StringVar(&o.transport, "transport", "memory", "memory, sql, kafka, nats, rabbitmq or sqs: use the file with this name in this directory")
 	fs.StringVar(&o.input, "input", "", "replay `FILE` with one JSON object per line: {eventId, orderId, status, version, occurredAt}")
 	fs.BoolVar(&o.json, "json", false, "print the report as one JSON object")
 	fs.BoolVar(&o.chaos, "chaos", true, "inject faults; with --input or --serve the default is false")

@@ -6,6 +6,7 @@ import (
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/nats"
+	"github.com/seambus/seambus/transport/rabbitmq"
 	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/watermillkafka"
 	"github.com/seambus/seambus/transport/watermillsqs"
@@ -31,6 +32,10 @@ func Names(s transport.Settings, run string) config.Set {
 	case *nats.Settings:
 		if s.Prefix == "" {
 			return config.Set{"transport.nats.prefix=" + run}
+		}
+	case *rabbitmq.Settings:
+		if s.Prefix == "" {
+			return config.Set{"transport.rabbitmq.prefix=" + run}
 		}
 	case *sqs.Settings:
 		if s.Prefix == "" {
