@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/observe/sharedlog"
+	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -24,9 +24,9 @@ type background struct {
 	errs   []error
 }
 
-func (b *Bus) startBackground(ctx context.Context, failed chan<- error) *background {
+func (b *Bus) startBackground(ctx context.Context, hold func(topic string) error, failed chan<- error) *background {
 	bg := new(background)
-	ctx, bg.cancel = context.WithCancel(sharedlog.WithLogger(ctx, b.config.logger))
+	ctx, bg.cancel = context.WithCancel(ctx)
 	start := func(what string, run func(context.Context) error) {
 		bg.wg.Go(func() {
 			err := run(ctx)
@@ -48,9 +48,12 @@ func (b *Bus) startBackground(ctx context.Context, failed chan<- error) *backgro
 		start("transport "+name, standIn.Refusal)
 	}
 	for _, box := range b.config.boxes {
-		start("relay "+box.Name(), box.Run)
+		link := outboxlink.Of(box)
+		link.Log.Lend(b.config.logger)
+		start("relay "+box.Name(), func(ctx context.Context) error { return link.Run(ctx, hold) })
 	}
 	for _, box := range b.config.unrelayed {
+		outboxlink.Of(box).Log.Lend(b.config.logger)
 		start("outbox "+box.Name(), box.RunSchedules)
 	}
 	for _, in := range b.inboxes() {

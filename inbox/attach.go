@@ -7,6 +7,9 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -41,11 +44,14 @@ func (in *Inbox) Attach(topic string, cfg transport.SubscriberConfig, t consume.
 	}
 	in.served.SetTypes(cfg.Group, topic, t)
 	in.slots.expect(cfg.Group, topic)
+	in.expect(cfg.Group)
+	in.handlers.Add(cfg.Group) // so that no handler of a router takes over the group's ids as a renamed one
 	share := func(ctx context.Context, limiter *ratelimit.Limiter) error {
 		return in.shareRate(ctx, cfg.Group, limiter)
 	}
 	sub := store.Subscription{Group: cfg.Group, Topic: topic}
-	attached := consume.Attachment{
+	attachment := consume.Attachment{
+		Inbox: &attached{in: in, group: cfg.Group}, Log: in.log,
 		Replay: r, ShareRate: share, Database: in.probe, PoolAllows: in.poolAllows,
 		Waits: func(ctx context.Context) error { return in.awaited(ctx, sub) },
 		Past:  func(ctx context.Context) (consume.Past, error) { return in.store.EarlierRuns(ctx, sub) },
@@ -53,7 +59,32 @@ func (in *Inbox) Attach(topic string, cfg transport.SubscriberConfig, t consume.
 			return in.store.SetBeginning(ctx, sub, in.ownRetention(), t, began)
 		},
 	}
-	return attached, swap.NewInbox(store.NewRoutes(in.db, in.store.Dialect)), nil
+	return attachment, swap.NewInbox(store.NewRoutes(in.db, in.store.Dialect)), nil
+}
+
+// attached is the inbox of one subscription of a bus. It implements [consume.Inbox].
+type attached struct {
+	in    *Inbox
+	group string
+}
+
+func (a *attached) Handle(ctx context.Context, msgs []*message.Message, alone bool, fn consume.Call) error {
+	return a.in.handle(ctx, a.in.eventsOf(store.Lane{Group: a.group}, msgs...), alone, fn)
+}
+
+func (a *attached) Delay(msg *message.Message, d time.Duration) (bool, error) {
+	return a.in.delayMessage(msg, d, false)
+}
+
+func (a *attached) Letters(hold bool) event.DeadLetters { return busLetters{a.in, hold} }
+
+type busLetters struct {
+	in   *Inbox
+	hold bool
+}
+
+func (l busLetters) Put(ctx context.Context, letter *event.DeadLetter) error {
+	return l.in.put(ctx, letter, l.hold && letter.Key != "", false)
 }
 
 // poolAllows is [consume.Attachment.PoolAllows].
@@ -107,7 +138,6 @@ const (
 // member counts for up to 90 seconds. If local is not nil, it is a broker in this process, and each
 // heartbeat carries its lag and age. Errors are logged. A bus with bus.WithHeartbeat calls Heartbeat.
 func (in *Inbox) Heartbeat(ctx context.Context, topic, group string, local transport.Inspector) {
-	in.log.Borrow(ctx)
 	sub, member := store.Subscription{Group: group, Topic: topic}, rand.Text()
 	beat := func(ctx context.Context, lasts time.Duration) (err error) {
 		state := transport.GroupState{Lag: -1, Oldest: -1}

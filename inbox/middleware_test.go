@@ -403,3 +403,10 @@ func TestNewReportsEveryInvalidOption(t *testing.T) {
 		}
 	}
 }
+
+func TestBatchWithoutMessagesCallsNoHandler(t *testing.T) {
+	t.Parallel()
+	noError(t, newBundle(t, 1).in.Batch(t.Context(), group, nil, func(context.Context, []*message.Message) error {
+		return errors.New("the handler was called")
+	}))
+}

@@ -34,10 +34,10 @@ import (
 // empty too, a new id. A letter without a source gets a suffix if its id is in use for a message whose
 // headers name another source.
 func (in *Inbox) Put(ctx context.Context, letter *event.DeadLetter) error {
-	return in.put(ctx, letter, false)
+	return in.put(ctx, letter, false, consume.InPlainRouter(ctx))
 }
 
-func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, holds bool) error {
+func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, holds, inRouter bool) error {
 	if letter == nil {
 		return errors.New("inbox: park: the letter is nil")
 	}
@@ -55,10 +55,10 @@ func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, holds bool) 
 	if env, ok := event.FromContext(ctx); ok && env.Source == letter.Source && (letter.ID == env.ID || strings.HasPrefix(letter.ID, env.ID+"#")) {
 		p.Type = cmp.Or(column(env.Type, nameBytes), p.Type) // the type may come from a decoder and not from the message
 	}
-	stored, err := in.putDead(ctx, p)
+	stored, err := in.putDead(ctx, p, inRouter)
 	if plain := errtext.ASCII(p.Reason); err != nil && plain != p.Reason && dialect.TroubleOf(err) == dialect.NoTrouble {
 		p.Reason = plain // the connection or the column may lack a character
-		stored, err = in.putDead(ctx, p)
+		stored, err = in.putDead(ctx, p, inRouter)
 	}
 	if err != nil {
 		return fmt.Errorf("inbox: park %.80q: %w", letter.ID, err)
@@ -70,14 +70,14 @@ func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, holds bool) 
 }
 
 // putDead stores a dead letter, if the state of its event allows it.
-func (in *Inbox) putDead(ctx context.Context, letter *store.Parked) (stored bool, err error) {
+func (in *Inbox) putDead(ctx context.Context, letter *store.Parked, inRouter bool) (stored bool, err error) {
 	err = in.transactFenced(ctx, func(tx *sql.Tx) error {
 		p := *letter
 		err := in.store.ChangeToLetter(ctx, tx, &p, func(r store.Record) (err error) {
 			stored, err = in.giveUp(ctx, tx, &p, r)
 			return err
 		})
-		if err != nil || stored || consume.From(ctx) == nil {
+		if err != nil || stored || inRouter || consume.From(ctx) == nil {
 			return err
 		}
 		return in.refuseUnpublished(ctx, tx, letter.Event()) // the subscription would acknowledge it as a duplicate
@@ -167,7 +167,7 @@ type holding struct{ in *Inbox }
 
 // Put stores the letter as Inbox.Put does, and holds its key in the same transaction.
 func (h holding) Put(ctx context.Context, letter *event.DeadLetter) error {
-	return h.in.put(ctx, letter, letter != nil && letter.Key != "")
+	return h.in.put(ctx, letter, letter != nil && letter.Key != "", consume.InPlainRouter(ctx))
 }
 
 // Delay parks the event of msg for d, and later events of its key behind it. Use it if the
@@ -180,27 +180,31 @@ func (in *Inbox) Delay(msg *message.Message, d time.Duration) (parked bool, err 
 	if msg == nil {
 		return false, errors.New("inbox: delay: message is nil")
 	}
+	return in.delayMessage(msg, d, consume.InPlainRouter(msg.Context()))
+}
+
+func (in *Inbox) delayMessage(msg *message.Message, d time.Duration, inRouter bool) (parked bool, err error) {
 	ctx, cancel := limited(context.WithoutCancel(msg.Context()))
 	defer cancel()
-	h := handling{in: in, ctx: ctx}
-	if err := h.identify(msg); err != nil || h.replayed.Sequence != 0 {
+	h := handling{in: in, msg: msg, ctx: ctx}
+	if err := h.identify(); err != nil || h.replayed.Sequence != 0 {
 		return false, err
 	}
-	p := h.parked(msg, store.Delay)
+	p := h.parked(store.Delay)
 	w := &consume.Waiting{Due: time.Now().Add(d).UTC()}
 	if s := consume.Find(msg); s != nil && s.Waiting != nil {
 		w = s.Waiting
 	}
-	if err := in.delay(ctx, p, w, d); err != nil {
+	if err := in.delay(ctx, p, w, d, inRouter); err != nil {
 		return false, fmt.Errorf("inbox: delay %.80q: %w", h.env.ID, err)
 	}
 	in.replays.Wake()
 	return true, nil
 }
 
-func (in *Inbox) delay(ctx context.Context, p *store.Parked, w *consume.Waiting, d time.Duration) error {
+func (in *Inbox) delay(ctx context.Context, p *store.Parked, w *consume.Waiting, d time.Duration, inRouter bool) error {
 	if err := in.transactFenced(ctx, func(tx *sql.Tx) error {
-		if err := in.store.Delay(ctx, tx, p, w, d); err != nil {
+		if err := in.store.Delay(ctx, tx, p, w, d); err != nil || inRouter {
 			return err
 		}
 		return in.refuseUnpublished(ctx, tx, p.Event())
@@ -222,10 +226,10 @@ func limited(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, 10*time.Second)
 }
 
-// parked returns the event of msg as a parked event that is not a dead letter.
-func (h *handling) parked(msg *message.Message, c store.Change) *store.Parked {
+// parked returns the event as a parked event that is not a dead letter.
+func (h *handling) parked(c store.Change) *store.Parked {
 	e := h.event
-	p := toPark(&event.DeadLetter{Message: msg, Topic: e.Topic, Group: e.Group, ID: e.ID, Source: e.Source, Key: e.Key}, string(c.To()), false)
+	p := toPark(&event.DeadLetter{Message: h.msg, Topic: e.Topic, Group: e.Group, ID: e.ID, Source: e.Source, Key: e.Key}, string(c.To()), false)
 	p.Type = h.env.Type // the type may come from a decoder and not from the message
 	return p
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/observe/sharedlog"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/transport"
@@ -341,7 +340,8 @@ func TestFailingReplayIsInTheLogOfTheBus(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, text := newBundle(t, 1), new(await.Buffer)
 		mustExec(t, b.db, `DROP TABLE seambus_held`)
-		b.replayByHand(sharedlog.WithLogger(t.Context(), slog.New(slog.NewTextHandler(text, nil))), t)
+		b.in.LendLogger(slog.New(slog.NewTextHandler(text, nil)))
+		b.replayByHand(t.Context(), t)
 		synctest.Wait()
 		if got := fmt.Sprint(text); !strings.Contains(got, "replay of parked events failed") {
 			t.Errorf("the log is %q", got)

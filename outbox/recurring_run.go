@@ -52,21 +52,28 @@ type recurring struct {
 // RunSchedules returns an error at once if a schedule is wrong, or if its table or the rights on it are
 // missing. After other errors it tries again, and [Outbox.Failing] returns them meanwhile.
 func (o *Outbox) RunSchedules(ctx context.Context) error {
-	o.log.Borrow(ctx)
+	return o.runSchedules(ctx, 0, false)
+}
+
+// recordDue is [outboxlink.Link.RecordDue].
+func (o *Outbox) recordDue(ctx context.Context, ahead time.Duration) error {
+	return o.runSchedules(ctx, ahead, true)
+}
+
+func (o *Outbox) runSchedules(ctx context.Context, ahead time.Duration, once bool) error {
 	declared := o.schedules.begin()
 	defer o.schedules.end()
 	all, err := o.plan(ctx, declared)
 	if err != nil {
 		return err
 	}
-	_, once := recurrence.AheadBy(ctx)
 	if len(all) == 0 && !once {
 		<-ctx.Done()
 	}
 	for ctx.Err() == nil {
 		for _, r := range all {
 			if !time.Now().Before(r.wake) {
-				err = errors.Join(err, o.turn(ctx, r))
+				err = errors.Join(err, o.turn(ctx, r, ahead, once))
 			}
 		}
 		if err != nil || once {
@@ -145,9 +152,8 @@ func (r *recurring) event(due time.Time) (e event.Event, err error) {
 }
 
 // turn looks at a schedule, and sets the time of its next look. It returns only errors that end the run.
-func (o *Outbox) turn(ctx context.Context, r *recurring) error {
-	rest, err := o.look(ctx, r)
-	_, once := recurrence.AheadBy(ctx)
+func (o *Outbox) turn(ctx context.Context, r *recurring, ahead time.Duration, once bool) error {
+	rest, err := o.look(ctx, r, ahead)
 	hidden := dialect.TroubleOf(err).HidesTable() && !r.started
 	switch {
 	case ctx.Err() != nil:
@@ -177,7 +183,7 @@ func (o *Outbox) turn(ctx context.Context, r *recurring) error {
 
 // look reads the schedule's row, and does what [recurrence.Rule.Plan] says. Each process does this at a due
 // time. The one that changes the row records the event in the same transaction.
-func (o *Outbox) look(ctx context.Context, r *recurring) (rest time.Duration, _ error) {
+func (o *Outbox) look(ctx context.Context, r *recurring, ahead time.Duration) (rest time.Duration, _ error) {
 	if !r.started && r.plan.String() != ScheduleOff {
 		if err := o.prepareSchedules(ctx); err != nil {
 			return 0, err
@@ -187,7 +193,6 @@ func (o *Outbox) look(ctx context.Context, r *recurring) (rest time.Duration, _ 
 	if o.store.Shared() {
 		longest = scheduleRestOnServer
 	}
-	ahead, _ := recurrence.AheadBy(ctx)
 	for {
 		row, err := o.store.Recurring(ctx, o.cfg.source, r.name)
 		if err != nil {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/events/recurrence"
+	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/store/sagastore"
 )
@@ -32,7 +32,7 @@ func (k *Kit) Advance(d time.Duration) {
 		return
 	}
 	for end := k.now().Add(d); ; {
-		if err := k.box.RunSchedules(recurrence.Ahead(k.ctx, time.Duration(k.ahead.Load()))); err != nil {
+		if err := outboxlink.Of(k.box).RecordDue(k.ctx, time.Duration(k.ahead.Load())); err != nil {
 			k.tb.Fatalf("bustest: advance: %v", err)
 		}
 		k.Settle()

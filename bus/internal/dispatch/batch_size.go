@@ -20,8 +20,6 @@ const (
 // stopwatch adds up the calls of [Each] in one transaction.
 type stopwatch struct{ calls, spent atomic.Int64 }
 
-type stopwatchKey struct{}
-
 // add notes a call that has just returned. w may be nil.
 func (w *stopwatch) add(began time.Time) {
 	if w != nil {

@@ -2,6 +2,17 @@
 // path is the same for single events, for events of a batch, and for parked events that the inbox
 // replays. Package bus has the options, the registration and the order of start and shutdown.
 //
+// A delivery goes down once and comes back once. Each step calls the next one by its name:
+//
+//	deliver          reads the envelope, and waits out an outage
+//	attempt          starts the span, and counts the attempt
+//	passMiddleware   the middleware of bus.WithMiddleware
+//	dispatch         skips duplicates if there is no inbox; an event of a batch goes to its gatherer
+//	transact         lets the inbox call invoke in its transaction (handle in inbox/batch.go)
+//	invoke           timeout and recovery
+//	enter            the middleware of bus.WithInnerMiddleware
+//	call             decodes the event, and calls the handler
+//
 // A retry is decided in deliver.go. Its function attempt passes the handler's result to
 // consume.Decide (internal/consume/decide.go), a pure function that returns the verdict:
 // acknowledge, release, retry, park or give up. Then apply carries out the verdict.
@@ -11,7 +22,7 @@
 //	subscription.go  the settings of a subscription, and its state for Bus.Health
 //	handler.go       converts events to the type of the user's function
 //	host.go          what all subscriptions share; starts a subscription
-//	consumer.go      builds the retry policy and the chain of middleware
+//	consumer.go      builds the retry policy and the user's middleware
 //
 // The path of each message:
 //

@@ -53,7 +53,10 @@ func Each[E event.Event](ctx context.Context, events []E, fn func(context.Contex
 	if err != nil {
 		return err
 	}
-	watch, _ := ctx.Value(stopwatchKey{}).(*stopwatch)
+	var watch *stopwatch
+	if b, ok := ctx.Value(batchKey{}).(*batch); ok {
+		watch = b.watch
+	}
 	for i, e := range events {
 		began := time.Now()
 		err := fn(contexts[i], e)

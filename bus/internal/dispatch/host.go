@@ -11,7 +11,6 @@ import (
 	"github.com/seambus/seambus/internal/observe/metrics"
 	"github.com/seambus/seambus/internal/observe/tracing"
 	"github.com/seambus/seambus/internal/swap"
-	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -52,7 +51,7 @@ func NewHost(live, running context.Context, config Config) *Host {
 func (h *Host) Start(s *Subscription, caps transport.Capabilities, move *swap.Group, outageLimit time.Duration) *Pool {
 	c := newConsumer(h, s, caps, move, outageLimit)
 	s.outage.Store(c.gate)
-	return newPool(inside(c.deliver, middleware.Recover()), c.admission, s.waitWhilePaused, s.InFlight())
+	return newPool(c.deliver, c.admission, s.waitWhilePaused, s.InFlight())
 }
 
 // ShareRates calls start for each rate limit that the processes of a group share through an inbox.

@@ -57,7 +57,6 @@ func New(cfg Config) *Sweeper { return &Sweeper{cfg: cfg} }
 // Run sweeps at once, at every interval, and after a subscription was added. It logs errors, and
 // returns when ctx ends.
 func (s *Sweeper) Run(ctx context.Context) {
-	s.cfg.Log.Borrow(ctx)
 	defer s.confirmTypes(ctx)
 	if s.cfg.Store.Shared() {
 		var watcher sync.WaitGroup

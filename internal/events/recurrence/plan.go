@@ -1,7 +1,6 @@
 package recurrence
 
 import (
-	"context"
 	"strings"
 	"time"
 )
@@ -105,18 +104,4 @@ func (r Rule) former(text string) Rule {
 		return Rule{}
 	}
 	return former
-}
-
-type aheadKey struct{}
-
-// Ahead returns a context for the test kit. With it, Outbox.RunSchedules looks once, as if the
-// database's clock were d ahead, and then returns.
-func Ahead(ctx context.Context, d time.Duration) context.Context {
-	return context.WithValue(ctx, aheadKey{}, d)
-}
-
-// AheadBy returns the value of [Ahead].
-func AheadBy(ctx context.Context) (d time.Duration, once bool) {
-	d, once = ctx.Value(aheadKey{}).(time.Duration)
-	return d, once
 }

@@ -9,8 +9,8 @@ import (
 
 type key struct{}
 
-// WithLogger returns a context that carries the logger of a bus to the parts that the bus runs, or
-// the logger of a publisher to the transport memory.
+// WithLogger returns a context that carries the logger of a publisher to the transport memory. A
+// publisher gets only messages, and a user's transport may stand between the two.
 func WithLogger(ctx context.Context, log *slog.Logger) context.Context {
 	return context.WithValue(ctx, key{}, log)
 }
@@ -33,10 +33,9 @@ type Logger struct {
 // counts as one without a logger.
 func NewLogger(own *slog.Logger) *Logger { return &Logger{own: own, announce: func() {}} }
 
-// Borrow takes the bus's logger from ctx, for a part without its own. The part keeps it after the
-// bus has ended.
-func (l *Logger) Borrow(ctx context.Context) {
-	if log := LoggerIn(ctx); log != nil && !l.own.Enabled(ctx, slog.LevelError) {
+// Lend gives the logger of a bus to a part without its own. The part keeps it after the bus has ended.
+func (l *Logger) Lend(log *slog.Logger) {
+	if !l.own.Enabled(context.Background(), slog.LevelError) {
 		l.lent.Store(log)
 		l.announce()
 	}

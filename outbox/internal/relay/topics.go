@@ -1,14 +1,12 @@
 package relay
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
-	"github.com/seambus/seambus/internal/latestart"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -85,11 +83,11 @@ func refuse(batch []*item, err error) {
 // awaitsSubscription reports whether a subscription of the relay's bus to topic still waits for its
 // broker. The subscription is then the probe: the topic's rows are held without an attempt or a delay.
 // The circuit breaker is not used, because it would stop the other topics too.
-func (r *runner) awaitsSubscription(ctx context.Context, topic string, now time.Time) bool {
+func (r *runner) awaitsSubscription(topic string, now time.Time) bool {
 	if r.unsubscribed[topic] {
 		return true
 	}
-	err := latestart.Held(ctx, topic)
+	err := r.notSubscribed(topic)
 	if err != nil {
 		r.unsubscribed[topic] = true
 		r.failing.Store(topic, topicFailure{err, now})
@@ -99,9 +97,9 @@ func (r *runner) awaitsSubscription(ctx context.Context, topic string, now time.
 
 // resumeSubscribed lets all keys of a topic continue once its subscriptions are open. The bus wakes
 // the relay for this.
-func (r *runner) resumeSubscribed(ctx context.Context, now time.Time) {
+func (r *runner) resumeSubscribed(now time.Time) {
 	for topic := range r.unsubscribed {
-		if latestart.Held(ctx, topic) == nil {
+		if r.notSubscribed(topic) == nil {
 			delete(r.unsubscribed, topic)
 			r.failing.Delete(topic)
 			r.blocked.resumeAt = now

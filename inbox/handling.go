@@ -1,0 +1,196 @@
+package inbox
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/events/metadata"
+	store "github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/transport"
+)
+
+// handling is the state of one event while the inbox handles it.
+type handling struct {
+	in    *Inbox
+	msg   *message.Message
+	ctx   context.Context
+	env   *event.Envelope
+	event store.Event
+	// brokerKey is the key by which the broker orders messages. A decoder may give the event
+	// another key.
+	brokerKey   string
+	tx          *sql.Tx
+	alone       *dbpool.Tx // of tx, if it has the context of this event and no other events
+	idle        int64      // seconds; see limitIdle
+	outcome     store.Claim
+	replayed    consume.Parked // set if this is a parked event
+	unconfirmed bool           // the claim still needs [store.Store.Confirm]
+	inRouter    bool           // the caller is a plain router; see refuseUnpublished
+}
+
+// eventsOf returns the events of msgs for [Inbox.handle]. If the group or the topic of lane is empty,
+// each event takes it from its delivery.
+func (in *Inbox) eventsOf(lane store.Lane, msgs ...*message.Message) []*handling {
+	events := make([]*handling, len(msgs))
+	for i, msg := range msgs {
+		events[i] = &handling{in: in, msg: msg, ctx: msg.Context(), event: store.Event{Lane: lane}}
+	}
+	return events
+}
+
+// identify finds the event's id, topic and group.
+func (h *handling) identify() (err error) {
+	msg := h.msg
+	if Tx(h.ctx) != nil {
+		return fmt.Errorf("inbox: handle %.80q: %w: give a handler the middleware only once, on the router or on itself", msg.UUID, ErrNested)
+	}
+	if h.env, err = event.Of(msg); err != nil {
+		return err
+	}
+	if err := checkSource(h.env.Source); err != nil {
+		return fmt.Errorf("inbox: handle %.80q: %w", h.env.ID, err)
+	}
+	if s := consume.From(h.ctx); s != nil && s.Parked.Sequence != 0 && s.Parked.ID == h.env.ID && s.Parked.Source == h.env.Source {
+		s.Adopt(msg) // a middleware may have passed on a copy with another UUID
+	}
+	if s := consume.Find(msg); s != nil {
+		h.replayed = s.Parked
+	}
+	e := &h.event
+	e.Source, e.ID, e.Key = h.env.Source, h.env.ID, transport.EventKey(msg)
+	e.Version = store.Version{Number: h.env.Version, Known: h.env.HasVersion}
+	if d, ok := transport.FromContext(h.ctx); ok {
+		h.brokerKey = metadata.KeyText(d.Key)
+	}
+	topic, group := consume.Origin(h.ctx)
+	e.Topic, e.Group = cmp.Or(e.Topic, topic), cmp.Or(e.Group, group)
+	if e.Group == "" {
+		return fmt.Errorf("inbox: handle %.80q: group: %w", h.env.ID, ErrOrigin)
+	}
+	h.in.served.Add(e.Group, "")
+	return nil
+}
+
+// claim records that the event is handled. If the event's key is held, claim parks the event
+// instead.
+func (h *handling) claim() (store.Claim, error) {
+	claim, err := h.claimOrPark()
+	if err == nil && claim == store.Duplicate && !h.inRouter {
+		err = h.in.refuseUnpublished(h.ctx, h.tx, h.event)
+	}
+	return claim, err
+}
+
+func (h *handling) claimOrPark() (store.Claim, error) {
+	if h.replayed.Sequence != 0 {
+		return h.in.store.ClaimParked(h.ctx, h.tx, h.event, h.replayed)
+	}
+	if h.brokerKey != "" && h.brokerKey != h.event.Key {
+		if held, err := h.waitForUnread(); err != nil || held {
+			return store.Held, err
+		}
+	}
+	claim, err := h.claimNew()
+	h.unconfirmed = h.in.store.MustConfirm() && (claim == store.Claimed || claim == store.Stale)
+	if err == nil && claim == store.Held {
+		err = h.in.store.Append(h.ctx, h.tx, h.parked(store.Park))
+	}
+	return claim, err
+}
+
+var errUnpublished = errors.New("a Watermill router has handled the event, and may not have published the messages that its handler returned: " +
+	"stop the bus and run that router again, or see \"Messages that a router has left\" in docs/reference/watermill.md")
+
+// refuseUnpublished keeps a bus from acknowledging a handled event whose returned messages are still
+// stored. Only the router knows their topic, and it would not get the event again.
+func (in *Inbox) refuseUnpublished(ctx context.Context, tx *sql.Tx, e store.Event) error {
+	stored, err := in.store.HasReturned(ctx, tx, e)
+	if err != nil || !stored {
+		return err
+	}
+	return consume.Uncounted(errUnpublished)
+}
+
+// claimNew runs once for nearly every event, so it uses the timer that a single event's transaction
+// has anyway.
+func (h *handling) claimNew() (claim store.Claim, err error) {
+	if h.alone == nil {
+		return h.in.store.Claim(h.ctx, h.tx, h.event, h.idle)
+	}
+	err = h.alone.Do(func(ctx context.Context) error {
+		claim, err = h.in.store.Claim(ctx, h.tx, h.event, h.idle)
+		return err
+	})
+	return claim, err
+}
+
+// plain reports whether the claim begins with [store.Store.Claim].
+func (h *handling) plain() bool {
+	return h.replayed.Sequence == 0 && (h.brokerKey == "" || h.brokerKey == h.event.Key)
+}
+
+// waitForUnread parks an event if the broker's key is held and a decoder has given the event
+// another key. A message that the decoder could not read holds the broker's key.
+func (h *handling) waitForUnread() (held bool, err error) {
+	lane := h.event.Lane
+	lane.Key = h.brokerKey
+	if held, err = h.in.store.LockHeld(h.ctx, h.tx, lane); err != nil || !held {
+		return false, err
+	}
+	if r, err := h.in.store.Find(h.ctx, h.tx, h.event); err != nil || !store.Park.AllowedIn(r.State) {
+		return false, err // Claim finds the duplicate
+	}
+	if err := h.in.store.CheckServer(h.ctx, h.tx, h.event.Server); err != nil {
+		return false, err
+	}
+	h.event.Key = h.brokerKey
+	return true, h.in.store.Append(h.ctx, h.tx, h.parked(store.Park))
+}
+
+// explainWait adds the likely cause to the error of a handler that did not get a connection or
+// SQLite's write lock in time. The handler's own transaction may have it. Neither the driver nor
+// the pool can tell. In a pool of several connections other causes are more likely.
+func (in *Inbox) explainWait(err error) error {
+	alone := in.queue != nil || in.store.Pool.Connections().Size() == 1 // queue is set on SQLite
+	if alone && errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "database is locked") {
+		return fmt.Errorf("%w (did the handler use the database without inbox.Tx(ctx)? Then it waited for its own transaction)", err)
+	}
+	return err
+}
+
+// wrap adds the operation to err. If the context has ended, it also adds the cause, because drivers
+// report only an interruption.
+func (h *handling) wrap(operation string, err error) error {
+	if cause := context.Cause(h.ctx); cause != nil && !errors.Is(err, cause) {
+		return fmt.Errorf("inbox: %s %.80q: %w: %w", operation, h.env.ID, err, cause)
+	}
+	return fmt.Errorf("inbox: %s %.80q: %w", operation, h.env.ID, err)
+}
+
+func (h *handling) count() {
+	if h.replayed.Sequence != 0 {
+		consume.Of(h.msg).Parked.Settled = true
+	}
+	switch h.outcome {
+	case store.Claimed:
+		h.in.handled.Add(1)
+	case store.Duplicate:
+		h.in.duplicates.Add(1)
+		consume.Note(h.msg, consume.Duplicate)
+	case store.Stale:
+		h.in.stale.Add(1)
+		consume.Note(h.msg, consume.Stale)
+	case store.Held, store.Waiting:
+		h.in.held.Add(1)
+		consume.Note(h.msg, consume.Held)
+	}
+}

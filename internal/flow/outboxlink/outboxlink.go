@@ -1,0 +1,32 @@
+// Package outboxlink lets the bus and the test kit pass arguments to an outbox that users cannot pass.
+// An outbox embeds a [Port], which has no exported field or method, so the public API does not grow.
+package outboxlink
+
+import (
+	"context"
+	"time"
+
+	"github.com/seambus/seambus/internal/observe/sharedlog"
+)
+
+// Link has the private parts of one outbox. outbox.New fills it in.
+type Link struct {
+	// Log is the logger of the outbox. A bus lends it its own.
+	Log *sharedlog.Logger
+	// Run is Outbox.Run for a bus. While hold returns an error for a topic, its rows wait. The bus wakes
+	// the relay when that has ended.
+	Run func(ctx context.Context, hold func(topic string) error) error
+	// RecordDue looks at each schedule once, as if the database's clock were ahead, and then returns.
+	RecordDue func(ctx context.Context, ahead time.Duration) error
+}
+
+// Port hides a [Link] in the type that embeds it.
+type Port struct{ hidden *Link }
+
+// NewPort returns the port for l.
+func NewPort(l *Link) Port { return Port{l} }
+
+func (p Port) link() *Link { return p.hidden }
+
+// Of returns the link of an *outbox.Outbox.
+func Of(outbox interface{ link() *Link }) *Link { return outbox.link() }
