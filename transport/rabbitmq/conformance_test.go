@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/ThreeDotsLabs/watermill/pubsub/tests"
 
 	"github.com/seambus/seambus/internal/systest/tracetest"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/transporttest"
 )
@@ -20,14 +22,18 @@ func TestConformance(t *testing.T) {
 	admin := open(t, direct)
 	s, p := behindProxy(t, direct, nil)
 	var topics atomic.Int64
+	var latest atomic.Pointer[Transport]
 	transporttest.Run(t, transporttest.Harness{
+		Unit: 50 * time.Millisecond,
 		Declares: []transporttest.Feature{
 			transporttest.Bytes, transporttest.Delay, transporttest.Deliveries, transporttest.Leases, transporttest.Crash,
-			transporttest.Limits, transporttest.Lag, transporttest.Beginning, transporttest.Outage,
+			transporttest.Limits, transporttest.Lag, transporttest.Beginning, transporttest.Restart, transporttest.Outage,
 		},
 		Exceptions: map[string]string{"members of a group share the messages": "one member gets all messages, and the others stand by"},
 		Open: func(ctx context.Context, _ transport.Transport) (transport.Transport, error) {
-			return s.Open(ctx, transport.Needs{})
+			tr, err := s.connect(ctx, transport.Needs{})
+			latest.Store(tr)
+			return tr, err
 		},
 		Topic: func(context.Context) (string, error) {
 			topic := fmt.Sprint("t", topics.Add(1))
@@ -39,6 +45,11 @@ func TestConformance(t *testing.T) {
 		},
 		Crash: func(tr transport.Transport, group string) error {
 			sourcesOf(tr, "_"+group)[0].Crash()
+			return nil
+		},
+		Restart: func(context.Context) error { // the server is shared, so only its connections end
+			p.setDown(false)
+			await.That(t, "the publisher notices the cut", func() bool { return latest.Load().publishing.current.Load().IsClosed() })
 			return nil
 		},
 		Disconnect: func(transport.Transport) func() {

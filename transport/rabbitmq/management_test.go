@@ -1,0 +1,108 @@
+package rabbitmq
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/transport"
+)
+
+// AMQP's own count is zero here.
+func TestLagIncludesWhatAnotherProcessHolds(t *testing.T) {
+	t.Parallel()
+	s := settings(t)
+	active, standby := open(t, s), open(t, s)
+	m := join(t, active)
+	publish(t, active, "a1", "a2", "a3")
+	m.next("a1")
+	join(t, standby)
+	await.Success(t, "the count", func() error {
+		state, err := standby.Inspect(t.Context(), "orders", "billing")
+		if state != (transport.GroupState{Lag: 3, Oldest: -1, Members: 2}) {
+			return errors.Join(fmt.Errorf("got %+v", state), err)
+		}
+		return err
+	})
+
+	s.Management = ""
+	blind := open(t, s)
+	if state, err := blind.Inspect(t.Context(), "orders", "billing"); err != nil || state.Lag != -1 || state.Oldest != -1 {
+		t.Errorf("without management: got %+v and %v, want an unknown lag", state, err)
+	}
+	if _, err := blind.Lag(t.Context(), "orders", "billing"); !errors.Is(err, errors.ErrUnsupported) {
+		t.Errorf("without management: got %v, want ErrUnsupported", err)
+	}
+}
+
+func TestOutdatedOrMissingCountIsNotZero(t *testing.T) {
+	t.Parallel()
+	const empty = `{"state":"running","messages":0,"consumers":0,"reductions":7}`
+	var answer atomic.Value
+	answer.Store(empty)
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer.Load()) }))
+	defer api.Close()
+	s := settings(t)
+	s.Management = api.URL
+	tr := open(t, s)
+	_, err := tr.BeginWithNew(t.Context(), "orders", "billing")
+	must(t, err)
+	wantUnknown := func(when string) {
+		t.Helper()
+		if lag, err := tr.Lag(t.Context(), "orders", "billing"); !errors.Is(err, transport.ErrUnavailable) {
+			t.Errorf("%s: got %d and %v, want ErrUnavailable", when, lag, err)
+		}
+	}
+	wantLag := func(want int64) {
+		t.Helper()
+		await.Success(t, fmt.Sprint("a lag of ", want), func() error {
+			tr.samples.Clear()
+			if lag, err := tr.Lag(t.Context(), "orders", "billing"); lag != want || err != nil {
+				return errors.Join(fmt.Errorf("got %d", lag), err)
+			}
+			return nil
+		})
+	}
+	wantLag(0)
+	tr.samples.Store(s.queue("orders", "billing"), sample{7, time.Now().Add(-2 * countDelay)})
+	wantUnknown("the same report for long")
+	answer.Store(`{"state":"running"}`)
+	wantUnknown("no report")
+	answer.Store(`{"state":"minority","messages":0,"reductions":8}`)
+	wantUnknown("no leader")
+
+	answer.Store(empty)
+	publish(t, tr, "a1", "a2")
+	wantLag(2) // in the queue
+	join(t, tr).next("a1")
+	wantLag(2) // in this process
+}
+
+func TestErrorsOfTheManagementAPIShowNeitherItsAnswerNorThePassword(t *testing.T) {
+	t.Parallel()
+	for status, outage := range map[int]bool{200: false, 302: false, 401: false, 404: false, 503: true} {
+		api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/elsewhere" {
+				t.Error("the client has followed a redirect")
+			}
+			_, password, _ := r.BasicAuth()
+			w.Header().Set("Location", "/elsewhere")
+			w.WriteHeader(status)
+			fmt.Fprint(w, "\x1b[2J", password)
+		}))
+		s := Defaults("localhost:5672")
+		s.User, s.Password, s.Management = "shop", transport.NewSecret("sesame"), api.URL
+		tr := &Transport{settings: *s, dialer: &dialer{settings: s}}
+		err := tr.get(t.Context(), new(report), nil, "queues", "q")
+		if err == nil || strings.Contains(err.Error(), "sesame") || strings.Contains(err.Error(), "\x1b") || errors.Is(err, transport.ErrUnavailable) != outage {
+			t.Errorf("status %d: got %q", status, err)
+		}
+		api.Close()
+	}
+}
