@@ -34,7 +34,7 @@ type topic struct {
 
 	// Reader.turn guards the rest.
 	answered, warned bool
-	published        mark      // zero unless the broker's count is delayed
+	marks            []mark    // the latest readings; none unless the broker's count is delayed
 	counted          time.Time // the broker's count includes the events from before this time
 }
 
@@ -54,16 +54,19 @@ type mark struct{ at, before time.Time }
 // an earlier reading, at least delay ago, has found published. The reading of the outboxes began at
 // began, and found waiting.
 func (t *topic) noteOutboxes(began time.Time, waiting []pending, delay time.Duration) {
-	if delay == 0 || time.Since(t.published.at) < delay {
+	if delay == 0 {
 		return
 	}
-	t.counted = t.published.before
-	t.published = mark{at: time.Now(), before: began}
+	for len(t.marks) > 0 && time.Since(t.marks[0].at) >= delay {
+		t.counted = t.marks[0].before
+		t.marks = t.marks[1:]
+	}
 	for _, p := range waiting {
-		if p.since.Before(t.published.before) {
-			t.published.before = p.since
+		if p.since.Before(began) {
+			began = p.since
 		}
 	}
+	t.marks = append(t.marks, mark{at: time.Now(), before: began})
 }
 
 // readBroker adds what the broker has. If the broker has refused the question from the start, for
@@ -78,7 +81,7 @@ func (r *Reader) readBroker(ctx context.Context, v *View, t *topic) {
 		t.answered = true
 		if found {
 			v.addf(since, "the broker has earlier events of topic %q", t.name)
-		} else if !t.published.at.IsZero() {
+		} else if len(t.marks) > 0 {
 			v.addf(t.counted, "the broker may not have counted the latest events of topic %q", t.name)
 		}
 	case t.answered || ctx.Err() != nil || mayPass(err):
