@@ -70,6 +70,10 @@ func TestCreatePreparesEachBroker(t *testing.T) {
 			"SEAMBUS_NATS_SERVERS", "nats://${env:SEAMBUS_NATS_SERVERS}?prefix=PREFIX", "created stream seambus_PREFIXorders\n",
 			"nats.create.partitions=1", "stream seambus_PREFIXorders",
 		},
+		"rabbitmq": {
+			"SEAMBUS_TEST_RABBITMQ_URL", rabbitURL(t) + "&prefix=PREFIX", `created queue "PREFIXorders_billing"`,
+			"rabbitmq.create=true", `queue "PREFIXorders_billing"`,
+		},
 		"sqs": {"SEAMBUS_SQS_ENDPOINT", "sqs" + onSQS, "created queue PREFIXorders_billing.fifo", "sqs.create=true", `queue "PREFIXorders_billing.fifo"`},
 		"sns": {
 			"SEAMBUS_SQS_ENDPOINT", "sqs" + onSQS + "&fanout=sns", "subscribed queue PREFIXorders_billing.fifo",

@@ -2,6 +2,9 @@ package cli
 
 import (
 	"fmt"
+	neturl "net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -30,6 +33,7 @@ func startMovingSystem(t *testing.T, first string, groups ...string) *movingSyst
 		"kafka": "kafka://" + testlevel.Server(t, "SEAMBUS_TEST_KAFKA_BROKERS") + kafka,
 		"sqs":   "sqs://eu-west-1?fanout=sns&create=true&lease=5s&long_poll=1s&endpoint=" + emulator + prefix,
 	}}
+	m.brokers["rabbitmq"] = rabbitURL(t) + "&create=true" + prefix
 	east, err := kfake.NewCluster(kfake.NumBrokers(1))
 	succeeds(t, err)
 	t.Cleanup(east.Close)
@@ -166,6 +170,42 @@ func TestARunningSystemMovesFromSQLToKafkaToSQSAndBack(t *testing.T) {
 	m.deploy(m.on("sql"))
 	m.status(exitOK, "the topic uses only sql")
 	m.end()
+}
+
+func TestARunningSystemMovesToRabbitMQAndBack(t *testing.T) {
+	t.Parallel()
+	testlevel.Server(t, "SEAMBUS_TEST_RABBITMQ_URL")
+	m := startMovingSystem(t, "sql", "billing")
+	billing := m.groups[0]
+	m.deploy(m.moving("sql", "rabbitmq"))
+	m.status(exitOK, "remove from: sql")
+	m.deploy(m.on("rabbitmq"))
+
+	t.Log("a key is held on RabbitMQ, and its consumer is killed")
+	billing.exec(`UPDATE keys SET closed = true WHERE k = 0`)
+	m.command(exitOK, "the key is closed", "deadletter", "list", "--config", billing.file)
+	billing.add(m.on("rabbitmq"))
+	billing.kill()
+	m.flows(billing)
+	billing.exec(`UPDATE keys SET closed = false`)
+	m.command(exitOK, "", "deadletter", "redrive", "--config", billing.file, "--key", "0", "--by", "ada", "--why", "test")
+	m.command(exitOK, "", m.withFiles("verify")...)
+
+	m.deploy(m.moving("rabbitmq", "sql"))
+	m.status(exitOK, "remove from: rabbitmq", "--record")
+	m.deploy(m.on("sql"))
+	m.end()
+}
+
+// rabbitURL returns the URL of the tests' RabbitMQ, with a query to which more can be added.
+func rabbitURL(t *testing.T) string {
+	t.Helper()
+	server, err := neturl.Parse(os.Getenv("SEAMBUS_TEST_RABBITMQ_URL"))
+	succeeds(t, err)
+	password, _ := server.User.Password()
+	file := filepath.Join(t.TempDir(), "password")
+	succeeds(t, os.WriteFile(file, []byte(password), 0o600))
+	return fmt.Sprintf("rabbitmq://%s:${file:%s}@%s?management=%s", server.User.Username(), file, server.Host, os.Getenv("SEAMBUS_TEST_RABBITMQ_MANAGEMENT"))
 }
 
 func TestARunningSystemMovesBetweenTwoKafkaClusters(t *testing.T) {

@@ -11,8 +11,10 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/nats"
+	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/verify"
 )
 
@@ -81,6 +83,12 @@ func prefixOf(cfg *config.Config) string {
 		return s.Prefix
 	case *nats.Settings:
 		return s.Prefix
+	case *sqs.Settings: // see brokerName
+	case transport.Namer:
+		topics, _ := s.Names()
+		if prefix, ok := strings.CutSuffix(topics["*"], "*"); ok {
+			return prefix
+		}
 	}
 	if cfg.Transport.Name != logTransport {
 		return ""

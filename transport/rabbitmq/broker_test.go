@@ -93,6 +93,10 @@ func open(t *testing.T, s *Settings) *Transport {
 	return wmtest.Open(t, s, transport.Needs{}).(*Transport)
 }
 
+func isVersion3(tr *Transport) bool {
+	return strings.HasPrefix(fmt.Sprint(tr.requests.current.Load().Properties["version"]), "3.")
+}
+
 // bindSink lets a topic take messages while it has no group. The sink keeps none.
 func bindSink(t *testing.T, tr *Transport, topic string) error {
 	if err := tr.ensureExchange(t.Context(), topic); err != nil {

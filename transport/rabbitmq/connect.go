@@ -10,7 +10,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -93,7 +92,11 @@ func (s *Settings) dial(ctx context.Context, server, purpose string) (*connectio
 		socket, err = client, client.HandshakeContext(ctx)
 	}
 	if err == nil {
-		c.Connection, err = amqp.Open(socket, s.clientConfig(purpose))
+		watched := &alertWatcher{Conn: socket}
+		c.Connection, err = amqp.Open(watched, s.clientConfig(purpose))
+		if alert := watched.alert.Load(); alert != nil {
+			err = alert
+		}
 	}
 	if !keep() {
 		err = ctx.Err()
@@ -105,6 +108,24 @@ func (s *Settings) dial(ctx context.Context, server, purpose string) (*connectio
 	c.watchAlarms()
 	return c, nil
 }
+
+// alertWatcher keeps the server's TLS alert, which the client would report as a lost connection. With
+// TLS 1.3, the refusal of a certificate arrives after the handshake.
+type alertWatcher struct {
+	net.Conn
+	alert atomic.Pointer[net.OpError]
+}
+
+func (w *alertWatcher) Read(p []byte) (int, error) {
+	n, err := w.Conn.Read(p)
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == tlsAlert {
+		w.alert.Store(op)
+	}
+	return n, err
+}
+
+// tlsAlert is the operation in the error that package tls returns for an alert.
+const tlsAlert = "remote error"
 
 func (s *Settings) login() (user, password string) {
 	return cmp.Or(s.User, "guest"), cmp.Or(s.Password.Reveal(), "guest")
@@ -163,10 +184,8 @@ func (s *TLSSettings) config() (*tls.Config, error) {
 func unanswered(err error) bool {
 	if e, ok := errors.AsType[*amqp.Error](err); ok {
 		switch e.Code {
-		case amqp.ConnectionForced, amqp.InternalError, amqp.ChannelError:
+		case amqp.ConnectionForced, amqp.InternalError, amqp.ChannelError, amqp.FrameError: // the last two also stand for a lost connection
 			return true
-		case amqp.FrameError: // the client's code for a failed read or write, of which it keeps only the text
-			return !strings.Contains(e.Reason, "remote error: tls")
 		case amqp.NotFound: // also the answer for a queue whose node is down
 			return !isMissing(e)
 		}
@@ -174,7 +193,7 @@ func unanswered(err error) bool {
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		_, badAddress := errors.AsType[*net.AddrError](err)
-		return !badAddress && op.Op != "remote error"
+		return !badAddress && op.Op != tlsAlert
 	}
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, context.DeadlineExceeded)
 }

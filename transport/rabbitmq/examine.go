@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
@@ -20,9 +21,9 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if err != nil {
 		return err
 	}
-	e := &exam{t: t, needs: needs, managed: s.Management != ""}
+	e := &exam{t: t, needs: needs, began: time.Now(), managed: s.Management != ""}
 	if !e.managed {
-		e.unready("unknown: whether the queues are bound, and whether arguments or policies drop messages; the lag is unknown too: set management")
+		e.unreadyf("unknown: whether the queues are bound, and whether arguments or policies drop messages; the lag is unknown too: set management")
 	}
 	queues := s.queues(needs)
 	for _, topic := range needs.Topics() {
@@ -39,6 +40,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 type exam struct {
 	t       *Transport
 	needs   transport.Needs
+	began   time.Time
 	managed bool // whether the management API can be asked
 	errs    []error
 }
@@ -47,17 +49,17 @@ func (e *exam) failf(format string, args ...any) {
 	e.errs = append(e.errs, fmt.Errorf(format, args...))
 }
 
-func tell(to func(string), format string, args ...any) {
+func tellf(to func(string), format string, args ...any) {
 	if to != nil {
 		to(fmt.Sprintf(format, args...))
 	}
 }
 
-func (e *exam) unready(format string, args ...any) {
+func (e *exam) unreadyf(format string, args ...any) {
 	if e.needs.Unready != nil {
-		tell(e.needs.Unready, format, args...)
+		tellf(e.needs.Unready, format, args...)
 	} else {
-		tell(e.needs.Warn, format, args...)
+		tellf(e.needs.Warn, format, args...)
 	}
 }
 
@@ -66,18 +68,18 @@ func (e *exam) unready(format string, args ...any) {
 func (e *exam) exists(what string, err error) bool {
 	switch {
 	case isMissing(err) && e.t.settings.Create:
-		tell(e.needs.Missing, "%s", what)
+		tellf(e.needs.Missing, "%s", what)
 	case isMissing(err):
 		e.failf("%s does not exist: %s", what, createRemedy)
 	case answered(err, amqp.AccessRefused) && !e.t.settings.Create: // some versions want the right to configure
 		if !e.managed {
-			e.unready("unknown: whether %s exists: %v", what, err)
+			e.unreadyf("unknown: whether %s exists: %v", what, err)
 		}
 		return e.managed
 	case err != nil:
 		e.failf("%s: %w", what, err)
 	default:
-		tell(e.needs.Found, "%s exists", what)
+		tellf(e.needs.Found, "%s exists", what)
 		return e.managed
 	}
 	return false
@@ -116,27 +118,30 @@ func (e *exam) exchange(ctx context.Context, name string, read bool) {
 		e.failf("%s (type %.80q) is not a durable fanout exchange without auto-delete and internal: create it again", what, info.Type)
 	}
 	if len(bindings) == 0 && !read {
-		e.unready("no queue is bound to %s, so its events wait in the outbox until a consumer has one", what)
+		e.unreadyf("no queue is bound to %s, so its events wait in the outbox until a consumer has one", what)
 	}
 	var policy struct {
 		Definition table `json:"definition"`
 	}
 	if info.Policy != "" && e.t.get(ctx, &policy, nil, "policies", info.Policy) != nil { // it needs the tag policymaker
-		tell(e.needs.Warn, "unknown: whether policy %.80q gives %s an alternate-exchange, which would take events that no group gets", info.Policy, what)
+		tellf(e.needs.Warn, "unknown: whether policy %.80q gives %s an alternate-exchange, which would take events that no group gets", info.Policy, what)
 	}
 	if info.Arguments["alternate-exchange"] != nil || policy.Definition["alternate-exchange"] != nil {
 		e.failf("%s has an alternate-exchange, so an event that no group gets counts as published: remove it", what)
 	}
 }
 
+// definition describes a queue. Effective is nil if the policies are unknown.
+type definition struct {
+	Arguments      table  `json:"arguments"`
+	Policy         string `json:"policy"`
+	OperatorPolicy string `json:"operator_policy"`
+	Effective      table  `json:"effective_policy_definition"`
+}
+
 func (e *exam) queue(ctx context.Context, q queue) {
 	what, exchange := fmt.Sprintf("queue %q", q.name), e.t.settings.exchange(q.topic)
-	var info struct {
-		Arguments      table  `json:"arguments"`
-		Policy         string `json:"policy"`
-		OperatorPolicy string `json:"operator_policy"`
-		Effective      table  `json:"effective_policy_definition"`
-	}
+	var info definition
 	var bindings []binding
 	_, found := e.t.findQueue(ctx, q.name)
 	if !e.exists(what, found) || !e.read(ctx, &info, "queues", q.name) || !e.read(ctx, &bindings, "queues", q.name, "bindings") {
@@ -144,18 +149,33 @@ func (e *exam) queue(ctx context.Context, q queue) {
 	}
 	if !slices.Contains(bindings, binding{exchange}) {
 		if e.t.settings.Create {
-			tell(e.needs.Missing, "the binding of %s", what)
+			tellf(e.needs.Missing, "the binding of %s", what)
 		} else {
 			e.failf("%s is not bound to exchange %q, so it gets no events: %s", what, exchange, createRemedy)
 		}
 	}
 	for _, b := range bindings {
 		if b.Source != "" && b.Source != exchange {
-			tell(e.needs.Warn, "%s is also bound to exchange %.80q, whose messages count as events of topic %q", what, b.Source, q.topic)
+			tellf(e.needs.Warn, "%s is also bound to exchange %.80q, whose messages count as events of topic %q", what, b.Source, q.topic)
 		}
 	}
 	e.arguments(what, info.Arguments)
+	e.awaitPolicies(ctx, q.name, &info)
 	e.policies(what, policyNames(info.Policy, info.OperatorPolicy), info.Effective)
+}
+
+// awaitPolicies is for RabbitMQ 3, which shows a queue's policies only in its statistics. A new queue
+// has none yet. After an error the policies stay unknown.
+func (e *exam) awaitPolicies(ctx context.Context, name string, info *definition) {
+	for info.Effective == nil && e.t.get(ctx, info, nil, "queues", name) == nil {
+		if info.Effective != nil || time.Since(e.began) > countDelay {
+			return
+		}
+		select {
+		case <-time.After(time.Second / 2):
+		case <-ctx.Done():
+		}
+	}
 }
 
 // arguments refuses all other arguments, as a subscription does.
@@ -191,7 +211,7 @@ func policyNames(policy, operatorPolicy string) string {
 // limits applies, so the queue's own delivery limit does not protect it.
 func (e *exam) policies(what, names string, effective table) {
 	if effective == nil {
-		e.unready("unknown: whether policies drop messages of %s; the management API does not show them", what)
+		e.unreadyf("unknown: whether policies drop messages of %s; the management API does not show them", what)
 		return
 	}
 	before := len(e.errs)
@@ -205,7 +225,7 @@ func (e *exam) policies(what, names string, effective table) {
 			}
 		case "max-length", "max-length-bytes":
 			if effective["overflow"] == "reject-publish" {
-				tell(e.needs.Warn, "%s gives %s a %s: while it is full, the topic takes no events, and other groups get copies", names, what, key)
+				tellf(e.needs.Warn, "%s gives %s a %s: while it is full, the topic takes no events, and other groups get copies", names, what, key)
 			} else {
 				harm = "without overflow reject-publish, a full queue deletes its oldest events"
 			}
@@ -225,6 +245,6 @@ func (e *exam) policies(what, names string, effective table) {
 		}
 	}
 	if len(e.errs) == before {
-		tell(e.needs.Found, "no policy drops messages of %s", what)
+		tellf(e.needs.Found, "no policy drops messages of %s", what)
 	}
 }

@@ -62,6 +62,7 @@ func TestRotatedPasswordIsUsedWithTheLeastRights(t *testing.T) {
 	m.next("a1")
 	must(t, tr.get(t.Context(), new(report), nil, "queues", admin.queue("orders", "billing")))
 
+	admin.Create = true
 	must(t, open(t, admin).ensureExchange(t.Context(), "payments"))
 	err = tr.Publisher().Publish("payments", events("b1")...)
 	if says(t, err, "ACCESS_REFUSED"); !errors.Is(err, transport.ErrTopicUnavailable) {

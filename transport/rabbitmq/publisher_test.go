@@ -2,7 +2,6 @@ package rabbitmq
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"testing"
 
@@ -85,7 +84,7 @@ func TestBrokersOwnSizeLimitIsPermanent(t *testing.T) {
 	s := settings(t)
 	s.MaxMessageBytes = 512 << 20
 	tr := open(t, s)
-	if version := fmt.Sprint(tr.requests.current.Load().Properties["version"]); strings.HasPrefix(version, "3.") {
+	if isVersion3(tr) {
 		t.Skip("the default limit of RabbitMQ 3 is 128 MiB")
 	}
 	join(t, tr)

@@ -122,7 +122,7 @@ func (s *source) run(ctx context.Context, n *session) {
 		n.ended.Store(true)
 		n.lanes.Close()
 		if lost == nil {
-			s.err = n.leave()
+			s.err = n.leave(s.queue.name)
 			return
 		}
 		s.sub.Revoke(func(delivery.Claim) bool { return true })
@@ -169,10 +169,14 @@ func (n *session) whyEnded() error {
 
 // leave closes the channel, which gives all unfinished messages back at once. It must not cancel the
 // consumer first: the next one would get later messages while this one still has earlier ones.
-func (n *session) leave() error {
+func (n *session) leave(queue string) error {
 	defer n.conn.close()
 	defer time.AfterFunc(leaveTimeout, n.conn.cut).Stop()
-	if err := n.ch.Close(); err != nil {
+	// While the queue is busy, the broker's channel holds acks back, and a close discards them. The
+	// queue answers a new consumer only after the earlier acks, and then the channel sends the rest.
+	// This consumer stands by, and ends with the channel.
+	_, err := n.ch.Consume(queue, "", false, false, false, false, nil)
+	if err = errors.Join(err, n.ch.Close()); err != nil {
 		return fmt.Errorf("the latest acks may not have reached the broker: %w", err)
 	}
 	return nil

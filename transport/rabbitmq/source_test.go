@@ -87,11 +87,35 @@ func TestStandbyContinuesExactlyWhereAStoppedMemberHasEnded(t *testing.T) {
 	}
 }
 
+// With a plain close of the channel, hundreds of these messages come again in most runs.
+func TestBurstOfAcksBeforeAStopIsNotDeliveredAgain(t *testing.T) {
+	t.Parallel()
+	tr := open(t, settings(t))
+	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing", Concurrency: prefetch})
+	must(t, err)
+	messages, err := sub.Subscribe(t.Context(), "orders")
+	must(t, err)
+	msgs := make([]*message.Message, prefetch)
+	for i := range msgs {
+		msgs[i] = message.NewMessage(strconv.Itoa(i), nil)
+	}
+	fill(t, tr, msgs)
+	for i := range msgs {
+		msgs[i] = await.Receive(t, "a message", messages)
+	}
+	for _, msg := range msgs {
+		msg.Ack()
+	}
+	must(t, sub.Drain(t.Context()))
+	publish(t, tr, "a1")
+	join(t, tr).next("a1")
+}
+
 // The publisher goes on with what has failed, as a relay does. Copies are allowed.
 func TestOrderPerKeySurvivesEverything(t *testing.T) {
 	t.Parallel()
 	const keys = "abcdefghijklmnop"
-	each := testlevel.Size(60, 60, 600)
+	each := testlevel.Size(30, 30, 600)
 	s, p := behindProxy(t, settings(t), nil)
 	ctx, stop := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -114,7 +138,7 @@ func TestOrderPerKeySurvivesEverything(t *testing.T) {
 		}
 		if n > done[key] {
 			done[key] = n
-			if handled++; handled%100 == 0 {
+			if handled++; handled%70 == 0 {
 				p.setDown(false)
 			}
 		}

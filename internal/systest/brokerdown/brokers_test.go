@@ -52,6 +52,11 @@ var brokers = []broker{
 		wrong: "nats://app:${env:WRONG}@%s",
 	},
 	{
+		scheme: "rabbitmq", start: findRabbitMQ, says: "NOT_ALLOWED",
+		good:  "rabbitmq://" + rabbitUser + ":${env:RABBIT}@%s?prefix=PREFIX&create=true",
+		wrong: "rabbitmq://" + rabbitUser + ":${env:RABBIT}@%s?vhost=missing",
+	},
+	{
 		scheme: "sqs", start: findSQS, says: "does not exist", lazy: true,
 		good:  "sqs://eu-central-1?endpoint=http://%s&sole_group=billing&long_poll=1s&prefix=PREFIX&create=true",
 		wrong: "sqs://eu-central-1?endpoint=http://%s&sole_group=billing&prefix=PREFIX",
@@ -111,6 +116,17 @@ func startNATSWith(t *testing.T, settings string) string {
 		return found != nil
 	})
 	return string(found[1])
+}
+
+var (
+	rabbitLogin, rabbitAddress, _ = strings.Cut(strings.TrimPrefix(os.Getenv("SEAMBUS_TEST_RABBITMQ_URL"), "amqp://"), "@")
+	rabbitUser, rabbitPassword, _ = strings.Cut(rabbitLogin, ":")
+)
+
+func findRabbitMQ(t *testing.T) string {
+	t.Helper()
+	testlevel.Server(t, "SEAMBUS_TEST_RABBITMQ_URL")
+	return strings.TrimSuffix(rabbitAddress, "/")
 }
 
 func findSQS(t *testing.T) string {

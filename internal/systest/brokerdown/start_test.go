@@ -26,6 +26,7 @@ import (
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/memory"
 	"github.com/seambus/seambus/transport/nats"
+	"github.com/seambus/seambus/transport/rabbitmq"
 	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/watermillkafka"
 	"github.com/seambus/seambus/transport/watermillsqs"
@@ -59,8 +60,8 @@ func open(t *testing.T, text string) (*service, error) {
 	t.Helper()
 	text = fmt.Sprintf("version: 1\nservice: shop\ndatabases: {main: {url: %q}}\ninbox: {database: main}\n%s",
 		"sqlite://"+filepath.Join(t.TempDir(), "shop.db"), text)
-	cfg, err := config.Parse("seambus.yaml", []byte(text), config.WithEnvironment([]string{"RIGHT=sesame", "WRONG=mistaken"}),
-		config.WithDrivers(memory.Driver, kafka.Driver, nats.Driver, sqs.Driver, watermillkafka.Driver, watermillsqs.Driver))
+	cfg, err := config.Parse("seambus.yaml", []byte(text), config.WithEnvironment([]string{"RIGHT=sesame", "WRONG=mistaken", "RABBIT=" + rabbitPassword}),
+		config.WithDrivers(memory.Driver, kafka.Driver, nats.Driver, rabbitmq.Driver, sqs.Driver, watermillkafka.Driver, watermillsqs.Driver))
 	must(t, err)
 	stack, err := config.Open(t.Context(), cfg)
 	if err != nil {
