@@ -20,6 +20,7 @@ func All() []frame.Experiment {
 		plan(wholePath(), 9, 315),
 		plan(wholePathFar(), 9, 110),
 		plan(wholePathKafka(), 9, 205),
+		plan(rabbitConsume(), 5, 150),
 		plan(wholePathMariaDB(), 5, 50),
 		plan(roundTrips(), 1, 5),
 		plan(chain(), 9, 40),

@@ -19,7 +19,7 @@ func roundTrips() frame.Experiment {
 		Question: "How many round trips to MariaDB do the two transactions of an event need?",
 		How: "The producer and the handler of \"wholepath\" work on one event at a time. A round trip begins when the driver writes after it has read. " +
 			"Each figure is the median of 100 events, and includes the business statements, one in each transaction. It leaves out the " +
-			"work that many events share: that of the relay and of the transport. \"wholepath-mariadb\" counts that too.",
+			"work that many events share: that of the relay and of the transport.",
 		Needs:  []string{frame.MariaDB},
 		Metric: trips,
 		Cases: func(frame.Size) []frame.Case {

@@ -23,11 +23,8 @@ const (
 	shopKeys    = 1024
 )
 
-// Metrics of the whole path: PostgreSQL's write-ahead log, and all round trips to the database.
-const (
-	walBytes  = "WAL B/event"
-	tripsEach = "round trips/event"
-)
+// walBytes is the metric for PostgreSQL's write-ahead log.
+const walBytes = "WAL B/event"
 
 // placed is the event of the whole path. Its JSON has 500 bytes, and it gets a generated id.
 type placed struct {
@@ -215,17 +212,17 @@ func (l load) first() int { return producers * min(l.events/100+1, 16) }
 // side measures the highest rate: producers never wait for the handler.
 func (l load) side(name string, start startPath) frame.Side {
 	return frame.Side{Name: name, Run: onDatabase(l.service, func(ctx context.Context, d *stand.Database) (frame.Sample, error) {
-		d.Link = &stand.Link{Delay: l.delay}
+		if l.delay > 0 {
+			d.Link = &stand.Link{Delay: l.delay}
+		}
 		s := &shop{d: d, work: l.work}
 		if err := s.open(ctx, start, l.first()); err != nil {
 			return nil, err
 		}
 		before, walErr := s.walPosition(ctx)
-		tripsBefore := d.Link.Trips()
 		meter := frame.Start()
 		err := s.sell(ctx, func(i int) bool { return i < l.events })
 		sample := meter.StopWithServers(l.events).Only(frame.Rate, frame.MachineCPU, frame.CPU, frame.Allocs, frame.RSS)
-		sample[tripsEach] = float64(d.Link.Trips()-tripsBefore) / float64(l.events)
 		if err := errors.Join(err, walErr, s.close(ctx)); err != nil {
 			return nil, err
 		}

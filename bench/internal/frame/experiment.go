@@ -40,6 +40,7 @@ const (
 	MariaDB  = "mariadb"
 	Kafka    = "kafka"
 	SQS      = "sqs"
+	RabbitMQ = "rabbitmq"
 )
 
 // Experiment answers one question.

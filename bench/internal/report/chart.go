@@ -26,9 +26,9 @@ var comparisons = []comparison{
 
 // The chart's layout, in pixels.
 const (
-	chartWidth = 680
-	barsLeft   = 165
-	barsWidth  = 340
+	chartWidth = 720
+	barsLeft   = 185
+	barsWidth  = 335
 	rowHeight  = 24
 	titleSpace = 34
 )

@@ -13,6 +13,7 @@ type figure struct {
 	setting, side string
 	metric        string
 	// by is another side of the case. If it is set, the figure is the ratio of side to by.
+	// A name that ends in * means the fastest side whose name begins like it.
 	by string
 }
 
@@ -39,8 +40,8 @@ func (r *Report) value(f figure) frame.Spread {
 		if !strings.HasPrefix(c.Name, f.setting) || c.Error != "" {
 			continue
 		}
-		side, hasSide := c.Side(f.side)
-		by, hasBy := c.Side(f.by)
+		side, hasSide := sideOf(&c, f.side)
+		by, hasBy := sideOf(&c, f.by)
 		switch {
 		case hasSide && f.by == "":
 			return side.Of(f.metric)
@@ -49,6 +50,20 @@ func (r *Report) value(f figure) frame.Spread {
 		}
 	}
 	return frame.Spread{}
+}
+
+func sideOf(c *frame.CaseResult, name string) (fastest *frame.SideResult, found bool) {
+	prefix, several := strings.CutSuffix(name, "*")
+	if !several {
+		return c.Side(name)
+	}
+	for i := range c.Sides {
+		s := &c.Sides[i]
+		if strings.HasPrefix(s.Name, prefix) && (fastest == nil || s.Of(frame.Rate).Median > fastest.Of(frame.Rate).Median) {
+			fastest = s
+		}
+	}
+	return fastest, fastest != nil
 }
 
 // Names of sides.
@@ -95,11 +110,13 @@ var figures = map[string]figure{
 	"idle.memory":     {experiment: "topics-idle", side: ours, metric: "RSS without code MiB"},
 	"idle.trips":      {experiment: "topics-idle", side: ours, metric: "round trips/s"},
 
-	"chain":           rate("chain", ours),
-	"chain/watermill": rate("chain", ours).over("watermill"),
-	"sqs":             rate("sqs", ours),
-	"sqs/watermill":   rate("sqs", ours).over("watermill-aws"),
-	"sqs.calls":       {experiment: "sqs", side: ours, metric: frame.Calls},
+	"chain":              rate("chain", ours),
+	"chain/watermill":    rate("chain", ours).over("watermill"),
+	"rabbitmq":           rate("rabbitmq", ours),
+	"rabbitmq/watermill": rate("rabbitmq", ours).over("watermill-amqp*"),
+	"sqs":                rate("sqs", ours),
+	"sqs/watermill":      rate("sqs", ours).over("watermill-aws"),
+	"sqs.calls":          {experiment: "sqs", side: ours, metric: frame.Calls},
 
 	"saga.postgres":    sagaCost("many", frame.Postgres),
 	"saga.mariadb":     sagaCost("many", frame.MariaDB),

@@ -18,6 +18,7 @@ func headline() []target {
 			text: "Whole path through Kafka, 2 ms handler, relative to Watermill", figure: figures["kafka/watermill"], least: 2,
 			cause: "the rate is about that of the transport sql, so the same two transactions for each event are the limit",
 		},
+		{text: "RabbitMQ in order, 2 ms handler, relative to the fastest setting of watermill-amqp", figure: figures["rabbitmq/watermill"], least: 1},
 		{text: "Median latency at 100 events/s, relative to River with its shortest cooldown", figure: figures["quiet"].over("river, cooldown 1 ms")},
 		{
 			text: "Processor time for an event with 200 topics, relative to one", figure: figures["topics.cpu"], most: 1.3,

@@ -124,7 +124,7 @@ func (d *Database) Open() (*sql.DB, error) {
 }
 
 func (d *Database) pool() (*sql.DB, error) {
-	if d.Link == nil || d.Service == SQLite {
+	if d.Link == nil {
 		return sql.Open(d.Driver, d.DSN)
 	}
 	if d.Service == frame.MariaDB {

@@ -22,7 +22,6 @@ type Ledger struct {
 	count      atomic.Int64 // number of different events
 	repeated   atomic.Int64
 	disordered atomic.Int64
-	first      atomic.Int64 // nanoseconds
 	done       chan struct{}
 }
 
@@ -34,9 +33,6 @@ func NewLedger(keys, n int) *Ledger {
 	}
 	return l
 }
-
-// Name returns the name of the i-th event.
-func (l *Ledger) Name(i int) string { return Name(i, l.keys) }
 
 // Name returns the name of the i-th event if there are that many keys.
 func Name(i, keys int) string { return strconv.Itoa(i%keys) + "/" + strconv.Itoa(i/keys) }
@@ -60,11 +56,7 @@ func (l *Ledger) See(name string) bool {
 	if !l.last[key].CompareAndSwap(int32(seq), int32(seq)+1) { //nolint:gosec // less than the number of events
 		l.disordered.Add(1)
 	}
-	count := l.count.Add(1)
-	if count == 1 {
-		l.first.Store(time.Now().UnixNano())
-	}
-	if count == l.want {
+	if l.count.Add(1) == l.want {
 		close(l.done)
 	}
 	return true
@@ -72,9 +64,6 @@ func (l *Ledger) See(name string) bool {
 
 // Seen returns the number of different events that arrived.
 func (l *Ledger) Seen() int { return int(l.count.Load()) }
-
-// First returns the time at which the first event arrived.
-func (l *Ledger) First() time.Time { return time.Unix(0, l.first.Load()) }
 
 // Repeated returns the number of repeated events.
 func (l *Ledger) Repeated() int { return int(l.repeated.Load()) }

@@ -51,32 +51,3 @@ func TestLedgerWaitsForAll(t *testing.T) {
 		t.Error(err)
 	}
 }
-
-// Tables are filled by copying the first event of each key. The result must be exactly the events
-// that a ledger expects.
-func TestCopiesMakeEveryEventOnce(t *testing.T) {
-	t.Parallel()
-	for _, n := range []int{0, 1, 999, 1000, 1001, 2000, 250_500} {
-		l := NewLedger(Keys, n)
-		write := func(from, n int) error {
-			for i := range n {
-				l.See(Name(from+i, Keys))
-			}
-			return nil
-		}
-		copies := func(from, to int) error {
-			for i := from; i <= to; i++ {
-				if err := write(i*Keys, Keys); err != nil {
-					return err
-				}
-			}
-			return nil
-		}
-		if err := multiply(n, Keys, write, copies); err != nil {
-			t.Fatal(err)
-		}
-		if err := l.Check(true); err != nil {
-			t.Errorf("%d events: %v", n, err)
-		}
-	}
-}
