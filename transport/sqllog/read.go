@@ -18,18 +18,12 @@ const (
 	readMessages = `SELECT part, position, message_uuid, partition_key, metadata, payload,
   (SELECT b.message_uuid FROM seambus_log b WHERE b.topic = $1 AND b.part = $2 AND b.position = $5)
 FROM seambus_log WHERE topic = $1 AND part = $2 AND position >= $3 ORDER BY position LIMIT $4`
-
-	// readSeveral has no parameter after LIMIT, because PostgreSQL would then plan it for each call.
-	readSeveral = `SELECT w.part, l.* FROM unnest(CAST($2 AS integer[]), CAST($3 AS bigint[])) AS w (part, next), LATERAL (
-  SELECT position, message_uuid, partition_key, metadata, payload,
-    (SELECT b.message_uuid FROM seambus_log b WHERE b.topic = $1 AND b.part = w.part AND b.position = w.next - 1)
-  FROM seambus_log WHERE topic = $1 AND part = w.part AND position >= w.next ORDER BY position LIMIT 100) AS l`
 )
 
 // Limits of a query for several partitions.
 const (
 	severalParts = 16
-	severalRows  = 100 // of each partition, as in readSeveral
+	severalRows  = 100 // of each partition, as in readTopics
 )
 
 // read reads new messages of all partitions that have room, and reports whether there may be more.
@@ -89,6 +83,10 @@ func (m *member) readPartitions(ctx context.Context, c *sql.Conn, parts []*owner
 		o.more.Store(false)
 	}
 	pages := make([]page, len(parts))
+	if m.log.Name() == dialect.Postgres && limit == severalRows {
+		err = m.log.readFor(ctx, c, &reader{topic: m.topic.name, parts: parts, pages: pages})
+		return m.acceptAll(parts, pages, limit, err)
+	}
 	var part int
 	var before sql.NullString
 	text, args := m.readQuery(parts, limit)
@@ -118,13 +116,6 @@ func (m *member) acceptAll(parts []*ownership, pages []page, limit int, err erro
 
 // readQuery returns the query for up to limit messages of each partition.
 func (m *member) readQuery(parts []*ownership, limit int) (text string, args []any) {
-	if m.log.Name() == dialect.Postgres && limit == severalRows {
-		numbers, nexts := make([]int32, len(parts)), make([]int64, len(parts))
-		for i, o := range parts {
-			numbers[i], nexts[i] = int32(o.part), o.next.Load()
-		}
-		return readSeveral, []any{m.topic.name, numbers, nexts}
-	}
 	args = []any{m.topic.name}
 	for _, o := range parts {
 		next := o.next.Load()

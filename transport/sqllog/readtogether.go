@@ -17,7 +17,8 @@ import (
 // shareFor is the longest time that a member waits for a shared query.
 const shareFor = time.Second
 
-// readTopics is readSeveral for partitions of several topics. w.n counts them from 1.
+// readTopics reads partitions of one or several topics. w.n counts them from 1. It has no parameter
+// after LIMIT, because PostgreSQL would then plan it for each call.
 const readTopics = `SELECT w.n, l.* FROM unnest(CAST($1 AS text[]), CAST($2 AS integer[]), CAST($3 AS bigint[]))
   WITH ORDINALITY AS w (topic, part, next, n), LATERAL (
   SELECT position, message_uuid, partition_key, metadata, payload,
@@ -87,7 +88,7 @@ func (t *Transport) readForAll() {
 	for next := t.readers.take(); next != nil; next = t.readers.take() {
 		if err == nil {
 			ctx, cancel := context.WithTimeout(t.ctx, max(t.cfg.Lease, leaveTimeout))
-			err = t.store.readFor(ctx, next)
+			err = t.store.conn(ctx, func(ctx context.Context, c *sql.Conn) error { return t.store.readFor(ctx, c, next...) })
 			cancel()
 		}
 		for _, r := range next {
@@ -97,7 +98,7 @@ func (t *Transport) readForAll() {
 }
 
 // readFor fills the pages of the readers.
-func (s *store) readFor(ctx context.Context, readers []*reader) error {
+func (s *store) readFor(ctx context.Context, c *sql.Conn, readers ...*reader) error {
 	var topics []string
 	var numbers []int32
 	var nexts []int64
@@ -111,15 +112,13 @@ func (s *store) readFor(ctx context.Context, readers []*reader) error {
 	}
 	var n int
 	var before sql.NullString
-	return s.conn(ctx, func(ctx context.Context, c *sql.Conn) error {
-		return s.Rows(ctx, c, func(r *sql.Rows) error {
-			e := new(entry)
-			if err := r.Scan(&n, &e.position, &e.id, &e.key, &e.metadata, &e.payload, &before); err != nil {
-				return err
-			}
-			e.of = parts[n-1]
-			*pages[n-1] = page{append(pages[n-1].msgs, e), before}
-			return nil
-		}, readTopics, topics, numbers, nexts)
-	})
+	return s.Rows(ctx, c, func(r *sql.Rows) error {
+		e := new(entry)
+		if err := r.Scan(&n, &e.position, &e.id, &e.key, &e.metadata, &e.payload, &before); err != nil {
+			return err
+		}
+		e.of = parts[n-1]
+		*pages[n-1] = page{append(pages[n-1].msgs, e), before}
+		return nil
+	}, readTopics, topics, numbers, nexts)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"slices"
 	"sync"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
@@ -82,14 +83,14 @@ func (g *together) take() (guests []*guest) {
 func (t *Transport) writeGuests() {
 	for guests := t.together.take(); guests != nil; guests = t.together.take() {
 		ctx, cancel := context.WithTimeout(t.ctx, t.cfg.writeTimeout)
-		var written map[*guest]bool // nil until COMMIT is sent
+		var written map[*batch]bool // nil until COMMIT is sent
 		err := t.store.tx(ctx, func(ctx context.Context, tx dialect.Querier) (err error) {
 			written, err = t.store.appendGuests(ctx, tx, guests)
 			return err
 		})
 		cancel()
 		for _, g := range guests {
-			if written[g] || err != nil && written == nil && concernsAll(err) {
+			if written[g.batch] || err != nil && written == nil && concernsAll(err) {
 				g.done <- err
 			} else {
 				g.done <- errAlone
@@ -98,77 +99,43 @@ func (t *Transport) writeGuests() {
 	}
 }
 
-// These are lockPartitions and insertArrays for several topics.
-const (
-	lockFree = `SELECT p.topic FROM unnest(CAST($1 AS text[]), CAST($2 AS integer[])) AS w (topic, part), LATERAL (
+// lockFree is lockPartitions for several topics, but skips the partitions that are locked.
+const lockFree = `SELECT p.topic FROM unnest(CAST($1 AS text[]), CAST($2 AS integer[])) AS w (topic, part), LATERAL (
   SELECT topic FROM seambus_log_partitions WHERE topic = w.topic AND part = w.part FOR UPDATE SKIP LOCKED) AS p`
-	insertGuests = `WITH ends AS MATERIALIZED (
-  SELECT p.topic, p.part, ` + newestEnd + ` AS next FROM unnest(CAST($1 AS text[]), CAST($2 AS integer[]), CAST($3 AS integer[])) AS p (topic, part, parts)
-  WHERE (SELECT count(*) FROM seambus_log_partitions c WHERE c.topic = p.topic) = p.parts),
-added AS (INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at)
-SELECT m.topic, m.part, ends.next + m.place, m.id, m.key, m.metadata, m.payload, {now}
-FROM unnest(CAST($4 AS text[]), CAST($5 AS integer[]), CAST($6 AS bigint[]), CAST($7 AS text[]), CAST($8 AS text[]), CAST($9 AS text[]), CAST($10 AS bytea[]))
-  AS m (topic, part, place, id, key, metadata, payload)
-JOIN ends ON ends.topic = m.topic AND ends.part = m.part)
-SELECT DISTINCT ON (topic) topic, next, ` + dialect.ServerID + ` FROM ends ORDER BY topic, part`
-)
 
-// partitionsOf lists each partition of the guests, with the number of partitions of its topic.
-func partitionsOf(guests []*guest) (topics []string, parts, counts []int32) {
+// lockGuests returns the batches whose partitions it could all lock at once.
+func (s *store) lockGuests(ctx context.Context, tx dialect.Querier, guests []*guest) (free []*batch, err error) {
+	var batches []*batch
 	for _, g := range guests {
-		for _, part := range g.parts {
-			topics, parts, counts = append(topics, g.topic), append(parts, part), append(counts, int32(g.partitions))
-		}
+		batches = append(batches, g.batch)
 	}
-	return topics, parts, counts
-}
-
-// lockGuests returns the guests whose partitions it could all lock at once.
-func (s *store) lockGuests(ctx context.Context, tx dialect.Querier, guests []*guest) (free []*guest, err error) {
 	locked := make(map[string]int)
-	topics, parts, _ := partitionsOf(guests)
+	topics, parts := partitionsOf(batches)
 	err = s.Rows(ctx, tx, func(r *sql.Rows) error {
 		topic, err := dbpool.Column[string](r)
 		locked[topic]++
 		return err
 	}, lockFree, topics, parts)
-	for _, g := range guests {
-		if locked[g.topic] == len(g.parts) {
-			free = append(free, g)
-		}
-	}
-	return free, err
+	return slices.DeleteFunc(batches, func(b *batch) bool { return locked[b.topic] != len(b.parts) }), err
 }
 
-// appendGuests returns the guests that it has written, or nil and an error.
-func (s *store) appendGuests(ctx context.Context, tx dialect.Querier, guests []*guest) (map[*guest]bool, error) {
-	guests, err := s.lockGuests(ctx, tx, guests)
+// appendGuests returns the batches that it has written, or nil and an error.
+func (s *store) appendGuests(ctx context.Context, tx dialect.Querier, guests []*guest) (map[*batch]bool, error) {
+	free, err := s.lockGuests(ctx, tx, guests)
 	if err != nil {
 		return nil, err
 	}
-	var rowTopics []string
-	var rows columns
-	byTopic, written := make(map[string]*guest), make(map[*guest]bool)
+	written, err := s.insertLocked(ctx, tx, free...)
+	if err != nil {
+		return nil, err
+	}
 	for _, g := range guests {
-		byTopic[g.topic] = g
-		rows.add(g.rows)
-		for range g.rows {
-			rowTopics = append(rowTopics, g.topic)
+		if !written[g.batch] {
+			continue
 		}
-	}
-	topics, parts, counts := partitionsOf(guests)
-	err = s.Rows(ctx, tx, func(r *sql.Rows) error {
-		var topic string
-		var first, server int64
-		if err := r.Scan(&topic, &first, &server); err != nil {
-			return err
+		if err := checkFences(g.calls, g.server); err != nil {
+			return nil, err
 		}
-		g := byTopic[topic]
-		g.first, g.server, written[g] = first, server, true
-		return checkFences(g.calls, server)
-	}, insertGuests, topics, parts, counts, rowTopics, rows.parts, rows.offsets, rows.ids, rows.keys, rows.metadata, rows.payloads)
-	if err != nil {
-		return nil, err
 	}
 	return written, nil
 }
