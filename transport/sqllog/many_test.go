@@ -143,7 +143,7 @@ func TestTopicsShareATransactionThatWaitsForNoLock(t *testing.T) {
 	check(t, err)
 
 	var waiting, free sync.WaitGroup
-	for i := range locked { // the last one is a guest first
+	for i := range locked { // the last one tries the shared transaction first
 		waiting.Go(func() { publish(i, 1, each) })
 		await.That(t, "the topic waits for its lock", func() bool { return len(sent.with("ORDER BY part FOR UPDATE")) == topics+i+1 })
 	}

@@ -19,16 +19,16 @@ import (
 // aloneMost is how many topics are written at the same time in transactions of their own.
 const aloneMost = 2
 
-// together holds the batches that wait for a shared transaction.
-type together struct {
+// sharedWrites holds the batches that wait for a shared transaction.
+type sharedWrites struct {
 	mu      sync.Mutex
 	alone   int // running transactions of single topics
-	waiting []*guest
+	waiting []*sharedBatch
 	writing bool
 }
 
-// guest is a batch in a shared transaction.
-type guest struct {
+// sharedBatch is a batch in a shared transaction.
+type sharedBatch struct {
 	*batch
 
 	calls []*call
@@ -39,61 +39,61 @@ var errAlone = errors.New("the call cannot be shared with other topics")
 
 // writeBatch writes b, alone or together with the batches of other topics.
 func (t *Transport) writeBatch(b *batch, calls []*call, alone func() error) error {
-	g := &t.together
-	g.mu.Lock()
-	if t.store.Name() == dialect.Postgres && g.alone >= aloneMost && len(b.rows) <= severalRows {
-		own := &guest{b, calls, make(chan error, 1)}
-		if g.writing = g.writing || t.start(t.writeGuests); g.writing {
-			g.waiting = append(g.waiting, own)
-			g.mu.Unlock()
+	w := &t.writes
+	w.mu.Lock()
+	if t.store.Name() == dialect.Postgres && w.alone >= aloneMost && len(b.rows) <= severalRows {
+		own := &sharedBatch{b, calls, make(chan error, 1)}
+		if w.writing = w.writing || t.start(t.writeShared); w.writing {
+			w.waiting = append(w.waiting, own)
+			w.mu.Unlock()
 			if err := <-own.done; !errors.Is(err, errAlone) {
 				return err
 			}
-			g.mu.Lock()
+			w.mu.Lock()
 		}
 	}
-	g.alone++
-	g.mu.Unlock()
+	w.alone++
+	w.mu.Unlock()
 	defer func() {
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		g.alone--
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.alone--
 	}()
 	return alone()
 }
 
-// take returns the batches of the next transaction. After nil, the next guest must start a writer.
-func (g *together) take() (guests []*guest) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+// take returns the batches of the next transaction. After nil, the next batch must start a writer.
+func (w *sharedWrites) take() (shared []*sharedBatch) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	topics := make(map[string]bool) // a topic that was created again may have two writers for a moment
-	for bytes := 0; len(g.waiting) > 0 && bytes < maxBytes && !topics[g.waiting[0].topic]; g.waiting = g.waiting[1:] {
-		guests = append(guests, g.waiting[0])
-		topics[g.waiting[0].topic] = true
-		for _, c := range g.waiting[0].calls {
+	for bytes := 0; len(w.waiting) > 0 && bytes < maxBytes && !topics[w.waiting[0].topic]; w.waiting = w.waiting[1:] {
+		shared = append(shared, w.waiting[0])
+		topics[w.waiting[0].topic] = true
+		for _, c := range w.waiting[0].calls {
 			bytes += c.bytes
 		}
-		g.waiting[0] = nil
+		w.waiting[0] = nil
 	}
-	g.writing = guests != nil
-	return guests
+	w.writing = shared != nil
+	return shared
 }
 
-// writeGuests writes until no batch is waiting.
-func (t *Transport) writeGuests() {
-	for guests := t.together.take(); guests != nil; guests = t.together.take() {
+// writeShared writes until no batch is waiting.
+func (t *Transport) writeShared() {
+	for shared := t.writes.take(); shared != nil; shared = t.writes.take() {
 		ctx, cancel := context.WithTimeout(t.ctx, t.cfg.writeTimeout)
 		var written map[*batch]bool // nil until COMMIT is sent
 		err := t.store.tx(ctx, func(ctx context.Context, tx dialect.Querier) (err error) {
-			written, err = t.store.appendGuests(ctx, tx, guests)
+			written, err = t.store.appendShared(ctx, tx, shared)
 			return err
 		})
 		cancel()
-		for _, g := range guests {
-			if written[g.batch] || err != nil && written == nil && concernsAll(err) {
-				g.done <- err
+		for _, one := range shared {
+			if written[one.batch] || err != nil && written == nil && concernsAll(err) {
+				one.done <- err
 			} else {
-				g.done <- errAlone
+				one.done <- errAlone
 			}
 		}
 	}
@@ -103,11 +103,11 @@ func (t *Transport) writeGuests() {
 const lockFree = `SELECT p.topic FROM unnest(CAST($1 AS text[]), CAST($2 AS integer[])) AS w (topic, part), LATERAL (
   SELECT topic FROM seambus_log_partitions WHERE topic = w.topic AND part = w.part FOR UPDATE SKIP LOCKED) AS p`
 
-// lockGuests returns the batches whose partitions it could all lock at once.
-func (s *store) lockGuests(ctx context.Context, tx dialect.Querier, guests []*guest) (free []*batch, err error) {
+// lockShared returns the batches whose partitions it could all lock at once.
+func (s *store) lockShared(ctx context.Context, tx dialect.Querier, shared []*sharedBatch) (free []*batch, err error) {
 	var batches []*batch
-	for _, g := range guests {
-		batches = append(batches, g.batch)
+	for _, one := range shared {
+		batches = append(batches, one.batch)
 	}
 	locked := make(map[string]int)
 	topics, parts := partitionsOf(batches)
@@ -119,9 +119,9 @@ func (s *store) lockGuests(ctx context.Context, tx dialect.Querier, guests []*gu
 	return slices.DeleteFunc(batches, func(b *batch) bool { return locked[b.topic] != len(b.parts) }), err
 }
 
-// appendGuests returns the batches that it has written, or nil and an error.
-func (s *store) appendGuests(ctx context.Context, tx dialect.Querier, guests []*guest) (map[*batch]bool, error) {
-	free, err := s.lockGuests(ctx, tx, guests)
+// appendShared returns the batches that it has written, or nil and an error.
+func (s *store) appendShared(ctx context.Context, tx dialect.Querier, shared []*sharedBatch) (map[*batch]bool, error) {
+	free, err := s.lockShared(ctx, tx, shared)
 	if err != nil {
 		return nil, err
 	}
@@ -129,11 +129,11 @@ func (s *store) appendGuests(ctx context.Context, tx dialect.Querier, guests []*
 	if err != nil {
 		return nil, err
 	}
-	for _, g := range guests {
-		if !written[g.batch] {
+	for _, one := range shared {
+		if !written[one.batch] {
 			continue
 		}
-		if err := checkFences(g.calls, g.server); err != nil {
+		if err := checkFences(one.calls, one.server); err != nil {
 			return nil, err
 		}
 	}

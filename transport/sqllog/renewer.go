@@ -11,14 +11,14 @@ import (
 )
 
 // Each member can keep its lease alone, with five statements each time. In a process with many
-// members, the keeper does it for all of them with three, a little earlier. A member accepts the
+// members, the renewer does it for all of them with three, a little earlier. A member accepts the
 // result only if nothing has changed in its group. In any other case, and after any error here, it
-// goes on alone as if there were no keeper.
+// goes on alone as if there were no renewer.
 
 const (
-	// keptFrom is the number of members from which a process renews their leases together.
-	keptFrom = 4
-	// aloneAfter is how long a member relies on the keeper. Then it does a round of its own, which also
+	// renewerFrom is the number of members from which a process renews their leases together.
+	renewerFrom = 4
+	// aloneAfter is how long a member relies on the renewer. Then it does a round of its own, which also
 	// notes that the group is in use, and removes dead members.
 	aloneAfter = 2 * time.Minute
 
@@ -29,7 +29,7 @@ WHERE topic IN (%s) AND member IN (%s) AND expires_at > {now} AND expires_at < {
 JOIN seambus_log_partitions p ON p.topic = o.topic AND p.part = o.part WHERE o.topic IN (%s)`
 )
 
-// renewal is the state of a group after the keeper has renewed the lease of its member.
+// renewal is the state of a group after the renewer has renewed the lease of its member.
 type renewal struct {
 	asked  time.Duration // since began
 	alive  []string
@@ -39,13 +39,13 @@ type renewal struct {
 
 type groupID struct{ topic, name string }
 
-// keep renews leases until the transport is closed.
-func (t *Transport) keep() {
+// runRenewer renews leases until the transport is closed.
+func (t *Transport) runRenewer() {
 	for t.store.Shared() && t.ctx.Err() == nil {
 		wait(t.ctx, t.cfg.Lease/4)
 		// A member that is late with its own rounds may be stuck, and must then lose its partitions.
 		members := slices.DeleteFunc(t.membersOf(""), func(m *member) bool { return m.stopping() || m.mustRenew() })
-		if len(members) >= keptFrom {
+		if len(members) >= renewerFrom {
 			t.renewAll(members)
 		}
 	}
@@ -97,7 +97,7 @@ func (s *store) readGroups(ctx context.Context, topics []any, groups map[groupID
 	}, fmt.Sprintf(positionsOfTopics, list(1, len(topics))), topics...)
 }
 
-// acceptRenewal extends the lease if the keeper has renewed it, and divide would have nothing to do.
+// acceptRenewal extends the lease if the renewer has renewed it, and divide would have nothing to do.
 func (m *member) acceptRenewal() {
 	r, limit := m.renewal.Swap(nil), aloneAfter
 	if m.log.kept != nil { // a proxy may close a connection that is idle for longer

@@ -36,7 +36,7 @@ func TestAMemberRefusesARenewalOnAnotherServer(t *testing.T) {
 }
 
 // Proxies close connections that are idle for a minute, and the member would then drop its partitions.
-func TestAMemberUsesItsConnectionAlthoughTheKeeperRenews(t *testing.T) {
+func TestAMemberUsesItsConnectionAlthoughTheRenewerRuns(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		if len(frozenMember(t, d).RenewTogether(45*time.Second)) != 0 {
