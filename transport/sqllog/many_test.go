@@ -238,3 +238,58 @@ func TestAMemberReadsAloneIfTheSharedQueryHangs(t *testing.T) {
 		msg.Ack()
 	}
 }
+
+// Another publisher may be writing to the locked partition, so the batch cannot know its positions there.
+func TestABatchLeavesTheSharedTransactionIfOnlySomeOfItsPartitionsAreFree(t *testing.T) {
+	t.Parallel()
+	const topics = 3 // the first two write alone, so the last one tries the shared transaction
+	d := dialecttest.Postgres(t)
+	admin := d.Migrated(t, dialect.SetLog)
+	db, sent := traced(t, d)
+	tr := openQuiet(t, db, sqllog.WithPartitions(2), sqllog.WithPatience(time.Hour), sqllog.WithWriteTimeout(time.Hour))
+	publish := func(topic int) error {
+		return tr.Publisher().Publish(topicNumber(topic), newMessage("a", "1"), newMessage("d", "2"))
+	}
+	for i := range topics {
+		check(t, publish(i))
+	}
+	awaitColumn(t, admin, `SELECT count(DISTINCT part) FROM seambus_log`, "2")
+	blocker, err := admin.Begin()
+	check(t, err)
+	defer func() { _ = blocker.Rollback() }()
+	_, err = blocker.Exec(`SELECT FROM seambus_log_partitions WHERE part = 0 FOR UPDATE`)
+	check(t, err)
+
+	results := make(chan error, topics)
+	for i := range topics {
+		go func() { results <- publish(i) }()
+		await.That(t, "the batch waits for its lock, or has ended", func() bool {
+			return len(sent.with("ORDER BY part FOR UPDATE")) == topics+i+1 || len(results) > 0
+		})
+	}
+	if tries := len(sent.with("WHERE topic = w.topic AND part = w.part FOR UPDATE SKIP LOCKED")); tries != 1 || len(results) > 0 {
+		t.Errorf("%d batches have tried the shared transaction, and %d have ended without their locks; want 1 and 0", tries, len(results))
+	}
+	check(t, blocker.Rollback())
+	for range topics {
+		check(t, await.Receive(t, "the batch is written", results))
+	}
+	awaitColumn(t, admin, `SELECT count(*) FROM seambus_log`, strconv.Itoa(4*topics))
+}
+
+// After a restore, another message may have the position of one that the member has read.
+func TestTheSharedReadNoticesARewrittenLog(t *testing.T) {
+	t.Parallel()
+	db := dialecttest.Postgres(t).Migrated(t, dialect.SetLog)
+	db.SetMaxOpenConns(4) // no member keeps one
+	tr := openQuiet(t, db)
+	out := subscribe(t, tr, "orders", "billing")
+	check(t, tr.Publisher().Publish("orders", newMessage("a", "lost")))
+	receive(t, out, "lost")
+	_, err := db.Exec(`UPDATE seambus_log SET message_uuid = 'other'`)
+	check(t, err)
+	check(t, tr.Publisher().Publish("orders", newMessage("a", "next")))
+	receive(t, out, "other")
+	receive(t, out, "next")
+	awaitLoss(t, tr, "billing", `"lost" at position 0`)
+}
