@@ -24,19 +24,20 @@ import (
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
-// workerVariable turns the test program into a worker. Its lines are driver, data source and transport.
+// workerVariable turns the test program into a worker. Its lines are driver, data source, transport
+// and directory.
 const workerVariable = "CHECKOUT_TEST_WORKER"
 
 var drivers = config.WithDrivers(sqllog.Driver, kafka.Driver)
 
 func TestMain(m *testing.M) {
-	if args := strings.Split(os.Getenv(workerVariable), "\n"); len(args) == 3 {
-		log.Fatal(work(args[0], args[1], args[2]))
+	if args := strings.Split(os.Getenv(workerVariable), "\n"); len(args) == 4 {
+		log.Fatal(work(args[0], args[1], args[2], args[3]))
 	}
 	m.Run()
 }
 
-func work(driver, dsn, broker string) error {
+func work(driver, dsn, broker, dir string) error {
 	go func() { // the worker must not outlive the test
 		io.Copy(io.Discard, os.Stdin)
 		os.Exit(1)
@@ -47,17 +48,17 @@ func work(driver, dsn, broker string) error {
 	}
 	db.SetMaxOpenConns(18)
 	db.SetMaxIdleConns(18)
-	stack, err := open(context.Background(), db, broker, drivers,
+	app, err := open(context.Background(), dir, db, broker, drivers,
 		config.WithLogger(slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))))
 	if err != nil {
 		return err
 	}
-	return stack.Run(context.Background())
+	return app.Run(context.Background())
 }
 
 func startWorker(t *testing.T, d dialecttest.Database, broker string) (kill func()) {
 	cmd := exec.Command(os.Args[0])
-	cmd.Env, cmd.Stderr = append(os.Environ(), workerVariable+"="+d.Driver+"\n"+d.DSN+"\n"+broker), t.Output()
+	cmd.Env, cmd.Stderr = append(os.Environ(), workerVariable+"="+d.Driver+"\n"+d.DSN+"\n"+broker+"\n"+t.TempDir()), t.Output()
 	_, err := cmd.StdinPipe()
 	must(t, errors.Join(err, cmd.Start()))
 	kill = func() {
@@ -86,9 +87,9 @@ func killWorkers(t *testing.T, d dialecttest.Database, broker string, orders int
 	ctx, db := t.Context(), d.Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog)
 	_, err := db.Exec(createLedger)
 	must(t, err)
-	stack, err := open(ctx, db, broker, drivers)
+	app, err := open(ctx, t.TempDir(), db, broker, drivers)
 	must(t, err)
-	defer stack.Close()
+	defer app.Close()
 	count := func(from string) (n int) {
 		must(t, db.QueryRow(`SELECT count(*) FROM `+from).Scan(&n))
 		return n
@@ -98,7 +99,7 @@ func killWorkers(t *testing.T, d dialecttest.Database, broker string, orders int
 	for round := range kills {
 		from, to := orders*round/kills, orders*(round+1)/kills
 		for n := from; n < to; n++ {
-			must(t, place(ctx, stack.Outbox("shop"), n))
+			must(t, place(ctx, app.Outbox("shop"), n))
 		}
 		await.That(t, "a part of the new orders is finished", func() bool { return count(`seambus_sagas WHERE status = 'finished'`) > from+(to-from)/5 })
 		workers[round%3]()
@@ -110,11 +111,11 @@ func killWorkers(t *testing.T, d dialecttest.Database, broker string, orders int
 		if handled, due := count(`seambus_inbox`), count(`seambus_outbox_scheduled WHERE seq > 0`); due > 0 || handled != recorded+2*orders { // three groups get an order
 			return fmt.Errorf("%d events are recorded, %d handled, %d scheduled", recorded, handled, due)
 		}
-		if age, err := stack.Outbox("shop").Age(ctx); err != nil || age > 0 {
+		if age, err := app.Outbox("shop").Age(ctx); err != nil || age > 0 {
 			return fmt.Errorf("the outbox has events of age %v: %v", age, err)
 		}
-		for _, s := range stack.Describe().Subscriptions { // copies count too
-			if lag, err := stack.Transport().(transport.Lagger).Lag(ctx, s.Topic, s.Group); err != nil || lag > 0 {
+		for _, s := range app.Describe().Subscriptions { // copies count too
+			if lag, err := app.Transport().(transport.Lagger).Lag(ctx, s.Topic, s.Group); err != nil || lag > 0 {
 				return fmt.Errorf("%s/%s is %d behind: %v", s.Topic, s.Group, lag, err)
 			}
 		}

@@ -1,5 +1,7 @@
 // Command checkout runs orders through a saga that waits for payment and stock, and checks that each
 // order is completed or compensated exactly once. It needs no server. Read checkout.go first.
+//
+// To begin a service of your own, copy examples/service.
 package main
 
 import (
@@ -8,9 +10,11 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"os"
 	"path/filepath"
 	"time"
 
+	"github.com/seambus/seambus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/examples/internal/sqlitefile"
 	"github.com/seambus/seambus/transport/memory"
@@ -39,16 +43,16 @@ func run(ctx context.Context, orders int) error {
 		return err
 	}
 	defer closeDB()
-	stack, err := open(ctx, db, "memory", config.WithDrivers(memory.Driver))
+	app, err := open(ctx, dir, db, "memory", config.WithDrivers(memory.Driver))
 	if err != nil {
 		return err
 	}
-	defer stack.Close()
+	defer app.Close()
 	if _, err := db.ExecContext(ctx, createLedger); err != nil {
 		return err
 	}
 	for n := range orders {
-		if err := place(ctx, stack.Outbox("shop"), n); err != nil {
+		if err := place(ctx, app.Outbox("shop"), n); err != nil {
 			return err
 		}
 	}
@@ -63,7 +67,7 @@ func run(ctx context.Context, orders int) error {
 			}
 		}
 	}()
-	if err := stack.Run(running); err != nil {
+	if err := app.Run(running); err != nil {
 		return err
 	}
 	r, err := audit(ctx, db, orders)
@@ -74,17 +78,18 @@ func run(ctx context.Context, orders int) error {
 	return nil
 }
 
-func open(ctx context.Context, db *sql.DB, transport string, opts ...config.Option) (*config.Stack, error) {
-	cfg, err := config.Parse("checkout.yaml", []byte(settings+transport), append(opts, config.WithDatabase("main", db))...)
+// open writes the configuration file to dir, so that the example runs in any directory.
+func open(ctx context.Context, dir string, db *sql.DB, transport string, opts ...config.Option) (*seambus.App, error) {
+	file := filepath.Join(dir, "seambus.yaml")
+	if err := os.WriteFile(file, []byte(settings+transport), 0o600); err != nil {
+		return nil, err
+	}
+	app, err := seambus.Open(ctx, file, append(opts, config.WithDatabase("main", db))...)
 	if err != nil {
 		return nil, err
 	}
-	stack, err := config.Open(ctx, cfg)
-	if err != nil {
-		return nil, err
+	if err := register(app.Bus(), app.Outbox("shop")); err != nil {
+		return nil, errors.Join(err, app.Close())
 	}
-	if err := register(stack.Bus(), stack.Outbox("shop")); err != nil {
-		return nil, errors.Join(err, stack.Close())
-	}
-	return stack, nil
+	return app, nil
 }

@@ -3,6 +3,8 @@
 //
 // Each function whose name begins with Place saves an order, records its event, and calls pay. If pay
 // fails, neither the order nor the event remains. handlers.go has the handlers.
+//
+// To begin a service of your own, copy examples/service.
 package orm
 
 import (

@@ -6,6 +6,8 @@
 //	go run ./examples/watermill/cqrs --brokers localhost:9092 --step 0 --room 101
 //
 // before.go is the service as it was, and steps.go has what each step changes.
+//
+// To begin a service of your own, copy examples/service.
 package main
 
 import (
