@@ -4,6 +4,7 @@
 // In reading order: pool.go has the deadlines, runner.go runs statements, tx.go and commit.go run a
 // transaction that a handler gets, and shorttx.go one of the library alone. outage.go decides
 // whether the server is away, and full.go tells a busy pool from a server that hangs.
+// connections.go divides a pool's connections, and idle.go ends transactions of frozen processes.
 package dbpool
 
 import (
