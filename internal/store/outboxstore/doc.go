@@ -26,6 +26,7 @@
 //	routes.go             stores the plans for changes of broker, together with the leases
 //	due.go                moves due events to seambus_outbox
 //	read.go               reads the rows to publish
+//	floor.go              lets an idle relay leave out old rows, on PostgreSQL
 //	settle.go             marks rows as published, held or failed
 //	retention.go          stores and compares retentions
 //	sweep.go              deletes old rows

@@ -23,6 +23,7 @@
 //
 //   - topics.go: limits and reports topics that refuse rows, and holds those that await a subscription.
 //   - cursor.go: where a read begins, and how rows are found that commit late.
+//   - floor.go: where the polls of an idle relay begin, so that they pass no published rows.
 //   - pace.go: how often the relay reads under load (a token bucket), and polls while idle.
 //   - notify.go: wakes the relays of other processes with PostgreSQL's NOTIFY.
 //   - schedule.go: makes scheduled events pending when they are due.
