@@ -73,6 +73,9 @@ func countTrips(ctx context.Context, d *stand.Database) (frame.Sample, error) {
 	if err := errors.Join(err, s.close(ctx)); err != nil {
 		return nil, err
 	}
+	if d.Link.Trips() == 0 {
+		return nil, errors.New("the pool has not used the link that counts round trips")
+	}
 	return frame.Sample{trips: recording.median() + handling.median(), "to record": recording.median(), "to handle": handling.median()}, nil
 }
 

@@ -70,7 +70,7 @@ func wholePathMariaDB() frame.Experiment {
 	return frame.Experiment{
 		Name:     "wholepath-mariadb",
 		Question: "How fast is the whole path on MariaDB?",
-		How:      "The workload of \"wholepath\", with 3,000 events. River does not run on MariaDB.",
+		How:      "The workload of \"wholepath\", with 3,000 events. The pool comes from a configuration file. River does not run on MariaDB.",
 		Needs:    []string{frame.MariaDB},
 		Metric:   frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {

@@ -44,7 +44,7 @@ type Database struct {
 	Driver  string
 	DSN     string
 	Schema  string
-	// Link, if set, carries the connections to a server that are opened later.
+	// Link, if set, carries the connections that are opened later. On MariaDB it needs OpenAsService.
 	Link *Link
 	open []io.Closer
 	dir  string
@@ -124,20 +124,8 @@ func (d *Database) Open() (*sql.DB, error) {
 }
 
 func (d *Database) pool() (*sql.DB, error) {
-	if d.Link == nil {
+	if d.Link == nil || d.Service != frame.Postgres {
 		return sql.Open(d.Driver, d.DSN)
-	}
-	if d.Service == frame.MariaDB {
-		cfg, err := mysql.ParseDSN(d.DSN)
-		if err != nil {
-			return nil, err
-		}
-		cfg.DialFunc = d.Link.dial
-		connector, err := mysql.NewConnector(cfg)
-		if err != nil {
-			return nil, err
-		}
-		return sql.OpenDB(connector), nil
 	}
 	cfg, err := pgx.ParseConfig(d.DSN)
 	if err != nil {

@@ -4,7 +4,10 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"net"
+	"net/url"
 
+	"github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/seambus/seambus/bench/internal/frame"
@@ -16,10 +19,18 @@ import (
 // OpenAsService returns a pool of this size, as a service gets it from its configuration file: on
 // PostgreSQL with pgxdb.WithPools. Close closes it.
 func (d *Database) OpenAsService(ctx context.Context, connections int) (*sql.DB, error) {
-	if d.Service != frame.Postgres {
-		return d.OpenSized(connections)
+	address := d.DSN
+	if d.Service == frame.MariaDB {
+		server, err := mysql.ParseDSN(d.DSN)
+		if err != nil {
+			return nil, err
+		}
+		address = (&url.URL{Scheme: "mysql", User: url.User(server.User), Host: server.Addr, Path: server.DBName}).String()
+		if d.Link != nil { // a URL cannot name a dialer, so all connections of this process use the link
+			mysql.RegisterDialContext("tcp", func(ctx context.Context, host string) (net.Conn, error) { return d.Link.dial(ctx, "tcp", host) })
+		}
 	}
-	text := fmt.Sprintf("version: 1\ntransport: memory\ndatabases: {main: {url: %q, max_open: %d}}\n", d.DSN, connections)
+	text := fmt.Sprintf("version: 1\ntransport: memory\ndatabases: {main: {url: %q, max_open: %d}}\n", address, connections)
 	link := func(c *pgxpool.Config) {
 		if d.Link != nil {
 			c.ConnConfig.DialFunc = d.Link.dial
