@@ -135,5 +135,5 @@ func allCases() (all []testCase) {
 	add(fault{name: "migration from v0.2.0 behind a reader", cause: migrateBehindReaders, release: secondRelease, round: last},
 		postgresSQL, mariadbSQL)
 	add(fault{name: "migration from v0.2.0 with another search_path", cause: migrateWithSearchPath, release: secondRelease}, postgresSQL)
-	return slices.Concat(all, natsCases(), runbookCases())
+	return slices.Concat(all, natsCases(), rabbitCases(), runbookCases())
 }

@@ -1,5 +1,5 @@
 // Package clusters tests the promises of Seambus on replicated databases, a connection pooler, and
-// clusters of Kafka and NATS. `make test-clusters` runs it and writes the results into
+// clusters of Kafka, NATS and RabbitMQ. `make test-clusters` runs it and writes the results into
 // docs/reference/guarantees.md.
 //
 // Each case has its own database servers, two producers and two consumers. These are processes of

@@ -36,6 +36,7 @@ type world struct {
 	dbOf      map[role]*database
 	processes []*process
 	nats      natsCluster
+	rabbit    rabbitCluster
 	// began and back are the start and the end of the fault.
 	began, back time.Time
 
@@ -64,6 +65,9 @@ func newWorld(t *testing.T, s *shared, c testCase) *world {
 	}
 	if c.transport == "NATS" {
 		w.startNATS()
+	}
+	if c.transport == "RabbitMQ" {
+		w.startRabbitMQ()
 	}
 	if c.transport == plainSQS {
 		w.groups = []string{"batch"}
@@ -112,11 +116,12 @@ func (w *world) configure(r role) {
 
 func (w *world) transportURL() string {
 	return map[string]string{
-		"sql":    "sql://main",
-		"Kafka":  "kafka://" + w.kafka + "?prefix=" + w.prefix(),
-		"NATS":   "nats://" + w.nats.addresses + "?create.replicas=3",
-		"SQS":    "sqs://eu-west-1?fanout=sns&create=true&endpoint=" + w.sqs + "&prefix=" + w.prefix(),
-		plainSQS: "sqs://eu-west-1?sole_group=" + w.groups[0] + "&create=true&endpoint=" + w.sqs + "&prefix=" + w.prefix(),
+		"sql":      "sql://main",
+		"Kafka":    "kafka://" + w.kafka + "?prefix=" + w.prefix(),
+		"NATS":     "nats://" + w.nats.addresses + "?create.replicas=3",
+		"RabbitMQ": w.rabbit.url(),
+		"SQS":      "sqs://eu-west-1?fanout=sns&create=true&endpoint=" + w.sqs + "&prefix=" + w.prefix(),
+		plainSQS:   "sqs://eu-west-1?sole_group=" + w.groups[0] + "&create=true&endpoint=" + w.sqs + "&prefix=" + w.prefix(),
 	}[w.transport]
 }
 
@@ -130,6 +135,9 @@ func (w *world) environment(name string) []string {
 	env := []string{"HOME=" + w.dir, "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test", "AWS_EC2_METADATA_DISABLED=true"}
 	for r, d := range w.dbOf {
 		env = append(env, string(r)+"_URL="+d.url(name))
+	}
+	if w.transport == "RabbitMQ" {
+		env = append(env, "RABBITMQ_PASSWORD="+rabbitPassword)
 	}
 	if w.events != nil {
 		env = append(env, "events_URL="+strings.Replace(w.events.url(name), "/shop", "/events", 1))

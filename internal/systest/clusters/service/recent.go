@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"slices"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/transport"
@@ -10,7 +11,7 @@ import (
 	"github.com/seambus/seambus/transport/sqs"
 )
 
-var drivers = append([]transport.Driver{kafka.Driver, sqs.Driver, sqllog.Driver}, natsDrivers...)
+var drivers = slices.Concat([]transport.Driver{kafka.Driver, sqs.Driver, sqllog.Driver}, natsDrivers, rabbitDrivers)
 
 func handleBatches[E order](b *bus.Bus) {
 	bus.HandleBatch(b, orders, "batch", func(ctx context.Context, events []E) error {
