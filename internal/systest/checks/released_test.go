@@ -25,6 +25,38 @@ const withdrawn = "method (*inbox.Inbox) ShareRate(context.Context, string, *int
 
 func TestReleasedGoAPIStays(t *testing.T) {
 	t.Parallel()
+	released.Check(t, "api.txt", append(goAPI(t), withdrawn))
+}
+
+// withInternalTypes are the released declarations that name an internal type. The list is closed.
+var withInternalTypes = []string{
+	"method (*inbox.Inbox) Attach(string, transport.SubscriberConfig, internal/consume.Types) (internal/consume.Attachment, *internal/swap.Inbox, error)",
+	"method (*inbox.Inbox) Inspect(context.Context) (*internal/store/inboxstore.Reader, error)",
+	"method (*inbox.Operator) Inspect(context.Context) (*internal/store/inboxstore.Reader, error)",
+	// This one is older than the check, but is not released. It can still be removed.
+	"method (*outbox.Operator) Inspect(context.Context) (*internal/store/outboxstore.Reader, error)",
+}
+
+// Users cannot name an internal type, so such a declaration is plumbing. A type with a public alias
+// counts as public, and its fields and methods are checked too.
+func TestNoNewPublicDeclarationNamesAnInternalType(t *testing.T) {
+	t.Parallel()
+	var found []string
+	for _, line := range goAPI(t) {
+		if strings.Contains(line, "internal/") {
+			found = append(found, line)
+		}
+	}
+	slices.Sort(found)
+	if !slices.Equal(found, withInternalTypes) {
+		t.Errorf("these public declarations name internal types:\n%s\nwant only:\n%s\nmove the new one to an internal package, or use public types",
+			strings.Join(found, "\n"), strings.Join(withInternalTypes, "\n"))
+	}
+}
+
+// goAPI returns one line for each exported declaration.
+func goAPI(t *testing.T) []string {
+	t.Helper()
 	s := &surface{names: make(map[*types.TypeName]string)}
 	for _, line := range released.Lines(t, "api.txt") {
 		if name, ok := strings.CutPrefix(line, "type "); ok {
@@ -32,7 +64,7 @@ func TestReleasedGoAPIStays(t *testing.T) {
 		}
 	}
 	s.describe(publicPackages(t))
-	released.Check(t, "api.txt", append(s.lines, withdrawn))
+	return s.lines
 }
 
 func TestReleasedMetricsStay(t *testing.T) {
