@@ -24,6 +24,8 @@ type Parts struct {
 
 // Parts returns the parts of the subscription of group on topic. If there is no such subscription,
 // it returns those that a new one would have.
+//
+// Deprecated: only Seambus itself needs Parts. Keep the parts that you give to [New].
 func (b *Bus) Parts(topic, group string) Parts {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -74,9 +74,9 @@ func protoMessageOr(rt reflect.Type) reflect.Type {
 	return rt
 }
 
-// Decoder returns the decoder with which a bus reads the topic's messages: next, and then the names of
-// [Topic.WithCQRS] if the envelope has no type. For other topics it returns next. A nil Decoder
-// stands for [FromMessage].
+// Decoder returns next, extended by the names of [Topic.WithCQRS]. A nil Decoder stands for [FromMessage].
+//
+// Deprecated: only Seambus itself needs Decoder. A bus applies it to each message.
 func (t *Topic) Decoder(next Decoder) Decoder {
 	if t == nil || t.cqrs.wires == nil {
 		return next
