@@ -105,9 +105,9 @@ func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error)
 	return state.Lag, err
 }
 
-// Inspect returns the lag and the members; see [transport.Inspector]. RabbitMQ 3.10 does not count the
-// members that stand by. The age of the oldest message is unknown. Without the setting management, the
-// lag is unknown too.
+// Inspect returns the lag and the members; see [transport.Inspector]. RabbitMQ 3.10 and 4.2 do not count
+// the members that stand by. The age of the oldest message is unknown. Without the setting management,
+// the lag is unknown too.
 func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
 	state := transport.GroupState{Lag: -1, Oldest: -1, Members: -1}
 	name := t.settings.queue(topic, group)

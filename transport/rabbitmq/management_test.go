@@ -23,13 +23,9 @@ func TestLagIncludesWhatAnotherProcessHolds(t *testing.T) {
 	publish(t, active, "a1", "a2", "a3")
 	m.next("a1")
 	join(t, standby)
-	members := 2
-	if isVersion3(standby) {
-		members = 1
-	}
 	await.Success(t, "the count", func() error {
 		state, err := standby.Inspect(t.Context(), "orders", "billing")
-		if state != (transport.GroupState{Lag: 3, Oldest: -1, Members: members}) {
+		if state != (transport.GroupState{Lag: 3, Oldest: -1, Members: 1}) {
 			return errors.Join(fmt.Errorf("got %+v", state), err)
 		}
 		return err
