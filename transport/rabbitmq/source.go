@@ -182,9 +182,10 @@ func (n *session) leave(queue string) error {
 	return nil
 }
 
-// reconnect returns nil when ctx ends.
+// reconnect returns nil when ctx ends. It declares the queue only after it has found it missing. The
+// broker cancels consumers before a deletion is complete, and a declaration could then hide the loss.
 func (s *source) reconnect(ctx context.Context) *session {
-	reported := false
+	deleted := false
 	for pause := firstPause; ; pause = min(2*pause, longestPause) {
 		select {
 		case <-ctx.Done():
@@ -192,15 +193,18 @@ func (s *source) reconnect(ctx context.Context) *session {
 		case <-time.After(pause/2 + rand.N(pause/2)):
 		}
 		done := s.t.engine.Try(s.sub.Topic, s.sub.Group, "receive")
-		created, err := s.t.ensureQueue(ctx, s.queue)
 		var n *session
+		var err error
+		if deleted {
+			_, err = s.t.ensureQueue(ctx, s.queue)
+		}
 		if err == nil {
 			n, err = s.consume(ctx)
 		}
 		done(err)
-		if (created || isMissing(err)) && !reported {
-			reported = true
-			s.t.engine.Lost(s.sub.Topic, s.sub.Group, fmt.Errorf("queue %q or its exchange was deleted: see docs/operations/restore.md", s.queue.name))
+		if isMissing(err) && !deleted {
+			deleted = true
+			s.t.engine.Lost(s.sub.Topic, s.sub.Group, fmt.Errorf("queue %q was deleted: see docs/operations/restore.md", s.queue.name))
 		}
 		if err == nil {
 			return n

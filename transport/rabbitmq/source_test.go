@@ -214,7 +214,6 @@ func TestDeletedQueueIsALossAndIsCreatedAgain(t *testing.T) {
 	if incident := tr.Incidents()[0]; incident.Kind != transport.Loss || !errors.Is(context.Cause(held.Context()), transport.ErrLeaseLost) {
 		t.Errorf("got %v and %v, want a loss and ErrLeaseLost", incident, context.Cause(held.Context()))
 	}
-	// The loss can be reported while the broker is still deleting the queue.
 	await.Success(t, "the new queue", func() error { return tr.Publisher().Publish("orders", events("a2")...) })
 	m.next("a2")
 }
