@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"database/sql/driver"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -19,19 +20,20 @@ import (
 
 // idleRelay is a relay on PostgreSQL that nothing wakes, so only its polls find rows.
 type idleRelay struct {
+	server dialecttest.Database
 	db     *sql.DB
 	broker *fake
 
-	mu        sync.Mutex
-	lockReads int
-	polls     int
-	poll      string // the latest one
-	pollArgs  []any
+	mu         sync.Mutex
+	lockReads  int
+	floorPolls int    // polls that begin at a floor
+	poll       string // the latest one
+	pollArgs   []any
 }
 
 func startIdleRelay(t *testing.T, opts ...outbox.Option) *idleRelay {
 	d := dialecttest.Postgres(t)
-	r := &idleRelay{db: d.Migrated(t, dialect.SetOutbox), broker: newFake()}
+	r := &idleRelay{server: d, db: d.Migrated(t, dialect.SetOutbox), broker: newFake()}
 	db := d.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, text string, args []driver.NamedValue) error {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -39,7 +41,9 @@ func startIdleRelay(t *testing.T, opts ...outbox.Option) *idleRelay {
 		case strings.Contains(text, "pg_locks"):
 			r.lockReads++
 		case strings.Contains(text, "(SELECT min(due_at) FROM"), strings.Contains(text, "SELECT min(seq) FROM seambus_outbox WHERE state = 0"):
-			r.polls++
+			if strings.Contains(text, "min(due_at)") && len(args) > 0 {
+				r.floorPolls++
+			}
 			r.poll, r.pollArgs = text, nil
 			for _, arg := range args {
 				r.pollArgs = append(r.pollArgs, arg.Value)
@@ -56,6 +60,12 @@ func (r *idleRelay) seen(condition func() bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return condition()
+}
+
+func (r *idleRelay) pollsWithFloor() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.floorPolls
 }
 
 func insertRows(name string, n int) string {
@@ -115,12 +125,16 @@ func TestIdlePollsFindARowThatCommitsAfterManyLaterOnes(t *testing.T) {
 	_, err := late.Exec(insertRows("late", 1))
 	check(t, err)
 	r.publish(t, 300)
-	await.That(t, "the relay has tried to raise its floor", func() bool { return r.seen(func() bool { return r.lockReads > 0 }) })
-	var polls int
-	r.seen(func() bool { polls = r.polls; return true })
-	await.That(t, "the relay has polled since", func() bool { return r.seen(func() bool { return r.polls > polls }) })
+	// Some reads have no floor, and would find the row by chance. So the test looks at the polls themselves.
+	await.That(t, "the relay has polled after a try to raise its floor", func() bool {
+		return r.seen(func() bool { return r.lockReads > 1 || r.floorPolls > 0 })
+	})
+	if r.pollsWithFloor() > 0 {
+		t.Fatal("a poll has left out the row of an open transaction")
+	}
 	check(t, late.Commit())
 	r.broker.await(t, 301)
+	r.awaitFloor(t)
 }
 
 func TestIdlePollsFindARowThatIsReplayed(t *testing.T) {
@@ -128,11 +142,25 @@ func TestIdlePollsFindARowThatIsReplayed(t *testing.T) {
 	r := startIdleRelay(t)
 	r.publish(t, 300)
 	r.awaitFloor(t)
-	op, err := outbox.NewOperator(r.db)
+	// A notification would wake the relay, which then reads without the floor.
+	op, err := outbox.NewOperator(r.server.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, text string, _ []driver.NamedValue) error {
+		if strings.Contains(text, "pg_notify") {
+			return errors.New("the notification is lost")
+		}
+		return nil
+	}}))
 	check(t, err)
 	_, err = op.Replay(t.Context(), order(outbox.Filter{Topic: "notes", Key: "key-1"}))
 	check(t, err)
-	r.broker.await(t, 301)
+	most := r.pollsWithFloor() + 1 // the next poll notices the replay
+	await.That(t, "the row is published again", func() bool {
+		polls := r.pollsWithFloor()
+		have, _ := r.broker.progress()
+		if have < 301 && polls > most {
+			t.Fatal("the polls still leave out the replayed row")
+		}
+		return have == 301
+	})
 }
 
 func TestIdlePollsFindRowsAfterTheNumbersHaveBegunAgain(t *testing.T) {
