@@ -223,13 +223,3 @@ func (op *Operator) Rate(ctx context.Context) (events int, within time.Duration,
 	}
 	return events, min(dialect.RateWithin(rows, oldest), op.cfg.retention), nil
 }
-
-// Inspect returns a reader of the rows without their payloads. Only the command and the console call
-// Inspect; its signature may change.
-func (op *Operator) Inspect(ctx context.Context) (*store.Reader, error) {
-	r, err := op.store.Follow(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("outbox: inspect: %w", err)
-	}
-	return r, nil
-}

@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -231,9 +232,9 @@ func (w *Watcher) producers(ctx context.Context) (all []producer, _ error) {
 			if err != nil {
 				return nil, err
 			}
-			r, err := op.Inspect(ctx)
+			r, err := outboxstore.Follow(ctx, op)
 			if err != nil {
-				return nil, err
+				return nil, fmt.Errorf("outbox %s: %w", op.Name(), err)
 			}
 			all = append(all, producer{r, &s.Outboxes[j], s})
 		}

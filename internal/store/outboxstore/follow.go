@@ -7,9 +7,18 @@ import (
 	"github.com/seambus/seambus/internal/store/scan"
 )
 
+// Lender gives the store of the type that embeds it to [Follow], without an exported method.
+type Lender struct{ s *Store }
+
+// Lend returns the Lender of s.
+func Lend(s *Store) Lender { return Lender{s} }
+
+func (l Lender) lent() *Store { return l.s }
+
 // Follow returns a [Reader] for a caller that remembers how far it has read. It scans no table, so the
 // Reader has no Spans and no Sources.
-func (s *Store) Follow(ctx context.Context) (*Reader, error) {
+func Follow(ctx context.Context, of interface{ lent() *Store }) (*Reader, error) {
+	s := of.lent()
 	tables, err := scan.OpenReader(ctx, s.db, dialect.SetOutbox, s.prefix)
 	if err != nil {
 		return nil, err

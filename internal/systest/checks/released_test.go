@@ -33,8 +33,6 @@ var withInternalTypes = []string{
 	"method (*inbox.Inbox) Attach(string, transport.SubscriberConfig, internal/consume.Types) (internal/consume.Attachment, *internal/swap.Inbox, error)",
 	"method (*inbox.Inbox) Inspect(context.Context) (*internal/store/inboxstore.Reader, error)",
 	"method (*inbox.Operator) Inspect(context.Context) (*internal/store/inboxstore.Reader, error)",
-	// This one is older than the check, but is not released. It can still be removed.
-	"method (*outbox.Operator) Inspect(context.Context) (*internal/store/outboxstore.Reader, error)",
 }
 
 // Users cannot name an internal type, so such a declaration is plumbing. A type with a public alias
