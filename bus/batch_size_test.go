@@ -74,10 +74,22 @@ func TestEachWithSlowCallsIsNoSlowerThanHandle(t *testing.T) {
 
 func TestEachWithQuickCallsFillsItsBatches(t *testing.T) {
 	t.Parallel()
-	const keys = 200
+	const keys = bus.DefaultBatchSize
 	_, transactions := timeOf(t, true, keys, 2*time.Millisecond, 100*time.Microsecond)
 	if want := int64(rounds * keys / bus.DefaultBatchSize); transactions > want+2 {
 		t.Errorf("%d transactions, want about %d", transactions, want)
+	}
+}
+
+func TestEachDividesABacklogIntoSmallerBatches(t *testing.T) {
+	t.Parallel()
+	const keys, rest, call = 2 * bus.DefaultBatchSize, 10 * time.Millisecond, time.Millisecond
+	took, transactions := timeOf(t, true, keys, rest, call)
+	if full := rounds * (rest + bus.DefaultBatchSize*call); took > full*3/4 {
+		t.Errorf("the backlog took %v, and would take %v in full batches", took, full)
+	}
+	if quarters := int64(4 * rounds * keys / bus.DefaultBatchSize); transactions > quarters+2 {
+		t.Errorf("%d transactions, want at most about %d", transactions, quarters)
 	}
 }
 

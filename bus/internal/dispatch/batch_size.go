@@ -15,6 +15,10 @@ const (
 	workShare = 10
 	// leastWork is the time that the calls of a batch may always take.
 	leastWork = 5 * time.Millisecond
+	// backlogParts is into how many parts a full batch is divided in a backlog. The broker then delivers
+	// an event only when another one ends. So a few full batches would use only a few connections, while
+	// each of their calls waits for the network.
+	backlogParts = 4
 )
 
 // stopwatch adds up the calls of [Each] in one transaction.
@@ -58,8 +62,11 @@ func (t *times) size(s *Settings, events int) int {
 		return s.BatchSize
 	}
 	n := int(max(workShare*t.rest, leastWork) / t.call)
-	if t.slow() { // leave events for all concurrent calls
-		n = min(n, events/s.Concurrency)
+	switch share := events / s.Concurrency; {
+	case t.slow(): // leave events for all concurrent calls
+		n = min(n, share)
+	case events >= busy*s.BatchSize:
+		n = min(n, max(share, s.BatchSize/backlogParts))
 	}
 	return min(max(n, 1), s.BatchSize)
 }
