@@ -2,10 +2,12 @@ package config_test
 
 import (
 	"context"
+	"net/url"
 	"strings"
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/go-sql-driver/mysql"
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
@@ -27,4 +29,24 @@ func TestHandlersHaveTheConfiguredIsolationLevel(t *testing.T) {
 			t.Errorf("%s: got %q, %v", level, got, err)
 		}
 	}
+}
+
+func TestMySQLIsOpenedWithTheDriverThatSavesRoundTrips(t *testing.T) {
+	t.Parallel()
+	server, err := mysql.ParseDSN(dialecttest.MySQL(t).DSN)
+	if err != nil {
+		t.Fatal(err)
+	}
+	link := url.URL{Scheme: "mysql", User: url.UserPassword(server.User, server.Passwd), Host: server.Addr, Path: server.DBName}
+	conn, err := open(t, "version: 1\ntransport: memory\ndatabases: {main: {url: '"+link.String()+"'}}\n").DB("main").Conn(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	conn.Raw(func(raw any) error {
+		if _, ok := raw.(interface{ AdoptNextTx() }); !ok {
+			t.Errorf("the connection is a %T", raw)
+		}
+		return nil
+	})
 }

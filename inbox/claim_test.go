@@ -2,10 +2,11 @@ package inbox_test
 
 import (
 	"context"
-	"fmt"
+	"database/sql"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -13,12 +14,15 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
-// eachServerClaim runs a test on each server, and on MariaDB also with the statements for MySQL.
+// eachServerClaim runs a test on each server, on PostgreSQL also with the driver that sends batches,
+// and on MariaDB also with the statements for MySQL.
 func eachServerClaim(t *testing.T, fn func(*testing.T, dialecttest.Database)) {
 	t.Helper()
 	dialecttest.EachServer(t, fn)
+	t.Run("postgres with batches", func(t *testing.T) { fn(t, dialecttest.Postgres(t).WithPipeline()) })
 	t.Run("without blocks", func(t *testing.T) {
 		d := dialecttest.MySQL(t)
 		if !strings.Contains(one[string](t, d.Migrated(t, dialect.SetInbox), `SELECT version()`), "MariaDB") {
@@ -67,26 +71,86 @@ func TestPreparedClaimsWorkAfterAMigration(t *testing.T) {
 
 func TestPlanForAnEmptyTableFindsParkedEventsByID(t *testing.T) {
 	t.Parallel()
-	db := dialecttest.Postgres(t).Migrated(t, dialect.SetInbox)
-	db.SetMaxOpenConns(1)
-	// Of two indexes with the same cost the planner takes the newer one.
-	mustExec(t, db, `CREATE INDEX newer ON seambus_parked (grp, source, event_id); ANALYZE seambus_parked`)
-	in, err := inbox.New(db)
-	if err != nil {
-		t.Fatal(err)
+	for name, with := range map[string]func(dialecttest.Database) dialecttest.Database{
+		"one statement": func(d dialecttest.Database) dialecttest.Database { return d },
+		"batches":       dialecttest.Database.WithPipeline,
+	} {
+		t.Run(name, func(t *testing.T) {
+			db := with(dialecttest.Postgres(t)).Migrated(t, dialect.SetInbox)
+			db.SetMaxOpenConns(1)
+			// Of two indexes with the same cost the planner takes the newer one.
+			mustExec(t, db, `CREATE INDEX newer ON seambus_parked (grp, source, event_id); ANALYZE seambus_parked`)
+			in, err := inbox.New(db)
+			must(t, err)
+			for i := range 40 { // a session keeps a plan after five calls
+				id := event.NewID()
+				msgs := [][]*message.Message{
+					{deliver(keyed(id, ""))}, {deliver(keyed(id, "a"))}, {deliver(versioned(id, "a", 1))},
+					{deliver(keyed(id, "a")), deliver(keyed(event.NewID(), "b"))},
+				}[i%4]
+				mustExec(t, db, `SELECT pg_stat_force_next_flush()`) // otherwise the counts include earlier transactions
+				noError(t, in.Batch(t.Context(), group, msgs, func(ctx context.Context, _ []*message.Message) error {
+					var byID, whole int
+					err := inbox.Tx(ctx).QueryRowContext(ctx, `SELECT pg_stat_get_xact_numscans(CAST('seambus_parked_id' AS regclass)),
+  pg_stat_get_xact_numscans(CAST('seambus_parked' AS regclass))`).Scan(&byID, &whole)
+					if byID != len(msgs) || whole > 0 {
+						t.Errorf("claim %d of %d events has used the index on ids %d times, and read the table %d times", i, len(msgs), byID, whole)
+					}
+					return err
+				}))
+			}
+		})
 	}
-	for i := range 20 { // a session keeps a plan after five calls
-		var msgs []*message.Message
-		for key := range 1 + i%2 {
-			msgs = append(msgs, deliver(keyed(event.NewID(), fmt.Sprint(key))))
-		}
-		noError(t, in.Batch(t.Context(), group, msgs, func(ctx context.Context, _ []*message.Message) error {
-			var scans int
-			err := inbox.Tx(ctx).QueryRowContext(ctx, `SELECT pg_stat_get_xact_numscans(CAST('seambus_parked_id' AS regclass))`).Scan(&scans)
-			if scans < len(msgs) {
-				t.Errorf("the claim of %d events has used the index on ids %d times", len(msgs), scans)
+}
+
+// The second step of a claim must not act on its own if the first has claimed nothing.
+func TestClaimInABatchKeepsVersionsAndSettingsInEachMode(t *testing.T) {
+	t.Parallel()
+	testlevel.Central(t)
+	run := func(t *testing.T, db *sql.DB, scans string) {
+		in, err := inbox.New(db)
+		must(t, err)
+		check := func(ctx context.Context, _ []*message.Message) error {
+			var got string
+			err := inbox.Tx(ctx).QueryRowContext(ctx, `SELECT current_setting('enable_seqscan') || ' ' ||
+  (current_setting('idle_in_transaction_session_timeout') <> '0')`).Scan(&got)
+			if want := scans + " true"; got != want {
+				t.Errorf("the handler's enable_seqscan and its idle limit are %q, want %q", got, want)
 			}
 			return err
-		}))
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		for _, events := range [][]event.Envelope{
+			{versioned("e1", "a", 2)},
+			{versioned("e1", "a", 9)},                   // a duplicate
+			{versioned("e2", "a", 3)},                   // stale if the duplicate has raised the version
+			{versioned("e3", "a", 1)},                   // stale
+			{versioned("e1", "a", 9), keyed("e4", "b")}, // one by one
+			{keyed("e5", "")},
+			{keyed("e5", "")},
+		} {
+			var msgs []*message.Message
+			for _, e := range events {
+				msgs = append(msgs, deliver(e))
+			}
+			noError(t, in.Batch(ctx, group, msgs, check))
+		}
+		wantStats(t, in, inbox.Stats{Handled: 4, Duplicates: 3, Stale: 1})
 	}
+	for mode, scans := range map[string]string{"cache_statement": "off", "exec": "on", "simple_protocol": "on"} {
+		t.Run(mode, func(t *testing.T) {
+			d := dialecttest.Postgres(t).WithPipeline()
+			d.DSN += "&default_query_exec_mode=" + mode
+			db := d.Migrated(t, dialect.SetInbox)
+			db.SetMaxOpenConns(1)
+			mustExec(t, db, `SET enable_seqscan = `+scans)
+			run(t, db, scans)
+		})
+	}
+	t.Run("pgbouncer", func(t *testing.T) {
+		direct, pooled := dialecttest.PgBouncer(t)
+		direct.Migrated(t, dialect.SetInbox)
+		run(t, pooled.WithPipeline().Open(t), "on")
+	})
 }

@@ -28,7 +28,7 @@ import (
 // max_idle has no effect. The URL may have the parameters of pgxpool; max_open and max_lifetime win
 // over them. The stack closes the pools.
 //
-// The inbox sends BEGIN together with its first statement, unless the pool has a tracer.
+// The inbox sends BEGIN and the claim of an event in one batch, unless the pool has a tracer.
 // For pgx's connection behind a sql.Conn, use the method Conn() *pgx.Conn of the
 // driver's connection; it is not a *stdlib.Conn.
 //

@@ -29,7 +29,7 @@ type pgxConn struct {
 // hasPgx is implemented by the connections of pgx's driver for database/sql.
 type hasPgx interface{ Conn() *pgx.Conn }
 
-// lateBeginner is implemented by the connections of package pgxpipe.
+// lateBeginner is implemented by the connections of package pgxpipe. They also send batches.
 type lateBeginner interface{ BeginWithNextStatement() }
 
 // pgxConnOf returns the connection of pgx behind a driver's connection.

@@ -22,10 +22,11 @@ var ErrRolledBack = errors.New("the database rolled the transaction back before 
 type TxWatch struct {
 	begin, end string
 	pool       *Pool
+	blocks     bool // the server runs commitIfOpen
 }
 
-// WatchTx returns the watch for db. It costs each transaction one round trip on MariaDB. On MySQL
-// it costs two, because MySQL has no variable that shows an open transaction.
+// WatchTx returns the watch for db. It costs each transaction at most one round trip on MariaDB. On
+// MySQL it costs two, because MySQL has no variable that shows an open transaction.
 func WatchTx(ctx context.Context, db *sql.DB, d dialect.Dialect) TxWatch {
 	if d.Name() != dialect.MySQL {
 		return TxWatch{}
@@ -34,7 +35,7 @@ func WatchTx(ctx context.Context, db *sql.DB, d dialect.Dialect) TxWatch {
 	pool := NewPool(db, d, Patience)
 	var open bool
 	if db.QueryRowContext(ctx, state).Scan(&open) == nil {
-		return TxWatch{end: state, pool: pool}
+		return TxWatch{end: state, pool: pool, blocks: pool.hasBlocks(ctx, db)}
 	}
 	return savepointWatch(pool)
 }
@@ -89,4 +90,29 @@ func (w TxWatch) check(ctx context.Context, tx *sql.Tx) error {
 		return ErrRolledBack
 	}
 	return nil
+}
+
+const (
+	rolledBack   = `seambus: rolled back`
+	commitIfOpen = `IF @@in_transaction THEN COMMIT; ` + RestoreOnMySQL + `;
+ELSE SIGNAL SQLSTATE '25000' SET MESSAGE_TEXT = '` + rolledBack + `'; END IF`
+)
+
+// Commit calls [TxWatch.Check], and commits. On MariaDB one block does both, if that saves a round trip:
+// the block also restores the session, and package mysqlpipe sends no COMMIT after it.
+func (w TxWatch) Commit(ctx context.Context, t *Tx) error {
+	if saves := t.adopted || t.limited(); !w.blocks || !saves {
+		if err := w.Check(ctx, t.SQL); err != nil {
+			return err
+		}
+		return t.Commit()
+	}
+	err := t.CommitBy(func(ctx context.Context) error {
+		_, err := t.SQL.ExecContext(ctx, commitIfOpen)
+		return err
+	})
+	if err != nil && strings.Contains(err.Error(), rolledBack) {
+		return ErrRolledBack
+	}
+	return err
 }

@@ -93,7 +93,7 @@ func (p *Pool) end(ctx context.Context, c *sql.Conn, text string) error {
 }
 
 // hasBlocks reports whether the server runs a block of statements in one round trip, as MariaDB does.
-func (p *Pool) hasBlocks(ctx context.Context, c *sql.Conn) bool {
+func (p *Pool) hasBlocks(ctx context.Context, c dialect.Execer) bool {
 	if known := p.blocks.Load(); known != nil {
 		return *known
 	}

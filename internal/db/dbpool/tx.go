@@ -31,6 +31,7 @@ type Tx struct {
 	raw    any                // on MySQL: the driver's connection
 
 	forHandler bool
+	adopted    bool // by package mysqlpipe
 	pgx        pgxConn
 	closable   atomic.Bool      // on pgx: the end of ctx may close the socket
 	handlers   pgx.BatchResults // on pgx: has the result of [Tx.Pgx]
@@ -48,6 +49,12 @@ type Tx struct {
 	done    bool          // SQL is committed or rolled back
 	discard bool          // Conn must not be used again
 	ended   bool
+}
+
+// adopter is implemented by the connections of package mysqlpipe.
+type adopter interface {
+	AdoptNextTx()
+	NoteCommit()
 }
 
 // beginsMost is on how many closed connections Begin tries, as [sql.DB.BeginTx] does.
@@ -111,6 +118,10 @@ func (t *Tx) begin(options *sql.TxOptions) error {
 			}
 			if c, ok := raw.(lateBeginner); ok && t.forHandler {
 				c.BeginWithNextStatement()
+			}
+			if c, ok := raw.(adopter); ok {
+				c.AdoptNextTx()
+				t.adopted = true
 			}
 			return nil
 		})
@@ -339,6 +350,13 @@ func (t *Tx) ExpectIdle(limit time.Duration) {
 	t.idle = limit
 }
 
+// limited reports whether the server has a limit for the idle time.
+func (t *Tx) limited() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.idle > 0
+}
+
 // Commit commits, unless the context of Begin has ended. It waits while the server works on the
 // COMMIT. After an error the transaction may still be committed.
 func (t *Tx) Commit() error { return t.CommitBy(nil) }
@@ -369,6 +387,9 @@ func (t *Tx) CommitBy(block func(ctx context.Context) error) error {
 		return err
 	}
 	t.idle = 0
+	if t.adopted {
+		_ = t.Conn.Raw(func(raw any) error { raw.(adopter).NoteCommit(); return nil })
+	}
 	_ = t.finish(t.pool.patience, t.SQL.Commit) // only tells database/sql
 	return nil
 }

@@ -1,5 +1,5 @@
 // Package pgxpipe wraps pgx's driver for database/sql, and saves one round trip in each transaction of
-// the inbox: BEGIN travels with the inbox's first statement, in a batch of pgx. The statements of users
+// the inbox: BEGIN travels with the inbox's first statements, in a batch of pgx. The statements of users
 // are never changed or delayed.
 package pgxpipe
 
@@ -63,7 +63,13 @@ func (c *conn) BeginTx(ctx context.Context, opts driver.TxOptions) (driver.Tx, e
 	return c.waiting, nil
 }
 
+// ExecContext also takes a batch: an empty query whose only argument is a []pgx.QueuedQuery.
 func (c *conn) ExecContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Result, error) {
+	if query == "" && len(args) == 1 {
+		if queries, ok := args[0].Value.([]pgx.QueuedQuery); ok {
+			return c.send(ctx, queries)
+		}
+	}
 	if c.waiting == nil || len(args) == 0 { // a text without arguments may have several statements
 		if err := c.begin(ctx); err != nil {
 			return nil, err
@@ -74,17 +80,29 @@ func (c *conn) ExecContext(ctx context.Context, query string, args []driver.Name
 	for i := range args {
 		values[i] = args[i].Value
 	}
-	var batch pgx.Batch
-	batch.BeginTx(c.waiting.options)
-	batch.Queue(query, values...)
+	return c.send(ctx, []pgx.QueuedQuery{{SQL: query, Arguments: values}})
+}
+
+// send runs the queries in one round trip, after a BEGIN that waits. It adds up their rows.
+func (c *conn) send(ctx context.Context, queries []pgx.QueuedQuery) (driver.Result, error) {
+	batch := pgx.Batch{QueuedQueries: make([]*pgx.QueuedQuery, 0, 1+len(queries))}
+	if c.waiting != nil {
+		batch.BeginTx(c.waiting.options)
+	}
+	for i := range queries {
+		batch.QueuedQueries = append(batch.QueuedQueries, &queries[i])
+	}
 	results := c.Conn().SendBatch(ctx, &batch)
-	_, _ = results.Exec() // of BEGIN; Close returns the first error
-	tag, _ := results.Exec()
+	var rows int64
+	for range batch.Len() {
+		tag, _ := results.Exec() // Close returns the first error
+		rows += tag.RowsAffected()
+	}
 	err := results.Close()
-	if err == nil || c.Conn().PgConn().TxStatus() != 'I' { // otherwise BEGIN still waits
+	if c.waiting != nil && (err == nil || c.Conn().PgConn().TxStatus() != 'I') { // otherwise BEGIN still waits
 		c.begun(results.Tx())
 	}
-	return driver.RowsAffected(tag.RowsAffected()), err
+	return driver.RowsAffected(rows), err
 }
 
 func (c *conn) QueryContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Rows, error) {

@@ -33,8 +33,8 @@ const (
 	refused Claim = 0 // Duplicate, Held or Waiting
 )
 
-// The claim of a new event is one statement. It must read seambus_parked after it has locked the id.
-// SQLite locks before it reads, PostgreSQL calls a function, MariaDB runs a block of statements, and
+// The claim of a new event takes one round trip. It must read seambus_parked after it has locked the
+// id. SQLite locks before it reads, PostgreSQL has two steps, MariaDB runs a block of statements, and
 // MySQL needs [Store.Confirm].
 const (
 	heldKey   = `SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $4 AND partition_key`
@@ -43,8 +43,6 @@ const (
 
 	claimStart  = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, checksum, handled_at) SELECT $1, $2, $3, $4, $5, $8, {now} {dual}`
 	unlessKnown = ` ON CONFLICT (grp, source, event_id, topic) DO NOTHING`
-
-	fromClaimed = ` FROM claimed WHERE NOT seambus_one_may_be_parked($1, $4, $2, $3) `
 
 	insertIDText = `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, place, checksum, handled_at)
 VALUES ($1, $2, $3, $4, $5, $6, $7, {now})` + unlessKnown
@@ -55,29 +53,11 @@ VALUES ($1, $2, $3, $4, $5, $6, $7, {now})` + unlessKnown
   WHERE seambus_versions.version <= excluded.version`
 )
 
-// The claims for PostgreSQL. CASE makes the server set the idle limit also if it claims nothing.
-var (
-	withLimit = `WITH claimed AS (` + claimStart + ` WHERE CASE WHEN ` + dbpool.IdleOnPostgres(`$7`) + ` IS NOT NULL THEN $6` + answers
-	withKey   = withLimit + ` AND NOT EXISTS (` + heldRow + `) END` + unlessKnown + ` RETURNING 1) `
-
-	claimWithKeyText    = withKey + `SELECT` + fromClaimed
-	claimWithoutKeyText = withLimit + ` END` + unlessKnown + ` RETURNING 1) SELECT` + fromClaimed
-
-	// claimAndAdvanceText claims the event and then inserts the version. The insert comes last so
-	// that the number of inserted rows shows whether both succeeded. A SELECT over both results
-	// takes a fifth longer.
-	claimAndAdvanceText = withKey + `INSERT INTO seambus_versions (grp, topic, partition_key, version)
-SELECT $1, $4, $5, CAST($9 AS numeric)` + fromClaimed + unlessLater
-)
-
-// claimText returns the statement that claims a new event. An event without a key is never held.
+// claimText returns the statement that claims a new event on SQLite and MySQL. An event without a key
+// is never held.
 func claimText(name dialect.Name, keyed bool) string {
 	const unlessParked = claimStart + ` WHERE $7` + answers + ` AND NOT EXISTS (` + parkedRow + `)`
 	switch {
-	case name == dialect.Postgres && keyed:
-		return claimWithKeyText
-	case name == dialect.Postgres:
-		return claimWithoutKeyText
 	case name == dialect.SQLite && keyed: // for IN, SQLite would build a temporary table at each claim
 		return unlessParked + ` AND NOT EXISTS (` + heldKey + ` = $5) AND NOT EXISTS (` + heldKey + ` = '')` + unlessKnown
 	case keyed:
@@ -155,28 +135,6 @@ func (s *Store) claimNew(ctx context.Context, tx *sql.Tx, e Event, idle int64) (
 		return refused, err
 	}
 	return s.advanceTo(ctx, tx, e)
-}
-
-func (s *Store) claimOnPostgres(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
-	text, args := claimText(s.Name(), e.Key != ""), append(make([]any, 0, 9), e.Group, e.Source, e.ID, e.Topic, e.Key, e.Server, idle, e.Checksum)
-	if e.Version.Known && e.Key != "" {
-		text, args = claimAndAdvanceText, append(args, s.version(e.Version))
-	}
-	if done, err := s.change(ctx, tx, text, args...); err != nil || done {
-		return Claimed, err
-	}
-	var mine, parked bool
-	err := s.Row(ctx, tx, `SELECT xmin = CAST(pg_current_xact_id() AS xid), EXISTS (SELECT 1 FROM seambus_parked WHERE `+isParkedEvent+`)
-FROM seambus_inbox WHERE grp = $1 AND topic = $2 AND event_id = $3 AND source = $4`, e.rowArgs()...).Scan(&mine, &parked)
-	switch {
-	case errors.Is(err, sql.ErrNoRows): // the key is held, or the server is another one
-		return refused, nil
-	case err != nil || !mine:
-		return Duplicate, err
-	case parked:
-		return refused, s.deleteID(ctx, tx, e)
-	}
-	return s.advanceTo(ctx, tx, e) // the version is old, or another event with this id is parked
 }
 
 // ErrParked is the error of a transaction that must be rolled back and repeated.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"strings"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -33,10 +32,6 @@ IF n OR NOT ($7` + answers + `) THEN SELECT 'refused'; ELSE
       INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ($1, $4, $5, $10) ` + keepGreatest + `;
       IF ROW_COUNT() = 0 THEN SELECT 'not raised'; END IF; `
 	blockEnd = `END IF; END IF; END IF; END`
-
-	rolledBack  = `seambus: rolled back`
-	blockCommit = `IF @@in_transaction THEN COMMIT; ` + dbpool.RestoreOnMySQL + `;
-ELSE SIGNAL SQLSTATE '25000' SET MESSAGE_TEXT = '` + rolledBack + `'; END IF`
 )
 
 var (
@@ -50,7 +45,7 @@ var (
 
 // prepareBlocks reports whether the server accepts the blocks. With sql_mode=ORACLE MariaDB does not.
 func (s *Store) prepareBlocks(ctx context.Context) bool {
-	return s.Name() == dialect.MySQL && s.Prepare(ctx, blockWithoutKey, blockWithKey, blockWithVersion, blockCommit) == nil
+	return s.Name() == dialect.MySQL && s.Prepare(ctx, blockWithoutKey, blockWithKey, blockWithVersion) == nil
 }
 
 // claimInBlock is claimNew for MariaDB.
@@ -74,23 +69,4 @@ func (s *Store) claimInBlock(ctx context.Context, tx *sql.Tx, e Event, idle int6
 		return s.markIfLater(ctx, tx, e)
 	}
 	return refused, nil
-}
-
-// CommitIfOpen runs the Check of [Store.Watch], and commits. On MariaDB one block does both, and
-// also restores the session.
-func (s *Store) CommitIfOpen(ctx context.Context, tx *dbpool.Tx) error {
-	if !s.blocks {
-		if err := s.Watch.Check(ctx, tx.SQL); err != nil {
-			return err
-		}
-		return tx.Commit()
-	}
-	err := tx.CommitBy(func(ctx context.Context) error {
-		_, err := s.Exec(ctx, tx.SQL, blockCommit)
-		return err
-	})
-	if err != nil && strings.Contains(err.Error(), rolledBack) {
-		return dbpool.ErrRolledBack
-	}
-	return err
 }

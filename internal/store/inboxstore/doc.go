@@ -27,6 +27,7 @@
 //	states.go               the states of an event, the allowed changes, and the order of locks
 //	claim.go                claims the id and the version in the handler's transaction
 //	claimall.go             the same for a batch
+//	claimpostgres.go        the same in two steps on PostgreSQL
 //	claimblock.go           the same in one round trip on MariaDB
 //	locked.go               finds ids that another transaction has locked
 //	standby.go              makes a duplicate wait for the synchronous standby

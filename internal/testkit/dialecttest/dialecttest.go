@@ -32,6 +32,8 @@ type Database struct {
 	Driver string
 	DSN    string
 	schema string
+
+	pipelined bool
 }
 
 // Schema returns the name of the schema on PostgreSQL, of the database on MySQL.
@@ -41,7 +43,7 @@ func (d Database) Schema() string { return d.schema }
 func (d Database) Open(tb testing.TB) *sql.DB {
 	tb.Helper()
 	var db *sql.DB
-	if d.Driver == "pgx" && os.Getenv(pipelinedVariable) != "" {
+	if wraps := d.Driver == "pgx" || d.Driver == "mysql"; wraps && (d.pipelined || os.Getenv(pipelinedVariable) != "") {
 		db = sql.OpenDB(d.Pipelined(tb))
 	} else {
 		var err error
@@ -120,7 +122,7 @@ func Postgres(tb testing.TB) Database {
 	q.Set("search_path", name)
 	q.Set("application_name", name) // identifies this test's connections in pg_stat_activity
 	u.RawQuery = q.Encode()
-	return Database{dialect.Postgres, "pgx", u.String(), name}
+	return Database{Name: dialect.Postgres, Driver: "pgx", DSN: u.String(), schema: name}
 }
 
 // MySQL returns a database.
@@ -132,7 +134,7 @@ func MySQL(tb testing.TB) Database {
 	cfg, err := mysql.ParseDSN(base)
 	check(tb, err)
 	cfg.DBName = name
-	return Database{dialect.MySQL, "mysql", cfg.FormatDSN(), name}
+	return Database{Name: dialect.MySQL, Driver: "mysql", DSN: cfg.FormatDSN(), schema: name}
 }
 
 func scratchName() string { return fmt.Sprintf("seambus_test_%016x", rand.Uint64()) }

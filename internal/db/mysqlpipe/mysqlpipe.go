@@ -1,0 +1,117 @@
+// Package mysqlpipe wraps MySQL's driver, and saves round trips in the transactions of package dbpool.
+// On MariaDB one block of statements sets the isolation level and begins the transaction. And if a
+// block has committed, database/sql can end its transaction without a second COMMIT. Other
+// transactions, and the statements of users, reach the driver unchanged.
+package mysqlpipe
+
+import (
+	"context"
+	"database/sql"
+	"database/sql/driver"
+	"strings"
+	"sync/atomic"
+)
+
+// Wrap returns a connector for the connections of c, which must come from go-sql-driver/mysql.
+func Wrap(c driver.Connector) driver.Connector { return &connector{Connector: c} }
+
+type connector struct {
+	driver.Connector
+
+	noBlocks atomic.Bool // the server has refused a block, as MySQL does
+}
+
+func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
+	raw, err := c.Connector.Connect(ctx)
+	if inner, ok := raw.(plain); ok {
+		return &conn{plain: inner, connector: c}, nil
+	}
+	return raw, err
+}
+
+// plain has the methods of the driver's connection, whose type is private.
+type plain interface {
+	driver.Conn
+	driver.ConnBeginTx
+	driver.ConnPrepareContext
+	driver.ExecerContext
+	driver.QueryerContext
+	driver.NamedValueChecker
+	driver.Pinger
+	driver.SessionResetter
+	driver.Validator
+}
+
+type conn struct {
+	plain
+
+	connector *connector
+	adopts    bool // see AdoptNextTx
+	committed bool // see NoteCommit
+}
+
+// AdoptNextTx makes this package begin and end the next transaction.
+func (c *conn) AdoptNextTx() { c.adopts = true }
+
+// NoteCommit says that a statement has committed the adopted transaction. Its Commit then sends nothing.
+func (c *conn) NoteCommit() { c.committed = true }
+
+var blocks = map[sql.IsolationLevel]string{
+	sql.LevelReadCommitted:  beginAt("READ COMMITTED"),
+	sql.LevelRepeatableRead: beginAt("REPEATABLE READ"),
+	sql.LevelSerializable:   beginAt("SERIALIZABLE"),
+}
+
+func beginAt(level string) string {
+	return `BEGIN NOT ATOMIC SET TRANSACTION ISOLATION LEVEL ` + level + `; START TRANSACTION; END`
+}
+
+func (c *conn) BeginTx(ctx context.Context, opts driver.TxOptions) (driver.Tx, error) {
+	adopts := c.adopts
+	c.adopts = false
+	c.committed = false
+	if !adopts {
+		return c.plain.BeginTx(ctx, opts)
+	}
+	block, known := blocks[sql.IsolationLevel(opts.Isolation)]
+	tries := known && !opts.ReadOnly && !c.connector.noBlocks.Load()
+	if tries {
+		_, err := c.ExecContext(ctx, block, nil)
+		if err == nil {
+			return tx{conn: c}, nil
+		}
+		if fromServer := strings.HasPrefix(err.Error(), "Error "); !fromServer {
+			return nil, err
+		}
+	}
+	begun, err := c.plain.BeginTx(ctx, opts)
+	if err != nil {
+		return nil, err
+	}
+	if tries { // the server takes the same statements one by one
+		c.connector.noBlocks.Store(true)
+	}
+	return tx{conn: c, begun: begun}, nil
+}
+
+type tx struct {
+	conn  *conn
+	begun driver.Tx // nil if a block has begun the transaction
+}
+
+func (t tx) Commit() error {
+	if t.conn.committed {
+		return nil
+	}
+	return t.end(driver.Tx.Commit, "COMMIT")
+}
+
+func (t tx) Rollback() error { return t.end(driver.Tx.Rollback, "ROLLBACK") }
+
+func (t tx) end(call func(driver.Tx) error, text string) error {
+	if t.begun != nil {
+		return call(t.begun)
+	}
+	_, err := t.conn.ExecContext(context.Background(), text, nil) // the driver's calls have no context either
+	return err
+}
