@@ -3,11 +3,14 @@ package inbox_test
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -79,6 +82,36 @@ func sellTwice(t *testing.T, b *bundle) {
 		})
 	}
 	handlers.Wait()
+}
+
+// lastMoment is MySQL's driver if a short deadline always ends at the last moment of a login.
+type lastMoment struct {
+	driver.Connector
+
+	armed atomic.Bool
+}
+
+func (c *lastMoment) Connect(ctx context.Context) (driver.Conn, error) {
+	conn, err := c.Connector.Connect(context.WithoutCancel(ctx))
+	if deadline, ok := ctx.Deadline(); err == nil && c.armed.Load() && ok && time.Until(deadline) < time.Second {
+		<-ctx.Done()
+		err = conn.Close()
+	}
+	return conn, err
+}
+
+func TestClaimDoesNotUseASecondConnectionThatCameTooLate(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.MySQL(t)
+	d.Migrated(t, dialect.SetInbox)
+	connector := &lastMoment{Connector: d.Pipelined(t)}
+	db := sql.OpenDB(connector)
+	defer db.Close()
+	db.SetMaxIdleConns(0)
+	in, err := inbox.New(db, inbox.WithIsolation(sql.LevelSerializable))
+	must(t, err)
+	connector.armed.Store(true)
+	handleOne(t, in, func(context.Context) {})
 }
 
 func TestSerializationFailureOfTheCommitIsRepeated(t *testing.T) {
