@@ -149,7 +149,9 @@ func (t *Transport) count(ctx context.Context, name string, live amqp.Queue, sta
 	if state.Lag == 0 {
 		state.Oldest = 0
 	}
-	if state.Members < 0 && info.Consumers != nil {
+	// If AMQP has just found no consumer, the report may still count one that has stopped.
+	foundByAMQP := live.Name != ""
+	if state.Members < 0 && info.Consumers != nil && (*info.Consumers == 0 || !foundByAMQP) {
 		state.Members = *info.Consumers
 	}
 	return nil

@@ -84,6 +84,25 @@ func TestOutdatedOrMissingCountIsNotZero(t *testing.T) {
 	wantLag(2) // in this process
 }
 
+func TestStoppedMemberInAnOldReportIsNotCounted(t *testing.T) {
+	t.Parallel()
+	var consumers atomic.Int64
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `{"state":"running","messages":0,"consumers":%[1]d,"reductions":%[1]d}`, consumers.Load())
+	}))
+	defer api.Close()
+	s := settings(t)
+	s.Management = api.URL
+	create(t, s)
+	tr := open(t, s)
+	for reported, want := range map[int64]int{1: -1, 0: 0} {
+		consumers.Store(reported)
+		if state, err := tr.Inspect(t.Context(), "orders", "billing"); err != nil || state.Members != want {
+			t.Errorf("with %d consumers in the report: got %+v and %v, want %d members", reported, state, err, want)
+		}
+	}
+}
+
 func TestErrorsOfTheManagementAPIShowNeitherItsAnswerNorThePassword(t *testing.T) {
 	t.Parallel()
 	for status, outage := range map[int]bool{200: false, 302: false, 401: false, 404: false, 503: true} {
