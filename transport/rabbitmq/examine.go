@@ -32,6 +32,9 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	for _, q := range queues {
 		e.queue(ctx, q)
 	}
+	if e.managed && e.missing {
+		tellf(needs.Warn, "unknown: whether policies drop messages of the missing exchanges and queues: run `seambus create`, and check again")
+	}
 	return errors.Join(append(e.errs, t.Close())...)
 }
 
@@ -42,6 +45,7 @@ type exam struct {
 	needs   transport.Needs
 	began   time.Time
 	managed bool // whether the management API can be asked
+	missing bool // whether the program would create an exchange or a queue
 	errs    []error
 }
 
@@ -68,6 +72,7 @@ func (e *exam) unreadyf(format string, args ...any) {
 func (e *exam) exists(what string, err error) bool {
 	switch {
 	case isMissing(err) && e.t.settings.Create:
+		e.missing = true
 		tellf(e.needs.Missing, "%s", what)
 	case isMissing(err):
 		e.failf("%s does not exist: %s", what, createRemedy)

@@ -107,7 +107,7 @@ func TestQueueWithOtherArgumentsIsRefused(t *testing.T) {
 func TestCheckAndReadOnlyUseCreateNothing(t *testing.T) {
 	t.Parallel()
 	s := settings(t)
-	finds(t, s, `missing exchange "orders"`, `missing queue "orders_billing"`)
+	finds(t, s, `missing exchange "orders"`, `missing queue "orders_billing"`, "warn unknown: whether policies drop messages")
 	tr, err := s.Open(t.Context(), transport.Needs{ReadOnly: true, Subscriptions: billing, DeadLetters: []string{"orders_billing_dead"}})
 	must(t, err)
 	defer tr.Close()
