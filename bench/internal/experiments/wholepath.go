@@ -15,8 +15,8 @@ func wholePath() frame.Experiment {
 			"must have exactly one invoice, and a second insert of an invoice fails the run. Seambus uses outbox, transport sql and inbox with their " +
 			"defaults, on the pool of `pgxdb.WithPools`, and must keep the order of each key; \"Each\" is the same handler in `HandleBatch` with " +
 			"`bus.Each`. River runs in its fastest way that takes effect once with any handler: it uses `InsertTx`, inserts the job's id into a " +
-			"table in the handler's transaction, and completes jobs in batches. On both sides, BEGIN travels with the first statement of the producer " +
-			"and of the handler. River has 500 workers and a fetch every 100 ms. It keeps no order, and a job has only one " +
+			"table in the handler's transaction, and completes jobs in batches. It sends BEGIN with the first statement of the producer and of the " +
+			"handler; Seambus does so only for the handler. River has 500 workers and a fetch every 100 ms. It keeps no order, and a job has only one " +
 			"consumer. The \"limit\" is the two business transactions alone, one after the other on 16 connections; batches or more connections can pass it. " +
 			"WAL is all that the server writes to its write-ahead log, business rows included. It leaves out the later deletion of three rows for " +
 			"an event, and of two rows for a job.",
