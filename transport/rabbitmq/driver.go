@@ -92,6 +92,7 @@ func (s *Settings) Check() error {
 		u, err := url.Parse(s.Management)
 		isURL := err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && !strings.ContainsAny(s.Management, "@?#")
 		check(isURL, "management", "is not an HTTP URL without login and query", "write it like https://mq:15671")
+		check(s.TLS == nil || !isURL || u.Scheme == "https", "management", "would send the password unencrypted, although tls is set", "use https")
 		check(!s.logsInWithCertificate(), "management", "does not accept a login by certificate", "set user and password")
 	}
 	return errors.Join(errs...)

@@ -136,6 +136,8 @@ func TestInvalidSettingsAndNamesAreRefused(t *testing.T) {
 	if strings.Contains(err.Error(), "sesame") {
 		t.Errorf("the error shows a password: %v", err)
 	}
+	s.Management = "http://mq:15672"
+	says(t, s.Check(), "would send the password unencrypted")
 	needs := transport.Needs{Publishes: []string{"amq.topic"}, Subscriptions: []transport.Subscription{{Topic: "a_b", Group: "c"}, {Topic: "a", Group: "b_c"}}}
 	says(t, Defaults().CheckNeeds(needs), `exchange "amq.topic" has an invalid name`, `would share queue "a_b_c"`)
 }
