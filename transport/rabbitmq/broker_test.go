@@ -57,7 +57,10 @@ func server() *url.URL {
 func manage(method, path string, body object) error {
 	var text []byte
 	if body != nil {
-		text, _ = json.Marshal(body)
+		var err error
+		if text, err = json.Marshal(body); err != nil {
+			return err
+		}
 	}
 	request, err := http.NewRequest(method, os.Getenv("SEAMBUS_TEST_RABBITMQ_MANAGEMENT")+"/api/"+path, bytes.NewReader(text))
 	if err != nil {

@@ -56,10 +56,11 @@ func (t *Transport) get(ctx context.Context, into any, query url.Values, kind st
 	if err != nil {
 		return err
 	}
-	address := strings.TrimSuffix(t.settings.Management, "/") + "/api/" + kind + "/" + url.PathEscape(t.settings.VHost)
+	parts := []string{strings.TrimSuffix(t.settings.Management, "/"), "api", kind, url.PathEscape(t.settings.VHost)}
 	for _, part := range path {
-		address += "/" + url.PathEscape(part)
+		parts = append(parts, url.PathEscape(part))
 	}
+	address := strings.Join(parts, "/")
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, http.NoBody)
 	if err != nil {
 		return err

@@ -110,21 +110,7 @@ func (t *Tx) begin(options *sql.TxOptions) error {
 	t.timed.Context = t.own
 	err := t.take()
 	if err == nil {
-		_ = t.Conn.Raw(func(raw any) error {
-			if mysql {
-				t.raw = raw
-			} else {
-				t.pgx = pgxConnOf(raw)
-			}
-			if c, ok := raw.(lateBeginner); ok && t.forHandler {
-				c.BeginWithNextStatement()
-			}
-			if c, ok := raw.(adopter); ok {
-				c.AdoptNextTx()
-				t.adopted = true
-			}
-			return nil
-		})
+		_ = t.Conn.Raw(func(raw any) error { t.prepare(raw); return nil })
 		ctx := t.own
 		if t.pgx.Conn != nil {
 			ctx = t.detach()
@@ -144,6 +130,22 @@ func (t *Tx) begin(options *sql.TxOptions) error {
 		t.discard = true
 	}
 	return err
+}
+
+// prepare notes the driver's connection, and tells the drivers of this module how to begin.
+func (t *Tx) prepare(raw any) {
+	if t.pool.dialect.Name() == dialect.MySQL {
+		t.raw = raw
+	} else {
+		t.pgx = pgxConnOf(raw)
+	}
+	if c, ok := raw.(lateBeginner); ok && t.forHandler {
+		c.BeginWithNextStatement()
+	}
+	if c, ok := raw.(adopter); ok {
+		c.AdoptNextTx()
+		t.adopted = true
+	}
 }
 
 // take is [Pool.Take] with the timer and the context that the transaction has anyway.
