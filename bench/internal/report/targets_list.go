@@ -10,9 +10,20 @@ import (
 // headline returns the rows with which the report opens. There are at most twelve.
 func headline() []target {
 	return []target{
-		{text: "Whole path with 1 ms to PostgreSQL, `Each` relative to River", figure: figures["far.each/river"], least: 1.5},
-		{text: "The same with `Handle`", figure: figures["far.handle/river"], least: 1.1},
-		{text: "Whole path with PostgreSQL on the same host, `Handle` relative to River", figure: figures["handle/river"], least: 0.9},
+		{
+			text: "Whole path with 1 ms to PostgreSQL, `Each` relative to River", figure: figures["far.each/river"], least: 1.5,
+			cause: "the processors are the limit also with 1 ms, and batches share only the handler's transaction. The producer's has four round " +
+				"trips and River's three, because `Outbox.InTx` sends BEGIN alone, so that it has a deadline",
+		},
+		{
+			text: "The same with `Handle`", figure: figures["far.handle/river"], least: 1.1,
+			cause: "the processors are the limit for both sides also with 1 ms, so the cause is that of the next row",
+		},
+		{
+			text: "Whole path with PostgreSQL on the same host, `Handle` relative to River", figure: figures["handle/river"], least: 0.9,
+			cause: "an event needs about a fifth more processor time than a job, mostly in the program, whose profile is flat. It also needs " +
+				"one more round trip, for the BEGIN of `Outbox.InTx`",
+		},
 		{text: "Round trips for an event on MariaDB", figure: figures["mariadb.trips"], most: 9},
 		{
 			text: "Whole path through Kafka, 2 ms handler, relative to Watermill", figure: figures["kafka/watermill"], least: 2,
