@@ -15,7 +15,7 @@ import (
 // RiverPool creates River's tables in d and returns a pool with that many connections.
 func RiverPool(ctx context.Context, d *Database, connections int32) (*pgxpool.Pool, error) {
 	if d.Service != frame.Postgres {
-		return nil, errors.New("River runs on PostgreSQL")
+		return nil, errors.New("the peer River runs only on PostgreSQL")
 	}
 	pool, err := d.PgxPool(ctx, connections)
 	if err != nil {
