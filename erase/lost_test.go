@@ -10,19 +10,37 @@ import (
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
+// loseBeforeFirstStart returns a scene whose group has handled a1 and lost a2. Both are older than the group.
+func loseBeforeFirstStart(t *testing.T, d dialecttest.Database) *scene {
+	s := newScene(t, d)
+	s.start(s.box.Run)
+	s.record("a1 a2")
+	s.awaitRows(s.shop, `SELECT event_id FROM seambus_outbox WHERE state = 3`, "a1 a2")
+	stop := s.consume("billing")
+	s.awaitHandled("billing", "a1 a2")
+	s.awaitRows(s.billing, `SELECT topic FROM seambus_retentions`, "customers")
+	stop()
+	s.did(s.billing.Exec(`DELETE FROM seambus_inbox WHERE event_id = 'a2'`))
+	return s
+}
+
 func TestALostEventFromBeforeAGroupsFirstStartIsKept(t *testing.T) {
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
-		s := newScene(t, d)
-		s.start(s.box.Run)
-		s.record("a1 a2")
-		s.awaitRows(s.shop, `SELECT event_id FROM seambus_outbox WHERE state = 3`, "a1 a2")
-		stop := s.consume("billing")
-		s.awaitHandled("billing", "a1 a2")
-		s.awaitRows(s.billing, `SELECT topic FROM seambus_retentions`, "customers")
-		stop()
-		s.did(s.billing.Exec(`DELETE FROM seambus_inbox WHERE event_id = 'a2'`))
-		s.erase(erase.Order{Keys: []string{"a"}}, "a1", "a2")
+		loseBeforeFirstStart(t, d).erase(erase.Order{Keys: []string{"a"}}, "a1", "a2")
+	})
+}
+
+func TestAnErasedEventStillShowsSinceWhenAGroupWasServed(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		s := loseBeforeFirstStart(t, d)
+		of, err := dialect.For(s.shop)
+		s.must(err)
+		s.did(dbpool.NewRunner(s.shop, of, "").Exec(t.Context(), s.shop,
+			`UPDATE seambus_outbox SET created_at = {ago $1}, published_at = {ago $1} WHERE seq > 0 {all}`, time.Minute.Microseconds()))
+		s.erase(erase.Order{IDs: []string{"a1"}}, "a1", "")
+		s.erase(erase.Order{IDs: []string{"a2"}}, "", "a2")
 	})
 }
 
