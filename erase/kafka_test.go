@@ -8,8 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/erase"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport/kafka"
@@ -25,6 +28,9 @@ func TestEventThatOnlyKafkaHasIsFoundAndNeverStored(t *testing.T) {
 	b, err := bus.New(broker, bus.WithInbox(s.in), bus.WithLogger(s.logger))
 	s.must(err)
 	s.must(b.Publish(ctx, customers, moved{"a1", address}))
+	await.Success(t, "a new broker has a coordinator for the group", func() error {
+		return broker.Peek(ctx, customers.Name(), "billing", func(*message.Message) {})
+	})
 
 	billing := s.services()[1]
 	billing.Logs, billing.Transport = nil, broker
