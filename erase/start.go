@@ -50,12 +50,8 @@ func (s *search) learnStart(ctx context.Context, g *inboxstore.GroupReader) erro
 		}
 		receipts, err := g.Receipts(ctx, ids)
 		for i, id := range ids {
-			r, state := receipts[id], rows[i].State
-			if r.State == fate.RecordApplied { // an erasure may have discarded the row since
-				state = outboxstore.Published
-			}
-			if r.State != "" {
-				g.Facts.Learn(&fate.Event{Row: state.String(), Published: rows[i].Published}, r.Place != 0)
+			if r := receipts[id]; r.State != "" {
+				g.Facts.Learn(&fate.Event{Row: rows[i].State.String(), Published: rows[i].Published}, r.State, r.Place != 0)
 			}
 		}
 		return err

@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/storetest"
 	"github.com/seambus/seambus/transport"
@@ -56,6 +57,19 @@ SELECT 'billing', source, event_id, topic, partition_key, {now} FROM seambus_out
 		s.want("unknown Applied=2 Unknown=1", "before the group began")
 		s.publish("d1!")
 		s.repair(signed, "missing Applied=2 Missing=1 Unknown=1 Repaired=1 d1")
+	})
+}
+
+func TestAnErasedEventStillShowsSinceWhenAGroupWasServed(t *testing.T) {
+	onEachDatabase(t, func(s *scene) {
+		s.publish("a1! b1!") // the group has no queue yet
+		s.start()
+		s.exec(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at)
+SELECT 'billing', source, event_id, topic, partition_key, {now} FROM seambus_outbox WHERE event_id = 'a1'`)
+		eraser, err := outboxstore.OpenEraser(s.Context(), s.db, "seambus_")
+		s.must(err)
+		s.must(eraser.Erase(s.Context(), &outboxstore.Erasure{Topic: "orders", ID: "a1", Key: "a", By: "ada", Why: "test"}))
+		s.want("missing Applied=1 Missing=1 b1")
 	})
 }
 

@@ -97,17 +97,21 @@ type Type struct {
 	Sure, Until time.Time
 }
 
-// Learn notes that the group has a record of e. parked is true if the event is or was parked.
-func (g *Group) Learn(e *Event, parked bool) {
+// Learn notes that the group has a record of e, as in [Facts]. parked is true if the event is or was
+// parked. Learn reports whether e came straight from the broker.
+func (g *Group) Learn(e *Event, record string, parked bool) (live bool) {
 	if g.Seen != nil {
 		g.Seen[e.Type] = true
 	}
-	// Only an event that came straight from the broker shows since when the broker serves the group. After
-	// a backfill an older event may be a single late copy.
-	live := !parked && e.Row == "published" && (!g.Backfilled || g.Began.IsZero())
-	if start := g.start(); live && (start.IsZero() || e.Published.Before(start)) {
+	// An erasure discards a row that was published, and keeps its time.
+	live = !parked && (e.Row == "published" || e.Row == "discarded" && record == RecordApplied)
+	// Only such an event shows since when the broker serves the group. After a backfill an older event may
+	// be a single late copy.
+	shows := live && (!g.Backfilled || g.Began.IsZero())
+	if start := g.start(); shows && (start.IsZero() || e.Published.Before(start)) {
 		g.served = e.Published
 	}
+	return live
 }
 
 // markDelay is how long after the broker a relay is taken to mark a row. An event that was recorded before a

@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/store/scan"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -252,6 +253,18 @@ func TestEventsFromBeforeTheGroupGiveNoAgeButMayWait(t *testing.T) {
 		s.want(2, "unknown unknown {2 -1ns 1}", "before the group began")
 		s.want(1, "fine {1 2s 1}", "") // the count leaves no room for them
 		s.want(2, "unknown unknown {2 -1ns 1}", "do not explain")
+	})
+}
+
+func TestAnErasedEventStillShowsSinceWhenAGroupWasServed(t *testing.T) {
+	withShop(t, 2, func(s *shop) {
+		s.arrive(1)
+		eraser, err := outboxstore.OpenEraser(s.t.Context(), s.db, "seambus_")
+		must(s.t, err)
+		must(s.t, eraser.Erase(s.t.Context(), &outboxstore.Erasure{Topic: "orders", ID: "1", By: "ada", Why: "test"}))
+		for range 2 { // the second reading begins at the mark of the first
+			s.want(1, "warning behind {1 1h0m2s 1}", "may also be lost")
+		}
 	})
 }
 

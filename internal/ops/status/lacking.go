@@ -90,7 +90,7 @@ func (s *search) begin(ctx context.Context, in *inboxstore.GroupReader, broker s
 	s.group.Broker = broker
 	s.group.Seen = s.seen
 	if s.first != nil {
-		s.group.Learn(s.first, false)
+		s.group.Learn(s.first, fate.RecordApplied, false)
 	}
 	s.group.Forgotten, err = in.Forgotten(ctx)
 	return err
@@ -258,8 +258,8 @@ func (s *search) learn(row *outboxstore.Entry, e fate.Event, r inboxstore.Receip
 	if r.State == "" {
 		return
 	}
-	s.group.Learn(&e, r.Place != 0)
-	if r.Place == 0 && row.State == outboxstore.Published && (s.first == nil || e.Published.Before(s.first.Published)) {
+	live := s.group.Learn(&e, r.State, r.Place != 0)
+	if live && (s.first == nil || e.Published.Before(s.first.Published)) {
 		s.first = new(e)
 	}
 	if r.Handled.After(s.broker.At) {
