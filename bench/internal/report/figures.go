@@ -98,6 +98,8 @@ var figures = map[string]figure{
 	"kafka.wal":     {experiment: "wholepath-kafka", side: ours, metric: "WAL B/event"},
 	"mariadb.trips": {experiment: "roundtrips", side: ours, metric: "round trips"},
 
+	"snapshot": {experiment: "snapshot", side: "old snapshot", by: "no snapshot", metric: "blocks/s"},
+
 	"handle.p99":          {experiment: "wholepath-latency", setting: "Handle", side: ours, metric: frame.P99},
 	"each.p99":            {experiment: "wholepath-latency", setting: "Each", side: ours, metric: frame.P99},
 	"quiet":               {experiment: "wholepath-quiet", side: ours, metric: frame.P50},
