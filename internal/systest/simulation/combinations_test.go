@@ -70,6 +70,22 @@ func TestHandlersOnThePoolOfPgxAreCancelledInStatements(t *testing.T) {
 	}
 }
 
+func TestALateCommitBesideIdleRelaysKeepsThePromises(t *testing.T) {
+	t.Parallel()
+	const others = "rollbacks,serializable,sagas,swap,outages,slow-renewals,late-start,long-delays,rate-limit,schedules"
+	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
+	for !plans.Example(n).HasAll("late-commits") {
+		n++
+	}
+	h := simulation.Run(t, dialecttest.Postgres(t), plans.Example(n), *patience)
+	if found := model.Check(h); len(found) > 0 {
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=postgres SEED=%d WITHOUT=%s", report(h, found), plans.Example(n), n, others)
+	}
+	if !slices.ContainsFunc(h.Writes, func(w model.Write) bool { return w.Key == "late" }) {
+		t.Errorf("no transaction has committed late in seed %d: choose another seed", n)
+	}
+}
+
 func TestARepairOnAnOpaqueBrokerKeepsThePromises(t *testing.T) {
 	t.Parallel()
 	const others, n = "sagas,swap,producer-restore,inbox-retention,outbox-retention,decoders,outages", 13
