@@ -51,7 +51,7 @@ func (s *search) learnStart(ctx context.Context, g *inboxstore.GroupReader) erro
 		receipts, err := g.Receipts(ctx, ids)
 		for i, id := range ids {
 			if r := receipts[id]; r.State != "" {
-				g.Facts.Learn(&fate.Event{Row: rows[i].State.String(), Published: rows[i].Published}, r.State, r.Place != 0)
+				g.Facts.Learn(&fate.Event{Row: rows[i].State.String(), Published: rows[i].Published}, r.Place != 0)
 			}
 		}
 		return err

@@ -114,7 +114,7 @@ func (c *comparison) match(ctx context.Context, s *side, rows []outboxstore.Entr
 		record := records[row.Identity]
 		if record.State != "" {
 			e := s.event(row)
-			c.known.Learn(&e, record.State, record.Place != 0)
+			c.known.Learn(&e, record.Place != 0)
 		}
 		c.matched.add(record.Seq)
 		if c.tooLate(row.Recorded) {

@@ -70,6 +70,8 @@ SELECT 'billing', source, event_id, topic, partition_key, {now} FROM seambus_out
 		s.must(err)
 		s.must(eraser.Erase(s.Context(), &outboxstore.Erasure{Topic: "orders", ID: "a1", Key: "a", By: "ada", Why: "test"}))
 		s.want("missing Applied=1 Missing=1 b1")
+		s.exec(`UPDATE seambus_inbox SET stale = 1 WHERE event_id = 'a1' {all}`)
+		s.want("missing Stale=1 Missing=1 b1")
 	})
 }
 

@@ -97,14 +97,14 @@ type Type struct {
 	Sure, Until time.Time
 }
 
-// Learn notes that the group has a record of e, as in [Facts]. parked is true if the event is or was
-// parked. Learn reports whether e came straight from the broker.
-func (g *Group) Learn(e *Event, record string, parked bool) (live bool) {
+// Learn notes that the group has a record of e. parked is true if the event is or was parked.
+// Learn reports whether e came straight from the broker.
+func (g *Group) Learn(e *Event, parked bool) (live bool) {
 	if g.Seen != nil {
 		g.Seen[e.Type] = true
 	}
 	// An erasure discards a row that was published, and keeps its time.
-	live = !parked && (e.Row == "published" || e.Row == "discarded" && record == RecordApplied)
+	live = !parked && (e.Row == "published" || e.Row == "discarded")
 	// Only such an event shows since when the broker serves the group. After a backfill an older event may
 	// be a single late copy.
 	shows := live && (!g.Backfilled || g.Began.IsZero())

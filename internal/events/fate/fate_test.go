@@ -44,7 +44,7 @@ func TestAnswersForAPublishedEventWithoutARecord(t *testing.T) {
 		"retired, with a dead letter": {func(f *Facts) { f.Group.Retired, f.Record = true, "dead" }, Stored, true, false},
 		"the group got an earlier one": {func(f *Facts) {
 			f.Group.Began = now
-			f.Group.Learn(&Event{Row: "published", Published: ago(11)}, RecordApplied, false)
+			f.Group.Learn(&Event{Row: "published", Published: ago(11)}, false)
 		}, Missing, true, true},
 	} {
 		f := &Facts{Event: Event{Row: "published", Recorded: ago(10), Published: ago(10)}, Group: &Group{Began: ago(20)}, Broker: Broker{Lacks: true}, Now: now}

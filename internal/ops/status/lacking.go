@@ -90,7 +90,7 @@ func (s *search) begin(ctx context.Context, in *inboxstore.GroupReader, broker s
 	s.group.Broker = broker
 	s.group.Seen = s.seen
 	if s.first != nil {
-		s.group.Learn(s.first, fate.RecordApplied, false)
+		s.group.Learn(s.first, false)
 	}
 	s.group.Forgotten, err = in.Forgotten(ctx)
 	return err
@@ -258,7 +258,7 @@ func (s *search) learn(row *outboxstore.Entry, e fate.Event, r inboxstore.Receip
 	if r.State == "" {
 		return
 	}
-	live := s.group.Learn(&e, r.State, r.Place != 0)
+	live := s.group.Learn(&e, r.Place != 0)
 	if live && (s.first == nil || e.Published.Before(s.first.Published)) {
 		s.first = new(e)
 	}
