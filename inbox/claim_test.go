@@ -99,6 +99,20 @@ func TestPlanForAnEmptyTableFindsParkedEventsByID(t *testing.T) {
 					return err
 				}))
 			}
+			scans := func() int {
+				mustExec(t, db, `SELECT pg_stat_force_next_flush()`)
+				return one[int](t, db, `SELECT pg_stat_get_numscans(CAST('seambus_parked' AS regclass))`)
+			}
+			before := scans()
+			for range 8 {
+				repeated := versioned(event.NewID(), "a", 1)
+				for range 2 {
+					noError(t, in.Batch(t.Context(), group, []*message.Message{deliver(repeated)}, func(context.Context, []*message.Message) error { return nil }))
+				}
+			}
+			if n := scans() - before; n > 0 {
+				t.Errorf("the claims of duplicates have read the table %d times", n)
+			}
 		})
 	}
 }

@@ -338,8 +338,12 @@ func (t *Tx) LimitIdle(limit time.Duration) error {
 		return nil
 	}
 	t.ExpectIdle(limit)
+	text, args := t.pool.idleText(limit), []any(nil)
+	if t.pgx.Conn != nil { // only a statement with arguments can travel with BEGIN
+		text, args = `SELECT `+IdleOnPostgres(`$1`), []any{IdleSeconds(limit)}
+	}
 	return t.pool.Do(t.ctx, func(ctx context.Context) error {
-		_, err := t.SQL.ExecContext(ctx, t.pool.idleText(limit))
+		_, err := t.SQL.ExecContext(ctx, text, args...)
 		return err
 	})
 }

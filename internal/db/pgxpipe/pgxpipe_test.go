@@ -118,6 +118,28 @@ func TestBeginCostsNoRoundTrip(t *testing.T) {
 	}
 }
 
+func TestBeginTravelsWithTheIdleLimit(t *testing.T) {
+	t.Parallel()
+	testlevel.Central(t)
+	for _, mode := range modes {
+		s := newScene(t, dialecttest.Postgres(t), mode)
+		of, err := dialect.For(s.db)
+		s.must(err)
+		for seconds := 1; seconds <= 2; seconds++ { // the first prepares the statements
+			s.writes.Store(0)
+			tx, err := dbpool.NewPool(s.db, of, time.Hour).BeginForHandler(t.Context(), sql.LevelDefault)
+			s.must(err)
+			s.must(tx.LimitIdle(time.Hour + time.Duration(seconds)*time.Second))
+			trips, limit := s.writes.Load(), ""
+			s.must(tx.SQL.QueryRow(`SHOW idle_in_transaction_session_timeout`).Scan(&limit))
+			tx.End(nil)
+			if want := fmt.Sprint(3600+seconds, "s"); limit != want || seconds > 1 && trips != 1 {
+				t.Errorf("%v: the limit is %s after %d round trips, want %s after one", mode, limit, trips, want)
+			}
+		}
+	}
+}
+
 func TestNothingRunsOutsideTheTransaction(t *testing.T) {
 	t.Parallel()
 	testlevel.Central(t)

@@ -68,14 +68,19 @@ func stepsOf(keyed, versioned bool) steps {
 	return s
 }
 
+// afterSteps finds out why the steps have failed. The plan of EXISTS may read the whole table, so it
+// runs only if the function has found a parked event with this id.
+const afterSteps = `SELECT ` + isMine + `, CASE WHEN NOT ` + isMine + ` THEN false WHEN NOT seambus_one_may_be_parked($1, $2, $4, $3) THEN false
+  ELSE EXISTS (SELECT 1 FROM seambus_parked WHERE ` + isParkedEvent + `) END
+FROM seambus_inbox WHERE grp = $1 AND topic = $2 AND event_id = $3 AND source = $4`
+
 // claimOnPostgres is claimNew for PostgreSQL.
 func (s *Store) claimOnPostgres(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
 	if done, err := s.runSteps(ctx, tx, e, idle); err != nil || done {
 		return Claimed, err
 	}
 	var mine, parked bool
-	err := s.Row(ctx, tx, `SELECT `+isMine+`, EXISTS (SELECT 1 FROM seambus_parked WHERE `+isParkedEvent+`)
-FROM seambus_inbox WHERE grp = $1 AND topic = $2 AND event_id = $3 AND source = $4`, e.rowArgs()...).Scan(&mine, &parked)
+	err := s.Row(ctx, tx, afterSteps, e.rowArgs()...).Scan(&mine, &parked)
 	switch {
 	case errors.Is(err, sql.ErrNoRows): // the key is held, or the server is another one
 		return refused, nil
