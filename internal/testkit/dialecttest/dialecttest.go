@@ -106,6 +106,9 @@ func EachServer(t *testing.T, fn func(t *testing.T, d Database)) {
 // SQLite returns a file.
 func SQLite(tb testing.TB) Database {
 	tb.Helper()
+	if os.Getenv(pipelinedVariable) != "" {
+		tb.Skip("SQLite has no second driver")
+	}
 	return Database{Name: dialect.SQLite, Driver: "sqlite", DSN: "file:" + filepath.Join(tb.TempDir(), "x.db") +
 		"?_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=busy_timeout(10000)&_txlock=immediate"}
 }
