@@ -23,7 +23,7 @@ func All() []frame.Experiment {
 		plan(rabbitConsume(), 5, 150),
 		plan(wholePathMariaDB(), 5, 50),
 		plan(roundTrips(), 1, 5),
-		plan(oldSnapshot(), 1, 30),
+		plan(oldSnapshot(), 3, 85),
 		plan(chain(), 9, 40),
 		plan(wholePathWays(), 3, 85),
 		plan(wholePathLatency(), 3, 35),

@@ -21,7 +21,8 @@ func oldSnapshot() frame.Experiment {
 		Question: "How much more does an idle relay read while a backup keeps an old snapshot open?",
 		How: "A relay on PostgreSQL publishes 10,000 events, and is then idle. The server counts the blocks that it reads of the outbox and " +
 			"its indexes in 5 seconds. Autovacuum is off for the table, because the server would count its reads too. \"After VACUUM\" has " +
-			"no snapshot either; its index of pending rows is empty, and so has one level fewer.",
+			"no snapshot either; its index of pending rows is empty, and so has one level fewer. Once in five minutes the relay " +
+			"reads all rows that were published since the snapshot began; this is not counted.",
 		Needs:  []string{frame.Postgres},
 		Metric: blocksRead,
 		Cases: func(size frame.Size) []frame.Case {

@@ -98,7 +98,9 @@ var figures = map[string]figure{
 	"kafka.wal":     {experiment: "wholepath-kafka", side: ours, metric: "WAL B/event"},
 	"mariadb.trips": {experiment: "roundtrips", side: ours, metric: "round trips"},
 
-	"snapshot": {experiment: "snapshot", side: "old snapshot", by: "no snapshot", metric: "blocks/s"},
+	"snapshot.old":      {experiment: "snapshot", side: "old snapshot", metric: "blocks/s"},
+	"snapshot.none":     {experiment: "snapshot", side: "no snapshot", metric: "blocks/s"},
+	"snapshot.vacuumed": {experiment: "snapshot", side: "after VACUUM", metric: "blocks/s"},
 
 	"handle.p99":          {experiment: "wholepath-latency", setting: "Handle", side: ours, metric: frame.P99},
 	"each.p99":            {experiment: "wholepath-latency", setting: "Each", side: ours, metric: frame.P99},
@@ -124,6 +126,9 @@ var figures = map[string]figure{
 	"saga.mariadb":     sagaCost("many", frame.MariaDB),
 	"console.postgres": {experiment: "console", setting: frame.Postgres, side: "key", metric: frame.P50},
 	"console.mariadb":  {experiment: "console", setting: frame.MariaDB, side: "key", metric: frame.P50},
+
+	"console.postgres.p99": {experiment: "console", setting: frame.Postgres, side: "key", metric: frame.P99},
+	"console.mariadb.p99":  {experiment: "console", setting: frame.MariaDB, side: "key", metric: frame.P99},
 }
 
 func rate(experiment, side string) figure {

@@ -12,21 +12,22 @@ func headline() []target {
 	return []target{
 		{
 			text: "Whole path with 1 ms to PostgreSQL, `Each` relative to River", figure: figures["far.each/river"], least: 1.5,
-			cause: "the processors are the limit also with 1 ms, and batches share only the handler's transaction. A prototype that sends " +
-				"the BEGIN of `Outbox.InTx` with the first statement reached 1.27, and 1.36 if the outbox also has no check constraint",
+			cause: "the processors are the limit also with 1 ms, and batches share only the handler's transaction. With the prototype " +
+				"of the third row it was 1.27, and 1.36 without the check constraint",
 		},
 		{
 			text: "The same with `Handle`", figure: figures["far.handle/river"], least: 1.1,
-			cause: "the processors are the limit for both sides also with 1 ms, so the cause is that of the next row. The " +
-				"prototype with one round trip fewer reached 0.97",
+			cause: "the processors are the limit for both sides also with 1 ms, so the cause is that of the next row. Its " +
+				"prototype reached 0.97",
 		},
 		{
 			text: "Whole path with PostgreSQL on the same host, `Handle` relative to River", figure: figures["handle/river"], least: 0.9,
-			cause: "an event needs about a fifth more processor time than a job, and the profiles of program and server are flat. The two " +
-				"prototypes reached 0.85 and 0.90. But with them BEGIN has no deadline on a silent connection, and the outbox accepts invalid rows",
+			cause: "an event needs about a fifth more processor time than a job: half more in the program, and a tenth more in the server. Both " +
+				"profiles are flat. Unlike v0.4.0, `Outbox.InTx` sends BEGIN alone, so that it has a deadline. A prototype without this round trip " +
+				"reached 0.85. It reached 0.90 when the outbox also lost its check constraint, and so accepted invalid rows",
 		},
 		{text: "Round trips for an event on MariaDB", figure: figures["mariadb.trips"], most: 9},
-		{text: "Blocks that an idle relay reads beside an old snapshot, relative to none", figure: figures["snapshot"], most: 1.5},
+		{text: "Blocks that an idle relay reads beside an old snapshot, relative to none", figure: figures["snapshot.old"].over("no snapshot"), most: 1.5},
 		{
 			text: "Whole path through Kafka, 2 ms handler, relative to Watermill", figure: figures["kafka/watermill"], least: 2,
 			cause: "the rate is about that of the transport sql, so the same two transactions for each event are the limit",
