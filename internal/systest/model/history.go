@@ -93,7 +93,10 @@ type Event struct {
 
 // Write is a committed transaction of a producer. It cancels first, and then records its events.
 type Write struct {
+	// End is after the last statement, and before COMMIT.
 	Begin, End Time
+	// Committed is when the producer got the answer to COMMIT, or zero if that was not noted.
+	Committed  Time
 	Topic, Key string
 	// CancelID cancels one scheduled event, CancelKey all of the key. Cancelled is the reported number.
 	CancelID  string

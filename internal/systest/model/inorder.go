@@ -78,5 +78,5 @@ func (c *checker) repairedByNumber(s, o *story) bool {
 // movedDuring reports whether a relay may have moved the scheduled event s to the outbox while the
 // transaction that recorded o was open.
 func (s *story) movedDuring(o *story) bool {
-	return s.Due != 0 && o.Due == 0 && s.sent != nil && o.write.Begin < s.sent[0] && max(s.Due, s.write.Begin) < o.write.End
+	return s.Due != 0 && o.Due == 0 && s.sent != nil && o.write.Begin < s.sent[0] && max(s.Due, s.write.Begin) < max(o.write.End, o.write.Committed)
 }

@@ -60,7 +60,10 @@ func TestARepairOrdersOnlyConcurrentEventsByTheirNumbers(t *testing.T) {
 	}
 	numbers := func(a, b int64) change { return func(h *History) { h.End.Numbers = map[string]int64{"a": a, "b": b} } }
 	repaired := func(h *History) { h.Lost = ids("a b") }
+	commits := func(at Time) change { return func(h *History) { h.Writes[1].Committed = at } }
 	checkCases(t, map[string]ruleCase{
+		"due during the commit":    {all(applies("b", "a"), due(25, 30), numbers(2, 1), repaired, commits(28)), ""},
+		"due after the commit":     {all(applies("b", "a"), due(25, 30), numbers(2, 1), repaired, commits(23)), "applied out of order"},
 		"concurrent":               {all(applies("b", "a"), due(15, 30), numbers(2, 1), repaired), ""},
 		"no repair":                {all(applies("b", "a"), due(15, 30), numbers(2, 1)), "applied out of order"},
 		"against the numbers":      {all(applies("b", "a"), due(15, 30), numbers(1, 2), repaired), "applied out of order"},
