@@ -17,23 +17,23 @@ func All() []frame.Experiment {
 		return e
 	}
 	return []frame.Experiment{
-		plan(wholePath(), 9, 315),
-		plan(wholePathFar(), 9, 110),
-		plan(wholePathKafka(), 9, 205),
-		plan(rabbitConsume(), 5, 150),
+		plan(wholePath(), 9, 395),
+		plan(wholePathFar(), 9, 120),
+		plan(wholePathKafka(), 9, 140),
+		plan(rabbitConsume(), 5, 105),
 		plan(wholePathMariaDB(), 5, 50),
 		plan(roundTrips(), 1, 5),
-		plan(oldSnapshot(), 3, 85),
-		plan(chain(), 9, 40),
-		plan(wholePathWays(), 3, 85),
-		plan(wholePathLatency(), 3, 35),
+		plan(oldSnapshot(), 3, 80),
+		plan(chain(), 9, 30),
+		plan(wholePathWays(), 3, 100),
+		plan(wholePathLatency(), 3, 30),
 		plan(wholePathQuiet(), 3, 25),
-		plan(topicsCost(), 3, 45),
-		plan(topicsLatency(), 3, 35),
+		plan(topicsCost(), 3, 40),
+		plan(topicsLatency(), 3, 25),
 		plan(topicsIdle(), 1, 35),
-		plan(sqsEndToEnd(), 3, 15),
-		plan(sagaStep(), 5, 145),
-		plan(consolePages(), 1, 145),
+		plan(sqsEndToEnd(), 3, 10),
+		plan(sagaStep(), 5, 90),
+		plan(consolePages(), 1, 175),
 	}
 }
 
