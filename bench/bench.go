@@ -33,6 +33,7 @@ func (o *options) bench(ctx context.Context) error {
 	missing, stop := o.services(ctx, log)
 	defer stop()
 	o.sweep(ctx, missing, log)
+	frame.Settle(ctx, frame.Of(o.size, 0, 5*time.Second, time.Minute)) // servers that have just started are busy
 	machine := report.Look(ctx, frame.Of(o.size, 0, 2*time.Second, 2*time.Second))
 	if o.update {
 		r.Machine.Add(machine)
