@@ -106,11 +106,11 @@ func sagaTargets() (all []target) {
 	return all
 }
 
-// consoleCauses come from a trace of each page's statements, with their plans on PostgreSQL.
+// consoleCauses come from a trace of each page's statements, and from the machine's counters during each request.
 var consoleCauses = map[string]string{
-	"key": "keys have no index, because it would slow down each event. So the page first reads the latest rows for 30 ms. It then reads the records of " +
-		"ten events, and has about 50 statements in all, one after the other. Each of these lookups reads at most 50 blocks. The p99 of 100 requests is " +
-		"the slowest one, so a single delay decides it",
+	"key": "the p99 of 100 requests is the slowest one. The page reads the records of ten old events from the disk, and the machine is still " +
+		"writing the tables that the experiment has just filled. One request of 363 ms waited for the disk while 250 MB were written. " +
+		"Keys have no index, because it would slow down each event, so each request also reads the latest rows for 30 ms",
 }
 
 func consoleTargets() (all []target) {
