@@ -29,7 +29,7 @@ func (c *checker) overtaking(s, o *story) string {
 		return ""
 	case s.optional() && (!s.applied() || len(s.sent) > 1): // the group may skip it, or have only a late copy
 		return ""
-	case s.leftOutOfBackfill() && !s.applied() && s.is(Waiting): // the broker's copy waits behind the history, and is dropped then
+	case !s.applied() && s.is(Waiting) && (s.leftOutOfBackfill() || c.snapshotBefore(s, o)): // the broker's copy is dropped in its turn
 		return ""
 	case c.placeLost(s, o), c.repairedByNumber(s, o):
 		return ""
@@ -39,6 +39,11 @@ func (c *checker) overtaking(s, o *story) string {
 		return "held key went on"
 	}
 	return ""
+}
+
+// snapshotBefore reports whether the change of s has taken effect before o, as part of a snapshot.
+func (c *checker) snapshotBefore(s, o *story) bool {
+	return c.keyHas(s, func(m *story) bool { return m.contains(s) && m.applied() && m.effects[0] < o.effects[0] })
 }
 
 // before reports whether s comes before o in their key. A scheduled event gets its place when it is

@@ -32,3 +32,17 @@ func TestNoEventMayWaitBehindARepair(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEventMayWaitBehindLaterOnesOnlyIfASnapshotHasAppliedIt(t *testing.T) {
+	t.Parallel()
+	snapshot := func(version uint64) change {
+		return func(h *History) { h.write(5, Event{Name: "s", ID: "s", Version: version, SnapshotFor: "g"}) }
+	}
+	third := func(h *History) { h.write(30, Event{Name: "c", ID: "c", Version: 4}) }
+	held := all(holds, versions(2, 3), third, applies("s", "b"), is("c", Dead))
+	checkCases(t, map[string]ruleCase{
+		"in the snapshot":    {all(held, snapshot(2), is("a", Waiting)), ""},
+		"after the snapshot": {all(held, snapshot(1), is("a", Waiting)), "held key went on"},
+		"dead":               {all(held, snapshot(2), is("a", Dead)), "held key went on"},
+	})
+}
