@@ -27,3 +27,24 @@ VALUES ('billing', 'customers', 0, 0, 0, 0, (unixepoch() + 3600) * 1000000)`))
 		t.Errorf("the group has %d records, want one that stops a late copy", ids)
 	}
 }
+
+func TestARepeatedOrderStopsLateCopiesInAGroupThatWasAddedSince(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		s := newScene(t, d)
+		s.start(s.box.Run)
+		s.consume("billing")
+		s.record("a1")
+		s.awaitHandled("billing", "a1")
+		s.awaitRows(s.shop, `SELECT event_id FROM seambus_outbox WHERE state = 3`, "a1")
+		s.erase(erase.Order{Keys: []string{"a"}}, "a1", "")
+
+		s.consume("search")
+		s.record("z1")
+		s.awaitHandled("search", "z1")
+		s.awaitRows(s.billing, `SELECT grp FROM seambus_retentions`, "billing search")
+		s.erase(erase.Order{Keys: []string{"a"}}, "a1", "")
+		s.sendAgain("a1")
+		s.awaitHandled("search", "z1")
+	})
+}
