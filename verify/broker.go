@@ -60,6 +60,7 @@ func keepsOrder(t transport.Transport) bool {
 
 // peek removes the suspects that wait. After a restore, a late copy of a lost event may wait behind a later
 // event of its key. For a repair that event stays a suspect, because the copy would be handled out of order.
+// It still counts as on its way: the event of a transaction that has committed late looks the same.
 func (c *comparison) peek(ctx context.Context, p transport.Peeker, ordered bool) error {
 	type lane struct {
 		from *side
@@ -78,6 +79,7 @@ func (c *comparison) peek(ctx context.Context, p transport.Peeker, ordered bool)
 			if !found || s.suspects[i].seq == waits {
 				continue
 			}
+			s.waiting.add(s.suspects[i].seq)
 			if key := transport.Key(msg); c.order != nil && ordered && key != "" {
 				l := lane{s, maphash.String(c.seed, key)}
 				if s.suspects[i].seq < ahead[l] {
@@ -85,7 +87,6 @@ func (c *comparison) peek(ctx context.Context, p transport.Peeker, ordered bool)
 				}
 				ahead[l] = s.suspects[i].seq
 			}
-			s.waiting.add(s.suspects[i].seq)
 			s.suspects[i].seq = waits
 			c.result.OnItsWay++
 		}

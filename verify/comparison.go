@@ -42,7 +42,7 @@ type side struct {
 	suspects     []suspect
 	latest       map[uint64]latest // by the hash of a key
 	staleInPlace numbers           // of the absent rows that follow a higher version of their key
-	waiting      numbers           // of the former suspects that the broker has shown
+	waiting      numbers           // of the rows that the broker has shown
 	operator     *outbox.Operator  // reads payloads; nil until then
 }
 
@@ -210,7 +210,8 @@ func (c *comparison) judge(ctx context.Context) error {
 		return err
 	}
 	return c.recheck(ctx, func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) bool {
-		a := c.fate(s, row, inboxstore.Receipt{}, version, fate.Broker{Lacks: answer.exact || c.passed(s, row), Doubt: answer.doubt})
+		waits := s.waiting.has(row.Seq) // behind a later event of its key
+		a := c.fate(s, row, inboxstore.Receipt{}, version, fate.Broker{Has: waits, Lacks: !waits && (answer.exact || c.passed(s, row)), Doubt: answer.doubt})
 		c.count(row, a)
 		if a.State == fate.Missing {
 			e := eventOf(row)
@@ -219,7 +220,7 @@ func (c *comparison) judge(ctx context.Context) error {
 			}
 			c.list(&c.result.MissingEvents, e)
 		}
-		return a.Repairable
+		return a.Repairable || waits && !c.overtaken(s, row, version)
 	})
 }
 

@@ -47,9 +47,23 @@ func TestARepairGivesALostEventWhoseCopyWaitsBehindALaterEvent(t *testing.T) {
 		s.publish("a1! a2! b1! b2!")
 		s.services[0].Transport = backlog{s.broker, "b1 a2 a1 b2 a2 b1"}
 		s.want("waiting Applied=1 OnItsWay=4")
-		s.repair(signed, "missing Applied=1 OnItsWay=3 Missing=1 Repaired=1 a1")
+		s.repair(signed, "waiting Applied=1 OnItsWay=4 Repaired=1")
 		s.start()
 		s.applied("a1 c1")
+	})
+}
+
+// Concurrent transactions of a key may commit in another order than that of their numbers.
+func TestAnEventThatWaitsBehindAHigherNumberIsNeitherMissingNorRefused(t *testing.T) {
+	onEachDatabase(t, func(s *scene) {
+		s.start()
+		s.publish("a1! a2")
+		s.applied("a2")
+		s.stop()
+		s.publish("a3!")
+		s.services[0].Transport = backlog{s.broker, "a3 a1"}
+		s.want("waiting Applied=1 OnItsWay=2")
+		s.repair(signed, "waiting Applied=1 OnItsWay=2")
 	})
 }
 
