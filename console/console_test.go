@@ -17,8 +17,8 @@ import (
 
 	"github.com/seambus/seambus/console"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/systest/consoletest"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/consoletest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

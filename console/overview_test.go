@@ -13,8 +13,8 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/systest/consoletest"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/consoletest"
 	"github.com/seambus/seambus/transport"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/systest/consoletest"
+	"github.com/seambus/seambus/internal/testkit/consoletest"
 )
 
 func TestOverviewCountsTheLastHour(t *testing.T) {

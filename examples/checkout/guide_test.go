@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/bus/bustest"
-	"github.com/seambus/seambus/internal/systest/doctest"
+	"github.com/seambus/seambus/internal/testkit/doctest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 

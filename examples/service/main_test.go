@@ -15,9 +15,9 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/systest/doctest"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/doctest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 

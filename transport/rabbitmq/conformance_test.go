@@ -10,8 +10,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/ThreeDotsLabs/watermill/pubsub/tests"
 
-	"github.com/seambus/seambus/internal/systest/tracetest"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/tracetest"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/transporttest"
 )

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/internal/systest/doctest"
+	"github.com/seambus/seambus/internal/testkit/doctest"
 	"github.com/seambus/seambus/transport/kafka"
 )
 

@@ -1,3 +1,5 @@
+//go:build browser
+
 package browser_test
 
 import (
@@ -12,7 +14,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/seambus/seambus/console"
-	"github.com/seambus/seambus/internal/systest/consoletest"
+	"github.com/seambus/seambus/internal/testkit/consoletest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 

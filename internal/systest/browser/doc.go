@@ -1,3 +1,3 @@
-// Package browser tests web pages in Chromium. It is a module of its own, so that users of Seambus
-// do not inherit the library that drives the browser.
+// Package browser tests web pages in Chromium. Its tests have the build tag browser, because the
+// library that drives the browser takes long to compile.
 package browser

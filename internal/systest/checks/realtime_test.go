@@ -18,7 +18,7 @@ var mayUseRealTime = []string{
 
 // testKits are the packages whose ordinary files are tests.
 var testKits = []string{
-	"internal/testkit/dialecttest", "internal/systest/consoletest", "internal/systest/outagetest", "internal/systest/tracetest",
+	"internal/testkit/dialecttest", "internal/testkit/consoletest", "internal/testkit/outagetest", "internal/testkit/tracetest",
 	"transport/internal/kafkatest", "transport/internal/wmtest", "transport/transporttest",
 }
 

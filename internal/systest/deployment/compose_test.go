@@ -1,3 +1,5 @@
+//go:build nightly
+
 package deployment
 
 import (
@@ -12,7 +14,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 	"golang.org/x/crypto/bcrypt"
 
-	"github.com/seambus/seambus/internal/systest/doctest"
+	"github.com/seambus/seambus/internal/testkit/doctest"
 )
 
 func TestComposeStartsEachServiceAfterWhatItNeeds(t *testing.T) {

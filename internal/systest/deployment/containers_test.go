@@ -1,3 +1,5 @@
+//go:build nightly
+
 package deployment
 
 import (
@@ -22,8 +24,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/seambus/seambus/internal/systest/doctest"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/doctest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 

@@ -1,3 +1,5 @@
+//go:build nightly
+
 package deployment
 
 import (
@@ -12,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/seambus/seambus/internal/systest/doctest"
+	"github.com/seambus/seambus/internal/testkit/doctest"
 )
 
 const (

@@ -1,3 +1,5 @@
+//go:build nightly
+
 package deployment
 
 import (
@@ -22,7 +24,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/apimachinery/pkg/util/yaml"
 
-	"github.com/seambus/seambus/internal/systest/doctest"
+	"github.com/seambus/seambus/internal/testkit/doctest"
 )
 
 func TestServicesAndDeploymentsSelectTheirPods(t *testing.T) {

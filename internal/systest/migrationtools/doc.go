@@ -1,3 +1,5 @@
-// Package migrationtools tests the files of `seambus migrate print` with goose and golang-migrate. It
-// is a module of its own, so that users of Seambus do not inherit these tools.
+// Package migrationtools tests the files of `seambus migrate print` with goose and golang-migrate. Its
+// tests have the build tag nightly, so that other runs do not compile these tools.
+//
+// Run it with make test-migration-tools.
 package migrationtools

@@ -10,7 +10,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/seambus/seambus/bus/bustest"
-	"github.com/seambus/seambus/internal/systest/doctest"
+	"github.com/seambus/seambus/internal/testkit/doctest"
 )
 
 const page = "../../../../docs/guide/extracting-a-service.md"

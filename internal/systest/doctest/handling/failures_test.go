@@ -13,8 +13,8 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/internal/systest/doctest"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/doctest"
 	"github.com/seambus/seambus/transport/memory"
 )
 

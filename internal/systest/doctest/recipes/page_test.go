@@ -10,8 +10,8 @@ import (
 	"github.com/seambus/seambus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/pgxdb"
-	"github.com/seambus/seambus/internal/systest/doctest"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/doctest"
 	"github.com/seambus/seambus/transport/memory"
 	"github.com/seambus/seambus/transport/sqllog"
 )
