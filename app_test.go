@@ -9,11 +9,14 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"go.opentelemetry.io/otel"
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
@@ -220,4 +223,30 @@ func TestHandlersOfAStackWorkUntilTheLastRequestHasEnded(t *testing.T) {
 	if app.DB("main").Ping() == nil {
 		t.Error("the database is open")
 	}
+}
+
+// Only this probe ends a process whose server never returns.
+func TestLivenessProbeFailsWhenAStopHangs(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		app := open(t, "", logTo(io.Discard))
+		ctx, stop := context.WithCancel(t.Context())
+		hang, ended := make(chan struct{}), make(chan error)
+		go func() { ended <- app.RunWith(ctx, func(context.Context) error { <-hang; return nil }) }()
+		wantStatus := func(when string, want int) {
+			answer := httptest.NewRecorder()
+			app.Probes().ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/healthz", nil))
+			if answer.Code != want {
+				t.Errorf("%s: /healthz answers %d, want %d", when, answer.Code, want)
+			}
+		}
+		await.Virtual(time.Second)
+		stop()
+		await.Virtual(30 * time.Second)
+		wantStatus("at the end of drain_timeout", http.StatusOK)
+		await.Virtual(30 * time.Second)
+		wantStatus("30 seconds later", http.StatusServiceUnavailable)
+		close(hang)
+		<-ended
+	})
 }

@@ -21,6 +21,7 @@ import (
 var (
 	errRefused  = errors.New("connection refused")
 	errReadOnly = errors.New("Error 1290: read-only") // the text of MySQL's driver
+	errCrowded  = errors.New("Error 1040: Too many connections")
 )
 
 // probed is a server that counts the requests of probes. It is its own connector and connection.
@@ -28,15 +29,22 @@ type probed struct {
 	driver.Conn
 
 	down, readOnly atomic.Bool
+	crowded        atomic.Bool // it refuses new connections
 	pings          atomic.Int64
 	log            await.Buffer
 	db             *sql.DB
 	dialect        dialect.Dialect
 }
 
-func (s *probed) Connect(context.Context) (driver.Conn, error) { return s, nil }
-func (*probed) Driver() driver.Driver                          { return nil }
-func (*probed) Close() error                                   { return nil }
+func (s *probed) Connect(context.Context) (driver.Conn, error) {
+	if s.crowded.Load() {
+		return nil, errCrowded
+	}
+	return s, nil
+}
+
+func (*probed) Driver() driver.Driver { return nil }
+func (*probed) Close() error          { return nil }
 
 func (s *probed) Ping(context.Context) error {
 	if s.pings.Add(1); s.down.Load() {
@@ -110,6 +118,24 @@ func TestALostConnectionAloneIsNotAnOutage(t *testing.T) {
 	withProbed(t, func(t *testing.T, s *probed) {
 		if p := s.probe(); p.Explains(t.Context(), driver.ErrBadConn) || p.Away() || s.log.String() != "" {
 			t.Errorf("a server that answers is away: %s", &s.log)
+		}
+	})
+}
+
+func TestTooManyConnectionsIsAnOutageOnlyWithoutAnOpenOne(t *testing.T) {
+	t.Parallel()
+	withProbed(t, func(t *testing.T, s *probed) {
+		s.db.SetMaxIdleConns(0)
+		working, err := s.db.Conn(t.Context())
+		wantErr(t, err, nil)
+		s.crowded.Store(true)
+		p := s.probe()
+		if p.Explains(t.Context(), errCrowded) {
+			t.Errorf("work waits although a connection is open: %s", &s.log)
+		}
+		wantErr(t, working.Close(), nil)
+		if !p.Explains(t.Context(), errCrowded) {
+			t.Error("work does not wait although no connection is open")
 		}
 	})
 }

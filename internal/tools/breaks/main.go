@@ -1,0 +1,145 @@
+// Command breaks shows that tests notice broken promises. It applies each one-line change of
+// internal/systest/breaks/*.yaml with go test -overlay, and fails unless the entry's test fails. It
+// changes no file of the repository.
+//
+//	go run ./internal/tools/breaks              all entries
+//	go run ./internal/tools/breaks -run healthz those whose list, promise, file or test matches
+//
+// list.go reads the entries, gotest.go runs tests, and main.go judges their results.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"regexp"
+	"slices"
+	"time"
+)
+
+func main() {
+	pattern := flag.String("run", "", "regular expression for the list, promise, file or test of the entries to apply")
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	err := checker{root: ".", grace: 30 * time.Second, out: os.Stdout}.run(ctx, *pattern)
+	stop()
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "\n%v\n", err)
+		os.Exit(1)
+	}
+}
+
+// checker applies the breaks of one repository.
+type checker struct {
+	root string
+	// A broken test hangs if it needs grace longer than three times its time without the break.
+	grace time.Duration
+	out   io.Writer // gets a line for each entry
+}
+
+// run applies the entries that match pattern, and returns the problems of all.
+func (c checker) run(ctx context.Context, pattern string) error {
+	selects, err := regexp.Compile(pattern)
+	if err != nil {
+		return fmt.Errorf("-run: %w", err)
+	}
+	repo := os.DirFS(c.root)
+	entries, err := readLists(repo)
+	problems := []error{err}
+	entries = slices.DeleteFunc(entries, func(e entry) bool {
+		return !slices.ContainsFunc([]string{e.list, e.Promise, e.File, e.Test}, selects.MatchString)
+	})
+	if len(entries) == 0 {
+		return errors.Join(err, fmt.Errorf("no entry of %s matches %q", lists, pattern))
+	}
+	var suites []suite
+	valid := make(map[suite][]entry)
+	for _, e := range entries {
+		if err := e.check(repo); err != nil {
+			problems = append(problems, e.problem(err))
+			continue
+		}
+		if valid[e.suite()] == nil {
+			suites = append(suites, e.suite())
+		}
+		valid[e.suite()] = append(valid[e.suite()], e)
+	}
+	for _, s := range suites {
+		problems = append(problems, c.runSuite(ctx, s, valid[s]))
+	}
+	if err := errors.Join(append(problems, ctx.Err())...); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(c.out, "Each break was noticed: %d in all.\n", len(entries))
+	return err
+}
+
+// unbrokenTimeout limits the tests of one package without a break.
+const unbrokenTimeout = 10 * time.Minute
+
+// runSuite runs the tests of all entries together without a break, and then each with its break.
+func (c checker) runSuite(ctx context.Context, s suite, entries []entry) error {
+	var tests []string
+	for _, e := range entries {
+		tests = append(tests, e.Test)
+	}
+	unbroken, err := c.goTest(ctx, s, tests, unbrokenTimeout, nil)
+	var problems []error
+	for _, e := range entries {
+		if ctx.Err() != nil {
+			break
+		}
+		began := time.Now()
+		problem := err
+		if problem == nil {
+			problem = c.try(ctx, e, unbroken)
+		}
+		verdict := "noticed"
+		if problem != nil {
+			verdict = "PROBLEM"
+			problems = append(problems, e.problem(problem))
+		}
+		_, _ = fmt.Fprintf(c.out, "%s %4.0fs  %s\n", verdict, time.Since(began).Seconds(), e.Promise) // the result has the problems too
+	}
+	return errors.Join(problems...)
+}
+
+// try returns nil if the entry's test has passed in unbroken, and fails with the break.
+func (c checker) try(ctx context.Context, e entry, unbroken *report) error {
+	if got := unbroken.outcome(e.Test); got != passed {
+		return fmt.Errorf("without the break, %s %s%s", e.Test, got, unbroken.excerpt(e.Test))
+	}
+	broken, err := c.goTest(ctx, e.suite(), []string{e.Test}, c.grace+3*unbroken.took(e.Test), &e)
+	if err != nil {
+		return err
+	}
+	return e.judge(broken)
+}
+
+// judge returns nil if the test has noticed the break. A panic fails every test that reaches the
+// line, and a busy machine can look like a hang. So these count only if the entry accepts them.
+func (e entry) judge(broken *report) error {
+	got := broken.outcome(e.Test)
+	remedy := "correct the entry"
+	switch got {
+	case failed:
+		return nil
+	case hung, panicked:
+		accept := acceptHang
+		if got == panicked {
+			accept = acceptPanic
+		}
+		if e.Accept == accept {
+			return nil
+		}
+		remedy = fmt.Sprintf("if that is how the promise breaks, add `accept: %s`", accept)
+	case passed:
+		return fmt.Errorf("with the break, %s %s: write a test that notices the break", e.Test, got)
+	case notBuilt, notRun, skipped:
+	}
+	return fmt.Errorf("with the break, %s %s: %s%s", e.Test, got, remedy, broken.excerpt(e.Test))
+}
