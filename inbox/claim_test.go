@@ -168,3 +168,23 @@ func TestClaimInABatchKeepsVersionsAndSettingsInEachMode(t *testing.T) {
 		run(t, pooled.WithPipeline().Open(t), "on")
 	})
 }
+
+// The transaction of a duplicate commits only if it also has a new event.
+func TestDuplicateDoesNotRaiseTheVersionOfItsKey(t *testing.T) {
+	t.Parallel()
+	testlevel.Central(t)
+	run := func(t *testing.T, d dialecttest.Database) {
+		in, err := inbox.New(d.Migrated(t, dialect.SetInbox))
+		must(t, err)
+		for _, batch := range [][]*message.Message{
+			{deliver(versioned("e1", "a", 1))},
+			{deliver(versioned("e1", "a", 9)), deliver(keyed("e2", "b"))},
+			{deliver(versioned("e3", "a", 2))}, // stale if the duplicate has raised the version
+		} {
+			noError(t, in.Batch(t.Context(), group, batch, func(context.Context, []*message.Message) error { return nil }))
+		}
+		wantStats(t, in, inbox.Stats{Handled: 3, Duplicates: 1})
+	}
+	t.Run("sqlite", func(t *testing.T) { run(t, dialecttest.SQLite(t)) })
+	eachServerClaim(t, run)
+}

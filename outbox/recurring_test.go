@@ -158,6 +158,20 @@ func TestDailyScheduleRecordsOneEventOnEachDayOfAYear(t *testing.T) {
 	})
 }
 
+// The two events are equal, so only the name of the schedule tells them apart.
+func TestTwoSchedulesThatAreDueTogetherGiveTwoEvents(t *testing.T) {
+	inDays(t, func(d *days) {
+		box := d.box()
+		box.Every("report", "0 2 * * *", time.UTC, notes, dueNote("night"))
+		box.Every("cleanup", "0 2 * * *", time.UTC, notes, dueNote("night"))
+		d.run(box)
+		d.sleepTo("1 03:00")
+		if _, ids := recurringNotes(d.T, d.db, "night"); len(ids) != 2 || ids[0] == ids[1] {
+			d.Errorf("the events have the ids %q, want two different ones:\n%s", ids, &d.log)
+		}
+	})
+}
+
 func TestAfterDowntimeOnlyTheLatestTimeGetsAnEvent(t *testing.T) {
 	inDays(t, func(d *days) {
 		d.sleepTo("1 03:00")
