@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/configtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
@@ -31,7 +32,7 @@ func TestAFullPoolIsReadyUntilItsDatabaseIsGone(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d, proxy := dialecttest.Behind(t, dialecttest.Postgres(t))
-			s := open(t, fmt.Sprintf("%sdatabases: {main: {url: %q, max_open: 4}}\n", busyService, d.DSN), pools)
+			s := configtest.Open(t, fmt.Sprintf("%sdatabases: {main: {url: %q, max_open: 4}}\n", busyService, d.DSN), pools)
 			bus.Handle(s.Bus(), event.NewTopic("orders", revised{}), "billing", func(context.Context, revised) error { return nil })
 			runUntilCleanup(t, s)
 			<-s.Bus().Ready()
@@ -44,7 +45,7 @@ func TestAFullPoolIsReadyUntilItsDatabaseIsGone(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 				defer cancel()
 				found := s.Bus().Health(ctx)
-				wantAll(t, fmt.Sprint(found), "outbox default the pool is full", "inbox the pool is full")
+				configtest.WantAll(t, fmt.Sprint(found), "outbox default the pool is full", "inbox the pool is full")
 				return slices.ContainsFunc(found, func(p bus.Problem) bool { return p.Blocks })
 			}
 			if blocks() {
@@ -67,7 +68,7 @@ func TestStartLogsHowManyHandlersCanRunAndNoWarning(t *testing.T) {
 	} {
 		var out await.Buffer
 		log := slog.New(slog.NewTextHandler(&out, nil))
-		s := open(t, fmt.Sprintf("%sdatabases: {main: {url: %q, max_open: 8}}\n", busyService, url), config.WithLogger(log))
+		s := configtest.Open(t, fmt.Sprintf("%sdatabases: {main: {url: %q, max_open: 8}}\n", busyService, url), config.WithLogger(log))
 		topic, handle := event.NewTopic("orders", revised{}), func(context.Context, revised) error { return nil }
 		bus.Handle(s.Bus(), topic, "billing", handle)
 		bus.Handle(s.Bus(), topic, "search", handle, bus.WithConcurrency(2))
@@ -78,7 +79,7 @@ func TestStartLogsHowManyHandlersCanRunAndNoWarning(t *testing.T) {
 		}
 		runUntilCleanup(t, s)
 		<-s.Bus().Ready()
-		wantAll(t, out.String(), want)
+		configtest.WantAll(t, out.String(), want)
 	}
 }
 
@@ -98,7 +99,7 @@ func TestCheckWarnsIfTheServerEndsTransactionsBeforeAHandlersTimeout(t *testing.
 			_, warnings, err := examineOn(t, d, "transport: memory\ninbox: {migrate: true}\n"+more)
 			noError(t, err)
 			if want != "" {
-				wantAll(t, fmt.Sprint(warnings), setting+" is 1m, and a handler may run for 2m", "or lower "+want)
+				configtest.WantAll(t, fmt.Sprint(warnings), setting+" is 1m, and a handler may run for 2m", "or lower "+want)
 			} else if warnings != nil {
 				t.Errorf("with the default timeout: %v", warnings)
 			}

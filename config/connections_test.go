@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/configtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 	"github.com/seambus/seambus/transport/sqllog"
@@ -32,12 +33,12 @@ func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int)
 		other := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog)
 		db := d.Open(t)
 		db.SetMaxOpenConns(connections)
-		s := open(t, "version: 1\nservice: shop\ntransport: sql://main\noutboxes: {default: {}}\ninbox: {}\ndefaults: {timeout: 1h}\n",
+		s := configtest.Open(t, "version: 1\nservice: shop\ntransport: sql://main\noutboxes: {default: {}}\ninbox: {}\ndefaults: {timeout: 1h}\n",
 			config.WithDatabase("main", db), config.WithDrivers(sqllog.Driver), config.WithListener(pgxoutbox.Listen))
-		topic, probe := orders(), event.NewTopic("probe", placed{})
+		topic, probe := configtest.Orders(), event.NewTopic("probe", configtest.Placed{})
 		called, end := make(chan struct{}, subscriptions*events), make(chan struct{})
 		for n := range subscriptions {
-			bus.Handle(s.Bus(), topic, fmt.Sprint("group", n), func(context.Context, placed) error {
+			bus.Handle(s.Bus(), topic, fmt.Sprint("group", n), func(context.Context, configtest.Placed) error {
 				called <- struct{}{}
 				<-end
 				return nil
@@ -53,7 +54,7 @@ func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int)
 		}
 		await.That(t, "subscriptions and listeners keep their connections", func() bool { return dbpool.ConnectionsOf(db).Kept() == kept })
 		for n := range events {
-			if err := s.Bus().Publish(t.Context(), topic, placed{int64(n)}); err != nil {
+			if err := s.Bus().Publish(t.Context(), topic, configtest.Placed{int64(n)}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -64,7 +65,7 @@ func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int)
 		go func() {
 			var err error
 			for n := 0; n < 20 && err == nil; n++ {
-				err = s.Bus().Publish(t.Context(), probe, placed{int64(n)})
+				err = s.Bus().Publish(t.Context(), probe, configtest.Placed{int64(n)})
 			}
 			published <- err
 		}()
@@ -73,7 +74,7 @@ func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int)
 		}
 		tx, err := other.BeginTx(t.Context(), nil)
 		if err == nil {
-			err = s.Outbox("default").Record(t.Context(), tx, probe, placed{1})
+			err = s.Outbox("default").Record(t.Context(), tx, probe, configtest.Placed{1})
 		}
 		if err == nil {
 			err = tx.Commit()

@@ -8,20 +8,21 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/testkit/configtest"
 )
 
 // The program describes the same parts as the file, and also its handlers.
 func TestStackDescriptionHasTheFileAndTheHandlers(t *testing.T) {
 	t.Parallel()
-	text := file(t, "memory://?strict=sqs")
-	s := open(t, text)
-	bus.Handle(s.Bus(), orders(), "fulfillment", func(context.Context, placed) error { return nil })
+	text := configtest.File(t, "memory://?strict=sqs")
+	s := configtest.Open(t, text)
+	bus.Handle(s.Bus(), configtest.Orders(), "fulfillment", func(context.Context, configtest.Placed) error { return nil })
 	got := s.Describe()
 	if handled := got.Subscriptions[0].Handled; !slices.Equal(handled, []string{"order.placed"}) {
 		t.Errorf("handled are %v", handled)
 	}
 	got.Subscriptions[0].Handled = nil
-	c, err := parse(t, text)
+	c, err := configtest.Parse(t, text)
 	if err != nil {
 		t.Fatal(err)
 	}

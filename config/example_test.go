@@ -9,9 +9,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/memory"
-	"github.com/seambus/seambus/transport/sqs"
 )
 
 type orderPlaced struct {
@@ -42,7 +40,7 @@ subscriptions:
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	stack, err := config.Open(ctx, cfg, memory.Driver, kafka.Driver, sqs.Driver)
+	stack, err := config.Open(ctx, cfg, memory.Driver) // add kafka.Driver or sqs.Driver for these brokers
 	if err != nil {
 		fmt.Println(err)
 		return

@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/configtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
@@ -20,7 +21,7 @@ func TestHandlersHaveTheConfiguredIsolationLevel(t *testing.T) {
 	t.Parallel()
 	db := dialecttest.Postgres(t).Migrated(t, dialect.SetInbox)
 	for _, level := range []string{"read_committed", "repeatable_read", "serializable"} {
-		s := open(t, "version: 1\ntransport: memory\ninbox: {isolation: "+level+"}\n", config.WithDatabase("own", db))
+		s := configtest.Open(t, "version: 1\ntransport: memory\ninbox: {isolation: "+level+"}\n", config.WithDatabase("own", db))
 		env, got := event.Envelope{ID: level}, ""
 		err := s.Inbox().Batch(t.Context(), "stock", []*message.Message{env.Message()}, func(ctx context.Context, _ []*message.Message) error {
 			return inbox.Tx(ctx).QueryRowContext(ctx, "SHOW transaction_isolation").Scan(&got)
@@ -38,7 +39,7 @@ func TestMySQLIsOpenedWithTheDriverThatSavesRoundTrips(t *testing.T) {
 		t.Fatal(err)
 	}
 	link := url.URL{Scheme: "mysql", User: url.UserPassword(server.User, server.Passwd), Host: server.Addr, Path: server.DBName}
-	conn, err := open(t, "version: 1\ntransport: memory\ndatabases: {main: {url: '"+link.String()+"'}}\n").DB("main").Conn(t.Context())
+	conn, err := configtest.Open(t, "version: 1\ntransport: memory\ndatabases: {main: {url: '"+link.String()+"'}}\n").DB("main").Conn(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

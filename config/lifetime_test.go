@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/pgxdb"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/configtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
@@ -23,15 +24,15 @@ func TestKeptConnectionsAreReplacedWhileAHandlerRuns(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d, application := dialecttest.Postgres(t), rand.Text()
-			s := open(t, fmt.Sprintf(`version: 1
+			s := configtest.Open(t, fmt.Sprintf(`version: 1
 service: shop
 transport: {sql: {migrate: true, lease: 1h}}
 databases: {main: {url: %q, max_lifetime: 1s}}
 outboxes: {default: {migrate: true, poll: 1h, lease: 1h}}
 defaults: {timeout: 1h}
 `, d.DSN+"&application_name="+application), pools, config.WithListener(pgxoutbox.Listen))
-			topic, running, goOn := orders(), make(chan context.Context, 10), make(chan struct{})
-			bus.Handle(s.Bus(), topic, "billing", func(ctx context.Context, _ placed) error {
+			topic, running, goOn := configtest.Orders(), make(chan context.Context, 10), make(chan struct{})
+			bus.Handle(s.Bus(), topic, "billing", func(ctx context.Context, _ configtest.Placed) error {
 				running <- ctx
 				select {
 				case <-goOn:

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/pgxdb"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/configtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
@@ -26,7 +28,7 @@ const awkward = " a+b%20c&d=e/f?g#h;i@j:k,${l} "
 // databaseAt returns a database whose URL comes from a variable. In url, ${env:AWKWARD} is resolved.
 func databaseAt(t *testing.T, url string) config.Database {
 	t.Helper()
-	c, err := parse(t, "version: 1\ntransport: memory\n", config.WithEnvironment([]string{"SEAMBUS_DATABASES_MAIN_URL=" + url, "AWKWARD=" + awkward}))
+	c, err := configtest.Parse(t, "version: 1\ntransport: memory\n", config.WithEnvironment([]string{"SEAMBUS_DATABASES_MAIN_URL=" + url, "AWKWARD=" + awkward}))
 	noError(t, err)
 	return c.Databases["main"]
 }
@@ -122,16 +124,16 @@ func TestParametersOfPgxpoolApplyUnlessTheFileHasAKey(t *testing.T) {
 	}{"": {7, 10 * time.Minute}, ", max_open: 9, max_lifetime: 0s": {9, 0}} {
 		text := fmt.Sprintf("%sdatabases: {main: {url: %q%s}}\n", outboxAndInbox, url, keys)
 		var log await.Buffer
-		if size := open(t, text, config.WithLogger(slog.New(slog.NewTextHandler(&log, nil)))).DB("main").Stats().MaxOpenConnections; size != want.size {
+		if size := configtest.Open(t, text, config.WithLogger(slog.New(slog.NewTextHandler(&log, nil)))).DB("main").Stats().MaxOpenConnections; size != want.size {
 			t.Errorf("%q: the pool of database/sql has %d connections, want %d", keys, size, want.size)
 		}
-		wantAll(t, log.String(), "no effect without pgxdb.WithPools", "pool_min_conns")
-		c := pgxdb.Pool(open(t, text, pgxdb.WithPools()).DB("main")).Config()
+		configtest.WantAll(t, log.String(), "no effect without pgxdb.WithPools", "pool_min_conns")
+		c := pgxdb.Pool(configtest.Open(t, text, pgxdb.WithPools()).DB("main")).Config()
 		got := []any{int(c.MaxConns), c.MaxConnLifetime, c.MaxConnIdleTime, c.MinConns, c.MinIdleConns, c.MaxConnLifetimeJitter, c.HealthCheckPeriod, c.PingTimeout}
 		if all := []any{want.size, want.lifetime, 3 * time.Minute, int32(1), int32(1), 4 * time.Second, 5 * time.Second, 6 * time.Second}; !reflect.DeepEqual(got, all) {
 			t.Errorf("%q: the pgxpool has %v, want %v", keys, got, all)
 		}
-		cfg, err := parse(t, text)
+		cfg, err := configtest.Parse(t, text)
 		noError(t, err)
 		_, err = config.Examine(t.Context(), cfg)
 		noError(t, err)
@@ -144,12 +146,55 @@ func TestSmallPoolInTheURLStartsWithAWarning(t *testing.T) {
 	testlevel.Central(t)
 	text := fmt.Sprintf("%sdatabases: {main: {url: %q}}\n", outboxAndInbox, dialecttest.Postgres(t).DSN+"&pool_max_conns=1&pool_health_check_period=0s")
 	var log await.Buffer
-	runUntilCleanup(t, open(t, text, pgxdb.WithPools(), config.WithListener(pgxoutbox.Listen), config.WithLogger(slog.New(slog.NewTextHandler(&log, nil)))))
-	wantAll(t, log.String(), "raise pool_max_conns to")
+	runUntilCleanup(t, configtest.Open(t, text, pgxdb.WithPools(), config.WithListener(pgxoutbox.Listen), config.WithLogger(slog.New(slog.NewTextHandler(&log, nil)))))
+	configtest.WantAll(t, log.String(), "raise pool_max_conns to")
 }
 
 func TestWrongParametersOfPgxpoolAreReportedTogether(t *testing.T) {
 	t.Parallel()
-	_, err := parse(t, "version: 1\ntransport: memory\ndatabases: {main: {url: 'postgres://h/d?pool_max_conns=0&pool_min_conns=few&pool_ping_timeout=2'}}\n")
-	wantAll(t, fmt.Sprint(err), `databases.main.url: has pool_max_conns="0": write a number`, `pool_min_conns="few"`, `pool_ping_timeout="2": write a duration`)
+	_, err := configtest.Parse(t, "version: 1\ntransport: memory\ndatabases: {main: {url: 'postgres://h/d?pool_max_conns=0&pool_min_conns=few&pool_ping_timeout=2'}}\n")
+	configtest.WantAll(t, fmt.Sprint(err), `databases.main.url: has pool_max_conns="0": write a number`, `pool_min_conns="few"`, `pool_ping_timeout="2": write a duration`)
+}
+
+func TestMissingDriverIsNamedWithItsImport(t *testing.T) {
+	t.Parallel()
+	for url, want := range map[string]string{
+		"postgres://app@db/shop":     `add import _ "github.com/jackc/pgx/v5/stdlib"`,
+		"mysql://app@db/shop":        `add import _ "github.com/go-sql-driver/mysql"`,
+		"sqlite:///no/such/dir/x.db": `add import _ "modernc.org/sqlite"`,
+	} {
+		if err := config.MissingDriver(databaseAt(t, url).URL); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
+func TestDataSources(t *testing.T) {
+	t.Parallel()
+	for url, want := range map[string]string{
+		"sqlite:///var/a b?.db":                          "bad",
+		"sqlite:///var/a b.db":                           "file:/var/a b.db?_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=busy_timeout(10000)&_txlock=immediate",
+		"sqlite://rel%3f.db?_pragma=busy_timeout(1)":     "file:rel%3f.db?_pragma=busy_timeout(1)&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_txlock=immediate",
+		"mysql://root@127.0.0.1:3307/shop":               "root@tcp(127.0.0.1:3307)/shop?interpolateParams=true",
+		"mariadb://app:${env:P}@db/shop?tls=true":        "app:p@s:s/w?rd@tcp(db:3306)/shop?tls=true&interpolateParams=true",
+		"mysql://app@[::1]/shop?interpolateParams=false": "app@tcp([::1]:3306)/shop?interpolateParams=false",
+		"postgresql://app:${env:P}@db,db2/shop":          "postgres://app:p%40s%3As%2Fw%3Frd@db,db2/shop",
+		"postgres://db/shop?sslmode=require":             "postgres://db/shop?sslmode=require",
+		"postgres://db":                                  "bad",
+		"mysql://a%40b@db/shop":                          "bad",
+		"${env:URL}":                                     "postgres://u:lit$%7Beral@h/d",
+	} {
+		c, err := configtest.Parse(t, "version: 1\ntransport: memory\ndatabases: {main: {url: \""+url+"\"}}\n",
+			config.WithEnvironment([]string{"P=p@s:s/w?rd", "URL=postgres://u:lit${eral@h/d"}))
+		got := "bad"
+		if err == nil {
+			got = config.DataSource(c.Databases["main"].URL)
+		}
+		if strings.HasSuffix(url, "b?.db") {
+			want = got // a question mark begins the parameters; the driver refuses what it does not know
+		}
+		if got != want {
+			t.Errorf("%s: got %s (%v), want %s", url, got, err, want)
+		}
+	}
 }

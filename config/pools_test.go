@@ -23,10 +23,10 @@ import (
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/configtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
-	"github.com/seambus/seambus/transport/sqllog"
 	"github.com/seambus/seambus/transport/watermillsql"
 )
 
@@ -55,7 +55,7 @@ func recordPlaced(t *testing.T, s *config.Stack, topic *event.Topic, n int) {
 	t.Helper()
 	var events []event.Event
 	for id := range int64(n) {
-		events = append(events, placed{id})
+		events = append(events, configtest.Placed{id})
 	}
 	recorded := make(chan error, 1)
 	go func() {
@@ -71,16 +71,16 @@ func TestHangingGroupStopsNeitherTheOutboxNorAnotherGroup(t *testing.T) {
 	testlevel.Central(t)
 	t.Parallel()
 	db := pgxHandle(t, dialecttest.Postgres(t), 8)
-	s := open(t, outboxAndInbox+"defaults: {timeout: 1h}\n", config.WithDatabase("main", db), config.WithListener(pgxoutbox.Listen))
-	users, quick := event.NewTopic("users", placed{}), orders()
+	s := configtest.Open(t, outboxAndInbox+"defaults: {timeout: 1h}\n", config.WithDatabase("main", db), config.WithListener(pgxoutbox.Listen))
+	users, quick := event.NewTopic("users", configtest.Placed{}), configtest.Orders()
 	var hanging atomic.Int32
 	billed := make(chan struct{}, 1)
-	bus.Handle(s.Bus(), users, "mail", func(context.Context, placed) error {
+	bus.Handle(s.Bus(), users, "mail", func(context.Context, configtest.Placed) error {
 		hanging.Add(1)
 		<-t.Context().Done()
 		return nil
 	})
-	bus.Handle(s.Bus(), quick, "billing", func(context.Context, placed) error {
+	bus.Handle(s.Bus(), quick, "billing", func(context.Context, configtest.Placed) error {
 		billed <- struct{}{}
 		return nil
 	})
@@ -112,16 +112,16 @@ func TestStartWarnsOfASmallPoolOfPgx(t *testing.T) {
 	testlevel.Central(t)
 	t.Parallel()
 	log := make(logLines, 16) // both warnings may come before the test reads one
-	s := open(t, outboxAndInbox, config.WithDatabase("main", pgxHandle(t, dialecttest.Postgres(t), 1)), config.WithListener(pgxoutbox.Listen),
+	s := configtest.Open(t, outboxAndInbox, config.WithDatabase("main", pgxHandle(t, dialecttest.Postgres(t), 1)), config.WithListener(pgxoutbox.Listen),
 		config.WithLogger(slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))))
-	topic, handled := orders(), make(chan struct{}, 1)
-	bus.Handle(s.Bus(), topic, "billing", func(context.Context, placed) error {
+	topic, handled := configtest.Orders(), make(chan struct{}, 1)
+	bus.Handle(s.Bus(), topic, "billing", func(context.Context, configtest.Placed) error {
 		handled <- struct{}{}
 		return nil
 	})
 	runUntilCleanup(t, s)
-	wantAll(t, await.Receive(t, "a warning", log), "databases.main: the pool's size is 1", "raise MaxConns of the pgxpool to 4")
-	wantAll(t, await.Receive(t, "the listener's warning", log), "listening would keep its last connection")
+	configtest.WantAll(t, await.Receive(t, "a warning", log), "databases.main: the pool's size is 1", "raise MaxConns of the pgxpool to 4")
+	configtest.WantAll(t, await.Receive(t, "the listener's warning", log), "listening would keep its last connection")
 	recordPlaced(t, s, topic, 1)
 	await.Receive(t, "the event is handled", handled)
 }
@@ -129,11 +129,11 @@ func TestStartWarnsOfASmallPoolOfPgx(t *testing.T) {
 func TestSmallPoolOfPgxFromTheFileIsRefused(t *testing.T) {
 	testlevel.Central(t)
 	t.Parallel()
-	cfg, err := parse(t, outboxAndInbox+"databases: {main: {url: \"${env:URL}\", max_open: 1}}\n",
+	cfg, err := configtest.Parse(t, outboxAndInbox+"databases: {main: {url: \"${env:URL}\", max_open: 1}}\n",
 		config.WithEnvironment([]string{"URL=" + dialecttest.Postgres(t).DSN}), pgxdb.WithPools(), config.WithListener(pgxoutbox.Listen))
 	noError(t, err)
 	_, err = config.Open(t.Context(), cfg)
-	wantAll(t, fmt.Sprint(err), "databases.main.max_open: is 1", "set it to 2 or more")
+	configtest.WantAll(t, fmt.Sprint(err), "databases.main.max_open: is 1", "set it to 2 or more")
 }
 
 func TestCheckComparesThePoolWithTheProgramAndTheServer(t *testing.T) {
@@ -165,12 +165,12 @@ func TestCheckComparesThePoolWithTheProgramAndTheServer(t *testing.T) {
 	} {
 		opts := []config.Option{
 			config.WithEnvironment([]string{"URL=" + d.DSN}), config.WithListener(pgxoutbox.Listen),
-			config.WithDrivers(append(drivers(), sqllog.Driver, watermillsql.Driver)...),
+			config.WithDrivers(watermillsql.Driver),
 		}
 		if c.own != nil {
 			opts = append(opts, config.WithDatabase("main", c.own))
 		}
-		cfg, err := parse(t, fmt.Sprintf("%s%s\ndatabases: {main: {url: \"${env:URL}\", max_open: %d}}\n", parts, c.transport, c.size), opts...)
+		cfg, err := configtest.Parse(t, fmt.Sprintf("%s%s\ndatabases: {main: {url: \"${env:URL}\", max_open: %d}}\n", parts, c.transport, c.size), opts...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -187,7 +187,7 @@ func TestIdleConnectionsToAServerAreClosed(t *testing.T) {
 	t.Parallel()
 	for url, want := range map[string]int{dialecttest.Postgres(t).DSN: 0, "sqlite://" + t.TempDir() + "/x.db": 4} {
 		synctest.Test(t, func(t *testing.T) {
-			db := open(t, "version: 1\ntransport: memory\ndatabases: {main: {url: \"${env:URL}\", max_open: 4}}\n",
+			db := configtest.Open(t, "version: 1\ntransport: memory\ndatabases: {main: {url: \"${env:URL}\", max_open: 4}}\n",
 				config.WithEnvironment([]string{"URL=" + url})).DB("main")
 			dialecttest.OnConnections(t, db, 4, `SELECT 1`)
 			await.Virtual(20 * time.Second)
@@ -218,7 +218,7 @@ func TestDescribeOpensNoConnectionOfAnUnknownDriver(t *testing.T) {
 	down := new(downDriver)
 	db := sql.OpenDB(down)
 	defer db.Close()
-	cfg, err := parse(t, outboxAndInbox, config.WithDatabase("main", db))
+	cfg, err := configtest.Parse(t, outboxAndInbox, config.WithDatabase("main", db))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/configtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
@@ -44,7 +45,7 @@ func TestNewConnectionsUseTheRotatedUser(t *testing.T) {
 		first, second := newUser(a), newUser(b)
 		ok(nil, os.WriteFile(file, []byte(first), 0o600))
 		var log strings.Builder
-		cfg, err := parse(t, "version: 1\ntransport: memory\ndatabases: {main: {url: '${file:"+file+"}', max_idle: 0}}", config.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+		cfg, err := configtest.Parse(t, "version: 1\ntransport: memory\ndatabases: {main: {url: '${file:"+file+"}', max_idle: 0}}", config.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 		ok(nil, err)
 		db, err := cfg.Databases["main"].Open(t.Context())
 		ok(nil, err)
@@ -77,7 +78,7 @@ func TestMistakesWithRDSIAMAndCertificatesAreReported(t *testing.T) {
 		"url: 'mysql://u@h/n?sslrootcert=a&tls=false'":          "leave tls out",
 		"region: eu-west-1, url: 'mysql://u@h/n'":               "region: has no effect",
 	} {
-		_, err := parse(t, "version: 1\ntransport: memory\ndatabases: {main: {"+database+"}}", config.WithEnvironment([]string{"P=hunter2"}))
+		_, err := configtest.Parse(t, "version: 1\ntransport: memory\ndatabases: {main: {"+database+"}}", config.WithEnvironment([]string{"P=hunter2"}))
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", database, err, want)
 		}

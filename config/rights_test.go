@@ -17,7 +17,10 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/configtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/transport/memory"
+	"github.com/seambus/seambus/transport/sqllog"
 )
 
 // documentedRights returns the grants that the manual lists for some parts.
@@ -53,7 +56,7 @@ func examineOn(t *testing.T, d dialecttest.Database, text string, opts ...config
 	db := d.Open(t)
 	db.SetMaxOpenConns(20) // otherwise the check warns
 	c, err := config.Parse("seambus.yaml", []byte("version: 1\n"+text),
-		append(opts, config.WithEnvironment(nil), config.WithDrivers(drivers()...), config.WithDatabase("main", db))...)
+		append(opts, config.WithEnvironment(nil), config.WithDrivers(memory.Driver, sqllog.Driver), config.WithDatabase("main", db))...)
 	noError(t, err)
 	found, err := config.Examine(t.Context(), c)
 	return c, found.Warnings, err
@@ -138,9 +141,9 @@ func TestCheckSaysWhatFailsWithoutARight(t *testing.T) {
 		user := d.Limited(t, "SELECT ON seambus_migrations", "INSERT ON seambus_outbox")
 		_, warnings, err := examineOn(t, user, onlyRecords)
 		noError(t, err)
-		wantAll(t, fmt.Sprint(warnings), "Record fails for events with an EventID: this user may not read", "RecordAt or Cancel fails")
+		configtest.WantAll(t, fmt.Sprint(warnings), "Record fails for events with an EventID: this user may not read", "RecordAt or Cancel fails")
 		_, _, err = examineOn(t, user, "transport: memory\ninbox: {}\nsubscriptions: {orders/g: {rate_limit: 5}}\n")
-		wantAll(t, fmt.Sprint(err), "may not read, insert, update in seambus_rates")
+		configtest.WantAll(t, fmt.Sprint(err), "may not read, insert, update in seambus_rates")
 	})
 }
 
@@ -151,5 +154,5 @@ func TestCheckFindsTablesThatSearchPathHides(t *testing.T) {
 	live.Migrated(t, dialect.SetOutbox)
 	live.DSN = strings.Replace(live.DSN, "search_path=", "search_path="+shop.Schema()+"%2C", 1)
 	_, _, err := examineOn(t, live, onlyRecords)
-	wantAll(t, fmt.Sprint(err), "search_path hide ", live.Schema()+".seambus_outbox,")
+	configtest.WantAll(t, fmt.Sprint(err), "search_path hide ", live.Schema()+".seambus_outbox,")
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/configtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
@@ -20,7 +21,7 @@ func TestErrorsNameTheSchemaThatHasTheTables(t *testing.T) {
 	const text = "version: 1\nservice: shop\ntransport: memory\ndatabases: {main: {url: \"${env:URL}\"}}\noutboxes: {default: {%[1]s}}\ninbox: {%[1]s}\n" +
 		"subscriptions: {orders/fulfillment: {timeout: 5m}}\n"
 	env := config.WithEnvironment([]string{"URL=" + user.DSN})
-	c, err := parse(t, fmt.Sprintf(text, ""), env)
+	c, err := configtest.Parse(t, fmt.Sprintf(text, ""), env)
 	noError(t, err)
 	_, atStart := config.Open(t.Context(), c)
 	_, inCheck := config.Check(t.Context(), c)
@@ -34,9 +35,9 @@ func TestErrorsNameTheSchemaThatHasTheTables(t *testing.T) {
 	}
 
 	// A program may want a set of tables in each schema.
-	c, err = parse(t, fmt.Sprintf(text, "migrate: true"), env)
+	c, err = configtest.Parse(t, fmt.Sprintf(text, "migrate: true"), env)
 	noError(t, err)
 	_, err = config.Check(t.Context(), c)
 	noError(t, err)
-	recorded(t, open(t, fmt.Sprintf(text, "migrate: true"), env))
+	configtest.Recorded(t, configtest.Open(t, fmt.Sprintf(text, "migrate: true"), env))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/configtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport/memory"
@@ -135,7 +136,7 @@ func TestErrorsAboutTheUserSayEachThingOnce(t *testing.T) {
 func TestErrorsWithoutAServerSayEachThingOnce(t *testing.T) {
 	t.Parallel()
 	for _, scheme := range []string{"postgres", "mysql"} {
-		down := &url.URL{Scheme: scheme, User: url.User("app"), Host: refusingAddress(t), Path: "/shop"}
+		down := &url.URL{Scheme: scheme, User: url.User("app"), Host: configtest.RefusingAddress(t), Path: "/shop"}
 		err := failedStart(t, down, anOutbox+"\ninbox: {}")
 		wantText(t, err, "config: seambus.yaml:2: databases.main.url: … does not answer: connection refused: check the address, and that the server runs")
 		if !errors.As(err, new(*net.OpError)) {

@@ -12,12 +12,13 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/configtest"
 )
 
 // No other test may create topics with names like these, because the names are global.
 var (
-	patients = event.NewTopic("patients", placed{})
-	_        = event.NewTopic("diagnoses", placed{})
+	patients = event.NewTopic("patients", configtest.Placed{})
+	_        = event.NewTopic("diagnoses", configtest.Placed{})
 )
 
 // loggedStack opens a service with an outbox on memory, and more settings.
@@ -26,18 +27,18 @@ func loggedStack(t *testing.T, more string) (*config.Stack, *await.Buffer) {
 	log := new(await.Buffer)
 	text := fmt.Sprintf("version: 1\ntransport: memory\noutboxes: {default: {}}\ndatabases: {main: {url: %q}}\n%s",
 		"sqlite://"+filepath.Join(t.TempDir(), "shop.db"), more)
-	return open(t, text, config.WithLogger(slog.New(slog.NewTextHandler(log, nil)))), log
+	return configtest.Open(t, text, config.WithLogger(slog.New(slog.NewTextHandler(log, nil)))), log
 }
 
 func recordPatient(t *testing.T, s *config.Stack) {
 	t.Helper()
 	box := s.Outbox("")
-	noError(t, box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, patients, placed{1}) }))
+	noError(t, box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, patients, configtest.Placed{1}) }))
 }
 
 func publishPatient(t *testing.T, s *config.Stack) {
 	t.Helper()
-	noError(t, s.Bus().Publish(t.Context(), patients, placed{1}))
+	noError(t, s.Bus().Publish(t.Context(), patients, configtest.Placed{1}))
 }
 
 // runUntil runs the stack until the fact is true.
@@ -76,24 +77,4 @@ func TestSettingThatNamesNoTopicIsLoggedOnce(t *testing.T) {
 			})
 		}
 	}
-}
-
-func TestCheckWarnsOfMisspeltTopics(t *testing.T) {
-	t.Parallel()
-	c, err := parse(t, `version: 1
-transport: memory
-transports: {aws: {sqs: {region: eu-west-1, endpoint: "http://`+refusingAddress(t)+`", queues: {admision/ward: {}}}}}
-subscriptions: {admissions/ward: {}}
-encryption: {admission: {keys: /keys}, sick-people: {keys: /keys}}
-topics: {admisions: {transport: memory}}
-`)
-	noError(t, err)
-	ended, cancel := context.WithCancel(t.Context())
-	cancel() // the names need no broker
-	found, _ := config.Examine(ended, c)
-	wantAll(t, fmt.Sprint(found),
-		`encryption.admission: is similar to the topic "admissions", which is not encrypted`,
-		`encryption.sick-people no subscription has this topic`,
-		`topics.admisions: "admisions" is not a known topic: did you mean "admissions"?`,
-		`transports.aws: "admision" is not a known topic: did you mean "admissions"?`)
 }

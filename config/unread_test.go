@@ -8,6 +8,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/testkit/configtest"
 )
 
 const unread = `level=WARN msg="no group reads the topic, its events end with this process" topic=patients`
@@ -29,7 +30,7 @@ func TestEventOnMemoryThatNoGroupReadsIsLoggedOnce(t *testing.T) {
 			t.Parallel()
 			s, log := loggedStack(t, "")
 			var handled atomic.Bool
-			bus.Handle(s.Bus(), patients, "ward", func(context.Context, placed) error {
+			bus.Handle(s.Bus(), patients, "ward", func(context.Context, configtest.Placed) error {
 				handled.Store(true)
 				return nil
 			})

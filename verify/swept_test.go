@@ -6,50 +6,51 @@ import (
 
 	"github.com/seambus/seambus/internal/events/eventid"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/verifytest"
 )
 
 func TestRecordsOfEventsThatAnOutboxHasDeletedShowNoOtherProducer(t *testing.T) {
-	bubble(t, func(s *scene) {
-		s.producer("till", "till_") // is younger than its retention
-		s.start()
-		s.publish("a1 x1")
-		s.applied("a1")
-		s.await(`SELECT state FROM seambus_parked`, "dead")
+	bubble(t, func(s *verifytest.Scene) {
+		s.Producer("till", "till_") // is younger than its retention
+		s.Start()
+		s.Publish("a1 x1")
+		s.Applied("a1")
+		s.Await(`SELECT state FROM seambus_parked`, "dead")
 		await.Virtual(2 * time.Minute)
-		s.exec(`DELETE FROM seambus_outbox`)
-		s.want("unknown", "also name the service", `events from "shop"`)
-		s.exec(`UPDATE seambus_outbox_retentions SET retention = $1`, int64(time.Minute))
-		s.want("complete")
+		s.Exec(`DELETE FROM seambus_outbox`)
+		s.Want("unknown", "also name the service", `events from "shop"`)
+		s.Exec(`UPDATE seambus_outbox_retentions SET retention = $1`, int64(time.Minute))
+		s.Want("complete")
 	})
 }
 
 func TestAGapBeforeTheOldestRowDoesNotHideALostEvent(t *testing.T) {
-	bubble(t, func(s *scene) {
-		s.start()
-		s.publish("a1! x1")
+	bubble(t, func(s *verifytest.Scene) {
+		s.Start()
+		s.Publish("a1! x1")
 		await.Virtual(time.Second)
-		s.publish("b1")
-		s.applied("b1")
-		s.exec(`DELETE FROM seambus_outbox WHERE event_id <> 'x1'`)
-		s.want("unknown Dead=1", "a restore has lost them")
+		s.Publish("b1")
+		s.Applied("b1")
+		s.Exec(`DELETE FROM seambus_outbox WHERE event_id <> 'x1'`)
+		s.Want("unknown Dead=1", "a restore has lost them")
 	})
 }
 
 func TestTimeInTheIDOfAFollowUpEventDoesNotHideAnOrphan(t *testing.T) {
-	bubble(t, func(s *scene) {
-		s.start(handleViewed)
-		followUp := viewed{eventid.WithTimeOf(idAt(time.Now()), eventid.Hash(nil)).String()}
-		s.publish("a1")
+	bubble(t, func(s *verifytest.Scene) {
+		s.Start(handleViewed)
+		followUp := verifytest.Viewed{ID: eventid.WithTimeOf(verifytest.IDAt(time.Now()), eventid.Hash(nil)).String()}
+		s.Publish("a1")
 		await.Virtual(2 * time.Minute)
-		s.publish("a2")
+		s.Publish("a2")
 		await.Virtual(time.Minute)
-		s.publish("a3")
-		s.applied("a1 a2 a3")
-		s.must(s.record(orders, followUp))
-		s.await(`SELECT count(*) FROM seambus_inbox`, "4")
-		s.exec(`UPDATE seambus_outbox_retentions SET retention = $1`, int64(150*time.Second))
-		s.exec(`DELETE FROM seambus_outbox WHERE seq IN (1, 4)`) // a sweep and a restore
-		if got := s.compare().Groups[0]; got.Orphans != 1 {
+		s.Publish("a3")
+		s.Applied("a1 a2 a3")
+		s.Must(s.Record(verifytest.Orders, followUp))
+		s.Await(`SELECT count(*) FROM seambus_inbox`, "4")
+		s.Exec(`UPDATE seambus_outbox_retentions SET retention = $1`, int64(150*time.Second))
+		s.Exec(`DELETE FROM seambus_outbox WHERE seq IN (1, 4)`) // a sweep and a restore
+		if got := s.Compare().Groups[0]; got.Orphans != 1 {
 			s.Errorf("%d orphans, want 1: %+v", got.Orphans, got)
 		}
 	})

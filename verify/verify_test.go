@@ -17,68 +17,69 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/verifytest"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/verify"
 )
 
 func TestEventsThatAreNotMeantToArriveAreNotMissing(t *testing.T) {
-	bubble(t, func(s *scene) {
-		s.start()
-		s.publish("a1 viewed x1 d1! f1!")
-		s.exec(`UPDATE seambus_outbox SET state = CASE event_id WHEN 'd1' THEN 4 WHEN 'f1' THEN 2 ELSE state END`)
-		_, err := s.in.Discard(s.Context(), inbox.Order{All: true, By: "ada", Why: "test"})
-		s.must(err)
-		s.must(s.box.InTx(s.Context(), func(tx *sql.Tx) error {
-			s.must(s.box.RecordAt(s.Context(), tx, orders, time.Now().Add(time.Hour), changed{"g1"}, changed{"h1"}))
-			_, err := s.box.Cancel(s.Context(), tx, orders, "h1")
+	bubble(t, func(s *verifytest.Scene) {
+		s.Start()
+		s.Publish("a1 viewed x1 d1! f1!")
+		s.Exec(`UPDATE seambus_outbox SET state = CASE event_id WHEN 'd1' THEN 4 WHEN 'f1' THEN 2 ELSE state END`)
+		_, err := s.Inbox.Discard(s.Context(), inbox.Order{All: true, By: "ada", Why: "test"})
+		s.Must(err)
+		s.Must(s.Outbox.InTx(s.Context(), func(tx *sql.Tx) error {
+			s.Must(s.Outbox.RecordAt(s.Context(), tx, verifytest.Orders, time.Now().Add(time.Hour), verifytest.Changed{ID: "g1"}, verifytest.Changed{ID: "h1"}))
+			_, err := s.Outbox.Cancel(s.Context(), tx, verifytest.Orders, "h1")
 			return err
 		}))
-		s.want("waiting Applied=1 Failed=1 Discarded=2 Ignored=1")
+		s.Want("waiting Applied=1 Failed=1 Discarded=2 Ignored=1")
 
-		s.stop()
-		s.start(handleViewed)
-		s.publish("viewed")
-		s.want("waiting Applied=2 Failed=1 Discarded=2 Ignored=1")
-		s.exec(`DELETE FROM seambus_inbox WHERE partition_key = 'v'`)
-		if g := s.compare().Groups[0]; g.Missing != 1 || g.Ignored != 1 {
+		s.Stop()
+		s.Start(handleViewed)
+		s.Publish("viewed")
+		s.Want("waiting Applied=2 Failed=1 Discarded=2 Ignored=1")
+		s.Exec(`DELETE FROM seambus_inbox WHERE partition_key = 'v'`)
+		if g := s.Compare().Groups[0]; g.Missing != 1 || g.Ignored != 1 {
 			s.Errorf("only the event from the time when its type was ignored is ignored: %+v", g)
 		}
 	})
 }
 
 func TestWhatCannotBeKnownIsUnknownAndNotRepaired(t *testing.T) {
-	bubble(t, func(s *scene) {
+	bubble(t, func(s *verifytest.Scene) {
 		unknown := func(want, doubt string) {
 			s.Helper()
-			s.want(want, doubt)
-			s.repair(signed, want)
+			s.Want(want, doubt)
+			s.Repair(verifytest.Signed, want)
 			await.Virtual(time.Second)
-			s.options.Since = time.Now()
+			s.Options.Since = time.Now()
 		}
-		s.publish("a1!")
-		s.start()
-		s.publish("a2")
+		s.Publish("a1!")
+		s.Start()
+		s.Publish("a2")
 		unknown("unknown Applied=1 Unknown=1", "before the group began")
 
-		s.publish("b1")
-		_, err := s.in.Forget(s.Context(), inbox.ForgetRequest{Group: "billing", Key: "b", By: "ada", Why: "test"})
-		s.must(err)
+		s.Publish("b1")
+		_, err := s.Inbox.Forget(s.Context(), inbox.ForgetRequest{Group: "billing", Key: "b", By: "ada", Why: "test"})
+		s.Must(err)
 		unknown("unknown Unknown=1", "forget")
 
-		s.publish("c1!")
-		s.services[0].Broker, s.services[1].Broker = "live", "staging"
+		s.Publish("c1!")
+		s.Services[0].Broker, s.Services[1].Broker = "live", "staging"
 		unknown("unknown Unknown=1", "shop publishes to staging")
-		s.services[0].Broker = ""
+		s.Services[0].Broker = ""
 
-		s.publish("d1 viewed")
-		s.exec(`DELETE FROM seambus_retentions`) // as with v0.2.0
+		s.Publish("d1 viewed")
+		s.Exec(`DELETE FROM seambus_retentions`) // as with v0.2.0
 		unknown("unknown Applied=1 Unknown=1", `type "viewed"`)
 
-		s.stop()
+		s.Stop()
 		elsewhere, err := inbox.New(dialecttest.SQLite(s).Open(s))
-		s.must(err)
-		s.start(handleViewed, bus.WithOnDead(bus.PassKey), bus.WithDeadLetters(elsewhere))
-		s.publish("x1")
+		s.Must(err)
+		s.Start(handleViewed, bus.WithOnDead(bus.PassKey), bus.WithDeadLetters(elsewhere))
+		s.Publish("x1")
 		unknown("unknown Unknown=1", "outside the inbox")
 	})
 }
@@ -87,88 +88,88 @@ func TestWhatCannotBeKnownIsUnknownAndNotRepaired(t *testing.T) {
 func TestIDsThatARetentionHasDeletedAreUnknown(t *testing.T) {
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
-		s := newScene(t, d, inMemory)
-		s.start()
-		s.publish("a1 b1 c1!")
-		s.applied("a1 b1")
-		s.stop()
-		s.exec(`UPDATE seambus_retentions SET ids = $1 {all}`, int64(24*time.Hour))
-		s.exec(`UPDATE seambus_outbox SET created_at = {ago $1} WHERE event_id = 'a1' {all}`, (25 * time.Hour).Microseconds())
-		s.exec(`DELETE FROM seambus_inbox WHERE event_id = 'a1' {all}`)
-		s.want("missing Applied=1 Missing=1 Unknown=1 c1", "retention")
-		_, err := s.in.Sweep(t.Context()) // stores 14 days
-		s.must(err)
-		s.repair(signed, "missing Applied=1 Missing=1 Unknown=1 Repaired=1 c1")
+		s := verifytest.NewScene(t, d, inMemory)
+		s.Start()
+		s.Publish("a1 b1 c1!")
+		s.Applied("a1 b1")
+		s.Stop()
+		s.Exec(`UPDATE seambus_retentions SET ids = $1 {all}`, int64(24*time.Hour))
+		s.Exec(`UPDATE seambus_outbox SET created_at = {ago $1} WHERE event_id = 'a1' {all}`, (25 * time.Hour).Microseconds())
+		s.Exec(`DELETE FROM seambus_inbox WHERE event_id = 'a1' {all}`)
+		s.Want("missing Applied=1 Missing=1 Unknown=1 c1", "retention")
+		_, err := s.Inbox.Sweep(t.Context()) // stores 14 days
+		s.Must(err)
+		s.Repair(verifytest.Signed, "missing Applied=1 Missing=1 Unknown=1 Repaired=1 c1")
 	})
 }
 
 func TestEventsThatTheOutboxHasSweptAreNotOrphans(t *testing.T) {
-	bubble(t, func(s *scene) {
-		s.start(handleViewed)
-		s.stop()
+	bubble(t, func(s *verifytest.Scene) {
+		s.Start(handleViewed)
+		s.Stop()
 		began := time.Now()
-		s.must(s.record(orders, viewed{idAt(began.Add(time.Hour))})) // by a wrong clock
-		s.publish("a1 viewed")
+		s.Must(s.Record(verifytest.Orders, verifytest.Viewed{ID: verifytest.IDAt(began.Add(time.Hour))})) // by a wrong clock
+		s.Publish("a1 viewed")
 		await.Virtual(2 * time.Minute)
-		s.publish("a2 a3 viewed a4")
-		s.start(handleViewed) // handles the old events late
-		s.applied("a1 a2 a3 a4")
-		s.exec(`UPDATE seambus_inbox SET seq = 100 + (SELECT seq FROM seambus_outbox o WHERE o.event_id = seambus_inbox.event_id)`)
+		s.Publish("a2 a3 viewed a4")
+		s.Start(handleViewed) // handles the old events late
+		s.Applied("a1 a2 a3 a4")
+		s.Exec(`UPDATE seambus_inbox SET seq = 100 + (SELECT seq FROM seambus_outbox o WHERE o.event_id = seambus_inbox.event_id)`)
 		await.Virtual(time.Second)
-		s.publish("a5 a6 viewed")
-		s.exec(`UPDATE seambus_outbox_retentions SET retention = $1`, int64(90*time.Second))
-		s.exec(`DELETE FROM seambus_outbox WHERE seq <= 3`)
-		s.want("complete Applied=7")
-		if from := s.compare().Groups[0].KeptFrom; !from.After(began) {
+		s.Publish("a5 a6 viewed")
+		s.Exec(`UPDATE seambus_outbox_retentions SET retention = $1`, int64(90*time.Second))
+		s.Exec(`DELETE FROM seambus_outbox WHERE seq <= 3`)
+		s.Want("complete Applied=7")
+		if from := s.Compare().Groups[0].KeptFrom; !from.After(began) {
 			s.Errorf("KeptFrom is %v, want a time after the swept events", from)
 		}
-		s.options.Since = began
-		s.want("unknown Applied=7", "keeps no events from before")
-		s.options.Since = time.Time{}
-		s.exec(`DELETE FROM seambus_outbox WHERE seq >= 9`)
-		s.want("missing Applied=5 Orphans=2", "may also have waited") // a6 has no time
-		s.exec(`UPDATE seambus_outbox_retentions SET retention = 0`)
-		s.want("unknown", "keeps no published events")
+		s.Options.Since = began
+		s.Want("unknown Applied=7", "keeps no events from before")
+		s.Options.Since = time.Time{}
+		s.Exec(`DELETE FROM seambus_outbox WHERE seq >= 9`)
+		s.Want("missing Applied=5 Orphans=2", "may also have waited") // a6 has no time
+		s.Exec(`UPDATE seambus_outbox_retentions SET retention = 0`)
+		s.Want("unknown", "keeps no published events")
 	})
 }
 
 func TestAnIDThatIsUsedAgainDoesNotMakeSweptEventsOrphans(t *testing.T) {
-	bubble(t, func(s *scene) {
-		s.start()
-		s.publish("a1 a2")
-		s.applied("a1 a2")
+	bubble(t, func(s *verifytest.Scene) {
+		s.Start()
+		s.Publish("a1 a2")
+		s.Applied("a1 a2")
 		await.Virtual(2 * time.Minute)
-		s.exec(`DELETE FROM seambus_outbox`)
-		s.publish("a1")
-		s.exec(`UPDATE seambus_outbox_retentions SET retention = $1`, int64(90*time.Second))
-		s.want("complete Applied=1")
+		s.Exec(`DELETE FROM seambus_outbox`)
+		s.Publish("a1")
+		s.Exec(`UPDATE seambus_outbox_retentions SET retention = $1`, int64(90*time.Second))
+		s.Want("complete Applied=1")
 	})
 }
 
 func TestSeveralProducersOfATopic(t *testing.T) {
-	bubble(t, func(s *scene) {
-		shop, till := s.box, s.producer("till", "till_")
-		s.start()
+	bubble(t, func(s *verifytest.Scene) {
+		shop, till := s.Outbox, s.Producer("till", "till_")
+		s.Start()
 		for _, ids := range []string{"a1 b1", "a2 b2", "a3!", "a4!", "a5!"} {
-			s.publish(ids)
-			s.await(`SELECT count(*) FROM till_outbox WHERE state < 2`, "0")
-			s.box, shop, till = till, till, shop
+			s.Publish(ids)
+			s.Await(`SELECT count(*) FROM till_outbox WHERE state < 2`, "0")
+			s.Outbox, shop, till = till, till, shop
 		}
-		all := s.services
-		s.services = all[:2]
-		s.want("missing Applied=2 Missing=2 a3 a5", `events from "till"`)
-		s.services = slices.Concat(all, all) // shared tables count once
-		s.repair(signed, "missing Applied=4 Missing=3 Repaired=3 a3 a5 a4")
-		s.applied("a1 a2 a3 a4 a5 b1 b2")
+		all := s.Services
+		s.Services = all[:2]
+		s.Want("missing Applied=2 Missing=2 a3 a5", `events from "till"`)
+		s.Services = slices.Concat(all, all) // shared tables count once
+		s.Repair(verifytest.Signed, "missing Applied=4 Missing=3 Repaired=3 a3 a5 a4")
+		s.Applied("a1 a2 a3 a4 a5 b1 b2")
 	})
 }
 
 func TestAPartThatWasNotSeenIsNeverFine(t *testing.T) {
-	bubble(t, func(s *scene) {
-		s.start()
-		s.publish("a1")
-		s.want("complete Applied=1")
-		billing, shop := s.services[0], s.services[1]
+	bubble(t, func(s *verifytest.Scene) {
+		s.Start()
+		s.Publish("a1")
+		s.Want("complete Applied=1")
+		billing, shop := s.Services[0], s.Services[1]
 		closed := dialecttest.SQLite(s).Open(s)
 		closed.Close()
 		mail := []transport.Subscription{{Topic: "orders", Group: "mail"}}
@@ -176,58 +177,58 @@ func TestAPartThatWasNotSeenIsNeverFine(t *testing.T) {
 			"no given outbox":                  {billing},
 			"no group was found":               {shop},
 			"mail has no inbox":                {billing, shop, {Name: "mail", Subscriptions: mail}},
-			"before the group began":           {billing, shop, {Name: "mail", Inbox: s.db, Subscriptions: mail}},
+			"before the group began":           {billing, shop, {Name: "mail", Inbox: s.DB, Subscriptions: mail}},
 			"the inbox of mail cannot be read": {billing, shop, {Name: "mail", Inbox: closed}},
 			"an outbox of till cannot be read": {billing, shop, {Name: "till", Outboxes: []verify.Outbox{{DB: closed}}}},
 		} {
-			s.services = services
-			if r := s.compare(); r.Status != verify.Unknown || !strings.Contains(fmt.Sprint(r), text) {
+			s.Services = services
+			if r := s.Compare(); r.Status != verify.Unknown || !strings.Contains(fmt.Sprint(r), text) {
 				s.Errorf("want %q: %+v", text, r)
 			}
 		}
-		s.services = []verify.Service{billing, shop}
-		s.must(s.record(event.NewTopic("views", viewed{}), viewed{}))
-		if r := s.compare(); r.Status != verify.Unknown || fmt.Sprint(r.UnreadTopics) != "[views]" {
+		s.Services = []verify.Service{billing, shop}
+		s.Must(s.Record(event.NewTopic("views", verifytest.Viewed{}), verifytest.Viewed{}))
+		if r := s.Compare(); r.Status != verify.Unknown || fmt.Sprint(r.UnreadTopics) != "[views]" {
 			s.Errorf("want an unread topic: %+v", r)
 		}
-		s.options.Topics = []string{"orders"}
-		s.want("complete Applied=1")
-		s.options.Groups = []string{"billing", "biling"}
-		s.want("unknown Applied=1", `"biling" was not found`)
+		s.Options.Topics = []string{"orders"}
+		s.Want("complete Applied=1")
+		s.Options.Groups = []string{"billing", "biling"}
+		s.Want("unknown Applied=1", `"biling" was not found`)
 	})
 }
 
 func TestUntilAndMaxIDsOnManyPages(t *testing.T) {
-	bubble(t, func(s *scene) {
-		s.start()
-		s.publish("a1")
+	bubble(t, func(s *verifytest.Scene) {
+		s.Start()
+		s.Publish("a1")
 		until := time.Now()
-		s.exec(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 600)
+		s.Exec(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 600)
 INSERT INTO seambus_outbox (seq, event_id, source, topic, type, state, shard, created_at, published_at)
 SELECT 1000000000000 + i, i, 'shop', 'orders', 'changed', 3, 0, {now}, {now} FROM n`)
-		s.options.MaxIDs = 2
+		s.Options.MaxIDs = 2
 		var progress []string
-		s.options.Progress = func(_, _ string, done, total int64) { progress = append(progress, fmt.Sprint(done, "/", total)) }
-		s.want("missing Applied=1 Missing=600 1 2")
+		s.Options.Progress = func(_, _ string, done, total int64) { progress = append(progress, fmt.Sprint(done, "/", total)) }
+		s.Want("missing Applied=1 Missing=600 1 2")
 		if got := fmt.Sprint(slices.Compact(progress)); got != "[1/602 513/602 601/602 602/602]" {
 			s.Errorf("progress is %s", got)
 		}
-		s.repair(verify.Order{DryRun: true}, "missing Applied=1 Missing=600 Repaired=600 1 2")
-		s.options.Until = until
-		s.want("complete Applied=1")
+		s.Repair(verify.Order{DryRun: true}, "missing Applied=1 Missing=600 Repaired=600 1 2")
+		s.Options.Until = until
+		s.Want("complete Applied=1")
 	})
 }
 
 func TestALaterEventWithoutAVersionOvertakesToo(t *testing.T) {
-	bubble(t, func(s *scene) {
-		s.start()
-		s.publish("aA! aB xA! xB _A! _B")
-		s.repair(signed, "missing Applied=2 Dead=1 Missing=3 Overtaken=2 Repaired=1 Refused=2 aA< xA< _A")
+	bubble(t, func(s *verifytest.Scene) {
+		s.Start()
+		s.Publish("aA! aB xA! xB _A! _B")
+		s.Repair(verifytest.Signed, "missing Applied=2 Dead=1 Missing=3 Overtaken=2 Repaired=1 Refused=2 aA< xA< _A")
 	})
 }
 
 func TestAnInterruptedRepairKeepsTheOrderAndCanBeRepeated(t *testing.T) {
-	bubble(t, func(s *scene) {
+	bubble(t, func(s *verifytest.Scene) {
 		fail := func(context.Context, string, func(*message.Message, string) error) error { return errors.New("killed") }
 		wantError := func(err error, text string) {
 			s.Helper()
@@ -236,24 +237,24 @@ func TestAnInterruptedRepairKeepsTheOrderAndCanBeRepeated(t *testing.T) {
 			}
 		}
 		backfill := inbox.Backfill{Group: "billing", Topic: "orders", History: fail, OutOfOrder: true}
-		s.start()
-		s.publish("a1")
-		wantError(s.in.Repair(s.Context(), "billing", "orders", fail, "ada", "test"), "killed")
-		s.publish("a2 a3! a4")
-		_, err := s.in.Backfill(s.Context(), backfill)
+		s.Start()
+		s.Publish("a1")
+		wantError(s.Inbox.Repair(s.Context(), "billing", "orders", fail, "ada", "test"), "killed")
+		s.Publish("a2 a3! a4")
+		_, err := s.Inbox.Backfill(s.Context(), backfill)
 		wantError(err, "a repair of this group is unfinished")
-		s.repair(signed, "missing Applied=1 Held=2 Missing=1 Repaired=1 a3")
-		s.applied("a1 a2 a3 a4")
+		s.Repair(verifytest.Signed, "missing Applied=1 Held=2 Missing=1 Repaired=1 a3")
+		s.Applied("a1 a2 a3 a4")
 
-		wantError(s.in.Repair(s.Context(), "billing", "orders", fail, "ada", "test"), "killed")
-		s.publish("a5")
-		s.repair(signed, "waiting Applied=4 Held=1")
-		s.applied("a1 a2 a3 a4 a5")
+		wantError(s.Inbox.Repair(s.Context(), "billing", "orders", fail, "ada", "test"), "killed")
+		s.Publish("a5")
+		s.Repair(verifytest.Signed, "waiting Applied=4 Held=1")
+		s.Applied("a1 a2 a3 a4 a5")
 
-		_, err = s.in.Backfill(s.Context(), backfill)
+		_, err = s.Inbox.Backfill(s.Context(), backfill)
 		wantError(err, "killed")
-		s.publish("a6!")
-		_, err = verify.Repair(s.Context(), s.services, s.options, signed)
+		s.Publish("a6!")
+		_, err = verify.Repair(s.Context(), s.Services, s.Options, verifytest.Signed)
 		wantError(err, "a backfill of this group is unfinished")
 	})
 }

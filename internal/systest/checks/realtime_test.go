@@ -19,6 +19,7 @@ var mayUseRealTime = []string{
 // testKits are the packages whose ordinary files are tests.
 var testKits = []string{
 	"internal/testkit/dialecttest", "internal/testkit/consoletest", "internal/testkit/outagetest", "internal/testkit/tracetest",
+	"internal/testkit/configtest", "internal/testkit/verifytest",
 	"transport/internal/kafkatest", "transport/internal/wmtest", "transport/transporttest",
 }
 

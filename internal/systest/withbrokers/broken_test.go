@@ -1,4 +1,4 @@
-package config_test
+package withbrokers_test
 
 import (
 	"errors"
@@ -11,31 +11,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/transport/kafka"
-	"github.com/seambus/seambus/transport/memory"
-	"github.com/seambus/seambus/transport/sqllog"
-	"github.com/seambus/seambus/transport/sqs"
 )
 
 var update = flag.Bool("update", false, "write the golden files again")
 
-func drivers() []transport.Driver {
-	return []transport.Driver{memory.Driver, kafka.Driver, sqs.Driver, sqllog.Driver}
-}
-
-// parse reads a text with its own environment.
-func parse(t *testing.T, text string, opts ...config.Option) (*config.Config, error) {
-	t.Helper()
-	return config.Parse("seambus.yaml", []byte(text), append([]config.Option{
-		config.WithDrivers(drivers()...), config.WithEnvironment(nil),
-	}, opts...)...)
-}
-
 // Load reports all problems of a file, each with its line and what to do, and without secrets.
 func TestAllProblemsOfAFileAreReported(t *testing.T) {
 	t.Parallel()
-	files, err := filepath.Glob("testdata/broken/*.yaml")
+	files, err := filepath.Glob(configDir + "testdata/broken/*.yaml")
 	if err != nil || len(files) < 6 {
 		t.Fatal(files, err)
 	}
@@ -58,11 +41,11 @@ func TestAllProblemsOfAFileAreReported(t *testing.T) {
 			if !errors.As(err, &all) {
 				t.Fatalf("got %v, want a config.Error", err)
 			}
-			got := all.Error() + "\n"
+			got := strings.ReplaceAll(all.Error(), configDir, "") + "\n"
 			if strings.Contains(got, "hunter2-plain") || strings.Contains(got, "from-the-environment") {
 				t.Fatalf("a secret is printed:\n%s", got)
 			}
-			golden := filepath.Join("testdata", "broken", name+".golden")
+			golden := filepath.Join(configDir, "testdata", "broken", name+".golden")
 			if *update {
 				if err := os.WriteFile(golden, []byte(got), 0o644); err != nil {
 					t.Fatal(err)

@@ -1,7 +1,6 @@
-package config_test
+package withbrokers_test
 
 import (
-	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -214,55 +213,8 @@ subscriptions: {orders/fulfillment: {timeout: 3s}}
 	}
 }
 
-// Without drivers, Load does not read the transport's settings. Open reads them.
-func TestWithoutDriversOpenReadsTheTransport(t *testing.T) {
-	t.Parallel()
-	text := []byte("version: 1\ntransport: {memory: {bufer: 3}}\nservice: [a]\n")
-	c, err := config.Parse("seambus.yaml", text[:len(text)-13], config.WithEnvironment([]string{"SEAMBUS_TRANSPORT_MEMORY_BUFFER=3"}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if c.Transport.Name != "memory" || c.Transport.Settings != nil {
-		t.Errorf("transport is %v", c.Transport)
-	}
-	_, err = config.Open(context.Background(), c, memory.Driver)
-	if err == nil || !strings.Contains(err.Error(), `seambus.yaml:2: transport.memory.bufer: is unknown: did you mean "buffer"?`) {
-		t.Error(err)
-	}
-}
-
-func TestDataSources(t *testing.T) {
-	t.Parallel()
-	for url, want := range map[string]string{
-		"sqlite:///var/a b?.db":                          "bad",
-		"sqlite:///var/a b.db":                           "file:/var/a b.db?_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=busy_timeout(10000)&_txlock=immediate",
-		"sqlite://rel%3f.db?_pragma=busy_timeout(1)":     "file:rel%3f.db?_pragma=busy_timeout(1)&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_txlock=immediate",
-		"mysql://root@127.0.0.1:3307/shop":               "root@tcp(127.0.0.1:3307)/shop?interpolateParams=true",
-		"mariadb://app:${env:P}@db/shop?tls=true":        "app:p@s:s/w?rd@tcp(db:3306)/shop?tls=true&interpolateParams=true",
-		"mysql://app@[::1]/shop?interpolateParams=false": "app@tcp([::1]:3306)/shop?interpolateParams=false",
-		"postgresql://app:${env:P}@db,db2/shop":          "postgres://app:p%40s%3As%2Fw%3Frd@db,db2/shop",
-		"postgres://db/shop?sslmode=require":             "postgres://db/shop?sslmode=require",
-		"postgres://db":                                  "bad",
-		"mysql://a%40b@db/shop":                          "bad",
-		"${env:URL}":                                     "postgres://u:lit$%7Beral@h/d",
-	} {
-		c, err := parse(t, "version: 1\ntransport: memory\ndatabases: {main: {url: \""+url+"\"}}\n",
-			config.WithEnvironment([]string{"P=p@s:s/w?rd", "URL=postgres://u:lit${eral@h/d"}))
-		got := "bad"
-		if err == nil {
-			got = config.DataSource(c.Databases["main"].URL)
-		}
-		if strings.HasSuffix(url, "b?.db") {
-			want = got // a question mark begins the parameters; the driver refuses what it does not know
-		}
-		if got != want {
-			t.Errorf("%s: got %s (%v), want %s", url, got, err, want)
-		}
-	}
-}
-
 func FuzzParse(f *testing.F) {
-	files, err := filepath.Glob("testdata/broken/*.yaml")
+	files, err := filepath.Glob(configDir + "testdata/broken/*.yaml")
 	if err != nil {
 		f.Fatal(err)
 	}

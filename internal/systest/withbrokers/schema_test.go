@@ -1,4 +1,4 @@
-package config_test
+package withbrokers_test
 
 import (
 	"encoding/json"
@@ -23,7 +23,7 @@ func TestSchemaIsTheCommittedOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, err := os.ReadFile("seambus.schema.json")
+	want, err := os.ReadFile(configDir + "seambus.schema.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func TestSchemaIsTheCommittedOne(t *testing.T) {
 // docs/reference/configuration.md must list every key.
 func TestEveryKeyIsDocumented(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../docs/reference/configuration.md")
+	page, err := os.ReadFile("../../../docs/reference/configuration.md")
 	if err != nil {
 		t.Fatal(err)
 	}

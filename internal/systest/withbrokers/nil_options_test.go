@@ -1,4 +1,4 @@
-package config_test
+package withbrokers_test
 
 import (
 	"errors"
