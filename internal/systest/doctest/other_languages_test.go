@@ -1,5 +1,4 @@
-// Package foreign_test checks docs/reference/other-languages.md.
-package foreign_test
+package doctest_test
 
 import (
 	"context"
@@ -25,6 +24,8 @@ import (
 	"github.com/seambus/seambus/outbox/wmsql"
 	"github.com/seambus/seambus/transport/memory"
 )
+
+// These tests check docs/reference/other-languages.md.
 
 type noted struct{ Text string }
 
@@ -70,7 +71,7 @@ func receive(t *testing.T, db *sql.DB) arrival {
 
 func TestDocumentedInsertKeepsEveryByte(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../../docs/reference/other-languages.md")
+	page, err := os.ReadFile("../../../docs/reference/other-languages.md")
 	check(t, err)
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		const payload = `{"Text":"j\u00f6rg jörg 🙂 C:\\new \"a\" 'b' \/ \n\u0000"}`
