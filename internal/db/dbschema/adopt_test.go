@@ -91,13 +91,16 @@ func TestTheVersionsOfEachReleaseAreKnown(t *testing.T) {
 	}
 	for _, dir := range dirs {
 		release := filepath.Base(dir)
-		if release != "v0.1.0" {
-			dir = filepath.Join(dir, "shop") // it also has the log
+		for _, scene := range []string{"schedules", "shop"} { // the first that the release has contains all its sets
+			if _, err := os.Stat(filepath.Join(dir, scene)); err == nil {
+				dir = filepath.Join(dir, scene)
+				break
+			}
 		}
 		for _, name := range []dialect.Name{dialect.SQLite, dialect.Postgres, dialect.MySQL} {
 			text, err := os.ReadFile(filepath.Join(dir, string(name)+".sql"))
 			check(t, err)
-			for _, set := range allSets {
+			for _, set := range append([]string{dialect.SetRecurring}, allSets...) {
 				want := len(regexp.MustCompile(`(?m)^INSERT INTO seambus_migrations .* VALUES \('`+set+`'`).FindAll(text, -1))
 				if got := schemaOf(t, name).VersionIn(release, set); got != want {
 					t.Errorf("the %s of %s on %s has version %d, want %d", set, release, name, got, want)

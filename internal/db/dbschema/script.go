@@ -118,11 +118,12 @@ func numbers(steps []Migration) (versions []int) {
 }
 
 // released contains the versions of the tables of each release.
-var released = map[string]map[dialect.Name]struct{ outbox, inbox, log int }{
-	"v0.1.0": {dialect.Postgres: {1, 3, 0}, dialect.MySQL: {1, 3, 0}, dialect.SQLite: {2, 3, 0}},
-	"v0.2.0": {dialect.Postgres: {5, 9, 1}, dialect.MySQL: {4, 9, 1}, dialect.SQLite: {5, 9, 1}},
-	"v0.3.0": {dialect.Postgres: {7, 18, 2}, dialect.MySQL: {6, 17, 2}, dialect.SQLite: {7, 17, 2}},
-	"v0.4.0": {dialect.Postgres: {7, 20, 2}, dialect.MySQL: {6, 19, 2}, dialect.SQLite: {7, 19, 2}},
+var released = map[string]map[dialect.Name]struct{ outbox, inbox, log, recurring int }{
+	"v0.1.0": {dialect.Postgres: {1, 3, 0, 0}, dialect.MySQL: {1, 3, 0, 0}, dialect.SQLite: {2, 3, 0, 0}},
+	"v0.2.0": {dialect.Postgres: {5, 9, 1, 0}, dialect.MySQL: {4, 9, 1, 0}, dialect.SQLite: {5, 9, 1, 0}},
+	"v0.3.0": {dialect.Postgres: {7, 18, 2, 0}, dialect.MySQL: {6, 17, 2, 0}, dialect.SQLite: {7, 17, 2, 0}},
+	"v0.4.0": {dialect.Postgres: {7, 20, 2, 0}, dialect.MySQL: {6, 19, 2, 0}, dialect.SQLite: {7, 19, 2, 0}},
+	"v0.5.0": {dialect.Postgres: {7, 20, 2, 1}, dialect.MySQL: {6, 19, 2, 1}, dialect.SQLite: {7, 19, 2, 1}},
 }
 
 // Releases returns the names that [Schema.VersionIn] knows.
@@ -132,7 +133,7 @@ func Releases() []string { return slices.Sorted(maps.Keys(released)) }
 // the set.
 func (d Schema) VersionIn(release, set string) int {
 	v := released[release][d.Name()]
-	return map[string]int{dialect.SetOutbox: v.outbox, dialect.SetInbox: v.inbox, dialect.SetLog: v.log}[set]
+	return map[string]int{dialect.SetOutbox: v.outbox, dialect.SetInbox: v.inbox, dialect.SetLog: v.log, dialect.SetRecurring: v.recurring}[set]
 }
 
 // Implied returns the numbers of those steps that tables at a version certainly have. On a server the

@@ -27,7 +27,8 @@ const (
 	firstRelease  = "e4e6d5c"  // v0.1.0
 	secondRelease = "38a0073"  // v0.2.0
 	thirdRelease  = "122ec07b" // v0.3.0
-	lastRelease   = "5e838593" // v0.4.0
+	fourthRelease = "5e838593" // v0.4.0
+	lastRelease   = "122ab57f" // v0.5.0
 )
 
 // orderPlacedV1 is the event of the first release. orderPlaced is its new version. It keeps the old

@@ -26,7 +26,8 @@ func TestReleasedProgramRunsBesideThisVersion(t *testing.T) {
 	}{
 		{"v0.2.0", secondRelease, 1}, // its transport does not skip erased messages
 		{"v0.3.0", thirdRelease, 0},
-		{"v0.4.0", lastRelease, 0},
+		{"v0.4.0", fourthRelease, 0},
+		{"v0.5.0", lastRelease, 0},
 	} {
 		t.Run(release.name, func(t *testing.T) {
 			t.Parallel()

@@ -88,6 +88,9 @@ func run(ctx context.Context, dir string) error {
 		{"router", fillRouter, own},
 		{"again", fillAgain, own},
 		{"reused", fillReused, own},
+		{"follow-ups", fillFollowUps, own},
+		{"schedules", fillSchedules, []schema{{dialect.DefaultPrefix, []string{dialect.SetInbox, dialect.SetOutbox, dialect.SetLog, dialect.SetRecurring}}}},
+		{"beginning", fillBeginning, own},
 	} {
 		if err := writeDatabases(ctx, filepath.Join(dir, scene.dir), scene.fill, scene.schemas); err != nil {
 			return fmt.Errorf("%s: %w", scene.dir, err)
@@ -98,6 +101,9 @@ func run(ctx context.Context, dir string) error {
 	}
 	if err := writeOverflow(ctx, filepath.Join(dir, "nats-overflow.json")); err != nil {
 		return err
+	}
+	if err := writeRabbitMQ(ctx, filepath.Join(dir, "rabbitmq.json")); err != nil {
+		return fmt.Errorf("rabbitmq: %w", err)
 	}
 	c, err := contract.Of(invoices.Topic)
 	if err != nil {

@@ -66,11 +66,16 @@ func (s *service) record(ctx context.Context, topic *event.Topic, events ...even
 	return s.box.InTx(ctx, func(tx *sql.Tx) error { return s.box.Record(ctx, tx, topic, events...) })
 }
 
-// publish records events, and runs the relay until the outbox is empty.
+// publish records events, and relays them.
 func (s *service) publish(ctx context.Context, topic *event.Topic, events ...event.Event) error {
 	if err := s.record(ctx, topic, events...); err != nil {
 		return err
 	}
+	return s.relay(ctx)
+}
+
+// relay runs the relay until the outbox is empty.
+func (s *service) relay(ctx context.Context) error {
 	return during(ctx, s.box.Run, func() (bool, error) {
 		depth, err := s.box.Depth(ctx)
 		return depth == outbox.Depth{}, err

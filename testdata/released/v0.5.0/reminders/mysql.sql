@@ -1,0 +1,534 @@
+CREATE TABLE IF NOT EXISTS seambus_inbox (
+	seq           BIGINT         NOT NULL AUTO_INCREMENT PRIMARY KEY,
+	grp           VARBINARY(255) NOT NULL,
+	source        VARBINARY(1024) NOT NULL,
+	event_id      VARBINARY(255) NOT NULL,
+	topic         VARBINARY(255) NOT NULL,
+	partition_key VARBINARY(255) NOT NULL,
+	handled_at    DATETIME(6)    NOT NULL,
+	stale         TINYINT        NOT NULL DEFAULT 0,
+	UNIQUE KEY seambus_inbox_event (grp, source, event_id)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_versions (
+	grp           VARBINARY(255)  NOT NULL,
+	topic         VARBINARY(255)  NOT NULL,
+	partition_key VARBINARY(255)  NOT NULL,
+	version       BIGINT UNSIGNED NOT NULL,
+	PRIMARY KEY (grp, topic, partition_key)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_attempts (
+	grp        VARBINARY(255)  NOT NULL,
+	source     VARBINARY(1024) NOT NULL,
+	event_id   VARBINARY(255)  NOT NULL,
+	attempts   INT             NOT NULL,
+	history    MEDIUMTEXT      NOT NULL DEFAULT ('[]'),
+	began_at   DATETIME(6)     NOT NULL,
+	updated_at DATETIME(6)     NOT NULL,
+	PRIMARY KEY (grp, source, event_id)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_parked (
+	seq           BIGINT          NOT NULL AUTO_INCREMENT PRIMARY KEY,
+	grp           VARBINARY(255)  NOT NULL,
+	topic         VARBINARY(255)  NOT NULL,
+	partition_key VARBINARY(255)  NOT NULL,
+	source        VARBINARY(1024) NOT NULL,
+	event_id      VARBINARY(255)  NOT NULL,
+	event_type    VARCHAR(255)    NOT NULL,
+	handler       VARCHAR(255)    NOT NULL,
+	message_uuid  VARBINARY(1024) NOT NULL,
+	metadata      MEDIUMTEXT      NOT NULL,
+	payload       LONGBLOB        NOT NULL,
+	state         VARCHAR(16)     NOT NULL,
+	holds         TINYINT         NOT NULL DEFAULT 0,
+	attempts      INT             NOT NULL,
+	class         VARCHAR(64)     NOT NULL,
+	reason        TEXT            NOT NULL,
+	history       MEDIUMTEXT      NOT NULL DEFAULT ('[]'),
+	first_attempt BIGINT          NOT NULL DEFAULT 0,
+	parked_at     BIGINT          NOT NULL,
+	revision      INT             NOT NULL DEFAULT 0,
+	UNIQUE KEY seambus_parked_event (grp, source, event_id),
+	KEY seambus_parked_key (grp, topic, partition_key, seq)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_held (
+	grp           VARBINARY(255) NOT NULL,
+	topic         VARBINARY(255) NOT NULL,
+	partition_key VARBINARY(255) NOT NULL,
+	state         VARCHAR(16)    NOT NULL,
+	not_before    DATETIME(6),
+	since         DATETIME(6)    NOT NULL,
+	touched       BIGINT         NOT NULL DEFAULT 0,
+	PRIMARY KEY (grp, topic, partition_key),
+	KEY seambus_held_due (grp, topic, state, not_before)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_audit (
+	seq           BIGINT          NOT NULL AUTO_INCREMENT PRIMARY KEY,
+	at            DATETIME(6)     NOT NULL,
+	who           VARCHAR(255)    NOT NULL,
+	why           TEXT            NOT NULL,
+	action        VARCHAR(16)     NOT NULL,
+	grp           VARBINARY(255)  NOT NULL,
+	topic         VARBINARY(255)  NOT NULL,
+	partition_key VARBINARY(255)  NOT NULL,
+	source        VARBINARY(1024) NOT NULL,
+	event_id      VARBINARY(255)  NOT NULL
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = database()
+	AND table_name = 'seambus_parked' AND index_name = 'seambus_parked_backlog'), 'DO 0', 'ALTER TABLE seambus_parked
+	DROP KEY seambus_parked_key, ADD KEY seambus_parked_key (partition_key, grp, topic, seq),
+	ADD KEY seambus_parked_id (event_id),
+	ADD KEY seambus_parked_state (state, seq),
+	ADD KEY seambus_parked_class (class, seq),
+	ADD KEY seambus_parked_type (event_type, seq),
+	ADD KEY seambus_parked_group (grp, seq),
+	ADD KEY seambus_parked_topic (topic, seq),
+	ADD KEY seambus_parked_time (parked_at, seq),
+	ADD KEY seambus_parked_since (state, parked_at, seq),
+	ADD KEY seambus_parked_backlog (state, class, parked_at, seq)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_inbox' AND column_name = 'place'), 'DO 0', 'ALTER TABLE seambus_inbox
+	ADD COLUMN place BIGINT NOT NULL DEFAULT 0');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_parked' AND column_name = 'after_handled'), 'DO 0', 'ALTER TABLE seambus_parked
+	ADD COLUMN after_handled BIGINT');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = database()
+	AND table_name = 'seambus_inbox' AND index_name = 'seambus_inbox_event' AND column_name = 'topic'), 'DO 0', 'ALTER TABLE seambus_inbox
+	DROP KEY seambus_inbox_event, ADD UNIQUE KEY seambus_inbox_event (grp, source, event_id, topic)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_parked' AND column_name = 'cause'), 'DO 0', 'ALTER TABLE seambus_parked
+	ADD COLUMN cause VARBINARY(32), ADD KEY seambus_parked_cause (cause, seq, state)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_audit' AND column_name = 'detail'), 'DO 0', 'ALTER TABLE seambus_audit
+	ADD COLUMN detail TEXT NOT NULL DEFAULT (''''), ADD KEY seambus_audit_event (event_id, seq)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_notes (
+	cause VARBINARY(32) NOT NULL PRIMARY KEY,
+	who   TEXT          NOT NULL,
+	note  TEXT          NOT NULL,
+	link  TEXT          NOT NULL,
+	at    DATETIME(6)   NOT NULL
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_pauses (
+	grp   VARBINARY(255) NOT NULL,
+	topic VARBINARY(255) NOT NULL,
+	who   VARCHAR(255)   NOT NULL,
+	why   TEXT           NOT NULL,
+	at    DATETIME(6)    NOT NULL,
+	PRIMARY KEY (grp, topic)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_held' AND column_name = 'up_to'), 'DO 0', 'ALTER TABLE seambus_held
+	ADD COLUMN up_to BIGINT NOT NULL DEFAULT 0');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_backfills (
+	grp         VARBINARY(255)  NOT NULL,
+	topic       VARBINARY(255)  NOT NULL,
+	first_seq   BIGINT          NOT NULL,
+	next_seq    BIGINT          NOT NULL,
+	position    VARBINARY(1024) NOT NULL DEFAULT '',
+	events      BIGINT          NOT NULL DEFAULT 0,
+	began_at    BIGINT          NOT NULL,
+	finished_at BIGINT          NOT NULL DEFAULT 0,
+	PRIMARY KEY (grp, topic)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = database()
+	AND table_name = 'seambus_parked' AND index_name = 'seambus_parked_groups'), 'DO 0', 'ALTER TABLE seambus_parked
+	ADD KEY seambus_parked_groups (grp, state, class, parked_at)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_retentions (
+	grp             VARBINARY(255)  NOT NULL,
+	topic           VARBINARY(255)  NOT NULL,
+	ids             BIGINT          NOT NULL,
+	dead            BIGINT          NOT NULL,
+	discarded       BIGINT          NOT NULL,
+	expire_versions BIGINT          NOT NULL,
+	swept_seq       BIGINT          NOT NULL DEFAULT 0,
+	swept_at        BIGINT          NOT NULL DEFAULT 0,
+	began_at        BIGINT          NOT NULL DEFAULT 0,
+	kept_from       BIGINT          NOT NULL DEFAULT 0,
+	types           MEDIUMTEXT,
+	PRIMARY KEY (grp, topic)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_past_keys (
+	grp           VARBINARY(255)  NOT NULL,
+	topic         VARBINARY(255)  NOT NULL,
+	partition_key VARBINARY(255)  NOT NULL,
+	source        VARBINARY(1024) NOT NULL,
+	stale_before  BIGINT          NOT NULL,
+	version       BIGINT UNSIGNED,
+	PRIMARY KEY (grp, topic, partition_key, source)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_rates (
+	grp      VARBINARY(255) NOT NULL,
+	revision BIGINT         NOT NULL,
+	shares   MEDIUMTEXT     NOT NULL,
+	PRIMARY KEY (grp)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_parked' AND column_name = 'stale_version'), 'DO 0', 'ALTER TABLE seambus_parked
+	ADD COLUMN stale_version VARBINARY(20) NOT NULL DEFAULT ''''');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_retentions' AND column_name = 'stale'), 'DO 0', 'ALTER TABLE seambus_retentions
+	ADD COLUMN stale BIGINT NOT NULL DEFAULT 2592000000000000');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_parked' AND column_name = 'waiting'), 'DO 0', 'ALTER TABLE seambus_parked
+	ADD COLUMN waiting MEDIUMTEXT');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_members (
+	grp        VARBINARY(255) NOT NULL,
+	topic      VARBINARY(255) NOT NULL,
+	member_id  VARBINARY(255) NOT NULL,
+	expires_at DATETIME(6)    NOT NULL,
+	behind     BIGINT         NOT NULL,
+	oldest     BIGINT         NOT NULL,
+	PRIMARY KEY (grp, topic, member_id)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_sagas (
+	id         VARBINARY(255) NOT NULL,
+	saga       VARBINARY(255) NOT NULL,
+	status     VARBINARY(255) NOT NULL,
+	state      LONGTEXT       NOT NULL,
+	details    LONGTEXT       NOT NULL,
+	created_at DATETIME(6)    NOT NULL,
+	updated_at DATETIME(6)    NOT NULL,
+	due_at     DATETIME(6)    NOT NULL,
+	PRIMARY KEY (id, saga),
+	KEY seambus_sagas_due (status, due_at)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_backfills' AND column_name = 'earlier_seq'), 'DO 0', 'ALTER TABLE seambus_backfills
+	ADD COLUMN earlier_seq BIGINT NOT NULL DEFAULT 0');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_routes (
+	grp      VARBINARY(255) NOT NULL,
+	topic    VARBINARY(255) NOT NULL,
+	revision BIGINT NOT NULL,
+	progress MEDIUMBLOB NOT NULL,
+	PRIMARY KEY (grp, topic)
+) ENGINE = InnoDB;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_inbox' AND column_name = 'checksum'), 'DO 0', 'ALTER TABLE seambus_inbox
+	ADD COLUMN checksum BIGINT NOT NULL DEFAULT 0');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_handlers (
+	grp      VARBINARY(255) NOT NULL,
+	topic    VARBINARY(255) NOT NULL,
+	handler  VARBINARY(255) NOT NULL,
+	last_seq BIGINT         NOT NULL,
+	began_at BIGINT         NOT NULL,
+	PRIMARY KEY (grp, topic)
+) ENGINE = InnoDB;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_inbox' AND column_name = 'returned'), 'DO 0', 'ALTER TABLE seambus_inbox
+	ADD COLUMN returned LONGBLOB');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_outbox (
+	seq               BIGINT          NOT NULL AUTO_INCREMENT PRIMARY KEY,
+	event_id          VARBINARY(255)  NOT NULL,
+	source            TEXT            NOT NULL DEFAULT (''),
+	topic             VARBINARY(255)  NOT NULL,
+	type              VARCHAR(255)    NOT NULL,
+	schema_version    VARCHAR(255)    NOT NULL DEFAULT '',
+	content_type      VARCHAR(255)    NOT NULL DEFAULT 'application/json',
+	partition_key     VARBINARY(255)  NOT NULL DEFAULT '',
+	aggregate_version BIGINT UNSIGNED,
+	payload           LONGBLOB        NOT NULL,
+	metadata          MEDIUMTEXT      NOT NULL DEFAULT (''),
+	created_at        DATETIME(6)     NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
+	available_at      DATETIME(6),
+	last_attempt_at   DATETIME(6),
+	published_at      DATETIME(6),
+	replayed_at       DATETIME(6),
+	attempts          INT             NOT NULL DEFAULT 0,
+	error_class       VARCHAR(255)    NOT NULL DEFAULT '',
+	last_error        TEXT            NOT NULL DEFAULT (''),
+	generation        INT             NOT NULL DEFAULT 0,
+	shard             SMALLINT        NOT NULL DEFAULT -1,
+	state             TINYINT         NOT NULL DEFAULT 0,
+	blocked_key       VARBINARY(511),
+	CONSTRAINT seambus_outbox_values CHECK (shard BETWEEN -1 AND 1023 AND state BETWEEN 0 AND 4 AND generation >= 0
+		AND attempts BETWEEN 0 AND 1000000000 AND created_at >= '1000-01-01' AND (available_at IS NULL OR available_at >= '1000-01-01')),
+	UNIQUE KEY seambus_outbox_event (event_id),
+	KEY seambus_outbox_head (state, seq, shard),
+	KEY seambus_outbox_blocked (blocked_key, seq)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_outbox_leases (
+	range_id   SMALLINT       NOT NULL PRIMARY KEY,
+	owner      VARBINARY(255) NOT NULL DEFAULT '',
+	token      BIGINT         NOT NULL DEFAULT 0,
+	expires_at DATETIME(6)
+) ENGINE = InnoDB;
+INSERT IGNORE INTO seambus_outbox_leases (range_id)
+VALUES (0), (1), (2), (3), (4), (5), (6), (7), (8), (9), (10), (11), (12), (13), (14), (15);
+CREATE TABLE IF NOT EXISTS seambus_outbox_relays (
+	owner      VARBINARY(255) NOT NULL PRIMARY KEY,
+	expires_at DATETIME(6)    NOT NULL
+) ENGINE = InnoDB;
+CREATE TABLE IF NOT EXISTS seambus_outbox_locks (
+	name    VARBINARY(64) NOT NULL PRIMARY KEY,
+	changes BIGINT        NOT NULL DEFAULT 0
+) ENGINE = InnoDB;
+INSERT IGNORE INTO seambus_outbox_locks (name) VALUES ('sweep'), ('operator');
+CREATE TABLE IF NOT EXISTS seambus_outbox_audit (
+	seq      BIGINT         NOT NULL AUTO_INCREMENT PRIMARY KEY,
+	at       DATETIME(6)    NOT NULL,
+	who      VARCHAR(255)   NOT NULL,
+	why      TEXT           NOT NULL,
+	action   VARCHAR(16)    NOT NULL,
+	chosen   TEXT           NOT NULL,
+	event_id VARBINARY(255) NOT NULL,
+	rows_changed BIGINT     NOT NULL
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = database()
+	AND table_name = 'seambus_outbox' AND index_name = 'seambus_outbox_event' AND column_name = 'topic'), 'DO 0', 'ALTER TABLE seambus_outbox
+	DROP KEY seambus_outbox_event, ADD UNIQUE KEY seambus_outbox_event (event_id, topic)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_outbox_scheduled (
+	seq               BIGINT          NOT NULL AUTO_INCREMENT PRIMARY KEY,
+	event_id          VARBINARY(255)  NOT NULL,
+	source            TEXT            NOT NULL DEFAULT (''),
+	topic             VARBINARY(255)  NOT NULL,
+	type              VARCHAR(255)    NOT NULL,
+	schema_version    VARCHAR(255)    NOT NULL DEFAULT '',
+	content_type      VARCHAR(255)    NOT NULL DEFAULT 'application/json',
+	partition_key     VARBINARY(255)  NOT NULL DEFAULT '',
+	aggregate_version BIGINT UNSIGNED,
+	payload           LONGBLOB        NOT NULL,
+	metadata          MEDIUMTEXT      NOT NULL DEFAULT (''),
+	created_at        DATETIME(6)     NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
+	shard             SMALLINT        NOT NULL DEFAULT -1,
+	due_at            BIGINT          NOT NULL,
+	UNIQUE KEY seambus_outbox_scheduled_event (event_id, topic),
+	KEY seambus_outbox_scheduled_due (due_at, seq),
+	KEY seambus_outbox_scheduled_key (topic, partition_key)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = database()
+	AND table_name = 'seambus_outbox_audit' AND index_name = 'seambus_outbox_audit_event'), 'DO 0', 'ALTER TABLE seambus_outbox_audit
+	ADD KEY seambus_outbox_audit_event (event_id, seq)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_outbox_retentions (
+	source     VARBINARY(1024) NOT NULL,
+	retention  BIGINT          NOT NULL,
+	runs_until BIGINT          NOT NULL,
+	PRIMARY KEY (source, retention)
+) ENGINE = InnoDB;
+CREATE TABLE IF NOT EXISTS seambus_outbox_routes (
+	topic VARBINARY(255) NOT NULL,
+	token BIGINT NOT NULL,
+	plan  MEDIUMBLOB NOT NULL,
+	PRIMARY KEY (topic)
+) ENGINE = InnoDB;
+CREATE TABLE IF NOT EXISTS seambus_log (
+	topic         VARBINARY(255)  NOT NULL,
+	part          INT             NOT NULL,
+	position      BIGINT          NOT NULL,
+	message_uuid  VARBINARY(1024) NOT NULL,
+	partition_key VARBINARY(255)  NOT NULL,
+	metadata      MEDIUMBLOB      NOT NULL,
+	payload       LONGBLOB        NOT NULL,
+	published_at  DATETIME(6)     NOT NULL,
+	PRIMARY KEY (topic, part, position)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_log_partitions (
+	topic VARBINARY(255) NOT NULL,
+	part  INT            NOT NULL,
+	next  BIGINT         NOT NULL DEFAULT 0,
+	PRIMARY KEY (topic, part)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_log_groups (
+	topic   VARBINARY(255) NOT NULL,
+	grp     VARBINARY(255) NOT NULL,
+	changes BIGINT         NOT NULL DEFAULT 0,
+	seen_at DATETIME(6)    NOT NULL,
+	PRIMARY KEY (topic, grp)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_log_positions (
+	topic    VARBINARY(255) NOT NULL,
+	grp      VARBINARY(255) NOT NULL,
+	part     INT            NOT NULL,
+	position BIGINT         NOT NULL,
+	owner    VARBINARY(64)  NOT NULL DEFAULT '',
+	token    BIGINT         NOT NULL DEFAULT 0,
+	PRIMARY KEY (topic, grp, part)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_log_members (
+	topic      VARBINARY(255) NOT NULL,
+	grp        VARBINARY(255) NOT NULL,
+	member     VARBINARY(64)  NOT NULL,
+	expires_at DATETIME(6)    NOT NULL,
+	PRIMARY KEY (topic, grp, member)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_log_groups' AND column_name = 'retention'), 'DO 0', 'ALTER TABLE seambus_log_groups
+	ADD COLUMN retention BIGINT');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE seambus_migrations (set_name VARCHAR(64) NOT NULL, version INTEGER NOT NULL, name VARCHAR(255) NOT NULL,
+	applied_at DATETIME(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)), PRIMARY KEY (set_name, version));
+DELETE FROM seambus_migrations;
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '1', '0001_init', '2026-12-28 07:01:03.848370');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '2', '0002_lists', '2026-12-28 07:01:03.917507');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '3', '0003_order', '2026-12-28 07:01:03.976508');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '4', '0004_topics', '2026-12-28 07:01:03.980673');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '5', '0005_causes', '2026-12-28 07:01:04.091894');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '6', '0006_notes', '2026-12-28 07:01:04.094395');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '7', '0007_pauses', '2026-12-28 07:01:04.104089');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '8', '0008_backfills', '2026-12-28 07:01:04.110490');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '9', '0009_groups', '2026-12-28 07:01:04.120150');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '10', '0010_retentions', '2026-12-28 07:01:04.123307');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '11', '0011_rates', '2026-12-28 07:01:04.124989');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '12', '0012_stale', '2026-12-28 07:01:04.131916');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '13', '0013_waiting', '2026-12-28 07:01:04.138291');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '14', '0014_members', '2026-12-28 07:01:04.140140');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '15', '0015_sagas', '2026-12-28 07:01:04.142298');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '16', '0016_repairs', '2026-12-28 07:01:04.145371');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '17', '0017_routes', '2026-12-28 07:01:04.147199');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '18', '0018_checksums', '2026-12-28 07:01:04.150116');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '19', '0019_routers', '2026-12-28 07:01:04.160217');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('log', '1', '0001_init', '2026-12-28 07:01:03.552350');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('log', '2', '0002_retention', '2026-12-28 07:01:03.555503');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', '1', '0001_init', '2026-12-28 07:01:03.636105');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', '2', '0002_topics', '2026-12-28 07:01:03.680828');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', '3', '0003_scheduled', '2026-12-28 07:01:03.714158');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', '4', '0004_audit', '2026-12-28 07:01:03.760541');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', '5', '0005_retentions', '2026-12-28 07:01:03.780328');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', '6', '0006_routes', '2026-12-28 07:01:03.795138');
+DELETE FROM seambus_inbox;
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES ('1', 'reminder', 'carts', 'once-1', 'carts', 'once', '2026-12-28 07:01:04.212117', '0', '0', '6167360279', NULL);
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES ('2', 'reminder', 'carts', 'twice-1', 'carts', 'twice', '2026-12-28 07:01:04.212393', '0', '0', '8244512993', NULL);
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES ('3', 'reminder', 'plain', 'early-2', 'plain', 'early', '2026-12-28 07:01:05.260827', '0', '0', '5125477398', NULL);
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES ('4', 'reminder', 'plain', 'twice-2', 'plain', 'twice', '2026-12-28 07:01:05.264234', '0', '0', '8045650040', NULL);
+ALTER TABLE seambus_inbox AUTO_INCREMENT = 5;
+DELETE FROM seambus_versions;
+DELETE FROM seambus_attempts;
+DELETE FROM seambus_parked;
+ALTER TABLE seambus_parked AUTO_INCREMENT = 1;
+DELETE FROM seambus_held;
+DELETE FROM seambus_audit;
+ALTER TABLE seambus_audit AUTO_INCREMENT = 1;
+DELETE FROM seambus_notes;
+DELETE FROM seambus_pauses;
+DELETE FROM seambus_backfills;
+DELETE FROM seambus_retentions;
+INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, swept_seq, swept_at, began_at, kept_from, types, stale) VALUES ('reminder', 'carts', '1576800000000000000', '0', '1576800000000000000', '0', '0', '0', '1798441264207681', '0', '{"ignored":{"":false,"note":false}}', '1576800000000000000');
+INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, swept_seq, swept_at, began_at, kept_from, types, stale) VALUES ('reminder', 'plain', '1576800000000000000', '0', '1576800000000000000', '0', '0', '0', '1798441264212993', '0', '{"ignored":{"":false,"note":false,"revision":true},"sure":{"revision":1798441266269758}}', '1576800000000000000');
+INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, swept_seq, swept_at, began_at, kept_from, types, stale) VALUES ('reminder', 'reminder-deadlines', '1576800000000000000', '0', '1576800000000000000', '0', '0', '0', '1798441264209563', '0', '{"ignored":{"":false,"seambus.saga.deadline":false}}', '1576800000000000000');
+DELETE FROM seambus_past_keys;
+DELETE FROM seambus_rates;
+DELETE FROM seambus_members;
+DELETE FROM seambus_sagas;
+INSERT INTO seambus_sagas (id, saga, status, state, details, created_at, updated_at, due_at) VALUES ('early', 'reminder', 'waiting', 'null', '{"early":[{"topic":"plain","envelope":{"ID":"early-2","Source":"plain","Type":"note","Subject":"early","Time":"2026-12-28T07:01:05.226835051Z","ContentType":"application/json","SchemaVersion":"","PartitionKey":"early","CorrelationID":"early-2","CausationID":"","Version":0,"HasVersion":false,"Metadata":{"ce_correlationid":"early-2","ce_id":"early-2","ce_partitionkey":"early","ce_source":"plain","ce_specversion":"1.0","ce_subject":"early","ce_time":"2026-12-28T07:01:05.226835051Z","ce_type":"note","content-type":"application/json"},"Data":"eyJrZXkiOiJlYXJseSIsIm4iOjJ9"}}],"expiry":1576800000000000000}', '2026-12-28 07:01:05.264665', '2026-12-28 07:01:05.265036', '2026-12-29 07:01:05.264665');
+INSERT INTO seambus_sagas (id, saga, status, state, details, created_at, updated_at, due_at) VALUES ('once', 'reminder', 'open', '{"steps":["mail"]}', '{"deadlines":{"give-up":{"at":"2999-01-02T03:04:05Z","token":"01a2bb73-e455-7bf4-ac62-689a01d227b4","cause":"once-1","correlation":"once-1"}},"recorded":{"seed":"TFtUtdN657eGncgVKBu1","counts":{"UplgXry_":1,"harVxbDH":1}}}', '2026-12-28 07:01:04.213590', '2026-12-28 07:01:04.221986', '2026-12-29 07:01:04.213590');
+INSERT INTO seambus_sagas (id, saga, status, state, details, created_at, updated_at, due_at) VALUES ('twice', 'reminder', 'open', '{"steps":["mail","mail"]}', '{"deadlines":{"give-up":{"at":"2999-01-02T03:04:05Z","token":"01a2bb73-e456-725f-b424-584a84e775f4","cause":"twice-1","correlation":"twice-1"}},"recorded":{"seed":"BX1pZ8hqHkmAiGfAb5RD","counts":{"O1FYcYil":2,"mLBtnI2F":2}}}', '2026-12-28 07:01:04.213972', '2026-12-28 07:01:05.265822', '2026-12-29 07:01:04.213972');
+DELETE FROM seambus_routes;
+DELETE FROM seambus_handlers;
+DELETE FROM seambus_outbox;
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state, blocked_key) VALUES ('1', 'd1fab6db-5408-8614-8158-9c946460c0e3', 'mails', 'mails', 'mail', '', 'application/json', 'twice', NULL, '{"to":"twice"}', '{"ce_causationid":"twice-1","ce_correlationid":"twice-1"}', '2026-12-28 07:01:04.214942', NULL, NULL, NULL, NULL, '0', '', '', '0', '820', '0', NULL);
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state, blocked_key) VALUES ('2', '9d863908-f6cb-8a2f-8152-501f1aa2920c', 'mails', 'mails', 'mail', '', 'application/json', 'once', NULL, '{"to":"once"}', '{"ce_causationid":"once-1","ce_correlationid":"once-1"}', '2026-12-28 07:01:04.215359', NULL, NULL, NULL, NULL, '0', '', '', '0', '1016', '0', NULL);
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state, blocked_key) VALUES ('3', 'f53153eb-f437-82cd-9605-099134b66a3e', 'secret-mails', 'secret-mails', 'mail', '', 'application/vnd.seambus.encrypted', 'twice', NULL, 0x077365616D6275730107323032362D3031106170706C69636174696F6E2F6A736F6EB56A86FF3590B14A94AF32D5C04BB6A86442E4DFA952FBF3F690847410EB4C3A843CE6B2C6751F34BDA5B5AC087BF9432FB8C8A63BAEADEE6097F81DAA6776C2062F3C583F077020ABED2C422FF10D0667AD786B3167, '{"ce_causationid":"twice-1","ce_correlationid":"twice-1"}', '2026-12-28 07:01:04.215422', NULL, NULL, NULL, NULL, '0', '', '', '0', '820', '0', NULL);
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state, blocked_key) VALUES ('4', '9b174353-fb3a-89e7-a334-5280fcccab22', 'secret-mails', 'secret-mails', 'mail', '', 'application/vnd.seambus.encrypted', 'once', NULL, 0x077365616D6275730107323032362D3031106170706C69636174696F6E2F6A736F6EE16745074EED7C54FCAE82AA963DBD52B34E01A4C5368582F1EDC481984F4EE736EC05C10AE8971797B4137FD5E78968A75CAC1078B23496AD5FAA4873225447A3D5B91B2D731014E5D17D95C90FBDC13A03578AF1, '{"ce_causationid":"once-1","ce_correlationid":"once-1"}', '2026-12-28 07:01:04.221473', NULL, NULL, NULL, NULL, '0', '', '', '0', '1016', '0', NULL);
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state, blocked_key) VALUES ('5', '3f5cf78c-f358-8cc7-953f-a32faf9026db', 'mails', 'mails', 'mail', '', 'application/json', 'twice', NULL, '{"to":"twice"}', '{"ce_causationid":"twice-2","ce_correlationid":"twice-2"}', '2026-12-28 07:01:05.265530', NULL, NULL, NULL, NULL, '0', '', '', '0', '820', '0', NULL);
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state, blocked_key) VALUES ('6', 'f4a355cf-f442-87a5-9574-6c2a3ae02b2f', 'secret-mails', 'secret-mails', 'mail', '', 'application/vnd.seambus.encrypted', 'twice', NULL, 0x077365616D6275730107323032362D3031106170706C69636174696F6E2F6A736F6E33848382C3364D725BF6DBFC93BD44294C2745BBC0889345770E8D8786C3617F929AEE398030C996A5A7117E781F7BE89945929EC99718235022DB110B7B91C6DC44462D7427BE2A187F532A09460C1B7256E9528326, '{"ce_causationid":"twice-2","ce_correlationid":"twice-2"}', '2026-12-28 07:01:05.265730', NULL, NULL, NULL, NULL, '0', '', '', '0', '820', '0', NULL);
+ALTER TABLE seambus_outbox AUTO_INCREMENT = 7;
+DELETE FROM seambus_outbox_leases;
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('0', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('1', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('2', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('3', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('4', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('5', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('6', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('7', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('8', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('9', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('10', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('11', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('12', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('13', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('14', '', '0', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('15', '', '0', NULL);
+DELETE FROM seambus_outbox_relays;
+DELETE FROM seambus_outbox_locks;
+INSERT INTO seambus_outbox_locks (name, changes) VALUES ('operator', '0');
+INSERT INTO seambus_outbox_locks (name, changes) VALUES ('sweep', '0');
+DELETE FROM seambus_outbox_audit;
+ALTER TABLE seambus_outbox_audit AUTO_INCREMENT = 1;
+DELETE FROM seambus_outbox_scheduled;
+INSERT INTO seambus_outbox_scheduled (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, shard, due_at) VALUES ('1', 'ab06cd66-8576-8224-a5a2-6cd7c0430f91', 'reminder-deadlines', 'reminder-deadlines', 'seambus.saga.deadline', '', 'application/json', 'twice', NULL, '{"id":"twice","name":"give-up","token":"01a2bb73-e456-725f-b424-584a84e775f4","at":"2999-01-02T03:04:05Z"}', '{"ce_causationid":"twice-1","ce_correlationid":"twice-1"}', '2026-12-28 07:01:04.220751', '820', '32472241445000000');
+INSERT INTO seambus_outbox_scheduled (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, shard, due_at) VALUES ('2', 'a434ecca-8cf9-85dc-af40-c69c642abfba', 'reminder-deadlines', 'reminder-deadlines', 'seambus.saga.deadline', '', 'application/json', 'once', NULL, '{"id":"once","name":"give-up","token":"01a2bb73-e455-7bf4-ac62-689a01d227b4","at":"2999-01-02T03:04:05Z"}', '{"ce_causationid":"once-1","ce_correlationid":"once-1"}', '2026-12-28 07:01:04.221649', '1016', '32472241445000000');
+ALTER TABLE seambus_outbox_scheduled AUTO_INCREMENT = 3;
+DELETE FROM seambus_outbox_retentions;
+DELETE FROM seambus_outbox_routes;
+DELETE FROM seambus_log;
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('carts', '0', '0', 'twice-1', 'twice', '{"ce_correlationid":"twice-1","ce_id":"twice-1","ce_partitionkey":"twice","ce_source":"carts","ce_specversion":"1.0","ce_subject":"twice","ce_time":"2026-12-28T07:01:04.168040858Z","ce_type":"note","content-type":"application/json"}', '{"key":"twice","n":1}', '2026-12-28 07:01:04.176255');
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('carts', '2', '0', 'once-1', 'once', '{"ce_correlationid":"once-1","ce_id":"once-1","ce_partitionkey":"once","ce_source":"carts","ce_specversion":"1.0","ce_subject":"once","ce_time":"2026-12-28T07:01:04.163957469Z","ce_type":"note","content-type":"application/json"}', '{"key":"once","n":1}', '2026-12-28 07:01:04.176255');
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('plain', '0', '0', 'twice-2', 'twice', '{"ce_correlationid":"twice-2","ce_id":"twice-2","ce_partitionkey":"twice","ce_source":"plain","ce_specversion":"1.0","ce_subject":"twice","ce_time":"2026-12-28T07:01:05.226810016Z","ce_type":"note","content-type":"application/json"}', '{"key":"twice","n":2}', '2026-12-28 07:01:05.227389');
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('plain', '2', '0', 'early-2', 'early', '{"ce_correlationid":"early-2","ce_id":"early-2","ce_partitionkey":"early","ce_source":"plain","ce_specversion":"1.0","ce_subject":"early","ce_time":"2026-12-28T07:01:05.226835051Z","ce_type":"note","content-type":"application/json"}', '{"key":"early","n":2}', '2026-12-28 07:01:05.227389');
+DELETE FROM seambus_log_partitions;
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('carts', '0', '1');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('carts', '1', '0');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('carts', '2', '1');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('carts', '3', '0');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('plain', '0', '1');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('plain', '1', '0');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('plain', '2', '1');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('plain', '3', '0');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('reminder-deadlines', '0', '0');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('reminder-deadlines', '1', '0');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('reminder-deadlines', '2', '0');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('reminder-deadlines', '3', '0');
+DELETE FROM seambus_log_groups;
+INSERT INTO seambus_log_groups (topic, grp, changes, seen_at, retention) VALUES ('carts', 'reminder', '4', '2026-12-28 07:01:06.275765', '1576800000000000');
+INSERT INTO seambus_log_groups (topic, grp, changes, seen_at, retention) VALUES ('plain', 'reminder', '4', '2026-12-28 07:01:06.275665', '1576800000000000');
+INSERT INTO seambus_log_groups (topic, grp, changes, seen_at, retention) VALUES ('reminder-deadlines', 'reminder', '4', '2026-12-28 07:01:06.275983', '1576800000000000');
+DELETE FROM seambus_log_positions;
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('carts', 'reminder', '0', '1', '', '2');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('carts', 'reminder', '1', '0', '', '2');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('carts', 'reminder', '2', '1', '', '2');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('carts', 'reminder', '3', '0', '', '2');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'reminder', '0', '1', '', '2');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'reminder', '1', '0', '', '2');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'reminder', '2', '1', '', '2');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'reminder', '3', '0', '', '2');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('reminder-deadlines', 'reminder', '0', '0', '', '2');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('reminder-deadlines', 'reminder', '1', '0', '', '2');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('reminder-deadlines', 'reminder', '2', '0', '', '2');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('reminder-deadlines', 'reminder', '3', '0', '', '2');
+DELETE FROM seambus_log_members;
