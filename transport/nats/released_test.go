@@ -21,7 +21,7 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// releasedServer is the file of testdata/released/write/nats.go. The buckets are the last streams.
+// releasedServer is the file of internal/systest/released/write/nats.go. The buckets are the last streams.
 type releasedServer struct {
 	Events  []*event.Envelope
 	Streams []struct {

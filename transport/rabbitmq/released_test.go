@@ -15,7 +15,7 @@ import (
 	"github.com/seambus/seambus/transport/internal/wmtest"
 )
 
-// releasedHost is the file of testdata/released/write/rabbitmq.go.
+// releasedHost is the file of internal/systest/released/write/rabbitmq.go.
 type releasedHost struct {
 	Exchanges []struct {
 		Name, Type        string

@@ -3,9 +3,6 @@ package dbschema_test
 import (
 	"database/sql"
 	"fmt"
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -79,33 +76,5 @@ func TestAdoptionDoesNotListABreakingStepThatWasLeftOut(t *testing.T) {
 	}
 	if adopted, err := schema.Adopt(t.Context(), db, dialect.SetOutbox, dialect.DefaultPrefix); err != nil || !slices.Equal(adopted, steps) {
 		t.Errorf("adopted %d steps, want %d: %v", len(adopted), len(steps), err)
-	}
-}
-
-// After a release, add its versions to the table in script.go.
-func TestTheVersionsOfEachReleaseAreKnown(t *testing.T) {
-	t.Parallel()
-	dirs, err := filepath.Glob("../../../testdata/released/v*")
-	if err != nil || len(dirs) == 0 {
-		t.Fatal("no recorded releases", err)
-	}
-	for _, dir := range dirs {
-		release := filepath.Base(dir)
-		for _, scene := range []string{"schedules", "shop"} { // the first that the release has contains all its sets
-			if _, err := os.Stat(filepath.Join(dir, scene)); err == nil {
-				dir = filepath.Join(dir, scene)
-				break
-			}
-		}
-		for _, name := range []dialect.Name{dialect.SQLite, dialect.Postgres, dialect.MySQL} {
-			text, err := os.ReadFile(filepath.Join(dir, string(name)+".sql"))
-			check(t, err)
-			for _, set := range append([]string{dialect.SetRecurring}, allSets...) {
-				want := len(regexp.MustCompile(`(?m)^INSERT INTO seambus_migrations .* VALUES \('`+set+`'`).FindAll(text, -1))
-				if got := schemaOf(t, name).VersionIn(release, set); got != want {
-					t.Errorf("the %s of %s on %s has version %d, want %d", set, release, name, got, want)
-				}
-			}
-		}
 	}
 }

@@ -116,7 +116,7 @@ func (s *service) exec(text string) {
 
 // released returns the SQL of the tables and rows that a release has left.
 func (s *service) released(release string) string {
-	text, err := os.ReadFile(filepath.Join(root, "testdata", "released", release, "shop", string(s.Name)+".sql"))
+	text, err := os.ReadFile(filepath.Join(root, "internal", "systest", "released", "testdata", release, "shop", string(s.Name)+".sql"))
 	check(s.t, err)
 	return string(text)
 }

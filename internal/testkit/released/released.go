@@ -1,6 +1,6 @@
 // Package released lets tests check that this module still has everything that the last release
 // had. Each test describes one kind of thing, such as metrics or flags, as lines of text.
-// testdata/released has the lines of the release.
+// internal/systest/released/testdata has the lines of the release, and its stored data.
 package released
 
 import (
@@ -23,6 +23,12 @@ import (
 // recordVar is the environment variable that makes [Check] write the file. `make release-record` sets it.
 const recordVar = "SEAMBUS_RECORD_RELEASE"
 
+// The data is in the module of the system tests, so that users do not download it.
+const (
+	systest = "internal/systest"
+	data    = systest + "/released/testdata"
+)
+
 // Check fails t if a line of the released file is not among lines. New lines pass.
 func Check(t *testing.T, file string, lines []string) {
 	t.Helper()
@@ -40,14 +46,14 @@ func Check(t *testing.T, file string, lines []string) {
 		}
 	}
 	if t.Failed() {
-		t.Logf("Users depend on these lines of testdata/released/%s. Keep the old form, mark it deprecated, and let it call the new one.", file)
+		t.Logf("Users depend on these lines of %s/%s. Keep the old form, mark it deprecated, and let it call the new one.", data, file)
 	}
 }
 
 // Lines returns the lines of a released file, none if the file does not exist.
 func Lines(t *testing.T, file string) []string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(Dir(t), file)) //nolint:gosec // a file of this module
+	text, err := os.ReadFile(filepath.Join(Dir(t), file)) //nolint:gosec // a file of this repository
 	if os.IsNotExist(err) && os.Getenv(recordVar) != "" {
 		return nil
 	}
@@ -57,22 +63,27 @@ func Lines(t *testing.T, file string) []string {
 	return strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
 }
 
-// Dir returns testdata/released of this module.
+// Dir returns the directory with the data of releases. It skips t in a downloaded module, which does
+// not contain the system tests.
 func Dir(t *testing.T) string {
 	t.Helper()
+	has := func(dir, name string) bool {
+		_, err := os.Stat(filepath.Join(dir, name))
+		return err == nil
+	}
 	dir, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for ; ; dir = filepath.Dir(dir) {
-		found := filepath.Join(dir, "testdata", "released")
-		if _, err := os.Stat(found); err == nil {
-			return found
-		}
+	for ; !has(dir, "internal/testkit/released"); dir = filepath.Dir(dir) {
 		if dir == filepath.Dir(dir) {
-			t.Fatal("testdata/released is in no directory above this test")
+			t.Fatal("the product's module is in no directory above this test")
 		}
 	}
+	if !has(dir, systest) {
+		t.Skipf("%s is missing: run this test in a clone of the repository", systest)
+	}
+	return filepath.Join(dir, data)
 }
 
 // Each runs a parallel subtest for each release that has a file or directory with this name, and
@@ -81,7 +92,7 @@ func Each(t *testing.T, name string, test func(t *testing.T, path string)) {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(Dir(t), "v*", name))
 	if err != nil || len(paths) == 0 {
-		t.Fatalf("no release in testdata/released has %s: %v", name, err)
+		t.Fatalf("no release in %s has %s: %v", data, name, err)
 	}
 	for _, path := range paths {
 		release := filepath.Base(strings.TrimSuffix(path, string(filepath.Separator)+name))
@@ -98,7 +109,7 @@ func Messages[T any](t *testing.T, broker string, test func(t *testing.T, events
 	t.Helper()
 	Each(t, "messages.json", func(t *testing.T, path string) {
 		t.Helper()
-		text, err := os.ReadFile(path) //nolint:gosec // a file of this module
+		text, err := os.ReadFile(path) //nolint:gosec // a file of this repository
 		if err != nil {
 			t.Fatal(err)
 		}

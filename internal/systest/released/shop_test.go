@@ -14,7 +14,7 @@ import (
 	"github.com/seambus/seambus/outbox"
 )
 
-// The database is that of testdata/released/write/shop.go. It has scheduled events, a log with
+// The database is that of write/shop.go. It has scheduled events, a log with
 // unread events, an unfinished backfill, a pause and a note.
 func TestReleasedShopContinuesWhereItStopped(t *testing.T) {
 	t.Parallel()

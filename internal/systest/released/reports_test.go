@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 	"github.com/seambus/seambus/internal/testkit/await"
-	"github.com/seambus/seambus/testdata/released/write/notes"
 	"github.com/seambus/seambus/verify"
 )
 
-// The databases are those of testdata/released/write/reports.go. The tests compare no ids: a later
+// The databases are those of write/reports.go. The tests compare no ids: a later
 // version may derive other ones, but it must handle each stored event once.
 
 func TestReleasedFollowUpEventsAreHandledOnce(t *testing.T) {

@@ -7,11 +7,11 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 	"github.com/seambus/seambus/outbox"
-	"github.com/seambus/seambus/testdata/released/write/notes"
 )
 
-// The databases are those of testdata/released/write/personal.go.
+// The databases are those of write/personal.go.
 
 func TestReleasedEncryptedAndStaleEventsReachTheirHandler(t *testing.T) {
 	t.Parallel()

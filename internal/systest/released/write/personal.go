@@ -10,7 +10,7 @@ import (
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/testdata/released/write/notes"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 )
 
 // fillEncrypted writes ciphertexts into each table that has payloads. The keys are named after

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/seambus/seambus/bus"
-	"github.com/seambus/seambus/testdata/released/write/notes"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 )
 
 // fillFollowUps writes the follow-up events of [notes.AddReporter], two for each key. The keys are

@@ -1,5 +1,5 @@
 // Package notes has the topics and the saga that the writer shares with the tests in
-// internal/testkit/released. Do not change them: the tests use them with the data of earlier releases.
+// internal/systest/released. Do not change them: the tests use them with the data of earlier releases.
 package notes
 
 import (

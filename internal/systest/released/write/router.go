@@ -6,7 +6,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/testdata/released/write/notes"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 )
 
 // fillRouter writes what a plain Watermill router with the group kitchen stores. Its handler cook

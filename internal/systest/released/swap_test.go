@@ -9,15 +9,15 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox"
-	"github.com/seambus/seambus/testdata/released/write/notes"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/route"
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
-// The database is that of testdata/released/write/swap.go.
+// The database is that of write/swap.go.
 func TestReleasedChangeOfBrokerFinishes(t *testing.T) {
 	t.Parallel()
 	eachDatabase(t, "swap", func(t *testing.T, db *sql.DB) {
@@ -60,7 +60,7 @@ func TestReleasedChangeOfBrokerFinishes(t *testing.T) {
 	})
 }
 
-// The database is that of fillSwapped in testdata/released/write/swap.go.
+// The database is that of fillSwapped in write/swap.go.
 func TestReleasedEndOfAChangeOfBrokerIsRemembered(t *testing.T) {
 	t.Parallel()
 	eachDatabase(t, "swapped", func(t *testing.T, db *sql.DB) {

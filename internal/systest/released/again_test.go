@@ -10,11 +10,11 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/testdata/released/write/notes"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 	"github.com/seambus/seambus/verify"
 )
 
-// The databases are those of testdata/released/write/again.go.
+// The databases are those of write/again.go.
 
 func TestReleasedOrdersToHandleEventsAgainFinish(t *testing.T) {
 	t.Parallel()

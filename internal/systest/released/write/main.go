@@ -1,8 +1,8 @@
 // Command write creates databases, messages and contract files as services of this release write
-// them. `make release-record` runs it. The tests in internal/testkit/released check that later releases
+// them. `make release-record` runs it. The tests in the directory above check that later releases
 // finish the work in these databases.
 //
-//	go run ./testdata/released/write DIRECTORY
+//	go -C internal/systest run ./released/write DIRECTORY
 //
 // It needs the addresses that scripts/services env prints. Run it before the library changes again
 // after the release.
@@ -24,9 +24,9 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/systest/released/write/invoices"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
-	"github.com/seambus/seambus/testdata/released/write/invoices"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
 )

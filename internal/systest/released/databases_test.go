@@ -18,7 +18,7 @@ import (
 	"github.com/seambus/seambus/transport/memory"
 )
 
-// step is the event of testdata/released/write.
+// step is the event of write.
 type step struct {
 	Key string `json:"key"`
 	N   int    `json:"n"`

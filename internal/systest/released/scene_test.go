@@ -1,3 +1,5 @@
+// Package released tests that this version continues with the data that earlier releases have stored.
+// The command in write records that data in testdata.
 package released_test
 
 import (
@@ -18,12 +20,12 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/released"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
-	"github.com/seambus/seambus/testdata/released/write/notes"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqllog"
 )
@@ -72,7 +74,7 @@ func load(t *testing.T, d dialecttest.Database, dir string) *sql.DB {
 }
 
 // scene is a service that has its outbox, its inbox and the log of the transport sql in one
-// database, as in testdata/released/write/service.go.
+// database, as in write/service.go.
 type scene struct {
 	db  *sql.DB
 	log *sqllog.Transport

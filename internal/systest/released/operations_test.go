@@ -8,11 +8,11 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/testdata/released/write/notes"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 	"github.com/seambus/seambus/verify"
 )
 
-// The database is that of testdata/released/write/operations.go.
+// The database is that of write/operations.go.
 func TestReleasedRetriesRepairsAndSnapshotsContinue(t *testing.T) {
 	t.Parallel()
 	eachDatabase(t, "operations", func(t *testing.T, db *sql.DB) {

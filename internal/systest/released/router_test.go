@@ -9,11 +9,11 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 	"github.com/seambus/seambus/internal/testkit/await"
-	"github.com/seambus/seambus/testdata/released/write/notes"
 )
 
-// The database is that of testdata/released/write/router.go.
+// The database is that of write/router.go.
 func TestReleasedRouterKeepsItsIDsAndPublishesReturnedMessages(t *testing.T) {
 	t.Parallel()
 	eachDatabase(t, "router", func(t *testing.T, db *sql.DB) {

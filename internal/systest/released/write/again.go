@@ -9,8 +9,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 	"github.com/seambus/seambus/middleware"
-	"github.com/seambus/seambus/testdata/released/write/notes"
 	"github.com/seambus/seambus/verify"
 )
 

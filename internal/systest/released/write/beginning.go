@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/seambus/seambus/bus"
-	"github.com/seambus/seambus/testdata/released/write/notes"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 )
 
 // fillBeginning writes the groups crm and search, which began with new events. Both have left out

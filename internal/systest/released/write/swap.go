@@ -9,7 +9,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
-	"github.com/seambus/seambus/testdata/released/write/notes"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/route"
 	"github.com/seambus/seambus/transport/sqllog"

@@ -10,8 +10,8 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 	"github.com/seambus/seambus/outbox"
-	"github.com/seambus/seambus/testdata/released/write/notes"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqllog"
 )

@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/bus"
-	"github.com/seambus/seambus/testdata/released/write/notes"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 )
 
-// The database is that of testdata/released/write/beginning.go.
+// The database is that of write/beginning.go.
 func TestReleasedGroupsDoNotBeginASecondTime(t *testing.T) {
 	t.Parallel()
 	eachDatabase(t, "beginning", func(t *testing.T, db *sql.DB) {

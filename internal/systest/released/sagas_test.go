@@ -10,12 +10,12 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/store/sagastore"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox"
-	"github.com/seambus/seambus/testdata/released/write/notes"
 )
 
-// The database is that of testdata/released/write/sagas.go.
+// The database is that of write/sagas.go.
 func TestReleasedSagaInstancesFinish(t *testing.T) {
 	t.Parallel()
 	eachDatabase(t, "sagas", func(t *testing.T, db *sql.DB) {
@@ -60,7 +60,7 @@ func TestReleasedSagaInstancesFinish(t *testing.T) {
 	})
 }
 
-// The database is that of fillReminders in testdata/released/write/sagas.go.
+// The database is that of fillReminders in write/sagas.go.
 func TestReleasedSagaInstancesDeriveTheSameIDs(t *testing.T) {
 	t.Parallel()
 	eachDatabase(t, "reminders", func(t *testing.T, db *sql.DB) {

@@ -8,7 +8,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/testdata/released/write/notes"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 )
 
 // fillOperations writes what groups and operators store beside events. Group search has a rate

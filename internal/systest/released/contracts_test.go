@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/bus/bustest"
+	"github.com/seambus/seambus/internal/systest/released/write/invoices"
 	"github.com/seambus/seambus/internal/testkit/released"
-	"github.com/seambus/seambus/testdata/released/write/invoices"
 )
 
 // An update of this module must not fail the contract tests of users whose events are unchanged.

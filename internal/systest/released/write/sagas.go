@@ -6,8 +6,8 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/systest/released/write/notes"
 	"github.com/seambus/seambus/saga"
-	"github.com/seambus/seambus/testdata/released/write/notes"
 )
 
 // fillSagas writes instances of [notes.Checkout]. No relay runs, so no deadline fires.

@@ -1,0 +1,23 @@
+- promise: A run of a schedule that was due before an upgrade gets its event afterwards.
+  file: outbox/recurring_run.go
+  old: o.store.Recurring(ctx, o.cfg.source, r.name)
+  new: o.store.Recurring(ctx, o.cfg.source, "new-"+r.name)
+  package: internal/systest/released
+  test: TestReleasedSchedulesRecordEachRunOnce/v0.5.0/sqlite_in_2060
+  level: all
+
+- promise: A group that began with new events does not begin again after an upgrade.
+  file: bus/begin.go
+  old: if b.past.Ran {
+  new: if false {
+  package: internal/systest/released
+  test: TestReleasedGroupsDoNotBeginASecondTime/v0.5.0/sqlite_in_2060
+  level: all
+
+- promise: This version starts on the queues that a release has created on RabbitMQ.
+  file: transport/rabbitmq/topology.go
+  old: const deliveryLimit = 1 << 30
+  new: const deliveryLimit = 1 << 29
+  package: transport/rabbitmq
+  test: TestReleasedQueuesAreReadAndTakeNewMessages
+  level: all
