@@ -24,7 +24,7 @@ func TestOneKeyCarriesBaggageFromAnOutboxWithoutARelayToTheHandler(t *testing.T)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	err = box.InTx(ctx, func(tx *sql.Tx) error {
-		return box.Record(baggage.ContextWithBaggage(ctx, bag), tx, topic, configtest.Placed{7})
+		return box.Record(baggage.ContextWithBaggage(ctx, bag), tx, topic, configtest.Placed{OrderID: 7})
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -54,7 +54,7 @@ func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int)
 		}
 		await.That(t, "subscriptions and listeners keep their connections", func() bool { return dbpool.ConnectionsOf(db).Kept() == kept })
 		for n := range events {
-			if err := s.Bus().Publish(t.Context(), topic, configtest.Placed{int64(n)}); err != nil {
+			if err := s.Bus().Publish(t.Context(), topic, configtest.Placed{OrderID: int64(n)}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -65,7 +65,7 @@ func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int)
 		go func() {
 			var err error
 			for n := 0; n < 20 && err == nil; n++ {
-				err = s.Bus().Publish(t.Context(), probe, configtest.Placed{int64(n)})
+				err = s.Bus().Publish(t.Context(), probe, configtest.Placed{OrderID: int64(n)})
 			}
 			published <- err
 		}()
@@ -74,7 +74,7 @@ func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int)
 		}
 		tx, err := other.BeginTx(t.Context(), nil)
 		if err == nil {
-			err = s.Outbox("default").Record(t.Context(), tx, probe, configtest.Placed{1})
+			err = s.Outbox("default").Record(t.Context(), tx, probe, configtest.Placed{OrderID: 1})
 		}
 		if err == nil {
 			err = tx.Commit()

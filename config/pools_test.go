@@ -55,7 +55,7 @@ func recordPlaced(t *testing.T, s *config.Stack, topic *event.Topic, n int) {
 	t.Helper()
 	var events []event.Event
 	for id := range int64(n) {
-		events = append(events, configtest.Placed{id})
+		events = append(events, configtest.Placed{OrderID: id})
 	}
 	recorded := make(chan error, 1)
 	go func() {

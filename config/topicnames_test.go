@@ -33,12 +33,12 @@ func loggedStack(t *testing.T, more string) (*config.Stack, *await.Buffer) {
 func recordPatient(t *testing.T, s *config.Stack) {
 	t.Helper()
 	box := s.Outbox("")
-	noError(t, box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, patients, configtest.Placed{1}) }))
+	noError(t, box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, patients, configtest.Placed{OrderID: 1}) }))
 }
 
 func publishPatient(t *testing.T, s *config.Stack) {
 	t.Helper()
-	noError(t, s.Bus().Publish(t.Context(), patients, configtest.Placed{1}))
+	noError(t, s.Bus().Publish(t.Context(), patients, configtest.Placed{OrderID: 1}))
 }
 
 // runUntil runs the stack until the fact is true.

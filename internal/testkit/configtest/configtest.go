@@ -129,12 +129,11 @@ func Examine(t *testing.T, text string, opts ...config.Option) ([]config.Seen, s
 	if err != nil {
 		t.Fatal(err)
 	}
-	seen, err := config.Check(t.Context(), c)
+	seen, err := config.Check(t.Context(), c) //nolint:staticcheck // Check is released, so it needs tests
 	if err == nil {
 		return seen, ""
 	}
-	var all *config.Error
-	if !errors.As(err, &all) {
+	if _, ok := errors.AsType[*config.Error](err); !ok {
 		t.Fatalf("got %v, want a config.Error", err)
 	}
 	return seen, err.Error()
@@ -154,12 +153,12 @@ func WantAll(t *testing.T, got string, want ...string) {
 // connection of this test, so no other program can listen there.
 func RefusingAddress(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = l.Close() })
-	conn, err := net.Dial("tcp", l.Addr().String())
+	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", l.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -117,6 +117,7 @@ type Scene struct {
 
 // NewScene creates the tables on d, opens the broker and starts the relay.
 func NewScene(t *testing.T, d dialecttest.Database, open func(*testing.T, *sql.DB) transport.Transport) *Scene {
+	t.Helper()
 	s := &Scene{T: t, DB: d.Migrated(t, dialect.SetOutbox, dialect.SetInbox)}
 	if d.Name == dialect.SQLite {
 		s.DB.SetMaxOpenConns(1)
@@ -124,7 +125,7 @@ func NewScene(t *testing.T, d dialecttest.Database, open func(*testing.T, *sql.D
 	of, err := dialect.For(s.DB)
 	s.Must(err)
 	s.Runner, s.Broker = dbpool.NewRunner(s.DB, of, ""), open(t, s.DB)
-	t.Cleanup(func() { s.Broker.Close() })
+	t.Cleanup(func() { _ = s.Broker.Close() })
 	s.Exec(`CREATE TABLE effects (n {sqlite integer}{postgres serial}{mysql serial} PRIMARY KEY, id varchar(40))`)
 	s.Inbox, err = inbox.New(s.DB)
 	s.Must(err)
@@ -282,18 +283,20 @@ func (s *Scene) Check(r *verify.Report, want string, doubts ...string) {
 
 // Summary has the status, the counts that are not zero, and the missing ids. Overtaken ones end in "<".
 func Summary(r *verify.Report) string {
-	text := string(r.Status)
+	words := []string{string(r.Status)}
 	for _, g := range r.Groups {
 		for field, v := range reflect.ValueOf(g).Fields() {
 			if v.CanInt() && v.Int() != 0 {
-				text += fmt.Sprintf(" %s=%d", field.Name, v.Int())
+				words = append(words, fmt.Sprintf("%s=%d", field.Name, v.Int()))
 			}
 		}
 		for _, e := range g.MissingEvents {
-			if text += " " + e.ID; e.Overtaken {
-				text += "<"
+			if e.Overtaken {
+				words = append(words, e.ID+"<")
+			} else {
+				words = append(words, e.ID)
 			}
 		}
 	}
-	return text
+	return strings.Join(words, " ")
 }
