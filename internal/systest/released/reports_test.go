@@ -44,7 +44,7 @@ func TestReleasedSchedulesRecordEachRunOnce(t *testing.T) {
 		start(t, s.archive(t))
 
 		s.await(t, arrived{"archive": {"published": {3, 4}, "pending": {3, 4}, "due": {3, 4}}})
-		s.awaitApplied(t, "archive", 9) // a second event for one run would count, even with the same id
+		s.awaitApplied(t, "archive", 9)
 		schedules, err := s.op.Schedules(t.Context())
 		if err != nil || len(schedules) != 3 {
 			t.Fatalf("schedules: %+v, %v, want the three of the release", schedules, err)

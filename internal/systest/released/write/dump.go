@@ -199,7 +199,7 @@ func (s server) dump(ctx context.Context, db *sql.DB, d dialect.Dialect, b *byte
 }
 
 func (s server) rows(ctx context.Context, db *sql.DB, b *bytes.Buffer, table string) error {
-	head, err := db.QueryContext(ctx, "SELECT * FROM "+table+" WHERE 1 = 0")
+	head, err := db.QueryContext(ctx, "SELECT * FROM "+table+" WHERE 1 = 0") //nolint:gosec,unqueryvet // it reads the names of all columns
 	if err != nil {
 		return err
 	}

@@ -88,14 +88,14 @@ func withNATS(ctx context.Context, storage string, use func(conn *natsgo.Conn, a
 	serve := func(ctx context.Context) error {
 		err := exec.CommandContext(ctx, program, "-c", conf).Run() //nolint:gosec // scripts/services names it
 		if ctx.Err() != nil {
-			return nil
+			return nil //nolint:nilerr // the end of ctx has killed the server
 		}
 		return err
 	}
 	return during(ctx, serve, func() (bool, error) {
 		conn, err := natsgo.Connect(listen)
 		if err != nil {
-			return false, nil //nolint:nilerr // the server is starting
+			return false, nil // the server is starting
 		}
 		defer conn.Close()
 		return true, use(conn, listen)
