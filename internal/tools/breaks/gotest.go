@@ -155,6 +155,23 @@ func (r *report) took(test string) time.Duration {
 	return own[len(own)-1].Time.Sub(own[0].Time)
 }
 
+// message matches a panic, and the first line of what t.Error and t.Log print.
+var message = regexp.MustCompile(`^(panic: |\s+\w+\.go:\d+: )`)
+
+// firstMessage returns the first message that does not come from a passed or skipped test.
+func (r *report) firstMessage() string {
+	fine := make(map[string]bool)
+	for _, e := range r.events {
+		fine[e.Test] = fine[e.Test] || e.Action == "pass" || e.Action == "skip"
+	}
+	for _, e := range r.events {
+		if !fine[e.Test] && message.MatchString(e.Output) {
+			return strings.TrimSpace(e.Output)
+		}
+	}
+	return ""
+}
+
 // excerpt returns the first lines that the build, the test and its process have printed.
 func (r *report) excerpt(test string) string {
 	const most = 20

@@ -38,7 +38,7 @@ type checker struct {
 	root string
 	// A broken test hangs if it needs grace longer than three times its time without the break.
 	grace time.Duration
-	out   io.Writer // gets a line for each entry
+	out   io.Writer // gets the verdict about each entry
 }
 
 // run applies the entries that match pattern, and returns the problems of all.
@@ -94,30 +94,32 @@ func (c checker) runSuite(ctx context.Context, s suite, entries []entry) error {
 			break
 		}
 		began := time.Now()
-		problem := err
+		evidence, problem := "", err
 		if problem == nil {
-			problem = c.try(ctx, e, unbroken)
+			evidence, problem = c.try(ctx, e, unbroken)
 		}
 		verdict := "noticed"
 		if problem != nil {
 			verdict = "PROBLEM"
 			problems = append(problems, e.problem(problem))
 		}
-		_, _ = fmt.Fprintf(c.out, "%s %4.0fs  %s\n", verdict, time.Since(began).Seconds(), e.Promise) // the result has the problems too
+		// An error of the output hides nothing, because the result has the problems too.
+		_, _ = fmt.Fprintf(c.out, "%s %4.0fs  %s\n%15s%.160s\n", verdict, time.Since(began).Seconds(), e.Promise, "", evidence)
 	}
 	return errors.Join(problems...)
 }
 
-// try returns nil if the entry's test has passed in unbroken, and fails with the break.
-func (c checker) try(ctx context.Context, e entry, unbroken *report) error {
+// try returns nil if the entry's test has passed in unbroken, and fails with the break. evidence
+// lets a reader see whether it fails for the right reason.
+func (c checker) try(ctx context.Context, e entry, unbroken *report) (evidence string, _ error) {
 	if got := unbroken.outcome(e.Test); got != passed {
-		return fmt.Errorf("without the break, %s %s%s", e.Test, got, unbroken.excerpt(e.Test))
+		return "", fmt.Errorf("without the break, %s %s%s", e.Test, got, unbroken.excerpt(e.Test))
 	}
 	broken, err := c.goTest(ctx, e.suite(), []string{e.Test}, c.grace+3*unbroken.took(e.Test), &e)
 	if err != nil {
-		return err
+		return "", err
 	}
-	return e.judge(broken)
+	return broken.firstMessage(), e.judge(broken)
 }
 
 // judge returns nil if the test has noticed the break. A panic fails every test that reaches the
