@@ -409,6 +409,34 @@ func TestDelayLongerThanTheTransportAllowsIsParked(t *testing.T) {
 	})
 }
 
+func TestDelayedEventStaysOnTheBrokerIfTheInboxCannotStoreIt(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFlow(t)
+		f.tr = newMemory(t, memory.WithStrict(memory.Kafka)) // its longest delay is five minutes
+		if _, err := f.db.Exec(`CREATE TRIGGER refuse BEFORE INSERT ON seambus_parked BEGIN SELECT RAISE(ABORT, 'refused'); END`); err != nil {
+			t.Fatal(err)
+		}
+		b := newBus(t, f.tr, bus.WithInbox(f.in))
+		var called atomic.Bool
+		bus.Handle(b, f.topic, "fulfillment", func(ctx context.Context, e placed) error {
+			if !called.Swap(true) {
+				return bus.RetryAfter(errNoStock, time.Hour)
+			}
+			return insertEffect(ctx, e)
+		}, bus.Ignore[delivered]())
+		r := start(t, b)
+		if err := b.Publish(t.Context(), f.topic, placedEvent(1, 1)); err != nil {
+			t.Fatal(err)
+		}
+		await.Virtual(2 * time.Hour)
+		wantEffects(t, f, "1.1")
+		if err := r.stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestInboxMustRememberAsLongAsTheBrokerRedelivers(t *testing.T) {
 	t.Parallel()
 	in, err := inbox.New(openDB(t), inbox.WithRetention(time.Hour))

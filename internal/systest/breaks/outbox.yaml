@@ -11,3 +11,31 @@
   new: row.Source, step.Due
   package: outbox
   test: TestTwoSchedulesThatAreDueTogetherGiveTwoEvents
+
+- promise: The relay publishes the events of a key in order.
+  file: outbox/internal/relay/lanes.go
+  old: ln.items = append(ln.items, it)
+  new: ln.items = append([]*item{it}, ln.items...)
+  package: outbox
+  test: TestOrderPerKeyAndKeysInParallel
+
+- promise: An event is never delivered if its transaction rolls back.
+  file: outbox/outbox.go
+  old: rbErr := tx.Rollback();
+  new: rbErr := tx.Commit();
+  package: outbox
+  test: TestRolledBackRecordLeavesNothing/sqlite
+
+- promise: An event is delivered if its transaction commits, also if the broker is unavailable at first.
+  file: outbox/internal/relay/publish.go
+  old: it.err = failed[i]; it.err == nil
+  new: it.err = failed[-1-i]; it.err == nil
+  package: outbox
+  test: TestOutagePausesAndCountsNoAttempts
+
+- promise: If a relay dies, another one publishes its events.
+  file: internal/store/outboxstore/lease.go
+  old: const renewed = `(expires_at > {now}
+  new: const renewed = `(expires_at > 0
+  package: outbox
+  test: TestRowsOfADeadRelayGoOutAfterItsLease

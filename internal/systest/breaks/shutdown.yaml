@@ -11,3 +11,31 @@
   new: return 0
   package: .
   test: TestStoppingServiceIsUnreadyBeforeItsPortCloses
+
+- promise: Running handlers finish after a shutdown has begun.
+  file: transport/internal/delivery/subscription.go
+  old: 'case <-ctx.Done():'
+  new: 'default:'
+  package: bus
+  test: TestShutdownLetsHandlersFinishWithLiveContexts
+
+- promise: No handler begins after a shutdown has begun.
+  file: bus/run.go
+  old: b.newHost(liveCtx, running)
+  new: b.newHost(liveCtx, context.WithoutCancel(running))
+  package: bus
+  test: TestNoHandlerBeginsAfterTheStop
+
+- promise: No event uses up an attempt because of a shutdown.
+  file: internal/consume/result.go
+  old: 'Interrupted: errors.Is(ctx.Err(), context.Canceled)'
+  new: 'Interrupted: false'
+  package: bus
+  test: TestShutdownCountsNoAttemptAndLosesNothing
+
+- promise: An HTTP request that the service has accepted does not fail.
+  file: serve.go
+  old: web.Shutdown(ctx); err
+  new: web.Close(); err
+  package: .
+  test: TestStreamEndsWhenThePortCloses

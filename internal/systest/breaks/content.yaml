@@ -1,0 +1,13 @@
+- promise: A redrive keeps the headers of an event.
+  file: inbox/park.go
+  old: 'Metadata: msg.Metadata, Payload'
+  new: 'Metadata: nil, Payload'
+  package: inbox
+  test: TestDeadLetterKeepsAllThatIsNeededToDeliverItAgain
+
+- promise: Seambus reports a field that cannot be encoded.
+  file: event/payload.go
+  old: return jsonfields.LossesIn[JSON](t.Codec(rt), rt)
+  new: return nil
+  package: contract
+  test: TestTopicAndContractReportTheSameLosses

@@ -1,0 +1,55 @@
+- promise: A failing event gets all its attempts.
+  file: internal/consume/decide.go
+  old: 'case attempt >= p.MaxAttempts:'
+  new: 'case attempt >= p.MaxAttempts-1:'
+  package: internal/consume
+  test: TestEachResultHasOneVerdict
+
+- promise: An event that cannot be handled is kept as a dead letter.
+  file: bus/internal/dispatch/deliver.go
+  old: return c.giveUp(msg, a, v)
+  new: return nil
+  package: bus
+  test: TestDeadLettersAreParkedBesideTheInbox
+
+- promise: Later events of a key wait while an event is retried.
+  file: transport/internal/delivery/worker.go
+  old: if !isClosed(d.msg.Acked()) {
+  new: if !d.settled() {
+  package: bus
+  test: TestFailedAttemptIsRepeatedBeforeLaterEventsOfItsKey
+
+- promise: An event is not acknowledged before its dead letter is written.
+  file: bus/internal/dispatch/deliver.go
+  old: 'v.Delay, v.Cause = consume.PutPause, fmt.Errorf("bus: %w", err)'
+  new: v.Cause = nil
+  package: bus
+  test: TestDeadLetterStoredLateHasTheOriginalError
+
+- promise: An event that a middleware drops has the outcome skipped.
+  file: bus/internal/dispatch/deliver.go
+  old: state.Outcome = consume.Skipped // it remains
+  new: state.Outcome = consume.Handled // it remains
+  package: bus
+  test: TestNothingIsAcknowledgedWithoutAReason
+
+- promise: A failing event costs the other events of its batch no attempt.
+  file: bus/internal/dispatch/gatherer.go
+  old: 'case err == nil, len(batch) == 1:'
+  new: 'case err == nil, len(batch) >= 1:'
+  package: bus
+  test: TestOneEventOfABatchCostsNoOtherAnAttempt
+
+- promise: An event that the group ignores is acknowledged with the outcome ignored.
+  file: bus/internal/dispatch/deliver.go
+  old: envErr == nil && c.ignores(env) {
+  new: false && envErr == nil && c.ignores(env) {
+  package: bus
+  test: TestNothingIsAcknowledgedWithoutAReason
+
+- promise: A delayed event is acknowledged only if the inbox has stored it.
+  file: bus/internal/dispatch/deliver.go
+  old: if !parked {
+  new: if !parked && err == nil {
+  package: bus
+  test: TestDelayedEventStaysOnTheBrokerIfTheInboxCannotStoreIt

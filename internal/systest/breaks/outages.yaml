@@ -1,0 +1,20 @@
+- promise: During an outage of a system that handlers call, events use up no attempts.
+  file: internal/flow/outage/gate.go
+  old: 'Excused: waits && ('
+  new: 'Excused: false && ('
+  package: bus
+  test: TestSettingsAndErrorsDecideWhetherAnOutageCostsAttempts/own policy, turned on
+
+- promise: A system that is down for an hour gets fewer than 1,000 calls.
+  file: internal/flow/outage/stop.go
+  old: 'untried: 30 * time.Second, retried: 30 * time.Second'
+  new: 'untried: time.Second, retried: time.Second'
+  package: bus
+  test: TestAnHourOfOutageCostsFewCallsAndNoEvent
+
+- promise: '1,000 bad events delay a good event by at most a minute.'
+  file: internal/flow/outage/stop.go
+  old: if s.isNewest(e) && !s.newestTried {
+  new: if false {
+  package: bus
+  test: TestARunOfBadEventsDelaysGoodOnesByAMinuteAtMost

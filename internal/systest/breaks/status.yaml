@@ -1,0 +1,20 @@
+- promise: A stopped consumer is reported as critical.
+  file: internal/ops/status/judge.go
+  old: Critical, "stopped", "No process of the group runs. 
+  new: Warning, "stopped", "No process of the group runs. 
+  package: internal/ops/status
+  test: TestOnlyWhatWasSeenToWorkIsFine
+
+- promise: A stopped relay is reported as critical.
+  file: internal/ops/status/judge.go
+  old: Critical, "unpublished"
+  new: Warning, "unpublished"
+  package: internal/ops/status
+  test: TestOnlyWhatWasSeenToWorkIsFine
+
+- promise: What status could not check is never reported as fine.
+  file: internal/ops/status/judge.go
+  old: if g.Level < Unknown {
+  new: if false {
+  package: internal/ops/status
+  test: TestOnlyWhatWasSeenToWorkIsFine
