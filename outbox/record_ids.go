@@ -61,29 +61,37 @@ func refuseSharedIDs(rows []store.Row) error {
 	return nil
 }
 
-// refuseSkipped returns an error if a row was skipped because of another event with its id. differs
-// asks the table.
-func refuseSkipped(ctx context.Context, tx Execer, rows []store.Row, differs store.Search) error {
+// checkSkipped compares rows with those that have their ids in the table, after some were skipped. Another
+// type is another event, and so an error. Another key is a copy: a server may make a new key each time
+// that a client repeats its request.
+func (o *Outbox) checkSkipped(ctx context.Context, tx Execer, rows []store.Row, compare store.Comparison) error {
 	for i := range rows {
-		if other, err := differs(ctx, tx, &rows[i]); err != nil {
+		r := &rows[i]
+		switch difference, err := compare(ctx, tx, r); {
+		case err != nil:
 			return err
-		} else if other {
-			return sharedID(&rows[i])
+		case difference == store.OtherType:
+			return sharedID(r)
+		case difference == store.OtherKey:
+			o.log.Get().WarnContext(ctx, "event skipped as a copy, although its key differs", "outbox", o.Name(), "topic", r.Topic,
+				"type", r.Type, "event_id", r.ID, "remedy", "if it is not a repeated request, "+ownID)
 		}
 	}
 	return nil
 }
 
+const ownID = "give each event its own id, for example with event.DeriveID"
+
 func sharedID(r *store.Row) error {
-	return fmt.Errorf("%w: %q with key %q has the id %q, and so has an event with another type or key: "+
-		"give each event its own id, for example with event.DeriveID", event.ErrInvalid, r.Type, r.Key, r.ID)
+	return fmt.Errorf("%w: %q with key %q has the id %q, and so has an event with another type or key: %s",
+		event.ErrInvalid, r.Type, r.Key, r.ID, ownID)
 }
 
 // insert writes pending rows, and returns the number of new ones.
 func (o *Outbox) insert(ctx context.Context, tx Execer, rows []store.Row) (int64, error) {
 	n, err := o.store.Insert(ctx, tx, rows)
 	if err == nil && n < int64(len(rows)) {
-		err = refuseSkipped(ctx, tx, rows, o.store.OtherIsRecorded)
+		err = o.checkSkipped(ctx, tx, rows, o.store.CompareRecorded)
 	}
 	return n, err
 }

@@ -256,3 +256,34 @@ func TestScheduledEventsInAPgxTransaction(t *testing.T) {
 		return errors.Join(err, box.RecordAt(ctx, tx, orders, later, placed{"a"})) // the past time has not used this id
 	}))
 }
+
+// requested has the id of a request, and a key that the server makes.
+type requested struct{ Request, Order string }
+
+func (requested) EventType() string      { return "order.requested" }
+func (r requested) PartitionKey() string { return r.Order }
+func (r requested) EventID() string      { return r.Request }
+
+func TestIDWithANewKeyIsACopyAndWithAnotherTypeAnError(t *testing.T) {
+	t.Parallel()
+	b, broker := setUp(t)
+	var log await.Buffer
+	box, err := outbox.New(b.db, broker, outbox.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	check(t, err)
+	topic := event.NewTopic("requests", requested{}, placed{})
+	record := func(events ...event.Event) error {
+		return pgx.BeginFunc(t.Context(), b.pool, func(tx pgx.Tx) error { return box.Record(t.Context(), pgxoutbox.Tx(tx), topic, events...) })
+	}
+	check(t, record(requested{"1", "a"}))
+	check(t, record(requested{"1", "b"}))
+	for _, events := range [][]event.Event{{placed{"1"}}, {requested{"2", "a"}, requested{"2", "b"}}} {
+		if err := record(events...); !errors.Is(err, event.ErrInvalid) {
+			t.Errorf("%+v: got %v, want ErrInvalid", events, err)
+		}
+	}
+	var keys string
+	check(t, b.db.QueryRowContext(t.Context(), `SELECT string_agg(partition_key, ' ') FROM seambus_outbox`).Scan(&keys))
+	if keys != "a" || strings.Count(log.String(), "skipped as a copy") != 1 {
+		t.Errorf("the outbox has the keys %q, want only the first, and one warning:\n%s", keys, &log)
+	}
+}

@@ -58,7 +58,7 @@ type IDOrigin int
 // The origins.
 const (
 	Chosen    IDOrigin = iota // by the user; any other event may have this id
-	Derived                   // from the event's content; only a copy has this id, and rarely
+	Derived                   // from the event's cause; only a copy has this id, and rarely
 	Generated                 // for this row; the row cannot be a duplicate
 )
 

@@ -58,10 +58,9 @@ func (s *Store) IsScheduled(ctx context.Context, x dialect.Execer, r *Row) (bool
 	return n > 0, err
 }
 
-// OtherIsScheduled is a [Search] for a scheduled event with another type or key. Call it only for an id
-// that is scheduled.
-func (s *Store) OtherIsScheduled(ctx context.Context, x dialect.Execer, r *Row) (bool, error) {
-	return s.findOther(ctx, x, `seambus_outbox_scheduled`, r)
+// CompareScheduled is a [Comparison] with the scheduled events. Call it only for an id that is scheduled.
+func (s *Store) CompareScheduled(ctx context.Context, x dialect.Execer, r *Row) (Difference, error) {
+	return s.compare(ctx, x, `seambus_outbox_scheduled`, r)
 }
 
 // findText begins a statement that reports a found row as affected, and changes nothing. The caller's
