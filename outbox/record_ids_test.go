@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -60,16 +61,48 @@ func TestIDOfAnotherEventIsRefused(t *testing.T) {
 		}
 		for name, when := range map[string][2]time.Time{"now": {}, "overdue": {past, past}, "later": {inAnHour(), inAnHour()}, "both": {inAnHour(), past}} {
 			first := note{Key: "a", ID: name}
-			for i, other := range []event.Event{note{Key: "A", ID: name}, remark{first}} {
+			for i, other := range []event.Event{note{Key: "A", ID: name}, remark{first}, remark{note{Key: "A", ID: name}}} {
 				if err := write(when[0], first, other); !errors.Is(err, event.ErrInvalid) {
 					t.Errorf("%s, %d: one call returns %v, want ErrInvalid", name, i, err)
 				}
 				check(t, write(when[0], first))
+				if other.EventType() == first.EventType() {
+					continue // a second call makes it a copy
+				}
 				if err := write(when[1], note{Key: "new", ID: "new"}, other); !errors.Is(err, event.ErrInvalid) || !strings.Contains(err.Error(), "event.DeriveID") {
 					t.Errorf("%s, %d: the second call returns %v, want ErrInvalid with a remedy", name, i, err)
 				}
 			}
 			check(t, write(when[1], note{Key: "a", ID: name, N: 2}, note{Key: "b"})) // a repeated request
+		}
+	})
+}
+
+func TestRepeatedRequestWithANewKeyIsACopy(t *testing.T) {
+	t.Parallel()
+	eachDialect(t, func(t *testing.T, db *sql.DB) {
+		var log await.Buffer
+		box, past := newBox(t, db, newFake(), outbox.WithLogger(slog.New(slog.NewTextHandler(&log, nil)))), time.Now().Add(-time.Hour)
+		stored := func(key string) (n int) {
+			const keys = `SELECT partition_key FROM seambus_outbox UNION ALL SELECT partition_key FROM seambus_outbox_scheduled`
+			check(t, db.QueryRowContext(t.Context(), `SELECT count(*) FROM (`+keys+`) AS e WHERE partition_key = '`+key+`'`).Scan(&n))
+			return n
+		}
+		for id, when := range map[string][2]time.Time{"now": {}, "overdue": {past, past}, "later": {inAnHour(), inAnHour()}, "both": {inAnHour(), past}} {
+			for i, key := range []string{id, id, "new"} {
+				check(t, box.InTx(t.Context(), func(tx *sql.Tx) error {
+					if when[0].IsZero() {
+						return box.Record(t.Context(), tx, notes, note{Key: key, ID: id, N: i})
+					}
+					return box.RecordAt(t.Context(), tx, notes, when[min(i, 1)], note{Key: key, ID: id, N: i})
+				}))
+			}
+			if warnings := strings.Count(log.String(), "event_id="+id); stored(id) != 1 || warnings != 1 {
+				t.Errorf("%s: %d events and %d warnings, want one of each:\n%s", id, stored(id), warnings, &log)
+			}
+		}
+		if n := stored("new"); n > 0 {
+			t.Errorf("%d copies were recorded", n)
 		}
 	})
 }
@@ -80,7 +113,7 @@ func followers(t *testing.T, fn func(t *testing.T, k *bustest.Kit)) {
 	synctest.Test(t, func(t *testing.T) {
 		k := bustest.New(t)
 		follow := func(ctx context.Context, _ note) error {
-			same := note{Key: "k"}
+			same := note{Key: "k", Pad: event.NewID()} // other content at each call
 			return errors.Join(k.Outbox().Record(ctx, inbox.Tx(ctx), notes, same, same),
 				k.Outbox().RecordAt(ctx, inbox.Tx(ctx), notes, time.Now().Add(time.Second), same))
 		}
@@ -180,15 +213,19 @@ func TestOnlyTheSameEventInTheInboxTransactionIsACopy(t *testing.T) {
 		records := func(events ...event.Event) func(context.Context) error {
 			return func(ctx context.Context) error { return box.Record(ctx, inbox.Tx(ctx), notes, events...) }
 		}
-		one, two := note{N: 1}, note{N: 2}
+		one, two := note{Key: "a", N: 1}, note{Key: "b", N: 2}
 		adds("the first call", 2, records(one, two))
 		adds("another order", 0, records(two, one))
-		adds("a changed event", 1, records(one, note{N: 3}))
+		adds("other content", 0, records(one, note{Key: "b", N: 3}))
+		adds("another key", 1, records(one, note{Key: "c", N: 2}))
+		adds("one more event of a key", 1, records(one, one))
+		adds("another topic", 1, func(ctx context.Context) error { return box.Record(ctx, inbox.Tx(ctx), causes, one) })
+		adds("another type", 1, func(ctx context.Context) error { return box.Record(ctx, inbox.Tx(ctx), causes, remark{one}) })
 		adds("a scheduled copy", 0, func(ctx context.Context) error { return box.RecordAt(ctx, inbox.Tx(ctx), notes, inAnHour(), one) })
 		if d.Name == dialect.Postgres {
 			adds("a call with pgx", 0, func(ctx context.Context) error {
 				tx, err := pgxinbox.Tx(ctx)
-				return errors.Join(err, box.Record(ctx, pgxoutbox.Tx(tx), notes, one))
+				return errors.Join(err, box.Record(ctx, pgxoutbox.Tx(tx), notes, note{Key: "a", N: 4}))
 			})
 		}
 		if d.Name != dialect.SQLite { // it has one writer
@@ -198,6 +235,12 @@ func TestOnlyTheSameEventInTheInboxTransactionIsACopy(t *testing.T) {
 		}
 		cause.Data = []byte("other")
 		adds("another cause with the same id", 1, records(one))
+
+		// In a chain of handlers, the cause is a follow-up event whose content has changed.
+		cause.ID = event.DeriveID("follow-up")
+		adds("a cause with a derived id", 1, records(one))
+		cause.Data = []byte("changed")
+		adds("a copy of that cause with other content", 0, records(one))
 	})
 }
 

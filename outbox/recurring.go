@@ -28,9 +28,10 @@ const ScheduleOff = recurrence.Off
 // shows twice is due once. The database's clock decides.
 //
 // The first start records nothing from the past. After downtime across several due times, only the latest
-// gets an event. Its id is derived from the source, the name and the due time, so the event must have no
-// EventID. fn gets the time in the zone. It must have no effects: each process may call it for one time, and
-// the start calls it to check its event.
+// gets an event. Its id is derived from the source, the name, the due time, and the event's topic, type and
+// key. So the event must have no EventID, and a schedule on two outboxes needs a key for each.
+// fn gets the time in the zone. It must have no effects: each process may call it for one time, and the
+// start calls it to check its event.
 //
 // Call Every before the bus or [Outbox.Run] starts. A wrong name, rule, zone or event ends their Run. The name
 // must match [a-z0-9][a-z0-9-]{0,29}. Schedules need a table of their own; see docs/guide/events.md.

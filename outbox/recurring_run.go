@@ -245,9 +245,15 @@ func (o *Outbox) apply(ctx context.Context, r *recurring, row *store.Recurring, 
 	if err != nil {
 		return false, err
 	}
-	id := event.DeriveID("schedule", row.Source, r.name, step.Due.UTC().Format(time.RFC3339))
+	// The row decides that a due time gets one event, so processes need not agree on the id. The digest
+	// tells apart the events of one schedule on two outboxes of a service.
+	var id string
+	name := func(digest []byte) string {
+		id = event.DeriveID("schedule", row.Source, r.name, step.Due.UTC().Format(time.RFC3339), string(digest))
+		return id
+	}
 	won, err = o.store.ChangeRecurring(ctx, row, step.State, func(ctx context.Context, tx dialect.Querier) error {
-		return o.Record(eventid.With(ctx, func([]byte) string { return id }), tx, r.topic, e)
+		return o.Record(eventid.With(ctx, name), tx, r.topic, e)
 	})
 	if !won {
 		return false, err

@@ -172,6 +172,31 @@ func TestTwoSchedulesThatAreDueTogetherGiveTwoEvents(t *testing.T) {
 	})
 }
 
+func TestScheduleOnTwoOutboxesGivesAnEventForEachTopicAndKey(t *testing.T) {
+	inDays(t, func(d *days) {
+		var regions []*days
+		for i, topic := range []*event.Topic{notes, notes, causes, notes} {
+			region := &days{T: d.T, db: openDB(d.T)}
+			region.db.SetMaxOpenConns(1)
+			box := region.box(outbox.WithSource("shop"))
+			box.Every("report", "0 2 * * *", time.UTC, topic, func(time.Time) event.Event {
+				return note{Key: []string{"eu", "us", "eu", "eu"}[i], N: i}
+			})
+			region.run(box)
+			regions = append(regions, region)
+		}
+		d.sleepTo("1 03:00")
+		var ids []string
+		for _, region := range regions {
+			_, own := recurringNotes(d.T, region.db, "")
+			ids = append(ids, own...)
+		}
+		if len(ids) != 4 || ids[1] == ids[0] || ids[2] == ids[0] || ids[3] != ids[0] {
+			d.Errorf("the events have the ids %q, want another id for another key or topic, and the same for other content", ids)
+		}
+	})
+}
+
 func TestAfterDowntimeOnlyTheLatestTimeGetsAnEvent(t *testing.T) {
 	inDays(t, func(d *days) {
 		d.sleepTo("1 03:00")

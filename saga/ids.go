@@ -11,16 +11,19 @@ import (
 //
 //   - The instance's seed. It comes from the start event, so a later instance with the same id has
 //     another one.
-//   - The event's content.
-//   - How often the instance has recorded this content before.
+//   - The event's topic, type and key.
+//   - How often the instance has recorded an event with these three before.
+//
+// Releases up to v0.5.0 counted payloads. Their counts stay in the row beside the new ones, and their
+// digests differ, so no id is used again if both versions run steps of one instance.
 
-// maxCounted limits the contents that an instance counts. After that it continues with a new seed.
+// maxCounted limits the digests that an instance counts. After that it continues with a new seed.
 const maxCounted = 100
 
 // newSeed returns a seed for the ids from the step with this cause on. An instance of an earlier release
 // has no seed, and such a release also drops it. A cause comes only once, so no id is used again.
 //
-// A start event with the same id and payload counts as the same start, also after the Retention.
+// A start event with the same [eventid.Cause] counts as the same start, also after the Retention.
 func (in *Instance[S]) newSeed(cause string) *sagastore.Recorded {
 	return &sagastore.Recorded{Seed: eventid.Seed(in.row.Saga, in.row.ID, cause)}
 }

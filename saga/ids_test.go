@@ -46,13 +46,13 @@ func TestSecondRunGivesTheSameIDsInAnyOrder(t *testing.T) {
 			k.wait(10 * time.Minute) // a broker may drop copies for a while
 			return recordedIDs(t, k.Kit)
 		}
-		first := run(do("record a"), do("record b"), do("record a"))
-		if again := run(do("record b"), do("record a"), do("record a")); len(first) != 4 || !slices.Equal(first, again) {
+		first := run(do("send a"), do("send b"), do("send a"))
+		if again := run(do("send b"), do("send a"), do("send a")); len(first) != 4 || !slices.Equal(first, again) {
 			t.Errorf("the ids were %q, and then %q", first, again)
 		}
-		other := slices.DeleteFunc(run(do("record c")), func(id string) bool { return slices.Contains(first, id) })
+		other := slices.DeleteFunc(run(do("send c")), func(id string) bool { return slices.Contains(first, id) })
 		if len(other) != 1 {
-			t.Errorf("another event has the new ids %q", other)
+			t.Errorf("an event with another key has the new ids %q", other)
 		}
 	})
 }
@@ -65,12 +65,12 @@ func TestEventThatIsRecordedAgainOnPurposeIsNeverDropped(t *testing.T) {
 		execAll(t, k, `DELETE FROM seambus_sagas`) // the retention has ended
 		k.send(starts, do("record"))
 		for i := range 110 {
-			k.Record(answers, do(fmt.Sprint("record ", i)))
+			k.Record(answers, do(fmt.Sprint("send ", i)))
 		}
 		k.send(answers, do("record"))
 		k.Recorded().Topic("results").Want(116)
 		if n := len(rowOf(t, k.DB(), "a").Recorded.Counts); n > 100 {
-			t.Errorf("the instance counts %d contents", n)
+			t.Errorf("the instance counts %d digests", n)
 		}
 	})
 }
@@ -83,18 +83,18 @@ func (k keyOfByte) Key(context.Context, string) ([]byte, error) {
 	return bytes.Repeat([]byte{byte(k)}, 32), nil
 }
 
-func TestIDOfAnEncryptedEventCannotBeComputedWithoutTheKey(t *testing.T) {
+func TestIDSaysNothingAboutThePayloadOrItsEncryption(t *testing.T) {
 	t.Parallel()
 	ctx := eventid.With(t.Context(), func(digest []byte) string { return fmt.Sprintf("%x", digest) })
-	id := func(topic *event.Topic) string {
-		env, err := topic.Encode(ctx, do("secret"))
+	id := func(topic *event.Topic, text string) string {
+		env, err := topic.Encode(ctx, do(text))
 		must(t, err)
 		_, err = topic.Decode(env)
 		must(t, err)
 		return env.ID
 	}
-	got := id(results.WithEncryption(keyOfByte(1)))
-	if got != id(results.WithEncryption(keyOfByte(1))) || got == id(results.WithEncryption(keyOfByte(2))) || got == id(results) {
-		t.Error("the id must depend on the content and the key, and on nothing else")
+	got := id(results.WithEncryption(keyOfByte(1)), "secret")
+	if got != id(results.WithEncryption(keyOfByte(1)), "other") || got != id(results.WithEncryption(keyOfByte(2)), "secret") || got != id(results, "secret") {
+		t.Error("the id depends on the payload or on the encryption key")
 	}
 }

@@ -1,12 +1,15 @@
-// Package eventid derives the ids of the events that handlers and sagas record, so that the ids are
-// the same after a restore. An id must be known before the payload is encrypted, so a [Namer] travels
-// in the context. A [Series] computes the ids.
+// Package eventid derives the ids of the events that handlers, sagas and schedules record, so that the
+// ids are the same after a restore. An id must be known before the payload is encrypted, so a [Namer]
+// travels in the context. A [Series] computes the ids.
+//
+// An id says which event it is, not what it contains. A second run may record an event with other
+// content, such as the current time. With a new id, that event would reach consumers again, while they
+// drop the later events of its key as copies. They would end with an older state.
 package eventid
 
 import "context"
 
-// Namer returns the id of an event that has none of its own. The digest is the same for events with
-// the same topic, type, key, version and payload.
+// Namer returns the id of an event that has none of its own. digest is the event's [Digest].
 type Namer func(digest []byte) string
 
 type key struct{}

@@ -8,12 +8,19 @@ import (
 	"github.com/google/uuid"
 )
 
-// Do not change how the values in this file are computed. After a restore, a newer release must find
-// the ids that an older one has given.
+// After a restore, a newer release must find the ids that an older one has given. A change of how the
+// values in this file are computed needs an upgrade step: a backup after the rollout.
+
+// Digest returns the part of an id that comes from the event itself. It has no secret, because topic,
+// type and key are readable also on an encrypted topic.
+func Digest(topic, eventType, key string) []byte {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", topic, eventType, key))
+	return sum[:]
+}
 
 // Series gives ids to the events of one saga instance or one call of a handler. An id comes from the
-// seed, the event's content, and how often the series has had that content. So equal events get
-// different ids, and the order of different events does not matter.
+// seed, the event's [Digest], and how often the series has had that digest. So no two events share an
+// id, and the order of events with different digests does not matter.
 type Series struct {
 	Seed   string
 	Counts map[string]int
@@ -25,11 +32,22 @@ func Seed(owner, name, cause string) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:15])
 }
 
-// Cause identifies a handled event. It has the payload, because a restored producer may give an id to
-// another event. It does not have the time, which changes if the producer records the same event again.
-// Pass the ciphertext of an encrypted event. Otherwise a reader of an id could test guesses about it.
+// Cause identifies a handled event. It does not have the time, which changes if the producer records the
+// same event again. The payload may change then too, so it counts only if the id may come from a counter:
+// a restored producer gives such an id to another event. Pass the ciphertext of an encrypted event.
+// Otherwise a reader of an id could test guesses about it.
 func Cause(topic, source, id, eventType string, payload []byte) string {
+	if Uncounted(id) {
+		payload = nil
+	}
 	return fmt.Sprintf("%q %q %q %q %x", topic, source, id, eventType, sha256.Sum256(payload))
+}
+
+// Uncounted reports whether an id cannot come from a counter: it is a random or a derived UUID.
+func Uncounted(id string) bool {
+	parsed, err := uuid.Parse(id)
+	version := parsed.Version()
+	return err == nil && parsed.Variant() == uuid.RFC4122 && (version == 4 || version == 7 || version == 8)
 }
 
 // Next returns the id for an event with this digest.
@@ -37,16 +55,16 @@ func (s *Series) Next(digest []byte) uuid.UUID {
 	if s.Counts == nil {
 		s.Counts = make(map[string]int)
 	}
-	content := contentOf(digest)
-	s.Counts[content]++
-	return Hash(fmt.Appendf(nil, "%s %x %d", s.Seed, digest, s.Counts[content]))
+	counter := counterOf(digest)
+	s.Counts[counter]++
+	return Hash(fmt.Appendf(nil, "%s %x %d", s.Seed, digest, s.Counts[counter]))
 }
 
 // Has reports whether the series counts this digest already.
-func (s *Series) Has(digest []byte) bool { return s.Counts[contentOf(digest)] > 0 }
+func (s *Series) Has(digest []byte) bool { return s.Counts[counterOf(digest)] > 0 }
 
-// contentOf is short, because a saga stores it. Contents that share a count still get different ids.
-func contentOf(digest []byte) string { return base64.RawURLEncoding.EncodeToString(digest[:6]) }
+// counterOf is short, because a saga stores it. Digests that share a count still get different ids.
+func counterOf(digest []byte) string { return base64.RawURLEncoding.EncodeToString(digest[:6]) }
 
 // Hash returns a UUID of version 8 that depends only on text.
 func Hash(text []byte) uuid.UUID {

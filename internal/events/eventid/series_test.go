@@ -1,6 +1,8 @@
 package eventid_test
 
 import (
+	"bytes"
+	"crypto/sha256"
 	"testing"
 
 	"github.com/seambus/seambus/internal/events/eventid"
@@ -12,6 +14,14 @@ func TestIDsStayThoseOfTheLastRelease(t *testing.T) {
 	s := eventid.Series{Seed: eventid.Seed("checkout", "7", eventid.Cause("orders", "shop", "1", "placed", []byte("{}")))}
 	if got, want := s.Next([]byte("digest")).String(), "9c599653-3cbd-8250-9547-42f08416e0ce"; got != want || s.Counts["ZGlnZXN0"] != 1 {
 		t.Errorf("got %s and the counts %v, want %s", got, s.Counts, want)
+	}
+}
+
+func TestDigestStaysTheSameInLaterReleases(t *testing.T) {
+	t.Parallel()
+	want := sha256.Sum256([]byte(`"orders" "placed" "7"`))
+	if got := eventid.Digest("orders", "placed", "7"); !bytes.Equal(got, want[:]) {
+		t.Errorf("got %x, want %x", got, want)
 	}
 }
 

@@ -7,7 +7,8 @@ import "slices"
 type FollowUp struct{ Group, Cause, Name string }
 
 // followUps checks promise 1 for follow-up events. Each that a committed call has recorded takes effect
-// once, also if it equals another one of that call, and if a restore lets the handler run again.
+// once, also if it equals another one of that call, and if a restore lets the handler run again and
+// record it with other content.
 func (c *checker) followUps() {
 	if c.FollowUps == 0 {
 		return

@@ -60,38 +60,44 @@ func TestReleasedSagaInstancesFinish(t *testing.T) {
 	})
 }
 
-// The database is that of fillReminders in write/sagas.go.
+// The database is that of fillReminders in write/sagas.go. The instances of a release go on and use no id
+// again. After a restore of a backup from the end of the rollout, their steps give the same ids.
 func TestReleasedSagaInstancesDeriveTheSameIDs(t *testing.T) {
 	t.Parallel()
 	eachDatabase(t, "reminders", func(t *testing.T, db *sql.DB) {
 		s := newScene(t, db)
 		readReminders(t, db)
-		before := s.idsOfMails(t, "twice")
-
-		// A restore has lost the instance twice, so its events come again.
-		execute(t, db, `DELETE FROM seambus_sagas WHERE id = 'twice'`)
-		execute(t, db, `DELETE FROM seambus_inbox WHERE partition_key = 'twice'`)
 		b, err := bus.New(s.log, bus.WithInbox(s.in))
 		check(t, err)
 		check(t, notes.Reminder.Register(b, s.box))
-		check(t, b.Publish(t.Context(), notes.Carts, notes.Note{Key: "twice", N: 1}, notes.Note{Key: "early", N: 1}))
-		check(t, b.Publish(t.Context(), notes.Plain, notes.Note{Key: "twice", N: 2}, notes.Note{Key: "once", N: 2}))
 		start(t, b)
+		execute(t, db, `CREATE TABLE backup AS SELECT * FROM seambus_sagas`)
 
-		for _, id := range []string{"once", "twice", "early"} {
-			await.Success(t, "instance "+id+" has run two steps", func() error {
-				order, _, err := notes.Reminder.Read(t.Context(), db, id)
-				if err == nil && len(order.Steps) != 2 {
-					err = fmt.Errorf("steps %q", order.Steps)
+		var first map[string]map[string]bool
+		for range 2 {
+			check(t, b.Publish(t.Context(), notes.Carts, notes.Note{Key: "early", N: 1}))
+			check(t, b.Publish(t.Context(), notes.Plain, notes.Note{Key: "twice", N: 3}, notes.Note{Key: "once", N: 2}))
+			ids := make(map[string]map[string]bool)
+			for id, steps := range map[string]int{"once": 2, "twice": 3, "early": 2} {
+				await.Success(t, "instance "+id+" has run its next step", func() error {
+					order, _, err := notes.Reminder.Read(t.Context(), db, id)
+					if err == nil && len(order.Steps) != steps {
+						err = fmt.Errorf("steps %q", order.Steps)
+					}
+					return err
+				})
+				if ids[id] = s.idsOfMails(t, id); len(ids[id]) != 2*steps {
+					t.Errorf("the mails of %s have the ids %v, want %d on each topic", id, ids[id], steps)
 				}
-				return err
-			})
-			if ids := s.idsOfMails(t, id); len(ids) != 4 {
-				t.Errorf("the mails of %s have the ids %v, want two on each topic", id, ids)
 			}
-		}
-		if after := s.idsOfMails(t, "twice"); !maps.Equal(before, after) {
-			t.Errorf("after a restore the mails have the ids %v, want %v", after, before)
+			if first != nil && !maps.EqualFunc(first, ids, maps.Equal) {
+				t.Errorf("after a restore the mails have the ids %v, want %v", ids, first)
+			}
+			first = ids
+
+			execute(t, db, `DELETE FROM seambus_sagas`)
+			execute(t, db, `INSERT INTO seambus_sagas SELECT * FROM backup`)
+			execute(t, db, `DELETE FROM seambus_inbox WHERE event_id IN ('early-1', 'twice-3', 'once-2')`)
 		}
 	})
 }

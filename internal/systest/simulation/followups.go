@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"errors"
+	"hash/crc32"
 	"strings"
 
 	"github.com/seambus/seambus/bus"
@@ -16,17 +17,23 @@ import (
 
 // With the feature follow-ups, each call of a service's handler records two equal events without ids. Their
 // outbox is among the consumers' tables, so a consumer's restore sets it back. Their reader has a database
-// of its own, which no restore changes. The operators' tools know neither of the two.
+// of its own, which no restore changes. The operators' tools know neither of the two. The follow-up events
+// of one key's causes share a key, and those of about every second cause contain the time of the call.
 
 const (
 	consumerPrefix = "consumer_" // of the tables of the handlers' outbox
 	equalFollowUps = 2
 )
 
-type followUp model.FollowUp
+type followUp struct {
+	model.FollowUp
+
+	Key string
+	At  model.Time
+}
 
 func (followUp) EventType() string      { return "follow-up" }
-func (e followUp) PartitionKey() string { return e.Cause }
+func (e followUp) PartitionKey() string { return e.Key }
 
 var followUps = event.NewTopic("follow-ups", followUp{})
 
@@ -98,9 +105,13 @@ func (p *process) recordFollowUps(ctx context.Context, b body, s style) error {
 	if s == whole || s == naming {
 		ctx = ctx.Value(contextsKey{}).(map[string]context.Context)[b.Name]
 	}
+	e := followUp{FollowUp: model.FollowUp{Group: p.service.Name, Cause: b.ID, Name: b.Name}, Key: b.Key}
+	if changes := crc32.ChecksumIEEE([]byte(b.Name))%2 == 0; changes {
+		e.At = p.world.now()
+	}
 	tx, err := p.world.handlersTx(ctx, p.world.db)
 	for i := 0; i < equalFollowUps && err == nil; i++ {
-		err = p.followUps.Record(ctx, tx, followUps, followUp{Group: p.service.Name, Cause: b.ID, Name: b.Name})
+		err = p.followUps.Record(ctx, tx, followUps, e)
 	}
 	return err
 }

@@ -16,7 +16,7 @@ type Mail struct {
 func (Mail) EventType() string      { return "mail" }
 func (m Mail) PartitionKey() string { return m.To }
 
-// The topics of [Reminder]. On an encrypted topic the derived ids also depend on the key.
+// The topics of [Reminder].
 var (
 	Mails       = event.NewTopic("mails", Mail{})
 	SecretMails = event.NewTopic("secret-mails", Mail{}).WithEncryption(keys{})
