@@ -19,7 +19,8 @@ const (
 	peekRanges = `SELECT p.part, coalesce((SELECT o.position FROM seambus_log_positions o WHERE o.topic = p.topic AND o.part = p.part AND o.grp = $2),
   (SELECT min(m.position) FROM seambus_log m WHERE m.topic = p.topic AND m.part = p.part), {end}), {end}
 FROM seambus_log_partitions p WHERE p.topic = $1`
-	peekMessages = `SELECT message_uuid, metadata FROM seambus_log {by key} WHERE topic = $1 AND part = $2 AND position >= $3 AND position < $4`
+	peekMessages = `SELECT message_uuid, metadata FROM seambus_log {by key} WHERE topic = $1 AND part = $2 AND position >= $3 AND position < $4
+ORDER BY position`
 )
 
 // Peek reads the messages from the group's stored positions on, without their payloads; see

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -121,6 +122,37 @@ func TestBrokenTransportsFailTheRightCase(t *testing.T) {
 			})
 		})
 	}
+}
+
+// backwards shows the messages that it has published, the last one first.
+type backwards struct {
+	*memory.Transport
+	published []*message.Message
+}
+
+func (b *backwards) Publisher() message.Publisher {
+	return publishFunc(func(topic string, msgs ...*message.Message) error {
+		b.published = append(b.published, msgs...)
+		return b.Transport.Publisher().Publish(topic, msgs...)
+	})
+}
+
+func (b *backwards) Peek(_ context.Context, _, _ string, see func(*message.Message)) error {
+	for _, msg := range slices.Backward(b.published) {
+		see(msg)
+	}
+	return nil
+}
+
+func TestAPeekInAnotherOrderIsCaught(t *testing.T) {
+	t.Parallel()
+	c := caseNamed(t, "a peek shows the waiting messages of a key in the order of their delivery")
+	synctest.Test(t, func(t *testing.T) {
+		h := memoryHarness(func() transport.Transport { return &backwards{Transport: memory.New()} })
+		if err := transporttest.Check(t.Context(), h, c); err == nil || !strings.Contains(err.Error(), "Peek shows") {
+			t.Errorf("got %v, want an error about Peek", err)
+		}
+	})
 }
 
 // If a call never returns, its case must fail and name the call, and the test binary must still
