@@ -10,22 +10,24 @@ import (
 	"github.com/seambus/seambus/outbox"
 )
 
+// outboxRow is a row of an event. Several outboxes may have rows with one id.
+type outboxRow struct {
+	box   *outboxTables
+	seq   int64
+	event fate.Event
+}
+
 // readChecksums reads the checksums of two kinds of ids. That of an erased event is content: the erasure
-// of an earlier release leaves it. That of an event which was recorded after its id was applied shows
-// whether the group has dropped another event as a copy.
+// of an earlier release leaves it. That of an id which may be used twice shows whether the group has
+// dropped another event as a copy.
 func (in *inboxTables) readChecksums(ctx context.Context) error {
-	wanted := make(map[subscription][]*record)
+	wanted := make(map[subscription][]itemRecord)
 	for it, records := range in.records {
 		for _, r := range records {
-			if r.state == stateHandled && it.event.MayReuse(fate.RecordApplied, r.handled) {
-				recorded, err := it.box.checksum(ctx, it.seq)
-				if err != nil {
-					return err
-				}
-				r.reuse = &fate.Reuse{ID: r.id, Handled: r.handled, Recorded: recorded}
-			}
-			if sub := (subscription{Topic: it.Topic, Group: r.group}); r.reuse != nil || r.audited && !r.content {
-				wanted[sub] = append(wanted[sub], r)
+			mayReuse := func(row outboxRow) bool { return row.event.MayReuse(r.fateRecord(), r.key, r.handled) }
+			if len(it.rows) > 1 || slices.ContainsFunc(it.rows, mayReuse) || r.audited && !r.content {
+				sub := subscription{Topic: it.Topic, Group: r.group}
+				wanted[sub] = append(wanted[sub], itemRecord{it, r})
 			}
 		}
 	}
@@ -39,31 +41,55 @@ func (in *inboxTables) readChecksums(ctx context.Context) error {
 	return nil
 }
 
-func addChecksums(ctx context.Context, g *inboxstore.GroupReader, records []*record) error {
+type itemRecord struct {
+	item *item
+	*record
+}
+
+func addChecksums(ctx context.Context, g *inboxstore.GroupReader, records []itemRecord) error {
 	ids := make([]scan.Identity, len(records))
 	for i, r := range records {
 		ids[i] = scan.Identity{Source: r.source, ID: r.id}
 	}
 	receipts, err := g.Receipts(ctx, ids)
-	for i, r := range records {
-		stored := receipts[ids[i]].Checksum
-		r.content = r.content || stored != 0
-		if r.reuse != nil {
-			r.reuse.Applied = stored
-		}
+	for i := 0; i < len(records) && err == nil; i++ {
+		r, receipt := records[i], receipts[ids[i]]
+		r.content = r.content || receipt.Checksum != 0
+		err = r.findDropped(ctx, g, ids[i], receipt)
 	}
 	return err
 }
 
-// checksum returns the checksum of a row's event, or zero if the row has no content any more.
-func (o *outboxTables) checksum(ctx context.Context, seq int64) (int64, error) {
-	op, err := outbox.NewOperator(o.DB, outbox.WithTablePrefix(o.Prefix))
+// findDropped notes a row that the group has dropped as the copy of another event.
+func (r itemRecord) findDropped(ctx context.Context, g *inboxstore.GroupReader, id scan.Identity, receipt inboxstore.Receipt) (err error) {
+	for _, row := range r.item.rows {
+		f := &fate.Facts{Event: row.event, Group: &g.Facts, Record: r.fateRecord()}
+		f.Event.Twin = len(r.item.rows) > 1
+		if f.Reuse, err = g.Reuse(ctx, &f.Event, id, receipt); err != nil {
+			return err
+		}
+		if f.Reuse == nil {
+			continue
+		}
+		if err := row.addMessage(ctx, f.Reuse); err != nil {
+			return err
+		}
+		if fate.Of(f).Open {
+			r.dropped = f
+		}
+	}
+	return nil
+}
+
+// addMessage adds the row's message to facts, unless the row has no content any more.
+func (r *outboxRow) addMessage(ctx context.Context, facts *fate.Reuse) error {
+	op, err := outbox.NewOperator(r.box.DB, outbox.WithTablePrefix(r.box.Prefix))
 	if err != nil {
-		return 0, err
+		return err
 	}
-	msgs, err := op.Messages(ctx, seq)
-	if msgs[seq] == nil {
-		return 0, err
+	msgs, err := op.Messages(ctx, r.seq)
+	if msg := msgs[r.seq]; msg != nil {
+		inboxstore.AddMessage(facts, msg)
 	}
-	return inboxstore.Checksum(msgs[seq]), err
+	return err
 }

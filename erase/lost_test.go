@@ -62,3 +62,16 @@ func TestAnEventThatAGroupHasDroppedForItsReusedIDIsKept(t *testing.T) {
 		s.erase(erase.Order{Keys: []string{"a"}, Unhandled: true}, "a1 a2", "")
 	})
 }
+
+func TestAnEventWhoseIDAGroupHasAppliedForAnotherKeyIsKept(t *testing.T) {
+	t.Parallel()
+	s := newScene(t, dialecttest.SQLite(t))
+	s.start(s.box.Run)
+	s.consume("billing")
+	s.record("a1 a2")
+	s.awaitHandled("billing", "a1 a2")
+	s.awaitRows(s.shop, `SELECT event_id FROM seambus_outbox WHERE state = 3`, "a1 a2")
+	s.did(s.billing.Exec(`UPDATE seambus_inbox SET partition_key = 'b' WHERE event_id = 'a2'`))
+	s.erase(erase.Order{Keys: []string{"a"}}, "a1", "a2")
+	s.erase(erase.Order{Keys: []string{"a"}, Unhandled: true}, "a1 a2", "")
+}

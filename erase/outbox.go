@@ -33,8 +33,8 @@ func (o *outboxTables) read(ctx context.Context, s *search) error {
 	return o.store.EachWithID(ctx, s.ids(), func(row outboxstore.Found) {
 		it := s.item(&Item{Topic: row.Topic, Source: row.Source, ID: row.ID, Key: row.Key, Type: row.Type})
 		p := place{Place: Place{Service: o.service, Name: "outbox", State: metadata.Erased}, stage: inOutbox, sequence: row.Seq}
-		it.event = fate.Event{Row: row.State, Erased: row.Erased, Recorded: row.Recorded, Published: time.Now().Add(-row.Age)}
-		it.box, it.seq = o, row.Seq
+		it.event = fate.Event{Key: row.Key, Row: row.State, Erased: row.Erased, Recorded: row.Recorded, Published: time.Now().Add(-row.Age)}
+		it.rows = append(it.rows, outboxRow{o, row.Seq, it.event})
 		if row.State == outbox.StateScheduled {
 			p.sequence = math.MaxInt64
 		}
@@ -43,7 +43,7 @@ func (o *outboxTables) read(ctx context.Context, s *search) error {
 			p.State = row.State
 			p.Unhandled = outboxstore.Unpublished(row.State)
 			p.erase = func(ctx context.Context) error {
-				return o.store.Erase(ctx, &outboxstore.Erasure{Topic: it.Topic, ID: it.ID, Key: it.Key, Unpublished: s.Unhandled, By: s.By, Why: s.Why})
+				return o.store.Erase(ctx, &outboxstore.Erasure{Topic: it.Topic, ID: it.ID, Key: row.Key, Unpublished: s.Unhandled, By: s.By, Why: s.Why})
 			}
 		} else if wasDue && hasRelay && row.Age < relayTime {
 			it.inFlight = true

@@ -47,8 +47,7 @@ type item struct {
 type sighting struct {
 	places   []place
 	event    fate.Event
-	box      *outboxTables // has the event in the row with the number seq
-	seq      int64
+	rows     []outboxRow
 	waits    []subscription // on a broker other than the transport sql
 	inFlight bool           // a relay may still be sending it
 }

@@ -105,7 +105,7 @@ func (c *comparison) match(ctx context.Context, s *side, rows []outboxstore.Entr
 	if err != nil {
 		return err
 	}
-	reuses, err := s.readReuses(ctx, rows, records)
+	shared, err := c.readShared(ctx, s, rows, records)
 	if err != nil {
 		return err
 	}
@@ -120,8 +120,8 @@ func (c *comparison) match(ctx context.Context, s *side, rows []outboxstore.Entr
 		if c.tooLate(row.Recorded) {
 			continue
 		}
-		if facts := reuses[row.Seq]; facts != nil {
-			c.countReuse(s, row, facts)
+		if facts := shared[row.Seq]; facts != nil {
+			c.countShared(s, row, facts)
 		} else if a := c.fate(s, row, record, inboxstore.KeyVersion{}, fate.Broker{}); a.Inferred {
 			s.suspects = append(s.suspects, suspect{row.Seq, maphash.Comparable(c.seed, row.Identity)})
 		} else {
@@ -242,13 +242,19 @@ func (c *comparison) recheck(ctx context.Context, keep func(s *side, row *outbox
 			if err != nil {
 				return err
 			}
+			shared, err := c.readShared(ctx, s, rows, records)
+			if err != nil {
+				return err
+			}
 			if gone := len(page) - len(rows); gone > 0 {
 				c.result.Unknown += int64(gone)
 				c.doubt("the outbox deleted events during the comparison")
 			}
 			for i := range rows {
 				row := &rows[i]
-				if a := c.fate(s, row, records[row.Identity], versions[row.Key], fate.Broker{}); !a.Repairable {
+				if facts := shared[row.Seq]; facts != nil { // the group has got the id meanwhile
+					c.countShared(s, row, facts)
+				} else if a := c.fate(s, row, records[row.Identity], versions[row.Key], fate.Broker{}); !a.Repairable {
 					c.count(row, a)
 				} else if keep == nil || keep(s, row, versions[row.Key]) {
 					kept = append(kept, suspect{row.Seq, c.keyOf(row)})

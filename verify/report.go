@@ -72,12 +72,17 @@ type Group struct {
 	// Reused counts the missing events whose ids the group has applied for other events. [Repair] stores
 	// them as stale events, which take effect only after a redrive.
 	Reused int64 `json:"reused"`
+	// Changed counts the applied events of which an outbox has a copy with other content, such as a
+	// follow-up event with a timestamp that was recorded again after a restore. Such a copy is not
+	// handled, does not change Status, and [Repair] leaves it alone.
+	Changed int64 `json:"changed,omitempty"`
 
 	// Each list has at most [Options] MaxIDs events.
 	MissingEvents []Event `json:"missing_events,omitempty"`
 	UnknownEvents []Event `json:"unknown_events,omitempty"`
 	OrphanEvents  []Event `json:"orphan_events,omitempty"`
 	RefusedEvents []Event `json:"refused_events,omitempty"`
+	ChangedEvents []Event `json:"changed_events,omitempty"`
 	// Doubts say for people what could not be checked.
 	Doubts []string `json:"doubts,omitempty"`
 }
@@ -95,6 +100,20 @@ type Event struct {
 	Reused bool `json:"reused,omitempty"`
 	// Refusal says for people why [Repair] leaves the event's key alone. It is set only in RefusedEvents.
 	Refusal string `json:"refusal,omitempty"`
+	// Dropped describes this event, and Applied the one that the group has applied under its id. They are
+	// set only in ChangedEvents, and if Reused is true.
+	Dropped *Origin `json:"dropped,omitempty"`
+	Applied *Origin `json:"applied,omitempty"`
+}
+
+// Origin describes one of two events with the same id.
+type Origin struct {
+	// Place names the event's outbox for people. It is empty if no outbox has the event any more.
+	Place string `json:"place,omitempty"`
+	// Key is empty if the event has none, or if it is unknown.
+	Key string `json:"key"`
+	// At is when the dropped event was recorded, or when the applied one was handled.
+	At time.Time `json:"at"`
 }
 
 func (g *Group) status() Status {

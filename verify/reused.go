@@ -3,6 +3,7 @@ package verify
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -13,25 +14,43 @@ import (
 	"github.com/seambus/seambus/outbox"
 )
 
-// A restored producer may give an id to a second event, which groups drop as a copy. This file finds
-// such events. A repair stores them as stale events, so an operator decides whether they take effect.
+// A restored producer or a second outbox may give an id to a second event, which groups drop as a copy.
+// This file finds such events. A repair stores them as stale events, so an operator decides whether they
+// take effect. A copy whose content has changed is only listed.
 
 // reuse is an event whose id the group has applied for another event.
 type reuse struct {
 	step
 
-	certain bool // the checksums differ
+	certain bool // the keys or the checksums differ
 }
 
-// readReuses returns the facts about those rows that were recorded after the group had applied their ids,
-// by the number of the row. Only the payloads of these rows are read.
-func (s *side) readReuses(ctx context.Context, rows []outboxstore.Entry, records map[scan.Identity]inboxstore.Receipt) (map[int64]*fate.Reuse, error) {
-	found := make(map[int64]*fate.Reuse)
+// sharedID is a row whose id has a record that may be of another event.
+type sharedID struct {
+	fate.Facts
+
+	twin *side // another outbox that has the id, or nil
+}
+
+// readShared returns such rows by their numbers. Only their payloads are read.
+func (c *comparison) readShared(ctx context.Context, s *side, rows []outboxstore.Entry, records map[scan.Identity]inboxstore.Receipt) (map[int64]*sharedID, error) {
+	twins, err := c.findTwins(ctx, s, rows)
+	if err != nil {
+		return nil, err
+	}
+	found := make(map[int64]*sharedID)
 	var seqs []int64
 	for i := range rows {
 		row, r := &rows[i], records[rows[i].Identity]
-		if e := s.event(row); e.MayReuse(r.State, r.Handled) {
-			found[row.Seq] = &fate.Reuse{ID: row.ID, Handled: r.Handled, Applied: r.Checksum, Retention: s.Retention}
+		e := s.event(row)
+		e.Twin = twins[row.Identity] != nil
+		facts, err := c.inbox.Reuse(ctx, &e, row.Identity, r)
+		if err != nil {
+			return nil, err
+		}
+		if facts != nil {
+			facts.Retention = s.Retention
+			found[row.Seq] = &sharedID{fate.Facts{Event: e, Group: &c.known, Record: r.State, Reuse: facts}, twins[row.Identity]}
 			seqs = append(seqs, row.Seq)
 		}
 	}
@@ -42,13 +61,38 @@ func (s *side) readReuses(ctx context.Context, rows []outboxstore.Entry, records
 		}
 		for _, seq := range page {
 			if msg := msgs[seq]; msg != nil {
-				found[seq].Recorded = inboxstore.Checksum(msg)
+				inboxstore.AddMessage(found[seq].Reuse, msg)
 			} else { // erased or deleted meanwhile
 				delete(found, seq)
 			}
 		}
 	}
 	return found, nil
+}
+
+// findTwins returns another outbox for each of the rows whose id it has too. Only outboxes with a common
+// source are asked.
+func (c *comparison) findTwins(ctx context.Context, s *side, rows []outboxstore.Entry) (map[scan.Identity]*side, error) {
+	twins := make(map[scan.Identity]*side)
+	for _, other := range c.sides {
+		var ids []string
+		for i := range rows {
+			if other != s && slices.Contains(other.Sources[c.Topic], rows[i].Source) {
+				ids = append(ids, rows[i].ID)
+			}
+		}
+		if ids == nil {
+			continue
+		}
+		found := make(map[scan.Identity]time.Time)
+		if err := other.Find(ctx, c.Topic, ids, found); err != nil {
+			return nil, err
+		}
+		for id := range found {
+			twins[id] = other
+		}
+	}
+	return twins, nil
 }
 
 // messages returns the messages of rows by their numbers. That of a discarded row is nil.
@@ -61,23 +105,34 @@ func (s *side) messages(ctx context.Context, seqs []int64) (_ map[int64]*message
 	return s.operator.Messages(ctx, seqs...)
 }
 
-// countReuse counts an event that has these facts, and remembers it for a repair unless it is a copy.
-func (c *comparison) countReuse(s *side, row *outboxstore.Entry, facts *fate.Reuse) {
-	a := fate.Of(&fate.Facts{Event: s.event(row), Group: &c.known, Record: fate.RecordApplied, Reuse: facts})
-	if a.State == fate.Unknown {
+// countShared counts such a row, and remembers it for a repair unless it is a copy.
+func (c *comparison) countShared(s *side, row *outboxstore.Entry, shared *sharedID) {
+	a := fate.Of(&shared.Facts)
+	switch {
+	case a.State != fate.Unknown:
+	case a.Kind == fate.KindReused:
 		a.Reason += ": if it is another event, repair with --out-of-order; otherwise compare a shorter time"
+	default:
+		a.Reason += ": compare again when that event is handled; otherwise correct the data, and compare a shorter time"
 	}
 	c.count(row, a)
-	if a.Kind != fate.KindReused {
-		return
+	e := eventOf(row)
+	e.Dropped = &Origin{Place: s.name, Key: row.Key, At: row.Recorded.UTC()}
+	e.Applied = &Origin{Key: shared.Reuse.Key, At: shared.Reuse.Handled.UTC()}
+	if shared.twin != nil {
+		e.Applied.Place = shared.twin.name
 	}
-	certain := a.State == fate.Missing
-	c.reuses = append(c.reuses, reuse{step{from: s, seq: row.Seq, reused: true}, certain})
-	if certain {
-		c.result.Reused++
-		e := eventOf(row)
-		e.Reused = true
-		c.list(&c.result.MissingEvents, e)
+	switch a.Kind {
+	case fate.KindChanged:
+		c.result.Changed++
+		c.list(&c.result.ChangedEvents, e)
+	case fate.KindReused:
+		e.Reused = a.State == fate.Missing
+		c.reuses = append(c.reuses, reuse{step{from: s, seq: row.Seq, reused: true}, e.Reused})
+		if e.Reused {
+			c.result.Reused++
+			c.list(&c.result.MissingEvents, e)
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package verify_test
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"testing"
 	"time"
@@ -10,9 +11,11 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/verifytest"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
@@ -27,11 +30,11 @@ func recordAgain(s *verifytest.Scene, ids string) {
 	s.Publish(ids)
 }
 
-func wantTrace(s *verifytest.Scene, id string, want fate.State) {
+func wantTrace(s *verifytest.Scene, id string, want fate.State, others ...*outbox.Operator) {
 	s.Helper()
 	op, err := s.Outbox.Operator()
 	s.Must(err)
-	found, err := trail.ByID(s.Context(), []trail.Service{{Name: "all", Outboxes: []*outbox.Operator{op}, Inbox: s.Inbox}}, id, trail.Scope{})
+	found, err := trail.ByID(s.Context(), []trail.Service{{Name: "all", Outboxes: append(others, op), Inbox: s.Inbox}}, id, trail.Scope{})
 	s.Must(err)
 	if got := found.Events[0].Answers; len(got) != 1 || got[0].State != want {
 		s.Fatalf("trace of %s: %+v, want %s", id, got, want)
@@ -93,5 +96,111 @@ func TestABatchStoresChecksumsAndAnErasureRemovesThem(t *testing.T) {
 		_, err := s.Inbox.Erase(s.Context(), inbox.EraseRequest{Group: "billing", Topic: "orders", Source: "shop", ID: "a1", Key: "a", By: "ada", Why: "test"})
 		s.Must(err)
 		s.Await(`SELECT checksum FROM seambus_inbox ORDER BY event_id`, fmt.Sprint(0, inboxstore.Checksum(batch[1])))
+	})
+}
+
+// setRow changes the row of an event in the outbox of the shop.
+func setRow(s *verifytest.Scene, id, set string, args ...any) {
+	s.Helper()
+	s.Exec(`UPDATE seambus_outbox SET `+set+` WHERE event_id = '`+id+`' {all}`, args...)
+}
+
+func TestAFollowUpWithOtherContentIsListedAndNotRepaired(t *testing.T) {
+	const id = "01a2b214-150c-7fff-81ec-a538f3c9aaee" // it has the time of its cause
+	bubble(t, func(s *verifytest.Scene) {
+		s.Start()
+		s.Publish(id)
+		s.Applied(id)
+		recordAgain(s, id)
+		s.Want("complete Applied=1")
+		setRow(s, id, `payload = $1`, []byte(`{"At":"later"}`))
+		s.Repair(outOfOrder, "complete Applied=1 Changed=1")
+		wantTrace(s, id, fate.Applied)
+		listed := s.Compare().Groups[0].ChangedEvents
+		if len(listed) != 1 || listed[0].Dropped.Place != "the outbox of shop" || !listed[0].Applied.At.Before(listed[0].Dropped.At) {
+			s.Fatalf("the list has %+v, want the copy with both origins", listed)
+		}
+	})
+}
+
+// addTwin gives the shop a second outbox with a copy of its rows, changed by set.
+func addTwin(s *verifytest.Scene, d dialecttest.Database, set string, args ...any) *outbox.Operator {
+	s.Helper()
+	db := d.Another(s.T).Migrated(s.T, dialect.SetOutbox)
+	box, err := outbox.New(db, s.Broker, outbox.WithSource("shop"), outbox.WithLeaseTTL(time.Hour), outbox.WithLogger(verifytest.Quiet))
+	s.Must(err)
+	s.Must(box.InTx(s.Context(), func(tx *sql.Tx) error {
+		return box.Record(s.Context(), tx, verifytest.Orders, verifytest.Changed{ID: "a1"})
+	}))
+	_, err = s.Runner.Exec(s.Context(), db, `UPDATE seambus_outbox SET state = 3, published_at = {now}, `+set+` WHERE seq > 0 {all}`, args...)
+	s.Must(err)
+	s.Services[1].Outboxes = append(s.Services[1].Outboxes, verify.Outbox{DB: db, Name: "us"})
+	op, err := box.Operator()
+	s.Must(err)
+	return op
+}
+
+// Both rows are older than the group's record, as those of one schedule on two outboxes are.
+func TestTwoEventsUnderOneIDAreNotBothApplied(t *testing.T) {
+	t.Parallel()
+	for name, set := range map[string]string{"other key": `partition_key = 'b'`, "other content": `payload = '{"ID":"a1" }'`} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+				s := verifytest.NewScene(t, d, onSQL)
+				s.Start()
+				twin := addTwin(s, d, set)
+				s.Publish("a1")
+				s.Applied("a1")
+				wantTrace(s, "a1", fate.Missing, twin)
+				s.Repair(verifytest.Signed, "missing Applied=1 Missing=1 Repaired=1 Reused=1 a1")
+				s.Repair(verifytest.Signed, "complete Stale=2")
+				applyStale(s)
+				s.Applied("a1 a1")
+				s.Repair(outOfOrder, "complete Applied=2")
+				wantTrace(s, "a1", fate.Applied, twin)
+			})
+		})
+	}
+}
+
+func TestThreeKeysUnderOneIDAreAppliedOneAfterTheOther(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.SQLite(t)
+	s := verifytest.NewScene(t, d, onSQL)
+	s.Start()
+	addTwin(s, d, `partition_key = 'b'`)
+	addTwin(s, d, `partition_key = 'c'`)
+	s.Publish("a1")
+	s.Applied("a1")
+	s.Repair(verifytest.Signed, "missing Applied=1 Missing=2 Repaired=2 Reused=2 a1 a1")
+	s.Want("unknown Stale=2 Unknown=1")
+	applyStale(s)
+	s.Applied("a1 a1")
+	s.Repair(verifytest.Signed, "missing Applied=2 Missing=1 Repaired=1 Reused=1 a1")
+	applyStale(s)
+	s.Applied("a1 a1 a1")
+	s.Want("complete Applied=3")
+}
+
+func TestAnEventWhoseIDBelongsToADeadLetterOfAnotherKeyIsUnknown(t *testing.T) {
+	bubble(t, func(s *verifytest.Scene) {
+		s.Start()
+		s.Publish("x1")
+		s.Await(`SELECT state FROM seambus_parked`, "dead")
+		setRow(s, "x1", `partition_key = 'b'`)
+		s.Want("unknown Unknown=1", "an event of another key with its id")
+	})
+}
+
+func TestAKeyThatADecoderHasChangedIsNotAnotherEvent(t *testing.T) {
+	bubble(t, func(s *verifytest.Scene) {
+		s.Start()
+		s.Publish("a1")
+		s.Applied("a1")
+		s.Stop()
+		s.Exec(`UPDATE seambus_inbox SET partition_key = 'decoded'`)
+		s.Exec(`UPDATE seambus_retentions SET types = '{"decoder":true}'`)
+		s.Want("complete Applied=1")
 	})
 }

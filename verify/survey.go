@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -21,6 +22,7 @@ type producer struct {
 
 	given   Outbox
 	service *Service
+	name    string // for people
 }
 
 // subscription is a group with a topic, and the outboxes that have events of the topic.
@@ -94,8 +96,9 @@ func findProducers(ctx context.Context, services []Service, o *Options, r *Repor
 	seen := make(map[Outbox]bool)
 	for i := range services {
 		s := &services[i]
-		for _, given := range s.Outboxes {
-			if given.Prefix = cmp.Or(given.Prefix, dialect.DefaultPrefix); seen[given] {
+		for n, given := range s.Outboxes {
+			given = Outbox{DB: given.DB, Prefix: cmp.Or(given.Prefix, dialect.DefaultPrefix)} // services may name one outbox differently
+			if seen[given] {
 				continue
 			}
 			seen[given] = true
@@ -106,11 +109,18 @@ func findProducers(ctx context.Context, services []Service, o *Options, r *Repor
 			case box.Retention == 0:
 				r.Doubts = doubt(r.Doubts, "an outbox of %s keeps no published events: set a retention", s.Name)
 			case !slices.ContainsFunc(all, func(p *producer) bool { return p.given.Prefix == given.Prefix && sameRow(&p.Oldest, &box.Oldest) }):
-				all = append(all, &producer{box, given, s})
+				all = append(all, &producer{box, given, s, outboxName(s, n)})
 			}
 		}
 	}
 	return all
+}
+
+func outboxName(s *Service, n int) string {
+	if len(s.Outboxes) == 1 {
+		return "the outbox of " + s.Name
+	}
+	return fmt.Sprintf("outbox %s of %s", cmp.Or(s.Outboxes[n].Name, strconv.Itoa(n+1)), s.Name)
 }
 
 // sameRow recognises an outbox that two services reach by different connections.

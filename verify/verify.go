@@ -41,6 +41,8 @@ type Outbox struct {
 	DB *sql.DB
 	// Prefix is the prefix of the tables. Default: "seambus_".
 	Prefix string
+	// Name tells the outboxes of a service apart in the report. Default: its position, from 1.
+	Name string
 }
 
 // Options select what is compared. The zero value selects all that the outboxes still have.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -160,7 +161,7 @@ func (f *verifyFlags) verdict(r *verify.Report) error {
 func orphansError(orphans int64, doubts int) error {
 	advice := `A repair cannot bring orphans back. Was their producer's database restored, or did it lose commits?
 If the producer recorded them in handlers, as a saga does, repair its groups and start it: it records them again.
-Those with a fixed EventID are then no longer orphans. The others take effect twice.
+They get the same ids, so groups drop the copies, and they are no longer orphans. docs/reference/handling.md lists the exceptions.
 For orphans that stay, correct the data of their keys, and then compare with --since.
 Events of b.Publish can also look like orphans. See docs/reference/commands.md#verify.`
 	if doubts > 0 {
@@ -213,6 +214,7 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 		}
 		printIDs(out, title, g.UnknownEvents, g.Unknown)
 		printIDs(out, name+": cannot be repaired in order", g.RefusedEvents, g.Refused)
+		printIDs(out, name+": applied once, and a copy with other content was dropped; compare if more than a time can differ", g.ChangedEvents, g.Changed)
 		if g.BeforeGroup > 0 {
 			sayf(out, "%s: %d before the group's time; it began with new events\n", name, g.BeforeGroup)
 		}
@@ -263,8 +265,17 @@ func printIDs(out io.Writer, title string, events []verify.Event, total int64) {
 			line += "  (the group has applied another event with this id)"
 		}
 		sayf(out, "  %s\n", line)
+		printOrigin(out, "applied: handled", e.Applied)
+		printOrigin(out, "dropped: recorded", e.Dropped)
 	}
 	if more := total - int64(len(events)); more > 0 {
 		sayf(out, "  and %d more; list them with --ids %d\n", more, total)
+	}
+}
+
+func printOrigin(out io.Writer, what string, o *verify.Origin) {
+	if o != nil {
+		place := cmp.Or(o.Place, "a row that no given outbox has")
+		sayf(out, "    %s at %s, key %q, from %s\n", what, o.At.Format(time.RFC3339), o.Key, printable(place))
 	}
 }

@@ -53,7 +53,7 @@ func (set *compared) add(c *cobra.Command, file string) error {
 		case at.set == dialect.SetInbox:
 			to.Inbox = db
 		default:
-			to.Outboxes = append(to.Outboxes, verify.Outbox{DB: db, Prefix: at.prefix})
+			to.Outboxes = append(to.Outboxes, verify.Outbox{DB: db, Prefix: at.prefix, Name: at.name})
 		}
 	}
 	set.all = append(set.all, to)

@@ -2,7 +2,9 @@ package cli
 
 import (
 	"errors"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/seambus/seambus/verify"
 )
@@ -24,4 +26,20 @@ func TestARepairOnSQSExitsAsTheRunbookSays(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}
+}
+
+func TestACopyWithOtherContentIsPrintedWithBothOriginsAndDoesNotFail(t *testing.T) {
+	t.Parallel()
+	at := time.Date(2026, 1, 31, 8, 0, 0, 0, time.UTC)
+	changed := verify.Event{
+		ID: "e", Key: "41", Applied: &verify.Origin{Key: "41", At: at}, Dropped: &verify.Origin{Place: "the outbox of billing", Key: "41", At: at.Add(time.Hour)},
+	}
+	r := &verify.Report{Groups: []verify.Group{{Status: verify.Complete, Applied: 1, Changed: 1, ChangedEvents: []verify.Event{changed}}}}
+	var f verifyFlags
+	var out strings.Builder
+	if err := errors.Join(f.print(&out, r), f.verdict(r)); err != nil {
+		t.Error(err)
+	}
+	wantText(t, out.String(), `applied: handled at 2026-01-31T08:00:00Z, key "41"`)
+	wantText(t, out.String(), `dropped: recorded at 2026-01-31T09:00:00Z, key "41", from the outbox of billing`)
 }

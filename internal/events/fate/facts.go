@@ -40,6 +40,8 @@ type Event struct {
 	// former state.
 	Row    string
 	Erased bool
+	// Twin is true if another outbox has a row with the same topic, source and id.
+	Twin bool
 	// Recorded is zero if it is unknown. Published is when a relay marked the row, which may be long after
 	// the broker accepted it.
 	Recorded, Published time.Time

@@ -1,57 +1,113 @@
 package fate
 
 import (
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
+
+	"github.com/seambus/seambus/internal/events/eventid"
 )
 
 // A group's record names an event only by its id. A producer whose database was restored may give
-// that id to another event, which the group then drops as a copy.
+// that id to another event, and so may a second outbox. The group then drops that event as a copy.
 
-// KindReused is the kind of an answer about an event that was recorded after its id was applied.
-const KindReused = "reused"
+// The kinds of answers about an event whose id has a record that may be of another event.
+const (
+	// KindReused is another event than the applied one, or it may be.
+	KindReused = "reused"
+	// KindChanged is a copy of the applied event with other content. The group is right to drop it.
+	KindChanged = "changed"
+)
 
-// Reuse is what was read about an event whose id the group had applied before it was recorded.
+// Reuse is what was read about an event for which [Event.MayReuse] is true.
 type Reuse struct {
 	ID string
 	// Handled is when the group applied the id.
 	Handled time.Time
+	// Key is the key in the group's record. Empty means unknown.
+	Key string
 	// Applied is the checksum of the event that the group applied, and Recorded that of this event.
 	// Zero means unknown.
 	Applied, Recorded int64
+	// FollowUp is true if the event names a cause.
+	FollowUp bool
+	// Repaired has the keys of the further events that repairs have stored under the id, and Replaced
+	// those of the applied events whose record they have taken. Repairs of v0.5.0 have noted no Replaced.
+	Repaired, Replaced []string
 	// Retention is how long the outbox keeps rows. After that time a repeated Record adds a new row.
 	Retention time.Duration
 }
 
 // MayReuse reports whether the caller must read the [Reuse] of an event. record is the group's record
-// of its id, and handled the time of that record.
-func (e *Event) MayReuse(record string, handled time.Time) bool {
+// of its id. key and handled are the key and the time of that record.
+func (e *Event) MayReuse(record, key string, handled time.Time) bool {
 	hasContent := e.Row != "" && e.Row != "scheduled" && e.Row != "discarded" && !e.Erased
-	return record == RecordApplied && hasContent && e.Recorded.After(handled)
+	return hasContent && (e.differsFrom(key) || record == RecordApplied && (e.Twin || e.Recorded.After(handled)))
 }
+
+// differsFrom reports whether a record with this key is of another event. Early releases have stored
+// no keys, and an event without a key may be stored with that of its broker.
+func (e *Event) differsFrom(key string) bool { return e.Key != "" && key != "" && e.Key != key }
 
 // clockSkew is how far the time of recording may be wrong. It matters only without checksums.
 const clockSkew = time.Minute
 
-// reused judges an event with a [Reuse]. It returns false if the event is a copy of the applied one.
+// reused judges an event with a [Reuse]. It returns false if the group's record answers for the event.
 func (f *Facts) reused() (Answer, bool) {
-	r := f.Reuse
+	e, r := &f.Event, f.Reuse
 	if r == nil {
 		return Answer{}, false
 	}
-	if r.Applied != 0 && r.Recorded != 0 {
-		const reason = "the group has applied another event with its id, and drops this one as a copy"
-		return Answer{State: Missing, Kind: KindReused, Reason: reason, Open: true}, r.Applied != r.Recorded
+	if e.differsFrom(r.Key) && !r.hasHad(e.Key) {
+		return f.underOtherKey(), true
 	}
-	later := f.Event.Recorded.Sub(r.Handled)
-	afterRetention := r.Retention > 0 && later > r.Retention-clockSkew
-	const reason = "the event was recorded after the group had applied its id, and it is unknown whether both are the same event"
-	return Answer{State: Unknown, Kind: KindReused, Reason: reason}, later > clockSkew && !afterRetention && !uncounted(r.ID)
+	later := e.Recorded.Sub(r.Handled)
+	// The checksum says nothing about the events that the group had before such a repair.
+	replaced := len(r.Repaired) > 0 && later <= 0
+	if f.Record != RecordApplied || replaced {
+		return Answer{}, false
+	}
+	if r.Applied == 0 || r.Recorded == 0 {
+		afterRetention := r.Retention > 0 && later > r.Retention-clockSkew
+		const reason = "the event was recorded after the group had applied its id, and it is unknown whether both are the same event"
+		return Answer{State: Unknown, Kind: KindReused, Reason: reason}, later > clockSkew && !afterRetention && !uncounted(r.ID)
+	}
+	if f.derivedID() {
+		const reason = "the group has applied it with other content, and drops this copy"
+		return Answer{State: Applied, Kind: KindChanged, Reason: reason}, r.Applied != r.Recorded
+	}
+	const reason = "the group has applied another event with its id, and drops this one as a copy"
+	return Answer{State: Missing, Kind: KindReused, Reason: reason, Open: true}, r.Applied != r.Recorded
 }
 
-// uncounted reports whether an id cannot come from a counter: it is a random UUID, or one that a
-// saga has derived from the event's content.
+// hasHad reports whether the group has had an event of this key under the id. If a repair has not noted
+// the first key, any key may be that one, and another repair could apply its event twice.
+func (r *Reuse) hasHad(key string) bool {
+	firstUnknown := len(r.Repaired) > 0 && len(r.Replaced) == 0
+	return firstUnknown || slices.Contains(r.Repaired, key) || slices.Contains(r.Replaced, key)
+}
+
+// underOtherKey judges an event whose id the group has for another key.
+func (f *Facts) underOtherKey() Answer {
+	if f.Record != RecordApplied { // a repair can use the id only after that event has taken effect
+		const reason = "the group has stored or discarded an event of another key with its id, and drops this one as a copy"
+		return Answer{State: Unknown, Reason: reason, Open: true}
+	}
+	reason := fmt.Sprintf("the group has applied its id for key %q, and drops the event of key %q as a copy", f.Reuse.Key, f.Event.Key)
+	return Answer{State: Missing, Kind: KindReused, Reason: reason, Open: true}
+}
+
+// derivedID reports whether the id says which event it is, whatever the event contains. That is so for
+// the derived id of a follow-up event, and for that of a schedule which runs on two outboxes. Any other
+// derived id may come from a counter, through event.DeriveID.
+func (f *Facts) derivedID() bool {
+	id, err := uuid.Parse(f.Reuse.ID)
+	return err == nil && (eventid.HasTimeOfCause(id) || id.Version() == 8 && (f.Reuse.FollowUp || f.Event.Twin))
+}
+
+// uncounted reports whether an id cannot come from a counter: it is a random UUID, or a derived one.
 func uncounted(id string) bool {
 	parsed, err := uuid.Parse(id)
 	version := parsed.Version()

@@ -33,3 +33,25 @@ func TestAnotherEventWithAnAppliedIDIsToldFromACopy(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyADerivedIDMakesOtherContentACopy(t *testing.T) {
+	t.Parallel()
+	const hashed = "0f8fad5b-d9cb-869f-a165-70867728950e"
+	for name, c := range map[string]struct {
+		id, key        string
+		followUp, twin bool
+		want           string
+	}{
+		"follow-up event":            {id: hashed, key: "a", followUp: true, want: fate.KindChanged},
+		"schedule on two outboxes":   {id: hashed, key: "a", twin: true, want: fate.KindChanged},
+		"schedule with two keys":     {id: hashed, key: "b", twin: true, want: fate.KindReused},
+		"derived from a counter":     {id: hashed, key: "a", want: fate.KindReused},
+		"follow-up with its counter": {id: "invoice-7", key: "a", followUp: true, want: fate.KindReused},
+	} {
+		reuse := &fate.Reuse{ID: c.id, Key: "a", Applied: 1, Recorded: 2, FollowUp: c.followUp}
+		e := fate.Event{Row: "published", Key: c.key, Recorded: time.Now(), Twin: c.twin}
+		if got := fate.Of(&fate.Facts{Event: e, Group: new(fate.Group), Record: fate.RecordApplied, Reuse: reuse}); got.Kind != c.want {
+			t.Errorf("%s: %+v, want %s", name, got, c.want)
+		}
+	}
+}

@@ -79,11 +79,10 @@ func (s *search) answerFor(ctx context.Context, e *Event, service *Service, g *i
 	g.Facts.Retention = cmp.Or(g.Facts.Retention, service.Inbox.Retention())
 	g.Facts.Unlearned = true // learning would read the whole outbox
 	g.Facts.Retired = slices.ContainsFunc(s.services, func(of Service) bool { return slices.Contains(of.Retired, sub) })
-	reuse, err := e.reuse(ctx, g, record)
+	a, err := e.judge(ctx, g, fate.Facts{Event: e.facts, Group: &g.Facts, Record: record, Now: time.Now()})
 	if err != nil {
 		return err
 	}
-	a := fate.Of(&fate.Facts{Event: e.facts, Group: &g.Facts, Record: record, Reuse: reuse, Now: time.Now()})
 	e.Answers = append(e.Answers, Answer{service.Name, g.Group, a.State, a.Reason, a.Kind})
 
 	step := Step{Service: service.Name, Place: place(g.Group), What: Unknown, Text: "no record"}

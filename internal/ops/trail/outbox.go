@@ -26,15 +26,15 @@ func (s *search) readOutbox(ctx context.Context, service string, box *outbox.Ope
 		row := &known.Rows[i]
 		e := s.event(row.Topic, row.ID)
 		e.learn(row.Type, row.Key, row.Source, cause(row.Metadata))
-		e.origin = origin{box, row.Sequence}
 		e.recorded(row, audit[row.ID], Step{Service: service, Place: "outbox " + box.Name()})
+		e.origins = append(e.origins, origin{box, row.Sequence, row.Source, e.facts})
 	}
 	return nil
 }
 
 // recorded adds the steps of a row. Each is like step, which names the place.
 func (e *Event) recorded(row *outbox.Row, audit []outbox.Note, step Step) {
-	e.facts = fate.Event{Row: row.State, Recorded: row.Recorded, Published: row.Published, Erased: IsErased(row.State, row.Class)}
+	e.facts = fate.Event{Type: row.Type, Key: row.Key, Row: row.State, Recorded: row.Recorded, Published: row.Published, Erased: IsErased(row.State, row.Class)}
 	if row.State == outbox.StateScheduled {
 		e.facts.Due = row.NotBefore
 	}

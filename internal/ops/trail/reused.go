@@ -2,6 +2,7 @@ package trail
 
 import (
 	"context"
+	"slices"
 
 	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/store/inboxstore"
@@ -9,27 +10,55 @@ import (
 	"github.com/seambus/seambus/outbox"
 )
 
-// origin is the row of an event. It is zero if no outbox has the event.
+// origin is a row of an event. Several outboxes may have rows with one id.
 type origin struct {
 	box      *outbox.Operator
 	sequence int64
+	source   string
+	facts    fate.Event
 }
 
-// reuse returns the facts about an event that was recorded after the group had applied its id. For
-// other events it returns nil.
-func (e *Event) reuse(ctx context.Context, g *inboxstore.GroupReader, record string) (facts *fate.Reuse, err error) {
-	if record != fate.RecordApplied || e.origin.box == nil {
-		return facts, nil
+// judge returns the answer for f. If the group has dropped one of the event's rows as the copy of
+// another event, or with other content, it returns the answer for that row.
+func (e *Event) judge(ctx context.Context, g *inboxstore.GroupReader, f fate.Facts) (fate.Answer, error) {
+	answer := fate.Of(&f)
+	rows := slices.DeleteFunc(slices.Clone(e.origins), func(o origin) bool { return o.source != e.Source })
+	if f.Record == "" || len(rows) == 0 {
+		return answer, nil
 	}
 	id := scan.Identity{Source: e.Source, ID: e.ID}
 	receipts, err := g.Receipts(ctx, []scan.Identity{id})
-	r := receipts[id]
-	if err != nil || !e.facts.MayReuse(r.State, r.Handled) {
+	if err != nil {
+		return answer, err
+	}
+	for _, row := range rows {
+		f.Event = row.facts
+		f.Event.Twin = len(rows) > 1
+		if f.Reuse, err = row.reuse(ctx, g, &f.Event, id, receipts[id]); err != nil {
+			return answer, err
+		}
+		switch a := fate.Of(&f); {
+		case f.Reuse == nil:
+		case a.State == fate.Missing, a.State == fate.Unknown:
+			return a, nil
+		case a.Kind == fate.KindChanged:
+			answer = a
+		}
+	}
+	return answer, nil
+}
+
+// reuse returns nil if r is surely the record of this row.
+func (o *origin) reuse(ctx context.Context, g *inboxstore.GroupReader, e *fate.Event, id scan.Identity, r inboxstore.Receipt) (*fate.Reuse, error) {
+	facts, err := g.Reuse(ctx, e, id, r)
+	if facts == nil || err != nil {
 		return nil, err
 	}
-	msgs, err := e.origin.box.Messages(ctx, e.origin.sequence)
-	if msg := msgs[e.origin.sequence]; msg != nil {
-		facts = &fate.Reuse{ID: e.ID, Handled: r.Handled, Applied: r.Checksum, Recorded: inboxstore.Checksum(msg), Retention: e.origin.box.Retention()}
+	msgs, err := o.box.Messages(ctx, o.sequence)
+	if msgs[o.sequence] == nil {
+		return nil, err
 	}
+	inboxstore.AddMessage(facts, msgs[o.sequence])
+	facts.Retention = o.box.Retention()
 	return facts, err
 }

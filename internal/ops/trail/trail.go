@@ -83,7 +83,7 @@ type Event struct {
 	seen     time.Time // the earliest step
 	complete bool      // all steps are known
 	facts    fate.Event
-	origin   origin
+	origins  []origin
 	records  map[groupIn]string // see [fate.Facts] Record
 }
 

@@ -8,6 +8,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/store/scan"
 )
 
 // A producer whose database was restored may give the id of a lost event to a new one. The group
@@ -27,6 +29,42 @@ func Checksum(msg *message.Message) int64 {
 	return 1<<32 | int64(crc32.Update(sum, castagnoli, msg.Payload))
 }
 
+// ReasonReused is the reason of an event that [Store.KeepReused] has stored, and the detail of its
+// audit entry. [GroupReader.Reuse] finds the entries of earlier releases by this text.
+const ReasonReused = "its id was used for an earlier event"
+
+// actionReuse is the audit entry that keeps the key of an applied event when another one takes its id.
+const actionReuse = "reuse"
+
+// Reuse returns what the group knows about an event whose id has the receipt r. It returns nil if r is
+// surely the event's own. Otherwise the caller adds the event's message with [AddMessage].
+func (s *GroupReader) Reuse(ctx context.Context, e *fate.Event, id scan.Identity, r Receipt) (facts *fate.Reuse, err error) {
+	if s.Facts.Decoder || r.sourceless { // the key need not be that of the producer
+		r.Key = ""
+	}
+	if !e.MayReuse(r.State, r.Key, r.Handled) {
+		return facts, nil
+	}
+	facts = &fate.Reuse{ID: id.ID, Key: r.Key, Handled: r.Handled, Applied: r.Checksum}
+	var action, key string
+	// coalesce hides the other columns from their indexes.
+	return facts, s.tables.Each(ctx, `SELECT action, partition_key FROM seambus_audit
+WHERE event_id = $1 AND coalesce(grp = $2 AND topic = $3 AND source = $4 AND (action = 'repair' AND detail = $5 OR action = $6), false)`,
+		[]any{id.ID, s.Group, s.Topic, id.Source, ReasonReused, actionReuse}, []any{&action, &key}, func() {
+			if action == actionReuse {
+				facts.Replaced = append(facts.Replaced, key)
+			} else {
+				facts.Repaired = append(facts.Repaired, key)
+			}
+		})
+}
+
+// AddMessage adds what the message of an event says to its facts.
+func AddMessage(facts *fate.Reuse, msg *message.Message) {
+	facts.Recorded = Checksum(msg)
+	facts.FollowUp = msg.Metadata[event.MetaCausationID] != ""
+}
+
 // KeepReused stores events as stale whose ids the group has applied for other events. It leaves out
 // an event that the group has applied or parked meanwhile, and returns the others. They must have
 // [StateStale], and get the numbers from first on.
@@ -34,12 +72,17 @@ func (s *Store) KeepReused(ctx context.Context, tx *sql.Tx, first int64, events 
 	for i, p := range events {
 		checksum := Checksum(p.Message)
 		taken, err := s.change(ctx, tx, `UPDATE seambus_inbox SET stale = 1, checksum = $5 WHERE `+isEvent+` AND stale = 0
-  AND (checksum <> $5 OR checksum = 0)`, p.Group, p.Source, p.ID, p.Topic, checksum)
+  AND (checksum <> $5 OR checksum = 0 OR partition_key NOT IN ('', $6) AND NOT EXISTS (SELECT 1 FROM seambus_audit a
+    WHERE a.event_id = $3 AND coalesce(a.grp = $1 AND a.topic = $4 AND a.source = $2 AND a.partition_key = $6 AND a.detail = $7, false)))`,
+			p.Group, p.Source, p.ID, p.Topic, checksum, p.Key, ReasonReused)
 		if err != nil {
 			return nil, err
 		}
 		if !taken {
 			continue
+		}
+		if err := s.noteReplaced(ctx, tx, p.Event()); err != nil {
+			return nil, err
 		}
 		p.Sequence = first + int64(i)
 		if err := s.appendStale(ctx, tx, p); err != nil {
@@ -48,4 +91,12 @@ func (s *Store) KeepReused(ctx context.Context, tx *sql.Tx, first int64, events 
 		kept = append(kept, p)
 	}
 	return kept, nil
+}
+
+// noteReplaced notes the key that is stored with the id of e. A redrive of e overwrites that key.
+func (s *Store) noteReplaced(ctx context.Context, tx *sql.Tx, e Event) error {
+	if err := s.Row(ctx, tx, `SELECT partition_key FROM seambus_inbox WHERE `+isEvent, e.Group, e.Source, e.ID, e.Topic).Scan(&e.Key); err != nil {
+		return err
+	}
+	return s.Note(ctx, tx, "seambus", "a repair has stored another event with the id of this applied one", actionReuse, e, "")
 }

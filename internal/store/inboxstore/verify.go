@@ -115,6 +115,8 @@ const Applied = fate.RecordApplied
 // Receipt is what a group has of an event. It is zero if the group has nothing.
 type Receipt struct {
 	State string
+	// Key is the key that is stored with the id, or else that of the parked event. It may be empty.
+	Key string
 	// Place is the number that the event has or had among the parked events, or zero.
 	Place int64
 	// Seq is the number of the event's id. It is zero if the record is a parked event.
@@ -137,22 +139,24 @@ func (s *GroupReader) Receipts(ctx context.Context, events []scan.Identity) (map
 	all := make(map[scan.Identity]Receipt, len(events))
 	for source, ids := range bySource {
 		q := new(dialect.Query)
-		s.tables.LookUp(q, `event_id`, ids, `SELECT event_id, source, CASE stale WHEN 0 THEN 'applied' ELSE 'stale' END, place, seq, '', {micros handled_at}, checksum
+		s.tables.LookUp(q, `event_id`, ids, `SELECT event_id, source, CASE stale WHEN 0 THEN 'applied' ELSE 'stale' END, place, seq, '', {micros handled_at}, checksum, partition_key
 FROM seambus_inbox {mysql FORCE INDEX (seambus_inbox_event)} WHERE grp = ? AND source = ? AND topic = ?`, s.Group, source, s.Topic)
 		q.Add(` UNION ALL `)
 		// coalesce hides group and topic from their indexes.
-		s.tables.LookUp(q, `event_id`, ids, `SELECT event_id, source, state, seq, 0, CASE source WHEN '' THEN metadata ELSE '' END, 0, 0
+		s.tables.LookUp(q, `event_id`, ids, `SELECT event_id, source, state, seq, 0, CASE source WHEN '' THEN metadata ELSE '' END, 0, 0, partition_key
 FROM seambus_parked {index seambus_parked_id} WHERE coalesce(grp = ? AND topic = ?, false)`, s.Group, s.Topic)
 		var id, stored, headers string
 		var r Receipt
 		var handled int64
-		err := s.tables.Each(ctx, q.String(), q.Args, []any{&id, &stored, &r.State, &r.Place, &r.Seq, &headers, &handled, &r.Checksum}, func() {
+		err := s.tables.Each(ctx, q.String(), q.Args, []any{&id, &stored, &r.State, &r.Place, &r.Seq, &headers, &handled, &r.Checksum, &r.Key}, func() {
 			r.Handled = s.tables.Time(handled)
 			e := scan.Identity{Source: source, ID: id}
-			other := all[e].State
 			r.sourceless, r.from = sameSource(stored, ""), sourceIn(headers)
-			if sameSource(stored, source) && r.mayBeFrom(source) && (other == "" || r.State == Applied || r.Seq == 0 && other != Applied) {
-				all[e] = r
+			if r.Seq == 0 {
+				r.Key = keyOfLane(r.Key)
+			}
+			if sameSource(stored, source) && r.mayBeFrom(source) {
+				all[e] = r.with(all[e])
 			}
 		})
 		if err != nil {
@@ -160,6 +164,23 @@ FROM seambus_parked {index seambus_parked_id} WHERE coalesce(grp = ? AND topic =
 		}
 	}
 	return all, nil
+}
+
+// with joins two rows of one event. The parked event has the state, unless the id is applied.
+func (r Receipt) with(other Receipt) Receipt {
+	if other.State == "" {
+		return r
+	}
+	joined := other
+	if r.State == Applied || r.Seq == 0 && other.State != Applied {
+		joined = r
+	}
+	if r.Seq != 0 {
+		joined.Key = r.Key
+	} else if other.Seq != 0 {
+		joined.Key = other.Key
+	}
+	return joined
 }
 
 // KeyVersion is how far a group has come with a key.

@@ -25,3 +25,52 @@
   new: if i+1 < last[s.key] && s.given() {
   package: verify
   test: TestOnAnOpaqueBrokerOnlyALaterEventProvesALoss
+
+- promise: verify lists a follow-up event whose content has changed, and does not repair it.
+  file: internal/events/fate/reused.go
+  old: if f.derivedID() {
+  new: if false {
+  package: verify
+  test: TestAFollowUpWithOtherContentIsListedAndNotRepaired
+
+- promise: verify never counts two keys under one id as handled.
+  file: internal/events/fate/reused.go
+  old: if e.differsFrom(r.Key) && !r.hasHad(e.Key) {
+  new: if false {
+  package: verify
+  test: TestTwoEventsUnderOneIDAreNotBothApplied/other_key/sqlite
+
+- promise: verify compares the contents of two outboxes under one id.
+  file: verify/reused.go
+  old: e.Twin = twins[row.Identity] != nil
+  new: e.Twin = false
+  package: verify
+  test: TestTwoEventsUnderOneIDAreNotBothApplied/other_content/sqlite
+
+- promise: A repair gives the second event under one id once, and never the first.
+  file: internal/events/fate/reused.go
+  old: replaced := len(r.Repaired) > 0 && later <= 0
+  new: replaced := false
+  package: verify
+  test: TestTwoEventsUnderOneIDAreNotBothApplied/other_content/sqlite
+
+- promise: erase keeps an event that a group has dropped for another key under one id.
+  file: erase/outbox.go
+  old: 'fate.Event{Key: row.Key, Row'
+  new: fate.Event{Row
+  package: erase
+  test: TestAnEventWhoseIDAGroupHasAppliedForAnotherKeyIsKept
+
+- promise: On sql, Peek shows the messages of a key in order.
+  file: transport/sqllog/peek.go
+  old: ORDER BY position`
+  new: ORDER BY message_uuid`
+  package: transport/sqllog
+  test: TestPeekKeepsTheOrderOfRowsThatHaveMovedInTheTable/sqlite
+
+- promise: verify says that follow-up events get the same ids after a repair.
+  file: cmd/cli/verify.go
+  old: They get the same ids, so groups drop the copies,
+  new: They take effect twice,
+  package: cmd/cli
+  test: TestARepairThatLeavesOrphansSaysThatItSucceeded
