@@ -33,7 +33,7 @@ func Cases() []Case {
 		{Name: "a publish whose context has ended is refused", run: publishEnded},
 		{Name: "a message is settled when every group has acknowledged it", Needs: Settled, groups: 2, run: settled},
 		{Name: "the lag is the number of messages that a group has not finished", Needs: Lag, run: lagCounted},
-		{Name: "a peek shows the waiting messages of a key in the order of their delivery", order: true, run: peekInOrder},
+		{Name: "a peek shows the waiting messages of a key in the order of their delivery", run: peekInOrder},
 		{Name: "close may be called twice, by several goroutines, and before subscribing", run: closes},
 		{Name: "a subscription ends with its context", run: endsWithContext},
 		{Name: "no message is lost when the broker restarts", Needs: Restart, run: restarted},

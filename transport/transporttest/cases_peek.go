@@ -12,7 +12,7 @@ import (
 // peekInOrder checks the order on which package verify relies. A transport need not be a Peeker.
 func peekInOrder(e *env) {
 	t, ok := e.transport.(transport.Peeker)
-	if !ok {
+	if !ok || e.transport.Capabilities().Unordered {
 		return
 	}
 	m := e.join(1)
