@@ -1,6 +1,7 @@
-// Package testlevel says which of the three test commands runs a test.
+// Package testlevel says which of the test commands runs a test.
 //
 //	make test      go test -short: nothing but Go, and PostgreSQL for the central tests
+//	make check     the same with SEAMBUS_TEST_ALL_POSTGRES set: PostgreSQL for all of these tests
 //	make test-all  go test -race, with all servers
 //	make soak      go test with SEAMBUS_TEST_SOAK set: real time and great numbers
 //
@@ -17,7 +18,7 @@ import (
 // PostgresVariable has the address of the only server that make test uses.
 const PostgresVariable = "SEAMBUS_TEST_POSTGRES_URL"
 
-// All skips the test in make test.
+// All skips the test in make test and make check.
 func All(tb testing.TB) {
 	tb.Helper()
 	if testing.Short() {
@@ -60,12 +61,15 @@ func Central(tb testing.TB) {
 }
 
 // Server returns the environment variable that has the address or path of a server. In make test
-// it skips the test, unless the test is [Central] and the server is PostgreSQL. If the variable is
-// not set, Server fails the test with CI=true, and skips it otherwise.
+// it skips the test, unless the test is [Central] and the server is PostgreSQL. In make check each
+// test gets PostgreSQL. If the variable is not set, Server fails the test with CI=true, and skips it
+// otherwise.
 func Server(tb testing.TB, variable string) string {
 	tb.Helper()
 	top, _, _ := strings.Cut(tb.Name(), "/")
-	if _, isCentral := central.Load(top); !isCentral || variable != PostgresVariable {
+	_, isCentral := central.Load(top)
+	getsPostgres := isCentral || os.Getenv("SEAMBUS_TEST_ALL_POSTGRES") != ""
+	if !getsPostgres || variable != PostgresVariable {
 		All(tb)
 	}
 	const remedy = `%s is not set: run scripts/services up all, then eval "$(scripts/services env all)"`

@@ -1,0 +1,64 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestAChangeSelectsThePackagesThatItCanAffect(t *testing.T) {
+	packages := []pkg{
+		{ImportPath: "m", Dir: ".", Imports: []string{"m/bus"}},
+		{ImportPath: "m/bus", Dir: "bus", Imports: []string{"m/inbox"}},
+		{ImportPath: "m/inbox", Dir: "inbox", EmbedFiles: []string{"schema/1.sql"}},
+		{ImportPath: "m/kafka", Dir: "kafka", XTestImports: []string{"m/bus"}, paths: pathsIn([]byte(`read("../docs/kafka.md")`))},
+		{ImportPath: "m/iam", Dir: "kafka/iam", Imports: []string{"m/kafka"}},
+		{ImportPath: "m/stops", Dir: "internal/systest/stops", paths: pathsIn([]byte(`const manual = root + "/docs/operations"`))},
+	}
+	for file, want := range map[string]string{
+		"inbox/claim.go":            ". bus inbox kafka", // only the tests of kafka import bus, so iam is the same
+		"inbox/schema/2.sql":        ". bus inbox kafka",
+		"inbox/claim_test.go":       "inbox",
+		"inbox/testdata/old/a.go":   "inbox",
+		"kafka/iam/login.go":        "kafka/iam",
+		"kafka/member.go":           "kafka kafka/iam",
+		"stop.go":                   ".",
+		"docs/kafka.md":             "kafka",
+		"docs/operations/a page.md": "internal/systest/stops",
+		"CHANGELOG.md":              "",
+		"bench/go.mod":              "",
+		"internal/systest/go.mod":   "internal/systest/stops",
+		"go.mod":                    ". bus inbox internal/systest/stops kafka kafka/iam",
+	} {
+		if got := strings.Join(affected(packages, []string{file}), " "); got != want {
+			t.Errorf("%s affects %q, want %q", file, got, want)
+		}
+	}
+}
+
+func TestChecksOfAllFilesRunAfterEachChangeButNotWithoutOne(t *testing.T) {
+	packages := []pkg{{ImportPath: "m/checks", Dir: readAllFiles[0]}}
+	if got := affected(packages, []string{"CHANGELOG.md"}); len(got) != 1 {
+		t.Errorf("a change affects %q, want the checks", got)
+	}
+	if got := affected(packages, nil); len(got) != 0 {
+		t.Errorf("no change affects %q", got)
+	}
+}
+
+func TestBothModulesOfThisRepositoryAreRead(t *testing.T) {
+	t.Chdir("../../..")
+	var out strings.Builder
+	if err := run(t.Context(), strings.NewReader("inbox/inbox.go\n"), &out); err != nil {
+		t.Fatal(err)
+	}
+	got := strings.Fields(out.String())
+	for _, want := range append([]string{".", "inbox", "internal/systest/simulation"}, readAllFiles...) {
+		if !slices.Contains(got, want) {
+			t.Errorf("a change in inbox does not affect %s: %q", want, got)
+		}
+	}
+	if slices.Contains(got, "partition") {
+		t.Error("a change in inbox affects partition, which does not import it")
+	}
+}
