@@ -1,0 +1,21 @@
+name: nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  nightly:
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [images, migration-tools, pgxpool, benchmarks, clusters, breaks, newest]
+    uses: ./.github/workflows/stage.yml
+    with:
+      stage: ${{ matrix.stage }}
+      minutes: 120
+      options: ${{ matrix.stage == 'images' && '--privileged' || '' }} # buildah mounts file systems
