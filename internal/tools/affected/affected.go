@@ -19,7 +19,7 @@ type pkg struct {
 // readAllFiles are the packages whose tests read the whole repository.
 var readAllFiles = []string{"internal/systest/checks", "internal/tools/breaks"}
 
-// outsidePath matches a string that leaves the package's directory: "../../docs/a.md" or root + "/docs".
+// outsidePath matches a string that leaves the package's directory: "../../README.md" or root + "/docs".
 var outsidePath = regexp.MustCompile(`(?:"(?:\.\./)+|root ?\+ ?"/?)(\w[^"]*)"`)
 
 // pathsIn returns the paths that a Go file names outside its directory, without the leading "../".

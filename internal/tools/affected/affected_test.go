@@ -11,7 +11,7 @@ func TestAChangeSelectsThePackagesThatItCanAffect(t *testing.T) {
 		{ImportPath: "m", Dir: ".", Imports: []string{"m/bus"}},
 		{ImportPath: "m/bus", Dir: "bus", Imports: []string{"m/inbox"}},
 		{ImportPath: "m/inbox", Dir: "inbox", EmbedFiles: []string{"schema/1.sql"}},
-		{ImportPath: "m/kafka", Dir: "kafka", XTestImports: []string{"m/bus"}, paths: pathsIn([]byte(`read("../docs/kafka.md")`))},
+		{ImportPath: "m/kafka", Dir: "kafka", XTestImports: []string{"m/bus"}, paths: pathsIn([]byte(`read("../docs/reference/kafka.md")`))},
 		{ImportPath: "m/iam", Dir: "kafka/iam", Imports: []string{"m/kafka"}},
 		{ImportPath: "m/stops", Dir: "internal/systest/stops", paths: pathsIn([]byte(`const manual = root + "/docs/operations"`))},
 	}
@@ -23,7 +23,7 @@ func TestAChangeSelectsThePackagesThatItCanAffect(t *testing.T) {
 		"kafka/iam/login.go":        "kafka/iam",
 		"kafka/member.go":           "kafka kafka/iam",
 		"stop.go":                   ".",
-		"docs/kafka.md":             "kafka",
+		"docs/reference/kafka.md":   "kafka",
 		"docs/operations/a page.md": "internal/systest/stops",
 		"CHANGELOG.md":              "",
 		"bench/go.mod":              "",

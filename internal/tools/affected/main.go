@@ -54,6 +54,7 @@ func list(ctx context.Context) ([]pkg, error) {
 	}
 	cmd := exec.CommandContext(ctx, "go", "-C", systest, "list", "-e",
 		"-json=ImportPath,Dir,Imports,TestImports,XTestImports,EmbedFiles,GoFiles,TestGoFiles,XTestGoFiles", "./...", "../../...")
+	cmd.Env = append(os.Environ(), "GOWORK="+filepath.Join(root, systest, "go.work"))
 	cmd.Stderr = os.Stderr
 	text, err := cmd.Output()
 	if err != nil {
