@@ -3,13 +3,12 @@ package seambus
 import (
 	"context"
 	"log/slog"
-	"time"
 
 	"go.opentelemetry.io/otel"
 
-	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/health"
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/flow/shutdown"
 )
 
 // App is an opened configuration. Register handlers on its Bus, give its Outbox and DB to your own
@@ -18,7 +17,7 @@ import (
 type App struct { //nolint:recvcheck // Run and RunWith were released as methods of the value
 	*config.Stack
 
-	life *lifecycle
+	front *frontend
 }
 
 // Open loads the configuration file and opens what it describes; see [config.Load] and
@@ -39,22 +38,16 @@ func Open(ctx context.Context, file string, opts ...config.Option) (*App, error)
 	if err != nil {
 		return nil, err
 	}
-	drain := bus.DefaultDrainTimeout
-	if cfg.DrainTimeout != nil {
-		drain = *cfg.DrainTimeout
-	}
-	return &App{Stack: stack, life: lifecycleOf(stack, drain)}, nil
+	return &App{Stack: stack, front: newFrontend(stack)}, nil
 }
 
-func lifecycleOf(stack *config.Stack, drain time.Duration) *lifecycle {
-	l := newLifecycle(health.Public(stack.Bus(), stack.Logger()), stack.Logger(), drain)
-	l.busDrain = stack.Bus().Parts("", "").DrainTimeout
-	return l
+func newFrontend(stack *config.Stack) *frontend {
+	return &frontend{stop: shutdown.OwnerOf(stack), health: health.Public(stack.Bus(), stack.Logger()), log: stack.Logger()}
 }
 
-func (a App) lifecycle() *lifecycle {
-	if a.life == nil { // the program has not used Open
-		return lifecycleOf(a.Stack, bus.DefaultDrainTimeout)
+func (a App) frontend() *frontend {
+	if a.front == nil { // the program has not used Open
+		return newFrontend(a.Stack)
 	}
-	return a.life
+	return a.front
 }

@@ -54,6 +54,12 @@ func writeFile(t *testing.T, text string) string {
 	return file
 }
 
+// sqliteIn returns the line of a file that names a new database.
+func sqliteIn(t *testing.T) string {
+	t.Helper()
+	return fmt.Sprintf("databases: {main: {url: %q}}\n", "sqlite://"+filepath.Join(t.TempDir(), "shop.db"))
+}
+
 // open opens an app on SQLite and memory. more is added to its file.
 func open(t *testing.T, more string, opts ...config.Option) *seambus.App {
 	t.Helper()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/bus/health"
+	"github.com/seambus/seambus/internal/flow/shutdown"
 )
 
 // Serve runs the bus, and serves handler on address. As in package net/http, ":8080" means all
@@ -42,9 +43,10 @@ func (a *App) ServeWith(ctx context.Context, server *http.Server) error {
 	if err != nil {
 		return errors.Join(err, a.Close())
 	}
-	defer func() { _ = listener.Close() }() // the server closes it, unless RunWith fails before
-	life := a.lifecycle()
-	return App{Stack: a.Stack, life: life}.RunWith(ctx, func(ctx context.Context) error { return life.serve(ctx, server, listener) })
+	defer func() { _ = listener.Close() }() // the server closes it, unless the start fails before
+	front := a.frontend()
+	serve := func(ctx context.Context) error { return front.serve(ctx, server, listener) }
+	return front.stop.Run(ctx, shutdown.Plan{Serve: serve, Service: true, Signals: a.notify})
 }
 
 func listen(ctx context.Context, address string) (net.Listener, error) {
@@ -59,12 +61,12 @@ func listen(ctx context.Context, address string) (net.Listener, error) {
 }
 
 // serve runs web until ctx ends, and then lets its requests finish.
-func (l *lifecycle) serve(ctx context.Context, web *http.Server, listener net.Listener) error {
-	web.Handler = l.withProbes(web.Handler)
+func (f *frontend) serve(ctx context.Context, web *http.Server, listener net.Listener) error {
+	web.Handler = f.withProbes(web.Handler)
 	web.ReadHeaderTimeout = cmp.Or(web.ReadHeaderTimeout, web.ReadTimeout, 10*time.Second)
 	web.IdleTimeout = cmp.Or(web.IdleTimeout, web.ReadTimeout, 2*time.Minute)
-	web.ErrorLog = cmp.Or(web.ErrorLog, slog.NewLogLogger(l.log.Handler(), slog.LevelError))
-	l.log.InfoContext(ctx, "serving HTTP", "address", listener.Addr().String())
+	web.ErrorLog = cmp.Or(web.ErrorLog, slog.NewLogLogger(f.log.Handler(), slog.LevelError))
+	f.log.InfoContext(ctx, "serving HTTP", "address", listener.Addr().String())
 	ended := make(chan error, 1)
 	go func() {
 		if web.TLSConfig != nil {
@@ -75,35 +77,35 @@ func (l *lifecycle) serve(ctx context.Context, web *http.Server, listener net.Li
 	}()
 	select {
 	case err := <-ended:
-		l.stopServing()
-		return errors.Join(fmt.Errorf("seambus: serve: %w", err), l.finishRequests(ctx, web))
+		f.stop.ServerFailed()
+		return errors.Join(fmt.Errorf("seambus: serve: %w", err), f.finishRequests(ctx, web))
 	case <-ctx.Done():
-		return l.finishRequests(ctx, web)
+		return f.finishRequests(ctx, web)
 	}
 }
 
-func (l *lifecycle) finishRequests(ctx context.Context, web *http.Server) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), l.drain)
+func (f *frontend) finishRequests(ctx context.Context, web *http.Server) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), f.stop.DrainTimeout())
 	defer cancel()
 	if err := web.Shutdown(ctx); err != nil {
 		_ = web.Close() // it cancels the contexts of the remaining requests
-		return fmt.Errorf("seambus: requests did not finish within drain_timeout (%v); a stream must end with App.Stopping: %w", l.drain, err)
+		return fmt.Errorf("seambus: requests did not finish within drain_timeout (%v); a stream must end with App.Stopping: %w", f.stop.DrainTimeout(), err)
 	}
 	return nil
 }
 
-func (l *lifecycle) withProbes(handler http.Handler) http.Handler {
+func (f *frontend) withProbes(handler http.Handler) http.Handler {
 	if handler == nil {
 		handler = http.NotFoundHandler()
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if l.unready.Load() {
+		if f.stop.Unready() {
 			// The client then opens a new connection. If the server closed an idle one later, the
 			// client's next request could already be on its way.
 			w.Header().Set("Connection", "close")
 		}
 		if r.URL.Path == health.ReadyPath || r.URL.Path == health.LivePath {
-			l.ServeHTTP(w, r)
+			f.ServeHTTP(w, r)
 		} else {
 			handler.ServeHTTP(w, r)
 		}

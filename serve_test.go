@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seambus/seambus/internal/flow/shutdown"
 	"github.com/seambus/seambus/internal/testkit/await"
 )
 
@@ -58,23 +59,29 @@ func serveOnPipes(t *testing.T) (get func(path string) reply, stop func(), ended
 	return serveBeside(t, new(http.Server), func(context.Context) error { return nil })
 }
 
-func serveBeside(t *testing.T, web *http.Server, stopBus runFunc) (get func(path string) reply, stop func(), ended chan error) {
-	life := newLifecycle(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), slog.New(slog.DiscardHandler), 30*time.Second)
+func serveBeside(t *testing.T, web *http.Server, stopBus func(context.Context) error) (get func(path string) reply, stop func(), ended chan error) {
+	log, nothing := slog.New(slog.DiscardHandler), func() error { return nil }
+	var first sync.Once // as on a bus, the first deadline counts
+	owner := shutdown.New(shutdown.Parts{Check: nothing, Close: nothing, DrainTimeout: 30 * time.Second, Log: log, Bus: shutdown.Bus{
+		Run:          func(ctx context.Context) error { <-ctx.Done(); return nil },
+		Shutdown:     func(ctx context.Context) (err error) { first.Do(func() { err = stopBus(ctx) }); return err },
+		LastRun:      func(context.Context) {},
+		DrainTimeout: 30 * time.Second,
+	}})
+	front := &frontend{stop: owner, health: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), log: log}
 	web.Handler = http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/hang":
 			<-r.Context().Done()
 		case "/stream":
-			<-App{life: life}.Stopping()
+			<-owner.Stopping()
 		}
 	})
 	listener := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
 	ctx, stop := context.WithCancel(t.Context())
 	ended = make(chan error, 1)
-	runStack := func(ctx context.Context, serve runFunc) error { return serve(ctx) }
-	go func() {
-		ended <- life.run(ctx, runStack, stopBus, func(ctx context.Context) error { return life.serve(ctx, web, listener) })
-	}()
+	serve := func(ctx context.Context) error { return front.serve(ctx, web, listener) }
+	go func() { ended <- owner.Run(ctx, shutdown.Plan{Serve: serve, Service: true}) }()
 	client := &http.Client{Transport: &http.Transport{DialContext: listener.dial}}
 	t.Cleanup(client.CloseIdleConnections)
 	return func(path string) reply {
@@ -95,7 +102,7 @@ func TestStoppingServiceIsUnreadyBeforeItsPortCloses(t *testing.T) {
 			t.Fatalf("before the stop: %+v", answer)
 		}
 		stop()
-		await.Virtual(unreadyFor - time.Millisecond)
+		await.Virtual(shutdown.Notice - time.Millisecond)
 		for path, want := range map[string]int{"/readyz": http.StatusServiceUnavailable, "/healthz": http.StatusOK, "/orders": http.StatusOK} {
 			if answer := get(path); answer != (reply{want, true}) {
 				t.Errorf("%s: %+v, want status %d on a connection that closes", path, answer, want)
@@ -166,7 +173,7 @@ func TestStreamEndsWhenThePortCloses(t *testing.T) {
 		synctest.Wait()
 		began := time.Now()
 		stop()
-		if answer := <-streamed; answer.status != http.StatusOK || time.Since(began) != unreadyFor {
+		if answer := <-streamed; answer.status != http.StatusOK || time.Since(began) != shutdown.Notice {
 			t.Errorf("the stream ended with %+v after %v", answer, time.Since(began))
 		}
 		if err := <-ended; err != nil {

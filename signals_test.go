@@ -21,6 +21,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport/memory"
+	"github.com/seambus/seambus/transport/sqllog"
 )
 
 // wayVariable turns the test program into a service. Its lines are the way to run it, and its file.
@@ -33,6 +34,9 @@ func runOneHandler(way, file string) error {
 		var release func()
 		ctx, release = signal.NotifyContext(ctx, syscall.SIGTERM)
 		defer release()
+	}
+	if way == "OwnOrder" {
+		return runWithOwnOrder(file)
 	}
 	app, err := seambus.Open(ctx, file, config.WithDrivers(memory.Driver))
 	if err != nil {
@@ -57,6 +61,55 @@ func runOneHandler(way, file string) error {
 		return app.RunWith(ctx, func(ctx context.Context) error { <-ctx.Done(); return nil })
 	default:
 		return app.Serve(ctx, "127.0.0.1:0", nil)
+	}
+}
+
+// runWithOwnOrder has a last request that records an event when standard input ends. Only then does the
+// context of Run end.
+func runWithOwnOrder(file string) error {
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	app, err := seambus.Open(ctx, file, config.WithDrivers(memory.Driver))
+	if err != nil {
+		return err
+	}
+	go func() {
+		defer stop()
+		<-app.Bus().Ready()
+		log.Print("request runs")
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		log.Print("request ends: ", record(ctx, app, "7"))
+	}()
+	err = app.Run(ctx)
+	log.Print("afterwards: ", app.DB("main").Ping())
+	return err
+}
+
+func TestSignalLeavesTheDatabaseOpenForTheRequestsOfTheCaller(t *testing.T) {
+	t.Parallel()
+	service, output := exec.CommandContext(t.Context(), os.Args[0]), new(await.Buffer)
+	file := writeFile(t, "version: 1\ntransport: memory\noutboxes: {default: {}}\ndrain_timeout: 10m\n"+sqliteIn(t))
+	service.Env = append(os.Environ(), wayVariable+"=OwnOrder\n"+file)
+	service.Stderr = output
+	input, err := service.StdinPipe()
+	must(t, err)
+	must(t, service.Start())
+	logged := func(line string) bool { return strings.Contains(output.String(), line) }
+	await.That(t, "the request runs", func() bool { return logged("request runs") })
+	must(t, service.Process.Signal(syscall.SIGTERM))
+	await.That(t, "Run waits or returns", func() bool { return logged("waiting for the context") || logged("afterwards") })
+	_ = input.Close() // the process may have ended
+	if err := service.Wait(); err != nil || !logged("request ends: <nil>") || !logged("afterwards: sql: database is closed") {
+		t.Errorf("the service ended with %v:\n%s", err, output)
+	}
+}
+
+// The test starts a process, because only the first use of signals in a process can crash it.
+func TestAppRunsInABubbleOfANewProcess(t *testing.T) {
+	t.Parallel()
+	test := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestDrainTimeoutOfTheProgramAppliesToHandlers$", "-test.v")
+	if output, err := test.CombinedOutput(); err != nil || !strings.Contains(string(output), "--- PASS") {
+		t.Errorf("%v:\n%.1000s", err, output)
 	}
 }
 
@@ -92,11 +145,11 @@ func TestFirstSignalLetsTheHandlerFinishAndTheSecondEndsTheProcess(t *testing.T)
 
 func TestOwnServerHasProbesAndPublishesAfterTheHandlersHaveStopped(t *testing.T) {
 	t.Parallel()
-	file := writeFile(t, "version: 1\ntransport: memory\n")
+	file := writeFile(t, "version: 1\ntransport: sql://main\n"+sqliteIn(t))
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
-		app, err := seambus.Open(ctx, file, config.WithDrivers(memory.Driver))
+		app, err := seambus.Open(ctx, file, config.WithDrivers(sqllog.Driver))
 		must(t, err)
 		bus.Handle(app.Bus(), orders, "billing", func(context.Context, placed) error {
 			t.Error("a handler has begun after the stop")

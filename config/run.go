@@ -6,16 +6,13 @@ import (
 	"strings"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/flow/shutdown"
 )
 
 // Run runs the bus until ctx ends, and then closes everything; see [bus.Bus.Run]. If the file has
 // settings for a subscription that is not registered, or retires one that is, Run returns an [Error] at once.
 func (s *Stack) Run(ctx context.Context) error {
-	if err := s.checkRegistered(); err != nil {
-		return errors.Join(err, s.Close())
-	}
-	s.warnOfSmallPools()
-	return errors.Join(s.bus.Run(ctx), s.Close())
+	return s.RunWith(ctx, nil)
 }
 
 // RunWith is like [Stack.Run], and also runs serve, such as a server whose requests record events.
@@ -23,25 +20,28 @@ func (s *Stack) Run(ctx context.Context) error {
 // and return. Only after serve has returned do the handlers drain and the databases close. RunWith
 // returns the errors of both.
 func (s *Stack) RunWith(ctx context.Context, serve func(ctx context.Context) error) error {
-	if serve == nil {
-		return s.Run(ctx)
+	return shutdown.OwnerOf(s).Run(ctx, shutdown.Plan{Serve: serve})
+}
+
+// ownerPort gives package seambus the owner of the stop.
+type ownerPort = shutdown.Port[*shutdown.Owner]
+
+func (s *Stack) newOwner() *shutdown.Owner {
+	drain := bus.DefaultDrainTimeout
+	if s.config.DrainTimeout != nil {
+		drain = *s.config.DrainTimeout
 	}
+	return shutdown.New(shutdown.Parts{
+		Bus: shutdown.BusOf(s.bus), Check: s.checkStart, Close: s.closeParts, DrainTimeout: drain, Log: s.Logger(),
+	})
+}
+
+func (s *Stack) checkStart() error {
 	if err := s.checkRegistered(); err != nil {
-		return errors.Join(err, s.Close())
+		return err
 	}
 	s.warnOfSmallPools()
-	busCtx, stopBus := context.WithCancel(context.WithoutCancel(ctx))
-	defer stopBus()
-	serveCtx, stopServing := context.WithCancel(ctx)
-	defer stopServing()
-	ended := make(chan error, 1)
-	go func() {
-		ended <- s.bus.Run(busCtx)
-		stopServing()
-	}()
-	err := serve(serveCtx)
-	stopBus()
-	return errors.Join(err, <-ended, s.Close())
+	return nil
 }
 
 // checkRegistered reports the settings that belong to nothing in this program, and retired
@@ -68,19 +68,7 @@ func (s *Stack) checkRegistered() error {
 
 // Close stops the bus if it runs, like [bus.Bus.Shutdown] with the drain timeout. Then it closes
 // the transport and the databases that [Open] has opened. It may be called several times.
-func (s *Stack) Close() error {
-	s.closing.Do(func() {
-		drain := bus.DefaultDrainTimeout
-		if s.config.DrainTimeout != nil {
-			drain = *s.config.DrainTimeout
-		}
-		ctx, cancel := context.WithTimeout(context.Background(), drain)
-		defer cancel()
-		_ = s.bus.Shutdown(ctx) // Run returns the same error
-		s.closeErr = s.closeParts()
-	})
-	return s.closeErr
-}
+func (s *Stack) Close() error { return shutdown.OwnerOf(s).Close() }
 
 // closeParts closes the transport and then the databases.
 func (s *Stack) closeParts() error {

@@ -33,7 +33,7 @@ var (
 	// received the message.
 	ErrLeaseLost = errors.New("lease lost")
 	// ErrShutdown is the cause of a message context that ended because the time for the shutdown
-	// was over.
+	// was over. It is also the error of an event that a stopping service would lose.
 	ErrShutdown = errors.New("shutting down")
 )
 

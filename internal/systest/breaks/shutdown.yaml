@@ -1,14 +1,14 @@
 - promise: /healthz fails when a stop hangs.
   file: stop.go
-  old: if ready || l.overdue.Load() {
+  old: if ready || f.stop.Overdue() {
   new: if ready {
   package: .
   test: TestLivenessProbeFailsWhenAStopHangs
 
 - promise: A stopping service accepts requests until a load balancer has noticed the stop.
-  file: stop.go
-  old: return min(unreadyFor, l.drain)
-  new: return 0
+  file: internal/flow/shutdown/shutdown.go
+  old: notice = min(Notice, o.parts.DrainTimeout)
+  new: notice = 0
   package: .
   test: TestStoppingServiceIsUnreadyBeforeItsPortCloses
 
@@ -39,3 +39,66 @@
   new: web.Close(); err
   package: .
   test: TestStreamEndsWhenThePortCloses
+
+- promise: After a signal, the caller of Run can still record the events of its last requests.
+  file: stop.go
+  old: 'LeaveOpen: true'
+  new: 'LeaveOpen: false'
+  package: .
+  test: TestSignalLeavesTheDatabaseOpenForTheRequestsOfTheCaller
+
+- promise: After a signal, Run closes everything if its context cannot end.
+  file: internal/flow/shutdown/shutdown.go
+  old: ' && ctx.Done() != nil'
+  new: ''
+  package: internal/flow/shutdown
+  test: TestEachCauseStopsTheHandlersAndClosesOnce
+
+- promise: After a signal, Run returns also if its context does not end.
+  file: internal/flow/shutdown/shutdown.go
+  old: 'case <-time.After(o.parts.DrainTimeout):'
+  new: 'case <-time.After(time.Hour):'
+  package: internal/flow/shutdown
+  test: TestDatabasesStayOpenAfterASignalUntilTheContextEnds
+
+- promise: Databases that a signal has left open close with the context of Run.
+  file: internal/flow/shutdown/shutdown.go
+  old: 'context.AfterFunc(ctx, o.closeAndLog)'
+  new: '_ = ctx'
+  package: internal/flow/shutdown
+  test: TestDatabasesStayOpenAfterASignalUntilTheContextEnds
+
+- promise: Close begins the stop of a service before its handlers have finished.
+  file: internal/flow/shutdown/shutdown.go
+  old: 'context.AfterFunc(o.open, func() { begin(nil) })'
+  new: 'context.AfterFunc(o.open, func() {})'
+  package: internal/flow/shutdown
+  test: TestEachCauseStopsTheHandlersAndClosesOnce
+
+- promise: An app runs inside a synctest bubble.
+  file: signals.go
+  old: 'signal.Notify(unused, syscall.SIGALRM)'
+  new: '_ = unused'
+  package: .
+  test: TestAppRunsInABubbleOfANewProcess
+
+- promise: Publish refuses an event that a stopping service would lose.
+  file: bus/bus.go
+  old: 'if b.wouldLose(topic.Name()) {'
+  new: 'if false {'
+  package: .
+  test: TestPublishDuringAStopFailsOnlyIfTheEventWouldBeLost
+
+- promise: A handler whose Publish is refused by a stop uses up no attempt.
+  file: bus/lastrun.go
+  old: 'errWouldBeLost = Unavailable('
+  new: 'errWouldBeLost = error('
+  package: .
+  test: TestEventsOfAnOutboxSurviveAStopOnMemory
+
+- promise: A stop reports the events that it leaves in memory.
+  file: bus/lastrun.go
+  old: 'err == nil && left > 0'
+  new: 'err == nil && left < 0'
+  package: .
+  test: TestStopReportsTheEventsThatItLeavesInMemory

@@ -1,0 +1,147 @@
+package shutdown_test
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seambus/seambus/internal/flow/shutdown"
+	"github.com/seambus/seambus/internal/testkit/await"
+)
+
+const (
+	drainTimeout = 30 * time.Second
+	handlerTime  = time.Second
+)
+
+// service has a bus whose last handler needs handlerTime.
+type service struct {
+	*shutdown.Owner
+
+	signal  func()
+	stopBus context.CancelCauseFunc
+	drained chan struct{}
+	closes  atomic.Int32
+	ended   chan error
+}
+
+var errBus = errors.New("bus has failed")
+
+func start(ctx context.Context, t *testing.T, serve func(context.Context) error) *service {
+	t.Helper()
+	s := &service{drained: make(chan struct{}), ended: make(chan error, 1)}
+	running, stopBus := context.WithCancelCause(context.Background())
+	s.stopBus = stopBus
+	bus := shutdown.Bus{
+		Run: func(ctx context.Context) error {
+			defer close(s.drained)
+			defer context.AfterFunc(ctx, func() { stopBus(nil) })()
+			if <-running.Done(); errors.Is(context.Cause(running), errBus) {
+				return errBus
+			}
+			await.Work(handlerTime)
+			return nil
+		},
+		Shutdown:     func(context.Context) error { stopBus(nil); <-s.drained; return nil },
+		LastRun:      func(context.Context) {},
+		DrainTimeout: drainTimeout,
+	}
+	s.Owner = shutdown.New(shutdown.Parts{
+		Bus: bus, DrainTimeout: drainTimeout, Log: slog.New(slog.DiscardHandler),
+		Check: func() error { return nil },
+		Close: func() error {
+			if s.closes.Add(1); !isClosed(s.drained) {
+				t.Error("the databases close under a handler")
+			}
+			return nil
+		},
+	})
+	signals := func(first func()) func() { s.signal = first; return func() {} }
+	go func() {
+		s.ended <- s.Run(ctx, shutdown.Plan{Serve: serve, Service: true, Signals: signals, LeaveOpen: true})
+	}()
+	synctest.Wait()
+	return s
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+func TestEachCauseStopsTheHandlersAndClosesOnce(t *testing.T) {
+	t.Parallel()
+	for _, cause := range []string{"context", "signal", "Close", "server", "bus"} {
+		t.Run(cause, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ctx, cancel := context.WithCancel(t.Context())
+				defer cancel()
+				if cause == "signal" {
+					ctx = context.WithoutCancel(ctx)
+				}
+				port := make(chan struct{})
+				s := start(ctx, t, func(ctx context.Context) error {
+					select {
+					case <-ctx.Done():
+					case <-port:
+					}
+					return nil
+				})
+				go map[string]func(){
+					"context": cancel, "signal": s.signal, "Close": func() { _ = s.Close() },
+					"server": func() { close(port) }, "bus": func() { s.stopBus(errBus) },
+				}[cause]()
+				synctest.Wait()
+				if !s.Unready() || !isClosed(s.Stopping()) {
+					t.Error("the stop has not begun")
+				}
+				if err := <-s.ended; errors.Is(err, errBus) != (cause == "bus") || s.closes.Load() != 1 {
+					t.Errorf("Run returned %v, and closed %d times", err, s.closes.Load())
+				}
+			})
+		})
+	}
+}
+
+func TestDatabasesStayOpenAfterASignalUntilTheContextEnds(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name         string
+		serve        func(context.Context) error
+		request, run time.Duration
+	}{
+		{"Run waits for the caller", nil, 10 * time.Second, 10 * time.Second},
+		{"Run waits at most for the drain timeout", nil, time.Minute, drainTimeout},
+		{"RunWith waits only for its server", func(ctx context.Context) error { <-ctx.Done(); return nil }, time.Minute, handlerTime},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ctx, cancel := context.WithCancel(t.Context())
+				defer cancel()
+				s, began := start(ctx, t, c.serve), time.Now()
+				s.signal()
+				time.AfterFunc(c.request, func() {
+					if !isClosed(s.drained) || s.closes.Load() != 0 {
+						t.Error("at the end of the last request the handlers run, or the databases are closed")
+					}
+					cancel()
+				})
+				if err := <-s.ended; err != nil || time.Since(began) != c.run {
+					t.Errorf("Run returned %v after %v, want %v", err, time.Since(began), c.run)
+				}
+				<-ctx.Done()
+				if synctest.Wait(); s.closes.Load() != 1 {
+					t.Errorf("the databases were closed %d times", s.closes.Load())
+				}
+			})
+		})
+	}
+}

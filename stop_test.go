@@ -1,0 +1,112 @@
+package seambus_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/seambus/seambus"
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/memory"
+	"github.com/seambus/seambus/transport/sqllog"
+)
+
+var mails = event.NewTopic("mails", placed{})
+
+func openFile(t *testing.T, file string, log io.Writer) *seambus.App {
+	t.Helper()
+	app, err := seambus.Open(t.Context(), file, config.WithDrivers(memory.Driver, sqllog.Driver), config.WithEnvironment(nil), logTo(log))
+	must(t, err)
+	t.Cleanup(func() { app.Close() })
+	return app
+}
+
+func TestPublishDuringAStopFailsOnlyIfTheEventWouldBeLost(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		transports string
+		want       error
+	}{
+		"memory":            {"transport: memory", transport.ErrShutdown},
+		"route to memory":   {"transport: sql://main\ntransports: {local: memory}\ntopics: {orders: {transport: local}}", transport.ErrShutdown},
+		"route past memory": {"transport: memory\ntransports: {log: 'sql://main'}\ntopics: {orders: {transport: log}}", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			file := writeFile(t, "version: 1\n"+sqliteIn(t)+c.transports)
+			synctest.Test(t, func(t *testing.T) {
+				app := openFile(t, file, io.Discard)
+				bus.Handle(app.Bus(), orders, "billing", func(context.Context, placed) error { return nil })
+				ctx, stop := context.WithCancel(t.Context())
+				defer stop()
+				must(t, app.RunWith(ctx, func(context.Context) error {
+					<-app.Bus().Ready()
+					stop()
+					for _, when := range []string{"as the stop begins", "after the handlers have stopped"} {
+						if err := app.Bus().Publish(t.Context(), orders, placed{"7"}); !errors.Is(err, c.want) {
+							t.Errorf("%s: Publish returned %v, want %v", when, err, c.want)
+						}
+						synctest.Wait()
+					}
+					return nil
+				}))
+			})
+		})
+	}
+}
+
+// The handler of the first event publishes during the stop. The second event is recorded then.
+func TestEventsOfAnOutboxSurviveAStopOnMemory(t *testing.T) {
+	t.Parallel()
+	file := writeFile(t, "version: 1\ntransport: memory\noutboxes: {default: {}}\ndefaults: {retry: {max_attempts: 1}}\n"+sqliteIn(t))
+	synctest.Test(t, func(t *testing.T) {
+		mailed := make(chan string, 2)
+		start := func(beforePublish func()) *seambus.App {
+			app := openFile(t, file, io.Discard)
+			bus.Handle(app.Bus(), orders, "billing", func(ctx context.Context, e placed) error {
+				beforePublish()
+				return app.Bus().Publish(ctx, mails, e)
+			})
+			bus.Handle(app.Bus(), mails, "mailer", func(_ context.Context, e placed) error { mailed <- e.Order; return nil })
+			return app
+		}
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		first := start(stop)
+		must(t, record(ctx, first, "1"))
+		must(t, first.RunWith(ctx, func(ctx context.Context) error {
+			<-ctx.Done()
+			return record(t.Context(), first, "2")
+		}))
+		must(t, start(func() {}).RunWith(t.Context(), func(context.Context) error {
+			if both := await.Receive(t, "a mail is sent", mailed) + await.Receive(t, "another mail is sent", mailed); both != "12" && both != "21" {
+				t.Errorf("mails were sent for the orders %s", both)
+			}
+			return nil
+		}))
+	})
+}
+
+func TestStopReportsTheEventsThatItLeavesInMemory(t *testing.T) {
+	t.Parallel()
+	file := writeFile(t, "version: 1\ntransport: memory\n")
+	synctest.Test(t, func(t *testing.T) {
+		log := new(await.Buffer)
+		app := openFile(t, file, log)
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		bus.Handle(app.Bus(), orders, "billing", func(context.Context, placed) error { stop(); return nil })
+		must(t, app.Bus().Publish(ctx, orders, placed{"7"}, placed{"7"}, placed{"7"}))
+		must(t, app.Stack.Run(ctx))
+		if !strings.Contains(log.String(), `in an outbox" topic=orders group=billing events=2`) {
+			t.Errorf("the log does not count two events:\n%s", log)
+		}
+	})
+}
