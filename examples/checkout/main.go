@@ -11,7 +11,9 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"os/signal"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/seambus/seambus"
@@ -27,7 +29,10 @@ inbox: {}
 transport: `
 
 func main() {
-	if err := run(context.Background(), 200); err != nil {
+	ctx, release := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := run(ctx, 200)
+	release()
+	if err != nil {
 		log.Fatal(err)
 	}
 }
