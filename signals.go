@@ -3,22 +3,31 @@ package seambus
 import (
 	"os"
 	"os/signal"
+	"runtime"
 	"sync"
 	"syscall"
 )
 
-// The first signal.Notify of a process creates goroutines and channels that never end. They must not
-// belong to the first caller: if that is a test in a testing/synctest bubble, the process crashes.
-// SIGALRM has no effect in a Go program, so no signal is lost here.
-func init() {
-	unused := make(chan os.Signal, 1)
-	signal.Notify(unused, syscall.SIGALRM)
-	signal.Stop(unused)
-}
+// startSignals makes the first call of signal.Notify in the process. That call creates goroutines and
+// channels that never end. They must not belong to the caller of Run: in a test with testing/synctest
+// the process would crash. A cleanup belongs to no caller, and the collection makes it run now.
+var startSignals = sync.OnceFunc(func() {
+	runtime.AddCleanup(new(*int), func(started chan struct{}) {
+		unused := make(chan os.Signal, 1)
+		signal.Notify(unused, syscall.SIGALRM) // Go ignores this signal, so none is lost here
+		signal.Stop(unused)
+		close(started)
+	}, signalsStarted)
+	runtime.GC()
+	<-signalsStarted
+})
+
+var signalsStarted = make(chan struct{})
 
 // notify calls first at the first SIGTERM or SIGINT. The second one ends the process. notify does this
 // itself, because another signal.Notify of the program would prevent the default action.
 func (a App) notify(first func()) (release func()) {
+	startSignals()
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	var waiting sync.WaitGroup
