@@ -7,7 +7,7 @@ type Port[T any] struct{ hidden T }
 // NewPort returns the port for v.
 func NewPort[T any](v T) Port[T] { return Port[T]{v} }
 
-func (p Port[T]) value() T { return p.hidden } //nolint:unused // BusOf and OwnerOf call it
+func (p Port[T]) value() T { return p.hidden }
 
 // BusOf returns what an owner needs of a *bus.Bus.
 func BusOf(bus interface{ value() Bus }) Bus { return bus.value() }
