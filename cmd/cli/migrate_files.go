@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -32,7 +33,9 @@ type migrationFile struct {
 const fileHeader = "-- Written by `seambus migrate print`. Do not edit.\n"
 
 var (
-	numberedFile = regexp.MustCompile(`^(\d{1,18})_(.*\.(?:sql|go))$`)
+	numberedFile = regexp.MustCompile(`^(\d+)_(.*\.\w+)$`)
+	directedFile = regexp.MustCompile(`\.(up|down)\.[\w.]+$`) // golang-migrate takes any extension
+	gooseFile    = regexp.MustCompile(`\.(sql|go)$`)
 	appliedLine  = regexp.MustCompile(`(?m)^-- After this file, (\w+) on (\w+) has the steps ([\d ]+)\.`)
 )
 
@@ -68,6 +71,9 @@ func (f *migrateFlags) writeFiles(out io.Writer, all []store, now time.Time) err
 		sayf(out, "%s has all steps\n", f.dir)
 		return nil
 	}
+	if n := len(existing); n > 0 && existing[n-1].value() > math.MaxInt64-int64(len(added)) {
+		return fmt.Errorf("%w: %s has no numbers left after %s: rename that file", errUsage, f.dir, existing[n-1].number)
+	}
 	if err := os.MkdirAll(f.dir, 0o755); err != nil { //nolint:gosec // source files, which the tool may read as another user
 		return fmt.Errorf("--dir: %w", err)
 	}
@@ -90,10 +96,17 @@ func (f *migrateFlags) readDir() ([]migrationFile, error) {
 	var files []migrationFile
 	for _, entry := range entries {
 		parts := numberedFile.FindStringSubmatch(entry.Name())
-		if parts == nil || entry.IsDir() || strings.HasSuffix(entry.Name(), ".down.sql") {
+		if parts == nil || entry.IsDir() {
 			continue
 		}
-		if strings.HasSuffix(entry.Name(), ".up.sql") != (f.format == formatGolangMigrate) {
+		direction := directedFile.FindStringSubmatch(entry.Name())
+		if direction == nil && !gooseFile.MatchString(entry.Name()) || direction != nil && direction[1] == "down" {
+			continue
+		}
+		if _, err := strconv.ParseInt(parts[1], 10, 64); err != nil { // both tools store it as a BIGINT
+			return nil, fmt.Errorf("%w: the number of %s in %s is too large for %s: rename the file", errUsage, entry.Name(), f.dir, f.format)
+		}
+		if (direction != nil) != (f.format == formatGolangMigrate) {
 			return nil, fmt.Errorf("%w: %s in %s is not a file of %s: correct --format or --dir", errUsage, entry.Name(), f.dir, f.format)
 		}
 		text, err := os.ReadFile(filepath.Join(f.dir, entry.Name()))
@@ -107,7 +120,7 @@ func (f *migrateFlags) readDir() ([]migrationFile, error) {
 }
 
 func (m migrationFile) value() int64 {
-	n, _ := strconv.ParseInt(m.number, 10, 64) // cannot fail for 18 digits
+	n, _ := strconv.ParseInt(m.number, 10, 64) // readDir has checked it
 	return n
 }
 

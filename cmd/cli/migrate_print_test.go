@@ -83,3 +83,22 @@ func TestNumbersOfFilesHaveTheFormOfTheTeams(t *testing.T) {
 		}
 	}
 }
+
+func TestNumbersContinueAfterEachFileThatTheToolReads(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ format, file, want string }{
+		{"golang-migrate", "1767225600000000000_ours.up.sql", "/1767225600000000001_seambus_log_install.up.sql"},
+		{"golang-migrate", "000007_ours.up.pgsql", "/000008_seambus_log_install.up.sql"},
+		{"golang-migrate", "000007_ours.up.sql.tmpl", "/000008_seambus_log_install.up.sql"},
+		{"goose", "1767225600000000000_ours.go", "/1767225600000000001_seambus_log_install.sql"},
+		{"goose", "2026_notes.md", "/00001_seambus_log_install.sql"},
+		{"goose", "000007_ours.up.pgsql", "is not a file of goose"},
+		{"goose", "99999999999999999999_ours.sql", "is too large for goose"},
+		{"goose", "9223372036854775807_ours.sql", "has no numbers left"},
+	} {
+		dir := t.TempDir()
+		succeeds(t, os.WriteFile(filepath.Join(dir, c.file), nil, 0o600))
+		_, out, errOut := call(t, "migrate", "print", "--dialect", "postgres", "--set", "log", "--format", c.format, "--dir", dir)
+		wantText(t, out+errOut, c.want)
+	}
+}

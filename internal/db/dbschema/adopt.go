@@ -55,13 +55,9 @@ func (m migrator) recognize(ctx context.Context, conn *sql.Conn) ([]Migration, e
 	if err != nil || len(have) == 0 {
 		return nil, err
 	}
-	ways := [][]int{numbers(m.steps)}
-	if withoutBreaking := m.Implied(m.steps, len(m.steps)); len(withoutBreaking) < len(m.steps) {
-		ways = append(ways, withoutBreaking)
-	}
 	var nearest []Migration
 	var fewest []string
-	for _, way := range ways {
+	for _, way := range m.ways() {
 		var done []Migration
 		if err := m.rehearse(ctx, conn, way, func(step Migration, want description) {
 			done = append(done, step)
@@ -83,10 +79,24 @@ func (m migrator) recognize(ctx context.Context, conn *sql.Conn) ([]Migration, e
 		nearest[len(nearest)-1].Version, strings.Join(fewest, "\n  "))
 }
 
+// ways returns the lists of steps by which tables can have reached their version.
+func (m migrator) ways() [][]int {
+	ways := [][]int{numbers(m.steps)}
+	if withoutBreaking := m.Implied(m.steps, len(m.steps)); len(withoutBreaking) < len(m.steps) {
+		ways = append(ways, withoutBreaking)
+	}
+	return ways
+}
+
+// scratchPrefix returns the prefix of the tables to compare with. The migration lock protects them.
+func (m migrator) scratchPrefix() string {
+	return fmt.Sprintf("adopt_%08x_", uint32(advisoryLock(m.prefix)))
+}
+
 // rehearse applies the steps with these numbers to tables of its own, and calls seen after each. It
 // leaves no tables behind.
 func (m migrator) rehearse(ctx context.Context, conn *sql.Conn, versions []int, seen func(Migration, description)) (err error) {
-	scratch := fmt.Sprintf("adopt_%08x_", uint32(advisoryLock(m.prefix))) // the migration lock protects it
+	scratch := m.scratchPrefix()
 	steps, err := m.Migrations(m.set, scratch)
 	if err != nil {
 		return err
@@ -162,14 +172,7 @@ func (m migrator) describe(ctx context.Context, conn *sql.Conn, prefix string) (
 	if err != nil {
 		return nil, err
 	}
-	list := func(names []string) string { return "'" + strings.Join(names, "', '") + "'" }
-	tables, functions := namesIn(steps, createTable), namesIn(steps, createFunction)
-	var names []string
-	for _, name := range slices.Concat(tables, functions) {
-		names = append(names, strings.TrimPrefix(name, prefix))
-	}
-	query := strings.NewReplacer("{tables}", list(tables), "{functions}", list(functions), "{prefix}", prefix, "{names}", strings.Join(names, "|"))
-	rows, err := conn.QueryContext(ctx, query.Replace(catalog[m.Name()]))
+	rows, err := conn.QueryContext(ctx, m.catalogQuery(steps, prefix))
 	if err != nil {
 		return nil, err
 	}
@@ -183,6 +186,18 @@ func (m migrator) describe(ctx context.Context, conn *sql.Conn, prefix string) (
 		parts[strings.ReplaceAll(name, prefix, m.prefix)] = strings.ReplaceAll(definition, prefix, m.prefix)
 	}
 	return parts, rows.Err()
+}
+
+// catalogQuery returns the query that describes what the steps create.
+func (m migrator) catalogQuery(steps []Migration, prefix string) string {
+	list := func(names []string) string { return "'" + strings.Join(names, "', '") + "'" }
+	tables, functions := namesIn(steps, createTable), namesIn(steps, createFunction)
+	var names []string
+	for _, name := range slices.Concat(tables, functions) {
+		names = append(names, strings.TrimPrefix(name, prefix))
+	}
+	query := strings.NewReplacer("{tables}", list(tables), "{functions}", list(functions), "{prefix}", prefix, "{names}", strings.Join(names, "|"))
+	return query.Replace(catalog[m.Name()])
 }
 
 // differences says in sentences how have differs from want.
@@ -229,3 +244,63 @@ func (m migrator) listAll(ctx context.Context, conn *sql.Conn, steps []Migration
 	}
 	return nil
 }
+
+// printedAdoption is [Schema.Adopt] as a part of a block of PostgreSQL. It ends the block if the tables
+// exist. A dump of the schema creates them without the rows that list their steps.
+func (m migrator) printedAdoption() (string, error) {
+	scratch := m.scratchPrefix()
+	copies, err := m.Migrations(m.set, scratch)
+	if err != nil {
+		return "", err
+	}
+	var steps, ways, indexes []string
+	var record strings.Builder
+	for i, step := range m.steps {
+		steps = append(steps, "$statement$"+strings.Join(statements(copies[i].SQL), ";\n")+"$statement$")
+		fmt.Fprintf(&record, "IF %d = ANY (adopted) THEN %sEND IF;\n", step.Version, m.record(step))
+		for _, statement := range statements(step.SQL) {
+			if names := createIndex.FindStringSubmatch(statement); names != nil {
+				indexes = append(indexes, names[1])
+			}
+		}
+	}
+	for _, way := range m.ways() {
+		ways = append(ways, "(ARRAY"+strings.ReplaceAll(fmt.Sprint(way), " ", ", ")+")")
+	}
+	if m.set == dialect.SetOutbox {
+		for _, seed := range m.seeds("CAST(extract(epoch FROM now()) * 1e6 AS bigint)") {
+			record.WriteString(dialect.Prefixed(seed, m.prefix) + ";\n")
+		}
+	}
+	return strings.NewReplacer("{have}", m.catalogQuery(m.steps, m.prefix), "{want}", m.catalogQuery(copies, scratch),
+		"{steps}", strings.Join(steps, ",\n"), "{ways}", strings.Join(ways, ", "), "{indexes}", strings.Join(indexes, ","),
+		"{scratch}", scratch, "{prefix}", m.prefix, "{set}", m.set, "{record}", record.String()).Replace(adoptionBlock), nil
+}
+
+const adoptionBlock = `-- Tables that exist are compared with empty copies of each version, and only their steps are listed.
+DECLARE
+  have text[] := ARRAY(SELECT part || ' ' || definition FROM ({have}) parts (part, definition));
+  copies text[] := ARRAY[{steps}];
+  want text[]; way int[]; adopted int[];
+BEGIN
+IF have <> '{}' THEN
+FOR way IN VALUES {ways} LOOP BEGIN
+  FOR nth IN 1..cardinality(way) LOOP
+    EXIT WHEN adopted IS NOT NULL;
+    EXECUTE copies[way[nth]];
+    want := ARRAY(SELECT replace(part || ' ' || definition, '{scratch}', '{prefix}') FROM ({want}) parts (part, definition));
+    IF want <@ have AND NOT EXISTS (SELECT FROM unnest(have) part WHERE part <> ALL (want)
+      AND (part NOT LIKE 'index %' OR split_part(part, ' ', 2) = ANY (string_to_array('{indexes}', ',')))) THEN
+      adopted := way[1:nth];
+    END IF;
+  END LOOP;
+  RAISE SQLSTATE 'SB001';
+EXCEPTION WHEN SQLSTATE 'SB001' THEN NULL; -- this has removed the copies
+END; END LOOP;
+IF adopted IS NULL THEN
+  RAISE 'the tables of {prefix}{set} exist, but are not those of any version: ` + MigrateAdopt + ` names the differences';
+END IF;
+{record}RETURN;
+END IF;
+END;
+`

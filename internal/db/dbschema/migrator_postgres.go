@@ -29,7 +29,7 @@ func (m migrator) onPostgres(ctx context.Context) error {
 		return err
 	}
 	if len(versions) == 0 && len(m.steps) > 0 {
-		if err := m.perform(ctx, m.creation()); err != nil {
+		if err := m.perform(ctx, m.creation("")); err != nil {
 			return err
 		}
 		if versions, err = m.versions(ctx, m.db, m.set, m.prefix); err != nil {
@@ -66,10 +66,11 @@ func (m migrator) perform(ctx context.Context, actions ...action) error {
 	return nil
 }
 
-// creation applies all steps in one transaction, because no process uses the tables yet.
-func (m migrator) creation() action {
+// creation applies all steps in one transaction, because no process uses the tables yet. The part
+// first runs before the steps.
+func (m migrator) creation(first string) action {
 	var body strings.Builder
-	body.WriteString(m.refuseShadowing())
+	body.WriteString(m.refuseShadowing() + first)
 	for _, step := range m.steps {
 		fmt.Fprintf(&body, "-- %s %s\n%s%s", m.set, step.Name, m.record(step), execute(statements(step.SQL)...))
 	}

@@ -3,6 +3,7 @@ package dbschema
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -30,7 +31,8 @@ func (d Schema) Scripts(set, prefix string, applied []int, breaking bool) ([]Scr
 	}
 	m := migrator{Schema: d, steps: steps, set: set, prefix: prefix}
 	if len(applied) == 0 {
-		return []Script{{Name: "install", Batches: m.installBatches(), Applied: numbers(steps)}}, nil
+		batches, err := m.installBatches()
+		return []Script{{Name: "install", Batches: batches, Applied: numbers(steps)}}, err
 	}
 	var scripts []Script
 	for _, step := range d.missing(steps, applied, breaking) {
@@ -42,7 +44,8 @@ func (d Schema) Scripts(set, prefix string, applied []int, breaking bool) ([]Scr
 }
 
 // Plain returns the statements of a first installation as they are written, with their comments.
-// Unlike those of [Schema.Scripts] they are not inside a block, so tools such as sqlc can read them.
+// On PostgreSQL they are not inside a block, so tools such as sqlc see the tables. On MySQL each
+// CREATE TABLE is [prepared].
 func (d Schema) Plain(set, prefix string) (string, error) {
 	steps, err := d.Migrations(set, prefix)
 	if err != nil {
@@ -57,14 +60,43 @@ func (d Schema) Plain(set, prefix string) (string, error) {
 		}
 		fmt.Fprintf(&b, "%s\n%s;\n\n", step.SQL, m.printedListing(step))
 	}
+	if d.Name() == dialect.MySQL {
+		return tableStatement.ReplaceAllStringFunc(b.String(), func(s string) string {
+			return strings.Join(prepared(strings.TrimSuffix(s, ";")), ";\n") + ";"
+		}), nil
+	}
 	return b.String(), nil
 }
 
-func (m migrator) installBatches() []string {
-	if m.Name() == dialect.Postgres {
-		return m.printedActions(m.creation())
+// tableStatement matches a CREATE TABLE up to the first semicolon that ends a line without a comment.
+var tableStatement = regexp.MustCompile(`(?m)^CREATE TABLE (?:.*\n)*?[ \t]*(?:[^-\s].*)?;$`)
+
+// prepared returns statements of MySQL that run a CREATE TABLE from a string. The parser of sqlc does
+// not know all defaults that the tables have, and does not look into strings.
+func prepared(statement string) []string {
+	return []string{
+		"PREPARE seambus_table FROM '\n" + strings.ReplaceAll(statement, "'", "''") + "'",
+		"EXECUTE seambus_table", "DEALLOCATE PREPARE seambus_table",
 	}
-	return append([]string{m.createList()}, m.printedSteps(m.steps...)...)
+}
+
+func (m migrator) installBatches() ([]string, error) {
+	if m.Name() == dialect.Postgres {
+		adoption, err := m.printedAdoption()
+		return m.printedActions(m.creation(adoption)), err
+	}
+	return append(m.printedStatements(m.createList()), m.printedSteps(m.steps...)...), nil
+}
+
+func (m migrator) printedStatements(all ...string) (batches []string) {
+	for _, statement := range all {
+		if m.Name() == dialect.MySQL && strings.HasPrefix(statement, "CREATE TABLE ") {
+			batches = append(batches, prepared(statement)...)
+		} else {
+			batches = append(batches, statement)
+		}
+	}
+	return batches
 }
 
 func (m migrator) upgradeBatches(step Migration) []string {
@@ -95,7 +127,7 @@ END; END LOOP;
 // printedSteps is [migrator.applyMissing] as SQL.
 func (m migrator) printedSteps(steps ...Migration) (batches []string) {
 	for _, step := range steps {
-		batches = append(append(batches, statements(step.SQL)...), m.printedListing(step))
+		batches = append(append(batches, m.printedStatements(statements(step.SQL)...)...), m.printedListing(step))
 	}
 	if m.Name() != dialect.MySQL {
 		return batches

@@ -67,16 +67,19 @@ func (d Schema) repairSeeds(ctx context.Context, db *sql.DB, set, prefix string)
 // microseconds. So a relay that had the range before the row was deleted gets a different token.
 // Only then does it read all rows again.
 func (d Schema) Seed(ctx context.Context, x dialect.Execer, prefix string) error {
-	leases, token := make([]string, ranges), time.Now().UnixMicro()
-	for i := range leases {
-		leases[i] = fmt.Sprintf("(%d, %d)", i, token)
-	}
-	for _, text := range []string{
-		fmt.Sprintf(seedLeases, strings.Join(leases, ", ")), fmt.Sprintf(seedLocks, strings.Join(d.lockNames(), ", ")),
-	} {
+	for _, text := range d.seeds(fmt.Sprint(time.Now().UnixMicro())) {
 		if _, err := dbpool.NewRunner(nil, d.Dialect, prefix).Exec(ctx, x, text); err != nil {
 			return fmt.Errorf("%w: %w: %w", errSeeds, ErrSchema, err)
 		}
 	}
 	return nil
+}
+
+// seeds returns the statements that insert the missing rows. token is an expression of SQL.
+func (d Schema) seeds(token string) []string {
+	leases := make([]string, ranges)
+	for i := range leases {
+		leases[i] = fmt.Sprintf("(%d, %s)", i, token)
+	}
+	return []string{fmt.Sprintf(seedLeases, strings.Join(leases, ", ")), fmt.Sprintf(seedLocks, strings.Join(d.lockNames(), ", "))}
 }

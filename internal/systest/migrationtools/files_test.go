@@ -3,6 +3,8 @@
 package migrationtools
 
 import (
+	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -92,5 +94,22 @@ func TestAToolBuildsIndexesAndWaitsForTablesWhileOthersWrite(t *testing.T) {
 		if out := s.seambus("check"); strings.Contains(out, "left out") {
 			t.Errorf("after the breaking step: %s", out)
 		}
+	})
+}
+
+func TestAToolInstallsAfterASquash(t *testing.T) {
+	eachTool(t, func(t *testing.T, s *service) {
+		if s.Name != dialect.Postgres {
+			return // on MySQL each statement can be repeated
+		}
+		s.seambus("migrate", "up")
+		server, _, _ := strings.Cut(s.DSN, "?")
+		dump, err := exec.CommandContext(t.Context(), "pg_dump", "--schema-only", "--schema", s.Schema(), server).Output()
+		check(t, err)
+		s.exec("DROP SCHEMA " + s.Schema() + " CASCADE")
+		s.exec(regexp.MustCompile(`(?m)^\\.*`).ReplaceAllString(string(dump), "")) // without the commands of psql
+		s.print()
+		check(t, s.up())
+		s.works()
 	})
 }

@@ -1,0 +1,46 @@
+//go:build nightly
+
+package migrationtools
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/seambus/seambus/internal/db/dialect"
+)
+
+// The test builds the sqlc of examples/orm, unless PATH has one.
+func TestSQLCReadsTheDirectoryOfMigrations(t *testing.T) {
+	sqlc := []string{"go", "run", "github.com/sqlc-dev/sqlc/cmd/sqlc@v1.31.1"}
+	if path, err := exec.LookPath("sqlc"); err == nil {
+		sqlc = []string{path}
+	}
+	eachTool(t, func(t *testing.T, s *service) {
+		s.print()
+		s.print("--from", "v0.1.0", "--breaking")
+		engine, schemas := "postgresql", []string{s.dir}
+		if s.Name == dialect.MySQL {
+			engine, schemas = "mysql", append(schemas, t.TempDir())
+			text := s.seambus("migrate", "print") + "CREATE TABLE bookings (id VARCHAR(20));\n"
+			check(t, os.WriteFile(filepath.Join(schemas[1], "printed.sql"), []byte(text), 0o600))
+		}
+		for _, schema := range schemas {
+			dir := t.TempDir()
+			relative, err := filepath.Rel(dir, schema)
+			check(t, err)
+			for name, text := range map[string]string{
+				"queries.sql": "-- name: Bookings :many\nSELECT id FROM bookings;\n",
+				"sqlc.yaml":   "version: '2'\nsql: [{engine: " + engine + ", schema: '" + relative + "', queries: queries.sql, gen: {go: {package: db, out: db}}}]\n",
+			} {
+				check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+			}
+			c := exec.CommandContext(t.Context(), sqlc[0], sqlc[1:]...)
+			c.Args, c.Dir = append(c.Args, "generate"), dir
+			if out, err := c.CombinedOutput(); err != nil {
+				t.Errorf("sqlc generate: %v\n%s", err, out)
+			}
+		}
+	})
+}
