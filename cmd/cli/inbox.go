@@ -17,9 +17,6 @@ func inboxCommand() *cobra.Command {
 	var since string
 	group := &cobra.Command{
 		Use: "inbox", Short: "Pause and resume groups, and let them handle events again", Args: usage(cobra.NoArgs),
-		RunE: func(*cobra.Command, []string) error {
-			return fmt.Errorf("%w: inbox needs a subcommand: pause, resume, pauses or forget", errUsage)
-		},
 	}
 	f.bind(group.PersistentFlags())
 	forget := &cobra.Command{

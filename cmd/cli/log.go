@@ -25,9 +25,6 @@ func logCommand() *cobra.Command {
 	f := new(logFlags)
 	group := &cobra.Command{
 		Use: "log", Short: "Show or remove the groups of the transport sql, which uses a database as the broker", Args: usage(cobra.NoArgs),
-		RunE: func(*cobra.Command, []string) error {
-			return fmt.Errorf("%w: log needs a subcommand: groups, remove or remove-topic", errUsage)
-		},
 	}
 	f.bind(group.PersistentFlags())
 	group.PersistentFlags().StringVar(&f.prefix, "prefix", dialect.DefaultPrefix, "without --config: prefix of the table names")

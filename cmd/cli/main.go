@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -23,6 +24,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/safetext/password"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -72,28 +74,57 @@ func run(ctx context.Context, args []string, out, errOut io.Writer, own ...trans
 	root.SetArgs(args)
 	root.SetOut(&plainWriter{w: out})
 	root.SetErr(&plainWriter{w: errOut})
-	c, err := root.ExecuteContextC(ctx)
+	c, err := execute(ctx, root)
 	if err != nil && !errors.Is(err, errWrong) { // check has already printed its problems
 		text := err.Error()
 		if dialect.TroubleOf(err) == dialect.NoTables && !strings.Contains(text, migrateUp) {
 			text += ": " + string(dialect.NoTables)
 		}
-		root.PrintErrln("seambus:", withMigrateFlags(c, text))
+		root.PrintErrln("seambus:", withoutLogins(withMigrateFlags(c, text), args))
 	}
 	return exitCode(err)
+}
+
+// execute runs the command. Cobra answers --help and --version before it checks the arguments, so
+// `seambus migrations --help` would succeed.
+func execute(ctx context.Context, root *cobra.Command) (*cobra.Command, error) {
+	c, err := root.ExecuteContextC(ctx)
+	if err == nil && c.HasSubCommands() {
+		err = c.ValidateArgs(c.Flags().Args())
+	}
+	return c, err
+}
+
+// withoutLogins removes the arguments that may contain a password from an error. Such an argument is
+// a URL in the wrong place, for example after --config.
+func withoutLogins(text string, args []string) string {
+	for _, arg := range args {
+		if flag, value, ok := strings.Cut(arg, "="); ok && strings.HasPrefix(flag, "--") {
+			arg = value
+		}
+		if password.MayBeIn(arg) {
+			text = strings.NewReplacer(strconv.Quote(arg), "(hidden)", arg, "(hidden)").Replace(text)
+		}
+	}
+	return text
 }
 
 // newRoot returns the command with all commands below it.
 func newRoot(own ...transport.Driver) *cobra.Command {
 	root := &cobra.Command{
 		Use: "seambus", Short: "Operate Seambus outboxes and inboxes", SilenceUsage: true, SilenceErrors: true, Version: build().version,
-		Example: "  seambus check --config seambus.yaml\n  seambus outbox status --config seambus.yaml\n  seambus deadletter list --config seambus.yaml",
-		Args:    cobra.NoArgs, PersistentPreRunE: func(c *cobra.Command, _ []string) error { return errors.Join(chosen(c), repeated(c)) },
+		Example:           "  seambus check --config seambus.yaml\n  seambus outbox status --config seambus.yaml\n  seambus deadletter list --config seambus.yaml",
+		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return errors.Join(chosen(c), repeated(c)) },
 	}
 	root.CompletionOptions.DisableDefaultCmd = true
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
+	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		if err.Error() == "unknown flag: --dsn" {
 			return errSource
+		}
+		if words := c.Flags().Args(); c.HasSubCommands() && len(words) > 0 { // the flag belongs to the command that was meant
+			if unknown := c.ValidateArgs(words); unknown != nil {
+				return unknown
+			}
 		}
 		return fmt.Errorf("%w: %w", errUsage, err)
 	})
@@ -104,7 +135,43 @@ func newRoot(own ...transport.Driver) *cobra.Command {
 			group.Example = examplesOf(group)
 		}
 	}
+	requireSubcommands(root)
+	root.InitDefaultHelpCmd()
+	help, _, _ := root.Find([]string{"help"}) // it was just added
+	help.Args = usage(helpTopic)
 	return root
+}
+
+// requireSubcommands lets each command that only groups others fail if none of these is named. Cobra
+// would print the help and report success, so a mistyped pipeline would pass.
+func requireSubcommands(c *cobra.Command) {
+	var names []string
+	for _, sub := range c.Commands() {
+		names = append(names, sub.Name())
+		requireSubcommands(sub)
+	}
+	if names == nil || c.Runnable() {
+		return
+	}
+	choice := "choose from: " + strings.Join(names, ", ") + "; see `" + c.CommandPath() + " --help`"
+	c.Args = usage(func(c *cobra.Command, args []string) error {
+		if err := cobra.NoArgs(c, args); err != nil {
+			return fmt.Errorf("%w; %s", err, choice)
+		}
+		return nil
+	})
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		return fmt.Errorf("%w: %s needs a subcommand; %s", errUsage, c.Name(), choice)
+	}
+}
+
+// helpTopic returns an error if the arguments of help do not name a command.
+func helpTopic(help *cobra.Command, args []string) error {
+	c, rest, err := help.Root().Find(args)
+	if err != nil {
+		return err
+	}
+	return cobra.NoArgs(c, rest)
 }
 
 // examplesOf returns the first example of each command of a group.
@@ -193,7 +260,7 @@ func usage(check cobra.PositionalArgs) cobra.PositionalArgs {
 		switch {
 		case err == nil:
 			return nil
-		case slices.ContainsFunc(args, func(arg string) bool { return strings.Contains(arg, "://") || strings.Contains(arg, "@tcp(") }):
+		case slices.ContainsFunc(args, func(arg string) bool { return strings.Contains(arg, "://") || password.MayBeIn(arg) }):
 			return errSource // the other error would print the argument with its password
 		default:
 			return fmt.Errorf("%w: %w", errUsage, err)

@@ -34,9 +34,6 @@ func migrateCommand() *cobra.Command {
 	f := new(migrateFlags)
 	group := &cobra.Command{
 		Use: "migrate", Short: "Create, inspect or print the tables", Args: usage(cobra.NoArgs),
-		RunE: func(*cobra.Command, []string) error {
-			return fmt.Errorf("%w: migrate needs a subcommand: up, status or print, or adopt", errUsage)
-		},
 	}
 	flags := group.PersistentFlags()
 	f.bind(flags)

@@ -156,7 +156,7 @@ func TestWrongUsage(t *testing.T) {
 	t.Setenv(variable, "")
 	t.Setenv("SEAMBUS_DSN", "")
 	for _, c := range []struct{ args, want string }{
-		{"migrate", "up, status or print"},
+		{"migrate", "choose from: adopt, print, status, up"},
 		{"migrate up", "--dialect"},
 		{"migrate up --dialect oracle --prefix A", "--prefix"},
 		{"migrate up --dialect postgres --set mail", `postgres has no tables "mail", choose from: inbox, log, outbox, recurring`},

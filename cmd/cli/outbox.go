@@ -34,9 +34,6 @@ func outboxCommand() *cobra.Command {
 	f := new(outboxFlags)
 	group := &cobra.Command{
 		Use: "outbox", Short: "Show the state of outboxes, and retry, discard or replay their rows", Args: usage(cobra.NoArgs),
-		RunE: func(*cobra.Command, []string) error {
-			return fmt.Errorf("%w: outbox needs a subcommand: status, list, show, retry, discard, replay, sweep or audit", errUsage)
-		},
 	}
 	flags := group.PersistentFlags()
 	f.bind(flags)

@@ -1,0 +1,131 @@
+// Package password decides what errors may quote of a URL or a data source name.
+//
+// A password that is not escaped ends early, and its rest is read as a host, a port, a name or a
+// parameter. The result can be a valid URL: in postgres://app:12/a?b=c@db/shop the password may be
+// 12/a?b=c, or the parameter b may be c@db/shop. So such a URL is used as it is read, but not shown.
+package password
+
+import (
+	"errors"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Advice is the remedy for a URL whose parts are not shown.
+const Advice = "in a password write %2F for /, %3F for ?, %40 for @, %26 for & and %25 for %; after the host write %40 for @"
+
+// Doubt says which parts of an address may belong to its password. The zero value means none.
+type Doubt struct {
+	all   bool
+	names []string // of the parameters that follow a secret one, as written and decoded
+}
+
+// All reports whether any part may belong to the password.
+func (d Doubt) All() bool { return d.all }
+
+// Has reports whether the parameter with this name may belong to the password.
+func (d Doubt) Has(name string) bool { return d.all || slices.Contains(d.names, name) }
+
+// InURL examines a URL whose login ends at the last @ before the first / or ?.
+func InURL(text string) Doubt {
+	_, rest, _ := strings.Cut(text, "://")
+	_, query, _ := strings.Cut(rest, "?")
+	login := rest[:max(strings.LastIndexByte(rest, '@'), 0)] // the longest that the author may have meant
+	return Doubt{all: strings.Contains(login, ":") && strings.ContainsAny(login, "/?"), names: afterSecret(strings.Split(query, "&"))}
+}
+
+var (
+	urlScheme    = regexp.MustCompile(`^\w+://`)
+	firstKeyword = regexp.MustCompile(`^\s*\w+\s*=`)
+	plainLogin   = regexp.MustCompile(`^[\w.~!$&'()*+,;=:%-]*$`)
+)
+
+// InSource examines a text that another library parses: a URL, the keywords of PostgreSQL, or a data
+// source name of MySQL. Libraries differ in where a login ends, so it is stricter than [InURL].
+func InSource(text string) Doubt {
+	at := strings.LastIndexByte(text, '@')
+	switch scheme := urlScheme.FindString(text); {
+	case scheme != "":
+		d := InURL(text)
+		_, err := url.PathUnescape(text)
+		login := text[len(scheme):max(at, len(scheme))]
+		d.all = d.all || err != nil || strings.Contains(login, ":") && !plainLogin.MatchString(login)
+		return d
+	case firstKeyword.MatchString(text):
+		return Doubt{names: afterSecret(strings.Fields(text))}
+	default: // MySQL's driver looks for the last @ before the last /
+		return Doubt{all: at > strings.LastIndexByte(text, '/') || at >= 0 && !strings.Contains(text[at:], "(") && !strings.HasPrefix(text[at:], "@/")}
+	}
+}
+
+// usualName matches parameters that often follow a password, and that drivers name in most errors.
+var usualName = regexp.MustCompile(`^(user|host|port|dbname|database|timeout|connect_timeout|tls|ssl(mode|cert|key|rootcert))=`)
+
+// afterSecret returns the names of the parameters that follow a secret one. If the secret contains the
+// separator, they are its rest.
+func afterSecret(parameters []string) (names []string) {
+	after := false
+	for _, p := range parameters {
+		name, _, _ := strings.Cut(p, "=")
+		if after && name != "" && !usualName.MatchString(p) {
+			decoded, _ := url.PathUnescape(name)
+			names = append(names, name, decoded)
+		}
+		after = after || IsSecret(name)
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
+}
+
+// IsSecret reports whether the parameter with this name contains a secret.
+func IsSecret(name string) bool {
+	if slices.Contains([]string{"allowCleartextPasswords", "allowNativePasswords", "allowOldPasswords"}, name) { // switches of MySQL's driver
+		return false
+	}
+	name = strings.ToLower(name)
+	return strings.Contains(name, "password") || strings.Contains(name, "passwd") || strings.Contains(name, "secret") || strings.Contains(name, "token")
+}
+
+// MayBeIn reports whether text looks like an address with a login. Use it before an error quotes a
+// value that should have been something else.
+func MayBeIn(text string) bool { return anyLogin.MatchString(text) }
+
+var anyLogin = regexp.MustCompile(`(?is):.*@|(://.*[?&]|\s)[\w.]*(password|passwd|secret|token)=`)
+
+// Hide returns err, or an error without its text if this may quote a part of the password. errors.Is
+// and errors.As still find err.
+func (d Doubt) Hide(err error) error {
+	if err == nil {
+		return nil
+	}
+	// Servers shorten names, and parsers end them at other characters. So any word of a name counts.
+	quoted := words(err.Error())
+	inText := func(name string) bool {
+		return slices.ContainsFunc(words(name), func(word string) bool {
+			return slices.ContainsFunc(quoted, func(q string) bool { return q == word || len(q) > 8 && strings.HasPrefix(word, q) })
+		})
+	}
+	if d.all || slices.ContainsFunc(d.names, inText) {
+		return hiddenError{err}
+	}
+	return err
+}
+
+// IsHidden reports whether err contains an error of [Doubt.Hide], whose causes must not be shown.
+func IsHidden(err error) bool { return errors.As(err, new(hiddenError)) }
+
+var word = regexp.MustCompile(`[\pL\pN_]+`)
+
+func words(text string) []string { return word.FindAllString(strings.ToLower(text), -1) }
+
+type hiddenError struct{ cause error }
+
+func (hiddenError) Error() string {
+	return "the cause is not shown, because it may quote a part of the password: " + Advice
+}
+
+func (e hiddenError) Unwrap() error { return e.cause }
+
+// HiddenText returns the text of the cause, for code that classifies errors by their texts.
+func (e hiddenError) HiddenText() string { return e.cause.Error() }
