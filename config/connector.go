@@ -28,7 +28,7 @@ func (db Database) Connector() (driver.Connector, error) {
 	}
 	unused, err := sql.Open(named.name, db.URL.dataSource()) // the only way to find a driver by its name
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot be opened: %w", db.URL, err)
+		return nil, fmt.Errorf("%s cannot be opened: %w", db.URL, db.URL.doubt.Hide(err))
 	}
 	return &connector{db, unused.Driver()}, unused.Close()
 }
@@ -41,6 +41,11 @@ type connector struct {
 func (c *connector) Driver() driver.Driver { return c.driver }
 
 func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
+	conn, err := c.connect(ctx)
+	return conn, c.db.URL.doubt.Hide(err)
+}
+
+func (c *connector) connect(ctx context.Context) (driver.Conn, error) {
 	source, err := c.db.currentSource(ctx)
 	if err != nil {
 		return nil, err

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/seambus/seambus/internal/safetext/password"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -28,6 +30,7 @@ type Link struct {
 	password transport.Secret
 	rawHost  string // Host with its escapes: %3A in a socket's directory does not begin a port
 	query    []parameter
+	doubt    password.Doubt
 	reload   func() Link // returns the link with the current credentials; nil if it refers to no file
 }
 
@@ -37,10 +40,14 @@ type parameter struct {
 	text  transport.Secret // name=value for the driver
 }
 
-// String returns the link without user, password and parameters.
+// String returns the link without user, password and parameters. If an @ follows the host, it also
+// leaves out host and name, because they may be parts of a password that was not escaped.
 func (l Link) String() string {
 	if l.Scheme == "" {
 		return ""
+	}
+	if l.doubt.All() {
+		return l.Scheme + "://(hidden)"
 	}
 	address := l.Scheme + "://" + l.Host
 	if l.Scheme != sqliteScheme && l.Name != "" {
@@ -58,11 +65,17 @@ type parts struct {
 	scheme, user, password, host, path string
 	query                              []pair
 	hasPassword                        bool
+	doubt                              password.Doubt
 }
 
 type pair struct{ name, value string }
 
-var errNoURL = errors.New("is not a URL")
+var (
+	errNoURL       = errors.New("is not a URL")
+	errCutPassword = errors.New("has a / or ? in its user or password: write %2F or %3F")
+	// hostList matches hosts whose ports are numbers or references.
+	hostList = regexp.MustCompile(`^((\[[^\]]*\]|[^:,]*)(:[\d\x00]*)?(,|$))*$`)
+)
 
 // takeApart splits a URL. It does not resolve references, so their values need no escaping. If decode
 // is false, the parts keep their escapes.
@@ -91,14 +104,21 @@ func takeApart(text string, decode bool) (parts, error) {
 	rest, query, _ := strings.Cut(rest, "?")
 	p := parts{scheme: strings.ToLower(scheme)}
 	if p.scheme != sqliteScheme {
+		p.doubt = password.InURL(text)
 		authority, path, _ := strings.Cut(rest, "/")
 		if first, _, _ := strings.Cut(query, "="); strings.Contains(path+first, "@") { // otherwise a part of the password would be shown as a name
-			return parts{}, errors.New("has a / or ? in its user or password: write %2F or %3F")
+			return parts{}, errCutPassword
 		}
 		if at := strings.LastIndexByte(authority, '@'); at >= 0 {
-			user, password, has := strings.Cut(authority[:at], ":")
-			p.user, p.password, p.hasPassword = back(user), back(password), has
+			user, secret, has := strings.Cut(authority[:at], ":")
+			p.user, p.password, p.hasPassword = back(user), back(secret), has
 			authority = authority[at+1:]
+		}
+		if onlyReferences(p.password) { // it needs no escaping, so it has not ended early
+			p.doubt = password.InURL("://?" + strings.ReplaceAll(query, "@", "%40"))
+		}
+		if p.doubt.All() && !hostList.MatchString(authority) {
+			return parts{}, errCutPassword
 		}
 		p.host, rest = back(authority), path
 	}
@@ -120,15 +140,6 @@ func takeApart(text string, decode bool) (parts, error) {
 		return parts{}, errors.New("is a URL with a wrong escape")
 	}
 	return p, nil
-}
-
-// secretName reports whether a parameter of a database URL contains a secret.
-func secretName(name string) bool {
-	if slices.Contains([]string{"allowCleartextPasswords", "allowNativePasswords", "allowOldPasswords"}, name) { // switches of MySQL's driver
-		return false
-	}
-	name = strings.ToLower(name)
-	return strings.Contains(name, "password") || strings.Contains(name, "passwd") || strings.Contains(name, "secret") || strings.Contains(name, "token")
 }
 
 // link parses the URL of a database.
@@ -160,7 +171,7 @@ func (r *resolver) link(text string, trusted bool) (Link, error) {
 	}
 	l := Link{
 		Scheme: cmp.Or(map[string]string{"postgresql": postgresScheme, "mariadb": mysqlScheme}[p.scheme], p.scheme),
-		Name:   unescape(resolve(p.path)), rawHost: resolve(p.host),
+		Name:   unescape(resolve(p.path)), rawHost: resolve(p.host), doubt: p.doubt,
 		user: unescape(resolve(p.user)), password: transport.NewSecret(unescape(resolve(p.password))),
 	}
 	l.Host = unescape(l.rawHost)
@@ -169,12 +180,12 @@ func (r *resolver) link(text string, trusted bool) (Link, error) {
 	}
 	for _, q := range p.query {
 		name := unescape(q.name)
-		if secretName(name) && !trusted && !onlyReferences(q.value) {
+		if password.IsSecret(name) && !trusted && !onlyReferences(q.value) {
 			return Link{}, errPlainSecret
 		}
 		l = l.with(q.name, resolve(q.value))
 		value := l.value(name)
-		if trusted && secretName(name) && value != "" {
+		if trusted && password.IsSecret(name) && value != "" {
 			r.secrets = append(r.secrets, value)
 		}
 		if l.Scheme == postgresScheme && (name == "dbname" || name == "database") {
@@ -276,15 +287,15 @@ func (l Link) withPragma(name, value, alias string) Link {
 }
 
 func (l Link) credentials() string {
-	switch password := l.password.Reveal(); {
-	case l.Scheme == postgresScheme && l.user+password != "":
-		return url.UserPassword(l.user, password).String() + "@"
+	switch secret := l.password.Reveal(); {
+	case l.Scheme == postgresScheme && l.user+secret != "":
+		return url.UserPassword(l.user, secret).String() + "@"
 	case l.user == "":
 		return ""
-	case password == "":
+	case secret == "":
 		return l.user + "@"
 	default:
-		return l.user + ":" + password + "@" // MySQL's driver does not decode them
+		return l.user + ":" + secret + "@" // MySQL's driver does not decode them
 	}
 }
 

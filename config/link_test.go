@@ -198,3 +198,19 @@ func TestDataSources(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAtSignInAParameterReachesTheDriver(t *testing.T) {
+	t.Parallel()
+	for url, shown := range map[string]string{
+		"postgres://db/shop?user=me@corp":                            "postgres://db/shop",
+		"postgres://app:${env:AWKWARD}@db:5432/shop?user=me@corp":    "postgres://db:5432/shop",
+		"postgres://app:pw@db:5432,[::1]:1/shop?user=me@corp&x=/a/b": "postgres://(hidden)", // the password may end with "me"
+	} {
+		link := databaseAt(t, url).URL
+		c, err := pgx.ParseConfig(config.DataSource(link))
+		noError(t, err)
+		if c.User != "me@corp" || c.Host != "db" || c.Database != "shop" || link.String() != shown {
+			t.Errorf("%s: user %s on %s/%s, shown as %s", url, c.User, c.Host, c.Database, link)
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/seambus/seambus/internal/safetext/input"
+	"github.com/seambus/seambus/internal/safetext/password"
 )
 
 // origin says where a value comes from.
@@ -20,6 +21,17 @@ type origin struct {
 	line  int
 	// trusted is true for values from the environment, which may contain secrets directly.
 	trusted bool
+	// doubtfulURL is the key of the URL that contains the value, if the value may be a part of the
+	// URL's password.
+	doubtfulURL string
+}
+
+// problem returns a problem of the value.
+func (at origin) problem(key, text, remedy string) Problem {
+	if at.doubtfulURL != "" {
+		key, text, remedy = at.doubtfulURL, "has a mistake that is not shown, because it may be in the password", password.Advice
+	}
+	return Problem{Where: at.where, Line: at.line, Key: key, Text: text, Remedy: remedy}
 }
 
 type kind int

@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/seambus/seambus/internal/safetext/password"
 )
 
 // Prefix is the prefix of environment variables that override a configuration.
@@ -66,6 +68,9 @@ func (d *decoder) apply(root *node, flags Set) {
 	for _, text := range flags {
 		key, value, ok := strings.Cut(text, "=")
 		at := origin{where: "--set " + printable(key)}
+		if strings.Contains(key, ":") && password.MayBeIn(text) { // a URL without a key
+			at, ok = origin{where: "--set"}, false
+		}
 		if path := strings.Split(key, "."); ok && !slices.Contains(path, "") {
 			all = append(all, override{path, &node{kind: scalar, text: value, at: at}})
 		} else {

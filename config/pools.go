@@ -107,11 +107,11 @@ func (s *Stack) openDatabase(ctx context.Context, db Database) (*sql.DB, error) 
 	}
 	handle, release, err := opener.OpenPool(db.poolSource(), db.currentSource)
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot be opened: %w", db.URL, err)
+		return nil, fmt.Errorf("%s cannot be opened: %w", db.URL, db.URL.doubt.Hide(err))
 	}
 	s.releases = append(s.releases, release)
 	if err := dialect.Reach(ctx, handle); err != nil {
-		return nil, errors.Join(fmt.Errorf("%s does not answer: %w", db.URL, err), handle.Close())
+		return nil, errors.Join(fmt.Errorf("%s does not answer: %w", db.URL, db.URL.doubt.Hide(err)), handle.Close())
 	}
 	return handle, nil
 }

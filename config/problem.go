@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/internal/safetext/password"
 	"github.com/seambus/seambus/internal/safetext/spelling"
 )
 
@@ -118,6 +119,9 @@ func nearest(name string, names []string) string {
 
 // shown returns a value for an error message.
 func shown(text string) string {
+	if password.MayBeIn(text) {
+		return "(hidden)"
+	}
 	if runes := []rune(text); len(runes) > 60 {
 		text = string(runes[:60]) + "…"
 	}
@@ -150,6 +154,9 @@ func (c *Config) failed(err error, path ...string) Problem {
 // unreached returns the error for a database server that gives no connection. The drivers' own texts
 // repeat the address, the user, and the cause for each try.
 func (l Link) unreached(err error) error {
+	if password.IsHidden(err) {
+		return fmt.Errorf("%s gives no connection: %w", l, err)
+	}
 	cause := err
 	if refusal, ok := errors.AsType[interface {
 		error

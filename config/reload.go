@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/seambus/seambus/internal/safetext/password"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -38,10 +39,10 @@ func (d *decoder) reloadLink(l Link, n *node, key string) func() Link {
 		if err != nil {
 			return l, err
 		}
-		if fresh.String() != l.String() {
+		if fresh.Scheme != l.Scheme || fresh.Host != l.Host || fresh.Name != l.Name {
 			return l, errors.New("names another server or database now: restart the program to use it")
 		}
-		credential := func(name string) bool { return secretName(name) || name == "user" }
+		credential := func(name string) bool { return password.IsSecret(name) || name == "user" }
 		credentials := fresh.without(func(name string) bool { return !credential(name) })
 		fresh.query = slices.Concat(l.without(credential).query, credentials.query)
 		return fresh, fresh.check()

@@ -126,8 +126,13 @@ func (d *decoder) unfold(n *node, key string) {
 	}
 	at := n.at
 	at.trusted = trusted
+	doubtful := at
+	doubtful.doubtfulURL = key
+	scheme := at // it comes before the password
+	if p.doubt.All() {
+		at = doubtful
+	}
 	block := &node{kind: mapping, at: at}
-	value := func(text string) *node { return &node{kind: scalar, text: text, at: at} }
 	if s := d.settings(p.scheme); s != nil {
 		t := base(reflect.TypeOf(s))
 		for _, part := range []struct{ flag, text string }{
@@ -137,22 +142,26 @@ func (d *decoder) unfold(n *node, key string) {
 			switch {
 			case part.text == "" || part.flag == "path" && part.text == "/":
 			case !ok:
-				d.bad(n.at, key, fmt.Sprintf("has a %s, but %s:// uses none", part.flag, p.scheme), "leave it out")
+				d.bad(at, key, fmt.Sprintf("has a %s, but %s:// uses none", part.flag, p.scheme), "leave it out")
 			default:
-				block.set(path, value(part.text))
+				block.set(path, &node{kind: scalar, text: part.text, at: at})
 			}
 		}
 	}
 	for _, q := range p.query {
+		at := at
+		if p.doubt.Has(q.name) {
+			at = doubtful
+		}
 		if path := strings.Split(q.name, "."); slices.Contains(path, "") {
-			d.bad(n.at, key, "has a parameter without a name", "leave it out")
+			d.bad(at, key, "has a parameter without a name", "leave it out")
 		} else if block.lookup(path) != nil {
-			d.bad(n.at, join(key, printable(q.name)), "appears twice", "keep one")
+			d.bad(at, join(key, printable(q.name)), "appears twice", "keep one")
 		} else {
-			block.set(path, value(q.value))
+			block.set(path, &node{kind: scalar, text: q.value, at: at})
 		}
 	}
-	*n = node{kind: mapping, at: n.at, keys: []entry{{p.scheme, at, block}}}
+	*n = node{kind: mapping, at: n.at, keys: []entry{{p.scheme, scheme, block}}}
 }
 
 // lookup returns the node at path, or nil.

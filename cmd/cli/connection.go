@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/jackc/pgx/v5/stdlib"
 	"github.com/spf13/cobra"
@@ -26,6 +28,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/safetext/password"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/transport/sqllog"
 )
@@ -85,6 +88,9 @@ func (f *connection) given() (place, error) {
 	}
 	if form := driversForm(p.source); form != "" {
 		return p, fmt.Errorf("%w: %s contains a URL as in a configuration file: write it in the form of the Go driver, %s", errUsage, f.dsnEnv, form)
+	}
+	if d.Name() == dialect.SQLite && !sqliteFile.MatchString(p.source) && password.MayBeIn(p.source) { // errors would show it as a file's name
+		return p, fmt.Errorf("%w: %s names a server, and not a file of SQLite: correct --dialect", errUsage, f.dsnEnv)
 	}
 	if path, _, _ := strings.Cut(strings.TrimPrefix(p.source, "file:"), "?"); d.Name() == dialect.SQLite && !strings.Contains(p.source, "mode=memory") {
 		p.file = path
@@ -225,18 +231,51 @@ func (p place) connect() (*sql.DB, error) {
 	if p.dialect.Name() == dialect.Postgres {
 		return openPostgres(p.source, nil), nil
 	}
-	db, err := sql.Open(string(p.dialect.Name()), p.source) // the other drivers have the name of their dialect
+	open := func() (*sql.DB, error) { return sql.Open("sqlite", p.source) }
+	if p.dialect.Name() == dialect.MySQL {
+		open = func() (*sql.DB, error) { return openMySQL(p.source, "") }
+	}
+	db, err := open()
 	if err != nil {
 		return nil, fmt.Errorf("open the database in %s: %w", p.where, err)
 	}
 	return db, nil
 }
 
+// hidingConnector keeps the password of a data source name out of the errors of new connections.
+type hidingConnector struct {
+	driver.Connector
+	doubt password.Doubt
+}
+
+func (c hidingConnector) Connect(ctx context.Context) (driver.Conn, error) {
+	conn, err := c.Connector.Connect(ctx)
+	if unread, ok := errors.AsType[*pgconn.ParseConfigError](err); ok {
+		unread.ConnString = "the data source name" // pgx can only guess where its password is
+	}
+	return conn, c.doubt.Hide(err)
+}
+
+// openMySQL returns a handle. If name is not empty, it replaces the database of source.
+func openMySQL(source, name string) (*sql.DB, error) {
+	doubt := password.InSource(source)
+	cfg, err := mysql.ParseDSN(source)
+	if err != nil {
+		return nil, doubt.Hide(err)
+	}
+	cfg.DBName = cmp.Or(name, cfg.DBName)
+	connector, err := mysql.NewConnector(cfg)
+	if err != nil {
+		return nil, doubt.Hide(err)
+	}
+	return sql.OpenDB(hidingConnector{connector, doubt}), nil
+}
+
 // openPostgres returns a handle whose connections also have these settings. It reads source as
 // pgxpool does, so that the server does not get parameters such as pool_max_conns. It does so for
 // each connection, because source may name files that change.
 func openPostgres(source string, settings map[string]string) *sql.DB {
-	return stdlib.OpenDB(pgx.ConnConfig{}, stdlib.OptionBeforeConnect(func(_ context.Context, c *pgx.ConnConfig) error {
+	connector := stdlib.GetConnector(pgx.ConnConfig{}, stdlib.OptionBeforeConnect(func(_ context.Context, c *pgx.ConnConfig) error {
 		parsed, err := pgxpool.ParseConfig(source)
 		if err != nil {
 			return err
@@ -245,6 +284,7 @@ func openPostgres(source string, settings map[string]string) *sql.DB {
 		maps.Copy(c.RuntimeParams, settings)
 		return nil
 	}))
+	return sql.OpenDB(hidingConnector{connector, password.InSource(source)})
 }
 
 // open connects to the database.

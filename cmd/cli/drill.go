@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-sql-driver/mysql"
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/cmd/internal/drill"
@@ -209,14 +208,5 @@ func within(d dialect.Dialect, dsn, name string) (*sql.DB, error) {
 	if d.Name() == dialect.Postgres {
 		return openPostgres(dsn, map[string]string{"search_path": name}), nil
 	}
-	cfg, err := mysql.ParseDSN(dsn)
-	if err != nil {
-		return nil, err
-	}
-	cfg.DBName = name
-	connector, err := mysql.NewConnector(cfg)
-	if err != nil {
-		return nil, err
-	}
-	return sql.OpenDB(connector), nil
+	return openMySQL(dsn, name)
 }

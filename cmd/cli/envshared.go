@@ -52,7 +52,8 @@ func (s *loadedService) borrowedWith(own *dotenv) (all []borrowed) {
 			if _, inFile := own.byName[strings.TrimSuffix(strings.TrimPrefix(from, "${env:"), "}")]; inFile {
 				from += " in " + own.file
 			}
-			all = append(all, borrowed{from, s.config.Databases[name].URL.String()})
+			link := s.config.Databases[name].URL // its String may hide the server
+			all = append(all, borrowed{from, link.Scheme + "://" + link.Host + "/" + link.Name})
 		}
 	}
 	return all

@@ -15,6 +15,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
 	awssns "github.com/aws/aws-sdk-go-v2/service/sns"
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
+
+	"github.com/seambus/seambus/internal/safetext/password"
 )
 
 // Connect returns clients of SQS and SNS with the standard configuration of the AWS SDK:
@@ -38,6 +40,9 @@ func Connect(ctx context.Context, region, endpoint string) (Client, TopicClient,
 const connections = 256
 
 func clients(ctx context.Context, region, profile, endpoint string) (*awssqs.Client, *awssns.Client, error) {
+	if password.InSource(endpoint).All() && password.MayBeIn(endpoint) { // the SDK's errors would quote it
+		return nil, nil, errors.New("endpoint has a login that cannot be read: leave it out, because AWS uses none")
+	}
 	cfg, err := awsconfig.LoadDefaultConfig(ctx, func(o *awsconfig.LoadOptions) error {
 		o.Region, o.SharedConfigProfile = region, profile
 		o.HTTPClient = awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {

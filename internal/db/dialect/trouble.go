@@ -48,6 +48,10 @@ func TroubleOf(err error) Trouble {
 		return Unanswered
 	}
 	text := err.Error()
+	var hidden interface{ HiddenText() string } // see package password
+	for cause := err; errors.As(cause, &hidden); cause = errors.Unwrap(hidden.(error)) {
+		text += hidden.HiddenText()
+	}
 	var state interface{ SQLState() string }
 	if errors.As(err, &state) {
 		if t := ofState(state.SQLState()); t != NoTrouble || !strings.Contains(text, noConnection) {
