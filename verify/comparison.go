@@ -230,11 +230,7 @@ func (c *comparison) recheck(ctx context.Context, keep func(s *side, row *outbox
 	for _, s := range c.sides {
 		kept := s.suspects[:0]
 		for page := range slices.Chunk(s.suspects, scan.Page) {
-			seqs := make([]int64, len(page))
-			for i := range page {
-				seqs[i] = page[i].seq
-			}
-			rows, err := s.Rows(ctx, seqs)
+			rows, err := c.rowsOf(ctx, s, page)
 			if err != nil {
 				return err
 			}
@@ -245,10 +241,6 @@ func (c *comparison) recheck(ctx context.Context, keep func(s *side, row *outbox
 			shared, err := c.readShared(ctx, s, rows, records)
 			if err != nil {
 				return err
-			}
-			if gone := len(page) - len(rows); gone > 0 {
-				c.result.Unknown += int64(gone)
-				c.doubt("the outbox deleted events during the comparison")
 			}
 			for i := range rows {
 				row := &rows[i]
@@ -265,6 +257,20 @@ func (c *comparison) recheck(ctx context.Context, keep func(s *side, row *outbox
 		s.suspects = kept
 	}
 	return nil
+}
+
+// rowsOf reads the rows of suspects. It counts those that are gone as unknown.
+func (c *comparison) rowsOf(ctx context.Context, s *side, page []suspect) ([]outboxstore.Entry, error) {
+	seqs := make([]int64, len(page))
+	for i := range page {
+		seqs[i] = page[i].seq
+	}
+	rows, err := s.Rows(ctx, seqs)
+	if gone := len(page) - len(rows); gone > 0 && err == nil {
+		c.result.Unknown += int64(gone)
+		c.doubt("the outbox deleted events during the comparison")
+	}
+	return rows, err
 }
 
 // read returns what the group has of these rows. It reads the audit last, so that it knows of each id
