@@ -21,19 +21,15 @@ func wantErasedEventsDropped(t *testing.T, released string, d dialecttest.Databa
 	if err != nil || !r.Complete || len(r.Items) == 0 {
 		t.Fatalf("erase: %+v, %v", r, err)
 	}
-	count := func(rows string) (n int) {
-		check(t, db.QueryRowContext(t.Context(), `SELECT count(*) FROM `+rows).Scan(&n))
-		return n
-	}
 	for _, letters := range []int{0, newLetters} {
 		execute(t, db, `UPDATE seambus_log_positions SET position = 0`)
 		old := start(t, released, d)
 		await.That(t, "the release has read the log", func() bool {
-			return count(`seambus_log l JOIN seambus_log_positions p ON p.topic = l.topic AND p.part = l.part AND p.position <= l.position`) == 0
+			return countRows(t, db, `seambus_log l JOIN seambus_log_positions p ON p.topic = l.topic AND p.part = l.part AND p.position <= l.position`) == 0
 		})
 		old.stop(t)
 		awaitEffects(t, db, digits, "a")
-		got := fmt.Sprint(count(`seambus_parked WHERE state = 'dead'`), count(`seambus_parked WHERE state = 'dead' AND class = 'contract'`))
+		got := fmt.Sprint(countRows(t, db, `seambus_parked WHERE state = 'dead'`), countRows(t, db, `seambus_parked WHERE state = 'dead' AND class = 'contract'`))
 		if want := fmt.Sprint(letters, letters); got != want {
 			t.Fatalf("dead letters and contract breaks are %s, want %s", got, want)
 		}

@@ -16,6 +16,7 @@ import (
 
 // This version migrates the tables while a process of a release runs. Then the rollout is
 // taken back, and the release finishes the work. Each event takes effect once and in order.
+// Meanwhile both record requests, follow-up events and the runs of a schedule.
 func TestReleasedProgramRunsBesideThisVersion(t *testing.T) {
 	testlevel.All(t)
 	t.Parallel()
@@ -23,26 +24,28 @@ func TestReleasedProgramRunsBesideThisVersion(t *testing.T) {
 	for _, release := range []struct {
 		name, commit  string
 		erasedLetters int
+		schedules     bool
 	}{
-		{"v0.2.0", secondRelease, 1}, // its transport does not skip erased messages
-		{"v0.3.0", thirdRelease, 0},
-		{"v0.4.0", fourthRelease, 0},
-		{"v0.5.0", lastRelease, 0},
+		{"v0.2.0", secondRelease, 1, false}, // its transport does not skip erased messages
+		{"v0.3.0", thirdRelease, 0, false},
+		{"v0.4.0", fourthRelease, 0, false},
+		{"v0.5.0", lastRelease, 0, true},
 	} {
 		t.Run(release.name, func(t *testing.T) {
 			t.Parallel()
 			released := buildRelease(t, release.commit, "rollout")
 			dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
-				rollOutAndBack(t, d, released, current, release.erasedLetters)
+				rollOutAndBack(t, d, released, current, release.erasedLetters, release.schedules)
 			})
 		})
 	}
 }
 
-func rollOutAndBack(t *testing.T, d dialecttest.Database, released, current string, erasedLetters int) {
+func rollOutAndBack(t *testing.T, d dialecttest.Database, released, current string, erasedLetters int, schedules bool) {
 	db := d.Open(t)
 	execute(t, db, `CREATE TABLE effects (name VARCHAR(16) PRIMARY KEY, digits BIGINT NOT NULL DEFAULT 0)`)
 	execute(t, db, `INSERT INTO effects (name) VALUES ('a'), ('b'), ('scheduled')`) // key c is held behind a dead letter
+	execute(t, db, `CREATE TABLE receipts (kind VARCHAR(16), name VARCHAR(64))`)
 	digits := 0
 	record := func(p *process) {
 		t.Helper()
@@ -52,18 +55,22 @@ func rollOutAndBack(t *testing.T, d dialecttest.Database, released, current stri
 		check(t, err)
 		wantLines(t, p.out, "recorded")
 		awaitEffects(t, db, digits, "a", "b", "scheduled")
+		awaitOneMore(t, db, `receipts WHERE kind = 'follow-up'`)
+		if schedules || p.cmd.Path == current {
+			awaitOneMore(t, db, `seambus_outbox WHERE partition_key = 'run'`)
+		}
 	}
 
-	old := start(t, released, d)
+	old := start(t, released, d, "busy")
 	record(old)
-	next := start(t, current, d)
+	next := start(t, current, d, "busy")
 	record(old)
 	record(next)
 	next.stop(t)
 	record(old) // alone, with the connections that it had before the migration
 	old.stop(t)
 
-	next = start(t, current, d)
+	next = start(t, current, d, "busy")
 	record(next) // alone, so this version surely writes a row of each kind
 	next.stop(t)
 
@@ -72,11 +79,43 @@ func rollOutAndBack(t *testing.T, d dialecttest.Database, released, current stri
 	check(t, err)
 	_, err = in.Redrive(t.Context(), inbox.Order{Filter: inbox.Filter{Key: "c"}, By: "ann", Why: "the key has a row now"})
 	check(t, err)
-	old = start(t, released, d)
+	old = start(t, released, d, "busy")
 	record(old)
 	awaitEffects(t, db, digits, "c")
 	old.stop(t)
+
+	old = start(t, released, d)
+	awaitEachSignalOnce(t, db)
+	old.stop(t)
 	wantErasedEventsDropped(t, released, d, db, digits, erasedLetters)
+}
+
+func countRows(t *testing.T, db *sql.DB, rows string) (n int) {
+	t.Helper()
+	check(t, db.QueryRowContext(t.Context(), `SELECT count(*) FROM `+rows).Scan(&n))
+	return n
+}
+
+func awaitOneMore(t *testing.T, db *sql.DB, rows string) {
+	t.Helper()
+	before := countRows(t, db, rows)
+	await.That(t, "one more row in "+rows, func() bool { return countRows(t, db, rows) > before })
+}
+
+// awaitEachSignalOnce waits until each request and each run has taken effect, and has a follow-up event
+// that has taken effect. The name of a run is its due time, so no name may come twice.
+func awaitEachSignalOnce(t *testing.T, db *sql.DB) {
+	t.Helper()
+	causes := countRows(t, db, `seambus_outbox WHERE partition_key IN ('request', 'run')`)
+	await.Success(t, "each signal has taken effect once", func() error {
+		handled := countRows(t, db, `receipts WHERE kind <> 'follow-up'`)
+		followUps := countRows(t, db, `receipts WHERE kind = 'follow-up'`)
+		twice := countRows(t, db, `(SELECT name FROM receipts GROUP BY kind, name HAVING count(*) > 1) AS twice`)
+		if handled != causes || followUps != causes || twice > 0 {
+			return fmt.Errorf("%d recorded, %d handled, %d follow-up events, %d twice", causes, handled, followUps, twice)
+		}
+		return nil
+	})
 }
 
 // process is a running program of testdata/rollout.
@@ -86,9 +125,9 @@ type process struct {
 	out *bufio.Scanner
 }
 
-func start(t *testing.T, program string, d dialecttest.Database) *process {
+func start(t *testing.T, program string, d dialecttest.Database, args ...string) *process {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), program, d.Driver, d.DSN)
+	cmd := exec.CommandContext(t.Context(), program, append([]string{d.Driver, d.DSN}, args...)...)
 	cmd.Stderr = t.Output()
 	in, err := cmd.StdinPipe()
 	check(t, err)

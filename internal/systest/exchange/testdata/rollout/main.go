@@ -4,6 +4,7 @@
 //
 // `rollout DRIVER DSN` migrates the tables and prints "ready". For each number on its standard
 // input it records one event of each key, and prints "recorded". It stops at the end of the input.
+// With a third argument it also records signals all the time, and has a schedule if its version can.
 package main
 
 import (
@@ -37,7 +38,24 @@ func (step) EventType() string          { return "order.step" }
 func (s step) PartitionKey() string     { return s.Key }
 func (s step) AggregateVersion() uint64 { return s.N }
 
-var orders = event.NewTopic("orders", step{})
+// signal is a part of the steady traffic. Kind is "request", "run" or "follow-up".
+type signal struct {
+	Kind, Name string
+	At         time.Time
+}
+
+func (signal) EventType() string      { return "signal" }
+func (s signal) PartitionKey() string { return s.Kind }
+
+var (
+	orders  = event.NewTopic("orders", step{})
+	signals = event.NewTopic("signals", signal{})
+)
+
+// scheduler is an outbox from v0.5.0 on.
+type scheduler interface {
+	Every(name, rule string, zone *time.Location, topic *event.Topic, fn func(time.Time) event.Event)
+}
 
 func main() {
 	const poll = 50 * time.Millisecond
@@ -53,6 +71,31 @@ func main() {
 	b, err := bus.New(broker, bus.WithOutbox(box), bus.WithInbox(in))
 	check(err)
 	bus.Handle(b, orders, "billing", handle, bus.WithOnDead(bus.HoldKey), bus.WithDurableAttempts())
+	bus.Handle(b, signals, "reports", func(ctx context.Context, s signal) error {
+		_, err := inbox.Tx(ctx).ExecContext(ctx, fmt.Sprintf(`INSERT INTO receipts VALUES ('%s', '%s')`, s.Kind, s.Name))
+		if err != nil || s.Kind == "follow-up" {
+			return err
+		}
+		return box.Record(ctx, inbox.Tx(ctx), signals, signal{"follow-up", s.Name, time.Now()})
+	})
+	busy := len(os.Args) > 3
+	if s, ok := any(box).(scheduler); ok && busy {
+		s.Every("report", "* * * * * *", time.UTC, signals, func(due time.Time) event.Event {
+			return signal{"run", due.Format(time.RFC3339), time.Now()}
+		})
+	}
+	go func() {
+		<-b.Ready()
+		for ; busy; time.Sleep(2 * poll) {
+			err := box.InTx(ctx, func(tx *sql.Tx) error {
+				return box.Record(ctx, tx, signals, signal{"request", event.NewID(), time.Now()})
+			})
+			if ctx.Err() != nil {
+				return
+			}
+			check(err)
+		}
+	}()
 	go func() {
 		defer stop()
 		<-b.Ready()
