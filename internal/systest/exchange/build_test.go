@@ -21,7 +21,13 @@ func build(t *testing.T, dir, directory string) string {
 	source, err := filepath.Abs(filepath.Join("testdata", directory, "main.go"))
 	check(t, err)
 	program := filepath.Join(t.TempDir(), directory)
-	run(t, "go", "-C", dir, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", program, source)
+	cmd := exec.CommandContext(t.Context(), "go", "-C", dir, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", program, source)
+	if dir != "." {
+		cmd.Env = append(os.Environ(), "GOWORK=off") // a workspace would replace the release with this version
+	}
+	if text, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %v\n%s", cmd, err, text)
+	}
 	return program
 }
 
