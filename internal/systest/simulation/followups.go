@@ -18,7 +18,7 @@ import (
 // With the feature follow-ups, each call of a service's handler records two equal events without ids. Their
 // outbox is among the consumers' tables, so a consumer's restore sets it back. Their reader has a database
 // of its own, which no restore changes. The operators' tools know neither of the two. The follow-up events
-// of one key's causes share a key, and those of about every second cause contain the time of the call.
+// of one key's causes share a key, and those of most causes contain the time of the call.
 
 const (
 	consumerPrefix = "consumer_" // of the tables of the handlers' outbox
@@ -106,7 +106,7 @@ func (p *process) recordFollowUps(ctx context.Context, b body, s style) error {
 		ctx = ctx.Value(contextsKey{}).(map[string]context.Context)[b.Name]
 	}
 	e := followUp{FollowUp: model.FollowUp{Group: p.service.Name, Cause: b.ID, Name: b.Name}, Key: b.Key}
-	if changes := crc32.ChecksumIEEE([]byte(b.Name))%2 == 0; changes {
+	if changes := crc32.ChecksumIEEE([]byte(b.Name))%4 != 0; changes {
 		e.At = p.world.now()
 	}
 	tx, err := p.world.handlersTx(ctx, p.world.db)
