@@ -72,7 +72,7 @@ func (f *Facts) reused() (Answer, bool) {
 	if r.Applied == 0 || r.Recorded == 0 {
 		afterRetention := r.Retention > 0 && later > r.Retention-clockSkew
 		const reason = "the event was recorded after the group had applied its id, and it is unknown whether both are the same event"
-		return Answer{State: Unknown, Kind: KindReused, Reason: reason}, later > clockSkew && !afterRetention && !uncounted(r.ID)
+		return Answer{State: Unknown, Kind: KindReused, Reason: reason}, later > clockSkew && !afterRetention && !eventid.Uncounted(r.ID)
 	}
 	if f.derivedID() {
 		const reason = "the group has applied it with other content, and drops this copy"
@@ -105,11 +105,4 @@ func (f *Facts) underOtherKey() Answer {
 func (f *Facts) derivedID() bool {
 	id, err := uuid.Parse(f.Reuse.ID)
 	return err == nil && (eventid.HasTimeOfCause(id) || id.Version() == 8 && (f.Reuse.FollowUp || f.Event.Twin))
-}
-
-// uncounted reports whether an id cannot come from a counter: it is a random UUID, or a derived one.
-func uncounted(id string) bool {
-	parsed, err := uuid.Parse(id)
-	version := parsed.Version()
-	return err == nil && parsed.Variant() == uuid.RFC4122 && (version == 4 || version == 7 || version == 8)
 }
