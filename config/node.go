@@ -119,7 +119,14 @@ func parse(name string, text []byte, report func(Problem)) *node {
 	}
 	dec := yaml.NewDecoder(strings.NewReader(string(text)))
 	var doc, more yaml.Node
+	rules := unquotedRules(name, string(text))
+	for _, p := range rules {
+		report(p)
+	}
 	if err := dec.Decode(&doc); err != nil {
+		if len(rules) > 0 {
+			return root
+		}
 		if at := tabIndent.FindIndex(text); at != nil {
 			report(Problem{Where: name, Line: 1 + strings.Count(string(text[:at[0]]), "\n"), Text: "is indented with a tab", Remedy: "use spaces"})
 		}

@@ -1,9 +1,12 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seambus/seambus/event"
@@ -72,4 +75,45 @@ func (c *Config) checkSchedules(d *decoder) {
 				"schedules", name, "zone")
 		}
 	}
+}
+
+// schedules shows the next times of each rule in the file.
+func (x *examination) schedules(now time.Time) {
+	for name, s := range x.config.Schedules {
+		zone, _ := s.zone() // checkSchedules has reported the error
+		rule, err := recurrence.Parse(s.Cron, cmp.Or(zone, time.UTC))
+		switch {
+		case s.Off || err == nil && rule.String() == recurrence.Off:
+			x.fine("is off", "schedules", name)
+		case s.Cron == "":
+			x.fine("has the rule of the program, which logs the next times at its start", "schedules", name)
+		case zone == nil:
+			x.fine("is due "+rule.Preview(now)+", if the program's zone is UTC", "schedules", name)
+		default:
+			x.fine("is due "+rule.Preview(now), "schedules", name)
+		}
+	}
+}
+
+// Without quotes, YAML takes a * at the beginning for an alias, and refuses an @. Inside { } a comma ends
+// the value.
+var (
+	ruleWithSign  = regexp.MustCompile(`(?:^|[{,])\s*cron:\s+([*@?].*?)\s*(?:$|}|,\s*\w+:)`)
+	ruleWithComma = regexp.MustCompile(`[{,]\s*cron:\s+(\d[^,}:]*(?:,[^,}:]+)+?)\s*(?:}|,\s*\w+:)`)
+)
+
+// unquotedRules returns a problem for each rule that YAML cannot read without quotes.
+func unquotedRules(file, text string) (problems []Problem) {
+	for i, line := range strings.Split(text, "\n") {
+		line, _, _ = strings.Cut(" "+line, " #")
+		for _, pattern := range []*regexp.Regexp{ruleWithSign, ruleWithComma} {
+			if m := pattern.FindStringSubmatch(line); m != nil {
+				problems = append(problems, Problem{
+					Where: file, Line: i + 1, Text: "has a cron rule without quotes, in which *, @ or a comma has a meaning for YAML",
+					Remedy: fmt.Sprintf("write cron: %.255q", m[1]),
+				})
+			}
+		}
+	}
+	return problems
 }

@@ -24,8 +24,10 @@ const ScheduleOff = recurrence.Off
 //	})
 //
 // The rule has the fields minute, hour, day, month and weekday, perhaps after one for seconds. Or it is a
-// word such as "@daily". A time that the zone's clock skips is due when the clock jumps, and a time that it
-// shows twice is due once. The database's clock decides.
+// word such as "@daily", or an interval such as "@every 90m". A rule that cron programs read in different
+// ways is refused; see docs/reference/handling.md#recurring-events. The start logs the next three times.
+// A time that the zone's clock skips is due when the clock jumps, and a time that it shows twice is due
+// once. The database's clock decides.
 //
 // The first start records nothing from the past. After downtime across several due times, only the latest
 // gets an event. Its id is derived from the source, the name, the due time, and the event's topic, type and

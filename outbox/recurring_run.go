@@ -67,6 +67,11 @@ func (o *Outbox) runSchedules(ctx context.Context, ahead time.Duration, once boo
 	if err != nil {
 		return err
 	}
+	for _, r := range all {
+		if !once && r.plan.String() != ScheduleOff {
+			o.log.Get().InfoContext(ctx, "schedule starts", "outbox", o.Name(), "schedule", r.name, "rule", r.plan.String(), "next", r.plan.Preview(time.Now()))
+		}
+	}
 	if len(all) == 0 && !once {
 		<-ctx.Done()
 	}

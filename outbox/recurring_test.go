@@ -371,3 +371,21 @@ func TestOnlyAProgramWithSchedulesNeedsTheirTable(t *testing.T) {
 		}
 	})
 }
+
+func TestStartLogsTheNextThreeTimesOfASchedule(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		broker := memory.New()
+		defer func() { noError(t, broker.Close()) }()
+		box, err := outbox.New(dialecttest.SQLite(t).Open(t), broker, outbox.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+		noError(t, err)
+		box.Every("report", "0 2 L * *", time.UTC, notes, dueNote("report"))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		noError(t, box.RunSchedules(ctx))
+		if want := "Mon 2000-01-31T02:00:00Z, Tue 2000-02-29T02:00:00Z, Fri 2000-03-31T02:00:00Z"; !strings.Contains(log.String(), want) {
+			t.Errorf("the log lacks %q:\n%s", want, &log)
+		}
+	})
+}

@@ -1,38 +1,32 @@
 // Package recurrence computes when a recurring event is due. It has no state and no clock.
 //
-// rule.go reads a cron rule and finds its times in a zone. plan.go decides what a process does with a
-// schedule's row. The outbox stores the rows, and records the events.
+// syntax.go reads a cron rule, and rule.go finds its times in a zone. plan.go decides what a process does
+// with a schedule's row. The outbox stores the rows, and records the events.
 package recurrence
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
-	"github.com/robfig/cron/v3"
+	cron "github.com/netresearch/go-cron"
 )
 
 // Off is the rule of a schedule that is turned off.
 const Off = "off"
 
-const (
-	maxRuleBytes = 255
-	allHours     = 1<<24 - 1
-	ruleRemedy   = `write minute, hour, day, month and weekday, as in "30 2 * * MON-FRI"; Sunday is 0 or SUN`
-)
-
-var parser = cron.NewParser(cron.SecondOptional | cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.Descriptor)
+const allHours = 1<<24 - 1
 
 // Rule is a cron rule in a time zone. The zero value is [Off].
 type Rule struct {
 	text string
 	zone *time.Location
-	spec *cron.SpecSchedule // it gets only times in UTC, because it miscounts when clocks change
+	spec cron.Schedule // it gets only times in UTC, because [Rule.Next] decides what happens when clocks change
 }
 
 // Parse returns the rule, or all of its problems. The rule [Off] needs no zone.
 func Parse(text string, zone *time.Location) (Rule, error) {
+	text = strings.Join(strings.Fields(text), " ")
 	if text == Off {
 		return Rule{}, nil
 	}
@@ -40,28 +34,7 @@ func Parse(text string, zone *time.Location) (Rule, error) {
 	if zone == nil || zone.String() == "Local" { // processes may have different local zones
 		err = errors.Join(err, errors.New(`the zone is nil or Local: pass time.UTC, or the result of time.LoadLocation("Europe/Berlin")`))
 	}
-	return Rule{strings.Join(strings.Fields(text), " "), zone, spec}, err
-}
-
-func parse(text string) (*cron.SpecSchedule, error) {
-	switch {
-	case len(text) > maxRuleBytes:
-		return nil, fmt.Errorf("the rule has %d bytes, want at most %d", len(text), maxRuleBytes)
-	case strings.Contains(text, "TZ="): // the parser may panic
-		return nil, fmt.Errorf("the rule %q contains a zone: give the zone separately", text)
-	}
-	parsed, err := parser.Parse(strings.TrimSpace(text))
-	if err != nil {
-		return nil, fmt.Errorf("the rule %q is wrong (%w): %s", text, err, ruleRemedy)
-	}
-	spec, ok := parsed.(*cron.SpecSchedule)
-	switch {
-	case !ok:
-		return nil, fmt.Errorf("the rule %q has no fixed times, so processes would not agree on them: %s", text, ruleRemedy)
-	case spec.Next(time.Unix(0, 0).UTC()).IsZero(): // it searches five years, which include a leap year
-		return nil, fmt.Errorf("the rule %q is never due: check its day and month", text)
-	}
-	return spec, nil
+	return Rule{text, zone, spec}, err
 }
 
 // String returns the rule with its zone.
@@ -76,12 +49,14 @@ func (r Rule) String() string {
 //
 // A rule with fixed hours follows the calendar: a time that the clock skips is due when the clock jumps,
 // and a time that it shows twice is due the first time. A rule for all hours is due whenever the clock shows
-// one of its times, so its intervals stay the same.
+// one of its times, so its intervals stay the same. The times of @every do not depend on the zone.
 func (r Rule) Next(t time.Time) time.Time {
-	switch {
+	switch fields, hasFields := r.spec.(*cron.SpecSchedule); {
 	case r.spec == nil:
 		return time.Time{}
-	case r.spec.Hour&allHours == allHours:
+	case !hasFields:
+		return r.spec.Next(t).In(r.zone)
+	case fields.Hour&allHours == allHours:
 		return r.nextShown(t)
 	}
 	offset, _ := r.period(t)
@@ -91,6 +66,15 @@ func (r Rule) Next(t time.Time) time.Time {
 		}
 	}
 	return time.Time{}
+}
+
+// Preview lists the first three due times after t, so that a reader can see what the rule means.
+func (r Rule) Preview(t time.Time) string {
+	var times []string
+	for t = r.Next(t); !t.IsZero() && len(times) < 3; t = r.Next(t) {
+		times = append(times, t.Format("Mon "+time.RFC3339))
+	}
+	return strings.Join(times, ", ")
 }
 
 func (r Rule) nextShown(t time.Time) time.Time {

@@ -73,11 +73,11 @@ func TestWrongRulesAreRefusedWithTheReason(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                          "write minute, hour",
 		"30 2 * *":                  "write minute, hour",
-		"0 0 * * 7":                 "Sunday is 0",
+		"0 0 * * 8":                 "write minute, hour",
 		"0 0 30 2 *":                "never due",
 		"TZ=UTC":                    "contains a zone",
 		"CRON_TZ=UTC 0 0 * * *":     "contains a zone",
-		"@every 1h":                 "no fixed times",
+		"@every_start 1h":           "no fixed times",
 		strings.Repeat("1,", 1<<10): "at most 255",
 	} {
 		if _, err := recurrence.Parse(text, time.UTC); err == nil || !strings.Contains(err.Error(), want) {
