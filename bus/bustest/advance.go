@@ -16,19 +16,22 @@ import (
 // become due one after the other, and Advance calls [Kit.Settle] after each. So it includes those that their
 // handlers schedule within d.
 //
-// In a synctest bubble, Advance sleeps. Elsewhere it moves the stored times back, and time.Now stays real. A
-// schedule's function then gets a time in the future, so an event that is scheduled relative to that time
-// comes too late. Retries, retentions and leases do not move, and
-// schedules must be those of [Kit.Outbox].
+// In a synctest bubble, Advance sleeps. If the handlers cannot keep up with a schedule, as during an outage,
+// Advance returns just before the schedule's next time, and leaves the events unsettled.
+//
+// Elsewhere Advance moves the stored times back, and time.Now stays real. A schedule's function then gets a
+// time in the future, so an event that is scheduled relative to that time comes too late. Retries,
+// retentions and leases do not move, and schedules must be those of [Kit.Outbox].
 func (k *Kit) Advance(d time.Duration) {
 	k.tb.Helper()
 	if d < 0 {
 		k.tb.Fatalf("bustest: advance by %v: want zero or more", d)
 	}
 	if k.bubble {
-		k.Settle()
+		k.settleUnlessBehind()
+		k.hints.wakeAt.Store(time.Now().Add(d).Unix())
 		time.Sleep(d)
-		k.Settle()
+		k.settleUnlessBehind()
 		return
 	}
 	for end := k.now().Add(d); ; {

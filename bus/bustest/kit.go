@@ -10,7 +10,6 @@ import (
 	"testing/synctest"
 
 	"github.com/jackc/pgx/v5/pgxpool"
-	_ "modernc.org/sqlite" // the driver of the kit's databases
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
@@ -41,6 +40,7 @@ type Kit struct {
 	ctx    context.Context // for the test's own calls: a crash makes the call fail, and kills no process
 
 	faults  faults
+	hints   hints
 	seen    journal
 	changed chan struct{} // wakes Settle
 	moves   atomic.Int64  // counts calls of moved
@@ -138,7 +138,7 @@ func (k *Kit) open() (err error) {
 // with one connection; see [WithDatabase].
 func (k *Kit) NewDB() *sql.DB {
 	k.tb.Helper()
-	open := openSQLite
+	open := k.openSQLite
 	if k.server != nil {
 		open = k.server.create
 	}
@@ -156,19 +156,6 @@ func (k *Kit) NewDB() *sql.DB {
 	}
 	k.Watch(db)
 	return db
-}
-
-func openSQLite(ctx context.Context) (db *sql.DB, remove func() error, err error) {
-	name := "file:/" + event.NewID() + "?vfs=memdb&_pragma=busy_timeout(10000)&_txlock=immediate"
-	if db, err = sql.Open("sqlite", name); err != nil {
-		return nil, nil, err
-	}
-	db.SetMaxOpenConns(1)
-	keep, err := sql.Open("sqlite", name) // an open connection keeps the database in memory
-	if err != nil {
-		return nil, nil, err
-	}
-	return db, keep.Close, keep.PingContext(ctx)
 }
 
 func migrate(db *sql.DB) error {

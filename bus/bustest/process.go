@@ -11,6 +11,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/flow/quiet"
 )
 
 var (
@@ -158,6 +159,9 @@ func (k *Kit) live(fn func(ctx context.Context) error) bool {
 	l := new(life)
 	ctx, cancel := context.WithCancel(context.WithValue(context.Background(), lifeKey{}, l))
 	defer cancel()
+	if k.bubble {
+		ctx = quiet.With(ctx, &k.hints)
+	}
 	l.ctx, l.cancel = crash.With(ctx, k.hook(l)), cancel
 	k.mu.Lock()
 	if k.stopping {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/flow/quiet"
 	"github.com/seambus/seambus/internal/observe/sharedlog"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/sagastore"
@@ -73,6 +74,7 @@ func (s *Sweeper) Run(ctx context.Context) {
 	if len(s.cfg.Served.topics()) == 0 {
 		started = time.After(startGrace)
 	}
+	test := quiet.NewWatch(ctx, s.cfg.DB)
 	for starting := true; ; starting = false {
 		n, err := s.sweep(ctx, starting)
 		for s.cfg.Probe.WaitOut(ctx, err, nil) && ctx.Err() == nil {
@@ -86,12 +88,17 @@ func (s *Sweeper) Run(ctx context.Context) {
 		case n > 0:
 			s.cfg.Log.Get().InfoContext(ctx, "inbox swept", slog.Int64("ids", n))
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		case <-started:
-		case <-s.cfg.Served.changed():
+		for due := false; !due; {
+			select {
+			case <-ctx.Done():
+				return
+			case <-ticker.C:
+				due = !test.SkipsSweep()
+			case <-started:
+				due = true
+			case <-s.cfg.Served.changed():
+				due = true
+			}
 		}
 	}
 }

@@ -74,3 +74,52 @@
   new: r.plan.Next(time.Now())
   package: outbox
   test: TestStartLogsTheNextThreeTimesOfASchedule
+
+- promise: Kit.Advance ends while the handler of a schedule reports an outage.
+  file: bus/bustest/behind.go
+  old: return !p.last.IsZero() && !j.finishedSince(p.last)
+  new: return false
+  package: bus/bustest
+  test: TestAdvanceEndsWhileAHandlerCannotKeepUpWithItsSchedule
+
+- promise: Kit.Advance ends while a handler is slower than its schedule.
+  file: bus/bustest/behind.go
+  old: if k.idle() == "" && p.behind(&k.seen) {
+  new: if p == nil {
+  package: bus/bustest
+  test: TestAdvanceEndsWhileAHandlerIsSlowerThanItsSchedule
+
+- promise: Kit.Advance waits for retries beside a schedule that keeps up.
+  file: bus/bustest/behind.go
+  old: return !p.last.IsZero() && !j.finishedSince(p.last)
+  new: return true
+  package: bus/bustest
+  test: TestAdvanceWaitsForALongRetryBesideAScheduleThatKeepsUp
+
+- promise: Kit.Advance does not poll an unchanged database.
+  file: internal/flow/quiet/quiet.go
+  old: return known && w.commits == before
+  new: return known && w.commits < before
+  package: bus/bustest
+  test: TestIdleDaysCostLittleWork
+
+- promise: Kit.Advance leaves out sweeps that a test cannot see.
+  file: internal/flow/quiet/quiet.go
+  old: const sweepEvery = 24 * time.Hour
+  new: const sweepEvery = time.Minute
+  package: bus/bustest
+  test: TestIdleDaysCostLittleWork
+
+- promise: Kit.Advance sweeps in its last day.
+  file: internal/flow/quiet/quiet.go
+  old: w.hints.Asleep() > sweepEvery &&
+  new: w.hints.Asleep() > 0 &&
+  package: bus/bustest
+  test: TestLongAdvanceSweepsWhatExpiresInItsLastHours
+
+- promise: After Kit.Advance a relay still polls a database that has changed.
+  file: bus/bustest/sqlite.go
+  old: c.commits.Add(1)
+  new: c.commits.Add(0)
+  package: bus/bustest
+  test: TestIdleRelayFindsTheRowOfAnotherOutbox
