@@ -85,11 +85,11 @@ func TestMisleadingRulesAreRefusedWithTheRuleToWrite(t *testing.T) {
 // The interval does not divide a day, and the clocks in Berlin change on the 28th.
 func TestProcessesAgreeOnTheTimesOfAnInterval(t *testing.T) {
 	t.Parallel()
-	const interval = 7 * time.Hour
+	const seconds = 7 * 60 * 60
 	first := time.Date(2032, 3, 27, 0, 0, 0, 0, time.UTC)
 	for start := first; start.Before(first.AddDate(0, 0, 3)); start = start.Add(1001*time.Second + time.Millisecond) {
 		due := rule(t, "@every 7h", "Europe/Berlin").Next(start)
-		if !due.After(start) || due.Sub(start) > interval || due.Sub(time.Unix(0, 0))%interval != 0 {
+		if due.Unix() != (start.Unix()/seconds+1)*seconds {
 			t.Fatalf("a process that starts at %v is due at %v", start, due)
 		}
 	}
