@@ -23,7 +23,7 @@ const (
 )
 
 // RobfigCompat keeps the times of the rules that earlier releases accepted.
-var parser = cron.NewParser(cron.SecondOptional | cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.Descriptor |
+var parser = cron.MustNewParser(cron.SecondOptional | cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.Descriptor |
 	cron.Extended | cron.RobfigCompat).WithMaxSearchYears(searchYears)
 
 var (
