@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -67,7 +68,7 @@ func (d Schema) repairSeeds(ctx context.Context, db *sql.DB, set, prefix string)
 // microseconds. So a relay that had the range before the row was deleted gets a different token.
 // Only then does it read all rows again.
 func (d Schema) Seed(ctx context.Context, x dialect.Execer, prefix string) error {
-	for _, text := range d.seeds(fmt.Sprint(time.Now().UnixMicro())) {
+	for _, text := range d.seeds(strconv.FormatInt(time.Now().UnixMicro(), 10)) {
 		if _, err := dbpool.NewRunner(nil, d.Dialect, prefix).Exec(ctx, x, text); err != nil {
 			return fmt.Errorf("%w: %w: %w", errSeeds, ErrSchema, err)
 		}

@@ -49,7 +49,7 @@ func TroubleOf(err error) Trouble {
 	}
 	text := err.Error()
 	var hidden interface{ HiddenText() string } // see package password
-	for cause := err; errors.As(cause, &hidden); cause = errors.Unwrap(hidden.(error)) {
+	if errors.As(err, &hidden) {
 		text += hidden.HiddenText()
 	}
 	var state interface{ SQLState() string }
