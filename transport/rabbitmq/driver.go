@@ -14,15 +14,17 @@ import (
 
 // Settings are the configuration of RabbitMQ. See [transport.Settings]. Begin with [Defaults].
 type Settings struct {
-	Servers         []string         `config:"servers,host,required" doc:"Addresses of one or more nodes of a cluster, host:port each."`
-	User            string           `config:"user,user" doc:"Log in as this user, with password. Default: the name in tls.cert, or else guest."`
-	Password        transport.Secret `config:"password,password" doc:"The user's password."`
-	VHost           string           `config:"vhost" doc:"The virtual host."`
-	TLS             *TLSSettings     `config:"tls" doc:"Connect with TLS. An empty block trusts the system's certificate authorities. Default: no TLS."`
-	Prefix          string           `config:"prefix" doc:"Prefix of the names of exchanges and queues, for example staging-. Several environments can then share one virtual host."`
-	Create          bool             `config:"create" doc:"Create missing exchanges, queues and bindings. Default: a missing exchange or queue is an error."`
-	Management      string           `config:"management" doc:"URL of the management API, for example https://mq:15671. It is asked with the same user and tls. Default: the lag and the policies are unknown."`
-	MaxMessageBytes int              `config:"max_message_bytes,size" min:"1000B" max:"512MiB" doc:"Largest message, payload and headers together. At most the broker's max_message_size."`
+	Servers         []string          `config:"servers,host,required" doc:"Addresses of one or more nodes of a cluster, host:port each."`
+	User            string            `config:"user,user" doc:"Log in as this user, with password. Default: the name in tls.cert, or else guest."`
+	Password        transport.Secret  `config:"password,password" doc:"The user's password."`
+	VHost           string            `config:"vhost" doc:"The virtual host."`
+	TLS             *TLSSettings      `config:"tls" doc:"Connect with TLS. An empty block trusts the system's certificate authorities. Default: no TLS."`
+	Prefix          string            `config:"prefix" doc:"Prefix of the names of exchanges and queues, for example staging-. Several environments can then share one virtual host. It is not added to the names in topics and groups."`
+	Topics          map[string]string `config:"topics" doc:"Names of exchanges, by topic. An existing one must have the type fanout or topic. Default: the prefix and the topic."`
+	Groups          map[string]string `config:"groups" doc:"Names of queues, by topic/group, or by group if that reads only one topic. Default: the prefix and <topic>_<group>."`
+	Create          bool              `config:"create" doc:"Create missing exchanges, queues and bindings. Default: a missing exchange or queue is an error."`
+	Management      string            `config:"management" doc:"URL of the management API, for example https://mq:15671. It is asked with the same user and tls. Default: the lag and the policies are unknown."`
+	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"512MiB" doc:"Largest message, payload and headers together. At most the broker's max_message_size."`
 }
 
 // TLSSettings configure a TLS connection. The files are read again for each new connection.
@@ -64,11 +66,6 @@ func (s *Settings) Capabilities() transport.Capabilities {
 // Locate returns the queue of a group.
 func (s *Settings) Locate(topic, group string) string { return "queue " + s.queue(topic, group) }
 
-// Names returns the exchanges of topics; see [transport.Namer].
-func (s *Settings) Names() (topics, groups map[string]string) {
-	return map[string]string{"*": s.exchange("*")}, nil
-}
-
 // Check returns all problems of the settings. It shows no address, because one may contain a password.
 func (s *Settings) Check() error {
 	var errs []error
@@ -95,6 +92,7 @@ func (s *Settings) Check() error {
 		check(s.TLS == nil || !isURL || u.Scheme == "https", "management", "would send the password unencrypted, although tls is set", "use https")
 		check(!s.logsInWithCertificate(), "management", "does not accept a login by certificate", "set user and password")
 	}
+	errs = append(errs, checkListed("topics", s.Topics), checkListed("groups", s.Groups))
 	return errors.Join(errs...)
 }
 
@@ -106,14 +104,20 @@ func (s *Settings) logsInWithCertificate() bool {
 // would share a queue. See [transport.NeedsChecker].
 func (s *Settings) CheckNeeds(needs transport.Needs) error {
 	var errs []error
+	exchanges := make(map[string]string)
 	for _, topic := range needs.Topics() {
-		errs = append(errs, checkName("exchange", s.exchange(topic)))
+		name := s.exchange(topic)
+		errs = append(errs, checkName("exchange", name))
+		if other, taken := exchanges[name]; taken {
+			errs = append(errs, fmt.Errorf("topics %q and %q would share exchange %q: give each its own name in topics", other, topic, name))
+		}
+		exchanges[name] = topic
 	}
 	topics := make(map[string]string)
 	for _, q := range s.queues(needs) {
 		errs = append(errs, checkName("queue", q.name))
 		if other, taken := topics[q.name]; taken && other != q.topic {
-			errs = append(errs, fmt.Errorf("topics %q and %q would share queue %q: rename a topic or a group", other, q.topic, q.name))
+			errs = append(errs, sharedQueueError(q, other))
 		}
 		topics[q.name] = q.topic
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -26,28 +25,9 @@ func queueArguments() amqp.Table {
 }
 
 const (
-	maxName         = 255
-	nameRemedy      = "use up to 255 letters, digits and _ . : -, and begin neither with a dot nor with amq."
 	createRemedy    = "run `seambus create`, or set create to true"
 	argumentsRemedy = "create it again with `seambus create`, and set limits by policy; see docs/reference/rabbitmq.md"
 )
-
-var namePattern = regexp.MustCompile(`^[\w:-][\w.:-]*$`)
-
-func validName(name string) bool {
-	return len(name) <= maxName && namePattern.MatchString(name) && !strings.HasPrefix(name, "amq.")
-}
-
-func checkName(kind, name string) error {
-	if !validName(name) {
-		return fmt.Errorf("%s %.300q has an invalid name: %s", kind, name, nameRemedy)
-	}
-	return nil
-}
-
-func (s *Settings) exchange(topic string) string { return s.Prefix + topic }
-
-func (s *Settings) queue(topic, group string) string { return s.Prefix + topic + "_" + group }
 
 // queue is a queue that a program needs, and the topic to which it is bound.
 type queue struct {
@@ -135,6 +115,9 @@ func (t *Transport) ensureExchange(ctx context.Context, topic string) error {
 func (t *Transport) ensureQueue(ctx context.Context, q queue) (created bool, err error) {
 	if err := errors.Join(checkName("queue", q.name), t.ensureExchange(ctx, q.topic)); err != nil {
 		return false, err
+	}
+	if other, _ := t.bound.LoadOrStore(q.name, q.topic); other != q.topic { // CheckNeeds does not see groups that are only in code
+		return false, sharedQueueError(q, other.(string))
 	}
 	_, found := t.findQueue(ctx, q.name)
 	created, err = t.ensure(ctx, fmt.Sprintf("queue %q", q.name), found, func(ch *amqp.Channel) error {

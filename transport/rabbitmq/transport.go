@@ -8,6 +8,7 @@
 //
 //	driver.go      the settings
 //	connect.go     servers, login and TLS
+//	names.go       the names of exchanges and queues
 //	topology.go    exchanges and queues
 //	publisher.go   confirms, returns and alarms
 //	source.go      one member of a group
@@ -44,6 +45,7 @@ type Transport struct {
 
 	idle     chan *confirming // channels that no call of Publish uses; nil stands for one that is not open
 	declared sync.Map         // topics whose exchange Publish need not create
+	bound    sync.Map         // the topic of each queue that this process uses
 	sources  sync.Map         // the *source of each subscription, as keys
 	samples  sync.Map         // the latest sample of each queue
 }
@@ -97,7 +99,7 @@ func (t *Transport) Capabilities() transport.Capabilities { return t.settings.Ca
 // Locate returns the queue of a group.
 func (t *Transport) Locate(topic, group string) string { return t.settings.Locate(topic, group) }
 
-// Names returns the exchanges of topics; see [transport.Namer].
+// Names returns the names of exchanges and queues; see [transport.Namer].
 func (t *Transport) Names() (topics, groups map[string]string) { return t.settings.Names() }
 
 // Incidents returns stalls and deleted queues; see [transport.Reporter].
