@@ -32,28 +32,38 @@ type Proxy struct {
 // Behind starts a proxy for a database, and returns the database with the address of the proxy.
 func Behind(tb testing.TB, d Database) (Database, *Proxy) {
 	tb.Helper()
-	l, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", "127.0.0.1:0")
-	check(tb, err)
-	p := &Proxy{listener: l, conns: make(map[net.Conn]struct{}), silent: make(map[net.Conn]struct{})}
+	p := NewProxy(tb, address(tb, d.Name, d.DSN))
 	if d.Name == dialect.Postgres {
 		u, err := url.Parse(d.DSN)
 		check(tb, err)
-		p.server, u.Host = address(tb, d.Name, d.DSN), l.Addr().String()
+		u.Host = p.Address()
 		d.DSN = u.String()
 	} else {
 		cfg, err := mysql.ParseDSN(d.DSN)
 		check(tb, err)
-		p.server, cfg.Addr = address(tb, d.Name, d.DSN), l.Addr().String()
+		cfg.Addr = p.Address()
 		d.DSN = cfg.FormatDSN()
 	}
+	return d, p
+}
+
+// NewProxy starts a proxy for any server, given as host:port. It stops at the end of the test.
+func NewProxy(tb testing.TB, server string) *Proxy {
+	tb.Helper()
+	l, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", "127.0.0.1:0")
+	check(tb, err)
+	p := &Proxy{listener: l, server: server, conns: make(map[net.Conn]struct{}), silent: make(map[net.Conn]struct{})}
 	p.running.Go(p.accept)
 	tb.Cleanup(func() {
 		_ = l.Close()
 		p.Cut()
 		p.running.Wait()
 	})
-	return d, p
+	return p
 }
+
+// Address returns host:port of the proxy.
+func (p *Proxy) Address() string { return p.listener.Addr().String() }
 
 func (p *Proxy) accept() {
 	for {

@@ -1,0 +1,142 @@
+package scenarios_test
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"log/slog"
+	"net/http"
+	"os"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/seambus/seambus"
+	"github.com/seambus/seambus/cmd/cli"
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/config/pgxdb"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
+)
+
+var (
+	withSlow   = flag.Bool("slow", false, "also run the slow cases")
+	writeTable = flag.Bool("table", false, "write the results into "+page)
+)
+
+// These variables turn the test program into the command, or into a process of a service.
+const (
+	commandVariable = "TEST_COMMAND"
+	processVariable = "TEST_PROCESS"
+	brokerVariable  = "TEST_BROKER"
+	fileVariable    = "TEST_FILE"
+)
+
+func TestMain(m *testing.M) {
+	if os.Getenv(commandVariable) != "" {
+		cli.Main()
+	}
+	m.Run()
+}
+
+// scenario is a row of the table.
+type scenario struct {
+	title   string
+	yaml    string            // top-level keys of the file; they replace the defaults, and null removes one
+	slow    []string          // the brokers on which it needs more than 40 seconds
+	cannot  map[string]string // by broker, why it cannot pass
+	options []config.Option   // for seambus.Open
+	service func(s *service) error
+	test    func(t *testing.T, w *world)
+}
+
+// service is what a scenario's code gets in a process.
+type service struct {
+	*seambus.App
+	name   string // as given to world.start
+	broker string
+	pool   *pgxpool.Pool
+	mux    *http.ServeMux // process.post calls it
+}
+
+// places limits the cases that run at once. They mostly wait, so the limit is higher than that of
+// t.Parallel. PostgreSQL has connections for this number.
+var places = make(chan struct{}, 12)
+
+// run runs the scenario on all brokers. In a process of the scenario, it runs the service.
+func (s scenario) run(t *testing.T) {
+	t.Helper()
+	if name := os.Getenv(processVariable); name != "" {
+		must(t, s.serve(t.Context(), name, os.Getenv(brokerVariable)))
+		return
+	}
+	t.Parallel()
+	if testing.Short() {
+		report(t, s.title, nil)
+		return
+	}
+	var (
+		cases   sync.WaitGroup
+		mu      sync.Mutex
+		results = map[string]string{}
+	)
+	for _, b := range brokers {
+		cases.Go(func() {
+			t.Run(b.name, func(t *testing.T) {
+				testlevel.All(t)
+				if slices.Contains(s.slow, b.name) && !*withSlow {
+					t.Skip("make scenarios runs this case")
+				}
+				places <- struct{}{}
+				t.Cleanup(func() {
+					<-places
+					mu.Lock()
+					defer mu.Unlock()
+					results[b.name] = s.result(t, b.name)
+				})
+				s.test(t, newWorld(t, s, b))
+			})
+		})
+	}
+	cases.Wait()
+	report(t, s.title, results)
+}
+
+func (s scenario) result(t *testing.T, broker string) string {
+	t.Helper()
+	switch {
+	case t.Failed():
+		return "**fails**"
+	case t.Skipped():
+		return notRun
+	case s.cannot[broker] != "":
+		return "**cannot**: " + s.cannot[broker]
+	case slices.Contains(s.slow, broker):
+		return "passes (slow)"
+	default:
+		return "passes"
+	}
+}
+
+func (s scenario) serve(ctx context.Context, name, brokerName string) error {
+	slog.SetDefault(slog.New(slog.NewTextHandler(os.Stderr, nil)))
+	b := brokers[slices.IndexFunc(brokers, func(b broker) bool { return b.name == brokerName })]
+	options := append([]config.Option{config.WithDrivers(b.driver), pgxdb.WithPools()}, s.options...)
+	app, err := seambus.Open(ctx, os.Getenv(fileVariable), options...)
+	if err != nil {
+		return err
+	}
+	mux := http.NewServeMux()
+	if err := s.service(&service{App: app, name: name, broker: b.name, pool: pgxdb.Pool(app.DB("main")), mux: mux}); err != nil {
+		return errors.Join(err, app.Close())
+	}
+	return app.Serve(ctx, "127.0.0.1:0", mux)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

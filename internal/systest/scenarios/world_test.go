@@ -1,0 +1,315 @@
+package scenarios_test
+
+import (
+	"database/sql"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/seambus/seambus/bus/health"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+// settings is a block of a configuration file.
+type settings = map[string]any
+
+// world is one scenario on one broker.
+type world struct {
+	t  *testing.T
+	db *sql.DB // the database "main", which has outbox and inbox
+
+	// cannot says why this broker cannot pass. If it is set, the test must assert that the start
+	// refuses the case, or that `seambus check` reports it.
+	cannot string
+
+	// These are for the broker's own tools.
+	broker     string // its name in brokers
+	url        string // host:port for Kafka and NATS, otherwise a URL
+	management string // RabbitMQ's management API; see manage
+	prefix     string // of the names on the broker, except on sql
+
+	// A test may change these. They apply to the next process or command.
+	file      settings // without the key transport
+	transport settings
+	env       []string
+
+	scheme    string
+	addresses []string // of the broker; see proxied
+	processes []*process
+}
+
+func newWorld(t *testing.T, s scenario, b broker) *world {
+	t.Helper()
+	database := dialecttest.Postgres(t)
+	w := &world{
+		t: t, db: database.Open(t), cannot: s.cannot[b.name], broker: b.name, scheme: b.driver().Scheme(),
+		prefix: fmt.Sprintf("s%08x-", rand.Uint32()),
+		file: settings{
+			"version": 1, "service": "shop",
+			"databases": settings{"main": settings{"url": database.DSN}},
+			"outboxes":  settings{"default": settings{"database": "main"}},
+			"inbox":     settings{"database": "main"},
+		},
+	}
+	w.db.SetMaxIdleConns(2)
+	w.configure(s.yaml)
+	b.setUp(w)
+	return w
+}
+
+// configure replaces top-level keys of the file. The value null removes a key.
+func (w *world) configure(text string) {
+	w.t.Helper()
+	var more settings
+	must(w.t, yaml.Unmarshal([]byte(text), &more))
+	maps.Copy(w.file, more)
+	maps.DeleteFunc(w.file, func(_ string, value any) bool { return value == nil })
+}
+
+// proxied returns what the file says for an address of the broker. Each process gets its own proxy
+// there, and commands get the address itself.
+func (w *world) proxied(address string) string {
+	w.addresses = append(w.addresses, address)
+	return "${env:" + addressVariable(len(w.addresses)-1) + "}"
+}
+
+func (w *world) proxiedURL(text string) string {
+	u, err := url.Parse(text)
+	must(w.t, err)
+	return strings.Replace(text, u.Host, w.proxied(u.Host), 1)
+}
+
+func addressVariable(n int) string { return fmt.Sprint("TEST_ADDRESS_", n) }
+
+// program returns the test program with a new copy of the file, and the path of this copy.
+func (w *world) program(addresses []string) (*exec.Cmd, string) {
+	w.t.Helper()
+	file := maps.Clone(w.file)
+	if file["transport"] == nil {
+		file["transport"] = settings{w.scheme: w.transport}
+	}
+	text, err := yaml.Marshal(file)
+	must(w.t, err)
+	path := filepath.Join(w.t.TempDir(), "seambus.yaml")
+	must(w.t, os.WriteFile(path, text, 0o600))
+	cmd := exec.CommandContext(w.t.Context(), os.Args[0])
+	// By default the race detector waits a second at each exit.
+	cmd.Env = slices.Concat(os.Environ(), w.env, []string{"GORACE=atexit_sleep_ms=0 halt_on_error=1"})
+	for n, address := range addresses {
+		cmd.Env = append(cmd.Env, addressVariable(n)+"="+address)
+	}
+	return cmd, path
+}
+
+// command runs the command seambus with the file, and returns both outputs and the exit code.
+func (w *world) command(args ...string) (out string, code int) {
+	w.t.Helper()
+	cmd, path := w.program(w.addresses)
+	cmd.Args = slices.Concat(cmd.Args, args, []string{"--config", path})
+	cmd.Env = append(cmd.Env, commandVariable+"=1")
+	text, err := cmd.CombinedOutput()
+	if _, exited := errors.AsType[*exec.ExitError](err); !exited {
+		must(w.t, err)
+	}
+	return string(text), cmd.ProcessState.ExitCode()
+}
+
+// mustCommand is like command, and fails the test unless the exit code is 0.
+func (w *world) mustCommand(args ...string) string {
+	w.t.Helper()
+	out, code := w.command(args...)
+	if code != 0 {
+		w.t.Fatalf("seambus %s has exited with %d:\n%s", strings.Join(args, " "), code, out)
+	}
+	return out
+}
+
+// create creates the tables of Seambus, and what the file names on the broker.
+func (w *world) create() {
+	w.t.Helper()
+	w.mustCommand("migrate", "up")
+	w.mustCommand("create")
+}
+
+// record writes events into the outbox in one transaction. The relay of a process publishes them.
+func (w *world) record(topic *event.Topic, events ...event.Event) {
+	w.t.Helper()
+	unused := memory.New() // this outbox runs no relay
+	defer unused.Close()
+	box, err := outbox.New(w.db, unused)
+	must(w.t, err)
+	must(w.t, box.InTx(w.t.Context(), func(tx *sql.Tx) error { return box.Record(w.t.Context(), tx, topic, events...) }))
+}
+
+func (w *world) exec(statement string, args ...any) {
+	w.t.Helper()
+	_, err := w.db.ExecContext(w.t.Context(), statement, args...)
+	must(w.t, err)
+}
+
+// count returns the one number that a query selects.
+func (w *world) count(query string, args ...any) (n int) {
+	w.t.Helper()
+	must(w.t, w.db.QueryRowContext(w.t.Context(), query, args...).Scan(&n))
+	return n
+}
+
+// await is like await.That. It fails at once if a process has ended by itself.
+func (w *world) await(what string, fact func() bool) {
+	w.t.Helper()
+	await.That(w.t, what, func() bool {
+		for _, p := range w.processes {
+			if p.watched && p.hasEnded() {
+				w.t.Fatalf("never happened: %s: process %s has ended with %v", what, p.name, p.cmd.ProcessState)
+			}
+		}
+		return fact()
+	})
+}
+
+// process is one process of the service. If the test fails, it prints the log.
+type process struct {
+	t       *testing.T
+	name    string
+	cmd     *exec.Cmd
+	log     await.Buffer
+	proxies []*dialecttest.Proxy
+	ended   chan struct{}
+	watched bool // world.await fails if the process ends
+}
+
+// start starts a process, and waits until /readyz has status 200.
+func (w *world) start(name string) *process {
+	w.t.Helper()
+	p := w.launch(name)
+	p.watched = true
+	w.await("process "+name+" is ready", func() bool { code, _ := p.readiness(); return code == http.StatusOK })
+	return p
+}
+
+// launch starts a process that may refuse to run; see process.wait.
+func (w *world) launch(name string) *process {
+	w.t.Helper()
+	p := &process{t: w.t, name: name, ended: make(chan struct{})}
+	var addresses []string
+	for _, address := range w.addresses {
+		proxy := dialecttest.NewProxy(w.t, address)
+		p.proxies, addresses = append(p.proxies, proxy), append(addresses, proxy.Address())
+	}
+	cmd, path := w.program(addresses)
+	test, _, _ := strings.Cut(w.t.Name(), "/")
+	cmd.Args = append(cmd.Args, "-test.run=^"+test+"$")
+	cmd.Env = append(cmd.Env, processVariable+"="+name, brokerVariable+"="+w.broker, fileVariable+"="+path)
+	cmd.Stdout, cmd.Stderr, p.cmd = &p.log, &p.log, cmd
+	must(w.t, cmd.Start())
+	go func() {
+		defer close(p.ended)
+		_ = cmd.Wait() // wait reads the exit code
+	}()
+	w.t.Cleanup(func() {
+		<-p.ended // the end of the test's context kills the process
+		if w.t.Failed() || strings.Contains(p.logs(), "DATA RACE") {
+			w.t.Errorf("log of process %s:\n%s", name, p.logs())
+		}
+	})
+	w.processes = append(w.processes, p)
+	return p
+}
+
+// logs returns the output so far. Lines of the log have the format of slog.TextHandler.
+func (p *process) logs() string { return p.log.String() }
+
+var serving = regexp.MustCompile(`"serving HTTP".* address=(\S+)`)
+
+// request returns the status 0 if the process does not answer.
+func (p *process) request(method, path string) (code int, body string) {
+	found := serving.FindStringSubmatch(p.logs())
+	if found == nil {
+		return 0, "the process does not serve yet"
+	}
+	code, body, err := call(method, "http://"+found[1]+path, "")
+	if err != nil {
+		return 0, err.Error()
+	}
+	return code, body
+}
+
+// readiness returns the answer of /readyz.
+func (p *process) readiness() (code int, body string) {
+	return p.request(http.MethodGet, health.ReadyPath)
+}
+
+// post calls a route of service.mux, and fails the test unless the status is 200.
+func (p *process) post(path string) string {
+	p.t.Helper()
+	code, body := p.request(http.MethodPost, path)
+	if code != http.StatusOK {
+		p.t.Fatalf("POST %s on process %s: %d %s", path, p.name, code, body)
+	}
+	return body
+}
+
+// cut ends the connections of this process to the broker, and refuses new ones until restore.
+func (p *process) cut() {
+	for _, proxy := range p.proxies {
+		proxy.Cut()
+	}
+}
+
+func (p *process) restore() {
+	for _, proxy := range p.proxies {
+		proxy.Restore()
+	}
+}
+
+// stop sends SIGTERM to all processes, and fails the test unless each exits with 0.
+func stop(processes ...*process) {
+	for _, p := range processes {
+		must(p.t, p.cmd.Process.Signal(syscall.SIGTERM))
+	}
+	for _, p := range processes {
+		if code := p.wait(); code != 0 {
+			p.t.Fatalf("process %s has exited with %d after SIGTERM", p.name, code)
+		}
+	}
+}
+
+func (p *process) kill() {
+	p.t.Helper()
+	must(p.t, p.cmd.Process.Kill())
+	p.wait()
+}
+
+// wait returns the exit code when the process has ended.
+func (p *process) wait() int {
+	p.t.Helper()
+	p.watched = false
+	await.Receive(p.t, "process "+p.name+" ends", p.ended)
+	return p.cmd.ProcessState.ExitCode()
+}
+
+func (p *process) hasEnded() bool {
+	select {
+	case <-p.ended:
+		return true
+	default:
+		return false
+	}
+}
