@@ -70,6 +70,9 @@ func (h *handling) identify() (err error) {
 	e.Version = store.Version{Number: h.env.Version, Known: h.env.HasVersion}
 	if d, ok := transport.FromContext(h.ctx); ok {
 		h.brokerKey = metadata.KeyText(d.Key)
+		if err := h.checkRandomID(d); err != nil {
+			return err
+		}
 	}
 	topic, group := consume.Origin(h.ctx)
 	e.Topic, e.Group = cmp.Or(e.Topic, topic), cmp.Or(e.Group, group)
@@ -77,6 +80,27 @@ func (h *handling) identify() (err error) {
 		return fmt.Errorf("inbox: handle %.80q: group: %w", h.env.ID, ErrOrigin)
 	}
 	h.in.served.Add(e.Group, "")
+	return nil
+}
+
+const giveID = "let the producer set an id, or read one from the message with bus.WithDecoder"
+
+var errIDChanged = errors.New("inbox: the message has no id and the broker has delivered it before, so it may have been handled: " +
+	"redrive it if it has had no effect; " + giveID)
+
+// checkRandomID refuses a possible copy of a message without an id. A digest of the content would not
+// do as an id, because two different messages may be equal. A redrive has a delivery of its own, and
+// so passes.
+func (h *handling) checkRandomID(d *transport.Delivery) error {
+	if !d.RandomID || !strings.Contains(h.env.ID, h.msg.UUID) { // the body or a decoder may have an id
+		return nil
+	}
+	if d.IDChanged {
+		return event.Contract(errIDChanged)
+	}
+	if !h.in.sawNoID.Swap(true) {
+		h.in.log.Get().WarnContext(h.ctx, "message has no id, so a redelivery will be a dead letter", "topic", d.Topic, "group", d.Group, "remedy", giveID)
+	}
 	return nil
 }
 

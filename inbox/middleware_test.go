@@ -34,6 +34,32 @@ func TestDuplicateIsAcknowledgedWithoutHandler(t *testing.T) {
 	wantStats(t, b.in, inbox.Stats{Handled: 1, Duplicates: 2})
 }
 
+func TestPossibleCopyOfAMessageWithoutAnIDIsNotHandled(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, 1)
+	handle := func(uuid, id string, changed bool) error {
+		msg := deliver(event.Envelope{ID: id})
+		msg.UUID = uuid
+		d, _ := transport.FromContext(msg.Context())
+		d.RandomID, d.IDChanged = true, changed
+		return b.handle(msg, apply)
+	}
+	for _, uuid := range []string{"random-1", "random-2"} { // two messages with equal content
+		if err := handle(uuid, uuid, false); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, id := range []string{"random-3", "decoded/random-3"} {
+		if err := handle("random-3", id, true); !errors.Is(err, event.ErrContract) || !strings.Contains(err.Error(), "has no id") {
+			t.Errorf("the redelivery with id %s gave %v, want a contract break", id, err)
+		}
+	}
+	if err := handle("random-4", "from-the-body", true); err != nil {
+		t.Error(err)
+	}
+	wantStats(t, b.in, inbox.Stats{Handled: 3})
+}
+
 func TestIDsAreKeptApartByGroupAndSource(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, 1)

@@ -25,6 +25,10 @@ type Delivery struct {
 	// approximate and may include deliveries that no handler received. To count handler calls, use
 	// middleware.Attempt.
 	Deliveries int
+	// RandomID is true if the message has no id, and the broker has no position from which to derive
+	// one. The transport has then given it a random UUID. IDChanged is true if an earlier delivery may
+	// have had another one. An inbox cannot recognise such a copy, and makes it a dead letter.
+	RandomID, IDChanged bool
 
 	delay atomic.Int64
 }

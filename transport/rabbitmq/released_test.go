@@ -120,7 +120,7 @@ func decodeQueue(t *testing.T, ch *amqp.Channel, name string) <-chan *message.Me
 	messages := make(chan *message.Message)
 	go func() {
 		for d := range deliveries {
-			msg, _ := decode(&d)
+			msg := decode(&d).msg
 			select {
 			case messages <- clone(msg):
 			case <-t.Context().Done():

@@ -68,6 +68,8 @@ type item struct {
 	msg        *message.Message
 	tag        uint64
 	deliveries int
+
+	randomID, idChanged bool // see transport.Delivery
 }
 
 func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
@@ -149,8 +151,8 @@ func (n *session) receive(ctx context.Context) error {
 			if !open {
 				return n.whyEnded()
 			}
-			msg, earlier := decode(&d)
-			_ = n.lanes.TryAdd(transport.Key(msg), &item{msg: msg, tag: d.DeliveryTag, deliveries: earlier}) // the lanes are open and have no limit
+			it := decode(&d)
+			_ = n.lanes.TryAdd(transport.Key(it.msg), it) // the lanes are open and have no limit
 		}
 	}
 }
@@ -254,6 +256,7 @@ type claim struct {
 func (c claim) Message(d *transport.Delivery) *message.Message {
 	c.Item.deliveries++
 	d.Key, d.Partition, d.Deliveries = c.Key, -1, c.Item.deliveries
+	d.RandomID, d.IDChanged = c.Item.randomID, c.Item.idChanged
 	return clone(c.Item.msg)
 }
 

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/rand"
+	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -59,31 +61,77 @@ func checkHeaders(msg amqp.Publishing, frameSize int) error {
 	return nil
 }
 
-// decode accepts any message. Numbers, booleans and times become text. Lists and tables are left out.
-func decode(d *amqp.Delivery) (msg *message.Message, earlierDeliveries int) {
+// decode accepts any message.
+func decode(d *amqp.Delivery) *item {
+	it := &item{tag: d.DeliveryTag}
+	_, ours := d.Headers[uuidHeader]
 	metadata := make(message.Metadata, len(d.Headers))
 	for name, value := range d.Headers {
-		switch value := value.(type) {
-		case string:
-			metadata[name] = value
-		case []byte:
-			metadata[name] = string(value)
-		case time.Time:
-			metadata[name] = value.UTC().Format(time.RFC3339)
-		case bool, int8, uint8, int16, uint16, int32, uint32, int64, float32, float64:
-			if count, ok := value.(int64); ok && (name == deliveryCount || name == acquiredCount) {
-				earlierDeliveries = max(earlierDeliveries, int(count))
-			} else {
-				metadata[name] = fmt.Sprint(value)
-			}
+		if count, ok := value.(int64); ok && (name == deliveryCount || name == acquiredCount) {
+			it.deliveries = max(it.deliveries, int(count))
+		} else if text, ok := headerText(value, !ours); ok { // only the broker adds lists to our messages
+			metadata[name] = text
 		}
 	}
+	addProperties(metadata, d, ours)
 	id := cmp.Or(metadata[uuidHeader], metadata[event.MetaID], d.MessageId)
 	if id == "" { // not a digest of the content, because an inbox would drop the second of two equal messages
 		id = "rabbitmq:" + rand.Text()
+		it.randomID, it.idChanged = true, d.Redelivered
 	}
 	delete(metadata, uuidHeader)
-	return &message.Message{UUID: id, Metadata: metadata, Payload: d.Body}, earlierDeliveries
+	it.msg = &message.Message{UUID: id, Metadata: metadata, Payload: d.Body}
+	return it
+}
+
+// headerText returns a header's value as text. If nested is true, lists and tables become JSON.
+func headerText(value any, nested bool) (text string, ok bool) {
+	switch value := value.(type) {
+	case nil:
+		return "", false
+	case string:
+		return value, true
+	case []byte:
+		return string(value), true
+	case time.Time:
+		return value.UTC().Format(time.RFC3339), true
+	case amqp.Decimal:
+		return fmt.Sprintf("%.*f", value.Scale, float64(value.Value)/math.Pow10(int(value.Scale))), true
+	case []any, amqp.Table:
+		encoded, err := json.Marshal(value)
+		return string(encoded), nested && err == nil
+	default:
+		return fmt.Sprint(value), true
+	}
+}
+
+// addProperties adds the properties that the producer has set; Seambus sets none. A header of the same
+// name stays.
+func addProperties(metadata message.Metadata, d *amqp.Delivery, ours bool) {
+	add := func(name, value string) {
+		if _, taken := metadata[name]; value != "" && !taken {
+			metadata[name] = value
+		}
+	}
+	if !ours {
+		add("amqp_exchange", d.Exchange)
+	}
+	add("amqp_routing_key", d.RoutingKey)
+	add("amqp_type", d.Type)
+	add("amqp_message_id", d.MessageId)
+	add("amqp_correlation_id", d.CorrelationId)
+	add("amqp_content_type", d.ContentType)
+	add("amqp_content_encoding", d.ContentEncoding)
+	add("amqp_reply_to", d.ReplyTo)
+	add("amqp_expiration", d.Expiration)
+	add("amqp_user_id", d.UserId)
+	add("amqp_app_id", d.AppId)
+	if d.Priority != 0 {
+		add("amqp_priority", fmt.Sprint(d.Priority))
+	}
+	if !d.Timestamp.IsZero() {
+		add("amqp_timestamp", d.Timestamp.UTC().Format(time.RFC3339))
+	}
 }
 
 // clone copies everything that a handler could change, because msg may be delivered again.

@@ -3,6 +3,7 @@ package rabbitmq
 import (
 	"maps"
 	"testing"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill"
 	wmamqp "github.com/ThreeDotsLabs/watermill-amqp/v3/pkg/amqp"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/partition"
+	"github.com/seambus/seambus/transport"
 )
 
 func TestMessagesAreExchangedWithWatermillAMQP(t *testing.T) {
@@ -46,17 +49,65 @@ func TestMessagesAreExchangedWithWatermillAMQP(t *testing.T) {
 
 func TestMessageOfAnyOtherProgramIsDelivered(t *testing.T) {
 	t.Parallel()
-	msg, earlier := decode(&amqp.Delivery{MessageId: "m1", Headers: amqp.Table{
-		"number": int32(7), "flag": true, "bytes": []byte("b"), "x-death": []any{amqp.Table{}}, "void": nil, deliveryCount: int64(2),
+	it := decode(&amqp.Delivery{MessageId: "m1", Headers: amqp.Table{
+		"number": int32(7), "flag": true, "bytes": []byte("b"), "x-death": []any{amqp.Table{"count": int64(1)}}, "void": nil, deliveryCount: int64(2),
+		"price": amqp.Decimal{Scale: 2, Value: -1250},
 	}})
-	if want := (message.Metadata{"number": "7", "flag": "true", "bytes": "b"}); msg.UUID != "m1" || earlier != 2 || !maps.Equal(msg.Metadata, want) {
-		t.Errorf("got %s %v after %d deliveries", msg.UUID, msg.Metadata, earlier)
+	want := message.Metadata{"number": "7", "flag": "true", "bytes": "b", "x-death": `[{"count":1}]`, "price": "-12.50", "amqp_message_id": "m1"}
+	if it.msg.UUID != "m1" || it.deliveries != 2 || !maps.Equal(it.msg.Metadata, want) {
+		t.Errorf("got %s %v after %d deliveries", it.msg.UUID, it.msg.Metadata, it.deliveries)
 	}
-	if msg, _ = decode(&amqp.Delivery{MessageId: "m1", Headers: amqp.Table{event.MetaID: "e1"}}); msg.UUID != "e1" {
-		t.Errorf("got id %q, want that of the event", msg.UUID)
+	if it = decode(&amqp.Delivery{MessageId: "m1", Headers: amqp.Table{event.MetaID: "e1"}}); it.msg.UUID != "e1" {
+		t.Errorf("got id %q, want that of the event", it.msg.UUID)
 	}
-	one, _ := decode(&amqp.Delivery{})
-	if two, _ := decode(&amqp.Delivery{}); one.UUID == "" || one.UUID == two.UUID {
+	if one, two := decode(&amqp.Delivery{}).msg, decode(&amqp.Delivery{}).msg; one.UUID == "" || one.UUID == two.UUID {
 		t.Errorf("two messages without ids have got %q and %q", one.UUID, two.UUID)
+	}
+}
+
+func TestDeliverySaysWhetherTheIDMayHaveChanged(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		received        amqp.Delivery
+		random, changed bool
+	}{
+		"first delivery":        {amqp.Delivery{}, true, false},
+		"redelivery":            {amqp.Delivery{Redelivered: true}, true, true},
+		"redelivery with an id": {amqp.Delivery{Redelivered: true, MessageId: "m1"}, false, false},
+	} {
+		c := claim{Taken: &partition.Taken[*item]{Item: decode(&test.received)}}
+		for range 2 { // a retry in the process keeps the id
+			var d transport.Delivery
+			if c.Message(&d); d.RandomID != test.random || d.IDChanged != test.changed {
+				t.Errorf("%s: RandomID is %t and IDChanged %t", name, d.RandomID, d.IDChanged)
+			}
+		}
+	}
+}
+
+func TestPropertiesBecomeMetadata(t *testing.T) {
+	t.Parallel()
+	got := decode(&amqp.Delivery{
+		Exchange: "orders", RoutingKey: "shop.placed", Type: "Placed", MessageId: "m1", CorrelationId: "r9", ContentType: "text/plain",
+		ContentEncoding: "gzip", ReplyTo: "answers", Expiration: "60000", UserId: "shop", AppId: "property", Priority: 3,
+		Timestamp: time.Unix(1_700_000_000, 0), Headers: amqp.Table{"amqp_app_id": "header"},
+	}).msg.Metadata
+	want := message.Metadata{
+		"amqp_exchange": "orders", "amqp_routing_key": "shop.placed", "amqp_type": "Placed", "amqp_message_id": "m1", "amqp_correlation_id": "r9",
+		"amqp_content_type": "text/plain", "amqp_content_encoding": "gzip", "amqp_reply_to": "answers", "amqp_expiration": "60000",
+		"amqp_user_id": "shop", "amqp_app_id": "header", "amqp_priority": "3", "amqp_timestamp": "2023-11-14T22:13:20Z",
+	}
+	if !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestOwnMessageGetsNoMoreMetadata(t *testing.T) {
+	t.Parallel()
+	sent := events("a1")[0]
+	headers := encode(sent).Headers
+	headers["x-death"] = []any{amqp.Table{}}
+	if got := decode(&amqp.Delivery{Exchange: "orders", Headers: headers}).msg; !maps.Equal(got.Metadata, sent.Metadata) {
+		t.Errorf("got %v, want %v", got.Metadata, sent.Metadata)
 	}
 }
