@@ -3,7 +3,9 @@ package kafka
 import (
 	"fmt"
 	"hash/fnv"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -69,15 +71,18 @@ func decode(rec *kgo.Record) *message.Message {
 		copy(payload, rec.Value)
 	}
 	msg := message.NewMessage("", payload)
-	values := headerValues(rec)
+	values, ours := headerValues(rec), false
 	for _, h := range rec.Headers {
 		value := values[:len(h.Value)]
 		values = values[len(h.Value):]
 		if h.Key == uuidHeader {
-			msg.UUID = value
+			msg.UUID, ours = value, true
 			continue
 		}
 		msg.Metadata[h.Key] = value
+	}
+	if !ours {
+		addProperties(msg.Metadata, rec)
 	}
 	if msg.UUID == "" {
 		msg.UUID = msg.Metadata[event.MetaID]
@@ -89,6 +94,22 @@ func decode(rec *kgo.Record) *message.Message {
 		msg.Metadata[event.MetaPartitionKey] = string(rec.Key)
 	}
 	return msg
+}
+
+// addProperties adds what a record of another producer has besides its headers, for a decoder. A header
+// of the same name stays.
+func addProperties(md message.Metadata, rec *kgo.Record) {
+	add := func(name, value string) {
+		if _, taken := md[name]; value != "" && !taken {
+			md[name] = value
+		}
+	}
+	if md[event.MetaPartitionKey] != "" { // otherwise the record's key becomes the partition key
+		add("kafka_key", string(rec.Key))
+	}
+	add("kafka_partition", strconv.Itoa(int(rec.Partition)))
+	add("kafka_offset", strconv.FormatInt(rec.Offset, 10))
+	add("kafka_timestamp", rec.Timestamp.UTC().Format(time.RFC3339Nano))
 }
 
 // headerValues returns the values of all headers as one string. The values are parts of it, which

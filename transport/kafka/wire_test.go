@@ -130,7 +130,7 @@ func TestForeignRecords(t *testing.T) {
 	sent := time.UnixMilli(1_700_000_000_000)
 	at := func(offset int) string { return fmt.Sprintf("%s:0:%d:%d", topic, offset, sent.UnixMilli()) } // with the time, because the offset can return after the topic was created again
 	_, msgs := c.reader(t, topic)
-	for _, test := range []struct {
+	for offset, test := range []struct {
 		name    string
 		rec     kgo.Record
 		id, key string // the message's UUID, and the key of its delivery
@@ -147,13 +147,17 @@ func TestForeignRecords(t *testing.T) {
 		{"a key in a header only", kgo.Record{Headers: header("ce_id", "e-2", event.MetaPartitionKey, "h"), Value: []byte("x")}, "e-2", "h",
 			map[string]string{"ce_id": "e-2", event.MetaPartitionKey: "h"}, []byte("x")},
 		{"a header of invalid UTF-8", kgo.Record{Headers: header("a", "\xff\x00"), Value: []byte("\xff")}, at(8), "", map[string]string{"a": "\xff\x00"}, []byte("\xff")},
+		{"two keys", kgo.Record{Key: []byte("k"), Headers: header(event.MetaPartitionKey, "h"), Value: []byte("x")}, at(9), "k",
+			map[string]string{event.MetaPartitionKey: "h", "kafka_key": "k"}, []byte("x")},
 	} {
+		want := message.Metadata{"kafka_partition": "0", "kafka_offset": fmt.Sprint(offset), "kafka_timestamp": "2023-11-14T22:13:20Z"}
+		maps.Copy(want, test.meta)
 		rec := test.rec
 		rec.Topic, rec.Timestamp = topic, sent
 		c.produce(t, &rec)
 		msg := next(t, msgs)
 		d, _ := transport.FromContext(msg.Context())
-		if msg.UUID != test.id || d.Key != test.key || !maps.Equal(msg.Metadata, message.Metadata(test.meta)) ||
+		if msg.UUID != test.id || d.Key != test.key || !maps.Equal(msg.Metadata, want) ||
 			!bytes.Equal(msg.Payload, test.payload) || (msg.Payload == nil) != (test.payload == nil) {
 			t.Errorf("%s: id %q, key %q, metadata %v, payload %#v", test.name, msg.UUID, d.Key, msg.Metadata, msg.Payload)
 		}

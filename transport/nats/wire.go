@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	natsgo "github.com/nats-io/nats.go"
@@ -69,6 +71,9 @@ func decode(raw *jetstream.RawStreamMsg) *record {
 			maps.Copy(header, escaped)
 		}
 	}
+	if _, ours := header[uuidHeader]; !ours {
+		header = withProperties(raw)
+	}
 	r := &record{
 		seq: raw.Sequence, id: cmp.Or(header.Get(uuidHeader), header.Get(event.MetaID)), key: header.Get(event.MetaPartitionKey),
 		metadata: make([][2]string, 0, len(header)), payload: raw.Data, bytes: len(raw.Data),
@@ -83,6 +88,18 @@ func decode(raw *jetstream.RawStreamMsg) *record {
 		}
 	}
 	return r
+}
+
+// withProperties returns the headers of another producer's message, and what it has besides them, for a
+// decoder. A header of the same name stays.
+func withProperties(raw *jetstream.RawStreamMsg) natsgo.Header {
+	header := natsgo.Header{
+		"nats_subject":   {raw.Subject},
+		"nats_sequence":  {strconv.FormatUint(raw.Sequence, 10)},
+		"nats_timestamp": {raw.Time.UTC().Format(time.RFC3339Nano)},
+	}
+	maps.Copy(header, raw.Header)
+	return header
 }
 
 // message copies everything that a handler could change, because r may be delivered again.

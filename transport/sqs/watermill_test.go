@@ -119,7 +119,8 @@ func TestMessageAndGroupIDOfAForeignProducerAreUsed(t *testing.T) {
 	defer sub.Close()
 	got := await.Receive(t, "a message comes", msgs)
 	if got == nil || got.UUID != "php-9" || transport.Key(got) != "42" || string(got.Payload) != body ||
-		got.Metadata[sqs.MetaGroupID] != "42" || got.Metadata[sqs.MetaDedupID] != "php-9" {
+		got.Metadata[sqs.MetaGroupID] != "42" || got.Metadata[sqs.MetaDedupID] != "php-9" ||
+		got.Metadata["MessageId"] == "" || got.Metadata["SentTimestamp"] == "" {
 		t.Fatalf("got %+v", got)
 	}
 	env, err := event.FromMessage(got)

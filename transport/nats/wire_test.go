@@ -1,0 +1,24 @@
+package nats
+
+import (
+	"maps"
+	"testing"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+	natsgo "github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+func TestOnlyMessagesOfOtherProducersGetPropertiesAsMetadata(t *testing.T) {
+	t.Parallel()
+	raw := &jetstream.RawStreamMsg{Subject: "orders.3", Sequence: 7, Time: time.Unix(1_700_000_000, 0), Header: natsgo.Header{"Nats-Msg-Id": {"m1"}}}
+	want := message.Metadata{"Nats-Msg-Id": "m1", "nats_subject": "orders.3", "nats_sequence": "7", "nats_timestamp": "2023-11-14T22:13:20Z"}
+	if got := decode(raw).message().Metadata; !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	raw.Header = encode(message.NewMessage("e1", nil)).Header
+	if got := decode(raw).message().Metadata; len(got) > 0 {
+		t.Errorf("our own message has got %v", got)
+	}
+}
