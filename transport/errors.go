@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 )
 
 // Errors to compare with errors.Is.
@@ -36,6 +37,23 @@ var (
 	// was over. It is also the error of an event that a stopping service would lose.
 	ErrShutdown = errors.New("shutting down")
 )
+
+// AckTimeoutError is the cause of a message context that ended because the broker waits no longer for
+// an ack. It matches [ErrLeaseLost]. Unlike other lost leases, it costs an attempt if the attempt has
+// lasted for half of Timeout or longer. Otherwise a slow handler would be called without end.
+type AckTimeoutError struct {
+	// Timeout is how long the broker lets a consumer hold a message.
+	Timeout time.Duration
+	// Remedy tells an operator how to give the handler more time.
+	Remedy string
+}
+
+func (e *AckTimeoutError) Error() string {
+	return fmt.Sprintf("the broker has taken the message back after %v: %s", e.Timeout, e.Remedy)
+}
+
+// Unwrap returns [ErrLeaseLost].
+func (e *AckTimeoutError) Unwrap() error { return ErrLeaseLost }
 
 // Permanent reports whether publishing the message again would fail too. A transport gives such an
 // error only to a message that was refused alone, for a cause in that message.

@@ -25,6 +25,7 @@ type Attempt struct {
 	// Crashes is how many of the latest attempts have no result. [Counter.Peek] sets it.
 	Crashes int
 
+	began   time.Time
 	counter *Counter // nil if no store knows the event
 	begun   bool     // the store has counted this attempt
 	open    bool     // it is one of the open attempts of the counter
@@ -62,6 +63,7 @@ func (c *Counter) Begin(ctx context.Context, p *Policy, a *Attempt) error {
 		return nil
 	}
 	a.open = c.open.enter(ctx, a.Key)
+	a.began = time.Now()
 	err := c.begin(ctx, p, a)
 	if err != nil && a.open {
 		c.open.leave(a.Key)

@@ -51,8 +51,8 @@ func Decide(p *Policy, attempt int, r Result) Verdict {
 	switch {
 	case r.Err == nil:
 		return Verdict{Action: Ack}
-	case r.Interrupted:
-		return Verdict{Action: Release, Cause: r.Err}
+	case r.Interrupted: // after the last attempt the next delivery writes the dead letter
+		return Verdict{Action: Release, Counts: r.Overran, Cause: r.Err}
 	case r.Uncounted > 0:
 		least := min(time.Duration(r.Uncounted)*uncountedStep, uncountedMost)
 		return p.again(Verdict{Cause: r.Err, Delay: max(p.backoff(1, r), least)}, r, r.Uncounted, p.Bound(1))

@@ -10,6 +10,7 @@ import (
 	"github.com/seambus/seambus/internal/flow/outage"
 	"github.com/seambus/seambus/internal/recent"
 	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/transport"
 )
 
 // Result is how an attempt has ended.
@@ -17,6 +18,8 @@ type Result struct {
 	Err error
 	// Interrupted is true after a shutdown or a lost lease, but not after a timeout.
 	Interrupted bool
+	// Overran is true if the broker's timeout has interrupted an attempt that was too slow for it.
+	Overran bool
 	// Uncounted is zero if the event may have caused Err. Otherwise it says how often the event has
 	// failed in this way.
 	Uncounted int
@@ -37,6 +40,22 @@ func ResultOf(ctx context.Context, err error) Result {
 	r := Result{Err: err, Interrupted: errors.Is(ctx.Err(), context.Canceled)}
 	if s := From(ctx); IsUncounted(err) || s != nil && s.Patient && errors.Is(err, event.ErrUnavailable) && !isFinal(err) {
 		r.Uncounted = 1
+	}
+	return r
+}
+
+// Result is [ResultOf] for an attempt that a [Counter] has begun. It also finds out whether the attempt
+// was too slow for the broker.
+func (a *Attempt) Result(ctx context.Context, err error) Result {
+	r := ResultOf(ctx, err)
+	if !r.Interrupted || !a.begun || IsUncounted(err) {
+		return r
+	}
+	// The broker's time includes the wait before the attempt, and it may take all messages back at once.
+	// So a short attempt is not the cause.
+	expired, ok := errors.AsType[*transport.AckTimeoutError](context.Cause(ctx))
+	if ok && time.Since(a.began) >= expired.Timeout/2 {
+		r.Err, r.Overran = event.Disclose(fmt.Errorf("%w: %w", context.DeadlineExceeded, expired)), true
 	}
 	return r
 }

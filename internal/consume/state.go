@@ -150,7 +150,7 @@ func (s *State) Number() int { return int(s.number.Load()) }
 // Final returns the outcome of a delivery that returns err to the router.
 func (s *State) Final(err error) string {
 	switch {
-	case err != nil && (s.Err() != nil || s.Outcome == Released):
+	case err != nil && (s.Err() != nil && s.Outcome != Retried || s.Outcome == Released):
 		return Released
 	case err != nil:
 		return Retried

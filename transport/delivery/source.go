@@ -61,6 +61,12 @@ func (s *Subscription) Revoke(lost func(Claim) bool) {
 	s.core.Revoke(transport.ErrLeaseLost, func(c core.Claim) bool { return lost(c.(claim).Claim) })
 }
 
+// Expire is [Subscription.Revoke] for messages that the broker has taken back after its timeout. Their
+// contexts end with cause, so a handler that cannot finish in that time uses up its attempts.
+func (s *Subscription) Expire(cause *transport.AckTimeoutError, lost func(Claim) bool) {
+	s.core.Revoke(cause, func(c core.Claim) bool { return lost(c.(claim).Claim) })
+}
+
 // Recall asks for the messages in flight back for which moves returns true. Call it when their
 // partition is to go to another member after its handlers have finished. A bus nacks the messages whose
 // handlers have not begun. Running handlers continue. moves must not block.

@@ -36,9 +36,13 @@ func (s *source) expiring() []*batchItem {
 		switch left := h.deadline.Sub(now); {
 		case h.state == returning || h.state == gone:
 		case left <= 0 && h.state != deleting: // an acknowledged message is still deleted with its old receipt
-			s.log.Warn("lease has ended, because the calls to extend it failed", "event_id", h.msg.UUID)
+			if h.extensible() {
+				s.log.Warn("lease has ended, because the calls to extend it failed", "event_id", h.msg.UUID)
+			} else {
+				s.log.Warn("lease has ended, because SQS extends it no further", "event_id", h.msg.UUID)
+			}
 			items = append(items, s.lose(h)...)
-		case left <= s.cfg.Lease*5/8 && !h.renewing && h.last().Sub(h.deadline) >= time.Second:
+		case left <= s.cfg.Lease*5/8 && !h.renewing && h.extensible():
 			h.renewing = true
 			items = append(items, s.extension(h))
 		}

@@ -1,0 +1,63 @@
+package sqs_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/middleware"
+	"github.com/seambus/seambus/transport/sqs"
+	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
+)
+
+type reportDue struct{ Day string }
+
+func (reportDue) EventType() string      { return "report.due" }
+func (e reportDue) PartitionKey() string { return e.Day }
+
+type letterChannel chan *event.DeadLetter
+
+func (c letterChannel) Put(_ context.Context, letter *event.DeadLetter) error {
+	c <- letter
+	return nil
+}
+
+func TestHandlerThatNeedsMoreThanTwelveHoursUsesUpItsAttempts(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		reports, letters := event.NewTopic(topic, reportDue{}), make(letterChannel, 1)
+		b, err := bus.New(open(t, fakeaws.New(), sqs.WithLease(time.Hour)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var calls atomic.Int64
+		bus.Handle(b, reports, group, func(ctx context.Context, _ reportDue) error {
+			calls.Add(1)
+			<-ctx.Done()
+			return ctx.Err()
+		}, bus.WithTimeout(0), bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 2}), bus.WithDeadLetters(letters))
+		ctx, stop := context.WithCancel(t.Context())
+		ended := make(chan error, 1)
+		go func() { ended <- b.Run(ctx) }()
+		<-b.Ready()
+		err = b.Publish(ctx, reports, reportDue{"monday"})
+		select {
+		case letter := <-letters:
+			if calls.Load() != 2 || letter.Class != event.ClassTimeout || !strings.Contains(letter.Reason, "taken the message back after 12h") {
+				t.Errorf("after %d calls the letter has class %s and reason %q", calls.Load(), letter.Class, letter.Reason)
+			}
+		case <-time.After(50 * time.Hour):
+			t.Errorf("no dead letter after %d calls", calls.Load())
+		}
+		stop()
+		if err := errors.Join(err, <-ended); err != nil {
+			t.Error(err)
+		}
+	})
+}
