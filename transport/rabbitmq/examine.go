@@ -102,6 +102,19 @@ func (e *exam) read(ctx context.Context, into any, kind string, path ...string) 
 
 type binding struct {
 	Source string `json:"source"`
+	Key    string `json:"routing_key"`
+}
+
+// getsAll reports whether a queue with these bindings gets all messages of an exchange.
+func (t *Transport) getsAll(ctx context.Context, bindings []binding, exchange string) (bool, error) {
+	if !slices.ContainsFunc(bindings, func(b binding) bool { return b.Source == exchange }) {
+		return false, nil
+	}
+	var info struct {
+		Type string `json:"type"`
+	}
+	err := t.get(ctx, &info, url.Values{"disable_stats": {"true"}}, "exchanges", exchange)
+	return info.Type == amqp.ExchangeFanout || slices.Contains(bindings, binding{exchange, bindingKey(info.Type)}), err
 }
 
 // exchange checks an exchange. read is true if the program has a queue for it.
@@ -119,8 +132,14 @@ func (e *exam) exchange(ctx context.Context, name string, read bool) {
 	if !e.exists(what, e.t.findExchange(ctx, name)) || !e.read(ctx, &info, "exchanges", name) || !e.read(ctx, &bindings, "exchanges", name, "bindings", "source") {
 		return
 	}
-	if info.Type != amqp.ExchangeFanout || !info.Durable || info.AutoDelete || info.Internal {
-		e.failf("%s (type %.80q) is not a durable fanout exchange without auto-delete and internal: create it again", what, info.Type)
+	if problem := exchangeProblem(info.Type); problem != "" {
+		e.failf("%s %s", what, problem)
+	}
+	if !info.Durable || info.AutoDelete || info.Internal {
+		e.failf("%s is not a durable exchange without auto-delete and internal: create it again", what)
+	}
+	if info.Type == amqp.ExchangeTopic && (e.needs.Relays || slices.ContainsFunc(e.needs.Publishes, func(topic string) bool { return e.t.settings.exchange(topic) == name })) {
+		tellf(e.needs.Warn, "%s has the type topic, and events have no routing key: if this service publishes there, only queues that are bound with # get its events", what)
 	}
 	if len(bindings) == 0 && !read {
 		e.unreadyf("no queue is bound to %s, so its events wait in the outbox until a consumer has one", what)
@@ -152,11 +171,13 @@ func (e *exam) queue(ctx context.Context, q queue) {
 	if !e.exists(what, found) || !e.read(ctx, &info, "queues", q.name) || !e.read(ctx, &bindings, "queues", q.name, "bindings") {
 		return
 	}
-	if !slices.Contains(bindings, binding{exchange}) {
+	if bound, err := e.t.getsAll(ctx, bindings, exchange); err != nil {
+		e.failf("the binding of %s is unknown: %w", what, err)
+	} else if !bound {
 		if e.t.settings.Create {
 			tellf(e.needs.Missing, "the binding of %s", what)
 		} else {
-			e.failf("%s is not bound to exchange %q, so it gets no events: %s", what, exchange, createRemedy)
+			e.failf("%s is not bound to exchange %q, so it misses events: %s", what, exchange, createRemedy)
 		}
 	}
 	for _, b := range bindings {
@@ -164,7 +185,7 @@ func (e *exam) queue(ctx context.Context, q queue) {
 			tellf(e.needs.Warn, "%s is also bound to exchange %.80q, whose messages count as events of topic %q", what, b.Source, q.topic)
 		}
 	}
-	e.arguments(what, info.Arguments)
+	e.arguments(what, q, info.Arguments)
 	e.awaitPolicies(ctx, q.name, &info)
 	e.policies(what, policyNames(info.Policy, info.OperatorPolicy), info.Effective)
 }
@@ -183,22 +204,17 @@ func (e *exam) awaitPolicies(ctx context.Context, name string, info *definition)
 	}
 }
 
-// arguments refuses all other arguments, as a subscription does.
-func (e *exam) arguments(what string, have table) {
-	if have["x-queue-type"] != "quorum" {
-		e.failf("%s is not a quorum queue, so it can lose events with its node: %s", what, argumentsRemedy)
+// arguments refuses what a subscription refuses.
+func (e *exam) arguments(what string, q queue, have table) {
+	for _, problem := range q.problems(have) {
+		e.failf("%s %s: %s", what, problem, argumentsRemedy)
 	}
-	if have["x-single-active-consumer"] != true {
-		e.failf("%s lacks x-single-active-consumer, so events of a key overtake each other: %s", what, argumentsRemedy)
+	if have["x-overflow"] == "reject-publish" && (have["x-max-length"] != nil || have["x-max-length-bytes"] != nil) {
+		tellf(e.needs.Warn, "%s has a maximum length: while it is full, the topic takes no events, and other groups get copies", what)
 	}
-	if have["x-delivery-limit"] != float64(deliveryLimit) {
-		e.failf("%s lacks x-delivery-limit %d, so restarts of a consumer can delete waiting events: %s", what, deliveryLimit, argumentsRemedy)
-	}
-	own := queueArguments()
-	for _, name := range slices.Sorted(maps.Keys(have)) {
-		if own[name] == nil {
-			e.failf("%s has the argument %.80q, which may drop or reorder events: %s", what, name, argumentsRemedy)
-		}
+	if q.dead && have[singleConsumer] == true {
+		tellf(e.needs.Warn, "%s has %s, so only a consumer or a shovel can read its dead letters: "+
+			"when it is empty and no process of v0.5.0 will run again, delete it and run `seambus create`", what, singleConsumer)
 	}
 }
 

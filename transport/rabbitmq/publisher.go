@@ -112,6 +112,9 @@ func (t *Transport) publish(topic string, round []*outgoing, outage error) error
 	}
 	done := t.engine.Try(topic, "", "publish")
 	results, err := t.send(ctx, end, topic, round)
+	if len(round) == 1 && isUnrouted(results, err) && t.isDeadLetter(topic, round[0].Message) {
+		results, err = t.sendToNewQueue(ctx, end, topic, round)
+	}
 	if err != nil {
 		t.declared.Delete(topic) // the exchange may be gone
 		outage = t.classify(err)
@@ -126,6 +129,23 @@ func (t *Transport) publish(topic string, round []*outgoing, outage error) error
 	}
 	done(failed)
 	return outage
+}
+
+func isUnrouted(results []error, err error) bool {
+	return isMissing(err) || err == nil && errors.Is(results[0], errNoQueue)
+}
+
+// sendToNewQueue sends a dead letter that no queue has taken. [Settings.Open] knows only the groups of the
+// configuration, so a group that exists only in code gets its queue with its first letter.
+func (t *Transport) sendToNewQueue(ctx context.Context, end context.CancelCauseFunc, topic string, round []*outgoing) ([]error, error) {
+	q := t.settings.deadQueue(topic)
+	if !t.settings.Create {
+		return nil, fmt.Errorf("%w: no queue %q takes the dead letter: list the group under subscriptions and %s", transport.ErrTopicUnavailable, q.name, createRemedy)
+	}
+	if _, err := t.ensureQueue(ctx, q); err != nil {
+		return nil, fmt.Errorf("%w: %w", transport.ErrTopicUnavailable, err)
+	}
+	return t.send(ctx, end, topic, round)
 }
 
 // send returns the broker's answer to each message, or an error after which none counts as published.

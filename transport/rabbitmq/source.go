@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"math/rand/v2"
+	"regexp"
 	"sync/atomic"
 	"time"
 
@@ -103,8 +103,8 @@ func (s *source) consume(ctx context.Context) (*session, error) {
 	}
 	if err == nil {
 		// From 4.3 on, a consumer timeout takes back only the oldest messages, and the next consumer
-		// would continue behind the others. Earlier versions ignore the argument, and close the channel.
-		n.deliveries, err = n.ch.Consume(s.queue.name, "", false, false, false, false, amqp.Table{"x-consumer-timeout": int32(math.MaxInt32)})
+		// would continue behind the others. Earlier versions take the timeout from the queue, and close the channel.
+		n.deliveries, err = n.ch.Consume(s.queue.name, "", false, false, false, false, amqp.Table{"x-consumer-timeout": int32(consumerTimeout)})
 	}
 	if !keep() {
 		err = ctx.Err()
@@ -127,7 +127,7 @@ func (s *source) run(ctx context.Context, n *session) {
 			s.err = n.leave(s.queue.name)
 			return
 		}
-		s.sub.Revoke(func(delivery.Claim) bool { return true })
+		s.revoke(lost)
 		n.conn.close()
 		s.t.log.Warn("broker connection lost", "topic", s.sub.Topic, "group", s.sub.Group, "error", lost)
 		next := s.reconnect(ctx)
@@ -139,6 +139,21 @@ func (s *source) run(ctx context.Context, n *session) {
 		close(n.replaced)
 		n = next
 	}
+}
+
+var timeoutRefusal = regexp.MustCompile(`acknowledgement on channel \d+ timed out\. Timeout value used: (\d+) ms`)
+
+// revoke interrupts the handlers of a session that has ended for this reason. A new queue has no
+// consumer timeout, but a policy, a queue of v0.5.0 or RabbitMQ before 3.12 can have one.
+func (s *source) revoke(reason error) {
+	all := func(delivery.Claim) bool { return true }
+	if found := timeoutRefusal.FindStringSubmatch(reason.Error()); found != nil {
+		if timeout, err := time.ParseDuration(found[1] + "ms"); err == nil {
+			s.sub.Expire(&transport.AckTimeoutError{Timeout: timeout, Remedy: "raise consumer-timeout in a policy for queue " + s.queue.name + "; see docs/reference/rabbitmq.md"}, all)
+			return
+		}
+	}
+	s.sub.Revoke(all)
 }
 
 // receive returns why the consumer has ended, or nil when ctx ends.

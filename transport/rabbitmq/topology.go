@@ -8,21 +8,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/transport"
 )
-
-// deliveryLimit stands for no limit. Each stop of a consumer counts as a delivery of all that it has
-// prefetched, so RabbitMQ 4 with its default of 20 deletes waiting messages after some restarts. The
-// value -1 means no limit only since 4.0; on 3.10 it deletes a message at its first return.
-const deliveryLimit = 1 << 30
-
-// queueArguments returns the arguments of every queue. Never change them: the broker refuses to declare
-// an existing queue with other ones.
-func queueArguments() amqp.Table {
-	return amqp.Table{"x-queue-type": "quorum", "x-single-active-consumer": true, "x-delivery-limit": int32(deliveryLimit)}
-}
 
 const (
 	createRemedy    = "run `seambus create`, or set create to true"
@@ -43,10 +34,26 @@ func (s *Settings) queues(needs transport.Needs) (all []queue) {
 	}
 	for _, topic := range needs.DeadLetters {
 		if !slices.ContainsFunc(all, func(q queue) bool { return q.topic == topic }) {
-			all = append(all, queue{name: s.exchange(topic), topic: topic, dead: true})
+			all = append(all, s.deadQueue(topic))
 		}
 	}
 	return all
+}
+
+func (s *Settings) deadQueue(topic string) queue {
+	return queue{name: s.exchange(topic), topic: topic, dead: true}
+}
+
+// isDeadLetter reports whether msg is a dead letter on its way to topic. A letter that fills a whole
+// message has no metadata, so the default topics of this process's groups count too.
+func (t *Transport) isDeadLetter(topic string, msg *message.Message) bool {
+	for key := range t.sources.Range {
+		if sub := key.(*source).sub; topic == sub.Topic+"_"+sub.Group+"_dead" {
+			return true
+		}
+	}
+	origin := msg.Metadata[event.MetaDeadTopic]
+	return origin != "" && origin != topic
 }
 
 // isMissing reports whether the broker has said that an exchange or a queue does not exist.
@@ -74,7 +81,7 @@ func (t *Transport) findQueue(ctx context.Context, name string) (amqp.Queue, err
 
 // ensure checks or creates an exchange or a queue. found is the result of the search for it. An
 // existing one is declared too, so that the broker compares its type and arguments.
-func (t *Transport) ensure(ctx context.Context, what string, found error, declare func(*amqp.Channel) error) (created bool, _ error) {
+func (t *Transport) ensure(ctx context.Context, what string, found error, declare func() error) (created bool, _ error) {
 	missing := isMissing(found)
 	switch {
 	case missing && !t.settings.Create:
@@ -86,9 +93,9 @@ func (t *Transport) ensure(ctx context.Context, what string, found error, declar
 	case t.needs.ReadOnly:
 		return false, nil
 	}
-	switch err := t.request(ctx, declare); {
-	case answered(err, amqp.PreconditionFailed):
-		return false, fmt.Errorf("%s has other properties than Seambus needs: %s: %w", what, argumentsRemedy, err)
+	switch err := declare(); {
+	case errors.Is(err, errUnfit):
+		return false, fmt.Errorf("%s %w", what, err)
 	case answered(err, amqp.AccessRefused) && !missing: // only `seambus check` can compare it then
 	case err != nil:
 		return false, fmt.Errorf("declare %s: %w", what, err)
@@ -100,35 +107,41 @@ func (t *Transport) ensure(ctx context.Context, what string, found error, declar
 }
 
 func (t *Transport) ensureExchange(ctx context.Context, topic string) error {
+	_, err := t.ensureExchangeType(ctx, topic)
+	return err
+}
+
+// ensureExchangeType checks or creates an exchange, and returns its type. The type is empty if the user
+// has no right to compare it.
+func (t *Transport) ensureExchangeType(ctx context.Context, topic string) (kind string, err error) {
 	name := t.settings.exchange(topic)
 	if err := checkName("exchange", name); err != nil {
-		return err
+		return "", err
 	}
-	_, err := t.ensure(ctx, fmt.Sprintf("exchange %q", name), t.findExchange(ctx, name), func(ch *amqp.Channel) error {
-		return ch.ExchangeDeclare(name, amqp.ExchangeFanout, true, false, false, false, nil)
+	_, err = t.ensure(ctx, fmt.Sprintf("exchange %q", name), t.findExchange(ctx, name), func() (err error) {
+		kind, err = t.declareExchange(ctx, name)
+		return err
 	})
-	return err
+	return kind, err
 }
 
 // ensureQueue checks or creates a queue, its exchange and the binding. AMQP cannot ask for a binding,
 // so it is made each time, and not checked without the setting create.
 func (t *Transport) ensureQueue(ctx context.Context, q queue) (created bool, err error) {
-	if err := errors.Join(checkName("queue", q.name), t.ensureExchange(ctx, q.topic)); err != nil {
+	kind, err := t.ensureExchangeType(ctx, q.topic)
+	if err := errors.Join(checkName("queue", q.name), err); err != nil {
 		return false, err
 	}
 	if other, _ := t.bound.LoadOrStore(q.name, q.topic); other != q.topic { // CheckNeeds does not see groups that are only in code
 		return false, sharedQueueError(q, other.(string))
 	}
 	_, found := t.findQueue(ctx, q.name)
-	created, err = t.ensure(ctx, fmt.Sprintf("queue %q", q.name), found, func(ch *amqp.Channel) error {
-		_, err := ch.QueueDeclare(q.name, true, false, false, false, queueArguments())
-		return err
-	})
+	created, err = t.ensure(ctx, fmt.Sprintf("queue %q", q.name), found, func() error { return t.declareQueue(ctx, q, isMissing(found)) })
 	if err != nil || !t.settings.Create {
 		return created, err
 	}
 	err = t.request(ctx, func(ch *amqp.Channel) error {
-		return ch.QueueBind(q.name, "", t.settings.exchange(q.topic), false, nil)
+		return ch.QueueBind(q.name, bindingKey(kind), t.settings.exchange(q.topic), false, nil)
 	})
 	if err != nil {
 		return created, fmt.Errorf("bind queue %q: %w", q.name, err)

@@ -10,6 +10,7 @@
 //	connect.go     servers, login and TLS
 //	names.go       the names of exchanges and queues
 //	topology.go    exchanges and queues
+//	arguments.go   their arguments and types
 //	publisher.go   confirms, returns and alarms
 //	source.go      one member of a group
 //	wire.go        the format of messages
