@@ -130,7 +130,8 @@ func (d *decoder) keys(t reflect.Type, at *node, slash, others bool) (all [][]st
 	switch {
 	case t == transportType:
 		for s := range settingsOf(d.drivers) {
-			if name := s.Scheme(); others || at.child(name) != nil || at != nil && strings.HasPrefix(at.text, name) {
+			inURL := func(scheme string) bool { return at != nil && strings.HasPrefix(at.text, scheme) }
+			if name := s.Scheme(); others || at.child(name) != nil || slices.ContainsFunc(schemesOf(s), inURL) {
 				below(name, reflect.TypeOf(s), false)
 			}
 		}

@@ -134,7 +134,7 @@ func describeTransport(drivers []transport.Driver) *schema {
 	blocks := &schema{Type: "object", Properties: make(map[string]*schema), Least: 1, Most: 1, Others: false}
 	var schemes []string
 	for settings := range settingsOf(drivers) {
-		schemes = append(schemes, settings.Scheme())
+		schemes = append(schemes, schemesOf(settings)...)
 		s := object(reflect.ValueOf(settings).Elem(), drivers)
 		s.Type = []string{"object", "null"}
 		blocks.Properties[settings.Scheme()] = s

@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"iter"
+	"maps"
+	"net/url"
 	"reflect"
 	"slices"
 	"strings"
@@ -132,6 +134,15 @@ func (d *decoder) unfold(n *node, key string) {
 	if p.doubt.All() {
 		at = doubtful
 	}
+	if s := d.urlReader(p.scheme); s != nil {
+		if slices.ContainsFunc(p.query, func(q pair) bool { return p.doubt.Has(q.name) }) {
+			at = doubtful // the driver may rename any parameter
+		}
+		if p, err = d.ownForm(s, p); err != nil {
+			d.wrong(&node{at: at}, key, "", err)
+			return
+		}
+	}
 	block := &node{kind: mapping, at: at}
 	if s := d.settings(p.scheme); s != nil {
 		t := base(reflect.TypeOf(s))
@@ -162,6 +173,55 @@ func (d *decoder) unfold(n *node, key string) {
 		}
 	}
 	*n = node{kind: mapping, at: n.at, keys: []entry{{p.scheme, scheme, block}}}
+}
+
+// urlReader returns new settings of the driver that reads standard URLs with this scheme, or nil.
+func (d *decoder) urlReader(scheme string) transport.Settings {
+	if d.settings(scheme) != nil { // a driver of that name comes first
+		return nil
+	}
+	for s := range settingsOf(d.drivers) {
+		if slices.Contains(schemesOf(s), scheme) {
+			return s
+		}
+	}
+	return nil
+}
+
+// schemesOf returns the schemes of all URLs that select s.
+func schemesOf(s transport.Settings) []string {
+	if r, ok := s.(transport.URLReader); ok {
+		return append([]string{s.Scheme()}, r.URLSchemes()...)
+	}
+	return []string{s.Scheme()}
+}
+
+// ownForm converts a broker's standard URL into the URL form of its driver. References are resolved
+// later, except in the host, where the driver must see whether there is a port.
+func (d *decoder) ownForm(s transport.Settings, p parts) (parts, error) {
+	host, _, err := d.expand(p.host)
+	if err != nil {
+		return parts{}, err
+	}
+	query := make(url.Values)
+	for _, q := range p.query {
+		query.Add(q.name, q.value)
+	}
+	u := &url.URL{Scheme: p.scheme, Host: host, Path: "/" + p.path, RawQuery: query.Encode()}
+	if p.user != "" {
+		u.User = url.User(p.user)
+	}
+	keys, err := s.(transport.URLReader).ReadURL(u)
+	if err != nil {
+		return parts{}, err
+	}
+	own := parts{scheme: s.Scheme(), user: p.user, password: p.password}
+	for _, name := range slices.Sorted(maps.Keys(keys)) { // a block comes before its keys
+		for _, value := range keys[name] {
+			own.query = append(own.query, pair{name, value})
+		}
+	}
+	return own, nil
 }
 
 // lookup returns the node at path, or nil.

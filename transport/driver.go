@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"log/slog"
+	"net/url"
 	"slices"
 )
 
@@ -19,6 +20,7 @@ type Driver func() Settings
 //	config:"name,host"         the URL form sets it to the host or hosts: a string or a list of strings
 //	config:"name,user"         the URL form sets it to the user's name
 //	config:"name,password"     the URL form sets it to the user's password; the type must be [Secret]
+//	config:"name,path"         the URL form sets it to the path, without the first slash
 //	config:"name,size"         a number of bytes, written with a unit: 512KiB, 1MB
 //	config:"name,required"     the key must be present
 //	doc:"…"                    description with default and cost, for the JSON Schema and the documentation
@@ -100,6 +102,18 @@ type Checker interface {
 	// Check returns a [SettingError] for each problem, joined by errors.Join, or nil. It must not
 	// block. The errors must not contain secrets.
 	Check() error
+}
+
+// URLReader may be implemented by [Settings] whose broker has standard URLs, such as amqp://. A
+// configuration then accepts these too.
+type URLReader interface {
+	// URLSchemes returns the schemes of these URLs, in lower case.
+	URLSchemes() []string
+	// ReadURL returns the keys and values that u stands for, with dots between nested names. It must
+	// return the parameters that it does not know unchanged, because they may be keys. The login is
+	// read as in the URL form, so u has the user's name but no password. Host may be a list. The errors
+	// must not quote u, and have the form "problem: remedy".
+	ReadURL(u *url.URL) (url.Values, error)
 }
 
 // NeedsChecker may be implemented by [Settings] that can check without a connection whether the

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/seambus/seambus/transport"
 )
 
 // madeUpPassword returns a password with the syntax of URLs between its words, and these words.
@@ -34,6 +36,13 @@ func TestNoOutputQuotesAPartOfAPassword(t *testing.T) {
 	t.Cleanup(func() { net.DefaultResolver = resolver })
 	address, file := refusingAddress(t), filepath.Join(t.TempDir(), "seambus.yaml")
 	host, port, _ := net.SplitHostPort(address)
+	var schemes []string
+	for _, driver := range drivers() {
+		schemes = append(schemes, driver().Scheme())
+		if reader, ok := driver().(transport.URLReader); ok {
+			schemes = append(schemes, reader.URLSchemes()...)
+		}
+	}
 
 	for seed := range uint64(40) {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -73,10 +82,10 @@ func TestNoOutputQuotesAPartOfAPassword(t *testing.T) {
 		check(words, "", "transport: {kafka: {prefix: '?'}}", "check", "--config", file, "--set", "transport.kafka.brokers=kafka://app:"+rest+"@"+address)
 
 		// The parameter x is unknown to all transports, so none of these is opened.
-		for _, driver := range drivers() {
+		for _, scheme := range schemes {
 			secret, words := madeUpPassword(r, "/", "?", "=", "?", "=", "&", "@", "#", ":", "%", " ", ",")
 			inQuery, more := madeUpPassword(r, "&", "=")
-			scheme := driver().Scheme() + "://"
+			scheme += "://"
 			for _, url := range []string{
 				scheme + "app:" + secret + "@" + address + "?x=1",
 				scheme + "app:" + port + "?" + more[0] + "=" + secret + "@" + address + "?x=1",

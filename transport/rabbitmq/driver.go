@@ -17,7 +17,7 @@ type Settings struct {
 	Servers         []string          `config:"servers,host,required" doc:"Addresses of one or more nodes of a cluster, host:port each."`
 	User            string            `config:"user,user" doc:"Log in as this user, with password. Default: the name in tls.cert, or else guest."`
 	Password        transport.Secret  `config:"password,password" doc:"The user's password."`
-	VHost           string            `config:"vhost" doc:"The virtual host."`
+	VHost           string            `config:"vhost,path" doc:"The virtual host. In a URL it is the path."`
 	TLS             *TLSSettings      `config:"tls" doc:"Connect with TLS. An empty block trusts the system's certificate authorities. Default: no TLS."`
 	Prefix          string            `config:"prefix" doc:"Prefix of the names of exchanges and queues, for example staging-. Several environments can then share one virtual host. It is not added to the names in topics and groups."`
 	Topics          map[string]string `config:"topics" doc:"Names of exchanges, by topic. An existing one must have the type fanout or topic. Default: the prefix and the topic."`
@@ -41,10 +41,11 @@ var _ interface {
 	transport.Examiner
 	transport.NeedsChecker
 	transport.Promiser
+	transport.URLReader
 } = (*Settings)(nil)
 
-// Driver adds RabbitMQ to package config: URLs of the form rabbitmq://host:port,host:port, and the block
-// rabbitmq.
+// Driver adds RabbitMQ to package config: URLs of the form rabbitmq://host:port,host:port, the
+// standard URLs amqp:// and amqps://, and the block rabbitmq.
 func Driver() transport.Settings { return Defaults() }
 
 // Defaults returns the default settings for these servers.
