@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -81,6 +82,10 @@ func runWithOwnOrder(file string) error {
 		log.Print("request ends: ", record(ctx, app, "7"))
 	}()
 	err = app.Run(ctx)
+	<-ctx.Done()
+	for app.DB("main").Ping() == nil { // if Run has returned first, the database closes in the background
+		runtime.Gosched()
+	}
 	log.Print("afterwards: ", app.DB("main").Ping())
 	return err
 }

@@ -12,8 +12,8 @@ import (
 
 // Run is [App.RunWith] for a program without a server, or one that stops its server itself.
 //
-// After a signal, Run also waits until ctx ends, at most for drain_timeout, so that such a program
-// can finish its requests. It does not wait for a context that cannot end, such as
+// After a signal, Run also waits until ctx ends, at most for five seconds, so that main does not
+// exit under the last requests of such a program. It does not wait for a context that cannot end, such as
 // [context.Background].
 func (a App) Run(ctx context.Context) error { return a.RunWith(ctx, nil) }
 

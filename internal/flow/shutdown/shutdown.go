@@ -39,6 +39,10 @@ const Notice = 5 * time.Second
 // overdueAfter is how long after its deadline a stop may go on before it is overdue.
 const overdueAfter = 10 * time.Second
 
+// callerTime is how long Run waits after a signal for its context to end. It is well below the 10 seconds
+// after which Docker kills a process.
+const callerTime = 5 * time.Second
+
 var errSignal = errors.New("signal")
 
 // Bus is what an owner needs of a bus.
@@ -205,12 +209,13 @@ func (o *Owner) stopService(live context.Context, stopServer func()) {
 // awaitCaller gives the caller's own requests their time, because main may exit when Run returns. The
 // wait has a limit, because another caller ends its context only after Run has returned.
 func (o *Owner) awaitCaller(ctx context.Context) {
-	o.parts.Log.InfoContext(ctx, "waiting for the context of Run to end", "timeout", o.parts.DrainTimeout,
+	limit := min(callerTime, o.parts.DrainTimeout)
+	o.parts.Log.InfoContext(ctx, "waiting for the context of Run to end", "timeout", limit,
 		"remedy", "if the program has nothing to finish, pass the context of signal.NotifyContext")
 	select {
 	case <-ctx.Done():
 	case <-o.open.Done():
-	case <-time.After(o.parts.DrainTimeout):
+	case <-time.After(limit):
 	}
 }
 

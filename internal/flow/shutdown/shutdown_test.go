@@ -118,8 +118,8 @@ func TestDatabasesStayOpenAfterASignalUntilTheContextEnds(t *testing.T) {
 		serve        func(context.Context) error
 		request, run time.Duration
 	}{
-		{"Run waits for the caller", nil, 10 * time.Second, 10 * time.Second},
-		{"Run waits at most for the drain timeout", nil, time.Minute, drainTimeout},
+		{"Run waits for the caller", nil, 4 * time.Second, 4 * time.Second},
+		{"Run waits at most for five seconds", nil, time.Minute, 5 * time.Second},
 		{"RunWith waits only for its server", func(ctx context.Context) error { <-ctx.Done(); return nil }, time.Minute, handlerTime},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -56,7 +56,7 @@
 
 - promise: After a signal, Run returns also if its context does not end.
   file: internal/flow/shutdown/shutdown.go
-  old: 'case <-time.After(o.parts.DrainTimeout):'
+  old: 'case <-time.After(limit):'
   new: 'case <-time.After(time.Hour):'
   package: internal/flow/shutdown
   test: TestDatabasesStayOpenAfterASignalUntilTheContextEnds
