@@ -34,6 +34,7 @@ var (
 	years        = regexp.MustCompile(`^\d{4}\b`)
 	lastWeekday  = regexp.MustCompile(`(?i)\b([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)L\b`)
 	weekdayDigit = regexp.MustCompile(`(^|[,-])\d+`) // not a step, and not the n of #n
+	weekdayWord  = regexp.MustCompile(`(?i)^(SUN|MON|TUE|WED|THU|FRI|SAT|L$)`)
 	weekOfMonth  = map[string]string{"1-7": "#1", "8-14": "#2", "15-21": "#3", "22-28": "#4"}
 )
 
@@ -239,9 +240,14 @@ func explain(text string, err error) error {
 		}
 	}
 	for _, n := range []int{6, 5, 2, 1} {
-		if len(fields) > n && valid(fields[:n]...) && !strings.ContainsAny(fields[n][:1], "0123456789*?") {
+		if len(fields) > n && valid(fields[:n]...) && !mayBeField(fields[n]) {
 			return fmt.Errorf("is followed by a command or a comment: write %q", strings.Join(fields[:n], " "))
 		}
 	}
 	return err
+}
+
+// mayBeField reports whether word may be meant as a field. A rule without it would then have other times.
+func mayBeField(word string) bool {
+	return strings.ContainsAny(word[:1], "0123456789*?") || weekdayWord.MatchString(word)
 }

@@ -72,6 +72,8 @@ func TestMisleadingRulesAreRefusedWithTheRuleToWrite(t *testing.T) {
 		{"0 2 1-7 * MON", "weekday of the month", "0 2 * * MON#1"},
 		{"*/90 * * * *", "step", "@every 90m"},
 		{"0 0 */36 * * *", "step", "@every 36h"},
+		{"0 0 2 * * Monday", "wrong", "30 2 * * MON-FRI"}, // without its last word, it would be due once a month
+		{"0 0 2 ? * L", "wrong", "30 2 * * MON-FRI"},
 		{"@reboot", "wrong", "30 2 * * MON-FRI"},
 	} {
 		_, err := recurrence.Parse(c.text, time.UTC)
