@@ -16,6 +16,8 @@ type pkg struct {
 	paths []string // the paths outside its directory that its source names
 }
 
+const module = "github.com/seambus/seambus"
+
 // readAllFiles are the packages whose tests read the whole repository.
 var readAllFiles = []string{"internal/systest/checks", "internal/tools/breaks"}
 
@@ -51,6 +53,11 @@ func affected(packages []pkg, changed []string) (dirs []string) {
 // withImporters returns the import paths of the packages that are built from a changed file.
 func withImporters(packages []pkg, changed []string) map[string]bool {
 	differs := make(map[string]bool)
+	for _, file := range changed {
+		if path.Ext(file) == ".go" && !strings.HasSuffix(file, "_test.go") {
+			differs[path.Join(module, path.Dir(file))] = true // also if the whole package is deleted
+		}
+	}
 	isDifferent := func(importPath string) bool { return differs[importPath] }
 	for before := -1; before < len(differs); {
 		before = len(differs)
@@ -63,14 +70,11 @@ func withImporters(packages []pkg, changed []string) map[string]bool {
 	return differs
 }
 
-// builtFrom reports whether file is part of the package without its tests. The file may be deleted.
+// builtFrom reports whether the package's build reads file, apart from Go files. The file may be deleted.
 func (p pkg) builtFrom(file string) bool {
 	dir, name := path.Dir(file), path.Base(file)
-	if name == "go.mod" {
+	if name == "go.mod" || name == "go.sum" || name == "go.work" {
 		return dir == "." || within(p.Dir, dir)
-	}
-	if path.Ext(name) == ".go" {
-		return dir == p.Dir && !strings.HasSuffix(name, "_test.go")
 	}
 	// A new or deleted file beside an embedded one is probably embedded too.
 	return slices.ContainsFunc(p.EmbedFiles, func(embedded string) bool {

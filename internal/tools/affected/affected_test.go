@@ -8,12 +8,12 @@ import (
 
 func TestAChangeSelectsThePackagesThatItCanAffect(t *testing.T) {
 	packages := []pkg{
-		{ImportPath: "m", Dir: ".", Imports: []string{"m/bus"}},
-		{ImportPath: "m/bus", Dir: "bus", Imports: []string{"m/inbox"}},
-		{ImportPath: "m/inbox", Dir: "inbox", EmbedFiles: []string{"schema/1.sql"}},
-		{ImportPath: "m/kafka", Dir: "kafka", XTestImports: []string{"m/bus"}, paths: pathsIn([]byte(`read("../docs/reference/kafka.md")`))},
-		{ImportPath: "m/iam", Dir: "kafka/iam", Imports: []string{"m/kafka"}},
-		{ImportPath: "m/stops", Dir: "internal/systest/stops", paths: pathsIn([]byte(`const manual = root + "/docs/operations"`))},
+		{ImportPath: module, Dir: ".", Imports: []string{module + "/bus"}},
+		{ImportPath: module + "/bus", Dir: "bus", Imports: []string{module + "/inbox"}},
+		{ImportPath: module + "/inbox", Dir: "inbox", EmbedFiles: []string{"schema/1.sql"}},
+		{ImportPath: module + "/kafka", Dir: "kafka", XTestImports: []string{module + "/bus"}, paths: pathsIn([]byte(`read("../docs/reference/kafka.md")`))},
+		{ImportPath: module + "/kafka/iam", Dir: "kafka/iam", Imports: []string{module + "/kafka", module + "/deleted"}},
+		{ImportPath: module + "/internal/systest/stops", Dir: "internal/systest/stops", paths: pathsIn([]byte(`const manual = root + "/docs/operations"`))},
 	}
 	for file, want := range map[string]string{
 		"inbox/claim.go":            ". bus inbox kafka", // only the tests of kafka import bus, so iam is the same
@@ -22,6 +22,8 @@ func TestAChangeSelectsThePackagesThatItCanAffect(t *testing.T) {
 		"inbox/testdata/old/a.go":   "inbox",
 		"kafka/iam/login.go":        "kafka/iam",
 		"kafka/member.go":           "kafka kafka/iam",
+		"deleted/a.go":              "kafka/iam",
+		"internal/systest/go.sum":   "internal/systest/stops",
 		"stop.go":                   ".",
 		"docs/reference/kafka.md":   "kafka",
 		"docs/operations/a page.md": "internal/systest/stops",
@@ -37,7 +39,7 @@ func TestAChangeSelectsThePackagesThatItCanAffect(t *testing.T) {
 }
 
 func TestChecksOfAllFilesRunAfterEachChangeButNotWithoutOne(t *testing.T) {
-	packages := []pkg{{ImportPath: "m/checks", Dir: readAllFiles[0]}}
+	packages := []pkg{{ImportPath: module + "/checks", Dir: readAllFiles[0]}}
 	if got := affected(packages, []string{"CHANGELOG.md"}); len(got) != 1 {
 		t.Errorf("a change affects %q, want the checks", got)
 	}
