@@ -167,15 +167,15 @@ func TestDeadLettersOfForeignMessagesHaveDifferentIDs(t *testing.T) {
 	seen := make(map[string]int)
 	for _, m := range []*message.Message{
 		message.NewMessage("same", []byte("one")), message.NewMessage("same", []byte("two")), message.NewMessage("same", []byte("one")),
-		message.NewMessage("", []byte("one")), message.NewMessage("\xff", []byte("one")), newMessage("e-1"),
+		message.NewMessage("", []byte("one")), message.NewMessage("", []byte("one")), message.NewMessage("\xff", []byte("one")), newMessage("e-1"),
 	} {
 		if _, err := h(m); err != nil {
 			t.Fatal(err)
 		}
 		seen[dead.all[len(dead.all)-1].ID]++
 	}
-	if len(seen) != 4 || seen["e-1"] != 1 {
-		t.Errorf("ids %v, want 4 different ids, one of them e-1", seen)
+	if len(seen) != 6 || seen["e-1"] != 1 {
+		t.Errorf("ids %v, want 6 different ids, one of them e-1", seen)
 	}
 }
 

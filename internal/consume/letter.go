@@ -72,6 +72,10 @@ func (w *LetterWriter) letter(ctx context.Context, msg *message.Message, a Attem
 	if env, envErr := event.Of(msg); envErr == nil {
 		letter.ID, letter.Source = env.ID, env.Source
 	}
+	if letter.ID == "" { // a digest would let the letter of an equal message replace this one
+		letter.ID = cmp.Or(Of(msg).Parked.ID, event.NewID())
+		return letter
+	}
 	vouched := letter.Source != "" && msg.Metadata[event.MetaSource] == "" // a decoder has set the source, so the id is unique within it
 	if letter.Class == event.ClassContract && msg.Metadata[event.MetaID] == "" && !vouched {
 		letter.ID = ForeignID(letter.ID, msg.Payload)
@@ -79,7 +83,7 @@ func (w *LetterWriter) letter(ctx context.Context, msg *message.Message, a Attem
 	return letter
 }
 
-// ForeignID returns an id for a letter about a message whose id may not be unique, or is missing.
+// ForeignID returns an id for a letter about a message whose id may not be unique.
 // part tells the message from others, such as its payload or source. So it always gets the same id.
 func ForeignID(id string, part []byte) string {
 	sum := sha256.Sum256(part)
