@@ -1,0 +1,111 @@
+- promise: The redelivery of a message without an id does not take effect again.
+  file: inbox/handling.go
+  old: 'if d.IDChanged {'
+  new: 'if false {'
+  package: internal/systest/scenarios
+  test: TestForeignMessageWithoutAnIDTakesEffectOnce/RabbitMQ
+
+- promise: An inbox refuses only a possible copy whose id is the random one.
+  file: inbox/handling.go
+  old: '!strings.Contains(h.env.ID, h.msg.UUID) {'
+  new: 'false {'
+  package: inbox
+  test: TestPossibleCopyOfAMessageWithoutAnIDIsNotHandled
+
+- promise: RabbitMQ says when the random id of a message may have changed.
+  file: transport/rabbitmq/wire.go
+  old: '= true, d.Redelivered'
+  new: '= true, false'
+  package: transport/rabbitmq
+  test: TestDeliverySaysWhetherTheIDMayHaveChanged
+
+- promise: Two equal messages without an id get two ids on RabbitMQ.
+  file: transport/rabbitmq/wire.go
+  old: '"rabbitmq:" + rand.Text()'
+  new: '"rabbitmq:" + rand.Text()[:0] + string(d.Body)'
+  package: transport/rabbitmq
+  test: TestMessageOfAnyOtherProgramIsDelivered
+
+- promise: Two equal messages without an id get two dead letters.
+  file: internal/consume/letter.go
+  old: 'if letter.ID == "" {'
+  new: 'if false {'
+  package: middleware
+  test: TestDeadLettersOfForeignMessagesHaveDifferentIDs
+
+- promise: A decoder sees the properties of a RabbitMQ message.
+  file: transport/rabbitmq/wire.go
+  old: addProperties(metadata, d, ours)
+  new: '_ = addProperties'
+  package: transport/rabbitmq
+  test: TestPropertiesBecomeMetadata
+
+- promise: Events of Seambus get no more metadata on RabbitMQ.
+  file: transport/rabbitmq/wire.go
+  old: 'if !ours {'
+  new: 'if true {'
+  package: transport/rabbitmq
+  test: TestOwnMessageGetsNoMoreMetadata
+
+- promise: A decoder sees the position and time of a Kafka record.
+  file: transport/kafka/wire.go
+  old: 'if !ours {'
+  new: 'if !ours && false {'
+  package: transport/kafka
+  test: TestForeignRecords
+
+- promise: A decoder sees the subject of a NATS message.
+  file: transport/nats/wire.go
+  old: header = withProperties(raw)
+  new: '_ = withProperties'
+  package: transport/nats
+  test: TestOnlyMessagesOfOtherProducersGetPropertiesAsMetadata
+
+- promise: A decoder sees the id and time of an SQS message.
+  file: transport/sqs/receive.go
+  old: addProperties(msg.Metadata, m)
+  new: '_ = addProperties'
+  package: transport/sqs
+  test: TestMessageAndGroupIDOfAForeignProducerAreUsed
+
+- promise: A standard AMQP URL selects RabbitMQ.
+  file: config/transport.go
+  old: 'if slices.Contains(schemesOf(s), scheme) {'
+  new: 'if s.Scheme() == scheme {'
+  package: transport/rabbitmq
+  test: TestStandardURLIsRead
+
+- promise: The path of an AMQP URL is the virtual host.
+  file: transport/rabbitmq/url.go
+  old: 'if uri.Vhost != "/" {'
+  new: 'if false {'
+  package: transport/rabbitmq
+  test: TestStandardURLIsRead
+
+- promise: An amqps URL turns TLS on.
+  file: transport/rabbitmq/url.go
+  old: keys.Set("tls", "true")
+  new: '_ = keys'
+  package: transport/rabbitmq
+  test: TestStandardURLIsRead
+
+- promise: A parameter of an AMQP URL that has no effect is refused by name.
+  file: transport/rabbitmq/url.go
+  old: refuse(name, fixedParameters[name], "remove this parameter")
+  new: continue
+  package: transport/rabbitmq
+  test: TestMistakeInAStandardURLIsNamed
+
+- promise: No output quotes the rest of a password in the query of an AMQP URL.
+  file: config/transport.go
+  old: at = doubtful // the driver may rename any parameter
+  new: '_ = doubtful'
+  package: cmd/cli
+  test: TestNoOutputQuotesAPartOfAPassword
+
+- promise: A redriven letter without an id that fails again stays one letter.
+  file: internal/consume/letter.go
+  old: cmp.Or(Of(msg).Parked.ID, event.NewID())
+  new: event.NewID()
+  package: internal/systest/scenarios
+  test: TestForeignMessageWithoutAnIDTakesEffectOnce/sql
