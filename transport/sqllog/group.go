@@ -88,6 +88,9 @@ func (m *member) divide(ctx context.Context) error {
 	if err := m.takeShare(ctx, all, alive, m.keepShare(all, share), share); err != nil {
 		return err
 	}
+	if err := m.release(ctx, slices.DeleteFunc(all, func(p position) bool { return !m.hasDropped(p) })); err != nil {
+		return err
+	}
 	if place > 0 {
 		return nil
 	}
@@ -224,10 +227,12 @@ func (m *member) take(ctx context.Context, tx dialect.Querier, p position) (*own
 // grace period is over.
 func (m *member) handOver(ctx context.Context) error {
 	var ready []*ownership
+	var rows []position
 	for _, part := range slices.Sorted(maps.Keys(m.owned)) {
 		o := m.owned[part]
 		if o.leaving.Load() && !o.fence.Broken() && (o.inFlight.Load() == 0 || time.Now().After(o.leaveBy)) {
 			ready = append(ready, o)
+			rows = append(rows, position{part: o.part, token: o.token})
 		}
 	}
 	if ready == nil {
@@ -237,9 +242,21 @@ func (m *member) handOver(ctx context.Context) error {
 		return err
 	}
 	m.lose(ready...)
+	return m.release(ctx, rows)
+}
+
+// hasDropped reports whether the database names this member for a partition that it no longer reads,
+// for example after a failed release. No other member takes such a partition while this one lives.
+func (m *member) hasDropped(p position) bool { return p.owner == m.name && m.owned[p.part] == nil }
+
+// release frees partitions for the other members.
+func (m *member) release(ctx context.Context, rows []position) error {
+	if len(rows) == 0 {
+		return nil
+	}
 	err := m.log.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
-		for _, o := range ready {
-			if _, err := m.log.Exec(ctx, tx, release, m.topic.name, m.group, o.part, o.token); err != nil {
+		for _, p := range rows {
+			if _, err := m.log.Exec(ctx, tx, release, m.topic.name, m.group, p.part, p.token); err != nil {
 				return err
 			}
 		}

@@ -109,7 +109,7 @@ func (m *member) acceptRenewal() {
 	place, kept := slices.Index(r.alive, m.name), 0
 	for _, p := range r.all {
 		switch o := m.owned[p.part]; {
-		case p.position > p.end:
+		case p.position > p.end, m.hasDropped(p):
 			return
 		case o == nil:
 		case o.leaving.Load() || !o.matches(p):

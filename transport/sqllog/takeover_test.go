@@ -1,7 +1,12 @@
 package sqllog_test
 
 import (
+	"context"
+	"database/sql/driver"
+	"errors"
 	"strconv"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -96,5 +101,31 @@ func TestMovingPartitionDoesNotWaitForMessagesWithoutAHandler(t *testing.T) {
 		if took := time.Since(began); took > time.Minute {
 			t.Errorf("the partition moved after %v", took)
 		}
+	})
+}
+
+func TestPartitionMovesAlthoughItsFirstReleaseFails(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var failed atomic.Bool
+		db := dialecttest.SQLite(t).Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, text string, _ []driver.NamedValue) error {
+			if strings.Contains(text, "SET owner = ''") && !failed.Swap(true) {
+				return errors.New("connection lost")
+			}
+			return nil
+		}})
+		db.SetMaxOpenConns(1)
+		first := openQuiet(t, db, sqllog.WithPartitions(2))
+		subscribe(t, first, "orders", "billing")
+		await.Virtual(time.Minute)
+		second := subscribe(t, openQuiet(t, db, sqllog.WithPartitions(2)), "orders", "billing")
+		await.Virtual(time.Minute)
+		if !failed.Load() {
+			t.Fatal("no release has failed")
+		}
+		for k := range 4 {
+			check(t, first.Publisher().Publish("orders", newMessage(strconv.Itoa(k), strconv.Itoa(k))))
+		}
+		next(t, second)
 	})
 }
