@@ -121,7 +121,7 @@ func (l clientLogger) Log(level kgo.LogLevel, msg string, keyvals ...any) {
 			to = slog.LevelError
 		}
 	case kgo.LogLevelWarn:
-		if l.warnings.first(msg) {
+		if !leftWhileBalancing(keyvals) && l.warnings.first(msg) {
 			to = slog.LevelWarn
 		}
 	case kgo.LogLevelNone, kgo.LogLevelInfo, kgo.LogLevelDebug:

@@ -55,7 +55,10 @@ func (m *member) onLost(parts map[string][]int32) {
 	if len(lost) == 0 {
 		return
 	}
-	m.log(slog.LevelWarn, "partitions lost", slog.Any("partitions", parts))
+	// A member that leaves has no handlers any more. The client calls onLost if leaving cancels a rebalance.
+	if m.ctx.Err() == nil {
+		m.log(slog.LevelWarn, "partitions lost", slog.Any("partitions", parts))
+	}
 	for _, a := range lost { // first, because a commit that holds the token may be waiting for handlers
 		a.retire()
 	}

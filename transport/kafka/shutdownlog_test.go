@@ -49,8 +49,8 @@ func TestLeaderThatIsClosedDuringARebalanceLogsNoError(t *testing.T) {
 	if err := <-closed; err != nil {
 		t.Fatal(err)
 	}
-	if found := log.with("level=ERROR"); found != nil {
-		t.Errorf("the log has errors: %q", found)
+	if found := slices.Concat(log.with("level=ERROR"), log.with("level=WARN")); len(found) > 0 {
+		t.Errorf("the log has errors or warnings: %q", found)
 	}
 }
 
