@@ -31,6 +31,8 @@ const (
 	// group with busyEvents in busyTime nearly always has such messages, so its count is never exact.
 	busyEvents = 10
 	busyTime   = time.Second
+	// handlerTime is the default timeout of a handler. The inbox has only the time at which a handler began.
+	handlerTime = 30 * time.Second
 	// handledRows is how many of an inbox's latest ids a reading searches for events of other producers.
 	handledRows = 3000
 )
@@ -165,6 +167,10 @@ func (w *Watcher) ageOf(ctx context.Context, at groupOf, broker *GroupFacts) *Ag
 		return &Age{Doubt: noInbox}
 	}
 	s := &search{marks: w.marksOf(at), broker: broker, left: w.mostRows, counted: make(map[scan.Identity]bool)}
+	s.countedFrom = broker.At
+	if delay := at.service.lagDelay(at.Topic); delay > 0 {
+		s.countedFrom = broker.Asked.Add(-delay - handlerTime)
+	}
 	doubt, err := w.compare(ctx, at, s)
 	switch {
 	case errors.Is(err, errLimit), err != nil && ctx.Err() != nil:
@@ -305,7 +311,8 @@ func (s *search) mayWait() int64 {
 	n := int64(len(s.counted))
 	for _, published := range s.ignored {
 		// An ignored event leaves no record. It may wait behind an event that the group lacks.
-		if !s.oldest.IsZero() && !published.Before(s.oldest) {
+		behind := !s.oldest.IsZero() && !published.Before(s.oldest)
+		if behind || s.delayed() && published.After(s.countedFrom) {
 			n++
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -199,6 +200,23 @@ func TestEventsThatPassDuringAReadingLeaveTheAgeKnown(t *testing.T) {
 		}
 		await.Virtual(busyTime / 2)
 		s.want(3, "fine {3 0s 1}", "")
+	})
+}
+
+func TestAnOldCountIsComparedWithTheEventsOfItsTime(t *testing.T) {
+	withShop(t, 1, func(s *shop) { // one event is older than the group
+		const unexplained = "unknown unknown {%d -1ns 1}"
+		s.broker.delay = 15 * time.Second
+		s.flow(2)
+		s.flow(3)
+		await.Virtual(10 * time.Second)
+		s.want(2, "fine {2 0s 1}", "")
+		s.want(2, "fine {2 0s 1}", "") // the next reading has not forgotten them
+		s.publish(4, "order.noted")    // ignored
+		s.want(3, "fine {3 0s 1}", "")
+		s.want(4, fmt.Sprintf(unexplained, 4), "Add the configuration of each producer")
+		await.Virtual(s.broker.delay + handlerTime)
+		s.want(1, fmt.Sprintf(unexplained, 1), "Add the configuration of each producer")
 	})
 }
 

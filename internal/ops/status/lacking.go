@@ -63,6 +63,10 @@ type search struct {
 	group  fate.Group
 	left   int64 // rows that it may still read
 
+	// The broker's count may include each event whose handler began after countedFrom. For a broker
+	// with a LagDelay this is well before the question.
+	countedFrom time.Time
+
 	oldest  time.Time              // when that event was published
 	counted map[scan.Identity]bool // the events that were on the broker while it counted
 	ignored []time.Time            // when recent events of ignored types were published
@@ -74,6 +78,9 @@ type search struct {
 
 // late reports whether the search has found an event that has waited for too long.
 func (s *search) late() bool { return !s.oldest.IsZero() && time.Since(s.oldest) > groupLimit }
+
+// delayed reports whether the broker's count may be older than the question.
+func (s *search) delayed() bool { return s.countedFrom.Before(s.broker.Asked) }
 
 func (s *search) begin(ctx context.Context, in *inboxstore.GroupReader, broker string) error {
 	if s.outboxes == nil || s.began != in.Stamp {
@@ -262,7 +269,7 @@ func (s *search) learn(row *outboxstore.Entry, e fate.Event, r inboxstore.Receip
 	if live && (s.first == nil || e.Published.Before(s.first.Published)) {
 		s.first = new(e)
 	}
-	if r.Handled.After(s.broker.At) {
+	if r.Handled.After(s.countedFrom) {
 		s.count(row)
 	}
 }
@@ -306,7 +313,7 @@ func (s *search) noteRecent(row *outboxstore.Entry, r inboxstore.Receipt, a fate
 	if ignored {
 		s.ignored = append(s.ignored, row.Published)
 	}
-	return passes || ignored
+	return passes || ignored || r.Handled.After(s.countedFrom)
 }
 
 // count notes an event that the group did not have when the broker answered.

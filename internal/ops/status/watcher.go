@@ -83,6 +83,30 @@ func (s *Service) opaque(topic string) bool {
 	return false
 }
 
+// Delayer may be implemented by a service's broker that is not a [transport.Transport].
+type Delayer interface {
+	// LagDelay returns the result of [LagDelay] for the broker's transport.
+	LagDelay(topic string) time.Duration
+}
+
+// LagDelay returns how old the lag may be that t tells for a topic.
+func LagDelay(t transport.Transport, topic string) time.Duration {
+	if t = swap.TransportFor(t, topic); t == nil {
+		return 0
+	}
+	return t.Capabilities().LagDelay
+}
+
+func (s *Service) lagDelay(topic string) time.Duration {
+	switch b := s.Broker.(type) {
+	case Delayer:
+		return b.LagDelay(topic)
+	case transport.Transport:
+		return LagDelay(b, topic)
+	}
+	return 0
+}
+
 // Watcher reads facts, and remembers the last hour. Only one goroutine may call Look or Run. The other
 // methods are safe for concurrent use.
 type Watcher struct {

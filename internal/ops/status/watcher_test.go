@@ -23,7 +23,11 @@ type countOnly struct {
 	lag  int64
 	next []int64 // the answers before lag
 	hang chan struct{}
+
+	delay time.Duration // how old lag may be
 }
+
+func (c *countOnly) LagDelay(string) time.Duration { return c.delay }
 
 func (*countOnly) Opaque(string) bool { return true }
 
