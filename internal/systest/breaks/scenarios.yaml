@@ -1,0 +1,34 @@
+- promise: A healthy group on RabbitMQ is fine, although the broker's count is some seconds old.
+  file: cmd/cli/watch.go
+  old: return status.LagDelay(b.opened, topic)
+  new: return 0
+  package: internal/systest/scenarios
+  test: TestAHealthyServiceLooksHealthy/RabbitMQ
+
+- promise: Only the events of its own time explain an old count.
+  file: internal/ops/status/age.go
+  old: broker.Asked.Add(-delay - handlerTime)
+  new: broker.Asked.Add(-time.Hour)
+  package: internal/ops/status
+  test: TestAnOldCountIsComparedWithTheEventsOfItsTime
+
+- promise: On sql, a partition gets a new reader although its first release fails.
+  file: transport/sqllog/group.go
+  old: return p.owner == m.name && m.owned[p.part] == nil }
+  new: return false }
+  package: transport/sqllog
+  test: TestPartitionMovesAlthoughItsFirstReleaseFails
+
+- promise: On Kafka, a stop that cancels a rebalance does not warn of lost partitions.
+  file: transport/kafka/rebalance.go
+  old: if m.ctx.Err() == nil {
+  new: if true {
+  package: transport/kafka
+  test: TestLeaderThatIsClosedDuringARebalanceLogsNoError
+
+- promise: On Kafka, a stop that cancels a rebalance does not warn of a failed join.
+  file: transport/kafka/client.go
+  old: "!leftWhileBalancing(keyvals) && l.warnings"
+  new: l.warnings
+  package: transport/kafka
+  test: TestLeaderThatIsClosedDuringARebalanceLogsNoError

@@ -1,0 +1,118 @@
+package scenarios_test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox/pgxinbox"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/saga"
+)
+
+type (
+	tripBooked struct {
+		Trip      string
+		Abandoned bool // it gets no payment, so its deadline runs
+	}
+	tripPaid  struct{ Trip string }
+	reportDue struct{}
+)
+
+func (tripBooked) EventType() string      { return "trip.booked" }
+func (e tripBooked) PartitionKey() string { return e.Trip }
+func (tripPaid) EventType() string        { return "trip.paid" }
+func (e tripPaid) PartitionKey() string   { return e.Trip }
+func (reportDue) EventType() string       { return "report.due" }
+func (reportDue) PartitionKey() string    { return "report" }
+
+var (
+	trips        = event.NewTopic("trips", tripBooked{})
+	tripPayments = event.NewTopic("trip-payments", tripPaid{})
+	reports      = event.NewTopic("reports", reportDue{})
+)
+
+func TestAHealthyServiceLooksHealthy(t *testing.T) {
+	scenario{
+		title: "A healthy service with traffic, a saga and a schedule: `status` exits with 0, `/readyz` says ok, and nothing is logged above info.",
+		yaml: `
+schedules: {report: {}}
+subscriptions: {trips/travel: {}, trip-payments/travel: {}, travel-deadlines/travel: {}, reports/office: {}}`,
+		service: func(s *service) error {
+			box := s.Outbox("default")
+			box.Every("report", "@every 2s", time.UTC, reports, func(time.Time) event.Event { return reportDue{} })
+			bus.Handle(s.Bus(), reports, "office", func(ctx context.Context, _ reportDue) error { return noteResult(ctx, "report") })
+			return travel().Register(s.Bus(), box)
+		},
+		test: func(t *testing.T, w *world) {
+			w.create()
+			w.exec(`CREATE TABLE results (kind text)`)
+			results := func(kind string) int { return w.count(`SELECT count(*) FROM results WHERE kind = $1`, kind) }
+			processes := []*process{w.start("a"), w.start("b")}
+
+			// Ten reports take 20 seconds, in which RabbitMQ renews its counts several times.
+			booked := 0
+			w.await("ten reports are written, and a deadline has run", func() bool {
+				for range 3 {
+					booked++
+					trip := tripBooked{fmt.Sprint(booked), booked%10 == 1}
+					w.record(trips, trip)
+					if !trip.Abandoned {
+						w.record(tripPayments, tripPaid{trip.Trip})
+					}
+					await.Work(rand.N(600 * time.Millisecond))
+				}
+				w.mustCommand("status")
+				for _, p := range processes {
+					if code, body := p.readiness(); code != http.StatusOK || !strings.Contains(body, `"status":"ok"`) {
+						t.Fatalf("/readyz of process %s: %d %s", p.name, code, body)
+					}
+				}
+				return results("report") >= 10 && results("cancelled") > 0 && results("paid") > 0
+			})
+
+			stop(processes...)
+			for _, p := range processes {
+				if line := regexp.MustCompile(`.* level=(WARN|ERROR).*`).FindString(p.logs()); line != "" {
+					t.Errorf("process %s has logged %s", p.name, line)
+				}
+			}
+		},
+	}.run(t)
+}
+
+func travel() saga.Saga[struct{}] {
+	type trip = saga.Instance[struct{}]
+	return saga.Saga[struct{}]{Name: "travel", Steps: []saga.Step[struct{}]{
+		saga.Start(trips, tripBooked.PartitionKey, func(_ context.Context, o *trip, e tripBooked) error {
+			await.Work(300 * time.Millisecond)
+			if e.Abandoned {
+				o.SetDeadline("payment", o.Time().Add(time.Second))
+			}
+			return nil
+		}),
+		saga.On(tripPayments, tripPaid.PartitionKey, func(ctx context.Context, o *trip, _ tripPaid) error {
+			o.Finish()
+			return noteResult(ctx, "paid")
+		}),
+		saga.OnDeadline("payment", func(ctx context.Context, o *trip) error {
+			o.Finish()
+			return noteResult(ctx, "cancelled")
+		}),
+	}}
+}
+
+func noteResult(ctx context.Context, kind string) error {
+	tx, err := pgxinbox.Tx(ctx)
+	if err == nil {
+		_, err = tx.Exec(ctx, `INSERT INTO results VALUES ($1)`, kind)
+	}
+	return err
+}
