@@ -33,5 +33,5 @@
 //	go test ./scenarios -short -table                   # adds new scenarios to the table as "not run"
 //
 // With -short, a scenario only checks that the table has its row. `make scenarios` runs all cases
-// and writes their results.
+// and writes their results. After a conflict in the table, take either side and run the second command.
 package scenarios

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"flag"
+	"log"
 	"log/slog"
 	"net/http"
 	"os"
@@ -38,6 +39,11 @@ func TestMain(m *testing.M) {
 		cli.Main()
 	}
 	m.Run()
+	if *writeTable && len(reported) > 0 && flag.Lookup("test.run").Value.String()+flag.Lookup("test.skip").Value.String() == "" {
+		if err := removeOldRows(); err != nil {
+			log.Fatal(err)
+		}
+	}
 }
 
 // scenario is a row of the table.

@@ -2,6 +2,7 @@ package scenarios_test
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"os"
 	"slices"
@@ -20,7 +21,10 @@ const (
 // table has the results by title and broker.
 type table map[string]map[string]string
 
-var pageLock sync.Mutex
+var (
+	pageLock sync.Mutex
+	reported = map[string]bool{} // by title
+)
 
 // report fails the test if the table has no cell for a broker. With -table it writes the results
 // instead. Brokers without a result keep their cells.
@@ -28,14 +32,9 @@ func report(t *testing.T, title string, results map[string]string) {
 	t.Helper()
 	pageLock.Lock()
 	defer pageLock.Unlock()
-	text, err := os.ReadFile(page)
+	reported[title] = true
+	all, write, err := readTable()
 	must(t, err)
-	before, rest, _ := strings.Cut(string(text), tableBegin)
-	rows, after, found := strings.Cut(rest, tableEnd)
-	if !found {
-		t.Fatalf("%s lacks the marks of the table", page)
-	}
-	all := parseTable(rows)
 	if !*writeTable {
 		for _, b := range brokers {
 			if all[title][b.name] == "" {
@@ -48,7 +47,32 @@ func report(t *testing.T, title string, results map[string]string) {
 		all[title] = map[string]string{}
 	}
 	maps.Copy(all[title], results)
-	must(t, os.WriteFile(page, []byte(before+tableBegin+all.String()+tableEnd+after), 0o600))
+	must(t, write())
+}
+
+// removeOldRows removes the rows of scenarios that no longer exist. All scenarios must have reported.
+func removeOldRows() error {
+	all, write, err := readTable()
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(all, func(title string, _ map[string]string) bool { return !reported[title] })
+	return write()
+}
+
+// readTable returns the table, and a function that writes it back.
+func readTable() (all table, write func() error, _ error) {
+	text, err := os.ReadFile(page)
+	if err != nil {
+		return nil, nil, err
+	}
+	before, rest, _ := strings.Cut(string(text), tableBegin)
+	rows, after, found := strings.Cut(rest, tableEnd)
+	if !found {
+		return nil, nil, errors.New(page + " lacks the marks of the table")
+	}
+	all = parseTable(rows)
+	return all, func() error { return os.WriteFile(page, []byte(before+tableBegin+all.String()+tableEnd+after), 0o600) }, nil
 }
 
 func parseTable(text string) table {
