@@ -4,6 +4,7 @@
   new: 'if false {'
   package: internal/systest/scenarios
   test: TestForeignMessageWithoutAnIDTakesEffectOnce/RabbitMQ
+  level: all
 
 - promise: An inbox refuses only a possible copy whose id is the random one.
   file: inbox/handling.go
@@ -109,3 +110,4 @@
   new: event.NewID()
   package: internal/systest/scenarios
   test: TestForeignMessageWithoutAnIDTakesEffectOnce/sql
+  level: all
