@@ -49,11 +49,15 @@ func (x *examination) create(ctx context.Context, b broker) error {
 	}
 	needs.Found = func(text string) { x.fine(text, b.path...) }
 	needs.Warn = func(text string) { x.warn(text, "", b.path...) }
-	needs.Changed = func(text string) {
-		x.mu.Lock()
-		defer x.mu.Unlock()
-		x.found.Changed = append(x.found.Changed, Seen{Key: strings.Join(b.path, "."), Text: text})
+	addTo := func(list *[]Seen) func(string) {
+		return func(text string) {
+			x.mu.Lock()
+			defer x.mu.Unlock()
+			*list = append(*list, Seen{Key: strings.Join(b.path, "."), Text: text})
+		}
 	}
+	needs.Changed = addTo(&x.found.Changed)
+	needs.MaybeChanged = addTo(&x.found.MaybeChanged)
 	var opened []*sql.DB
 	needs.Database = func(name string) (*sql.DB, error) {
 		name = x.config.database(name)

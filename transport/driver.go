@@ -81,6 +81,9 @@ type Needs struct {
 	// Changed reports to the operator what a [Creator] has done, for example `created topic "orders"`.
 	// It may be nil.
 	Changed func(text string)
+	// MaybeChanged is like Changed, for something that a [Creator] has made without seeing whether it
+	// existed. It may be nil.
+	MaybeChanged func(text string)
 }
 
 // Topics returns the topics of Subscriptions, Publishes and DeadLetters, sorted and each once.

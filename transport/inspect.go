@@ -13,6 +13,15 @@ type Inspector interface {
 	Inspect(ctx context.Context, topic, group string) (GroupState, error)
 }
 
+// Finder may be implemented by a [Transport] that can tell whether its broker has all that brings a
+// topic's messages to a group. `seambus status` uses it to tell a deletion from an outage.
+type Finder interface {
+	// FindMissing names a part that does not exist, for example `queue "orders_billing"`. It returns ""
+	// if it has found no such part. It must not change anything, must return when ctx ends, and must be
+	// safe for concurrent use.
+	FindMissing(ctx context.Context, topic, group string) (string, error)
+}
+
 // GroupState is what a broker knows about a group on one topic. A negative value means unknown.
 type GroupState struct {
 	// Lag is the number of unfinished messages; see [Lagger].

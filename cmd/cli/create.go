@@ -12,6 +12,10 @@ import (
 	"github.com/seambus/seambus/config"
 )
 
+// repairNote covers both causes of a change, because a broker does not tell a first installation from a loss.
+const repairNote = "If this is not the first installation, groups may have lost events. Run `seambus verify --repair` with the files of all " +
+	"services, before later events overtake the lost ones: see docs/operations/restore.md#the-broker-has-lost-its-data"
+
 type createFlags struct {
 	files   fileList
 	set     config.Set
@@ -33,6 +37,8 @@ With alter: true on SQS, the command also corrects existing queues and subscript
 
 Behind SNS, a queue gets only the events that are published after its subscription. So run the command before any relay publishes, and
 name the files of all consumers.
+
+The command does not bring back the events of a deleted topic, queue, binding or subscription. Run seambus verify --repair next.
 
 The exit code is 0 if everything exists now, 1 if something could not be created, and 2 if a file is invalid.`,
 		Example: "  seambus create --config shop.yaml --config billing.yaml\n  seambus create --config billing.yaml --set transport.kafka.create.partitions=12",
@@ -59,11 +65,15 @@ func (f *createFlags) run(ctx context.Context, out io.Writer) error {
 		}
 	}
 	var errs []error
-	named := false
+	named, changed := false, false
 	for i, cfg := range configs {
 		found, err := f.create(ctx, out, f.files[i], cfg)
 		errs = append(errs, err)
 		named = named || err != nil || len(found.Seen)+len(found.Changed) > 0
+		changed = changed || len(found.Changed)+len(found.MaybeChanged) > 0
+	}
+	if changed {
+		sayf(out, "%s\n", repairNote)
 	}
 	if !named { // a producer's file need not name a topic, because those of its consumers do
 		sayf(out, "warn   no topic is named, so nothing was created: list the subscriptions, or add the files of the consumers\n")
@@ -79,6 +89,9 @@ func (f *createFlags) create(ctx context.Context, out io.Writer, file string, cf
 	for _, s := range found.Changed {
 		sayf(out, "done   %s: %s\n", s.Key, s.Text)
 	}
+	for _, s := range found.MaybeChanged {
+		sayf(out, "maybe  %s: %s\n", s.Key, s.Text)
+	}
 	for _, s := range found.Seen {
 		sayf(out, "ok     %s: %s\n", s.Key, s.Text)
 	}
@@ -86,6 +99,13 @@ func (f *createFlags) create(ctx context.Context, out io.Writer, file string, cf
 		sayf(out, "warn   %s\n", w)
 	}
 	end := counted(len(found.Changed), "change")
+	switch {
+	case len(found.MaybeChanged) == 0:
+	case len(found.Changed) == 0:
+		end = "changes unknown"
+	default:
+		end += ", others unknown"
+	}
 	if failed != nil {
 		end += ", not complete"
 	}

@@ -106,7 +106,7 @@ func TestCreatePreparesEachBroker(t *testing.T) {
 					t.Errorf("before create:\n%s", out)
 				}
 			}
-			printsAll(t, exitOK, create, own.Replace(c.created), "orders_billing_dead")
+			printsAll(t, exitOK, create, own.Replace(c.created), "orders_billing_dead", "seambus verify --repair")
 			if c.mayCreate != "" {
 				printsAll(t, exitOK, check, "is ready")
 			}
@@ -118,7 +118,9 @@ func TestCreatePreparesEachBroker(t *testing.T) {
 			defer stack.Close()
 			waiting := &event.Envelope{ID: "o1", Source: "shop", Type: "order.placed", PartitionKey: "1", Data: []byte("{}")}
 			succeeds(t, stack.Transport().Publisher().Publish("orders", waiting.Message()))
-			printsAll(t, exitOK, create, "billing.yaml: 0 changes\n")
+			if out := printsAll(t, exitOK, create, "billing.yaml: 0 changes\n"); strings.Contains(out, "--repair") {
+				t.Errorf("a repair without a change:\n%s", out)
+			}
 
 			sub, err := stack.Transport().Subscriber(transport.SubscriberConfig{Group: "billing"})
 			succeeds(t, err)
@@ -130,6 +132,15 @@ func TestCreatePreparesEachBroker(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestCreateDoesNotCountChangesThatItCannotSee(t *testing.T) {
+	testlevel.Server(t, "SEAMBUS_TEST_RABBITMQ_URL")
+	t.Parallel()
+	blind, _, _ := strings.Cut(rabbitURL(t), "?")
+	create := []string{"create", "--config", billingFile(t, fmt.Sprintf("transport: '%s?prefix=c%x-'", blind, rand.Uint64()))}
+	printsAll(t, exitOK, create, "billing.yaml: 4 changes\n")
+	printsAll(t, exitOK, create, "unknown whether the binding was missing", "set management", "billing.yaml: changes unknown\n", "seambus verify --repair")
 }
 
 func TestCreateSaysWhatItCouldNotDo(t *testing.T) {

@@ -101,6 +101,19 @@ func Inspect(ctx context.Context, t transport.Transport, topic, group string) (s
 	return state, nil
 }
 
+// FindMissing returns what the topic's transport in t lacks; see [transport.Finder]. During a change of
+// broker it asks the new one.
+func FindMissing(ctx context.Context, t transport.Transport, topic, group string) (string, error) {
+	t = TransportFor(t, topic)
+	if p, ok := t.(pair); ok {
+		t = p.Transport
+	}
+	if f, ok := t.(transport.Finder); ok {
+		return f.FindMissing(ctx, topic, group)
+	}
+	return "", nil
+}
+
 // common returns what both transports support.
 func common(a, b transport.Capabilities) transport.Capabilities {
 	return transport.Capabilities{

@@ -15,7 +15,23 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-var _ transport.Inspector = (*Transport)(nil)
+var (
+	_ transport.Finder    = (*Transport)(nil)
+	_ transport.Inspector = (*Transport)(nil)
+)
+
+// FindMissing names the topic if it does not exist; see [transport.Finder].
+func (t *Transport) FindMissing(ctx context.Context, topic, _ string) (string, error) {
+	name := t.cfg.names().Topic(topic)
+	resp, err := metadataRequest(name).RequestWith(ctx, t.client)
+	if err != nil {
+		return "", fmt.Errorf("kafka: find topic %q: %w", name, classify(err))
+	}
+	if len(resp.Topics) == 1 && resp.Topics[0].ErrorCode == kerr.UnknownTopicOrPartition.Code {
+		return fmt.Sprintf("topic %q", name), nil
+	}
+	return "", nil
+}
 
 // Inspect describes a group by its commits; see [transport.Inspector]. For the age it reads the first
 // unfinished record of each partition. The age is unknown if this fails, for example without the

@@ -129,6 +129,18 @@ func (t *Transport) look(ctx context.Context, topic, name string) (*group, *stre
 	return g, s, err
 }
 
+// FindMissing names the topic's stream if it does not exist; see [transport.Finder]. A group's
+// consumers are temporary, and its members replace them.
+func (t *Transport) FindMissing(ctx context.Context, topic, _ string) (string, error) {
+	switch _, err := t.stream(ctx, topic); {
+	case errors.Is(err, jetstream.ErrStreamNotFound):
+		return "stream " + t.settings.streamName(topic), nil
+	case err != nil:
+		return "", fmt.Errorf("nats: %w", err)
+	}
+	return "", nil
+}
+
 // Retention returns the max_age of a topic's stream; see [transport.Retainer].
 func (t *Transport) Retention(ctx context.Context, topic string) (time.Duration, error) {
 	s, err := t.stream(ctx, topic)

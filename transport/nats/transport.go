@@ -44,6 +44,7 @@ type Transport struct {
 
 var _ interface {
 	transport.Transport
+	transport.Finder
 	transport.Inspector
 	transport.Lagger
 	transport.Locator

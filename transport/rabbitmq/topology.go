@@ -180,8 +180,58 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 		note(fmt.Sprintf("exchange %q exists", s.exchange(topic)), t.ensureExchange(ctx, topic))
 	}
 	for _, q := range s.queues(needs) {
-		_, err := t.ensureQueue(ctx, q)
-		note(fmt.Sprintf("queue %q exists and is bound", q.name), err)
+		note(fmt.Sprintf("queue %q exists and is bound", q.name), t.restoreQueue(ctx, q))
 	}
 	return errors.Join(append(errs, t.Close())...)
+}
+
+// restoreQueue is ensureQueue, and also reports the binding of a queue that existed.
+func (t *Transport) restoreQueue(ctx context.Context, q queue) error {
+	bound, unknown := t.isBound(ctx, q)
+	created, err := t.ensureQueue(ctx, q)
+	done := fmt.Sprintf("bound queue %q to exchange %q", q.name, t.settings.exchange(q.topic))
+	switch {
+	case err != nil, created, bound:
+	case unknown != nil:
+		tellf(t.needs.MaybeChanged, "%s; it is unknown whether the binding was missing: %v", done, unknown)
+	default:
+		tellf(t.needs.Changed, "%s; it lacks the events that were published while it was not bound", done)
+	}
+	return err
+}
+
+var errBindingsHidden = errors.New("AMQP does not show bindings: set management")
+
+// isBound asks the management API whether a queue gets all messages of its topic's exchange.
+func (t *Transport) isBound(ctx context.Context, q queue) (bool, error) {
+	if t.settings.Management == "" {
+		return false, errBindingsHidden
+	}
+	var bindings []binding
+	if err := t.get(ctx, &bindings, nil, "queues", q.name, "bindings"); err != nil {
+		return false, err
+	}
+	return t.getsAll(ctx, bindings, t.settings.exchange(q.topic))
+}
+
+// FindMissing names the exchange, the queue or the binding of a group if that does not exist; see
+// [transport.Finder]. It needs the setting management for the binding.
+func (t *Transport) FindMissing(ctx context.Context, topic, group string) (string, error) {
+	q, exchange := queue{name: t.settings.queue(topic, group), topic: topic}, t.settings.exchange(topic)
+	if err := errors.Join(checkName("exchange", exchange), checkName("queue", q.name)); err != nil {
+		return "", fmt.Errorf("rabbitmq: %w", err)
+	}
+	if isMissing(t.findExchange(ctx, exchange)) {
+		return fmt.Sprintf("exchange %q", exchange), nil
+	}
+	if _, err := t.findQueue(ctx, q.name); isMissing(err) {
+		return fmt.Sprintf("queue %q", q.name), nil
+	}
+	switch bound, err := t.isBound(ctx, q); {
+	case err != nil:
+		return "", fmt.Errorf("rabbitmq: find the binding of queue %q: %w", q.name, err)
+	case !bound:
+		return fmt.Sprintf("the binding of queue %q to exchange %q", q.name, exchange), nil
+	}
+	return "", nil
 }

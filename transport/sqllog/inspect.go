@@ -9,7 +9,10 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-var _ transport.Inspector = (*Transport)(nil)
+var (
+	_ transport.Finder    = (*Transport)(nil)
+	_ transport.Inspector = (*Transport)(nil)
+)
 
 // A group without positions will start at the oldest message that is left.
 // The exact position is tried first, because MySQL may read a partition for a range in a subquery.
@@ -34,4 +37,21 @@ func (t *Transport) Inspect(ctx context.Context, topic, group string) (state tra
 	}
 	state.Oldest = max(-time.Duration(until)*time.Microsecond, 0)
 	return state, nil
+}
+
+const groupRows = `SELECT (SELECT count(*) FROM seambus_log_groups WHERE topic = $1 AND grp = $2)
++ (SELECT count(*) FROM seambus_log_positions WHERE topic = $1 AND grp = $2)`
+
+// FindMissing names the group if the log does not know it; see [transport.Finder]. A topic can be
+// removed only after its groups.
+func (t *Transport) FindMissing(ctx context.Context, topic, group string) (string, error) {
+	what := fmt.Sprintf("group %q of topic %q", group, topic)
+	var n int
+	if err := t.store.rows(ctx, func(r *sql.Rows) error { return r.Scan(&n) }, groupRows, topic, group); err != nil {
+		return "", fmt.Errorf("sql: find %s: %w", what, err)
+	}
+	if n > 0 {
+		return "", nil
+	}
+	return what, nil
 }

@@ -1,12 +1,17 @@
 package sqs
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 
 	"github.com/seambus/seambus/transport"
 )
 
-var _ transport.Inspector = (*Transport)(nil)
+var (
+	_ transport.Finder    = (*Transport)(nil)
+	_ transport.Inspector = (*Transport)(nil)
+)
 
 // Inspect returns the result of [Transport.Lag]; see [transport.Inspector]. SQS does not know the
 // members. The age is unknown too, because receiving a message would count as a delivery.
@@ -17,4 +22,41 @@ func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport
 		state.Oldest = -1
 	}
 	return state, err
+}
+
+// FindMissing names the group's queue, its SNS topic or its subscription if that does not exist; see
+// [transport.Finder].
+func (t *Transport) FindMissing(ctx context.Context, topic, group string) (string, error) {
+	what, err := t.findMissing(ctx, topicGroup{topic, group})
+	if err != nil {
+		return "", fmt.Errorf("sqs: find group %q of topic %q: %w", group, topic, ended(ctx, err))
+	}
+	return what, nil
+}
+
+func (t *Transport) findMissing(ctx context.Context, tg topicGroup) (string, error) {
+	q, err := t.look(ctx, tg)
+	if notFound(err) {
+		return t.Locate(tg.topic, tg.group), nil
+	}
+	if err != nil || !t.cfg.fansOut(tg.topic) {
+		return "", err
+	}
+	arn := t.knownARN(tg.topic)
+	if arn == "" {
+		if arn, err = t.findTopic(ctx, t.cfg.snsName(tg.topic)); err != nil {
+			return "", err
+		}
+	}
+	var subscription string
+	if arn != "" {
+		subscription, err = t.findSubscription(ctx, q, arn)
+	}
+	switch {
+	case arn == "", notFound(err):
+		return "SNS topic " + cmp.Or(arn, t.cfg.snsName(tg.topic)), nil
+	case err != nil, subscription != "":
+		return "", err
+	}
+	return fmt.Sprintf("the subscription of queue %s to %s", q.name, arn), nil
 }

@@ -48,6 +48,8 @@ type BrokerFacts struct {
 type GroupFacts struct {
 	transport.GroupState
 	Err error
+	// Missing names a topic, a queue or another part that the group needs, and that does not exist.
+	Missing string
 	// Age is nil unless events may wait, and the broker does not say for how long.
 	Age *Age
 	// Asked is the time of the question.

@@ -105,9 +105,7 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	if !asked || broker.Err != nil {
 		broker.GroupState = unknownState
 	}
-	if broker.Err != nil {
-		g.Add(unreachable(g.Place, "The broker", broker.Err))
-	}
+	g.judgeBroker(&broker)
 	g.measure(&broker, in)
 	// With an inbox, only a handled event is progress. The lag also falls if an event is parked for a retry.
 	progress := in.LastHandled
@@ -123,6 +121,18 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 		g.judgeGaps(in)
 	}
 	return g
+}
+
+func (g *Group) judgeBroker(broker *GroupFacts) {
+	// Nothing shows that such a group has ever run, and judgeFlow says that it is stopped.
+	mayBeNew := g.Inbox == nil && broker.Members == 0
+	switch {
+	case broker.Missing != "" && !mayBeNew:
+		g.note(Critical, "unreachable", "The broker lacks "+broker.Missing+", so the group misses events. If it was deleted, events may be lost: "+
+			"see docs/operations/restore.md#the-broker-has-lost-its-data. Otherwise run seambus create.")
+	case broker.Err != nil:
+		g.Add(unreachable(g.Place, "The broker", broker.Err))
+	}
 }
 
 // measure takes each figure from the best source: the broker, heartbeats, or outboxes and inbox.

@@ -50,6 +50,9 @@ func TestOnlyWhatWasSeenToWorkIsFine(t *testing.T) {
 		{"fine {5 1s 2}", func() { g.Members, a.Reported = -1, &transport.GroupState{Lag: -1, Members: 2} }},
 		{"fine {3 0s 2}", func() { g.GroupState, a.Reported = unknownState, &transport.GroupState{Lag: 3, Members: 2} }},
 		{"critical unreachable {-1 -1ns -1}", func() { g.Err = broken }},
+		{"critical unreachable {5 1s 1}", func() { g.Missing = "a binding" }},
+		{"critical unreachable stopped {5 1s 0}", func() { g.Missing, g.Members = "a group", 0 }},
+		{"critical stopped {5 1s 0}", func() { g.Missing, g.Members, f.Inbox = "a group", 0, nil }}, // before its first start
 		{"critical unreachable unknown {-1 -1ns 1}", func() { f.Inbox, f.InboxErr = nil, broken }},
 		{"critical unreachable {5 1s 1}", func() { f.Outboxes[0].Err = broken }},
 		{"critical unpublished refused {5 1s 1}", func() { f.Outboxes[0].Oldest, f.Outboxes[0].Failed = long, 1 }},

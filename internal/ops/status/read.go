@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -108,6 +109,7 @@ func askBroker(ctx context.Context, broker transport.Inspector, f *Facts) Broker
 			}
 			g, before := GroupFacts{GroupState: state, Err: err, Asked: asked, At: time.Now()}, f.Broker.Groups[sub]
 			g.follow(&before)
+			g.Missing = findMissing(ctx, broker, sub)
 			mu.Lock()
 			defer mu.Unlock()
 			b.Groups[sub] = g
@@ -115,4 +117,15 @@ func askBroker(ctx context.Context, broker transport.Inspector, f *Facts) Broker
 	}
 	wg.Wait()
 	return b
+}
+
+// findMissing drops errors: Inspect reports an outage, and a user may lack the right for this question.
+func findMissing(ctx context.Context, broker transport.Inspector, sub transport.Subscription) (what string) {
+	switch b := broker.(type) {
+	case transport.Finder:
+		what, _ = b.FindMissing(ctx, sub.Topic, sub.Group)
+	case transport.Transport:
+		what, _ = swap.FindMissing(ctx, b, sub.Topic, sub.Group)
+	}
+	return what
 }
