@@ -122,6 +122,7 @@ func (b *Bus) compareRetentions(ctx context.Context) {
 		switch {
 		case ctx.Err() != nil:
 			return
+		case errors.Is(err, errors.ErrUnsupported):
 		case err != nil:
 			b.config.logger.Warn("retention of the topic is unknown", slog.String("topic", s.Topic.Name()), slog.String("error", errtext.Clean(err)))
 		case kept < 0 || kept > ids:

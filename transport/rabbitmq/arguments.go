@@ -34,17 +34,22 @@ func queueArguments() amqp.Table {
 // newArguments returns the arguments with which q is created on this version of RabbitMQ.
 func (q queue) newArguments(version string) amqp.Table {
 	arguments := queueArguments()
-	var major, minor int
-	_, _ = fmt.Sscanf(version, "%d.%d", &major, &minor) // an unknown version counts as old
 	switch {
 	case q.dead: // a quorum queue with a single active consumer refuses basic.get, which the broker's tools use
 		delete(arguments, singleConsumer)
-	case major < 4 || major == 4 && minor < 3:
+	case before43(version):
 		// These versions do not compare this argument, so v0.5.0 can use the queue. Later ones may
 		// compare it, and take the timeout from the consumer.
 		arguments["x-consumer-timeout"] = int32(consumerTimeout)
 	}
 	return arguments
+}
+
+// before43 reports whether a version of RabbitMQ is older than 4.3. An unknown version counts as old.
+func before43(version string) bool {
+	var major, minor int
+	_, _ = fmt.Sscanf(version, "%d.%d", &major, &minor)
+	return major < 4 || major == 4 && minor < 3
 }
 
 // harmless are the other arguments that neither drop nor reorder events. A dead-letter exchange gets

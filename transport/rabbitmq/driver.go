@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seambus/seambus/transport"
 )
@@ -24,6 +25,7 @@ type Settings struct {
 	Groups          map[string]string `config:"groups" doc:"Names of queues, by topic/group, or by group if that reads only one topic. Default: the prefix and <topic>_<group>."`
 	Create          bool              `config:"create" doc:"Create missing exchanges, queues and bindings. Default: a missing exchange or queue is an error."`
 	Management      string            `config:"management" doc:"URL of the management API, for example https://mq:15671. It is asked with the same user and tls. Default: the lag and the policies are unknown."`
+	Retention       time.Duration     `config:"retention" min:"0s" doc:"The message-ttl that a policy gives the queues, for example 14d. seambus check then accepts the policy, which deletes events that wait longer. Default: check refuses such a policy."`
 	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"512MiB" doc:"Largest message, payload and headers together. At most the broker's max_message_size."`
 }
 
@@ -85,6 +87,7 @@ func (s *Settings) Check() error {
 	check(s.VHost != "" && len(s.VHost) <= maxName, "vhost", fmt.Sprintf("has %d bytes", len(s.VHost)), "name a virtual host, such as /")
 	check(s.TLS == nil || (s.TLS.Cert == "") == (s.TLS.Key == ""), "tls", "a certificate needs its key, and a key its certificate", "set both cert and key")
 	check(s.Prefix == "" || validName(s.Prefix), "prefix", fmt.Sprintf("is %.80q", s.Prefix), nameRemedy)
+	check(s.Retention >= 0, "retention", fmt.Sprint("is ", s.Retention), "set the message-ttl of the policy, such as 14d")
 	check(s.MaxMessageBytes >= 1000, "max_message_bytes", fmt.Sprint("is ", s.MaxMessageBytes), "set 1000B or more")
 	if s.Management != "" {
 		u, err := url.Parse(s.Management)

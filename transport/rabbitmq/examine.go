@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"net/url"
 	"slices"
 	"time"
@@ -21,6 +22,11 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if err != nil {
 		return err
 	}
+	return errors.Join(t.examine(ctx, needs), t.Close())
+}
+
+func (t *Transport) examine(ctx context.Context, needs transport.Needs) error {
+	s := &t.settings
 	e := &exam{t: t, needs: needs, began: time.Now(), managed: s.Management != ""}
 	if !e.managed {
 		e.unreadyf("unknown: whether the queues are bound, and whether arguments or policies drop messages; the lag is unknown too: set management")
@@ -32,10 +38,13 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	for _, q := range queues {
 		e.queue(ctx, q)
 	}
+	if !e.managed && len(needs.Subscriptions) > 0 && t.awaitsLostConsumers() {
+		tellf(needs.Warn, "unknown: whether a policy sets %s: %s", disconnectedTimeout, disconnectedHarm)
+	}
 	if e.managed && e.missing {
 		tellf(needs.Warn, "unknown: whether policies drop messages of the missing exchanges and queues: run `seambus create`, and check again")
 	}
-	return errors.Join(append(e.errs, t.Close())...)
+	return errors.Join(e.errs...)
 }
 
 // exam collects the findings of Examine. An error means that events can be lost or reordered, or do not
@@ -187,7 +196,24 @@ func (e *exam) queue(ctx context.Context, q queue) {
 	}
 	e.arguments(what, q, info.Arguments)
 	e.awaitPolicies(ctx, q.name, &info)
-	e.policies(what, policyNames(info.Policy, info.OperatorPolicy), info.Effective)
+	e.policies(q, policyNames(info.Policy, info.OperatorPolicy), info.Effective)
+	hasTimeout := info.Effective[disconnectedTimeout] != nil || info.Arguments["x-"+disconnectedTimeout] != nil
+	if !q.dead && !hasTimeout && e.t.awaitsLostConsumers() {
+		tellf(e.needs.Warn, "found no policy that gives %s a %s: %s", what, disconnectedTimeout, disconnectedHarm)
+	}
+}
+
+const (
+	disconnectedTimeout = "consumer-disconnected-timeout"
+	disconnectedHarm    = "on RabbitMQ 4.3 and later, the loss of the active consumer's node can stop the group for 60 s, " +
+		"and events can be reordered in that time: set it to 1000; see docs/reference/rabbitmq.md#rabbitmq-43"
+)
+
+// awaitsLostConsumers reports whether the server has version 4.3 or later, whose queues wait for a
+// consumer on a lost node.
+func (t *Transport) awaitsLostConsumers() bool {
+	c := t.requests.current.Load()
+	return c != nil && !before43(fmt.Sprint(c.Properties["version"]))
 }
 
 // awaitPolicies is for RabbitMQ 3, which shows a queue's policies only in its statistics. A new queue
@@ -230,7 +256,8 @@ func policyNames(policy, operatorPolicy string) string {
 
 // policies judges what the policy and the operator policy of a queue say together. The lower of two
 // limits applies, so the queue's own delivery limit does not protect it.
-func (e *exam) policies(what, names string, effective table) {
+func (e *exam) policies(q queue, names string, effective table) {
+	what, retention := fmt.Sprintf("queue %q", q.name), e.t.settings.Retention
 	if effective == nil {
 		e.unreadyf("unknown: whether policies drop messages of %s; the management API does not show them", what)
 		return
@@ -238,6 +265,8 @@ func (e *exam) policies(what, names string, effective table) {
 	before := len(e.errs)
 	for _, key := range slices.Sorted(maps.Keys(effective)) {
 		number, _ := effective[key].(float64)
+		lifetime := time.Duration(min(number, maxLifetime)) * time.Millisecond
+		accepted := retention > 0 && lifetime >= retention
 		var harm string
 		switch key {
 		case "delivery-limit":
@@ -251,9 +280,13 @@ func (e *exam) policies(what, names string, effective table) {
 				harm = "without overflow reject-publish, a full queue deletes its oldest events"
 			}
 		case "message-ttl":
-			harm = "events that wait too long are deleted"
+			if !accepted {
+				harm = fmt.Sprintf("events that wait for %[1]v are deleted (to accept this, set retention to %[1]v)", lifetime)
+			}
 		case "expires":
-			harm = "the queue is deleted with its events while the group is stopped"
+			if !accepted || q.dead { // a queue for dead letters has no consumer, so it expires also with new letters
+				harm = fmt.Sprintf("the queue is deleted with its events after %v without a consumer", lifetime)
+			}
 		case "delayed-retry-type":
 			if effective[key] != "disabled" {
 				harm = "after a restart of a consumer, later events overtake those that it had"
@@ -265,7 +298,17 @@ func (e *exam) policies(what, names string, effective table) {
 			e.failf("%s gives %s a %s: %s: remove the key, or leave this queue out of the policy", names, what, key, harm)
 		}
 	}
-	if len(e.errs) == before {
+	switch ttl, limited := effective["message-ttl"].(float64); {
+	case len(e.errs) > before:
+	case retention == 0:
 		tellf(e.needs.Found, "no policy drops messages of %s", what)
+	case !limited || ttl > float64(retention.Milliseconds()):
+		tellf(e.needs.Warn, "%s keeps messages for longer than the retention of %v, so `seambus erase` reports their end too early: "+
+			"give retention and the policy's message-ttl the same value", what, retention)
+	default:
+		tellf(e.needs.Found, "no policy drops messages of %s before the retention of %v", what, retention)
 	}
 }
+
+// maxLifetime is the largest number of milliseconds that fits into a [time.Duration].
+const maxLifetime = float64(math.MaxInt64 / time.Millisecond)

@@ -21,9 +21,11 @@ package rabbitmq
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	amqp "github.com/rabbitmq/amqp091-go"
@@ -54,12 +56,14 @@ type Transport struct {
 var _ interface {
 	transport.Transport
 	transport.Beginner
+	transport.Finder
 	transport.Inspector
 	transport.Lagger
 	transport.Locator
 	transport.Namer
 	transport.Pinger
 	transport.Reporter
+	transport.Retainer
 } = (*Transport)(nil)
 
 // connect returns a transport whose login the broker has accepted.
@@ -102,6 +106,15 @@ func (t *Transport) Locate(topic, group string) string { return t.settings.Locat
 
 // Names returns the names of exchanges and queues; see [transport.Namer].
 func (t *Transport) Names() (topics, groups map[string]string) { return t.settings.Names() }
+
+// Retention returns the setting retention; see [transport.Retainer]. If that is zero, the error matches
+// [errors.ErrUnsupported]: a queue then keeps a message until its group has handled it.
+func (t *Transport) Retention(context.Context, string) (time.Duration, error) {
+	if t.settings.Retention == 0 {
+		return 0, fmt.Errorf("rabbitmq: retention is not set: %w", errors.ErrUnsupported)
+	}
+	return t.settings.Retention, nil
+}
 
 // Incidents returns stalls and deleted queues; see [transport.Reporter].
 func (t *Transport) Incidents() []transport.Incident { return t.engine.Incidents() }
