@@ -149,7 +149,8 @@ func (s *source) revoke(reason error) {
 	all := func(delivery.Claim) bool { return true }
 	if found := timeoutRefusal.FindStringSubmatch(reason.Error()); found != nil {
 		if timeout, err := time.ParseDuration(found[1] + "ms"); err == nil {
-			s.sub.Expire(&transport.AckTimeoutError{Timeout: timeout, Remedy: "raise consumer-timeout in a policy for queue " + s.queue.name + "; see docs/reference/rabbitmq.md"}, all)
+			remedy := fmt.Sprintf("raise consumer-timeout for queue %q; see docs/reference/rabbitmq.md#long-handlers", s.queue.name)
+			s.sub.Expire(&transport.AckTimeoutError{Timeout: timeout, Remedy: remedy}, all)
 			return
 		}
 	}

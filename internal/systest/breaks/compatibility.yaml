@@ -15,9 +15,9 @@
   level: all
 
 - promise: This version starts on the queues that a release has created on RabbitMQ.
-  file: transport/rabbitmq/topology.go
-  old: const deliveryLimit = 1 << 30
-  new: const deliveryLimit = 1 << 29
+  file: transport/rabbitmq/arguments.go
+  old: deliveryLimit = 1 << 30
+  new: deliveryLimit = 1<<30 + 1
   package: transport/rabbitmq
   test: TestReleasedQueuesAreReadAndTakeNewMessages
   level: all

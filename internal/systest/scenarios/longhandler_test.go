@@ -59,7 +59,7 @@ func TestHandlerOutlastsTheBrokersTimeout(t *testing.T) {
 			w.exec(`CREATE TABLE calls (process text); CREATE TABLE exported (process text)`)
 			calls := func() int { return w.count(`SELECT count(*) FROM calls`) }
 			exported := func() int { return w.count(`SELECT count(*) FROM exported`) }
-			w.start("a")
+			a := w.start("a")
 			w.record(exports, exportAsked{"1"})
 			w.await("the handler runs", func() bool { return calls() > 0 })
 			w.start("b") // the event's partition may move, which interrupts the handler once
@@ -77,8 +77,14 @@ func TestHandlerOutlastsTheBrokersTimeout(t *testing.T) {
 				if n := exported(); n != 1 {
 					t.Errorf("%d effects, want 1", n)
 				}
-			} else if out := w.mustCommand("deadletter", "list", "--json"); !strings.Contains(out, "taken the message back after 2s: raise consumer-timeout") {
-				t.Errorf("no dead letter names the broker's timeout:\n%s", out)
+				return
+			}
+			if out := w.mustCommand("deadletter", "list", "--json"); !strings.Contains(out, `"attempts": 2`) {
+				t.Errorf("no dead letter has two attempts:\n%s", out)
+			}
+			// The letter may lack the reason: the next process gets the event before the first one has stored it.
+			if !strings.Contains(a.logs(), "taken the message back after 2s: raise consumer-timeout") {
+				t.Error("the log does not name the broker's timeout")
 			}
 		},
 	}.run(t)

@@ -1,0 +1,117 @@
+- promise: On RabbitMQ the key of a group in code goes on after a dead letter.
+  file: transport/rabbitmq/publisher.go
+  old: 'if len(round) == 1 && isUnrouted('
+  new: 'if len(round) == 0 && isUnrouted('
+  package: transport/rabbitmq
+  test: TestFirstDeadLetterCreatesAQueueThatToolsCanRead
+  level: all
+
+- promise: RabbitMQ's own tools can read a dead letter.
+  file: transport/rabbitmq/arguments.go
+  old: 'delete(arguments, singleConsumer)'
+  new: '_ = arguments'
+  package: internal/systest/scenarios
+  test: TestDeadLetterOfAGroupInCodeStaysOnTheBroker/RabbitMQ
+  level: all
+
+- promise: An ordinary event gets no queue for dead letters.
+  file: transport/rabbitmq/topology.go
+  old: 'return origin != "" && origin != topic'
+  new: 'return origin != topic'
+  package: transport/rabbitmq
+  test: TestFirstDeadLetterCreatesAQueueThatToolsCanRead
+  level: all
+
+- promise: A queue for dead letters of v0.5.0 is accepted, also with a long name.
+  file: transport/rabbitmq/arguments.go
+  old: 'if name == singleConsumer && q.dead && !complete {'
+  new: 'if false {'
+  package: transport/rabbitmq
+  test: TestQueueForDeadLettersOfTheLastReleaseIsAcceptedAndReported
+  level: all
+
+- promise: A new queue on RabbitMQ has no consumer timeout.
+  file: transport/rabbitmq/arguments.go
+  old: 'arguments["x-consumer-timeout"] = int32(consumerTimeout)'
+  new: '_ = arguments'
+  package: transport/rabbitmq
+  test: TestNewQueueHasNoConsumerTimeoutAndTheLastReleaseCanDeclareIt
+  level: all
+
+- promise: v0.5.0 can declare a group's queue that this version has created.
+  file: transport/rabbitmq/arguments.go
+  old: 'arguments["x-consumer-timeout"] = int32(consumerTimeout)'
+  new: 'arguments["x-consumer-timeout"], arguments["x-overflow"] = int32(consumerTimeout), "reject-publish"'
+  package: transport/rabbitmq
+  test: TestNewQueueHasNoConsumerTimeoutAndTheLastReleaseCanDeclareIt
+  level: all
+
+- promise: A handler learns that RabbitMQ's consumer timeout has interrupted it.
+  file: transport/rabbitmq/source.go
+  old: 's.revoke(lost)'
+  new: 's.revoke(errCancelled)'
+  package: transport/rabbitmq
+  test: TestConsumerTimeoutIsTheCauseOfTheInterruption
+  level: all
+
+- promise: A handler that is too slow for the broker uses up its attempts.
+  file: internal/consume/decide.go
+  old: 'Counts: r.Overran'
+  new: 'Counts: false'
+  package: transport/sqs
+  test: TestHandlerThatNeedsMoreThanTwelveHoursUsesUpItsAttempts
+
+- promise: The broker's timeout costs a handler that has just begun no attempt.
+  file: internal/consume/result.go
+  old: '>= expired.Timeout/2'
+  new: '>= 0'
+  package: internal/consume
+  test: TestBrokerTimeoutCostsOnlyASlowHandlerAnAttempt
+
+- promise: The setting groups names a queue of RabbitMQ.
+  file: transport/rabbitmq/names.go
+  old: 's.Groups[topic+"/"+group]'
+  new: 's.Groups[topic]'
+  package: transport/rabbitmq
+  test: TestGroupReadsAnExistingQueueWithHarmlessArguments
+  level: all
+
+- promise: Two topics never share a queue of RabbitMQ.
+  file: transport/rabbitmq/topology.go
+  old: 'other != q.topic {'
+  new: 'other == nil {'
+  package: transport/rabbitmq
+  test: TestTwoTopicsCannotShareANamedQueue
+  level: all
+
+- promise: Harmless arguments of a queue are accepted.
+  file: transport/rabbitmq/arguments.go
+  old: 'slices.Contains(harmless, name)'
+  new: 'slices.Contains(harmless[:0], name)'
+  package: transport/rabbitmq
+  test: TestGroupReadsAnExistingQueueWithHarmlessArguments
+  level: all
+
+- promise: A service refuses a queue whose arguments drop or reorder events.
+  file: transport/rabbitmq/arguments.go
+  old: 'problems != nil {'
+  new: 'false {'
+  package: transport/rabbitmq
+  test: TestQueueWithOtherArgumentsIsRefused
+  level: all
+
+- promise: A group gets all messages of a topic exchange.
+  file: transport/rabbitmq/arguments.go
+  old: 'return "#"'
+  new: 'return "*"'
+  package: transport/rabbitmq
+  test: TestGroupGetsAllMessagesOfATopicExchange
+  level: all
+
+- promise: A direct exchange is refused.
+  file: transport/rabbitmq/arguments.go
+  old: '|| kind == amqp.ExchangeTopic {'
+  new: '|| kind != "" {'
+  package: transport/rabbitmq
+  test: TestDirectExchangeIsRefused
+  level: all
