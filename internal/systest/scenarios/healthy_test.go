@@ -56,6 +56,10 @@ subscriptions: {trips/travel: {}, trip-payments/travel: {}, travel-deadlines/tra
 			w.exec(`CREATE TABLE results (kind text)`)
 			results := func(kind string) int { return w.count(`SELECT count(*) FROM results WHERE kind = $1`, kind) }
 			processes := []*process{w.start("a"), w.start("b")}
+			w.await("the broker has counted its new queues", func() bool { // RabbitMQ needs five seconds
+				out, _ := w.command("status")
+				return !strings.Contains(out, "Its lag is unknown")
+			})
 
 			// Ten reports take 20 seconds, in which RabbitMQ renews its counts several times.
 			booked := 0
