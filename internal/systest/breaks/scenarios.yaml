@@ -4,6 +4,7 @@
   new: return 0
   package: internal/systest/scenarios
   test: TestAHealthyServiceLooksHealthy/RabbitMQ
+  level: all
 
 - promise: Only the events of its own time explain an old count.
   file: internal/ops/status/age.go
