@@ -56,6 +56,7 @@ func (b *Bus) startBackground(ctx context.Context, hold func(topic string) error
 		outboxlink.Of(box).Log.Lend(b.config.logger)
 		start("outbox "+box.Name(), box.RunSchedules)
 	}
+	b.compareSchedules()
 	for _, in := range b.inboxes() {
 		start("inbox sweep", in.Run)
 	}
@@ -94,6 +95,27 @@ func (b *Bus) startHeartbeats(ctx context.Context, bg *background) {
 		}
 		if in := s.Settings.Inbox; in != nil && b.config.heartbeat {
 			bg.wg.Go(func() { in.Heartbeat(ctx, s.Topic.Name(), s.Group, local) })
+		}
+	}
+}
+
+// compareSchedules logs a warning for each schedule whose events get the same ids on two outboxes.
+// This is not an error, because equal events do no harm.
+func (b *Bus) compareSchedules() {
+	boxes := slices.Concat(b.config.boxes, b.config.unrelayed)
+	if len(boxes) < 2 {
+		return
+	}
+	first := make(map[outboxlink.Schedule]int)
+	for i, box := range boxes {
+		for _, s := range outboxlink.Of(box).Schedules() {
+			if j, found := first[s]; !found {
+				first[s] = i
+			} else if boxes[j] != box {
+				b.config.logger.Warn("two outboxes have a schedule with the same name, topic, type and key; groups handle only one event of each due time",
+					slog.String("schedule", s.Name), slog.String("outbox", boxes[j].Name()), slog.String("other_outbox", box.Name()),
+					slog.String("topic", s.Topic), slog.String("type", s.Type), slog.String("key", s.Key), slog.String("remedy", outboxlink.TwinRemedy))
+			}
 		}
 	}
 }

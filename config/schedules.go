@@ -1,7 +1,10 @@
 package config
 
 import (
+	"bytes"
 	"cmp"
+	"context"
+	"database/sql"
 	"fmt"
 	"maps"
 	"regexp"
@@ -11,6 +14,8 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/events/recurrence"
+	"github.com/seambus/seambus/internal/flow/outboxlink"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -91,6 +96,49 @@ func (x *examination) schedules(now time.Time) {
 			x.fine("is due "+rule.Preview(now)+", if the program's zone is UTC", "schedules", name)
 		default:
 			x.fine("is due "+rule.Preview(now), "schedules", name)
+		}
+	}
+}
+
+// runningSchedule is a schedule that a program has started on an outbox.
+type runningSchedule struct {
+	outbox, source, name string
+	digest               []byte // of the latest event; nil if unknown
+}
+
+// readSchedules notes the schedules of an outbox. Only its database knows them, because the program
+// declares them. It ignores errors: other checks report the tables and rights that are needed.
+func (x *examination) readSchedules(ctx context.Context, db *sql.DB, box store) {
+	s, err := outboxstore.Open(ctx, db, box.prefix, outboxstore.Patience)
+	if err != nil {
+		return
+	}
+	rows, _ := s.AllRecurring(ctx)
+	for _, r := range rows {
+		if r.Rule != recurrence.Off {
+			digest, _ := s.LastDigest(ctx, &r)
+			x.mu.Lock()
+			x.running = append(x.running, runningSchedule{box.path[1], r.Source, r.Name, digest})
+			x.mu.Unlock()
+		}
+	}
+}
+
+// compareSchedules warns of a schedule on two outboxes, unless its events are known to get different ids.
+func (x *examination) compareSchedules() {
+	slices.SortStableFunc(x.running, func(a, b runningSchedule) int { return strings.Compare(a.outbox, b.outbox) })
+	for i, b := range x.running {
+		for _, a := range x.running[:i] {
+			known := a.digest != nil && b.digest != nil
+			if a.source != b.source || a.name != b.name || known && !bytes.Equal(a.digest, b.digest) {
+				continue
+			}
+			condition := "if its events have the same topic, type and key,"
+			if known {
+				condition = "its events have the same topic, type and key, so"
+			}
+			x.warn(fmt.Sprintf("schedule %q also runs on outbox %q: %s groups handle only one event of each due time", b.name, a.outbox, condition),
+				outboxlink.TwinRemedy, "outboxes", b.outbox)
 		}
 	}
 }

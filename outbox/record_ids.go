@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"slices"
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
@@ -91,7 +92,19 @@ func sharedID(r *store.Row) error {
 func (o *Outbox) insert(ctx context.Context, tx Execer, rows []store.Row) (int64, error) {
 	n, err := o.store.Insert(ctx, tx, rows)
 	if err == nil && n < int64(len(rows)) {
+		o.warnOfSkippedFollowUps(ctx, rows, int64(len(rows))-n)
 		err = o.checkSkipped(ctx, tx, rows, o.store.CompareRecorded)
 	}
 	return n, err
+}
+
+// warnOfSkippedFollowUps logs that a handler has recorded events which the outbox already has. A restore
+// removes the rows together with the id of their cause. So the inbox has deleted that id, and cannot
+// tell whether this is the same cause.
+func (o *Outbox) warnOfSkippedFollowUps(ctx context.Context, rows []store.Row, skipped int64) {
+	cause, ok := event.FromContext(ctx)
+	if ok && slices.ContainsFunc(rows, func(r store.Row) bool { return r.Origin == store.Derived }) {
+		o.log.Get().WarnContext(ctx, "follow-up events skipped as copies", "outbox", o.Name(), "topic", rows[0].Topic, "skipped", skipped,
+			"cause_id", cause.ID, "cause_source", cause.Source, "remedy", "if the cause is not a copy, its producer must "+ownID)
+	}
 }

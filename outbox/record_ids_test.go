@@ -244,6 +244,21 @@ func TestOnlyTheSameEventInTheInboxTransactionIsACopy(t *testing.T) {
 	})
 }
 
+func TestFollowUpEventThatTheOutboxSkipsIsLogged(t *testing.T) {
+	t.Parallel()
+	var log await.Buffer
+	db := dialecttest.SQLite(t).Migrated(t, dialect.SetOutbox, dialect.SetInbox)
+	box := newBox(t, db, newFake(), outbox.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	for want := range 2 {
+		handleIn(t, db, &event.Envelope{ID: "41", Source: "shop", Type: "t"}, func(ctx context.Context) error {
+			return box.Record(ctx, inbox.Tx(ctx), notes, note{N: want})
+		})
+		if got := strings.Count(log.String(), "skipped=1 cause_id=41"); got != want {
+			t.Errorf("%d warnings, want %d:\n%s", got, want, &log)
+		}
+	}
+}
+
 // These rights were enough in v0.4.0.
 func TestHandlerThatMayOnlyInsertRecordsFollowUpEvents(t *testing.T) {
 	t.Parallel()

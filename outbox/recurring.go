@@ -31,7 +31,8 @@ const ScheduleOff = recurrence.Off
 //
 // The first start records nothing from the past. After downtime across several due times, only the latest
 // gets an event. Its id is derived from the source, the name, the due time, and the event's topic, type and
-// key. So the event must have no EventID, and a schedule on two outboxes needs a key for each.
+// key. So the event must have no EventID, and a schedule on two outboxes needs a key for each;
+// otherwise the bus logs a warning.
 // fn gets the time in the zone. It must have no effects: each process may call it for one time, and the
 // start calls it to check its event.
 //

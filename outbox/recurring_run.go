@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/eventid"
 	"github.com/seambus/seambus/internal/events/recurrence"
+	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/nilcheck"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	store "github.com/seambus/seambus/internal/store/outboxstore"
@@ -100,10 +101,9 @@ func (o *Outbox) plan(ctx context.Context, declared []declaration) (all []*recur
 		return slices.ContainsFunc(all, func(r *recurring) bool { return r.name == name })
 	}
 	for _, d := range declared {
-		given := o.cfg.timings[d.name]
 		r := &recurring{declaration: d}
 		var err error
-		r.plan, err = recurrence.Parse(cmp.Or(given.rule, d.rule), cmp.Or(given.zone, d.zone))
+		r.plan, err = o.ruleOf(d)
 		switch {
 		case has(d.name):
 			err = errors.Join(err, errors.New("it is declared twice: give each schedule its own name"))
@@ -129,6 +129,29 @@ func (o *Outbox) plan(ctx context.Context, declared []declaration) (all []*recur
 	return all, errors.Join(errs...)
 }
 
+func (o *Outbox) ruleOf(d declaration) (recurrence.Rule, error) {
+	given := o.cfg.timings[d.name]
+	return recurrence.Parse(cmp.Or(given.rule, d.rule), cmp.Or(given.zone, d.zone))
+}
+
+// nextEvents is [outboxlink.Link.Schedules].
+func (o *Outbox) nextEvents() (all []outboxlink.Schedule) {
+	o.schedules.mu.Lock()
+	declared := slices.Clone(o.schedules.declared)
+	o.schedules.mu.Unlock()
+	for _, d := range declared {
+		rule, err := o.ruleOf(d)
+		if err != nil || rule.String() == ScheduleOff || d.topic == nil {
+			continue
+		}
+		if e, err := d.event(rule.Next(time.Now())); err == nil {
+			wire, _ := d.topic.TypeName(reflect.Indirect(reflect.ValueOf(e)).Type())
+			all = append(all, outboxlink.Schedule{Source: o.cfg.source, Name: d.name, Topic: d.topic.Name(), Type: wire, Key: e.PartitionKey()})
+		}
+	}
+	return all
+}
+
 // check returns an error if the schedule's event cannot be recorded.
 func (r *recurring) check(due time.Time) error {
 	e, err := r.event(due)
@@ -141,13 +164,13 @@ func (r *recurring) check(due time.Time) error {
 	return nil
 }
 
-func (r *recurring) event(due time.Time) (e event.Event, err error) {
+func (d declaration) event(due time.Time) (e event.Event, err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = fmt.Errorf("the function panicked: %v", v)
 		}
 	}()
-	if e = r.fn(due); nilcheck.IsNil(e) {
+	if e = d.fn(due); nilcheck.IsNil(e) {
 		return nil, errors.New("the function returned nil: return an event")
 	}
 	if own, ok := e.(event.Identified); ok && own.EventID() != "" { // consumers would drop a constant id from the second time on
@@ -254,7 +277,7 @@ func (o *Outbox) apply(ctx context.Context, r *recurring, row *store.Recurring, 
 	// tells apart the events of one schedule on two outboxes of a service.
 	var id string
 	name := func(digest []byte) string {
-		id = event.DeriveID("schedule", row.Source, r.name, step.Due.UTC().Format(time.RFC3339), string(digest))
+		id = row.EventID(step.Due, digest)
 		return id
 	}
 	won, err = o.store.ChangeRecurring(ctx, row, step.State, func(ctx context.Context, tx dialect.Querier) error {

@@ -23,13 +23,18 @@ const maxCounted = 100
 // newSeed returns a seed for the ids from the step with this cause on. An instance of an earlier release
 // has no seed, and such a release also drops it. A cause comes only once, so no id is used again.
 //
-// A start event with the same [eventid.Cause] counts as the same start, also after the Retention.
+// A start event with the same cause counts as the same start, also after the Retention.
 func (in *Instance[S]) newSeed(cause string) *sagastore.Recorded {
 	return &sagastore.Recorded{Seed: eventid.Seed(in.row.Saga, in.row.ID, cause)}
 }
 
+// causeOf leaves out the generation of a replay, which is the same event.
 func causeOf(topic string, env *event.Envelope) string {
-	return eventid.Cause(topic, env.Source, env.ID, env.Type, env.Data)
+	cause := eventid.Cause(topic, env.Source, env.ID, env.Type, env.PartitionKey, env.Data)
+	if generation := env.Metadata[event.MetaGeneration]; eventid.IsReuse(generation) {
+		cause += " " + generation
+	}
+	return cause
 }
 
 // nextID returns the id for an event with this digest.

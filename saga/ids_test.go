@@ -57,6 +57,27 @@ func TestSecondRunGivesTheSameIDsInAnyOrder(t *testing.T) {
 	})
 }
 
+func TestStartEventWithAReusedIDGivesOtherIDs(t *testing.T) {
+	inKit(t, newSaga(), func(t *testing.T, k kit) {
+		start, err := starts.Encode(t.Context(), do("record"))
+		must(t, err)
+		reuse := eventid.Reuse([]byte("other"))
+		for _, c := range []struct {
+			generation string
+			events     int
+		}{{"", 1}, {"1", 1}, {reuse, 2}, {reuse, 2}} { // "1" is a replay
+			execAll(t, k, `DELETE FROM seambus_sagas`, `DELETE FROM seambus_inbox`)
+			msg := start.Message()
+			msg.Metadata[event.MetaGeneration] = c.generation
+			must(t, k.Transport().Publisher().Publish("starts", msg))
+			k.wait(10 * time.Minute) // a broker may drop copies for a while
+			if ids := recordedIDs(t, k.Kit); len(ids) != c.events {
+				t.Fatalf("after the generation %q the ids are %q, want %d", c.generation, ids, c.events)
+			}
+		}
+	})
+}
+
 func TestEventThatIsRecordedAgainOnPurposeIsNeverDropped(t *testing.T) {
 	inKit(t, newSaga(), func(t *testing.T, k kit) {
 		k.send(starts, do("record"), do("record+record"))

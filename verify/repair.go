@@ -123,6 +123,7 @@ type step struct {
 	early         bool // published before [Options] Since, or before the group began
 	beforeGroup   bool
 	reused        bool // the group has applied another event with its id
+	otherKey      bool // no such event had its key
 }
 
 // given is false for an event that the operator has not selected, or that is not missing and already overtaken.
@@ -356,7 +357,9 @@ func load(ctx context.Context, steps []step) (all []*message.Message, err error)
 		if delete(msg.Metadata, metadata.Overtaken); s.overtaken {
 			msg.Metadata[metadata.Overtaken] = "true"
 		}
-		if delete(msg.Metadata, metadata.Reused); s.reused {
+		if delete(msg.Metadata, metadata.Reused); s.otherKey {
+			msg.Metadata[metadata.Reused] = metadata.UnderOtherKey
+		} else if s.reused {
 			msg.Metadata[metadata.Reused] = "true"
 		}
 		all = append(all, msg)

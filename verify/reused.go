@@ -110,6 +110,8 @@ func (c *comparison) countShared(s *side, row *outboxstore.Entry, shared *shared
 	a := fate.Of(&shared.Facts)
 	switch {
 	case a.State != fate.Unknown:
+	case a.Kind == fate.KindTwin:
+		a.Reason += ": if one schedule runs on both, give it another name or key on each; then compare a shorter time"
 	case a.Kind == fate.KindReused:
 		a.Reason += ": if it is another event, repair with --out-of-order; otherwise compare a shorter time"
 	default:
@@ -128,7 +130,7 @@ func (c *comparison) countShared(s *side, row *outboxstore.Entry, shared *shared
 		c.list(&c.result.ChangedEvents, e)
 	case fate.KindReused:
 		e.Reused = a.State == fate.Missing
-		c.reuses = append(c.reuses, reuse{step{from: s, seq: row.Seq, reused: true}, e.Reused})
+		c.reuses = append(c.reuses, reuse{step{from: s, seq: row.Seq, reused: true, otherKey: a.OtherKey}, e.Reused})
 		if e.Reused {
 			c.result.Reused++
 			c.list(&c.result.MissingEvents, e)

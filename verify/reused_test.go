@@ -3,12 +3,16 @@ package verify_test
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -159,6 +163,75 @@ func TestTwoEventsUnderOneIDAreNotBothApplied(t *testing.T) {
 				s.Applied("a1 a1")
 				s.Repair(outOfOrder, "complete Applied=2")
 				wantTrace(s, "a1", fate.Applied, twin)
+			})
+		})
+	}
+}
+
+func TestEventsOfOneScheduleOnTwoOutboxesAreCompleteOnlyIfEqual(t *testing.T) {
+	t.Parallel()
+	id := event.DeriveID("schedule")
+	d := dialecttest.SQLite(t)
+	s := verifytest.NewScene(t, d, onSQL)
+	s.Start()
+	addTwin(s, d, `event_id = $1, partition_key = $2, payload = $3`, id, id[:1], []byte(`{"ID":"`+id+`"}`))
+	s.Publish(id)
+	s.Applied(id)
+	s.Want("complete Applied=2")
+	setRow(s, id, `payload = $1`, []byte(`{"Region":"us"}`))
+	s.Want("missing Applied=1 Missing=1 Reused=1 " + id)
+	s.Exec(`UPDATE seambus_inbox SET checksum = 0`) // as for encrypted events
+	s.Want("unknown Unknown=2", "give it another name or key")
+}
+
+// repairFollowUps stores the events with reused ids, and applies them. It returns the ids of all
+// follow-up events.
+func repairFollowUps(s *verifytest.Scene, effects string) []string {
+	s.Helper()
+	report, err := verify.Repair(s.Context(), s.Services, s.Options, outOfOrder)
+	s.Must(err)
+	if report.Groups[0].Reused > 0 {
+		applyStale(s)
+	}
+	s.Await(`SELECT count(*) FROM effects`, effects)
+	return strings.Fields(s.Column(`SELECT event_id FROM seambus_outbox WHERE topic = 'opened' ORDER BY seq`))
+}
+
+func TestEventWithAReusedIDHasItsOwnFollowUpEvents(t *testing.T) {
+	id, opened := event.DeriveID("41"), event.NewTopic("opened", verifytest.Viewed{})
+	for name, set := range map[string]string{"content": `payload = '{"ID":"` + id + `","Amount":99}'`, "key": `partition_key = 'other'`} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(s *verifytest.Scene) {
+				b, err := bus.New(s.Broker, bus.WithInbox(s.Inbox), bus.WithLogger(verifytest.Quiet))
+				s.Must(err)
+				bus.Handle(b, verifytest.Orders, "billing", func(ctx context.Context, _ verifytest.Changed) error {
+					_, err := s.Runner.Exec(ctx, inbox.Tx(ctx), `INSERT INTO effects (id) VALUES ('x')`)
+					return errors.Join(err, s.Outbox.Record(ctx, inbox.Tx(ctx), opened, verifytest.Viewed{}))
+				}, bus.Ignore[verifytest.Viewed]())
+				s.Background(b.Run)
+				<-b.Ready()
+				s.Publish(id)
+				s.Applied("x")
+				s.Exec(`CREATE TABLE backup AS SELECT * FROM seambus_inbox`)
+				s.Exec(`UPDATE seambus_inbox SET handled_at = {ago $1}`, time.Hour.Microseconds())
+				setRow(s, id, set) // as the restored producer records it
+				ids := repairFollowUps(s, "2")
+				if len(ids) != 2 {
+					s.Fatalf("the follow-up events are %q, want one for each event", ids)
+				}
+
+				// The consumer is restored to the time after the first event. With another key, the
+				// ids stay the same even if it is restored to the time before.
+				for _, table := range []string{"seambus_inbox", "seambus_audit", "seambus_versions", "seambus_outbox WHERE topic = 'opened'"} {
+					s.Exec(`DELETE FROM ` + table)
+				}
+				if name == "content" {
+					s.Exec(`INSERT INTO seambus_inbox SELECT * FROM backup`)
+					s.Exec(`UPDATE seambus_inbox SET handled_at = {ago $1}`, time.Hour.Microseconds())
+				}
+				if again := repairFollowUps(s, "3"); !slices.Equal(again, ids[1:]) {
+					s.Errorf("after the consumer's restore the ids are %q, want %q", again, ids[1:])
+				}
 			})
 		})
 	}

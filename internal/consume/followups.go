@@ -20,6 +20,7 @@ type Claim struct {
 	Topic, Group string
 	// Generation changes if an operator repeats the event. Its follow-up events must then be repeated
 	// too: if only the changed ones arrived, a consumer could end with an older state.
+	// It also changes for another event with the same id; see [eventid.Reuse].
 	Generation string
 }
 
@@ -55,7 +56,7 @@ func (t *Transaction) Namer(ctx context.Context, source string) eventid.Namer {
 			f.series = make(map[recorder]*eventid.Series)
 		}
 		if f.series[by] == nil {
-			handled := eventid.Cause(claim.Topic, cause.Source, cause.ID, cause.Type, cause.Data)
+			handled := eventid.Cause(claim.Topic, cause.Source, cause.ID, cause.Type, cause.PartitionKey, cause.Data)
 			f.series[by] = &eventid.Series{Seed: eventid.Seed(source, claim.Group, handled+" "+claim.Generation)}
 		}
 		return eventid.WithTimeOf(cause.ID, f.series[by].Next(digest)).String()

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
+	"strings"
 
 	"github.com/google/uuid"
 )
@@ -33,17 +34,33 @@ func Seed(owner, name, cause string) string {
 }
 
 // Cause identifies a handled event. It does not have the time, which changes if the producer records the
-// same event again. The payload may change then too, so it counts only if the id may come from a counter:
-// a restored producer gives such an id to another event. Pass the ciphertext of an encrypted event.
-// Otherwise a reader of an id could test guesses about it.
-func Cause(topic, source, id, eventType string, payload []byte) string {
+// same event again. The payload may change then too, so it does not count if the id is [Uncounted].
+// Another event with such an id and the same key gets a [Reuse] from the repair that finds it.
+//
+// For other ids the payload counts. A restored producer gives them to other events, and no repair finds
+// that if the group has lost the id too. Pass the ciphertext of an encrypted event. Otherwise a reader
+// of an id could test guesses about it.
+func Cause(topic, source, id, eventType, key string, payload []byte) string {
 	if Uncounted(id) {
 		payload = nil
 	}
-	return fmt.Sprintf("%q %q %q %q %x", topic, source, id, eventType, sha256.Sum256(payload))
+	return fmt.Sprintf("%q %q %q %q %q %x", topic, source, id, eventType, key, sha256.Sum256(payload))
 }
 
-// Uncounted reports whether an id cannot come from a counter: it is a random or a derived UUID.
+const reusePrefix = "reused/"
+
+// Reuse returns the generation of an event whose id and key the group has applied for another event.
+// It gives the event's follow-up events their own ids, and a second repair computes the same value.
+// Pass the ciphertext of an encrypted event. Otherwise a reader could test guesses about it.
+func Reuse(payload []byte) string {
+	sum := sha256.Sum256(payload)
+	return reusePrefix + base64.RawURLEncoding.EncodeToString(sum[:15])
+}
+
+// IsReuse reports whether a generation is from [Reuse].
+func IsReuse(generation string) bool { return strings.HasPrefix(generation, reusePrefix) }
+
+// Uncounted reports whether an id is a random or a derived UUID: one of version 4, 7 or 8.
 func Uncounted(id string) bool {
 	parsed, err := uuid.Parse(id)
 	version := parsed.Version()

@@ -3,6 +3,7 @@ package eventid_test
 import (
 	"bytes"
 	"crypto/sha256"
+	"fmt"
 	"testing"
 
 	"github.com/seambus/seambus/internal/events/eventid"
@@ -11,7 +12,8 @@ import (
 // The sagas of v0.4.0 give this id, and store this count.
 func TestIDsStayThoseOfTheLastRelease(t *testing.T) {
 	t.Parallel()
-	s := eventid.Series{Seed: eventid.Seed("checkout", "7", eventid.Cause("orders", "shop", "1", "placed", []byte("{}")))}
+	cause := fmt.Sprintf(`"orders" "shop" "1" "placed" %x`, sha256.Sum256([]byte("{}")))
+	s := eventid.Series{Seed: eventid.Seed("checkout", "7", cause)}
 	if got, want := s.Next([]byte("digest")).String(), "9c599653-3cbd-8250-9547-42f08416e0ce"; got != want || s.Counts["ZGlnZXN0"] != 1 {
 		t.Errorf("got %s and the counts %v, want %s", got, s.Counts, want)
 	}
@@ -22,6 +24,14 @@ func TestDigestStaysTheSameInLaterReleases(t *testing.T) {
 	want := sha256.Sum256([]byte(`"orders" "placed" "7"`))
 	if got := eventid.Digest("orders", "placed", "7"); !bytes.Equal(got, want[:]) {
 		t.Errorf("got %x, want %x", got, want)
+	}
+}
+
+func TestCauseAndReuseStayTheSameInLaterReleases(t *testing.T) {
+	t.Parallel()
+	got := eventid.Cause("orders", "shop", "1", "placed", "7", []byte("{}")) + " " + eventid.Reuse([]byte("{}"))
+	if want := `"orders" "shop" "1" "placed" "7" 44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a reused/RBNvo1WzZ4oRRq0W9-hk`; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 

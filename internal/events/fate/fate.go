@@ -41,6 +41,8 @@ type Answer struct {
 	Inferred bool
 	// Repairable is true if the group may lack the event, and a copy cannot take effect a second time.
 	Repairable bool
+	// OtherKey is true for [KindReused] if the group has had no event of this key under the id.
+	OtherKey bool
 }
 
 // byRecord and byRow have the answers that one table gives alone.

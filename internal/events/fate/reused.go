@@ -19,6 +19,8 @@ const (
 	KindReused = "reused"
 	// KindChanged is a copy of the applied event with other content. The group is right to drop it.
 	KindChanged = "changed"
+	// KindTwin is one of two events in two outboxes, of which the group has applied an unknown one.
+	KindTwin = "twin"
 )
 
 // Reuse is what was read about an event for which [Event.MayReuse] is true.
@@ -70,6 +72,10 @@ func (f *Facts) reused() (Answer, bool) {
 		return Answer{}, false
 	}
 	if r.Applied == 0 || r.Recorded == 0 {
+		if e.Twin && !f.derivedID() {
+			const reason = "two outboxes have an event with this id, the group has applied only one, and their contents cannot be compared"
+			return Answer{State: Unknown, Kind: KindTwin, Reason: reason}, true
+		}
 		afterRetention := r.Retention > 0 && later > r.Retention-clockSkew
 		const reason = "the event was recorded after the group had applied its id, and it is unknown whether both are the same event"
 		return Answer{State: Unknown, Kind: KindReused, Reason: reason}, later > clockSkew && !afterRetention && !eventid.Uncounted(r.ID)
@@ -96,13 +102,13 @@ func (f *Facts) underOtherKey() Answer {
 		return Answer{State: Unknown, Reason: reason, Open: true}
 	}
 	reason := fmt.Sprintf("the group has applied its id for key %q, and drops the event of key %q as a copy", f.Reuse.Key, f.Event.Key)
-	return Answer{State: Missing, Kind: KindReused, Reason: reason, Open: true}
+	return Answer{State: Missing, Kind: KindReused, Reason: reason, Open: true, OtherKey: true}
 }
 
 // derivedID reports whether the id says which event it is, whatever the event contains. That is so for
-// the derived id of a follow-up event, and for that of a schedule which runs on two outboxes. Any other
-// derived id may come from a counter, through event.DeriveID.
+// the derived id of a follow-up event. Any other derived id may come from a counter, through
+// event.DeriveID, or from a schedule that runs on two outboxes.
 func (f *Facts) derivedID() bool {
 	id, err := uuid.Parse(f.Reuse.ID)
-	return err == nil && (eventid.HasTimeOfCause(id) || id.Version() == 8 && (f.Reuse.FollowUp || f.Event.Twin))
+	return err == nil && (eventid.HasTimeOfCause(id) || id.Version() == 8 && f.Reuse.FollowUp)
 }

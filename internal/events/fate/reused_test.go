@@ -43,7 +43,7 @@ func TestOnlyADerivedIDMakesOtherContentACopy(t *testing.T) {
 		want           string
 	}{
 		"follow-up event":            {id: hashed, key: "a", followUp: true, want: fate.KindChanged},
-		"schedule on two outboxes":   {id: hashed, key: "a", twin: true, want: fate.KindChanged},
+		"schedule on two outboxes":   {id: hashed, key: "a", twin: true, want: fate.KindReused},
 		"schedule with two keys":     {id: hashed, key: "b", twin: true, want: fate.KindReused},
 		"derived from a counter":     {id: hashed, key: "a", want: fate.KindReused},
 		"follow-up with its counter": {id: "invoice-7", key: "a", followUp: true, want: fate.KindReused},

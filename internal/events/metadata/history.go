@@ -12,6 +12,9 @@ const (
 	Reused = "seambus_reused"
 )
 
+// UnderOtherKey is the value of [Reused] if the group has had no event of this key under the id.
+const UnderOtherKey = "other key"
+
 // RepairPosition is the stored position of a backfill that is a repair.
 const RepairPosition = "repair"
 

@@ -18,7 +18,15 @@ type Link struct {
 	Run func(ctx context.Context, hold func(topic string) error) error
 	// RecordDue looks at each schedule once, as if the database's clock were ahead, and then returns.
 	RecordDue func(ctx context.Context, ahead time.Duration) error
+	// Schedules returns the schedules that are on. It leaves out wrong ones, which their run reports.
+	Schedules func() []Schedule
 }
+
+// Schedule has what the ids of a schedule's events come from, apart from the due time.
+type Schedule struct{ Source, Name, Topic, Type, Key string }
+
+// TwinRemedy is the remedy for equal schedules on two outboxes.
+const TwinRemedy = "if their events differ, give each outbox's schedule its own name, or its events their own key"
 
 // Port hides a [Link] in the type that embeds it.
 type Port struct{ hidden *Link }

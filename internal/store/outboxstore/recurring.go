@@ -5,8 +5,10 @@ import (
 	"database/sql"
 	"time"
 
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/eventid"
 	"github.com/seambus/seambus/internal/events/recurrence"
 )
 
@@ -17,6 +19,11 @@ type Recurring struct {
 	Source, Name string
 	// Now is the database's time when the row was read.
 	Now time.Time
+}
+
+// EventID returns the id of the event for a due time. digest is the event's [eventid.Digest].
+func (r *Recurring) EventID(due time.Time, digest []byte) string {
+	return event.DeriveID("schedule", r.Source, r.Name, due.UTC().Format(time.RFC3339), string(digest))
 }
 
 // Recurring returns the row of a schedule. Its state is zero if the table has none.
@@ -40,6 +47,39 @@ func (s *Store) AllRecurring(ctx context.Context) ([]Recurring, error) {
 		r.Now = time.UnixMicro(micros)
 		return r, err
 	}, `SELECT `+now+`, source, name, rule, done_at, last_at, next_at FROM seambus_outbox_recurring ORDER BY source, name`)
+}
+
+// rowsAfterDue is how many rows LastDigest reads.
+const rowsAfterDue = 2000
+
+// LastDigest returns the [eventid.Digest] of a schedule's latest event. It returns nil if that event is
+// not among the first rows after its due time.
+func (s *Store) LastDigest(ctx context.Context, r *Recurring) ([]byte, error) {
+	due := time.Unix(r.Last, 0)
+	high, err := s.Top(ctx)
+	if err != nil || r.Last == 0 {
+		return nil, err
+	}
+	var low int64
+	for high-low > 1 { // a binary search, because the time of recording has no index
+		middle := (low + high) / 2
+		next, err := s.List(ctx, Filter{After: middle - 1, Limit: 1})
+		if err != nil {
+			return nil, err
+		}
+		if len(next) > 0 && next[0].Recorded.Before(due) {
+			low = middle
+		} else {
+			high = middle
+		}
+	}
+	rows, err := s.List(ctx, Filter{After: low, Limit: rowsAfterDue})
+	for i := range rows {
+		if digest := eventid.Digest(rows[i].Topic, rows[i].Type, rows[i].Key); rows[i].ID == r.EventID(due, digest) {
+			return digest, err
+		}
+	}
+	return nil, err
 }
 
 // ChangeRecurring gives a row another state, and calls record in the same transaction. It does neither, and

@@ -27,7 +27,7 @@
   test: TestOnlyTheSameEventInTheInboxTransactionIsACopy
 
 - promise: A schedule on two outboxes gives an event for each topic and key.
-  file: outbox/recurring_run.go
+  file: internal/store/outboxstore/recurring.go
   old: ", string(digest))"
   new: )
   package: outbox
@@ -60,3 +60,73 @@
   new: "case before.Type != r.Type:"
   package: outbox
   test: TestIDOfAnotherEventIsRefused
+
+- promise: An event with a reused id has its own follow-up events.
+  file: inbox/repair.go
+  old: 'eventid.Reuse(env.Data)'
+  new: 'eventid.Reuse(nil)[:0]'
+  package: verify
+  test: TestEventWithAReusedIDHasItsOwnFollowUpEvents/content
+
+- promise: The follow-up events of a reused id keep their ids after the consumer's restore.
+  file: inbox/repair.go
+  old: 'eventid.Reuse(env.Data)'
+  new: 'eventid.Reuse([]byte(event.NewID()))'
+  package: verify
+  test: TestEventWithAReusedIDHasItsOwnFollowUpEvents/content
+
+- promise: A reused id with another key has its own follow-up events.
+  file: internal/consume/followups.go
+  old: 'cause.PartitionKey,'
+  new: '"",'
+  package: verify
+  test: TestEventWithAReusedIDHasItsOwnFollowUpEvents/key
+
+- promise: A reused id with another key gives the same ids without a repair.
+  file: verify/reused.go
+  old: 'otherKey: a.OtherKey'
+  new: 'otherKey: false'
+  package: verify
+  test: TestEventWithAReusedIDHasItsOwnFollowUpEvents/key
+
+- promise: A saga that a reused id starts has its own ids.
+  file: saga/ids.go
+  old: 'eventid.IsReuse(generation)'
+  new: 'false'
+  package: saga
+  test: TestStartEventWithAReusedIDGivesOtherIDs
+
+- promise: A follow-up event that the outbox skips is logged.
+  file: outbox/record_ids.go
+  old: 'if ok && slices'
+  new: 'if !ok && false && slices'
+  package: outbox
+  test: TestFollowUpEventThatTheOutboxSkipsIsLogged
+
+- promise: verify reports the dropped event of twin schedules as missing.
+  file: internal/events/fate/reused.go
+  old: '== 8 && f.Reuse.FollowUp'
+  new: '== 8 && (f.Reuse.FollowUp || f.Event.Twin)'
+  package: verify
+  test: TestEventsOfOneScheduleOnTwoOutboxesAreCompleteOnlyIfEqual
+
+- promise: verify is not complete if it cannot compare the events of twin schedules.
+  file: internal/events/fate/reused.go
+  old: 'if e.Twin && !f.derivedID() {'
+  new: 'if false {'
+  package: verify
+  test: TestEventsOfOneScheduleOnTwoOutboxesAreCompleteOnlyIfEqual
+
+- promise: The start warns of twin schedules.
+  file: bus/background.go
+  old: 'if len(boxes) < 2 {'
+  new: 'if true {'
+  package: config
+  test: TestStartAndExamineWarnOfEqualSchedulesOnTwoOutboxes
+
+- promise: check warns of twin schedules.
+  file: config/examine.go
+  old: 'x.compareSchedules()'
+  new: '_ = x'
+  package: config
+  test: TestStartAndExamineWarnOfEqualSchedulesOnTwoOutboxes

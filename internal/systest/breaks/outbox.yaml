@@ -6,9 +6,9 @@
   test: TestRowThatIsMadePendingByHandIsFoundInFiveMinutes
 
 - promise: Two schedules that are due together give two events.
-  file: outbox/recurring_run.go
-  old: row.Source, r.name, step.Due
-  new: row.Source, step.Due
+  file: internal/store/outboxstore/recurring.go
+  old: r.Source, r.Name, due
+  new: r.Source, due
   package: outbox
   test: TestTwoSchedulesThatAreDueTogetherGiveTwoEvents
 
