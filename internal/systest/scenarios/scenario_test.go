@@ -67,7 +67,7 @@ type service struct {
 }
 
 // places limits the cases that run at once. They mostly wait, so the limit is higher than that of
-// t.Parallel. PostgreSQL has connections for this number.
+// t.Parallel. Each case may use 50 of the connections that scripts/services gives PostgreSQL.
 var places = make(chan struct{}, 12)
 
 // run runs the scenario on all brokers. In a process of the scenario, it runs the service.
