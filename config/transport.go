@@ -143,6 +143,11 @@ func (d *decoder) unfold(n *node, key string) {
 			return
 		}
 	}
+	*n = node{kind: mapping, at: n.at, keys: []entry{{p.scheme, scheme, d.blockOf(p, key, at)}}}
+}
+
+// blockOf returns the settings in the parts of a URL.
+func (d *decoder) blockOf(p parts, key string, at origin) *node {
 	block := &node{kind: mapping, at: at}
 	if s := d.settings(p.scheme); s != nil {
 		t := base(reflect.TypeOf(s))
@@ -162,7 +167,7 @@ func (d *decoder) unfold(n *node, key string) {
 	for _, q := range p.query {
 		at := at
 		if p.doubt.Has(q.name) {
-			at = doubtful
+			at.doubtfulURL = key
 		}
 		if path := strings.Split(q.name, "."); slices.Contains(path, "") {
 			d.bad(at, key, "has a parameter without a name", "leave it out")
@@ -172,7 +177,7 @@ func (d *decoder) unfold(n *node, key string) {
 			block.set(path, &node{kind: scalar, text: q.value, at: at})
 		}
 	}
-	*n = node{kind: mapping, at: n.at, keys: []entry{{p.scheme, scheme, block}}}
+	return block
 }
 
 // urlReader returns new settings of the driver that reads standard URLs with this scheme, or nil.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"strconv"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -127,7 +128,7 @@ func addProperties(metadata message.Metadata, d *amqp.Delivery, ours bool) {
 	add("amqp_user_id", d.UserId)
 	add("amqp_app_id", d.AppId)
 	if d.Priority != 0 {
-		add("amqp_priority", fmt.Sprint(d.Priority))
+		add("amqp_priority", strconv.Itoa(int(d.Priority)))
 	}
 	if !d.Timestamp.IsZero() {
 		add("amqp_timestamp", d.Timestamp.UTC().Format(time.RFC3339))
