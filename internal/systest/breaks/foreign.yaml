@@ -104,7 +104,7 @@
   package: cmd/cli
   test: TestNoOutputQuotesAPartOfAPassword
 
-- promise: A redriven letter without an id that fails again stays one letter.
+- promise: A redriven letter without an id that fails again keeps the id that it was given.
   file: internal/consume/letter.go
   old: cmp.Or(Of(msg).Parked.ID, event.NewID())
   new: event.NewID()

@@ -83,10 +83,14 @@ func TestForeignMessageWithoutAnIDTakesEffectOnce(t *testing.T) {
 				return
 			}
 			// An operator may decide that the letters are not copies. On sql they still have no id, and die again.
+			w.exec(`CREATE TABLE redriven AS SELECT event_id FROM seambus_parked`)
 			w.mustCommand("deadletter", "redrive", "--all", "--out-of-order", "--by", "ann", "--why", "not copies")
 			w.await("the redrive ends", func() bool { return w.count(`SELECT count(*) FROM seambus_parked WHERE state <> 'dead'`) == 0 })
 			if now, left := effects("again"), letters("again"); now+left != done+dead || left > 0 && w.broker != "sql" {
 				t.Errorf("after the redrive of %d dead letters, there are %d more effects and %d dead letters", dead, now-done, left)
+			}
+			if n := w.count(`SELECT count(*) FROM seambus_parked WHERE event_id NOT IN (SELECT event_id FROM redriven)`); n > 0 {
+				t.Errorf("the redrive has changed the ids of %d dead letters", n)
 			}
 		},
 	}.run(t)
