@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
@@ -43,4 +44,9 @@ func (b *Bus) Parts(topic, group string) Parts {
 type healthChecker interface {
 	Watch(ctx context.Context)
 	CheckHealth(ctx context.Context) error
+}
+
+// deliveryObserver is a [SubscribeOption] of package saga; see Delivered in [dispatch.Subscription].
+type deliveryObserver interface {
+	Delivered(env *event.Envelope) (ended func(finished bool))
 }

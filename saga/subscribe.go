@@ -38,6 +38,7 @@ func (r *runner[S]) subscribe(d dialect.Dialect) {
 		around := bus.WithMiddleware(withoutVersion)
 		if timed {
 			around = bus.WithMiddleware(r.waitsOn(topic), withoutVersion)
+			handlers[topic] = append(handlers[topic], observing{bus.WithMiddleware(), topic.Name(), r.waiter})
 		}
 		bus.Subscribe(r.bus, topic, r.Name, append(handlers[topic], r.marked(topic, around))...)
 	}
@@ -61,6 +62,20 @@ type starting struct{ bus.SubscribeOption }
 // StartsInstances does nothing.
 func (starting) StartsInstances() {}
 
+// observing is an option with one more method, which the bus looks for. A middleware would miss the
+// events that the saga ignores, and those that wait for a rate limit or for the end of an outage.
+type observing struct {
+	bus.SubscribeOption
+
+	topic  string
+	waiter func() *waiter
+}
+
+// Delivered notes an event that has come from the broker.
+func (o observing) Delivered(env *event.Envelope) (ended func(finished bool)) {
+	return o.waiter().backlog.Delivered(o.topic, env)
+}
+
 // watching is an option with two more methods, which the bus looks for. CheckHealth shows the waits
 // in Bus.Health, and Watch runs as long as the bus.
 type watching struct {
@@ -70,8 +85,13 @@ type watching struct {
 	waiter func() *waiter
 }
 
-// Watch notices outages of the broker until ctx ends.
-func (w watching) Watch(ctx context.Context) { w.waiter().backlog.Watch(ctx) }
+// Watch notices outages of the broker, and measures the progress of this process, until ctx ends.
+func (w watching) Watch(ctx context.Context) {
+	var measuring sync.WaitGroup
+	defer measuring.Wait()
+	measuring.Go(func() { w.waiter().backlog.Measure(ctx) })
+	w.waiter().backlog.Watch(ctx)
+}
 
 func (r *runner[S]) waitsOn(topic *event.Topic) message.HandlerMiddleware {
 	return func(next message.HandlerFunc) message.HandlerFunc {
@@ -84,7 +104,7 @@ func (r *runner[S]) waitsOn(topic *event.Topic) message.HandlerMiddleware {
 func (r *runner[S]) newWaiter(d dialect.Dialect) *waiter {
 	parts := r.bus.Parts(r.deadlines.Name(), r.Name)
 	cfg := backlog.Config{
-		Group: r.Name, Transport: parts.Transport, Outboxes: parts.Outboxes, Log: r.log,
+		Group: r.Name, Transport: parts.Transport, Outboxes: parts.Outboxes, Log: r.log, Limit: cmp.Or(r.DeadlineWait, defaultDeadlineWait),
 		Inbox: inboxstore.NewQueueReader(parts.Inbox.DB(), d), Ignores: r.ignores, InstanceOf: r.instanceOf,
 		Routes: swap.NewInbox(inboxstore.NewRoutes(parts.Inbox.DB(), d)),
 	}
@@ -97,7 +117,7 @@ func (r *runner[S]) newWaiter(d dialect.Dialect) *waiter {
 		}
 	}
 	return &waiter{
-		saga: r.Name, limit: cmp.Or(r.DeadlineWait, defaultDeadlineWait), began: sync.OnceValue(time.Now),
+		saga: r.Name, limit: cfg.Limit, began: sync.OnceValue(time.Now),
 		backlog: backlog.New(cfg), inbox: parts.Inbox, log: r.log,
 	}
 }

@@ -87,8 +87,6 @@ func (w *waiter) deliver(msg *message.Message, topic string, next message.Handle
 		if c.parked == 0 {
 			patience = shortWait
 		}
-	} else if c.parked == 0 {
-		w.backlog.Delivered(topic, env.Time)
 	}
 	for {
 		c.refused = nil

@@ -79,7 +79,7 @@ func (d Schema) featureNeeds(set string, use Use) []featureNeed {
 			{need{"seambus_sagas", "state", "riud"}, "the steps of sagas fail"},
 			{need{"seambus_routes", "topic", "riu"}, "groups wait if the service has named transports"},
 			{need{"seambus_handlers", "topic", "riu"}, "a plain router refuses a topic with several handlers"},
-			{rates, "a group with a rate limit does not start"},
+			{rates, "a group with a rate limit does not start, and a saga's deadlines may wait for an empty backlog"},
 		}
 	case set == dialect.SetLog, set == dialect.SetRecurring:
 		return nil

@@ -13,7 +13,7 @@
 //	seambus_past_keys   how far a backfill has brought each key
 //	seambus_retentions  the retentions and types of each subscription
 //	seambus_pauses      paused subscriptions
-//	seambus_rates       each process's share of a rate limit
+//	seambus_rates       each process's share of a rate limit, and its progress in a saga's topics
 //	seambus_routes      how far each group is in a change of broker
 //	seambus_handlers    which handler of a plain router uses a group
 //	seambus_notes       operators' notes on the causes of dead letters

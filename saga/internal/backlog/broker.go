@@ -3,8 +3,8 @@ package backlog
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -29,44 +29,61 @@ const (
 
 // topic is what a Reader remembers about a topic.
 type topic struct {
-	name      string
-	delivered atomic.Int64 // the time of the latest delivery's event, in microseconds
+	name       string
+	deliveries deliveries
+	progress   progress
 
 	// Reader.turn guards the rest.
 	answered, warned bool
-	marks            []mark    // the latest readings; none unless the broker's count is delayed
-	counted          time.Time // the broker's count includes the events from before this time
+	marks            []mark    // the readings that no watermark has passed yet
+	cleared          time.Time // the group has finished the events that were recorded before this time
+	lateUntil        time.Time // the first reading after the latest one that has found events in the outboxes
+	late             bool      // the latest reading has found events in the outboxes
 }
 
-// Delivered notes the time of an event that has come from the broker.
-func (r *Reader) Delivered(topic string, recorded time.Time) {
-	if recorded.IsZero() {
-		recorded = time.Now()
-	}
-	r.topics[topic].delivered.Store(recorded.UnixMicro())
-	r.outage.delivered(recorded)
+func (r *Reader) broker(t *topic) transport.Transport {
+	return swap.TransportFor(r.cfg.Transport, t.name)
 }
 
 // mark says that at a time the outboxes had published all events that were recorded before another.
 type mark struct{ at, before time.Time }
 
-// noteOutboxes follows a broker whose count is up to delay old. Its zero covers only the events that
-// an earlier reading, at least delay ago, has found published. The reading of the outboxes began at
-// began, and found waiting.
-func (t *topic) noteOutboxes(began time.Time, waiting []pending, delay time.Duration) {
-	if delay == 0 {
-		return
-	}
-	for len(t.marks) > 0 && time.Since(t.marks[0].at) >= delay {
-		t.counted = t.marks[0].before
-		t.marks = t.marks[1:]
-	}
+// noteOutboxes adds a mark. The reading of the outboxes began at began, and found waiting.
+func (t *topic) noteOutboxes(began time.Time, waiting []pending) {
 	for _, p := range waiting {
 		if p.since.Before(began) {
 			began = p.since
 		}
 	}
+	if n := len(t.marks); n > 1 && time.Since(t.marks[n-2].at) < time.Second { // a long wait needs little memory
+		t.marks = t.marks[:n-1]
+	}
 	t.marks = append(t.marks, mark{at: time.Now(), before: began})
+	if t.late || len(waiting) > 0 {
+		t.lateUntil = time.Now()
+	}
+	t.late = len(waiting) > 0
+}
+
+// pass moves cleared up to a watermark. An event may be published long after it was recorded, so the
+// watermark clears only what an earlier reading has found published.
+func (t *topic) pass(watermark time.Time) {
+	for len(t.marks) > 0 && !t.marks[0].at.After(watermark) {
+		t.cleared = t.marks[0].before
+		t.marks = t.marks[1:]
+	}
+}
+
+// position says how far the group is on the broker.
+type position struct {
+	// watermark is a time before which no unfinished event was published. Zero means unknown.
+	watermark time.Time
+	// seen is true if no unfinished event was recorded before the watermark either.
+	seen bool
+	// empty is true if the broker counts no unfinished event.
+	empty bool
+	// reported is true if the broker only counts, so that the members must tell the watermark.
+	reported bool
 }
 
 // readBroker adds what the broker has. If the broker has refused the question from the start, for
@@ -74,21 +91,43 @@ func (t *topic) noteOutboxes(began time.Time, waiting []pending, delay time.Dura
 func (r *Reader) readBroker(ctx context.Context, v *View, t *topic) {
 	ctx, cancel := context.WithTimeout(ctx, brokerPatience)
 	defer cancel()
-	since, found, err := r.oldest(ctx, t)
+	at, err := r.position(ctx, t)
 	r.outage.answered(err)
 	switch {
 	case err == nil:
-		t.answered = true
-		if found {
-			v.addf(since, "the broker has earlier events of topic %q", t.name)
-		} else if len(t.marks) > 0 {
-			v.addf(t.counted, "the broker may not have counted the latest events of topic %q", t.name)
-		}
+		// RabbitMQ counts the events of this process even if it refuses to count those of others.
+		t.answered = t.answered || !at.reported
+		r.addPosition(ctx, v, t, at)
 	case t.answered || ctx.Err() != nil || mayPass(err):
 		v.addf(time.Time{}, "the backlog of topic %q cannot be read: %s", t.name, errtext.Clean(err))
-	case !t.warned:
-		t.warned = true
-		r.cfg.Log.WarnContext(ctx, "backlog unknown, deadlines do not wait for it", "saga", r.cfg.Group, "topic", t.name, "error", errtext.Clean(err))
+	default:
+		t.marks = nil
+		if !t.warned {
+			t.warned = true
+			r.cfg.Log.WarnContext(ctx, "backlog unknown, deadlines do not wait for it", "saga", r.cfg.Group, "topic", t.name, "error", errtext.Clean(err))
+		}
+	}
+}
+
+func (r *Reader) addPosition(ctx context.Context, v *View, t *topic, at position) {
+	reason := fmt.Sprintf("the broker has earlier events of topic %q", t.name)
+	if at.reported {
+		var err error
+		if at.watermark, err = r.reported(ctx, t.name); err != nil {
+			reason += ", or the progress in seambus_rates cannot be read: " + errtext.Clean(err)
+		}
+	}
+	t.pass(at.watermark)
+	// The broker's age leaves out the time in an outbox, which matters only if events have waited there.
+	onTime := !at.reported && at.watermark.After(t.lateUntil)
+	switch {
+	case at.empty && at.seen:
+	case at.empty:
+		v.addf(t.cleared, "the broker may not have counted the latest events of topic %q", t.name)
+	case at.seen, onTime, !at.watermark.IsZero() && at.watermark.Before(t.cleared): // another service may publish late
+		v.addf(at.watermark, "%s", reason)
+	default:
+		v.addf(t.cleared, "%s", reason)
 	}
 }
 
@@ -101,38 +140,43 @@ func mayPass(err error) bool {
 
 var errNoLag = errors.New("the transport does not report its lag")
 
-// oldest returns the time of the group's oldest unfinished event. It uses the best that the transport
-// has: the events themselves, the age of the oldest one, or the latest delivery.
-func (r *Reader) oldest(ctx context.Context, t *topic) (since time.Time, found bool, _ error) {
-	broker := swap.TransportFor(r.cfg.Transport, t.name)
+// position uses the best that the transport has: the events themselves, the age of the oldest one, or
+// only their number.
+func (r *Reader) position(ctx context.Context, t *topic) (position, error) {
+	broker, asked := r.broker(t), time.Now()
+	delay := broker.Capabilities().LagDelay
+	empty := position{watermark: asked.Add(-delay), empty: true, seen: delay == 0}
 	if lagger, ok := broker.(transport.Lagger); ok { // cheaper than Inspect
 		lag, err := lagger.Lag(ctx, t.name, r.cfg.Group)
 		if err != nil || lag == 0 {
-			return since, false, err
+			return empty, err
 		}
 		if peeker, ok := broker.(transport.Peeker); ok && lag <= peekMost {
-			if since, found, err := r.peek(ctx, peeker, t.name); err == nil || mayPass(err) {
-				return since, found, err
+			switch since, found, err := r.peek(ctx, peeker, t.name); {
+			case err == nil && found:
+				return position{watermark: since, seen: true}, nil
+			case err == nil || mayPass(err):
+				return empty, err
 			}
 		}
 	}
-	asked := time.Now()
 	state, err := swap.Inspect(ctx, broker, t.name, r.cfg.Group)
 	switch {
 	case err != nil || state.Lag == 0:
-		return since, false, err
+		return empty, err
 	case state.Lag < 0:
-		return since, false, errNoLag
+		return position{}, errNoLag
 	case state.Oldest >= 0:
-		return asked.Add(-state.Oldest - slack), true, nil
+		return position{watermark: asked.Add(-max(state.Oldest+slack, delay))}, nil
 	default:
-		return time.UnixMicro(t.delivered.Load()).Add(-slack), true, nil
+		return position{reported: true}, nil
 	}
 }
 
 type peeked struct {
-	source, id string
-	recorded   time.Time
+	identity
+
+	recorded time.Time
 }
 
 var errNoTime = errors.New("a message has no time")
@@ -147,7 +191,7 @@ func (r *Reader) peek(ctx context.Context, broker transport.Peeker, topic string
 		case err != nil || env.Time.IsZero():
 			unreadable = errNoTime
 		case !r.cfg.Ignores(topic, env.Type):
-			events = append(events, peeked{env.Source, env.ID, env.Time})
+			events = append(events, peeked{identity{env.Source, env.ID}, env.Time})
 		}
 	})
 	if err := errors.Join(err, unreadable); err != nil {

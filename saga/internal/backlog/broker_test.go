@@ -2,6 +2,8 @@ package backlog_test
 
 import (
 	"context"
+	"crypto/rand"
+	"database/sql"
 	"errors"
 	"log/slog"
 	"syscall"
@@ -16,8 +18,10 @@ import (
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/saga/internal/backlog"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/memory"
 )
 
 // silent tells nothing about its groups.
@@ -73,7 +77,7 @@ func TestWhatEachKindOfBrokerTellsADeadline(t *testing.T) {
 		"outage":                       {broker: counting{err: transport.ErrUnavailable}, waits: true},
 		"lag before any delivery":      {broker: one, waits: true},
 		"lag after an earlier event":   {broker: one, delivered: before, waits: true},
-		"lag after a later event":      {broker: one, delivered: after},
+		"lag after a later event":      {broker: one, delivered: after, waits: true},
 		"old backlog":                  {broker: aging{one, before}, waits: true},
 		"young backlog":                {broker: aging{one, after}},
 		"earlier event published late": {broker: showing{aging{one, 0}, "new", before}, waits: true},
@@ -86,7 +90,7 @@ func TestWhatEachKindOfBrokerTellsADeadline(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newReader(t, c.broker)
 				if c.delivered > 0 {
-					r.Delivered("payments", time.Now().Add(-c.delivered))
+					deliver(r, time.Now().Add(-c.delivered))(true)
 				}
 				v, err := r.Read(t.Context(), time.Now())
 				must(t, err)
@@ -138,13 +142,13 @@ func TestWaitAfterAnOutageLastsWhileItsEventsArrive(t *testing.T) {
 		broker.err = nil
 		await.Virtual(25 * time.Second)
 		for range 5 {
-			r.Delivered("payments", began.Add(-time.Minute))
+			deliver(r, began.Add(-time.Minute))(true)
 			await.Virtual(9 * time.Second)
 			if !waits() {
 				t.Fatal("the deadline runs while another relay catches up")
 			}
 		}
-		r.Delivered("payments", time.Now())
+		deliver(r, time.Now())(true)
 		await.Virtual(2 * time.Second)
 		if waits() {
 			t.Error("a new event keeps the deadline waiting")
@@ -185,14 +189,79 @@ func TestDeadlinesShareAReadingThatBeganAfterThem(t *testing.T) {
 	})
 }
 
+// The age begins when the relay publishes the answer, which is after the deadline.
+func TestYoungBacklogHoldsADeadlineIfItHasWaitedInTheOutbox(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		db, unused := dialecttest.SQLite(t).Migrated(t, dialect.SetOutbox), memory.New()
+		defer unused.Close()
+		box, err := outbox.New(db, unused)
+		must(t, err)
+		must(t, box.InTx(t.Context(), func(tx *sql.Tx) error {
+			return box.Record(t.Context(), tx, event.NewTopic("payments", paid{}), paid{})
+		}))
+		await.Virtual(time.Minute)
+		r, deadline := readerOf(newInbox(t), aging{counting{lag: 1}, 20 * time.Second}, box), time.Now()
+		await.Virtual(time.Minute)
+		waits(t, r, deadline)
+		_, err = db.Exec(`DELETE FROM seambus_outbox`)
+		must(t, err)
+		for _, want := range []bool{true, true, false} { // the backlog is always 20 seconds old
+			await.Virtual(15 * time.Second)
+			if got := waits(t, r, deadline); got != want {
+				t.Errorf("after %v: waits is %v", time.Since(deadline), got)
+			}
+		}
+	})
+}
+
+type paid struct{}
+
+func (paid) EventType() string    { return "paid" }
+func (paid) PartitionKey() string { return "7" }
+
+// RabbitMQ counts the events of the active process without its management API.
+func TestCountOfOwnEventsDoesNotShowThatTheLagCanBeRead(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		broker, deadline := &counting{lag: 1}, time.Now()
+		r := newReader(t, broker)
+		waits(t, r, deadline)
+		broker.err = errors.ErrUnsupported
+		await.Virtual(time.Second)
+		if waits(t, r, deadline) {
+			t.Error("the deadline waits for a lag that the broker cannot tell")
+		}
+	})
+}
+
+func waits(t *testing.T, r *backlog.Reader, deadline time.Time) bool {
+	t.Helper()
+	v, err := r.Read(t.Context(), time.Now())
+	must(t, err)
+	return v.Blocks("7", deadline, 0) != ""
+}
+
+func deliver(r *backlog.Reader, recorded time.Time) (ended func(finished bool)) {
+	return r.Delivered("payments", &event.Envelope{Source: "bank", ID: rand.Text(), Time: recorded})
+}
+
 func newReader(t *testing.T, broker transport.Transport) *backlog.Reader {
+	return readerOf(newInbox(t), broker)
+}
+
+func newInbox(t *testing.T) *inboxstore.QueueReader {
 	db := dialecttest.SQLite(t).Migrated(t, dialect.SetInbox)
 	d, err := dialect.For(db)
 	must(t, err)
 	_, err = db.Exec(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) VALUES ('checkout', 'bank', 'handled', 'payments', '', 1)`)
 	must(t, err)
+	return inboxstore.NewQueueReader(db, d)
+}
+
+func readerOf(in *inboxstore.QueueReader, broker transport.Transport, boxes ...*outbox.Outbox) *backlog.Reader {
 	return backlog.New(backlog.Config{
-		Group: "checkout", Topics: []string{"payments"}, Transport: broker, Inbox: inboxstore.NewQueueReader(db, d),
+		Group: "checkout", Topics: []string{"payments"}, Transport: broker, Inbox: in, Outboxes: boxes, Limit: time.Hour,
 		Log: slog.New(slog.DiscardHandler), Ignores: func(string, string) bool { return false },
 	})
 }

@@ -3,16 +3,26 @@
 // An event passes an outbox, the broker, and perhaps the inbox's parked events. A [Reader] asks them
 // in this order, so that it misses no event that moves on meanwhile. The result is a [View].
 //
+// # The rule
+//
+// A topic's watermark is a time before which no unfinished event was published. A deadline runs when
+// the watermark has passed a moment at which the outboxes had no event from before the deadline. If
+// the broker shows its events, or tells their age and none has waited in an outbox, the watermark must
+// only pass the deadline.
+//
 // # Files in reading order
 //
-//	reader.go  shares one reading among many deadlines; asks the outboxes
-//	broker.go  what each kind of transport can tell
-//	outage.go  after an outage of the broker, waits for the relays of other services
-//	parked.go  the inbox's parked events, whose instances are known
+//	reader.go    shares one reading among many deadlines; asks the outboxes
+//	broker.go    the watermark, from what each kind of transport can tell
+//	progress.go  how a member finds the watermark if the broker only counts
+//	members.go   how the members share it in the inbox
+//	outage.go    after an outage of the broker, waits for the relays of other services
+//	parked.go    the inbox's parked events, whose instances are known
 package backlog
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"log/slog"
 	"time"
@@ -38,6 +48,8 @@ type Config struct {
 	Routes    *swap.Inbox
 	Outboxes  []*outbox.Outbox
 	Log       *slog.Logger
+	// Limit is the longest wait of a deadline.
+	Limit time.Duration
 	// Ignores reports whether the saga calls no step for events of a type.
 	Ignores func(topic, eventType string) bool
 	// InstanceOf returns the id of an event's instance, or an empty string if it is unknown.
@@ -50,6 +62,10 @@ type Reader struct {
 	topics map[string]*topic
 	outage outage
 
+	id             string        // of this member in the inbox
+	received       chan struct{} // wakes Measure
+	shared, denied bool          // they belong to the goroutine of Measure
+
 	turn   chan struct{} // a lock for the fields below
 	last   *View
 	expiry time.Time // of last
@@ -58,9 +74,9 @@ type Reader struct {
 
 // New returns a reader. It sends no request.
 func New(cfg Config) *Reader {
-	r := &Reader{cfg: cfg, topics: make(map[string]*topic), turn: make(chan struct{}, 1)}
+	r := &Reader{cfg: cfg, topics: make(map[string]*topic), id: rand.Text(), received: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
 	for _, name := range cfg.Topics {
-		r.topics[name] = &topic{name: name}
+		r.topics[name] = &topic{name: name, deliveries: deliveries{open: make(map[identity]delivery)}}
 	}
 	return r
 }
@@ -143,7 +159,7 @@ func (r *Reader) read(ctx context.Context) *View {
 		for _, box := range r.cfg.Outboxes {
 			readOutbox(ctx, v, box, name)
 		}
-		r.topics[name].noteOutboxes(v.Began, v.anyInstance[first:], swap.TransportFor(r.cfg.Transport, name).Capabilities().LagDelay)
+		r.topics[name].noteOutboxes(v.Began, v.anyInstance[first:])
 		if err := r.cfg.Routes.Lacks(ctx, r.cfg.Transport, transport.Subscription{Topic: name, Group: r.cfg.Group}); err != nil {
 			v.addf(time.Time{}, "another broker may have earlier events of topic %q: %v", name, err)
 		}
