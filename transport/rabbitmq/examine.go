@@ -195,6 +195,9 @@ func (e *exam) queue(ctx context.Context, q queue) {
 		}
 	}
 	e.arguments(what, q, info.Arguments)
+	if err := e.t.whyNoCount(ctx, q.name); errors.Is(err, errNeverCounts) {
+		e.unreadyf("the lag of %s is unknown, so a saga's deadlines can overtake its events: %v", what, err)
+	}
 	e.awaitPolicies(ctx, q.name, &info)
 	e.policies(q, policyNames(info.Policy, info.OperatorPolicy), info.Effective)
 	hasTimeout := info.Effective[disconnectedTimeout] != nil || info.Arguments["x-"+disconnectedTimeout] != nil

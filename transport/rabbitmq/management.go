@@ -26,16 +26,17 @@ const (
 
 var (
 	errNoManagement = fmt.Errorf("AMQP does not count unacknowledged messages: set management: %w", errors.ErrUnsupported)
+	errNeverCounts  = fmt.Errorf("the management API does not count the queue's messages: enable its statistics: %w", errors.ErrUnsupported)
 	errNoCount      = fmt.Errorf("%w: the management API has no recent count of the queue", transport.ErrUnavailable)
 )
 
 // report is a queue's latest report in the management API. The counts are missing in a queue's first
-// seconds, and if the broker's statistics are off.
+// seconds. If the broker's statistics are off, it has only State and Messages.
 type report struct {
 	State      string `json:"state"`
 	Messages   *int64 `json:"messages"` // ready and unacknowledged
 	Consumers  *int   `json:"consumers"`
-	Reductions int64  `json:"reductions"` // the work of the queue's process, which grows with each report
+	Reductions *int64 `json:"reductions"` // the work of the queue's process, which grows with each report
 }
 
 // table is a JSON object. Some versions write an empty one as a list.
@@ -91,7 +92,7 @@ func (t *Transport) get(ctx context.Context, into any, query url.Values, kind st
 }
 
 // Lag returns the number of messages that a group has not finished; see [transport.Lagger]. Without
-// the setting management, the error matches [errors.ErrUnsupported].
+// the setting management, or if the API never counts, the error matches [errors.ErrUnsupported].
 //
 // Messages that wait in the queue or in this process count at once. Those that another process has
 // prefetched count after 15 seconds at most, as LagDelay of [transport.Capabilities] says.
@@ -101,9 +102,19 @@ func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error)
 	}
 	state, err := t.Inspect(ctx, topic, group)
 	if err == nil && state.Lag < 0 {
-		err = fmt.Errorf("rabbitmq: lag of group %q on topic %q: %w", group, topic, errNoCount)
+		err = fmt.Errorf("rabbitmq: lag of group %q on topic %q: %w", group, topic, t.whyNoCount(ctx, t.settings.queue(topic, group)))
 	}
 	return state.Lag, err
+}
+
+// whyNoCount tells a count that is late from one that will never come. Even a new queue has totals.
+func (t *Transport) whyNoCount(ctx context.Context, name string) error {
+	var info report
+	err := t.get(ctx, &info, url.Values{"disable_stats": {"true"}, "enable_queue_totals": {"true"}}, "queues", name)
+	if err == nil && info.State == "running" && info.Messages == nil && t.get(ctx, &info, nil, "queues", name) == nil && info.Messages == nil {
+		return errNeverCounts
+	}
+	return errNoCount
 }
 
 // Inspect returns the lag and the members; see [transport.Inspector]. RabbitMQ 3.10 and 4.2 do not count
@@ -140,10 +151,11 @@ func (t *Transport) count(ctx context.Context, name string, live amqp.Queue, sta
 		return nil
 	}
 	var info report
-	if err := t.get(ctx, &info, nil, "queues", name); err != nil {
+	// A broker without statistics asks the queue for its totals. Other brokers ignore the parameter.
+	if err := t.get(ctx, &info, url.Values{"enable_queue_totals": {"true"}}, "queues", name); err != nil {
 		return err
 	}
-	if info.Messages == nil || info.State != "running" || t.frozen(name, info.Reductions) {
+	if info.Messages == nil || info.State != "running" || info.Reductions != nil && t.frozen(name, *info.Reductions) {
 		return nil
 	}
 	state.Lag = max(*info.Messages, int64(live.Messages+t.held(name)))

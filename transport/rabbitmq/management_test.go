@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -46,7 +48,13 @@ func TestOutdatedOrMissingCountIsNotZero(t *testing.T) {
 	const empty = `{"state":"running","messages":0,"consumers":0,"reductions":7}`
 	var answer atomic.Value
 	answer.Store(empty)
-	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer.Load()) }))
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Has("disable_stats") { // the totals need no report
+			fmt.Fprint(w, `{"state":"running","messages":0}`)
+			return
+		}
+		fmt.Fprint(w, answer.Load())
+	}))
 	defer api.Close()
 	s := settings(t)
 	s.Management = api.URL
@@ -82,6 +90,46 @@ func TestOutdatedOrMissingCountIsNotZero(t *testing.T) {
 	wantLag(2) // in the queue
 	join(t, tr).next("a1")
 	wantLag(2) // in this process
+}
+
+// The proxy makes the broker answer as if its statistics were off, with or without totals.
+func TestBrokerWithoutStatisticsTellsTheLagOrTheCheckWarns(t *testing.T) {
+	t.Parallel()
+	for _, totals := range []bool{true, false} {
+		s := settings(t)
+		active := open(t, s)
+		m := join(t, active)
+		publish(t, active, "a1", "a2")
+		m.next("a1")
+		api, err := url.Parse(s.Management)
+		must(t, err)
+		proxy := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+			r.SetURL(api)
+			query := r.Out.URL.Query()
+			query.Set("disable_stats", "true")
+			if !totals {
+				query.Del("enable_queue_totals")
+			}
+			r.Out.URL.RawQuery = query.Encode()
+		}})
+		t.Cleanup(proxy.Close)
+		s.Management = proxy.URL
+		standby := open(t, s)
+		await.Success(t, "the lag", func() error {
+			lag, err := standby.Lag(t.Context(), "orders", "billing")
+			if totals && lag == 2 || !totals && errors.Is(err, errors.ErrUnsupported) {
+				return nil
+			}
+			return errors.Join(fmt.Errorf("got %d", lag), err)
+		})
+		var warnings string
+		must(t, s.Examine(t.Context(), transport.Needs{
+			Subscriptions: []transport.Subscription{{Topic: "orders", Group: "billing"}}, Warn: func(text string) { warnings += text },
+		}))
+		if strings.Contains(warnings, "the lag of") == totals {
+			t.Errorf("totals is %v, and the check warns %q", totals, warnings)
+		}
+	}
 }
 
 func TestStoppedMemberInAnOldReportIsNotCounted(t *testing.T) {
