@@ -61,7 +61,7 @@ func (p pathPublisher) Publish(topic string, msgs ...*message.Message) error {
 }
 
 // newService returns a service with its own database, and a function that starts it.
-func newService(t *testing.T, p *path) (_ *bus.Bus, _ *outbox.Outbox, start func()) {
+func newService(t *testing.T, p transport.Transport) (_ *bus.Bus, _ *outbox.Outbox, start func()) {
 	db := dialecttest.SQLite(t).Migrated(t, dialect.SetOutbox, dialect.SetInbox)
 	box, err := outbox.New(db, p)
 	must(t, err)
