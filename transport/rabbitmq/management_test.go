@@ -115,13 +115,14 @@ func TestBrokerWithoutStatisticsTellsTheLagOrTheCheckWarns(t *testing.T) {
 		t.Cleanup(proxy.Close)
 		s.Management = proxy.URL
 		standby := open(t, s)
-		await.Success(t, "the lag", func() error {
-			lag, err := standby.Lag(t.Context(), "orders", "billing")
-			if totals && lag == 2 || !totals && errors.Is(err, errors.ErrUnsupported) {
-				return nil
-			}
-			return errors.Join(fmt.Errorf("got %d", lag), err)
+		var lag int64
+		await.That(t, "the lag or an error", func() bool {
+			lag, err = standby.Lag(t.Context(), "orders", "billing")
+			return lag == 2 || err != nil
 		})
+		if totals && err != nil || !totals && !errors.Is(err, errors.ErrUnsupported) {
+			t.Errorf("totals is %v: got %d and %v", totals, lag, err)
+		}
 		var warnings string
 		must(t, s.Examine(t.Context(), transport.Needs{
 			Subscriptions: []transport.Subscription{{Topic: "orders", Group: "billing"}}, Warn: func(text string) { warnings += text },

@@ -1,0 +1,92 @@
+- promise: On a busy topic a deadline follows a prefetched answer.
+  file: saga/internal/backlog/progress.go
+  old: 'r.left <= seen.open || skip'
+  new: 'true'
+  package: saga/internal/backlog
+  test: TestDeadlineOnABusyTopicFollowsAPrefetchedAnswer
+
+- promise: A process without deliveries learns the progress from the inbox.
+  file: saga/internal/backlog/progress.go
+  old: 'r.share(ctx, reports)'
+  new: 'r.share(ctx, nil)'
+  package: saga/internal/backlog
+  test: TestDeadlineOnABusyTopicFollowsAPrefetchedAnswer
+
+- promise: A deadline waits for an answer that another process holds.
+  file: saga/internal/backlog/members.go
+  old: 'receives && of.Own.Before(watermark)'
+  new: 'receives && false'
+  package: saga/internal/backlog
+  test: TestDeadlineOnABusyTopicWaitsForAnAnswerThatRunsOrIsRetried
+
+- promise: A deadline waits for an answer that is retried.
+  file: saga/internal/backlog/progress.go
+  old: 'if !finished {'
+  new: 'if false {'
+  package: saga/internal/backlog
+  test: TestDeadlineOnABusyTopicWaitsForAnAnswerThatRunsOrIsRetried
+
+- promise: A failed answer that another process has handled holds no deadline.
+  file: saga/internal/backlog/progress.go
+  old: '(taken[id] || '
+  new: '('
+  package: saga/internal/backlog
+  test: TestFailedAnswerThatAnotherMemberHasHandledHoldsNoDeadline
+
+- promise: A deadline waits for the events of a dead process.
+  file: saga/internal/backlog/progress.go
+  old: 'grace: handOver}'
+  new: 'grace: 0}'
+  package: saga/internal/backlog
+  test: TestDeadlineOnABusyTopicWaitsForTheEventsOfADeadMember
+
+- promise: The report of a dead process stops holding deadlines.
+  file: saga/internal/backlog/members.go
+  old: 'return !m.Expires.After(now)'
+  new: 'return false'
+  package: saga/internal/backlog
+  test: TestDeadlineOnABusyTopicWaitsForTheEventsOfADeadMember
+
+- promise: A process with few events holds no deadline.
+  file: saga/internal/backlog/progress.go
+  old: 'p.own.advance(seen, seen.open == 0)'
+  new: 'p.own.advance(seen, false)'
+  package: saga/internal/backlog
+  test: TestMemberWithFewEventsHoldsNoDeadline
+
+- promise: A deadline waits for a young backlog that was long in the outbox.
+  file: saga/internal/backlog/broker.go
+  old: 'at.watermark.After(t.lateUntil)'
+  new: 'true'
+  package: saga/internal/backlog
+  test: TestYoungBacklogHoldsADeadlineIfItHasWaitedInTheOutbox
+
+- promise: A deadline does not wait for a lag that the broker cannot tell.
+  file: saga/internal/backlog/broker.go
+  old: 't.answered || !at.reported'
+  new: 'true'
+  package: saga/internal/backlog
+  test: TestCountOfOwnEventsDoesNotShowThatTheLagCanBeRead
+
+- promise: Ignored events count as the progress for which a deadline waits.
+  file: bus/internal/dispatch/deliver.go
+  old: 'c.Delivered != nil && envErr == nil'
+  new: 'c.Delivered != nil && envErr == nil && !c.ignores(env)'
+  package: saga
+  test: TestDeadlineRunsOnATopicThatIsBusyWithIgnoredEvents
+
+- promise: RabbitMQ without statistics tells the lag for which a deadline waits.
+  file: transport/rabbitmq/management.go
+  old: 'url.Values{"enable_queue_totals": {"true"}}'
+  new: 'nil'
+  package: transport/rabbitmq
+  test: TestBrokerWithoutStatisticsTellsTheLagOrTheCheckWarns
+  level: all
+
+- promise: The check says if RabbitMQ cannot tell the lag for which a deadline waits.
+  file: transport/rabbitmq/examine.go
+  old: 'errors.Is(err, errNeverCounts)'
+  new: 'false'
+  package: transport/rabbitmq
+  test: TestBrokerWithoutStatisticsTellsTheLagOrTheCheckWarns
+  level: all
