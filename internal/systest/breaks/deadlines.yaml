@@ -90,3 +90,10 @@
   package: transport/rabbitmq
   test: TestBrokerWithoutStatisticsTellsTheLagOrTheCheckWarns
   level: all
+
+- promise: On a broker that only counts, no deadline overtakes an earlier answer.
+  file: saga/internal/backlog/broker.go
+  old: 'r.reported(ctx, t.name)'
+  new: 'time.Now(), nil'
+  package: internal/systest/simulation
+  test: TestDeadlinesOnAnOpaqueBrokerKeepThePromises

@@ -98,3 +98,16 @@ func TestARepairOnAnOpaqueBrokerKeepsThePromises(t *testing.T) {
 		t.Errorf("seed %d has no restore, loss or age on an opaque broker: choose another seed", n)
 	}
 }
+
+func TestDeadlinesOnAnOpaqueBrokerKeepThePromises(t *testing.T) {
+	t.Parallel()
+	const n = 257262396
+	plan := simulation.Plans().Example(n)
+	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
+	if found := model.Check(h); len(found) > 0 {
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d", report(h, found), plan, n)
+	}
+	if !plan.HasAll("opaque-broker", "sagas") || len(h.Sagas) == 0 {
+		t.Errorf("seed %d has no saga on an opaque broker: choose another seed", n)
+	}
+}
