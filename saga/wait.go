@@ -100,7 +100,13 @@ func (w *waiter) deliver(msg *message.Message, topic string, next message.Handle
 			return consume.Uncounted(err)
 		}
 		if reason != "" {
-			return w.postpone(msg, shown.add(*c.refused, reason, w.limit))
+			d := *c.refused
+			why := fmt.Errorf("deadline %q of %s waits, for %v at most: %s", d.name, d.at.Format(time.RFC3339), w.limit, reason)
+			// If the broker's count is delayed, each deadline waits that long, which is not a problem.
+			if delay := w.backlog.LagDelay(); delay == 0 || time.Since(d.at) > 2*delay {
+				shown.add(d, why)
+			}
+			return w.postpone(msg, why)
 		}
 	}
 }
@@ -167,9 +173,7 @@ type wait struct {
 	err      error
 }
 
-// add returns the error that describes the wait.
-func (ws *waits) add(d deadline, reason string, limit time.Duration) error {
-	err := fmt.Errorf("deadline %q of %s waits, for %v at most: %s", d.name, d.at.Format(time.RFC3339), limit, reason)
+func (ws *waits) add(d deadline, err error) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	if ws.all == nil {
@@ -179,7 +183,6 @@ func (ws *waits) add(d deadline, reason string, limit time.Duration) error {
 	if _, known := ws.all[d.id]; known || len(ws.all) < maxShown {
 		ws.all[d.id] = wait{d.at, time.Now(), err}
 	}
-	return err
 }
 
 func (ws *waits) remove(id string) {

@@ -33,3 +33,10 @@
   new: l.warnings
   package: transport/kafka
   test: TestLeaderThatIsClosedDuringARebalanceLogsNoError
+
+- promise: A deadline that only waits for RabbitMQ's count does not make a service degraded.
+  file: saga/wait.go
+  old: time.Since(d.at) > 2*delay
+  new: "true"
+  package: saga
+  test: TestHealthShowsOnlyAWaitThatTheBrokersCountDoesNotExplain

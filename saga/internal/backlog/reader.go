@@ -81,6 +81,14 @@ func New(cfg Config) *Reader {
 	return r
 }
 
+// LagDelay returns the longest LagDelay of the brokers of the saga's topics.
+func (r *Reader) LagDelay() (longest time.Duration) {
+	for _, name := range r.cfg.Topics {
+		longest = max(longest, swap.TransportFor(r.cfg.Transport, name).Capabilities().LagDelay)
+	}
+	return longest
+}
+
 // View is what a saga had not finished at one moment. It does not change.
 type View struct {
 	// Began is when the reading began.
