@@ -81,7 +81,7 @@ func (t *Transport) findQueue(ctx context.Context, name string) (amqp.Queue, err
 
 // ensure checks or creates an exchange or a queue. found is the result of the search for it. An
 // existing one is declared too, so that the broker compares its type and arguments.
-func (t *Transport) ensure(ctx context.Context, what string, found error, declare func() error) (created bool, _ error) {
+func (t *Transport) ensure(what string, found error, declare func() error) (created bool, _ error) {
 	missing := isMissing(found)
 	switch {
 	case missing && !t.settings.Create:
@@ -118,7 +118,7 @@ func (t *Transport) ensureExchangeType(ctx context.Context, topic string) (kind 
 	if err := checkName("exchange", name); err != nil {
 		return "", err
 	}
-	_, err = t.ensure(ctx, fmt.Sprintf("exchange %q", name), t.findExchange(ctx, name), func() (err error) {
+	_, err = t.ensure(fmt.Sprintf("exchange %q", name), t.findExchange(ctx, name), func() (err error) {
 		kind, err = t.declareExchange(ctx, name)
 		return err
 	})
@@ -136,7 +136,7 @@ func (t *Transport) ensureQueue(ctx context.Context, q queue) (created bool, err
 		return false, sharedQueueError(q, other.(string))
 	}
 	_, found := t.findQueue(ctx, q.name)
-	created, err = t.ensure(ctx, fmt.Sprintf("queue %q", q.name), found, func() error { return t.declareQueue(ctx, q, isMissing(found)) })
+	created, err = t.ensure(fmt.Sprintf("queue %q", q.name), found, func() error { return t.declareQueue(ctx, q, isMissing(found)) })
 	if err != nil || !t.settings.Create {
 		return created, err
 	}

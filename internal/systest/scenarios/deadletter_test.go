@@ -79,7 +79,7 @@ func (w *world) readWithBrokersClient(topic string) string {
 		defer client.Close()
 		var records []*kgo.Record
 		w.await("the client gets a record", func() bool {
-			records = client.PollFetches(nil).Records() //nolint:staticcheck // with nil it does not wait
+			records = client.PollFetches(nil).Records() // with nil it does not wait
 			return len(records) > 0
 		})
 		return string(records[0].Value)
