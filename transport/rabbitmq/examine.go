@@ -268,8 +268,6 @@ func (e *exam) policies(q queue, names string, effective table) {
 	before := len(e.errs)
 	for _, key := range slices.Sorted(maps.Keys(effective)) {
 		number, _ := effective[key].(float64)
-		lifetime := time.Duration(min(number, maxLifetime)) * time.Millisecond
-		accepted := retention > 0 && lifetime >= retention
 		var harm string
 		switch key {
 		case "delivery-limit":
@@ -282,14 +280,8 @@ func (e *exam) policies(q queue, names string, effective table) {
 			} else {
 				harm = "without overflow reject-publish, a full queue deletes its oldest events"
 			}
-		case "message-ttl":
-			if !accepted {
-				harm = fmt.Sprintf("events that wait for %[1]v are deleted (to accept this, set retention to %[1]v)", lifetime)
-			}
-		case "expires":
-			if !accepted || q.dead { // a queue for dead letters has no consumer, so it expires also with new letters
-				harm = fmt.Sprintf("the queue is deleted with its events after %v without a consumer", lifetime)
-			}
+		case "message-ttl", "expires":
+			harm = lifetimeHarm(q, key, number, retention)
 		case "delayed-retry-type":
 			if effective[key] != "disabled" {
 				harm = "after a restart of a consumer, later events overtake those that it had"
@@ -315,3 +307,17 @@ func (e *exam) policies(q queue, names string, effective table) {
 
 // maxLifetime is the largest number of milliseconds that fits into a [time.Duration].
 const maxLifetime = float64(math.MaxInt64 / time.Millisecond)
+
+// lifetimeHarm says what the key message-ttl or expires does to q. It returns "" if the setting
+// retention accepts this.
+func lifetimeHarm(q queue, key string, milliseconds float64, retention time.Duration) string {
+	lifetime := time.Duration(min(milliseconds, maxLifetime)) * time.Millisecond
+	accepted := retention > 0 && lifetime >= retention
+	switch {
+	case key == "expires" && (!accepted || q.dead): // a queue for dead letters has no consumer, so it expires with new letters too
+		return fmt.Sprintf("the queue is deleted with its events after %v without a consumer", lifetime)
+	case !accepted:
+		return fmt.Sprintf("events that wait for %[1]v are deleted (to accept this, set retention to %[1]v)", lifetime)
+	}
+	return ""
+}

@@ -59,8 +59,8 @@
 
 - promise: A queue for dead letters must not expire.
   file: transport/rabbitmq/examine.go
-  old: if !accepted || q.dead {
-  new: if !accepted {
+  old: (!accepted || q.dead)
+  new: (!accepted)
   package: transport/rabbitmq
   test: TestLifetimeIsAcceptedAsTheRetention
 
