@@ -49,6 +49,8 @@ func TestEventsWaitWhileTheBrokerIsUnreachable(t *testing.T) {
 			a.restore()
 			b.restore()
 			w.await("all parcels are tracked", func() bool { return w.count(`SELECT count(DISTINCT parcel) FROM tracked`) == sent })
+			a.kill() // so that the count is final
+			b.kill()
 			if n := w.count(`SELECT count(*) FROM tracked`); n != sent {
 				t.Errorf("%d effects, want %d", n, sent)
 			}

@@ -6,7 +6,6 @@ import (
 	"flag"
 	"log"
 	"log/slog"
-	"net/http"
 	"os"
 	"slices"
 	"sync"
@@ -63,7 +62,6 @@ type service struct {
 	name   string // as given to world.start
 	broker string
 	pool   *pgxpool.Pool
-	mux    *http.ServeMux // process.post calls it
 }
 
 // places limits the cases that run at once. They mostly wait, so the limit is higher than that of
@@ -133,11 +131,10 @@ func (s scenario) serve(ctx context.Context, name, brokerName string) error {
 	if err != nil {
 		return err
 	}
-	mux := http.NewServeMux()
-	if err := s.service(&service{App: app, name: name, broker: b.name, pool: pgxdb.Pool(app.DB("main")), mux: mux}); err != nil {
+	if err := s.service(&service{App: app, name: name, broker: b.name, pool: pgxdb.Pool(app.DB("main"))}); err != nil {
 		return errors.Join(err, app.Close())
 	}
-	return app.Serve(ctx, "127.0.0.1:0", mux)
+	return app.Serve(ctx, "127.0.0.1:0", nil)
 }
 
 func must(t *testing.T, err error) {

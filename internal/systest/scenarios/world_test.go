@@ -238,32 +238,17 @@ func (p *process) logs() string { return p.log.String() }
 
 var serving = regexp.MustCompile(`"serving HTTP".* address=(\S+)`)
 
-// request returns the status 0 if the process does not answer.
-func (p *process) request(method, path string) (code int, body string) {
+// readiness returns the answer of /readyz, or the status 0 if the process does not answer.
+func (p *process) readiness() (code int, body string) {
 	found := serving.FindStringSubmatch(p.logs())
 	if found == nil {
 		return 0, "the process does not serve yet"
 	}
-	code, body, err := call(method, "http://"+found[1]+path, "")
+	code, body, err := call(http.MethodGet, "http://"+found[1]+health.ReadyPath, "")
 	if err != nil {
 		return 0, err.Error()
 	}
 	return code, body
-}
-
-// readiness returns the answer of /readyz.
-func (p *process) readiness() (code int, body string) {
-	return p.request(http.MethodGet, health.ReadyPath)
-}
-
-// post calls a route of service.mux, and fails the test unless the status is 200.
-func (p *process) post(path string) string {
-	p.t.Helper()
-	code, body := p.request(http.MethodPost, path)
-	if code != http.StatusOK {
-		p.t.Fatalf("POST %s on process %s: %d %s", path, p.name, code, body)
-	}
-	return body
 }
 
 // cut ends the connections of this process to the broker, and refuses new ones until restore.
