@@ -312,7 +312,7 @@ func (s *search) mayWait() int64 {
 	for _, published := range s.ignored {
 		// An ignored event leaves no record. It may wait behind an event that the group lacks.
 		behind := !s.oldest.IsZero() && !published.Before(s.oldest)
-		if behind || s.delayed() && published.After(s.countedFrom) {
+		if behind || s.inOldCount(published) {
 			n++
 		}
 	}

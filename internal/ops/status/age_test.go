@@ -220,6 +220,16 @@ func TestAnOldCountIsComparedWithTheEventsOfItsTime(t *testing.T) {
 	})
 }
 
+func TestAParkedEventExplainsAnOldCount(t *testing.T) {
+	withShop(t, 0, func(s *shop) {
+		s.broker.delay = 15 * time.Second
+		s.fails.Store(true)
+		s.flow(1)
+		await.Virtual(9 * time.Second)
+		s.want(1, "fine {2 10s 1}", "")
+	})
+}
+
 func TestARepairKeepsTheAgeOfAnEventUntilItIsHandled(t *testing.T) {
 	withShop(t, 0, func(s *shop) {
 		s.flow(1)

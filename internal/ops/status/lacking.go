@@ -79,8 +79,17 @@ type search struct {
 // late reports whether the search has found an event that has waited for too long.
 func (s *search) late() bool { return !s.oldest.IsZero() && time.Since(s.oldest) > groupLimit }
 
-// delayed reports whether the broker's count may be older than the question.
-func (s *search) delayed() bool { return s.countedFrom.Before(s.broker.Asked) }
+// inOldCount reports whether the broker's count may be older than the question, and may then include a
+// message that was published at this time.
+func (s *search) inOldCount(published time.Time) bool {
+	return s.countedFrom.Before(s.broker.Asked) && published.After(s.countedFrom)
+}
+
+// leftLately reports whether an event that the group has may still be in the broker's count. The record
+// of a parked event has no time.
+func (s *search) leftLately(row *outboxstore.Entry, r inboxstore.Receipt) bool {
+	return r.Handled.After(s.countedFrom) || s.inOldCount(row.Published)
+}
 
 func (s *search) begin(ctx context.Context, in *inboxstore.GroupReader, broker string) error {
 	if s.outboxes == nil || s.began != in.Stamp {
@@ -269,7 +278,7 @@ func (s *search) learn(row *outboxstore.Entry, e fate.Event, r inboxstore.Receip
 	if live && (s.first == nil || e.Published.Before(s.first.Published)) {
 		s.first = new(e)
 	}
-	if r.Handled.After(s.countedFrom) {
+	if s.leftLately(row, r) {
 		s.count(row)
 	}
 }
@@ -313,7 +322,7 @@ func (s *search) noteRecent(row *outboxstore.Entry, r inboxstore.Receipt, a fate
 	if ignored {
 		s.ignored = append(s.ignored, row.Published)
 	}
-	return passes || ignored || r.Handled.After(s.countedFrom)
+	return passes || ignored || s.leftLately(row, r)
 }
 
 // count notes an event that the group did not have when the broker answered.

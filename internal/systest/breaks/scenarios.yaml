@@ -40,3 +40,10 @@
   new: "true"
   package: saga
   test: TestHealthShowsOnlyAWaitThatTheBrokersCountDoesNotExplain
+
+- promise: An event that was parked a moment ago explains RabbitMQ's count.
+  file: internal/ops/status/lacking.go
+  old: " || s.inOldCount(row.Published)"
+  new: " "
+  package: internal/ops/status
+  test: TestAParkedEventExplainsAnOldCount
