@@ -2,6 +2,7 @@ package scenarios_test
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"flag"
 	"log"
@@ -64,9 +65,21 @@ type service struct {
 	pool   *pgxpool.Pool
 }
 
-// places limits the cases that run at once. They mostly wait, so the limit is higher than that of
-// t.Parallel. Each case may use 50 of the connections that scripts/services gives PostgreSQL.
-var places = make(chan struct{}, 12)
+// connectionsPerCase is what one case may use of PostgreSQL, with some left for other tests.
+const connectionsPerCase = 64
+
+// places limits the cases that run at once. They mostly wait, so the limit is not that of t.Parallel,
+// but the number for which PostgreSQL has connections.
+var places = sync.OnceValues(func() (chan struct{}, error) {
+	db, err := sql.Open("pgx", os.Getenv(testlevel.PostgresVariable))
+	if err != nil {
+		return nil, err
+	}
+	defer db.Close()
+	var n int
+	err = db.QueryRowContext(context.Background(), `SELECT current_setting('max_connections')::integer`).Scan(&n)
+	return make(chan struct{}, max(n/connectionsPerCase, 1)), err
+})
 
 // run runs the scenario on all brokers. In a process of the scenario, it runs the service.
 func (s scenario) run(t *testing.T) {
@@ -88,13 +101,15 @@ func (s scenario) run(t *testing.T) {
 	for _, b := range brokers {
 		cases.Go(func() {
 			t.Run(b.name, func(t *testing.T) {
-				testlevel.All(t)
+				testlevel.Server(t, testlevel.PostgresVariable)
 				if slices.Contains(s.slow, b.name) && !*withSlow {
 					t.Skip("make scenarios runs this case")
 				}
-				places <- struct{}{}
+				taken, err := places()
+				must(t, err)
+				taken <- struct{}{}
 				t.Cleanup(func() {
-					<-places
+					<-taken
 					mu.Lock()
 					defer mu.Unlock()
 					results[b.name] = s.result(t, b.name)
