@@ -16,7 +16,7 @@ import (
 
 type (
 	cartPlaced struct{ Cart string }
-	cartPaid   struct{ Cart string }
+	cartPaid   struct{ Cart, Account string }
 	// chore has an instance of its own, and a slow step. It delays the later events of Key.
 	chore struct{ Name, Key string }
 )
@@ -24,7 +24,7 @@ type (
 func (cartPlaced) EventType() string      { return "cart.placed" }
 func (e cartPlaced) PartitionKey() string { return e.Cart }
 func (cartPaid) EventType() string        { return "cart.paid" }
-func (e cartPaid) PartitionKey() string   { return e.Cart }
+func (e cartPaid) PartitionKey() string   { return e.Account }
 func (chore) EventType() string           { return "chore" }
 func (e chore) PartitionKey() string      { return e.Key }
 
@@ -57,7 +57,7 @@ func serveCarts(s *service) error {
 			c.SetDeadline("payment", c.Time())
 			return nil
 		}),
-		saga.On(cartPayments, cartPaid.PartitionKey, func(ctx context.Context, c cart, _ cartPaid) error {
+		saga.On(cartPayments, func(e cartPaid) string { return e.Cart }, func(ctx context.Context, c cart, _ cartPaid) error {
 			return finish(ctx, c, decide, c.ID(), "ship")
 		}),
 		saga.OnDeadline("payment", func(ctx context.Context, c cart) error { return finish(ctx, c, decide, c.ID(), "cancel") }),
@@ -78,25 +78,26 @@ func TestDeadlinesFollowEarlierAnswersOnBusyTopics(t *testing.T) {
 			keepBusy := func() { // each topic always has unfinished chores
 				for topic := range sent {
 					done := w.count(`SELECT count(*) FROM seambus_inbox WHERE topic = $1 AND partition_key LIKE 'busy%'`, topic.Name())
-					for ; sent[topic] < done+4; sent[topic]++ {
-						w.record(topic, chore{Name: fmt.Sprint(topic.Name(), sent[topic]), Key: fmt.Sprint("busy", sent[topic]%2)})
+					for ; sent[topic] < done+6; sent[topic]++ {
+						w.record(topic, chore{Name: fmt.Sprint(topic.Name(), sent[topic]), Key: fmt.Sprint("busy", sent[topic]%3)})
 					}
 				}
 			}
+			// The payments have one key, and wait behind its chores while later events of other keys run.
+			const paid = 12
 			order := func(phase string) {
-				for n := range 3 {
+				for n := range 20 {
+					w.record(cartPayments, chore{Name: fmt.Sprint(phase, n), Key: phase})
+				}
+				for n := range paid {
 					id := fmt.Sprint(phase, "-paid", n)
-					var events []event.Event
-					for i := range 8 * (n + 1) {
-						events = append(events, chore{Name: fmt.Sprint(id, "-", i), Key: id})
-					}
-					w.record(cartPayments, append(events, cartPaid{id})...)
+					w.record(cartPayments, cartPaid{Cart: id, Account: phase})
 					w.record(carts, cartPlaced{id})
 				}
 				w.record(carts, cartPlaced{phase + "-unpaid"})
 			}
 			decided := func(phase string) {
-				for n := 1; n <= 4; n++ {
+				for n := 1; n <= paid+1; n++ {
 					w.await(fmt.Sprintf("decision %d after %s", n, phase), func() bool {
 						keepBusy()
 						return w.count(`SELECT count(*) FROM decisions WHERE cart LIKE $1`, phase+"%") >= n
@@ -113,7 +114,7 @@ func TestDeadlinesFollowEarlierAnswersOnBusyTopics(t *testing.T) {
 			order("cut")
 			w.await("the new carts have begun", func() bool {
 				keepBusy()
-				return w.count(`SELECT count(*) FROM seambus_inbox WHERE partition_key LIKE 'cut%'`) > 6
+				return w.count(`SELECT count(*) FROM seambus_inbox WHERE partition_key LIKE 'cut%'`) > paid+1
 			})
 			a.cut()
 			b.cut()
