@@ -48,5 +48,5 @@ type healthChecker interface {
 
 // deliveryObserver is a [SubscribeOption] of package saga; see Delivered in [dispatch.Subscription].
 type deliveryObserver interface {
-	Delivered(env *event.Envelope) (ended func(finished bool))
+	Delivered(env *event.Envelope, metadata map[string]string) (ended func(finished bool))
 }

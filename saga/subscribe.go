@@ -72,8 +72,8 @@ type observing struct {
 }
 
 // Delivered notes an event that has come from the broker.
-func (o observing) Delivered(env *event.Envelope) (ended func(finished bool)) {
-	return o.waiter().backlog.Delivered(o.topic, env)
+func (o observing) Delivered(env *event.Envelope, metadata map[string]string) (ended func(finished bool)) {
+	return o.waiter().backlog.Delivered(o.topic, backlog.Timed(env, metadata))
 }
 
 // watching is an option with two more methods, which the bus looks for. CheckHealth shows the waits

@@ -30,4 +30,7 @@ type GroupState struct {
 	Oldest time.Duration
 	// Members is the number of live members. A killed member counts until the broker notices it.
 	Members int
+	// Local is true if Lag rests on the messages that this process holds. The broker may then still
+	// refuse to count when the process holds none.
+	Local bool `json:"-"`
 }

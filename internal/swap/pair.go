@@ -60,7 +60,7 @@ func (p pair) Peek(ctx context.Context, topic, group string, see func(*message.M
 func (p pair) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
 	a, errA := Inspect(ctx, p.old, topic, group)
 	b, errB := Inspect(ctx, p.Transport, topic, group)
-	both := transport.GroupState{Lag: worse(a.Lag, b.Lag), Oldest: worse(a.Oldest, b.Oldest), Members: max(a.Members, b.Members)}
+	both := transport.GroupState{Lag: worse(a.Lag, b.Lag), Oldest: worse(a.Oldest, b.Oldest), Members: max(a.Members, b.Members), Local: a.Local || b.Local}
 	for _, one := range []transport.GroupState{a, b} {
 		if one.Lag > 0 && one.Oldest < 0 { // its messages may be older than those of the other transport
 			both.Oldest = one.Oldest

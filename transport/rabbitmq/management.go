@@ -148,6 +148,7 @@ func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport
 func (t *Transport) count(ctx context.Context, name string, live amqp.Queue, state *transport.GroupState) error {
 	if held := t.held(name); held > 0 && live.Consumers > 0 { // this process is the active consumer
 		state.Lag = int64(live.Messages + held)
+		state.Local = true
 		return nil
 	}
 	var info report

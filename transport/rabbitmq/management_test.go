@@ -33,6 +33,10 @@ func TestLagIncludesWhatAnotherProcessHolds(t *testing.T) {
 		return err
 	})
 
+	if state, err := active.Inspect(t.Context(), "orders", "billing"); err != nil || !state.Local {
+		t.Errorf("the active process: got %+v and %v, want a local count", state, err)
+	}
+
 	s.Management = ""
 	blind := open(t, s)
 	if state, err := blind.Inspect(t.Context(), "orders", "billing"); err != nil || state.Lag != -1 || state.Oldest != -1 {

@@ -19,7 +19,7 @@ func summary(r *Report) string {
 		text += " " + p.Kind
 	}
 	for _, g := range r.Groups {
-		text += fmt.Sprint(" ", g.GroupState)
+		text += fmt.Sprintf(" {%d %v %d}", g.Lag, g.Oldest, g.Members)
 	}
 	return text
 }

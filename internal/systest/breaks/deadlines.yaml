@@ -63,7 +63,7 @@
 
 - promise: A deadline does not wait for a lag that the broker cannot tell.
   file: saga/internal/backlog/broker.go
-  old: 't.answered || !at.reported'
+  old: 't.answered || !at.local'
   new: 'true'
   package: saga/internal/backlog
   test: TestCountOfOwnEventsDoesNotShowThatTheLagCanBeRead
@@ -97,3 +97,39 @@
   new: 'time.Now(), nil'
   package: internal/systest/simulation
   test: TestDeadlinesOnAnOpaqueBrokerKeepThePromises
+
+- promise: A deadline follows an earlier answer that has no time.
+  file: saga/internal/backlog/progress.go
+  old: 'recorded := env.Time'
+  new: 'recorded := env.Time; if recorded.IsZero() { recorded = time.Now() }'
+  package: saga/internal/backlog
+  test: TestDeadlineFollowsAnswersWithoutATime
+
+- promise: The timestamp of a message stands in for the time of its event.
+  file: saga/internal/backlog/progress.go
+  old: 'return &timed'
+  new: 'return env'
+  package: saga/internal/backlog
+  test: TestDeadlineFollowsAnswersWithoutATime
+
+- promise: A refused request frees no deadline behind a known backlog.
+  file: saga/internal/backlog/broker.go
+  old: 'local: state.Local'
+  new: 'local: true'
+  package: saga/internal/backlog
+  test: TestRefusedRequestFreesNoDeadlineBehindAKnownBacklog
+
+- promise: The reason for a wait says that no process reports progress.
+  file: saga/internal/backlog/members.go
+  old: 'if !anyReport {'
+  new: 'if false {'
+  package: saga/internal/backlog
+  test: TestReasonSaysThatNoProcessReportsProgress
+
+- promise: RabbitMQ marks the count of a process's own events as local.
+  file: transport/rabbitmq/management.go
+  old: 'state.Local = true'
+  new: 'state.Local = false'
+  package: transport/rabbitmq
+  test: TestLagIncludesWhatAnotherProcessHolds
+  level: all

@@ -84,6 +84,10 @@ type position struct {
 	empty bool
 	// reported is true if the broker only counts, so that the members must tell the watermark.
 	reported bool
+	// local is true if the count does not show that the broker answers; see [transport.GroupState].
+	local bool
+	// backlog is true if the broker has counted events, although a later request has failed.
+	backlog bool
 }
 
 // readBroker adds what the broker has. If the broker has refused the question from the start, for
@@ -95,10 +99,9 @@ func (r *Reader) readBroker(ctx context.Context, v *View, t *topic) {
 	r.outage.answered(err)
 	switch {
 	case err == nil:
-		// RabbitMQ counts the events of this process even if it refuses to count those of others.
-		t.answered = t.answered || !at.reported
+		t.answered = t.answered || !at.local
 		r.addPosition(ctx, v, t, at)
-	case t.answered || ctx.Err() != nil || mayPass(err):
+	case t.answered || at.backlog || ctx.Err() != nil || mayPass(err):
 		v.addf(time.Time{}, "the backlog of topic %q cannot be read: %s", t.name, errtext.Clean(err))
 	default:
 		t.marks = nil
@@ -113,7 +116,10 @@ func (r *Reader) addPosition(ctx context.Context, v *View, t *topic, at position
 	reason := fmt.Sprintf("the broker has earlier events of topic %q", t.name)
 	if at.reported {
 		var err error
-		if at.watermark, err = r.reported(ctx, t.name); err != nil {
+		switch at.watermark, err = r.reported(ctx, t.name); {
+		case errors.Is(err, errNoReport):
+			reason += ", and " + err.Error()
+		case err != nil:
 			reason += ", or the progress in seambus_rates cannot be read: " + errtext.Clean(err)
 		}
 	}
@@ -146,11 +152,13 @@ func (r *Reader) position(ctx context.Context, t *topic) (position, error) {
 	broker, asked := r.broker(t), time.Now()
 	delay := broker.Capabilities().LagDelay
 	empty := position{watermark: asked.Add(-delay), empty: true, seen: delay == 0}
+	backlog := false
 	if lagger, ok := broker.(transport.Lagger); ok { // cheaper than Inspect
 		lag, err := lagger.Lag(ctx, t.name, r.cfg.Group)
 		if err != nil || lag == 0 {
 			return empty, err
 		}
+		backlog = true
 		if peeker, ok := broker.(transport.Peeker); ok && lag <= peekMost {
 			switch since, found, err := r.peek(ctx, peeker, t.name); {
 			case err == nil && found:
@@ -162,14 +170,16 @@ func (r *Reader) position(ctx context.Context, t *topic) (position, error) {
 	}
 	state, err := swap.Inspect(ctx, broker, t.name, r.cfg.Group)
 	switch {
-	case err != nil || state.Lag == 0:
-		return empty, err
+	case err != nil:
+		return position{backlog: backlog}, err
+	case state.Lag == 0:
+		return empty, nil
 	case state.Lag < 0:
-		return position{}, errNoLag
+		return position{backlog: backlog}, errNoLag
 	case state.Oldest >= 0:
 		return position{watermark: asked.Add(-max(state.Oldest+slack, delay))}, nil
 	default:
-		return position{reported: true}, nil
+		return position{reported: true, local: state.Local}, nil
 	}
 }
 

@@ -220,11 +220,43 @@ type paid struct{}
 func (paid) EventType() string    { return "paid" }
 func (paid) PartitionKey() string { return "7" }
 
+// numbering tells its lag, but no age.
+type numbering struct {
+	counting
+
+	local      bool
+	inspectErr error
+}
+
+func (n numbering) Inspect(context.Context, string, string) (transport.GroupState, error) {
+	return transport.GroupState{Lag: n.lag, Oldest: -1, Local: n.local}, n.inspectErr
+}
+
+func TestRefusedRequestFreesNoDeadlineBehindAKnownBacklog(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		refusal := errors.New("management API: status 429")
+		broker, deadline := &numbering{counting: counting{lag: 50}, inspectErr: refusal}, time.Now()
+		r := newReader(t, broker)
+		if !waits(t, r, deadline) {
+			t.Error("the deadline runs after a refusal in the first reading")
+		}
+		broker.inspectErr = nil
+		await.Virtual(time.Second)
+		waits(t, r, deadline)
+		broker.err = refusal
+		await.Virtual(time.Second)
+		if !waits(t, r, deadline) {
+			t.Error("the deadline runs after a refusal in a later reading")
+		}
+	})
+}
+
 // RabbitMQ counts the events of the active process without its management API.
 func TestCountOfOwnEventsDoesNotShowThatTheLagCanBeRead(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		broker, deadline := &counting{lag: 1}, time.Now()
+		broker, deadline := &numbering{counting: counting{lag: 1}, local: true}, time.Now()
 		r := newReader(t, broker)
 		waits(t, r, deadline)
 		broker.err = errors.ErrUnsupported

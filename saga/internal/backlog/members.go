@@ -3,6 +3,7 @@ package backlog
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"maps"
 	"time"
 
@@ -54,17 +55,26 @@ func (r *Reader) share(ctx context.Context, reports map[string]report) {
 	}
 }
 
-// reported returns the watermark of a topic that the members' reports prove, or zero.
+var errNoReport = errors.New("no process reports progress (does the topic's consumer run v0.5.0 or earlier, or lack the rights on seambus_rates?)")
+
+// reported returns the watermark of a topic that the members' reports prove, or zero. If no member
+// reports on the topic, the error is errNoReport.
 func (r *Reader) reported(ctx context.Context, topic string) (watermark time.Time, _ error) {
 	stored, now, err := r.cfg.Inbox.Progress(ctx, r.cfg.Group)
 	if err != nil {
 		return watermark, err
 	}
 	all := liveMembers(stored, now)
+	anyReport := false
 	for _, m := range all {
-		if group := m.Topics[topic].Group; group.After(watermark) {
-			watermark = group
+		of, receives := m.Topics[topic]
+		anyReport = anyReport || receives
+		if of.Group.After(watermark) {
+			watermark = of.Group
 		}
+	}
+	if !anyReport {
+		return watermark, errNoReport
 	}
 	for _, m := range all {
 		if of, receives := m.Topics[topic]; receives && of.Own.Before(watermark) {

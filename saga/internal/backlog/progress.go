@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -22,6 +23,7 @@ import (
 // e's key. The member sees h during the round: a broker hands out its events in their order, and
 // partition.Lanes serves the keys in turn, so only counted events can be ahead of h. And h was
 // recorded before e was published. So the earliest recording time of the round is a watermark.
+// If an event has no time, it may be that h, so the rounds that have seen it prove nothing.
 
 const (
 	// roundEvery is how often a member begins a round, and reports to the inbox.
@@ -43,7 +45,7 @@ type deliveries struct {
 }
 
 type delivery struct {
-	recorded time.Time
+	recorded time.Time // zero if unknown, which is before all other times
 	failed   time.Time // zero while it runs
 }
 
@@ -62,14 +64,31 @@ func (t *tally) include(recorded time.Time) {
 	}
 }
 
+// Timed returns env, or a copy with the time of its message if env has none. Only the brokers that
+// cannot tell the age of a backlog matter here.
+func Timed(env *event.Envelope, metadata map[string]string) *event.Envelope {
+	if !env.Time.IsZero() {
+		return env
+	}
+	timed := *env
+	if ms, err := strconv.ParseInt(metadata["SentTimestamp"], 10, 64); err == nil {
+		timed.Time = time.UnixMilli(ms)
+	} else if at, err := time.Parse(time.RFC3339, metadata["amqp_timestamp"]); err == nil {
+		timed.Time = at
+	}
+	if timed.Time.After(time.Now()) { // a producer may write milliseconds where AMQP wants seconds
+		return env
+	}
+	return &timed
+}
+
 // Delivered notes an event that has come from the broker. Call ended after the attempt; finished is
 // false if the broker will deliver the event again.
 func (r *Reader) Delivered(topic string, env *event.Envelope) (ended func(finished bool)) {
 	recorded := env.Time
-	if recorded.IsZero() {
-		recorded = time.Now()
+	if !recorded.IsZero() { // the events of a relay always have a time
+		r.outage.delivered(recorded)
 	}
-	r.outage.delivered(recorded)
 	d, id := &r.topics[topic].deliveries, identity{env.Source, env.ID}
 	d.mu.Lock()
 	defer d.mu.Unlock()

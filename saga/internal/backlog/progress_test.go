@@ -3,6 +3,8 @@ package backlog_test
 import (
 	"context"
 	"fmt"
+	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -161,5 +163,70 @@ func TestMemberWithFewEventsHoldsNoDeadline(t *testing.T) {
 			}
 		}
 		t.Error("the deadline still waits")
+	})
+}
+
+// The answer is the last of eight events of its key. No event has a time of its own.
+func TestDeadlineFollowsAnswersWithoutATime(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		key    string
+		format func(time.Time) string
+		runs   bool // although the topic is never empty
+	}{
+		"no timestamp": {"other", time.Time.String, false},
+		"RabbitMQ":     {"amqp_timestamp", func(at time.Time) string { return at.Format(time.RFC3339) }, true},
+		"SQS":          {"SentTimestamp", func(at time.Time) string { return strconv.FormatInt(at.UnixMilli(), 10) }, true},
+		"future":       {"amqp_timestamp", func(at time.Time) string { return at.Add(time.Hour).Format(time.RFC3339) }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				const lag = 20
+				r, _ := member(t, newInbox(t), busy{lag: lag, members: 1})
+				lanes, deadline := partition.NewLanes[time.Time](partition.LanesConfig{}), time.Now().Add(time.Second)
+				early := 8
+				for range early {
+					must(t, lanes.TryAdd("7", time.Now()))
+				}
+				await.Virtual(2 * time.Second)
+				for n := 0; n < 12*lag && waits(t, r, deadline); n++ {
+					for lanes.Len() < lag {
+						must(t, lanes.TryAdd(fmt.Sprint(n, "-", lanes.Len()), time.Now()))
+					}
+					taken, err := lanes.Take(t.Context())
+					must(t, err)
+					env := backlog.Timed(&event.Envelope{Source: "bank", ID: strconv.Itoa(n)}, map[string]string{c.key: c.format(taken.Item)})
+					ended := r.Delivered("payments", env)
+					await.Virtual(time.Second)
+					ended(true)
+					taken.Done()
+					if taken.Key == "7" {
+						early--
+					}
+				}
+				if runs := !waits(t, r, deadline); early > 0 || runs != c.runs {
+					t.Errorf("the deadline runs: %v, with %d earlier events left", runs, early)
+				}
+			})
+		})
+	}
+}
+
+// v0.5.0 consumes the topic at first, and reports nothing.
+func TestReasonSaysThatNoProcessReportsProgress(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r, _ := member(t, newInbox(t), busy{lag: 2, members: 1})
+		deadline := time.Now()
+		for _, want := range []bool{true, false} {
+			v, err := r.Read(t.Context(), time.Now())
+			must(t, err)
+			if reason := v.Blocks("7", deadline, 0); reason == "" || strings.Contains(reason, "no process reports progress") != want {
+				t.Errorf("the reason to wait is %q", reason)
+			}
+			deliver(r, deadline.Add(-time.Second))
+			await.Virtual(10 * time.Second)
+		}
 	})
 }
