@@ -22,6 +22,7 @@ var (
 		"refused":     "events refused",
 		"unpublished": "events not published",
 		"overdue":     "schedule overdue",
+		"unchecked":   "not fully checked",
 		"retrying":    "events wait in the inbox",
 		"unreachable": "cannot be checked",
 		"unverified":  "losses unknown",

@@ -50,6 +50,8 @@ type GroupFacts struct {
 	Err error
 	// Missing names a topic, a queue or another part that the group needs, and that does not exist.
 	Missing string
+	// MissingErr says why the search for such a part has failed.
+	MissingErr error
 	// Age is nil unless events may wait, and the broker does not say for how long.
 	Age *Age
 	// Asked is the time of the question.

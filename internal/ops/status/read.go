@@ -109,7 +109,7 @@ func askBroker(ctx context.Context, broker transport.Inspector, f *Facts) Broker
 			}
 			g, before := GroupFacts{GroupState: state, Err: err, Asked: asked, At: time.Now()}, f.Broker.Groups[sub]
 			g.follow(&before)
-			g.Missing = findMissing(ctx, broker, sub)
+			g.Missing, g.MissingErr = findMissing(ctx, broker, sub)
 			mu.Lock()
 			defer mu.Unlock()
 			b.Groups[sub] = g
@@ -119,13 +119,12 @@ func askBroker(ctx context.Context, broker transport.Inspector, f *Facts) Broker
 	return b
 }
 
-// findMissing drops errors: Inspect reports an outage, and a user may lack the right for this question.
-func findMissing(ctx context.Context, broker transport.Inspector, sub transport.Subscription) (what string) {
+func findMissing(ctx context.Context, broker transport.Inspector, sub transport.Subscription) (string, error) {
 	switch b := broker.(type) {
 	case transport.Finder:
-		what, _ = b.FindMissing(ctx, sub.Topic, sub.Group)
+		return b.FindMissing(ctx, sub.Topic, sub.Group)
 	case transport.Transport:
-		what, _ = swap.FindMissing(ctx, b, sub.Topic, sub.Group)
+		return swap.FindMissing(ctx, b, sub.Topic, sub.Group)
 	}
-	return what
+	return "", nil
 }

@@ -2,6 +2,8 @@ package status
 
 import (
 	"context"
+	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -43,6 +45,33 @@ func (c *countOnly) Inspect(context.Context, string, string) (transport.GroupSta
 		return transport.GroupState{Members: -1}, nil
 	}
 	return transport.GroupState{Lag: lag, Oldest: -1, Members: -1}, nil
+}
+
+// unsearchable is a broker with a healthy group. Its search for deleted parts fails.
+type unsearchable struct{ err error }
+
+func (unsearchable) Inspect(context.Context, string, string) (transport.GroupState, error) {
+	return transport.GroupState{Members: 1}, nil
+}
+
+func (b unsearchable) FindMissing(context.Context, string, string) (string, error) { return "", b.err }
+
+func TestAFailedSearchForDeletedPartsIsAWarning(t *testing.T) {
+	t.Parallel()
+	for err, want := range map[error]string{
+		nil:                         "fine {0 0s 1}",
+		context.DeadlineExceeded:    "warning unchecked {0 0s 1}",
+		errors.New("access denied"): "warning unchecked {0 0s 1}",
+	} {
+		f := Facts{Declared: []transport.Subscription{mail}}
+		f.Broker = askBroker(t.Context(), unsearchable{err}, &f)
+		r := Judge([]Facts{f}, time.Now())
+		if got := summary(r); got != want {
+			t.Errorf("%v: got %q, want %q", err, got, want)
+		} else if err != nil && !strings.Contains(r.Problems[0].Text, err.Error()) {
+			t.Errorf("%q lacks the cause %q", r.Problems[0].Text, err)
+		}
+	}
 }
 
 func TestALagThatNeverFallsIsCriticalWithinFourMinutes(t *testing.T) {

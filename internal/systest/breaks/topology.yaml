@@ -87,8 +87,8 @@
 
 - promise: check warns on RabbitMQ 4.3 without consumer-disconnected-timeout.
   file: transport/rabbitmq/examine.go
-  old: return c != nil && !before43(
-  new: return c == nil && !before43(
+  old: return !before43(t.version())
+  new: return false
   package: transport/rabbitmq
   test: TestCheckWarnsOfTheWaitForALostConsumer
   level: all
@@ -103,8 +103,22 @@
 
 - promise: status asks the broker for deleted parts.
   file: internal/ops/status/read.go
-  old: g.Missing = findMissing(ctx, broker, sub)
-  new: _ = findMissing(ctx, broker, sub)
+  old: g.Missing, g.MissingErr = findMissing(ctx, broker, sub)
+  new: _, g.MissingErr = findMissing(ctx, broker, sub)
   package: internal/systest/scenarios
   test: TestDeletedPartIsNamedRestoredAndRepaired/NATS
   level: all
+
+- promise: status says that its search for deleted parts has failed.
+  file: internal/ops/status/read.go
+  old: g.Missing, g.MissingErr = findMissing(ctx, broker, sub)
+  new: g.Missing, _ = findMissing(ctx, broker, sub)
+  package: internal/ops/status
+  test: TestAFailedSearchForDeletedPartsIsAWarning
+
+- promise: A failed search for deleted parts does not change the exit code of status.
+  file: internal/ops/status/judge.go
+  old: g.note(Warning, "unchecked",
+  new: g.note(Unknown, "unchecked",
+  package: internal/ops/status
+  test: TestAFailedSearchForDeletedPartsIsAWarning
