@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
 )
@@ -45,11 +46,22 @@ func (q queue) newArguments(version string) amqp.Table {
 	return arguments
 }
 
-// before43 reports whether a version of RabbitMQ is older than 4.3. An unknown version counts as old.
-func before43(version string) bool {
-	var major, minor int
+// parseVersion returns the first numbers of a version of RabbitMQ. An unknown version is 0.0, so it counts as old.
+func parseVersion(version string) (major, minor int) {
 	_, _ = fmt.Sscanf(version, "%d.%d", &major, &minor)
+	return major, minor
+}
+
+// before43 reports whether a version of RabbitMQ is older than 4.3.
+func before43(version string) bool {
+	major, minor := parseVersion(version)
 	return major < 4 || major == 4 && minor < 3
+}
+
+// asNumber returns the value of an argument or of a policy's key, if that is a number.
+func asNumber(value any) (float64, bool) {
+	n, err := strconv.ParseFloat(fmt.Sprint(value), 64)
+	return n, err == nil
 }
 
 // harmless are the other arguments that neither drop nor reorder events. A dead-letter exchange gets
@@ -61,16 +73,19 @@ var harmless = []string{
 	"x-queue-leader-locator", "x-queue-master-locator", "x-quorum-initial-group-size", "x-quorum-target-group-size",
 }
 
-// problems says why q cannot keep the promises with these arguments. They come from the management API
-// or from [Transport.declareQueue].
-func (q queue) problems(have map[string]any) (all []string) {
+// problems says why q cannot keep the promises with these arguments on this version of RabbitMQ. They
+// come from the management API or from [Transport.declareQueue].
+func (q queue) problems(have map[string]any, version string, retention time.Duration) (all []string) {
 	if have["x-queue-type"] != "quorum" {
 		all = append(all, "is not a quorum queue, so it can lose events with its node")
 	}
 	if have[singleConsumer] != true && !q.dead {
 		all = append(all, "lacks x-single-active-consumer, so events of a key overtake each other")
 	}
-	if limit, _ := strconv.ParseFloat(fmt.Sprint(have["x-delivery-limit"]), 64); limit < deliveryLimit {
+	major, _ := parseVersion(version)
+	limit, _ := asNumber(have["x-delivery-limit"])
+	unlimited := limit == -1 && major >= 4
+	if limit < deliveryLimit && !unlimited {
 		all = append(all, fmt.Sprintf("lacks x-delivery-limit %d, so restarts of a consumer can delete waiting events", deliveryLimit))
 	}
 	needed, rejects := queueArguments(), have["x-overflow"] == "reject-publish"
@@ -78,7 +93,13 @@ func (q queue) problems(have map[string]any) (all []string) {
 		ignoredByBroker := !strings.HasPrefix(name, "x-")
 		limitsLength := name == "x-overflow" || name == "x-max-length" || name == "x-max-length-bytes"
 		accepted := needed[name] != nil || ignoredByBroker || slices.Contains(harmless, name) || limitsLength && rejects
-		if !accepted {
+		switch {
+		case name == "x-message-ttl", name == "x-expires":
+			milliseconds, _ := asNumber(have[name])
+			if harm := lifetimeHarm(q, strings.TrimPrefix(name, "x-"), milliseconds, retention); harm != "" {
+				all = append(all, fmt.Sprintf("has the argument %q, so %s", name, harm))
+			}
+		case !accepted:
 			all = append(all, fmt.Sprintf("has the argument %.80q, which may drop or reorder events", name))
 		}
 	}
@@ -96,9 +117,9 @@ func (t *Transport) declareQueue(ctx context.Context, q queue, missing bool) err
 	if err != nil {
 		return err
 	}
-	arguments := queueArguments()
+	arguments, version := queueArguments(), fmt.Sprint(conn.Properties["version"])
 	if missing || q.dead {
-		arguments = q.newArguments(fmt.Sprint(conn.Properties["version"]))
+		arguments = q.newArguments(version)
 	}
 	learned := make(map[string]bool)
 	for {
@@ -125,7 +146,7 @@ func (t *Transport) declareQueue(ctx context.Context, q queue, missing bool) err
 		}
 		learned[name] = true
 	}
-	if problems := q.problems(arguments); problems != nil {
+	if problems := q.problems(arguments, version, t.settings.Retention); problems != nil {
 		return fmt.Errorf("%w: it %s: %s", errUnfit, strings.Join(problems, "; it "), argumentsRemedy)
 	}
 	return nil
@@ -194,7 +215,7 @@ func (t *Transport) declareExchange(ctx context.Context, name string) (string, e
 		err = declare(kind)
 	}
 	if answered(err, amqp.PreconditionFailed) {
-		err = fmt.Errorf("%w: %s: %w", errUnfit, argumentsRemedy, err)
+		err = fmt.Errorf("%w: %s: %w", errUnfit, exchangeRemedy, err)
 	}
 	if err != nil {
 		return "", err

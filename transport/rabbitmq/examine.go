@@ -199,7 +199,7 @@ func (e *exam) queue(ctx context.Context, q queue) {
 		e.unreadyf("the lag of %s is unknown, so a saga's deadlines can overtake its events: %v", what, err)
 	}
 	e.awaitPolicies(ctx, q.name, &info)
-	e.policies(q, policyNames(info.Policy, info.OperatorPolicy), info.Effective)
+	e.policies(q, policyNames(info.Policy, info.OperatorPolicy), info.Effective, info.Arguments)
 	hasTimeout := info.Effective[disconnectedTimeout] != nil || info.Arguments["x-"+disconnectedTimeout] != nil
 	if !q.dead && !hasTimeout && e.t.awaitsLostConsumers() {
 		tellf(e.needs.Warn, "found no policy that gives %s a %s: %s", what, disconnectedTimeout, disconnectedHarm)
@@ -215,8 +215,15 @@ const (
 // awaitsLostConsumers reports whether the server has version 4.3 or later, whose queues wait for a
 // consumer on a lost node.
 func (t *Transport) awaitsLostConsumers() bool {
-	c := t.requests.current.Load()
-	return c != nil && !before43(fmt.Sprint(c.Properties["version"]))
+	return !before43(t.version())
+}
+
+// version returns the server's version, or "" without a connection.
+func (t *Transport) version() string {
+	if c := t.requests.current.Load(); c != nil {
+		return fmt.Sprint(c.Properties["version"])
+	}
+	return ""
 }
 
 // awaitPolicies is for RabbitMQ 3, which shows a queue's policies only in its statistics. A new queue
@@ -235,7 +242,7 @@ func (e *exam) awaitPolicies(ctx context.Context, name string, info *definition)
 
 // arguments refuses what a subscription refuses.
 func (e *exam) arguments(what string, q queue, have table) {
-	for _, problem := range q.problems(have) {
+	for _, problem := range q.problems(have, e.t.version(), e.t.settings.Retention) {
 		e.failf("%s %s: %s", what, problem, argumentsRemedy)
 	}
 	if have["x-overflow"] == "reject-publish" && (have["x-max-length"] != nil || have["x-max-length-bytes"] != nil) {
@@ -259,7 +266,7 @@ func policyNames(policy, operatorPolicy string) string {
 
 // policies judges what the policy and the operator policy of a queue say together. The lower of two
 // limits applies, so the queue's own delivery limit does not protect it.
-func (e *exam) policies(q queue, names string, effective table) {
+func (e *exam) policies(q queue, names string, effective, arguments table) {
 	what, retention := fmt.Sprintf("queue %q", q.name), e.t.settings.Retention
 	if effective == nil {
 		e.unreadyf("unknown: whether policies drop messages of %s; the management API does not show them", what)
@@ -293,13 +300,17 @@ func (e *exam) policies(q queue, names string, effective table) {
 			e.failf("%s gives %s a %s: %s: remove the key, or leave this queue out of the policy", names, what, key, harm)
 		}
 	}
-	switch ttl, limited := effective["message-ttl"].(float64); {
+	ttl, limited := effective["message-ttl"].(float64)
+	if own, ok := asNumber(arguments["x-message-ttl"]); ok && (!limited || own < ttl) {
+		ttl, limited = own, true
+	}
+	switch {
 	case len(e.errs) > before:
 	case retention == 0:
 		tellf(e.needs.Found, "no policy drops messages of %s", what)
 	case !limited || ttl > float64(retention.Milliseconds()):
 		tellf(e.needs.Warn, "%s keeps messages for longer than the retention of %v, so `seambus erase` reports their end too early: "+
-			"give retention and the policy's message-ttl the same value", what, retention)
+			"give retention and the queue's message-ttl the same value", what, retention)
 	default:
 		tellf(e.needs.Found, "no policy drops messages of %s before the retention of %v", what, retention)
 	}

@@ -94,7 +94,7 @@ func TestQueueWithOtherArgumentsIsRefused(t *testing.T) {
 			return err
 		}))
 		s.Create = false
-		finds(t, s, want, `error queue "orders_billing" is not bound`)
+		finds(t, s, want, "drain the queue first", `error queue "orders_billing" is not bound`)
 		sub, err := open(t, s).Subscriber(transport.SubscriberConfig{Group: "billing"})
 		must(t, err)
 		_, err = sub.Subscribe(t.Context(), "orders")

@@ -57,9 +57,37 @@ func TestLifetimeIsAcceptedAsTheRetention(t *testing.T) {
 			Found: func(text string) { lines = append(lines, "ok "+text) },
 			Warn:  func(text string) { lines = append(lines, "warn "+text) },
 		}}
-		e.policies(queue{name: "q", dead: c.dead}, "policy", c.policy)
+		e.policies(queue{name: "q", dead: c.dead}, "policy", c.policy, nil)
 		if got := fmt.Sprint(lines, e.errs); len(lines)+len(e.errs) != 1 || !strings.Contains(got, c.want) {
 			t.Errorf("retention %v, policy %v: got %s, want only %q", c.retention, c.policy, got, c.want)
+		}
+	}
+}
+
+func TestArgumentsAreJudgedByVersionAndRetention(t *testing.T) {
+	t.Parallel()
+	fortnight := (14 * day).Milliseconds()
+	for _, c := range []struct {
+		name      string
+		value     any
+		version   string
+		retention time.Duration
+		accepted  bool
+	}{
+		{"x-delivery-limit", int64(-1), "4.0.0", 0, true},
+		{"x-delivery-limit", int64(-1), "3.13.7", 0, false},
+		{"x-delivery-limit", int64(-1), "", 0, false},
+		{"x-message-ttl", fortnight, "4.2.0", 14 * day, true},
+		{"x-message-ttl", float64(fortnight), "4.2.0", 14 * day, true},
+		{"x-message-ttl", fortnight, "4.2.0", 15 * day, false},
+		{"x-message-ttl", fortnight, "4.2.0", 0, false},
+		{"x-expires", fortnight, "4.2.0", 14 * day, true},
+		{"x-expires", fortnight, "4.2.0", 15 * day, false},
+	} {
+		have := queueArguments()
+		have[c.name] = c.value
+		if got := (queue{}).problems(have, c.version, c.retention); (got == nil) != c.accepted {
+			t.Errorf("%+v: got %q", c, got)
 		}
 	}
 }

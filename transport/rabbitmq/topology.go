@@ -17,7 +17,9 @@ import (
 
 const (
 	createRemedy    = "run `seambus create`, or set create to true"
-	argumentsRemedy = "create it again with `seambus create`, and set limits by policy; see docs/reference/rabbitmq.md"
+	exchangeRemedy  = "delete it, and create it again with `seambus create`; see docs/reference/rabbitmq.md"
+	argumentsRemedy = "stop the producers and drain the queue first, because deleting it deletes its messages; " +
+		"then create it again with `seambus create`, and set limits by policy; see docs/reference/rabbitmq.md"
 )
 
 // queue is a queue that a program needs, and the topic to which it is bound.

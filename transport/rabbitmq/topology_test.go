@@ -3,6 +3,7 @@ package rabbitmq
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"strings"
 	"testing"
@@ -67,6 +68,26 @@ func TestGroupReadsAnExistingQueueWithHarmlessArguments(t *testing.T) {
 	m.next("a1")
 	if text := finds(t, s, `ok exchange "Shop.Events" exists`, `warn queue "Invoices" has a maximum length`); strings.Contains(text, "error") {
 		t.Errorf("the check has an error:\n%s", text)
+	}
+}
+
+func TestGroupReadsAnExistingQueueWithoutALimitAndWithTheRetention(t *testing.T) {
+	t.Parallel()
+	s := teamSettings(t, "fanout")
+	s.Retention = 14 * day
+	tr, arguments := open(t, s), queueArguments()
+	arguments["x-message-ttl"] = s.Retention.Milliseconds()
+	conn, err := tr.requests.get(t.Context())
+	must(t, err)
+	if !strings.HasPrefix(fmt.Sprint(conn.Properties["version"]), "3.") {
+		arguments["x-delivery-limit"] = -1
+	}
+	declare(t, tr, s.Prefix+"Invoices", arguments)
+	m := join(t, tr)
+	publish(t, tr, "a1")
+	m.next("a1")
+	if text := finds(t, s, "before the retention of 336h"); strings.Contains(text, "error") || strings.Contains(text, "for longer") {
+		t.Errorf("the check has findings:\n%s", text)
 	}
 }
 

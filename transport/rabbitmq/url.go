@@ -18,20 +18,15 @@ var tlsKeys = map[string]string{
 	"cacertfile": "tls.ca", "certfile": "tls.cert", "keyfile": "tls.key", "server_name_indication": "tls.server_name",
 }
 
-// fixedParameters are the parameters of an AMQP URI that cannot be set, and why.
-var fixedParameters = map[string]string{
-	"heartbeat":            "Seambus asks for a heartbeat of " + heartbeat.String(),
-	"connection_timeout":   "Seambus tries the next server after " + dialTimeout.String(),
-	"channel_max":          "Seambus accepts the broker's limit",
-	"frame_max":            "Seambus accepts the broker's limit",
-	"fail_if_no_peer_cert": "it is a setting of the server",
-}
+// tuningParameters are the parameters of an AMQP URI that are accepted and have no effect. Other timeouts
+// depend on [heartbeat] and [dialTimeout], and the limits are those of the broker.
+var tuningParameters = []string{"heartbeat", "connection_timeout", "channel_max", "frame_max"}
 
 // URLSchemes returns amqp and amqps. See [transport.URLReader].
 func (*Settings) URLSchemes() []string { return []string{"amqp", "amqps"} }
 
-// ReadURL returns the keys that an AMQP URI stands for. It refuses each parameter that would have no
-// effect. See [transport.URLReader].
+// ReadURL returns the keys that an AMQP URI stands for. It ignores the tuning parameters, such as
+// heartbeat, and refuses other parameters that would have no effect. See [transport.URLReader].
 func (*Settings) ReadURL(u *url.URL) (url.Values, error) {
 	keys := make(url.Values)
 	var servers []string
@@ -60,8 +55,12 @@ func (*Settings) ReadURL(u *url.URL) (url.Values, error) {
 	for _, name := range slices.Sorted(maps.Keys(query)) {
 		key, forTLS := tlsKeys[name]
 		switch values := query[name]; {
-		case fixedParameters[name] != "":
-			refuse(name, fixedParameters[name], "remove this parameter")
+		case slices.Contains(tuningParameters, name):
+			if _, err := strconv.ParseUint(values[0], 10, 64); err != nil {
+				refuse(name, "its value is not a whole number of 0 or more", "write only digits, or remove this parameter")
+			}
+		case name == "fail_if_no_peer_cert":
+			refuse(name, "it is a setting of the server", "remove this parameter")
 		case (forTLS || name == "verify") && !secure:
 			refuse(name, "amqp:// has no TLS", "write amqps://")
 		case name == "verify":

@@ -60,13 +60,47 @@ func TestStandardURLTakesKeysReferencesAndOverrides(t *testing.T) {
 	}
 }
 
+func TestTuningParametersOfAProvidersURLAreAccepted(t *testing.T) {
+	t.Parallel()
+	s, err := parse("${env:MQ}", "MQ=amqp://shop:pw@mq/eu?heartbeat=30&connection_timeout=10000&channel_max=0&frame_max=8192")
+	must(t, err)
+	if got := summary(s); got != "[mq:5672] shop:pw eu <nil>" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestExistingNamesAreSetBesideAProvidersURL(t *testing.T) {
+	t.Parallel()
+	const url, names = "MQ=amqp://shop:pw@mq/eu", "topics.orders=Shop.Events&groups.orders/billing=Invoices"
+	flags := config.Set{"transport.rabbitmq.topics.orders=Shop.Events", "transport.rabbitmq.groups.orders/billing=Invoices"}
+	for _, c := range []struct {
+		variable string
+		flags    config.Set
+	}{
+		{url + "?heartbeat=30", flags},
+		{url + "?heartbeat=30&" + names, nil},
+	} {
+		read, err := config.Parse("seambus.yaml", []byte("version: 1\ntransport: ${env:MQ}\n"),
+			config.WithDrivers(Driver), config.WithEnvironment([]string{c.variable}), config.WithSet(c.flags))
+		if err != nil {
+			t.Errorf("%v: %v", c, err)
+			continue
+		}
+		s := read.Transport.Settings.(*Settings)
+		if s.exchange("orders") != "Shop.Events" || s.queue("orders", "billing") != "Invoices" || s.VHost != "eu" {
+			t.Errorf("%v: got %v and %v in %q", c, s.Topics, s.Groups, s.VHost)
+		}
+	}
+}
+
 func TestMistakeInAStandardURLIsNamed(t *testing.T) {
 	t.Parallel()
 	for rest, want := range map[string]string{
-		"mq/eu?heartbeat=30":            "parameter heartbeat",
+		"mq/eu?heartbeat=30s":           "parameter heartbeat",
+		"mq/eu?fail_if_no_peer_cert=1":  "parameter fail_if_no_peer_cert",
 		"mq/eu?connection_timeout=x":    "parameter connection_timeout",
-		"mq/eu?channel_max=5":           "parameter channel_max",
-		"mq/eu?frame_max=8192":          "parameter frame_max",
+		"mq/eu?channel_max=-5":          "parameter channel_max",
+		"mq/eu?frame_max=8k":            "parameter frame_max",
 		"mq/eu?cacertfile=a":            "write amqps://",
 		"mq/eu?auth_mechanism=external": "parameter auth_mechanism",
 		"mq/eu?craete=true":             "craete",

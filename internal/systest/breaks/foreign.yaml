@@ -90,9 +90,9 @@
   package: transport/rabbitmq
   test: TestStandardURLIsRead
 
-- promise: A parameter of an AMQP URL that has no effect is refused by name.
+- promise: A server's parameter in an AMQP URL is refused by name.
   file: transport/rabbitmq/url.go
-  old: refuse(name, fixedParameters[name], "remove this parameter")
+  old: refuse(name, "it is a setting of the server", "remove this parameter")
   new: continue
   package: transport/rabbitmq
   test: TestMistakeInAStandardURLIsNamed

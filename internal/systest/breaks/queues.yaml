@@ -115,3 +115,25 @@
   package: transport/rabbitmq
   test: TestDirectExchangeIsRefused
   level: all
+
+- promise: A queue with x-delivery-limit -1 is accepted since RabbitMQ 4.0.
+  file: transport/rabbitmq/arguments.go
+  old: unlimited := limit == -1 && major >= 4
+  new: unlimited := limit == -1 && major >= 5
+  package: transport/rabbitmq
+  test: TestArgumentsAreJudgedByVersionAndRetention
+
+- promise: A queue's x-message-ttl that retention names is accepted.
+  file: transport/rabbitmq/arguments.go
+  old: 'milliseconds, retention); harm != "" {'
+  new: 'milliseconds, 0); harm != "" {'
+  package: transport/rabbitmq
+  test: TestArgumentsAreJudgedByVersionAndRetention
+
+- promise: check counts a queue's x-message-ttl as its lifetime.
+  file: transport/rabbitmq/examine.go
+  old: ttl, limited = own, true
+  new: _ = own
+  package: transport/rabbitmq
+  test: TestGroupReadsAnExistingQueueWithoutALimitAndWithTheRetention
+  level: all
