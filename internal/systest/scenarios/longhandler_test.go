@@ -28,7 +28,7 @@ var exportTakes = map[string]time.Duration{
 func TestHandlerOutlastsTheBrokersTimeout(t *testing.T) {
 	exports := event.NewTopic("exports", exportAsked{})
 	scenario{
-		title: "A handler takes longer than the broker's timeout: it finishes. On RabbitMQ a policy scales the 30 minutes down to 2 seconds, and the handler uses up its attempts.",
+		title: "A handler takes longer than the broker's timeout: it finishes. On RabbitMQ a policy scales the 30 minutes down to 2 seconds, and with `durable_attempts: true` the handler uses up its attempts.",
 		yaml:  "subscriptions: {exports/writer: {timeout: 1h, durable_attempts: true, retry: {max_attempts: 2}}}",
 		slow:  []string{"Kafka", "RabbitMQ", "SQS", "SNS"},
 		service: func(s *service) error {
