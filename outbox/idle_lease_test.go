@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
 )
 
 // The relay lets its lease expire when it is idle on SQLite. It must then sleep, whatever it did
@@ -44,4 +45,45 @@ func TestRelaySleepsWhenItsLeaseExpires(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A relay that is alone on SQLite polls only every few minutes. Commits of another process do not wake
+// it, so it must poll often as soon as it knows of that process.
+func TestIdleRelayPollsOftenOnceItIsNotAlone(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const retention, keys = 2 * time.Minute, 64
+		db, f := openDB(t), newFake()
+		f.onCall = func(_ context.Context, _ string, msgs []*message.Message) error {
+			if transport.Key(msgs[0]) == "slow" {
+				await.Work(5 * time.Second)
+			}
+			return nil
+		}
+		opts := []outbox.Option{outbox.WithRetention(retention), outbox.WithLeaseTTL(3 * time.Second)}
+		first := newBox(t, db, f, opts...)
+		start(t, t.Context(), first)
+		record(t, first, keyed("early", 2)...)
+
+		// The first relay wakes between two polls to delete old rows. It sees the pending row of the
+		// second relay, and so takes leases again.
+		await.Virtual(retention - time.Second)
+		second := newBox(t, db, f, opts...)
+		start(t, t.Context(), second)
+		record(t, second, keyed("slow", 1)...)
+		await.Virtual(30 * time.Second)
+		var owners int
+		if err := db.QueryRow(`SELECT count(DISTINCT owner) FROM seambus_outbox_leases WHERE owner <> ''`).Scan(&owners); err != nil || owners != 2 {
+			t.Fatalf("%d relays have leases, so the test proves nothing (error: %v)", owners, err)
+		}
+
+		before := len(f.ids())
+		for i := range keys {
+			record(t, second, keyed(fmt.Sprint(i), 1)...)
+		}
+		await.Virtual(time.Second)
+		if n := len(f.ids()) - before; n != keys {
+			t.Errorf("%d events were sent within a second, want %d", n, keys)
+		}
+	})
 }

@@ -39,3 +39,10 @@
   new: const renewed = `(expires_at > 0
   package: outbox
   test: TestRowsOfADeadRelayGoOutAfterItsLease
+
+- promise: An idle relay on SQLite polls often as soon as it knows of a second relay.
+  file: outbox/internal/relay/run.go
+  old: r.pollAt = earliest(r.pollAt, now.Add(r.idlePoll))
+  new: r.pollAt = earliest(r.pollAt, now.Add(longestIdlePoll))
+  package: outbox
+  test: TestIdleRelayPollsOftenOnceItIsNotAlone
