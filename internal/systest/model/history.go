@@ -199,7 +199,8 @@ type State struct {
 	Stored []string
 	// Numbers has the outbox's number of each event that is not scheduled any more, by its id.
 	Numbers map[string]int64
-	// Unsent counts events in the outbox that are due. Unacked counts messages on the broker.
+	// Unsent counts events in the outbox that are due. Unacked counts messages on the broker, and
+	// follow-up events that wait in the inbox of their reader.
 	// Unswept counts published events that the outbox's retention has yet to delete.
 	Unsent, Unacked, Unswept int
 	// Retried counts rows of the outbox with a failed attempt, although no broker has refused a row.

@@ -111,3 +111,17 @@ func TestDeadlinesOnAnOpaqueBrokerKeepThePromises(t *testing.T) {
 		t.Errorf("seed %d has no saga on an opaque broker: choose another seed", n)
 	}
 }
+
+// The reader of follow-up events parks them during an outage that lasts longer than all other work.
+func TestAHistoryWaitsForFollowUpEventsThatAreParked(t *testing.T) {
+	t.Parallel()
+	const n = 610248593
+	plan := simulation.Plans().Example(n)
+	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
+	if found := model.Check(h); len(found) > 0 {
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d", report(h, found), plan, n)
+	}
+	if !plan.HasAll("follow-ups", "outages", "long-delays") || len(h.End.FollowUps) == 0 {
+		t.Errorf("seed %d has no follow-up events in an outage: choose another seed", n)
+	}
+}

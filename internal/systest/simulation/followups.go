@@ -123,9 +123,12 @@ func (w *world) observeFollowUps(s *model.State) error {
 	var unsent int
 	countErr := w.db.QueryRowContext(w.quiet, `SELECT count(*) FROM `+consumerPrefix+`outbox WHERE state < 3`).Scan(&unsent)
 	lag, lagErr := w.lag(followUps.Name(), readerGroup)
+	// During an outage the reader parks events. They have left the broker, but are still on their way.
+	var parked int
+	parkedErr := w.downstream.QueryRowContext(w.quiet, `SELECT count(*) FROM seambus_parked WHERE state IN ('ready', 'held')`).Scan(&parked)
 	s.Unsent += unsent
-	s.Unacked += int(lag)
+	s.Unacked += int(lag) + parked
 	var err error
 	s.FollowUps, err = receipts[model.FollowUp](w.quiet, w.downstream)
-	return errors.Join(countErr, lagErr, err)
+	return errors.Join(countErr, lagErr, parkedErr, err)
 }
