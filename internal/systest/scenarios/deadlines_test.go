@@ -75,18 +75,19 @@ func TestDeadlinesFollowEarlierAnswersOnBusyTopics(t *testing.T) {
 			w.create()
 			w.exec(`CREATE TABLE decisions (cart text, action text)`)
 			sent := map[*event.Topic]int{carts: 0, cartPayments: 0}
+			const busyChores, busyKeys = 6, 3
 			keepBusy := func() { // each topic always has unfinished chores
 				for topic := range sent {
 					done := w.count(`SELECT count(*) FROM seambus_inbox WHERE topic = $1 AND partition_key LIKE 'busy%'`, topic.Name())
-					for ; sent[topic] < done+6; sent[topic]++ {
-						w.record(topic, chore{Name: fmt.Sprint(topic.Name(), sent[topic]), Key: fmt.Sprint("busy", sent[topic]%3)})
+					for ; sent[topic] < done+busyChores; sent[topic]++ {
+						w.record(topic, chore{Name: fmt.Sprint(topic.Name(), sent[topic]), Key: fmt.Sprint("busy", sent[topic]%busyKeys)})
 					}
 				}
 			}
 			// The payments have one key, and wait behind its chores while later events of other keys run.
-			const paid = 12
+			const paid, chores = 12, 20
 			order := func(phase string) {
-				for n := range 20 {
+				for n := range chores {
 					w.record(cartPayments, chore{Name: fmt.Sprint(phase, n), Key: phase})
 				}
 				for n := range paid {
@@ -105,6 +106,16 @@ func TestDeadlinesFollowEarlierAnswersOnBusyTopics(t *testing.T) {
 				}
 				if n := w.count(`SELECT count(*) FROM decisions WHERE (action = 'cancel') <> (cart LIKE '%unpaid')`); n > 0 {
 					t.Fatalf("after %s, %d carts have the wrong decision", phase, n)
+				}
+				// The wait is counted in the chores that one topic has finished since the last earlier event.
+				// A chore takes a second, so a pause is worth one chore per key and second at most.
+				const lag = busyChores + chores + paid
+				waited := w.count(`SELECT count(*) FROM seambus_inbox WHERE topic = 'cart-payments' AND partition_key LIKE 'busy%' AND handled_at >
+					(SELECT max(handled_at) FROM seambus_inbox WHERE topic IN ('carts', 'cart-payments') AND partition_key LIKE $1)`, phase+"%")
+				most := 2*lag + busyKeys*pauseOfDeadlines(w.broker, phase == "cut")
+				t.Logf("after %s, the deadline has waited for %d later events of at most %d", phase, waited, most)
+				if waited > most {
+					t.Errorf("after %s, the deadline has waited for longer than a lag of %d explains", phase, lag)
 				}
 			}
 			order("downtime")
@@ -126,6 +137,15 @@ func TestDeadlinesFollowEarlierAnswersOnBusyTopics(t *testing.T) {
 	}.run(t)
 }
 
+// pauseOfDeadlines returns the seconds for which the manual lets a deadline wait whatever the lag is.
+func pauseOfDeadlines(broker string, afterOutage bool) int {
+	seconds := map[string]int{"RabbitMQ": 30, "SQS": 75, "SNS": 75}[broker] // on SQS a minute, and three reports
+	if afterOutage {
+		seconds += 40
+	}
+	return seconds
+}
+
 // Only RabbitMQ has settings with which it cannot tell its lag.
 func TestDeadlineRunsWhetherOrNotTheBrokerTellsItsLag(t *testing.T) {
 	scenario{
@@ -141,8 +161,18 @@ func TestDeadlineRunsWhetherOrNotTheBrokerTellsItsLag(t *testing.T) {
 					t.Errorf("%s: the check says:\n%s", cart, out)
 				}
 				a, b := w.start(cart+"-a"), w.start(cart+"-b")
+				if tellsLag { // the payment waits behind slow chores, and its deadline must wait too
+					for n := range 8 {
+						w.record(cartPayments, chore{Name: fmt.Sprint(cart, n), Key: cart})
+					}
+					w.record(cartPayments, cartPaid{Cart: cart + "-paid", Account: cart})
+					w.record(carts, cartPlaced{cart + "-paid"})
+				}
 				w.record(carts, cartPlaced{cart})
 				w.await("the deadline of "+cart, func() bool { return w.count(`SELECT count(*) FROM decisions WHERE cart = $1`, cart) == 1 })
+				if tellsLag && w.count(`SELECT count(*) FROM decisions WHERE cart = $1 AND action = 'ship'`, cart+"-paid") != 1 {
+					t.Errorf("%s: a deadline has overtaken the earlier payment", cart)
+				}
 				stop(a, b)
 			}
 			if w.broker != "RabbitMQ" {
