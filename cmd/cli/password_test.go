@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -44,7 +45,8 @@ func TestNoOutputQuotesAPartOfAPassword(t *testing.T) {
 		}
 	}
 
-	for seed := range uint64(40) {
+	// Nothing here is concurrent, so the race detector would only repeat the seeds of make test, and slowly.
+	for seed := range testlevel.Size[uint64](40, 2, 200) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		check := func(words []string, url, text string, args ...string) {
 			t.Setenv(variable, url)
