@@ -63,7 +63,7 @@ func list(ctx context.Context) ([]pkg, error) {
 	var packages []pkg
 	for decoder := json.NewDecoder(bytes.NewReader(text)); decoder.More(); {
 		var p pkg
-		if err := decoder.Decode(&p); err != nil {
+		if err := decoder.Decode(&p); err != nil { //nolint:musttag // the fields have the names of go list
 			return nil, fmt.Errorf("go list: %w", err)
 		}
 		for _, name := range slices.Concat(p.GoFiles, p.TestGoFiles, p.XTestGoFiles) {
