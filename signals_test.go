@@ -82,6 +82,7 @@ func runWithOwnOrder(file string) error {
 		log.Print("request ends: ", record(ctx, app, "7"))
 	}()
 	err = app.Run(ctx)
+	log.Print("Run has returned")
 	<-ctx.Done()
 	for app.DB("main").Ping() == nil { // if Run has returned first, the database closes in the background
 		runtime.Gosched()
@@ -102,7 +103,7 @@ func TestSignalLeavesTheDatabaseOpenForTheRequestsOfTheCaller(t *testing.T) {
 	logged := func(line string) bool { return strings.Contains(output.String(), line) }
 	await.That(t, "the request runs", func() bool { return logged("request runs") })
 	must(t, service.Process.Signal(syscall.SIGTERM))
-	await.That(t, "Run waits or returns", func() bool { return logged("waiting for the context") || logged("afterwards") })
+	await.That(t, "Run waits or returns", func() bool { return logged("waiting for the context") || logged("Run has returned") })
 	_ = input.Close() // the process may have ended
 	if err := service.Wait(); err != nil || !logged("request ends: <nil>") || !logged("afterwards: sql: database is closed") {
 		t.Errorf("the service ended with %v:\n%s", err, output)
