@@ -7,7 +7,8 @@
 //
 // [Handle] registers a handler for one event type, and [Subscribe] for several. With [WithInbox] a
 // handler writes through [inbox.Tx], and each event takes effect once. [HandleBatch] with [Each]
-// commits many events together.
+// commits many events together. A handler of [Call] holds no connection while it waits for another
+// system.
 //
 // An event that belongs to a change in the database is recorded with [outbox.Outbox.Record], and
 // [Bus.Run] relays it to the broker. [Bus.Publish] sends other events directly. [Bus.Health] reports

@@ -186,6 +186,9 @@ func (k *Kit) watchAttempt(next message.HandlerFunc) message.HandlerFunc {
 // watchCall returns the test's error instead of nil.
 func (k *Kit) watchCall(ctx context.Context, msgs []*message.Message, call func() error) error {
 	defer k.calling()()
+	if consume.InFirstStep(ctx) { // faults and orders belong to the step that commits
+		return call()
+	}
 	_, single := event.FromContext(ctx)
 	faults := make(event.BatchError)
 	for i, msg := range msgs {

@@ -27,7 +27,11 @@ const (
 	Acked = Point(crash.Acked)
 )
 
-// Points returns all points in order.
+// Called is between the two steps of a handler of bus.Call: the first has returned nil, and the
+// inbox's transaction has not begun. Other handlers do not pass it, so it is not among [Points].
+const Called = Point(crash.Called)
+
+// Points returns the points that every event passes, in order.
 func Points() []Point {
 	var all []Point
 	for _, p := range crash.Points() {

@@ -268,8 +268,8 @@ func (k *Kit) Crash() {
 // p is not one of [Points].
 func (k *Kit) CrashAt(p Point) {
 	k.tb.Helper()
-	if !slices.Contains(Points(), p) {
-		k.tb.Errorf("bustest: crash at %q: the points are %q", p, Points())
+	if all := append(Points(), Called); !slices.Contains(all, p) {
+		k.tb.Errorf("bustest: crash at %q: the points are %q", p, all)
 		return
 	}
 	k.faults.crashAt(p)

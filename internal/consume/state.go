@@ -64,6 +64,8 @@ type State struct {
 	Decrypted bool
 	// InBus is true inside a bus. A bus logs the stack of a panic with the failed attempt.
 	InBus bool
+	// Called is set while the second step of a handler runs or waits.
+	Called *Called
 	// Observe is set by the test kit.
 	Observe Observer
 

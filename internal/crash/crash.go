@@ -30,7 +30,11 @@ const Stopping Point = "stopping"
 // are published next.
 const Due Point = "due"
 
-// Points returns all points in order, without Stopping and Due.
+// Called is reached between the two steps of a handler of bus.Call: the first has returned nil, and the
+// inbox transaction has not begun.
+const Called Point = "called"
+
+// Points returns the points that every event passes, in order.
 func Points() []Point {
 	return []Point{Recorded, Committed, Claimed, Sent, Marked, Delivered, Handled, InboxCommitted, Acked}
 }

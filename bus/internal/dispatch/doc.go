@@ -8,6 +8,7 @@
 //	attempt          starts the span, and counts the attempt
 //	passMiddleware   the middleware of bus.WithMiddleware
 //	dispatch         skips duplicates if there is no inbox; an event of a batch goes to its gatherer
+//	takeSteps        only for a handler with two steps: calls invoke for the first one, then goes on
 //	transact         lets the inbox call invoke in its transaction (handle in inbox/batch.go)
 //	invoke           timeout and recovery
 //	enter            the middleware of bus.WithInnerMiddleware
@@ -30,6 +31,7 @@
 //	admission.go     ends each wait, and lets no handler begin, after a stop or when a partition moves
 //	deliver.go       waits, counts the attempt, decides, and then retries, parks or gives up
 //	invoke.go        timeout, recovery, decoding, and the call of the handler
+//	steps.go         the first step of a handler that has two, and the result that waits between them
 //	report.go        logs and metrics
 //
 // Why an event may wait before its attempt:

@@ -10,8 +10,11 @@ import (
 	"github.com/seambus/seambus/event"
 )
 
-// Handler converts events to the type of a user's function, and calls it. One of its fields is set.
+// Handler converts events to the type of a user's function, and calls it.
 type Handler struct {
+	// first is nil unless the handler has two steps. It runs before the transaction; see steps.go.
+	first func(context.Context, event.Event) (any, error)
+	// Either one or batch runs in the transaction.
 	one   func(context.Context, event.Event) error
 	batch func(context.Context, *batch) error
 }
@@ -25,6 +28,30 @@ func EventHandler[E event.Event](fn func(context.Context, E) error) *Handler {
 		}
 		return fn(ctx, v)
 	}}
+}
+
+// CallHandler returns the handler that calls first before the transaction, and second in it. second
+// may be nil.
+func CallHandler[E event.Event, R any](first func(context.Context, E) (R, error), second func(context.Context, E, R) error) *Handler {
+	h := EventHandler(func(ctx context.Context, e E) error {
+		if second == nil {
+			return nil
+		}
+		called := calledIn(ctx)
+		if called == nil {
+			return errNoCall
+		}
+		result, _ := called.Result.(R) // it fails for a nil interface, which is the zero value
+		return second(ctx, e, result)
+	})
+	h.first = func(ctx context.Context, e event.Event) (any, error) {
+		v, ok := e.(E)
+		if !ok {
+			return nil, wrongType[E](e)
+		}
+		return first(ctx, v)
+	}
+	return h
 }
 
 // BatchHandler returns the handler that calls fn with the events of a batch.

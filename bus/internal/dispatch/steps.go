@@ -1,0 +1,133 @@
+package dispatch
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/recent"
+)
+
+// A handler with two steps takes the way of every handler. Its first step is one more call of invoke,
+// before the transaction. Both steps are one attempt.
+
+var errNoCall = event.Disclose(errors.New("bus: the result of the first step is lost: an inner middleware must keep the message's context"))
+
+func (h *Handler) hasTwoSteps() bool { return h != nil && h.first != nil }
+
+// calledIn returns the result of the delivery's first step, or nil.
+func calledIn(ctx context.Context) *consume.Called {
+	if state := consume.From(ctx); state != nil {
+		return state.Called
+	}
+	return nil
+}
+
+// takeSteps calls the first step if the event is new, and then has the second one run in the
+// transaction. If that fails only because of the database, the next delivery gets the result.
+func (c *consumer) takeSteps(msg *message.Message) (err error) {
+	state, msgs := consume.Of(msg), []*message.Message{msg}
+	ctx, key := msg.Context(), resultKey{consume.KeyOf(msg), msg.Metadata[event.MetaGeneration]}
+	state.Called = c.results.take(key)
+	defer func() {
+		if state.Called != nil && onlyDatabaseFailed(ctx, err) {
+			c.results.keep(key, state.Called)
+		}
+		state.Called = nil
+	}()
+	if state.Called == nil && c.Settings.Inbox != nil {
+		if err := c.Attached.Handle(ctx, msgs, true, nil); !errors.Is(err, consume.ErrNew) {
+			return err
+		}
+	}
+	if err := c.begin(msgs); err != nil { // from here on, a stop waits for both steps
+		return err
+	}
+	defer c.calls.end()
+	if state.Called == nil {
+		if err := c.invoke(consume.WithFirstStep(ctx), msgs, nil, func(int) {}); err != nil {
+			return err
+		}
+		if err := crash.At(ctx, crash.Called); err != nil {
+			return err
+		}
+	}
+	for {
+		err := c.transact(msg)
+		// During an outage the event stays here, because the broker might give it to another process.
+		if !consume.IsUncounted(err) || ctx.Err() != nil || c.Database == nil || !c.Database.Explains(ctx, err) || c.awaitDatabase(ctx) != nil {
+			return err
+		}
+	}
+}
+
+// callFirst is [consumer.call] for a first step. If it succeeds, its time is measured with that of the
+// second step.
+func (c *consumer) callFirst(ctx context.Context, msg *message.Message) error {
+	state, eventType, began := consume.Of(msg), typeOf(msg), time.Now()
+	defer func() {
+		if c.meters != nil && state.Called == nil {
+			c.meters.Called(ctx, eventType, time.Since(began), false)
+		}
+	}()
+	e, err := c.decode(ctx, msg)
+	if err != nil {
+		return err
+	}
+	c.useRate(msg)
+	result, err := c.Handlers[eventType].first(ctx, e)
+	if err == nil {
+		state.Called = &consume.Called{Result: result, Took: time.Since(began)}
+	}
+	return err
+}
+
+// onlyDatabaseFailed reports whether the result of the first step is still good after err. If the
+// second step has an error of its own, it may have refused the result, and needs a new one.
+func onlyDatabaseFailed(ctx context.Context, err error) bool {
+	return err != nil && (ctx.Err() != nil || consume.IsUncounted(err) || errors.Is(err, context.DeadlineExceeded) ||
+		dialect.TroubleOf(err) != dialect.NoTrouble)
+}
+
+// results keeps the results of first steps between two deliveries of their events. It is limited,
+// because another process may finish an event.
+type results struct {
+	mu   sync.Mutex
+	kept *recent.Map[resultKey, *consume.Called]
+}
+
+// resultKey has the generation, because an event that an operator repeats needs a new call.
+type resultKey struct {
+	consume.Key
+	generation string
+}
+
+// newResults has room for ten failures of all events that are in flight.
+func newResults(inFlight int) *results {
+	return &results{kept: recent.New[resultKey, *consume.Called](24*time.Hour, max(10*inFlight, 1000))}
+}
+
+func (r *results) keep(k resultKey, called *consume.Called) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.kept.Put(k, called)
+}
+
+// take removes and returns the result of an event, or returns nil.
+func (r *results) take(k resultKey) *consume.Called {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	called := r.kept.Get(k)
+	if called == nil {
+		return nil
+	}
+	r.kept.Delete(k)
+	return *called
+}

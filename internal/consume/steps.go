@@ -1,0 +1,40 @@
+package consume
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/seambus/seambus/event"
+)
+
+// ErrNew is the answer of [Inbox.Handle] without a handler for an event that needs one.
+var ErrNew = errors.New("inbox: the event is new")
+
+// ErrFirstStep is the error of a first step that uses the inbox's transaction.
+var ErrFirstStep = event.Disclose(errors.New(
+	"the first step of bus.Call has no transaction, so inbox.Tx is nil: write and record events in the second step, or read with the database itself"))
+
+// Called is what the first step of a handler has left for the second.
+type Called struct {
+	Result any
+	Took   time.Duration
+}
+
+// Time returns how long the first step took. It returns zero if c is nil.
+func (c *Called) Time() time.Duration {
+	if c == nil {
+		return 0
+	}
+	return c.Took
+}
+
+type firstStepKey struct{}
+
+// WithFirstStep returns the context of a handler's first step.
+func WithFirstStep(ctx context.Context) context.Context {
+	return context.WithValue(ctx, firstStepKey{}, true)
+}
+
+// InFirstStep reports whether ctx comes from [WithFirstStep].
+func InFirstStep(ctx context.Context) bool { return ctx.Value(firstStepKey{}) != nil }
