@@ -38,6 +38,7 @@ func Check(h *History) []Violation {
 	c.schedules()
 	c.recurring()
 	c.followUps()
+	c.steps()
 	c.comparisons()
 	c.traces()
 	c.ages()

@@ -23,6 +23,15 @@ func Explain(h *History, v Violation) string {
 		x.addf(x.about(c.Group, c.ID), c.Begin, "%s has %s until %s (attempt %d, batch %t): %s",
 			cmp.Or(c.Process, c.Group), c.ID, seconds(c.End), c.Attempt, c.Batch, c.Result)
 	}
+	for i := range h.Tries {
+		t := &h.Tries[i]
+		for _, s := range t.Steps {
+			about := x.about(t.Group, t.ID)
+			x.addf(about && s.first(), s.Begin, "%s: first step of %s: %s", t.Process, t.ID, s.Result)
+			x.addf(about && !s.first(), s.Begin, "%s: second step of %s with the result from %s: %s", t.Process, t.ID, seconds(s.Input), s.Result)
+		}
+		x.addf(x.about(t.Group, t.ID) && t.Steps != nil, t.At, "%s ends the attempt of %s from %s: %s", t.Process, t.ID, seconds(t.Begin), t.Result)
+	}
 	for _, e := range h.End.Effects {
 		x.addf(x.about(e.Group, e.ID), e.At, "%s APPLIES %s", e.Group, e.ID)
 	}

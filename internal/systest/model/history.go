@@ -125,7 +125,8 @@ const (
 	Unavailable Result = "unavailable" // the handler says that the event is not the cause
 )
 
-// Call is a call of a handler with an event. A batch has one Call for each event.
+// Call is a call of a handler with an event. A batch has one Call for each event. If a handler has two
+// steps, a Call lasts from the first one to the end of the second.
 type Call struct {
 	Begin, End                Time
 	Group, Process, Topic, ID string
@@ -140,9 +141,15 @@ type Call struct {
 // Try is the result of a whole attempt, as a middleware sees it: after the commit, and after all
 // calls into which a batch was divided. It is Fine, Down, Unavailable, or else Failed.
 type Try struct {
-	At                        Time
+	Begin, At                 Time
 	Group, Process, Topic, ID string
 	Result                    Result
+	// Interrupted is true if the context of the attempt has ended.
+	Interrupted bool
+	// Generation changes when an operator repeats the event.
+	Generation string
+	// Steps is empty unless the handler has two steps.
+	Steps []Step
 }
 
 // Action is a decision about a dead letter, a stale event or a waiting event.

@@ -37,13 +37,13 @@ func TestRareCombinationsKeepThePromises(t *testing.T) {
 	} {
 		t.Run(c.features, func(t *testing.T) {
 			n := c.seed
-			for !simulation.Plans().Example(n).HasAll(strings.Split(c.features, ",")...) {
+			for !simulation.Plans("calls").Example(n).HasAll(strings.Split(c.features, ",")...) {
 				n++
 			}
-			plan := simulation.Plans().Example(n)
+			plan := simulation.Plans("calls").Example(n)
 			h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 			if found := model.Check(h); len(found) > 0 {
-				t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d", report(h, found), plan, n)
+				t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=calls", report(h, found), plan, n)
 			}
 			if !c.happened(h) {
 				t.Errorf("the steps of these features had no effect in seed %d: choose another seed", n)
@@ -55,7 +55,7 @@ func TestRareCombinationsKeepThePromises(t *testing.T) {
 // The plan has no other feature that cancels a handler.
 func TestHandlersOnThePoolOfPgxAreCancelledInStatements(t *testing.T) {
 	t.Parallel()
-	const others = "crashes,lost-leases,shutdowns,late-start,consumer-restore,producer-restore,swap,serializable,slow-renewals"
+	const others = "calls,crashes,lost-leases,shutdowns,late-start,consumer-restore,producer-restore,swap,serializable,slow-renewals"
 	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
 	for !plans.Example(n).HasAll("pgxpool", "cancelled-statements", "batches", "two-services") {
 		n++
@@ -72,7 +72,7 @@ func TestHandlersOnThePoolOfPgxAreCancelledInStatements(t *testing.T) {
 
 func TestALateCommitBesideIdleRelaysKeepsThePromises(t *testing.T) {
 	t.Parallel()
-	const others = "rollbacks,serializable,sagas,swap,outages,slow-renewals,late-start,long-delays,rate-limit,schedules"
+	const others = "calls,rollbacks,serializable,sagas,swap,outages,slow-renewals,late-start,long-delays,rate-limit,schedules"
 	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
 	for !plans.Example(n).HasAll("late-commits") {
 		n++
@@ -88,7 +88,7 @@ func TestALateCommitBesideIdleRelaysKeepsThePromises(t *testing.T) {
 
 func TestARepairOnAnOpaqueBrokerKeepsThePromises(t *testing.T) {
 	t.Parallel()
-	const others, n = "sagas,swap,producer-restore,inbox-retention,outbox-retention,decoders,outages", 13
+	const others, n = "calls,sagas,swap,producer-restore,inbox-retention,outbox-retention,decoders,outages", 13
 	plan := simulation.Plans(strings.Split(others, ",")...).Example(n)
 	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
@@ -102,10 +102,10 @@ func TestARepairOnAnOpaqueBrokerKeepsThePromises(t *testing.T) {
 func TestDeadlinesOnAnOpaqueBrokerKeepThePromises(t *testing.T) {
 	t.Parallel()
 	const n = 257262396
-	plan := simulation.Plans().Example(n)
+	plan := simulation.Plans("calls").Example(n)
 	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
-		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d", report(h, found), plan, n)
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=calls", report(h, found), plan, n)
 	}
 	if !plan.HasAll("opaque-broker", "sagas") || len(h.Sagas) == 0 {
 		t.Errorf("seed %d has no saga on an opaque broker: choose another seed", n)
@@ -116,12 +116,29 @@ func TestDeadlinesOnAnOpaqueBrokerKeepThePromises(t *testing.T) {
 func TestAHistoryWaitsForFollowUpEventsThatAreParked(t *testing.T) {
 	t.Parallel()
 	const n = 610248593
-	plan := simulation.Plans().Example(n)
+	plan := simulation.Plans("calls").Example(n)
 	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
-		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d", report(h, found), plan, n)
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=calls", report(h, found), plan, n)
 	}
 	if !plan.HasAll("follow-ups", "outages", "long-delays") || len(h.End.FollowUps) == 0 {
 		t.Errorf("seed %d has no follow-up events in an outage: choose another seed", n)
+	}
+}
+
+func TestHandlersWithTwoStepsKeepThePromises(t *testing.T) {
+	t.Parallel()
+	const others = "sagas,swap,schedules,inbox-retention,consumer-restore,producer-restore,rate-limit"
+	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
+	for !plans.Example(n).HasAll("calls", "broken-connections", "late-copies", "outages", "error", "permanent", "crashes") {
+		n++
+	}
+	h := simulation.Run(t, dialecttest.SQLite(t), plans.Example(n), *patience)
+	if found := model.Check(h); len(found) > 0 {
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=%s", report(h, found), plans.Example(n), n, others)
+	}
+	keptResult := func(try model.Try) bool { return len(try.Steps) > 0 && try.Steps[0].Input != 0 }
+	if !t.Failed() && !slices.ContainsFunc(h.Tries, keptResult) {
+		t.Errorf("no attempt has used the result of an earlier one in seed %d: choose another seed", n)
 	}
 }

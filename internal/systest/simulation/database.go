@@ -62,12 +62,13 @@ type quietKey struct{}
 // user is the sender of a statement.
 type user struct {
 	process *process // nil for producers and operators
+	attempt *attempt // nil outside an attempt
 	quiet   bool
 }
 
 func userOf(ctx context.Context) *user {
 	p, _ := ctx.Value(processKey{}).(*process)
-	return &user{process: p, quiet: ctx.Value(quietKey{}) != nil}
+	return &user{process: p, attempt: attemptIn(ctx), quiet: ctx.Value(quietKey{}) != nil}
 }
 
 func (u *user) dead() bool { return u.process != nil && u.process.dead.Load() }
@@ -144,6 +145,9 @@ func send[T any](ctx context.Context, c *connector, text string, run func() (T, 
 	u := userOf(ctx)
 	if c.world.pauseFor(u, text); u.dead() {
 		return v, errDead
+	}
+	if text != answerToCommit && u.breaks() {
+		return v, errBroken
 	}
 	if v, err = run(); err != nil && !errors.Is(err, driver.ErrSkip) {
 		u.failed(fmt.Sprintf("%.50q", text), err)
@@ -230,7 +234,7 @@ type transaction struct {
 
 func (t *transaction) Commit() error {
 	_, err := send(t.ctx, t.of, "COMMIT", func() (bool, error) { return true, t.Tx.Commit() })
-	if errors.Is(err, errDead) {
+	if errors.Is(err, errDead) || errors.Is(err, errBroken) {
 		return errors.Join(err, t.Rollback())
 	}
 	if err == nil { // the answer may be late too

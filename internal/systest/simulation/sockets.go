@@ -66,6 +66,9 @@ func (s *socket) Write(data []byte) (int, error) {
 	if err := s.pass(s.statementsIn(data)...); err != nil {
 		return 0, err
 	}
+	if u := s.user.Load(); u != nil && u.breaks() {
+		_ = s.Close() // the write then fails
+	}
 	n, err := s.Conn.Write(data)
 	return n, s.noteBreak(err)
 }

@@ -69,6 +69,7 @@ type world struct {
 	keyArrives         atomic.Int64 // when consumers get the new key; zero before the rotation
 	calm               atomic.Bool  // statements have no pauses
 	cancelled          sync.Map     // see [world.loseLeaseInStatement]
+	broken             sync.Map     // see [process.breakConnection]
 	subscribed         sync.Map     // keys are topic and group
 	running, operators sync.WaitGroup
 	comparing          sync.WaitGroup

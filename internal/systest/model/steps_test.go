@@ -1,0 +1,55 @@
+package model
+
+import "testing"
+
+func TestEachRuleOfTwoStepsCanBeBroken(t *testing.T) {
+	t.Parallel()
+	first := func(at Time) Step { return Step{Begin: at, End: at + 1, IdempotencyKey: "key", Result: Fine} }
+	second := func(at, input Time, r Result) Step {
+		return Step{Begin: at, End: at + 2, Input: input, IdempotencyKey: "key", Result: r}
+	}
+	try := func(process, id string, begin, end Time, r Result, steps ...Step) change {
+		return func(h *History) {
+			h.Tries = append(h.Tries, Try{Begin: begin, At: end, Group: "g", Process: process, ID: id, Result: r, Steps: steps})
+		}
+	}
+	// The effect of a is written at 100.
+	handled := try("p", "a", 90, 105, Fine, first(91), second(99, 91, Fine))
+	reused := try("p", "a", 90, 105, Fine, second(99, 41, Fine))
+	commitFails := func(process string) change { return try(process, "a", 40, 50, Failed, first(41), second(45, 41, Fine)) }
+	rejected := try("p", "a", 40, 50, Failed, first(41), second(45, 41, Failed))
+	staleB := all(versions(2, 1), applies("a"), is("b", Dropped), dropsStale, handled)
+	heldB := all(holds, applies(), is("a", Dead), is("b", Waiting), try("p", "a", 30, 35, Failed))
+	for name, c := range map[string]struct {
+		rule   string
+		change change
+	}{
+		"both steps":             {"", handled},
+		"copy after the commit":  {"call for a handled event", all(handled, try("q", "a", 106, 120, Fine, first(110)))},
+		"copy before the commit": {"", all(handled, try("q", "a", 104, 120, Fine, first(110)))},
+		"copy without its id":    {"", all(handled, forgetsIDs, try("q", "a", 106, 120, Fine, first(110)))},
+		"stale":                  {"call for a stale event", all(staleB, try("q", "b", 106, 120, Fine, first(110)))},
+		"stale during the call":  {"", all(staleB, try("q", "b", 104, 120, Fine, first(110)))},
+		"held":                   {"call behind a held key", all(heldB, try("q", "b", 36, 50, Fine, first(40)))},
+		"held during the call":   {"", all(heldB, try("q", "b", 34, 50, Fine, first(40)))},
+		"result kept":            {"", all(commitFails("p"), reused)},
+		"result forgotten":       {"call repeated although only the database failed", all(commitFails("p"), handled)},
+		"another process calls":  {"", all(commitFails("q"), handled)},
+		"call after a rejection": {"", all(rejected, handled)},
+		"rejected result kept":   {"second step got a rejected result", all(rejected, reused)},
+		"result of another event": {
+			"second step without a result of its event", all(try("p", "b", 40, 50, Failed, first(41)), reused),
+		},
+		"empty result": {"second step without a result of its event", try("p", "a", 90, 105, Fine, first(91), second(99, NoInput, Fine))},
+		"another key": {"idempotency key is empty or has changed", all(handled, func(h *History) {
+			h.Tries[0].Steps = []Step{first(91), {Begin: 99, Input: 91, IdempotencyKey: "other", Result: Fine}}
+		})},
+	} {
+		h := good()
+		c.change(h)
+		found := Check(h)
+		if c.rule == "" && found != nil || c.rule != "" && (len(found) != 1 || found[0].Rule != c.rule) {
+			t.Errorf("%s: want %q, found %v", name, c.rule, found)
+		}
+	}
+}
