@@ -177,6 +177,36 @@ func ExampleSubscribe() {
 	// run: <nil>
 }
 
+// Call waits for another system without a connection. Its second step gets the result; with an inbox
+// it runs in the inbox's transaction.
+func ExampleCall() {
+	parcels := event.NewTopic("parcels", shipped{})
+	broker := memory.New()
+	defer broker.Close()
+	b, err := bus.New(broker)
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	buy := func(_ context.Context, e shipped) (string, error) {
+		fmt.Println("buy a label to", e.City) // send bus.IdempotencyKey with a real request
+		return "L-" + e.Order, nil
+	}
+	store := func(_ context.Context, e shipped, label string) error {
+		fmt.Println("order", e.Order, "has the label", label)
+		cancel() // the last call of this example
+		return nil
+	}
+	bus.Subscribe(b, parcels, "labels", bus.Call(buy, store), bus.WithConcurrency(500))
+	go publishWhenReady(b, parcels, shipped{"41", "Porto"})
+	fmt.Println("run:", b.Run(ctx))
+	// Output:
+	// buy a label to Porto
+	// order 41 has the label L-41
+	// run: <nil>
+}
+
 // Each turns a handler of one event into a batch handler. With an inbox, the calls of a batch share
 // one transaction.
 func ExampleEach() {
