@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,56 +13,14 @@ import (
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
-	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/saga"
 )
 
 // Shipping calls other systems.
 type Shipping struct {
-	BuyLabel func(ctx context.Context, idempotencyKey, order string) (label string, err error)
-	Fetch    func(ctx context.Context, address string) ([]byte, error)
-	Print    func(ctx context.Context, document []byte) error
-}
-
-// OrderLabel calls first and writes last, so it locks none of your rows while it waits.
-func (s Shipping) OrderLabel(ctx context.Context, e OrderPlaced) error {
-	label, err := s.BuyLabel(ctx, bus.IdempotencyKey(ctx), e.OrderID)
-	if err != nil {
-		return err
-	}
-	_, err = inbox.Tx(ctx).ExecContext(ctx, `INSERT INTO labels VALUES ($1, $2)`, e.OrderID, label)
-	return err
-}
-
-func TestSlowCallsLeaveConnectionsToOtherGroups(t *testing.T) {
-	t.Parallel()
-	d := dialecttest.Postgres(t)
-	db := d.Migrated(t, dialect.SetInbox)
-	exec(t, db, `CREATE TABLE labels (order_id text, label text)`)
-	var waiting, billed atomic.Int64
-	answer := make(chan struct{})
-	app := open(t, "slow.yaml", "DATABASE_URL="+d.DSN)
-	bus.Handle(app.Bus(), Orders, "labels", Shipping{BuyLabel: func(_ context.Context, key, _ string) (string, error) {
-		waiting.Add(1)
-		select {
-		case <-answer:
-		case <-t.Context().Done():
-		}
-		return key, nil
-	}}.OrderLabel)
-	bus.Handle(app.Bus(), Orders, "billing", func(context.Context, OrderPlaced) error {
-		billed.Add(1)
-		return nil
-	})
-	run(t, app)
-	for n := range 20 {
-		must(t, app.Bus().Publish(t.Context(), Orders, OrderPlaced{OrderID: fmt.Sprint(n)}))
-	}
-	await.That(t, "billing is done while four calls wait", func() bool { return billed.Load() == 20 && waiting.Load() == 4 })
-	close(answer)
-	awaitText(t, db, `SELECT count(DISTINCT label) FROM labels`, "20")
+	Fetch func(ctx context.Context, address string) ([]byte, error)
+	Print func(ctx context.Context, document []byte) error
 }
 
 type QuoteWanted struct{ OrderID string }

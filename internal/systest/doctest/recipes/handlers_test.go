@@ -1,0 +1,173 @@
+package recipes_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/bus/bustest"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/doctest"
+	"github.com/seambus/seambus/outbox"
+)
+
+func TestPageOfHandlersShowsTestedCode(t *testing.T) {
+	t.Parallel()
+	doctest.Same(t, 3, "../../../../docs/guide/handlers.md", "handlers_test.go", "slow.yaml")
+}
+
+// Labels buys shipping labels from a carrier.
+type Labels struct {
+	Order func(ctx context.Context, idempotencyKey, order string) (label string, err error)
+}
+
+func (l Labels) Register(b *bus.Bus) {
+	bus.Subscribe(b, Orders, "labels", bus.Call(l.buy, l.store))
+}
+
+// buy has no transaction, and holds no connection.
+func (l Labels) buy(ctx context.Context, e OrderPlaced) (string, error) {
+	return l.Order(ctx, bus.IdempotencyKey(ctx), e.OrderID)
+}
+
+// store commits together with the event's id. It may record events.
+func (l Labels) store(ctx context.Context, e OrderPlaced, label string) error {
+	_, err := inbox.Tx(ctx).ExecContext(ctx, `INSERT INTO labels VALUES ($1, $2)`, e.OrderID, label)
+	return err
+}
+
+const labelsTable = `CREATE TABLE labels (order_id text, label text)`
+
+// The pool has 8 connections, and 20 calls wait at once.
+func TestSlowCallsLeaveConnectionsToOtherGroups(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	db := d.Migrated(t, dialect.SetInbox)
+	exec(t, db, labelsTable)
+	var waiting, billed atomic.Int64
+	answer := make(chan struct{})
+	app := open(t, "slow.yaml", "DATABASE_URL="+d.DSN)
+	Labels{Order: func(_ context.Context, key, _ string) (string, error) {
+		waiting.Add(1)
+		select {
+		case <-answer:
+		case <-t.Context().Done():
+		}
+		return key, nil
+	}}.Register(app.Bus())
+	bus.Handle(app.Bus(), Orders, "billing", func(context.Context, OrderPlaced) error {
+		billed.Add(1)
+		return nil
+	})
+	run(t, app)
+	for n := range 20 {
+		must(t, app.Bus().Publish(t.Context(), Orders, OrderPlaced{OrderID: fmt.Sprint(n)}))
+	}
+	await.That(t, "billing is done while all calls wait", func() bool { return billed.Load() == 20 && waiting.Load() == 20 })
+	close(answer)
+	awaitText(t, db, `SELECT count(DISTINCT label) FROM labels`, "20")
+}
+
+func TestCrashBetweenTheStepsRepeatsTheCallWithItsKey(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		k := bustest.New(t)
+		exec(t, k.DB(), labelsTable)
+		var keys []string
+		Labels{Order: func(_ context.Context, key, _ string) (string, error) {
+			keys = append(keys, key)
+			return "label", nil
+		}}.Register(k.Bus())
+		k.Start()
+		k.CrashAt(bustest.Called)
+		k.Record(Orders, OrderPlaced{OrderID: "7"})
+		k.Settle()
+		if len(keys) != 2 || keys[0] != keys[1] {
+			t.Errorf("the carrier got the keys %q, want the same key twice", keys)
+		}
+		awaitText(t, k.DB(), `SELECT count(*) FROM labels`, "1")
+	})
+}
+
+// PageDue asks for one page of an export. Record page 1 when you insert the export's row.
+type PageDue struct {
+	Export      string
+	Page, Pages int
+}
+
+func (PageDue) EventType() string      { return "export.page_due" }
+func (e PageDue) PartitionKey() string { return e.Export }
+
+var Exports = event.NewTopic("exports", PageDue{})
+
+// Exporter uploads an export page by page.
+type Exporter struct {
+	Outbox *outbox.Outbox
+	Upload func(ctx context.Context, export string, page int) error
+}
+
+func (x Exporter) Register(b *bus.Bus) {
+	bus.Subscribe(b, Exports, "exporter", bus.Call(x.write, x.advance))
+}
+
+func (x Exporter) write(ctx context.Context, e PageDue) (struct{}, error) {
+	return struct{}{}, x.Upload(ctx, e.Export, e.Page) // a repeated call overwrites the page
+}
+
+// advance stores the progress. Unless the export is complete or cancelled, it asks for the next page.
+func (x Exporter) advance(ctx context.Context, e PageDue, _ struct{}) error {
+	tx := inbox.Tx(ctx)
+	var cancelled bool
+	err := tx.QueryRowContext(ctx, `UPDATE exports SET done = $1 WHERE id = $2 RETURNING cancelled`, e.Page, e.Export).Scan(&cancelled)
+	if err != nil || cancelled || e.Page == e.Pages {
+		return err
+	}
+	e.Page++
+	return x.Outbox.Record(ctx, tx, Exports, e)
+}
+
+// export runs an export of five pages to its end.
+func export(t *testing.T, k *bustest.Kit, upload func(ctx context.Context, export string, page int) error) {
+	t.Helper()
+	exec(t, k.DB(), `CREATE TABLE exports (id text, done integer, cancelled boolean); INSERT INTO exports VALUES ('a', 0, false)`)
+	Exporter{Outbox: k.Outbox(), Upload: upload}.Register(k.Bus())
+	k.Start()
+	k.Record(Exports, PageDue{Export: "a", Page: 1, Pages: 5})
+	k.Settle()
+}
+
+func TestLongWorkRepeatsAtMostOneStepAfterACrash(t *testing.T) {
+	t.Parallel()
+	bustest.EveryCrash(t, func(t *testing.T, k *bustest.Kit) {
+		var pages []int
+		export(t, k, func(_ context.Context, _ string, page int) error {
+			pages = append(pages, page)
+			return nil
+		})
+		if len(pages) > 6 || !slices.Equal(slices.Compact(slices.Clone(pages)), []int{1, 2, 3, 4, 5}) {
+			t.Errorf("uploaded %v, want 1 to 5 and at most one page twice", pages)
+		}
+		awaitText(t, k.DB(), `SELECT done FROM exports`, "5")
+	})
+}
+
+func TestCancelledWorkEndsAfterItsCurrentStep(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		k := bustest.New(t)
+		export(t, k, func(ctx context.Context, export string, page int) error {
+			_, err := k.DB().ExecContext(ctx, `UPDATE exports SET cancelled = $1 WHERE id = $2`, page == 2, export)
+			return err
+		})
+		k.Recorded().Want(2)
+		awaitText(t, k.DB(), `SELECT done FROM exports`, "2")
+	})
+}
