@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"log/slog"
 	"path/filepath"
 
 	"github.com/seambus/seambus/config"
@@ -10,6 +11,7 @@ import (
 	"github.com/seambus/seambus/examples/internal/sqlitefile"
 	"github.com/seambus/seambus/examples/notifications/board"
 	"github.com/seambus/seambus/examples/notifications/cache"
+	"github.com/seambus/seambus/examples/notifications/mail"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -47,6 +49,10 @@ func newCache(o options) (board.Cache, func(), error) {
 	return cache.Open(o.cache)
 }
 
-func newBoard(ctx context.Context, db boardDB, stack *config.Stack, hot board.Cache) (*board.Board, error) {
+// newBoard subscribes the mails too, because they share the board's bus and database.
+func newBoard(ctx context.Context, db boardDB, stack *config.Stack, hot board.Cache, log *slog.Logger) (*board.Board, error) {
+	if err := mail.Subscribe(ctx, db.DB, stack.Bus(), mail.ToLog(log)); err != nil {
+		return nil, err
+	}
 	return board.On(ctx, db.DB, stack.Bus(), hot)
 }

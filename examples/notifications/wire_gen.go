@@ -67,7 +67,7 @@ func assemble(ctx context.Context, o options, log *slog.Logger) (*app, func(), e
 		cleanup()
 		return nil, nil, err
 	}
-	board, err := newBoard(ctx, mainBoardDB, stack, cache)
+	board, err := newBoard(ctx, mainBoardDB, stack, cache, log)
 	if err != nil {
 		cleanup6()
 		cleanup5()
