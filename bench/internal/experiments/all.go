@@ -20,6 +20,7 @@ func All() []frame.Experiment {
 		plan(wholePath(), 9, 395),
 		plan(wholePathFar(), 9, 120),
 		plan(wholePathKafka(), 9, 140),
+		plan(slowCalls(), 3, 45),
 		plan(rabbitConsume(), 5, 105),
 		plan(wholePathMariaDB(), 5, 50),
 		plan(roundTrips(), 1, 5),

@@ -1,6 +1,7 @@
 package experiments
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -48,7 +49,8 @@ func (e placed) PartitionKey() string { return strconv.Itoa(e.N % shopKeys) }
 type shop struct {
 	d    *stand.Database
 	db   *sql.DB
-	work time.Duration // the handler sleeps for this time, in its transaction
+	work time.Duration // the handler sleeps for this time
+	pool int32         // the connections of a side; 0 means the constant connections
 	// billed is called after the handler has inserted an invoice. It may be nil.
 	billed func(n int)
 
@@ -97,8 +99,10 @@ func (s *shop) open(ctx context.Context, start startPath, first int) (err error)
 	return nil
 }
 
+func (s *shop) poolSize() int32 { return cmp.Or(s.pool, connections) }
+
 func (s *shop) createTables(ctx context.Context) (err error) {
-	if s.db, err = s.d.OpenSized(connections); err != nil {
+	if s.db, err = s.d.OpenSized(int(s.poolSize())); err != nil {
 		return err
 	}
 	s.insertOrder, s.insertInvoice = s.d.Bind(`INSERT INTO orders VALUES (?)`), s.d.Bind(`INSERT INTO invoices VALUES (?)`)
@@ -132,9 +136,17 @@ func (s *shop) sell(ctx context.Context, more func(i int) bool) error {
 	return s.await(ctx)
 }
 
-// bill is the handler. A second invoice of an order violates the primary key, and so fails the run.
+// bill is the handler, with both of its steps in one transaction.
 func (s *shop) bill(e placed, in txExec) error {
-	time.Sleep(s.work)
+	s.wait()
+	return s.invoice(e, in)
+}
+
+// wait stands for a call to another system.
+func (s *shop) wait() { time.Sleep(s.work) }
+
+// invoice inserts an order's invoice. A second one violates the primary key, and so fails the run.
+func (s *shop) invoice(e placed, in txExec) error {
 	if err := in(s.insertInvoice, e.N); err != nil {
 		s.failure.CompareAndSwap(nil, new(fmt.Errorf("invoice %d: %w", e.N, err)))
 		return err
@@ -204,6 +216,7 @@ type load struct {
 	events  int
 	delay   time.Duration // of each round trip to PostgreSQL
 	work    time.Duration // of the handler
+	pool    int32         // as in shop
 }
 
 // first returns the number of orders that are placed before the clock starts.
@@ -215,7 +228,7 @@ func (l load) side(name string, start startPath) frame.Side {
 		if l.delay > 0 {
 			d.Link = &stand.Link{Delay: l.delay}
 		}
-		s := &shop{d: d, work: l.work}
+		s := &shop{d: d, work: l.work, pool: l.pool}
 		if err := s.open(ctx, start, l.first()); err != nil {
 			return nil, err
 		}

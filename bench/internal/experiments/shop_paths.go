@@ -1,6 +1,7 @@
 package experiments
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -20,6 +21,8 @@ var ordersTopic = event.NewTopic(stand.KafkaTopic, placed{})
 // viaSeambus is the path through outbox, transport and inbox. Its zero value has the defaults.
 type viaSeambus struct {
 	each    bool // HandleBatch with Each instead of Handle
+	call    bool // Call instead of Handle
+	workers int  // the concurrency of a subscription; default that of the bus
 	topics  int  // among which the keys are divided; default 1
 	apart   bool // the producer shares only the database with the consumer
 	sqlOpen bool // the pool comes from sql.Open, and not from a configuration file
@@ -43,7 +46,7 @@ func (v viaSeambus) onSQL(ctx context.Context, s *shop) (path, error) {
 func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (transport.Transport, error), consumes bool) (_ path, err error) {
 	db := s.db
 	if !v.sqlOpen {
-		if db, err = s.d.OpenAsService(ctx, connections); err != nil {
+		if db, err = s.d.OpenAsService(ctx, int(s.poolSize())); err != nil {
 			return path{}, err
 		}
 	}
@@ -51,7 +54,7 @@ func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (tran
 	if err != nil {
 		return path{}, err
 	}
-	b, box, err := newBus(db, broker, !consumes || !v.apart)
+	b, box, err := newBus(db, broker, !consumes || !v.apart, bus.WithConcurrency(cmp.Or(v.workers, transport.DefaultConcurrency)))
 	if err != nil {
 		return path{}, errors.Join(err, broker.Close())
 	}
@@ -60,10 +63,14 @@ func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (tran
 		topics = append(topics, event.NewTopic(fmt.Sprint("orders-", len(topics)), placed{}))
 	}
 	handle := func(ctx context.Context, e placed) error { return s.bill(e, execIn(ctx, inbox.Tx(ctx))) }
+	call := func(context.Context, placed) (struct{}, error) { s.wait(); return struct{}{}, nil }
+	store := func(ctx context.Context, e placed, _ struct{}) error { return s.invoice(e, execIn(ctx, inbox.Tx(ctx))) }
 	for _, topic := range topics {
 		switch {
 		case consumes && v.each:
 			bus.HandleBatch(b, topic, "billing", bus.Each(handle))
+		case consumes && v.call:
+			bus.Subscribe(b, topic, "billing", bus.Call(call, store))
 		case consumes:
 			bus.Handle(b, topic, "billing", handle)
 		}
@@ -82,13 +89,13 @@ func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (tran
 	}, nil
 }
 
-func newBus(db *sql.DB, broker transport.Transport, relays bool) (*bus.Bus, *outbox.Outbox, error) {
+func newBus(db *sql.DB, broker transport.Transport, relays bool, opts ...bus.Option) (*bus.Bus, *outbox.Outbox, error) {
 	box, boxErr := outbox.New(db, broker, outbox.WithMigrate())
 	in, err := inbox.New(db, inbox.WithMigrate())
 	if err := errors.Join(boxErr, err); err != nil {
 		return nil, nil, err
 	}
-	opts := []bus.Option{bus.WithInbox(in)}
+	opts = append(opts, bus.WithInbox(in))
 	if relays {
 		opts = append(opts, bus.WithOutbox(box))
 	}

@@ -16,6 +16,9 @@ import (
 	"github.com/seambus/seambus/bench/internal/stand"
 )
 
+// manyWorkers is River's number of workers, and the concurrency of Seambus with slow calls.
+const manyWorkers = 500
+
 // viaRiver inserts the job in the order's transaction. Its default settings were the best of five with
 // [completeInTx].
 type viaRiver struct {
@@ -33,6 +36,12 @@ const insertHandled = `INSERT INTO handled VALUES ($1) ON CONFLICT DO NOTHING`
 // completes the jobs later, in batches.
 func idWithBegin(ctx context.Context, pool *pgxpool.Pool, s *shop, job *river.Job[placed]) error {
 	return afterInsert(ctx, pool, insertHandled, job.ID, func(tx pgx.Tx) error { return s.bill(job.Args, execWith(ctx, tx)) })
+}
+
+// waitFirst is idWithBegin for a worker that waits before its transaction.
+func waitFirst(ctx context.Context, pool *pgxpool.Pool, s *shop, job *river.Job[placed]) error {
+	s.wait()
+	return afterInsert(ctx, pool, insertHandled, job.ID, func(tx pgx.Tx) error { return s.invoice(job.Args, execWith(ctx, tx)) })
 }
 
 // afterInsert runs a transaction whose BEGIN travels with an insert, as on the pool of pgxdb. It calls
@@ -102,7 +111,7 @@ func (v viaRiver) start(ctx context.Context, s *shop) (path, error) {
 	if _, err := s.db.ExecContext(ctx, `CREATE TABLE handled (id bigint PRIMARY KEY)`); err != nil {
 		return path{}, err
 	}
-	pool, err := stand.RiverPool(ctx, s.d, connections)
+	pool, err := stand.RiverPool(ctx, s.d, s.poolSize())
 	if err != nil {
 		return path{}, err
 	}
@@ -111,7 +120,7 @@ func (v viaRiver) start(ctx context.Context, s *shop) (path, error) {
 	const poll = 100 * time.Millisecond
 	client, err := river.NewClient(riverpgxv5.New(pool), &river.Config{
 		Workers: workers, Logger: slog.New(slog.DiscardHandler), FetchCooldown: cmp.Or(v.fetch, poll), FetchPollInterval: poll,
-		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: 500}},
+		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: manyWorkers}},
 	})
 	if err == nil {
 		err = client.Start(ctx)

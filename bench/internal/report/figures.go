@@ -70,6 +70,7 @@ func sideOf(c *frame.CaseResult, name string) (fastest *frame.SideResult, found 
 const (
 	ours     = "seambus"
 	oursEach = "seambus, Each"
+	oursCall = "seambus, Call"
 	river    = "river"
 )
 
@@ -88,6 +89,12 @@ var figures = map[string]figure{
 	"mariadb.each":     rate("wholepath-mariadb", oursEach),
 	"kafka":            rate("wholepath-kafka", ours),
 	"kafka/watermill":  rate("wholepath-kafka", ours).over("watermill"),
+
+	"calls.call":        rate("wholepath-calls", oursCall),
+	"calls.handle":      rate("wholepath-calls", ours),
+	"calls.river":       rate("wholepath-calls", river),
+	"calls.call/handle": rate("wholepath-calls", oursCall).over(ours),
+	"calls.call/river":  rate("wholepath-calls", oursCall).over(river),
 
 	"sql.Open/pgxdb":       rate("wholepath-ways", "seambus, sql.Open").over(ours),
 	"handle/begin alone":   rate("wholepath-ways", ours).over("river, BEGIN alone"),

@@ -41,6 +41,7 @@ func headline() []target {
 		},
 		{text: "Median latency with 200 topics and a publisher in another process, relative to one topic", figure: figures["topics.latency"], most: 2},
 		{text: "Round trips a second of 200 idle subscriptions", figure: figures["idle.trips"], most: 30},
+		{text: "Whole path with calls of 200 ms and 20 connections, `Call` relative to `Handle`", figure: figures["calls.call/handle"], least: 8},
 	}
 }
 
