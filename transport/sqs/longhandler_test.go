@@ -11,6 +11,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
@@ -54,6 +55,43 @@ func TestHandlerThatNeedsMoreThanTwelveHoursUsesUpItsAttempts(t *testing.T) {
 			}
 		case <-time.After(50 * time.Hour):
 			t.Errorf("no dead letter after %d calls", calls.Load())
+		}
+		stop()
+		if err := errors.Join(err, <-ended); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestCallOfAnHourKeepsItsMessage(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		reports := event.NewTopic(topic, reportDue{})
+		b, err := bus.New(open(t, fakeaws.New()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var calls, stored atomic.Int64
+		bus.Subscribe(b, reports, group, bus.Call(func(ctx context.Context, _ reportDue) (string, error) {
+			calls.Add(1)
+			select {
+			case <-time.After(time.Hour):
+				return "report", nil
+			case <-ctx.Done():
+				return "", ctx.Err()
+			}
+		}, func(context.Context, reportDue, string) error {
+			stored.Add(1)
+			return nil
+		}), bus.WithTimeout(2*time.Hour))
+		ctx, stop := context.WithCancel(t.Context())
+		ended := make(chan error, 1)
+		go func() { ended <- b.Run(ctx) }()
+		<-b.Ready()
+		err = b.Publish(ctx, reports, reportDue{"monday"})
+		await.Virtual(time.Hour + 5*time.Minute)
+		if calls.Load() != 1 || stored.Load() != 1 {
+			t.Errorf("%d calls and %d effects, want one of each", calls.Load(), stored.Load())
 		}
 		stop()
 		if err := errors.Join(err, <-ended); err != nil {

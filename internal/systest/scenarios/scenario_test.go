@@ -7,6 +7,7 @@ import (
 	"flag"
 	"log"
 	"log/slog"
+	"net/http"
 	"os"
 	"slices"
 	"sync"
@@ -63,6 +64,7 @@ type service struct {
 	name   string // as given to world.start
 	broker string
 	pool   *pgxpool.Pool
+	routes *http.ServeMux // for process.get
 }
 
 // connectionsPerCase is what one case may use of PostgreSQL, with some left for other tests.
@@ -146,10 +148,11 @@ func (s scenario) serve(ctx context.Context, name, brokerName string) error {
 	if err != nil {
 		return err
 	}
-	if err := s.service(&service{App: app, name: name, broker: b.name, pool: pgxdb.Pool(app.DB("main"))}); err != nil {
+	routes := http.NewServeMux()
+	if err := s.service(&service{App: app, name: name, broker: b.name, pool: pgxdb.Pool(app.DB("main")), routes: routes}); err != nil {
 		return errors.Join(err, app.Close())
 	}
-	return app.Serve(ctx, "127.0.0.1:0", nil)
+	return app.Serve(ctx, "127.0.0.1:0", routes)
 }
 
 func must(t *testing.T, err error) {

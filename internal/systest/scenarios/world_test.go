@@ -35,6 +35,8 @@ type world struct {
 	t  *testing.T
 	db *sql.DB // the database "main", which has outbox and inbox
 
+	database dialecttest.Database // where db is
+
 	// cannot says why this broker cannot pass. If it is set, the test must assert that the start
 	// refuses the case, or that `seambus check` reports it.
 	cannot string
@@ -59,7 +61,7 @@ func newWorld(t *testing.T, s scenario, b broker) *world {
 	t.Helper()
 	database := dialecttest.Postgres(t)
 	w := &world{
-		t: t, db: database.Open(t), cannot: s.cannot[b.name], broker: b.name, scheme: b.driver().Scheme(),
+		t: t, db: database.Open(t), database: database, cannot: s.cannot[b.name], broker: b.name, scheme: b.driver().Scheme(),
 		prefix: fmt.Sprintf("s%08x-", rand.Uint32()),
 		file: settings{
 			"version": 1, "service": "shop",
@@ -238,13 +240,16 @@ func (p *process) logs() string { return p.log.String() }
 
 var serving = regexp.MustCompile(`"serving HTTP".* address=(\S+)`)
 
-// readiness returns the answer of /readyz, or the status 0 if the process does not answer.
-func (p *process) readiness() (code int, body string) {
+// readiness returns the answer of /readyz.
+func (p *process) readiness() (code int, body string) { return p.get(health.ReadyPath) }
+
+// get returns the answer to a request, or the status 0 if the process does not answer.
+func (p *process) get(path string) (code int, body string) {
 	found := serving.FindStringSubmatch(p.logs())
 	if found == nil {
 		return 0, "the process does not serve yet"
 	}
-	code, body, err := call(http.MethodGet, "http://"+found[1]+health.ReadyPath, "")
+	code, body, err := call(http.MethodGet, "http://"+found[1]+path, "")
 	if err != nil {
 		return 0, err.Error()
 	}
