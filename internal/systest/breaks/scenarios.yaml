@@ -47,3 +47,26 @@
   new: " "
   package: internal/ops/status
   test: TestAParkedEventExplainsAnOldCount
+
+- promise: On a real broker, a first step is not repeated after the database was cut.
+  file: bus/internal/dispatch/steps.go
+  old: err := c.transact(msg)
+  new: err := c.transact(msg); if err != nil { state.Called = nil; return err }
+  package: internal/systest/scenarios
+  test: TestCallsHoldNoConnection/NATS
+  level: all
+
+- promise: A long first step of a redriven event keeps the lease of its key.
+  file: inbox/internal/replay/key.go
+  old: return r.Store.Renew(ctx, lease, r.set.Lease)
+  new: return nil
+  package: internal/systest/scenarios
+  test: TestCallOutlastsAllTimeouts/NATS
+  level: all
+
+- promise: On SQS, a long first step keeps its message for an hour.
+  file: transport/sqs/lease.go
+  old: "!h.renewing && h.extensible():"
+  new: "!h.renewing && false:"
+  package: transport/sqs
+  test: TestCallOfAnHourKeepsItsMessage

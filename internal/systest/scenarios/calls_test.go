@@ -81,7 +81,15 @@ subscriptions: {labels/shipping: {concurrency: %d, timeout: 1h, durable_attempts
 				return c.open() == 0 && strings.Contains(a.logs(), "database unavailable")
 			})
 			database.Restore()
-			w.await("each event has an end", func() bool { return ends(w) >= atOnce })
+			w.await("each event has an end, or a call is repeated", func() bool { return ends(w) >= atOnce || c.open() > 0 })
+			calledOnce := func() {
+				for n := range atOnce {
+					if calls := c.calls(fmt.Sprint(n)); calls != 1 {
+						t.Fatalf("parcel %d has %d calls, want 1", n, calls)
+					}
+				}
+			}
+			calledOnce()
 
 			w.record(labels, labelAsked{"last"})
 			w.await("the last call runs", func() bool { return c.calls("last") == 1 })
@@ -97,11 +105,7 @@ subscriptions: {labels/shipping: {concurrency: %d, timeout: 1h, durable_attempts
 
 			b.kill() // so that the counts are final
 			wantLabels(w, atOnce+1)
-			for n := range atOnce {
-				if calls := c.calls(fmt.Sprint(n)); calls != 1 {
-					t.Fatalf("parcel %d has %d calls, want 1", n, calls)
-				}
-			}
+			calledOnce()
 		},
 	}.run(t)
 }

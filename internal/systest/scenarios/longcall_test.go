@@ -25,13 +25,14 @@ import (
 // shortTimeouts are as short as the brokers allow, or as a busy machine can keep. RabbitMQ has no such
 // setting: its queues get a consumer timeout of 24 days.
 var shortTimeouts = map[string]settings{
-	"sql": {"lease": "4s"}, "NATS": {"lease": "4s"}, "SQS": {"lease": "4s"}, "SNS": {"lease": "4s"}, "Kafka": {"session_timeout": "6s"},
+	"sql": {"lease": "4s"}, "NATS": {"lease": "4s"}, "Kafka": {"session_timeout": "6s"},
+	"SQS": {"lease": "4s", "long_poll": "1s"}, "SNS": {"lease": "4s", "long_poll": "1s"},
 }
 
 func TestCallOutlastsAllTimeouts(t *testing.T) {
 	takes := testlevel.Size(0, 25*time.Second, time.Hour) // a lease of the inbox's replay has 10 seconds
 	scenario{
-		title: "A first step of `bus.Call` outlasts shortened leases, sessions and idle limits of the database several times, also after a redrive: it finishes, and `/readyz` says ok meanwhile.",
+		title: "A first step of `bus.Call` outlasts shortened leases and sessions, and the database's limit for idle transactions, several times, also after a redrive: it finishes, and `/readyz` says ok meanwhile.",
 		yaml:  "subscriptions: {labels/shipping: {timeout: 2h, durable_attempts: true, retry: {max_attempts: 1}}}",
 		service: func(s *service) error {
 			bus.Subscribe(s.Bus(), labels, "shipping", bus.Call(func(ctx context.Context, e labelAsked) (string, error) {
