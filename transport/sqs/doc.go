@@ -17,4 +17,44 @@
 //
 // A call sends only one message of each key. While handlers are slow, a subscription makes a call
 // every half lease. Reading the lag costs one call, and reading the status two.
+//
+// At a price of USD 0.50 for a million calls, a million events cost about USD 0.17 if each call
+// carries a full batch, and USD 1.50 if it carries one event. An idle subscription makes a call
+// every 20 s.
+//
+// # Queues and SNS topics
+//
+// The settings create and alter may add entries to a queue's policy or to a subscription's filter,
+// but they never remove any. The previous version of the program may still need an event type, so
+// you must remove a type from a filter yourself.
+//
+// An event that waits for a retry is received again about every 20 seconds. SQS counts each of
+// these receives, for this event and for the events behind it. A redrive policy must allow for
+// these receives.
+//
+// SNS cannot deliver to a queue that is encrypted with the key alias/aws/sqs. `seambus check`
+// cannot judge other KMS keys, complex policies, or the policies of an AWS organization.
+//
+// To use an SNS topic of another account or region, name it in topic_arns. The topic's policy must
+// give your account the sns: rights of docs/reference/sqs.md, except ListTopics and CreateTopic.
+// Create the SNS subscription from the account that owns the queue.
+//
+// If an attribute contains a quote, a backslash or a control character, SNS does not deliver the
+// message to subscriptions that have a filter. Seambus avoids this by packing such values. `seambus
+// bridge` copies attributes unchanged, so it does not pack such a value; it only logs a warning.
+// Without raw message delivery, an event with packed attributes becomes a dead letter.
+//
+// # Limits
+//
+//   - A deleted queue cannot be created again for 60 seconds.
+//   - A shutdown waits for the running receive call. If drain_timeout is shorter than long_poll,
+//     that call may still take messages, and these stay invisible to other processes for the time
+//     of lease.
+//   - Queues that were created before August 2025 accept 256 KiB; alter raises this limit. To
+//     raise the limit of an existing SNS topic, first raise MaximumMessageSize of its queues, and
+//     then that of the topic.
+//   - A missing queue, right or KMS key stops only the events of that topic; the relay publishes
+//     the others. Throttling and wrong credentials pause the whole relay.
+//   - A service without subscriptions does not call AWS before it publishes its first event. So its
+//     start cannot find a wrong address.
 package sqs

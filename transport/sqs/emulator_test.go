@@ -6,19 +6,22 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"net/http"
 	"strings"
-	"sync/atomic"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	awssns "github.com/aws/aws-sdk-go-v2/service/sns"
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/plainbody"
 	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/transporttest"
 )
@@ -51,22 +54,56 @@ func onEmulators(t *testing.T, test func(t *testing.T, name string, cfg aws.Conf
 			t.Parallel()
 			connections := &http.Transport{MaxIdleConnsPerHost: 64}
 			t.Cleanup(connections.CloseIdleConnections)
-			test(t, name, emulatorConfig(endpoint, &http.Client{Transport: connections}))
+			cfg := emulatorConfig(endpoint, &http.Client{Transport: connections})
+			cfg.Retryer = reportRetries(t)
+			test(t, name, cfg)
 		})
 	}
 }
 
+// reportRetries returns the SDK's standard retryer, and shows the calls that it has repeated if the test
+// fails. The transport does not see their errors. An emulator ignores the attempt id of a receive, so a
+// repeated receive may leave a message invisible for a lease, and count one more delivery.
+func reportRetries(t *testing.T) func() aws.Retryer {
+	t.Helper()
+	var mu sync.Mutex
+	var lines []string
+	t.Cleanup(func() {
+		mu.Lock()
+		defer mu.Unlock()
+		if t.Failed() && len(lines) > 0 {
+			t.Logf("the SDK repeated calls after these errors:\n%s", strings.Join(lines, "\n"))
+		}
+	})
+	note := func(err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		lines = append(lines, time.Now().Format(time.StampMilli)+" "+err.Error())
+	}
+	return func() aws.Retryer { return notingRetryer{retry.NewStandard(), note} }
+}
+
+// notingRetryer calls note before each repetition of a call.
+type notingRetryer struct {
+	*retry.Standard
+	note func(error)
+}
+
+func (r notingRetryer) RetryDelay(attempt int, err error) (time.Duration, error) {
+	r.note(err)
+	return r.Standard.RetryDelay(attempt, err)
+}
+
+// emulatorConfig uses plainbody, because tests also receive without the transport.
 func emulatorConfig(endpoint string, client *http.Client) aws.Config {
 	return aws.Config{
-		HTTPClient: client, Region: "us-east-1", BaseEndpoint: &endpoint,
+		HTTPClient: plainbody.Client{Next: client}, Region: "us-east-1", BaseEndpoint: &endpoint,
 		Credentials: credentials.NewStaticCredentialsProvider("test", "test", ""),
 	}
 }
 
-var serial atomic.Int64
-
-// fresh returns the name of a topic that no earlier run has used.
-func fresh() string { return fmt.Sprintf("t%x-%d", time.Now().UnixMilli()&0xffffffff, serial.Add(1)) }
+// fresh returns the name of a topic that no other test uses, also in other runs.
+func fresh() string { return fmt.Sprintf("t%016x", rand.Uint64()) }
 
 // emulatorOptions has a lease that outlasts a stall of the machine. It is not longer, because a test
 // cannot end the lease of a message that a cancelled poll has received. Short leases are tested on the

@@ -21,6 +21,7 @@ import (
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/plainbody"
 	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
 )
@@ -112,7 +113,8 @@ func TestFaultRun(t *testing.T) {
 	onEmulators(t, func(t *testing.T, name string, cfg aws.Config) {
 		seed := uint64(time.Now().UnixNano())
 		t.Logf("seed %d", seed)
-		way := &stormy{RoundTripper: cfg.HTTPClient.(*http.Client).Transport, hangs: 1, rnd: rand.New(rand.NewPCG(seed, 0)), did: make(map[string]int)}
+		connections := cfg.HTTPClient.(plainbody.Client).Next.(*http.Client).Transport
+		way := &stormy{RoundTripper: connections, hangs: 1, rnd: rand.New(rand.NewPCG(seed, 0)), did: make(map[string]int)}
 		cfg.HTTPClient = &http.Client{Transport: way}
 		// A receive that has lost its answer hides messages for a lease. A lost lease only repeats them.
 		tr, err := sqs.New(awssqs.NewFromConfig(cfg), append(emulatorOptions(), sqs.WithSoleGroup(group), sqs.WithLease(3*time.Second))...)

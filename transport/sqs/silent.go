@@ -3,12 +3,13 @@ package sqs
 import (
 	"context"
 	"errors"
-	"io"
 	"net/http"
 	"sync/atomic"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+
+	"github.com/seambus/seambus/transport/internal/plainbody"
 )
 
 // renewingClient takes a new pool of connections after a call has timed out. If one connection is
@@ -29,19 +30,10 @@ func renewing(client aws.HTTPClient) aws.HTTPClient {
 }
 
 func (r *renewingClient) Do(req *http.Request) (*http.Response, error) {
-	if req.Body != nil && req.Body != http.NoBody {
-		req.Body = plainBody{req.Body}
-	}
 	client := r.current.Load()
-	resp, err := client.Do(req)
+	resp, err := plainbody.Client{Next: client}.Do(req)
 	if errors.Is(err, context.DeadlineExceeded) {
 		r.current.CompareAndSwap(client, client.WithTransportOptions())
 	}
 	return resp, err
 }
-
-// plainBody hides the method WriteTo of a request's body. The SDK closes the body when the answer
-// begins. On a busy machine net/http may check only then that the body has ended. WriteTo would return
-// an error, so net/http would close the connection, and the messages in the answer would stay
-// invisible until their timeout.
-type plainBody struct{ io.ReadCloser }

@@ -7,6 +7,8 @@
 //
 // After a shutdown, unfinished messages return within the long poll and a second. A message that a
 // cancelled poll still receives waits for a lease.
+//
+// A slow or failing event blocks one of the receivers, until it moves into an inbox.
 package watermillsqs
 
 import (

@@ -14,6 +14,7 @@ import (
 	"github.com/aws/smithy-go/middleware"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/plainbody"
 	"github.com/seambus/seambus/transport/internal/wmdriver"
 	"github.com/seambus/seambus/transport/pubsub"
 	"github.com/seambus/seambus/transport/sqs"
@@ -110,6 +111,7 @@ func (q *queues) options() []func(*awssqs.Options) {
 		})
 	return []func(*awssqs.Options){
 		func(o *awssqs.Options) { *o = q.settings.Client.Options() },
+		func(o *awssqs.Options) { o.HTTPClient = plainbody.Client{Next: o.HTTPClient} }, // Client may be the program's own
 		awssqs.WithAPIOptions(func(s *middleware.Stack) error { return s.Initialize.Add(deadline, middleware.Before) }),
 	}
 }
