@@ -32,6 +32,10 @@ type cqrsNames struct {
 //
 // If marshaler is nil, WithCQRS returns t. It panics if a name is empty or repeated, or if marshaler
 // reads the name from another header.
+//
+// If a bus gets a message with a name that its topic does not list, the message becomes a dead
+// letter. On SQS, a Watermill consumer needs sqs.Marshaler to read a binary payload, or the headers
+// that do not fit into ten attributes.
 func (t *Topic) WithCQRS(marshaler interface {
 	Name(event any) string
 	NameFromMessage(msg *message.Message) string

@@ -28,6 +28,10 @@ type Keys interface {
 //
 // Middleware, decoders and the lists of package bustest see the ciphertext. A decoder must keep
 // the id, the type and the schema version, because the ciphertext is bound to them.
+//
+// The format uses AES-256-GCM, and adds about 110 bytes to each payload. An event whose ciphertext
+// was changed becomes a dead letter. A plain Watermill router needs middleware.Decrypt to read the
+// payload. Middleware gets a handler's original error from errors.Unwrap.
 func (t *Topic) WithEncryption(keys Keys) *Topic {
 	u := *t
 	u.keys = orNoKeys(keys)

@@ -16,6 +16,9 @@ import (
 // Tokens returns a function that signs a token for the user of the database at address, host:port.
 // A token can open connections for 15 minutes. An empty region means that of cfg. If cfg is nil,
 // the standard configuration of the AWS SDK is loaded for the first token.
+//
+// If you open the database without a configuration file, call the function in your driver's
+// BeforeConnect hook.
 func Tokens(cfg *aws.Config) func(ctx context.Context, region, address, user string) (string, error) {
 	source := &awslogin.Source{Given: cfg}
 	return func(ctx context.Context, region, address, user string) (string, error) {

@@ -123,7 +123,7 @@ func (nd *node) kill() {
 // replicated makes a topic with a replica on every broker.
 func (b *ownBrokers) replicated(t *testing.T, partitions int32) string {
 	t.Helper()
-	name := fmt.Sprint("t", topics.Add(1))
+	name := unique("t")
 	await.That(t, "the topic is made", func() bool {
 		resp, err := b.admin.CreateTopic(t.Context(), partitions, int16(len(b.nodes)), nil, name)
 		return err == nil && resp.Err == nil

@@ -121,13 +121,17 @@ func (l clientLogger) Log(level kgo.LogLevel, msg string, keyvals ...any) {
 			to = slog.LevelError
 		}
 	case kgo.LogLevelWarn:
-		if !leftWhileBalancing(keyvals) && l.warnings.first(msg) {
+		if !leftWhileBalancing(keyvals) && !strings.HasPrefix(msg, noOffsetsOfClient) && l.warnings.first(msg) {
 			to = slog.LevelWarn
 		}
 	case kgo.LogLevelNone, kgo.LogLevelInfo, kgo.LogLevelDebug:
 	}
 	l.log.Log(context.Background(), to, "kafka: "+msg, keyvals...)
 }
+
+// noOffsetsOfClient begins a warning after a commit for which the client has no offsets of its own, as around a
+// rebalance. It is harmless: a member keeps the offsets itself, and reads the broker's answer.
+const noOffsetsOfClient = "received an OffsetCommitResponse after our group session has ended"
 
 // leftWhileBalancing reports whether a message only says that a group's leader left the group while
 // it asked for the topics of other members. The client does not log other requests that leaving

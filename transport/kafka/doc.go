@@ -43,4 +43,24 @@
 //
 // If a leader is killed or frozen, the clients move to the new one. A publish to a frozen leader
 // waits for 20 seconds.
+//
+// # Faults
+//
+// If the brokers are unreachable or refuse the credentials, publishing fails after the delivery
+// timeout, and relays and subscriptions wait. A relay tries an unavailable partition again every
+// ten seconds. If one topic or a right on it is missing, the relay still publishes the events of
+// other topics.
+//
+// Without DescribeConfigs, Seambus cannot read a topic's size limit and retention. Too few replicas
+// then pause the whole relay.
+//
+// If a topic is deleted and created again, groups read the new topic from its start, and report a
+// loss. Before Kafka 2.8 you must restart their processes.
+//
+// The start checks that a group's topic for dead letters exists, but only for subscriptions that
+// the file lists.
+//
+// Seambus renews a token after half of its lifetime, and AWS credentials five minutes before they
+// expire. While it has no valid token, it treats the broker as unavailable. [WithClientOptions]
+// sets other options of franz-go.
 package kafka

@@ -3,9 +3,9 @@ package kafka_test
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"net/netip"
 	"slices"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -35,11 +35,9 @@ type cluster struct {
 	admin   *kadm.Client
 }
 
-var topics atomic.Int64
-
-// unique returns a name that no other test uses, also in earlier runs.
+// unique returns a name that no other test uses, also in other runs.
 func unique(prefix string) string {
-	return fmt.Sprintf("%s%d-%d", prefix, time.Now().UnixNano()%1e9, topics.Add(1))
+	return fmt.Sprintf("%s%016x", prefix, rand.Uint64())
 }
 
 // newCluster returns a new cluster in this process in make test, and otherwise the real cluster if

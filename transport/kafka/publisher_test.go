@@ -106,7 +106,7 @@ func TestMessagesOfARefusedBatchAreSentOneByOne(t *testing.T) {
 func TestLimitOfATopicIsNamed(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	name := fmt.Sprintf("small-%d", time.Now().UnixNano())
+	name := unique("small-")
 	limit := "2000"
 	if _, err := c.admin.CreateTopic(t.Context(), 1, 1, map[string]*string{"max.message.bytes": &limit}, name); err != nil {
 		t.Fatal(err)

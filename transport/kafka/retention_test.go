@@ -1,7 +1,6 @@
 package kafka_test
 
 import (
-	"fmt"
 	"testing"
 	"time"
 )
@@ -10,7 +9,7 @@ func TestRetentionIsTheTopicsOwn(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	tr := c.open(t)
-	for i, tc := range []struct {
+	for _, tc := range []struct {
 		setting, value string
 		want           time.Duration
 	}{
@@ -18,7 +17,7 @@ func TestRetentionIsTheTopicsOwn(t *testing.T) {
 		{"retention.ms", "-1", -1},
 		{"cleanup.policy", "compact", -1},
 	} {
-		name := fmt.Sprintf("kept-%d-%d", i, time.Now().UnixNano())
+		name := unique("kept-")
 		if _, err := c.admin.CreateTopic(t.Context(), 1, 1, map[string]*string{tc.setting: &tc.value}, name); err != nil {
 			t.Fatal(err)
 		}

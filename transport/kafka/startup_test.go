@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"fmt"
 	"math/big"
 	"net"
 	"os"
@@ -207,7 +206,7 @@ func overTLS(t *testing.T, brokers []string, client *tls.Config, topic string, o
 	t.Helper()
 	c := &cluster{brokers: brokers}
 	tr := c.open(t, append(opts, kafka.WithTLS(client), kafka.WithProtocolVersion("3.6"))...)
-	id := fmt.Sprint("m", topics.Add(1))
+	id := unique("m")
 	publish(t, tr, topic, keyed("k", id))
 	_, msgs := join(t, tr, topic, unique("reader-"), 1)
 	for m := next(t, msgs); m.UUID != id; m = next(t, msgs) {

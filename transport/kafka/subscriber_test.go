@@ -119,7 +119,7 @@ func TestOneMemberPerProcessAndGroup(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	tr := c.open(t)
-	group := fmt.Sprintf("one-%d", time.Now().UnixNano())
+	group := unique("one-")
 	var subs []transport.Subscriber
 	var channels []<-chan *message.Message
 	var names []string

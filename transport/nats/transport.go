@@ -15,6 +15,37 @@
 // While the storage is full, positions are kept in a bucket in memory. When they return to the
 // disk, two members can own a partition for a moment. This gives duplicates but no loss, and so
 // can a restart of the full server.
+//
+// # What the server needs
+//
+// A stream has file storage, the retention policy limits, and one subject for each partition:
+// seambus.orders.0 to seambus.orders.15. If the prefix or a topic's name contains a dot, the names
+// of the stream and its subjects have = in its place. The bucket seambus_groups must have no TTL.
+// Plan for these limits of the account:
+//
+//   - max_consumers: each stream needs (2 × partitions × groups) + 1. The factor is 2 because the
+//     consumers of a killed process still count for a minute. `seambus status` and `seambus verify`
+//     need the additional one.
+//   - max_streams: one for each topic, and one for each of the buckets seambus_groups and
+//     seambus_overflow.
+//   - Storage for all messages within the retention, and some memory for the bucket that is used
+//     when the storage is full.
+//   - If the account has max_bytes_required, create the streams and the buckets seambus_groups and
+//     seambus_overflow yourself.
+//
+// A message that is larger than the max_payload of a leaf node's hub closes the link to the hub for
+// all clients of the leaf node.
+//
+// You can create the bucket for a full storage with "nats kv add seambus_overflow --storage memory
+// --replicas 3". A service with the setting create makes it when it is needed.
+//
+// # Limits
+//
+//   - A stream has at most 64 partitions. The headers of a message may have 64 KiB together.
+//   - If the retention or a purge removes messages that a group has not read, the group reports a
+//     loss. If single messages or one subject are deleted, only `seambus verify` notices it.
+//   - After a power cut a stream may lack its latest messages. The group reports a loss, and starts
+//     again at the oldest message.
 package nats
 
 import (

@@ -76,6 +76,14 @@ var (
 )
 
 // New returns a transport. It calls neither the publisher nor a subscriber.
+//
+// If the Pub/Sub keeps the order of messages, set Ordered; otherwise the bus needs
+// bus.WithAnyOrder. Pass the same transport to outbox.New(db, t) and bus.New(t, bus.WithInbox(in)).
+// Start the relay only after <-b.Ready(), because a GoChannel drops events that have no subscriber
+// yet.
+//
+// The transport counts deliveries only in the memory of each process, and does not report when the
+// broker loses messages. `seambus verify` may say "unknown" for events that wait on the broker.
 func New(cfg Config) (*Transport, error) {
 	cfg.Name = cmp.Or(cfg.Name, "watermill")
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))

@@ -48,6 +48,27 @@ var _ interface {
 
 // Driver adds RabbitMQ to package config: URLs of the form rabbitmq://host:port,host:port, the
 // standard URLs amqp:// and amqps://, and the block rabbitmq.
+//
+// amqp:// has the default port 5672. amqps:// uses TLS and the port 5671. The path is the virtual
+// host, also in rabbitmq://. An empty path, / and /%2F all mean the virtual host /. The keys topics
+// and groups have no environment variables. Add them to the URL, as in
+// ?topics.orders=Shop.Events&groups.orders/billing=Invoices. The prefix is not added to these
+// names. If a group reads only one topic, its key may be just billing.
+//
+// The URL may have these parameters of AMQP:
+//
+//   - cacertfile, certfile, keyfile and server_name_indication set tls.ca, tls.cert, tls.key and
+//     tls.server_name. They need amqps://.
+//   - verify must be verify_peer.
+//   - auth_mechanism must be external with a certificate and no user, and otherwise plain.
+//   - heartbeat, connection_timeout, channel_max and frame_max are ignored. Seambus keeps its
+//     heartbeat of 10 seconds, tries the next server after 3 seconds, and accepts the broker's
+//     limits.
+//   - fail_if_no_peer_cert is refused, because it is a setting of the server.
+//
+// Files with secrets are read again for each connection. If you set neither user nor tls.cert, the
+// client logs in as guest. A process opens one connection for each subscription, one to publish,
+// and one for other requests.
 func Driver() transport.Settings { return Defaults() }
 
 // Defaults returns the default settings for these servers.

@@ -4,6 +4,79 @@
 // process handles keys in parallel, and the others stand by. Messages have the format of
 // watermill-amqp. See docs/reference/rabbitmq.md.
 //
+// # Existing exchanges and queues
+//
+// Seambus publishes without a routing key, so on a topic exchange only queues that are bound with #
+// get its events. An exchange that has neither the type fanout nor topic is refused, because no
+// binding gives a group all its messages. Bind a fanout exchange to it with the keys that you need,
+// and name that one.
+//
+// Besides the required arguments, a queue may have arguments that neither drop nor reorder events:
+// those for a dead-letter exchange, for the place and number of replicas, for memory and for
+// consumer timeouts, a maximum length with x-overflow: reject-publish, and an accepted lifetime. A
+// service refuses other queues, but it can compare the arguments only if its RabbitMQ user has the
+// right configure on the queue. A service without create does not check the binding.
+//
+// A group without an inbox needs a queue for its dead letters. `seambus create` makes it only for
+// the groups under subscriptions. For a group that exists only in code, a service with create makes
+// the queue with the first letter. Without create and without the queue, the letter's key waits,
+// and the log says what to do.
+//
+// RabbitMQ refuses "Get messages" for a queue of dead letters that v0.5.0 has created, because that
+// has a single active consumer. Read it with a consumer, or move its letters with a shovel. When it
+// is empty and you will not return to v0.5.0, delete it and run `seambus create`.
+//
+// # Policies
+//
+// `seambus check` reads the policies and operator policies of the exchanges and queues that exist.
+// It fails if one of them sets one of these keys:
+//
+//   - delivery-limit: Restarts of a consumer delete waiting events.
+//   - max-length, max-length-bytes: A full queue deletes its oldest events. With overflow:
+//     reject-publish the command only warns. A full queue then rejects new events, and they wait in
+//     the outbox. The relay sends them again and again, and the topic's other queues accept them
+//     each time, so their groups get copies.
+//   - message-ttl, expires: Events that wait too long are deleted.
+//   - delayed-retry-type, federation-upstream, federation-upstream-set: Events of one key can
+//     overtake each other.
+//   - alternate-exchange: An event that no group gets counts as published.
+//
+// With the setting retention, the check accepts a message-ttl of that length. It fails if the
+// lifetime is shorter, and warns if a queue has a longer one or none. It accepts an expires of at
+// least this length, except on a queue for dead letters. Such a queue has no consumer, so it would
+// expire with new letters too. The same rules hold for the arguments x-message-ttl and x-expires of
+// an existing queue. On RabbitMQ 4.3 the check warns if the policy lacks
+// consumer-disconnected-timeout. With the value 1000, the loss of a node stopped a group for 1.2
+// seconds on a build from source.
+//
+// # Lag
+//
+// AMQP does not count prefetched messages, so the lag needs management. The API's count is up to 15
+// seconds old. Seambus adds what it can see at once: the messages that wait in the queue or in its
+// own process. So `seambus status` can show a lag of zero for up to 15 seconds after another
+// process has received an event. If the API has no recent count, for example in a queue's first
+// seconds, the lag is unknown. If the broker's statistics are off, Seambus reads the queue's totals
+// instead.
+//
+// RabbitMQ counts only the active process as a member, and does not show which events wait. As on
+// SQS, `seambus status` and `seambus verify` compare the outbox with the inbox instead.
+//
+// # Limits
+//
+//   - The active process holds up to 1,000 unfinished events of each subscription in memory. You
+//     cannot change this limit: if the processes of a group had different limits, RabbitMQ could
+//     reorder events when one process takes over from another. If all 1,000 events wait behind
+//     failing events, other keys wait too, and /readyz says so after 30 seconds. An inbox takes
+//     failing events out of the way.
+//   - A publisher waits for the broker's confirm between two events of one key. So one key is
+//     limited by the broker's disk, and many keys are sent together.
+//   - Headers may have 127 KiB together. Metadata must not be named CC or BCC.
+//   - RabbitMQ up to 4.2 closes a consumer after the consumer timeout, for example during a pause.
+//     The events then come again in order.
+//   - According to the release notes of RabbitMQ 4.3, a timeout there takes back only some of a
+//     consumer's messages, which could change their order. So Seambus asks for a timeout of 24
+//     days.
+//
 // # Files in reading order
 //
 //	driver.go      the settings

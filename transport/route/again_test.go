@@ -8,6 +8,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/route"
 )
 
 const skipped = "copy from an earlier change of broker skipped"
@@ -42,6 +43,68 @@ func TestASecondTrySkipsTheCopiesOfTheFirst(t *testing.T) {
 				if !strings.Contains(s.log.String(), skipped) {
 					s.t.Error("the log does not name the copy")
 				}
+			})
+		})
+	}
+}
+
+func TestAGroupThatDropsTheOldBrokerTooEarlyInASecondTryWaits(t *testing.T) {
+	goBack := func(s *scene, back transport.Transport) {
+		s.consume(back)
+		s.publish("shop", "2") // its copy stays on b
+		await.Virtual(time.Minute)
+	}
+	tryAgain := func(s *scene) {
+		s.brokers["b"] = stuck{s.b}
+		s.consume(s.routed(aToB))
+		s.stays("0", "1", "2")
+		s.brokers["b"] = s.b
+	}
+	for name, steps := range map[string]func(*scene){
+		"back without a router": func(s *scene) { goBack(s, s.a); tryAgain(s) },
+		"back after the last step": func(s *scene) {
+			s.consume(s.routed(onB))
+			s.stays("0", "1")
+			goBack(s, s.a)
+			tryAgain(s)
+		},
+		"back with a router, and never on both again": func(s *scene) { goBack(s, s.routed(onA)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(s *scene) {
+				s.passForgetfully()
+				steps(s)
+				s.consume(s.routed(onB))
+				s.stays("0", "1", "2")
+				s.says(addFrom)
+				s.consume(s.routed(aToB))
+				s.publish("shop", "3")
+				s.stays("0", "1", "2", "3")
+				s.says("")
+			})
+		})
+	}
+}
+
+func TestAGroupThatHasDroppedTheOldBrokerMayBeDownForLongerThanItsRetention(t *testing.T) {
+	for name, before := range map[string][]route.Topic{
+		"it stops before its last step": nil,
+		"it stops after its last step":  {onB},
+		"it has gone back in between":   {onA, onB},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(s *scene) {
+				s.passForgetfully()
+				for _, r := range before {
+					s.consume(s.routed(r))
+					s.stays("0", "1")
+				}
+				s.stop("group")
+				s.publish("shop", "2")
+				await.Virtual(time.Minute)
+				s.consume(s.routed(onB))
+				s.stays("0", "1", "2")
+				s.says("")
 			})
 		})
 	}

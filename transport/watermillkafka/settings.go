@@ -2,6 +2,9 @@
 // partitions and consumer groups with services that use these libraries directly.
 //
 // It handles one message of each partition at a time. Package kafka handles keys in parallel.
+//
+// When Kafka moves a partition to another process, the old process may still start a waiting
+// handler during revoke_grace.
 package watermillkafka
 
 import (

@@ -6,6 +6,9 @@
 // transaction. On PostgreSQL newer messages of all topics wait for it, and for each other
 // transaction that writes on the server. Messages are never deleted. Package sqllog has none of
 // these limits.
+//
+// The transaction stays open during a pause too. On MySQL and MariaDB, a handler that publishes to
+// its own topic must use an outbox.
 package watermillsql
 
 import (
