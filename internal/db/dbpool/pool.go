@@ -2,8 +2,8 @@
 // deadline, closes bad connections, and commits without a cancel request.
 //
 // In reading order: pool.go has the deadlines, runner.go runs statements, tx.go and commit.go run a
-// transaction that a handler gets, and shorttx.go one of the library alone. outage.go decides
-// whether the server is away, and full.go tells a busy pool from a server that hangs.
+// transaction that a handler gets, and shorttx.go and steps.go one of the library alone. outage.go
+// decides whether the server is away, and full.go tells a busy pool from a server that hangs.
 // connections.go divides a pool's connections, and idle.go ends transactions of frozen processes.
 package dbpool
 

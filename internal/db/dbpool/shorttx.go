@@ -20,7 +20,13 @@ func (p *Pool) Short(ctx context.Context, fn func(ctx context.Context, tx dialec
 
 // ShortOn is [Pool.Short] on the caller's connection. Call it inside [Pool.Do] or [Pool.Conn]. It
 // closes c if the state of the session is unknown.
-func (p *Pool) ShortOn(ctx context.Context, c *sql.Conn, fn func(ctx context.Context, tx dialect.Querier) error) (err error) {
+func (p *Pool) ShortOn(ctx context.Context, c *sql.Conn, fn func(ctx context.Context, tx dialect.Querier) error) error {
+	return p.short(ctx, c, p.begin, fn)
+}
+
+func (p *Pool) short(
+	ctx context.Context, c *sql.Conn, begin func(context.Context, *sql.Conn) error, fn func(context.Context, dialect.Querier) error,
+) (err error) {
 	committed := false
 	defer func() {
 		switch {
@@ -31,7 +37,7 @@ func (p *Pool) ShortOn(ctx context.Context, c *sql.Conn, fn func(ctx context.Con
 			Discard(c)
 		}
 	}()
-	if err := p.begin(ctx, c); err != nil {
+	if err := begin(ctx, c); err != nil {
 		return err
 	}
 	if err := fn(ctx, c); err != nil {
@@ -56,13 +62,15 @@ func (p *Pool) commit(ctx context.Context, c *sql.Conn) error {
 	})
 }
 
+const beginOnPostgres = `BEGIN ISOLATION LEVEL READ COMMITTED`
+
 func (p *Pool) begin(ctx context.Context, c *sql.Conn) error {
 	var texts []string
 	switch p.dialect.Name() {
 	case dialect.SQLite:
 		texts = []string{`BEGIN IMMEDIATE`}
 	case dialect.Postgres:
-		texts = []string{`BEGIN ISOLATION LEVEL READ COMMITTED; ` + p.idleText(p.Idle())}
+		texts = []string{beginOnPostgres + `; ` + p.idleText(p.Idle())}
 	case dialect.MySQL:
 		texts = []string{p.idleText(p.Idle()), `SET TRANSACTION ISOLATION LEVEL READ COMMITTED`, `START TRANSACTION`}
 		if p.hasBlocks(ctx, c) {

@@ -42,6 +42,8 @@ func needs(set string, use Use) []need {
 		}
 	case set == dialect.SetRecurring:
 		return []need{{"seambus_outbox_recurring", "name", "riu"}}
+	case set == dialect.SetWatch:
+		return []need{{"seambus_watch", "topic", "rid"}, {"seambus_watch_ends", "topic", "riu"}}
 	case use == RecordOnly:
 		return []need{{"seambus_outbox", "topic", "i"}}
 	case use == Restore:
@@ -79,9 +81,9 @@ func (d Schema) featureNeeds(set string, use Use) []featureNeed {
 			{need{"seambus_sagas", "state", "riud"}, "the steps of sagas fail"},
 			{need{"seambus_routes", "topic", "riu"}, "groups wait if the service has named transports"},
 			{need{"seambus_handlers", "topic", "riu"}, "a plain router refuses a topic with several handlers"},
-			{rates, "a group with a rate limit does not start, and a saga's deadlines may wait for an empty backlog"},
+			{rates, "a group with a rate limit does not start, status misses failing events, and a saga's deadlines may wait for an empty backlog"},
 		}
-	case set == dialect.SetLog, set == dialect.SetRecurring:
+	case set == dialect.SetLog, set == dialect.SetRecurring, set == dialect.SetWatch:
 		return nil
 	case use == RecordOnly:
 		return []featureNeed{

@@ -42,6 +42,8 @@ const (
 	SetLog    = "log" // tables of package transport/sqllog
 	// SetRecurring is the table of Outbox.Every. Only programs with schedules need it.
 	SetRecurring = "recurring"
+	// SetWatch is the tables of bus.Watch, in the inbox's database. Only programs with watchers need them.
+	SetWatch = "watch"
 )
 
 // Dialect contains the differences of one database product. Use [For] to get one; the zero value is

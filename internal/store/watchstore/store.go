@@ -1,0 +1,228 @@
+// Package watchstore has the SQL of bus.Watch. One group of a service appends a copy of each event to
+// seambus_watch, and each process reads the copies after its own position, which it keeps in memory.
+//
+// Positions count from 1, and become visible in their order. So a reader that finds a position without
+// a copy knows that it has missed an event, whatever the cause: retention, erase, or [Store.Skip].
+//
+//	store.go   appends and reads copies
+//	delete.go  finds and deletes them, after their retention or for package erase
+package watchstore
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"database/sql"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
+)
+
+// Retention is how long a copy is kept. A process that is further behind has missed events.
+const Retention = 10 * time.Minute
+
+// Channel gets a notification on PostgreSQL when a topic has new positions. Its payload is [Topic.String].
+const Channel = "seambus_watch"
+
+var notInName = regexp.MustCompile(`[^a-z0-9]+`)
+
+// Group returns the group that copies events for the watchers of a service. If the service's name does
+// not fit into that of a group, a digest keeps two services apart.
+func Group(service string) string {
+	if name := cmp.Or(service, "service") + "-watch"; event.CheckName("group", name) == nil {
+		return name
+	}
+	start := strings.Trim(notInName.ReplaceAllString(strings.ToLower(service), "-"), "-")
+	digest := sha256.Sum256([]byte(service))
+	return fmt.Sprintf("%.15s-%x-watch", cmp.Or(start, "service"), digest[:4])
+}
+
+// IsGroup reports whether name may be a result of [Group].
+func IsGroup(name string) bool { return strings.HasSuffix(name, "-watch") }
+
+// Topic is a topic as one service watches it.
+type Topic struct{ Group, Name string }
+
+func (t Topic) String() string { return t.Name + "/" + t.Group }
+
+// Copy is a message of the broker.
+type Copy struct {
+	UUID     string            `json:"uuid"`
+	Key      string            `json:"key"` // on the broker
+	Metadata map[string]string `json:"metadata"`
+	Payload  []byte            `json:"-"`
+	Event    Event             `json:"event"`
+}
+
+// Event names the event of a copy for package erase, which does not have the program's decoder.
+type Event struct {
+	Source string `json:"source"`
+	ID     string `json:"id"`
+	Key    string `json:"key"`
+	Type   string `json:"type"`
+}
+
+// Store runs the statements on the inbox's database.
+type Store struct {
+	*dbpool.Runner
+
+	db *sql.DB
+}
+
+// Open checks the tables and the rights on them. It creates the tables on SQLite, and if migrate is true.
+func Open(ctx context.Context, db *sql.DB, migrate bool) (*Store, error) {
+	s, err := newStore(db)
+	if err != nil {
+		return nil, err
+	}
+	schema := dbschema.Of(s.Dialect)
+	if migrate || s.CreatesTables() {
+		if err := schema.Migrate(ctx, db, dialect.SetWatch); err != nil {
+			return nil, err
+		}
+	}
+	return s, s.Pool.Do(ctx, func(ctx context.Context) error {
+		if err := schema.Check(ctx, db, dialect.SetWatch, dialect.DefaultPrefix); err != nil || !s.Shared() {
+			return err
+		}
+		return schema.Rights(ctx, db, dialect.SetWatch, dialect.DefaultPrefix, dbschema.Full)
+	})
+}
+
+const (
+	ofTopic = ` WHERE grp = $1 AND topic = $2`
+	advance = `INSERT INTO seambus_watch_ends (grp, topic, position) VALUES ($1, $2, $3)
+ON CONFLICT (grp, topic) DO UPDATE SET position = seambus_watch_ends.position + excluded.position`
+	newest    = `coalesce((SELECT position FROM seambus_watch_ends` + ofTopic + `), 0)`
+	insertRow = `($1, $2, $3, $4, $5, {now})`
+)
+
+// reserve adds n positions and returns the last one. The topic stays locked until tx ends.
+func (s *Store) reserve(ctx context.Context, tx dialect.Querier, t Topic, n int) (last int64, err error) {
+	if s.Name() == dialect.Postgres { // the notification is sent at the commit
+		err = s.Row(ctx, tx, `WITH e AS (`+advance+` RETURNING position) SELECT e.position FROM e, pg_notify($4, $5)`,
+			t.Group, t.Name, n, Channel, t.String()).Scan(&last)
+		return last, err
+	}
+	if _, err := s.Exec(ctx, tx, advance, t.Group, t.Name, n); err != nil {
+		return 0, err
+	}
+	err = s.Row(ctx, tx, `SELECT `+newest, t.Group, t.Name).Scan(&last)
+	return last, err
+}
+
+// Append adds copies in their order.
+func (s *Store) Append(ctx context.Context, tx *sql.Tx, t Topic, copies []Copy) error {
+	position, err := s.reserve(ctx, tx, t, len(copies))
+	if err != nil {
+		return err
+	}
+	position -= int64(len(copies))
+	for some := range slices.Chunk(copies, pageRows) {
+		var rows []string
+		var args []any
+		for _, c := range some {
+			header, err := json.Marshal(c)
+			if err != nil {
+				return err
+			}
+			position++
+			n := len(args)
+			rows = append(rows, strings.NewReplacer("$1", param(n+1), "$2", param(n+2), "$3", param(n+3), "$4", param(n+4), "$5", param(n+5)).Replace(insertRow))
+			args = append(args, t.Group, t.Name, position, header, append([]byte{}, c.Payload...))
+		}
+		text := `INSERT INTO seambus_watch (grp, topic, position, header, payload, copied_at) VALUES ` + strings.Join(rows, ", ")
+		if _, err := s.Exec(ctx, tx, text, args...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func param(n int) string { return fmt.Sprint("$", n) }
+
+// Skip adds a position without a copy, so that each reader learns that it has missed something.
+func (s *Store) Skip(ctx context.Context, t Topic) error {
+	return s.Pool.Short(ctx, func(ctx context.Context, tx dialect.Querier) error {
+		_, err := s.reserve(ctx, tx, t, 1)
+		return err
+	})
+}
+
+// Position is how far a process has read.
+type Position struct {
+	Number int64
+	// stamp is the time of the copy at Number, or zero. After a restore another copy may have the number.
+	stamp int64
+	// server has answered. A new primary may lack copies whose events the broker has deleted.
+	server int64
+}
+
+// End returns the position after which new copies come.
+func (s *Store) End(ctx context.Context, t Topic) (p Position, err error) {
+	err = s.Row(ctx, s.db, `SELECT `+newest+`, `+dialect.ServerID, t.Group, t.Name).Scan(&p.Number, &p.server)
+	return p, err
+}
+
+// pageRows limits a statement, and the memory of a reader.
+const pageRows = 50
+
+// Page is what follows a position.
+type Page struct {
+	Copies []Copy
+	Next   Position
+	// Missed is true if events may be missing before or among the copies.
+	Missed bool
+	// More is true if the next page may have copies already.
+	More bool
+}
+
+// readPage is one statement, so the end and the copies belong to the same moment.
+const readPage = `SELECT ` + newest + `, ` + dialect.ServerID + `,
+  coalesce((SELECT {micros copied_at} FROM seambus_watch` + ofTopic + ` AND position = $3), 0),
+  coalesce(w.position, 0), coalesce(w.stamp, 0), w.header, w.payload
+FROM (SELECT 1 AS n) one LEFT JOIN (
+  SELECT position, {micros copied_at} AS stamp, header, payload FROM seambus_watch` + ofTopic + ` AND position > $3 ORDER BY position LIMIT $4
+) w ON 1 = 1 ORDER BY w.position`
+
+// Read returns the copies after a position.
+func (s *Store) Read(ctx context.Context, t Topic, after Position) (Page, error) {
+	page := Page{Next: after}
+	var end, stamp int64
+	err := s.Rows(ctx, s.db, func(r *sql.Rows) error {
+		var c Copy
+		var at Position
+		var header []byte
+		if err := r.Scan(&end, &at.server, &stamp, &at.Number, &at.stamp, &header, &c.Payload); err != nil {
+			return err
+		}
+		if page.Next.server = at.server; at.Number == 0 {
+			page.Next.stamp = cmp.Or(after.stamp, stamp)
+			return nil
+		}
+		page.Missed = page.Missed || at.Number != page.Next.Number+1
+		page.Copies, page.Next = append(page.Copies, c), at
+		_ = json.Unmarshal(header, &page.Copies[len(page.Copies)-1]) // without a header the reader cannot decode the event, and says so
+		return nil
+	}, readPage, t.Group, t.Name, after.Number, pageRows)
+	if err != nil {
+		return Page{}, err
+	}
+	if rewound := end < after.Number || stamp != 0 && after.stamp != 0 && stamp != after.stamp; rewound {
+		return Page{Next: Position{Number: end, server: page.Next.server}, Missed: true}, nil
+	}
+	page.More = len(page.Copies) == pageRows
+	if !page.More && page.Next.Number < end {
+		page.Missed, page.Next.Number, page.Next.stamp = true, end, 0
+	}
+	page.Missed = page.Missed || page.Next.server != after.server
+	return page, nil
+}
