@@ -39,4 +39,13 @@
 // Messages are deleted when all groups of the topic have handled them and [WithRetention] is over.
 // A group that no program runs any more therefore stops the deletion, until [RemoveGroup] removes it.
 // Topics without groups keep their messages.
+//
+// # Connections and failovers
+//
+// Give the pool of the transport sql at least 4 connections, plus 2 for each subscription. With
+// fewer, slow handlers can keep a subscription from renewing its lease, and it loses its
+// partitions. On PostgreSQL the transport does not work with fewer than 3.
+//
+// If outbox, transport and inbox are on the same server, each event that survives a failover takes
+// effect once, and in order.
 package sqllog

@@ -82,6 +82,17 @@ func TestANotificationMakesOthersLookOnlyAtItsTopic(t *testing.T) {
 	})
 }
 
+// So the group of a watcher adds no statements for its lease to a process with a handler.
+func TestTwoMembersRenewTogether(t *testing.T) {
+	t.Parallel()
+	testlevel.Central(t)
+	db, sent := traced(t, dialecttest.Postgres(t))
+	tr := openQuiet(t, db, sqllog.WithMigrate(), sqllog.WithLease(2*time.Second))
+	subscribe(t, tr, "orders", "billing")
+	subscribe(t, tr, "orders", "shop-watch")
+	await.That(t, "one statement renews both leases", func() bool { return len(sent.with("AND member IN (")) > 0 })
+}
+
 func TestMembersRenewTogetherUntilTheirGroupChanges(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {

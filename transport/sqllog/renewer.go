@@ -10,14 +10,14 @@ import (
 	"github.com/seambus/seambus/internal/db/dbpool"
 )
 
-// Each member can keep its lease alone, with five statements each time. In a process with many
+// Each member can keep its lease alone, with five statements each time. In a process with several
 // members, the renewer does it for all of them with three, a little earlier. A member accepts the
 // result only if nothing has changed in its group. In any other case, and after any error here, it
 // goes on alone as if there were no renewer.
 
 const (
 	// renewerFrom is the number of members from which a process renews their leases together.
-	renewerFrom = 4
+	renewerFrom = 2
 	// aloneAfter is how long a member relies on the renewer. Then it does a round of its own, which also
 	// notes that the group is in use, and removes dead members.
 	aloneAfter = 2 * time.Minute

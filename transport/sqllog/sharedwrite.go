@@ -125,8 +125,8 @@ func (s *store) appendShared(ctx context.Context, tx dialect.Querier, shared []*
 	if err != nil {
 		return nil, err
 	}
-	written, err := s.insertLocked(ctx, tx, free...)
-	if err != nil {
+	insert, written := insertLocked(free...)
+	if err := s.Steps(ctx, tx, insert); err != nil {
 		return nil, err
 	}
 	for _, one := range shared {

@@ -89,7 +89,12 @@ func (s *store) conn(ctx context.Context, fn func(ctx context.Context, c *sql.Co
 
 // tx runs fn in a transaction; see [dbpool.Pool.Short].
 func (s *store) tx(ctx context.Context, fn func(ctx context.Context, tx dialect.Querier) error) error {
-	return s.conn(ctx, func(ctx context.Context, c *sql.Conn) error { return s.Pool.ShortOn(ctx, c, fn) })
+	return s.txWith(ctx, nil, fn)
+}
+
+// txWith runs steps and then fn in a transaction; see [dbpool.Runner.ShortWith].
+func (s *store) txWith(ctx context.Context, steps []dbpool.Step, fn func(ctx context.Context, tx dialect.Querier) error) error {
+	return s.conn(ctx, func(ctx context.Context, c *sql.Conn) error { return s.ShortWith(ctx, c, steps, fn) })
 }
 
 // exec runs one statement by itself and returns how many rows it changed.
