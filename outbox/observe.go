@@ -11,7 +11,7 @@ import (
 )
 
 // Observe reports the number and age of the outbox's rows as metrics on p, until stop is called.
-// docs/reference/metrics.md lists the names. Observe needs no running relay; one process per outbox is
+// docs/tables/metrics.md lists the names. Observe needs no running relay; one process per outbox is
 // enough, for example `seambus metrics --listen`. It uses the name and logger from [WithName] and
 // [WithLogger].
 //

@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/internal/events/eventid"
 	"github.com/seambus/seambus/internal/events/recurrence"
 	"github.com/seambus/seambus/internal/flow/outboxlink"
+	"github.com/seambus/seambus/internal/flow/quiet"
 	"github.com/seambus/seambus/internal/nilcheck"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	store "github.com/seambus/seambus/internal/store/outboxstore"
@@ -76,6 +77,7 @@ func (o *Outbox) runSchedules(ctx context.Context, ahead time.Duration, once boo
 	if len(all) == 0 && !once {
 		<-ctx.Done()
 	}
+	requests := &runRequests{began: time.Now(), hints: quiet.NewWatch(ctx, o.DB())}
 	for ctx.Err() == nil {
 		for _, r := range all {
 			if !time.Now().Before(r.wake) {
@@ -85,10 +87,11 @@ func (o *Outbox) runSchedules(ctx context.Context, ahead time.Duration, once boo
 		if err != nil || once {
 			return err
 		}
+		o.pollRequests(ctx, requests, all)
 		first := slices.MinFunc(all, func(a, b *recurring) int { return a.wake.Compare(b.wake) })
 		select {
 		case <-ctx.Done():
-		case <-time.After(time.Until(first.wake)):
+		case <-time.After(min(time.Until(first.wake), time.Until(requests.wake))):
 		}
 	}
 	return nil

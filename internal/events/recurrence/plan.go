@@ -105,3 +105,15 @@ func (r Rule) former(text string) Rule {
 	}
 	return former
 }
+
+// Before returns at most n due times of the last ten years before t, oldest first. rule is a [State.Rule].
+func Before(rule string, t time.Time, n int) (times []time.Time) {
+	r := Rule{zone: time.UTC}.former(rule)
+	for span := time.Second; len(times) < n && span < 10*365*24*time.Hour; span *= 2 {
+		times = times[:0]
+		for due := r.Next(t.Add(-span)); !due.IsZero() && due.Before(t); due = r.Next(due) {
+			times = append(times, due)
+		}
+	}
+	return times[max(len(times)-n, 0):]
+}

@@ -18,6 +18,7 @@
 //
 //	store.go, row.go      Open; a row, its states and its range
 //	insert.go             records events
+//	queue.go              records them in a batch that the caller sends
 //	schedule.go           schedules and cancels events
 //	recurring.go          the rows of recurring events
 //	guard.go, keylock.go  the locks that scheduling needs

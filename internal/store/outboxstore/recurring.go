@@ -3,6 +3,8 @@ package outboxstore
 import (
 	"context"
 	"database/sql"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/seambus/seambus/event"
@@ -41,23 +43,60 @@ func (s *Store) AllRecurring(ctx context.Context) ([]Recurring, error) {
 	if version, err := dbschema.Of(s.Dialect).Applied(ctx, s.db, dialect.SetRecurring, s.prefix); err != nil || version == 0 {
 		return nil, err
 	}
-	return collect(ctx, s, func(rows *sql.Rows) (r Recurring, err error) {
-		var micros int64
-		err = rows.Scan(&micros, &r.Source, &r.Name, &r.Rule, &r.Done, &r.Last, &r.Next)
-		r.Now = time.UnixMicro(micros)
-		return r, err
-	}, `SELECT `+now+`, source, name, rule, done_at, last_at, next_at FROM seambus_outbox_recurring ORDER BY source, name`)
+	all, err := collect(ctx, s, scanRecurring, recurringRows+` ORDER BY source, name`)
+	return slices.DeleteFunc(all, func(r Recurring) bool { return strings.HasSuffix(r.Name, runSuffix) }), err
 }
 
-// rowsAfterDue is how many rows LastDigest reads.
+const recurringRows = `SELECT ` + now + `, source, name, rule, done_at, last_at, next_at FROM seambus_outbox_recurring`
+
+func scanRecurring(rows *sql.Rows) (r Recurring, err error) {
+	var micros int64
+	err = rows.Scan(&micros, &r.Source, &r.Name, &r.Rule, &r.Done, &r.Last, &r.Next)
+	r.Now = time.UnixMicro(micros)
+	return r, err
+}
+
+// rowsAfterDue is how many rows digestAt reads.
 const rowsAfterDue = 2000
 
 // LastDigest returns the [eventid.Digest] of a schedule's latest event. It returns nil if that event is
 // not among the first rows after its due time.
 func (s *Store) LastDigest(ctx context.Context, r *Recurring) ([]byte, error) {
-	due := time.Unix(r.Last, 0)
+	if r.Last == 0 {
+		return nil, nil
+	}
+	return s.digestAt(ctx, r, time.Unix(r.Last, 0))
+}
+
+// RecurringIDs returns for each due time the id of its event in the outbox, or "" if it finds none.
+func (s *Store) RecurringIDs(ctx context.Context, r *Recurring, times []time.Time) ([]string, error) {
+	ids := make([]string, len(times))
+	var digest []byte // most schedules always have the same, which saves the search
+	for i, due := range slices.Backward(times) {
+		at := due.UTC().Format(time.RFC3339)
+		released := event.DeriveID("schedule", r.Source, r.Name, at) // by v0.5.0
+		rows, err := s.ByID(ctx, Published, []string{r.EventID(due, digest), released})
+		if err != nil {
+			return nil, err
+		}
+		if len(rows) > 0 {
+			ids[i] = rows[0].ID
+			continue
+		}
+		found, err := s.digestAt(ctx, r, due)
+		if err != nil {
+			return nil, err
+		}
+		if found != nil {
+			digest, ids[i] = found, r.EventID(due, found)
+		}
+	}
+	return ids, nil
+}
+
+func (s *Store) digestAt(ctx context.Context, r *Recurring, due time.Time) ([]byte, error) {
 	high, err := s.Top(ctx)
-	if err != nil || r.Last == 0 {
+	if err != nil {
 		return nil, err
 	}
 	var low int64

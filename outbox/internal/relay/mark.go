@@ -19,11 +19,21 @@ const (
 	markLeast  = 500
 )
 
+// On a server, rows that come one by one share a mark too: the relay marks only every markEvery. No
+// event waits for that. But each read passes the rows in flight, and after a crash they are sent
+// again. So only a few small rows wait that long.
+const (
+	markEvery   = 50 * time.Millisecond
+	fewUnmarked = 10
+	smallRow    = 4 << 10 // bytes of payload
+)
+
 // outcomes contains the results that must still be written to the rows.
 type outcomes struct {
 	marks    []*item // published rows
 	markAt   time.Time
-	marking  bool // a goroutine is marking rows that are no longer in marks
+	markedAt time.Time // when the latest mark began
+	marking  bool      // a goroutine is marking rows that are no longer in marks
 	markedDB dbRetry
 	holds    []*item
 	failures []failure
@@ -67,10 +77,15 @@ func (a *acks) takeAll() []*item {
 
 // mark queues a published row for the next group commit.
 func (r *runner) mark(it *item, now time.Time) {
-	if len(r.outcomes.marks) == 0 {
-		r.outcomes.markAt = now.Add(markLinger)
+	o, at := &r.outcomes, now.Add(markLinger)
+	mayWait := r.store.Shared() && len(r.inFlight) < min(fewUnmarked, r.cfg.InFlight/2) && !it.large
+	if next := o.markedAt.Add(markEvery); mayWait && next.After(at) {
+		at = next
 	}
-	r.outcomes.marks = append(r.outcomes.marks, it)
+	if len(o.marks) == 0 || o.markedDB.attempts == 0 && at.Before(o.markAt) { // after an error, markAt ends the backoff
+		o.markAt = at
+	}
+	o.marks = append(o.marks, it)
 }
 
 func (o *outcomes) unwritten() bool {
@@ -106,6 +121,7 @@ func (r *runner) writeOutcomes(ctx context.Context, now time.Time, all bool) err
 	}
 	atOnce := (all || len(o.marks) >= markLeast) && o.markedDB.attempts == 0 // after an error, wait until markAt
 	if !o.marking && len(o.marks) > 0 && (atOnce || !now.Before(o.markAt)) {
+		o.markedAt = now
 		r.startMarking(ctx)
 	}
 	if len(o.failures) > 0 && (all || !now.Before(o.failAt)) {
