@@ -98,3 +98,37 @@ func TestAnUnreadablePastEventHoldsItsKeyAtItsOwnPlace(t *testing.T) {
 		got.want(t, 1, 2)
 	})
 }
+
+// The live message is not in the history. Its letter has its place among the live events.
+func TestAnUnreadableLiveEventHoldsOnlyTheLiveEventsOfABackfill(t *testing.T) {
+	t.Parallel()
+	onEachDatabase(t, func(t *testing.T, f *flow, _ dialect.Name) {
+		b, got := newBus(t, f.tr, bus.WithInbox(f.in), bus.WithOnDead(bus.HoldKey)), new(numbers)
+		call := func(_ context.Context, e changed) (int, error) { got.add(e.N); return e.N, nil }
+		bus.Subscribe(b, event.NewTopic("things", changed{}), "g", bus.Call(call, nil),
+			bus.WithDecoder(func(msg *message.Message) (*event.Envelope, error) {
+				if msg.UUID == "m1" {
+					return nil, errors.New("garbled")
+				}
+				return event.FromMessage(msg)
+			}))
+		r := start(t, b)
+		oneIs := func(s string) bool {
+			n, err := f.in.CountParked(t.Context(), inbox.Filter{State: s})
+			return err == nil && n == 1
+		}
+		history := func(_ context.Context, _ string, add func(*message.Message, string) error) error {
+			must(t, f.tr.Publisher().Publish("things", foreign("k", 1, `{"n":1}`), foreign("k", 3, `{"n":3}`)))
+			await.That(t, "a live event waits behind a dead letter", func() bool { return oneIs(inbox.StateDead) && oneIs(inbox.StateHeld) })
+			return add(foreign("k", 2, `{"n":2}`), "2")
+		}
+		_, err := f.in.Backfill(t.Context(), inbox.Backfill{Group: "g", Topic: "things", History: history})
+		must(t, err)
+		await.That(t, "the past event is handled", func() bool { return f.in.Stats().Handled > 0 })
+		must(t, r.stop())
+		got.want(t, 2)
+		if !oneIs(inbox.StateDead) || !oneIs(inbox.StateHeld) {
+			t.Error("the live event does not wait behind the dead letter any more")
+		}
+	})
+}

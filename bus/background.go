@@ -61,6 +61,7 @@ func (b *Bus) startBackground(ctx context.Context, hold func(topic string) error
 		start("inbox sweep", in.Run)
 	}
 	for _, s := range b.effective {
+		bg.wg.Go(func() { s.ReportFailures(ctx) })
 		for _, c := range s.checks {
 			bg.wg.Go(func() { c.Watch(ctx) })
 		}

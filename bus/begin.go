@@ -31,7 +31,11 @@ const (
 // not if the broker forgets the position. It then continues with the oldest event.
 //
 // The first start fails if the transport cannot leave out events; see [transport.Beginner].
-// docs/operations/groups.md describes each transport.
+//
+// On Kafka, NATS, sql and memory the group begins at its first start, even if `seambus create` ran
+// earlier. On Kafka that start causes a rebalance if the group already runs for other topics. On
+// RabbitMQ, and on SQS behind SNS, the group gets all events since its queue was created.
+// `seambus verify` counts earlier events as "before the group's time", and does not repair them.
 func WithBeginning(b Beginning) SubscribeOption {
 	return subscribeOption{"bus.WithBeginning", b, func(s *subscription) {
 		if b != BeginWithOldest && b != BeginWithNew {
@@ -74,9 +78,12 @@ func (b *beginner) begin(ctx context.Context) (err error) {
 		return nil
 	}
 	began, err := swap.BeginWithNew(ctx, b.transport, b.Topic.Name(), b.Group)
-	if errors.Is(err, errors.ErrUnsupported) {
+	switch unsupported := errors.Is(err, errors.ErrUnsupported); {
+	case unsupported && b.watchers != nil: // earlier events do watchers no harm
+		return nil
+	case unsupported:
 		return fmt.Errorf("remove begin_with: new (bus.WithBeginning), or use another transport: %w", err)
-	} else if err != nil {
+	case err != nil:
 		return err
 	}
 	if err := b.inbox.Begin(ctx, began); err != nil {

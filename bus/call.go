@@ -18,8 +18,8 @@ import (
 // effect once, and may record events. store may be nil.
 //
 // Duplicates, stale events and events behind a held key cause no call. But call may run again for an
-// event: after a crash, after a stop has cancelled it, or if two processes have the event at the same
-// time. So pass [IdempotencyKey] to the other system.
+// event: after a crash, after a stop has cancelled it, or if its partition moves to another process.
+// Two processes may then run it at the same time. So pass [IdempotencyKey] to the other system.
 //
 // Both steps are one attempt, and each has the time of [WithTimeout]. If a step returns an error, the
 // next attempt begins with call. If only the database fails after call, the process keeps the result

@@ -2,8 +2,11 @@ package bus_test
 
 import (
 	"context"
+	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -223,6 +226,8 @@ func TestOnlyAnErrorOfTheSecondStepItselfRepeatsTheCall(t *testing.T) {
 		"its own error": {func(context.Context, *flow) error { return errNoStock }, "1.1 1.1"},
 		"a later time":  {func(context.Context, *flow) error { return bus.RetryAfter(errNoStock, time.Second) }, "1.1 1.1"},
 		"a panic":       {func(context.Context, *flow) error { panic("broken") }, "1.1 1.1"},
+		"a short body":  {func(context.Context, *flow) error { return io.ErrUnexpectedEOF }, "1.1 1.1"},
+		"a deadline":    {func(context.Context, *flow) error { return context.DeadlineExceeded }, "1.1 1.1"},
 		"a lock":        {func(context.Context, *flow) error { return errors.New("database is locked") }, "1.1"},
 		"a timeout":     {func(ctx context.Context, _ *flow) error { <-ctx.Done(); return ctx.Err() }, "1.1"},
 		"a lost lease": {func(ctx context.Context, f *flow) error {
@@ -254,6 +259,32 @@ func TestOnlyAnErrorOfTheSecondStepItselfRepeatsTheCall(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRedriveBeginsWithANewCall(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFlow(t)
+		c := &carrier{inStore: func(_ context.Context, _ placed, call int) error {
+			if call == 1 {
+				return errors.New("database is locked")
+			}
+			return nil
+		}}
+		r := c.serve(t, f, bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 2}))
+		r.send(t, f, placedEvent(1, 1))
+		await.Virtual(time.Hour)
+		c.want(t, "1.1")
+		order := operator
+		order.Filter.Group = "labels"
+		if _, err := f.in.Redrive(t.Context(), order); err != nil {
+			t.Fatal(err)
+		}
+		await.Virtual(time.Hour)
+		r.mustStop(t)
+		c.want(t, "1.1 1.1")
+		wantEffects(t, f, "1.1")
+	})
 }
 
 func TestStopWaitsForBothStepsAndCancelsACallAtItsDeadline(t *testing.T) {
@@ -339,6 +370,38 @@ func TestRateLimitCountsEachCallOnce(t *testing.T) {
 	})
 }
 
+func TestRateLimitCountsEachAttemptWithTwoStepsOnce(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f, calls, stores := newFlow(t), new(atomic.Int64), new(atomic.Int64)
+		b := newBus(t, f.tr, bus.WithRateLimit(2), bus.WithTimeout(time.Millisecond), bus.WithOutageWait(0))
+		bus.Subscribe(b, f.topic, "labels", bus.Ignore[delivered](), bus.Call(
+			func(context.Context, placed) (*atomic.Bool, error) {
+				calls.Add(1)
+				return new(atomic.Bool), nil
+			},
+			func(ctx context.Context, _ placed, tried *atomic.Bool) error {
+				if stores.Add(1); !tried.Swap(true) {
+					<-ctx.Done() // after a timeout the next attempt gets the same result
+				}
+				return ctx.Err()
+			},
+		))
+		r := start(t, b)
+		for order := range int64(100) {
+			r.send(t, f, placedEvent(order, 1))
+		}
+		await.Virtual(80 * time.Second)
+		r.mustStop(t)
+		if n := stores.Load(); n < 159 || n > 161 {
+			t.Errorf("%d attempts in 80 seconds, want about 160", n)
+		}
+		if calls.Load() == stores.Load() {
+			t.Error("no attempt has used the result of an earlier one")
+		}
+	})
+}
+
 func TestSecondStepIsOptionalAndRecordsFollowUpEvents(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -402,6 +465,38 @@ func TestTransactionInTheFirstStepGivesAClearError(t *testing.T) {
 			if !strings.Contains(p.Reason, "the first step of bus.Call has no transaction") {
 				t.Errorf("%s: %s", p.ID, p.Reason)
 			}
+		}
+	})
+}
+
+type brokenValue struct{}
+
+func (brokenValue) Value() (driver.Value, error) { panic("broken value") }
+
+func TestFirstStepThatPanicsInItsOwnTransactionKeepsItsError(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFlow(t)
+		own, err := sql.Open("sqlite", ":memory:")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer own.Close()
+		c := &carrier{during: func(ctx context.Context, _ placed) error {
+			tx, err := own.BeginTx(ctx, nil)
+			if err != nil {
+				return err
+			}
+			_, err = tx.ExecContext(ctx, "SELECT ?", brokenValue{})
+			return errors.Join(err, tx.Rollback())
+		}}
+		r := c.serve(t, f, bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 1}))
+		r.send(t, f, placedEvent(1, 1))
+		await.Virtual(time.Minute)
+		r.mustStop(t)
+		all, err := f.in.Parked(t.Context(), inbox.Filter{})
+		if err != nil || len(all) != 1 || !strings.Contains(all[0].Reason, "broken value") {
+			t.Errorf("got the dead letters %+v, %v", all, err)
 		}
 	})
 }

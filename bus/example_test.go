@@ -2,6 +2,7 @@ package bus_test
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"os"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -205,6 +207,43 @@ func ExampleCall() {
 	// buy a label to Porto
 	// order 41 has the label L-41
 	// run: <nil>
+}
+
+// Watch gives an event to every process of a service. Here two buses stand for two processes.
+func ExampleWatch() {
+	parcels := event.NewTopic("parcels", shipped{})
+	broker := memory.New()
+	defer broker.Close()
+	db, err := sql.Open("sqlite", ":memory:") // the service's database
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	defer db.Close()
+	db.SetMaxOpenConns(1)
+	seen := make(chan string, 2)
+	var b *bus.Bus
+	for range 2 {
+		in, err := inbox.New(db)
+		if err == nil {
+			b, err = bus.New(broker, bus.WithSource("tracking"), bus.WithInbox(in))
+		}
+		if err != nil {
+			fmt.Println(err)
+			return
+		}
+		bus.Watch(b, parcels, func(_ context.Context, e shipped) { seen <- "forget order " + e.Order },
+			bus.OnMissed(func(context.Context) { seen <- "forget all orders" }))
+		go b.Run(context.Background())
+		defer b.Shutdown(context.Background())
+		<-b.Ready()
+	}
+	publishWhenReady(b, parcels, shipped{"41", "Porto"})
+	fmt.Println(<-seen)
+	fmt.Println(<-seen)
+	// Output:
+	// forget order 41
+	// forget order 41
 }
 
 // Each turns a handler of one event into a batch handler. With an inbox, the calls of a batch share

@@ -164,8 +164,12 @@ func TestEventsWaitForOneProbeWhileTheInboxIsAwayOnEachServer(t *testing.T) {
 		proxy.Cut()
 		publishOrders(t, r, orders(), events, 2)
 		await.That(t, "the log says that the database is away", func() bool { return strings.Contains(log.String(), "database unavailable") })
+		// A connection that was cut while idle would fail its next attempt, which no outage explains then.
+		await.That(t, "the pool has dropped each connection", func() bool { return db.Stats().OpenConnections == 0 })
 		proxy.Restore()
-		await.That(t, "all events are handled", func() bool { return in.Stats().Handled == int64((1+events)*len(groups)) })
+		if !await.Until(func() bool { return in.Stats().Handled == int64((1+events)*len(groups)) }) {
+			t.Fatalf("not all events are handled: %+v\n%s", in.Stats(), log.String())
+		}
 		if text := log.String()[before:]; strings.Contains(text, "attempt failed") || !strings.Contains(text, "database available again") {
 			t.Errorf("want the beginning and the end of the outage, and no failed attempt:\n%s", text)
 		}

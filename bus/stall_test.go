@@ -118,6 +118,38 @@ func TestEventThatHangsShowsInHealth(t *testing.T) {
 	}
 }
 
+// The events of a batch get their own errors only after all its parts have hung too.
+func TestBatchThatHangsShowsInHealthBeforeItsEventsFail(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := newBus(t, newMemory(t))
+		bus.HandleBatch(b, orders(), "billing", func(_ context.Context, events []placed) error {
+			if len(events) == 1 {
+				return nil
+			}
+			await.Work(15 * time.Second)
+			return dialect.ErrNoAnswer
+		}, bus.Ignore[delivered](), bus.WithBatchSize(4), bus.WithBatchWait(time.Second))
+		r := start(t, b)
+		if err := b.Publish(t.Context(), orders(), placedEvent(1, 1), placedEvent(2, 1), placedEvent(3, 1), placedEvent(4, 1)); err != nil {
+			t.Fatal(err)
+		}
+		for range 3 { // the whole batch, and each half
+			await.Virtual(17 * time.Second)
+			if p := b.Health(t.Context()); len(p) != 1 || p[0].Blocks || !errors.Is(p[0].Err, dialect.ErrNoAnswer) {
+				t.Errorf("problems: %+v, want one that says that the database has not answered", p)
+			}
+		}
+		await.Virtual(20 * time.Second)
+		if p := b.Health(t.Context()); len(p) > 0 {
+			t.Errorf("problems after the wait has ended: %+v", p)
+		}
+		if err := r.stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // cutOff is a transport whose publisher never reaches the broker.
 type cutOff struct{ transport.Transport }
 

@@ -143,6 +143,11 @@ func outageLimit(s *shared) time.Duration {
 // context is not stopped, and its events wait until it returns; the log and [Bus.Health] report it.
 // A database server rolls the inbox's transaction back if it is idle for 10 seconds longer than the
 // timeout. Without a timeout, a frozen process keeps its events locked.
+//
+// If a partition moves to another process, the handler is interrupted and called again there. A
+// partition moves when a process joins; on Kafka and sql, its handlers first get the time of
+// revoke_grace. It also moves when its lease is lost, on sql for example during an outage of the
+// database.
 func WithTimeout(d time.Duration) SharedOption {
 	return numberOption("bus.WithTimeout", "timeout", d, 0, func(s *shared) *time.Duration { return &s.Timeout })
 }
@@ -157,6 +162,7 @@ func WithConcurrency(n int) SharedOption {
 // WithRateLimit limits how many events a second a group gives to its handlers. The default is zero,
 // which means no limit. Retries count, and so does each event of a batch. Events that reach no handler,
 // such as duplicates, do not count. Waiting costs no attempt and is not part of the timeout.
+// An attempt of [Call] counts once, also if it repeats only the second step.
 //
 // All subscriptions of a group that have a limit share it, so they need the same value and the same
 // inbox. With [WithInbox] the processes of the group share it too, according to their work. Without an
@@ -227,6 +233,34 @@ func more(list *[]message.HandlerMiddleware, m []message.HandlerMiddleware) erro
 
 // WithDecoder reads the envelope of each message with d. Use it for producers that do not send
 // CloudEvents. An error of d is a contract break: the message becomes a dead letter.
+//
+// The decoder finds the message's headers in msg.Metadata. The transport adds the following names
+// to the messages of other producers. It leaves out empty values, and never replaces a header.
+// Events of Seambus get none of these names.
+//
+//   - Kafka: kafka_partition, kafka_offset and kafka_timestamp. The record's key is
+//     ce_partitionkey, or kafka_key if a header has that name. A repeated header has its last
+//     value.
+//   - NATS: nats_subject, nats_sequence and nats_timestamp. A repeated header has its first value.
+//   - RabbitMQ: amqp_exchange, amqp_routing_key, amqp_type, amqp_message_id, amqp_correlation_id,
+//     amqp_content_type, amqp_content_encoding, amqp_reply_to, amqp_expiration, amqp_user_id,
+//     amqp_app_id, amqp_priority, amqp_timestamp. In headers, numbers, booleans and times become
+//     text, and lists and tables become JSON.
+//   - SQS and SNS: MessageId, MessageGroupId, MessageDeduplicationId, SequenceNumber, SenderId,
+//     SentTimestamp, AWSTraceHeader. Message attributes count as headers.
+//
+// Times are in RFC 3339, except SentTimestamp, which has milliseconds since 1970. A decoder cannot
+// tell an empty payload from a missing one. For a version in the header ce_sequence, use
+// [event.WithSequence].
+//
+// If a message has no ce_id, the transport sets msg.UUID. It never uses the body, because two
+// different messages may be equal.
+//
+//   - Kafka and NATS use the message's position and time.
+//   - SQS uses the deduplication id, or the message id if SQS made the first from the body.
+//   - RabbitMQ uses the property message_id, or else a random id. A decoder that uses the random id
+//     must keep it in the event's id, because the inbox does not recognise a digest of it.
+//   - On sql and memory the message has no id, so it becomes a dead letter.
 func WithDecoder(d event.Decoder) SubscribeOption {
 	return subscribeOption{"bus.WithDecoder", d, func(s *subscription) { s.Decoder = d }}
 }

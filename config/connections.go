@@ -84,6 +84,9 @@ func (u *poolUsage) demand(c *Config, p poolSize, subs []transport.Subscription)
 	if d.Listeners == 0 && d.Members > 0 && p.dialect.Name() == dialect.Postgres {
 		d.Listeners = 1 // the transport sql needs no WithListener
 	}
+	if len(c.Watch) > 0 && c.InboxDatabase() == p.database && p.dialect.Name() == dialect.Postgres {
+		d.Listeners++
+	}
 	return d
 }
 

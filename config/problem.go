@@ -101,13 +101,7 @@ func merged(problems []Problem) (lines []Problem) {
 
 // nearest returns a remedy with the most similar name or, if none is similar, with all names.
 func nearest(name string, names []string) string {
-	best, distance := "", max(2, len(name)/3)+1
-	for _, n := range names {
-		if d := spelling.Edits(name, n); d < distance {
-			best, distance = n, d
-		}
-	}
-	switch {
+	switch best := spelling.Nearest(name, names); {
 	case best != "":
 		return fmt.Sprintf("did you mean %q?", best)
 	case len(names) == 0:

@@ -28,7 +28,7 @@ func (x *examination) successors(ctx context.Context, db *sql.DB) error {
 		return nil
 	}
 	for _, sub := range found {
-		x.warn(fmt.Sprintf("is new, and will apply the events again that group %s has handled and the broker still has", printable(sub.Old)),
+		x.warn(fmt.Sprintf("is new, and will handle the events again that group %s has handled and the broker still has", printable(sub.Old)),
 			inboxstore.RenameAdvice+"; if both groups will run, ignore this", "subscriptions", sub.Topic+"/"+sub.Group)
 	}
 	return err

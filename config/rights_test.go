@@ -77,7 +77,7 @@ const onlyRecords = "transport: memory\noutboxes: {default: {relay: false}}\n"
 func TestTheDocumentedRightsSuffice(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		d.Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog, dialect.SetRecurring)
+		d.Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog, dialect.SetRecurring, dialect.SetWatch)
 		topic, log := event.NewTopic("orders", revised{}), new(await.Buffer)
 		openAs := func(t *testing.T, text string, parts ...string) *config.Stack {
 			c, warnings, err := examineOn(t, d.Limited(t, documentedRights(t, d, parts...)...), text, config.WithLogger(slog.New(slog.NewTextHandler(log, nil))))
@@ -102,11 +102,14 @@ func TestTheDocumentedRightsSuffice(t *testing.T) {
 			return
 		}
 		s := openAs(t, `transport: sql://main
+service: shop
+watch: [orders]
 outboxes: {default: {}}
 inbox: {retention: 30d, dead_letter_retention: 1s, discarded_retention: 1s, stale_retention: 1s, expire_versions: true}
 defaults: {rate_limit: 1000, durable_attempts: true, keep_stale: true, on_dead: hold}
 `, "relay", "inbox", "sql")
-		var later atomic.Bool
+		var later, watched atomic.Bool
+		bus.Watch(s.Bus(), topic, func(context.Context, revised) { watched.Store(true) })
 		bus.Handle(s.Bus(), topic, "g", func(_ context.Context, e revised) error {
 			if e.Key == "dead" {
 				return event.Permanent(errors.New("no"))
@@ -122,7 +125,7 @@ defaults: {rate_limit: 1000, durable_attempts: true, keep_stale: true, on_dead: 
 			_, sweepErr := s.Inbox().Sweep(ctx)
 			var audited, parked int
 			err := s.DB("main").QueryRow("SELECT (SELECT count(*) FROM seambus_audit), count(*) FROM seambus_parked").Scan(&audited, &parked)
-			if err == nil && (audited < 2 || parked > 0 || !later.Load()) {
+			if err == nil && (audited < 2 || parked > 0 || !later.Load() || !watched.Load()) {
 				err = fmt.Errorf("%d audited, %d parked: %s", audited, parked, log)
 			}
 			return errors.Join(sweepErr, err)

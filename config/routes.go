@@ -180,7 +180,7 @@ func (s *Stack) keepRoutes(ctx context.Context) (problems []Problem) {
 func hasRoutes(ctx context.Context, db *sql.DB, at store) (bool, error) {
 	d, err := dialect.For(db)
 	switch {
-	case err != nil, at.set == dialect.SetLog, at.set == dialect.SetRecurring:
+	case err != nil, at.set != dialect.SetInbox && at.set != dialect.SetOutbox:
 		return false, err
 	case at.set == dialect.SetInbox:
 		subs, err := inboxstore.NewRoutes(db, d).Subscriptions(ctx)

@@ -50,7 +50,11 @@ func (s *Stack) checkRegistered() error {
 	var problems []Problem
 	for name := range s.config.Subscriptions {
 		topic, group, _ := strings.Cut(name, "/")
-		if !s.bus.Handles(topic, group) {
+		switch {
+		case s.bus.Handles(topic, group):
+		case s.config.watches(topic, group):
+			problems = append(problems, s.config.problem(shown(topic)+" is not watched by this program", "call bus.Watch for it, or remove it from the list", "watch"))
+		default:
 			problems = append(problems, s.config.problem("is not handled by this program",
 				"register a handler of group "+group+" on topic "+topic+", or remove the subscription from the configuration", "subscriptions", name))
 		}

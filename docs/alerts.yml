@@ -1,5 +1,31 @@
 # Prometheus alert rules for Seambus; runbook_url says what to do about each. `make alerts-check` has promtool read them.
 groups:
+  - name: seambus-failures
+    interval: 5s # with a scrape_interval of 5s, a bad release fires within 30 seconds
+    rules:
+      - alert: SeambusGroupFailing
+        # It needs no "for": the series exists only after events have failed for 5 seconds.
+        expr: max by (service_name, topic, group, level, error) (seambus_group_failing_events{problem="failing"})
+        labels:
+          severity: "{{ $labels.level }}"
+        annotations:
+          summary: "Group {{ $labels.group }} fails on {{ $value }} events of {{ $labels.topic }}: {{ $labels.error }}"
+          description: "Since {{ with printf `seambus_group_failing_since_seconds{problem=\"failing\",topic=%q,group=%q}` $labels.topic $labels.group | query }}{{ . | first | value | humanizeTimestamp }}{{ end }}. seambus status lists the causes."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-fails"
+      - alert: SeambusGroupGivesUp
+        # Permanent errors get no retry. This fires for three new dead letters in five minutes.
+        expr: |
+          max by (service_name, topic, group, error) (seambus_group_failing_events{problem="dead"}) >= 3
+          unless on (service_name, topic, group) (
+            max by (service_name, topic, group) (seambus_group_failing_events{problem="dead"})
+            - max by (service_name, topic, group) (seambus_group_failing_events{problem="dead"} offset 5m) < 3
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: "Group {{ $labels.group }} has given up {{ $value }} events of {{ $labels.topic }}: {{ $labels.error }}"
+          description: "Since {{ with printf `seambus_group_failing_since_seconds{problem=\"dead\",topic=%q,group=%q}` $labels.topic $labels.group | query }}{{ . | first | value | humanizeTimestamp }}{{ end }}. See seambus deadletter list."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-fails"
   - name: seambus
     rules:
       - alert: SeambusGroupStopped
@@ -12,7 +38,7 @@ groups:
           description: "No process of the group runs, or its events wait without progress. See seambus status."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
       - alert: SeambusGroupLate
-        expr: max by (service_name, topic, group) (seambus_status_problem{problem=~"behind|retrying"})
+        expr: max by (service_name, topic, group) (seambus_status_problem{problem=~"behind|retrying|backlog"})
         for: 15m
         labels:
           severity: warning
@@ -239,7 +265,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Group {{ $labels.group }} has applied {{ $value }} events of {{ $labels.topic }} that their producer has lost"
+          summary: "Group {{ $labels.group }} has handled {{ $value }} events of {{ $labels.topic }} that their producer has lost"
           description: "seambus verify lists their keys."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#a-producers-database-was-restored"
       - alert: SeambusNotVerified
@@ -267,5 +293,5 @@ groups:
           severity: warning
         annotations:
           summary: "Group {{ $labels.group }}: {{ $value }} events came after a later version of their key, and were not handled"
-          description: "See seambus deadletter list --stale, then apply or discard them. They are deleted after inbox.stale_retention."
+          description: "See seambus deadletter list --stale, then redrive or discard them. They are deleted after inbox.stale_retention."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#stale-events"

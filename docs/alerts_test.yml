@@ -132,7 +132,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, topic: orders, group: billing }
             exp_annotations:
-              summary: "Group billing has applied 2 events of orders that their producer has lost"
+              summary: "Group billing has handled 2 events of orders that their producer has lost"
               description: "seambus verify lists their keys."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#a-producers-database-was-restored"
       - eval_time: 62m
@@ -305,7 +305,7 @@ tests:
         alertname: SeambusGroupStandsStill
         exp_alerts: []
   - interval: 1m
-    input_series: # stale events that stay, and some that an operator has applied
+    input_series: # stale events that stay, and some that an operator has handled
       - series: seambus_inbox_stale_events{group="mail"}
         values: 0 22x5
       - series: seambus_inbox_stale_events{group="billing"}
@@ -317,7 +317,7 @@ tests:
           - exp_labels: { severity: warning, group: mail }
             exp_annotations:
               summary: "Group mail: 22 events came after a later version of their key, and were not handled"
-              description: "See seambus deadletter list --stale, then apply or discard them. They are deleted after inbox.stale_retention."
+              description: "See seambus deadletter list --stale, then redrive or discard them. They are deleted after inbox.stale_retention."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#stale-events"
   - interval: 1m
     input_series: # a pause that was forgotten
@@ -427,3 +427,36 @@ tests:
               summary: "A schedule of shop has not recorded its event"
               description: "No process with the schedule runs, or it cannot record. seambus status names the schedule."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-schedule-is-overdue"
+  - interval: 1m
+    input_series: # at minute 6 a release makes mail fail and audit give up; stock has old dead letters
+      - series: seambus_group_failing_events{service_name="shop",topic="orders",group="mail",problem="failing",level="critical",error="no template"}
+        values: _x6 78 stale
+      - series: seambus_group_failing_since_seconds{service_name="shop",topic="orders",group="mail",problem="failing"}
+        values: _x6 350 stale
+      - series: seambus_group_failing_events{service_name="shop",topic="orders",group="audit",problem="dead",level="critical",error="no account"}
+        values: _x6 5x10
+      - series: seambus_group_failing_since_seconds{service_name="shop",topic="orders",group="audit",problem="dead"}
+        values: _x6 355x10
+      - series: seambus_group_failing_events{service_name="shop",topic="orders",group="stock",problem="dead",level="critical",error="no item"}
+        values: 9x16
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: SeambusGroupFailing
+        exp_alerts:
+          - exp_labels: {severity: critical, level: critical, service_name: shop, topic: orders, group: mail, error: no template}
+            exp_annotations:
+              summary: "Group mail fails on 78 events of orders: no template"
+              description: "Since 1970-01-01 00:05:50 +0000 UTC. seambus status lists the causes."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-fails"
+      - eval_time: 7m
+        alertname: SeambusGroupFailing
+      - eval_time: 6m
+        alertname: SeambusGroupGivesUp
+        exp_alerts:
+          - exp_labels: {severity: warning, service_name: shop, topic: orders, group: audit, error: no account}
+            exp_annotations:
+              summary: "Group audit has given up 5 events of orders: no account"
+              description: "Since 1970-01-01 00:05:55 +0000 UTC. See seambus deadletter list."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-fails"
+      - eval_time: 12m
+        alertname: SeambusGroupGivesUp

@@ -5,6 +5,18 @@
 //
 // The services may be running. So Events searches, erases, and searches again: an event may have moved
 // to another table meanwhile. The report says what the last search has found.
+//
+// # What is removed
+//
+//   - In an outbox: the payload, the error text, and all headers except the id of the event that
+//     caused this one.
+//   - In the transport sql: payload and headers.
+//   - In an inbox: the payload and its checksum, headers, error texts, failed attempts, and an
+//     operator's note on the dead letter's cause.
+//   - The whole copy for watchers.
+//   - In the audit: the reasons and details of earlier commands about the event.
+//   - In sagas: events that wait for the start of their instance. Erasing a key also removes the
+//     instance with this id.
 package erase
 
 import (

@@ -31,6 +31,8 @@ import (
 //
 // [Inbox.Run] stores whether a plain router replays. If it does not, redrives, repairs and backfills
 // refuse its group. Without Run they only warn.
+//
+// In a plain router, each handler of a topic needs a Replay for its own group.
 func (in *Inbox) Replay(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
 	return in.replays.New(cfg)
 }
@@ -54,7 +56,7 @@ func (in *Inbox) Attach(topic string, cfg transport.SubscriberConfig, t consume.
 	sub := store.Subscription{Group: cfg.Group, Topic: topic}
 	attachment := consume.Attachment{
 		Inbox: &attached{in: in, group: cfg.Group}, Log: in.log,
-		Replay: r, ShareRate: share, Database: in.probe, PoolAllows: in.poolAllows,
+		Replay: r, ShareRate: share, Database: in.probe, PoolAllows: in.poolAllows, Migrates: in.config.migrate,
 		Waits: func(ctx context.Context) error { return in.awaited(ctx, sub) },
 		Past:  func(ctx context.Context) (consume.Past, error) { return in.store.EarlierRuns(ctx, sub) },
 		Begin: func(ctx context.Context, began time.Time) error {

@@ -49,4 +49,62 @@
 //
 // The inbox also stores dead letters: [Inbox] implements [event.DeadLetters]. The methods of
 // [Operator] list them, redrive them and discard them. Inbox embeds Operator.
+//
+// # Connections
+//
+// Relays and the program's own transactions keep a quarter of the pool, at most 5 connections. On
+// PostgreSQL, one connection receives notifications for each relay that uses pgxoutbox.Listen, one
+// for the transport sql, and one for all calls of bus.Watch. Each subscription on sql or
+// watermill-sql keeps one too. Handlers get the rest, and at least 2. The log line "bus started"
+// shows their number for each subscription. The subscriptions share these connections and take
+// turns. If the handlers of one subscription hang, the other subscriptions may wait until one of
+// these handlers times out.
+//
+// If the pool is full, the readiness probe pings the database in the background. With a pool from
+// package config or a pgxpool, the ping opens a connection outside the pool, and fails after 5 s.
+// With another sql.DB it waits for a connection of the pool, and fails after 15 s. If you open the
+// pool yourself, set a timeout for new connections, because a login that gets no answer can block
+// the pool. On a pgxpool, set PingTimeout too.
+//
+// If a handler's context is cancelled and the handler does not return, the server rolls its
+// transaction back. On PostgreSQL the handler still occupies a connection of the pool until it
+// returns.
+//
+// # Problems of the database
+//
+// If the server is unreachable or read-only, Seambus tests the server with one request at a time
+// for each pool, at intervals that grow from 0.1 to 1 s. Subscriptions, relays and sweeps wait
+// until such a request succeeds. A plain Watermill router does not wait in this way; it retries
+// each event by itself.
+//
+// If the server answers but fails each event, for example with a full disk, each event is tried
+// again with a growing delay. A lost connection costs an attempt only after the same event has lost
+// its connection five times, because the event may be the cause.
+//
+// After a restart of PostgreSQL the inbox warns "effects may be lost", unless the server's
+// statistics and its latest checkpoint show a clean shutdown. Even a duplicate needs a commit
+// before it is acknowledged, so that the standby is known to have the first copy's effect. If
+// MariaDB's replica does not answer within rpl_semi_sync_master_timeout, the server confirms
+// commits without it, and a failover can lose them.
+//
+// Seambus refuses to start if row-level security hides the rows of its tables, or if MySQL or
+// MariaDB has autocommit=0 or binlog_format=STATEMENT.
+//
+// A statement of the inbox fails after 15 s. Listing or counting events, forgetting ids, and sweeps
+// may take 10 minutes. On SQLite the only limit is its busy_timeout. If the server's
+// idle_in_transaction_session_timeout or wait_timeout is stricter than a handler's timeout, the
+// server's limit stays in force.
+//
+// # Deadlocks
+//
+// After a deadlock, a subscription runs fewer calls at once in this process:
+//
+//   - If a single event was rolled back, it runs half as many calls. The number doubles again after
+//     each 10 s without a deadlock.
+//   - If a batch was rolled back, it runs a batch only while no other call is running, for 10
+//     minutes.
+//   - If that batch ran alone, it handles single events instead of batches, at first for 30 s.
+//
+// SQLite rolls the whole transaction back after a failed INSERT OR ROLLBACK, as MySQL does after a
+// deadlock. Return the error then too.
 package inbox

@@ -79,6 +79,9 @@ func (b *batch) classifyHandlers(err error, disconnected bool) error {
 }
 
 func (b *batch) classifyHandler(err error, disconnected bool, events ...*handling) error {
+	if s := consume.From(events[0].ctx); disconnected && s != nil && s.Called != nil {
+		s.Called.Refused = false
+	}
 	trouble := dialect.TroubleOf(err)
 	switch {
 	case errors.Is(err, event.ErrPermanent):

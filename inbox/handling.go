@@ -67,7 +67,9 @@ func (h *handling) identify() (err error) {
 	}
 	e := &h.event
 	e.Source, e.ID, e.Key = h.env.Source, h.env.ID, transport.EventKey(msg)
-	e.Version = store.Version{Number: h.env.Version, Known: h.env.HasVersion}
+	if s := consume.Find(msg); s == nil || !s.Unversioned {
+		e.Version = store.Version{Number: h.env.Version, Known: h.env.HasVersion}
+	}
 	if d, ok := transport.FromContext(h.ctx); ok {
 		h.brokerKey = metadata.KeyText(d.Key)
 		if err := h.checkRandomID(d); err != nil {

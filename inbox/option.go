@@ -109,6 +109,10 @@ func WithSweepInterval(d time.Duration) Option { return option(func(c *config) {
 // raised, because every server begins with REPEATABLE READ. SQLite is always serializable.
 //
 // After a serialization failure the handler is called again. This costs no attempt.
+//
+// On MySQL and MariaDB, above READ COMMITTED, the inbox briefly needs a second connection for each
+// event. If the pool has none free, storing a new dead letter may have to wait for a running
+// handler.
 func WithIsolation(level sql.IsolationLevel) Option {
 	return option(func(c *config) { c.isolation = level })
 }

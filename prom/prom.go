@@ -18,7 +18,7 @@ import (
 
 // Handler makes Prometheus's default registry the global meter provider of OpenTelemetry, and
 // serves that registry. So it shows the metrics of an app from seambus.Open, those of the Go
-// runtime, and your own. It may be called before or after seambus.Open. docs/reference/metrics.md lists
+// runtime, and your own. It may be called before or after seambus.Open. docs/tables/metrics.md lists
 // the names.
 //
 // Handler does not replace a global provider of OpenTelemetry's SDK. If the program has set one,

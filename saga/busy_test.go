@@ -46,6 +46,9 @@ func TestDeadlineRunsOnATopicThatIsBusyWithIgnoredEvents(t *testing.T) {
 			if len(ran) > 0 {
 				return
 			}
+			if wait := waitOf(t, b); wait != "" {
+				t.Fatalf("the saga is only busy, but health says %s", wait)
+			}
 			record(chatter{})
 		}
 		t.Error("the deadline waits for an empty backlog")

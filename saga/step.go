@@ -42,6 +42,11 @@ var errNilFunc = errors.New("a function is nil")
 
 // Start is like [On], but the event also starts the instance if it has not started. fn then gets the
 // zero state. A saga may have several such steps; the first event starts the instance.
+//
+// If an open instance gets a second start event, the Start step runs again, on the existing state.
+// A saga does not compare the versions of events, so none of its events becomes stale. An instance
+// keeps at most 100 early events, and notes at most 100 late ones. Further ones become dead
+// letters.
 func Start[S any, E event.Event](topic *event.Topic, id func(E) string, fn func(context.Context, *Instance[S], E) error) Step[S] {
 	s := On(topic, id, fn)
 	s.starts = true

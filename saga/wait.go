@@ -101,14 +101,16 @@ func (w *waiter) deliver(msg *message.Message, topic string, next message.Handle
 		}
 		if reason != "" {
 			d := *c.refused
-			why := fmt.Errorf("deadline %q of %s waits, for %v at most: %s", d.name, d.at.Format(time.RFC3339), w.limit, reason)
-			// If the broker's count is delayed, each deadline waits that long, which is not a problem.
-			if delay := w.backlog.LagDelay(); delay == 0 || time.Since(d.at) > 2*delay {
-				shown.add(d, why)
+			if problem := c.view.Problem(d.id, d.at, c.parked); problem != "" {
+				shown.add(d, w.why(d, problem))
 			}
-			return w.postpone(msg, why)
+			return w.postpone(msg, w.why(d, reason))
 		}
 	}
+}
+
+func (w *waiter) why(d deadline, reason string) error {
+	return fmt.Errorf("deadline %q of %s waits, for %v at most: %s", d.name, d.at.Format(time.RFC3339), w.limit, reason)
 }
 
 func (w *waiter) look(ctx context.Context, c *clearance, at time.Time) (err error) {

@@ -31,7 +31,7 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 	if _, isSaga := c.known.Types[sagastore.DeadlineType]; isSaga {
 		return nil
 	}
-	var reached time.Time // when the last event was recorded that the group has applied and an outbox has
+	var reached time.Time // when the last event was recorded that the group has handled and an outbox has
 	var previous inboxstore.Effect
 	return c.inbox.Effects(ctx, func(all []inboxstore.Effect) error {
 		defer c.progress(len(all))
@@ -108,7 +108,7 @@ func (c *comparison) judgeEffect(e *inboxstore.Effect, reached time.Time) {
 			c.doubt("an orphan whose id has no time may also have waited, for retries or an operator, until the outbox deleted it: compare with your data")
 		}
 	case slices.ContainsFunc(owners, func(s *side) bool { return s.lacksUnexplained(e) }):
-		c.doubt("the group has applied events that the outbox lacks; an earlier retention may have deleted them, or a restore has lost them: compare with your data, or a shorter time")
+		c.doubt("the group has handled events that the outbox lacks; an earlier retention may have deleted them, or a restore has lost them: compare with your data, or a shorter time")
 	case len(owners) == 0 && allKeep(c.sidesOf(e.Source), e.Handled):
 		c.doubt(fmt.Sprintf("the group also gets events from %q, which no given outbox has: also name that service", e.Source))
 	}

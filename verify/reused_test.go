@@ -78,7 +78,7 @@ func TestAnIDWithoutAChecksumThatIsRecordedAgainIsUnknown(t *testing.T) {
 		s.Applied("a1")
 		s.Exec(`UPDATE seambus_inbox SET checksum = 0`)
 		recordAgain(s, "a1")
-		s.Want("unknown Unknown=1", "recorded after the group had applied its id")
+		s.Want("unknown Unknown=1", "recorded after the group had handled its id")
 		wantTrace(s, "a1", fate.Unknown)
 		s.Repair(verifytest.Signed, "unknown Unknown=1")
 		s.Repair(outOfOrder, "unknown Unknown=1 Repaired=1")

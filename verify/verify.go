@@ -5,6 +5,53 @@
 // An event is missing if these facts were read in this order: the outbox has published it, the broker
 // does not have it for the group, and the group has no record of it. A group writes its record before it
 // acknowledges an event, so an event that moves on meanwhile is found in one of these places.
+//
+// # Unknown events
+//
+// A broker may not show its waiting messages. An event that does not arrive from it is unknown
+// until a later event of its key has arrived. An event is also unknown in these cases:
+//
+//   - The --config of a service is missing, or a database or broker cannot be read.
+//   - Producer and consumer have different transports or prefixes.
+//   - The group has no inbox, or keeps its dead letters outside the inbox.
+//   - The inbox may have deleted the event's id, because the event is older than the inbox's
+//     retention, or because an operator has run inbox forget.
+//   - The event was recorded before the group's first start. A group with begin_with: new has
+//     chosen to leave such events out, so they count as "before the group's time", and the status
+//     can be complete. But an event does not count as left out if the relay published it more than
+//     a minute after the group's first start.
+//   - The group used to ignore the event's type, and a deployment has begun to handle it. The
+//     command cannot tell which release got the events that were waiting during the deployment. If
+//     the broker does not report the age of its oldest waiting event, all earlier events of this
+//     type are unknown.
+//
+// # Orphans that are not a loss
+//
+// In two cases the command can report an event as an orphan although nothing was lost:
+//
+//   - The event was sent with Bus.Publish, and an outbox has other events with the same topic and
+//     source.
+//   - The group handled the event very late, and the outbox's retention has deleted it since. "Very
+//     late" means that the group had already handled an event of another key that was newer by more
+//     than half of this retention. This affects only events whose id does not tell their age: those
+//     that a handler or a saga has recorded, and those with your own EventID.
+//
+// # Ids that were used twice
+//
+// A group drops each event whose id it already has. The comparison checks whether that event was a
+// copy:
+//
+//   - An event with another key is missing. A repair stores it as a stale event.
+//   - An event with other content and the derived id of a follow-up event is handled, and listed as
+//     changed.
+//   - An event with other content and any other id is missing. A repair stores it as a stale event.
+//   - An encrypted event is unknown if a second outbox has its id too.
+//   - An encrypted event with a later time is unknown if its id is not a UUID of version 4, 7 or 8.
+//     A repair out of order stores it as a stale event.
+//   - An event is unknown if a dead letter, a stale event or a discarded event has its id and
+//     another key.
+//
+// The keys of a group with a decoder are not compared, because a decoder may change them.
 package verify
 
 import (

@@ -22,6 +22,9 @@ import (
 // Elsewhere Advance moves the stored times back, and time.Now stays real. A schedule's function then gets a
 // time in the future, so an event that is scheduled relative to that time comes too late. Retries,
 // retentions and leases do not move, and schedules must be those of [Kit.Outbox].
+//
+// In a bubble, Advance also waits for retries, so more time than d may pass. While more than a day
+// of an Advance is left, the inbox deletes expired ids and sagas once a day, and not each hour.
 func (k *Kit) Advance(d time.Duration) {
 	k.tb.Helper()
 	if d < 0 {

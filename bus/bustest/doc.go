@@ -17,4 +17,8 @@
 // everything runs in real time. [EveryCrash] runs a scenario once for each step at which a process
 // may crash. [EveryOrder] runs it once for each order in which its events may arrive. [WithDatabase]
 // puts the kit on your own PostgreSQL or MariaDB, where transactions can also overlap.
+//
+// The kit imports modernc.org/sqlite, which registers the driver "sqlite". If your program imports
+// another driver of that name, such as github.com/glebarez/sqlite for GORM, database/sql panics with
+// "Register called twice". Test with -tags bustest_nodriver: the kit then uses your driver.
 package bustest

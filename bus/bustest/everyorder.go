@@ -27,6 +27,9 @@ const maxOrders = 1000
 //
 // EveryOrder stops at the first run that fails, and prints its order. It fails the test if there are
 // more than 1,000 orders. Do not call it inside a bubble.
+//
+// The limit allows about six deliveries that are independent of each other, or about four with
+// [WithDatabase].
 func EveryOrder(t *testing.T, scenario func(t *testing.T, k *Kit), opts ...Option) {
 	t.Helper()
 	runs, overlaps := 0, 0

@@ -53,6 +53,7 @@ type Kit struct {
 	pool      *pgxpool.Pool // nil until Pool is called
 	lives     map[*life]struct{}
 	replays   map[*subscriber]struct{}
+	watchers  []*watchers // one for each process that runs
 	running   sync.WaitGroup
 	calls     map[chan struct{}]struct{} // running handler calls, including those of dead processes
 	processes int
@@ -164,8 +165,8 @@ func migrate(db *sql.DB) error {
 		return err
 	}
 	ctx := context.Background()
-	if !d.CreatesTables() { // on SQLite the first schedule creates it
-		err = dbschema.Of(d).Migrate(ctx, db, dialect.SetRecurring)
+	if !d.CreatesTables() { // on SQLite the first schedule or watcher creates them
+		err = errors.Join(dbschema.Of(d).Migrate(ctx, db, dialect.SetRecurring), dbschema.Of(d).Migrate(ctx, db, dialect.SetWatch))
 	}
 	return errors.Join(err, dbschema.Of(d).Migrate(ctx, db, dialect.SetOutbox), dbschema.Of(d).Migrate(ctx, db, dialect.SetInbox))
 }

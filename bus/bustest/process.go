@@ -140,29 +140,32 @@ func (k *Kit) nextBus() *bus.Bus {
 // [Kit.Transport], runs them with ctx, and returns when they have ended. If fn returns earlier, the
 // test fails. Run does not wait until fn is ready.
 func (k *Kit) Run(fn func(ctx context.Context) error) {
+	w := new(watchers)
 	k.mu.Lock()
 	k.stopping = false
 	k.processes++
+	k.watchers = append(k.watchers, w)
 	k.mu.Unlock()
 	k.running.Go(func() {
-		for k.live(fn) {
+		for k.live(fn, w) {
 		}
 		k.mu.Lock()
 		k.processes--
+		k.watchers = slices.DeleteFunc(slices.Clone(k.watchers), func(other *watchers) bool { return other == w })
 		k.mu.Unlock()
 		k.moved()
 	})
 }
 
 // live runs a process once. It reports whether the process crashed and must be started again.
-func (k *Kit) live(fn func(ctx context.Context) error) bool {
+func (k *Kit) live(fn func(ctx context.Context) error, w *watchers) bool {
 	l := new(life)
 	ctx, cancel := context.WithCancel(context.WithValue(context.Background(), lifeKey{}, l))
 	defer cancel()
 	if k.bubble {
 		ctx = quiet.With(ctx, &k.hints)
 	}
-	l.ctx, l.cancel = crash.With(ctx, k.hook(l)), cancel
+	l.ctx, l.cancel = crash.With(quiet.WithAwaiter(ctx, w.add), k.hook(l)), cancel
 	k.mu.Lock()
 	if k.stopping {
 		k.mu.Unlock()

@@ -20,8 +20,8 @@ const (
 	realPause    = 20 * time.Millisecond
 )
 
-// Settle waits until no event is in flight, no event waits for a retry, and every watched outbox is
-// empty. Rows that the broker refused permanently do not count, nor do events that are scheduled for
+// Settle waits until no event is in flight, no event waits for a retry, the functions of [bus.Watch] have
+// returned, and every watched outbox is empty. Rows that the broker refused permanently do not count, nor do events that are scheduled for
 // later; see [Kit.Advance]. In a synctest bubble this takes as much virtual time as the retries need.
 //
 // Settle fails the test and says what is left if [WithPatience] has passed. It fails at once if a
@@ -80,7 +80,7 @@ func (k *Kit) left(deadline time.Time) string {
 	if inInbox != "" && time.Now().Before(deadline) {
 		return inInbox // the outboxes are slow to ask, and only the last check needs to name them
 	}
-	return cmp.Or(k.leftInOutboxes(ctx), inInbox)
+	return cmp.Or(k.leftInOutboxes(ctx), inInbox, k.leftInWatchers(ctx))
 }
 
 func checkUntil(deadline time.Time) (context.Context, context.CancelFunc) {

@@ -8,8 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"modernc.org/sqlite"
-
 	"github.com/seambus/seambus/event"
 )
 
@@ -28,20 +26,18 @@ func (k *Kit) openSQLite(ctx context.Context) (db *sql.DB, remove func() error, 
 }
 
 type countingConnector struct {
-	driver  driver.Driver
-	name    string
-	commits atomic.Int64
+	driver   driver.Driver
+	name     string
+	commits  atomic.Int64
+	counting atomic.Bool // false if the driver does not report commits
 }
 
 func (c *countingConnector) Driver() driver.Driver { return c.driver }
 
 func (c *countingConnector) Connect(context.Context) (driver.Conn, error) {
 	conn, err := c.driver.Open(c.name)
-	if hooks, ok := conn.(sqlite.HookRegisterer); ok {
-		hooks.RegisterCommitHook(func() int32 {
-			c.commits.Add(1)
-			return 0 // allows the commit
-		})
+	if err == nil {
+		c.counting.Store(onCommit(conn, func() { c.commits.Add(1) }))
 	}
 	return conn, err
 }
@@ -53,11 +49,12 @@ type hints struct {
 }
 
 func (h *hints) Commits(db *sql.DB) (n int64, known bool) {
-	c, known := h.connectors.Load(db)
+	found, known := h.connectors.Load(db)
 	if !known {
 		return 0, false
 	}
-	return c.(*countingConnector).commits.Load(), true
+	c := found.(*countingConnector)
+	return c.commits.Load(), c.counting.Load()
 }
 
 func (h *hints) Asleep() time.Duration { return time.Until(time.Unix(h.wakeAt.Load(), 0)) }

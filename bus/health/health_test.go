@@ -2,6 +2,7 @@ package health_test
 
 import (
 	"context"
+	"database/sql/driver"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -163,6 +164,28 @@ func TestReadinessIsAnsweredWithinASecond(t *testing.T) {
 		_, parts := ask(t, health.Handler(b), health.ReadyPath, http.StatusServiceUnavailable)
 		if took := time.Since(began); took >= time.Second || !slices.Contains(parts, "transport memory") {
 			t.Errorf("answered after %v: %v", took, parts)
+		}
+	})
+}
+
+// likePgx answers a ping that is cancelled as the driver of pgx does.
+type likePgx struct{ *memory.Transport }
+
+func (likePgx) Ping(ctx context.Context) error {
+	<-ctx.Done()
+	return driver.ErrBadConn
+}
+
+func TestPingThatWasCutOffSaysThatItWasLate(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b, err := bus.New(likePgx{memory.New()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, parts := ask(t, health.Handler(b), health.ReadyPath, http.StatusServiceUnavailable)
+		if i := slices.Index(parts, "transport memory"); i < 0 || !late.MatchString(got.Problems[i].Error) {
+			t.Errorf("got %+v", got)
 		}
 	})
 }

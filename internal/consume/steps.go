@@ -13,12 +13,20 @@ var ErrNew = errors.New("inbox: the event is new")
 
 // ErrFirstStep is the error of a first step that uses the inbox's transaction.
 var ErrFirstStep = event.Disclose(errors.New(
-	"the first step of bus.Call has no transaction, so inbox.Tx is nil: write and record events in the second step, or read with the database itself"))
+	"inbox.Tx is nil, because the first step of bus.Call has no transaction, and neither has a handler of pgxbus.Writes: " +
+		"write and record events in the second step or in the handler's batch, and read with the database itself"))
 
 // Called is what the first step of a handler has left for the second.
 type Called struct {
 	Result any
 	Took   time.Duration
+	// Refused is true if the latest run of the second step has returned an error before its time was
+	// over. The inbox resets it if the transaction had lost its connection.
+	Refused bool
+	// Kept is true if the result is from an earlier attempt, and this attempt has not used it yet.
+	Kept bool
+	// Own has what a first step has left for the time after the commit. It is nil unless the second step is shared.
+	Own *Transaction
 }
 
 // Time returns how long the first step took. It returns zero if c is nil.

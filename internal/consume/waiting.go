@@ -19,6 +19,9 @@ type Waiting struct {
 	Due  time.Time     `json:"due,omitzero"`
 	// BySchedule is true if the retry schedule has chosen Due, and not the handler.
 	BySchedule bool `json:"by_schedule,omitempty"`
+	// Since is the time of the first failure, if Last is a later one. Failures that cost no attempt count
+	// here. A delay that the handler has asked for resets it.
+	Since time.Time `json:"since,omitzero"`
 
 	// Handler and Holds are what a dead letter of the subscription would have.
 	Handler string `json:"handler,omitempty"`

@@ -165,7 +165,7 @@ func (f *follower) judge(ctx context.Context, v *view, on string, msg *message.M
 	}
 	news := func(p *Progress) func(*Progress) {
 		if !f.moving(p) {
-			return p.learnEnding(on, m)
+			return p.learnAlone(on, m)
 		}
 		return p.learn(on, fmt.Sprintf("%.200s", cmp.Or(msg.Metadata[event.MetaSource], "a foreign producer")), m)
 	}

@@ -80,8 +80,17 @@ func (p *Progress) learnReturn(on string, m mark) func(*Progress) {
 	}
 }
 
-// learnEnding is like learn, for a member that reads only one transport. An aged message shows nothing:
-// the broker may have deleted the copies before it.
+// learnAlone is like learn, for a member that reads only one transport. The old transport may have
+// delivered each event from before [Progress.Resumed].
+func (p *Progress) learnAlone(on string, m mark) func(*Progress) {
+	if m.kind == newCopy && m.sent.UnixMicro() < p.Resumed {
+		return p.learnReturn(on, m)
+	}
+	return p.learnEnding(on, m)
+}
+
+// learnEnding notes an [Ending]. An aged message shows nothing: the broker may have deleted the copies
+// before it.
 func (p *Progress) learnEnding(on string, m mark) func(*Progress) {
 	last := m.kind == onlyCopy && p.Route == Route{Transport: on, From: m.From} && slices.Contains(p.Open, m.Change)
 	known := func(e Ending) bool { return e.Change == m.Change }

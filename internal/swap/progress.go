@@ -3,6 +3,7 @@ package swap
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 )
@@ -18,6 +19,9 @@ type Progress struct {
 	Arrived int64 `json:"arrived,omitempty"`
 	// Entered is when a member had first subscribed to both transports, or had returned to the new one.
 	Entered int64 `json:"entered,omitempty"`
+	// Resumed is when a member last subscribed to both transports again. Until then the group may have
+	// read only the old one. It is [math.MaxInt64] if the member that started last does so.
+	Resumed int64 `json:"resumed,omitempty"`
 	// Passed is when the gate of a producer last opened in this change.
 	Passed int64 `json:"passed,omitempty"`
 	// OldOnly is the source of an event that came after that, and only on the old transport.
@@ -42,9 +46,12 @@ func (p *Progress) enter(want Route) {
 	switch {
 	case want.Force:
 		*p = Progress{Route: Route{Transport: want.Transport}, Since: now}
+	case want == Route{Transport: p.From}:
+		p.Resumed = math.MaxInt64
 	case want.From == "":
+		p.Resumed = min(p.Resumed, now)
 	case want == p.Route: // a producer may have taken both steps while the group was down
-		p.Open = without(p.Open, Change{})
+		p.Open, p.Resumed = without(p.Open, Change{}), now
 	case p.Lacks(want.From) == nil, p.Route == Route{Transport: want.Transport}: // or it has begun on the new one by mistake
 		if want.From == p.Transport {
 			p.Arrived = max(p.Arrived, p.Passed)

@@ -109,6 +109,17 @@ func (l *calls) queue(places int64) *caller {
 	return w
 }
 
+// borrow takes one place if it is free.
+func (l *calls) borrow() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.waiting) > 0 || !l.free(1) {
+		return false
+	}
+	l.taken++
+	return true
+}
+
 func (l *calls) free(places int64) bool { return l.taken == 0 || l.taken+places <= l.limit.Load() }
 
 // withdraw ends the waiting of w, or gives its places back.

@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"context"
+	"database/sql/driver"
 	"errors"
 	"sync"
 	"time"
@@ -34,14 +35,22 @@ func calledIn(ctx context.Context) *consume.Called {
 // transaction. If that fails only because of the database, the next delivery gets the result.
 func (c *consumer) takeSteps(msg *message.Message) (err error) {
 	state, msgs := consume.Of(msg), []*message.Message{msg}
-	ctx, key := msg.Context(), resultKey{consume.KeyOf(msg), msg.Metadata[event.MetaGeneration]}
-	state.Called = c.results.take(key)
+	ctx, key := msg.Context(), resultKeyOf(msg)
+	if state.Called = c.results.take(key); state.Called != nil && envelopeOf(msg).Encrypted() {
+		state.Decrypted = true // an error may quote the result
+	}
 	defer func() {
-		if state.Called != nil && onlyDatabaseFailed(ctx, err) {
+		if state.Called != nil && onlyDatabaseFailed(ctx, err, state.Called) {
 			c.results.keep(key, state.Called)
 		}
 		state.Called = nil
 	}()
+	if c.Handlers[typeOf(msg)].shares() {
+		if g := c.batcher.gathererOf(msg); g != nil {
+			return g.add(msg)
+		}
+		return c.transact(msg)
+	}
 	if state.Called == nil && c.Settings.Inbox != nil {
 		if err := c.Attached.Handle(ctx, msgs, true, nil); !errors.Is(err, consume.ErrNew) {
 			return err
@@ -60,6 +69,7 @@ func (c *consumer) takeSteps(msg *message.Message) (err error) {
 		}
 	}
 	for {
+		state.Called.Refused = false
 		err := c.transact(msg)
 		// During an outage the event stays here, because the broker might give it to another process.
 		if !consume.IsUncounted(err) || ctx.Err() != nil || c.Database == nil || !c.Database.Explains(ctx, err) || c.awaitDatabase(ctx) != nil {
@@ -89,11 +99,30 @@ func (c *consumer) callFirst(ctx context.Context, msg *message.Message) error {
 	return err
 }
 
+// firstStepsTook returns the time of the longest first step of these events, or zero.
+func (c *consumer) firstStepsTook(msgs []*message.Message) (longest time.Duration) {
+	if c.results == nil {
+		return 0
+	}
+	for _, msg := range msgs {
+		longest = max(longest, calledIn(msg.Context()).Time())
+	}
+	return longest
+}
+
 // onlyDatabaseFailed reports whether the result of the first step is still good after err. If the
 // second step has an error of its own, it may have refused the result, and needs a new one.
-func onlyDatabaseFailed(ctx context.Context, err error) bool {
-	return err != nil && (ctx.Err() != nil || consume.IsUncounted(err) || errors.Is(err, context.DeadlineExceeded) ||
-		dialect.TroubleOf(err) != dialect.NoTrouble)
+func onlyDatabaseFailed(ctx context.Context, err error, called *consume.Called) bool {
+	switch trouble := dialect.TroubleOf(err); {
+	case err == nil:
+		return false
+	case ctx.Err() != nil || consume.IsUncounted(err) || errors.Is(err, driver.ErrBadConn) || errors.Is(err, dialect.ErrNoAnswer):
+		return true
+	case trouble == dialect.Unreachable || trouble == dialect.Unanswered: // any server or file can cause these
+		return !called.Refused
+	default:
+		return trouble != dialect.NoTrouble || errors.Is(err, context.DeadlineExceeded)
+	}
 }
 
 // results keeps the results of first steps between two deliveries of their events. It is limited,
@@ -109,6 +138,10 @@ type resultKey struct {
 	generation string
 }
 
+func resultKeyOf(msg *message.Message) resultKey {
+	return resultKey{consume.KeyOf(msg), msg.Metadata[event.MetaGeneration]}
+}
+
 // newResults has room for ten failures of all events that are in flight.
 func newResults(inFlight int) *results {
 	return &results{kept: recent.New[resultKey, *consume.Called](24*time.Hour, max(10*inFlight, 1000))}
@@ -117,6 +150,7 @@ func newResults(inFlight int) *results {
 func (r *results) keep(k resultKey, called *consume.Called) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	called.Kept = true
 	r.kept.Put(k, called)
 }
 
@@ -124,10 +158,12 @@ func (r *results) keep(k resultKey, called *consume.Called) {
 func (r *results) take(k resultKey) *consume.Called {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	called := r.kept.Get(k)
-	if called == nil {
+	kept := r.kept.Get(k)
+	if kept == nil {
 		return nil
 	}
+	called := *kept
+	*kept = nil // the map frees its entry later, and a result may be large
 	r.kept.Delete(k)
-	return *called
+	return called
 }

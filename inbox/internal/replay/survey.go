@@ -10,7 +10,7 @@ import (
 
 const (
 	// surveyFrom is the number of replays from which one query tells which of them have work.
-	surveyFrom = 4
+	surveyFrom = 2
 	// surveyLanes limits that query. With more lanes in replay, each replay asks for itself.
 	surveyLanes = 1000
 )

@@ -23,7 +23,7 @@ func TestIdleReplaysShareAPollThatIsNewEnough(t *testing.T) {
 			t.Fatal(err)
 		}
 		set := NewSet(Config{Store: store})
-		for range surveyFrom {
+		for range 2 {
 			set.listen()
 		}
 		billing, mail := inboxstore.Subscription{Group: "billing", Topic: "orders"}, inboxstore.Subscription{Group: "mail", Topic: "orders"}

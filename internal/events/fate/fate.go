@@ -134,7 +134,7 @@ func (f *Facts) infer() Answer {
 	a := Answer{State: Unknown, Open: true, Repairable: true}
 	switch {
 	case mayBeIgnored:
-		a.Reason = fmt.Sprintf("the group may still have ignored type %q, or a restore has lost the effect; a repair applies the event", e.Type)
+		a.Reason = fmt.Sprintf("the group may still have ignored type %q, or a restore has lost the effect; a repair lets the group handle the event", e.Type)
 	case g.Seen != nil && !g.Seen[e.Type] && (g.Types == nil || g.Decoder || e.Published.Before(g.Began)):
 		a.Reason = fmt.Sprintf("the group has no record of any event of type %q: it may ignore the type, or decode it with other ids", e.Type)
 		a.Repairable = false
@@ -173,7 +173,7 @@ func (f *Facts) excuse() (State, string) {
 	case start.IsZero(), g.served.IsZero() && e.Recorded.Before(start), !g.served.IsZero() && e.Published.Before(start):
 		return stateIf(e.Published.Before(start), BeforeGroup), "the event was recorded before the group began"
 	case !e.Recorded.After(g.Forgotten[""]) || !e.Recorded.After(g.Forgotten[e.Key]):
-		return Unknown, "an operator has made the group forget ids, so the event may have been applied"
+		return Unknown, "an operator has made the group forget ids, so the event may have been handled"
 	case g.OwnLetters:
 		return Unknown, "the group keeps its dead letters outside the inbox: look for the event there"
 	}

@@ -73,18 +73,18 @@ func (f *Facts) reused() (Answer, bool) {
 	}
 	if r.Applied == 0 || r.Recorded == 0 {
 		if e.Twin && !f.derivedID() {
-			const reason = "two outboxes have an event with this id, the group has applied only one, and their contents cannot be compared"
+			const reason = "two outboxes have an event with this id, the group has handled only one, and their contents cannot be compared"
 			return Answer{State: Unknown, Kind: KindTwin, Reason: reason}, true
 		}
 		afterRetention := r.Retention > 0 && later > r.Retention-clockSkew
-		const reason = "the event was recorded after the group had applied its id, and it is unknown whether both are the same event"
+		const reason = "the event was recorded after the group had handled its id, and it is unknown whether both are the same event"
 		return Answer{State: Unknown, Kind: KindReused, Reason: reason}, later > clockSkew && !afterRetention && !eventid.Uncounted(r.ID)
 	}
 	if f.derivedID() {
-		const reason = "the group has applied it with other content, and drops this copy"
+		const reason = "the group has handled it with other content, and drops this copy"
 		return Answer{State: Applied, Kind: KindChanged, Reason: reason}, r.Applied != r.Recorded
 	}
-	const reason = "the group has applied another event with its id, and drops this one as a copy"
+	const reason = "the group has handled another event with its id, and drops this one as a copy"
 	return Answer{State: Missing, Kind: KindReused, Reason: reason, Open: true}, r.Applied != r.Recorded
 }
 
@@ -101,7 +101,7 @@ func (f *Facts) underOtherKey() Answer {
 		const reason = "the group has stored or discarded an event of another key with its id, and drops this one as a copy"
 		return Answer{State: Unknown, Reason: reason, Open: true}
 	}
-	reason := fmt.Sprintf("the group has applied its id for key %q, and drops the event of key %q as a copy", f.Reuse.Key, f.Event.Key)
+	reason := fmt.Sprintf("the group has handled its id for key %q, and drops the event of key %q as a copy", f.Reuse.Key, f.Event.Key)
 	return Answer{State: Missing, Kind: KindReused, Reason: reason, Open: true, OtherKey: true}
 }
 

@@ -9,7 +9,7 @@ import "go.opentelemetry.io/otel/metric"
 const Scope = "github.com/seambus/seambus"
 
 // Labels. Their values come only from the configuration and from the types that topics list, so
-// their number is limited.
+// their number is limited. LabelError is the exception; see [Failing].
 const (
 	LabelService = "service_name" // many scrapers set the label "service" themselves
 	LabelProblem = "problem"
@@ -19,6 +19,8 @@ const (
 	LabelType    = "event_type"
 	LabelOutcome = "outcome"
 	LabelClass   = "class"
+	LabelLevel   = "level"
+	LabelError   = "error"
 	LabelKind    = "kind"
 )
 
@@ -32,11 +34,13 @@ const (
 // Names of metrics. The first groups come from a reader of databases and brokers, the next from an
 // outbox's process, and the last from a bus.
 const (
-	StatusLevel   = "seambus_status_level"
-	StatusProblem = "seambus_status_problem"
-	GroupLag      = "seambus_group_lag"
-	GroupOldest   = "seambus_group_oldest_waiting_seconds"
-	GroupMembers  = "seambus_group_members"
+	StatusLevel       = "seambus_status_level"
+	StatusProblem     = "seambus_status_problem"
+	GroupLag          = "seambus_group_lag"
+	GroupOldest       = "seambus_group_oldest_waiting_seconds"
+	GroupMembers      = "seambus_group_members"
+	GroupFailing      = "seambus_group_failing_events"
+	GroupFailingSince = "seambus_group_failing_since_seconds"
 
 	OutboxOldest      = "seambus_outbox_oldest_unpublished_seconds"
 	OutboxUnpublished = "seambus_outbox_unpublished"
@@ -93,7 +97,7 @@ const (
 	events  = "{event}"
 )
 
-// All returns all instruments in the order of docs/reference/metrics.md.
+// All returns all instruments in the order of docs/tables/metrics.md.
 func All() []Spec {
 	outbox, parked := []string{LabelOutbox}, []string{LabelGroup}
 	handled := []string{LabelTopic, LabelGroup, LabelType}
@@ -104,6 +108,8 @@ func All() []Spec {
 		{GroupLag, events, "Events that wait for the group, on the broker and in the inbox.", group},
 		{GroupOldest, seconds, "Age of the oldest event that waits for the group.", group},
 		{GroupMembers, "{member}", "Live members of the group.", group},
+		{GroupFailing, events, "Events that fail or were given up, with the title of their largest cause.", append(group[:3:3], LabelProblem, LabelLevel, LabelError)},
+		{GroupFailingSince, seconds, "When these failures began, as a Unix time.", append(group[:3:3], LabelProblem)},
 
 		{OutboxOldest, seconds, "Age of the oldest row that is pending or held; 0 without such a row.", outbox},
 		{OutboxUnpublished, events, "Rows that are pending or held.", outbox},

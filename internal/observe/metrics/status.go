@@ -13,6 +13,7 @@ type Status struct {
 	Level    int
 	Groups   map[Place]GroupState
 	Problems map[Problem]bool
+	Failing  map[Problem]Failing
 }
 
 // Place has the labels of an outbox or a group. Those that do not apply are empty.
@@ -29,6 +30,16 @@ type GroupState struct {
 type Problem struct {
 	Place
 	Kind string
+}
+
+// Failing describes the events of the problem "failing" or "dead".
+type Failing struct {
+	Events int
+	Since  time.Time
+	Level  string
+	// Error is the title of the largest cause only, so a problem has one series. A title is short, and
+	// lacks numbers, quoted values, addresses, and the texts of encrypted events.
+	Error string
 }
 
 // ObserveStatus reports the result of read, unless it is nil. Unknown figures are absent.
@@ -52,5 +63,10 @@ func ObserveStatus(p metric.MeterProvider, read func() *Status) (metric.Registra
 		for p := range s.Problems {
 			show(StatusProblem, 1, labels(p.Place, attribute.String(LabelOutbox, p.Outbox), attribute.String(LabelProblem, p.Kind))...)
 		}
-	}, StatusLevel, StatusProblem, GroupLag, GroupOldest, GroupMembers)
+		for p, f := range s.Failing {
+			kind := attribute.String(LabelProblem, p.Kind)
+			show(GroupFailing, float64(f.Events), labels(p.Place, kind, attribute.String(LabelLevel, f.Level), attribute.String(LabelError, f.Error))...)
+			show(GroupFailingSince, float64(f.Since.Unix()), labels(p.Place, kind)...)
+		}
+	}, StatusLevel, StatusProblem, GroupLag, GroupOldest, GroupMembers, GroupFailing, GroupFailingSince)
 }

@@ -29,13 +29,14 @@ var (
 		"leftover":    "left on its old broker",
 	}
 	answers = map[fate.State]string{
+		fate.Applied:   "handled",
 		fate.IDDeleted: "too old to tell",
 	}
 	// stored has the answers for [fate.Stored], by the event's state in the inbox.
 	stored = map[string]struct{ word, text string }{
-		inbox.StateDead:  {"dead letter", "not applied: redrive or discard it"},
-		inbox.StateHeld:  {"blocked event", "not applied: it waits behind other events"},
-		inbox.StateStale: {"stale event", "not applied: it came after a later version of its key"},
+		inbox.StateDead:  {"dead letter", "not handled: redrive or discard it"},
+		inbox.StateHeld:  {"blocked event", "not handled: it waits behind other events"},
+		inbox.StateStale: {"stale event", "not handled: it came after a later version of its key"},
 	}
 	steps = map[string]string{
 		trail.Dead:    "dead letter",

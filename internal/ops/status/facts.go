@@ -1,6 +1,38 @@
 // Package status judges the health of services from outside their processes. A [Watcher] reads
 // [Facts], and the pure function [Judge] makes a [Report] of them. The console, `seambus status` and
 // `seambus metrics` only show reports.
+//
+// # Failing events
+//
+// The inbox has the error of each parked event. For events that wait on the broker, each process
+// writes a summary into seambus_rates, every 2 to 10 seconds and only while events fail. A plain
+// Watermill router writes none. During an outage a process tries only single events, so the count
+// says "or more". An event that has failed in two processes may count twice for a minute.
+//
+// A group without an inbox shows progress only when its lag falls or its oldest event changes, so
+// it may be reported as stalled instead of behind.
+//
+// # The age on a broker that only counts
+//
+// The age is that of the oldest published event that an outbox has and the inbox lacks. JSON marks
+// it as estimated.
+//
+//   - An event that the outbox's retention has deleted does not count.
+//   - The events of the group's last repair keep their original age until they are handled. The age
+//     of a backfill's events counts from the time at which they were stored in the inbox. The same
+//     holds for a repaired event if a later event of its key has overtaken it.
+//
+// The age is unknown if messages wait and one of these holds:
+//
+//   - The group has no inbox, or gets events that are in no known outbox.
+//   - The queue has more messages than the known outboxes explain. At 10 or more events a second, a
+//     difference of one second's events is tolerated. On RabbitMQ the events of the last 45 seconds
+//     explain the count too.
+//   - An outbox keeps published events for 3 minutes or less.
+//   - The queue may hold events that the group is not expected to have, such as those from before
+//     its first start.
+//   - The search needs more than 500,000 rows for one group, or more than 20 seconds. The metrics
+//     and the console continue each search where the last one stopped.
 package status
 
 import (
@@ -18,6 +50,8 @@ type Facts struct {
 	Outboxes          []OutboxFacts
 	Inbox             []inbox.Activity
 	Parked            map[transport.Subscription]ParkedFacts
+	Failing           map[transport.Subscription]FailingFacts
+	Busiest           map[transport.Subscription]BusiestKey
 	InboxErr          error
 	Broker            BrokerFacts
 	Transports        func(topic string) []string // see Router; may be nil

@@ -114,6 +114,8 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	}
 	g.judgeFlow(in, now.Sub(progress) <= groupLimit)
 	g.addInbox(in)
+	g.judgeFailing(f.Failing[sub], in, now)
+	g.judgeBacklog(f.Busiest[sub])
 	if f.InboxErr != nil {
 		g.Lag, g.Oldest = -1, -1
 	}

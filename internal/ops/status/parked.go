@@ -24,6 +24,8 @@ type ParkedFacts struct {
 	// Cause is the title of the largest cause of dead letters. It has OfCause letters.
 	Cause   string
 	OfCause int
+	// CauseSince is when the first of these letters was written.
+	CauseSince time.Time
 }
 
 // readParked reads more only about subscriptions that have dead letters, or seem to stand still.
@@ -38,7 +40,7 @@ func (f *Facts) readParked(ctx context.Context, in *inbox.Inbox) error {
 		sub := inboxstore.Subscription{Group: a.Group, Topic: a.Topic}
 		var p ParkedFacts
 		if a.Dead > 0 {
-			p.Cause, p.OfCause, err = inspector.LargestCause(ctx, sub, inbox.MaxCause)
+			p.Cause, p.OfCause, p.CauseSince, err = inspector.LargestCause(ctx, sub, inbox.MaxCause)
 		}
 		seemsStuck := a.Oldest > groupLimit && time.Since(a.LastHandled) > groupLimit && a.Pause == nil
 		if err == nil && seemsStuck {
@@ -113,6 +115,9 @@ func deadText(in *inbox.Activity, p ParkedFacts) string {
 		text += " The cause: " + p.Cause + "."
 	case p.OfCause > 0:
 		text += fmt.Sprintf(" The largest cause has %d of them: %s.", p.OfCause, p.Cause)
+	}
+	if !p.CauseSince.IsZero() {
+		text += " It began at " + p.CauseSince.UTC().Format(time.RFC3339) + "."
 	}
 	return text + " Redrive or discard the dead letters."
 }

@@ -38,13 +38,16 @@ func (f *OutboxFacts) read(ctx context.Context, source OutboxSource) error {
 }
 
 func (f *Facts) readInbox(ctx context.Context, s *Service) error {
-	f.Inbox, f.Parked = nil, nil
+	f.Inbox, f.Parked, f.Failing = nil, nil, nil
 	in, err := s.Inbox(ctx)
 	if err == nil {
 		f.Inbox, err = in.Activities(ctx)
 	}
 	if err == nil {
 		err = f.readParked(ctx, in)
+	}
+	if err == nil {
+		err = f.readFailing(ctx, in)
 	}
 	return err
 }

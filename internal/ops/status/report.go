@@ -95,6 +95,8 @@ type Group struct {
 	// Inbox is nil if no inbox knows the group.
 	Inbox  *inbox.Activity
 	Parked ParkedFacts
+	// Failing are the events that wait for another attempt. A few of them are not a problem.
+	Failing Failing
 
 	waited   time.Duration // an event has waited on the broker at least this long, also if the age is unknown
 	repaired time.Duration // see Age.Repaired

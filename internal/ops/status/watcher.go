@@ -160,6 +160,7 @@ func (w *Watcher) Look(ctx context.Context) *Report {
 	}
 	wg.Wait()
 	w.readAges(ctx, facts)
+	w.readBusiestKeys(ctx, facts, Judge(facts, time.Now()))
 	r := Judge(facts, time.Now())
 	w.mu.Lock()
 	defer w.mu.Unlock()

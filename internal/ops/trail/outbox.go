@@ -42,6 +42,11 @@ func (e *Event) recorded(row *outbox.Row, audit []outbox.Note, step Step) {
 		e.facts.Row = row.Error
 	}
 	step.Time, step.What = row.Recorded, Recorded
+	for _, n := range audit {
+		if n.Action == "run" && n.Rows > 0 {
+			step.Text = n.Chosen + " was run " + by(n.By, n.Why)
+		}
+	}
 	e.add(step)
 	latest := row.Recorded
 	for _, n := range audit {

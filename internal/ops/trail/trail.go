@@ -192,6 +192,16 @@ func ByID(ctx context.Context, services []Service, id string, scope Scope) (r Re
 	return r, nil
 }
 
+// Of returns the events with these ids, without those that they caused. It uses only indexes.
+func Of(ctx context.Context, services []Service, ids []string) ([]*Event, error) {
+	if len(ids) == 0 {
+		return nil, nil
+	}
+	s := newSearch(services, Quick)
+	err := s.find(ctx, ids...)
+	return s.sorted(), err
+}
+
 // ByKey returns the latest events of a partition key, oldest first. If topic is empty, it returns
 // those of all topics. Parked events have an index by key, so ByKey always finds them.
 func ByKey(ctx context.Context, services []Service, key, topic string, scope Scope) (r Result, err error) {

@@ -32,3 +32,14 @@ func Distance[T any](a, b []T, remove func(T) int, replace func(x, y T) int) int
 	}
 	return row[len(b)]
 }
+
+// Nearest returns the one of names that is most similar to name, or "" if none is similar.
+func Nearest(name string, names []string) string {
+	best, distance := "", max(2, len(name)/3)+1
+	for _, n := range names {
+		if d := Edits(name, n); d < distance {
+			best, distance = n, d
+		}
+	}
+	return best
+}

@@ -98,5 +98,5 @@ func (s *Store) noteReplaced(ctx context.Context, tx *sql.Tx, e Event) error {
 	if err := s.Row(ctx, tx, `SELECT partition_key FROM seambus_inbox WHERE `+isEvent, e.Group, e.Source, e.ID, e.Topic).Scan(&e.Key); err != nil {
 		return err
 	}
-	return s.Note(ctx, tx, "seambus", "a repair has stored another event with the id of this applied one", actionReuse, e, "")
+	return s.Note(ctx, tx, "seambus", "a repair has stored another event with the id of this handled one", actionReuse, e, "")
 }

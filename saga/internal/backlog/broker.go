@@ -102,7 +102,7 @@ func (r *Reader) readBroker(ctx context.Context, v *View, t *topic) {
 		t.answered = t.answered || !at.local
 		r.addPosition(ctx, v, t, at)
 	case t.answered || at.backlog || ctx.Err() != nil || mayPass(err):
-		v.addf(time.Time{}, "the backlog of topic %q cannot be read: %s", t.name, errtext.Clean(err))
+		v.blockAllf("the backlog of topic %q cannot be read: %s", t.name, errtext.Clean(err))
 	default:
 		t.marks = nil
 		if !t.warned {
@@ -114,7 +114,9 @@ func (r *Reader) readBroker(ctx context.Context, v *View, t *topic) {
 
 func (r *Reader) addPosition(ctx context.Context, v *View, t *topic, at position) {
 	reason := fmt.Sprintf("the broker has earlier events of topic %q", t.name)
+	usual := usualWait + r.broker(t).Capabilities().LagDelay
 	if at.reported {
+		usual += shortestProof
 		var err error
 		switch at.watermark, err = r.reported(ctx, t.name); {
 		case errors.Is(err, errNoReport):
@@ -129,11 +131,11 @@ func (r *Reader) addPosition(ctx context.Context, v *View, t *topic, at position
 	switch {
 	case at.empty && at.seen:
 	case at.empty:
-		v.addf(t.cleared, "the broker may not have counted the latest events of topic %q", t.name)
+		v.add(t.cleared, usual, fmt.Sprintf("the broker may not have counted the latest events of topic %q", t.name))
 	case at.seen, onTime, !at.watermark.IsZero() && at.watermark.Before(t.cleared): // another service may publish late
-		v.addf(at.watermark, "%s", reason)
+		v.add(at.watermark, usual, reason)
 	default:
-		v.addf(t.cleared, "%s", reason)
+		v.add(t.cleared, usual, reason)
 	}
 }
 

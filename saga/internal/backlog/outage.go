@@ -112,6 +112,6 @@ func (r *Reader) askRelays() {
 func (r *Reader) readOutage(v *View) {
 	r.askRelays()
 	if v.Began.Before(r.outage.caughtUpAt()) {
-		v.addf(time.Time{}, "the broker was unavailable, and other services may still publish earlier events")
+		v.blockAllf("the broker was unavailable, and other services may still publish earlier events")
 	}
 }

@@ -33,7 +33,7 @@ func (r *Reader) readParked(ctx context.Context, v *View) error {
 		if awaits, err := r.cfg.Inbox.AwaitsPast(ctx, r.cfg.Group, topic); err != nil {
 			return err
 		} else if awaits {
-			v.addf(time.Time{}, "a repair or backfill of topic %q has not ended", topic)
+			v.blockAllf("a repair or backfill of topic %q has not ended", topic)
 		}
 	}
 	queued, err := r.cfg.Inbox.Queued(ctx, r.cfg.Group)
@@ -63,7 +63,7 @@ func (r *Reader) readParked(ctx context.Context, v *View) error {
 		if e.recorded.After(latest[l]) {
 			latest[l] = e.recorded
 		}
-		if p := (pending{latest[l], reasons[q.Topic], l}); e.instance == "" {
+		if p := (pending{since: latest[l], reason: reasons[q.Topic], lane: l}); e.instance == "" {
 			v.anyInstance = append(v.anyInstance, p)
 		} else {
 			v.byInstance[e.instance] = append(v.byInstance[e.instance], p)

@@ -32,6 +32,9 @@ const (
 	// a dead member for 30 seconds, and Kafka keeps its partitions for 45. Unless the broker knows
 	// only one member, a round goes on for this time after its count is reached.
 	handOver = time.Minute
+	// shortestProof is how long the members may need for a watermark although they have no backlog: a
+	// round must begin, reach its count, go on, and be reported.
+	shortestProof = handOver + 3*roundEvery
 )
 
 // identity names an event of a topic.

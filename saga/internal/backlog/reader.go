@@ -38,6 +38,9 @@ import (
 // Pause is the shortest time between two readings.
 const Pause = 100 * time.Millisecond
 
+// usualWait is how long a deadline of a healthy saga may wait for events that are on their way.
+const usualWait = 30 * time.Second
+
 // Config describes a saga.
 type Config struct {
 	Group string
@@ -81,14 +84,6 @@ func New(cfg Config) *Reader {
 	return r
 }
 
-// LagDelay returns the longest LagDelay of the brokers of the saga's topics.
-func (r *Reader) LagDelay() (longest time.Duration) {
-	for _, name := range r.cfg.Topics {
-		longest = max(longest, swap.TransportFor(r.cfg.Transport, name).Capabilities().LagDelay)
-	}
-	return longest
-}
-
 // View is what a saga had not finished at one moment. It does not change.
 type View struct {
 	// Began is when the reading began.
@@ -103,17 +98,27 @@ type View struct {
 type pending struct {
 	since  time.Time
 	reason string
-	lane   lane // only of a parked event
+	usual  time.Duration // how long a deadline may wait for them although nothing is wrong
+	lane   lane          // only of a parked event
 }
 
 // Blocks says why a deadline of an instance must wait, or returns an empty string. own is the number of
 // the parked event that asks, or zero. The events of its lane do not count, because they wait for it.
 func (v *View) Blocks(id string, deadline time.Time, own int64) string {
+	return v.reason(id, deadline, own, func(pending) bool { return true })
+}
+
+// Problem is like Blocks, but leaves out the waits that a healthy saga has too.
+func (v *View) Problem(id string, deadline time.Time, own int64) string {
+	return v.reason(id, deadline, own, func(p pending) bool { return p.usual == 0 || time.Since(deadline) > p.usual })
+}
+
+func (v *View) reason(id string, deadline time.Time, own int64, counts func(pending) bool) string {
 	q, parked := v.queued[own]
 	for _, list := range [][]pending{v.anyInstance, v.byInstance[id]} {
 		for _, p := range list {
 			behindOwn := parked && p.lane == lane{q.Topic, q.Lane}
-			if !p.since.After(deadline) && !behindOwn {
+			if !p.since.After(deadline) && !behindOwn && counts(p) {
 				return p.reason
 			}
 		}
@@ -124,8 +129,12 @@ func (v *View) Blocks(id string, deadline time.Time, own int64) string {
 // Waited returns for how long the event with this number was parked, or zero.
 func (v *View) Waited(sequence int64) time.Duration { return v.queued[sequence].Waited }
 
-func (v *View) addf(since time.Time, format string, args ...any) {
-	v.anyInstance = append(v.anyInstance, pending{since: since, reason: fmt.Sprintf(format, args...)})
+func (v *View) blockAllf(format string, args ...any) {
+	v.add(time.Time{}, 0, fmt.Sprintf(format, args...))
+}
+
+func (v *View) add(since time.Time, usual time.Duration, reason string) {
+	v.anyInstance = append(v.anyInstance, pending{since: since, reason: reason, usual: usual})
 }
 
 // Read returns a recent view that began at notBefore or later; a time in the future counts as now.
@@ -169,13 +178,13 @@ func (r *Reader) read(ctx context.Context) *View {
 		}
 		r.topics[name].noteOutboxes(v.Began, v.anyInstance[first:])
 		if err := r.cfg.Routes.Lacks(ctx, r.cfg.Transport, transport.Subscription{Topic: name, Group: r.cfg.Group}); err != nil {
-			v.addf(time.Time{}, "another broker may have earlier events of topic %q: %v", name, err)
+			v.blockAllf("another broker may have earlier events of topic %q: %v", name, err)
 		}
 		r.readBroker(ctx, v, r.topics[name])
 	}
 	r.readOutage(v)
 	if err := r.readParked(ctx, v); err != nil {
-		v.addf(time.Time{}, "the inbox cannot be read: %v", err)
+		v.blockAllf("the inbox cannot be read: %v", err)
 	}
 	return v
 }
@@ -186,8 +195,8 @@ func readOutbox(ctx context.Context, v *View, box *outbox.Outbox, topic string) 
 	switch since, err := box.Oldest(ctx, topic); {
 	case dialect.TroubleOf(err) == dialect.Denied: // a process that only records may lack the right
 	case err != nil:
-		v.addf(time.Time{}, "outbox %s cannot be read: %v", box.Name(), err)
+		v.blockAllf("outbox %s cannot be read: %v", box.Name(), err)
 	case !since.IsZero():
-		v.addf(since, "outbox %s has not published earlier events of topic %q", box.Name(), topic)
+		v.add(since, usualWait, fmt.Sprintf("outbox %s has not published earlier events of topic %q", box.Name(), topic))
 	}
 }

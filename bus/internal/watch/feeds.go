@@ -1,0 +1,196 @@
+// Package watch runs the watchers of a bus. For each watched topic, an ordinary subscription with an
+// inbox calls [Feed.Copy] in one process of the service, and each process reads the copies. So the
+// broker sees one group, and a process leaves nothing behind.
+//
+//	feeds.go   what the topics of a bus share: the start, notifications, the end
+//	copy.go    the handler of the group, and the upkeep of its copies
+//	reader.go  reads the copies of one topic, and calls its watchers
+package watch
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/db/pglisten"
+	"github.com/seambus/seambus/internal/flow/quiet"
+	"github.com/seambus/seambus/internal/flow/stopping"
+	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/internal/store/watchstore"
+	"github.com/seambus/seambus/transport"
+)
+
+// Watcher is one call of bus.Watch.
+type Watcher struct {
+	// Type is the wire name of its events. If it is empty, Call gets all events.
+	Type string
+	Call func(context.Context, event.Event)
+}
+
+// Topic is what a program has registered for one topic.
+type Topic struct {
+	*event.Topic
+
+	Group    string
+	Decoder  event.Decoder
+	Keys     event.Keys
+	Tracer   *consume.Tracer
+	Watchers []Watcher
+	Missed   []func(context.Context)
+	// IgnoreUnknown is true if an event of a type that the topic does not list is not a missed one.
+	IgnoreUnknown bool
+	// Resumed is true if the watchers have run before, in a bus of which this one is a clone.
+	Resumed bool
+}
+
+// Feeds has the watched topics of one run of a bus. Its methods accept nil, which has none.
+type Feeds struct {
+	db        *sql.DB
+	store     *watchstore.Store
+	log       *slog.Logger
+	incidents func() []transport.Incident
+	all       []*Feed
+	listening atomic.Bool // notifications of other processes arrive
+	running   sync.WaitGroup
+}
+
+// Feed is one watched topic.
+type Feed struct {
+	Topic
+
+	of   *Feeds
+	name watchstore.Topic
+	log  *slog.Logger
+	wake chan struct{}
+	done atomic.Int64 // the position up to which all calls have returned; -1 before the first read
+
+	losses sync.Mutex
+	told   map[string]bool // losses on the broker of which the readers know
+
+	// Only the reader's goroutine uses these.
+	position watchstore.Position
+	missed   bool // the watchers must still be told
+	sawPlain bool // an event of an encrypted topic was not encrypted
+}
+
+// Open checks the tables in the inbox's database. incidents returns those of the transport.
+func Open(ctx context.Context, db *sql.DB, migrate bool, log *slog.Logger, incidents func() []transport.Incident) (*Feeds, error) {
+	store, err := watchstore.Open(ctx, db, migrate)
+	if err != nil {
+		return nil, fmt.Errorf("watchers need the tables seambus_watch and seambus_watch_ends: list the topics under the key watch "+
+			"and run `seambus migrate up`, or run it with --set watch: %w", err)
+	}
+	return &Feeds{db: db, store: store, log: log, incidents: incidents}, nil
+}
+
+// OnServer reports whether the database is a server, and not a file.
+func (fs *Feeds) OnServer() bool { return fs.store.Shared() }
+
+// Add adds a topic. Its watchers get each event that is copied from now on.
+func (fs *Feeds) Add(ctx context.Context, t Topic) (f *Feed, err error) {
+	f = &Feed{
+		Topic: t, of: fs, name: watchstore.Topic{Group: t.Group, Name: t.Name()}, log: fs.log.With("topic", t.Name()),
+		wake: make(chan struct{}, 1), missed: t.Resumed,
+	}
+	if f.position, err = fs.store.End(ctx, f.name); err != nil {
+		return nil, fmt.Errorf("watch %q: %w", t.Name(), dialect.Explain(err))
+	}
+	f.done.Store(-1)
+	fs.all = append(fs.all, f)
+	return f, nil
+}
+
+// Start runs the watchers until ctx ends.
+func (fs *Feeds) Start(ctx context.Context) {
+	if fs == nil {
+		return
+	}
+	for _, f := range fs.all {
+		fs.running.Go(func() { f.read(ctx) })
+	}
+	fs.running.Go(func() { fs.tend(ctx) })
+	quiet.Await(ctx, fs.behind)
+	if fs.store.Name() == dialect.Postgres {
+		fs.running.Go(func() { fs.listen(ctx) })
+	}
+}
+
+var errIgnoresContext = errors.New("a watcher ignores its cancelled context")
+
+// Wait waits for the watchers after the context of Start has ended, at most until ctx ends.
+func (fs *Feeds) Wait(ctx context.Context) error {
+	if fs == nil {
+		return nil
+	}
+	ended := make(chan struct{})
+	go func() {
+		fs.running.Wait()
+		close(ended)
+	}()
+	ctx, cancel := context.WithTimeout(ctx, stopping.Grace)
+	defer cancel()
+	select {
+	case <-ended:
+		return nil
+	case <-ctx.Done():
+		return errIgnoresContext
+	}
+}
+
+// listen wakes the readers when another process has copied events. While it fails, they poll.
+func (fs *Feeds) listen(ctx context.Context) {
+	wake := func(name string) {
+		for _, f := range fs.all {
+			if name == "" || name == f.name.String() {
+				f.signal()
+			}
+		}
+	}
+	listener := pglisten.Listener{
+		DB: fs.db, Patience: dbpool.Patience, Channel: watchstore.Channel, Notified: wake,
+		Ready: func() {
+			fs.listening.Store(true)
+			wake("")
+		},
+	}
+	for warned := false; ; warned = true {
+		err := listener.Run(ctx)
+		worked := fs.listening.Swap(false)
+		wake("")
+		if ctx.Err() == nil && (worked || !warned) {
+			fs.log.InfoContext(ctx, "watchers get no notifications, polling", "error", errtext.Clean(err))
+		}
+		if errors.Is(err, pglisten.ErrPooler) || !sleep(ctx, retryPause, nil) {
+			return
+		}
+	}
+}
+
+func (f *Feed) signal() {
+	select {
+	case f.wake <- struct{}{}:
+	default:
+	}
+}
+
+// retryPause follows an error of the database.
+const retryPause = time.Second
+
+// sleep waits for d or for wake. It returns false if ctx has ended.
+func sleep(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
+	select {
+	case <-time.After(d):
+	case <-wake:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}

@@ -1,0 +1,193 @@
+package watch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"slices"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/flow/quiet"
+	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/internal/store/watchstore"
+	"github.com/seambus/seambus/transport"
+)
+
+// A reader is woken by copies of its own process, and by notifications. Polls find the rest.
+const (
+	pollNotified = 10 * time.Second
+	pollServer   = 200 * time.Millisecond
+	pollSQLite   = time.Second
+	pollQuiet    = 5 * time.Minute // in the test kit, while the database does not change
+)
+
+// read calls the watchers with each copy until ctx ends. It holds no connection meanwhile, and one page
+// in memory.
+func (f *Feed) read(ctx context.Context) {
+	defer func() {
+		if ctx.Err() == nil { // a watcher has called runtime.Goexit, and the rest of its page is lost
+			f.missed = true
+			f.of.running.Go(func() { f.read(ctx) })
+		}
+	}()
+	hints := quiet.NewWatch(ctx, f.of.db)
+	for failing := false; ctx.Err() == nil; {
+		f.tell(ctx)
+		page, err := f.of.store.Read(ctx, f.name, f.position)
+		if err != nil {
+			if !failing && ctx.Err() == nil {
+				f.log.WarnContext(ctx, "watchers cannot read events, trying again", "error", errtext.Clean(err))
+			}
+			failing = true
+			sleep(ctx, retryPause, nil)
+			continue
+		}
+		failing, f.position, f.missed = false, page.Next, page.Missed
+		f.tell(ctx)
+		for _, c := range page.Copies {
+			if ctx.Err() == nil {
+				f.deliver(ctx, c)
+			}
+		}
+		if !page.More && !f.missed {
+			f.done.Store(f.position.Number)
+			sleep(ctx, f.pause(hints), f.wake)
+		}
+	}
+}
+
+// behind tells the test kit what the watchers have yet to do, and wakes their reader.
+func (fs *Feeds) behind(ctx context.Context) error {
+	for _, f := range fs.all {
+		end, err := fs.store.End(ctx, f.name)
+		if err != nil {
+			return err
+		}
+		if end.Number != f.done.Load() {
+			f.signal()
+			return fmt.Errorf("the watchers of topic %s have not finished", f.Name())
+		}
+	}
+	return nil
+}
+
+func (f *Feed) pause(hints *quiet.Watch) time.Duration {
+	switch {
+	case f.of.listening.Load():
+		return pollNotified
+	case f.of.store.Shared():
+		return pollServer
+	case hints.SkipsPoll():
+		return pollQuiet
+	default:
+		return pollSQLite
+	}
+}
+
+// tell lets the program know if it may have missed events.
+func (f *Feed) tell(ctx context.Context) {
+	if !f.missed {
+		return
+	}
+	f.missed = false
+	f.log.WarnContext(ctx, "watchers may have missed events")
+	for _, fn := range f.Missed {
+		if err := recovered(func() error { fn(ctx); return nil }); err != nil {
+			f.log.ErrorContext(ctx, "watcher panicked", "error", errtext.Clean(err), "stack", stackOf(err))
+		}
+	}
+}
+
+// deliver gives an event to its watchers. An event that this process cannot decode is a missed one.
+func (f *Feed) deliver(ctx context.Context, c watchstore.Copy) {
+	msg := &message.Message{UUID: c.UUID, Metadata: c.Metadata, Payload: c.Payload}
+	msg.SetContext(transport.WithDelivery(ctx, &transport.Delivery{Topic: f.Name(), Group: f.Group, Key: c.Key, Partition: -1, Deliveries: 1}))
+	event.Attach(msg, f.Topic.Topic.Decoder(f.Decoder))
+	var env *event.Envelope
+	var e event.Event
+	err := recovered(func() (err error) {
+		if env, err = event.Of(msg); err == nil && f.needs(env) {
+			e, err = f.open(msg.Context(), env)
+		}
+		return err
+	})
+	if err != nil {
+		f.missed = true
+		f.log.ErrorContext(ctx, "watched event cannot be decoded", "message_id", c.UUID, "error", describe(err, env))
+	}
+	if err != nil || e == nil {
+		return
+	}
+	span := f.Tracer.Start(msg)
+	defer span.End()
+	var panicked error
+	for _, w := range f.Watchers {
+		if !w.wants(env) {
+			continue
+		}
+		if err := recovered(func() error { w.Call(msg.Context(), e); return nil }); err != nil {
+			panicked = errors.New(describe(err, env))
+			f.log.ErrorContext(msg.Context(), "watcher panicked", "event_id", env.ID, "type", env.Type, "error", panicked, "stack", stackOf(err))
+		}
+	}
+	span.Returned(panicked)
+}
+
+// needs reports whether env must be decoded. A type that the topic does not list fails then, as for a
+// handler: it may be what a newer release publishes in place of a watched one.
+func (f *Feed) needs(env *event.Envelope) bool {
+	if _, known := f.GoType(env.Type); !known {
+		return !f.IgnoreUnknown || env.Type == ""
+	}
+	return slices.ContainsFunc(f.Watchers, func(w Watcher) bool { return w.wants(env) })
+}
+
+func (w Watcher) wants(env *event.Envelope) bool { return w.Type == "" || w.Type == env.Type }
+
+func (f *Feed) open(ctx context.Context, env *event.Envelope) (_ event.Event, err error) {
+	if env.Encrypted() {
+		if env, err = env.Decrypt(ctx, f.Keys); err != nil {
+			return nil, event.Disclose(err) // it cannot quote a payload
+		}
+	} else if f.Keys != nil && !f.sawPlain { // it may be old, or its producer may lack the setting
+		f.sawPlain = true
+		f.log.WarnContext(ctx, "plain event on an encrypted topic", "source", env.Source, "event_id", env.ID, "recorded", env.Time)
+	}
+	return f.Decode(env)
+}
+
+// describe returns the text of err, unless it may quote a decrypted payload. env may be nil.
+func describe(err error, env *event.Envelope) string {
+	if env != nil && env.Encrypted() {
+		err = consume.Conceal(err)
+	}
+	return errtext.Clean(err)
+}
+
+type panicError struct {
+	value any
+	stack []byte
+}
+
+func (e *panicError) Error() string { return fmt.Sprint("panic: ", e.value) }
+
+func recovered(fn func() error) (err error) {
+	defer func() {
+		if v := recover(); v != nil {
+			err = &panicError{v, debug.Stack()}
+		}
+	}()
+	return fn()
+}
+
+func stackOf(err error) string {
+	if p, ok := errors.AsType[*panicError](err); ok {
+		return string(p.stack)
+	}
+	return ""
+}

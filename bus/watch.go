@@ -1,0 +1,175 @@
+package bus
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"reflect"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/bus/internal/dispatch"
+	"github.com/seambus/seambus/bus/internal/watch"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/store/watchstore"
+	"github.com/seambus/seambus/transport"
+)
+
+// Watch calls fn in each process of the service, for each event of type E that is published after the
+// bus has become ready. Use it to clear a cache, or to push a change to connected browsers:
+//
+//	bus.Watch(b, Prices, func(ctx context.Context, e PriceChanged) { cache.Delete(e.SKU) }, bus.OnMissed(clearCache))
+//
+// The watchers of a topic are called one after the other, with the events of a key in their order. There
+// is no transaction, retry or dead letter, and a panic is only logged. fn may also get a copy of an event,
+// a stale one, or one from before the start. If E is an interface, fn gets all events that implement it.
+// The context ends after the handlers have drained.
+//
+// A slow watcher delays only the watchers of its topic in its process. A process catches up after an
+// outage. If it may have missed events, it calls the function of [OnMissed].
+//
+// Watch needs the service's name from [WithSource], and [WithInbox] with a database that all processes share.
+// One ordinary group, "<source>-watch", copies the topic into that database. The copies stay for ten minutes,
+// and their ids as long as all ids of the inbox. List the topic under the key watch of the configuration file,
+// so that `seambus migrate up` and `seambus create` prepare the two tables and the group. On PostgreSQL each
+// process keeps one connection for notifications. The group begins with new events if the transport can, and
+// takes no defaults from the bus but its inbox, its keys and [WithAnyOrder].
+//
+// The options may be [OnMissed], [WithDecoder], [WithIgnoreUnknown] and [WithAnyOrder]. [Bus.Run] reports all problems.
+func Watch[E event.Event](b *Bus, topic *event.Topic, fn func(context.Context, E), opts ...SubscribeOption) {
+	rt, opts := reflect.TypeFor[E](), withoutNil(opts)
+	add := subscribeOption{apply: func(s *subscription) {
+		s.becomeCopier(b)
+		wire, known := s.Topic.TypeName(rt)
+		switch {
+		case fn == nil:
+			s.errs = append(s.errs, fmt.Errorf("watcher of %s is nil", rt))
+		case !known && rt.Kind() != reflect.Interface:
+			s.errs = append(s.errs, fmt.Errorf("%s: %w: topic %q has %v", rt, event.ErrUnknownType, s.Topic.Name(), s.Topic.Types()))
+		}
+		s.checkForWatchers(opts)
+		s.watchers = append(slices.Clip(s.watchers), watch.Watcher{Type: wire, Call: func(ctx context.Context, e event.Event) {
+			if v, ok := e.(E); ok {
+				fn(ctx, v)
+			}
+		}})
+	}}
+	Subscribe(b, topic, watchstore.Group(b.config.source), append([]SubscribeOption{add}, opts...)...)
+}
+
+// OnMissed is an option of [Watch]. The process calls fn if it may have missed events of the topic, so
+// that it can clear its cache or tell its browsers to load again. Later events follow as usual.
+//
+// This happens if the process is more than ten minutes behind, if it cannot decode or decrypt an event or
+// does not know its type, after a failover of the database or a restart of PostgreSQL, if a restore removes copies
+// that it has read, if the transport reports a loss, and when a [Bus.Clone] continues. fn runs between the calls
+// of the watchers. Without this option there is only a warning in the log.
+func OnMissed(fn func(context.Context)) SubscribeOption {
+	return missedOption{subscribeOption{apply: func(s *subscription) {
+		if fn == nil || s.watchers == nil {
+			s.errs = append(s.errs, errors.New("bus.OnMissed needs a function, and is only an option of bus.Watch"))
+		}
+		s.missed = append(slices.Clip(s.missed), fn)
+	}}}
+}
+
+type missedOption struct{ subscribeOption }
+
+// checkForWatchers refuses options with which the group could hold or give up an event without telling the watchers.
+func (s *subscription) checkForWatchers(opts []SubscribeOption) {
+	for _, o := range opts {
+		name, _ := o.setting()
+		if _, missed := o.(missedOption); !missed && !slices.Contains([]string{"bus.WithDecoder", "bus.WithIgnoreUnknown", "bus.WithAnyOrder"}, name) {
+			s.errs = append(s.errs, fmt.Errorf("bus.Watch takes only the options bus.OnMissed, bus.WithDecoder, bus.WithIgnoreUnknown and bus.WithAnyOrder: "+
+				"remove %s, or its key in the configuration file", cmp.Or(name, "the other one")))
+		}
+	}
+}
+
+// watching is the part of a subscription that copies a topic for watchers. It is empty for other ones.
+type watching struct {
+	watchers []watch.Watcher
+	missed   []func(context.Context)
+	watched  *atomic.Bool // the watchers have run; clones share it
+}
+
+// copyTimeout also bounds how long a frozen process keeps the copies of a topic locked.
+const copyTimeout = 10 * time.Second
+
+// becomeCopier gives s the settings of a group that copies events. The defaults of the bus are meant for
+// handlers: a rate limit or a middleware could delay or drop events.
+func (s *subscription) becomeCopier(b *Bus) {
+	if s.watched != nil {
+		return
+	}
+	s.watched, s.Batches, s.beginning = new(atomic.Bool), true, BeginWithNew
+	s.Settings = shared{
+		Inbox: s.Settings.Inbox, Keys: s.Settings.Keys, AnyOrder: s.Settings.AnyOrder, Unversioned: true,
+		Timeout: copyTimeout, Concurrency: 1, BatchSize: DefaultBatchSize,
+	}
+	if s.Settings.Inbox == nil {
+		s.beginning = BeginWithOldest // so that there is one error
+		s.errs = append(s.errs, errors.New("bus.Watch needs a database, through which each process gets the events: "+
+			"add the key inbox to the configuration file, or use bus.WithInbox"))
+	}
+	if b.config.source == "" && !b.brokerIsLocal() {
+		s.errs = append(s.errs, errors.New("bus.Watch needs the name of the service, because each service has its own group: "+
+			"add the key service to the configuration file, or use bus.WithSource"))
+	}
+}
+
+func (b *Bus) brokerIsLocal() bool {
+	local, ok := b.transport.(transport.InProcess)
+	return ok && local.Broker() != nil
+}
+
+// warnOfOwnDatabase is for an inbox on SQLite. If each process has its own file, each gets only its share of the events.
+func (b *Bus) warnOfOwnDatabase(ctx context.Context) {
+	level := slog.LevelWarn
+	if b.transport.Capabilities().InDatabase { // probably in the same file
+		level = slog.LevelInfo
+	}
+	b.config.logger.Log(ctx, level, "watchers miss events unless all processes share the inbox's SQLite file",
+		"remedy", "if the service runs on several machines, put its inbox on a database server")
+}
+
+// openFeeds takes the position of each watched topic, and gives its subscription the handler that copies.
+// It must run before the subscriptions open. Without watchers it returns nil.
+func (b *Bus) openFeeds(ctx context.Context, members []*member) (feeds *watch.Feeds, err error) {
+	for _, m := range members {
+		if m.watchers == nil || m.main != nil {
+			continue
+		}
+		if feeds == nil {
+			if feeds, err = watch.Open(ctx, m.Settings.Inbox.DB(), m.beginner.inbox.Migrates, b.config.logger, b.transportIncidents); err != nil {
+				return nil, err
+			}
+			if !feeds.OnServer() && !b.brokerIsLocal() {
+				b.warnOfOwnDatabase(ctx)
+			}
+		}
+		feed, err := feeds.Add(ctx, watch.Topic{
+			Topic: m.Topic, Group: m.Group, Decoder: m.Decoder, Keys: m.Keys(), Watchers: m.watchers, Missed: m.missed,
+			IgnoreUnknown: m.IgnoreUnknown, Resumed: m.watched.Swap(true),
+			Tracer: consume.NewTracer(b.config.tracer, b.transportOf(m.subscription).Capabilities().Name, b.config.baggage),
+		})
+		if err != nil {
+			return nil, err
+		}
+		m.Any, m.Settings.Middleware = dispatch.MessageHandler(feed.Copy), []message.HandlerMiddleware{feed.Guard}
+	}
+	return feeds, nil
+}
+
+func (b *Bus) transportIncidents() []transport.Incident {
+	if t, ok := b.transport.(transport.Reporter); ok {
+		return t.Incidents()
+	}
+	return nil
+}

@@ -1,0 +1,40 @@
+package config
+
+import (
+	"slices"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/store/watchstore"
+)
+
+// addWatched checks the key watch, and adds the subscription that copies each of its topics. So all
+// commands treat it like any other.
+func (c *Config) addWatched(d *decoder) {
+	if len(c.Watch) == 0 {
+		return
+	}
+	if c.Inbox == nil {
+		c.wrong(d, "needs a database, through which each process gets the events", "add the key inbox", "watch")
+	}
+	if c.Service == "" {
+		c.wrong(d, "needs the name of the service, because each service has its own group", "add the key service", "watch")
+	}
+	if c.Subscriptions == nil {
+		c.Subscriptions = make(map[string]Subscription)
+	}
+	for _, topic := range c.Watch {
+		if event.CheckName("topic", topic) != nil {
+			c.wrong(d, shown(topic)+" does not name a topic", "write up to 30 lower-case letters, digits and -", "watch")
+			continue
+		}
+		name := topic + "/" + watchstore.Group(c.Service)
+		if _, listed := c.Subscriptions[name]; !listed {
+			c.Subscriptions[name] = Subscription{}
+		}
+	}
+}
+
+// watches reports whether a subscription comes from the key watch.
+func (c *Config) watches(topic, group string) bool {
+	return slices.Contains(c.Watch, topic) && group == watchstore.Group(c.Service)
+}

@@ -1,0 +1,163 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/transport"
+)
+
+// Failing describes the events of a group whose latest attempt has failed, and that get another one.
+// It leaves out dead letters, and events whose handler has asked for a later time.
+type Failing struct {
+	// Events is their number. If More is true, there are more than were counted.
+	Events int  `json:"events"`
+	More   bool `json:"more,omitempty"`
+	// Unknown is true if no inbox shows the group's failures.
+	Unknown bool `json:"unknown,omitempty"`
+	// Since is when the earliest of them first failed.
+	Since time.Time `json:"since,omitzero"`
+	// Causes begin with the largest.
+	Causes []Cause `json:"causes,omitempty"`
+}
+
+// Cause is an error that failing events share.
+type Cause struct {
+	// ID and Title are those of the inbox's causes.
+	ID      string    `json:"id"`
+	Title   string    `json:"title"`
+	Events  int       `json:"events"`
+	Since   time.Time `json:"since,omitzero"`
+	Example Example   `json:"example,omitzero"`
+}
+
+// Example names one event of a [Cause]. It is zero if the inbox has none of them.
+type Example struct {
+	Source string `json:"source"`
+	ID     string `json:"id"`
+	Key    string `json:"key,omitempty"`
+}
+
+const (
+	// failingFor is how long events must fail before this is a problem. Retries cure a short fault.
+	failingFor = 5 * time.Second
+	// severalEvents are enough to blame the group after one failure each, if it handles nothing.
+	severalEvents = 3
+	// curedAfter is how long after the latest failure a group that handles events counts as cured. Its
+	// failed events may still wait for their next attempt.
+	curedAfter = time.Minute
+)
+
+// FailingFacts are what the inbox knows about the failing events of a subscription.
+type FailingFacts struct {
+	inboxstore.Failing
+
+	// Denied is true if the user of the database may not read all of them.
+	Denied bool
+	// LastHandled is set if the ids of other groups hide it from the [inbox.Activity].
+	LastHandled time.Time
+}
+
+// readFailing needs one statement, and more only for subscriptions with parked or failing events.
+func (f *Facts) readFailing(ctx context.Context, in *inbox.Inbox) error {
+	kind, err := dialect.For(in.DB())
+	if err != nil {
+		return err
+	}
+	inspector, err := inboxstore.NewInspector(in.DB())
+	if err != nil {
+		return err
+	}
+	subs := make([]inboxstore.Subscription, len(f.Inbox))
+	for i := range f.Inbox {
+		subs[i] = inboxstore.Subscription{Group: f.Inbox[i].Group, Topic: f.Inbox[i].Topic}
+	}
+	table := inboxstore.NewFailures(in.DB(), kind)
+	reported, err := table.Reported(ctx, subs)
+	denied := dialect.TroubleOf(err) == dialect.Denied
+	if err != nil && !denied {
+		return fmt.Errorf("inbox: read the failing events: %w", err)
+	}
+	f.Failing = make(map[transport.Subscription]FailingFacts)
+	for i, sub := range subs {
+		found := FailingFacts{Failing: reported[sub], Denied: denied}
+		if err := found.read(ctx, table, inspector, &f.Inbox[i]); dialect.TroubleOf(err) == dialect.Denied {
+			found.Denied = true
+		} else if err != nil {
+			return fmt.Errorf("inbox: read the failing events of group %q: %w", sub.Group, err)
+		}
+		f.Failing[transport.Subscription{Topic: sub.Topic, Group: sub.Group}] = found
+	}
+	return nil
+}
+
+func (f *FailingFacts) read(ctx context.Context, table *inboxstore.Failures, inspector *inboxstore.Inspector, a *inbox.Activity) error {
+	sub := inboxstore.Subscription{Group: a.Group, Topic: a.Topic}
+	if a.Waiting > 0 {
+		parked, err := table.Parked(ctx, sub)
+		if err != nil {
+			return err
+		}
+		f.Add(parked)
+	}
+	if len(f.Causes) == 0 || !a.LastHandled.IsZero() {
+		return nil
+	}
+	ago, found, err := inspector.LastHandled(ctx, sub)
+	if found {
+		f.LastHandled = time.Now().Add(-ago)
+	}
+	return err
+}
+
+// judgeFailing sets g.Failing, and adds a problem if the failures last.
+func (g *Group) judgeFailing(f FailingFacts, in *inbox.Activity, now time.Time) {
+	var all inboxstore.Failure
+	g.Failing = Failing{More: f.More && len(f.Causes) > 0, Unknown: g.Inbox == nil || f.Denied}
+	for i := range f.Causes {
+		c := &f.Causes[i]
+		all.Add(c)
+		g.Failing.Causes = append(g.Failing.Causes, Cause{c.Cause, c.Title, c.Events, c.First.UTC(), Example{c.Source, c.ID, c.Key}})
+	}
+	g.Failing.Events, g.Failing.Since = all.Events, all.First.UTC()
+
+	handled := cmp.Or(in.LastHandled, f.LastHandled)
+	// The delays of an event grow, so its next failure may come after twice the time of all earlier ones.
+	cured := handled.After(all.Last) && now.Sub(all.Last) > curedAfter && now.Sub(all.Last) > 2*all.Last.Sub(all.First)
+	if f.Denied && all.Events == 0 && g.waited > backlogLimit {
+		g.note(Warning, "unchecked", "Events wait, and it was not checked whether they fail. Grant this user SELECT on seambus_rates and seambus_parked.")
+	}
+	if all.Events == 0 || now.Sub(all.First) < failingFor || cured || in.Pause != nil {
+		return
+	}
+	repeats := !all.Repeated.IsZero() && now.Sub(all.Repeated) >= failingFor
+	// During a rollout the old release still handles events, so only the newest failing event counts.
+	handlesNothing := handled.Before(all.Newest) && now.Sub(handled) >= failingFor
+	othersWait := all.Events > 1 || g.Lag > 1 // a single event says nothing about its group
+	switch {
+	case handlesNothing && (repeats && othersWait || all.Events >= severalEvents):
+		g.note(Critical, "failing", "It fails, and handles nothing. "+g.Failing.text()+" If a release has caused it, roll it back.")
+	case repeats:
+		g.note(Warning, "failing", g.Failing.text())
+	}
+}
+
+func (f *Failing) text() string {
+	count := fmt.Sprintf("%d events have", f.Events)
+	switch {
+	case f.More:
+		count = fmt.Sprintf("%d or more events have", f.Events)
+	case f.Events == 1:
+		count = "1 event has"
+	}
+	text, largest := count+" failed since "+f.Since.Format(time.RFC3339)+".", f.Causes[0]
+	if len(f.Causes) == 1 {
+		return text + " The cause: " + largest.Title + "."
+	}
+	return text + fmt.Sprintf(" The largest cause has %d of them: %s.", largest.Events, largest.Title)
+}
