@@ -38,7 +38,7 @@ func TestEventPageBeginsWithTheAnswerAndListsEachAttemptOnce(t *testing.T) {
 	s.Handle("e1")
 	page := s.get(http.StatusOK, "event?id=e1")
 	answers, history, _ := strings.Cut(page, `<ol class="steps">`)
-	if !regexp.MustCompile(`(?s)billing.*dead letter.*redrive or discard it.*shipping.*applied`).MatchString(answers) {
+	if !regexp.MustCompile(`(?s)billing.*dead letter.*redrive or discard it.*shipping.*handled`).MatchString(answers) {
 		t.Errorf("the page does not begin with the answers:\n%s", answers)
 	}
 	for text, want := range map[string]int{"pod-a": 7, "attempt 3": 1, "trace t3": 1, "bank is down": 1, "attempt 7": 1} {

@@ -407,9 +407,9 @@ func TestSearchAndKey(t *testing.T) {
 	if strings.Index(found, `href="key?key=`) > strings.Index(found, `href="cause?`) {
 		t.Error("the key is not first")
 	}
-	s.has(s.get(http.StatusOK, "search?q=%3Ci%3E%22"), "No event has the id &lt;i&gt;&#34;", `<a href="key?key=%3ci%3e%22">`)
+	s.has(s.get(http.StatusOK, "search?q=%3Ci%3E%22"), "Nothing was found for &lt;i&gt;&#34;")
 	page := s.get(http.StatusOK, "key?key=41")
-	s.has(page, "group shipping has given up", "Redrive or discard it to release the key", "given up after 3 attempts")
+	s.has(page, "shipping</a> has given up", "Redrive or discard it to release the key", "given up after 3 attempts")
 	s.has(s.order(page, url.Values{"action": {"discard"}}), "Done: 1 of 1")
 	s.has(s.get(http.StatusNotFound, "event?id=unknown"), "Nothing is known of event &#34;unknown&#34;", "for 14 days")
 	s.has(s.get(http.StatusNotFound, "key?key=unknown"), "Nothing is known of key")

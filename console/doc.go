@@ -16,4 +16,17 @@
 // The pages work without JavaScript, and load nothing from other hosts. Every change is a POST
 // request; the handler refuses it if it comes from another site. A payload is shown only when the
 // user asks for it.
+//
+// The console shows at most 64 KiB of a payload. The indentation that it adds may take 256 KiB.
+//
+// The console groups dead letters with a similar error into a cause. To stay fast, it reads only a
+// part of a large table:
+//
+//   - It ranks the causes by the latest 5,000 dead letters. A group's page shows 10 causes, and
+//     ranks them by 1,000 of its dead letters.
+//   - A search for an error reads the latest 300 dead letters, the latest one of up to 100 causes,
+//     and the first 300 events that wait or were refused.
+//   - A search for a key or a type reads the latest rows, and offers to read all.
+//   - Above 3,000 events an hour, its rates are estimates, and the chart of the rate may begin at
+//     the console's start. The chart of the lag always begins there.
 package console

@@ -61,7 +61,7 @@ func newFilledSite(tb testing.TB, d dialecttest.Database, rows int) (s *site, pa
 	fill(tb, d.Name, db, rows)
 	return newSiteOn(tb, db), []string{
 		"./", "dead", "cause?id=7", fmt.Sprintf("event?id=%d", rows/2), "key?key=7", "key?key=7&topic=orders", "search?q=7", "search?q=nothing",
-		"audit", "scheduled", "stale", "waiting",
+		"search?q=order.placed", "subscription?group=billing&topic=orders", "subscription?group=shipping&topic=orders", "audit", "scheduled", "stale", "waiting",
 	}
 }
 

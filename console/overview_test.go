@@ -115,7 +115,7 @@ func TestRunningGroupWithADeadLetterIsNotCalledDead(t *testing.T) {
 	s := visit(t, consoletest.NewCalm(t))
 	s.Die("e1", "41", "no such street")
 	overview, history := s.get(http.StatusOK, "./"), s.get(http.StatusOK, "event?id=e1")
-	s.has(overview, `<td><span class="state">has dead letters</span>`, `<span class="state">has dead letters</span> <strong>`, "Show them")
+	s.has(overview, `<td><span class="state bad">has dead letters</span>`, `<span class="state">has dead letters</span> <strong>`, "Show them")
 	s.has(history, "<strong>dead letter</strong>", `<span class="what">dead letter</span>`)
 	if word := regexp.MustCompile(`>(dead|stored)<`).FindString(overview + history); word != "" {
 		t.Errorf("a page has the label %s", word)

@@ -20,7 +20,7 @@ import (
 //go:embed pages
 var files embed.FS
 
-var pageNames = []string{"overview", "dead", "stale", "cause", "confirm", "job", "event", "key", "search", "audit", "subscription", "waiting", "scheduled", "sagas", "verify", "error"}
+var pageNames = []string{"overview", "dead", "stale", "cause", "confirm", "job", "event", "key", "search", "audit", "subscription", "waiting", "scheduled", "schedule", "sagas", "verify", "error"}
 
 // parse returns the templates of one console, by the names of their pages.
 func parse(traces trail.TraceURL) map[string]*template.Template {
@@ -35,6 +35,7 @@ func parse(traces trail.TraceURL) map[string]*template.Template {
 
 var functions = template.FuncMap{
 	"ago": ago, "due": due, "number": number, "bounded": bounded, "visible": visible, "span": span, "hourly": hourly, "tone": tone, "count": count,
+	"groupAt": groupAt, "groupURL": groupURL, "pauseIn": pauseIn, "retention": retention,
 	"steps": shownSteps, "stateTone": stateTone, "causeTitle": inboxstore.CauseTitle,
 	"problem": label.Problem, "answer": label.Answer, "reason": label.Reason, "step": label.Step, "instance": label.Instance,
 	"boundedRows": func(n int64) string { return bounded(int(n)) },
@@ -69,6 +70,14 @@ func span(d time.Duration) string {
 		}
 	}
 	return plural(max(int(d/time.Second), 0), "second")
+}
+
+// retention writes for how long something is kept. Zero means forever.
+func retention(d time.Duration) string {
+	if d <= 0 {
+		return "forever"
+	}
+	return span(d)
 }
 
 func plural(n int, what string) string {

@@ -64,10 +64,10 @@ func TestSagaListShowsWhichInstancesWaitForADeadLetter(t *testing.T) {
 		exec(`UPDATE seambus_parked SET state = 'discarded' WHERE event_id = 'free'`)
 		page := s.get(http.StatusOK, "sagas")
 		const waits = `"><span class="state">waits for 1 dead letter<`
-		s.has(page, `stuck</a></td><td>shipping</td><td><a class="bad" href="key?key=stuck`+waits, `key=early`+waits, "<td>not started</td>",
-			"stuck</a></td><td>other</td><td>–", "free</a></td><td>shipping</td><td>–")
+		s.has(page, `stuck</a></td><td>shipping</td><td data-label="Dead letters"><a class="bad" href="key?key=stuck`+waits, `key=early`+waits, "<td>not started</td>",
+			`stuck</a></td><td>other</td><td data-label="Dead letters">–`, `free</a></td><td>shipping</td><td data-label="Dead letters">–`)
 		exec(`DROP TABLE seambus_parked`)
-		s.has(s.get(http.StatusOK, "sagas"), "free</a></td><td>shipping</td><td>unknown")
+		s.has(s.get(http.StatusOK, "sagas"), `free</a></td><td>shipping</td><td data-label="Dead letters">unknown`)
 	})
 }
 

@@ -35,7 +35,7 @@ func TestUsersWithTheRightPauseAndResumeASubscription(t *testing.T) {
 	t.Parallel()
 	s := visit(t, consoletest.NewCalm(t).Serve())
 	s.Handle("a")
-	s.has(s.get(http.StatusOK, "./"), `<a href="subscription?s=&amp;group=shipping&amp;topic=orders">Pause …</a>`)
+	s.has(s.get(http.StatusOK, "./"), `<a href="subscription?s=&amp;group=shipping&amp;topic=orders#pause">Pause …</a>`)
 	page := "subscription?group=shipping&topic=orders"
 	order := form(s.get(http.StatusOK, page))
 	s.do(http.StatusBadRequest, http.MethodPost, "pause", order) // without a reason
@@ -51,6 +51,7 @@ func TestUsersWithTheRightPauseAndResumeASubscription(t *testing.T) {
 		t.Fatal("paused without the right")
 	}
 	s.has(s.do(http.StatusOK, http.MethodPost, "pause", order), "paused</strong> by ada", "&lt;b&gt;the depot moves", "Resume …")
+	s.has(s.get(http.StatusOK, "./"), "paused</strong> by ada", "&lt;b&gt;the depot moves", "Resume …")
 	if p := s.Pause(); p == nil || p.By != "ada" || p.Why != "<b>the depot moves</b>" {
 		t.Errorf("pause %+v", p)
 	}
@@ -58,7 +59,8 @@ func TestUsersWithTheRightPauseAndResumeASubscription(t *testing.T) {
 	s.has(s.do(http.StatusConflict, http.MethodPost, "pause", order), "ada has already paused this group", "Your reason was not saved")
 	order = form(s.get(http.StatusOK, page))
 	order.Set("why", "it has moved")
-	s.has(s.do(http.StatusOK, http.MethodPost, "pause", order), "No problems.", "Pause …")
+	s.has(s.do(http.StatusOK, http.MethodPost, "pause", order), "Status: fine", "<button>Pause")
+	s.has(s.get(http.StatusOK, "./"), "No problems.", "Pause …")
 	s.has(s.get(http.StatusOK, "audit"), "<td>pause</td>", "<td>resume</td>", "it has moved")
 	order.Set("action", "delete")
 	s.do(http.StatusBadRequest, http.MethodPost, "pause", order)

@@ -24,7 +24,7 @@ func TestUsersWithTheRightMoveAWaitingEvent(t *testing.T) {
 	if _, err := s.Inbox.Delay(msg, 150*time.Minute); err != nil {
 		t.Fatal(err)
 	}
-	s.has(s.get(http.StatusOK, "waiting"), "in 2 hours", "transient: &lt;b&gt;closed", `<td class="n">3</td>`)
+	s.has(s.get(http.StatusOK, "waiting"), "in 2 hours", "transient: &lt;b&gt;closed", `"Attempts">3</td>`)
 
 	s.User.Changes = false
 	if strings.Contains(s.get(http.StatusOK, "event?id=a"), "Try now") {

@@ -54,9 +54,9 @@ func TestBrowserRepairsAnIncident(t *testing.T) {
 			}
 			b := openConsole(t, width)
 			b.run(chromedp.Navigate(s.URL))
-			b.is("the overview shows the letters", `document.querySelector("tr.bad a").textContent === "5"`)
+			b.is("the overview shows the letters", `document.querySelector("tr.bad [data-label='Dead letters'] a").textContent === "5"`)
 			b.is("the group is not called dead", `document.querySelector("tr.bad .state").textContent === "has dead letters"`)
-			b.run(chromedp.Click(`tr.bad a`))
+			b.run(chromedp.Click(`tr.bad [data-label="Dead letters"] a`))
 			b.is("the cause is there", `document.querySelector(".causes .reason").textContent.includes("depot does not answer")`)
 			b.run(chromedp.Click(`.causes a`))
 			b.is("the letters are there", `document.querySelectorAll("input[type=checkbox]").length === 5`)
@@ -141,18 +141,18 @@ func TestBrowserPausesAndResumesASubscription(t *testing.T) {
 			s.User = console.User{Name: "ada", Reads: true, Changes: true}
 			s.Handle("a")
 			b := openConsole(t, width)
-			b.run(chromedp.Navigate(s.URL), chromedp.Click(`main a[href^=subscription]`))
+			b.run(chromedp.Navigate(s.URL), chromedp.Click(`main a[href$="#pause"]`))
 			b.is("the page explains a pause", `document.querySelector(".order button").textContent === "Pause"`)
 			b.run(chromedp.SendKeys(`#why`, "the depot moves"), chromedp.Click(`.order button`))
-			b.is("the overview shows the pause", `document.querySelector(".paused") && document.body.innerText.includes("the depot moves")`)
+			b.is("the page shows the pause", `document.querySelector(".paused") && document.body.innerText.includes("the depot moves")`)
 			b.is("nothing is wider than the screen", `document.documentElement.scrollWidth <= innerWidth`)
 			if s.Pause() == nil {
 				t.Error("the subscription is not paused")
 			}
-			b.run(chromedp.Click(`main a[href^=subscription]`))
+			b.run(chromedp.Click(`main a[href$="#pause"]`))
 			b.is("the page offers to resume", `document.querySelector(".order button").textContent === "Resume"`)
 			b.run(chromedp.SendKeys(`#why`, "it has moved"), chromedp.Click(`.order button`))
-			b.is("the overview shows no pause", `document.querySelector(".notice.good")`)
+			b.is("the page shows no pause", `document.querySelector(".notice.good")`)
 			if s.Pause() != nil {
 				t.Error("the subscription is still paused")
 			}
@@ -180,7 +180,9 @@ func TestBrowserSearchesAllEventsOfAKey(t *testing.T) {
 			s := consoletest.NewHurried(t).Serve()
 			b := openConsole(t, width)
 			b.run(chromedp.Navigate(s.URL), chromedp.SendKeys(`#q`, "old"), chromedp.Click(`.search button`))
-			b.is("the search offers the key", `document.querySelector(".found a[href^=key]")`)
+			b.is("the search says what it has not read", `document.getElementById("unsearched").innerText.includes("only the rows since")`)
+			b.run(chromedp.Click(`main a[href*="all=1"]`))
+			b.is("the search finds the key", `document.querySelector(".found a").textContent === "e1"`)
 			b.run(chromedp.Click(`.found a[href^=key]`))
 			b.is("the page says that it has not searched all", `document.body.innerText.includes("No event of this key was found so far")`)
 			b.is("nothing is wider than the screen", `document.documentElement.scrollWidth <= innerWidth`)

@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/console"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/testkit/await"
@@ -156,6 +157,18 @@ func (s *Site) Die(id, key, reason string) {
 		Message: msg, Topic: "orders", Group: "shipping", Handler: "ship", ID: id, Source: "shop", Key: key,
 		Class: event.ClassPermanent, Reason: reason, Attempts: 3, Time: time.Now(),
 	}))
+}
+
+// Fail stores an event whose third attempt has failed, and that waits for the next one.
+func (s *Site) Fail(id, key, reason string) {
+	s.tb.Helper()
+	msg := message.NewMessage(id, nil)
+	msg.Metadata = message.Metadata{event.MetaID: id, event.MetaType: "order.paid", event.MetaSource: "shop", event.MetaPartitionKey: key}
+	msg.SetContext(transport.WithDelivery(s.tb.Context(), &transport.Delivery{Topic: "orders", Group: "shipping"}))
+	last := event.Failure{Attempt: 3, Time: time.Now().Add(-time.Minute), Class: event.ClassTransient, Reason: reason}
+	consume.Of(msg).Waiting = &consume.Waiting{Attempts: 3, Last: last, BySchedule: true}
+	_, err := s.Inbox.Delay(msg, time.Minute)
+	must(s.tb, err)
 }
 
 // Dead returns the number of dead letters.

@@ -1,0 +1,39 @@
+package console_test
+
+import (
+	"net/http"
+	"net/url"
+	"testing"
+
+	"github.com/seambus/seambus/internal/testkit/consoletest"
+)
+
+func TestSearchFindsEachKindAtTheFirstTry(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.Fail("waits", "7", "<b>the depot is closed")
+	s.exec(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) VALUES ('billing', 'shop', 'handled', 'orders', 'order-1', 1)`)
+	s.exec(`INSERT INTO seambus_outbox (event_id, topic, type, partition_key, created_at, state) VALUES ('published', 'orders', 'order.placed', 'order-2', 1, 3)`)
+	s.exec(`INSERT INTO seambus_outbox (event_id, topic, type, created_at, state, last_error) VALUES ('refused', 'orders', 'order.huge', 1, 2, 'message too large')`)
+	s.exec(`INSERT INTO seambus_outbox_scheduled (event_id, topic, type, due_at) VALUES ('later', 'orders', 'order.due', 1)`)
+	for text, id := range map[string]string{
+		"handled": "handled", "later": "later", "order-1": "handled", " order-2 ": "published", "order.placed": "published", "order.paid": "waits",
+		"order.due": "later", "DEPOT is": "waits", "too large": "refused",
+	} {
+		page := s.get(http.StatusOK, "search?q="+url.QueryEscape(text))
+		s.has(page, `<a href="event?id=`+id+`">`, "Not searched")
+		s.lacks(page, "Nothing was found", "<b>")
+	}
+}
+
+func TestSearchSaysWhichRowsItHasNotRead(t *testing.T) { //nolint:paralleltest // see NewHurried
+	s := visit(t, consoletest.NewHurried(t))
+	s.exec(`UPDATE seambus_outbox SET type = 'order.rare' WHERE seq = 1`)
+	s.exec(`INSERT INTO seambus_outbox (event_id, topic, type, created_at, state) VALUES ('last', 'orders', 'order.placed', 1, 3)`)
+	for text, unread := range map[string]string{"old": "were searched for the key", "order.rare": "only the latest 5,000 rows were searched for the type"} {
+		s.has(s.get(http.StatusOK, "search?q="+text), "Nothing was found", unread, "all=1")
+		page := s.get(http.StatusOK, "search?all=1&q="+text)
+		s.has(page, `<a href="event?id=e1">`)
+		s.lacks(page, unread)
+	}
+}
