@@ -23,7 +23,7 @@ type againFlags struct {
 }
 
 func (a *againFlags) bind(flags *pflag.FlagSet) {
-	flags.BoolVar(&a.set, "again", false, "let a group handle the events again that it has applied; needs --since or --key")
+	flags.BoolVar(&a.set, "again", false, "let a group handle the events again that it has handled; needs --since or --key")
 	flags.StringVar(&a.key, "key", "", "with --again: only the events of this partition key")
 	flags.StringVar(&a.by, "by", "", "with --again: who you are, for the audit")
 	flags.StringVar(&a.why, "why", "", "with --again: the reason, for the audit")
@@ -80,7 +80,7 @@ func (f *backfillFlags) handleAgain(c *cobra.Command, in *inbox.Inbox) error {
 	}
 	c.Printf("done: the group handles %d events again; live events follow\n", n)
 	if read > n {
-		c.Printf("left out: %d that the group has not applied, or whose ids it has deleted\n", read-n)
+		c.Printf("left out: %d that the group has not handled, or whose ids it has deleted\n", read-n)
 	}
 	return nil
 }

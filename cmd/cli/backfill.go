@@ -41,8 +41,11 @@ events are in the inbox's database. If it is interrupted, start it again: it con
 
 The group needs an inbox. On Kafka, and with the transport sql, a new group gets all events that the topic still has without this command.
 
-With --again, a group handles the events a second time that it has applied: each once, in order, and before new events of their keys. The services
-may keep running. If the command is interrupted, start it again with the same flags.`,
+With --again, a group handles the events a second time that it has handled: each once, in order, and before new events of their keys. The services
+may keep running. If the command is interrupted, start it again with the same flags.
+
+--again leaves out dead letters, stale events and discarded events, and a key that a dead letter holds stays held. The command reads
+only one outbox, so if several producers record events of one key, these events may come out of order.`,
 		Example: `  seambus backfill --config search.yaml --from shop.yaml --group search --topic orders --since 2026-01-31T00:00:00Z
   seambus backfill --again --config shipping.yaml --from shop.yaml --group shipping --topic orders --key 41 --by ada --why "bug in totals"`,
 		RunE: f.run,

@@ -32,7 +32,8 @@ SNS keeps no messages for a group that subscribes later. With --group the bridge
 
 If the topic refuses a message, the bridge logs an error and tries again later. Later messages of its message group wait.
 
-Credentials come from the AWS SDK's standard chain: environment, shared files, the machine's role. docs/reference/sqs.md lists the rights.`,
+Credentials come from the AWS SDK's standard chain: environment, shared files, the machine's role. The bridge must be allowed to
+read the attributes of the queue, to receive and delete its messages and change their visibility, and to publish to the topic.`,
 		Example: "  seambus bridge --queue orders.fifo --topic orders --region eu-central-1",
 		RunE:    f.run,
 	}

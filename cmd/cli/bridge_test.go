@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"strings"
 	"syscall"
@@ -37,7 +38,7 @@ func TestBridgeRunsUntilASignal(t *testing.T) {
 	t.Parallel()
 	const all = 30
 	endpoint := sqsEndpoint(t)
-	topic := fmt.Sprintf("t%x", time.Now().UnixNano()&0xffffffffff)
+	topic := fmt.Sprintf("t%016x", rand.Uint64())
 	source, target := straight(t, endpoint, topic, "from"), fannedOut(t, endpoint)
 	sub, err := target.Subscriber(transport.SubscriberConfig{Group: "billing"})
 	if err != nil {

@@ -42,7 +42,7 @@ The exit code is 0 if there are no problems, also with warnings, 6 if there are 
 		Example: "  seambus check --config seambus.yaml\n  seambus check --config seambus.yaml --offline --json",
 		RunE:    func(c *cobra.Command, _ []string) error { return f.run(c.Context(), c.OutOrStdout()) },
 	}
-	c.Flags().StringVar(&f.file, "config", "", "the configuration `FILE`, see docs/reference/configuration.md")
+	c.Flags().StringVar(&f.file, "config", "", "the configuration `FILE`")
 	c.Flags().Var(&f.set, "set", "set a key of the configuration, for example transport=memory")
 	c.Flags().BoolVar(&f.offline, "offline", false, "check only the file, and connect to nothing")
 	c.Flags().BoolVar(&f.asJSON, "json", false, "print JSON")

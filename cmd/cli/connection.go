@@ -42,7 +42,7 @@ type connection struct {
 }
 
 func (f *connection) bind(flags *pflag.FlagSet) {
-	flags.StringVar(&f.config, "config", "", "take database, dialect and table prefix from this configuration `FILE`, see docs/reference/configuration.md")
+	flags.StringVar(&f.config, "config", "", "take database, dialect and table prefix from this configuration `FILE`")
 	f.bindSource(flags)
 }
 
@@ -133,14 +133,27 @@ func driversForm(dsn string) string {
 // load reads the configuration without the settings of its transport, which these commands do not
 // need.
 func (f *connection) load(c *cobra.Command) (*config.Config, error) {
-	for _, name := range []string{"dialect", "dsn-env", "prefix"} {
+	if err := f.refuseFlags(c, "dialect", "dsn-env", "prefix"); err != nil {
+		return nil, err
+	}
+	return loadTables(func(opts ...config.Option) (*config.Config, error) { return loadConfig(f.config, opts...) })
+}
+
+// refuseFlags returns an error if one of these flags is given beside --config.
+func (f *connection) refuseFlags(c *cobra.Command, names ...string) error {
+	for _, name := range names {
 		if flag := c.Flags().Lookup(name); flag != nil && flag.Changed {
-			return nil, fmt.Errorf("%w: --%s cannot be used with --config: %s sets it already", errUsage, name, f.config)
+			return fmt.Errorf("%w: --%s cannot be used with --config: %s sets it already", errUsage, name, f.config)
 		}
 	}
-	cfg, err := loadConfig(f.config)
+	return nil
+}
+
+// loadTables calls load with the options that are needed to know all tables.
+func loadTables(load func(...config.Option) (*config.Config, error)) (*config.Config, error) {
+	cfg, err := load()
 	if err == nil && hasLog(cfg) {
-		cfg, err = loadConfig(f.config, config.WithDrivers(sqllog.Driver), config.WithMissingDrivers()) // this transport's settings name its tables
+		cfg, err = load(config.WithDrivers(sqllog.Driver), config.WithMissingDrivers()) // this transport's settings name its tables
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errUsage, err)
@@ -150,7 +163,11 @@ func (f *connection) load(c *cobra.Command) (*config.Config, error) {
 
 // loadConfig reads a configuration whose databases may use every way to log in.
 func loadConfig(file string, opts ...config.Option) (*config.Config, error) {
-	return loadWithVariables(file, append(opts, config.WithRDSIAM(rdsiam.Tokens(nil)), config.WithMySQLCertificates(mysql.RegisterTLSConfig))...)
+	return loadWithVariables(file, withLogins(opts)...)
+}
+
+func withLogins(opts []config.Option) []config.Option {
+	return append(opts, config.WithRDSIAM(rdsiam.Tokens(nil)), config.WithMySQLCertificates(mysql.RegisterTLSConfig))
 }
 
 // configured returns a database of the configuration.
@@ -373,7 +390,7 @@ func (f *connection) inbox(c *cobra.Command) (place, error) {
 		if c.Parent().Name() == "deadletter" {
 			remedy = "dead letters are on the dead-letter topics"
 		}
-		return place{}, fmt.Errorf("%w: %s has no inbox: %s", errUsage, f.config, remedy)
+		return place{}, noTablesError{fmt.Errorf("%w: %s has no inbox: %s", errUsage, f.config, remedy)}
 	}
 	return f.configured(cfg, cfg.InboxDatabase())
 }

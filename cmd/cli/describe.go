@@ -28,12 +28,12 @@ are not in the file, because only the program knows them. To see these too, call
 			"  seambus describe --config seambus.yaml --asyncapi --contracts contracts",
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c.OutOrStdout()) },
 	}
-	c.Flags().StringVar(&f.file, "config", "", "the configuration `FILE`, see docs/reference/configuration.md")
+	c.Flags().StringVar(&f.file, "config", "", "the configuration `FILE`")
 	c.Flags().Var(&f.set, "set", "set a key of the configuration, for example transport=memory")
 	c.Flags().BoolVar(&f.asJSON, "json", false, "print JSON")
 	c.Flags().BoolVar(&f.mermaid, "mermaid", false, "print a flowchart in Mermaid's language")
 	c.Flags().BoolVar(&f.asyncAPI, "asyncapi", false, "print an AsyncAPI 3.0 document; needs --contracts")
-	c.Flags().StringVar(&f.contracts, "contracts", "", "the contract file or `DIRECTORY` with the schemas of the topics, see docs/reference/contracts.md")
+	c.Flags().StringVar(&f.contracts, "contracts", "", "the contract file or `DIRECTORY` with the schemas of the topics, as bustest.Contract writes them")
 	c.Flags().StringSliceVar(&f.publishes, "publishes", nil,
 		"the `TOPICS` that the service publishes to, for --asyncapi (default: all topics of --contracts that the file does not subscribe to)")
 	return c

@@ -43,13 +43,22 @@ func splitConfig(value string) (file, envFile string, hasEnv bool) {
 // loadWithVariables is [config.Load] for a value of --config. Messages name the configuration by
 // the whole value, so a command that they recommend gets the same variables.
 func loadWithVariables(value string, opts ...config.Option) (*config.Config, error) {
-	file, envFile, hasEnv := splitConfig(value)
+	file, _, hasEnv := splitConfig(value)
 	if !hasEnv {
 		return config.Load(file, opts...)
 	}
 	text, err := input.ReadFile(file, maxFileBytes)
 	if err != nil {
 		return nil, fmt.Errorf("config: %w", err)
+	}
+	return parseWithVariables(value, text, opts...)
+}
+
+// parseWithVariables is [loadWithVariables] for a text that replaces the content of the file.
+func parseWithVariables(value string, text []byte, opts ...config.Option) (*config.Config, error) {
+	_, envFile, hasEnv := splitConfig(value)
+	if !hasEnv {
+		return config.Parse(value, text, opts...)
 	}
 	own, err := readVariables(envFile)
 	if err != nil {

@@ -32,7 +32,16 @@ func eraseCommand(own ownDrivers) *cobra.Command {
 		Use: "erase", Short: "Erase the content of events in all tables of Seambus", Args: usage(cobra.NoArgs),
 		Long: `Removes payloads, headers, error texts and saga states permanently. Ids, keys, types and times stay. Name the configurations of the producers
 and of the consumers; they may be running. Events that are not handled yet are only listed, unless you add --unhandled. You can repeat the command.
-See docs/operations/erase.md.
+Groups skip an erased event, even after a replay, a backfill or a repair. For a group that you add later, repeat the command.
+
+Unhandled are unpublished, waiting and missing events, dead letters, unfinished saga instances, events that a group may still get from the
+broker, and messages that a plain Watermill router has not yet published. With --unhandled they count as discarded. An event that becomes
+unhandled while the command runs is reported as kept, although it may already be erased in some tables.
+
+The command changes only the tables of Seambus. It does not reach copies on Kafka or other external brokers, in backups or in logs, nor old
+versions of rows in the database's files, data in another event's error text, or the reasons given for commands about many events.
+A process that has crashed may leave the titles of errors in seambus_rates. They have no quoted values, numbers or mail addresses.
+If events that were published without an outbox still wait on SQS, repeat the command when the groups have caught up.
 
 Exit codes: 0 erased, 4 nothing was found, 5 something is kept, 7 something could not be checked.`,
 		Example: `  seambus erase --key customer-41 --config shop.yaml --config billing.yaml --dry-run

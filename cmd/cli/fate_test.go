@@ -115,7 +115,7 @@ func (c *fateCase) check(r *runbook, group string) {
 	if c.needsVerify {
 		traced = fate.Unknown
 	}
-	if word, ok := map[fate.State]fate.State{fate.Stored: "dead letter", fate.IDDeleted: "too old to tell"}[traced]; ok {
+	if word, ok := map[fate.State]fate.State{fate.Applied: "handled", fate.Stored: "dead letter", fate.IDDeleted: "too old to tell"}[traced]; ok {
 		traced = word
 	}
 	r.run("trace e"+shop, exitOK, fmt.Sprintf("source shop\n  group %s:  %s", group, traced))

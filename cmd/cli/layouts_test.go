@@ -45,6 +45,8 @@ var layoutCommands = []layoutCommand{
 	{"erase --id none --dry-run", "", exitNoRow, "0 to erase"},
 	{"trace e1", "", exitOK, "e1, topic orders"},
 	{"trace --key 2", "", exitOK, "e2, topic orders"},
+	{"schedule show nightly", "", exitUsage, ""}, // the service has none
+	{"schedule run nightly --by ann --why x", "", exitUsage, ""},
 	{"console --listen 127.0.0.1:0", "", exitOK, "console on"},
 	{"relay", "relay", exitOK, `"relaying"`},
 	{"outbox status", "outbox", exitOK, "default"},
@@ -149,7 +151,7 @@ databases:
 		layoutCommands[0].run(t, "--config", files[i])
 	}
 	sendThreeOrders(t, write(0, "outbox inbox"))
-	for _, once := range []string{" recorded ", " handled "} {
+	for _, once := range []string{" recorded ", "shipping  handled "} {
 		layoutCommand{line: "trace e1", once: once}.run(t, all...)
 	}
 	layoutCommand{line: "verify --topic orders --json", once: `"dead": 2,`}.run(t, all...)

@@ -140,7 +140,7 @@ func (f *logFlags) tables(c *cobra.Command) (place, string, error) {
 	}
 	at, prefix, ok := cfg.TransportTables()
 	if !ok {
-		return place{}, "", fmt.Errorf("%w: the transport of %s is %s, which has no tables", errUsage, f.config, cfg.Transport.Name)
+		return place{}, "", noTablesError{fmt.Errorf("%w: the transport of %s is %s, which has no tables", errUsage, f.config, cfg.Transport.Name)}
 	}
 	p, err := f.configured(cfg, at)
 	return p, prefix, err

@@ -75,14 +75,27 @@ func run(ctx context.Context, args []string, out, errOut io.Writer, own ...trans
 	root.SetOut(&plainWriter{w: out})
 	root.SetErr(&plainWriter{w: errOut})
 	c, err := execute(ctx, root)
-	if err != nil && !errors.Is(err, errWrong) { // check has already printed its problems
-		text := err.Error()
-		if dialect.TroubleOf(err) == dialect.NoTables && !strings.Contains(text, migrateUp) {
-			text += ": " + string(dialect.NoTables)
-		}
-		root.PrintErrln("seambus:", withoutLogins(withMigrateFlags(c, text), args))
+	if _, printed := errors.AsType[printedError](err); !printed {
+		printError(c, err, args)
 	}
 	return exitCode(err)
+}
+
+// printedError only decides the exit code.
+type printedError struct{ error }
+
+func (e printedError) Unwrap() error { return e.error }
+
+// printError prints the error of a command, without the passwords that args may contain.
+func printError(c *cobra.Command, err error, args []string) {
+	if err == nil || errors.Is(err, errWrong) { // check has already printed its problems
+		return
+	}
+	text := err.Error()
+	if dialect.TroubleOf(err) == dialect.NoTables && !strings.Contains(text, migrateUp) {
+		text += ": " + string(dialect.NoTables)
+	}
+	c.PrintErrln("seambus:", withoutLogins(withMigrateFlags(c, text), args))
 }
 
 // execute runs the command. Cobra answers --help and --version before it checks the arguments, so
@@ -113,7 +126,7 @@ func withoutLogins(text string, args []string) string {
 func newRoot(own ...transport.Driver) *cobra.Command {
 	root := &cobra.Command{
 		Use: "seambus", Short: "Operate Seambus outboxes and inboxes", SilenceUsage: true, SilenceErrors: true, Version: build().version,
-		Example:           "  seambus check --config seambus.yaml\n  seambus outbox status --config seambus.yaml\n  seambus deadletter list --config seambus.yaml",
+		Example:           "  seambus status --config shop.yaml --config billing.yaml\n  seambus deadletter list --config billing.yaml\n  seambus check --config billing.yaml",
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error { return errors.Join(chosen(c), repeated(c)) },
 	}
 	root.CompletionOptions.DisableDefaultCmd = true
@@ -128,8 +141,8 @@ func newRoot(own ...transport.Driver) *cobra.Command {
 		}
 		return fmt.Errorf("%w: %w", errUsage, err)
 	})
-	root.AddCommand(statusCommand(own), migrateCommand(), backfillCommand(), deadLetterCommand(), waitingCommand(), inboxCommand(), logCommand(), outboxCommand(), drillCommand(own), metricsCommand(own), relayCommand(own),
-		bridgeCommand(), checkCommand(own), createCommand(own), describeCommand(own), traceCommand(), consoleCommand(own), contractCommand(), verifyCommand(own), swapCommand(own), eraseCommand(own), versionCommand())
+	root.AddCommand(statusCommand(own), migrateCommand(), backfillCommand(), deadLetterCommand(), waitingCommand(), inboxCommand(), logCommand(), outboxCommand(), scheduleCommand(), drillCommand(own), metricsCommand(own), relayCommand(own),
+		bridgeCommand(), checkCommand(own), createCommand(own), describeCommand(own), traceCommand(), consoleCommand(own), contractCommand(), verifyCommand(own), swapCommand(own), eraseCommand(own), versionCommand(), completionCommand())
 	for _, group := range root.Commands() {
 		if group.HasSubCommands() {
 			group.Example = examplesOf(group)
@@ -139,6 +152,8 @@ func newRoot(own ...transport.Driver) *cobra.Command {
 	root.InitDefaultHelpCmd()
 	help, _, _ := root.Find([]string{"help"}) // it was just added
 	help.Args = usage(helpTopic)
+	groupByTask(root)
+	shareForms(root, own)
 	return root
 }
 
@@ -195,7 +210,8 @@ func exitCode(err error) int {
 	case errors.Is(err, errPending), errors.Is(err, errSwapWaits):
 		return exitPending
 	case errors.Is(err, outbox.ErrNoRow), errors.Is(err, inbox.ErrNotParked), errors.Is(err, errRefused),
-		errors.Is(err, errUnknownEvent), errors.Is(err, inbox.ErrNotWaiting), errors.Is(err, errNoneMoved), errors.Is(err, errNoSubscription):
+		errors.Is(err, errUnknownEvent), errors.Is(err, inbox.ErrNotWaiting), errors.Is(err, errNoneMoved), errors.Is(err, errNoSubscription),
+		errors.Is(err, errUnknownName):
 		return exitNoRow
 	case errors.Is(err, errBroken), errors.Is(err, errBreaks), errors.Is(err, errMissing), errors.Is(err, errOrphans), errors.Is(err, errKept):
 		return exitBroken

@@ -39,7 +39,7 @@ func migrateCommand() *cobra.Command {
 	f.bind(flags)
 	flags.StringVar(&f.prefix, "prefix", dialect.DefaultPrefix, "without --config: prefix of the table names")
 	flags.StringVar(&f.database, "database", "", "with --config: only the tables in the database of this name (default: all databases)")
-	flags.StringSliceVar(&f.sets, "set", nil, "outbox, inbox, log, recurring (default: those in the configuration, or without --config outbox and inbox)")
+	flags.StringSliceVar(&f.sets, "set", nil, "outbox, inbox, log, recurring, watch (default: those in the configuration, or without --config outbox and inbox)")
 	add := func(use, short, example string, run func(c *cobra.Command, all []store) error) *cobra.Command {
 		c := &cobra.Command{Use: use, Short: short, Example: example, Args: usage(cobra.NoArgs), RunE: func(c *cobra.Command, _ []string) error {
 			all, err := f.tables(c)
@@ -53,14 +53,16 @@ func migrateCommand() *cobra.Command {
 	}
 	up := add("up", "Apply the missing steps. Several processes may run it at the same time",
 		"  seambus migrate up --config seambus.yaml\n  SEAMBUS_DSN=postgres://shop@db/shop seambus migrate up", f.up)
+	up.Long = migrateUpHelp
 	up.Flags().BoolVar(&f.breaking, "breaking", false, "also apply steps that an earlier release cannot work with; stop that release's processes first")
 	status := add("status", "Show which steps are applied; exit code 3 if some are not", "  seambus migrate status --config seambus.yaml", f.status)
 	status.Flags().BoolVar(&f.asJSON, "json", false, "print JSON")
 	f.bindPrint(add("print", "Print the SQL that up runs, or write it into files for goose or golang-migrate",
 		"  seambus migrate print --dialect postgres --set outbox >outbox.sql\n"+
 			"  seambus migrate print --config seambus.yaml --format goose --dir migrations", f.print))
-	add("adopt", "Take over tables that were created with the SQL of print up to v0.4.0, after comparing them with the steps",
+	adopt := add("adopt", "Take over tables that were created with the SQL of print up to v0.4.0, after comparing them with the steps",
 		"  seambus migrate adopt --config seambus.yaml", f.adopt)
+	adopt.Long = migrateAdoptHelp
 	return group
 }
 
@@ -92,7 +94,7 @@ func (f *migrateFlags) tables(c *cobra.Command) ([]store, error) {
 	for i, set := range sets {
 		all[i] = store{place: p, set: set, prefix: f.prefix}
 	}
-	if f.sets == nil { // the others are for programs with the transport sql, or with schedules
+	if f.sets == nil { // the others are for programs with the transport sql, schedules or watchers
 		all = slices.DeleteFunc(all, func(s store) bool { return s.set != dialect.SetOutbox && s.set != dialect.SetInbox })
 	}
 	all, setErr := f.chosen(all, string(p.dialect.Name()))
@@ -101,7 +103,11 @@ func (f *migrateFlags) tables(c *cobra.Command) ([]store, error) {
 
 // configuredTables returns the sets of tables that a configuration needs.
 func (f *migrateFlags) configuredTables(c *cobra.Command) ([]store, error) {
-	cfg, err := f.load(c)
+	load := f.load
+	if c.Name() == "print" {
+		load = f.loadToPrint
+	}
+	cfg, err := load(c)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +119,7 @@ func (f *migrateFlags) configuredTables(c *cobra.Command) ([]store, error) {
 	if err != nil {
 		return nil, err
 	}
-	all = append(all, f.recurringTables(cfg, all)...)
+	all = append(all, f.optionalTables(cfg, all)...)
 	if f.database != "" {
 		only, err := f.configured(cfg, f.database)
 		if err != nil {
@@ -134,15 +140,19 @@ func (f *migrateFlags) configuredTables(c *cobra.Command) ([]store, error) {
 	return f.chosen(all, f.config)
 }
 
-// recurringTables returns the table of schedules for each outbox whose configuration lists one. With --set
-// recurring it does so for all outboxes, because a program may have schedules that its file does not list.
-func (f *migrateFlags) recurringTables(cfg *config.Config, stores []store) (all []store) {
+// optionalTables returns the tables of schedules and of watchers if the configuration lists any. --set
+// adds them too, because a program may have some that its file does not list.
+func (f *migrateFlags) optionalTables(cfg *config.Config, stores []store) (all []store) {
 	for _, s := range stores {
 		listed := slices.ContainsFunc(slices.Collect(maps.Values(cfg.Schedules)), func(one config.Schedule) bool {
 			return !one.Off && (one.Outbox == "" || one.Outbox == s.name)
 		})
 		if s.set == dialect.SetOutbox && (listed || slices.Contains(f.sets, dialect.SetRecurring)) {
 			s.set = dialect.SetRecurring
+			all = append(all, s)
+		}
+		if s.set == dialect.SetInbox && (len(cfg.Watch) > 0 || slices.Contains(f.sets, dialect.SetWatch)) {
+			s.set = dialect.SetWatch
 			all = append(all, s)
 		}
 	}
@@ -331,3 +341,20 @@ func (f *migrateFlags) adopt(c *cobra.Command, all []store) error {
 		return nil
 	})
 }
+
+const migrateUpHelp = `Applies the missing steps. Several processes may run it at the same time. If it freezes or is interrupted, run it again.
+
+The services can keep writing, except on SQLite. On PostgreSQL a step also waits for queries that began before it, such as a backup.
+A step tries to get its lock for 10 minutes, and lets the services write between its tries. If slow handlers use the table all the
+time, pause their group.`
+
+const migrateAdoptHelp = `Takes over tables that were created with the SQL of migrate print up to v0.4.0. That SQL wrote no version into seambus_migrations,
+so a service does not start on these tables.
+
+1. Run this command on each database, as the owner of the tables. It stores the version that the tables match. If they match no
+   version, it names the differences and changes nothing.
+2. In your old migration files, replace the printed SQL with "SELECT 1;". Otherwise each new database has the same problem.
+3. Write new files with migrate print twice: first without --from, then with --from and the release that printed the old SQL.
+
+The command creates empty tables whose names begin with adopt_, compares them with yours, and removes them again. Your tables may have
+additional indexes, if these are not unique.`

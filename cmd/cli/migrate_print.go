@@ -22,6 +22,33 @@ const (
 )
 
 func (f *migrateFlags) bindPrint(c *cobra.Command) {
+	c.Long = `Prints the SQL that up runs, with the rows that record each step in seambus_migrations. The command needs no variables or secrets of
+servers. If the whole URL of a database is a variable that is not set, add --dialect.
+
+The SQL for a first installation can run in one transaction. On PostgreSQL, run the SQL of --from outside a transaction, as psql -f does,
+because it may build indexes CONCURRENTLY. For golang-migrate, leave its option x-multi-statement off. If you open its MySQL connection
+yourself, set multiStatements=true. SQLite needs no files, because a program migrates it at the start.
+
+New files are numbered after the highest number or timestamp in the directory, and existing files never change. You may renumber files that
+have not run yet, if you keep their order. There are no down migrations, because the previous release runs on the new tables.
+If the configuration has several databases, give each its own directory.
+
+If some databases already have tables from migrate up, run the command a second time with --from and the release of those tables.
+A file does nothing if the database already has its changes, so the directory then works for new and existing databases.
+
+If seambus check says that a breaking step is left out, wait until no older program runs. Then repeat this command with --breaking.
+
+If a file fails on MySQL with "Lock wait timeout exceeded", apply it again. It gives up after a second, so that it does not block
+your services. On PostgreSQL a file keeps trying for 10 minutes.
+
+If golang-migrate says that the database is dirty, find the first file of the step that has failed; a step can have several files.
+Run "migrate force" with the number of the file before it, and apply the files again.
+
+If you squash your migrations with pg_dump --schema-only, delete the files of Seambus too, and repeat this command. The new files
+recognize the tables of the dump. If the dump has the tables of an earlier release, run the command a second time with --from.
+
+sqlc ignores the tables of Seambus. It cannot read the files that v0.5.0 wrote for MySQL: replace them in a squash, or list only
+your own files in sqlc.yaml.`
 	flags := c.Flags()
 	flags.StringVar(&f.format, "format", formatSQL, "sql, which is printed; or goose or golang-migrate, whose files are written into --dir")
 	flags.StringVar(&f.dir, "dir", "", "the directory of your migrations; existing files stay as they are")

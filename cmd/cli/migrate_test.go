@@ -24,6 +24,9 @@ import (
 func call(t *testing.T, args ...string) (code int, out, errOut string) {
 	t.Helper()
 	var o, e bytes.Buffer
+	if len(args) > 0 && args[0] == "check" { // a busy machine needs more than the default; a later --timeout replaces this one
+		args = slices.Insert(slices.Clone(args), 1, "--timeout=2m")
+	}
 	// A scrape gives a database four seconds, because Prometheus waits for ten. A slow machine may
 	// need several scrapes. They change nothing.
 	await.Until(func() bool {

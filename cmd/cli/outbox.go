@@ -53,7 +53,7 @@ func outboxCommand() *cobra.Command {
 	list := add("list", "List rows, oldest first", " --state failed", f.list)
 	list.Flags().StringVar(&f.filter.State, "state", "", "only rows that are scheduled, pending, held, failed, published or discarded; by default all but scheduled rows, or with --id all")
 	list.Flags().IntVar(&f.filter.Limit, "limit", 100, "maximum length of the list")
-	show := add("show", "Show everything about one event except its payload", " --id 41-2 --payload", f.show)
+	show := add("show", "Show everything about one event except its payload", " 41-2 --payload", f.show)
 	show.Flags().BoolVar(&f.filter.Payload, "payload", false, "also show the payload: in base64, and as payload_json if it is JSON")
 	retry := add("retry", "Publish failed rows again, and held rows at once; each key keeps its order", " --key 41 --by ann --why 'broker is fixed'", f.retry)
 	discard := add("discard", "Discard failed rows: they are never published, and the rows that wait behind them continue", " --id 41-2 --by ann --why 'test data'", f.discard)
@@ -157,7 +157,7 @@ func (f *outboxFlags) configuredBoxes(c *cobra.Command) ([]store, error) {
 	}
 	names := slices.Sorted(maps.Keys(cfg.Outboxes))
 	if len(names) == 0 {
-		return nil, fmt.Errorf("%w: %s has no outboxes", errUsage, f.config)
+		return nil, noTablesError{fmt.Errorf("%w: %s has no outboxes", errUsage, f.config)}
 	}
 	for _, name := range f.names {
 		if !slices.Contains(names, name) {
@@ -328,7 +328,7 @@ func (f *outboxFlags) list(c *cobra.Command, op *outbox.Operator) error {
 
 func (f *outboxFlags) show(c *cobra.Command, op *outbox.Operator) error {
 	if f.filter.ID == "" {
-		return fmt.Errorf("%w: --id is required", errUsage)
+		return fmt.Errorf("%w: --id is required, or the id as an argument", errUsage)
 	}
 	found, err := f.rows(c, op)
 	if err != nil {

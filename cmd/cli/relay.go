@@ -56,7 +56,7 @@ has published.`,
 		Example: "  seambus relay --config seambus.yaml\n  seambus relay --config seambus.yaml --outbox default --set outboxes.default.batch=500",
 		RunE:    func(c *cobra.Command, _ []string) error { return f.run(c.Context(), c.ErrOrStderr()) },
 	}
-	c.Flags().StringVar(&f.file, "config", "", "the configuration `FILE`, see docs/reference/configuration.md")
+	c.Flags().StringVar(&f.file, "config", "", "the configuration `FILE`")
 	c.Flags().Var(&f.set, "set", "set a key of the configuration, for example outboxes.default.batch=1000")
 	c.Flags().StringSliceVar(&f.outboxes, "outbox", nil, "only these outboxes (default: all of the configuration)")
 	return c

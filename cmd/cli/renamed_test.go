@@ -87,7 +87,7 @@ func (renamedEvent) EventType() string    { return "order.placed" }
 func (renamedEvent) PartitionKey() string { return "41" }
 
 const (
-	checkWarnsOfRename = "will apply the events again that group mail has handled"
+	checkWarnsOfRename = "will handle the events again that group mail has handled"
 	startWarnsOfRename = "new group may apply the events of an earlier group again"
 )
 

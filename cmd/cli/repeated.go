@@ -41,6 +41,9 @@ func watchRepeats(c *cobra.Command) {
 // repeated returns an error for each selector that takes one value and was given several.
 func repeated(c *cobra.Command) (err error) {
 	c.Flags().Visit(func(f *pflag.Flag) {
+		if f.Name == "config" && slices.Contains(readers, pathOf(c)) {
+			return
+		}
 		if v, ok := f.Value.(*watchedValue); ok && len(v.given) > 1 {
 			err = errors.Join(err, fmt.Errorf("%w: --%s is given %d times, but %s takes one: run the command once for each",
 				errUsage, f.Name, len(v.given), c.CommandPath()))

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -25,7 +26,7 @@ func TestNoCommandIgnoresARepeatedSelector(t *testing.T) {
 			name += " " + c.ValidArgs[0]
 		}
 		for _, flag := range []string{"config", "group", "id"} {
-			if f := c.Flag(flag); f == nil || f.Value.Type() != "string" || (name == "metrics" || name == "create") && flag == "config" { // these read each file
+			if f := c.Flag(flag); f == nil || f.Value.Type() != "string" || (name == "metrics" || name == "create" || slices.Contains(readers, name)) && flag == "config" { // these read each file
 				continue
 			}
 			code, _, errOut := call(t, append(words(name), "--"+flag, "a", "--"+flag, "b")...)

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"math/rand/v2"
 	neturl "net/url"
 	"os"
 	"path/filepath"
@@ -25,7 +26,7 @@ type movingSystem struct {
 }
 
 func startMovingSystem(t *testing.T, first string, groups ...string) *movingSystem {
-	prefix := fmt.Sprintf("&prefix=swap%x-", time.Now().UnixNano())
+	prefix := fmt.Sprintf("&prefix=swap%016x-", rand.Uint64())
 	emulator := sqsEndpoint(t)
 	kafka := "?create.partitions=2&session_timeout=6s" + prefix
 	m := &movingSystem{t: t, brokers: map[string]string{

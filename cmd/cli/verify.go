@@ -16,7 +16,7 @@ import (
 
 var (
 	errMissing    = errors.New("events are missing")
-	errOrphans    = errors.New("groups have applied events that their producers' outboxes do not have (orphans)")
+	errOrphans    = errors.New("groups have handled events that their producers' outboxes do not have (orphans)")
 	errUnverified = errors.New("it is unknown whether everything has arrived")
 )
 
@@ -36,7 +36,14 @@ func verifyCommand(own ownDrivers) *cobra.Command {
 	c := &cobra.Command{
 		Use: "verify", Short: "Check that each group has got all published events, and repair what is missing", Args: usage(cobra.NoArgs),
 		Long: `Compares the events in the outboxes with what each group has done. Name the configurations of the producers and of the consumers. The services
-may be running or stopped. Without --repair the command changes nothing. docs/operations/restore.md has the steps after a restore or a failover.
+may be running or stopped. Without --repair the command changes nothing.
+
+The command sees only the events that an outbox still has. On Kafka, NATS and sql it reads the waiting messages, so it needs a consumer's rights.
+Other brokers do not show them, so the command waits up to a minute for the events that a group lacks. An event that has still not arrived is
+missing if a later event of its key has arrived, and otherwise unknown. --repair stores both kinds in the inbox, which drops later copies.
+
+A repair refuses a key if it cannot keep the key's order: the group has a later event of the key, or lacks one from before --since, or on SQS
+from before its first start. The output lists these events. With --dry-run the exit code is 5 if there is anything to repair.
 
 Exit codes: 0 nothing is lost, or all is repaired, 5 events are missing, or are orphans, which no repair removes, 7 something could not be checked.`,
 		Example: `  seambus verify --config shop.yaml --config billing.yaml --since 24h
@@ -193,7 +200,7 @@ func (f *verifyFlags) repairedAll(g *verify.Group) bool {
 
 func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 	var t table
-	t.row("TOPIC", "GROUP", "STATUS", "APPLIED", "ON ITS WAY", "FAILED", "DEAD", "HELD", "STALE", "DISCARDED", "IGNORED", "UNKNOWN", "MISSING", "ORPHANS")
+	t.row("TOPIC", "GROUP", "STATUS", "HANDLED", "ON ITS WAY", "FAILED", "DEAD", "HELD", "STALE", "DISCARDED", "IGNORED", "UNKNOWN", "MISSING", "ORPHANS")
 	for i := range r.Groups {
 		g := &r.Groups[i]
 		t.row(g.Topic, g.Group, f.statusWord(g), g.Applied, g.OnItsWay, g.Failed, g.Dead, g.Held, g.Stale, g.Discarded, g.Ignored, g.Unknown, g.Missing, g.Orphans)
@@ -207,14 +214,14 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 			title = name + ": were lost, and are now stored for the group"
 		}
 		printIDs(out, title, g.MissingEvents, g.Missing)
-		printIDs(out, name+": applied, but the producer does not have them", g.OrphanEvents, g.Orphans)
+		printIDs(out, name+": handled, but the producer does not have them", g.OrphanEvents, g.Orphans)
 		title = name + ": unknown"
 		if f.repairedAll(g) && len(g.Doubts) == 0 {
 			title = name + ": had not arrived, and are now stored for the group"
 		}
 		printIDs(out, title, g.UnknownEvents, g.Unknown)
 		printIDs(out, name+": cannot be repaired in order", g.RefusedEvents, g.Refused)
-		printIDs(out, name+": applied once, and a copy with other content was dropped; compare if more than a time can differ", g.ChangedEvents, g.Changed)
+		printIDs(out, name+": handled once, and a copy with other content was dropped; compare if more than a time can differ", g.ChangedEvents, g.Changed)
 		if g.BeforeGroup > 0 {
 			sayf(out, "%s: %d before the group's time; it began with new events\n", name, g.BeforeGroup)
 		}
@@ -230,7 +237,7 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 			sayf(out, "%s: repaired %d; they are now stored for the group\n", name, g.Repaired)
 		}
 		if g.Reused > 0 {
-			sayf(out, "%s: %d have reused ids; a repair stores them as stale, and `seambus deadletter redrive --stale` then applies them\n", name, g.Reused)
+			sayf(out, "%s: %d have reused ids; a repair stores them as stale, and `seambus deadletter redrive --stale` then lets the group handle them\n", name, g.Reused)
 		}
 	}
 	for _, topic := range r.UnreadTopics {
@@ -262,10 +269,10 @@ func printIDs(out io.Writer, title string, events []verify.Event, total int64) {
 			line += "  (" + e.Refusal + ")"
 		}
 		if e.Reused {
-			line += "  (the group has applied another event with this id)"
+			line += "  (the group has handled another event with this id)"
 		}
 		sayf(out, "  %s\n", line)
-		printOrigin(out, "applied: handled", e.Applied)
+		printOrigin(out, "handled", e.Applied)
 		printOrigin(out, "dropped: recorded", e.Dropped)
 	}
 	if more := total - int64(len(events)); more > 0 {

@@ -215,7 +215,7 @@ func TestARepairThatLeavesOrphansSaysThatItSucceeded(t *testing.T) {
 	const both = "verify --config shop.yaml --config billing.yaml"
 	r.run(both+" --repair --by ada --why restored", exitBroken,
 		"billing  orphans", "the repair succeeded (events given to groups: 1), but", "(orphans): 1", "the same ids, so groups drop the copies")
-	r.run(both, exitBroken, "billing  orphans", "seambus: groups have applied", "--since")
+	r.run(both, exitBroken, "billing  orphans", "seambus: groups have handled", "--since")
 	r.run(both+" --json", exitBroken, `"status": "missing"`)
 }
 

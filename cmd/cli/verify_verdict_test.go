@@ -40,6 +40,6 @@ func TestACopyWithOtherContentIsPrintedWithBothOriginsAndDoesNotFail(t *testing.
 	if err := errors.Join(f.print(&out, r), f.verdict(r)); err != nil {
 		t.Error(err)
 	}
-	wantText(t, out.String(), `applied: handled at 2026-01-31T08:00:00Z, key "41"`)
+	wantText(t, out.String(), `handled at 2026-01-31T08:00:00Z, key "41"`)
 	wantText(t, out.String(), `dropped: recorded at 2026-01-31T09:00:00Z, key "41", from the outbox of billing`)
 }

@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"context"
+	"strings"
+
+	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/transport"
+)
+
+// Transports cannot list names, and some answer for any group or topic. So an answer counts only if it
+// differs from that for these names, which do not exist.
+const (
+	noGroup = "seambus-no-group"
+	noTopic = "seambus-no-topic"
+)
+
+// askBrokers adds the wanted names that a broker knows. A broker that cannot be asked adds none, because
+// most commands work without its variables.
+func (l *lookup) askBrokers(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	for _, s := range l.loaded {
+		if l.done() {
+			return
+		}
+		t, closeIt, err := openToRead(ctx, s.file, l.own)
+		if err != nil {
+			continue
+		}
+		l.closeLater(closeIt)
+		for _, topic := range l.missing(kindTopic) {
+			exists, certain := hasTopic(ctx, t, topic)
+			if exists {
+				l.known.add(topic, "")
+			}
+			l.noSuchTopic = l.noSuchTopic || certain && !exists
+		}
+		for _, topic := range l.known.sorted(kindTopic) {
+			for _, group := range l.missing(kindGroup) {
+				if hasGroup(ctx, t, topic, group) {
+					l.known.add("", group)
+				}
+			}
+		}
+	}
+}
+
+// hasTopic asks a broker for a topic. The answer is not certain if the broker has only the queues of groups.
+func hasTopic(ctx context.Context, t transport.Transport, topic string) (exists, certain bool) {
+	t = swap.TransportFor(t, topic)
+	lacks := func(topic string) (bool, error) {
+		part, err := swap.FindMissing(ctx, t, topic, noGroup)
+		return part != "" && !strings.Contains(part, noGroup), err
+	}
+	if tells, err := lacks(noTopic); !tells || err != nil {
+		return false, false
+	}
+	missing, err := lacks(topic)
+	return !missing && err == nil, err == nil
+}
+
+// hasGroup reports whether a broker has a queue, a member or a position of a group.
+func hasGroup(ctx context.Context, t transport.Transport, topic, group string) bool {
+	if part, err := swap.FindMissing(ctx, t, topic, group); part != "" || err != nil {
+		return false
+	}
+	if part, err := swap.FindMissing(ctx, t, topic, noGroup); part != "" && err == nil {
+		return true
+	}
+	none, noneErr := swap.Inspect(ctx, t, topic, noGroup) // first, because new events raise the lag
+	state, err := swap.Inspect(ctx, t, topic, group)
+	return err == nil && (state.Members > max(none.Members, 0) || noneErr == nil && state.Lag < none.Lag)
+}
