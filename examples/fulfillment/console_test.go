@@ -42,29 +42,29 @@ func TestConsoleShowsAnIncidentThatOperatorsCanEnd(t *testing.T) {
 		address = regexp.MustCompile(`http://\S+`).FindString(string(text))
 		return err == nil && address != ""
 	})
-	page := func(link string) string {
-		resp, err := http.Get(address + html.UnescapeString(link))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return body(t, resp)
+	// On a busy machine a page can wait so long for SQLite that the server gives up. Then the operator tries again.
+	page := func(link string) (text string) {
+		await.Success(t, "the console answers", func() (err error) {
+			text, err = body(http.Get(address + html.UnescapeString(link)))
+			return err
+		})
+		return text
+	}
+	findCause := func() string {
+		return regexp.MustCompile(`cause\?[^"]+`).FindString(page("search?q=depot+7+does+not+answer"))
 	}
 	redrive := func(cause string) {
-		list := page(cause)
-		resp, err := http.PostForm(address+"act", url.Values{
-			"s": {"fulfillment"}, "action": {"redrive"}, "why": {"the depot is back"}, "rate": {"1000"},
-			"cause": {field(list, "cause")}, "upto": {field(list, "upto")},
+		await.Success(t, "the console takes the order", func() error {
+			list := page(cause)
+			_, err := body(http.PostForm(address+"act", url.Values{
+				"s": {"fulfillment"}, "action": {"redrive"}, "why": {"the depot is back"}, "rate": {"1000"},
+				"cause": {field(list, "cause")}, "upto": {field(list, "upto")},
+			}))
+			return err // the page has an error if an earlier order has just redriven the last letter
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		body(t, resp) // an error if an earlier order has just redriven the last letter
 	}
 	cause := ""
-	await.That(t, "the console shows dead letters", func() bool {
-		cause = regexp.MustCompile(`cause\?[^"]+`).FindString(page("search?q=depot+7+does+not+answer"))
-		return cause != ""
-	})
+	await.That(t, "the console shows dead letters", func() bool { cause = findCause(); return cause != "" })
 	if text, err := os.ReadFile(errFile.Name()); err != nil || strings.Contains(string(text), "Depot 7 answers again") {
 		t.Errorf("the depot is back before a redrive: %v", err)
 	}
@@ -74,7 +74,7 @@ func TestConsoleShowsAnIncidentThatOperatorsCanEnd(t *testing.T) {
 		return err == nil && strings.Contains(string(text), "Depot 7 answers again")
 	})
 	await.That(t, "the incident is over", func() bool {
-		cause := regexp.MustCompile(`cause\?[^"]+`).FindString(page("search?q=depot+7+does+not+answer"))
+		cause := findCause()
 		if cause != "" {
 			redrive(cause)
 		}
@@ -82,14 +82,13 @@ func TestConsoleShowsAnIncidentThatOperatorsCanEnd(t *testing.T) {
 	})
 }
 
-func body(t *testing.T, resp *http.Response) string {
-	t.Helper()
+func body(resp *http.Response, err error) (string, error) {
+	if err != nil {
+		return "", err
+	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
+	return string(text), err
 }
 
 // field returns the value of a hidden field, or nothing if the page lacks it.

@@ -142,7 +142,7 @@ func TestRunThatAppliesNothingIsNotASuccess(t *testing.T) {
 	if status, _, _, stderr := command(t, "--input", writeInput(t, "not json"), "--json"); status != exitUsage || !strings.Contains(stderr, "not checked: every line") {
 		t.Errorf("with --json: status %d\n%s", status, stderr)
 	}
-	if text := new(report.Report).String(); !strings.Contains(text, "NOT CHECKED: no event was applied") {
+	if text := new(report.Report).String(); !strings.Contains(text, "NOT CHECKED: no event was handled") {
 		t.Errorf("the report of a run without events:\n%s", text)
 	}
 }

@@ -29,7 +29,7 @@ type options struct {
 // maxProducers limits --producers. More of them only wait for the database.
 const maxProducers = 1000
 
-const usage = `Watch orders leave a monolith's database and be applied by a separate service.
+const usage = `Watch orders leave a monolith's database and be handled by a separate service.
 
   go run ./examples/fulfillment                        2,000 generated orders, with chaos
   go run ./examples/fulfillment --transport sql        the same, with the service's database as the broker

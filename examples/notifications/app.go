@@ -62,7 +62,6 @@ func (a *app) serve(ctx context.Context, ln net.Listener, h http.Handler) error 
 	consumerCtx := consumers.begin(context.WithoutCancel(ctx))
 	consumers.run(func() error { return a.board.Bus().Run(consumerCtx) })
 	consumers.run(func() error { return a.service.Bus().Run(consumerCtx) })
-	consumers.run(func() error { return a.board.Follow(consumerCtx, a.hub, a.log) })
 	for _, ready := range []<-chan struct{}{a.board.Bus().Ready(), a.service.Bus().Ready()} {
 		select {
 		case <-ready:
@@ -70,6 +69,7 @@ func (a *app) serve(ctx context.Context, ln net.Listener, h http.Handler) error 
 			return errors.Join(consumers.end(), ln.Close())
 		}
 	}
+	consumers.run(func() error { return a.board.Follow(consumerCtx, a.hub, a.log) })
 	relayCtx := relays.begin(context.WithoutCancel(ctx))
 	relays.run(func() error { return a.monolith.Bus().Run(relayCtx) })
 	relays.run(func() error { return a.monolith.Outbox().Run(relayCtx) })

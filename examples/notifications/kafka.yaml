@@ -3,3 +3,6 @@ version: 1
 service: /notifications
 transport: kafka://${env:SEAMBUS_KAFKA_BROKERS}?create.partitions=4&session_timeout=10s
 inbox: {database: board, migrate: true}
+outboxes:
+  default: {database: board, migrate: true}
+watch: [board]

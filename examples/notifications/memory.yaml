@@ -3,3 +3,6 @@ version: 1
 service: /notifications
 transport: memory
 inbox: {database: board, migrate: true}
+outboxes:
+  default: {database: board, migrate: true}
+watch: [board]

@@ -54,5 +54,5 @@ func newBoard(ctx context.Context, db boardDB, stack *config.Stack, hot board.Ca
 	if err := mail.Subscribe(ctx, db.DB, stack.Bus(), mail.ToLog(log)); err != nil {
 		return nil, err
 	}
-	return board.On(ctx, db.DB, stack.Bus(), hot)
+	return board.On(ctx, db.DB, stack.Bus(), stack.Outbox("default"), hot)
 }

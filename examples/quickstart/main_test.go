@@ -5,10 +5,10 @@ import (
 	"database/sql"
 	"errors"
 	"os"
-	"strings"
 	"testing"
 
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/doctest"
 )
 
 func TestQuickstart(t *testing.T) {
@@ -43,23 +43,7 @@ func TestQuickstart(t *testing.T) {
 	}
 }
 
-// The program in the README must be this file.
-func TestReadmeShowsThisProgram(t *testing.T) {
+func TestReadmeShowsLinesOfThisProgram(t *testing.T) {
 	t.Parallel()
-	program, err := os.ReadFile("main.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	readme, err := os.ReadFile("../../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	file, err := os.ReadFile("seambus.yaml")
-	if err != nil || !strings.Contains(string(readme), "```yaml\n"+string(file)+"```") {
-		t.Errorf("README.md does not show examples/quickstart/seambus.yaml (%v)", err)
-	}
-	_, code, _ := strings.Cut(string(program), "\npackage main\n")
-	if !strings.Contains(string(readme), "```go\npackage main\n"+code+"```") {
-		t.Error("the first example of README.md is not examples/quickstart/main.go: copy it there, from the line \"package main\"")
-	}
+	doctest.Same(t, 2, "../../README.md", "main.go")
 }

@@ -14,11 +14,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/doctest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
+	"github.com/seambus/seambus/transport/sqllog"
 )
 
 // This file checks the example itself. Leave it out when you copy the service.
@@ -88,7 +90,15 @@ func TestProgramAnswersAsItsReadmeSays(t *testing.T) {
 }
 
 func TestGuideShowsThisService(t *testing.T) {
-	doctest.Same(t, 2, page, "main.go", "shop.go", "seambus.yaml")
+	doctest.Same(t, 2, page, "main.go", "shop.go", "seambus.yaml", "testdata/shared.yaml")
+}
+
+func TestGuideShowsAValidFileForASharedTransport(t *testing.T) {
+	t.Setenv("DATABASE_URL", "postgres://shop@127.0.0.1/shop")
+	t.Setenv("EVENTS_URL", "postgres://shop@127.0.0.1/events")
+	if _, err := config.Load("testdata/shared.yaml", config.WithDrivers(sqllog.Driver)); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func TestGlueHasAtMost25Lines(t *testing.T) {

@@ -244,31 +244,44 @@ func (r *Report) Unchecked() string {
 	case r.AllRefused:
 		return "every line of the input was refused; correct the lines that standard error names"
 	case r.Applied == 0:
-		return "no event was applied; change at least one order before the program ends"
+		return "no event was handled; change at least one order before the program ends"
 	}
 	return ""
 }
 
-// String returns the report as text.
+// faults has the names of the faults for people. The JSON has the kinds themselves.
+var faults = map[chaos.Kind]string{
+	chaos.ProducerRetry:  "sent twice",
+	chaos.Redelivery:     "delivered twice",
+	chaos.ConsumerCrash:  "crash while handling",
+	chaos.RelayCrash:     "crash while publishing",
+	chaos.LateEvent:      "late",
+	chaos.FailedAttempt:  "handler failed",
+	chaos.ContractBreach: "unreadable",
+}
+
+// String returns the report as text. It is the first output that a new user sees, so it avoids the
+// terms of the manual.
 func (r *Report) String() string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	line("orders %d · recorded %d · published %d · delivered %d · applied %d", r.Orders, r.Recorded, r.Published, r.Delivered, r.Applied)
-	line("duplicates %d · stale %d · contract breaks %d · dead letters %d", r.Duplicates, r.Stale, r.ContractBreaks, r.DeadLetters)
+	line("orders %d · events recorded %d · published %d · handled %d", r.Orders, r.Recorded, r.Published, r.Applied)
 	line("lost %d · out of order %d", r.Lost, r.OrderViolations)
+	line("deliveries %d · repeated %d · outdated %d · unreadable %d · kept for an operator %d",
+		r.Delivered, r.Duplicates, r.Stale, r.ContractBreaks, r.DeadLetters)
 	if len(r.Chaos) > 0 {
-		b.WriteString("chaos")
+		b.WriteString("faults")
 		for i, k := range chaos.Kinds() {
 			sep := " ·"
 			if i == 0 {
 				sep = ":"
 			}
-			fmt.Fprintf(&b, "%s %s %d", sep, k, r.Chaos[k])
+			fmt.Fprintf(&b, "%s %s %d", sep, faults[k], r.Chaos[k])
 		}
 		b.WriteByte('\n')
 	}
-	line("%.0f events/s · commit to applied p50 %.1f ms, p99 %.1f ms", r.EventsPerSecond, r.CommitToApplied.P50, r.CommitToApplied.P99)
-	line("state %s", r.StateSHA256)
+	line("%.0f events/s · from commit to handled: median %.1f ms, 99%% within %.1f ms", r.EventsPerSecond, r.CommitToApplied.P50, r.CommitToApplied.P99)
+	line("checksum of the orders %s", r.StateSHA256)
 	switch broken, unchecked := r.Broken(), r.Unchecked(); {
 	case len(broken) > 0:
 		line("BROKEN: %s", strings.Join(broken, "; "))

@@ -10,21 +10,32 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"strconv"
 	"sync/atomic"
 	"time"
 
-	"github.com/ThreeDotsLabs/watermill/message"
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/examples/fulfillment/contract"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
 
 // Group is the page's consumer group. It is the second group on the orders topic.
 const Group = "notifications"
+
+// written tells all processes that the journal has a new line.
+type written struct {
+	Order int64 `json:"order"`
+}
+
+func (written) EventType() string      { return "board.written" }
+func (e written) PartitionKey() string { return strconv.FormatInt(e.Order, 10) }
+
+var topic = event.NewTopic("board", written{})
 
 // Change is a line of the journal.
 type Change struct {
@@ -54,6 +65,7 @@ type Card struct {
 type Board struct {
 	db    *sql.DB
 	bus   *bus.Bus
+	box   *outbox.Outbox
 	cache Cache // nil if no cache is configured
 	epoch string
 	wake  chan struct{}
@@ -93,22 +105,26 @@ func New(ctx context.Context, db *sql.DB, t transport.Transport, cache Cache, op
 	if err != nil {
 		return nil, err
 	}
-	own, err := bus.New(t, append(opts, bus.WithInbox(in))...)
+	box, err := outbox.New(db, t, outbox.WithMigrate())
 	if err != nil {
 		return nil, err
 	}
-	return On(ctx, db, own, cache)
+	own, err := bus.New(t, append(opts, bus.WithSource("/notifications"), bus.WithInbox(in), bus.WithOutbox(box))...)
+	if err != nil {
+		return nil, err
+	}
+	return On(ctx, db, own, box, cache)
 }
 
 // On creates the tables and subscribes the board on an existing bus, for example that of a
-// configuration. The bus's inbox must be in db. The cache may be nil.
-func On(ctx context.Context, db *sql.DB, on *bus.Bus, cache Cache) (*Board, error) {
+// configuration. The bus's inbox and box must be in db. The cache may be nil.
+func On(ctx context.Context, db *sql.DB, on *bus.Bus, box *outbox.Outbox, cache Cache) (*Board, error) {
 	for _, s := range schemas {
 		if _, err := db.ExecContext(ctx, s); err != nil {
 			return nil, fmt.Errorf("board: schema: %w", err)
 		}
 	}
-	b := &Board{db: db, bus: on, cache: cache, wake: make(chan struct{}, 1)}
+	b := &Board{db: db, bus: on, box: box, cache: cache, wake: make(chan struct{}, 1)}
 	_, err := db.ExecContext(ctx, `INSERT INTO board_sync (one, epoch, synced) VALUES (1, ?, 0) ON CONFLICT DO NOTHING`, rand.Text())
 	if err == nil {
 		err = db.QueryRowContext(ctx, `SELECT epoch FROM board_sync`).Scan(&b.epoch)
@@ -116,9 +132,10 @@ func On(ctx context.Context, db *sql.DB, on *bus.Bus, cache Cache) (*Board, erro
 	if err != nil {
 		return nil, fmt.Errorf("board: %w", err)
 	}
-	outside := bus.WithMiddleware(b.committed)
-	bus.Handle(on, contract.Orders, Group, b.moved, outside)
-	bus.Subscribe(on, contract.Fulfillment, Group, outside,
+	// One process handles an event, and each process has browsers. So each one watches the follow-up event.
+	bus.Watch(on, topic, func(context.Context, written) { b.Wake() }, bus.OnMissed(func(context.Context) { b.Wake() }))
+	bus.Handle(on, contract.Orders, Group, b.moved)
+	bus.Subscribe(on, contract.Fulfillment, Group,
 		bus.On(func(ctx context.Context, e contract.FulfillmentStarted) error {
 			return b.fulfillment(ctx, e.OrderID, e.EventType())
 		}),
@@ -133,17 +150,6 @@ func (b *Board) Bus() *bus.Bus { return b.bus }
 
 // Epoch identifies this database, because another database uses the same line numbers.
 func (b *Board) Epoch() string { return b.epoch }
-
-// committed is middleware outside the transaction. It wakes Follow after each commit.
-func (b *Board) committed(next message.HandlerFunc) message.HandlerFunc {
-	return func(msg *message.Message) ([]*message.Message, error) {
-		out, err := next(msg)
-		if err == nil {
-			b.Wake()
-		}
-		return out, err
-	}
-}
 
 // Wake tells Follow that there may be new changes.
 func (b *Board) Wake() {
@@ -186,5 +192,5 @@ VALUES (?, ?, ?, ?, ?, ?, ?, ?)`, c.Order, c.Type, c.From, c.Status, c.Version, 
 	if err != nil {
 		return fmt.Errorf("board: order %d: %w", c.Order, err)
 	}
-	return nil
+	return b.box.Record(ctx, inbox.Tx(ctx), topic, written{c.Order})
 }

@@ -128,6 +128,33 @@ func TestJournalHasEachChangeOnceAndNoStaleOnes(t *testing.T) {
 	})
 }
 
+// Each change is handled by one of the two processes.
+func TestEachProcessPassesEachChangeToItsAudience(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		k := bustest.New(t)
+		db := k.NewDB()
+		boards, audiences := []*board.Board{newBoard(t, k, db, nil), newBoard(t, k, db, nil)}, []*audience{{}, {}}
+		for _, b := range boards {
+			k.Run(b.Bus().Run)
+		}
+		k.Start()
+		for i, b := range boards {
+			<-b.Bus().Ready()
+			t.Cleanup(follow(t, b, audiences[i]))
+		}
+		synctest.Wait()
+		k.Record(contract.Orders, changed(7, 1, contract.Preparing))
+		k.Settle()
+		synctest.Wait()
+		for i, a := range audiences {
+			if received, _ := a.all(); len(received) != 1 {
+				t.Errorf("process %d has passed on %v, want one change", i, received)
+			}
+		}
+	})
+}
+
 // The page shows the same after a crash at any point, whether or not the table was synchronised.
 func TestBoardSurvivesEveryCrash(t *testing.T) {
 	t.Parallel()

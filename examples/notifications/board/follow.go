@@ -11,8 +11,8 @@ import (
 const (
 	// maxRead limits the changes that are read from the journal at once.
 	maxRead = 500
-	// pollEvery is how often the journal is checked for changes that another process wrote.
-	pollEvery = 500 * time.Millisecond
+	// retryEvery is how often Follow tries again after the journal or the cache has failed.
+	retryEvery = 500 * time.Millisecond
 	// syncEvery limits how far the table of orders is behind the journal.
 	syncEvery = 2 * time.Second
 	// lastSyncWithin limits how long the last Sync delays a shutdown.
@@ -31,7 +31,8 @@ type Audience interface {
 
 // Follow passes new changes of the journal to the cache and then to the audience, and updates the
 // table of orders, until ctx ends. The audience does not wait for a cache that fails. Several
-// processes may follow the same journal.
+// processes may follow the same journal. Call Follow when the bus is ready, because its watcher reports
+// the changes.
 func (b *Board) Follow(ctx context.Context, to Audience, log *slog.Logger) error {
 	if err := b.begin(ctx, to); ctx.Err() != nil {
 		return b.end(context.WithoutCancel(ctx))
@@ -39,16 +40,20 @@ func (b *Board) Follow(ctx context.Context, to Audience, log *slog.Logger) error
 		return err
 	}
 	b.refill(ctx, log)
-	poll, sync := time.NewTicker(pollEvery), time.NewTicker(syncEvery)
-	defer poll.Stop()
+	retry, sync := time.NewTicker(retryEvery), time.NewTicker(syncEvery)
+	defer retry.Stop()
 	defer sync.Stop()
-	for {
-		if err := b.publish(ctx, to, log); err != nil && ctx.Err() == nil {
-			log.WarnContext(ctx, "journal could not be read", "error", err)
+	for unread := true; ; {
+		if unread {
+			err := b.publish(ctx, to, log)
+			if unread = err != nil; unread && ctx.Err() == nil {
+				log.WarnContext(ctx, "journal could not be read", "error", err)
+			}
 		}
 		select {
 		case <-b.wake:
-		case <-poll.C:
+			unread = true
+		case <-retry.C:
 			if b.cold.Load() {
 				b.refill(ctx, log)
 			}
