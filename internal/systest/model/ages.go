@@ -1,6 +1,9 @@
 package model
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Age is what `seambus status` says about the oldest event that waits for a group.
 type Age struct {
@@ -17,6 +20,29 @@ func (c *checker) ages() {
 	for _, a := range c.Ages {
 		if a.Told >= 0 && a.Told < a.Real {
 			c.reportf(WorkEnds, "status tells too small an age", "%s in %s at %s: %v, but an event has waited for %v", a.Topic, a.Group, seconds(a.At), a.Told, a.Real)
+		}
+	}
+}
+
+// Failure is a group in which `seambus status` has counted failing events.
+type Failure struct {
+	At           Time
+	Group, Topic string
+	Events       int
+}
+
+// failures checks that status counts no more failing events than have failed. An attempt has no topic if
+// its payload could not be read, or if it is the saga's.
+func (c *checker) failures() {
+	for _, f := range c.Failures {
+		failed := 0
+		for _, try := range slices.Concat(c.Tries, c.OtherFailed) {
+			if ofTopic := try.Topic == f.Topic || try.Topic == ""; ofTopic && try.Group == f.Group && try.Result != Fine && try.Begin <= f.At {
+				failed++ // each attempt, because several processes may count the same event
+			}
+		}
+		if f.Events > failed {
+			c.reportf(WorkEnds, "status blames a group for failures that it did not have", "%s in %s at %s: %d events, but %d attempts have failed", f.Topic, f.Group, seconds(f.At), f.Events, failed)
 		}
 	}
 }

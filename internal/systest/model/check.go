@@ -39,9 +39,11 @@ func Check(h *History) []Violation {
 	c.recurring()
 	c.followUps()
 	c.steps()
+	c.watchers()
 	c.comparisons()
 	c.traces()
 	c.ages()
+	c.failures()
 	c.inOrder()
 	c.workEnds()
 	c.shutdowns()
@@ -90,6 +92,7 @@ type story struct {
 	records []Record
 
 	erasures   []Erasure
+	past       bool // a backfill has read it for the group
 	lostOrders int  // undone by a restore
 	reusedAt   Time // when another event was written with its id; the outbox had forgotten it, and sent both
 }
@@ -122,6 +125,9 @@ func newChecker(h *History) *checker {
 	}
 	for _, try := range h.Tries {
 		with(try.Group, try.ID, func(s *story) { s.tries = append(s.tries, try) })
+	}
+	for _, e := range h.PastEvents {
+		with(e.Group, e.ID, func(s *story) { s.past = true })
 	}
 	for _, o := range h.Orders {
 		if c.lostByConsumer(&o) {

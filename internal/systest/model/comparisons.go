@@ -61,12 +61,14 @@ func (c *checker) comparisons() {
 		worst := IsComplete
 		for j := range v.Rows {
 			r := &v.Rows[j]
+			if worst = worse(worst, r.Verdict); c.copierRow(v, r) {
+				continue
+			}
 			c.alarms(v, r)
 			c.silence(v, r)
 			if v.Final {
 				c.finalRow(v, r)
 			}
-			worst = worse(worst, r.Verdict)
 		}
 		if worse(worst, v.Verdict) != v.Verdict || v.Final && v.Verdict != worst {
 			c.reportf(OneState, "comparison differs from its rows", "it is %s, the worst row is %s: %q", v.Verdict, worst, v.Doubts)
@@ -140,7 +142,7 @@ func (c *checker) storiesOf(r *Row) []*story {
 
 // comparedBy reports whether the event was due and in the outbox during the whole comparison.
 func (s *story) comparedBy(v *Comparison) bool {
-	due := s.Due == 0 && s.write.End < v.Begin || len(s.sent) > 0 && slices.Min(s.sent) < v.Begin
+	due := s.Due == 0 && max(s.write.End, s.write.Committed) < v.Begin || len(s.sent) > 0 && slices.Min(s.sent) < v.Begin
 	return due && !s.outlived(v.KeepsEvents, v.End)
 }
 

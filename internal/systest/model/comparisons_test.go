@@ -87,7 +87,17 @@ func TestCompleteIsTrueAndAHealthyHistoryEndsComplete(t *testing.T) {
 	swept := func(h *History) { h.Comparisons[0].KeepsEvents = 5 }
 	ofSaga := func(h *History) { h.Comparisons[0].Rows[0].Group = "saga" }
 	dead := all(applies("a"), is("b", Dead))
+	commitAt := func(at Time) change {
+		return func(h *History) {
+			h.Sends = nil
+			for i := range h.Writes {
+				h.Writes[i].Committed = at
+			}
+		}
+	}
 	checkCases(t, map[string]ruleCase{
+		"before the commits":     {all(reports(15, complete), commitAt(16)), ""},
+		"after the commits":      {all(reports(15, complete), commitAt(14)), untrue},
 		"before the writes":      {reports(5, complete), ""},
 		"before an effect":       {reports(15, complete), untrue},
 		"deleted by the outbox":  {all(reports(15, complete), swept), ""},
@@ -125,5 +135,19 @@ func TestAnAgeIsRealOrUnknown(t *testing.T) {
 		"real":    {tells(213), ""},
 		"unknown": {tells(-1), ""},
 		"a guess": {tells(9), "status tells too small an age"},
+	})
+}
+
+func TestStatusCountsOnlyFailuresThatHappened(t *testing.T) {
+	t.Parallel()
+	counts := func(result Result) change {
+		return func(h *History) {
+			h.Failures = []Failure{{At: 9, Group: "other", Events: 1}}
+			h.Tries = append(h.Tries, Try{Group: "other", ID: "z", Result: result})
+		}
+	}
+	checkCases(t, map[string]ruleCase{
+		"an attempt has failed": {counts(Failed), ""},
+		"none has failed":       {counts(Fine), "status blames a group for failures that it did not have"},
 	})
 }

@@ -19,6 +19,9 @@ func Explain(h *History, v Violation) string {
 	for _, s := range h.Sends {
 		x.addf(x.events[s.Name], s.At, "broker accepts %s", s.Name)
 	}
+	for _, e := range h.PastEvents {
+		x.addf(x.about(e.Group, e.ID), e.At, "the backfill of %s reads %s", e.Group, e.ID)
+	}
 	for _, c := range h.Calls {
 		x.addf(x.about(c.Group, c.ID), c.Begin, "%s has %s until %s (attempt %d, batch %t): %s",
 			cmp.Or(c.Process, c.Group), c.ID, seconds(c.End), c.Attempt, c.Batch, c.Result)
@@ -30,8 +33,10 @@ func Explain(h *History, v Violation) string {
 			x.addf(about && s.first(), s.Begin, "%s: first step of %s: %s", t.Process, t.ID, s.Result)
 			x.addf(about && !s.first(), s.Begin, "%s: second step of %s with the result from %s: %s", t.Process, t.ID, seconds(s.Input), s.Result)
 		}
-		x.addf(x.about(t.Group, t.ID) && t.Steps != nil, t.At, "%s ends the attempt of %s from %s: %s", t.Process, t.ID, seconds(t.Begin), t.Result)
+		matters := t.Steps != nil || t.Result != Fine // an unreadable event fails without a step
+		x.addf(x.about(t.Group, t.ID) && matters, t.At, "%s ends the attempt of %s from %s: %s", t.Process, t.ID, seconds(t.Begin), t.Result)
 	}
+	x.watchers(&h.Watching)
 	for _, e := range h.End.Effects {
 		x.addf(x.about(e.Group, e.ID), e.At, "%s APPLIES %s", e.Group, e.ID)
 	}
@@ -100,6 +105,21 @@ func (x *explanation) write(w *Write) {
 		x.events[e.Name], x.events[e.ID] = true, true
 		x.addf(e.Due == 0, w.Begin, "%s: record %s, version %d", who, e.Name, e.Version)
 		x.addf(e.Due != 0, w.Begin, "%s: schedule %s as %s, version %d, for %s", who, e.Name, e.ID, e.Version, seconds(e.Due))
+	}
+}
+
+func (x *explanation) watchers(h *Watching) {
+	for _, w := range h.Watchers {
+		if x.Group != "" && x.Group != w.Copier {
+			continue
+		}
+		x.addf(true, w.Ready, "%s is ready to watch", w.Process)
+		for _, s := range h.Sights {
+			x.addf(s.Process == w.Process && x.events[s.Name], s.At, "%s watches %s", s.Process, s.Name)
+		}
+		for _, m := range h.Misses {
+			x.addf(m.Process == w.Process, m.At, "%s is told that it may have missed events of %s", m.Process, m.Topic)
+		}
 	}
 }
 

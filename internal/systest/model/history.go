@@ -28,16 +28,24 @@ type History struct {
 	Comparisons  []Comparison
 	Traces       []Trace
 	Ages         []Age
+	Failures     []Failure
 	Restores     []Restore
 	SecondTries  []SecondTry
+	PastEvents   []PastEvent
+	// OtherFailed has the failed attempts of groups that are not in Groups, such as a saga.
+	OtherFailed []Try
 	// Lost has the ids of events that the broker has lost, and that an operator has then repaired.
-	Lost  []string
-	Twins []Twin
-	Sagas []Saga
+	Lost []string
+	// Forced has the events that groups have got from a repair with --out-of-order.
+	Forced []Repaired
+	Twins  []Twin
+	Sagas  []Saga
 	// Recurring is zero if the producers have no schedule.
 	Recurring Recurring
 	// FollowUps is the number of equal events that each call of a handler records. It may be zero.
 	FollowUps int
+	// Watching is zero if no process has watchers.
+	Watching Watching
 	// Errors are errors of calls that had no reason to fail.
 	Errors []string
 	// Plaintext has the places in which content of encrypted events was found.
@@ -49,6 +57,9 @@ type History struct {
 	Virtual bool
 	End     State
 }
+
+// Repaired is an event that a repair has given to a group.
+type Repaired struct{ Group, ID string }
 
 // Group has the settings of a group. Each group handles all topics.
 type Group struct {
@@ -109,6 +120,12 @@ type Write struct {
 type Send struct {
 	At   Time
 	Name string
+}
+
+// PastEvent is an event that a backfill has read from the outbox for a group.
+type PastEvent struct {
+	At        Time
+	Group, ID string
 }
 
 // Result is what an event has contributed to the result of a call.
@@ -199,6 +216,8 @@ type State struct {
 	Ticks []Time
 	// FollowUps has the effects of follow-up events, in a group whose database no restore has changed.
 	FollowUps []FollowUp
+	// Running has the names of the processes that have not ended. Only the rules for watchers need it.
+	Running []string
 	// Scheduled has the names of events that still wait for their time. Refused has the ids of
 	// scheduled events that the outbox has dropped with a record.
 	Scheduled, Refused []string
@@ -207,7 +226,7 @@ type State struct {
 	// Numbers has the outbox's number of each event that is not scheduled any more, by its id.
 	Numbers map[string]int64
 	// Unsent counts events in the outbox that are due. Unacked counts messages on the broker, and
-	// follow-up events that wait in the inbox of their reader.
+	// events that wait in the inbox for the reader of follow-up events or for a copier.
 	// Unswept counts published events that the outbox's retention has yet to delete.
 	Unsent, Unacked, Unswept int
 	// Retried counts rows of the outbox with a failed attempt, although no broker has refused a row.

@@ -31,7 +31,7 @@ func (c *checker) overtaking(s, o *story) string {
 		return ""
 	case !s.applied() && s.is(Waiting) && (s.leftOutOfBackfill() || c.snapshotBefore(s, o)): // the broker's copy is dropped in its turn
 		return ""
-	case c.placeLost(s, o), c.repairedByNumber(s, o):
+	case c.placeLost(s, o), c.repairedByNumber(s, o), c.forcedPast(s, o):
 		return ""
 	case s.applied() && !s.mayFollow(o):
 		return "applied out of order"
@@ -78,6 +78,14 @@ func (c *checker) repairedByNumber(s, o *story) bool {
 	}
 	applied := c.End.Effects[o.effects[0]].At
 	return slices.Contains(c.Lost, o.ID) || c.afterSetBack(o, Lacks.all, func(v *Comparison, _ *Row) bool { return v.Begin < applied })
+}
+
+// forcedPast reports whether an operator has let o overtake s, which is older than its group. No repair
+// gives the group such an event, and a broker such as SQS does not say whether it will still deliver it.
+// So a repair refuses the key, and with --out-of-order it does not promise the order.
+func (c *checker) forcedPast(s, o *story) bool {
+	forced := func(m *story) bool { return slices.Contains(c.Forced, Repaired{m.group.Name, m.ID}) }
+	return s.optional() && forced(o) && !forced(s)
 }
 
 // movedDuring reports whether a relay may have moved the scheduled event s to the outbox while the

@@ -46,3 +46,21 @@ func TestAnEventMayWaitBehindLaterOnesOnlyIfASnapshotHasAppliedIt(t *testing.T) 
 		"dead":               {all(held, snapshot(2), is("a", Dead)), "held key went on"},
 	})
 }
+
+func TestARepairOutOfOrderMayOvertakeOnlyEventsFromBeforeTheGroup(t *testing.T) {
+	t.Parallel()
+	const overtaken = "applied out of order"
+	forces := func(group, id string) change {
+		return func(h *History) { h.Forced = append(h.Forced, Repaired{group, id}) }
+	}
+	swapped := applies("b", "a")
+	older := all(swapped, func(h *History) { h.Groups[0].From = 15 })
+	checkCases(t, map[string]ruleCase{
+		"older than the group":    {all(older, forces("g", "b")), ""},
+		"not older":               {all(swapped, forces("g", "b")), overtaken},
+		"plain repair":            {all(older, func(h *History) { h.Lost = []string{"b"} }), overtaken},
+		"repair of another event": {all(older, forces("g", "x")), overtaken},
+		"repair of another group": {all(older, forces("x", "b")), overtaken},
+		"repair of both events":   {all(older, forces("g", "a"), forces("g", "b")), overtaken},
+	})
+}

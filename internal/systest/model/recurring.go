@@ -17,6 +17,7 @@ type Recurring struct {
 	// Ticks has each message that the broker has accepted, in order.
 	Ticks   []Tick
 	Uptimes []Uptime
+	Runs    []Run
 }
 
 // Tick is a message with a recurring event. Copies of one row of the outbox differ only in Sent.
@@ -39,7 +40,7 @@ func (r *Recurring) dueTimes() (all []Time) {
 }
 
 func (r *Recurring) hasEvent(due Time) bool {
-	return slices.ContainsFunc(r.Ticks, func(t Tick) bool { return t.Due == due })
+	return slices.ContainsFunc(r.Ticks, func(t Tick) bool { return t.Due == due && !r.requested(t) })
 }
 
 // recurring checks promise 1 for a schedule: a due time has at most one event and one effect, and other
@@ -51,18 +52,23 @@ func (c *checker) recurring() {
 			c.reportf(OneState, rule, "%s in %+v", due, *r)
 		}
 	}
+	c.runs()
 	for i, t := range r.Ticks {
+		if r.requested(t) {
+			continue
+		}
 		forbid(!slices.Contains(r.dueTimes(), t.Due), "recurring event for a time that is not due", t.Due)
 		forbid(t.Recorded+clockError < t.Due, "recurring event before its time", t.Due)
 		forbid(t.Due+clockError < r.Start, "recurring event from before the first start", t.Due)
 		for _, earlier := range r.Ticks[:i] {
 			again := earlier.Recorded != t.Recorded && !c.mayLose(earlier, t.Recorded)
-			forbid(earlier.Due == t.Due && (earlier.ID != t.ID || again), "due time has two events", t.Due)
+			forbid(earlier.Due == t.Due && !r.requested(earlier) && (earlier.ID != t.ID || again), "due time has two events", t.Due)
 		}
 	}
 	for i, due := range c.End.Ticks {
-		forbid(slices.Contains(c.End.Ticks[:i], due), "due time has two effects", due)
-		forbid(!r.hasEvent(due), "effect without a recurring event", due)
+		events := r.eventsAt(due, func(Tick) bool { return true })
+		forbid(slices.Contains(c.End.Ticks[:i], due) && c.effectsAt(due) > events, "due time has two effects", due)
+		forbid(events == 0, "effect without a recurring event", due)
 	}
 	for _, due := range r.dueTimes() {
 		forbid(!r.hasEvent(due) && c.couldRecord(due), "due time skipped while a process ran", due)
@@ -82,10 +88,13 @@ func (c *checker) recurringEnds() {
 	if r.Last > r.Started+clockError && !r.hasEvent(r.Last) {
 		c.reportf(WorkEnds, "latest due time has no event", "%+v", *r)
 	}
+	c.runsEnd()
+	// A repair cannot give the group an event that the producer has lost before.
+	owed := func(t Tick) bool {
+		return !slices.ContainsFunc(c.Restores, func(o Restore) bool { return !o.Producer && c.mayLose(t, o.At) })
+	}
 	for _, t := range r.Ticks {
-		// A repair cannot give the group an event that the producer has lost before.
-		lostByBoth := slices.ContainsFunc(c.Restores, func(o Restore) bool { return !o.Producer && c.mayLose(t, o.At) })
-		if !slices.Contains(c.End.Ticks, t.Due) && !lostByBoth {
+		if owed(t) && c.effectsAt(t.Due) < r.eventsAt(t.Due, owed) {
 			c.reportf(WorkEnds, "recurring event has no effect", "%+v", t)
 		}
 	}

@@ -4,6 +4,8 @@ import "slices"
 
 // This file has the rules for handlers with two steps. The first step calls another system, and the second
 // one gets its result in the transaction. For all other rules, both steps together are one [Call].
+// If events share the transaction of their second steps, each step is a Call, and an attempt may have
+// several second steps.
 
 // Step is a call of one of the two steps.
 type Step struct {
@@ -55,6 +57,8 @@ func (c *checker) judgeStep(s *story, t *Try, step Step) string {
 		return s.judgeInput(t, step)
 	case c.committedBefore(s, t.Begin) && !s.outlived(s.group.KeepsIDs, step.Begin):
 		return "call for a handled event"
+	case slices.ContainsFunc(t.Steps, func(o Step) bool { return o.gaveResult() && o.Begin < step.Begin }):
+		return "call repeated within an attempt" // a shared transaction has failed, but not because of this event
 	case s.hasResult(t):
 		return "call repeated although only the database failed"
 	case s.orderedBetween(0, step.Begin, Apply) || s.lostOrders > 0: // the operator knows that it is overtaken
@@ -102,8 +106,8 @@ func (c *checker) committedBefore(s *story, at Time) bool {
 }
 
 // hasResult reports whether the process of t must still have the result of a first step when t begins. It
-// may forget a result when an attempt succeeds, or when a second step rejects the result. Two attempts of a
-// process that overlap cannot share one.
+// may forget a result when an attempt succeeds, when a second step rejects the result, or when the event
+// becomes a dead letter. Two attempts of a process that overlap cannot share one.
 func (s *story) hasResult(t *Try) (has bool) {
 	here := slices.DeleteFunc(slices.Clone(s.tries), func(o Try) bool { return o.Process != t.Process || o.Generation != t.Generation })
 	overlaps := func(a *Try) bool {
@@ -113,6 +117,8 @@ func (s *story) hasResult(t *Try) (has bool) {
 		switch o := &here[i]; {
 		case o.At > t.Begin:
 		case o.Result == Fine || slices.ContainsFunc(o.Steps, Step.rejects) || overlaps(o):
+			has = false
+		case s.orderedBetween(o.At, t.Begin, Redrive, RedriveOutOfOrder, Apply):
 			has = false
 		case slices.ContainsFunc(o.Steps, Step.gaveResult):
 			has = true
@@ -137,5 +143,8 @@ func (c *checker) holds(o, s *story, from, to Time) bool {
 	// In these cases the group may have got o after s, as promise 2 allows.
 	lateCopy := len(o.sent) > 1 && (o.optional() || o.outlived(g.KeepsIDs, to))
 	repaired := c.setBackBetween(o.write.Begin, to) || c.unplaced(o, to) || slices.Contains(c.Lost, o.ID) || slices.Contains(c.Lost, s.ID)
-	return !applied && !removed && !stale && !lateCopy && !repaired
+	// If o is older than the history of a backfill, the group has it only as a live event. All past events of
+	// the key are in front of it, even if it is unreadable and becomes a dead letter before they are read.
+	behindPast := o.optional() && !o.past && s.past
+	return !applied && !removed && !stale && !lateCopy && !repaired && !behindPast
 }

@@ -20,6 +20,15 @@ func TestEachRuleOfTwoStepsCanBeBroken(t *testing.T) {
 	rejected := try("p", "a", 40, 50, Failed, first(41), second(45, 41, Failed))
 	staleB := all(versions(2, 1), applies("a"), is("b", Dropped), dropsStale, handled)
 	heldB := all(holds, applies(), is("a", Dead), is("b", Waiting), try("p", "a", 30, 35, Failed))
+	backfill := func(from Time, ids ...string) change {
+		return func(h *History) {
+			h.Groups[0].From = from
+			for _, id := range ids {
+				h.PastEvents = append(h.PastEvents, PastEvent{At: 36, Group: "g", ID: id})
+			}
+		}
+	}
+	callsB := all(heldB, try("q", "b", 36, 50, Fine, first(40)))
 	for name, c := range map[string]struct {
 		rule   string
 		change change
@@ -30,8 +39,14 @@ func TestEachRuleOfTwoStepsCanBeBroken(t *testing.T) {
 		"copy without its id":    {"", all(handled, forgetsIDs, try("q", "a", 106, 120, Fine, first(110)))},
 		"stale":                  {"call for a stale event", all(staleB, try("q", "b", 106, 120, Fine, first(110)))},
 		"stale during the call":  {"", all(staleB, try("q", "b", 104, 120, Fine, first(110)))},
-		"held":                   {"call behind a held key", all(heldB, try("q", "b", 36, 50, Fine, first(40)))},
+		"held":                   {"call behind a held key", callsB},
+		"past before a letter":   {"", all(callsB, backfill(15, "b"))},
+		"past behind a letter":   {"call behind a held key", all(callsB, backfill(15, "a", "b"))},
+		"live behind a letter":   {"call behind a held key", all(callsB, backfill(15))},
+		"history with a gap":     {"call behind a held key", all(callsB, backfill(5, "b"))},
 		"held during the call":   {"", all(heldB, try("q", "b", 34, 50, Fine, first(40)))},
+		"shared step repeated":   {"", try("p", "a", 90, 105, Fine, first(91), second(94, 91, Fine), second(99, 91, Fine))},
+		"call repeated with it":  {"call repeated within an attempt", try("p", "a", 90, 105, Fine, first(91), first(94), second(99, 94, Fine))},
 		"result kept":            {"", all(commitFails("p"), reused)},
 		"result forgotten":       {"call repeated although only the database failed", all(commitFails("p"), handled)},
 		"another process calls":  {"", all(commitFails("q"), handled)},

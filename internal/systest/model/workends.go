@@ -16,6 +16,7 @@ func (c *checker) workEnds() {
 	}
 	c.twinsEnd()
 	c.recurringEnds()
+	c.watchersEnd()
 	held, heldKeys := map[groupKey]bool{}, map[string]int{}
 	for _, s := range c.stories {
 		if s.group.Holds && s.is(Dead) && s.write.Key != "" && !held[s.key()] {

@@ -22,6 +22,20 @@ func (c opaque) Inspect(ctx context.Context, topic, group string) (transport.Gro
 	return transport.GroupState{Lag: n + n%2, Oldest: -1, Members: -1}, err
 }
 
+// noteFailures is a middleware that notes the failed attempts of a reader or the saga.
+func (w *world) noteFailures(group, topic string) message.HandlerMiddleware {
+	return func(next message.HandlerFunc) message.HandlerFunc {
+		return func(msg *message.Message) ([]*message.Message, error) {
+			try := model.Try{Group: group, Topic: topic, Begin: w.now(), Result: model.Failed}
+			out, err := next(msg)
+			if err != nil {
+				w.note(func(h *model.History) { h.OtherFailed = append(h.OtherFailed, try) })
+			}
+			return out, err
+		}
+	}
+}
+
 // readAges notes the ages that `seambus status` gives on an opaque broker, beside the real ones. Without
 // virtual time, the clocks of database and test differ.
 func (w *world) readAges() {
@@ -51,6 +65,10 @@ func (w *world) readAges() {
 		waited[rows[i].ID] = begin.Sub(rows[i].Published)
 	}
 	for _, g := range r.Groups {
+		if g.Failing.Events > 0 {
+			fact := model.Failure{At: w.now(), Group: g.Group, Topic: g.Topic, Events: g.Failing.Events}
+			w.note(func(h *model.History) { h.Failures = append(h.Failures, fact) })
+		}
 		if w.topics[g.Topic] == nil || g.Group == w.plan.newcomer.Name { // a snapshot may contain its events
 			continue
 		}

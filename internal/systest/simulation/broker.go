@@ -163,7 +163,7 @@ func (c client) join(b *broker, cfg transport.SubscriberConfig) (transport.Subsc
 	s, err := b.of(cfg.Group).Subscriber(cfg)
 	if member, ok := s.(*memory.Subscriber); ok {
 		c.p.subscribers.Store(member, nil)
-		s = lateSubscriber{member, c.p}
+		s = lateSubscriber{member, c.p, cfg.Group}
 	}
 	return s, err
 }

@@ -65,6 +65,8 @@ func callHandler[E scripted](p *process) bus.SubscribeOption {
 
 // attempt collects the steps of one attempt. [process.noteTries] puts it into the context.
 type attempt struct {
+	ctx    context.Context
+	of     [3]string   // topic, id and generation
 	breaks atomic.Bool // the next statement loses its connection
 
 	mu    sync.Mutex
@@ -93,8 +95,9 @@ func (p *process) firstStep(ctx context.Context, b body, s style) (r receipt, er
 		a.swapOpen(&call)
 		p.breakConnection(a, b, 0)
 	}()
+	w.awaitRound(ctx)
 	await.Work(2 * b.Script.Work)
-	failsHere := (p.choose(b, 2)+w.failed(call.Group, b.ID)/2)%2 == 0
+	failsHere := b.Script.FailsInCall || (p.choose(b, 2)+w.failed(call.Group, b.ID)/2)%2 == 0
 	if failsHere {
 		err = p.fail(ctx, b, &call)
 	} else if err = w.callSystem(); err != nil {
@@ -128,6 +131,10 @@ func (p *process) choose(b body, n int) int {
 func (a *attempt) note(ctx context.Context, s model.Step, err error) {
 	s.IdempotencyKey = bus.IdempotencyKey(ctx)
 	s.TimedOut = errors.Is(err, context.DeadlineExceeded)
+	a.add(s)
+}
+
+func (a *attempt) add(s model.Step) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.steps = append(a.steps, s)
@@ -159,7 +166,8 @@ var errBroken = fmt.Errorf("the connection broke: %w", io.ErrUnexpectedEOF)
 // breakConnection lets the statement fail that follows step 0 or 1. It does so once for some events of a group.
 func (p *process) breakConnection(a *attempt, b body, step int) {
 	w := p.world
-	if !w.plan.has("broken-connections") || w.calm.Load() || p.choose(b, 8) != step {
+	chosen := w.plan.has("broken-connections") && !w.calm.Load() && p.choose(b, 8) == step
+	if !chosen && !b.Script.LosesConnection {
 		return
 	}
 	if _, again := w.broken.LoadOrStore([2]string{p.service.Name, b.ID}, nil); !again {

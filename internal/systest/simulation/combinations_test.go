@@ -37,13 +37,13 @@ func TestRareCombinationsKeepThePromises(t *testing.T) {
 	} {
 		t.Run(c.features, func(t *testing.T) {
 			n := c.seed
-			for !simulation.Plans("calls").Example(n).HasAll(strings.Split(c.features, ",")...) {
+			for !simulation.Plans("calls", "watchers", "run-now").Example(n).HasAll(strings.Split(c.features, ",")...) {
 				n++
 			}
-			plan := simulation.Plans("calls").Example(n)
+			plan := simulation.Plans("calls", "watchers", "run-now").Example(n)
 			h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 			if found := model.Check(h); len(found) > 0 {
-				t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=calls", report(h, found), plan, n)
+				t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=calls,watchers,run-now", report(h, found), plan, n)
 			}
 			if !c.happened(h) {
 				t.Errorf("the steps of these features had no effect in seed %d: choose another seed", n)
@@ -55,7 +55,7 @@ func TestRareCombinationsKeepThePromises(t *testing.T) {
 // The plan has no other feature that cancels a handler.
 func TestHandlersOnThePoolOfPgxAreCancelledInStatements(t *testing.T) {
 	t.Parallel()
-	const others = "calls,crashes,lost-leases,shutdowns,late-start,consumer-restore,producer-restore,swap,serializable,slow-renewals"
+	const others = "run-now,watchers,calls,crashes,lost-leases,shutdowns,late-start,consumer-restore,producer-restore,swap,serializable,slow-renewals"
 	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
 	for !plans.Example(n).HasAll("pgxpool", "cancelled-statements", "batches", "two-services") {
 		n++
@@ -72,7 +72,7 @@ func TestHandlersOnThePoolOfPgxAreCancelledInStatements(t *testing.T) {
 
 func TestALateCommitBesideIdleRelaysKeepsThePromises(t *testing.T) {
 	t.Parallel()
-	const others = "calls,rollbacks,serializable,sagas,swap,outages,slow-renewals,late-start,long-delays,rate-limit,schedules"
+	const others = "watchers,calls,rollbacks,serializable,sagas,swap,outages,slow-renewals,late-start,long-delays,rate-limit,schedules"
 	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
 	for !plans.Example(n).HasAll("late-commits") {
 		n++
@@ -88,7 +88,7 @@ func TestALateCommitBesideIdleRelaysKeepsThePromises(t *testing.T) {
 
 func TestARepairOnAnOpaqueBrokerKeepsThePromises(t *testing.T) {
 	t.Parallel()
-	const others, n = "calls,sagas,swap,producer-restore,inbox-retention,outbox-retention,decoders,outages", 13
+	const others, n = "watchers,calls,sagas,swap,producer-restore,inbox-retention,outbox-retention,decoders,outages", 13
 	plan := simulation.Plans(strings.Split(others, ",")...).Example(n)
 	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
@@ -99,13 +99,27 @@ func TestARepairOnAnOpaqueBrokerKeepsThePromises(t *testing.T) {
 	}
 }
 
+// The group has begun with snapshots, and older scheduled events still wait on the broker.
+func TestARepairOvertakesEventsFromBeforeTheGroupOnlyOnRequest(t *testing.T) {
+	t.Parallel()
+	const n = 787470061
+	plan := simulation.Plans().Example(n)
+	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
+	if found := model.Check(h); len(found) > 0 {
+		t.Fatalf("%s%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d", found[0].Rule, report(h, found), plan, n)
+	}
+	if len(h.Forced) == 0 {
+		t.Errorf("seed %d has no repair out of order: choose another seed", n)
+	}
+}
+
 func TestDeadlinesOnAnOpaqueBrokerKeepThePromises(t *testing.T) {
 	t.Parallel()
 	const n = 257262396
-	plan := simulation.Plans("calls").Example(n)
+	plan := simulation.Plans("calls", "watchers", "run-now").Example(n)
 	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
-		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=calls", report(h, found), plan, n)
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=calls,watchers,run-now", report(h, found), plan, n)
 	}
 	if !plan.HasAll("opaque-broker", "sagas") || len(h.Sagas) == 0 {
 		t.Errorf("seed %d has no saga on an opaque broker: choose another seed", n)
@@ -116,10 +130,10 @@ func TestDeadlinesOnAnOpaqueBrokerKeepThePromises(t *testing.T) {
 func TestAHistoryWaitsForFollowUpEventsThatAreParked(t *testing.T) {
 	t.Parallel()
 	const n = 610248593
-	plan := simulation.Plans("calls").Example(n)
+	plan := simulation.Plans("calls", "watchers", "run-now").Example(n)
 	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
-		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=calls", report(h, found), plan, n)
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=calls,watchers,run-now", report(h, found), plan, n)
 	}
 	if !plan.HasAll("follow-ups", "outages", "long-delays") || len(h.End.FollowUps) == 0 {
 		t.Errorf("seed %d has no follow-up events in an outage: choose another seed", n)
@@ -128,7 +142,7 @@ func TestAHistoryWaitsForFollowUpEventsThatAreParked(t *testing.T) {
 
 func TestHandlersWithTwoStepsKeepThePromises(t *testing.T) {
 	t.Parallel()
-	const others = "sagas,swap,schedules,inbox-retention,consumer-restore,producer-restore,rate-limit"
+	const others = "watchers,sagas,swap,schedules,inbox-retention,consumer-restore,producer-restore,rate-limit"
 	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
 	for !plans.Example(n).HasAll("calls", "broken-connections", "late-copies", "outages", "error", "permanent", "crashes") {
 		n++
@@ -140,5 +154,45 @@ func TestHandlersWithTwoStepsKeepThePromises(t *testing.T) {
 	keptResult := func(try model.Try) bool { return len(try.Steps) > 0 && try.Steps[0].Input != 0 }
 	if !t.Failed() && !slices.ContainsFunc(h.Tries, keptResult) {
 		t.Errorf("no attempt has used the result of an earlier one in seed %d: choose another seed", n)
+	}
+}
+
+func TestWatchersKeepThePromises(t *testing.T) {
+	t.Parallel()
+	// These features are slow, start all processes again, or are further causes for OnMissed.
+	const others = "calls,sagas,swap,schedules,follow-ups,consumer-restore,producer-restore,outages,rate-limit,missing-key,decoders,validate-panic"
+	for name, c := range map[string]struct {
+		with, without string
+		cause         string // of OnMissed, as the plan's steps show it
+	}{
+		"healthy":     {"slow-watchers,versions,rollbacks,late-copies,panic", "erase,invalid", ""},
+		"erased":      {"paused-copiers,erase", "invalid,reused-ids,crashes,shutdowns,late-start", "Erases:true"},
+		"undecodable": {"invalid", "erase,crashes,shutdowns,late-start", "Record invalid"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			without := others + "," + c.without
+			n, plans := 1, simulation.Plans(strings.Split(without, ",")...)
+			for !plans.Example(n).HasAll(strings.Split("watchers,"+c.with, ",")...) || !strings.Contains(plans.Example(n).String(), c.cause) {
+				n++
+			}
+			h := simulation.Run(t, dialecttest.SQLite(t), plans.Example(n), *patience)
+			if found := model.Check(h); len(found) > 0 {
+				t.Fatalf("%s%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=%s", found[0].Rule, report(h, found), plans.Example(n), n, without)
+			}
+			if seen, told := len(h.Watching.Sights), len(h.Watching.Misses); seen == 0 || c.cause != "" && told == 0 {
+				t.Errorf("seed %d has %d calls of watchers and %d of OnMissed: choose another seed", n, seen, told)
+			}
+		})
+	}
+}
+
+func TestAnErasureBeforeTheCopyKeepsThePromises(t *testing.T) {
+	t.Parallel()
+	h := simulation.Run(t, dialecttest.SQLite(t), simulation.ErasureBeforeCopy(), *patience)
+	if found := model.Check(h); len(found) > 0 {
+		t.Fatalf("%s%s", found[0].Rule, report(h, found))
+	}
+	if sent, seen, told := len(h.Sends), len(h.Watching.Sights), len(h.Watching.Misses); sent == 0 || seen > 0 || told == 0 {
+		t.Errorf("the history has %d messages, %d calls of watchers and %d of OnMissed, want a message and only OnMissed", sent, seen, told)
 	}
 }

@@ -29,6 +29,9 @@ func (w *world) openDatabase(d dialecttest.Database) {
 	if w.plan.has("schedules") {
 		sets = append(sets, dialect.SetRecurring)
 	}
+	if w.plan.has("watchers") {
+		sets = append(sets, dialect.SetWatch)
+	}
 	plain := d.Migrated(w.tb, sets...)
 	serial := map[dialect.Name]string{dialect.SQLite: "integer", dialect.Postgres: "serial", dialect.MySQL: "integer AUTO_INCREMENT"}[d.Name]
 	_, err := plain.ExecContext(w.ctx, `CREATE TABLE effects (n `+serial+` PRIMARY KEY, written bigint, grp text, id text)`)

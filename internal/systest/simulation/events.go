@@ -25,6 +25,10 @@ type script struct {
 	Failure string
 	Times   int
 	Work    time.Duration
+
+	// These two leave nothing to chance in a handler with two steps; see sharedbatches.go.
+	FailsInCall     bool `json:",omitempty"`
+	LosesConnection bool `json:",omitempty"` // once, after the call
 }
 
 func (b body) EventID() string      { return b.ID }

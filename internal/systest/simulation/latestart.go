@@ -51,13 +51,14 @@ func (p *process) reachBroker() error {
 type lateSubscriber struct {
 	*memory.Subscriber
 
-	p *process
+	p     *process
+	group string
 }
 
 func (s lateSubscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
 	if err := s.p.reachBroker(); err != nil {
 		return nil, err
 	}
-	s.p.world.subscribed.Store([2]string{topic, s.p.service.Name}, nil)
+	s.p.world.subscribed.Store([2]string{topic, s.group}, nil)
 	return s.Subscriber.Subscribe(ctx, topic)
 }

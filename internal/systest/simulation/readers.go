@@ -4,7 +4,10 @@ import (
 	"context"
 	"database/sql"
 	"encoding/json"
+	"errors"
 	"fmt"
+
+	"github.com/jackc/pgx/v5"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
@@ -23,6 +26,10 @@ const (
 	createReceipts = `CREATE TABLE receipts (content text)`
 )
 
+// errReaderUnavailable does not wrap errScripted, whose text [world.searchPlaintext] reports as a
+// leak. A reader's events are not encrypted, so Seambus may store the texts of its errors.
+var errReaderUnavailable = bus.Unavailable(errors.New("the reader's system is down"))
+
 // read subscribes the reader to a topic, with an inbox in db. Its handler fails during outages.
 func read[E event.Event](p *process, topic *event.Topic, db *sql.DB) {
 	w := p.world
@@ -38,16 +45,19 @@ func read[E event.Event](p *process, topic *event.Topic, db *sql.DB) {
 			return err
 		}
 		if _, err = tx.ExecContext(ctx, fmt.Sprintf(`INSERT INTO receipts VALUES ('%s')`, content)); err == nil && w.callSystem() != nil {
-			return errUnavailable
+			return errReaderUnavailable
 		}
 		return err
 	}
-	bus.Subscribe(p.bus, topic, readerGroup, bus.On(handle), bus.WithInbox(in), bus.WithTimeout(0),
+	bus.Subscribe(p.bus, topic, readerGroup, bus.On(handle), bus.WithInbox(in), bus.WithTimeout(0), bus.WithMiddleware(w.noteFailures(readerGroup, topic.Name())),
 		bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 100, InitialDelay: longestDelay / 8, MaxDelay: longestDelay / 2}))
 }
 
 // handlersTx returns the transaction of a handler whose inbox is in db.
 func (w *world) handlersTx(ctx context.Context, db *sql.DB) (outbox.Execer, error) {
+	if q, ok := ctx.Value(queueKey{}).(*pgx.Batch); ok {
+		return pgxoutbox.Batch(q), nil
+	}
 	if w.pool == nil || db != w.db {
 		return inbox.Tx(ctx), nil
 	}

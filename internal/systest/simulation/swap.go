@@ -66,7 +66,7 @@ func (w *world) beganOnFirst() bool {
 			return false
 		}
 	}
-	return w.count(`seambus_routes`) >= len(w.plan.services)*len(w.topics)+len(w.plan.sagaTopicNames())
+	return w.count(`seambus_routes`) >= (len(w.plan.services)+len(w.plan.copiers()))*len(w.topics)+len(w.plan.sagaTopicNames())
 }
 
 // drawSecondTry inserts a secondTry before the first deployment that would make it impossible.

@@ -164,6 +164,9 @@ func (s loss) run(w *world) {
 	for _, g := range w.facts().Groups {
 		lacks[g.Name] = model.Lacks{Gone: lost}
 	}
+	for _, group := range w.plan.copiers() {
+		lacks[group] = model.Lacks{Gone: lost}
+	}
 	w.repair(lacks)
 }
 
@@ -177,7 +180,7 @@ func (w *world) awaitRelays() {
 
 // repairable reports whether all groups have begun, and no backfill runs.
 func (w *world) repairable() bool {
-	groups := len(w.plan.services)
+	groups := len(w.plan.services) + len(w.plan.copiers())
 	if w.plan.has("backfill") {
 		groups++
 	}
@@ -200,16 +203,49 @@ func (w *world) count(rows string) (n int) {
 // repair gives the groups what they lack. After a conflict it begins again, and some may then lack less.
 func (w *world) repair(lacks map[string]model.Lacks) {
 	var err error
+	order := verify.Order{By: operatorName, Why: "simulation"}
 	await.Until(func() bool {
-		w.disturbf("a repair copies events that are on their way")
+		w.disturbf("a repair copies events that are on their way (out of order: %t)", order.OutOfOrder)
 		fact := model.Comparison{Begin: w.now()}
 		var r *verify.Report
-		r, err = verify.Repair(w.ctx, w.compared(), verify.Options{}, verify.Order{By: operatorName, Why: "simulation"})
+		r, err = verify.Repair(w.ctx, w.compared(), verify.Options{}, order)
 		if r != nil && lacks != nil {
 			w.noteReport(fact, r, lacks)
 		}
 		lacks = nil
+		if err == nil && !order.OutOfOrder && refusesOnlyForThePast(r) {
+			order.OutOfOrder, order.Why = true, whyOutOfOrder
+			return false
+		}
 		return !w.conflict(err)
 	})
-	w.ok("repair", err)
+	if w.ok("repair", err) && order.OutOfOrder {
+		w.noteForced()
+	}
+}
+
+// whyOutOfOrder marks the audit's entries of a repair with --out-of-order.
+const whyOutOfOrder = "refused for an event from before the group"
+
+// noteForced notes the events that such repairs have given. It reads the audit at once, because a restore
+// may remove the entries.
+func (w *world) noteForced() {
+	audits, err := w.inbox.Audits(w.quiet, 0, all)
+	w.ok("read the audit", err)
+	for i := range audits {
+		if a := &audits[i]; a.Why == whyOutOfOrder {
+			w.note(func(h *model.History) { h.Forced = append(h.Forced, model.Repaired{Group: a.Group, ID: a.ID}) })
+		}
+	}
+}
+
+// refusesOnlyForThePast reports whether a repair has left out keys, and only because an opaque broker may have
+// events from before a group's first start. The runbook then advises --out-of-order, and warns that the broker
+// may still deliver these events.
+func refusesOnlyForThePast(r *verify.Report) bool {
+	var refused []verify.Event
+	for i := range r.Groups {
+		refused = append(refused, r.Groups[i].RefusedEvents...)
+	}
+	return len(refused) > 0 && !slices.ContainsFunc(refused, func(e verify.Event) bool { return !strings.Contains(e.Refusal, "before its first start") })
 }

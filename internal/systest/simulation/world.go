@@ -65,12 +65,13 @@ type world struct {
 	members            atomic.Pointer[[]*process]
 	down               atomic.Pointer[downtime]
 	slow               atomic.Pointer[slowness]
-	brokerReturns      atomic.Int64 // see [lateStart]
-	keyArrives         atomic.Int64 // when consumers get the new key; zero before the rotation
-	calm               atomic.Bool  // statements have no pauses
-	cancelled          sync.Map     // see [world.loseLeaseInStatement]
-	broken             sync.Map     // see [process.breakConnection]
-	subscribed         sync.Map     // keys are topic and group
+	gathered           atomic.Pointer[chan struct{}] // see [world.round]
+	brokerReturns      atomic.Int64                  // see [lateStart]
+	keyArrives         atomic.Int64                  // when consumers get the new key; zero before the rotation
+	calm               atomic.Bool                   // statements have no pauses
+	cancelled          sync.Map                      // see [world.loseLeaseInStatement]
+	broken             sync.Map                      // see [process.breakConnection]
+	subscribed         sync.Map                      // keys are topic and group
 	running, operators sync.WaitGroup
 	comparing          sync.WaitGroup
 	desk               chan struct{} // see [world.alone]
@@ -105,6 +106,9 @@ func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 	w.must(err)
 	for _, name := range plan.topics() {
 		w.topics[name] = w.withKeys(event.NewTopic(name, plan.event(0, body{}), plan.event(1, body{})), false)
+		for _, group := range plan.copiers() {
+			w.addGroup(name, group)
+		}
 		if plan.has("backfill") && !plan.has("begin-with-new") && plan.broker != memory.SQS { // a log has past events for a new group; a queue has none
 			w.must(w.broker.addGroup(w.ctx, name, plan.newcomer.Name))
 		}
@@ -220,8 +224,8 @@ func (w *world) settle(patience time.Duration) (state model.State) {
 		h.End, err = w.observe()
 		switch {
 		case err != nil:
-		case !reflect.DeepEqual(h.End, state) || len(h.Calls) != calls:
-			state, calls, unchanged = h.End, len(h.Calls), 0
+		case !reflect.DeepEqual(h.End, state) || len(h.Calls)+len(h.Watching.Sights) != calls:
+			state, calls, unchanged = h.End, len(h.Calls)+len(h.Watching.Sights), 0
 		case model.Finished(h):
 			return state
 		}
