@@ -14,6 +14,9 @@ const (
 	sessionTimeout = 45 * time.Second
 )
 
+// outageReturn is the longest time for which an event goes back to the broker during an outage.
+const outageReturn = 25 * time.Second
+
 // fault says what happens to the infrastructure, and what may follow from it.
 type fault struct {
 	name string
@@ -24,6 +27,10 @@ type fault struct {
 	prepare func(*world)
 
 	replica bool
+	// watchers is true if the consumers also use bus.Watch. The fault must be a failover of their database.
+	watchers bool
+	// queues is true if the services also use pgxoutbox.Send and pgxbus.Writes, where they run on PostgreSQL.
+	queues bool
 	// only is the role whose database has the fault. Default: both roles share one database.
 	only role
 	// release is the commit whose processes run at first. Default: this version.
@@ -105,7 +112,7 @@ func allCases() (all []testCase) {
 	}
 	add(fault{name: "database connections go silent", cause: silenceConnections, grace: handlerTimeout},
 		postgresSQL, postgresKafka, mariadbSQL, mariadbSQS)
-	add(fault{name: "the former primary is read-only", cause: switchOver, replica: true, health: "(?i)read.only", outage: true},
+	add(fault{name: "the former primary is read-only", cause: switchOver, replica: true, health: "(?i)read.only", outage: true, queues: true},
 		postgresSQL, postgresSQS, mariadbSQL, mariadbKafka)
 
 	add(fault{name: "a consumer freezes in a handler", cause: freezeInHandler, grace: handlerTimeout},
@@ -117,8 +124,9 @@ func allCases() (all []testCase) {
 
 	add(fault{name: "a rollout under a backlog of slow handlers", cause: rollOutUnderBacklog, grace: handlerTimeout}, postgresSQL)
 
-	add(fault{name: "synchronous failover", cause: failOverWithoutLoss, replica: true}, postgresSQS, mariadbKafka)
-	add(fault{name: "a failover loses commits", cause: failOverWithLoss, replica: true, health: "loss: "}, postgresSQL, pgbouncerSQL, mariadbSQL)
+	add(fault{name: "synchronous failover", cause: failOverWithoutLoss, replica: true, queues: true}, postgresSQS, mariadbKafka)
+	add(fault{name: "a failover loses commits", cause: failOverWithLoss, replica: true, health: "loss: ", watchers: true, queues: true},
+		postgresSQL, pgbouncerSQL, mariadbSQL)
 	add(fault{name: "a failover loses commits of the consumer", cause: failOverWithLoss, replica: true, only: consumer, lost: certain},
 		postgresKafka, mariadbSQS)
 	add(fault{name: "a failover loses commits of the producer", cause: failOverWithLoss, replica: true, only: producer, orphans: certain},

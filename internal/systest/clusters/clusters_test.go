@@ -83,6 +83,9 @@ func runCase(t *testing.T, s *shared, c testCase, r *result) {
 	w.awaitFlow()
 	w.endLoad()
 	*r = w.judge()
+	if c.watchers {
+		w.judgeWatchers()
+	}
 	if !c.reusesIDs {
 		w.verifyAndRepair(r)
 	}

@@ -1,6 +1,6 @@
 // Package clusters tests the promises of Seambus on replicated databases, a connection pooler, and
 // clusters of Kafka, NATS and RabbitMQ. `make test-clusters` runs it and writes the results into
-// docs/reference/guarantees.md.
+// docs/tables/results.md.
 //
 // Each case has its own database servers, two producers and two consumers. These are processes of
 // the program in service, with default settings. On PostgreSQL they use a pool of pgx, and cancel

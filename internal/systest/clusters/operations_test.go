@@ -42,7 +42,7 @@ func endDelays(w *world) {
 	w.operate(`seambus waiting try-now --config shipping.yaml --key 41 --by ann --why "stock is back"`, "--key="+chosenKey)
 	var id string
 	w.db.primary.each(`SELECT event_id FROM seambus_parked WHERE partition_key = '`+otherKey+`' ORDER BY seq LIMIT 1`, func() {}, &id)
-	w.operate(`seambus waiting give-up --config shipping.yaml --id 41-2 --by ann --why "order was cancelled"`, "--id="+id)
+	w.operate(`seambus waiting give-up --config shipping.yaml --id 01a2b214-… --by ann --why "order was cancelled"`, "--id="+id)
 	if n := w.parked("dead"); n != 1 {
 		w.t.Fatalf("the inbox has %d dead letters, want 1", n)
 	}

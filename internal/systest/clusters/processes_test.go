@@ -109,6 +109,7 @@ func (w *world) shutDown(processes ...*process) {
 type line struct {
 	Time                    time.Time
 	Level, Msg, Part, Error string
+	ID                      string // of an event
 	Waited                  time.Duration
 }
 

@@ -61,7 +61,7 @@ var withoutRunbook = map[string]string{
 	"Update Seambus":              "the cases in migrations_test.go follow it",
 	"Did everything arrive?":      "each case ends with its command",
 	"Use your own migration tool": "the package internal/systest/migrationtools follows it",
-	"Adopt printed tables":        "the tests of internal/db/dbschema and cmd/cli run its command",
+	"A group fails":               onlyReads,
 	"A group is late":             onlyReads,
 	"Is everything running?":      onlyReads,
 	"Something cannot be seen":    onlyReads,

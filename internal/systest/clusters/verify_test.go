@@ -66,7 +66,9 @@ func (w *world) verifyFinds(want findings) {
 				await.Work(2 * time.Second)
 				return false
 			}
-			applied += g.Applied
+			if g.Group != watchGroup { // it has no effects
+				applied += g.Applied
+			}
 			for _, e := range g.MissingEvents {
 				got.lost = append(got.lost, g.Group+"/"+e.ID)
 			}

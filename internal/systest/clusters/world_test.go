@@ -72,6 +72,9 @@ func newWorld(t *testing.T, s *shared, c testCase) *world {
 	if c.transport == plainSQS {
 		w.groups = []string{"batch"}
 	}
+	if c.queues && c.engine == postgres {
+		w.groups = append(w.groups, "writes")
+	}
 	for _, r := range []role{producer, consumer} {
 		w.dbOf[r] = w.db
 		if c.only != "" && c.only != r {
@@ -106,6 +109,9 @@ func (w *world) configure(r role) {
 		}
 		if w.hasSaga() {
 			text += "  " + deadlines + "/" + sagaGroup + ": {}\n"
+		}
+		if w.watchers {
+			text += "watch: [orders]\n"
 		}
 		if w.retired != "" {
 			text += "retired: [" + w.retired + "]\n"

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -74,7 +75,7 @@ func TestOldAndNewProgramsExchangeEvents(t *testing.T) {
 func exchange(t *testing.T, old, transport string) {
 	ctx, stop := context.WithTimeout(t.Context(), 5*time.Minute) // ends the old program if it hangs
 	defer stop()
-	topic := "exchange-" + strconv.FormatInt(time.Now().UnixNano(), 36)
+	topic := "exchange-" + strconv.FormatUint(rand.Uint64(), 36)
 	file := func(group string) string {
 		path := filepath.Join(t.TempDir(), group+".yaml")
 		text := fmt.Sprintf("version: 1\ntransport: %s\nsubscriptions:\n  %s/%s: {}\n", transport, topic, group)

@@ -100,7 +100,8 @@ func (w *world) readWithBrokersClient(topic string) string {
 		client := awssqs.New(awssqs.Options{Region: "us-east-1", BaseEndpoint: &w.url, Credentials: credentials.NewStaticCredentialsProvider("test", "test", "")})
 		queue, err := client.GetQueueUrl(ctx, &awssqs.GetQueueUrlInput{QueueName: new(name + ".fifo")})
 		must(t, err)
-		got, err := client.ReceiveMessage(ctx, &awssqs.ReceiveMessageInput{QueueUrl: queue.QueueUrl, WaitTimeSeconds: 20})
+		// If the SDK loses the answer and repeats the call, the message must be visible again.
+		got, err := client.ReceiveMessage(ctx, &awssqs.ReceiveMessageInput{QueueUrl: queue.QueueUrl, WaitTimeSeconds: 20, VisibilityTimeout: 1})
 		must(t, err)
 		if len(got.Messages) == 0 {
 			return ""

@@ -5,7 +5,7 @@
 //
 //	func TestOrdersAreBilled(t *testing.T) {
 //		scenario{
-//			title:  "Orders are billed.", // the row in docs/reference/guarantees.md
+//			title:  "Orders are billed.", // the row in docs/tables/results.md
 //			yaml:   "subscriptions: {orders/billing: {}}",
 //			slow:   []string{"RabbitMQ"},                   // more than 40 seconds there
 //			cannot: map[string]string{"SQS": "it has no …"}, // test still runs; see world.cannot

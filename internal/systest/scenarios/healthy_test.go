@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -61,9 +59,8 @@ subscriptions: {trips/travel: {}, trip-payments/travel: {}, travel-deadlines/tra
 				return !strings.Contains(out, "Its lag is unknown")
 			})
 
-			// Ten reports take 20 seconds, in which RabbitMQ renews its counts several times.
 			booked := 0
-			w.await("ten reports are written, and a deadline has run", func() bool {
+			bookAndLook := func() {
 				for range 3 {
 					booked++
 					trip := tripBooked{fmt.Sprint(booked), booked%10 == 1}
@@ -75,16 +72,17 @@ subscriptions: {trips/travel: {}, trip-payments/travel: {}, travel-deadlines/tra
 				}
 				w.mustCommand("status")
 				for _, p := range processes {
-					if code, body := p.readiness(); code != http.StatusOK || !strings.Contains(body, `"status":"ok"`) {
-						t.Fatalf("/readyz of process %s: %d %s", p.name, code, body)
-					}
+					w.wantHealthy(p)
 				}
-				return results("report") >= 10 && results("cancelled") > 0 && results("paid") > 0
-			})
+			}
+			// Ten reports take 20 seconds, in which RabbitMQ renews its counts several times.
+			w.await("ten reports are written", func() bool { bookAndLook(); return results("report") >= 10 })
+			// If the count is never zero, a deadline waits for about 90 seconds.
+			w.await("a trip is paid, and a deadline has run", func() bool { bookAndLook(); return results("cancelled") > 0 && results("paid") > 0 })
 
 			stop(processes...)
 			for _, p := range processes {
-				if line := regexp.MustCompile(`.* level=(WARN|ERROR).*`).FindString(p.logs()); line != "" {
+				if line := firstFinding(warning, p.logs()); line != "" {
 					t.Errorf("process %s has logged %s", p.name, line)
 				}
 			}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net/http"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -60,9 +58,7 @@ func TestCallOutlastsAllTimeouts(t *testing.T) {
 			for range takes / time.Second {
 				await.Work(time.Second)
 				for _, p := range processes {
-					if code, body := p.readiness(); code != http.StatusOK || !strings.Contains(body, `"status":"ok"`) {
-						t.Fatalf("/readyz of process %s: %d %s", p.name, code, body)
-					}
+					w.wantHealthy(p)
 				}
 			}
 			// The partition may have moved to the second process, which interrupts the call once.

@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/bus/pgxbus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox/pgxinbox"
 )
@@ -15,32 +18,43 @@ type parcelSent struct{ Parcel string }
 func (parcelSent) EventType() string      { return "parcel.sent" }
 func (e parcelSent) PartitionKey() string { return e.Parcel }
 
+// parcelWeighed has a handler that queues its statement.
+type parcelWeighed struct{ parcelSent }
+
+func (parcelWeighed) EventType() string { return "parcel.weighed" }
+
 // The other scenarios rely on cut. This one shows that it leaves no path to the broker.
 func TestEventsWaitWhileTheBrokerIsUnreachable(t *testing.T) {
-	parcels := event.NewTopic("parcels", parcelSent{})
+	parcels := event.NewTopic("parcels", parcelSent{}, parcelWeighed{})
 	scenario{
 		title: "The broker is unreachable: events wait in the outbox, and then take effect once.",
 		yaml:  "subscriptions: {parcels/tracking: {}}",
 		slow:  []string{"SQS", "SNS"}, // the emulator gives messages to a receive call whose connection has ended
 		service: func(s *service) error {
-			bus.Handle(s.Bus(), parcels, "tracking", func(ctx context.Context, e parcelSent) error {
-				tx, err := pgxinbox.Tx(ctx)
-				if err == nil {
-					_, err = tx.Exec(ctx, `INSERT INTO tracked VALUES ($1)`, e.Parcel)
-				}
-				return err
-			})
+			bus.Subscribe(s.Bus(), parcels, "tracking",
+				bus.On(func(ctx context.Context, e parcelSent) error {
+					tx, err := pgxinbox.Tx(ctx)
+					if err == nil {
+						_, err = tx.Exec(ctx, `INSERT INTO tracked VALUES ($1)`, e.Parcel)
+					}
+					return err
+				}),
+				pgxbus.Writes(func(_ context.Context, e parcelWeighed, q *pgx.Batch) error {
+					q.Queue(`INSERT INTO tracked VALUES ($1)`, e.Parcel+" weighed")
+					return nil
+				}))
 			return nil
 		},
 		test: func(t *testing.T, w *world) {
-			const sent = 8
+			const sent = 16
 			w.create()
 			w.exec(`CREATE TABLE tracked (parcel text)`)
 			a, b := w.start("a"), w.start("b")
 			a.cut()
 			b.cut()
-			for n := range sent {
-				w.record(parcels, parcelSent{fmt.Sprint(n)})
+			for n := range sent / 2 {
+				e := parcelSent{fmt.Sprint(n)}
+				w.record(parcels, e, parcelWeighed{e})
 			}
 			w.await("both processes try again", func() bool { return a.proxies[0].Refused() > 1 && b.proxies[0].Refused() > 1 })
 			if n := w.count(`SELECT count(*) FROM tracked`); n > 0 {

@@ -32,10 +32,10 @@ func TestSchemaIsTheCommittedOne(t *testing.T) {
 	}
 }
 
-// docs/reference/configuration.md must list every key.
+// docs/tables/configuration.md must list every key.
 func TestEveryKeyIsDocumented(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/reference/configuration.md")
+	page, err := os.ReadFile("../../../docs/tables/configuration.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +46,7 @@ func TestEveryKeyIsDocumented(t *testing.T) {
 			t.Errorf("%s has no doc tag", key)
 		}
 		if !regexp.MustCompile("(?m)^- (`[^`]+`, )*`" + regexp.QuoteMeta(key) + "`[,:] ").Match(page) {
-			t.Errorf("docs/reference/configuration.md lacks %s: run make generate", key)
+			t.Errorf("docs/tables/configuration.md lacks %s: run make generate", key)
 		}
 	})
 	if n < 90 {

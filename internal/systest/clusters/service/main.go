@@ -4,7 +4,7 @@
 // outbox it records events until it reads a line. With an inbox it handles them in two groups. It
 // logs JSON to its standard output. variants.go has the variables that change what it does.
 //
-// The tests also build it with earlier releases. What they lack is in pools.go, saga.go and recent.go.
+// The tests also build it with earlier releases. What they lack is in pools.go, saga.go, watch.go, writes.go and recent.go.
 package main
 
 import (
@@ -79,6 +79,7 @@ func run(name, file string) error {
 			return err
 		}
 	}
+	watchOrders(cfg, stack.Bus())
 	go probe(ctx, stack.Bus())
 	return errors.Join(stack.Run(ctx), stack.Close())
 }
@@ -89,7 +90,7 @@ func produce(load context.Context, stack *config.Stack, name string) {
 	for k := range keys {
 		writers.Go(func() {
 			for ticks := time.Tick(keys * pace); load.Err() == nil; <-ticks {
-				if err := write(stack, fmt.Sprint(name, "-", k)); err != nil {
+				if err := write(stack, fmt.Sprint(name, "-", k), k%2 == 0 && slices.Contains(groups, writesGroup)); err != nil {
 					log.Info("service: write failed", "error", err)
 				}
 			}
@@ -100,11 +101,14 @@ func produce(load context.Context, stack *config.Stack, name string) {
 	log.Info("service: load ended")
 }
 
-func write(stack *config.Stack, key string) error {
+func write(stack *config.Stack, key string, inBatch bool) error {
 	defer logWait(time.Now())
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	box, a, b := stack.Outbox("default"), newChanged(key), newChanged(key)
+	if inBatch {
+		return sendBatch(ctx, stack, a, b)
+	}
 	return inTx(ctx, stack, func(tx transaction) error {
 		if err := insert(ctx, tx, "writes", key, a, b); err != nil {
 			return err
@@ -150,6 +154,9 @@ func consume[E order](b *bus.Bus) {
 	}
 	if slices.Contains(groups, "batch") {
 		handleBatches[E](b)
+	}
+	if slices.Contains(groups, writesGroup) {
+		handleWrites[E](b)
 	}
 }
 

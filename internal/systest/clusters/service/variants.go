@@ -10,12 +10,16 @@ import (
 	"github.com/seambus/seambus/event"
 )
 
-const sagaGroup = "timer"
+const (
+	sagaGroup = "timer"
+	// writesGroup uses pgxbus.Writes. If it exists, producers record half of their keys with pgxoutbox.Send.
+	writesGroup = "writes"
+)
 
 var (
 	groups = strings.Fields(os.Getenv("SERVICE_GROUPS"))
 	// singleGroups handle one event at a time.
-	singleGroups = slices.DeleteFunc(slices.Clone(groups), func(g string) bool { return g == "batch" || g == sagaGroup })
+	singleGroups = slices.DeleteFunc(slices.Clone(groups), func(g string) bool { return g == "batch" || g == sagaGroup || g == writesGroup })
 	// rejectedKey is a key whose events fail permanently in the group single.
 	rejectedKey = os.Getenv("SERVICE_REJECTED_KEY")
 	// delayedKeys are keys whose events wait for an hour in the group single.

@@ -1,5 +1,5 @@
-// This file replaces service/pools.go and service/saga.go in earlier releases. They use database/sql, cancel
-// no handler, and run no saga.
+// This file replaces pools.go, saga.go, watch.go and writes.go of the service in earlier releases. They use
+// database/sql, cancel no handler, queue no statement, and run no saga and no watcher.
 
 package main
 
@@ -9,6 +9,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/inbox"
 )
@@ -19,6 +20,12 @@ var (
 )
 
 func registerSaga(*config.Stack) error { return errors.ErrUnsupported }
+
+func watchOrders(*config.Config, *bus.Bus) {}
+
+func sendBatch(context.Context, *config.Stack, changed, changed) error { return errors.ErrUnsupported }
+
+func handleWrites[E order](*bus.Bus) {}
 
 func apply[E order](ctx context.Context, group string, events ...E) error {
 	return insert(ctx, inbox.Tx(ctx), "effects", group, events...)
