@@ -21,10 +21,24 @@
 
 - promise: A second step that refuses the result of a call gets a new one.
   file: bus/internal/dispatch/steps.go
-  old: return err != nil && (ctx.Err() != nil ||
-  new: return err != nil && (true ||
+  old: return !called.Refused
+  new: return true
   package: bus
   test: TestOnlyAnErrorOfTheSecondStepItselfRepeatsTheCall
+
+- promise: A redrive begins with a new call.
+  file: bus/internal/dispatch/deliver.go
+  old: c.results.take(resultKeyOf(msg))
+  new: _ = msg
+  package: bus
+  test: TestRedriveBeginsWithANewCall
+
+- promise: A panic in a first step's own transaction keeps its error.
+  file: bus/internal/dispatch/invoke.go
+  old: '`\A(?:(?:runtime'
+  new: '`(?:(?:runtime'
+  package: bus
+  test: TestFirstStepThatPanicsInItsOwnTransactionKeepsItsError
 
 - promise: During an outage of the database, an event stays with the result of its call.
   file: bus/internal/dispatch/steps.go
@@ -36,7 +50,7 @@
 
 - promise: A stop lets the second step follow a call that has begun.
   file: bus/internal/dispatch/deliver.go
-  old: if calledIn(ctx) == nil {
+  old: if calledIn(ctx) == nil || shares {
   new: if true {
   package: bus
   test: TestStopWaitsForBothStepsAndCancelsACallAtItsDeadline

@@ -53,3 +53,17 @@
   new: if !parked && err == nil {
   package: bus
   test: TestDelayedEventStaysOnTheBrokerIfTheInboxCannotStoreIt
+
+- promise: A rate limit counts a retry that repeats only the second step.
+  file: bus/internal/dispatch/invoke.go
+  old: c.useRateForKept(msgs)
+  new: _ = msgs
+  package: bus
+  test: TestRateLimitCountsEachAttemptWithTwoStepsOnce
+
+- promise: A rate limit counts the two steps of an attempt once.
+  file: bus/internal/dispatch/rate.go
+  old: called != nil && called.Kept {
+  new: called != nil {
+  package: bus
+  test: TestRateLimitCountsEachAttemptWithTwoStepsOnce

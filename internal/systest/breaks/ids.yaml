@@ -35,22 +35,22 @@
 
 - promise: A repeated request whose event has a new key is a copy.
   file: outbox/record_ids.go
-  old: "case difference == store.OtherType:"
-  new: "case difference != store.NoDifference:"
+  old: if difference == store.OtherType {
+  new: if difference != store.NoDifference {
   package: outbox
   test: TestRepeatedRequestWithANewKeyIsACopy
 
 - promise: A copy with another key is skipped with a warning.
   file: outbox/record_ids.go
-  old: "case difference == store.OtherKey:"
-  new: "case false:"
+  old: if difference == store.OtherKey {
+  new: if false {
   package: outbox
   test: TestRepeatedRequestWithANewKeyIsACopy
 
 - promise: Record refuses the id of an event with another type.
   file: outbox/record_ids.go
-  old: "case difference == store.OtherType:"
-  new: "case false:"
+  old: if difference == store.OtherType {
+  new: if false {
   package: outbox
   test: TestIDOfAnotherEventIsRefused
 

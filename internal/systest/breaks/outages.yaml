@@ -18,3 +18,17 @@
   new: if false {
   package: bus
   test: TestARunOfBadEventsDelaysGoodOnesByAMinuteAtMost
+
+- promise: A ping that a probe has cut off counts as late, and not as a broken database.
+  file: bus/health.go
+  old: if errors.Is(p.Err, driver.ErrBadConn) && ctx.Err() != nil {
+  new: if errors.Is(p.Err, driver.ErrBadConn) && false {
+  package: bus/health
+  test: TestPingThatWasCutOffSaysThatItWasLate
+
+- promise: Health shows a batch that hangs before its parts have been tried.
+  file: bus/internal/dispatch/gatherer.go
+  old: g.c.watchHang(began, conceal(err, msgs...))
+  new: _ = began
+  package: bus
+  test: TestBatchThatHangsShowsInHealthBeforeItsEventsFail

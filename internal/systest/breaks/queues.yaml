@@ -137,3 +137,17 @@
   package: transport/rabbitmq
   test: TestGroupReadsAnExistingQueueWithoutALimitAndWithTheRetention
   level: all
+
+- promise: On a busy machine, an SQS client that the program made gets the whole answer of a receive.
+  file: transport/sqs/receive.go
+  old: '}, wholeAnswer)'
+  new: '})'
+  package: transport/sqs
+  test: TestReceiveWithTheProgramsClientGetsAnAnswerThatBeginsEarly
+
+- promise: On a busy machine, Watermill's SQS driver gets the whole answer of a receive.
+  file: transport/watermillsqs/transport.go
+  old: 'o.HTTPClient = plainbody.Client{Next: o.HTTPClient}'
+  new: '_ = plainbody.Client{}'
+  package: transport/watermillsqs
+  test: TestReceiveWithTheProgramsClientHasABodyWithoutWriteTo

@@ -74,3 +74,10 @@
   new: They take effect twice,
   package: cmd/cli
   test: TestARepairThatLeavesOrphansSaysThatItSucceeded
+
+- promise: The simulation finds a plain repair that overtakes an event from before the group began.
+  file: verify/repair.go
+  old: mayCome := c.opaque &&
+  new: mayCome := false &&
+  package: internal/systest/simulation
+  test: TestARepairOvertakesEventsFromBeforeTheGroupOnlyOnRequest

@@ -29,17 +29,24 @@
 
 - promise: On Kafka, a stop that cancels a rebalance does not warn of a failed join.
   file: transport/kafka/client.go
-  old: "!leftWhileBalancing(keyvals) && l.warnings"
-  new: l.warnings
+  old: "!leftWhileBalancing(keyvals) && !strings"
+  new: "!strings"
   package: transport/kafka
   test: TestLeaderThatIsClosedDuringARebalanceLogsNoError
 
-- promise: A deadline that only waits for RabbitMQ's count does not make a service degraded.
-  file: saga/wait.go
-  old: time.Since(d.at) > 2*delay
+- promise: A deadline that waits for a short backlog does not make a service degraded.
+  file: saga/internal/backlog/reader.go
+  old: time.Since(deadline) > p.usual
   new: "true"
   package: saga
-  test: TestHealthShowsOnlyAWaitThatTheBrokersCountDoesNotExplain
+  test: TestHealthShowsOnlyAWaitThatIsLongerThanUsual
+
+- promise: On a broker that only counts, the time that a busy saga needs to prove its progress does not make a service degraded.
+  file: saga/internal/backlog/broker.go
+  old: usual += shortestProof
+  new: usual += 0
+  package: saga
+  test: TestDeadlineRunsOnATopicThatIsBusyWithIgnoredEvents
 
 - promise: An event that was parked a moment ago explains RabbitMQ's count.
   file: internal/ops/status/lacking.go

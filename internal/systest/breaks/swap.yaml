@@ -12,6 +12,20 @@
   package: transport/route
   test: TestAMessageIsPublishedOnlyIfBothBrokersAcceptIt
 
+- promise: A group that drops the old broker too early in a second try asks for it, and does not handle a copy of the first try.
+  file: internal/swap/follower.go
+  old: return p.learnAlone(on, m)
+  new: return p.learnEnding(on, m)
+  package: transport/route
+  test: TestAGroupThatDropsTheOldBrokerTooEarlyInASecondTryWaits
+
+- promise: A group that has dropped the old broker does not need it again after a long stop.
+  file: internal/swap/leftover.go
+  old: m.kind == newCopy && m.sent.UnixMicro() < p.Resumed
+  new: m.kind == newCopy
+  package: transport/route
+  test: TestAGroupThatHasDroppedTheOldBrokerMayBeDownForLongerThanItsRetention
+
 - promise: A group that goes back to the old broker skips the copies that the other one has delivered.
   file: internal/swap/follower.go
   old: return v.leftOver(on, m), true

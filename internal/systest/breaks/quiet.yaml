@@ -1,0 +1,62 @@
+- promise: On pgx, a small publish to the transport sql takes two round trips.
+  file: internal/db/dbpool/steps.go
+  old: "if len(steps) > 0 {"
+  new: "if false {"
+  package: transport/sqllog
+  test: TestPublishTakesTwoRoundTripsOrThreeIfItIsLarge
+  level: all
+
+- promise: A large insert is sent after the server has begun to count the idle time.
+  file: transport/sqllog/append.go
+  old: "Large: bytes > smallInsert"
+  new: "Large: bytes < 0"
+  package: transport/sqllog
+  test: TestPublishTakesTwoRoundTripsOrThreeIfItIsLarge
+  level: all
+
+- promise: A transaction whose steps travel with BEGIN has a limit for its idle time.
+  file: internal/db/dbpool/steps.go
+  old: "r.Pool.idleText(r.Pool.Idle())"
+  new: "r.Pool.idleText(0)"
+  package: transport/sqllog
+  test: TestPublishIsReadCommittedAndHasAnIdleLimit
+  level: all
+
+- promise: The lock of a small publish is not planned each time.
+  file: transport/sqllog/append.go
+  old: "ANY (CAST((SELECT CAST($2 AS integer[])) AS integer[]))"
+  new: "ANY ($2)"
+  package: transport/sqllog
+  test: TestSmallPublishesAreNotPlannedEachTime
+  level: all
+
+- promise: On a server, rows that come one by one share a mark.
+  file: outbox/internal/relay/mark.go
+  old: "mayWait && next.After(at) {"
+  new: "mayWait && false {"
+  package: outbox
+  test: TestFewSmallEventsShareAMarkAndDoNotWaitForIt
+  level: all
+
+- promise: Many rows and large rows do not wait for a later mark.
+  file: outbox/internal/relay/mark.go
+  old: "mayWait && next.After(at) {"
+  new: "(mayWait || true) && next.After(at) {"
+  package: outbox
+  test: TestFewSmallEventsShareAMarkAndDoNotWaitForIt
+  level: all
+
+- promise: The relay does not poll for the rows of a batch.
+  file: outbox/record.go
+  old: "if _, queues := tx.(store.Queue); !queues {"
+  new: "if true {"
+  package: outbox
+  test: TestRelayReadsOnceForEachSend
+  level: all
+
+- promise: A commit around a rebalance of Kafka logs no warning.
+  file: transport/kafka/client.go
+  old: '!strings.HasPrefix(msg, noOffsetsOfClient) &&'
+  new: 'true &&'
+  package: transport/kafka
+  test: TestCommitAroundARebalanceLogsNoWarning
