@@ -46,7 +46,7 @@ var pages = []page{
 	{"overview", func(int, int) (address, text string) { return "/", "billing" }},
 	{"dead letters", func(int, int) (address, text string) { return "/dead", "permanent" }},
 	{"cause", func(n, _ int) (address, text string) { return fmt.Sprintf("/cause?id=%d", n%causes), "permanent" }},
-	{"event", func(n, _ int) (address, text string) { return fmt.Sprintf("/event?id=%d", n), "group shipping" }},
+	{"event", func(n, _ int) (address, text string) { return fmt.Sprintf("/event?id=%d", n), ">shipping</a>" }},
 	{"key", func(n, rows int) (address, text string) {
 		return fmt.Sprintf("/key?key=%d", n%(rows/10)), fmt.Sprintf(">%d</a>", n)
 	}},

@@ -31,13 +31,13 @@ func rabbitConsume() frame.Experiment {
 			"so that no side gains from what it has prefetched before. Seambus has its defaults: one channel, a prefetch of 1,000 and 64 handlers. It must keep " +
 			"the order of each key. watermill-amqp keeps no order. It handles one event of a channel at a time, so it gets many channels, and its queue has no " +
 			"single active consumer. Of 16 to 512 channels with a prefetch of 4 to 200, few channels with a large prefetch cost the least processor time. " +
-			"The best setting depends on the machine, so the target compares with the fastest of three.",
+			"The best setting depends on the machine, so the target compares with the faster of two.",
 		Needs:  []string{frame.RabbitMQ},
 		Metric: frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {
 			n := frame.Of(size, 150, 24_000, 24_000, 100_000)
 			sides := []frame.Side{rabbitSide("seambus", n, rabbitSeambus())}
-			for _, s := range []struct{ connections, channels, prefetch int }{{1, 32, 200}, {4, 32, 200}, {4, 64, 100}} {
+			for _, s := range []struct{ connections, channels, prefetch int }{{1, 32, 200}, {4, 64, 100}} {
 				name := fmt.Sprintf("watermill-amqp, connections %d, channels %d, prefetch %d", s.connections, s.channels, s.prefetch)
 				sides = append(sides, rabbitSide(name, n, rabbitWatermill(s.connections, frame.Of(size, 4, s.channels, s.channels), s.prefetch)))
 			}

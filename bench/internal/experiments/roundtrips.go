@@ -41,7 +41,7 @@ func countTrips(ctx context.Context, d *stand.Database) (frame.Sample, error) {
 	}
 	broker := memory.New()
 	defer func() { _ = broker.Close() }()
-	b, box, err := newBus(db, broker, false)
+	b, box, err := newBus(db, broker)
 	if err != nil {
 		return nil, err
 	}
@@ -57,14 +57,14 @@ func countTrips(ctx context.Context, d *stand.Database) (frame.Sample, error) {
 		return nil, errors.Join(ctx.Err(), running.Stop())
 	}
 	// All events have one key, so the bus handles them one after the other.
-	order := func(i int) placed { return placed{i * shopKeys, padding} }
+	nth := func(i int) placed { return order(i * shopKeys) }
 	for i := 0; i < events && err == nil; i++ {
 		recording.lap()
-		err = s.record(ctx, box, ordersTopic, order(i))
+		err = s.record(ctx, box, ordersTopic, nth(i))
 		s.placed.Add(1)
 	}
 	for i := 0; i < events && err == nil; i++ {
-		err = b.Publish(ctx, ordersTopic, order(i))
+		err = b.Publish(ctx, ordersTopic, nth(i))
 	}
 	if err == nil {
 		err = s.await(ctx)

@@ -1,17 +1,25 @@
 package experiments
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/seambus/seambus/bench/internal/stand"
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/bus/pgxbus"
+	"github.com/seambus/seambus/config/pgxdb"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/outbox/pgxoutbox"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqllog"
 )
@@ -21,11 +29,12 @@ var ordersTopic = event.NewTopic(stand.KafkaTopic, placed{})
 // viaSeambus is the path through outbox, transport and inbox. Its zero value has the defaults.
 type viaSeambus struct {
 	each    bool // HandleBatch with Each instead of Handle
+	writes  bool // Send and Writes instead of InTx and Handle
+	send    bool // Send instead of InTx
 	call    bool // Call instead of Handle
 	workers int  // the concurrency of a subscription; default that of the bus
 	topics  int  // among which the keys are divided; default 1
 	apart   bool // the producer shares only the database with the consumer
-	sqlOpen bool // the pool comes from sql.Open, and not from a configuration file
 }
 
 // onSQL uses the transport sql, in the shop's database.
@@ -43,36 +52,67 @@ func (v viaSeambus) onSQL(ctx context.Context, s *shop) (path, error) {
 }
 
 // on starts one process with its own pool.
-func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (transport.Transport, error), consumes bool) (_ path, err error) {
-	db := s.db
-	if !v.sqlOpen {
-		if db, err = s.d.OpenAsService(ctx, int(s.poolSize())); err != nil {
-			return path{}, err
-		}
+func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (transport.Transport, error), consumes bool) (path, error) {
+	db, err := s.d.OpenAsService(ctx, int(s.poolSize()))
+	if err != nil {
+		return path{}, err
 	}
 	broker, err := connect(db)
 	if err != nil {
 		return path{}, err
 	}
-	b, box, err := newBus(db, broker, !consumes || !v.apart, bus.WithConcurrency(cmp.Or(v.workers, transport.DefaultConcurrency)))
+	p := &process{viaSeambus: v, shop: s, db: db, broker: broker, consumes: consumes, all: []*event.Topic{ordersTopic}}
+	for len(p.all) < v.topics {
+		p.all = append(p.all, event.NewTopic(fmt.Sprint("orders-", len(p.all)), placed{}))
+	}
+	if p.box, p.in, err = newBoxes(db, broker); err == nil {
+		err = p.resume(ctx)
+	}
 	if err != nil {
 		return path{}, errors.Join(err, broker.Close())
 	}
-	topics := []*event.Topic{ordersTopic}
-	for len(topics) < v.topics {
-		topics = append(topics, event.NewTopic(fmt.Sprint("orders-", len(topics)), placed{}))
+	record := s.record
+	if v.writes || v.send {
+		record = s.sender(pgxdb.Pool(db))
 	}
-	handle := func(ctx context.Context, e placed) error { return s.bill(e, execIn(ctx, inbox.Tx(ctx))) }
-	call := func(context.Context, placed) (struct{}, error) { s.wait(); return struct{}{}, nil }
-	store := func(ctx context.Context, e placed, _ struct{}) error { return s.invoice(e, execIn(ctx, inbox.Tx(ctx))) }
-	for _, topic := range topics {
-		switch {
-		case consumes && v.each:
-			bus.HandleBatch(b, topic, "billing", bus.Each(handle))
-		case consumes && v.call:
-			bus.Subscribe(b, topic, "billing", bus.Call(call, store))
-		case consumes:
-			bus.Handle(b, topic, "billing", handle)
+	return path{
+		ordered: true,
+		halves:  p,
+		place:   func(e placed) error { return record(ctx, p.box, p.all[e.N%shopKeys%len(p.all)], e) },
+		stop:    func() error { return errors.Join(p.pause(), broker.Close()) },
+	}, nil
+}
+
+// process is a service with Seambus.
+type process struct {
+	viaSeambus
+
+	shop     *shop
+	db       *sql.DB
+	broker   transport.Transport
+	consumes bool
+	all      []*event.Topic
+
+	box      *outbox.Outbox
+	in       *inbox.Inbox
+	shutdown func() error // of the latest bus
+}
+
+func (p *process) resume(ctx context.Context) error {
+	opts := []bus.Option{bus.WithInbox(p.in)}
+	if !p.consumes || !p.apart {
+		opts = append(opts, bus.WithOutbox(p.box))
+	}
+	if p.workers > 0 {
+		opts = append(opts, bus.WithConcurrency(p.workers))
+	}
+	b, err := bus.New(p.broker, opts...)
+	if err != nil {
+		return err
+	}
+	for _, topic := range p.all {
+		for group := 0; p.consumes && group < p.shop.groupCount(); group++ {
+			p.subscribe(b, topic, group)
 		}
 	}
 	ended := make(chan error, 1)
@@ -80,26 +120,69 @@ func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (tran
 	select {
 	case <-b.Ready():
 	case err := <-ended:
-		return path{}, errors.Join(errors.New("the bus has stopped"), err, broker.Close())
+		return errors.Join(errors.New("the bus has stopped"), err)
 	}
-	return path{
-		ordered: true,
-		place:   func(e placed) error { return s.record(ctx, box, topics[e.N%shopKeys%len(topics)], e) },
-		stop:    func() error { return errors.Join(b.Shutdown(ctx), <-ended, broker.Close()) },
-	}, nil
+	p.shutdown = sync.OnceValue(func() error { return errors.Join(b.Shutdown(ctx), <-ended) })
+	return nil
 }
 
-func newBus(db *sql.DB, broker transport.Transport, relays bool, opts ...bus.Option) (*bus.Bus, *outbox.Outbox, error) {
+func (p *process) subscribe(b *bus.Bus, topic *event.Topic, group int) {
+	s, name := p.shop, fmt.Sprint("billing", group)
+	handle := func(ctx context.Context, e placed) error { return s.bill(e.of(group), execIn(ctx, inbox.Tx(ctx))) }
+	switch {
+	case p.each:
+		bus.HandleBatch(b, topic, name, bus.Each(handle))
+	case p.writes:
+		bus.Subscribe(b, topic, name, pgxbus.Writes(func(_ context.Context, e placed, q *pgx.Batch) error {
+			s.billInto(q, e.of(group))
+			return nil
+		}))
+	case p.call:
+		call := func(context.Context, placed) (struct{}, error) { s.wait(); return struct{}{}, nil }
+		bus.Subscribe(b, topic, name, bus.Call(call, func(ctx context.Context, e placed, _ struct{}) error {
+			return s.invoice(e.of(group), execIn(ctx, inbox.Tx(ctx)))
+		}))
+	default:
+		bus.Handle(b, topic, name, handle)
+	}
+}
+
+func (p *process) pause() error { return p.shutdown() }
+
+func (p *process) table() string { return "seambus_outbox" }
+
+func (p *process) fill(ctx context.Context, events []placed) error {
+	for some := range slices.Chunk(events, 500) {
+		all := make([]event.Event, len(some))
+		for i, e := range some {
+			all[i] = e
+		}
+		if err := p.box.InTx(ctx, func(tx *sql.Tx) error { return p.box.Record(ctx, tx, ordersTopic, all...) }); err != nil {
+			return err
+		}
+	}
+	relay := stand.Start(ctx, p.box.Run)
+	for pending := true; pending; time.Sleep(20 * time.Millisecond) {
+		if err := p.shop.db.QueryRowContext(ctx, `SELECT EXISTS (SELECT FROM seambus_outbox WHERE state = 0)`).Scan(&pending); err != nil {
+			return errors.Join(err, relay.Stop())
+		}
+	}
+	return relay.Stop()
+}
+
+func newBoxes(db *sql.DB, broker transport.Transport) (*outbox.Outbox, *inbox.Inbox, error) {
 	box, boxErr := outbox.New(db, broker, outbox.WithMigrate())
 	in, err := inbox.New(db, inbox.WithMigrate())
-	if err := errors.Join(boxErr, err); err != nil {
+	return box, in, errors.Join(boxErr, err)
+}
+
+// newBus returns a bus with an inbox, and an outbox whose relay does not run.
+func newBus(db *sql.DB, broker transport.Transport, opts ...bus.Option) (*bus.Bus, *outbox.Outbox, error) {
+	box, in, err := newBoxes(db, broker)
+	if err != nil {
 		return nil, nil, err
 	}
-	opts = append(opts, bus.WithInbox(in))
-	if relays {
-		opts = append(opts, bus.WithOutbox(box))
-	}
-	b, err := bus.New(broker, opts...)
+	b, err := bus.New(broker, append(opts, bus.WithInbox(in))...)
 	return b, box, err
 }
 
@@ -112,27 +195,14 @@ func (s *shop) record(ctx context.Context, box *outbox.Outbox, topic *event.Topi
 	})
 }
 
-// direct is the limit: the producer runs both business transactions, and there is no event.
-func direct(ctx context.Context, s *shop) (path, error) {
-	return path{
-		ordered: true,
-		place: func(e placed) error {
-			if err := s.inTx(ctx, func(tx *sql.Tx) error { return execIn(ctx, tx)(s.insertOrder, e.N) }); err != nil {
-				return err
-			}
-			return s.inTx(ctx, func(tx *sql.Tx) error { return s.bill(e, execIn(ctx, tx)) })
-		},
-		stop: func() error { return nil },
-	}, nil
-}
-
-func (s *shop) inTx(ctx context.Context, do func(*sql.Tx) error) error {
-	tx, err := s.db.BeginTx(ctx, nil)
-	if err != nil {
-		return err
+// sender returns the producer that queues its statements.
+func (s *shop) sender(pool *pgxpool.Pool) func(context.Context, *outbox.Outbox, *event.Topic, placed) error {
+	return func(ctx context.Context, box *outbox.Outbox, topic *event.Topic, e placed) error {
+		var q pgx.Batch
+		q.Queue(s.insertOrder, e.N)
+		if err := box.Record(ctx, pgxoutbox.Batch(&q), topic, e); err != nil {
+			return err
+		}
+		return pgxoutbox.Send(ctx, box, pool, &q)
 	}
-	if err := do(tx); err != nil {
-		return errors.Join(err, tx.Rollback())
-	}
-	return tx.Commit()
 }

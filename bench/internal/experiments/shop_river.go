@@ -3,8 +3,10 @@ package experiments
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -19,12 +21,18 @@ import (
 // manyWorkers is River's number of workers, and the concurrency of Seambus with slow calls.
 const manyWorkers = 500
 
-// viaRiver inserts the job in the order's transaction. Its default settings were the best of five with
-// [completeInTx].
+// viaRiver inserts a job for each group in the order's transaction.
 type viaRiver struct {
-	once       riverOnce
-	fetch      time.Duration // the cooldown; default 100 ms
-	beginAlone bool          // the producer's BEGIN has a round trip of its own
+	once    riverOnce
+	bySQL   bool          // the producer inserts the jobs with its own SQL
+	fetch   time.Duration // the cooldown; default 100 ms
+	workers int           // default manyWorkers
+}
+
+// inSQL returns River with one round trip for the producer, and one for the worker.
+func (v viaRiver) inSQL() viaRiver {
+	v.once, v.bySQL = inOneTrip, true
+	return v
 }
 
 // riverOnce is a way in which a job takes effect once.
@@ -69,40 +77,22 @@ func afterInsert(ctx context.Context, pool *pgxpool.Pool, insert string, id any,
 	return tx.Commit(ctx)
 }
 
-// idAfterBegin is idWithBegin with a round trip for each statement.
-func idAfterBegin(ctx context.Context, pool *pgxpool.Pool, s *shop, job *river.Job[placed]) error {
-	return pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error {
-		if tag, err := tx.Exec(ctx, insertHandled, job.ID); err != nil || tag.RowsAffected() == 0 {
-			return err
-		}
-		return s.bill(job.Args, execWith(ctx, tx))
-	})
+// inOneTrip sends the job's id and the invoice as one batch, which commits by itself. A known id fails the
+// whole batch.
+func inOneTrip(ctx context.Context, pool *pgxpool.Pool, s *shop, job *river.Job[placed]) error {
+	var q pgx.Batch
+	q.Queue(`INSERT INTO handled VALUES ($1)`, job.ID)
+	s.billInto(&q, job.Args)
+	err := pool.SendBatch(ctx, &q).Close()
+	if known, ok := errors.AsType[*pgconn.PgError](err); ok && known.ConstraintName == "handled_pkey" {
+		return nil
+	}
+	return err
 }
 
-// completeInTx completes the job in the handler's transaction.
-func completeInTx(ctx context.Context, pool *pgxpool.Pool, s *shop, job *river.Job[placed]) error {
-	return pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error {
-		if err := s.bill(job.Args, execWith(ctx, tx)); err != nil {
-			return err
-		}
-		_, err := river.JobCompleteTx[*riverpgxv5.Driver](ctx, tx, job)
-		return err
-	})
-}
-
-// idempotentInsert needs no transaction. It works only for a handler that may run twice.
-func idempotentInsert(ctx context.Context, pool *pgxpool.Pool, s *shop, job *river.Job[placed]) error {
-	return s.bill(job.Args, func(statement string, n int) error {
-		return execWith(ctx, pool)(statement+` ON CONFLICT DO NOTHING`, n)
-	})
-}
-
-func execWith(ctx context.Context, x interface {
-	Exec(ctx context.Context, text string, args ...any) (pgconn.CommandTag, error)
-},
-) txExec {
+func execWith(ctx context.Context, tx pgx.Tx) txExec {
 	return func(statement string, n int) error {
-		_, err := x.Exec(ctx, statement, n)
+		_, err := tx.Exec(ctx, statement, n)
 		return err
 	}
 }
@@ -120,7 +110,7 @@ func (v viaRiver) start(ctx context.Context, s *shop) (path, error) {
 	const poll = 100 * time.Millisecond
 	client, err := river.NewClient(riverpgxv5.New(pool), &river.Config{
 		Workers: workers, Logger: slog.New(slog.DiscardHandler), FetchCooldown: cmp.Or(v.fetch, poll), FetchPollInterval: poll,
-		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: manyWorkers}},
+		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: cmp.Or(v.workers, manyWorkers)}},
 	})
 	if err == nil {
 		err = client.Start(ctx)
@@ -129,22 +119,79 @@ func (v viaRiver) start(ctx context.Context, s *shop) (path, error) {
 		pool.Close()
 		return path{}, err
 	}
+	q := &jobQueue{shop: s, pool: pool, client: client, stop: func() error { return client.Stop(ctx) }}
+	place := q.place
+	if v.bySQL {
+		place = q.placeBySQL
+	}
 	return path{
-		place: func(e placed) error {
-			insertJob := func(tx pgx.Tx) error {
-				_, err := client.InsertTx(ctx, tx, e, nil)
-				return err
-			}
-			if !v.beginAlone {
-				return afterInsert(ctx, pool, s.insertOrder, e.N, insertJob)
-			}
-			return pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error {
-				if err := execWith(ctx, tx)(s.insertOrder, e.N); err != nil {
-					return err
-				}
-				return insertJob(tx)
-			})
-		},
-		stop: func() error { defer pool.Close(); return client.Stop(ctx) },
+		halves: q,
+		place:  func(e placed) error { return place(ctx, e) },
+		stop:   func() error { defer pool.Close(); return q.pause() },
 	}, nil
+}
+
+// jobQueue is a service with River.
+type jobQueue struct {
+	shop   *shop
+	pool   *pgxpool.Pool
+	client *river.Client[pgx.Tx]
+	stop   func() error
+}
+
+// place needs three round trips, the fewest that River's API allows.
+func (q *jobQueue) place(ctx context.Context, e placed) error {
+	return afterInsert(ctx, q.pool, q.shop.insertOrder, e.N, func(tx pgx.Tx) error {
+		_, err := q.client.InsertManyTx(ctx, tx, q.jobs(e))
+		return err
+	})
+}
+
+func (q *jobQueue) jobs(events ...placed) (jobs []river.InsertManyParams) {
+	for _, e := range events {
+		for group := range q.shop.groupCount() {
+			jobs = append(jobs, river.InsertManyParams{Args: e.of(group)})
+		}
+	}
+	return jobs
+}
+
+const (
+	insertJob  = `INSERT INTO river_job (args, kind, max_attempts) VALUES ($1, 'order_placed', 25)`
+	insertJobs = `INSERT INTO river_job (args, kind, max_attempts) SELECT unnest($1::jsonb[]), 'order_placed', 25`
+)
+
+// placeBySQL sends the order and its jobs as one batch, which commits by itself.
+func (q *jobQueue) placeBySQL(ctx context.Context, e placed) error {
+	var args []string
+	for _, job := range q.jobs(e) {
+		text, err := json.Marshal(job.Args)
+		if err != nil {
+			return err
+		}
+		args = append(args, string(text))
+	}
+	var b pgx.Batch
+	b.Queue(q.shop.insertOrder, e.N)
+	if len(args) == 1 {
+		b.Queue(insertJob, args[0])
+	} else {
+		b.Queue(insertJobs, args)
+	}
+	return q.pool.SendBatch(ctx, &b).Close()
+}
+
+func (q *jobQueue) pause() error { return q.stop() }
+
+func (q *jobQueue) resume(ctx context.Context) error { return q.client.Start(ctx) }
+
+func (q *jobQueue) table() string { return "river_job" }
+
+func (q *jobQueue) fill(ctx context.Context, events []placed) error {
+	for some := range slices.Chunk(events, 2000) {
+		if _, err := q.client.InsertManyFast(ctx, q.jobs(some...)); err != nil {
+			return err
+		}
+	}
+	return nil
 }

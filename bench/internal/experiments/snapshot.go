@@ -20,8 +20,7 @@ func oldSnapshot() frame.Experiment {
 		Name:     "snapshot",
 		Question: "How much more does an idle relay read while a backup keeps an old snapshot open?",
 		How: "A relay on PostgreSQL publishes 10,000 events, and is then idle. The server counts the blocks that it reads of the outbox and " +
-			"its indexes in 5 seconds. Autovacuum is off for the table, because the server would count its reads too. \"After VACUUM\" has " +
-			"no snapshot either; its index of pending rows is empty, and so has one level fewer. Once in five minutes the relay " +
+			"its indexes in 5 seconds. Autovacuum is off for the table, because the server would count its reads too. Once in five minutes the relay " +
 			"reads all rows that were published since the snapshot began; this is not counted.",
 		Needs:  []string{frame.Postgres},
 		Metric: blocksRead,
@@ -34,7 +33,6 @@ func oldSnapshot() frame.Experiment {
 			return []frame.Case{{Name: "postgres", Sides: []frame.Side{
 				side("old snapshot", idleRelay{snapshot: true}),
 				side("no snapshot", idleRelay{}),
-				side("after VACUUM", idleRelay{vacuum: true}),
 			}}}
 		},
 	}
@@ -43,7 +41,6 @@ func oldSnapshot() frame.Experiment {
 // idleRelay describes one side of the experiment "snapshot".
 type idleRelay struct {
 	snapshot bool // is open from before the first event
-	vacuum   bool // runs after the last event
 	events   int
 	idle     time.Duration
 }
@@ -105,9 +102,6 @@ func (r idleRelay) publish(ctx context.Context, box *outbox.Outbox) error {
 	for pending := true; pending && err == nil; {
 		time.Sleep(100 * time.Millisecond)
 		err = box.DB().QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM seambus_outbox WHERE state = 0)`).Scan(&pending)
-	}
-	if err == nil && r.vacuum {
-		_, err = box.DB().ExecContext(ctx, `VACUUM seambus_outbox`)
 	}
 	return err
 }

@@ -4,9 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"sync"
-	"sync/atomic"
-	"time"
 
 	"github.com/ThreeDotsLabs/watermill"
 	wmsqs "github.com/ThreeDotsLabs/watermill-aws/sqs"
@@ -20,11 +19,9 @@ import (
 	"github.com/seambus/seambus/transport/sqs"
 )
 
-var sqsSerial atomic.Int64
-
-// sqsTopic returns a name that no earlier run has used.
+// sqsTopic returns a name that no other run uses.
 func sqsTopic() string {
-	return fmt.Sprintf("b%x-%d", time.Now().UnixMilli()&0xffffffff, sqsSerial.Add(1))
+	return fmt.Sprintf("b%016x", rand.Uint64())
 }
 
 func sqsSeambus(ctx context.Context, cfg aws.Config) (*sqsPair, error) {

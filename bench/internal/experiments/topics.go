@@ -76,7 +76,6 @@ func topicsIdle() frame.Experiment {
 }
 
 func idleService(ctx context.Context, d *stand.Database, v viaSeambus, length time.Duration) (frame.Sample, error) {
-	d.Link = new(stand.Link)
 	s := &shop{d: d}
 	if err := s.open(ctx, v.onSQL, 0); err != nil {
 		return nil, err

@@ -29,7 +29,7 @@ func wholePathKafka() frame.Experiment {
 			"with watermill-sql and publishes with Watermill's forwarder, which reads 1,000 rows at once and polls every 10 ms. Its handler inserts " +
 			"the event's id into a table of handled ids, in the invoice's transaction. Both sides use a pool of pgx, send BEGIN together with " +
 			"the first statement, and must keep the order of each key. The broker has " +
-			"no replicas. Only Seambus compresses, and the payload is one repeated letter. The forwarder publishes one event at a time, and does not mark its rows.",
+			"no replicas. Only Seambus compresses, and the payload is random letters. The forwarder publishes one event at a time, and does not mark its rows.",
 		Needs:  []string{frame.Postgres, frame.Kafka},
 		Metric: frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {

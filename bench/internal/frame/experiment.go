@@ -97,10 +97,13 @@ const (
 	Calls  = "calls/event"
 
 	MachineCPU = "cpu µs/event with servers"
+	SessionCPU = "cpu µs/event with sessions" // of this process, and of PostgreSQL's processes that serve it
+	Trips      = "round trips/event"
+	Delay      = "delay ms/round trip"
 )
 
 // metricOrder is the order of metrics in tables.
-var metricOrder = []string{Rate, P50, P90, P99, Max, Calls, MachineCPU, CPU, Allocs, Bytes, RSS}
+var metricOrder = []string{Rate, P50, P90, P99, Max, Calls, Trips, Delay, MachineCPU, SessionCPU, CPU, Allocs, Bytes, RSS}
 
 // Metrics returns the names of all metrics in the samples, in the order for tables.
 func Metrics(samples []Sample) []string {

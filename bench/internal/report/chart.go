@@ -8,43 +8,37 @@ import (
 // chartFile is the chart of the README.
 const chartFile = "speed.svg"
 
-// comparison is a group of bars: those of Seambus, and one for the library that it is compared with.
-type comparison struct {
-	title, peer string
-	bars        []bar
-}
+// bar is a side that the chart compares with River. ratio is the name of its figure relative to River.
+type bar struct{ name, ratio, colour string }
 
-// bar is a side of Seambus. ratio is the name of its figure relative to the peer.
-type bar struct{ name, ratio string }
+const blue, grey = "#56b4e9", "#bbbbbb"
 
-// comparisons has the ratios that the README's text has.
-var comparisons = []comparison{
-	{"PostgreSQL on the same host", "River", []bar{{"Seambus", "handle/river"}, {"Seambus with batches", "each/river"}}},
-	{"PostgreSQL 1 ms away", "River", []bar{{"Seambus", "far.handle/river"}, {"Seambus with batches", "far.each/river"}}},
-	{"PostgreSQL and Kafka, with a handler of 2 ms", "Watermill", []bar{{"Seambus", "kafka/watermill"}}},
+// bars has the ratios that the README's text has.
+var bars = []bar{
+	{"Seambus, Send and Writes", "writes/river", blue},
+	{"Seambus, InTx and Handle", "handle/river", blue},
+	{"River, hand-written SQL", "river SQL/river", grey},
 }
 
 // The chart's layout, in pixels.
 const (
 	chartWidth = 720
-	barsLeft   = 185
+	barsLeft   = 200
 	barsWidth  = 335
 	rowHeight  = 24
 	titleSpace = 34
 )
 
-// chart draws the rates of the comparisons as bars on one scale. It has its own background, so that it
+// chart draws the rates of the whole path as bars on one scale. It has its own background, so that it
 // can be read on a dark page.
 func (r *Report) chart() []byte {
-	highest := 1.0
-	for _, c := range comparisons {
-		for _, b := range c.bars {
-			f := figures[b.ratio]
-			highest = max(highest, r.value(f.of(f.side)).Max, r.value(f.of(f.by)).Max)
-		}
+	highest := max(1, r.value(figures["river"]).Max)
+	for _, b := range bars {
+		f := figures[b.ratio]
+		highest = max(highest, r.value(f.of(f.side)).Max)
 	}
 	var body bytes.Buffer
-	y := 26
+	y := 36
 	row := func(name, colour string, f figure, note string) {
 		y += rowHeight
 		fmt.Fprintf(&body, `<text x="%d" y="%d" text-anchor="end">%s</text>`+"\n", barsLeft-8, y, name)
@@ -58,20 +52,15 @@ func (r *Report) chart() []byte {
 		fmt.Fprintf(&body, `<path d="M%.0f %dv8m0 -4H%.0fm0 -4v8" stroke="#1f2328" fill="none"/>`+"\n", x(v.Min), y-9, x(v.Max))
 		fmt.Fprintf(&body, `<text x="%.0f" y="%d"><tspan font-weight="bold">%s</tspan>%s</text>`+"\n", x(v.Max)+6, y, number(v.Median), note)
 	}
-	for _, c := range comparisons {
-		y += titleSpace
-		fmt.Fprintf(&body, `<text x="12" y="%d" font-weight="bold">%s</text>`+"\n", y, c.title)
-		var f figure
-		for _, b := range c.bars {
-			f = figures[b.ratio]
-			row(b.name, "#56b4e9", f.of(f.side), fmt.Sprintf(" = %s × %s", number(r.value(f).Median), c.peer))
-		}
-		row(c.peer, "#bbbbbb", f.of(f.by), "")
+	for _, b := range bars {
+		f := figures[b.ratio]
+		row(b.name, b.colour, f.of(f.side), fmt.Sprintf(" = %s × River", number(r.value(f).Median)))
 	}
+	row("River", grey, figures["river"], "")
 	y += titleSpace
 	return fmt.Appendf(nil, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="Helvetica, Arial, sans-serif" font-size="14" fill="#1f2328">
 <rect width="100%%" height="100%%" fill="#fff"/>
-<text x="12" y="26" font-size="16" font-weight="bold">Events a second, from the producer's commit to the handler's commit</text>
+<text x="12" y="26" font-size="16" font-weight="bold">Events a second on PostgreSQL, from the producer's to the handler's commit</text>
 %s<text x="12" y="%d" font-size="12" fill="#59636e">A bar is the median of the rounds. Its line goes from the slowest round to the fastest.</text>
 </svg>
 `, chartWidth, y+14, &body, y)

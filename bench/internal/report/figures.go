@@ -68,27 +68,21 @@ func sideOf(c *frame.CaseResult, name string) (fastest *frame.SideResult, found 
 
 // Names of sides.
 const (
-	ours     = "seambus"
-	oursEach = "seambus, Each"
-	oursCall = "seambus, Call"
-	river    = "river"
+	ours       = "seambus"
+	oursEach   = "seambus, Each"
+	oursCall   = "seambus, Call"
+	oursWrites = "seambus, Writes"
+	river      = "river"
+	riverSQL   = "river, SQL"
+	riverQuiet = "river, cooldown 1 ms"
 )
 
 // figures has the names by which the templates in pages, the targets and the chart ask for a figure.
-var figures = map[string]figure{
-	"handle":           rate("wholepath", ours),
-	"each":             rate("wholepath", oursEach),
-	"no events":        rate("wholepath", "limit: no events"),
-	"handle/river":     rate("wholepath", ours).over(river),
-	"each/river":       rate("wholepath", oursEach).over(river),
-	"far.handle":       rate("wholepath-far", ours),
-	"far.each":         rate("wholepath-far", oursEach),
-	"far.handle/river": rate("wholepath-far", ours).over(river),
-	"far.each/river":   rate("wholepath-far", oursEach).over(river),
-	"mariadb.handle":   rate("wholepath-mariadb", ours),
-	"mariadb.each":     rate("wholepath-mariadb", oursEach),
-	"kafka":            rate("wholepath-kafka", ours),
-	"kafka/watermill":  rate("wholepath-kafka", ours).over("watermill"),
+var figures = withRiver(map[string]figure{
+	"mariadb.handle":  rate("wholepath-mariadb", ours),
+	"mariadb.each":    rate("wholepath-mariadb", oursEach),
+	"kafka":           rate("wholepath-kafka", ours),
+	"kafka/watermill": rate("wholepath-kafka", ours).over("watermill"),
 
 	"calls.call":        rate("wholepath-calls", oursCall),
 	"calls.handle":      rate("wholepath-calls", ours),
@@ -96,30 +90,44 @@ var figures = map[string]figure{
 	"calls.call/handle": rate("wholepath-calls", oursCall).over(ours),
 	"calls.call/river":  rate("wholepath-calls", oursCall).over(river),
 
-	"sql.Open/pgxdb":       rate("wholepath-ways", "seambus, sql.Open").over(ours),
-	"handle/begin alone":   rate("wholepath-ways", ours).over("river, BEGIN alone"),
-	"handle/JobCompleteTx": rate("wholepath-ways", ours).over("river, JobCompleteTx"),
-	"handle/idempotent":    rate("wholepath-ways", ours).over("river, idempotent"),
+	"trips.writes":    {experiment: "wholepath", side: oursWrites, metric: frame.Trips},
+	"trips.handle":    {experiment: "wholepath", side: ours, metric: frame.Trips},
+	"trips.river":     {experiment: "wholepath", side: river, metric: frame.Trips},
+	"trips.river SQL": {experiment: "wholepath", side: riverSQL, metric: frame.Trips},
+
+	"far.delay.writes":   {experiment: "wholepath-far", side: oursWrites, metric: frame.Delay},
+	"far.delay.river":    {experiment: "wholepath-far", side: river, metric: frame.Delay},
+	"backlog.each/river": rate("backlog", oursEach).over(river),
 
 	"wal":           {experiment: "wholepath", side: ours, metric: "WAL B/event"},
 	"kafka.wal":     {experiment: "wholepath-kafka", side: ours, metric: "WAL B/event"},
 	"mariadb.trips": {experiment: "roundtrips", side: ours, metric: "round trips"},
 
-	"snapshot.old":      {experiment: "snapshot", side: "old snapshot", metric: "blocks/s"},
-	"snapshot.none":     {experiment: "snapshot", side: "no snapshot", metric: "blocks/s"},
-	"snapshot.vacuumed": {experiment: "snapshot", side: "after VACUUM", metric: "blocks/s"},
+	"snapshot.old":  {experiment: "snapshot", side: "old snapshot", metric: "blocks/s"},
+	"snapshot.none": {experiment: "snapshot", side: "no snapshot", metric: "blocks/s"},
 
-	"handle.p99":          {experiment: "wholepath-latency", setting: "Handle", side: ours, metric: frame.P99},
-	"each.p99":            {experiment: "wholepath-latency", setting: "Each", side: ours, metric: frame.P99},
-	"quiet":               {experiment: "wholepath-quiet", side: ours, metric: frame.P50},
-	"quiet.river":         {experiment: "wholepath-quiet", side: "river, cooldown 1 ms", metric: frame.P50},
-	"quiet.river default": {experiment: "wholepath-quiet", side: "river, cooldown 100 ms", metric: frame.P50},
+	"quiet.writes/handle": quiet(oursWrites, frame.P50).over("seambus, Send and Handle"),
+	"quiet.writes":        quiet(oursWrites, frame.P50),
+	"quiet.handle":        quiet(ours, frame.P50),
+	"quiet.river":         quiet(riverQuiet, frame.P50),
+	"quiet.trips.writes":  quiet(oursWrites, frame.Trips),
+	"quiet.trips.handle":  quiet(ours, frame.Trips),
+	"quiet.trips.river":   quiet(riverQuiet, frame.Trips),
+	"quiet.cpu.writes":    quiet(oursWrites, frame.SessionCPU),
+	"quiet.cpu.handle":    quiet(ours, frame.SessionCPU),
+	"quiet.cpu.river":     quiet(riverQuiet, frame.SessionCPU),
 
 	"topics.cpu":      {experiment: "topics", side: "200 topics", by: "one topic", metric: frame.MachineCPU},
 	"topics.latency":  {experiment: "topics-latency", side: "200 topics", by: "one topic", metric: frame.P50},
 	"idle.goroutines": {experiment: "topics-idle", side: ours, metric: "goroutines"},
 	"idle.memory":     {experiment: "topics-idle", side: ours, metric: "RSS without code MiB"},
 	"idle.trips":      {experiment: "topics-idle", side: ours, metric: "round trips/s"},
+
+	"watch.watcher":         {experiment: "watch-latency", side: "watcher", metric: frame.P50},
+	"watch.handler":         {experiment: "watch-latency", side: "handler", metric: frame.P50},
+	"watch.watcher/handler": {experiment: "watch-latency", side: "watcher", by: "handler", metric: frame.P50},
+	"watch.added":           {experiment: "watch-idle", side: ours, metric: "added round trips/s"},
+	"watch.alone":           {experiment: "watch-idle", side: ours, metric: "round trips/s with only a watcher"},
 
 	"chain":              rate("chain", ours),
 	"chain/watermill":    rate("chain", ours).over("watermill"),
@@ -136,6 +144,24 @@ var figures = map[string]figure{
 
 	"console.postgres.p99": {experiment: "console", setting: frame.Postgres, side: "key", metric: frame.P99},
 	"console.mariadb.p99":  {experiment: "console", setting: frame.MariaDB, side: "key", metric: frame.P99},
+})
+
+// withRiver adds the figures of the experiments that have both ways to use Seambus and both ways to use River.
+func withRiver(all map[string]figure) map[string]figure {
+	experiments := map[string]string{"": "wholepath", "far.": "wholepath-far", "producer.": "producer", "backlog.": "backlog", "groups.": "wholepath-groups"}
+	for prefix, experiment := range experiments {
+		for name, side := range map[string]string{"writes": oursWrites, "handle": ours, "river SQL": riverSQL} {
+			all[prefix+name] = rate(experiment, side)
+			all[prefix+name+"/river"] = rate(experiment, side).over(river)
+		}
+		all[prefix+"river"] = rate(experiment, river)
+		all[prefix+"writes/river SQL"] = rate(experiment, oursWrites).over(riverSQL)
+	}
+	return all
+}
+
+func quiet(side, metric string) figure {
+	return figure{experiment: "wholepath-quiet", side: side, metric: metric}
 }
 
 func rate(experiment, side string) figure {

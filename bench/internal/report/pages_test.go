@@ -44,10 +44,8 @@ func shownBy(t *testing.T, page string) []figure {
 func TestReadmeHasTheRatiosOfItsChartFromNineRounds(t *testing.T) {
 	t.Parallel()
 	var drawn []figure
-	for _, c := range comparisons {
-		for _, b := range c.bars {
-			drawn = append(drawn, figures[b.ratio])
-		}
+	for _, b := range bars {
+		drawn = append(drawn, figures[b.ratio])
 	}
 	if shown := shownBy(t, "README.md"); !slices.Equal(shown, drawn) {
 		t.Errorf("the text has %v, and the chart %v", shown, drawn)
@@ -95,7 +93,7 @@ func TestFiguresNameExistingSides(t *testing.T) {
 	for name, f := range figures {
 		check(name, f)
 	}
-	for _, target := range slices.Concat(headline(), earlierGoals(), partTargets()) {
+	for _, target := range slices.Concat(headline(), otherTargets(), partTargets()) {
 		check(target.text, target.figure)
 	}
 }

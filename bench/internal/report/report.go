@@ -86,7 +86,7 @@ func (r *Report) markdown() []byte {
 	var md bytes.Buffer
 	r.head(&md)
 	verdictTable(&md, "What a service gets", r.judge(headline()))
-	verdictTable(&md, "Earlier goals", r.judge(earlierGoals()))
+	verdictTable(&md, "Other brokers, databases and workloads", r.judge(otherTargets()))
 	r.machine(&md)
 	verdictTable(&md, "Targets of single parts", r.judge(partTargets()))
 	for _, e := range r.Experiments {

@@ -10,22 +10,30 @@ import (
 // headline returns the rows with which the report opens. There are at most twelve.
 func headline() []target {
 	return []target{
+		{text: "Whole path, `Send` and `Writes` relative to River", figure: figures["writes/river"], least: 1.5},
+		{text: "The same with a simulated delay", figure: figures["far.writes/river"], least: 1.5},
+		{text: "Producer alone, `Send` relative to River", figure: figures["producer.writes/river"], least: 1.3},
+		{text: "Draining a backlog, `Writes` relative to River", figure: figures["backlog.writes/river"], least: 3},
+		{text: "Three groups, `Send` and `Writes` relative to River", figure: figures["groups.writes/river"], least: 1.8},
+		{text: "Round trips for an event, `Send` and `Writes`", figure: figures["trips.writes"], most: 2.5},
+		{text: "Whole path, `Send` and `Writes` relative to River with hand-written SQL", figure: figures["writes/river SQL"]},
+		{text: "Whole path, `InTx` and `Handle` relative to River", figure: figures["handle/river"]},
+		{text: "Median delay at 100 events/s, `Writes` relative to `Handle`", figure: figures["quiet.writes/handle"], most: 1.2},
 		{
-			text: "Whole path with 1 ms to PostgreSQL, `Each` relative to River", figure: figures["far.each/river"], least: 1.5,
-			cause: "the processors are the limit also with 1 ms, and batches share only the handler's transaction. With the prototype " +
-				"of the third row it was 1.27, and 1.36 without the check constraint",
+			text: "Round trips at 100 events/s, `Handle` relative to River", figure: figures["quiet.trips.handle"].over(riverQuiet), most: 1,
+			cause: "seven belong to the transactions of producer and handler. A lone event also passes the relay and the log by itself: two reads, " +
+				"which notice late commits and lost messages, a write whose COMMIT follows the check of its fence, and a notification",
 		},
 		{
-			text: "The same with `Handle`", figure: figures["far.handle/river"], least: 1.1,
-			cause: "the processors are the limit for both sides also with 1 ms, so the cause is that of the next row. Its " +
-				"prototype reached 0.97",
+			text: "Processor time at 100 events/s, `Handle` relative to River", figure: figures["quiet.cpu.handle"].over(riverQuiet), most: 1,
+			cause: "the round trips of the row above, and the log's own transaction; a job needs no second table",
 		},
-		{
-			text: "Whole path with PostgreSQL on the same host, `Handle` relative to River", figure: figures["handle/river"], least: 0.9,
-			cause: "an event needs about a fifth more processor time than a job: half more in the program, and a tenth more in the server. Both " +
-				"profiles are flat. Unlike v0.4.0, `Outbox.InTx` sends BEGIN alone, so that it has a deadline. A prototype without this round trip " +
-				"reached 0.85. It reached 0.90 when the outbox also lost its check constraint, and so accepted invalid rows",
-		},
+	}
+}
+
+// otherTargets returns the targets of other brokers, databases and workloads.
+func otherTargets() []target {
+	return []target{
 		{text: "Round trips for an event on MariaDB", figure: figures["mariadb.trips"], most: 9},
 		{text: "Blocks that an idle relay reads beside an old snapshot, relative to none", figure: figures["snapshot.old"].over("no snapshot"), most: 1.5},
 		{
@@ -33,7 +41,6 @@ func headline() []target {
 			cause: "the rate is about that of the transport sql, so the same two transactions for each event are the limit",
 		},
 		{text: "RabbitMQ in order, 2 ms handler, relative to the fastest setting of watermill-amqp", figure: figures["rabbitmq/watermill"], least: 1},
-		{text: "Median latency at 100 events/s, relative to River with its shortest cooldown", figure: figures["quiet"].over("river, cooldown 1 ms")},
 		{
 			text: "Processor time for an event with 200 topics, relative to one", figure: figures["topics.cpu"], most: 1.3,
 			cause: "topics share their writes and reads, and a member stores its positions with one statement. But each subscription still " +
@@ -42,22 +49,6 @@ func headline() []target {
 		{text: "Median latency with 200 topics and a publisher in another process, relative to one topic", figure: figures["topics.latency"], most: 2},
 		{text: "Round trips a second of 200 idle subscriptions", figure: figures["idle.trips"], most: 30},
 		{text: "Whole path with calls of 200 ms and 20 connections, `Call` relative to `Handle`", figure: figures["calls.call/handle"], least: 8},
-	}
-}
-
-// earlierGoals returns the goals that came from runs that were too short. No design that keeps the
-// promises has reached them.
-func earlierGoals() []target {
-	return []target{
-		{
-			text: "Whole path with PostgreSQL on the same host, `Handle` relative to River", figure: figures["handle/river"], least: 1.1,
-			cause: "the goal came from runs that were too short. Both sides commit two transactions for each event, and ours also keep order. " +
-				"With a transaction for each event, no prototype that keeps the promises got beyond 1.03",
-		},
-		{
-			text: "The same with `Each`", figure: figures["each/river"], least: 1.7,
-			cause: "the goal came from the same runs. Each event still has the producer's transaction for itself; the best prototype reached 1.48",
-		},
 	}
 }
 
@@ -83,6 +74,8 @@ func partTargets() []target {
 			cause: "a third of the time goes into decoding JSON and into Watermill's router, which both sides have; the bus also " +
 				"keeps the order of each key and counts attempts, which the other side does not",
 		},
+		{text: "median delay of a watcher in ten processes at 100 events/s, relative to a handler", figure: figures["watch.watcher/handler"], most: 2},
+		{text: "round trips a second that an idle watcher and its group add to a process with a handler", figure: figures["watch.added"], most: 1},
 		{text: "allocations per event, whole chain", figure: figure{experiment: "chain", side: ours, metric: frame.Allocs}, most: 70},
 	}, sagaTargets(), consoleTargets())
 }

@@ -53,8 +53,8 @@ func TestReportOpensWithAtMostTwelveRows(t *testing.T) {
 
 func TestReportIsWrittenAgainFromItsFigures(t *testing.T) {
 	t.Parallel()
-	dir, measured := t.TempDir(), result(12, 10)
-	measured.Name, measured.Cases[0].Sides[1].Name = "wholepath", "river"
+	dir, measured := t.TempDir(), result(16, 10)
+	measured.Name, measured.Cases[0].Sides[0].Name, measured.Cases[0].Sides[1].Name = "wholepath", oursWrites, river
 	if err := (&Report{Size: frame.Full, Results: []frame.Result{measured}}).Write(dir); err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func TestReportIsWrittenAgainFromItsFigures(t *testing.T) {
 		err = r.Write(dir)
 	}
 	text, _ := os.ReadFile(filepath.Join(dir, "latest.md"))
-	if want := "| 1.20: 12.0 and 10.0 events/s | at least 1.10 | hit"; err != nil || !strings.Contains(string(text), want) {
+	if want := "| 1.60: 16.0 and 10.0 events/s | at least 1.50 | hit"; err != nil || !strings.Contains(string(text), want) {
 		t.Errorf("error %v, or the report lacks %q:\n%s", err, want, text)
 	}
 }

@@ -3,6 +3,7 @@ package stand
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"strings"
 	"time"
@@ -71,7 +72,7 @@ func (c *Cluster) Close() {
 
 // Group returns a new group name.
 func (c *Cluster) Group() string {
-	return fmt.Sprintf("bench-%x-%d", time.Now().UnixMilli(), serial.Add(1))
+	return fmt.Sprintf("bench-%016x", rand.Uint64())
 }
 
 // Careful returns a configuration for watermill-kafka that does not lose events. The default

@@ -3,6 +3,7 @@ package stand
 import (
 	"context"
 	"net"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -12,15 +13,23 @@ import (
 type Link struct {
 	Delay time.Duration
 	trips atomic.Int64
+	slept atomic.Int64
+	ports sync.Map // the local port of each connection
 }
 
 // Trips returns the number of round trips on all connections.
 func (l *Link) Trips() int64 { return l.trips.Load() }
 
+// Slept returns the sum of all delays. A sleep lasts longer than Delay, above all if the processors are busy.
+func (l *Link) Slept() time.Duration { return time.Duration(l.slept.Load()) }
+
 func (l *Link) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
+	}
+	if local, ok := conn.LocalAddr().(*net.TCPAddr); ok {
+		l.ports.Store(local.Port, true)
 	}
 	return &linked{Conn: conn, link: l}, nil
 }
@@ -36,9 +45,17 @@ type linked struct {
 func (c *linked) Write(p []byte) (int, error) {
 	if !c.asked.Swap(true) {
 		c.link.trips.Add(1)
-		time.Sleep(c.link.Delay)
+		c.link.delay()
 	}
 	return c.Conn.Write(p)
+}
+
+func (l *Link) delay() {
+	if l.Delay > 0 {
+		began := time.Now()
+		time.Sleep(l.Delay)
+		l.slept.Add(int64(time.Since(began)))
+	}
 }
 
 // Read ends a round trip.
