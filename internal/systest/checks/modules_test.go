@@ -101,3 +101,17 @@ func TestBothModulesRequireTheSameVersions(t *testing.T) {
 		t.Error("the modules share no library: the pattern does not match go.mod")
 	}
 }
+
+// Two drivers with the name "sqlite" make database/sql panic before any test runs.
+func TestKitBringsItsSQLiteDriverUnlessATagLeavesItOut(t *testing.T) {
+	t.Parallel()
+	for tags, want := range map[string]bool{"": true, "bustest_nodriver": false} {
+		out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-tags="+tags, module+"/bus/bustest").CombinedOutput()
+		if err != nil {
+			t.Fatalf("go list: %v\n%s", err, out)
+		}
+		if got := strings.Contains(string(out), "\nmodernc.org/sqlite\n"); got != want {
+			t.Errorf("with the tags %q the kit imports modernc.org/sqlite: %t, want %t", tags, got, want)
+		}
+	}
+}

@@ -19,7 +19,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestSnippetsAreTested(t *testing.T) {
 	t.Parallel()
-	doctest.Same(t, 3, page, "fulfillment_test.go")
+	doctest.Same(t, 2, page, "fulfillment_test.go")
 }
 
 // The monolith sends plain JSON: one message late, one twice, and one broken. The copy must keep

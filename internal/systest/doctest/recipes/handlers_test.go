@@ -21,7 +21,7 @@ import (
 
 func TestPageOfHandlersShowsTestedCode(t *testing.T) {
 	t.Parallel()
-	doctest.Same(t, 3, "../../../../docs/guide/handlers.md", "handlers_test.go", "slow.yaml")
+	doctest.Same(t, 3, "../../../../docs/guide/handlers.md", "handlers_test.go", "writes_test.go", "slow.yaml")
 }
 
 // Labels buys shipping labels from a carrier.

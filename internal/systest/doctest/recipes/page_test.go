@@ -1,4 +1,4 @@
-// Package recipes_test has the code of docs/guide/recipes.md and handlers.md, and runs it.
+// Package recipes_test has the code of docs/guide/recipes.md, handlers.md and watch.md, and runs it.
 package recipes_test
 
 import (
@@ -18,8 +18,8 @@ import (
 
 func TestPageShowsTestedCode(t *testing.T) {
 	t.Parallel()
-	doctest.Same(t, 8, "../../../../docs/guide/recipes.md", "services_test.go", "tenants_test.go", "calls_test.go",
-		"../../../../examples/orm/handlers.go", "shop.yaml", "billing.yaml", "tenants.yaml")
+	doctest.Same(t, 6, "../../../../docs/guide/recipes.md", "tenants_test.go", "calls_test.go",
+		"../../../../examples/orm/gorm.go", "../../../../examples/orm/handlers.go", "../../../../examples/orm/memory_test.go")
 }
 
 func must(t *testing.T, err error) {
