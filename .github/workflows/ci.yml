@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [static, test, race, examples]
+        stage: [static, test, race, examples, release]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}
