@@ -54,7 +54,7 @@ type reply struct {
 	closes bool // the connection is not used again
 }
 
-// serveOnPipes starts a server whose path /hang never answers, and whose path /stream answers at the stop.
+// serveOnPipes starts a server whose path /hang never answers, and whose path /stream answers a second after the stop.
 func serveOnPipes(t *testing.T) (get func(path string) reply, stop func(), ended chan error) {
 	return serveBeside(t, new(http.Server), func(context.Context) error { return nil })
 }
@@ -75,6 +75,7 @@ func serveBeside(t *testing.T, web *http.Server, stopBus func(context.Context) e
 			<-r.Context().Done()
 		case "/stream":
 			<-owner.Stopping()
+			await.Work(time.Second) // its last message
 		}
 	})
 	listener := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
@@ -173,7 +174,7 @@ func TestStreamEndsWhenThePortCloses(t *testing.T) {
 		synctest.Wait()
 		began := time.Now()
 		stop()
-		if answer := <-streamed; answer.status != http.StatusOK || time.Since(began) != shutdown.Notice {
+		if answer := <-streamed; answer.status != http.StatusOK || time.Since(began) != shutdown.Notice+time.Second {
 			t.Errorf("the stream ended with %+v after %v", answer, time.Since(began))
 		}
 		if err := <-ended; err != nil {
