@@ -47,11 +47,12 @@ var (
 
 // shop is a service whose handler queues one row of the table effects for each event.
 type shop struct {
-	t     *testing.T
-	db    *sql.DB
-	topic *event.Topic
-	bus   *bus.Bus
-	box   *outbox.Outbox
+	t      *testing.T
+	db     *sql.DB
+	topic  *event.Topic
+	bus    *bus.Bus
+	broker *memory.Transport
+	box    *outbox.Outbox
 	// more is called after the handler has queued its row. It may be nil.
 	more func(context.Context, placed, *pgx.Batch) error
 
@@ -78,6 +79,7 @@ func shopOn(t *testing.T, db *sql.DB) *shop {
 func (s *shop) start(opts ...bus.SubscribeOption) {
 	s.t.Helper()
 	broker := memory.New()
+	s.broker = broker
 	in, err := inbox.New(s.db)
 	s.check(err)
 	s.box, err = outbox.New(s.db, broker)
@@ -134,6 +136,12 @@ func (s *shop) await(query string, want any) {
 	await.Success(s.t, "the query has its result", func() error { return s.compare(query, want) })
 }
 
+// awaitAcknowledged also returns if events were lost, so that the test can say which.
+func (s *shop) awaitAcknowledged() {
+	s.t.Helper()
+	await.That(s.t, "each event is acknowledged", func() bool { return s.broker.Held() == 0 })
+}
+
 func (s *shop) want(query string, want any) {
 	s.t.Helper()
 	s.check(s.compare(query, want))
@@ -177,7 +185,7 @@ const (
 )
 
 // inOneBatch starts s, and lets the events from 1 to size share a batch. Event 0 stays in its call until
-// release is called, so the batch starts only when it is full.
+// release is called, so the batch starts only when it is full. Its events are in any order.
 func (s *shop) inOneBatch(size int, opts ...bus.SubscribeOption) (release func()) {
 	s.t.Helper()
 	more, released := s.more, make(chan struct{})
