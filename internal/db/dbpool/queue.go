@@ -1,6 +1,7 @@
 package dbpool
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"unicode/utf8"
@@ -15,6 +16,8 @@ var (
 		"remove it, because Seambus commits the statements, or rolls them back after an error")
 	errNotOneStatement = errors.New("a queued text must have exactly one statement: call Queue once for each statement")
 	errNotClosed       = errors.New("a queued statement has a quote or a comment that is not closed")
+	errNameOfStatement = errors.New("a queued text looks like the name of a prepared statement, which Seambus cannot check: " +
+		"queue its SQL, and pgx prepares it")
 )
 
 // QueueAll adds copies of a user's statements to a batch, because pgx ties a statement to its connection. So the
@@ -24,10 +27,11 @@ var (
 func QueueAll(to, user *pgx.Batch) error {
 	n := user.Len()
 	for _, q := range user.QueuedQueries {
-		if err := checkStatement(q.SQL); err != nil {
+		args, err := checked(q)
+		if err != nil {
 			return err
 		}
-		if own := to.Queue(q.SQL, q.Arguments...); q.Fn != nil {
+		if own := to.Queue(q.SQL, args...); q.Fn != nil {
 			own.Fn = func(results pgx.BatchResults) error {
 				err := q.Fn(results)
 				if user.Len() > n {
@@ -39,6 +43,33 @@ func QueueAll(to, user *pgx.Batch) error {
 		}
 	}
 	return nil
+}
+
+// checked checks the text of q, and returns its arguments. If they begin with a rewriter such as pgx.NamedArgs, the
+// rewriter's result is checked instead. pgx calls it before it sends any statement of the batch.
+func checked(q *pgx.QueuedQuery) (args []any, _ error) {
+	var rewriter pgx.QueryRewriter
+	for args = q.Arguments; len(args) > 0; args = args[1:] {
+		next, ok := args[0].(pgx.QueryRewriter)
+		if !ok {
+			break
+		}
+		rewriter = next // pgx uses the last one
+	}
+	if rewriter == nil {
+		return args, checkStatement(q.SQL)
+	}
+	return append([]any{checkedRewriter{rewriter}}, args...), nil
+}
+
+type checkedRewriter struct{ user pgx.QueryRewriter }
+
+func (r checkedRewriter) RewriteQuery(ctx context.Context, conn *pgx.Conn, text string, args []any) (string, []any, error) {
+	text, args, err := r.user.RewriteQuery(ctx, conn, text, args)
+	if err != nil {
+		return "", nil, err
+	}
+	return text, args, checkStatement(text)
 }
 
 // checkStatement accepts one complete statement that does not begin or end a transaction.
@@ -74,6 +105,8 @@ func checkStatement(text string) error {
 		return errNotOneStatement
 	case endsTransaction(first):
 		return errEndsTransaction
+	case !strings.ContainsAny(text, " \t\r\n("):
+		return errNameOfStatement
 	}
 	return nil
 }

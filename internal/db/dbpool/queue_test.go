@@ -14,7 +14,7 @@ func TestQueueAllAcceptsOnlyOneStatementThatKeepsTheTransaction(t *testing.T) {
 	t.Parallel()
 	for want, texts := range map[string][]string{
 		"<nil>": {
-			`SELECT $1, $2`, `; SELECT 1;; -- done`, `commit_order`, `SELECT CASE WHEN true THEN 1 END`,
+			`SELECT $1, $2`, `; SELECT 1;; -- done`, `VALUES(1)`, "TABLE\na", `SELECT CASE WHEN true THEN 1 END`,
 			`SELECT 'a; commit', 'it''s; commit', "a;""b"`, `SELECT '\', ';'`, `SELECT date'\'`, `SELECT e '\'`,
 			`SELECT E'\'; commit', e'''\';', E'\\', '\'`, "SELECT E'a' -- goes on\n '\\'; commit'",
 			`DO $$ BEGIN PERFORM 1; END $$`, `SELECT $é1$ $$; commit $é1$`, `SELECT 1 AS a$$`,
@@ -31,7 +31,8 @@ func TestQueueAllAcceptsOnlyOneStatementThatKeepsTheTransaction(t *testing.T) {
 			`SELECT E'\\'; COMMIT --'`, "SELECT E'a'\n'\\''; COMMIT --'", `SELECT 1 AS "\"; COMMIT --"`,
 			`SELECT 1 AS a$$; COMMIT --$$`, `SELECT $1; COMMIT --$1`, `SELECT $a$ $$ $a$; COMMIT`, "SELECT 1 -- '\n; COMMIT",
 		},
-		"not closed": {`SELECT '`, `SELECT "`, `SELECT E'\'`, `SELECT E'\`, `SELECT $$`, `SELECT $a$ $A$`, `SELECT 1 /*/`, `SELECT 1 /* /* */`},
+		"name of a prepared statement": {`commit_order`, `orders.undo`, `undo-2`},
+		"not closed":                   {`SELECT '`, `SELECT "`, `SELECT E'\'`, `SELECT E'\`, `SELECT $$`, `SELECT $a$ $A$`, `SELECT 1 /*/`, `SELECT 1 /* /* */`},
 	} {
 		for _, text := range texts {
 			var user pgx.Batch

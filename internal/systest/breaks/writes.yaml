@@ -96,10 +96,26 @@
 
 - promise: Send does not report success for events that a queued statement has rolled back.
   file: internal/db/dbpool/queue.go
-  old: if err := checkStatement(q.SQL); err != nil {
-  new: if err := checkStatement(q.SQL); false {
+  old: return args, checkStatement(q.SQL)
+  new: return args, nil
   package: outbox/pgxoutbox
   test: TestSendRefusesAStatementThatEndsItsTransaction
+  level: all
+
+- promise: A rewriter of queries cannot hide a rollback.
+  file: internal/db/dbpool/queue.go
+  old: return text, args, checkStatement(text)
+  new: return text, args, nil
+  package: outbox/pgxoutbox
+  test: TestSendChecksTheStatementThatTheServerGets
+  level: all
+
+- promise: The name of a prepared statement cannot hide a rollback.
+  file: internal/db/dbpool/queue.go
+  old: return errNameOfStatement
+  new: return nil
+  package: outbox/pgxoutbox
+  test: TestSendChecksTheStatementThatTheServerGets
   level: all
 
 - promise: An event that a callback records is not dropped without an error.
