@@ -3,7 +3,7 @@
   old: if state.Called == nil && c.Settings.Inbox != nil {
   new: if false {
   package: internal/systest/simulation
-  test: TestHandlersWithTwoStepsKeepThePromises
+  test: TestArrangedHistoriesKeepThePromises/calls
 
 - promise: The simulation finds a call that is repeated after a failure of the database.
   file: bus/internal/dispatch/steps.go
@@ -17,4 +17,4 @@
   old: resultKey{consume.KeyOf(msg),
   new: resultKey{consume.Key{},
   package: internal/systest/simulation
-  test: TestHandlersWithTwoStepsKeepThePromises
+  test: TestArrangedHistoriesKeepThePromises/calls

@@ -95,8 +95,8 @@
   file: saga/internal/backlog/broker.go
   old: 'r.reported(ctx, t.name)'
   new: 'time.Now(), nil'
-  package: internal/systest/simulation
-  test: TestDeadlinesOnAnOpaqueBrokerKeepThePromises
+  package: saga/internal/backlog
+  test: TestDeadlineOnABusyTopicWaitsForAnAnswerThatRunsOrIsRetried
 
 - promise: A deadline follows an earlier answer that has no time.
   file: saga/internal/backlog/progress.go

@@ -10,7 +10,7 @@
   old: wire, env.PartitionKey))
   new: wire, env.PartitionKey+string(env.Data)))
   package: internal/systest/simulation
-  test: TestRareCombinationsKeepThePromises/follow-ups,consumer-restore
+  test: TestArrangedHistoriesKeepThePromises/follow-ups
 
 - promise: A saga's event is a copy after a restore, even if its content has changed.
   file: event/topic.go

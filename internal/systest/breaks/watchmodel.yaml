@@ -3,14 +3,14 @@
   old: range page.Copies {
   new: range slices.Backward(page.Copies) {
   package: internal/systest/simulation
-  test: TestWatchersKeepThePromises/healthy
+  test: TestArrangedHistoriesKeepThePromises/watchers
 
 - promise: The simulation finds watchers that do not get a stale event.
   file: bus/watch.go
   old: "Unversioned: true,"
   new: "Unversioned: false,"
   package: internal/systest/simulation
-  test: TestWatchersKeepThePromises/healthy
+  test: TestArrangedHistoriesKeepThePromises/watchers
 
 - promise: The simulation finds watchers that are told without a cause.
   file: internal/store/watchstore/store.go

@@ -3,7 +3,7 @@
   old: "return g.add(msg)"
   new: "_ = c.callAll(consume.WithTransaction(ctx, new(consume.Transaction)), msgs, 1, func(int) {}); return g.add(msg)"
   package: internal/systest/simulation
-  test: TestQueuedStatementsKeepThePromises/held_keys
+  test: TestArrangedHistoriesKeepThePromises/writes
   level: all
 
 - promise: The simulation finds a call of Writes that is repeated after the failure of another event.
@@ -11,7 +11,7 @@
   old: "others = append(others, e)"
   new: "others, consume.Of(e.msg).Called = append(others, e), nil"
   package: internal/systest/simulation
-  test: TestCallsInArrangedBatchesKeepThePromises
+  test: TestArrangedHistoriesKeepThePromises/batches
   level: all
 
 - promise: The simulation finds a call of Writes that is repeated after a failure of the database.
@@ -19,7 +19,7 @@
   old: c.results.keep(key, state.Called)
   new: _ = key
   package: internal/systest/simulation
-  test: TestCallsInArrangedBatchesKeepThePromises
+  test: TestArrangedHistoriesKeepThePromises/batches
   level: all
 
 - promise: The simulation finds more calls of Writes at once than the concurrency.
@@ -27,7 +27,7 @@
   old: "if len(l.waiting) > 0 || !l.free(1) {"
   new: "if false {"
   package: internal/systest/simulation
-  test: TestCallsInArrangedBatchesKeepThePromises
+  test: TestArrangedHistoriesKeepThePromises/batches
   level: all
 
 - promise: The simulation finds a batch that Send commits against its callback.

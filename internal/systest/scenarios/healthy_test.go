@@ -2,8 +2,10 @@ package scenarios_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -59,6 +61,11 @@ subscriptions: {trips/travel: {}, trip-payments/travel: {}, travel-deadlines/tra
 				return !strings.Contains(out, "Its lag is unknown")
 			})
 
+			if w.broker == "RabbitMQ" {
+				w.bookUntilRabbitMQCountsATrip()
+				w.mustCommand("status")
+			}
+
 			booked := 0
 			bookAndLook := func() {
 				for range 3 {
@@ -88,6 +95,21 @@ subscriptions: {trips/travel: {}, trip-payments/travel: {}, travel-deadlines/tra
 			}
 		},
 	}.run(t)
+}
+
+// bookUntilRabbitMQCountsATrip returns when all trips are paid. For five seconds the broker still counts one.
+func (w *world) bookUntilRabbitMQCountsATrip() {
+	booked := 0
+	w.await("the broker counts a trip", func() bool {
+		booked++
+		w.record(trips, tripBooked{Trip: fmt.Sprint("early-", booked)})
+		w.record(tripPayments, tripPaid{fmt.Sprint("early-", booked)})
+		await.Work(150 * time.Millisecond) // the handlers overlap, but the group is not busy
+		var queue struct{ Messages int }
+		must(w.t, json.Unmarshal(w.manage(http.MethodGet, "queues/%2F/"+w.prefix+"trips_travel", ""), &queue))
+		return queue.Messages > 0
+	})
+	w.await("these trips are paid", func() bool { return w.count(`SELECT count(*) FROM results WHERE kind = 'paid'`) == booked })
 }
 
 func travel() saga.Saga[struct{}] {

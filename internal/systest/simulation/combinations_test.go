@@ -52,6 +52,28 @@ func TestRareCombinationsKeepThePromises(t *testing.T) {
 	}
 }
 
+// Whether the random histories have these situations depends on timing.
+func TestArrangedHistoriesKeepThePromises(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		open func(testing.TB) dialecttest.Database
+		plan *simulation.Plan
+	}{
+		"calls":      {dialecttest.SQLite, simulation.CopyAfterKeptResults()},
+		"writes":     {dialecttest.Postgres, simulation.CopyAfterKeptResults()},
+		"batches":    {dialecttest.Postgres, simulation.ArrangedBatches()},
+		"watchers":   {dialecttest.SQLite, simulation.PageWithAStaleEvent()},
+		"follow-ups": {dialecttest.SQLite, simulation.FollowUpsBeforeARestore()},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := simulation.Run(t, c.open(t), c.plan, *patience)
+			if found := model.Check(h); len(found) > 0 {
+				t.Errorf("%s%s", found[0].Rule, report(h, found))
+			}
+		})
+	}
+}
+
 // The plan has no other feature that cancels a handler.
 func TestHandlersOnThePoolOfPgxAreCancelledInStatements(t *testing.T) {
 	t.Parallel()

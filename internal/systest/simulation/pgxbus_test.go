@@ -30,12 +30,3 @@ func TestQueuedStatementsKeepThePromises(t *testing.T) {
 		})
 	}
 }
-
-// Whether the random histories have these situations depends on timing.
-func TestCallsInArrangedBatchesKeepThePromises(t *testing.T) {
-	t.Parallel()
-	h := simulation.Run(t, dialecttest.Postgres(t), simulation.ArrangedBatches(), *patience)
-	if found := model.Check(h); len(found) > 0 {
-		t.Errorf("%s%s", found[0].Rule, report(h, found))
-	}
-}

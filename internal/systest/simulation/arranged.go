@@ -1,0 +1,50 @@
+package simulation
+
+import (
+	"time"
+
+	"github.com/seambus/seambus/internal/systest/model"
+)
+
+// The plans of this file force situations that a random history has only with some timing.
+
+// CopyAfterKeptResults returns a plan in which two events lose their connections after their calls, and a copy follows.
+func CopyAfterKeptResults() *Plan {
+	return arranged(calling, []string{"pgxpool", "calls", "pgxbus"}, lossesAndCopy{})
+}
+
+// PageWithAStaleEvent returns a plan for SQLite in which two events are copied while the watcher works.
+func PageWithAStaleEvent() *Plan {
+	pause := wait{100 * time.Millisecond}
+	return arranged(single, []string{"watchers", "slow-watchers", "versions"},
+		recordVersion(1), pause, recordVersion(1), pause, recordVersion(-1))
+}
+
+// FollowUpsBeforeARestore returns a plan for SQLite whose restore undoes calls with delivered follow-up events.
+func FollowUpsBeforeARestore() *Plan {
+	e := recordVersion(1) // the follow-up events of the second or the third one contain the time
+	return arranged(single, []string{"follow-ups"}, consumerRestore{[]step{e, e, e, wait{5 * time.Second}}})
+}
+
+func arranged(s style, features []string, steps ...step) *Plan {
+	return &Plan{
+		features: features,
+		services: []service{{
+			Group: model.Group{Name: "billing", Attempts: 4}, Members: 1,
+			Handlers: [2]style{s, s}, Queues: [2]bool{true, true}, BatchSize: 2, BatchWait: 5 * time.Millisecond,
+		}},
+		steps: append([]step{wait{time.Second}}, steps...), // meanwhile the process becomes ready
+	}
+}
+
+func recordVersion(advance int) step {
+	return writes{List: []write{{topic: "orders", key: "k0", records: true, advance: advance}}}
+}
+
+type lossesAndCopy struct{}
+
+func (lossesAndCopy) run(w *world) {
+	if _, err := w.round([]script{{LosesConnection: true}, {LosesConnection: true}}); w.ok("round", err) {
+		lateCopy{}.run(w)
+	}
+}
