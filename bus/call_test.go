@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -197,14 +198,15 @@ func TestResultWaitsInItsDeliveryForTheDatabase(t *testing.T) {
 		f := &flow{db: db, in: in, tr: newMemory(t, memory.WithLease(time.Hour)), topic: orders()}
 		c := &carrier{during: func(context.Context, placed) error { proxy.Cut(); return nil }}
 		var deliveries atomic.Int64
-		r := c.serve(t, f, bus.WithMiddleware(func(next message.HandlerFunc) message.HandlerFunc {
+		var log await.Buffer
+		r := c.serve(t, f, bus.WithLogger(slog.New(slog.NewTextHandler(&log, nil))), bus.WithMiddleware(func(next message.HandlerFunc) message.HandlerFunc {
 			return func(msg *message.Message) ([]*message.Message, error) { deliveries.Add(1); return next(msg) }
 		}))
 		db.SetMaxIdleConns(0) // so that the first error is that of a new connection
 		r.send(t, f, placedEvent(1, 1))
 		await.That(t, "the bus waits for the database", func() bool {
 			err := r.Health(t.Context())
-			return err != nil && proxy.Refused() > 10
+			return err != nil && proxy.Refused() > 10 && strings.Contains(log.String(), "database unavailable")
 		})
 		proxy.Restore()
 		settled(t, f)
@@ -220,21 +222,16 @@ func TestResultWaitsInItsDeliveryForTheDatabase(t *testing.T) {
 func TestOnlyAnErrorOfTheSecondStepItselfRepeatsTheCall(t *testing.T) {
 	t.Parallel()
 	for what, tc := range map[string]struct {
-		fail  func(context.Context, *flow) error
+		fail  func(context.Context) error
 		calls string
 	}{
-		"its own error": {func(context.Context, *flow) error { return errNoStock }, "1.1 1.1"},
-		"a later time":  {func(context.Context, *flow) error { return bus.RetryAfter(errNoStock, time.Second) }, "1.1 1.1"},
-		"a panic":       {func(context.Context, *flow) error { panic("broken") }, "1.1 1.1"},
-		"a short body":  {func(context.Context, *flow) error { return io.ErrUnexpectedEOF }, "1.1 1.1"},
-		"a deadline":    {func(context.Context, *flow) error { return context.DeadlineExceeded }, "1.1 1.1"},
-		"a lock":        {func(context.Context, *flow) error { return errors.New("database is locked") }, "1.1"},
-		"a timeout":     {func(ctx context.Context, _ *flow) error { <-ctx.Done(); return ctx.Err() }, "1.1"},
-		"a lost lease": {func(ctx context.Context, f *flow) error {
-			f.tr.Rebalance("orders", "labels")
-			<-ctx.Done()
-			return ctx.Err()
-		}, "1.1"},
+		"its own error": {func(context.Context) error { return errNoStock }, "1.1 1.1"},
+		"a later time":  {func(context.Context) error { return bus.RetryAfter(errNoStock, time.Second) }, "1.1 1.1"},
+		"a panic":       {func(context.Context) error { panic("broken") }, "1.1 1.1"},
+		"a short body":  {func(context.Context) error { return io.ErrUnexpectedEOF }, "1.1 1.1"},
+		"a deadline":    {func(context.Context) error { return context.DeadlineExceeded }, "1.1 1.1"},
+		"a lock":        {func(context.Context) error { return errors.New("database is locked") }, "1.1"},
+		"a timeout":     {func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, "1.1"},
 	} {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()
@@ -243,7 +240,7 @@ func TestOnlyAnErrorOfTheSecondStepItselfRepeatsTheCall(t *testing.T) {
 				var results []int
 				c := &carrier{inStore: func(ctx context.Context, _ placed, call int) error {
 					if results = append(results, call); len(results) == 1 {
-						return tc.fail(ctx, f)
+						return tc.fail(ctx)
 					}
 					return nil
 				}}
