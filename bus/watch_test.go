@@ -234,7 +234,9 @@ func TestWatcherContinuesAfterAPanicAndIsToldOfWhatItCannotRead(t *testing.T) {
 		r.mustStop(t)
 		r.want(t, "1.1 missed 1.2 missed 1.3 missed 1.4")
 
-		start(t, r.Clone()).mustStop(t)
+		clone := start(t, r.Clone())
+		await.Virtual(time.Second)
+		clone.mustStop(t)
 		r.want(t, "1.1 missed 1.2 missed 1.3 missed 1.4 missed")
 	})
 }

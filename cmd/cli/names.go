@@ -33,7 +33,7 @@ var nameKinds = []string{kindTopic, kindGroup}
 var errUnknownName = errors.New("unknown")
 
 // lookupTimeout limits the search for a name in the databases, and again that on the brokers.
-const lookupTimeout = 5 * time.Second
+var lookupTimeout = 5 * time.Second
 
 // names has a set of names for each kind.
 //

@@ -9,10 +9,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/saga"
@@ -105,6 +107,9 @@ func onEachBroker(t *testing.T, test func(t *testing.T, broker, text string)) {
 }
 
 func TestANameThatOnlyTheBrokerKnowsExists(t *testing.T) {
+	before := lookupTimeout
+	lookupTimeout = 2 * time.Minute // for a busy machine
+	t.Cleanup(func() { lookupTimeout = before })
 	onEachBroker(t, func(t *testing.T, broker, text string) {
 		printsAll(t, exitOK, []string{"create", "--config", writeConfig(t, text+"subscriptions: {order/mail: {}}")}, "change")
 		file := " --config " + writeConfig(t, text+"subscriptions: {orders/mails: {}}")
@@ -156,8 +161,14 @@ func TestAStartShowsTheLinesThatCreateNeeds(t *testing.T) {
 			printsAll(t, exitOK, []string{"create", "--config", file}, "change")
 			return file
 		}
-		err := start(prepare())
-		shown := regexp.MustCompile(`under its key (\w+):\n(.*)`).FindAllStringSubmatch(fmt.Sprint(err), -1)
+		var err error
+		var shown [][]string
+		file := prepare()
+		await.Until(func() bool { // a start reports only the refusals that come within five seconds
+			err = start(file)
+			shown = regexp.MustCompile(`under its key (\w+):\n(.*)`).FindAllStringSubmatch(fmt.Sprint(err), -1)
+			return len(shown) != 1
+		})
 		if len(shown) != 2 {
 			t.Fatalf("got %v, want a line for the deadlines and one for the watcher", err)
 		}

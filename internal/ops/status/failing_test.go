@@ -167,6 +167,7 @@ func TestABadReleaseIsCriticalAfterSixSecondsAndItsFixEndsTheProblem(t *testing.
 					await.Virtual(10 * time.Second)
 				}
 				fixed.Store(true)
+				publish("new") // the next attempt of each failed event may be two minutes away
 				await.Virtual(80 * time.Second)
 				if got := verdictOn(w.Look(t.Context()), "failing"); got != "" {
 					t.Errorf("after the fix: %s", got)

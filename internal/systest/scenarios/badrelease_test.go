@@ -38,9 +38,9 @@ func TestStatusNamesTheErrorOfABadRelease(t *testing.T) {
 			}
 			w.record(parcels, events...)
 			// Each command is a process, so wait for the facts first.
-			w.await("the failures are five seconds old", func() bool {
+			w.await("the failures are six seconds old", func() bool {
 				return w.count(`SELECT count(*) FROM seambus_rates, jsonb_path_query(shares::jsonb, '$.*.causes[*].first') first
-WHERE (first #>> '{}')::timestamptz < now() - interval '5 seconds'`) > 0
+WHERE (first #>> '{}')::timestamptz < now() - interval '6 seconds'`) > 0
 			})
 			out, code := w.command("status")
 			for _, want := range []string{"group tracking on parcels: It fails, and handles nothing.", "events have failed since 20", "no carrier for parcel …"} {

@@ -2,6 +2,7 @@ package scenarios_test
 
 import (
 	"encoding/json"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/nats-io/nats.go/jetstream"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
@@ -55,11 +57,11 @@ func listOnNATS(w *world) (names []string) {
 		}
 		must(w.t, consumers.Err())
 	}
-	bucket, err := js.KeyValue(w.t.Context(), "seambus_groups")
+	bucket, err := js.Stream(w.t.Context(), "KV_seambus_groups")
 	must(w.t, err)
-	groups, err := bucket.Keys(w.t.Context())
+	info, err := bucket.Info(w.t.Context(), jetstream.WithSubjectFilter(">")) // Keys may miss a key that changes
 	must(w.t, err)
-	return slices.Compact(w.own(append(names, groups...))) // Keys may repeat a key that changes
+	return w.own(slices.AppendSeq(names, maps.Keys(info.State.Subjects)))
 }
 
 func listOnRabbitMQ(w *world) (names []string) {

@@ -11,7 +11,7 @@ import (
 // machine is slow. The answer has no reasons. The log has one when a part begins to have a problem.
 var (
 	foundProblem = regexp.MustCompile(`.* msg="health check found a problem".*`)
-	lateAnswer   = regexp.MustCompile(`found a problem" .* error=".*(no answer in time|context deadline exceeded|i/o timeout)" blocks=`)
+	lateAnswer   = regexp.MustCompile(`found a problem" .* error=".*(no answer in time|context deadline exceeded|i/o timeout|not subscribed yet: .*: no answer)" blocks=`)
 	warning      = regexp.MustCompile(`.* level=(WARN|ERROR).*`)
 )
 
@@ -44,6 +44,8 @@ func TestOnlyALateAnswerToAProbeIsNoFinding(t *testing.T) {
 		probe + `error="no answer in time" blocks=false`:                                   false,
 		probe + `error="kafka: no broker answers: context deadline exceeded" blocks=false`: false,
 		probe + `error="kafka: no broker answers: connection refused" blocks=false`:        true,
+		probe + `error="not subscribed yet: broker unavailable: no answer" blocks=false`:   false,
+		probe + `error="not subscribed yet: broker unavailable: refused" blocks=false`:     true,
 		probe + `error="the pool is full, so the check got none in time" blocks=false`:     true,
 		`time=0 level=WARN msg="publish failed" error="context deadline exceeded"`:         true,
 	} {

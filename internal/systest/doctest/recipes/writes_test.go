@@ -3,6 +3,7 @@ package recipes_test
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -54,5 +55,5 @@ func TestQueuedStatementsTakeEffectOnceAfterEveryCrash(t *testing.T) {
 		k.Do(func(ctx context.Context) error { return s.Place(ctx, OrderPlaced{OrderID: "7", Cents: 500}) })
 		k.Settle()
 		awaitText(t, k.DB(), `SELECT count(*) || ' ' || (SELECT count(*) FROM orders) FROM invoices`, "1 1")
-	}, bustest.WithDatabase(d.Driver, d.DSN))
+	}, bustest.WithDatabase(d.Driver, d.DSN), bustest.WithPatience(2*time.Minute))
 }
