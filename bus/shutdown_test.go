@@ -94,7 +94,7 @@ func TestShutdownCountsNoAttemptAndLosesNothing(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		tr, topic, dead := newMemory(t), orders(), new(letters)
-		first := newBus(t, tr, bus.WithDeadLetters(dead), bus.WithDrainTimeout(0))
+		first := newBus(t, tr, bus.WithDeadLetters(dead), bus.WithDrainTimeout(0), bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 1}))
 		var inFlight atomic.Int32
 		bus.Handle(first, topic, "fulfillment", func(ctx context.Context, _ placed) error {
 			inFlight.Add(1)
