@@ -66,7 +66,7 @@ subscriptions: {trips/travel: {}, trip-payments/travel: {}, travel-deadlines/tra
 				w.mustCommand("status")
 			}
 
-			booked := 0
+			booked, paidEarly := 0, results("paid")
 			bookAndLook := func() {
 				for range 3 {
 					booked++
@@ -85,7 +85,7 @@ subscriptions: {trips/travel: {}, trip-payments/travel: {}, travel-deadlines/tra
 			// Ten reports take 20 seconds, in which RabbitMQ renews its counts several times.
 			w.await("ten reports are written", func() bool { bookAndLook(); return results("report") >= 10 })
 			// If the count is never zero, a deadline waits for about 90 seconds.
-			w.await("a trip is paid, and a deadline has run", func() bool { bookAndLook(); return results("cancelled") > 0 && results("paid") > 0 })
+			w.await("a trip is paid, and a deadline has run", func() bool { bookAndLook(); return results("cancelled") > 0 && results("paid") > paidEarly })
 
 			stop(processes...)
 			for _, p := range processes {
