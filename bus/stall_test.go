@@ -150,6 +150,59 @@ func TestBatchThatHangsShowsInHealthBeforeItsEventsFail(t *testing.T) {
 	})
 }
 
+func TestEventThatHangsInABatchShowsInHealth(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := newBus(t, newMemory(t))
+		var calls atomic.Int32
+		bus.HandleBatch(b, orders(), "billing", func(context.Context, []placed) error {
+			if calls.Add(1) > 1 {
+				return nil
+			}
+			await.Work(30 * time.Second)
+			return event.BatchError{0: context.DeadlineExceeded}
+		}, bus.Ignore[delivered](), bus.WithBatchSize(2), bus.WithBatchWait(time.Second), bus.WithTimeout(time.Minute))
+		r := start(t, b)
+		if err := b.Publish(t.Context(), orders(), placedEvent(1, 1), placedEvent(2, 1)); err != nil {
+			t.Fatal(err)
+		}
+		await.Virtual(45 * time.Second)
+		if p := b.Health(t.Context()); len(p) != 1 || !errors.Is(p[0].Err, context.DeadlineExceeded) {
+			t.Errorf("problems: %+v, want one about the timeout", p)
+		}
+		if err := r.stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestWaitOfABatchForItsRateLimitIsNoHang(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := newBus(t, newMemory(t))
+		var calls atomic.Int32
+		bus.HandleBatch(b, orders(), "billing", func(context.Context, []placed) error {
+			if calls.Add(1) <= 3 { // the batch and both halves
+				return context.DeadlineExceeded
+			}
+			return nil
+		}, bus.Ignore[delivered](), bus.WithBatchSize(2), bus.WithBatchWait(time.Hour), bus.WithRateLimit(1.0/40))
+		r := start(t, b)
+		if err := b.Publish(t.Context(), orders(), placedEvent(1, 1), placedEvent(2, 1)); err != nil {
+			t.Fatal(err)
+		}
+		for began := time.Now(); calls.Load() <= 3; await.Virtual(5 * time.Second) {
+			if p := b.Health(t.Context()); len(p) > 0 || time.Since(began) > time.Hour {
+				t.Errorf("after %v and %d calls: %+v", time.Since(began), calls.Load(), p)
+				break
+			}
+		}
+		if err := r.stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // cutOff is a transport whose publisher never reaches the broker.
 type cutOff struct{ transport.Transport }
 

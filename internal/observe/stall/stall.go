@@ -14,7 +14,7 @@ const (
 	// forget is longer than the longest pause between two tries, plus the time of one. If nothing has
 	// failed for so long, the work has gone elsewhere, for example to another process.
 	forget = time.Minute
-	// hangShown is longer than a try may hang, so tries that hang in a row are shown without a gap.
+	// hangShown is longer than a statement may hang, so statements that hang in a row are shown without a gap.
 	hangShown = 20 * time.Second
 )
 

@@ -28,7 +28,21 @@
 
 - promise: Health shows a batch that hangs before its parts have been tried.
   file: bus/internal/dispatch/gatherer.go
-  old: g.c.watchHang(began, conceal(err, msgs...))
-  new: _ = began
+  old: g.c.watchHang(began, conceal(cause, msgs...))
+  new: _ = cause
   package: bus
   test: TestBatchThatHangsShowsInHealthBeforeItsEventsFail
+
+- promise: Health does not call the wait of a batch for its rate limit a hang.
+  file: bus/internal/dispatch/gatherer.go
+  old: "*entered = time.Now()"
+  new: _ = entered
+  package: bus
+  test: TestWaitOfABatchForItsRateLimitIsNoHang
+
+- promise: Health does not call the wait of an event for its batch a hang.
+  file: bus/internal/dispatch/deliver.go
+  old: if !state.Alone { // its batch
+  new: if false { // its batch
+  package: bus
+  test: TestWaitOfABatchForItsRateLimitIsNoHang
