@@ -9,29 +9,37 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-var (
-	errQueuedLate = errors.New("a callback has queued a statement, but its batch was sent already: " +
+const (
+	errQueuedLate = refusal("a callback has queued a statement, but its batch was sent already: " +
 		"queue all statements and events before, or use a transaction if one needs the result of another")
-	errEndsTransaction = errors.New("a queued statement begins or ends a transaction, or rolls back a part of it: " +
+	errEndsTransaction = refusal("a queued statement begins or ends a transaction, or rolls back a part of it: " +
 		"remove it, because Seambus commits the statements, or rolls them back after an error")
-	errNotOneStatement = errors.New("a queued text must have exactly one statement: call Queue once for each statement")
-	errNotClosed       = errors.New("a queued statement has a quote or a comment that is not closed")
-	errNameOfStatement = errors.New("a queued text looks like the name of a prepared statement, which Seambus cannot check: " +
+	errNotOneStatement = refusal("a queued text must have exactly one statement: call Queue once for each statement")
+	errNotClosed       = refusal("a queued statement has a quote or a comment that is not closed")
+	errNameOfStatement = refusal("a queued text has the name of a prepared statement, which Seambus cannot check: " +
 		"queue its SQL, and pgx prepares it")
 )
+
+// refusal quotes no text of the user.
+type refusal string
+
+func (r refusal) Error() string { return string(r) }
+
+// Disclosed lets the bus show the error also for an encrypted event.
+func (refusal) Disclosed() {}
 
 // QueueAll adds copies of a user's statements to a batch, because pgx ties a statement to its connection. So the
 // user's batch stays as it is, and can be sent again. A callback fails if it adds to that batch.
 //
-// QueueAll refuses a text that could affect the other statements of the transaction. Its errors do not quote the text.
+// QueueAll refuses a text that could affect the other statements of the transaction.
 func QueueAll(to, user *pgx.Batch) error {
 	n := user.Len()
 	for _, q := range user.QueuedQueries {
-		args, err := checked(q)
+		text, args, err := checked(q)
 		if err != nil {
 			return err
 		}
-		if own := to.Queue(q.SQL, args...); q.Fn != nil {
+		if own := to.Queue(text, args...); q.Fn != nil {
 			own.Fn = func(results pgx.BatchResults) error {
 				err := q.Fn(results)
 				if user.Len() > n {
@@ -45,9 +53,9 @@ func QueueAll(to, user *pgx.Batch) error {
 	return nil
 }
 
-// checked checks the text of q, and returns its arguments. If they begin with a rewriter such as pgx.NamedArgs, the
-// rewriter's result is checked instead. pgx calls it before it sends any statement of the batch.
-func checked(q *pgx.QueuedQuery) (args []any, _ error) {
+// checked checks the text of q, and returns what to queue. If the arguments begin with a rewriter such as
+// pgx.NamedArgs, its result is checked instead. pgx calls it before it sends any statement of the batch.
+func checked(q *pgx.QueuedQuery) (text string, args []any, _ error) {
 	var rewriter pgx.QueryRewriter
 	for args = q.Arguments; len(args) > 0; args = args[1:] {
 		next, ok := args[0].(pgx.QueryRewriter)
@@ -57,9 +65,9 @@ func checked(q *pgx.QueuedQuery) (args []any, _ error) {
 		rewriter = next // pgx uses the last one
 	}
 	if rewriter == nil {
-		return args, checkStatement(q.SQL)
+		return notAName(q.SQL), args, checkStatement(q.SQL)
 	}
-	return append([]any{checkedRewriter{rewriter}}, args...), nil
+	return q.SQL, append([]any{checkedRewriter{rewriter}}, args...), nil
 }
 
 type checkedRewriter struct{ user pgx.QueryRewriter }
@@ -69,8 +77,11 @@ func (r checkedRewriter) RewriteQuery(ctx context.Context, conn *pgx.Conn, text 
 	if err != nil {
 		return "", nil, err
 	}
-	return text, args, checkStatement(text)
+	return notAName(text), args, checkStatement(text)
 }
+
+// notAName makes pgx send the text itself. pgx first looks for a prepared statement with each text as its name.
+func notAName(text string) string { return text + "\n" }
 
 // checkStatement accepts one complete statement that does not begin or end a transaction.
 //
@@ -105,7 +116,7 @@ func checkStatement(text string) error {
 		return errNotOneStatement
 	case endsTransaction(first):
 		return errEndsTransaction
-	case !strings.ContainsAny(text, " \t\r\n("):
+	case strings.EqualFold(first[0], "execute"), !strings.ContainsAny(text, " \t\r\n("):
 		return errNameOfStatement
 	}
 	return nil

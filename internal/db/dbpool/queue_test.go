@@ -31,7 +31,7 @@ func TestQueueAllAcceptsOnlyOneStatementThatKeepsTheTransaction(t *testing.T) {
 			`SELECT E'\\'; COMMIT --'`, "SELECT E'a'\n'\\''; COMMIT --'", `SELECT 1 AS "\"; COMMIT --"`,
 			`SELECT 1 AS a$$; COMMIT --$$`, `SELECT $1; COMMIT --$1`, `SELECT $a$ $$ $a$; COMMIT`, "SELECT 1 -- '\n; COMMIT",
 		},
-		"name of a prepared statement": {`commit_order`, `orders.undo`, `undo-2`},
+		"name of a prepared statement": {`commit_order`, `orders.undo`, `undo-2`, `/**/ execute undo`},
 		"not closed":                   {`SELECT '`, `SELECT "`, `SELECT E'\'`, `SELECT E'\`, `SELECT $$`, `SELECT $a$ $A$`, `SELECT 1 /*/`, `SELECT 1 /* /* */`},
 	} {
 		for _, text := range texts {

@@ -96,26 +96,42 @@
 
 - promise: Send does not report success for events that a queued statement has rolled back.
   file: internal/db/dbpool/queue.go
-  old: return args, checkStatement(q.SQL)
-  new: return args, nil
+  old: args, checkStatement(q.SQL)
+  new: args, nil
   package: outbox/pgxoutbox
   test: TestSendRefusesAStatementThatEndsItsTransaction
   level: all
 
 - promise: A rewriter of queries cannot hide a rollback.
   file: internal/db/dbpool/queue.go
-  old: return text, args, checkStatement(text)
-  new: return text, args, nil
+  old: args, checkStatement(text)
+  new: args, nil
   package: outbox/pgxoutbox
   test: TestSendChecksTheStatementThatTheServerGets
   level: all
 
 - promise: The name of a prepared statement cannot hide a rollback.
   file: internal/db/dbpool/queue.go
-  old: return errNameOfStatement
-  new: return nil
+  old: return text + "\n"
+  new: return text
   package: outbox/pgxoutbox
   test: TestSendChecksTheStatementThatTheServerGets
+  level: all
+
+- promise: EXECUTE cannot hide a rollback.
+  file: internal/db/dbpool/queue.go
+  old: strings.EqualFold(first[0], "execute")
+  new: "false"
+  package: outbox/pgxoutbox
+  test: TestSendChecksTheStatementThatTheServerGets
+  level: all
+
+- promise: The dead letter of an encrypted event says why its text was refused.
+  file: internal/db/dbpool/queue.go
+  old: func (refusal) Disclosed()
+  new: func (refusal) Hidden()
+  package: bus/pgxbus
+  test: TestDeadLetterOfAnEncryptedEventSaysWhyItsTextWasRefused
   level: all
 
 - promise: An event that a callback records is not dropped without an error.
