@@ -19,7 +19,9 @@ import (
 func Replaceable(tb testing.TB, d Database) (_ Database, failOver func(statements ...string) error) {
 	tb.Helper()
 	db := d.Open(tb)
-	function := `CREATE FUNCTION pg_postmaster_start_time() RETURNS timestamptz LANGUAGE sql STABLE AS 'SELECT to_timestamp(1700000000 + id) FROM servers'`
+	// A claim forbids scans. The server would then expect a huge cost, and compile this query for each event.
+	function := `CREATE FUNCTION pg_postmaster_start_time() RETURNS timestamptz LANGUAGE sql STABLE SET enable_seqscan = on
+AS 'SELECT to_timestamp(1700000000 + id) FROM servers'`
 	if d.Name == dialect.Postgres {
 		d.DSN = strings.Replace(d.DSN, "search_path="+d.schema, "search_path="+d.schema+"%2Cpg_catalog", 1) // so that this function comes first
 	} else {
