@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"runtime"
 	"slices"
 	"sync"
 	"testing"
@@ -67,11 +68,15 @@ type service struct {
 	routes *http.ServeMux // for process.get
 }
 
-// connectionsPerCase is what one case may use of PostgreSQL, with some left for other tests.
-const connectionsPerCase = 64
+const (
+	// connectionsPerCase is what one case may use of PostgreSQL, with some left for other tests.
+	connectionsPerCase = 64
+	// With more cases for each processor, their processes get too little time to keep short leases.
+	casesPerProcessor = 3
+)
 
 // places limits the cases that run at once. They mostly wait, so the limit is not that of t.Parallel,
-// but the number for which PostgreSQL has connections.
+// but the number for which the machine has processors and PostgreSQL has connections.
 var places = sync.OnceValues(func() (chan struct{}, error) {
 	db, err := sql.Open("pgx", os.Getenv(testlevel.PostgresVariable))
 	if err != nil {
@@ -80,7 +85,7 @@ var places = sync.OnceValues(func() (chan struct{}, error) {
 	defer db.Close()
 	var n int
 	err = db.QueryRowContext(context.Background(), `SELECT current_setting('max_connections')::integer`).Scan(&n)
-	return make(chan struct{}, max(n/connectionsPerCase, 1)), err
+	return make(chan struct{}, max(min(n/connectionsPerCase, casesPerProcessor*runtime.GOMAXPROCS(0)), 1)), err
 })
 
 // run runs the scenario on all brokers. In a process of the scenario, it runs the service.
