@@ -28,7 +28,8 @@ func TestConsoleShowsAnIncidentThatOperatorsCanEnd(t *testing.T) {
 	defer errFile.Close()
 	stop, end := context.WithCancel(t.Context())
 	status := make(chan int, 1)
-	go func() { status <- run(stop, []string{"--console=127.0.0.1:0"}, io.Discard, errFile) }()
+	// The orders must end. On a slow machine they keep SQLite's only connection busy, and no page is ready in time.
+	go func() { status <- run(stop, []string{"--console=127.0.0.1:0", "--orders=20"}, io.Discard, errFile) }()
 	defer func() {
 		http.DefaultClient.CloseIdleConnections()
 		end()
