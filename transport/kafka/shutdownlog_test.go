@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 )
 
@@ -64,4 +65,55 @@ func TestErrorOfTheGroupIsLoggedAsAnError(t *testing.T) {
 	})
 	join(t, c.open(t, kafka.WithLogger(slog.New(slog.NewTextHandler(log, nil)))), c.mustTopic(t, 1), "group", 1)
 	await.That(t, "the error is logged", func() bool { return log.with(`level=ERROR msg="kafka: group manage loop errored"`) != nil })
+}
+
+func TestCommitThatWaitsForALongRebalanceIsReportedOnlyAsAStall(t *testing.T) {
+	t.Parallel()
+	c, log := newFake(t), new(lines)
+	topic, tr := c.mustTopic(t, 1), c.open(t, kafka.WithLogger(slog.New(slog.NewTextHandler(log, nil))))
+	tr.SetStallLimit(0)
+	publish(t, tr, topic, keyed("a", "a0"))
+	_, msgs := join(t, tr, topic, topic, 1)
+	msg := expect(t, msgs, "a0")
+
+	var joining atomic.Bool
+	held, answer := context.WithCancel(t.Context())
+	defer answer()
+	c.fake.ControlKey(int16(kmsg.JoinGroup), func(kmsg.Request) (kmsg.Response, error, bool) {
+		joining.Store(true)
+		c.fake.SleepControl(func() { <-held.Done() })
+		return nil, nil, false
+	})
+	join(t, tr, c.mustTopic(t, 1), topic, 1) // a second topic causes a rebalance
+	await.That(t, "the member joins again", joining.Load)
+	msg.Ack()
+	awaitIncident(t, tr, transport.Stall, context.DeadlineExceeded.Error())
+	answer()
+	c.awaitCommit(t, topic, 1)
+	if found := log.with(`level=WARN msg="kafka:`); len(found) > 0 {
+		t.Errorf("the log has warnings: %q", found)
+	}
+}
+
+func TestRefusedCommitIsLoggedAtOnce(t *testing.T) {
+	t.Parallel()
+	c, log := newFake(t), new(lines)
+	topic, tr := c.mustTopic(t, 1), c.open(t, kafka.WithLogger(slog.New(slog.NewTextHandler(log, nil))))
+	c.fake.ControlKey(int16(kmsg.OffsetCommit), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		resp := r.ResponseKind().(*kmsg.OffsetCommitResponse)
+		for _, asked := range r.(*kmsg.OffsetCommitRequest).Topics {
+			resp.Topics = append(resp.Topics, kmsg.OffsetCommitResponseTopic{
+				Topic: asked.Topic, TopicID: asked.TopicID,
+				Partitions: []kmsg.OffsetCommitResponseTopicPartition{{ErrorCode: kerr.OffsetMetadataTooLarge.Code}},
+			})
+		}
+		return resp, nil, true
+	})
+	publish(t, tr, topic, keyed("a", "a0"))
+	_, msgs := join(t, tr, topic, topic, 1)
+	expect(t, msgs, "a0").Ack()
+	c.awaitCommit(t, topic, 1)
+	if found := log.with(`level=WARN msg="kafka: commit failed"`); len(found) != 1 {
+		t.Errorf("the refusal was logged %d times, want once", len(found))
+	}
 }

@@ -60,3 +60,10 @@
   new: 'true &&'
   package: transport/kafka
   test: TestCommitAroundARebalanceLogsNoWarning
+
+- promise: On Kafka, a commit that waits for a long rebalance is not logged as failed.
+  file: transport/kafka/commit.go
+  old: 'err != nil && ctx.Err() == nil &&'
+  new: 'err != nil && m.ctx.Err() == nil &&'
+  package: transport/kafka
+  test: TestCommitThatWaitsForALongRebalanceIsReportedOnlyAsAStall
