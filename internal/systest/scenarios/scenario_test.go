@@ -72,7 +72,7 @@ const (
 	// connectionsPerCase is what one case may use of PostgreSQL, with some left for other tests.
 	connectionsPerCase = 64
 	// With more cases for each processor, their processes get too little time to keep short leases.
-	casesPerProcessor = 3
+	casesPerProcessor = 2
 )
 
 // places limits the cases that run at once. They mostly wait, so the limit is not that of t.Parallel,
