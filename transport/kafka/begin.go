@@ -159,7 +159,7 @@ func (b *beginning) commit(ctx context.Context, partitions []int32, at map[int32
 	if err != nil {
 		return err
 	}
-	return errors.Join(dropRefused(nil, resp)...)
+	return errors.Join(dropRefused(nil, req, resp)...)
 }
 
 // join adds a member that fetches nothing. While a group has members, only these may commit, but also

@@ -95,7 +95,7 @@ func unavailable(err error) bool {
 }
 
 // clientLogger logs the client's messages. The client's level info becomes debug, and so do repeated
-// warnings and the error of a rebalance that the member has interrupted itself.
+// warnings, warnings about a caller's deadline, and the error of a rebalance that the member has interrupted itself.
 type clientLogger struct {
 	log      *slog.Logger
 	warnings *repeats
@@ -121,7 +121,7 @@ func (l clientLogger) Log(level kgo.LogLevel, msg string, keyvals ...any) {
 			to = slog.LevelError
 		}
 	case kgo.LogLevelWarn:
-		if !leftWhileBalancing(keyvals) && !strings.HasPrefix(msg, noOffsetsOfClient) && l.warnings.first(msg) {
+		if !callerGaveUp(msg, keyvals) && !leftWhileBalancing(keyvals) && !strings.HasPrefix(msg, noOffsetsOfClient) && l.warnings.first(msg) {
 			to = slog.LevelWarn
 		}
 	case kgo.LogLevelNone, kgo.LogLevelInfo, kgo.LogLevelDebug:
@@ -132,6 +132,15 @@ func (l clientLogger) Log(level kgo.LogLevel, msg string, keyvals ...any) {
 // noOffsetsOfClient begins a warning after a commit for which the client has no offsets of its own, as around a
 // rebalance. It is harmless: a member keeps the offsets itself, and reads the broker's answer.
 const noOffsetsOfClient = "received an OffsetCommitResponse after our group session has ended"
+
+// callerGaveUp reports whether the client suspects a missing login only because a request, such as that of a
+// health probe, ran out of time on a new connection. Its caller reports the error.
+func callerGaveUp(msg string, keyvals []any) bool {
+	return strings.HasPrefix(msg, "read from broker errored") && slices.ContainsFunc(keyvals, func(v any) bool {
+		err, ok := v.(error)
+		return ok && errors.Is(err, context.DeadlineExceeded)
+	})
+}
 
 // leftWhileBalancing reports whether a message only says that a group's leader left the group while
 // it asked for the topics of other members. The client does not log other requests that leaving

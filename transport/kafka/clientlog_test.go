@@ -1,6 +1,8 @@
 package kafka
 
 import (
+	"context"
+	"io"
 	"log/slog"
 	"strings"
 	"testing"
@@ -16,5 +18,17 @@ func TestCommitAroundARebalanceLogsNoWarning(t *testing.T) {
 	l.Log(kgo.LogLevelWarn, "unable to open connection to broker")
 	if got := log.String(); strings.Count(got, "WARN") != 1 || !strings.Contains(got, "unable to open") {
 		t.Errorf("want only the warning about the connection, got:\n%s", got)
+	}
+}
+
+func TestDeadlineOfACallerIsNoWarningOfTheClient(t *testing.T) {
+	t.Parallel()
+	const msg = "read from broker errored, killing connection after 0 successful responses (is SASL missing?)"
+	for err, want := range map[error]bool{context.DeadlineExceeded: false, io.EOF: true} {
+		var log strings.Builder
+		clientLogger{log: slog.New(slog.NewTextHandler(&log, nil)), warnings: new(repeats)}.Log(kgo.LogLevelWarn, msg, "err", err)
+		if got := strings.Contains(log.String(), "WARN"); got != want {
+			t.Errorf("%v: a warning is %v, want %v", err, got, want)
+		}
 	}
 }

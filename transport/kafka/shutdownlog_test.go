@@ -90,16 +90,51 @@ func TestCommitThatWaitsForALongRebalanceIsReportedOnlyAsAStall(t *testing.T) {
 	awaitIncident(t, tr, transport.Stall, context.DeadlineExceeded.Error())
 	answer()
 	c.awaitCommit(t, topic, 1)
-	if found := log.with(`level=WARN msg="kafka:`); len(found) > 0 {
-		t.Errorf("the log has warnings: %q", found)
+	if found := log.with(`level=WARN msg="kafka:`); len(found) > 0 || log.with("cannot commit since") == nil {
+		t.Errorf("want only a stall in the log, got %q", log.with("level=WARN"))
 	}
 }
 
-func TestRefusedCommitIsLoggedAtOnce(t *testing.T) {
+func TestMemberThatLeavesDuringALongRebalanceLogsNoWarning(t *testing.T) {
 	t.Parallel()
 	c, log := newFake(t), new(lines)
 	topic, tr := c.mustTopic(t, 1), c.open(t, kafka.WithLogger(slog.New(slog.NewTextHandler(log, nil))))
+	publish(t, tr, topic, keyed("a", "a0"))
+	_, msgs := join(t, tr, topic, topic, 1)
+	expect(t, msgs, "a0").Ack()
+	c.awaitCommit(t, topic, 1)
+
+	var joining atomic.Bool
+	member := tr.MemberID(topic)
+	held, answer := context.WithCancel(t.Context())
+	defer answer()
+	c.fake.ControlKey(int16(kmsg.JoinGroup), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		if r.(*kmsg.JoinGroupRequest).MemberID == member {
+			joining.Store(true)
+			c.fake.SleepControl(func() { <-held.Done() })
+		}
+		return nil, nil, false
+	})
+	join(t, c.open(t), topic, topic, 1)
+	await.That(t, "the member joins again", joining.Load)
+	if err := tr.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if log.with(`level=INFO msg="kafka: leaving the group on another connection"`) == nil || log.with(`could not leave the group"`) != nil {
+		t.Errorf("want a note about the other connection, and no warning about the first, got %q", log.with("kafka:"))
+	}
+}
+
+func TestRefusedCommitIsLoggedAndTriedAgain(t *testing.T) {
+	t.Parallel()
+	c, log := newFake(t), new(lines)
+	topic, tr := c.mustTopic(t, 1), c.open(t, kafka.WithLogger(slog.New(slog.NewTextHandler(log, nil))))
+	warned := func() bool { return log.with(`level=WARN msg="kafka: commit failed"`) != nil }
 	c.fake.ControlKey(int16(kmsg.OffsetCommit), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		if warned() {
+			return nil, nil, false
+		}
+		c.fake.KeepControl()
 		resp := r.ResponseKind().(*kmsg.OffsetCommitResponse)
 		for _, asked := range r.(*kmsg.OffsetCommitRequest).Topics {
 			resp.Topics = append(resp.Topics, kmsg.OffsetCommitResponseTopic{
@@ -113,7 +148,7 @@ func TestRefusedCommitIsLoggedAtOnce(t *testing.T) {
 	_, msgs := join(t, tr, topic, topic, 1)
 	expect(t, msgs, "a0").Ack()
 	c.awaitCommit(t, topic, 1)
-	if found := log.with(`level=WARN msg="kafka: commit failed"`); len(found) != 1 {
-		t.Errorf("the refusal was logged %d times, want once", len(found))
+	if log.with(topic+"/0: "+kerr.OffsetMetadataTooLarge.Message) == nil {
+		t.Errorf("the log does not name the partition and the reason: %q", log.with("level=WARN"))
 	}
 }

@@ -67,3 +67,10 @@
   new: called != nil {
   package: bus
   test: TestRateLimitCountsEachAttemptWithTwoStepsOnce
+
+- promise: On Kafka, an offset that the broker has refused does not count as committed.
+  file: transport/kafka/commit.go
+  old: 'cmp.Or(t.Topic, names[t.TopicID])'
+  new: 'cmp.Or(t.Topic, names[noID])'
+  package: transport/kafka
+  test: TestRefusedOffsetIsDroppedIfTheAnswerHasOnlyTheIDOfItsTopic

@@ -63,7 +63,21 @@
 
 - promise: On Kafka, a commit that waits for a long rebalance is not logged as failed.
   file: transport/kafka/commit.go
-  old: 'err != nil && ctx.Err() == nil &&'
-  new: 'err != nil && m.ctx.Err() == nil &&'
+  old: 'time.Since(succeeded) < usualRebalance'
+  new: 'time.Since(succeeded) < 0'
   package: transport/kafka
   test: TestCommitThatWaitsForALongRebalanceIsReportedOnlyAsAStall
+
+- promise: On Kafka, a member that leaves during a long rebalance logs no warning.
+  file: transport/kafka/member.go
+  old: 'slog.LevelInfo, "leaving the group on another connection"'
+  new: 'slog.LevelWarn, "leaving the group on another connection"'
+  package: transport/kafka
+  test: TestMemberThatLeavesDuringALongRebalanceLogsNoWarning
+
+- promise: On Kafka, a probe that runs out of time causes no warning about a missing login.
+  file: transport/kafka/client.go
+  old: '!callerGaveUp(msg, keyvals) &&'
+  new: 'true &&'
+  package: transport/kafka
+  test: TestDeadlineOfACallerIsNoWarningOfTheClient

@@ -1,0 +1,27 @@
+package kafka
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+func TestRefusedOffsetIsDroppedIfTheAnswerHasOnlyTheIDOfItsTopic(t *testing.T) {
+	t.Parallel()
+	id := [16]byte{1}
+	offsets := map[string]map[int32]kgo.EpochOffset{"orders": {0: {Offset: 5}, 1: {Offset: 7}}}
+	req := &kmsg.OffsetCommitRequest{Topics: []kmsg.OffsetCommitRequestTopic{{Topic: "orders", TopicID: id}}}
+	resp := &kmsg.OffsetCommitResponse{Topics: []kmsg.OffsetCommitResponseTopic{{TopicID: id, Partitions: []kmsg.OffsetCommitResponseTopicPartition{
+		{Partition: 0}, {Partition: 1, ErrorCode: kerr.RebalanceInProgress.Code},
+	}}}}
+	refused := dropRefused(offsets, req, resp)
+	if len(refused) != 1 || !strings.HasPrefix(refused[0].Error(), "orders/1: ") {
+		t.Errorf("the reasons are %v, want one about orders/1", refused)
+	}
+	if left := offsets["orders"]; len(left) != 1 || left[0].Offset != 5 {
+		t.Errorf("the committed offsets are %v, want only that of partition 0", left)
+	}
+}
