@@ -65,7 +65,6 @@ type round int
 const (
 	ordinary round = iota
 	large          // these keep the processors busy
-	backlog        // one case, whose wait is the time to work off thousands of deliveries
 	last           // these measure short waits, or disturb the Kafka cluster
 )
 

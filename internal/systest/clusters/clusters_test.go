@@ -25,7 +25,7 @@ func TestPromisesHoldOnClusters(t *testing.T) {
 	}
 	shared := prepare(t, cases)
 	results := make([]result, len(cases))
-	for r, name := range []string{ordinary: "ordinary", large: "large", backlog: "backlog", last: "last"} {
+	for r, name := range []string{ordinary: "ordinary", large: "large", last: "last"} {
 		t.Run(name, func(t *testing.T) {
 			for i, c := range cases {
 				if c.round == round(r) {
