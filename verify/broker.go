@@ -15,10 +15,10 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// The limits of [comparison.awaitArrivals]. They only end the wait: what is left then is unknown.
+// The limits of [awaitArrivals]. They only end the wait: what is left then is unknown.
 const (
 	arrivalPoll     = 250 * time.Millisecond
-	arrivalPatience = 10 * time.Second // since the last arrival
+	arrivalPatience = 10 * time.Second // since the group's last arrival
 	arrivalLimit    = time.Minute
 )
 
@@ -98,26 +98,38 @@ func (c *comparison) peek(ctx context.Context, p transport.Peeker, ordered bool)
 	return err
 }
 
-// awaitArrivals gives a running group time to get the suspects. If the broker is opaque, only the group's
-// record shows that an event was on its way. Events that are published meanwhile are not suspects, so the
-// wait also ends under traffic.
-func (c *comparison) awaitArrivals(ctx context.Context) error {
-	began := time.Now()
-	for arrived := began; c.suspects() > 0 && time.Since(arrived) < arrivalPatience && time.Since(began) < arrivalLimit; {
+// waits reports whether the group gets time for its suspects. If the broker is opaque, only the group's
+// record shows that an event was on its way. A repair does not wait, because new events could overtake the
+// lost ones meanwhile.
+func (c *comparison) waits() bool {
+	return c.opaque && (c.order == nil || c.order.DryRun) && c.suspects() > 0 && time.Since(c.arrived) < arrivalPatience
+}
+
+// awaitArrivals calls end for each comparison when its wait is over, unless ctx ends first. The groups share
+// the time, so a stopped service with many groups costs one wait. Events that are published meanwhile are not
+// suspects, so the wait also ends under traffic.
+func awaitArrivals(ctx context.Context, waiting []*comparison, end func(*comparison, error)) {
+	for began := time.Now(); len(waiting) > 0; {
 		select {
 		case <-ctx.Done():
-			return ctx.Err()
+			return
 		case <-time.After(arrivalPoll):
 		}
-		before := c.suspects()
-		if err := c.recheck(ctx, nil); err != nil {
-			return err
+		var left []*comparison
+		for _, c := range waiting {
+			before := c.suspects()
+			err := c.recheck(ctx, nil)
+			if c.suspects() < before {
+				c.arrived = time.Now()
+			}
+			if err == nil && c.waits() && time.Since(began) < arrivalLimit {
+				left = append(left, c)
+			} else {
+				end(c, err)
+			}
 		}
-		if c.suspects() < before {
-			arrived = time.Now()
-		}
+		waiting = left
 	}
-	return nil
 }
 
 // lags reports whether the broker is known to have messages for the group. Its count may be approximate,

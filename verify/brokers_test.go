@@ -3,11 +3,15 @@ package verify_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/verifytest"
 	"github.com/seambus/seambus/transport"
@@ -76,6 +80,56 @@ func TestAComparisonOnAnOpaqueBrokerEndsCompleteUnderTraffic(t *testing.T) {
 			}
 		}
 		s.Want("complete Applied=1")
+	})
+}
+
+// startGroup runs a further group, which needs the given time for each event.
+func startGroup(s *verifytest.Scene, group string, each time.Duration) (stop func()) {
+	b, err := bus.New(s.Broker, bus.WithInbox(s.Inbox), bus.WithLogger(verifytest.Quiet))
+	s.Must(err)
+	slow := bus.Call( // it leaves the only connection to the comparison
+		func(context.Context, verifytest.Changed) (bool, error) { time.Sleep(each); return true, nil },
+		func(context.Context, verifytest.Changed, bool) error { return nil })
+	bus.Subscribe(b, verifytest.Orders, group, slow, handleViewed)
+	stop = s.Background(b.Run)
+	await.Receive(s, "the bus is ready", b.Ready())
+	s.Await(`SELECT topic FROM seambus_retentions WHERE types IS NOT NULL AND grp = '`+group+`'`, "orders")
+	return stop
+}
+
+// unknownByGroup compares, and returns the unknown events of each group and the time that it took.
+func unknownByGroup(s *verifytest.Scene) (string, time.Duration) {
+	began := time.Now()
+	var all []string
+	for _, g := range s.Compare().Groups {
+		all = append(all, fmt.Sprintf("%s=%d", g.Group, g.Unknown))
+	}
+	return strings.Join(all, " "), time.Since(began)
+}
+
+func TestStoppedGroupsOnAnOpaqueBrokerShareOneWait(t *testing.T) {
+	opaqueBubble(t, func(s *verifytest.Scene) {
+		for _, group := range []string{"billing", "mail", "shipping"} {
+			startGroup(s, group, 0)()
+		}
+		s.Publish("a1")
+		const want = "billing=1 mail=1 shipping=1"
+		if got, took := unknownByGroup(s); got != want || took.Truncate(time.Second) != 10*time.Second {
+			s.Errorf("got %q after %v, want %q after 10s", got, took, want)
+		}
+	})
+}
+
+func TestASlowGroupOnAnOpaqueBrokerIsAwaitedBesideAStoppedOne(t *testing.T) {
+	opaqueBubble(t, func(s *verifytest.Scene) {
+		startGroup(s, "billing", 0)()
+		startGroup(s, "mail", 8*time.Second)
+		startGroup(s, "shipping", 0)
+		s.Publish("a1 a2 a3 a4")
+		const want = "billing=4 mail=0 shipping=0"
+		if got, _ := unknownByGroup(s); got != want {
+			s.Errorf("got %q, want %q", got, want)
+		}
 	})
 }
 

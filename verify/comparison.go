@@ -24,13 +24,15 @@ type comparison struct {
 	options *Options
 	order   *Order // nil unless the comparison is for a repair
 	opaque  bool   // the broker keeps messages, but does not show them
+	answer  answer
+	arrived time.Time // when the group last got a suspect, or when the wait for them began
 	seed    maphash.Seed
 	sides   []*side
 	known   fate.Group
 	matched numbers         // of the inbox's ids whose events were found in an outbox
 	orphans map[uint64]bool // the hashes of their keys
 	reuses  []reuse
-	result  Group
+	result  *Group
 
 	done, total int64
 }
@@ -53,15 +55,17 @@ type suspect struct {
 	hash uint64 // of the identity; after [comparison.recheck], of the key
 }
 
-func newComparison(s *subscription, o *Options) *comparison {
-	c := &comparison{subscription: s, options: o, seed: maphash.MakeSeed(), result: Group{Service: s.service.Name, Topic: s.Topic, Group: s.Group}}
+func newComparison(s *subscription, o *Options, order *Order, result *Group) *comparison {
+	*result = Group{Service: s.service.Name, Topic: s.Topic, Group: s.Group}
+	c := &comparison{subscription: s, options: o, order: order, seed: maphash.MakeSeed(), result: result}
 	for _, p := range s.producers {
 		c.sides, c.total = append(c.sides, &side{producer: p}), c.total+p.Spans[s.Topic].Rows
 	}
 	return c
 }
 
-func (c *comparison) run(ctx context.Context) error {
+// begin counts the events whose state is clear, and asks the broker about the others.
+func (c *comparison) begin(ctx context.Context) error {
 	if c.inbox == nil {
 		c.result.Unknown = c.total
 		return c.noInbox
@@ -88,6 +92,17 @@ func (c *comparison) run(ctx context.Context) error {
 	}
 	c.countDue()
 	c.doubtProducers(ctx)
+	if c.suspects() == 0 {
+		return nil
+	}
+	c.answer = c.askBroker(ctx)
+	err = c.recheck(ctx, nil)
+	c.arrived = time.Now()
+	return err
+}
+
+// end counts the suspects that are left, and the orphans.
+func (c *comparison) end(ctx context.Context) error {
 	if c.suspects() > 0 {
 		if err := c.judge(ctx); err != nil {
 			return err
@@ -167,7 +182,7 @@ var advice = map[fate.State]string{
 
 // count adds an event to the result.
 func (c *comparison) count(row *outboxstore.Entry, a fate.Answer) {
-	switch g := &c.result; {
+	switch g := c.result; {
 	case a.Kind == inbox.StateStale, a.Kind == fate.RecordDropped:
 		g.Stale++
 	case a.State == fate.Applied:
@@ -197,21 +212,12 @@ func (c *comparison) count(row *outboxstore.Entry, a fate.Answer) {
 
 // judge decides about the suspects. Those that a repair may give to the group stay in the list.
 func (c *comparison) judge(ctx context.Context) error {
-	answer := c.askBroker(ctx)
-	err := c.recheck(ctx, nil)
-	// A repair does not wait, because new events could overtake the lost ones meanwhile.
-	if err == nil && c.opaque && (c.order == nil || c.order.DryRun) {
-		err = c.awaitArrivals(ctx)
-	}
-	if err != nil || c.suspects() == 0 {
-		return err
-	}
 	if err := c.findLatest(ctx, false, func(*side, *outboxstore.Entry, inboxstore.KeyVersion) {}); err != nil {
 		return err
 	}
 	return c.recheck(ctx, func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) bool {
 		waits := s.waiting.has(row.Seq) // behind a later event of its key
-		a := c.fate(s, row, inboxstore.Receipt{}, version, fate.Broker{Has: waits, Lacks: !waits && (answer.exact || c.passed(s, row)), Doubt: answer.doubt})
+		a := c.fate(s, row, inboxstore.Receipt{}, version, fate.Broker{Has: waits, Lacks: !waits && (c.answer.exact || c.passed(s, row)), Doubt: c.answer.doubt})
 		c.count(row, a)
 		if a.State == fate.Missing {
 			e := eventOf(row)

@@ -112,7 +112,8 @@ type Options struct {
 //
 // A durable transport that is not a [transport.Peeker], such as SQS, does not show which events wait. Compare
 // then waits for the events that a group lacks: until none has arrived for 10 seconds, and at most for a minute.
-// An event that is left is missing if a later one of its key has arrived, and otherwise unknown.
+// It waits for all groups at the same time. An event that is left is missing if a later one of its key has
+// arrived, and otherwise unknown.
 func Compare(ctx context.Context, services []Service, o Options) (*Report, error) {
 	if err := check(services, &o); err != nil {
 		return nil, fmt.Errorf("verify: %w", err)
@@ -122,20 +123,33 @@ func Compare(ctx context.Context, services []Service, o Options) (*Report, error
 
 // compare calls repair, unless order is nil, for each subscription that it could compare.
 func compare(ctx context.Context, services []Service, o *Options, order *Order, repair func(*comparison)) (*Report, error) {
-	r := &Report{At: time.Now().UTC(), Groups: []Group{}}
-	for _, sub := range survey(ctx, services, o, r) {
-		c := newComparison(sub, o)
-		c.order = order
-		if err := c.run(ctx); err != nil {
+	end := func(c *comparison, err error) {
+		if err == nil {
+			err = c.end(ctx)
+		}
+		switch {
+		case err != nil:
 			c.result.Doubts = doubt(c.result.Doubts, "not compared completely: %v", err)
-		} else if order != nil {
+		case order != nil:
 			repair(c)
-		} else {
+		default:
 			c.doubtRepair(ctx)
 		}
 		c.result.Status = c.result.status()
-		r.Groups = append(r.Groups, c.result)
 	}
+	r := &Report{At: time.Now().UTC()}
+	subs := survey(ctx, services, o, r)
+	r.Groups = make([]Group, len(subs))
+	var waiting []*comparison
+	for i, sub := range subs {
+		c := newComparison(sub, o, order, &r.Groups[i])
+		if err := c.begin(ctx); err == nil && c.waits() {
+			waiting = append(waiting, c)
+		} else {
+			end(c, err)
+		}
+	}
+	awaitArrivals(ctx, waiting, end)
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("verify: %w", err)
 	}

@@ -14,10 +14,24 @@
 
 - promise: On SQS a lost event is unknown until a later event of its key arrives.
   file: verify/comparison.go
-  old: (answer.exact || c.passed(s, row))
+  old: (c.answer.exact || c.passed(s, row))
   new: 'true'
   package: verify
   test: TestOnAnOpaqueBrokerOnlyALaterEventProvesALoss
+
+- promise: On SQS verify waits once for all stopped groups.
+  file: verify/verify.go
+  old: waiting = append(waiting, c)
+  new: awaitArrivals(ctx, []*comparison{c}, end)
+  package: verify
+  test: TestStoppedGroupsOnAnOpaqueBrokerShareOneWait
+
+- promise: On SQS verify goes on waiting for a group while its events arrive.
+  file: verify/broker.go
+  old: if c.suspects() < before {
+  new: if c.suspects() > before {
+  package: verify
+  test: TestASlowGroupOnAnOpaqueBrokerIsAwaitedBesideAStoppedOne
 
 - promise: After a repair each lost event takes effect.
   file: verify/repair.go
