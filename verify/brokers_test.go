@@ -88,7 +88,7 @@ func startGroup(s *verifytest.Scene, group string, each time.Duration) (stop fun
 	b, err := bus.New(s.Broker, bus.WithInbox(s.Inbox), bus.WithLogger(verifytest.Quiet))
 	s.Must(err)
 	slow := bus.Call( // it leaves the only connection to the comparison
-		func(context.Context, verifytest.Changed) (bool, error) { time.Sleep(each); return true, nil },
+		func(context.Context, verifytest.Changed) (bool, error) { await.Work(each); return true, nil },
 		func(context.Context, verifytest.Changed, bool) error { return nil })
 	bus.Subscribe(b, verifytest.Orders, group, slow, handleViewed)
 	stop = s.Background(b.Run)
