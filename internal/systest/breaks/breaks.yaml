@@ -12,3 +12,12 @@
   package: internal/tools/breaks
   test: TestBreaksReachTestsAndTheProgramsThatTheyBuild
   level: all
+
+- promise: make breaks works on several packages at once.
+  file: internal/tools/breaks/main.go
+  old: workers.SetLimit(c.parallel)
+  new: workers.SetLimit(1)
+  package: internal/tools/breaks
+  test: TestPackagesAreCheckedAtTheSameTime
+  level: all
+  accept: hang # the first test waits for the second

@@ -1,6 +1,6 @@
 // Command breaks shows that tests notice broken promises. It applies each one-line change of
 // internal/systest/breaks/*.yaml with go test -overlay, and fails unless the entry's test fails. It
-// changes no file of the repository.
+// changes no file of the repository. It works on several packages at once.
 //
 //	go run ./internal/tools/breaks              all entries
 //	go run ./internal/tools/breaks -run healthz those whose list, promise, file or test matches
@@ -9,23 +9,31 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
-	"io"
+	"log"
+	"maps"
 	"os"
 	"os/signal"
 	"regexp"
+	"runtime"
 	"slices"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 func main() {
 	pattern := flag.String("run", "", "regular expression for the list, promise, file or test of the entries to apply")
+	// A build with a break is mostly one chain of steps, and many tests wait. So one more package than
+	// processors fills the machine. The servers have connections for only a few.
+	parallel := flag.Int("p", min(runtime.GOMAXPROCS(0)+1, 6), "number of packages whose breaks are applied at once")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	err := checker{root: ".", grace: 30 * time.Second, out: os.Stdout}.run(ctx, *pattern)
+	err := checker{root: ".", parallel: max(*parallel, 1), grace: 30 * time.Second, out: log.New(os.Stdout, "", 0)}.run(ctx, *pattern)
 	stop()
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "\n%v\n", err)
@@ -35,10 +43,11 @@ func main() {
 
 // checker applies the breaks of one repository.
 type checker struct {
-	root string
+	root     string
+	parallel int // packages at once
 	// A broken test hangs if it needs grace longer than three times its time without the break.
 	grace time.Duration
-	out   io.Writer // gets the verdict about each entry
+	out   *log.Logger // gets the verdict about each entry
 }
 
 // run applies the entries that match pattern, and returns the problems of all.
@@ -56,26 +65,44 @@ func (c checker) run(ctx context.Context, pattern string) error {
 	if len(entries) == 0 {
 		return errors.Join(err, fmt.Errorf("no entry of %s matches %q", lists, pattern))
 	}
-	var suites []suite
-	valid := make(map[suite][]entry)
+	byPackage := make(map[string][]entry)
 	for _, e := range entries {
 		if err := e.check(repo); err != nil {
 			problems = append(problems, e.problem(err))
 			continue
 		}
-		if valid[e.suite()] == nil {
-			suites = append(suites, e.suite())
-		}
-		valid[e.suite()] = append(valid[e.suite()], e)
+		byPackage[e.Package] = append(byPackage[e.Package], e)
 	}
-	for _, s := range suites {
-		problems = append(problems, c.runSuite(ctx, s, valid[s]))
-	}
-	if err := errors.Join(append(problems, ctx.Err())...); err != nil {
+	if err := errors.Join(append(problems, c.runPackages(ctx, byPackage), ctx.Err())...); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(c.out, "Each break was noticed: %d in all.\n", len(entries))
-	return err
+	c.out.Printf("Each break was noticed: %d in all.", len(entries))
+	return nil
+}
+
+// runPackages works on several packages at once, as go test does. The breaks of one package take
+// turns: two copies of a test might disturb each other, and that failure would count as noticed.
+func (c checker) runPackages(ctx context.Context, byPackage map[string][]entry) error {
+	// The longest lists begin first, so that none of them runs alone at the end.
+	dirs := slices.SortedFunc(maps.Keys(byPackage), func(a, b string) int {
+		return cmp.Or(cmp.Compare(len(byPackage[b]), len(byPackage[a])), cmp.Compare(a, b))
+	})
+	problems := make([]error, len(dirs))
+	var workers errgroup.Group
+	workers.SetLimit(c.parallel)
+	for i, dir := range dirs {
+		workers.Go(func() error {
+			for _, s := range []suite{{dir: dir, short: true}, {dir: dir, short: false}} {
+				own := slices.DeleteFunc(slices.Clone(byPackage[dir]), func(e entry) bool { return e.suite() != s })
+				if len(own) > 0 {
+					problems[i] = errors.Join(problems[i], c.runSuite(ctx, s, own))
+				}
+			}
+			return nil
+		})
+	}
+	_ = workers.Wait() // problems has the errors, in a fixed order
+	return errors.Join(problems...)
 }
 
 // unbrokenTimeout limits the tests of one package without a break.
@@ -103,8 +130,7 @@ func (c checker) runSuite(ctx context.Context, s suite, entries []entry) error {
 			verdict = "PROBLEM"
 			problems = append(problems, e.problem(problem))
 		}
-		// An error of the output hides nothing, because the result has the problems too.
-		_, _ = fmt.Fprintf(c.out, "%s %4.0fs  %s\n%15s%.160s\n", verdict, time.Since(began).Seconds(), e.Promise, "", evidence)
+		c.out.Printf("%s %4.0fs  %s\n%15s%.160s\n", verdict, time.Since(began).Seconds(), e.Promise, "", evidence)
 	}
 	return errors.Join(problems...)
 }

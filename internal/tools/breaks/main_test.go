@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"io"
+	"log"
+	"net"
 	"os"
 	"strings"
 	"testing"
@@ -121,6 +123,41 @@ func TestLong(t *testing.T) { if testing.Short() { t.Skip() }; TestOne(t) }
 	}
 }
 
+// Without its break, each of two tests ends only after the other one has begun.
+func TestPackagesAreCheckedAtTheSameTime(t *testing.T) {
+	testlevel.All(t)
+	t.Parallel()
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	go func() {
+		for range 2 {
+			if conn, err := listener.Accept(); err == nil {
+				defer conn.Close()
+			}
+		}
+	}()
+	test := fmt.Sprintf(`package p
+import ("a"; "io"; "net"; "testing")
+func TestOne(t *testing.T) {
+	if a.One != 1 { t.Fatal() }
+	conn, err := net.Dial("tcp", %q)
+	if err != nil { t.Fatal(err) }
+	io.ReadAll(conn)
+}`, listener.Addr())
+	err = runIn(t, "", map[string]string{
+		"go.mod": "module a\ngo 1.26\n", "a.go": "package a\nvar One = 1\n", "b/p_test.go": test, "c/p_test.go": test,
+		"internal/systest/breaks/a.yaml": `
+- {promise: p, file: a.go, old: = 1, new: = 2, package: b, test: TestOne}
+- {promise: p, file: a.go, old: = 1, new: = 2, package: c, test: TestOne}`,
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
 // runIn runs the command in a new repository with these files.
 func runIn(t *testing.T, pattern string, files map[string]string) error {
 	t.Helper()
@@ -131,7 +168,7 @@ func runIn(t *testing.T, pattern string, files map[string]string) error {
 	if err := os.CopyFS(root, repo); err != nil {
 		t.Fatal(err)
 	}
-	return checker{root: root, grace: 10 * time.Minute, out: io.Discard}.run(t.Context(), pattern)
+	return checker{root: root, parallel: 2, grace: 10 * time.Minute, out: log.New(io.Discard, "", 0)}.run(t.Context(), pattern)
 }
 
 func wantAll(t *testing.T, err error, parts ...string) {
