@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	_ "time/tzdata" // Windows has no zone files, and some systems lack older names such as US/Eastern
 
 	_ "github.com/go-sql-driver/mysql" // registers the driver mysql
 	_ "github.com/jackc/pgx/v5/stdlib" // registers the driver pgx

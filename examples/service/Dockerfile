@@ -2,6 +2,7 @@
 ARG GO_IMAGE=golang:1.26
 
 FROM ${GO_IMAGE} AS build
+# The program has all time zones, from time/tzdata. Go prefers these zone files, which may be newer.
 RUN mkdir -p /out/etc/ssl/certs /out/usr/share && mkdir -m 1777 /out/tmp && \
     cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/ && cp -R /usr/share/zoneinfo /out/usr/share/
 WORKDIR /src

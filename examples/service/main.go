@@ -8,6 +8,7 @@ import (
 	"log"
 	"net/http"
 	"os"
+	_ "time/tzdata" // all time zones, whichever the system has
 
 	"github.com/seambus/seambus"
 	"github.com/seambus/seambus/bus"
