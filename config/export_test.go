@@ -1,5 +1,8 @@
 package config
 
+// ZoneRemedy returns the advice for an unknown zone.
+var ZoneRemedy = zoneRemedy
+
 // DataSource returns the data source name for the database's driver.
 func DataSource(l Link) string { return l.dataSource() }
 

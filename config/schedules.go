@@ -37,7 +37,7 @@ func (c *Config) hasSchedules(box string) bool {
 
 func (c *Config) scheduleOptions(box string) (opts []outbox.Option) {
 	for name, s := range c.Schedules {
-		if !s.of(box) || s.wrongRule() != nil || event.CheckName("name", name) != nil { // checkSchedules reports these
+		if _, err := s.rule(); !s.of(box) || err != nil || event.CheckName("name", name) != nil { // checkSchedules reports these
 			continue
 		}
 		if s.Off {
@@ -57,29 +57,39 @@ func (s Schedule) zone() (zone *time.Location, err error) {
 	return zone, err
 }
 
-func (s Schedule) wrongRule() (err error) {
-	if s.Cron != "" {
-		_, err = recurrence.Parse(s.Cron, time.UTC)
-	}
-	return err
+// rule returns the rule in UTC. It returns the zero value if the rule is not set.
+func (s Schedule) rule() (recurrence.Rule, error) {
+	return recurrence.Parse(cmp.Or(s.Cron, recurrence.Off), time.UTC)
 }
 
 func (c *Config) checkSchedules(d *decoder) {
-	for name, s := range c.Schedules {
+	for _, name := range slices.Sorted(maps.Keys(c.Schedules)) {
+		s := c.Schedules[name]
 		if event.CheckName("name", name) != nil {
 			c.wrong(d, "does not name a schedule", "write up to 30 lower-case letters, digits and -", "schedules", name)
 		}
 		if _, known := c.Outboxes[s.Outbox]; !known && (s.Outbox != "" || len(c.Outboxes) != 1) {
 			c.wrong(d, "names none of the file's outboxes", fmt.Sprintf("set outbox to one of %q", slices.Sorted(maps.Keys(c.Outboxes))), "schedules", name)
 		}
-		if err := s.wrongRule(); err != nil {
+		switch rule, err := s.rule(); {
+		case err != nil:
 			c.wrong(d, d.scrub(err.Error()), "", "schedules", name, "cron")
+		case rule.Warning() != "" && !s.Off:
+			d.rules = append(d.rules, c.problem(d.scrub(rule.Warning()), "", "schedules", name, "cron"))
 		}
 		if _, err := s.zone(); err != nil || s.Zone == "Local" {
-			c.wrong(d, shown(s.Zone)+" is not a known time zone", "write a name such as Europe/Berlin or UTC; in an image without zones, import time/tzdata",
-				"schedules", name, "zone")
+			c.wrong(d, shown(s.Zone)+" is not a known time zone", zoneRemedy(time.LoadLocation), "schedules", name, "zone")
 		}
 	}
+}
+
+// zoneRemedy advises an import only to a program that lacks zones. The command seambus has them all.
+func zoneRemedy(load func(name string) (*time.Location, error)) string {
+	const remedy = "write a name such as Europe/Berlin or UTC"
+	if _, err := load("US/Eastern"); err != nil { // some systems lack only such older names
+		return remedy + `; if the name is right, add import _ "time/tzdata" to the program, because this system lacks zones`
+	}
+	return remedy
 }
 
 // schedules shows the next times of each rule in the file.
@@ -106,8 +116,9 @@ type runningSchedule struct {
 	digest               []byte // of the latest event; nil if unknown
 }
 
-// readSchedules notes the schedules of an outbox. Only its database knows them, because the program
-// declares them. It ignores errors: other checks report the tables and rights that are needed.
+// readSchedules reviews the schedules of an outbox, and notes them for compareSchedules. Only its database
+// knows them, because the program declares them. It ignores errors: other checks report the tables and
+// rights that are needed.
 func (x *examination) readSchedules(ctx context.Context, db *sql.DB, box store) {
 	s, err := outboxstore.Open(ctx, db, box.prefix, outboxstore.Patience)
 	if err != nil {
@@ -115,12 +126,22 @@ func (x *examination) readSchedules(ctx context.Context, db *sql.DB, box store) 
 	}
 	rows, _ := s.AllRecurring(ctx)
 	for _, r := range rows {
-		if r.Rule != recurrence.Off {
+		x.reviewRule(&r, box.path[1])
+		if r.Rule != recurrence.Off && len(x.config.Outboxes) > 1 {
 			digest, _ := s.LastDigest(ctx, &r)
 			x.mu.Lock()
 			x.running = append(x.running, runningSchedule{box.path[1], r.Source, r.Name, digest})
 			x.mu.Unlock()
 		}
+	}
+}
+
+// reviewRule warns about the rule with which a program has started, unless the file replaces that rule.
+func (x *examination) reviewRule(r *outboxstore.Recurring, box string) {
+	s := x.config.Schedules[r.Name]
+	replaced := s.of(box) && (s.Off || s.Cron != "")
+	if warning := recurrence.Review(r.Rule); warning != "" && !replaced {
+		x.warn(fmt.Sprintf("schedule %q of %q: %s", r.Name, r.Source, warning), "", "outboxes", box)
 	}
 }
 

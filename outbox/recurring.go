@@ -24,8 +24,9 @@ const ScheduleOff = recurrence.Off
 //	})
 //
 // The rule has the fields minute, hour, day, month and weekday, perhaps after one for seconds. Or it is a
-// word such as "@daily", or an interval such as "@every 90m". A rule that cron programs read in different
-// ways is refused; see docs/reference/handling.md#recurring-events. The start logs the next three times.
+// word such as "@daily", or an interval such as "@every 90m". The start logs the next three times. If cron
+// programs read the rule in different ways, the start warns or fails; see
+// docs/reference/handling.md#recurring-events.
 // A time that the zone's clock skips is due when the clock jumps, and a time that it shows twice is due
 // once. The database's clock decides.
 //

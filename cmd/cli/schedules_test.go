@@ -14,6 +14,24 @@ import (
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
+func TestCheckWarnsOfARuleWithTwoMeaningsAndSucceeds(t *testing.T) {
+	t.Parallel()
+	for schedule, want := range map[string]struct {
+		code int
+		text string
+	}{
+		`{cron: "0 0 9 * * */2", zone: US/Eastern}`: {exitOK, "1 warning"},
+		`{cron: "0 0 9 ? * 1-5"}`:                   {exitOK, "MON-FRI in Seambus and Spring, but SUN-THU in Quartz"},
+		`{cron: "0 0 9 ? * 6#3"}`:                   {exitWrong, "FRI#3 in Quartz"},
+		`{zone: Europe/Bern}`:                       {exitWrong, "write a name such as Europe/Berlin or UTC\n"},
+	} {
+		file := writeConfig(t, "version: 1\ntransport: memory\ndatabases: {main: {url: 'sqlite://x.db'}}\noutboxes: {default: {}}\nschedules: {report: "+schedule+"}\n")
+		if code, out, errOut := call(t, "check", "--offline", "--config", file); code != want.code || !strings.Contains(out, want.text) {
+			t.Errorf("%s: exit %d, want %d and %q:\n%s%s", schedule, code, want.code, want.text, out, errOut)
+		}
+	}
+}
+
 func TestScheduleOfAFileIsMigratedCheckedAndShown(t *testing.T) {
 	testlevel.Central(t)
 	t.Parallel()

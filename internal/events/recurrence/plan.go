@@ -106,6 +106,19 @@ func (r Rule) former(text string) Rule {
 	return former
 }
 
+// Review returns the [Rule.Warning] of a [State.Rule], or the reason why this version refuses that rule.
+func Review(rule string) string {
+	i := strings.LastIndexByte(rule, ' ')
+	if i < 0 {
+		return ""
+	}
+	r, err := Parse(rule[:i], time.UTC)
+	if err != nil {
+		return "it does not start with this version of Seambus, because " + err.Error()
+	}
+	return r.warning
+}
+
 // Before returns at most n due times of the last ten years before t, oldest first. rule is a [State.Rule].
 func Before(rule string, t time.Time, n int) (times []time.Time) {
 	r := Rule{zone: time.UTC}.former(rule)

@@ -1,7 +1,8 @@
 // Package recurrence computes when a recurring event is due. It has no state and no clock.
 //
-// syntax.go reads a cron rule, and rule.go finds its times in a zone. plan.go decides what a process does
-// with a schedule's row. The outbox stores the rows, and records the events.
+// syntax.go reads a cron rule, meanings.go looks for a second meaning, and rule.go finds its times in a
+// zone. plan.go decides what a process does with a schedule's row. The outbox stores the rows, and records
+// the events.
 package recurrence
 
 import (
@@ -22,6 +23,8 @@ type Rule struct {
 	text string
 	zone *time.Location
 	spec cron.Schedule // it gets only times in UTC, because [Rule.Next] decides what happens when clocks change
+
+	warning string
 }
 
 // Parse returns the rule, or all of its problems. The rule [Off] needs no zone.
@@ -30,12 +33,16 @@ func Parse(text string, zone *time.Location) (Rule, error) {
 	if text == Off {
 		return Rule{}, nil
 	}
-	spec, err := parse(text)
+	spec, warning, err := parse(text)
 	if zone == nil || zone.String() == "Local" { // processes may have different local zones
 		err = errors.Join(err, errors.New(`the zone is nil or Local: pass time.UTC, or the result of time.LoadLocation("Europe/Berlin")`))
 	}
-	return Rule{text, zone, spec}, err
+	return Rule{text, zone, spec, warning}, err
 }
+
+// Warning shows the two meanings of the rule, and the rule to write for each. It is empty if the rule has
+// one meaning.
+func (r Rule) Warning() string { return r.warning }
 
 // String returns the rule with its zone.
 func (r Rule) String() string {

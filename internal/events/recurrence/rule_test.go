@@ -74,6 +74,7 @@ func TestWrongRulesAreRefusedWithTheReason(t *testing.T) {
 		"":                          "write minute, hour",
 		"30 2 * *":                  "write minute, hour",
 		"0 0 * * 8":                 "write minute, hour",
+		"0 , * * *":                 "only a comma",
 		"0 0 30 2 *":                "never due",
 		"TZ=UTC":                    "contains a zone",
 		"CRON_TZ=UTC 0 0 * * *":     "contains a zone",

@@ -9,9 +9,9 @@ import (
 	"github.com/seambus/seambus/internal/events/recurrence"
 )
 
+// This table also notices if a new release of the cron library changes the times of a form.
 func TestRulesMeanWhatTheirAuthorsMean(t *testing.T) {
 	t.Parallel()
-	thursday := time.Date(2032, 1, 1, 12, 0, 0, 0, time.UTC)
 	for text, want := range map[string]string{
 		"0 2 * * 7":            "01-04 02:00, 01-11 02:00, 01-18 02:00",
 		"0 2 * * 6-7":          "01-03 02:00, 01-04 02:00, 01-10 02:00",
@@ -20,6 +20,22 @@ func TestRulesMeanWhatTheirAuthorsMean(t *testing.T) {
 		"0 0 2 LW * ?":         "01-30 02:00, 02-27 02:00, 03-31 02:00",
 		"0 0 2 ? * FRIL":       "01-30 02:00, 02-27 02:00, 03-26 02:00",
 		"0 0 2 * * 5L":         "01-30 02:00, 02-27 02:00, 03-26 02:00",
+		"0 2 L-2 * *":          "01-29 02:00, 02-27 02:00, 03-29 02:00",
+		"0 2 15W * *":          "01-15 02:00, 02-16 02:00, 03-15 02:00",
+		"0 2 1W 2,5 *":         "02-02 02:00, 05-03 02:00, 02-01 02:00",
+		"0 2 31W * *":          "01-30 02:00, 03-31 02:00, 05-31 02:00",
+		"0 2 L * MON#2":        "01-12 02:00, 01-31 02:00, 02-09 02:00",
+		"0 2 * * 7#1":          "01-04 02:00, 02-01 02:00, 03-07 02:00",
+		"0 2 * * FRI-TUE/2":    "01-02 02:00, 01-04 02:00, 01-06 02:00",
+		"0 2 * * 1-7/2":        "01-02 02:00, 01-04 02:00, 01-05 02:00",
+		"0 2 * * 1/2":          "01-02 02:00, 01-05 02:00, 01-07 02:00",
+		"0 2 * * */3":          "01-03 02:00, 01-04 02:00, 01-07 02:00",
+		"0 2 */15 * *":         "01-16 02:00, 01-31 02:00, 02-01 02:00",
+		"0 2 30-2/2 * *":       "01-30 02:00, 02-01 02:00, 03-01 02:00",
+		"0 2 2 NOV-FEB *":      "01-02 02:00, 02-02 02:00, 11-02 02:00",
+		"0 22-2/2 * * *":       "01-01 22:00, 01-02 00:00, 01-02 02:00",
+		"@weekly":              "01-04 00:00, 01-11 00:00, 01-18 00:00",
+		"0 0 2 * * 0/2":        "01-03 02:00, 01-04 02:00, 01-06 02:00",
 		"0 2 * * MON#1":        "01-05 02:00, 02-02 02:00, 03-01 02:00",
 		"0 2 1 JUL *":          "07-01 02:00, 07-01 02:00, 07-01 02:00",
 		"0 2 3 * MON":          "01-03 02:00, 01-05 02:00, 01-12 02:00",
@@ -32,9 +48,49 @@ func TestRulesMeanWhatTheirAuthorsMean(t *testing.T) {
 		"@every 90m":           "01-01 13:30, 01-01 15:00, 01-01 16:30",
 		"\t@every   1h30m0s\n": "01-01 13:30, 01-01 15:00, 01-01 16:30",
 	} {
-		preview := rule(t, text, "UTC").Preview(thursday)
-		if got := regexp.MustCompile(`\w+ \d+-([\d-]+)T(\d+:\d+):00Z`).ReplaceAllString(preview, "$1 $2"); got != want {
-			t.Errorf("%q is due %s, want %s", text, got, want)
+		r := rule(t, text, "UTC")
+		if got := firstTimes(r); got != want || r.Warning() != "" {
+			t.Errorf("%q is due %s with the warning %q, want %s and no warning", text, got, r.Warning(), want)
+		}
+	}
+}
+
+// firstTimes returns the three times after noon on Thursday, 1 January 2032.
+func firstTimes(r recurrence.Rule) string {
+	preview := r.Preview(time.Date(2032, 1, 1, 12, 0, 0, 0, time.UTC))
+	return regexp.MustCompile(`\w+ \d+-([\d-]+)T(\d+:\d+):\d+Z`).ReplaceAllString(preview, "$1 $2")
+}
+
+func TestRulesWithTwoMeaningsKeepTheirTimesAndWarn(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ text, due, readings, first, other string }{
+		{"0 0 9 ? * 1-5", "01-02 09:00, 01-05 09:00, 01-06 09:00", "MON-FRI in Seambus and Spring, but SUN-THU in Quartz", "0 0 9 * * MON-FRI", "0 0 9 * * SUN-THU"},
+		{"0 0 9 * * */2", "01-03 09:00, 01-04 09:00, 01-06 09:00", "SUN,TUE,THU,SAT in Seambus, but SUN,MON,WED,FRI in Spring", "0 0 9 * * SUN,TUE,THU,SAT", "0 0 9 * * SUN,MON,WED,FRI"},
+		{"0 0 9 ? * */3", "01-03 09:00, 01-04 09:00, 01-07 09:00", "in Seambus and Quartz, but SUN,MON,THU in Spring", "0 0 9 * * SUN,WED,SAT", "0 0 9 * * SUN,MON,THU"},
+		{"0 0 9 ? * 1/2", "01-02 09:00, 01-05 09:00, 01-07 09:00", "in Spring and SUN,TUE,THU,SAT in Quartz", "0 0 9 * * MON,WED,FRI", "0 0 9 * * SUN,MON,WED,FRI"},
+		{"0 0 23-0 * * FRI/2", "01-02 00:00, 01-02 23:00, 01-09 00:00", "FRI in Seambus, but SUN,FRI in Spring", "0 0 23-0 * * FRI", "0 0 23-0 * * SUN,FRI"},
+		{"0 0 2 13 * FRI", "01-02 02:00, 01-09 02:00, 01-13 02:00", "its day or its weekday matches, but in Spring both", "0 2 13 * FRI", "0 0 2 * * FRI"},
+		{"0 2 */10 * MON", "01-05 02:00, 01-11 02:00, 01-12 02:00", "its day or its weekday matches, but in crontab both", "0 2 1,11,21,31 * MON", "0 2 * * MON"},
+		{"0 2 1-7 * 1", "01-02 02:00, 01-03 02:00, 01-04 02:00", "also on each MON, as in crontab, but", "0 2 1,2,3,4,5,6,7 * MON", "0 2 * * MON#1"},
+		{"*/90 * * * *", "01-01 13:00, 01-01 14:00, 01-01 15:00", "only minute 0, as in crontab, but", "0 * * * *", "@every 90m"},
+		{"0 0 6/36 * * *", "01-02 06:00, 01-03 06:00, 01-04 06:00", "only hour 6", "0 0 6 * * *", "@every 36h"},
+		{"0,30, 9 * * *", "01-02 09:00, 01-02 09:30, 01-03 09:00", "begins another field, but", "0,30 9 * * *", ""},
+		{"0 30 9 * ? MON", "01-05 09:30, 01-12 09:30, 01-19 09:30", "the second in Seambus, but the minute in AWS", "0 30 9 * * MON", ""},
+	} {
+		r := rule(t, c.text, "UTC")
+		if got := firstTimes(r); got != c.due {
+			t.Errorf("%q is due %s, want %s", c.text, got, c.due)
+		}
+		for _, want := range []string{c.readings, `write "` + c.first + `" for the first meaning`} {
+			if !strings.Contains(r.Warning(), want) {
+				t.Errorf("the warning lacks %s: %s", want, r.Warning())
+			}
+		}
+		if first := rule(t, c.first, "UTC"); firstTimes(first) != c.due || first.Warning() != "" {
+			t.Errorf("%q is due %s with the warning %q", c.first, firstTimes(first), first.Warning())
+		}
+		if c.other != "" && (!strings.Contains(r.Warning(), `or "`+c.other+`"`) || rule(t, c.other, "UTC").Warning() != "") {
+			t.Errorf("the warning lacks %q, or that rule has two meanings too: %s", c.other, r.Warning())
 		}
 	}
 }
@@ -53,8 +109,8 @@ func TestMisleadingRulesAreRefusedWithTheRuleToWrite(t *testing.T) {
 		{"@every 7d", "interval", "@every 168h"},
 		{"@every 1500ms", "whole seconds", "@every 1h30m"},
 		{"@every -1h", "whole seconds", "@every 1h30m"},
-		{"0 0 12 ? * 2", "Quartz", "0 0 12 * * MON"},
-		{"0 0 12 ? * 2", "Spring", "0 0 12 * * TUE"},
+		{"0 0 12 ? * 7", "Spring", "0 0 12 * * SUN"},
+		{"0 0 22-2 ? * 2", "Quartz", "0 0 22-2 * * MON"},
 		{"0 0 12 ? * 7", "Quartz", "0 0 12 * * SAT"},
 		{"0 0 12 ? * 6#3", "Quartz", "0 0 12 * * FRI#3"},
 		{"0 0 12 ? * 2-6 *", "seventh field", "0 0 12 * * MON-FRI"},
@@ -67,11 +123,10 @@ func TestMisleadingRulesAreRefusedWithTheRuleToWrite(t *testing.T) {
 		{"0 2 * * 1 # weekly, at night", "comment", "0 2 * * 1"},
 		{"@daily root report", "command", "@daily"},
 		{"0 2 * * *\n0 14 * * *\n", "two rules", "0 14 * * *"},
-		{"0 0 2 13 * FRI", "both must match", "0 0 2 * * FRI"},
-		{"0 2 */2 * MON", "both must match", "0 2 * * MON"},
-		{"0 2 1-7 * MON", "weekday of the month", "0 2 * * MON#1"},
-		{"*/90 * * * *", "step", "@every 90m"},
-		{"0 0 */36 * * *", "step", "@every 36h"},
+		{"0 0 2 L * FRI", "both must match", "0 0 2 * * FRI"},
+		{"0 2 */2 * 7", "both must match", "0 2 * * SUN"},
+		{"0 2 1-7 * 7", "weekday of the month", "0 2 * * SUN#1"},
+		{"*/90 * L * *", "step", "@every 90m"},
 		{"0 0 2 * * Monday", "wrong", "30 2 * * MON-FRI"}, // without its last word, it would be due once a month
 		{"0 0 2 ? * L", "wrong", "30 2 * * MON-FRI"},
 		{"@reboot", "wrong", "30 2 * * MON-FRI"},

@@ -7,29 +7,29 @@
 
 - promise: A space in a list of a cron rule does not begin another field.
   file: internal/events/recurrence/syntax.go
-  old: if spaceInList.MatchString(text) {
+  old: return joined != text && hasValidFields(joined)
+  new: return joined == ""
+  package: internal/events/recurrence
+  test: TestMisleadingRulesAreRefusedWithTheRuleToWrite
+
+- promise: A cron rule of Quartz with a new form is not due one weekday late.
+  file: internal/events/recurrence/meanings.go
+  old: if day == "?" {
   new: if false {
   package: internal/events/recurrence
   test: TestMisleadingRulesAreRefusedWithTheRuleToWrite
 
-- promise: A cron rule of Quartz is not due one weekday late.
-  file: internal/events/recurrence/syntax.go
-  old: if n == 6 && day == "?" {
-  new: if false {
-  package: internal/events/recurrence
-  test: TestMisleadingRulesAreRefusedWithTheRuleToWrite
-
-- promise: A cron rule whose day and weekday have two meanings is refused.
-  file: internal/events/recurrence/syntax.go
-  old: if isAny(day) || isAny(weekday) {
+- promise: A cron rule with a new form is refused if its day and weekday have two meanings.
+  file: internal/events/recurrence/meanings.go
+  old: if everyValue.MatchString(day) || everyValue.MatchString(weekday) {
   new: if true {
   package: internal/events/recurrence
   test: TestMisleadingRulesAreRefusedWithTheRuleToWrite
 
-- promise: A cron rule whose step is longer than its field is refused.
-  file: internal/events/recurrence/syntax.go
-  old: int(step) > unit.size {
-  new: int(step) > 100*unit.size {
+- promise: A cron rule with a new form is refused if its step is longer than its field.
+  file: internal/events/recurrence/meanings.go
+  old: int(step) <= unit.size {
+  new: int(step) <= 100*unit.size {
   package: internal/events/recurrence
   test: TestMisleadingRulesAreRefusedWithTheRuleToWrite
 

@@ -5,6 +5,7 @@ package cronrules_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -16,12 +17,14 @@ import (
 	"github.com/seambus/seambus/internal/events/recurrence"
 )
 
+// parser is that of v0.5.0.
+var parser = cron.NewParser(cron.SecondOptional | cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.Descriptor)
+
 func TestCorrectRulesKeepTheTimesOfTheRelease(t *testing.T) {
 	t.Parallel()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	d := dice{rand.New(rand.NewPCG(seed, 0))}
-	parser := cron.NewParser(cron.SecondOptional | cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.Descriptor)
 	for _, name := range []string{"UTC", "Europe/Berlin", "America/New_York", "America/Santiago", "Australia/Lord_Howe", "Asia/Kathmandu"} {
 		zone, err := time.LoadLocation(name)
 		if err != nil {
@@ -41,18 +44,85 @@ func TestCorrectRulesKeepTheTimesOfTheRelease(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			at := d.start(zone)
-			for range 20 {
-				got, want := rule.Next(at), old.Next(at)
-				if want.IsZero() {
-					break // the release has searched only five years
-				}
-				if !got.Equal(want) {
-					t.Fatalf("%q in %s after %v is due at %v, and was due at %v", text, name, at, got, want)
-				}
-				at = want
+			old.compare(t, rule, d.start(zone))
+		}
+	}
+}
+
+var (
+	firstMeaning = regexp.MustCompile(`write "([^"]+)" for the first meaning`)
+	quoted       = regexp.MustCompile(`"([^"]+)"`)
+)
+
+func TestOnlyRulesThatTheReleaseHasMisreadAreRefused(t *testing.T) {
+	t.Parallel()
+	seed := rand.Uint64()
+	t.Logf("seed %d", seed)
+	d := dice{rand.New(rand.NewPCG(seed, 0))}
+	var warned, refused int
+	for range 3000 {
+		text := d.anyRule()
+		spec, err := parser.Parse(text)
+		if err != nil || spec.Next(time.Unix(0, 0).UTC()).IsZero() {
+			continue
+		}
+		old := released{time.UTC, spec.(*cron.SpecSchedule)}
+		rule, err := recurrence.Parse(text, time.UTC)
+		if (err != nil) != misread(text) {
+			t.Fatalf("%q gives the error %v, but misread is %t", text, err, misread(text))
+		}
+		if err != nil {
+			refused++
+			continue
+		}
+		old.compare(t, rule, d.start(time.UTC))
+		if rule.Warning() == "" {
+			continue
+		}
+		warned++
+		_, advice, _ := strings.Cut(rule.Warning(), "has two meanings")
+		for _, m := range quoted.FindAllStringSubmatch(advice, -1) {
+			advised, err := recurrence.Parse(m[1], time.UTC)
+			if err != nil && !strings.Contains(err.Error(), "never due") || advised.Warning() != "" {
+				t.Fatalf("%s\nThe advice gives the error %v and the warning %q", rule.Warning(), err, advised.Warning())
+			}
+			if first := firstMeaning.FindStringSubmatch(advice); first != nil && first[1] == m[1] {
+				old.compare(t, advised, d.start(time.UTC))
 			}
 		}
+	}
+	if warned < 100 || refused < 10 {
+		t.Errorf("only %d rules had a warning, and %d were refused", warned, refused)
+	}
+}
+
+// misread reports whether the release has taken the minute for the second. That happened to rules of AWS, and to
+// rules of crontab with a space in a list. text is a rule of [dice.anyRule].
+func misread(text string) bool {
+	fields := strings.Fields(text)
+	if len(fields) != 6 {
+		return false
+	}
+	_, err := parser.Parse(strings.Replace(text, ", ", ",", 1))
+	if strings.Contains(text, ", ") && err == nil {
+		return true
+	}
+	_, err = parser.Parse(strings.Join(fields[:5], " "))
+	return fields[4] == "?" && fields[5][0] == '*' && err == nil
+}
+
+// compare fails the test unless rule has the same 20 times after at.
+func (r released) compare(t *testing.T, rule recurrence.Rule, at time.Time) {
+	t.Helper()
+	for range 20 {
+		got, want := rule.Next(at), r.Next(at)
+		if want.IsZero() {
+			return // the release has searched only five years
+		}
+		if !got.Equal(want) {
+			t.Fatalf("%q after %v is due at %v, and was due at %v", rule, at, got, want)
+		}
+		at = want
 	}
 }
 
@@ -89,6 +159,25 @@ func (d dice) rule() string {
 		day, weekday = "*", "*"
 	}
 	return d.oneOf("", d.field(0, 59, "")+" ") + strings.Join([]string{clock, day, month, weekday}, " ")
+}
+
+// anyRule combines fields without regard to their meaning in other programs.
+func (d dice) anyRule() string {
+	fields := []string{
+		d.oneOf("0", "0", d.field(0, 59, ""), "*/90"),
+		d.oneOf(d.field(0, 23, ""), d.field(0, 59, ""), d.field(0, 59, ""), "*/90", "5-10/61"),
+		d.oneOf(d.field(0, 23, ""), d.field(0, 23, ""), "9", "3,6/36"),
+		d.oneOf("*", "?", "?", d.field(1, 31, ""), d.field(1, 12, ""), d.oneOf("1-7", "15-21", "*/1", "?/2", "*/40", "5,*")),
+		d.oneOf("*", "*", "*", d.field(1, 12, "JAN feb MAR APR MAY JUN JUL AUG SEP OCT NOV DEC"), "2"),
+		d.oneOf("*", "?", d.field(0, 6, ""), d.field(0, 6, "SUN mon Tue WED THU FRI SAT")),
+	}
+	switch d.IntN(10) {
+	case 0:
+		fields[4] = "?"
+	case 1:
+		fields[1], fields[2], fields[4] = strconv.Itoa(d.IntN(60))+",", strconv.Itoa(d.IntN(24)), "*"
+	}
+	return strings.Join(fields[d.IntN(3)/2:], " ")
 }
 
 func (d dice) field(low, high int, names string) string {
