@@ -21,6 +21,7 @@ import (
 func TestNewConnectionsUseTheRotatedUser(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		d.NeedSuperuser(t)
 		admin, file := d.Open(t), filepath.Join(t.TempDir(), "url")
 		ok := func(_ any, err error) {
 			t.Helper()

@@ -197,6 +197,7 @@ SELECT grp, source, concat(event_id, '%d'), topic, partition_key, handled_at FRO
 func TestInboxWorksWithTheRightsOfEarlierReleases(t *testing.T) {
 	t.Parallel()
 	d := dialecttest.Postgres(t)
+	d.NeedSuperuser(t)
 	admin, role := &bundle{db: d.Migrated(t, dialect.SetInbox)}, d.Schema()
 	admin.in = admin.again(t)
 	mustExec(t, admin.db, fmt.Sprintf(`CREATE ROLE %[1]s; GRANT USAGE ON SCHEMA %[1]s TO %[1]s; GRANT ALL ON ALL TABLES IN SCHEMA %[1]s TO %[1]s;

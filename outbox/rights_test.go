@@ -26,6 +26,7 @@ func writerOf(t *testing.T, d dialecttest.Database, owner *sql.DB, table string)
 // userWith returns connections of a user who has only these rights.
 func userWith(t *testing.T, d dialecttest.Database, owner *sql.DB, rights ...string) *sql.DB {
 	t.Helper()
+	d.NeedSuperuser(t)
 	user := "writer_" + d.Schema()[len(d.Schema())-12:]
 	if d.Name == dialect.Postgres {
 		execute(t, owner, "CREATE ROLE "+user, "GRANT USAGE ON SCHEMA "+d.Schema()+" TO "+user)

@@ -19,6 +19,7 @@ import (
 func TestHiddenRowsAreReported(t *testing.T) {
 	t.Parallel()
 	d := dialecttest.Postgres(t)
+	d.NeedSuperuser(t)
 	owner := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox)
 	role := "hidden_" + d.Schema()
 	run := func(statements ...string) {
@@ -75,6 +76,7 @@ func hidden(t *testing.T, err error, table string) {
 func TestRelayWithoutARightToTheAuditMovesScheduledEvents(t *testing.T) {
 	t.Parallel()
 	d := dialecttest.Postgres(t)
+	d.NeedSuperuser(t)
 	owner, role := d.Migrated(t, dialect.SetOutbox), "noaudit_"+d.Schema()
 	execute(t, owner, "CREATE ROLE "+role, "GRANT USAGE ON SCHEMA "+d.Schema()+" TO "+role,
 		"GRANT ALL ON ALL TABLES IN SCHEMA "+d.Schema()+" TO "+role, "REVOKE ALL ON seambus_outbox_audit FROM "+role)

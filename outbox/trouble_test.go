@@ -211,12 +211,13 @@ func readOnlyUser(t *testing.T, admin *sql.DB, d dialecttest.Database) (user *sq
 	if d.Name == dialect.MySQL {
 		return readOnlyMySQL(t, d)
 	}
+	d.NeedSuperuser(t)
 	u, err := url.Parse(d.DSN)
 	check(t, err)
 	name := u.Query().Get("search_path")
-	execute(t, admin, "CREATE ROLE "+name+" LOGIN", "GRANT ALL ON SCHEMA "+name+" TO "+name, "GRANT ALL ON ALL TABLES IN SCHEMA "+name+" TO "+name)
+	execute(t, admin, "CREATE ROLE "+name+" LOGIN PASSWORD 'only-for-tests'", "GRANT ALL ON SCHEMA "+name+" TO "+name, "GRANT ALL ON ALL TABLES IN SCHEMA "+name+" TO "+name)
 	t.Cleanup(func() { execute(t, admin, "DROP OWNED BY "+name, "DROP ROLE "+name) })
-	u.User = url.User(name)
+	u.User = url.UserPassword(name, "only-for-tests")
 	d.DSN = u.String()
 	return d.Open(t), func(on bool) {
 		execute(t, admin, fmt.Sprintf("ALTER ROLE %s SET default_transaction_read_only = %t", name, on))
@@ -335,6 +336,7 @@ func TestDeadlockOfAMarkIsTriedAgain(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		if d.Name == dialect.Postgres {
+			d.NeedSuperuser(t)
 			d.DSN += "&deadlock_timeout=100ms"
 		}
 		db := d.Migrated(t, dialect.SetOutbox)

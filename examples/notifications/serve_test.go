@@ -36,7 +36,7 @@ func TestErrorsOfTheCommandLineSayWhatToDo(t *testing.T) {
 		"no Redis URL":     {"--cache localhost:6379", "want redis://"},
 		"an unknown flag":  {"--port 80", "flag provided but not defined"},
 		"a missing token":  {"--token-file /nowhere --listen :0", "/nowhere"},
-		"nowhere to write": {"--keep /proc/nowhere --listen :0", "/proc/nowhere"},
+		"nowhere to write": {"--keep /dev/null/nowhere --listen :0", "/dev/null"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -67,6 +67,7 @@ func alone(tb testing.TB, d dialecttest.Database) dialecttest.Database {
 	if d.Name != dialect.Postgres {
 		return d
 	}
+	d.NeedSuperuser(tb)
 	admin := d.Open(tb)
 	execAll(tb, admin, "CREATE DATABASE "+d.Schema()+" TEMPLATE template0")
 	tb.Cleanup(func() {

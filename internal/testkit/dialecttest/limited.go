@@ -2,6 +2,7 @@ package dialecttest
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"net/url"
 	"testing"
@@ -11,9 +12,27 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
-// Limited returns the database for a user who has only these rights.
+// NeedSuperuser skips the test on PostgreSQL unless its user is a superuser. A test needs one to
+// create roles or databases. A developer's own server may have only an ordinary role.
+func (d Database) NeedSuperuser(tb testing.TB) {
+	tb.Helper()
+	if d.Name != dialect.Postgres {
+		return
+	}
+	db, err := sql.Open(d.Driver, d.DSN)
+	check(tb, err)
+	defer db.Close() //nolint:errcheck // the connection only reads
+	var is bool
+	check(tb, db.QueryRowContext(context.Background(), `SELECT rolsuper FROM pg_roles WHERE rolname = current_user`).Scan(&is))
+	if !is {
+		tb.Skip("the test needs a superuser of PostgreSQL") // scripts/test looks for these words
+	}
+}
+
+// Limited returns the database for a user who has only these rights. It needs a superuser.
 func (d Database) Limited(t *testing.T, grants ...string) Database {
 	t.Helper()
+	d.NeedSuperuser(t)
 	admin, user := d.Open(t), "limited_"+d.Schema()[len(d.Schema())-12:]
 	each := func(statements ...string) {
 		for _, s := range statements {

@@ -5,7 +5,8 @@
 //	make test-all  go test -race, with all servers
 //	make soak      go test with SEAMBUS_TEST_SOAK set: real time and great numbers
 //
-// Each command also runs the tests of the commands above it.
+// Each command also runs the tests of the commands above it. The first two must also pass on macOS,
+// and on a developer's own PostgreSQL, which may ask for passwords and have only an ordinary role.
 package testlevel
 
 import (
