@@ -109,7 +109,7 @@ func (s scenario) run(t *testing.T) {
 		cases.Go(func() {
 			t.Run(b.name, func(t *testing.T) {
 				testlevel.Server(t, testlevel.PostgresVariable)
-				if slices.Contains(s.slow, b.name) && !*withSlow {
+				if !s.runsOn(b.name, os.Getenv(partVariable), *withSlow) {
 					t.Skip("make scenarios runs this case")
 				}
 				taken, err := places()
@@ -127,6 +127,43 @@ func (s scenario) run(t *testing.T) {
 	}
 	cases.Wait()
 	report(t, s.title, results)
+}
+
+// partVariable selects a part of the cases: "ci" or "night". Each case is in one of them. Default: both.
+const partVariable = "SEAMBUS_TEST_SCENARIOS"
+
+// brokersInCI have the cases of the part "ci". NATS needs the least processor time of the real brokers.
+var brokersInCI = []string{"sql", "NATS"}
+
+// runsOn reports whether the scenario's case on a broker is selected.
+func (s scenario) runsOn(broker, part string, withSlow bool) bool {
+	slow := slices.Contains(s.slow, broker)
+	inCI := !slow && slices.Contains(brokersInCI, broker)
+	switch {
+	case part == "ci":
+		return inCI
+	case part == "night" && inCI:
+		return false
+	}
+	return !slow || withSlow
+}
+
+func TestEachCaseRunsEitherInCIOrAtNight(t *testing.T) {
+	t.Parallel()
+	s := scenario{slow: []string{"SQS"}}
+	var inCI []string
+	for _, b := range brokers {
+		day, night, both := s.runsOn(b.name, "ci", false), s.runsOn(b.name, "night", true), s.runsOn(b.name, "", true)
+		if day == night || !both {
+			t.Errorf("%s: in CI %t, at night %t, in make scenarios %t", b.name, day, night, both)
+		}
+		if day {
+			inCI = append(inCI, b.name)
+		}
+	}
+	if len(inCI) != 2 || inCI[0] != "sql" {
+		t.Errorf("CI runs a scenario on %q, want sql and one broker", inCI)
+	}
 }
 
 func (s scenario) result(t *testing.T, broker string) string {
