@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
@@ -181,17 +182,14 @@ func (i *incident) record(box *outbox.Outbox, events ...event.Event) {
 	}
 }
 
-// checkMetrics checks the metrics with Prometheus's own tool, if it is installed.
+// checkMetrics checks the metrics with Prometheus's own tool, in make test-all.
 func checkMetrics(t *testing.T, figures string) {
 	t.Helper()
-	tool, err := exec.LookPath("promtool")
-	if err != nil {
-		t.Log("promtool is not there: the format is not checked")
-		return
-	}
-	c := exec.CommandContext(t.Context(), tool, "check", "metrics")
-	c.Stdin = strings.NewReader(figures)
-	if out, err := c.CombinedOutput(); err != nil {
-		t.Errorf("promtool: %v\n%s\n%s", err, out, figures)
-	}
+	t.Run("promtool", func(t *testing.T) {
+		c := exec.CommandContext(t.Context(), testlevel.Server(t, "SEAMBUS_TEST_PROMTOOL"), "check", "metrics")
+		c.Stdin = strings.NewReader(figures)
+		if out, err := c.CombinedOutput(); err != nil {
+			t.Errorf("promtool: %v\n%s\n%s", err, out, figures)
+		}
+	})
 }

@@ -1,0 +1,29 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
+)
+
+func TestValueThatIsNotAURLIsRefused(t *testing.T) {
+	t.Parallel()
+	if _, err := freeConnections(t.Context(), "host="+t.TempDir()); !strings.Contains(fmt.Sprint(err), "is not a URL") {
+		t.Errorf("got %v, want an error that asks for a URL", err)
+	}
+}
+
+func TestRoleThatMayNotCreateSchemasIsRefused(t *testing.T) {
+	t.Parallel()
+	testlevel.Central(t)
+	d := dialecttest.Postgres(t)
+	if free, err := freeConnections(t.Context(), d.DSN); free <= 0 || err != nil {
+		t.Errorf("got %d connections and %v, want some and no error", free, err)
+	}
+	if _, err := freeConnections(t.Context(), d.Limited(t).DSN); !strings.Contains(fmt.Sprint(err), "the right CREATE") {
+		t.Errorf("got %v, want an error that names the right", err)
+	}
+}
