@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/memory"
@@ -101,6 +102,57 @@ func TestEventsFromBeforeTheHistoryDoNotFollowIt(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Versions go back, for example, after a restore of the producer. An event is stale only if the group has
+// handled a higher version, and it does not handle the events from before the history.
+func TestVersionOfAnEventFromBeforeTheHistoryMakesNoEventStale(t *testing.T) {
+	onEach(t, func(t *testing.T, b *bundle) {
+		begins := time.Now().Add(-time.Hour)
+		old := func(id, key string, version uint64) event.Envelope {
+			e := versioned(id, key, version)
+			e.Time = begins.Add(-time.Hour)
+			return e
+		}
+		current := func(id, key string, version uint64) event.Envelope {
+			e := versioned(id, key, version)
+			e.Time = time.Now()
+			return e
+		}
+		var history []event.Envelope
+		for _, key := range []string{"parked", "live", "batch", "mixed"} {
+			e := current("past-"+key, key, 1)
+			e.Metadata = map[string]string{metadata.HistoryBegins: begins.Format(time.RFC3339Nano)}
+			history = append(history, e)
+		}
+		o := new(order)
+		batch := func(events ...event.Envelope) {
+			var msgs []*message.Message
+			for _, e := range events {
+				msgs = append(msgs, deliver(e))
+			}
+			must(t, b.in.Batch(t.Context(), group, msgs, func(_ context.Context, msgs []*message.Message) error {
+				for _, msg := range msgs {
+					if _, err := o.handle(msg); err != nil {
+						return err
+					}
+				}
+				return nil
+			}))
+		}
+
+		b.backfill(t, o, past(history...), old("old-parked", "parked", 9), current("parked", "parked", 2))
+		b.live(t, o, old("old-live", "live", 9))
+		batch(old("old-batch", "batch", 9), current("live", "live", 2))
+		batch(old("old-mixed", "mixed", 9), old("old-lower", "mixed", 8), current("mixed", "mixed", 2), current("batch", "batch", 2))
+
+		for _, key := range []string{"parked", "live", "batch", "mixed"} {
+			if got, want := o.of(key), "past-"+key+" "+key; got != want {
+				t.Errorf("handled %q, want %q", got, want)
+			}
+		}
+		b.wantDropped(t, "old-parked", "old-live", "old-batch", "old-mixed", "old-lower")
+	})
 }
 
 // The group runs already, and is behind. Its backlog is not in the history, so it must not be dropped.

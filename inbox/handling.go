@@ -34,6 +34,7 @@ type handling struct {
 	outcome     store.Claim
 	replayed    consume.Parked // set if this is a parked event
 	unconfirmed bool           // the claim still needs [store.Store.Confirm]
+	backfilled  bool           // an earlier transaction has found it stale; see dropBackfilled
 	inRouter    bool           // the caller is a plain router; see refuseUnpublished
 }
 
