@@ -128,7 +128,7 @@ var wholeValues = [][]any{
 	{struct{}{}},
 }
 
-// lostValues has values that do not arrive.
+// lostValues has values that do not arrive, at least with Go 1.26.
 var lostValues = [][]any{
 	{writeOnly(1)},
 	{birthday(noon)},
@@ -140,6 +140,7 @@ var lostValues = [][]any{
 	{map[string]big.Int{"a": *big.NewInt(1)}},
 	{map[byPointer]int{1: 1}},
 	{map[float64]int{1: 1}},
+	{map[*netip.Addr]int{new(netip.MustParseAddr("192.0.2.1")): 1}},
 	{1i},
 }
 

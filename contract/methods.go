@@ -3,10 +3,10 @@ package contract
 import (
 	"encoding"
 	"encoding/json"
-	"fmt"
 	"math/big"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/jsonschema-go/jsonschema"
@@ -43,18 +43,24 @@ func (in *inference) own(rt reflect.Type, place string) *jsonschema.Schema {
 		return &jsonschema.Schema{Enum: values}
 	}
 	switch {
-	case jsonfields.Has[json.Marshaler](rt) && (place == "" || rt == reflect.TypeFor[json.RawMessage]()):
+	case jsonfields.WritesJSON(rt) && (place == "" || rt == reflect.TypeFor[json.RawMessage]()):
 		return &jsonschema.Schema{} // an event's Go type may be renamed
-	case jsonfields.Has[json.Marshaler](rt) && jsonfields.RefusesNull(rt):
-		return &jsonschema.Schema{Types: slices.Clone(allButNull), Format: rt.String()}
-	case jsonfields.Has[json.Marshaler](rt):
-		return &jsonschema.Schema{Format: rt.String()} // it may write any JSON, so only its name shows a change
-	case jsonfields.Has[encoding.TextMarshaler](rt), rt.Kind() == reflect.String:
+	case jsonfields.WritesJSON(rt) && jsonfields.RefusesNull(rt):
+		return &jsonschema.Schema{Types: slices.Clone(allButNull), Format: typeName(rt)}
+	case jsonfields.WritesJSON(rt):
+		return &jsonschema.Schema{Format: typeName(rt)} // it may write any JSON, so only its name shows a change
+	case jsonfields.WritesText(rt), rt.Kind() == reflect.String:
 		return &jsonschema.Schema{Type: "string", Format: textFormat(rt)}
 	case isBytes(rt) && !jsonfields.WritesItself(rt.Elem()):
 		return base64Text()
 	}
 	return nil
+}
+
+// typeName returns the name of rt as Go 1.26 prints it. In Go 1.27 json.RawMessage is an alias, so the name
+// of a generic type would differ from that in a contract file.
+func typeName(rt reflect.Type) string {
+	return strings.ReplaceAll(rt.String(), "encoding/json/jsontext.Value", "encoding/json.RawMessage")
 }
 
 func isBytes(rt reflect.Type) bool {
@@ -72,7 +78,7 @@ func (in *inference) key(rt reflect.Type) *jsonschema.Schema {
 		return keyInFirstFormat(rt)
 	}
 	names := enumKeys(rt)
-	if rt.Kind() != reflect.String && !rt.Implements(reflect.TypeFor[encoding.TextMarshaler]()) {
+	if rt.Kind() != reflect.String && !jsonfields.MarshalsText(rt) {
 		if len(names) == 0 {
 			return quoted(number(rt))
 		}
@@ -83,6 +89,9 @@ func (in *inference) key(rt reflect.Type) *jsonschema.Schema {
 	}
 	if len(names) > 0 {
 		return &jsonschema.Schema{Enum: names}
+	}
+	if rt.Kind() == reflect.Pointer && jsonfields.ReadsAsKey(rt) {
+		rt = rt.Elem()
 	}
 	if format := textFormat(rt); format != "" {
 		return &jsonschema.Schema{Type: "string", Format: format}
@@ -100,7 +109,7 @@ func listed(rt reflect.Type) (values []any) {
 
 // typed converts an untyped integer constant in an enum to rt.
 func typed(value any, rt reflect.Type) any {
-	if _, ok := value.(int); ok && number(rt) != nil && jsonfields.Has[encoding.TextMarshaler](rt) {
+	if _, ok := value.(int); ok && number(rt) != nil && jsonfields.WritesText(rt) {
 		return reflect.ValueOf(value).Convert(rt).Interface()
 	}
 	return value
@@ -120,17 +129,8 @@ func enumValues(rt reflect.Type) (values []any) {
 // enumKeys returns the values of an enum as the codec writes them as keys of a map.
 func enumKeys(rt reflect.Type) (names []any) {
 	for _, value := range listed(rt) {
-		value = typed(value, rt)
-		m, isText := value.(encoding.TextMarshaler)
-		switch v := reflect.ValueOf(value); {
-		case v.Kind() == reflect.String:
-			names = append(names, v.String())
-		case isText:
-			if text, err := m.MarshalText(); err == nil {
-				names = append(names, string(text))
-			}
-		case v.CanInt(), v.CanUint():
-			names = append(names, fmt.Sprintf("%d", value))
+		if name, ok := jsonfields.KeyName(typed(value, rt)); ok {
+			names = append(names, name)
 		}
 	}
 	return names
@@ -160,7 +160,7 @@ func textFormat(rt reflect.Type) string {
 			return f.name
 		}
 	}
-	return rt.String()
+	return typeName(rt)
 }
 
 // plain returns values as they are after encoding and decoding as JSON. A contract from Go types

@@ -1,15 +1,19 @@
-// Package jsonfields knows what encoding/json does with a Go type: which fields it writes, which of them
-// are required, and what does not arrive. Topics and contracts both use it, so they agree.
+// Package jsonfields finds out what encoding/json does with a Go type: which fields it writes, which of
+// them are required, what does not arrive, and which field an error is about. Topics, contracts and
+// sagas use it, so they agree.
+//
+// The rules of encoding/json differ between versions of Go. So this package has no copy of them: it
+// lets encoding/json write and read samples, and looks at the result.
 package jsonfields
 
 import (
-	"encoding"
+	"bytes"
 	"encoding/json"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
-	"unicode"
 )
 
 // Field is a struct field as encoding/json sees it.
@@ -20,31 +24,29 @@ type Field struct {
 	JSON, TagName string
 	// Behind lists the embedded pointers around the field. If one is nil, the field is not written.
 	Behind []reflect.StructField
+	// Omitted is true for the options omitempty and omitzero, and OmitEmpty for the first one.
+	Omitted, OmitEmpty bool
+	// Quoted is true for the option string.
+	Quoted bool
 
-	depth   int // number of embedded structs around the field
-	options []string
+	anyCase bool  // the name may have another case in a payload
+	place   []int // in the stand-in of the outermost struct
 }
-
-// Option reports whether the field's tag has an option, for example "string".
-func (f *Field) Option(name string) bool { return slices.Contains(f.options, name) }
-
-// Omitted reports whether the tag asks to leave out an empty value.
-func (f *Field) Omitted() bool { return f.Option("omitempty") || f.Option("omitzero") }
 
 // Required reports whether each payload must have the field.
-func (f *Field) Required() bool { return !f.Omitted() && len(f.Behind) == 0 }
-
-// rank decides between fields of one name: the outermost wins, and then the one with a tag.
-func (f *Field) rank() int {
-	if f.JSON == f.TagName {
-		return 2 * f.depth
-	}
-	return 2*f.depth + 1
-}
+func (f *Field) Required() bool { return !f.Omitted && len(f.Behind) == 0 }
 
 // Fields returns the fields that encoding/json writes for a struct, with those of embedded structs.
 // The caller must not change them.
 func Fields(rt reflect.Type) []*Field { return layoutOf(rt).written }
+
+// named returns the index of the field into which a member of an object is decoded, or -1.
+func named(fields []*Field, name string) int {
+	if i := slices.IndexFunc(fields, func(f *Field) bool { return f.JSON == name }); i >= 0 {
+		return i
+	}
+	return slices.IndexFunc(fields, func(f *Field) bool { return f.anyCase && strings.EqualFold(f.JSON, name) })
+}
 
 // layout divides the fields of a struct. It leaves out those with the tag `json:"-"`.
 type layout struct {
@@ -53,113 +55,124 @@ type layout struct {
 	unexported []reflect.StructField
 }
 
+// layoutOf gives each field of a stand-in its own number, and looks which numbers are written. The struct
+// itself cannot be used: its values may be impossible to set, and its methods may write anything.
 var layoutOf = cached(func(rt reflect.Type) *layout {
-	l := new(layout)
-	all := l.collect(rt, nil, nil)
-	for _, f := range all {
-		i := slices.IndexFunc(all, func(g *Field) bool { return g != f && g.JSON == f.JSON && g.rank() <= f.rank() })
+	var c collector
+	sample := reflect.New(c.standIn(rt, nil, nil, nil))
+	for i, f := range c.all {
+		sample.Elem().FieldByIndex(f.place).SetInt(int64(i + 1))
+	}
+	l, object := &layout{unexported: c.unexported}, members(sample)
+	for i, f := range c.all {
+		hiddenInGo := slices.ContainsFunc(c.all, func(g *Field) bool { return g.Name == f.Name && len(g.place) < len(f.place) })
 		switch {
-		case i < 0:
+		case string(bytes.Trim(object[f.JSON], `"`)) == strconv.Itoa(i+1):
 			l.written = append(l.written, f)
-		case !slices.ContainsFunc(all, func(g *Field) bool { return g.Name == f.Name && g.depth < f.depth }): // not hidden in Go too
+		case !hiddenInGo:
 			l.displaced = append(l.displaced, f)
 		}
 	}
 	return l
 })
 
-func (l *layout) collect(rt reflect.Type, outer []reflect.Type, behind []reflect.StructField) (all []*Field) {
-	if slices.Contains(outer, rt) {
-		return nil
-	}
+// collector lists the fields of a struct and of the structs that are embedded in it.
+type collector struct {
+	all        []*Field
+	unexported []reflect.StructField
+}
+
+// standIn returns a struct with the names, tags and embedded structs of rt. All other fields are integers.
+func (c *collector) standIn(rt reflect.Type, outer []reflect.Type, behind []reflect.StructField, place []int) reflect.Type {
+	// The first field keeps the stand-ins of two types apart, because encoding/json visits each type once.
+	fields := []reflect.StructField{{Name: "StandInFor_", Type: reflect.PointerTo(rt), Tag: `json:"-"`}}
+	outer = append(slices.Clone(outer), rt)
 	for f := range rt.Fields() {
-		isStruct := f.Anonymous && pointee(f.Type).Kind() == reflect.Struct
-		tagName, options, _ := strings.Cut(f.Tag.Get("json"), ",")
-		name, named := f.Name, isValidName(tagName)
-		if named {
-			name = tagName
-		}
+		inner, at := pointee(f.Type), append(slices.Clone(place), len(fields))
 		switch {
 		case excluded(f):
-		case !f.IsExported() && !isStruct:
-			l.unexported = append(l.unexported, f)
-		case isStruct && !named && f.Type.Kind() == reflect.Pointer:
-			all = append(all, l.collect(f.Type.Elem(), append(outer, rt), append(slices.Clone(behind), f))...)
-		case isStruct && !named:
-			all = append(all, l.collect(f.Type, append(outer, rt), behind)...)
-		default:
-			all = append(all, &Field{StructField: f, JSON: name, TagName: tagName, Behind: behind, depth: len(outer), options: strings.Split(options, ",")})
+		case !f.IsExported() && (!f.Anonymous || inner.Kind() != reflect.Struct):
+			c.unexported = append(c.unexported, f)
+		case !isInlined(f):
+			field, standIn := describe(f)
+			field.Behind, field.place = behind, at
+			c.all, fields = append(c.all, field), append(fields, standIn)
+		case inner.Kind() == reflect.Struct && !slices.Contains(outer, inner): // an inlined map has no fixed names
+			pointers := behind
+			if inner != f.Type {
+				pointers = append(slices.Clone(behind), f)
+			}
+			fields = append(fields, retyped(f, c.standIn(inner, outer, pointers, at)))
 		}
 	}
-	return all
+	return reflect.StructOf(fields)
+}
+
+// isInlined reports whether the members of f are written into the object that f belongs to.
+func isInlined(f reflect.StructField) bool {
+	var sample any
+	switch rt := pointee(f.Type); {
+	case rt.Kind() == reflect.Struct:
+		sample = struct {
+			V int `json:"inlined member"`
+		}{}
+	case rt.Kind() == reflect.Map && rt.Key().Kind() == reflect.String, rt == reflect.TypeFor[json.RawMessage]():
+		sample = map[string]int{"inlined member": 0}
+	default:
+		return false
+	}
+	return members(holding(f, sample))["inlined member"] != nil
+}
+
+// describe finds out what the tag of f means. It also returns an integer field with the same meaning.
+func describe(f reflect.StructField) (*Field, reflect.StructField) {
+	field := &Field{StructField: f, JSON: f.Name}
+	field.TagName, _, _ = strings.Cut(f.Tag.Get("json"), ",")
+	if write(holding(f, 1)) == nil { // an option is unknown, or is not for integers
+		f.Tag = reflect.StructTag("json:" + strconv.Quote(field.TagName+","))
+	}
+	for name, value := range members(holding(f, 1)) {
+		field.JSON, field.Quoted = name, value[0] == '"'
+		field.anyCase = fills(f, strings.ToUpper(name), value) && fills(f, strings.ToLower(name), value)
+	}
+	field.Omitted, field.OmitEmpty = len(members(holding(f, 0))) == 0, len(members(holding(f, []int{}))) == 0
+	return field, retyped(f, reflect.TypeFor[int]())
+}
+
+// fills reports whether a member with this name is decoded into an integer field like f.
+func fills(f reflect.StructField, name string, value json.RawMessage) bool {
+	got := holding(f, 0)
+	return read(write(reflect.ValueOf(map[string]json.RawMessage{name: value})), got) && !got.Elem().IsZero()
+}
+
+// holding returns a pointer to a struct whose only field is like f, but has the type and value of sample.
+func holding(f reflect.StructField, sample any) reflect.Value {
+	ptr := reflect.New(reflect.StructOf([]reflect.StructField{retyped(f, reflect.TypeOf(sample))}))
+	ptr.Elem().Field(0).Set(reflect.ValueOf(sample))
+	return ptr
+}
+
+// retyped returns f with another type, in a form that [reflect.StructOf] accepts.
+func retyped(f reflect.StructField, rt reflect.Type) reflect.StructField {
+	if !f.IsExported() { // the name of an embedded struct
+		f.Name = "Embedded_" + f.Name
+	}
+	return reflect.StructField{Name: f.Name, Type: rt, Tag: f.Tag, Anonymous: f.Anonymous && rt.Kind() == reflect.Struct}
+}
+
+// members returns the object that is written for a struct or map, or nil.
+func members(v reflect.Value) (object map[string]json.RawMessage) {
+	read(write(v), reflect.ValueOf(&object))
+	return object
 }
 
 func excluded(f reflect.StructField) bool { return f.Tag.Get("json") == "-" || f.Name == "_" }
-
-// isValidName reports whether encoding/json uses the name in a tag.
-func isValidName(name string) bool {
-	return name != "" && !strings.ContainsFunc(name, func(r rune) bool {
-		if r > unicode.MaxASCII {
-			return !unicode.IsLetter(r) && !unicode.IsDigit(r)
-		}
-		return unicode.IsControl(r) || strings.ContainsRune("\"'`\\", r)
-	})
-}
 
 func pointee(rt reflect.Type) reflect.Type {
 	if rt.Kind() == reflect.Pointer {
 		return rt.Elem()
 	}
 	return rt
-}
-
-// Has reports whether rt or a pointer to it implements the interface T.
-func Has[T any](rt reflect.Type) bool { return is[T](rt) || is[T](reflect.PointerTo(rt)) }
-
-func is[T any](rt reflect.Type) bool { return rt.Implements(reflect.TypeFor[T]()) }
-
-// WritesItself reports whether rt has a MarshalJSON or MarshalText method.
-func WritesItself(rt reflect.Type) bool {
-	return Has[json.Marshaler](rt) || Has[encoding.TextMarshaler](rt)
-}
-
-func readsItself(rt reflect.Type) bool {
-	return Has[json.Unmarshaler](rt) || Has[encoding.TextUnmarshaler](rt)
-}
-
-// writesByPointer reports whether the method that writes rt has a pointer receiver.
-func writesByPointer(rt reflect.Type) bool {
-	if Has[json.Marshaler](rt) {
-		return !is[json.Marshaler](rt)
-	}
-	return Has[encoding.TextMarshaler](rt) && !is[encoding.TextMarshaler](rt)
-}
-
-// Addressable returns v, or a pointer to a copy if encoding/json needs one. It calls a method with a
-// pointer receiver only on a value that has an address. Otherwise it writes a big.Int as {}.
-func Addressable(v any) any {
-	rt := reflect.TypeOf(v)
-	if rt == nil || !needsAddressCached(rt) {
-		return v
-	}
-	ptr := reflect.New(rt)
-	ptr.Elem().Set(reflect.ValueOf(v))
-	return ptr.Interface()
-}
-
-var needsAddressCached = cached(needsAddress)
-
-func needsAddress(rt reflect.Type) bool {
-	switch {
-	case WritesItself(rt):
-		// A type without a method for reading can only be read in its plain form.
-		return writesByPointer(rt) && readsItself(rt)
-	case rt.Kind() == reflect.Array:
-		return needsAddress(rt.Elem())
-	case rt.Kind() == reflect.Struct:
-		return slices.ContainsFunc(Fields(rt), func(f *Field) bool { return len(f.Behind) == 0 && needsAddress(f.Type) })
-	}
-	return false
 }
 
 // cached remembers the results of f. A program has a fixed number of types.

@@ -1,8 +1,6 @@
 package jsonfields
 
 import (
-	"encoding"
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"slices"
@@ -66,7 +64,7 @@ func (s *search) value(v visit, path string) {
 		if s.methods(v, path); WritesItself(rt) {
 			return
 		}
-		v.ownReader = v.ownReader || Has[json.Unmarshaler](rt)
+		v.ownReader = v.ownReader || readsJSON(rt)
 	}
 	if s.seen[v] {
 		return
@@ -99,9 +97,9 @@ func (s *search) methods(v visit, path string) {
 	}
 	switch {
 	case v.ownReader || writes == reads || rt.Kind() == reflect.String:
-	case reads && !Has[json.Unmarshaler](rt):
+	case reads && !readsJSON(rt):
 		s.addf(path, "%s is read as text, but not written as text: add a MarshalText method", rt)
-	case writes && !Has[json.Marshaler](rt):
+	case writes && !WritesJSON(rt):
 		s.addf(path, "%s has MarshalText, but cannot read this text: add an UnmarshalText method", rt)
 	case writes && (isOpaque(rt) || refusesOwnJSON(rt)):
 		s.addf(path, "%s has MarshalJSON, but cannot read this JSON: add an UnmarshalJSON method", rt)
@@ -135,14 +133,14 @@ func carriesData(f reflect.StructField) bool {
 }
 
 func (s *search) key(v visit, path string) {
-	rt, zero := v.rt, reflect.Zero(v.rt)
-	writes, reads := is[encoding.TextMarshaler](rt), is[encoding.TextUnmarshaler](reflect.PointerTo(rt))
+	rt := v.rt
+	writes, reads := MarshalsText(rt), ReadsAsKey(rt)
 	switch {
 	case rt.Kind() == reflect.String:
 		if writes && reads && !v.ownReader && changesAsKey(rt) {
 			s.addf(path, "encoding/json ignores MarshalText of the key %s, but calls its UnmarshalText: use string", rt)
 		}
-	case !writes && !zero.CanInt() && !zero.CanUint():
+	case !writes && write(mapWith(reflect.Zero(rt))) == nil:
 		s.addf(path, "encoding/json cannot encode the key %s: use strings or integers"+orExclude, rt)
 	case writes != reads && !v.ownReader:
 		s.addf(path, "the key %s is not read as it is written: give it MarshalText with a value receiver, and UnmarshalText", rt)
@@ -172,8 +170,11 @@ func (s *search) object(v visit, path string) {
 				s.addf(path+"."+p.Name, "encoding/json cannot set an embedded pointer to an unexported type: embed the value, or export the type")
 			}
 		}
-		if rt := pointee(f.Type); f.Option("string") && !v.ownReader && failsQuoted(rt) {
+		if rt := pointee(f.Type); f.Quoted && !v.ownReader && failsQuoted(rt) {
 			s.addf(path+"."+f.JSON, "the option string does not work with the marshal methods of %s: remove it from the tag", rt)
+		}
+		if refusesTag(f.StructField) {
+			s.addf(path+"."+f.JSON, "encoding/json refuses the tag `json:%q`: remove the option that it does not support", f.Tag.Get("json"))
 		}
 		s.value(v.of(f.Type), path+"."+f.JSON)
 	}

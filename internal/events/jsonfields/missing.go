@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// Limits of the result of Missing.
+// Limits of the paths in errors.
 const (
 	maxMissing = 20
-	maxPath    = 16 // parts; only the last ones are shown
+	maxPath    = 16 // parts
 )
 
 // NeedsNoData reports whether rt is a struct without required fields, so that {} is a whole value.
@@ -64,7 +64,7 @@ func allowsNull(rt reflect.Type) bool {
 	case reflect.Pointer, reflect.Slice, reflect.Map, reflect.Interface:
 		return true
 	}
-	return rt != reflect.TypeFor[time.Time]() && (Has[json.Marshaler](rt) || Has[json.Unmarshaler](rt))
+	return rt != reflect.TypeFor[time.Time]() && (WritesJSON(rt) || readsJSON(rt))
 }
 
 func (m *missing) value(rt reflect.Type, value any) {
@@ -92,11 +92,7 @@ func (m *missing) value(rt reflect.Type, value any) {
 func (m *missing) object(fields []*Field, object map[string]any) {
 	present := make([]bool, len(fields))
 	for name, v := range object {
-		i := slices.IndexFunc(fields, func(f *Field) bool { return f.JSON == name })
-		if i < 0 { // encoding/json then ignores the case
-			i = slices.IndexFunc(fields, func(f *Field) bool { return strings.EqualFold(f.JSON, name) })
-		}
-		if i >= 0 && (v != nil || fields[i].Required()) {
+		if i := named(fields, name); i >= 0 && (v != nil || fields[i].Required()) {
 			present[i] = true
 			m.enter("."+fields[i].JSON, fields[i].Type, v)
 		}

@@ -2,6 +2,7 @@ package jsonfields
 
 import (
 	"bytes"
+	"encoding"
 	"encoding/json"
 	"reflect"
 )
@@ -32,19 +33,81 @@ func refusesOwnJSON(rt reflect.Type) bool {
 // RefusesNull reports whether the UnmarshalJSON method of rt returns an error for null.
 func RefusesNull(rt reflect.Type) bool { return !read([]byte("null"), reflect.New(rt)) }
 
-// failsQuoted reports whether rt cannot be read because its field has the option string. encoding/json
-// ignores the option when it calls a method for writing, but not when it reads.
+// refusesTag reports whether the tag of f makes it impossible to write the struct, as the option format
+// does in Go 1.27.
+func refusesTag(f reflect.StructField) bool {
+	writes := func(tag reflect.StructTag) bool {
+		return write(reflect.New(reflect.StructOf([]reflect.StructField{{Name: "V", Type: f.Type, Tag: tag}}))) != nil
+	}
+	return write(holding(f, 1)) == nil && !writes(f.Tag) && writes("")
+}
+
+func withOptionString(rt reflect.Type) reflect.Type {
+	return reflect.StructOf([]reflect.StructField{{Name: "V", Type: rt, Tag: `json:",string"`}})
+}
+
+// failsQuoted reports whether rt cannot be read because its field has the option string. Go 1.26 ignores
+// the option when it calls a method for writing, and Go 1.27 also when it calls one for reading.
 func failsQuoted(rt reflect.Type) bool {
-	if rt.Kind() == reflect.Struct || !WritesItself(rt) {
+	switch {
+	case rt.Kind() == reflect.Struct || !ownsForm(rt):
+		return false
+	case rt.Kind() == reflect.String && !WritesItself(rt): // its method may refuse each sample, or accept the quotes
+		return keepsQuotes(readsJSON(rt))
+	}
+	return refusesOwnJSON(withOptionString(rt)) && !refusesOwnJSON(rt)
+}
+
+// These types keep what their methods get.
+type (
+	keptText string
+	keptJSON string
+)
+
+func (k *keptText) UnmarshalText(text []byte) error { *k = keptText(text); return nil }
+func (k *keptJSON) UnmarshalJSON(data []byte) error { *k = keptJSON(data); return nil }
+
+// keepsQuotes reports whether UnmarshalJSON or UnmarshalText gets the quotes that the option string adds.
+func keepsQuotes(toJSON bool) bool {
+	var got struct {
+		Text keptText `json:",string"`
+		JSON keptJSON `json:",string"`
+	}
+	read(write(reflect.ValueOf(got)), reflect.ValueOf(&got))
+	if toJSON {
+		return got.JSON != `""`
+	}
+	return got.Text != ""
+}
+
+// mapWith returns a map that has only this key.
+func mapWith(key reflect.Value) reflect.Value {
+	m := reflect.MakeMap(reflect.MapOf(key.Type(), reflect.TypeFor[bool]()))
+	m.SetMapIndex(key, reflect.ValueOf(true))
+	return m
+}
+
+// KeyName returns the name that is written for a map's key. It returns false if key cannot be written.
+func KeyName(key any) (string, bool) {
+	if v := reflect.ValueOf(key); v.IsValid() && v.Comparable() {
+		for name := range members(mapWith(v)) {
+			return name, true
+		}
+	}
+	return "", false
+}
+
+// ReadsAsKey reports whether encoding/json calls UnmarshalText for a key of type rt.
+func ReadsAsKey(rt reflect.Type) bool {
+	if rt.Kind() == reflect.Pointer && !read([]byte(`{"":true}`), reflect.ValueOf(new(map[*keptText]bool))) {
 		return false
 	}
-	return refusesOwnJSON(reflect.StructOf([]reflect.StructField{{Name: "V", Type: rt, Tag: `json:",string"`}})) && !refusesOwnJSON(rt)
+	return is[encoding.TextUnmarshaler](reflect.PointerTo(pointee(rt)))
 }
 
 // failsAsKey reports whether the zero value of rt can be read, but not as a map's key.
 func failsAsKey(rt reflect.Type) bool {
-	m := reflect.MakeMap(reflect.MapOf(rt, reflect.TypeFor[bool]()))
-	m.SetMapIndex(reflect.Zero(rt), reflect.ValueOf(true))
+	m := mapWith(reflect.Zero(rt))
 	data := write(m)
 	return data != nil && !read(data, reflect.New(m.Type())) && !refusesOwnJSON(rt)
 }
