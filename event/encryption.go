@@ -7,6 +7,7 @@ import (
 	"reflect"
 
 	"github.com/seambus/seambus/internal/events/seal"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
 // Keys is a source of named keys for encrypted payloads: [KeyFiles], or your client of a key service.
@@ -131,7 +132,7 @@ func (t *Topic) concealed(err error) error {
 	if t.keys == nil {
 		return err
 	}
-	return &undecodableError{fmt.Sprintf("%T (text hidden, the topic is encrypted)", err), err}
+	return errtext.Reworded(fmt.Sprintf("%T (text hidden, the topic is encrypted)", err), err)
 }
 
 // Disclose says that the text of err has no data of an event. If the handler of an encrypted event

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/events/jsonfields"
 	"github.com/seambus/seambus/internal/events/metadata"
 )
 
@@ -203,7 +204,8 @@ func WithSequence(msg *message.Message) (*Envelope, error) {
 // message. The envelope may share the message's payload.
 //
 // An error is a contract break. So is an envelope without an id, because the inbox could not
-// recognise a second delivery of the event.
+// recognise a second delivery of the event. The error's text is logged, without the data that wrapped
+// errors of encoding/json quote. Decode with [JSON.Unmarshal] to get errors that name the field.
 type Decoder func(*message.Message) (*Envelope, error)
 
 type envelopeKey struct{}
@@ -239,7 +241,7 @@ func Attach(msg *message.Message, decode Decoder) {
 		p.checkDecoded()
 	}
 	if p.err != nil {
-		p.env, p.err = nil, Contract(decoderError(p.err))
+		p.env, p.err = nil, Contract(jsonfields.Unquote(p.err, nil, nil))
 	}
 	msg.SetContext(p)
 }

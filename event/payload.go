@@ -28,7 +28,7 @@ func (t *Topic) unmarshal(codec Codec, data []byte, ptr reflect.Value) error {
 		data = []byte("{}") // CloudEvents allows events without data
 	}
 	if err := codec.Unmarshal(data, ptr.Interface()); err != nil {
-		return nameFraming(err, data)
+		return nameFraming(jsonfields.Unquote(err, rt, data), data)
 	}
 	if !t.required || !isJSON(codec.ContentType()) {
 		return nil
@@ -37,7 +37,7 @@ func (t *Topic) unmarshal(codec Codec, data []byte, ptr reflect.Value) error {
 	if len(missing) > 0 {
 		return fmt.Errorf("required fields are missing or null: %s: send them under these names, or add omitempty to their tags", strings.Join(missing, ", "))
 	}
-	return jsonError(err)
+	return jsonfields.Unquote(err, nil, nil)
 }
 
 // usualMedia returns the name under which the codecs of this module know a media type.

@@ -2,18 +2,18 @@ package saga
 
 import (
 	"bytes"
-	"encoding"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
 	"strings"
+
+	"github.com/seambus/seambus/internal/events/jsonfields"
 )
 
 // checkState returns an error for each part of a state that JSON would lose or refuse.
 func checkState(t reflect.Type, seen map[reflect.Type]bool) error {
-	p := reflect.PointerTo(t)
-	if seen[t] || p.Implements(reflect.TypeFor[json.Marshaler]()) || p.Implements(reflect.TypeFor[encoding.TextMarshaler]()) {
+	if seen[t] || t.Kind() != reflect.Pointer && t.Kind() != reflect.Interface && jsonfields.WritesItself(t) {
 		return nil
 	}
 	seen[t] = true
@@ -39,21 +39,21 @@ func checkState(t reflect.Type, seen map[reflect.Type]bool) error {
 
 // decode reads a stored state. known is the part of it that S has fields for.
 func (s Saga[S]) decode(stored []byte, state *S) (known []byte, err error) {
-	if err := json.Unmarshal(stored, state); err != nil {
+	if err := jsonfields.Unmarshal(stored, state); err != nil {
 		return nil, err
 	}
 	known, err = json.Marshal(state)
 	if s.Upgrade != nil {
 		s.Upgrade(state)
 	}
-	return known, err
+	return known, jsonfields.Unquote(err, nil, nil)
 }
 
 // encode returns the JSON of state, together with the stored fields that this program does not know.
 func encode(stored, known []byte, state any) ([]byte, error) {
 	changed, err := json.Marshal(state)
 	if err != nil {
-		return nil, err
+		return nil, jsonfields.Unquote(err, nil, nil)
 	}
 	return merge(stored, known, changed), nil
 }

@@ -1,6 +1,10 @@
 package saga
 
-import "testing"
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+)
 
 func TestUnknownFieldsSurviveAChange(t *testing.T) {
 	t.Parallel()
@@ -20,5 +24,17 @@ func TestUnknownFieldsSurviveAChange(t *testing.T) {
 		if got := merge([]byte(c[0]), []byte(c[1]), []byte(c[2])); string(got) != c[3] {
 			t.Errorf("%s: got %s, want %s", name, got, c[3])
 		}
+	}
+}
+
+func TestErrorsAboutAStateQuoteNoData(t *testing.T) {
+	t.Parallel()
+	type state struct{ Shares map[string]int }
+	_, err := Saga[state]{}.decode([]byte(`{"Shares":{"ada@example.com":4711.5}}`), new(state))
+	if want := "Shares{} is a JSON number, want int"; err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
+	}
+	if _, err := encode(nil, nil, json.Number("x4711")); err == nil || strings.Contains(err.Error(), "4711") {
+		t.Errorf("got %v, want an error without the value", err)
 	}
 }
