@@ -11,3 +11,10 @@
   new: if !mayCreate && false {
   package: internal/tools/postgres
   test: TestRoleThatMayNotCreateSchemasIsRefused
+
+- promise: Tests can write the URL of a PostgreSQL with a password into a configuration.
+  file: internal/testkit/testlevel/testlevel.go
+  old: if variable == PostgresVariable {
+  new: if variable == "" {
+  package: internal/testkit/testlevel
+  test: TestURLOfPostgreSQLHasAPortAndKeepsItsPasswordInAFile

@@ -91,8 +91,8 @@ func TestWithoutLinuxTestAndCheckUseTheGivenServerOrSayWhatTheyLeaveOut(t *testi
 			"no server":       {has: "Not run: the tests on PostgreSQL", lacks: "Also passed"},
 			"no server in CI": {env: []string{"CI=true"}, has: "needs Linux", lacks: "tested on", fails: true},
 			"a server":        {env: []string{given, "FREE=400"}, has: "tested on <postgres://own>", lacks: "Not run"},
-			"a large server":  {env: []string{given, "FREE=400"}, has: "-parallel 6", lacks: "-parallel 2"},
-			"a small server":  {env: []string{given, "FREE=399"}, has: "-parallel 2", lacks: "Not run"},
+			"a large server":  {env: []string{given, "FREE=400"}, has: "-parallel 6", lacks: "-parallel 3"},
+			"a small server":  {env: []string{given, "FREE=399"}, has: "-parallel 3", lacks: "Not run"},
 			"a wrong server":  {env: []string{given}, has: "Using the PostgreSQL", lacks: "tested on", fails: true},
 			"an ordinary role": {
 				env: []string{given, "FREE=400", "SKIPPED=the test needs a superuser of PostgreSQL"},

@@ -10,7 +10,9 @@
 package testlevel
 
 import (
+	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -82,5 +84,35 @@ func Server(tb testing.TB, variable string) string {
 	default:
 		tb.Skipf(remedy, variable)
 	}
+	if variable == PostgresVariable {
+		return plainURL(tb, value)
+	}
 	return value
+}
+
+// plainURL gives the URL of a developer's own PostgreSQL the form that tests expect. It has a port,
+// because proxies dial its host. Its password is in a file, because tests write the URL into
+// configurations, which refuse passwords.
+func plainURL(tb testing.TB, address string) string {
+	tb.Helper()
+	u, err := url.Parse(address)
+	if err != nil {
+		tb.Fatalf("%s is not a URL", PostgresVariable) // err would show the password
+	}
+	if u.Host != "" && u.Port() == "" {
+		u.Host += ":5432"
+	}
+	password, has := u.User.Password()
+	if !has {
+		return u.String()
+	}
+	file := filepath.Join(tb.TempDir(), "pgpass")
+	line := "*:*:*:*:" + strings.NewReplacer(`\`, `\\`, ":", `\:`).Replace(password)
+	if err := os.WriteFile(file, []byte(line), 0o600); err != nil {
+		tb.Fatal(err)
+	}
+	query := u.Query()
+	query.Set("passfile", file)
+	u.User, u.RawQuery = url.User(u.User.Username()), query.Encode()
+	return u.String()
 }
