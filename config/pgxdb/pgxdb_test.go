@@ -80,6 +80,8 @@ func TestNewConnectionsReadARotatedPassword(t *testing.T) {
 	t.Parallel()
 	u, err := url.Parse(dialecttest.Postgres(t).DSN)
 	must(t, err)
+	server, err := pgx.ParseConfig(u.String())
+	must(t, err)
 	file := filepath.Join(t.TempDir(), "password")
 	must(t, os.WriteFile(file, []byte("first\n"), 0o600))
 	var used sync.Map
@@ -87,6 +89,7 @@ func TestNewConnectionsReadARotatedPassword(t *testing.T) {
 		pgxdb.WithPools(func(c *pgxpool.Config) {
 			c.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
 				used.Store(c.Password, c.ConnectTimeout > 0)
+				c.Password = server.Password // the server may check it
 				return nil
 			}
 		}))
