@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
@@ -32,6 +33,9 @@ func TestEveryCrashAlsoCrashesBetweenTheSteps(t *testing.T) {
 	var repeated []string
 	bustest.EveryCrash(t, func(t *testing.T, k *bustest.Kit) {
 		keys := labels(t, k)
+		// Relay and handler are one process. Without the delay the call could begin before the relay crashes at
+		// "sent", and would rightly be repeated there too.
+		k.DelayDelivery(time.Second)
 		k.Record(orders, placed{OrderID: 1, N: 1, ID: "a"})
 		k.Settle()
 		if len(*keys) == 2 && (*keys)[0] == (*keys)[1] {
