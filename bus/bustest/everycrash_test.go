@@ -4,11 +4,14 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -73,6 +76,49 @@ func TestEveryCrashCoversBatchHandlers(t *testing.T) {
 		k.Settle()
 		if got := query(t, k.DB(), `SELECT count(*) FROM effects`); got != "3" {
 			t.Errorf("effects %s", list())
+		}
+	})
+}
+
+// On a server, Settle can see a mark or an acknowledgement before the process reaches the point after it.
+// The process in this test is always that late.
+func TestEveryCrashWaitsForAProcessThatIsOnItsWayToThePoint(t *testing.T) {
+	t.Parallel()
+	var crashed []crash.Point
+	want := []crash.Point{crash.Marked, crash.Acked}
+	bustest.EveryCrash(t, func(_ *testing.T, k *bustest.Kit) {
+		k.Run(func(ctx context.Context) error {
+			select {
+			case <-time.After(time.Second):
+			case <-ctx.Done():
+			}
+			for _, p := range want {
+				if err := crash.At(ctx, p); err != nil {
+					crashed = append(crashed, p)
+					return err
+				}
+			}
+			<-ctx.Done()
+			return nil
+		})
+	})
+	if !slices.Equal(crashed, want) {
+		t.Errorf("the process crashed at %q, want %q", crashed, want)
+	}
+}
+
+func TestEveryCrashSkipsNoPointOnAServer(t *testing.T) {
+	onEachServer(t, func(t *testing.T, opts []bustest.Option) {
+		t.Helper()
+		runs := 0
+		bustest.EveryCrash(t, func(_ *testing.T, k *bustest.Kit) {
+			runs++
+			bus.Handle(k.Bus(), orders, "fulfillment", done, bus.Ignore[shipped]())
+			k.Start()
+			k.Record(orders, placed{OrderID: 1, N: 1, ID: "a"})
+		}, opts...)
+		if want := 1 + len(bustest.Points()); runs != want {
+			t.Errorf("%d runs, want %d", runs, want)
 		}
 	})
 }

@@ -143,6 +143,13 @@ func (f *faults) crashAt(p Point) {
 	f.crash = append(f.crash, p)
 }
 
+// awaits reports whether a crash at p has not happened yet.
+func (f *faults) awaits(p Point) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Contains(f.crash, p)
+}
+
 // crashes reports whether the process that reaches p crashes there.
 func (f *faults) crashes(p Point) bool {
 	f.mu.Lock()

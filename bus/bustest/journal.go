@@ -142,6 +142,16 @@ func (j *journal) settled(at place, acked bool) {
 	}
 }
 
+// unsettled describes the deliveries whose results are not recorded yet. It is empty if there are none.
+func (j *journal) unsettled() string {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if len(j.hands) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d deliveries have no result yet", len(j.hands))
+}
+
 // results counts the settled deliveries of a message to a group. It ignores the key of at.
 func (j *journal) results(at place) (acks, nacks int) {
 	count := func(all []place) (n int) {
