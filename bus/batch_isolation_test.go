@@ -301,6 +301,40 @@ func TestAShutdownDoesNotWaitForABatchToFill(t *testing.T) {
 	})
 }
 
+// After a batch has failed, its events need new permits for their next call.
+func TestAShutdownDoesNotWaitForTheRestOfAFailedBatch(t *testing.T) {
+	t.Parallel()
+	bad := errors.New("bad")
+	for name, handle := range map[string]func(context.Context, []placed) error{
+		"an error of the batch": func(context.Context, []placed) error { return bad },
+		"an index":              func(context.Context, []placed) error { return bus.BatchError{0: bad} },
+		"Each": bus.Each(func(_ context.Context, e placed) error {
+			if e.OrderID == 2 {
+				return bad
+			}
+			return nil
+		}),
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b, called := newBus(t, newMemory(t)), make(chan struct{}, 10)
+				bus.HandleBatch(b, orders(), "billing", func(ctx context.Context, all []placed) error {
+					called <- struct{}{}
+					return handle(ctx, all)
+				}, bus.Ignore[delivered](), bus.WithBatchSize(2), bus.WithBatchWait(time.Hour), bus.WithRateLimit(0.1))
+				r := start(t, b)
+				must(t, b.Publish(t.Context(), orders(), placedEvent(1, 1), placedEvent(2, 1)))
+				<-called
+				synctest.Wait()
+				began := time.Now()
+				if err := r.stop(); err != nil || time.Since(began) > time.Second || len(called) > 0 {
+					t.Errorf("Run = %v after %v and %d more calls, want nil at once", err, time.Since(began), len(called))
+				}
+			})
+		})
+	}
+}
+
 // Event 7 is bad, and event 5 fails at first. Their errors are at each other's index, or at the same.
 func TestEventsOfABatchDoNotGetEachOthersErrors(t *testing.T) {
 	t.Parallel()

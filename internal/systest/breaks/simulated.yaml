@@ -4,3 +4,10 @@
   new: "case false:"
   package: inbox
   test: TestVersionOfAnEventFromBeforeTheHistoryMakesNoEventStale
+
+- promise: A stop does not wait for the other events of a batch whose handler has named a failed one.
+  file: bus/internal/dispatch/gatherer.go
+  old: g.waitAgain(others)
+  new: g.waitAgain(nil)
+  package: bus
+  test: TestAShutdownDoesNotWaitForTheRestOfAFailedBatch
