@@ -248,8 +248,11 @@ func TestSettingsAndErrorsDecideWhetherAnOutageCostsAttempts(t *testing.T) {
 	}{
 		"defaults":                 {20, 0, errDown, nil},
 		"a short RetryAfter":       {20, 0, bus.RetryAfter(errDown, 10*time.Second), nil},
+		"RetryAfter of a minute":   {20, 0, bus.RetryAfter(errDown, time.Minute), nil},
+		"a longer RetryAfter":      {20, 20, bus.RetryAfter(errDown, time.Minute+time.Second), nil},
 		"permanent errors":         {20, 20, bus.Permanent(bus.Unavailable(errDown)), nil},
-		"few keys":                 {4, 4, errDown, nil},
+		"five keys":                {5, 0, errDown, nil},
+		"four keys":                {4, 4, errDown, nil},
 		"turned off":               {20, 20, errDown, []bus.Option{bus.WithOutageWait(0)}},
 		"longer than the wait":     {20, 20, errDown, []bus.Option{short}},
 		"own policy":               {20, 20, errDown, []bus.Option{own}},
@@ -267,6 +270,21 @@ func TestSettingsAndErrorsDecideWhetherAnOutageCostsAttempts(t *testing.T) {
 				await.Virtual(13 * time.Minute)
 				c.want(t, int64(tc.events-tc.dead), tc.dead)
 			})
+		})
+	}
+}
+
+// After the four hours, an event's ten attempts need up to 256 seconds.
+func TestEventsWaitForAnOutageForFourHours(t *testing.T) {
+	t.Parallel()
+	for events, err := range map[int]error{5: errDown, 1: bus.Unavailable(errDown)} {
+		synctest.Test(t, func(t *testing.T) {
+			c := startCaller(t, newMemory(t), "single", downFor(24*time.Hour, err))
+			publishOrders(t, c.running, orders(), events, 1)
+			await.Virtual(4 * time.Hour)
+			c.want(t, 0, 0)
+			await.Virtual(6 * time.Minute)
+			c.want(t, 0, events)
 		})
 	}
 }

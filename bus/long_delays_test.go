@@ -73,3 +73,30 @@ func TestDelayThatWouldStopOtherKeysIsParked(t *testing.T) {
 		})
 	}
 }
+
+// This is the diagram of docs/guide/failures.md. The jitter chooses the longest delays.
+func TestTenAttemptsBeginAtTheTimesOfTheGuide(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFlow(t)
+		b := newBus(t, f.tr, bus.WithInbox(f.in), bus.WithRetry(middleware.RetryPolicy{Jitter: func() float64 { return 1 }}))
+		var seconds []float64
+		began := time.Now()
+		bus.Handle(b, f.topic, "fulfillment", func(context.Context, placed) error {
+			seconds = append(seconds, time.Since(began).Seconds())
+			return errNoStock
+		}, bus.Ignore[delivered]())
+		r := start(t, b)
+		r.send(t, f, placedEvent(1, 1))
+		await.Virtual(time.Second)
+		wantParked(t, f, "")
+		await.Virtual(time.Second)
+		wantParked(t, f, "e-1.1:ready ")
+		await.Virtual(10 * time.Minute)
+		wantParked(t, f, "e-1.1:dead ")
+		r.mustStop(t)
+		if got := fmt.Sprintf("%.1f", seconds); got != "[0.0 0.5 1.5 3.5 7.5 15.5 31.5 63.5 127.5 255.5]" {
+			t.Errorf("the attempts began after %s seconds", got)
+		}
+	})
+}

@@ -36,3 +36,16 @@ func TestOnlyAnEventThatKeepsFailingAloneIsParked(t *testing.T) {
 		}
 	}
 }
+
+func TestByDefaultTheTenthAttemptIsTheLastAndBeginsWithin256Seconds(t *testing.T) {
+	t.Parallel()
+	p, failure := consume.Policy{Backoff: consume.Backoff{}.Complete()}, consume.Result{Err: errors.New("500"), Chance: 1}
+	attempt, begins := 1, time.Duration(0)
+	for v := consume.Decide(&p, attempt, failure); v.Action == consume.Retry; v = consume.Decide(&p, attempt, failure) {
+		attempt++
+		begins += v.Delay
+	}
+	if attempt != 10 || begins != 255500*time.Millisecond {
+		t.Errorf("attempt %d is the last, and begins after %v", attempt, begins)
+	}
+}

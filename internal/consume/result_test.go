@@ -2,10 +2,12 @@ package consume_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/middleware"
@@ -34,5 +36,14 @@ func TestBrokerTimeoutCostsOnlyASlowHandlerAnAttempt(t *testing.T) {
 				t.Errorf("%s: got %+v, want a release that counts: %v", name, v, c.counts)
 			}
 		})
+	}
+}
+
+func TestRetryAfterOfOverAMinuteIsNeverAnOutage(t *testing.T) {
+	t.Parallel()
+	for delay, want := range map[time.Duration]bool{time.Minute: true, time.Minute + time.Millisecond: false} {
+		if got := consume.ResultOf(t.Context(), event.RetryAfter(errors.New("429"), delay)).MayBeOutage(); got != want {
+			t.Errorf("a delay of %v may be an outage: %v, want %v", delay, got, want)
+		}
 	}
 }
