@@ -198,6 +198,25 @@ func TestFrozenWatcherHoldsUpNoOtherProcessAndIsTold(t *testing.T) {
 	})
 }
 
+// A sweep runs once a minute.
+func TestCopiesForWatchersStayTenMinutes(t *testing.T) {
+	t.Parallel()
+	for frozen, want := range map[time.Duration]string{10 * time.Minute: "1.1 1.2", 11 * time.Minute: "1.1 missed"} {
+		synctest.Test(t, func(t *testing.T) {
+			f, thaw := watchedFlow(t, openDB(t)), make(chan struct{})
+			r := startReplica(t, f, f.tr, func(context.Context, placed) { <-thaw })
+			r.send(t, f, placedEvent(1, 1))
+			await.Virtual(2 * time.Second)
+			r.send(t, f, placedEvent(1, 2))
+			await.Virtual(frozen)
+			close(thaw)
+			await.Virtual(2 * time.Second)
+			r.mustStop(t)
+			r.want(t, want)
+		})
+	}
+}
+
 func TestWatcherContinuesAfterAPanicAndIsToldOfWhatItCannotRead(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -88,6 +88,32 @@ func (b *bundle) wantData(t *testing.T, group, topic, want string) {
 	}
 }
 
+func TestIDsStay14DaysAndDiscardedAndStaleEvents30(t *testing.T) {
+	t.Parallel()
+	const day = 24 * time.Hour
+	for age, want := range map[time.Duration]struct{ data, stale string }{
+		14*day - time.Minute: {allData, "stale"},
+		14*day + time.Minute: {"[dead discarded version]", "stale"},
+		30*day - time.Minute: {"[dead discarded version]", "stale"},
+		30*day + time.Minute: {"[dead version]", ""},
+	} {
+		t.Run(age.String(), func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				b := newBundle(t, 1)
+				b.receive(t, ofK("newest", 2))
+				b.receive(t, ofK("stale", 1))
+				await.Virtual(age)
+				in := b.service(t, "billing", "orders")
+				b.oldData(t, "billing", "orders", age)
+				sweep(t, in)
+				b.wantData(t, "billing", "orders", want.data)
+				b.wantStale(t, want.stale)
+			})
+		})
+	}
+}
+
 func TestEachSubscriptionIsSweptWithItsOwnRetentions(t *testing.T) {
 	t.Parallel()
 	for _, sweeper := range []string{"mail", "billing", "job of mail"} {

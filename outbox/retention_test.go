@@ -28,6 +28,26 @@ func wantPublishedRows(t *testing.T, db *sql.DB, want int) {
 	}
 }
 
+// A relay sweeps as it starts. SQLite keeps the newest row.
+func TestPublishedRowsStaySevenDays(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		db := openDB(t)
+		box := newBox(t, db, newFake())
+		record(t, box, keyed("a", 3)...)
+		for _, step := range []struct {
+			later time.Duration
+			rows  int
+		}{{0, 3}, {7*24*time.Hour - time.Minute, 3}, {time.Minute, 1}} {
+			await.Virtual(step.later)
+			stop := start(t, t.Context(), box)
+			await.Virtual(time.Second)
+			check(t, stop())
+			wantPublishedRows(t, db, step.rows)
+		}
+	})
+}
+
 func TestRetentionHoldsWhileItsServiceIsStopped(t *testing.T) {
 	t.Parallel()
 	eachDialectInBubble(t, func(t *testing.T, db *sql.DB) {
