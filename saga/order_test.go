@@ -79,18 +79,23 @@ func TestDeadlineAndLaterEventWaitForAnEarlierEvent(t *testing.T) {
 }
 
 func TestWaitOfADeadlineHasALimit(t *testing.T) {
-	s := newSaga()
-	s.DeadlineWait = 3 * time.Minute
-	inKit(t, s, func(t *testing.T, k kit) {
-		k.send(starts, do("after x 1m"))
-		resume := k.pause(t, answers)
-		k.Publish(answers, do("early"))
-		await.Virtual(4*time.Minute - time.Second)
-		must(t, hasLog(k.DB(), "after x 1m"))
-		await.Virtual(40 * time.Second)
-		must(t, hasLog(k.DB(), "after x 1m, due x"))
-		resume()
-	})
+	t.Parallel()
+	for setting, limit := range map[time.Duration]time.Duration{3 * time.Minute: 3 * time.Minute, 0: time.Hour} {
+		t.Run(limit.String(), func(t *testing.T) {
+			s := newSaga()
+			s.DeadlineWait = setting
+			inKit(t, s, func(t *testing.T, k kit) {
+				k.send(starts, do("after x 1m"))
+				resume := k.pause(t, answers)
+				k.Publish(answers, do("early"))
+				await.Virtual(time.Minute + limit - time.Second)
+				must(t, hasLog(k.DB(), "after x 1m"))
+				await.Virtual(40 * time.Second)
+				must(t, hasLog(k.DB(), "after x 1m, due x"))
+				resume()
+			})
+		})
+	}
 }
 
 func TestDeadlineIsPunctualIfOnlyLaterEventsWait(t *testing.T) {

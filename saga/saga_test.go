@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/store/sagastore"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/saga"
 )
@@ -213,4 +214,19 @@ func TestStateThatJSONWouldChangeIsRefused(t *testing.T) {
 	if !strings.Contains(got, `"Shares"`) || !strings.Contains(got, `"Paid.By"`) || strings.Contains(got, "Total") {
 		t.Errorf("want an error about Shares and Paid.By, got %s", got)
 	}
+}
+
+func TestOpenInstanceIsOverdueAfterADay(t *testing.T) {
+	inKit(t, newSaga(), func(t *testing.T, k kit) {
+		store, err := sagastore.For(k.DB())
+		must(t, err)
+		k.send(starts, do("open"))
+		for want, more := range []time.Duration{24*time.Hour - time.Minute, time.Minute} {
+			k.Advance(more)
+			overdue, err := store.Overdue(t.Context(), 10)
+			if must(t, err); len(overdue) != want {
+				t.Errorf("after %v more, %d instances are overdue, want %d", more, len(overdue), want)
+			}
+		}
+	})
 }

@@ -47,6 +47,14 @@ func TestLagIncludesWhatAnotherProcessHolds(t *testing.T) {
 	}
 }
 
+// A saga's deadlines wait for this time.
+func TestLagIsSaidToBeUpTo15SecondsOld(t *testing.T) {
+	t.Parallel()
+	if got := new(Settings).Capabilities().LagDelay; got != 15*time.Second {
+		t.Errorf("LagDelay is %v", got)
+	}
+}
+
 func TestOutdatedOrMissingCountIsNotZero(t *testing.T) {
 	t.Parallel()
 	const empty = `{"state":"running","messages":0,"consumers":0,"reductions":7}`

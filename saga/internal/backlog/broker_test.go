@@ -25,9 +25,15 @@ import (
 )
 
 // silent tells nothing about its groups.
-type silent struct{ transport.Transport }
+type silent struct {
+	transport.Transport
 
-func (silent) Capabilities() transport.Capabilities { return transport.Capabilities{} }
+	lagDelay time.Duration
+}
+
+func (s silent) Capabilities() transport.Capabilities {
+	return transport.Capabilities{LagDelay: s.lagDelay}
+}
 
 type counting struct {
 	silent
@@ -102,17 +108,13 @@ func TestWhatEachKindOfBrokerTellsADeadline(t *testing.T) {
 	}
 }
 
-// late counts a message only 15 seconds after it was published.
-type late struct{ counting }
-
-func (late) Capabilities() transport.Capabilities {
-	return transport.Capabilities{LagDelay: 15 * time.Second}
-}
+// late returns a broker that counts a message only 15 seconds after it was published.
+func late() silent { return silent{lagDelay: 15 * time.Second} }
 
 func TestDelayedCountOfZeroFreesADeadlineOnlyAfterItsDelay(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r := newReader(t, late{})
+		r := newReader(t, counting{silent: late()})
 		for range 2 { // the second deadline must not rely on the readings for the first one
 			deadline := time.Now().Add(-time.Second)
 			for _, waits := range []bool{true, true, false} { // after 0, 8 and 16 seconds

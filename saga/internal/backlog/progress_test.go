@@ -31,7 +31,7 @@ func (b busy) Inspect(context.Context, string, string) (transport.GroupState, er
 }
 
 // member returns a reader that measures its progress until stop is called, or the test ends.
-func member(t *testing.T, in *inboxstore.QueueReader, broker busy) (r *backlog.Reader, stop func()) {
+func member(t *testing.T, in *inboxstore.QueueReader, broker transport.Transport) (r *backlog.Reader, stop func()) {
 	r = readerOf(in, broker)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -229,4 +229,27 @@ func TestReasonSaysThatNoProcessReportsProgress(t *testing.T) {
 			await.Virtual(10 * time.Second)
 		}
 	})
+}
+
+func TestDeadlineAllowsForACountThatIs15SecondsOld(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		broker transport.Transport
+		wait   time.Duration
+	}{
+		"empty":         {counting{silent: late()}, 15 * time.Second},
+		"young backlog": {aging{counting: counting{silent: late(), lag: 1}}, 15 * time.Second},
+		"busy":          {busy{silent: late(), lag: 1, members: 1}, 26 * time.Second}, // the next round, and two more
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r, _ := member(t, newInbox(t), c.broker)
+			serve(t, r, r, time.Now().Add(time.Hour), time.Minute)
+			deadline := time.Now().Add(-time.Millisecond)
+			waits(t, r, deadline)
+			serve(t, r, r, deadline, time.Minute)
+			if waited := time.Since(deadline).Round(time.Second); waited != c.wait {
+				t.Errorf("%s: the deadline has waited for %v, want %v", name, waited, c.wait)
+			}
+		})
+	}
 }
