@@ -6,10 +6,13 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -106,39 +109,48 @@ func TestRecordKeepsTheEnvelope(t *testing.T) {
 	}
 }
 
+// Each transaction lasts a little after Record, because Record may wake the relay too early. The times
+// lie between the relay's polls.
 func TestEveryWayOfCommittingWakesTheRelay(t *testing.T) {
 	t.Parallel()
-	ctx := context.Background()
-	for name, commit := range map[string]func(*testing.T, *sql.DB, *outbox.Outbox){
-		"InTx": func(t *testing.T, _ *sql.DB, box *outbox.Outbox) { record(t, box, note{Key: "a"}) },
-		"Committed": func(t *testing.T, db *sql.DB, box *outbox.Outbox) {
-			tx := begin(t, db)
-			check(t, box.Record(ctx, tx, notes, note{Key: "a"}))
-			check(t, tx.Commit())
+	type work = func(context.Context, *sql.Tx) error
+	own := func(ctx context.Context, t *testing.T, db *sql.DB, w work) {
+		tx := begin(t, db)
+		check(t, errors.Join(w(ctx, tx), tx.Commit()))
+	}
+	for name, c := range map[string]struct {
+		commit func(*testing.T, *sql.DB, *outbox.Outbox, work)
+		within time.Duration
+	}{
+		"InTx": {commit: func(t *testing.T, _ *sql.DB, box *outbox.Outbox, w work) {
+			check(t, box.InTx(t.Context(), func(tx *sql.Tx) error { return w(t.Context(), tx) }))
+		}},
+		"Committed": {commit: func(t *testing.T, db *sql.DB, box *outbox.Outbox, w work) {
+			own(t.Context(), t, db, w)
 			box.Committed()
-		},
-		"bare": func(t *testing.T, db *sql.DB, box *outbox.Outbox) {
-			tx := begin(t, db)
-			check(t, box.Record(ctx, tx, notes, note{Key: "a"}))
-			check(t, tx.Commit())
-		},
-		"hook": func(t *testing.T, db *sql.DB, box *outbox.Outbox) {
+		}},
+		"hook": {commit: func(t *testing.T, db *sql.DB, _ *outbox.Outbox, w work) {
 			hooks := new(consume.Transaction)
-			ctx := consume.WithTransaction(ctx, hooks)
-			tx := begin(t, db)
-			check(t, box.Record(ctx, tx, notes, note{Key: "a"}))
-			check(t, tx.Commit())
+			own(consume.WithTransaction(t.Context(), hooks), t, db, w)
 			hooks.Committed()
-		},
+		}},
+		"bare": {commit: func(t *testing.T, db *sql.DB, _ *outbox.Outbox, w work) { own(t.Context(), t, db, w) }, within: 5 * time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			db := openDB(t)
-			f := newFake()
-			box := newBox(t, db, f)
-			start(t, ctx, box)
-			commit(t, db, box)
-			f.await(t, 1)
+			synctest.Test(t, func(t *testing.T) {
+				db, f := openDB(t), newFake()
+				box := newBox(t, db, f, outbox.WithPoll(time.Hour))
+				start(t, t.Context(), box)
+				await.Virtual(time.Second)
+				c.commit(t, db, box, func(ctx context.Context, tx *sql.Tx) error {
+					defer await.Work(12 * time.Millisecond)
+					return box.Record(ctx, tx, notes, note{Key: "a"})
+				})
+				if await.Virtual(c.within); len(f.all()) != 1 {
+					t.Errorf("the event is not published %v after the commit", c.within)
+				}
+			})
 		})
 	}
 }
