@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -255,4 +256,40 @@ func TestLivenessProbeFailsWhenAStopHangs(t *testing.T) {
 		close(hang)
 		<-ended
 	})
+}
+
+func TestByDefault64HandlersRunAtOnceFor30Seconds(t *testing.T) {
+	t.Parallel()
+	type handler = func(context.Context, placed) error
+	for name, option := range map[string]func(handler) bus.SubscribeOption{
+		"Handle": func(h handler) bus.SubscribeOption { return bus.On(h) },
+		"Call": func(h handler) bus.SubscribeOption {
+			return bus.Call(func(ctx context.Context, e placed) (struct{}, error) { return struct{}{}, h(ctx, e) }, nil)
+		},
+	} {
+		file := writeFile(t, "version: 1\ntransport: memory\n")
+		synctest.Test(t, func(t *testing.T) {
+			app, took := openFile(t, file, io.Discard), make(chan time.Duration, 100)
+			var begun atomic.Int32
+			bus.Subscribe(app.Bus(), orders, "billing", option(func(ctx context.Context, _ placed) error {
+				begun.Add(1)
+				began := time.Now()
+				<-ctx.Done()
+				took <- time.Since(began)
+				return nil
+			}))
+			must(t, app.RunWith(t.Context(), func(ctx context.Context) (err error) {
+				<-app.Bus().Ready()
+				for order := range cap(took) {
+					err = errors.Join(err, app.Bus().Publish(ctx, orders, placed{fmt.Sprint(order)}))
+				}
+				await.Virtual(time.Second)
+				if atOnce, first := begun.Load(), <-took; atOnce != 64 || first != 30*time.Second {
+					t.Errorf("%s: %d calls run at once, for %v", name, atOnce, first)
+				}
+				await.Virtual(time.Minute)
+				return err
+			}))
+		})
+	}
 }

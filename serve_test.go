@@ -103,7 +103,7 @@ func TestStoppingServiceIsUnreadyBeforeItsPortCloses(t *testing.T) {
 			t.Fatalf("before the stop: %+v", answer)
 		}
 		stop()
-		await.Virtual(shutdown.Notice - time.Millisecond)
+		await.Virtual(5*time.Second - time.Millisecond)
 		for path, want := range map[string]int{"/readyz": http.StatusServiceUnavailable, "/healthz": http.StatusOK, "/orders": http.StatusOK} {
 			if answer := get(path); answer != (reply{want, true}) {
 				t.Errorf("%s: %+v, want status %d on a connection that closes", path, answer, want)
@@ -174,7 +174,7 @@ func TestStreamEndsWhenThePortCloses(t *testing.T) {
 		synctest.Wait()
 		began := time.Now()
 		stop()
-		if answer := <-streamed; answer.status != http.StatusOK || time.Since(began) != shutdown.Notice+time.Second {
+		if answer := <-streamed; answer.status != http.StatusOK || time.Since(began) != 6*time.Second {
 			t.Errorf("the stream ended with %+v after %v", answer, time.Since(began))
 		}
 		if err := <-ended; err != nil {
@@ -183,19 +183,22 @@ func TestStreamEndsWhenThePortCloses(t *testing.T) {
 	})
 }
 
-func TestOwnLimitsOfAServerReplaceTheDefaults(t *testing.T) {
+func TestIdleConnectionClosesAfterTwoMinutesOrTheServersOwnLimit(t *testing.T) {
 	t.Parallel()
-	for own, want := range map[time.Duration]int{0: 2, time.Hour: 1} {
+	for _, c := range []struct {
+		own, idle   time.Duration
+		connections int
+	}{{0, 119 * time.Second, 1}, {0, 121 * time.Second, 2}, {time.Hour, 10 * time.Minute, 1}} {
 		synctest.Test(t, func(t *testing.T) {
 			opened := 0
-			web := &http.Server{IdleTimeout: own, ConnContext: func(ctx context.Context, _ net.Conn) context.Context { opened++; return ctx }}
+			web := &http.Server{IdleTimeout: c.own, ConnContext: func(ctx context.Context, _ net.Conn) context.Context { opened++; return ctx }}
 			get, stop, ended := serveBeside(t, web, func(context.Context) error { return nil })
 			get("/orders")
-			await.Virtual(10 * time.Minute)
+			await.Virtual(c.idle)
 			get("/orders")
 			stop()
-			if err := <-ended; err != nil || opened != want {
-				t.Errorf("IdleTimeout %v: got %v and %d connections, want %d", own, err, opened, want)
+			if err := <-ended; err != nil || opened != c.connections {
+				t.Errorf("IdleTimeout %v, idle for %v: got %v and %d connections, want %d", c.own, c.idle, err, opened, c.connections)
 			}
 		})
 	}

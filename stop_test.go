@@ -3,10 +3,14 @@ package seambus_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/seambus/seambus"
 	"github.com/seambus/seambus/bus"
@@ -107,6 +111,37 @@ func TestStopReportsTheEventsThatItLeavesInMemory(t *testing.T) {
 		must(t, app.Stack.Run(ctx))
 		if !strings.Contains(log.String(), `in an outbox" topic=orders group=billing events=2`) {
 			t.Errorf("the log does not count two events:\n%s", log)
+		}
+	})
+}
+
+// The handler does not return when it is cancelled. The guide's 45 seconds for Kubernetes rely on these times.
+func TestStopCancelsHandlersAfter35SecondsAndEndsAfter40(t *testing.T) {
+	t.Parallel()
+	file := writeFile(t, "version: 1\ntransport: memory\n")
+	synctest.Test(t, func(t *testing.T) {
+		app, cancelled := openFile(t, file, io.Discard), make(chan time.Duration)
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		began := time.Now()
+		bus.Handle(app.Bus(), orders, "billing", func(ctx context.Context, _ placed) error {
+			stop()
+			<-ctx.Done()
+			cancelled <- time.Since(began)
+			return ctx.Err()
+		}, bus.WithTimeout(time.Hour))
+		var served time.Duration
+		err := app.RunWith(ctx, func(serving context.Context) error {
+			<-app.Bus().Ready()
+			app.Probes().ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/readyz", nil))
+			err := app.Bus().Publish(t.Context(), orders, placed{"7"})
+			<-serving.Done()
+			served = time.Since(began)
+			return err
+		})
+		got := fmt.Sprintf("requests until %v, the handler until %v, the end after %v", served, <-cancelled, time.Since(began))
+		if want := "requests until 5s, the handler until 35s, the end after 40s"; got != want || !errors.Is(err, bus.ErrDrain) {
+			t.Errorf("%s with %v, want %s with ErrDrain", got, err, want)
 		}
 	})
 }
