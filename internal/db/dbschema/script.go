@@ -150,12 +150,13 @@ func numbers(steps []Migration) (versions []int) {
 }
 
 // released contains the versions of the tables of each release.
-var released = map[string]map[dialect.Name]struct{ outbox, inbox, log, recurring int }{
-	"v0.1.0": {dialect.Postgres: {1, 3, 0, 0}, dialect.MySQL: {1, 3, 0, 0}, dialect.SQLite: {2, 3, 0, 0}},
-	"v0.2.0": {dialect.Postgres: {5, 9, 1, 0}, dialect.MySQL: {4, 9, 1, 0}, dialect.SQLite: {5, 9, 1, 0}},
-	"v0.3.0": {dialect.Postgres: {7, 18, 2, 0}, dialect.MySQL: {6, 17, 2, 0}, dialect.SQLite: {7, 17, 2, 0}},
-	"v0.4.0": {dialect.Postgres: {7, 20, 2, 0}, dialect.MySQL: {6, 19, 2, 0}, dialect.SQLite: {7, 19, 2, 0}},
-	"v0.5.0": {dialect.Postgres: {7, 20, 2, 1}, dialect.MySQL: {6, 19, 2, 1}, dialect.SQLite: {7, 19, 2, 1}},
+var released = map[string]map[dialect.Name]struct{ outbox, inbox, log, recurring, watch int }{
+	"v0.1.0": {dialect.Postgres: {1, 3, 0, 0, 0}, dialect.MySQL: {1, 3, 0, 0, 0}, dialect.SQLite: {2, 3, 0, 0, 0}},
+	"v0.2.0": {dialect.Postgres: {5, 9, 1, 0, 0}, dialect.MySQL: {4, 9, 1, 0, 0}, dialect.SQLite: {5, 9, 1, 0, 0}},
+	"v0.3.0": {dialect.Postgres: {7, 18, 2, 0, 0}, dialect.MySQL: {6, 17, 2, 0, 0}, dialect.SQLite: {7, 17, 2, 0, 0}},
+	"v0.4.0": {dialect.Postgres: {7, 20, 2, 0, 0}, dialect.MySQL: {6, 19, 2, 0, 0}, dialect.SQLite: {7, 19, 2, 0, 0}},
+	"v0.5.0": {dialect.Postgres: {7, 20, 2, 1, 0}, dialect.MySQL: {6, 19, 2, 1, 0}, dialect.SQLite: {7, 19, 2, 1, 0}},
+	"v0.6.0": {dialect.Postgres: {7, 20, 2, 1, 1}, dialect.MySQL: {6, 19, 2, 1, 1}, dialect.SQLite: {7, 19, 2, 1, 1}},
 }
 
 // Releases returns the names that [Schema.VersionIn] knows.
@@ -165,7 +166,9 @@ func Releases() []string { return slices.Sorted(maps.Keys(released)) }
 // the set.
 func (d Schema) VersionIn(release, set string) int {
 	v := released[release][d.Name()]
-	return map[string]int{dialect.SetOutbox: v.outbox, dialect.SetInbox: v.inbox, dialect.SetLog: v.log, dialect.SetRecurring: v.recurring}[set]
+	return map[string]int{
+		dialect.SetOutbox: v.outbox, dialect.SetInbox: v.inbox, dialect.SetLog: v.log, dialect.SetRecurring: v.recurring, dialect.SetWatch: v.watch,
+	}[set]
 }
 
 // Implied returns the numbers of those steps that tables at a version certainly have. On a server the

@@ -29,7 +29,8 @@ const (
 	secondRelease = "38a0073"  // v0.2.0
 	thirdRelease  = "122ec07b" // v0.3.0
 	fourthRelease = "5e838593" // v0.4.0
-	lastRelease   = "122ab57f" // v0.5.0
+	fifthRelease  = "122ab57f" // v0.5.0
+	lastRelease   = "6c605724" // v0.6.0
 )
 
 // orderPlacedV1 is the event of the first release. orderPlaced is its new version. It keeps the old

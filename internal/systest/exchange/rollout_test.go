@@ -29,7 +29,8 @@ func TestReleasedProgramRunsBesideThisVersion(t *testing.T) {
 		{"v0.2.0", secondRelease, 1, false}, // its transport does not skip erased messages
 		{"v0.3.0", thirdRelease, 0, false},
 		{"v0.4.0", fourthRelease, 0, false},
-		{"v0.5.0", lastRelease, 0, true},
+		{"v0.5.0", fifthRelease, 0, true},
+		{"v0.6.0", lastRelease, 0, true},
 	} {
 		t.Run(release.name, func(t *testing.T) {
 			t.Parallel()

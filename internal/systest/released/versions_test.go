@@ -16,18 +16,16 @@ func TestTheVersionsOfEachReleaseAreKnown(t *testing.T) {
 	t.Parallel()
 	released.Each(t, ".", func(t *testing.T, dir string) {
 		release := filepath.Base(dir)
-		for _, scene := range []string{"schedules", "shop"} { // the first that the release has contains all its sets
-			if _, err := os.Stat(filepath.Join(dir, scene)); err == nil {
-				dir = filepath.Join(dir, scene)
-				break
-			}
-		}
 		for _, name := range []dialect.Name{dialect.SQLite, dialect.Postgres, dialect.MySQL} {
 			d, err := dialect.Named(string(name))
 			check(t, err)
-			text, err := os.ReadFile(filepath.Join(dir, string(name)+".sql"))
-			check(t, err)
-			for _, set := range []string{dialect.SetOutbox, dialect.SetInbox, dialect.SetLog, dialect.SetRecurring} {
+			for set, scene := range map[string]string{
+				dialect.SetOutbox: ".", dialect.SetInbox: ".", dialect.SetLog: "shop", dialect.SetRecurring: "schedules", dialect.SetWatch: "watched",
+			} {
+				text, err := os.ReadFile(filepath.Join(dir, scene, string(name)+".sql"))
+				if !os.IsNotExist(err) { // otherwise the release did not have the set
+					check(t, err)
+				}
 				want := len(regexp.MustCompile(`(?m)^INSERT INTO seambus_migrations .* VALUES \('`+set+`'`).FindAll(text, -1))
 				if got := dbschema.Of(d).VersionIn(release, set); got != want {
 					t.Errorf("the %s on %s has version %d, want %d", set, name, got, want)

@@ -91,6 +91,8 @@ func run(ctx context.Context, dir string) error {
 		{"follow-ups", fillFollowUps, own},
 		{"schedules", fillSchedules, []schema{{dialect.DefaultPrefix, []string{dialect.SetInbox, dialect.SetOutbox, dialect.SetLog, dialect.SetRecurring}}}},
 		{"beginning", fillBeginning, own},
+		{"watched", fillWatched, []schema{{dialect.DefaultPrefix, []string{dialect.SetInbox, dialect.SetOutbox, dialect.SetLog, dialect.SetWatch}}}},
+		{"failing", fillFailing, own},
 	} {
 		if err := writeDatabases(ctx, filepath.Join(dir, scene.dir), scene.fill, scene.schemas); err != nil {
 			return fmt.Errorf("%s: %w", scene.dir, err)
