@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/swap"
@@ -61,7 +62,6 @@ func (b *Bus) startBackground(ctx context.Context, hold func(topic string) error
 		start("inbox sweep", in.Run)
 	}
 	for _, s := range b.effective {
-		bg.wg.Go(func() { s.ReportFailures(ctx) })
 		for _, c := range s.checks {
 			bg.wg.Go(func() { c.Watch(ctx) })
 		}
@@ -86,6 +86,21 @@ func (b *Bus) inboxes() []*inbox.Inbox {
 		}
 	}
 	return all
+}
+
+// startReports lets each inbox store what its subscriptions do, until ctx ends. That is after the drain,
+// during which a slow call may still run.
+func (b *Bus) startReports(ctx context.Context, wg *sync.WaitGroup) {
+	for _, in := range b.inboxes() {
+		var attached consume.Inbox
+		var all []consume.Reporter
+		for _, s := range b.effective {
+			if s.Settings.Inbox == in {
+				attached, all = s.Attached, append(all, s.Reporter(version()))
+			}
+		}
+		wg.Go(func() { attached.Report(ctx, all) })
+	}
 }
 
 func (b *Bus) startHeartbeats(ctx context.Context, bg *background) {

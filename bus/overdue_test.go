@@ -2,6 +2,7 @@ package bus_test
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"strings"
 	"sync/atomic"
@@ -10,7 +11,10 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/metricstest"
 )
 
 // The bus cannot stop a handler that ignores its context. It logs the call and shows it in Health
@@ -77,4 +81,43 @@ func TestAHandlerThatIgnoresItsTimeoutIsReported(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAWatcherThatDoesNotReturnIsReported(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var out await.Buffer
+		in, err := inbox.New(dialecttest.SQLite(t).Open(t))
+		if err != nil {
+			t.Fatal(err)
+		}
+		meters := metricstest.New(t)
+		b := newBus(t, newMemory(t), bus.WithInbox(in), bus.WithLogger(slog.New(slog.NewTextHandler(&out, nil))), bus.WithMeterProvider(meters))
+		release := make(chan struct{})
+		bus.Watch(b, orders(), func(context.Context, placed) { <-release })
+		r := start(t, b)
+		if err := b.Publish(t.Context(), orders(), placedEvent(7, 1)); err != nil {
+			t.Fatal(err)
+		}
+		want := func(overdue int) {
+			t.Helper()
+			if problem := pausedPart(t, b); strings.HasPrefix(problem, "a watcher does not return") != (overdue == 1) {
+				t.Errorf("health says %q", problem)
+			}
+			meters.Want(t, fmt.Sprint(`seambus_bus_overdue_calls{group="service-watch",topic="orders"} `, overdue))
+		}
+		await.Virtual(29 * time.Second) // a collection of metrics is valid for five seconds
+		want(0)
+		await.Virtual(7 * time.Second)
+		want(1)
+		close(release)
+		await.Virtual(6 * time.Second)
+		want(0)
+		if n := strings.Count(out.String(), `level=ERROR msg="watcher does not return" topic=orders`); n != 1 || !strings.Contains(out.String(), "key=7") {
+			t.Errorf("%d lines in the log:\n%s", n, out.String())
+		}
+		if err := r.stop(); err != nil {
+			t.Error(err)
+		}
+	})
 }

@@ -27,12 +27,13 @@ import (
 //	bus.Watch(b, Prices, func(ctx context.Context, e PriceChanged) { cache.Delete(e.SKU) }, bus.OnMissed(clearCache))
 //
 // The watchers of a topic are called one after the other, with the events of a key in their order. There
-// is no transaction, retry or dead letter, and a panic is only logged. fn may also get a copy of an event,
+// is no transaction, retry or dead letter, and a panic is only reported. fn may also get a copy of an event,
 // a stale one, or one from before the start. If E is an interface, fn gets all events that implement it.
 // The context ends after the handlers have drained.
 //
-// A slow watcher delays only the watchers of its topic in its process. A process catches up after an
-// outage. If it may have missed events, it calls the function of [OnMissed].
+// A slow watcher delays only the watchers of its topic in its process. If it has not returned after 35 seconds,
+// the log, [Bus.Health] and `seambus status` report it. A process catches up after an outage. If it may
+// have missed events, it calls the function of [OnMissed].
 //
 // Watch needs the service's name from [WithSource], and [WithInbox] with a database that all processes share.
 // One ordinary group, "<source>-watch", copies the topic into that database. The copies stay for ten minutes,
@@ -156,7 +157,7 @@ func (b *Bus) openFeeds(ctx context.Context, members []*member) (feeds *watch.Fe
 		}
 		feed, err := feeds.Add(ctx, watch.Topic{
 			Topic: m.Topic, Group: m.Group, Decoder: m.Decoder, Keys: m.Keys(), Watchers: m.watchers, Missed: m.missed,
-			IgnoreUnknown: m.IgnoreUnknown, Resumed: m.watched.Swap(true),
+			IgnoreUnknown: m.IgnoreUnknown, Resumed: m.watched.Swap(true), Monitor: m.Monitor(), Limit: DefaultTimeout + dispatch.CloseGrace,
 			Tracer: consume.NewTracer(b.config.tracer, b.transportOf(m.subscription).Capabilities().Name, b.config.baggage),
 		})
 		if err != nil {

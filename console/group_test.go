@@ -17,7 +17,9 @@ import (
 	"github.com/seambus/seambus/console"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/consoletest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -212,4 +214,32 @@ func TestOverviewAndGroupPageShowTheErrorOfFailingEvents(t *testing.T) {
 	s.lacks(overview+page, "<b>")
 	s.has(s.get(http.StatusOK, "waiting?group=shipping&topic=orders"), "event?id=b")
 	s.lacks(s.get(http.StatusOK, "waiting?group=billing&topic=orders"), "event?id=b")
+}
+
+func TestGroupPageShowsEachMemberWithItsSettingsAndItsCalls(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := visit(t, consoletest.New(t))
+		s.exec(`INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, types) VALUES ('shipping', 'orders', 0, 0, 0, 0, ?)`,
+			`{"ignored":{"placed":false,"":false}}`)
+		s.has(s.get(http.StatusOK, shippingPage), "Unknown: no process reports", "Handles</dt><dd>placed<", "Other types</dt><dd>become dead letters")
+
+		kind, err := dialect.For(s.DB)
+		must(t, err)
+		ago := func(seconds time.Duration) time.Time { return time.Now().Add(-seconds * time.Second) }
+		idle := consume.Member{Host: "web-1/7", Version: "v1.2.3", Started: ago(50), Timeout: 40 * time.Second, Concurrency: 12, Attempts: 4, LongestDelay: time.Minute}
+		busy := idle
+		busy.Host, busy.Calls = "<b>web-2/7", consume.Calls{Slow: 9, Overdue: 1, Events: 8, Newest: ago(48), Oldest: []consume.RunningCall{
+			{Event: consume.Example{ID: "a1", Key: "<b>41"}, Since: ago(48), Overdue: true}, {Event: consume.Example{ID: "a2"}, Since: ago(20)},
+		}}
+		for _, m := range []consume.Member{idle, busy} {
+			_, err := inboxstore.NewSummaries(s.DB, kind).Report(t.Context(), inboxstore.Subscription{Group: "shipping", Topic: "orders"}, m.Host, &consume.Snapshot{Member: m}, false)
+			must(t, err)
+		}
+		page := s.get(http.StatusOK, shippingPage)
+		s.has(page, "<strong>web-1/7</strong>", "Seambus v1.2.3", "timeout 40s · concurrency 12 · 4 attempts, at most 1m0s apart", "It reports no slow call",
+			`overdue</span> handler with <a href="event?id=a1">`, "&lt;b&gt;41", "48 seconds ago", `running</span> handler with <a href="event?id=a2">`,
+			"oldest of 9 slow calls", "a call hangs")
+		s.lacks(page, "<b>", "all other types")
+	})
 }

@@ -21,7 +21,7 @@ groups:
             - max by (service_name, topic, group) (seambus_group_failing_events{problem="dead"} offset 5m) < 3
           )
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: "Group {{ $labels.group }} has given up {{ $value }} events of {{ $labels.topic }}: {{ $labels.error }}"
           description: "Since {{ with printf `seambus_group_failing_since_seconds{problem=\"dead\",topic=%q,group=%q}` $labels.topic $labels.group | query }}{{ . | first | value | humanizeTimestamp }}{{ end }}. See seambus deadletter list."
@@ -35,8 +35,16 @@ groups:
           severity: critical
         annotations:
           summary: "Group {{ $labels.group }} does not handle {{ $labels.topic }}"
-          description: "No process of the group runs, or its events wait without progress. See seambus status."
+          description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+      - alert: SeambusCallHangs
+        expr: max by (topic, group) (seambus_status_problem{problem="hung"} or seambus_bus_overdue_calls > 0)
+        labels:
+          severity: warning
+        annotations:
+          summary: "A handler or watcher of group {{ $labels.group }} does not return on {{ $labels.topic }}"
+          description: "seambus status names its process and its event."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-call-hangs"
       - alert: SeambusGroupLate
         expr: max by (service_name, topic, group) (seambus_status_problem{problem=~"behind|retrying|backlog"})
         for: 15m

@@ -23,7 +23,7 @@ tests:
           - exp_labels: {severity: critical, service_name: shop, topic: orders, group: mail}
             exp_annotations:
               summary: "Group mail does not handle orders"
-              description: "No process of the group runs, or its events wait without progress. See seambus status."
+              description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
       - eval_time: 5m
         alertname: SeambusGroupStopped
@@ -31,12 +31,12 @@ tests:
           - exp_labels: {severity: critical, service_name: shop, topic: orders, group: mail}
             exp_annotations:
               summary: "Group mail does not handle orders"
-              description: "No process of the group runs, or its events wait without progress. See seambus status."
+              description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
           - exp_labels: {severity: critical, service_name: shop, topic: orders, group: audit}
             exp_annotations:
               summary: "Group audit does not handle orders"
-              description: "No process of the group runs, or its events wait without progress. See seambus status."
+              description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
       - eval_time: 14m
         alertname: SeambusGroupLate
@@ -453,10 +453,35 @@ tests:
       - eval_time: 6m
         alertname: SeambusGroupGivesUp
         exp_alerts:
-          - exp_labels: {severity: warning, service_name: shop, topic: orders, group: audit, error: no account}
+          - exp_labels: {severity: critical, service_name: shop, topic: orders, group: audit, error: no account}
             exp_annotations:
               summary: "Group audit has given up 5 events of orders: no account"
               description: "Since 1970-01-01 00:05:55 +0000 UTC. See seambus deadletter list."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-fails"
       - eval_time: 12m
         alertname: SeambusGroupGivesUp
+  - interval: 1m
+    input_series: # a call of mail hangs from minute 2; only its process tells of the watcher of shop
+      - series: seambus_status_problem{service_name="shop",topic="orders",group="mail",problem="hung"}
+        values: _ _ 1x3
+      - series: seambus_bus_overdue_calls{topic="prices",group="shop-watch",instance="a"}
+        values: 0 0 1x3
+      - series: seambus_bus_overdue_calls{topic="prices",group="shop-watch",instance="b"}
+        values: 0x5
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: SeambusCallHangs
+        exp_alerts: []
+      - eval_time: 2m
+        alertname: SeambusCallHangs
+        exp_alerts:
+          - exp_labels: {severity: warning, topic: orders, group: mail}
+            exp_annotations:
+              summary: "A handler or watcher of group mail does not return on orders"
+              description: "seambus status names its process and its event."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-call-hangs"
+          - exp_labels: {severity: warning, topic: prices, group: shop-watch}
+            exp_annotations:
+              summary: "A handler or watcher of group shop-watch does not return on prices"
+              description: "seambus status names its process and its event."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-call-hangs"

@@ -13,6 +13,7 @@
 //   - In the transport sql: payload and headers.
 //   - In an inbox: the payload and its checksum, headers, error texts, failed attempts, and an
 //     operator's note on the dead letter's cause.
+//   - The errors that processes report to `seambus status`.
 //   - The whole copy for watchers.
 //   - In the audit: the reasons and details of earlier commands about the event.
 //   - In sagas: events that wait for the start of their instance. Erasing a key also removes the

@@ -115,6 +115,7 @@ func (s *search) run(ctx context.Context) error {
 		each(ctx, s, s.logs, (*logTables).read),
 		each(ctx, s, s.outboxes, (*outboxTables).read),
 		each(ctx, s, s.inboxes, (*inboxTables).read),
+		each(ctx, s, s.inboxes, (*inboxTables).readSummaries),
 		each(ctx, s, s.inboxes, (*inboxTables).readCopies), // after the records: a group writes both at once
 		each(ctx, s, s.inboxes, (*inboxTables).readSagas),
 		each(ctx, s, s.inboxes, (*inboxTables).findStarts),

@@ -48,6 +48,19 @@ func (q queue) enter(ctx context.Context) (leave func()) {
 	return func() { stop(); once() }
 }
 
+// await is like enter for work that can wait as long as a handler takes. It returns false if ctx ends first.
+func (q queue) await(ctx context.Context) (leave func(), ok bool) {
+	if q == nil {
+		return func() {}, true
+	}
+	select {
+	case q <- struct{}{}:
+		return func() { <-q }, true
+	case <-ctx.Done():
+		return nil, false
+	}
+}
+
 // slots limits how many handlers use a pool of connections at once, so that slow handlers do not
 // stop an outbox or a transport that shares the pool; see [dbpool.HandlerConns].
 //

@@ -40,7 +40,6 @@ unhandled while the command runs is reported as kept, although it may already be
 
 The command changes only the tables of Seambus. It does not reach copies on Kafka or other external brokers, in backups or in logs, nor old
 versions of rows in the database's files, data in another event's error text, or the reasons given for commands about many events.
-A process that has crashed may leave the titles of errors in seambus_rates. They have no quoted values, numbers or mail addresses.
 If events that were published without an outbox still wait on SQS, repeat the command when the groups have caught up.
 
 Exit codes: 0 erased, 4 nothing was found, 5 something is kept, 7 something could not be checked.`,

@@ -2,6 +2,7 @@ package consume
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/seambus/seambus/event"
@@ -19,6 +20,8 @@ type Waiting struct {
 	Due  time.Time     `json:"due,omitzero"`
 	// BySchedule is true if the retry schedule has chosen Due, and not the handler.
 	BySchedule bool `json:"by_schedule,omitempty"`
+	// Unavailable is true if the handler has said that a system is unavailable.
+	Unavailable bool `json:"unavailable,omitempty"`
 	// Since is the time of the first failure, if Last is a later one. Failures that cost no attempt count
 	// here. A delay that the handler has asked for resets it.
 	Since time.Time `json:"since,omitzero"`
@@ -45,7 +48,7 @@ func (w *Waiting) Hurry() int64 {
 func (a *Attempt) Waiting(ctx context.Context, v Verdict) *Waiting {
 	w := &Waiting{Attempts: a.Number, Last: failure(ctx, a.Number, v.Cause), Due: time.Now().Add(v.Delay).UTC()}
 	asked, _ := event.Delay(v.Cause)
-	w.BySchedule = asked == 0
+	w.BySchedule, w.Unavailable = asked == 0, errors.Is(v.Cause, event.ErrUnavailable)
 	if !v.Counts {
 		w.Attempts--
 	}

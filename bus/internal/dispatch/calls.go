@@ -64,7 +64,8 @@ func (l *calls) enter(ctx context.Context, events int) (places int64, err error)
 	if events == 1 {
 		return 1, l.occupy(ctx, 1)
 	}
-	if serial, _ := l.restrictions(); serial && l.c.overdue.err() == nil {
+	overdue, _ := l.c.monitor.Running.Overdue()
+	if serial, _ := l.restrictions(); serial && overdue == 0 {
 		limited, cancel := context.WithTimeout(ctx, l.c.overdueAfter())
 		defer cancel()
 		if err := l.occupy(limited, l.all()); !errors.Is(err, context.DeadlineExceeded) {

@@ -8,7 +8,6 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/observe/metrics"
 	"github.com/seambus/seambus/internal/observe/tracing"
 	"github.com/seambus/seambus/internal/swap"
@@ -50,7 +49,6 @@ func NewHost(live, running context.Context, config Config) *Host {
 // transport of the topic. move follows changes of broker, and is nil without an inbox. outageLimit
 // is how long an outage costs no attempts. Start is not safe for concurrent use.
 func (h *Host) Start(s *Subscription, caps transport.Capabilities, move *swap.Group, outageLimit time.Duration) *Pool {
-	s.failing = consume.NewRetrying(s.InOutage)
 	c := newConsumer(h, s, caps, move, outageLimit)
 	s.outage.Store(c.gate)
 	return newPool(c.deliver, c.admission, s.waitWhilePaused, s.InFlight())

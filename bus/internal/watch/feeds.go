@@ -46,6 +46,9 @@ type Topic struct {
 	Tracer   *consume.Tracer
 	Watchers []Watcher
 	Missed   []func(context.Context)
+	// Monitor is that of the group. It follows the watchers too, and finds them overdue after Limit.
+	Monitor *consume.Monitor
+	Limit   time.Duration
 	// IgnoreUnknown is true if an event of a type that the topic does not list is not a missed one.
 	IgnoreUnknown bool
 	// Resumed is true if the watchers have run before, in a bus of which this one is a clone.
@@ -80,6 +83,8 @@ type Feed struct {
 	position watchstore.Position
 	missed   bool // the watchers must still be told
 	sawPlain bool // an event of an encrypted topic was not encrypted
+	// failed has the type of the latest event that has not reached all its watchers, or is nil.
+	failed *string
 }
 
 // Open checks the tables in the inbox's database. incidents returns those of the transport.

@@ -96,10 +96,33 @@ func (f *Feed) tell(ctx context.Context) {
 	}
 	f.missed = false
 	f.log.WarnContext(ctx, "watchers may have missed events")
+	defer f.begin(new(event.Envelope)).Returned()
 	for _, fn := range f.Missed {
 		if err := recovered(func() error { fn(ctx); return nil }); err != nil {
 			f.log.ErrorContext(ctx, "watcher panicked", "error", errtext.Clean(err), "stack", stackOf(err))
 		}
+	}
+}
+
+// begin follows the calls for one event, as the bus follows a handler.
+func (f *Feed) begin(env *event.Envelope) *consume.Timer {
+	return f.Monitor.Running.Begin(consume.Timed{First: env, Events: 1, Watcher: true, Began: time.Now(), Limit: f.Limit, Report: f.logOverdue})
+}
+
+func (f *Feed) logOverdue(env *event.Envelope, _ int) {
+	f.log.Error("watcher does not return", "event_id", env.ID, "type", env.Type, "key", env.PartitionKey, "after", f.Limit)
+}
+
+// note tells the monitor whether an event has reached its watchers. Other types may have other watchers, so
+// only an event of the same type shows that a failure is over.
+func (f *Feed) note(env *event.Envelope, err error) {
+	switch {
+	case err != nil:
+		f.failed = &env.Type
+		f.Monitor.WatchersFailed(consume.ExampleOf(env, err))
+	case f.failed != nil && *f.failed == env.Type:
+		f.failed = nil
+		f.Monitor.WatchersWorked()
 	}
 }
 
@@ -108,6 +131,8 @@ func (f *Feed) deliver(ctx context.Context, c watchstore.Copy) {
 	msg := &message.Message{UUID: c.UUID, Metadata: c.Metadata, Payload: c.Payload}
 	msg.SetContext(transport.WithDelivery(ctx, &transport.Delivery{Topic: f.Name(), Group: f.Group, Key: c.Key, Partition: -1, Deliveries: 1}))
 	event.Attach(msg, f.Topic.Topic.Decoder(f.Decoder))
+	named := &event.Envelope{Source: c.Event.Source, ID: c.Event.ID, Type: c.Event.Type, PartitionKey: c.Event.Key}
+	defer f.begin(named).Returned()
 	var env *event.Envelope
 	var e event.Event
 	err := recovered(func() (err error) {
@@ -119,6 +144,7 @@ func (f *Feed) deliver(ctx context.Context, c watchstore.Copy) {
 	if err != nil {
 		f.missed = true
 		f.log.ErrorContext(ctx, "watched event cannot be decoded", "message_id", c.UUID, "error", describe(err, env))
+		f.note(named, errors.New(describe(err, env)))
 	}
 	if err != nil || e == nil {
 		return
@@ -136,6 +162,7 @@ func (f *Feed) deliver(ctx context.Context, c watchstore.Copy) {
 		}
 	}
 	span.Returned(panicked)
+	f.note(named, panicked)
 }
 
 // needs reports whether env must be decoded. A type that the topic does not list fails then, as for a

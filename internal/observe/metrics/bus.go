@@ -29,7 +29,7 @@ func NewBus(p metric.MeterProvider) (*Bus, error) {
 		events: m.counter(BusEvents), dead: m.counter(BusDeadLetters), inFlight: inFlight,
 		handlerTime: m.histogram(BusHandlerTime), handledTime: m.histogram(BusHandledTime),
 	}
-	if _, err := m.observe(b.lags.show, BusLag, BusPaused, BusOutage); err != nil {
+	if _, err := m.observe(b.lags.show, BusLag, BusPaused, BusOutage, BusOverdue); err != nil {
 		return nil, err
 	}
 	return b, nil

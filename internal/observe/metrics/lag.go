@@ -14,6 +14,7 @@ type Lag struct {
 	Unknown      bool // the broker has not reported the number
 	Paused       bool
 	Outage       bool
+	Overdue      int64 // calls
 }
 
 // lags calls read each time metrics are collected. Its callback stays registered, because
@@ -43,6 +44,7 @@ func (l *lags) show(_ context.Context, show showFunc) {
 			show(BusLag, float64(lag.Events), topic, group)
 		}
 		show(BusOutage, one(lag.Outage), topic, group)
+		show(BusOverdue, float64(lag.Overdue), topic, group)
 		show(BusPaused, one(lag.Paused), topic, group)
 	}
 }

@@ -78,6 +78,7 @@ const (
 	BusInFlight    = "seambus_bus_in_flight"
 	BusLag         = "seambus_bus_lag"
 	BusOutage      = "seambus_bus_outage"
+	BusOverdue     = "seambus_bus_overdue_calls"
 	BusPaused      = "seambus_bus_paused"
 	BusIncident    = "seambus_bus_incident"
 	BusHandlerTime = "seambus_bus_handler_seconds"
@@ -147,6 +148,7 @@ func All() []Spec {
 		{BusInFlight, events, "Deliveries that this process is working on.", handled[:2:2]},
 		{BusLag, events, "Events that the group has not finished, in all processes, as reported by the broker.", handled[:2:2]},
 		{BusOutage, "", "1 while events of many keys fail and none succeeds, so that this process tries only single events.", handled[:2:2]},
+		{BusOverdue, "{call}", "Handlers of this process that still run 5 seconds after their timeout, and watchers that still run after 35 seconds.", handled[:2:2]},
 		{BusPaused, "", "1 while the subscription is paused, by an operator or by this process.", handled[:2:2]},
 		{BusIncident, "", "1 while the transport is stalled, and for an hour after it has noticed a loss or a possible disorder.", append(handled[:2:2], LabelKind)},
 		{BusHandlerTime, seconds, "Time of one handler call.", append(handled[:3:3], LabelOutcome)},

@@ -54,9 +54,25 @@ func (w *Watch) Worked() {
 	}
 }
 
+// stalled returns the failures if they have lasted long enough, and otherwise nil.
+func (w *Watch) stalled() *failures {
+	if f := w.failing.Load(); f != nil && f.latest.Sub(f.since) >= After && time.Since(f.latest) <= max(forget, 2*f.took) {
+		return f
+	}
+	return nil
+}
+
+// Since returns when the failures began if all work is stalled, and otherwise zero.
+func (w *Watch) Since() time.Time {
+	if f := w.stalled(); f != nil {
+		return f.since
+	}
+	return time.Time{}
+}
+
 // Err returns the latest cause if the work is stalled, and otherwise nil.
 func (w *Watch) Err() error {
-	if f := w.failing.Load(); f != nil && f.latest.Sub(f.since) >= After && time.Since(f.latest) <= max(forget, 2*f.took) {
+	if f := w.stalled(); f != nil {
 		return fmt.Errorf("%w for %v: %w", ErrStalled, time.Since(f.since).Round(time.Second), f.cause)
 	}
 	if f := w.hung.Load(); f != nil && time.Since(f.latest) < hangShown {

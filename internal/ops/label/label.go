@@ -17,6 +17,7 @@ import (
 var (
 	problems = map[string]string{
 		"dead":        "has dead letters",
+		"hung":        "a call hangs",
 		"stale":       "has stale events",
 		"missing":     "events missing",
 		"refused":     "events refused",

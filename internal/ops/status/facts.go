@@ -1,13 +1,14 @@
-// Package status judges the health of services from outside their processes. A [Watcher] reads
-// [Facts], and the pure function [Judge] makes a [Report] of them. The console, `seambus status` and
+// Package status judges the health of services. A [Watcher] reads [Facts] from their tables and
+// brokers, and the pure function [Judge] makes a [Report] of them. The console, `seambus status` and
 // `seambus metrics` only show reports.
 //
-// # Failing events
+// # What processes report
 //
-// The inbox has the error of each parked event. For events that wait on the broker, each process
-// writes a summary into seambus_rates, every 2 to 10 seconds and only while events fail. A plain
-// Watermill router writes none. During an outage a process tries only single events, so the count
-// says "or more". An event that has failed in two processes may count twice for a minute.
+// The inbox has the error of each parked event. The rest only a process knows: events that fail on the
+// broker, calls that are slow or overdue, an outage, and failures of watchers. While it has any of these,
+// it writes a summary into seambus_rates every 2 to 10 seconds. A plain Watermill router writes none, and
+// its group is judged by the age of its events. During an outage a process tries only single events, so
+// the count says "or more".
 //
 // A group without an inbox shows progress only when its lag falls or its oldest event changes, so
 // it may be reported as stalled instead of behind.

@@ -1,12 +1,14 @@
 package status
 
 import (
-	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
@@ -29,19 +31,15 @@ type Failing struct {
 // Cause is an error that failing events share.
 type Cause struct {
 	// ID and Title are those of the inbox's causes.
-	ID      string    `json:"id"`
+	ID      string    `json:"id,omitempty"`
 	Title   string    `json:"title"`
 	Events  int       `json:"events"`
 	Since   time.Time `json:"since,omitzero"`
 	Example Example   `json:"example,omitzero"`
 }
 
-// Example names one event of a [Cause]. It is zero if the inbox has none of them.
-type Example struct {
-	Source string `json:"source"`
-	ID     string `json:"id"`
-	Key    string `json:"key,omitempty"`
-}
+// Example names one event of a [Cause], and has its whole error. It is zero if no such event is known.
+type Example = consume.Example
 
 const (
 	// failingFor is how long events must fail before this is a problem. Retries cure a short fault.
@@ -51,11 +49,15 @@ const (
 	// curedAfter is how long after the latest failure a group that handles events counts as cured. Its
 	// failed events may still wait for their next attempt.
 	curedAfter = time.Minute
+	// lastsFor is how long a weaker sign must last: a slow retry, or an outage that delays have caused.
+	lastsFor = 30 * time.Second
 )
 
-// FailingFacts are what the inbox knows about the failing events of a subscription.
+// FailingFacts are what the inbox knows about the processes and the failing events of a subscription.
 type FailingFacts struct {
 	inboxstore.Failing
+
+	Members []consume.Member
 
 	// Denied is true if the user of the database may not read all of them.
 	Denied bool
@@ -77,16 +79,15 @@ func (f *Facts) readFailing(ctx context.Context, in *inbox.Inbox) error {
 	for i := range f.Inbox {
 		subs[i] = inboxstore.Subscription{Group: f.Inbox[i].Group, Topic: f.Inbox[i].Topic}
 	}
-	table := inboxstore.NewFailures(in.DB(), kind)
-	reported, err := table.Reported(ctx, subs)
+	reported, err := inboxstore.NewSummaries(in.DB(), kind).Reported(ctx, subs)
 	denied := dialect.TroubleOf(err) == dialect.Denied
 	if err != nil && !denied {
 		return fmt.Errorf("inbox: read the failing events: %w", err)
 	}
 	f.Failing = make(map[transport.Subscription]FailingFacts)
 	for i, sub := range subs {
-		found := FailingFacts{Failing: reported[sub], Denied: denied}
-		if err := found.read(ctx, table, inspector, &f.Inbox[i]); dialect.TroubleOf(err) == dialect.Denied {
+		found := FailingFacts{Failing: reported[sub].Failing, Members: reported[sub].Members, Denied: denied}
+		if err := found.read(ctx, inspector, &f.Inbox[i]); dialect.TroubleOf(err) == dialect.Denied {
 			found.Denied = true
 		} else if err != nil {
 			return fmt.Errorf("inbox: read the failing events of group %q: %w", sub.Group, err)
@@ -96,16 +97,17 @@ func (f *Facts) readFailing(ctx context.Context, in *inbox.Inbox) error {
 	return nil
 }
 
-func (f *FailingFacts) read(ctx context.Context, table *inboxstore.Failures, inspector *inboxstore.Inspector, a *inbox.Activity) error {
+func (f *FailingFacts) read(ctx context.Context, inspector *inboxstore.Inspector, a *inbox.Activity) error {
 	sub := inboxstore.Subscription{Group: a.Group, Topic: a.Topic}
 	if a.Waiting > 0 {
-		parked, err := table.Parked(ctx, sub)
+		parked, err := inspector.FailingParked(ctx, sub)
 		if err != nil {
 			return err
 		}
 		f.Add(parked)
 	}
-	if len(f.Causes) == 0 || !a.LastHandled.IsZero() {
+	healthy := len(f.Causes) == 0 && !slices.ContainsFunc(f.Members, func(m consume.Member) bool { return !m.Healthy() })
+	if healthy || !a.LastHandled.IsZero() {
 		return nil
 	}
 	ago, found, err := inspector.LastHandled(ctx, sub)
@@ -116,17 +118,16 @@ func (f *FailingFacts) read(ctx context.Context, table *inboxstore.Failures, ins
 }
 
 // judgeFailing sets g.Failing, and adds a problem if the failures last.
-func (g *Group) judgeFailing(f FailingFacts, in *inbox.Activity, now time.Time) {
+func (g *Group) judgeFailing(f FailingFacts, in *inbox.Activity, handled, now time.Time) {
 	var all inboxstore.Failure
 	g.Failing = Failing{More: f.More && len(f.Causes) > 0, Unknown: g.Inbox == nil || f.Denied}
 	for i := range f.Causes {
 		c := &f.Causes[i]
 		all.Add(c)
-		g.Failing.Causes = append(g.Failing.Causes, Cause{c.Cause, c.Title, c.Events, c.First.UTC(), Example{c.Source, c.ID, c.Key}})
+		g.Failing.Causes = append(g.Failing.Causes, Cause{c.Cause, c.Title, c.Events, c.First.UTC(), c.Example})
 	}
 	g.Failing.Events, g.Failing.Since = all.Events, all.First.UTC()
 
-	handled := cmp.Or(in.LastHandled, f.LastHandled)
 	// The delays of an event grow, so its next failure may come after twice the time of all earlier ones.
 	cured := handled.After(all.Last) && now.Sub(all.Last) > curedAfter && now.Sub(all.Last) > 2*all.Last.Sub(all.First)
 	if f.Denied && all.Events == 0 && g.waited > backlogLimit {
@@ -141,10 +142,60 @@ func (g *Group) judgeFailing(f FailingFacts, in *inbox.Activity, now time.Time) 
 	othersWait := all.Events > 1 || g.Lag > 1 // a single event says nothing about its group
 	switch {
 	case handlesNothing && (repeats && othersWait || all.Events >= severalEvents):
-		g.note(Critical, "failing", "It fails, and handles nothing. "+g.Failing.text()+" If a release has caused it, roll it back.")
-	case repeats:
+		g.note(Critical, "failing", "It fails, and handles nothing. "+g.Failing.text()+" "+advice(f.Causes[0].Class, f.Causes[0].Unavailable))
+	case repeats, handlesNothing && g.work.events > 0 && now.Sub(all.Newest) >= lastsFor: // a slow retry may fail only much later
 		g.note(Warning, "failing", g.Failing.text())
 	}
+}
+
+// advice says what to do about a group that handles nothing, by the kind of its errors.
+func advice(class string, unavailable bool) string {
+	const pause = "Pause the group, so that its events do not become dead letters. "
+	switch {
+	case unavailable:
+		return "Its handler says that another system is unavailable. Bring that system back; until then the events wait."
+	case class == event.ClassTimeout:
+		return pause + "Then check what its handler waits for, or raise its timeout."
+	default:
+		return pause + "Then correct the cause. If a release has caused it, roll it back."
+	}
+}
+
+// judgeTroubles adds a warning for what a process reports, and no failing event shows: failures of watchers,
+// and an outage that began with delays or with errors of the inbox's database.
+func (g *Group) judgeTroubles(in *inbox.Activity, handled, now time.Time) {
+	for i := range g.Processes {
+		if g.has("failing") {
+			return
+		}
+		m := &g.Processes[i]
+		if t := m.Watchers; t != nil {
+			g.noteTrouble(t, 1, "Events have not reached a watcher in "+m.Host, "Correct the watcher; it does not get these events again.")
+			return
+		}
+		t := m.Outage
+		if t == nil || in.Pause != nil || g.Lag == 0 || now.Sub(t.Since) < lastsFor || handled.After(t.Last) && now.Sub(t.Last) > curedAfter {
+			continue
+		}
+		remedy := "Correct the cause; until then the events wait."
+		if t.Unavailable {
+			remedy = advice("", true)
+		}
+		g.noteTrouble(t, int(max(g.Lag, 1)), "Each attempt in "+m.Host+" has failed", remedy)
+	}
+}
+
+func (g *Group) noteTrouble(t *consume.Trouble, events int, what, remedy string) {
+	g.Trouble = &Cause{Title: inboxstore.CauseTitle(t.Example.Error), Events: events, Since: t.Since.UTC(), Example: t.Example}
+	g.note(Warning, "failing", fmt.Sprintf("%s since %s. The cause: %s. %s", what, g.Trouble.Since.Format(time.RFC3339), g.Trouble.Title, remedy))
+}
+
+// Causes returns the causes of the failing events, after that of the group's trouble if it has one.
+func (g *Group) Causes() []Cause {
+	if g.Trouble == nil {
+		return g.Failing.Causes
+	}
+	return append([]Cause{*g.Trouble}, g.Failing.Causes...)
 }
 
 func (f *Failing) text() string {

@@ -215,6 +215,11 @@ func TestTheErrorsOfEncryptedEventsStayHidden(t *testing.T) {
 		if got := verdictOn(w.Look(t.Context()), "failing"); !strings.Contains(got, "text hidden") || strings.Contains(got, "secret") {
 			t.Errorf("got %q", got)
 		}
+		in, err := w.services[0].Inbox(t.Context())
+		must(t, err)
+		if found := dialecttest.Search(t, in.DB(), "secret"); found != nil {
+			t.Errorf("the error is in %v", found)
+		}
 	})
 }
 
@@ -228,14 +233,15 @@ func TestARetryThatSucceedsIsNotReported(t *testing.T) {
 			}
 			return nil
 		}))
+		synctest.Wait() // for the report of the start
 		publish("a", "a")
 		await.Virtual(10 * time.Second)
 		in, err := w.services[0].Inbox(t.Context())
 		must(t, err)
-		var rows int
-		must(t, in.DB().QueryRowContext(t.Context(), `SELECT count(*) FROM seambus_rates`).Scan(&rows))
-		if r := w.Look(t.Context()); r.Level != Fine || rows > 0 {
-			t.Errorf("%d rows were written, and the status is %s", rows, summary(r))
+		var writes int
+		must(t, in.DB().QueryRowContext(t.Context(), `SELECT sum(revision) FROM seambus_rates`).Scan(&writes))
+		if r := w.Look(t.Context()); r.Level != Fine || writes != 1 {
+			t.Errorf("%d writes, want only that of the start; the status is %s", writes, summary(r))
 		}
 	})
 }
@@ -261,17 +267,19 @@ func TestFailuresOnTheBrokerAndInTheInboxAreAddedUpOnEachDatabase(t *testing.T) 
 		kind, err := dialect.For(in.DB())
 		must(t, err)
 		sub, first := inboxstore.Subscription{Group: "mail", Topic: "orders"}, time.Now().Add(-time.Hour)
-		report := func(process string, n int, ttl time.Duration) {
-			events := make([]consume.Failing, n)
-			for i := range events {
-				events[i] = consume.Failing{Type: "order.placed", Class: event.Class(errors.New("")), Reason: `no template for "b"`, First: first, Last: first}
+		report := func(process string, events ...Example) {
+			var state consume.Snapshot
+			for _, e := range events {
+				e.Error = `no template for "b"`
+				state.Failing = append(state.Failing, consume.Failing{Example: e, Type: "order.placed", Class: event.ClassTransient, First: first, Last: first})
 			}
-			must(t, inboxstore.NewFailures(in.DB(), kind).Report(t.Context(), sub, process, events, false, ttl))
+			_, err := inboxstore.NewSummaries(in.DB(), kind).Report(t.Context(), sub, process, &state, false)
+			must(t, err)
 		}
-		report("runs", 2, time.Hour)
-		report("has recovered", 4, time.Hour)
-		report("has recovered", 0, time.Hour)
-		report("was killed", 8, -time.Second)
+		report("runs", Example{ID: "b"}, Example{ID: "c"})
+		report("has tried the same events", Example{ID: "b"}, got.Causes[0].Example)
+		report("has recovered", Example{ID: "d"})
+		report("has recovered")
 		got = w.Look(t.Context()).Groups[0].Failing
 		if got.Events != 3 || len(got.Causes) != 1 || got.Causes[0].Title != "no template for …" || got.Since.IsZero() || got.Since.After(first.Add(30*time.Minute)) {
 			t.Errorf("got %+v, want three events of one cause since %v", got, first)
@@ -280,6 +288,25 @@ func TestFailuresOnTheBrokerAndInTheInboxAreAddedUpOnEachDatabase(t *testing.T) 
 		must(t, err)
 		if key, n, all, err := inspector.BusiestKey(t.Context(), sub, time.Hour); key != "good" || n != 1 || all != 1 || err != nil {
 			t.Errorf("the busiest key is %q with %d of %d: %v", key, n, all, err)
+		}
+	})
+}
+
+func TestTheSummaryOfAKilledProcessCountsForThirtySeconds(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := startService(t, dialecttest.SQLite(t), 1, inHandler, time.Minute, doing(t, returns(nil)))
+		kind, err := dialect.For(s.inbox.DB())
+		must(t, err)
+		state := consume.Snapshot{Failing: []consume.Failing{{Example: Example{ID: "a", Error: "down"}, First: time.Now(), Last: time.Now()}}}
+		synctest.Wait()
+		_, err = inboxstore.NewSummaries(s.inbox.DB(), kind).Report(t.Context(), inboxstore.Subscription{Group: "mail", Topic: "orders"}, "killed", &state, false)
+		must(t, err)
+		if await.Virtual(29 * time.Second); s.group(t).Failing.Events != 1 {
+			t.Error("it has expired too early")
+		}
+		if await.Virtual(2 * time.Second); s.group(t).Failing.Events != 0 {
+			t.Error("it has not expired")
 		}
 	})
 }

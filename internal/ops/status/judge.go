@@ -108,13 +108,18 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	g.judgeBroker(&broker)
 	g.measure(&broker, in)
 	// With an inbox, only a handled event is progress. The lag also falls if an event is parked for a retry.
-	progress := in.LastHandled
+	failing := f.Failing[sub]
+	progress := cmp.Or(in.LastHandled, failing.LastHandled)
 	if g.Inbox == nil {
 		progress = broker.Advanced
 	}
-	g.judgeFlow(in, now.Sub(progress) <= groupLimit)
+	g.Processes, g.work = failing.Members, workOf(failing.Members)
+	g.judgeOverdue(progress, now)
+	g.judgeFlow(in, progress, now)
 	g.addInbox(in)
-	g.judgeFailing(f.Failing[sub], in, now)
+	g.judgeFailing(failing, in, progress, now)
+	g.judgeTroubles(in, progress, now)
+	g.judgeSilence(progress, now)
 	g.judgeBacklog(f.Busiest[sub])
 	if f.InboxErr != nil {
 		g.Lag, g.Oldest = -1, -1
@@ -169,7 +174,12 @@ func (g *Group) measure(broker *GroupFacts, in *inbox.Activity) {
 
 func (g *Group) note(level Level, kind, text string) { g.Add(Problem{g.Place, level, kind, text}) }
 
-func (g *Group) judgeFlow(in *inbox.Activity, progresses bool) {
+func (g *Group) has(kind string) bool {
+	return slices.ContainsFunc(g.Problems, func(p Problem) bool { return p.Kind == kind })
+}
+
+func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
+	progresses, works := now.Sub(progress) <= groupLimit, g.work.events > 0
 	orLost := ""
 	if g.Estimated {
 		orLost = " They may also be lost: see seambus verify."
@@ -182,12 +192,15 @@ func (g *Group) judgeFlow(in *inbox.Activity, progresses bool) {
 			"Start its service. If the topic has moved to another broker, check that all producers have moved, and see seambus log remove.")
 	case g.Members == 0:
 		g.note(Critical, "stopped", "No process of the group runs. Start its service. If its database was restored, run seambus verify --repair first.")
+	case g.has("stalled"): // a process has said why
 	case g.Parked.ForBackfill:
 		g.note(Critical, "stalled", "Events have waited in the inbox for more than 3 minutes for a backfill or a repair, and no progress was seen. "+
 			"If its command no longer runs, run it again.")
-	case g.Parked.Stuck:
+	case g.Parked.Stuck && !works:
 		g.note(Critical, "stalled", "Events have waited in the inbox for more than 3 minutes, and no progress was seen. "+
 			"See seambus waiting list, /readyz and the log of its service.")
+	case g.waited > groupLimit && works:
+		g.judgeLongCalls(now)
 	case g.waited > groupLimit && progresses:
 		g.note(Warning, "behind", "It handles events, but some have waited for more than 3 minutes."+orLost)
 	case g.waited > groupLimit:

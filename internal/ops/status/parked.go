@@ -26,6 +26,8 @@ type ParkedFacts struct {
 	OfCause int
 	// CauseSince is when the first of these letters was written.
 	CauseSince time.Time
+	// Example is the latest of them.
+	Example Example
 }
 
 // readParked reads more only about subscriptions that have dead letters, or seem to stand still.
@@ -40,7 +42,8 @@ func (f *Facts) readParked(ctx context.Context, in *inbox.Inbox) error {
 		sub := inboxstore.Subscription{Group: a.Group, Topic: a.Topic}
 		var p ParkedFacts
 		if a.Dead > 0 {
-			p.Cause, p.OfCause, p.CauseSince, err = inspector.LargestCause(ctx, sub, inbox.MaxCause)
+			p.Example, p.OfCause, p.CauseSince, err = inspector.LargestCause(ctx, sub, inbox.MaxCause)
+			p.Cause = inboxstore.CauseTitle(p.Example.Error)
 		}
 		seemsStuck := a.Oldest > groupLimit && time.Since(a.LastHandled) > groupLimit && a.Pause == nil
 		if err == nil && seemsStuck {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -97,7 +98,12 @@ type Group struct {
 	Parked ParkedFacts
 	// Failing are the events that wait for another attempt. A few of them are not a problem.
 	Failing Failing
+	// Trouble is set if the problem "failing" is not about these events, but about an outage or watchers.
+	Trouble *Cause
+	// Processes are those that report, the latest first.
+	Processes []consume.Member
 
+	work     work
 	waited   time.Duration // an event has waited on the broker at least this long, also if the age is unknown
 	repaired time.Duration // see Age.Repaired
 	ageDoubt string        // why the age is unknown

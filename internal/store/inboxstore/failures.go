@@ -5,40 +5,24 @@ import (
 	"context"
 	"crypto/sha256"
 	"database/sql"
-	"encoding/hex"
-	"encoding/json"
+	"encoding/base64"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
-// A failing event waits in the inbox or on the broker. In the inbox its row has the error. For those on
-// the broker, each process writes a summary into the subscription's row of seambus_rates.
+// A failing event waits in the inbox or on the broker. In the inbox its row has the error. Those on the
+// broker are in the [Summaries] of the processes.
 
+// A reading searches the latest searchedRows parked events that have an error, and decodes at most
+// decodedRows of them.
 const (
-	// mostCauses limits the causes in the summary of a process.
-	mostCauses = 10
-	// A reading searches the latest searchedRows parked events that have an error, and decodes at most
-	// decodedRows of them.
 	searchedRows = 10_000
 	decodedRows  = 1000
 )
-
-// Failures writes and reads which events of a subscription fail.
-type Failures struct {
-	db  *sql.DB
-	run *dbpool.Runner
-}
-
-// NewFailures returns the Failures of the inbox in db. It runs no statement.
-func NewFailures(db *sql.DB, d dialect.Dialect) *Failures {
-	return &Failures{db: db, run: dbpool.NewRunner(db, d, dialect.DefaultPrefix).Within(dbpool.Patience)}
-}
 
 // Failure describes failing events with the same cause. Databases contain it as JSON, so the names must
 // not change.
@@ -53,21 +37,29 @@ type Failure struct {
 	Repeated time.Time `json:"repeated,omitzero"`
 	// Newest is the first failure of the event that was the last to begin failing.
 	Newest time.Time `json:"newest"`
-	// Source, ID and Key name a parked event. A summary has none, so an erasure cannot find it.
-	Source, ID, Key string `json:"-"`
+
+	// The summaries of v0.6.0 lack the following fields.
+	Class string `json:"class,omitempty"`
+	// Unavailable is true if the handler has said that a system is unavailable.
+	Unavailable bool `json:"unavailable,omitempty"`
+	// Names has a digest of each event's id, so that an event counts once if several processes have tried it.
+	Names   []string        `json:"names,omitempty"`
+	Example consume.Example `json:"example,omitzero"`
 }
 
 // Add adds the events of other to f.
 func (f *Failure) Add(other *Failure) {
 	if f.Events == 0 {
 		*f = *other
+		f.Names = slices.Clone(f.Names)
 		return
 	}
 	f.Events += other.Events
 	f.First, f.Repeated = earlier(f.First, other.First), earlier(f.Repeated, other.Repeated)
 	f.Last, f.Newest = later(f.Last, other.Last), later(f.Newest, other.Newest)
-	if f.ID == "" {
-		f.Source, f.ID, f.Key = other.Source, other.ID, other.Key
+	f.Names = append(f.Names, other.Names...)
+	if f.Example.ID == "" {
+		f.Class, f.Unavailable, f.Example = other.Class, other.Unavailable, other.Example
 	}
 }
 
@@ -86,15 +78,6 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// shift moves the times of f to another clock.
-func (f *Failure) shift(d time.Duration) {
-	for _, t := range []*time.Time{&f.First, &f.Last, &f.Repeated, &f.Newest} {
-		if !t.IsZero() {
-			*t = t.Add(d).UTC()
-		}
-	}
-}
-
 // Failing are the failing events of a subscription. Databases contain it as JSON.
 type Failing struct {
 	// Causes begin with the largest.
@@ -103,22 +86,35 @@ type Failing struct {
 	More bool `json:"more,omitempty"`
 }
 
-// Add adds the events of other to f.
+// Add adds the events of other to f. An event that both have counts once, for its latest cause.
 func (f *Failing) Add(other Failing) {
-	byCause := make(map[string]Failure)
-	for _, c := range slices.Concat(f.Causes, other.Causes) {
-		sum := byCause[c.Cause]
-		sum.Add(&c)
-		byCause[c.Cause] = sum
+	all := slices.Concat(f.Causes, other.Causes)
+	slices.SortStableFunc(all, func(a, b Failure) int { return b.Last.Compare(a.Last) })
+	byCause, counted := make(map[string]Failure), make(map[string]string) // the cause by the event's name
+	for i := range all {
+		c, sum := all[i], byCause[all[i].Cause]
+		c.Names = nil
+		for _, name := range all[i].Names {
+			if cause, twice := counted[name]; !twice {
+				c.Names, counted[name] = append(c.Names, name), c.Cause
+			} else if c.Events--; cause == c.Cause {
+				c.Repeated = earlier(c.Repeated, c.First)
+			}
+		}
+		if sum.Add(&c); sum.Events > 0 {
+			byCause[c.Cause] = sum
+		}
 	}
 	f.More = f.More || other.More
 	f.Causes = slices.SortedFunc(maps.Values(byCause), func(a, b Failure) int { return cmp.Or(b.Events-a.Events, cmp.Compare(a.Cause, b.Cause)) })
 }
 
 func failureOf(sub Subscription, e *consume.Failing) Failure {
+	name := sha256.Sum256([]byte(e.Source + "\x00" + e.ID))
 	f := Failure{
-		Cause: causeOf(sub.Group, sub.Topic, e.Type, e.Class, e.Reason), Title: CauseTitle(e.Reason),
+		Cause: causeOf(sub.Group, sub.Topic, e.Type, e.Class, e.Error), Title: CauseTitle(e.Error),
 		Events: 1, First: e.First, Last: e.Last, Newest: e.First,
+		Class: e.Class, Unavailable: e.Unavailable, Names: []string{base64.RawStdEncoding.EncodeToString(name[:6])}, Example: e.Example,
 	}
 	if e.Repeated {
 		f.Repeated = e.First
@@ -126,95 +122,13 @@ func failureOf(sub Subscription, e *consume.Failing) Failure {
 	return f
 }
 
-// summary is the part of one process in a subscription's row. Its times are those of the database.
-type summary struct {
-	Failing
-
-	Until time.Time `json:"until"`
-}
-
-// summaryKey is not the name of a group, and fits the column whatever the names are.
-func summaryKey(sub Subscription) string {
-	sum := sha256.Sum256([]byte(sub.Group + "\x00" + sub.Topic))
-	return hex.EncodeToString(sum[:16]) + "/failing"
-}
-
-// Report replaces the summary of a process by one of events, which counts for ttl. Without events it
-// removes the summary.
-func (s *Failures) Report(ctx context.Context, sub Subscription, process string, events []consume.Failing, more bool, ttl time.Duration) error {
-	var each, own Failing
-	for i := range events {
-		each.Causes = append(each.Causes, failureOf(sub, &events[i]))
-	}
-	return sharedRow{s.run, s.db, summaryKey(sub)}.update(ctx, func(text string, now time.Time) (string, error) {
-		own = Failing{More: more}
-		own.Add(each)
-		if len(own.Causes) > mostCauses {
-			own = Failing{Causes: own.Causes[:mostCauses], More: true}
-		}
-		for i := range own.Causes {
-			own.Causes[i].shift(time.Until(now))
-		}
-		all := liveSummaries(text, now)
-		all[process] = summary{own, now.Add(ttl)}
-		if len(events) == 0 {
-			delete(all, process)
-		}
-		changed, err := json.Marshal(all)
-		return errtext.ASCIIJSON(changed), err
-	})
-}
-
-// liveSummaries leaves out those that have expired. A row that cannot be read has none, so that the next
-// report replaces it.
-func liveSummaries(text string, now time.Time) map[string]summary {
-	var all map[string]summary
-	if json.Unmarshal([]byte(text), &all) != nil || all == nil {
-		return make(map[string]summary)
-	}
-	maps.DeleteFunc(all, func(_ string, s summary) bool { return !s.Until.After(now) })
-	return all
-}
-
-// Reported returns what the processes of each of subs have reported.
-func (s *Failures) Reported(ctx context.Context, subs []Subscription) (map[Subscription]Failing, error) {
-	found, byKey := make(map[Subscription]Failing), make(map[string]Subscription)
-	for _, sub := range subs {
-		byKey[summaryKey(sub)] = sub
-	}
-	if len(subs) == 0 {
-		return found, nil
-	}
-	q := new(dialect.Query)
-	q.Add(`SELECT grp, shares, ` + dialect.NowMicros + ` FROM seambus_rates WHERE `)
-	q.In(`grp`, slices.Sorted(maps.Keys(byKey)))
-	err := s.run.Rows(ctx, s.db, func(rows *sql.Rows) error {
-		var key, text string
-		var micros int64
-		if err := rows.Scan(&key, &text, &micros); err != nil {
-			return err
-		}
-		var sum Failing
-		now := dialect.Time(micros)
-		for _, part := range liveSummaries(text, now) {
-			sum.Add(part.Failing)
-		}
-		for i := range sum.Causes {
-			sum.Causes[i].shift(time.Since(now))
-		}
-		found[byKey[key]] = sum
-		return nil
-	}, q.String(), q.Args...)
-	return found, err
-}
-
-// Parked returns the failing events that wait in the inbox. It leaves out those whose handler has asked
+// FailingParked returns the failing events that wait in the inbox. It leaves out those whose handler has asked
 // for the delay.
-func (s *Failures) Parked(ctx context.Context, sub Subscription) (sum Failing, _ error) {
+func (in *Inspector) FailingParked(ctx context.Context, sub Subscription) (sum Failing, _ error) {
 	for _, state := range []string{"ready", "applying"} {
 		var found Failing
 		read := 0
-		err := s.run.Rows(ctx, s.db, func(rows *sql.Rows) error {
+		err := in.run.Rows(ctx, in.db, func(rows *sql.Rows) error {
 			var p Parked
 			var text sql.NullString
 			if err := rows.Scan(&p.Source, &p.ID, &p.Key, &p.Type, &p.Revision, &text); err != nil {
@@ -223,11 +137,11 @@ func (s *Failures) Parked(ctx context.Context, sub Subscription) (sum Failing, _
 			read++
 			w, err := decodeWaiting(text, p.Revision)
 			if w.Failed() && w.BySchedule {
-				e := consume.Failing{Type: p.Type, Class: w.Last.Class, Reason: w.Last.Reason, First: earlier(w.Since, w.Last.Time), Last: w.Last.Time}
-				e.Repeated = !w.Since.IsZero()
-				f := failureOf(sub, &e)
-				f.Source, f.ID, f.Key = p.Source, p.ID, p.Key
-				found.Causes = append(found.Causes, f)
+				found.Causes = append(found.Causes, failureOf(sub, &consume.Failing{
+					Example: consume.Example{Source: p.Source, ID: p.ID, Key: p.Key, Error: w.Last.Reason},
+					Type:    p.Type, Class: w.Last.Class, Unavailable: w.Unavailable,
+					Repeated: !w.Since.IsZero(), First: earlier(w.Since, w.Last.Time), Last: w.Last.Time,
+				}))
 			}
 			return err
 		}, `SELECT p.source, p.event_id, p.partition_key, p.event_type, p.revision, p.waiting

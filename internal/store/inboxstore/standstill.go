@@ -94,16 +94,16 @@ func (in *Inspector) LastHandled(ctx context.Context, sub Subscription) (time.Du
 WHERE grp = $1 AND topic = $2`, sub.Group, sub.Topic, window)
 }
 
-// LargestCause returns the title of the cause with the most letters, their number, and the time of
+// LargestCause returns the latest letter of the cause with the most letters, their number, and the time of
 // the first. It reads the same limit letters of the group as [Store.ParkedByTopic]. The number is zero if
 // there are none.
-func (in *Inspector) LargestCause(ctx context.Context, sub Subscription, limit int) (title string, n int, first time.Time, _ error) {
+func (in *Inspector) LargestCause(ctx context.Context, sub Subscription, limit int) (e consume.Example, n int, first time.Time, _ error) {
 	var micros int64
-	err := in.run.Rows(ctx, in.db, func(rows *sql.Rows) error { return rows.Scan(&title, &n, &micros) },
-		`SELECT p.reason, largest.letters, largest.began FROM (SELECT max(seq) AS seq, count(*) AS letters, min(parked_at) AS began
+	err := in.run.Rows(ctx, in.db, func(rows *sql.Rows) error { return rows.Scan(&e.Source, &e.ID, &e.Key, &e.Error, &n, &micros) },
+		`SELECT p.source, p.event_id, p.partition_key, p.reason, largest.letters, largest.began FROM (SELECT max(seq) AS seq, count(*) AS letters, min(parked_at) AS began
   FROM (SELECT seq, topic, cause, parked_at, CASE WHEN cause IS NULL THEN reason END AS ungrouped FROM seambus_parked {index seambus_parked_groups}
     WHERE grp = $1 AND state = 'dead' ORDER BY class, parked_at LIMIT $3) n
   WHERE topic = $2 GROUP BY cause, ungrouped ORDER BY count(*) DESC, max(seq) DESC LIMIT 1) largest
 JOIN seambus_parked p ON p.seq = largest.seq`, sub.Group, sub.Topic, limit)
-	return CauseTitle(title), n, dialect.Time(micros), err
+	return e, n, dialect.Time(micros), err
 }

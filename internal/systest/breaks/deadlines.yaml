@@ -41,8 +41,8 @@
   test: TestDeadlineOnABusyTopicWaitsForTheEventsOfADeadMember
 
 - promise: The report of a dead process stops holding deadlines.
-  file: saga/internal/backlog/members.go
-  old: 'return !m.Expires.After(now)'
+  file: internal/store/inboxstore/rates.go
+  old: 'return !part.Expiry().After(now)'
   new: 'return false'
   package: saga/internal/backlog
   test: TestDeadlineOnABusyTopicWaitsForTheEventsOfADeadMember

@@ -1,7 +1,7 @@
 - promise: status shows the failures of events that wait on the broker.
-  file: bus/internal/dispatch/deliver.go
-  old: c.failing.Note(k, typeOf(msg), v)
-  new: _ = typeOf(msg)
+  file: bus/internal/dispatch/state.go
+  old: c.monitor.Retrying.Note(envelopeOf(msg), v)
+  new: _ = msg
   package: internal/ops/status
   test: TestFailuresOfEachKindOfHandlerAreReported
 
@@ -13,8 +13,8 @@
   test: TestABadReleaseIsCriticalAfterSixSecondsAndItsFixEndsTheProblem/a_delay_on_purpose
 
 - promise: A retry that succeeds at once costs no statement.
-  file: bus/internal/dispatch/deliver.go
-  old: c.failing.Forget(k)
+  file: bus/internal/dispatch/state.go
+  old: c.monitor.Retrying.Forget(k.Source, k.ID)
   new: _ = k
   package: internal/ops/status
   test: TestARetryThatSucceedsIsNotReported

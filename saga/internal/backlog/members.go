@@ -2,13 +2,12 @@ package backlog
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"maps"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
 // report has the watermarks of one member for one topic. Zero means unknown.
@@ -23,14 +22,11 @@ type member struct {
 	Topics  map[string]report `json:"topics"`
 }
 
-// liveMembers decodes the stored members by their ids. It leaves out what it cannot read.
-func liveMembers(stored string, now time.Time) map[string]member {
-	var all map[string]member
-	if json.Unmarshal([]byte(stored), &all) != nil || all == nil {
-		return make(map[string]member)
-	}
-	maps.DeleteFunc(all, func(_ string, m member) bool { return !m.Expires.After(now) })
-	return all
+// Expiry implements [inboxstore.Part].
+func (m member) Expiry() time.Time { return m.Expires }
+
+func (r *Reader) members() inboxstore.Parts[member] {
+	return inboxstore.ProgressOf[member](r.cfg.Inbox, r.cfg.Group)
 }
 
 // share stores this member's reports. Without any, it removes the earlier ones.
@@ -38,14 +34,12 @@ func (r *Reader) share(ctx context.Context, reports map[string]report) {
 	if len(reports) == 0 && !r.shared {
 		return
 	}
-	err := r.cfg.Inbox.UpdateProgress(ctx, r.cfg.Group, func(stored string, now time.Time) (string, error) {
-		all := liveMembers(stored, now)
+	err := r.members().Update(ctx, func(all map[string]member, now time.Time) error {
 		delete(all, r.id)
 		if len(reports) > 0 {
 			all[r.id] = member{Expires: now.Add(handOver), Topics: reports}
 		}
-		text, err := json.Marshal(all)
-		return string(text), err
+		return nil
 	})
 	r.shared = len(reports) > 0
 	if dialect.TroubleOf(err) == dialect.Denied && !r.denied { // the inbox itself reports an outage
@@ -60,11 +54,10 @@ var errNoReport = errors.New("no process reports progress (does the topic's cons
 // reported returns the watermark of a topic that the members' reports prove, or zero. If no member
 // reports on the topic, the error is errNoReport.
 func (r *Reader) reported(ctx context.Context, topic string) (watermark time.Time, _ error) {
-	stored, now, err := r.cfg.Inbox.Progress(ctx, r.cfg.Group)
+	all, err := r.members().Read(ctx)
 	if err != nil {
 		return watermark, err
 	}
-	all := liveMembers(stored, now)
 	anyReport := false
 	for _, m := range all {
 		of, receives := m.Topics[topic]

@@ -31,7 +31,7 @@ func (s *service) runWatcher(ctx context.Context) error {
 }
 
 // fillFailing writes the summary of a process of group billing, in which two events fail with one cause.
-// A process would remove its summary when it stops, so this function writes one that does not expire.
+// A process would remove its summary when it stops, so this function writes one that expires much later.
 var fillFailing = withService(func(s *service, ctx context.Context) error {
 	b, err := bus.New(s.log, bus.WithInbox(s.in))
 	if err != nil {
@@ -42,9 +42,16 @@ var fillFailing = withService(func(s *service, ctx context.Context) error {
 	if err := errors.Join(err, s.consume(ctx, b, "billing", notes.Plain)); err != nil {
 		return err
 	}
-	failing := consume.Failing{
-		Type: "note", Class: event.ClassTransient, Reason: "the bank is closed", Repeated: true, First: notes.Past, Last: notes.Past.Add(time.Minute),
+	var state consume.Snapshot
+	for _, id := range []string{"a-1", "b-1"} {
+		state.Failing = append(state.Failing, consume.Failing{
+			Example: consume.Example{ID: id, Error: "the bank is closed"},
+			Type:    "note", Class: event.ClassTransient, Repeated: true, First: notes.Past, Last: notes.Past.Add(time.Minute),
+		})
 	}
-	sub := inboxstore.Subscription{Group: "billing", Topic: notes.Plain.Name()}
-	return inboxstore.NewFailures(s.db, kind).Report(ctx, sub, "process", []consume.Failing{failing, failing}, false, notes.Forever)
+	_, err = inboxstore.NewSummaries(s.db, kind).Report(ctx, inboxstore.Subscription{Group: "billing", Topic: notes.Plain.Name()}, "process", &state, false)
+	if err == nil {
+		_, err = s.db.ExecContext(ctx, `UPDATE seambus_rates SET shares = replace(shares, '"until":"2', '"until":"3')`)
+	}
+	return err
 })

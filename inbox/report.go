@@ -1,0 +1,152 @@
+package inbox
+
+import (
+	"context"
+	"crypto/rand"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/quiet"
+	store "github.com/seambus/seambus/internal/store/inboxstore"
+)
+
+// A process writes its settings when it starts, and removes them when it stops. While something is slow
+// or fails, it reports after firstReport, and then less often, up to every reportEvery. So a retry that
+// succeeds before the first report costs no statement, and a healthy process writes nothing.
+const (
+	firstReport = 2 * time.Second
+	reportEvery = 10 * time.Second
+)
+
+// Report implements [consume.Inbox].
+func (a *attached) Report(ctx context.Context, all []consume.Reporter) {
+	table, process := store.NewSummaries(a.in.db, a.in.store.Dialect), rand.Text()
+	reports := make(map[store.Subscription]*report)
+	var wg sync.WaitGroup
+	for _, of := range all {
+		r := &report{Reporter: of, in: a.in, table: table, process: process, sub: store.Subscription{Group: of.Group, Topic: of.Topic}}
+		reports[r.sub] = r
+		wg.Go(func() { r.run(ctx) })
+	}
+	a.in.answerRollCalls(ctx, table, process, reports)
+	wg.Wait()
+}
+
+// answerRollCalls makes a report write again if the table has lost it, or lets it expire. It needs one
+// statement for all subscriptions. See [store.Summaries].
+func (in *Inbox) answerRollCalls(ctx context.Context, table *store.Summaries, process string, reports map[store.Subscription]*report) {
+	var subs []store.Subscription
+	for sub := range reports {
+		subs = append(subs, sub)
+	}
+	for hints := quiet.NewWatch(ctx, in.db); sleep(ctx, store.RollCallEvery); {
+		if hints.SkipsPoll() || in.probe.Away() {
+			continue
+		}
+		missing, err := table.Missing(ctx, subs, process) // after an error the next round asks again
+		if dialect.TroubleOf(err).HidesTable() {
+			return
+		}
+		for _, sub := range missing {
+			if r := reports[sub]; !r.denied.Load() {
+				r.outdated.Store(true)
+				r.Wake()
+			}
+		}
+	}
+}
+
+// sleep returns false if ctx ends before d has passed.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// report is what one process tells operators about a subscription.
+type report struct {
+	consume.Reporter
+
+	in      *Inbox
+	table   *store.Summaries
+	sub     store.Subscription
+	process string
+
+	outdated atomic.Bool // the table does not have the summary of a healthy process
+	denied   atomic.Bool // the latest write lacked a right
+
+	joined, warned bool
+}
+
+func (r *report) run(ctx context.Context) {
+	r.outdated.Store(true)
+	r.write(ctx)
+	for ctx.Err() == nil {
+		select {
+		case <-r.Changed():
+			r.follow(ctx)
+		case <-ctx.Done():
+		}
+	}
+	if r.denied.Load() {
+		return
+	}
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastBeatTimeout)
+	defer cancel()
+	if leave, ok := r.in.queue.await(last); ok {
+		defer leave()
+		_ = r.table.Leave(last, r.sub, r.process) // after an error the next roll call removes the summary
+	}
+}
+
+// follow reports until the subscription is healthy, or ctx ends.
+func (r *report) follow(ctx context.Context) {
+	began := time.Now()
+	for sleep(ctx, min(max(time.Since(began)/2, firstReport), reportEvery)) {
+		if healthy := r.write(ctx); healthy {
+			return
+		}
+	}
+}
+
+// write stores the state, unless the table has it. It reports whether the subscription is healthy.
+func (r *report) write(ctx context.Context) (healthy bool) {
+	state := r.Snapshot()
+	if state.Healthy() && !r.outdated.Load() || r.in.probe.Away() {
+		return state.Healthy()
+	}
+	// On SQLite a handler holds the only lock, and waiting for that lock would use a connection.
+	leave, ok := r.in.queue.await(ctx)
+	if !ok {
+		return true
+	}
+	defer leave()
+	if state = r.Snapshot(); state.Healthy() && !r.outdated.Load() {
+		return true
+	}
+	erased, err := r.table.Report(ctx, r.sub, r.process, &state, !r.joined)
+	for _, e := range erased {
+		r.Erased(e)
+	}
+	r.joined = r.joined || err == nil
+	r.denied.Store(dialect.TroubleOf(err).HidesTable())
+	r.outdated.Store(!state.Healthy() || err != nil && !r.denied.Load())
+	if !state.Healthy() { // a healthy process does not need the right
+		r.warn(ctx, err)
+	}
+	return state.Healthy()
+}
+
+// warn logs the first of several errors in a row.
+func (r *report) warn(ctx context.Context, err error) {
+	if err != nil && !r.warned && ctx.Err() == nil {
+		r.in.log.Get().WarnContext(ctx, "state not reported to seambus status", "topic", r.Topic, "group", r.Group, "error", err)
+	}
+	r.warned = err != nil
+}

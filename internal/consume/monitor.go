@@ -1,0 +1,179 @@
+package consume
+
+import (
+	"sync"
+	"time"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/metadata"
+	"github.com/seambus/seambus/internal/safetext/errtext"
+)
+
+// A process knows things about a subscription that no table and no broker shows. A [Monitor] collects
+// them, the inbox stores them as a [Member], and package status judges them. Databases contain the types
+// of this file as JSON, so their names must not change.
+
+// Member is what one process reports about a subscription.
+type Member struct {
+	// Host has the host's name and the id of the process. Version is that of Seambus.
+	Host    string    `json:"host"`
+	Version string    `json:"version"`
+	Started time.Time `json:"started"`
+
+	Timeout      time.Duration `json:"timeout"` // zero means no limit
+	Concurrency  int           `json:"concurrency"`
+	Attempts     int           `json:"attempts"`
+	LongestDelay time.Duration `json:"longest_delay"`
+	RateLimit    float64       `json:"rate_limit,omitempty"`
+
+	Calls Calls `json:"calls,omitzero"`
+	// Outage is set while the process only fails, whatever error has caused this.
+	Outage *Trouble `json:"outage,omitempty"`
+	// Watchers is set if the latest event has not reached a watcher, because of a panic or its payload.
+	Watchers *Trouble `json:"watchers,omitempty"`
+}
+
+// Healthy reports whether m has nothing to tell but its settings.
+func (m *Member) Healthy() bool { return m.Calls.Slow == 0 && m.Outage == nil && m.Watchers == nil }
+
+// Trouble is a series of failures.
+type Trouble struct {
+	Since time.Time `json:"since"`
+	Last  time.Time `json:"last"`
+	// Unavailable is true if the handler has said that a system is unavailable.
+	Unavailable bool `json:"unavailable,omitempty"`
+	// Example is the latest failure. It is zero if the event was erased.
+	Example Example `json:"example,omitzero"`
+}
+
+// Example names an event, and has its error if it has failed.
+type Example struct {
+	Source string `json:"source"`
+	ID     string `json:"id"`
+	Key    string `json:"key,omitempty"`
+	// Error has at most [errtext.MaxBytes]. It hides what may quote an encrypted event.
+	Error string `json:"error,omitempty"`
+}
+
+// ExampleOf returns the example for an event. err may be nil.
+func ExampleOf(env *event.Envelope, err error) Example {
+	return Example{Source: env.Source, ID: env.ID, Key: metadata.KeyText(env.PartitionKey), Error: errtext.Clean(err)}
+}
+
+// Is reports whether both name the same event.
+func (e Example) Is(other Example) bool { return e.Source == other.Source && e.ID == other.ID }
+
+// Snapshot is what a subscription does now in this process.
+type Snapshot struct {
+	Member Member
+	// Failing are the events that wait on the broker. More is true if further ones fail, or are not
+	// tried during an outage.
+	Failing []Failing
+	More    bool
+}
+
+// Healthy reports whether s has nothing to tell but the settings.
+func (s *Snapshot) Healthy() bool { return len(s.Failing) == 0 && s.Member.Healthy() }
+
+// Reporter is a subscription whose state the inbox stores.
+type Reporter struct {
+	*Monitor
+
+	Topic, Group string
+	Snapshot     func() Snapshot
+}
+
+// Monitor follows the calls and failures of one subscription in one process. A quick call that succeeds
+// takes no lock. It is safe for concurrent use.
+type Monitor struct {
+	Running  Running
+	Retrying Retrying
+
+	changed chan struct{}
+
+	mu       sync.Mutex
+	latest   Trouble  // the latest failure of a delivery
+	watchers *Trouble // nil while they work
+}
+
+// NewMonitor returns a monitor that has seen nothing.
+func NewMonitor() *Monitor {
+	m := &Monitor{changed: make(chan struct{}, 1)}
+	m.Running.changed = m.Wake
+	return m
+}
+
+// Changed has an element after something has happened that may be worth a report.
+func (m *Monitor) Changed() <-chan struct{} { return m.changed }
+
+// Wake gives [Monitor.Changed] its element.
+func (m *Monitor) Wake() {
+	select {
+	case m.changed <- struct{}{}:
+	default:
+	}
+}
+
+// Failed notes a delivery that has ended with an error of any kind.
+func (m *Monitor) Failed(e Example, unavailable bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.latest = Trouble{Last: time.Now(), Unavailable: unavailable, Example: e}
+	m.Wake()
+}
+
+// watchersShown is how long a failure of watchers is reported if no later event shows that they work.
+const watchersShown = 10 * time.Minute
+
+// WatchersFailed notes that an event has not reached all its watchers.
+func (m *Monitor) WatchersFailed(e Example) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	now := time.Now()
+	t := &Trouble{Since: now, Last: now, Example: e}
+	if m.watchers != nil {
+		t.Since = m.watchers.Since
+	}
+	m.watchers = t
+	m.Wake()
+}
+
+// WatchersWorked notes that the watchers which have failed work again.
+func (m *Monitor) WatchersWorked() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.watchers = nil
+}
+
+// Erased drops the errors of an event that an operator has erased.
+func (m *Monitor) Erased(e Example) {
+	m.Retrying.Forget(e.Source, e.ID)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, t := range []*Trouble{&m.latest, m.watchers} {
+		if t != nil && t.Example.Is(e) {
+			t.Example = Example{}
+		}
+	}
+}
+
+// Snapshot returns what m has seen. member has the settings. outageSince is zero unless the subscription
+// only fails. If singles is true, it tries only single events.
+func (m *Monitor) Snapshot(member Member, outageSince time.Time, singles bool) Snapshot {
+	s := Snapshot{Member: member}
+	s.Member.Host, s.Member.Calls = node(), m.Running.Calls()
+	s.Failing, s.More = m.Retrying.events(singles, m.Running.has)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if latest := m.latest; !outageSince.IsZero() && !latest.Last.Before(outageSince) {
+		latest.Since = outageSince
+		s.Member.Outage = &latest
+	}
+	if m.watchers != nil && time.Since(m.watchers.Last) > watchersShown {
+		m.watchers = nil
+	}
+	if m.watchers != nil {
+		s.Member.Watchers = new(*m.watchers)
+	}
+	return s
+}
