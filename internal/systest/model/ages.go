@@ -31,18 +31,21 @@ type Failure struct {
 	Events       int
 }
 
-// failures checks that status counts no more failing events than have failed. An attempt has no topic if
-// its payload could not be read, or if it is the saga's.
+// failures checks that status counts no more failing events than have failed, however many processes have
+// tried them. An attempt has no topic and no id if its payload could not be read, or if it is the saga's.
 func (c *checker) failures() {
 	for _, f := range c.Failures {
-		failed := 0
+		failed, counted := 0, map[string]bool{}
 		for _, try := range slices.Concat(c.Tries, c.OtherFailed) {
 			if ofTopic := try.Topic == f.Topic || try.Topic == ""; ofTopic && try.Group == f.Group && try.Result != Fine && try.Begin <= f.At {
-				failed++ // each attempt, because several processes may count the same event
+				if !counted[try.ID] {
+					failed++
+				}
+				counted[try.ID] = try.ID != ""
 			}
 		}
 		if f.Events > failed {
-			c.reportf(WorkEnds, "status blames a group for failures that it did not have", "%s in %s at %s: %d events, but %d attempts have failed", f.Topic, f.Group, seconds(f.At), f.Events, failed)
+			c.reportf(WorkEnds, "status blames a group for failures that it did not have", "%s in %s at %s: %d events, but %d have failed", f.Topic, f.Group, seconds(f.At), f.Events, failed)
 		}
 	}
 }

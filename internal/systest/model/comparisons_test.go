@@ -148,6 +148,11 @@ func TestStatusCountsOnlyFailuresThatHappened(t *testing.T) {
 	}
 	checkCases(t, map[string]ruleCase{
 		"an attempt has failed": {counts(Failed), ""},
-		"none has failed":       {counts(Fine), "status blames a group for failures that it did not have"},
+		"an event is counted twice": {func(h *History) {
+			counts(Failed)(h)
+			counts(Failed)(h)
+			h.Failures[0].Events = 2
+		}, "status blames a group for failures that it did not have"},
+		"none has failed": {counts(Fine), "status blames a group for failures that it did not have"},
 	})
 }
