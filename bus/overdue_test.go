@@ -101,8 +101,8 @@ func TestAWatcherThatDoesNotReturnIsReported(t *testing.T) {
 		}
 		want := func(overdue int) {
 			t.Helper()
-			if problem := pausedPart(t, b); strings.HasPrefix(problem, "a watcher does not return") != (overdue == 1) {
-				t.Errorf("health says %q", problem)
+			if got := b.Health(t.Context()); len(got) != overdue || overdue > 0 && (got[0].Blocks || !strings.HasPrefix(got[0].Err.Error(), "a watcher does not return")) {
+				t.Errorf("health says %v", got)
 			}
 			meters.Want(t, fmt.Sprint(`seambus_bus_overdue_calls{group="service-watch",topic="orders"} `, overdue))
 		}

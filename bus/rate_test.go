@@ -92,7 +92,7 @@ func TestProcessesShareARateLimitOnEachDatabase(t *testing.T) {
 		stored := func(processes int) func() bool {
 			return func() bool {
 				var shares string
-				return db.QueryRow(`SELECT shares FROM seambus_rates`).Scan(&shares) == nil && strings.Count(shares, `"share"`) == processes
+				return db.QueryRow(`SELECT shares FROM seambus_rates WHERE grp = 'fulfillment'`).Scan(&shares) == nil && strings.Count(shares, `"share"`) == processes
 			}
 		}
 		first, second := startLimited(t, tr, db, "single", api.call), startLimited(t, tr, db, "single", api.call)
