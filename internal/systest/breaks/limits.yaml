@@ -286,3 +286,52 @@
   new: 'DefaultDiscardedRetention = 31 *'
   package: inbox
   test: TestIDsStay14DaysAndDiscardedAndStaleEvents30
+
+- promise: A stopping service accepts requests for 5 seconds.
+  file: internal/flow/shutdown/shutdown.go
+  old: 'Notice = 5 * time.Second'
+  new: 'Notice = 4 * time.Second'
+  package: .
+  test: TestStopCancelsHandlersAfter35SecondsAndEndsAfter40
+
+- promise: A stopping service accepts no request after 5 seconds.
+  file: internal/flow/shutdown/shutdown.go
+  old: 'Notice = 5 * time.Second'
+  new: 'Notice = 6 * time.Second'
+  package: .
+  test: TestStopCancelsHandlersAfter35SecondsAndEndsAfter40
+
+- promise: Cancelled handlers get 5 seconds to return.
+  file: bus/internal/dispatch/pool.go
+  old: 'CloseGrace = stopping.Grace'
+  new: 'CloseGrace = stopping.Grace * 4 / 5'
+  package: .
+  test: TestStopCancelsHandlersAfter35SecondsAndEndsAfter40
+
+- promise: A stop waits for cancelled handlers for at most 5 seconds.
+  file: bus/internal/dispatch/pool.go
+  old: 'CloseGrace = stopping.Grace'
+  new: 'CloseGrace = stopping.Grace * 6 / 5'
+  package: .
+  test: TestStopCancelsHandlersAfter35SecondsAndEndsAfter40
+
+- promise: A connection may be idle for 2 minutes.
+  file: serve.go
+  old: '2*time.Minute'
+  new: '118*time.Second'
+  package: .
+  test: TestIdleConnectionClosesAfterTwoMinutesOrTheServersOwnLimit
+
+- promise: An idle connection is closed after 2 minutes.
+  file: serve.go
+  old: '2*time.Minute'
+  new: '122*time.Second'
+  package: .
+  test: TestIdleConnectionClosesAfterTwoMinutesOrTheServersOwnLimit
+
+- promise: Published rows are deleted after seven days.
+  file: outbox/option.go
+  old: 'retention: store.DefaultRetention'
+  new: 'retention: store.DefaultRetention + time.Hour'
+  package: outbox
+  test: TestPublishedRowsStaySevenDays
