@@ -213,7 +213,7 @@ func TestErrorsOfUndecodableEventsQuoteNoValue(t *testing.T) {
 		`{"orderId": 4711`:      "unexpected end of JSON",
 	} {
 		_, err := topic.Decode(&event.Envelope{Type: "reading", Data: []byte(payload)})
-		if !errors.Is(err, event.ErrContract) || !strings.Contains(err.Error(), says) || strings.Contains(err.Error(), "4711") {
+		if !errors.Is(err, event.ErrContract) || !strings.Contains(err.Error(), says) || strings.Contains(err.Error(), "4711") || strings.Count(err.Error(), "at byte") > 1 {
 			t.Errorf("%s gave %v, want %q", payload, err, says)
 		}
 		msg := message.NewMessage("m-1", []byte(payload))

@@ -60,7 +60,11 @@ func unquote(text string, err error, rt reflect.Type, data []byte) string {
 		if !strings.Contains(text, err.Error()) {
 			return text
 		}
-		return strings.ReplaceAll(text, err.Error(), locate(err, rt, data).reword(err))
+		reworded := locate(err, rt, data).reword(err)
+		if strings.Contains(reworded, err.Error()) && strings.Contains(text, reworded) { // an inner call has added its place
+			return text
+		}
+		return strings.ReplaceAll(text, err.Error(), reworded)
 	}
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		for _, inner := range joined.Unwrap() {
