@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/internal/ops/status"
 	"github.com/seambus/seambus/internal/store/watchstore"
 	"github.com/seambus/seambus/internal/systest/released/write/notes"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // The databases are those of write/watched.go.
@@ -49,10 +50,12 @@ func TestReleasedSummariesOfFailingEventsAreRead(t *testing.T) {
 	eachDatabase(t, "failing", func(t *testing.T, db *sql.DB) {
 		s := newScene(t, db)
 		service := status.Service{Name: "shop", Inbox: func(context.Context) (*inbox.Inbox, error) { return s.in, nil }}
-		groups := status.NewWatcher([]status.Service{service}).Look(t.Context()).Groups
-		if len(groups) != 1 {
-			t.Fatalf("the status has %d groups, want billing alone", len(groups))
-		}
+		s.consume(t, s.log, notes.Plain, "billing", bus.WithInbox(s.in))
+		var groups []*status.Group
+		await.That(t, "a process of this version reports beside that of the release", func() bool {
+			groups = status.NewWatcher([]status.Service{service}).Look(t.Context()).Groups
+			return len(groups) == 1 && len(groups[0].Processes) > 0
+		})
 		if f := groups[0].Failing; f.Events != 2 || len(f.Causes) != 1 || f.Causes[0].Title != "the bank is closed" {
 			t.Errorf("the failing events are %+v, want two with the release's cause", f)
 		}
