@@ -1,7 +1,9 @@
 package erase_test
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -14,6 +16,7 @@ import (
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/transport"
 )
 
 func TestAProcessDoesNotReportTheErrorOfAnErasedEventAgain(t *testing.T) {
@@ -67,4 +70,24 @@ func TestTheErrorThatACrashedProcessHasReportedIsErased(t *testing.T) {
 		report()
 		s.wantNothingIn(s.billing)
 	})
+}
+
+func TestAnErasureIsNotCompleteWithoutTheRightToReadTheReports(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	d.NeedSuperuser(t)
+	admin, role := d.Migrated(t, dialect.SetInbox), d.Schema()
+	exec := func(statements string) {
+		if _, err := admin.ExecContext(context.WithoutCancel(t.Context()), strings.ReplaceAll(statements, "$role", role)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	exec(`CREATE ROLE $role; GRANT USAGE ON SCHEMA $role TO $role; GRANT ALL ON ALL TABLES IN SCHEMA $role TO $role; REVOKE ALL ON seambus_rates FROM $role`)
+	t.Cleanup(func() { exec(`DROP OWNED BY $role; DROP ROLE $role`) })
+	d.DSN += "&role=" + role
+	billing := erase.Service{Name: "billing", Inbox: d.Open(t), Subscriptions: []transport.Subscription{{Topic: "customers", Group: "billing"}}}
+	r, err := erase.Events(t.Context(), []erase.Service{billing}, signed(erase.Order{Keys: []string{"a"}}))
+	if err != nil || r.Complete || !strings.Contains(fmt.Sprint(r), "grant SELECT and UPDATE on seambus_rates") {
+		t.Errorf("got %+v, %v", r, err)
+	}
 }

@@ -14,8 +14,8 @@ import (
 )
 
 // A process writes its settings when it starts, and removes them when it stops. While something is slow
-// or fails, it reports after firstReport, and then less often, up to every reportEvery. So a retry that
-// succeeds before the first report costs no statement, and a healthy process writes nothing.
+// or fails, it reports after firstReport, and then less often, up to every reportEvery. So a retry or a
+// slow call that ends before the first report costs no statement.
 const (
 	firstReport = 2 * time.Second
 	reportEvery = 10 * time.Second

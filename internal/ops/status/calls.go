@@ -27,7 +27,11 @@ type work struct {
 	overdue int
 	newest  time.Time
 	hung    located // the oldest of them
-	watcher located // an overdue watcher
+	// places is how many calls the processes can make at once.
+	places int
+
+	watchers int     // processes with an overdue watcher
+	watcher  located // the oldest of them
 }
 
 // located is a call, and the process in which it runs.
@@ -48,13 +52,15 @@ func (c *located) String() string {
 func workOf(members []consume.Member) (w work) {
 	for i := range members {
 		m := &members[i]
-		w.events += m.Calls.Events
+		w.events, w.places = w.events+m.Calls.Events, w.places+m.Concurrency
 		w.unlimited = w.unlimited || m.Calls.Events > 0 && m.Timeout == 0
 		overdue := m.Calls.Overdue
 		for _, c := range m.Calls.Oldest {
 			switch {
 			case c.Overdue && c.Watcher:
-				w.watcher = located{c, m.Host}
+				if w.watchers++; w.watchers == 1 || c.Since.Before(w.watcher.Since) {
+					w.watcher = located{c, m.Host}
+				}
 				overdue--
 			case c.Overdue && (w.hung.Since.IsZero() || c.Since.Before(w.hung.Since)):
 				w.hung = located{c, m.Host}
@@ -70,11 +76,15 @@ func workOf(members []consume.Member) (w work) {
 }
 
 // judgeOverdue adds a problem for calls that do not return. handled is when the group last handled an event.
-func (g *Group) judgeOverdue(handled, now time.Time) {
+func (g *Group) judgeOverdue(handled time.Time) {
 	w := &g.work
-	if !w.watcher.Since.IsZero() {
+	switch {
+	case w.watchers == 1:
 		g.note(Critical, "stalled", fmt.Sprintf("A watcher has not returned %v, so that process gets no further events. "+
 			"Restart it, and correct the watcher.", &w.watcher))
+	case w.watchers > 1:
+		g.note(Critical, "stalled", fmt.Sprintf("In %d processes a watcher has not returned, the oldest %v. They get no further events. "+
+			"Restart them, and correct the watcher.", w.watchers, &w.watcher))
 	}
 	if w.overdue == 0 {
 		return
@@ -85,9 +95,10 @@ func (g *Group) judgeOverdue(handled, now time.Time) {
 	}
 	text += " The handler must return when its context ends. Correct it or roll it back, and restart the process."
 	// Calls that began together with the newest hanging one may have ended a moment later.
-	handlesNothing := handled.Before(w.newest.Add(failingFor)) && w.events == 0
-	othersWait := w.overdue > 1 || g.Lag > 1 // a single event says nothing about its group
-	if handlesNothing && othersWait || g.waited > groupLimit && now.Sub(handled) > groupLimit && w.events == 0 {
+	handlesNothing := handled.Before(w.newest.Add(failingFor))
+	// A single event says nothing about its group. Once several hang, the calls that have just begun are no hope.
+	ofGroup := w.overdue >= severalEvents || w.events == 0 && (w.overdue > 1 || w.overdue >= w.places && g.Lag > 1)
+	if handlesNothing && ofGroup {
 		g.note(Critical, "stalled", "Its handlers hang, and it handles nothing. "+text)
 	} else {
 		g.note(Warning, "hung", text)

@@ -116,6 +116,44 @@ func TestALongCallExcusesOnlyItsOwnEvent(t *testing.T) {
 	}
 }
 
+func TestHandlersThatHangAreCriticalWhileEventsKeepComing(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := startService(t, dialecttest.SQLite(t), 1, inFirstStep, 30*time.Second, doing(t, hangs))
+		for _, key := range numbers(14) {
+			s.publish(t, key)
+			await.Virtual(4500 * time.Millisecond)
+		}
+		if got := verdictOn(s.watcher.Look(t.Context()), "stalled"); !strings.HasPrefix(got, "critical: Its handlers hang") {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestOneCallThatHangsOnAQuietTopicStaysAWarning(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := startService(t, dialecttest.SQLite(t), 1, inFirstStep, 30*time.Second, doing(t, hangs))
+		s.publish(t, "a")
+		await.Virtual(4 * time.Minute)
+		if got := summary(s.watcher.Look(t.Context())); got != "warning hung {1 4m0s 1}" {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
+func TestEachProcessWhoseWatcherHangsIsCounted(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := startService(t, dialecttest.SQLite(t), 3, inWatcher, time.Minute, doing(t, hangs))
+		s.publish(t, "a")
+		await.Virtual(time.Minute)
+		if got := verdictOn(s.watcher.Look(t.Context()), "stalled"); !strings.HasPrefix(got, "critical: In 3 processes") {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
 func TestACallThatHasTimedOutIsNotFineDuringItsNextAttempt(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

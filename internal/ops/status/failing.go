@@ -139,6 +139,9 @@ func (g *Group) judgeFailing(f FailingFacts, in *inbox.Activity, handled, now ti
 	repeats := !all.Repeated.IsZero() && now.Sub(all.Repeated) >= failingFor
 	// During a rollout the old release still handles events, so only the newest failing event counts.
 	handlesNothing := handled.Before(all.Newest) && now.Sub(handled) >= failingFor
+	// Erased events look like handled ones, but they end no outage.
+	works := func(m consume.Member) bool { return m.Outage == nil }
+	handlesNothing = handlesNothing || len(f.Members) > 0 && !slices.ContainsFunc(f.Members, works)
 	othersWait := all.Events > 1 || g.Lag > 1 // a single event says nothing about its group
 	switch {
 	case handlesNothing && (repeats && othersWait || all.Events >= severalEvents):
@@ -187,6 +190,9 @@ func (g *Group) judgeTroubles(in *inbox.Activity, handled, now time.Time) {
 
 func (g *Group) noteTrouble(t *consume.Trouble, events int, what, remedy string) {
 	g.Trouble = &Cause{Title: inboxstore.CauseTitle(t.Example.Error), Events: events, Since: t.Since.UTC(), Example: t.Example}
+	if t.Example.Error == "" {
+		g.Trouble.Title = "see the log of its service"
+	}
 	g.note(Warning, "failing", fmt.Sprintf("%s since %s. The cause: %s. %s", what, g.Trouble.Since.Format(time.RFC3339), g.Trouble.Title, remedy))
 }
 

@@ -43,6 +43,7 @@ func TestFailuresAreAProblemOnlyWhileTheyLast(t *testing.T) {
 	var c *inboxstore.Failure
 	var a *inbox.Activity
 	var lag int64
+	var member *consume.Member
 	for _, row := range []struct {
 		name, want string
 		change     func()
@@ -59,14 +60,15 @@ func TestFailuresAreAProblemOnlyWhileTheyLast(t *testing.T) {
 		{"the fix runs", "", func() { c.First, c.Newest, c.Last, a.LastHandled = ago(90), ago(90), ago(61), now }},
 		{"a long delay between two failures", "warning", func() { c.First, c.Newest, c.Last, a.LastHandled = ago(200), ago(200), ago(70), now }},
 		{"the next attempt is far away", "critical", func() { c.First, c.Newest, c.Last = ago(99), ago(99), ago(61) }},
+		{"erased events look handled in an outage", "critical", func() { a.LastHandled, member.Outage = ago(2), new(consume.Trouble) }},
 		{"it is paused", "", func() { a.Pause = new(inbox.Pause) }},
 	} {
 		causes := []inboxstore.Failure{{Title: "down", Events: 3, First: ago(10), Repeated: ago(10), Newest: ago(10), Last: ago(1)}}
 		f := Facts{
 			Inbox:   []inbox.Activity{{Subscription: inbox.Subscription{Topic: mail.Topic, Group: mail.Group}}},
-			Failing: map[transport.Subscription]FailingFacts{mail: {Failing: inboxstore.Failing{Causes: causes}}},
+			Failing: map[transport.Subscription]FailingFacts{mail: {Failing: inboxstore.Failing{Causes: causes}, Members: make([]consume.Member, 1)}},
 		}
-		c, a, lag = &causes[0], &f.Inbox[0], 3
+		c, a, lag, member = &causes[0], &f.Inbox[0], 3, &f.Failing[mail].Members[0]
 		row.change()
 		f.Broker.Groups = map[transport.Subscription]GroupFacts{mail: {GroupState: transport.GroupState{Lag: lag, Members: 1}}}
 		if got, _, _ := strings.Cut(verdictOn(Judge([]Facts{f}, now), "failing"), ":"); got != row.want {

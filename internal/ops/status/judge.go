@@ -114,7 +114,7 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 		progress = broker.Advanced
 	}
 	g.Processes, g.work = failing.Members, workOf(failing.Members)
-	g.judgeOverdue(progress, now)
+	g.judgeOverdue(progress)
 	g.judgeFlow(in, progress, now)
 	g.addInbox(in)
 	g.judgeFailing(failing, in, progress, now)
@@ -192,7 +192,7 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 			"Start its service. If the topic has moved to another broker, check that all producers have moved, and see seambus log remove.")
 	case g.Members == 0:
 		g.note(Critical, "stopped", "No process of the group runs. Start its service. If its database was restored, run seambus verify --repair first.")
-	case g.has("stalled"): // a process has said why
+	case g.has("stalled"), g.has("hung") && g.Lag+int64(in.Waiting) <= int64(g.work.overdue): // a process has said why
 	case g.Parked.ForBackfill:
 		g.note(Critical, "stalled", "Events have waited in the inbox for more than 3 minutes for a backfill or a repair, and no progress was seen. "+
 			"If its command no longer runs, run it again.")

@@ -122,5 +122,8 @@ func deadText(in *inbox.Activity, p ParkedFacts) string {
 	if !p.CauseSince.IsZero() {
 		text += " It began at " + p.CauseSince.UTC().Format(time.RFC3339) + "."
 	}
+	if p.OfCause >= severalEvents && in.Pause == nil {
+		text += " If their number grows, pause the group first, and correct the cause."
+	}
 	return text + " Redrive or discard the dead letters."
 }

@@ -1,7 +1,7 @@
 - promise: A group whose handlers all hang is critical.
   file: internal/ops/status/calls.go
-  old: "if handlesNothing && othersWait ||"
-  new: "if handlesNothing && othersWait && false ||"
+  old: "if handlesNothing && ofGroup {"
+  new: "if handlesNothing && ofGroup && false {"
   package: internal/ops/status
   test: TestOperatorsSeeWhatHandlersAndWatchersDo/first_step_hangs/all/3
 
@@ -95,3 +95,10 @@
   new: "action = 'none'"
   package: erase
   test: TestAProcessDoesNotReportTheErrorOfAnErasedEventAgain
+
+- promise: Handlers that hang are critical while events keep coming.
+  file: internal/ops/status/calls.go
+  old: "w.overdue >= severalEvents ||"
+  new: "w.overdue < 0 ||"
+  package: internal/ops/status
+  test: TestHandlersThatHangAreCriticalWhileEventsKeepComing
