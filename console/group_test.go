@@ -226,7 +226,7 @@ func TestGroupPageShowsEachMemberWithItsSettingsAndItsCalls(t *testing.T) {
 
 		kind, err := dialect.For(s.DB)
 		must(t, err)
-		ago := func(seconds time.Duration) time.Time { return time.Now().Add(-seconds * time.Second) }
+		ago := func(seconds int) time.Time { return time.Now().Add(-time.Duration(seconds) * time.Second) }
 		idle := consume.Member{Host: "web-1/7", Version: "v1.2.3", Started: ago(50), Timeout: 40 * time.Second, Concurrency: 12, Attempts: 4, LongestDelay: time.Minute}
 		busy := idle
 		busy.Host, busy.Calls = "<b>web-2/7", consume.Calls{Slow: 9, Overdue: 1, Events: 8, Newest: ago(48), Oldest: []consume.RunningCall{

@@ -56,7 +56,10 @@ func TestTagsMeanWhatTheyMeanToEncodingJSON(t *testing.T) {
 			t.Errorf("%q: OmitEmpty is %t, but an empty list is written as %v", tag, f.OmitEmpty, empty)
 		}
 		if f.Required() && !f.Quoted {
-			data, _ := json.Marshal(map[string]int{strings.ToUpper(f.JSON): 1})
+			data, err := json.Marshal(map[string]int{strings.ToUpper(f.JSON): 1})
+			if err != nil {
+				t.Fatal(err)
+			}
 			got := reflect.New(rt)
 			missing, _ := jsonfields.Missing(rt, data)
 			if err := json.Unmarshal(data, got.Interface()); err != nil || got.Elem().IsZero() != (len(missing) == 1) {

@@ -62,7 +62,7 @@ func secondMeaning(fields []string, spec *cron.SpecSchedule) (warning string, _ 
 	return "", errors.New(text)
 }
 
-func (m *meanings) differ(format string, args ...any) {
+func (m *meanings) differf(format string, args ...any) {
 	m.differences = append(m.differences, fmt.Sprintf(format, args...))
 	m.alwaysRuns = false
 }
@@ -81,7 +81,7 @@ func (m *meanings) looseCommas() {
 		}
 	}
 	if spaceInList.MatchString(strings.Join(m.written, " ")) {
-		m.differ("the space beside its comma begins another field, but may be meant as part of a list")
+		m.differf("the space beside its comma begins another field, but may be meant as part of a list")
 		m.written = slices.Clone(m.first)
 	}
 }
@@ -89,7 +89,7 @@ func (m *meanings) looseCommas() {
 // questionMarks finds a ? at a place where only AWS has one. [read] has refused the rule if it is valid there.
 func (m *meanings) questionMarks() {
 	if looksLikeAWS(m.written) {
-		m.differ("its first field is the second in Seambus, but the minute in AWS, whose rules have a ? at the same place")
+		m.differf("its first field is the second in Seambus, but the minute in AWS, whose rules have a ? at the same place")
 	}
 	for i, field := range m.first {
 		if field == "?" {
@@ -116,7 +116,7 @@ func (m *meanings) longSteps() {
 		if start == "*" || start == "?" {
 			start = unit.lowest
 		}
-		m.differ("its step of %d selects only %s %s, as in crontab, but may be meant as an interval", step, unit.name, start)
+		m.differf("its step of %d selects only %s %s, as in crontab, but may be meant as an interval", step, unit.name, start)
 		m.first[i] = list[:item] + start
 		m.others = append(m.others, fmt.Sprintf("%q for the interval", everyRule(time.Duration(step)*unit.length)))
 	}
@@ -150,7 +150,7 @@ func (m *meanings) weekdayNumbers() {
 		}
 	}
 	onlySpring := len(m.differences) == 0 && quartz == own
-	m.differ("its weekdays are %s in %s, but %s", own, same, strings.Join(different, " and "))
+	m.differf("its weekdays are %s in %s, but %s", own, same, strings.Join(different, " and "))
 	m.alwaysRuns = onlySpring
 	m.first[5] = own
 }
@@ -213,14 +213,14 @@ func (m *meanings) dayAndWeekday() {
 	nth, isWeek := weekOfMonth[day]
 	switch {
 	case isWeek && bits.OnesCount64(m.spec.Dow) == 1 && !strings.ContainsAny(weekday, ",-/#"):
-		m.differ("it is due on each of the days %s and also on each %s, as in crontab, but may be meant for one %s of the month", day, names, names)
+		m.differf("it is due on each of the days %s and also on each %s, as in crontab, but may be meant for one %s of the month", day, names, names)
 		m.others = append(m.others, fmt.Sprintf("%q for that weekday of the month", m.with("*", names+nth)))
 	case n == 6 || day[0] == '*' || weekday[0] == '*':
 		program := "crontab"
 		if n == 6 {
 			program = "Spring"
 		}
-		m.differ("it is due if its day or its weekday matches, but in %s both must match", program)
+		m.differf("it is due if its day or its weekday matches, but in %s both must match", program)
 		m.others = append(m.others, fmt.Sprintf("%q for both, and test the day in the handler", m.with("*", names)))
 	default:
 		return

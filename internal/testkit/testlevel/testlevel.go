@@ -108,7 +108,7 @@ func plainURL(tb testing.TB, address string) string {
 	}
 	file := filepath.Join(tb.TempDir(), "pgpass")
 	line := "*:*:*:*:" + strings.NewReplacer(`\`, `\\`, ":", `\:`).Replace(password)
-	if err := os.WriteFile(file, []byte(line), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(line), 0o600); err != nil { //nolint:gosec // the test's own directory
 		tb.Fatal(err)
 	}
 	query := u.Query()
