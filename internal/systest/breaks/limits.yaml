@@ -309,9 +309,9 @@
   test: TestStopCancelsHandlersAfter35SecondsAndEndsAfter40
 
 - promise: A stop waits for cancelled handlers for at most 5 seconds.
-  file: bus/internal/dispatch/pool.go
-  old: 'CloseGrace = stopping.Grace'
-  new: 'CloseGrace = stopping.Grace * 6 / 5'
+  file: internal/flow/stopping/deadline.go
+  old: 'const Grace = 5 * time.Second'
+  new: 'const Grace = 6 * time.Second'
   package: .
   test: TestStopCancelsHandlersAfter35SecondsAndEndsAfter40
 
