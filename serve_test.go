@@ -66,6 +66,8 @@ func serveBeside(t *testing.T, web *http.Server, stopBus func(context.Context) e
 		Run:          func(ctx context.Context) error { <-ctx.Done(); return nil },
 		Shutdown:     func(ctx context.Context) (err error) { first.Do(func() { err = stopBus(ctx) }); return err },
 		LastRun:      func(context.Context) {},
+		StopCopiers:  nothing,
+		StopWatchers: nothing,
 		DrainTimeout: 30 * time.Second,
 	}})
 	front := &frontend{stop: owner, health: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), log: log}

@@ -28,11 +28,13 @@ func (a App) Run(ctx context.Context) error { return a.RunWith(ctx, nil) }
 //     shorter. Then its context ends, and so does [App.Stopping].
 //  3. Running handlers and requests have drain_timeout (30 s) more to finish. Then handlers
 //     are cancelled, and have five seconds to return. serve must end its own requests by then.
-//  4. When serve has returned, the broker and the databases close. Close does not wait for serve.
+//  4. When serve has returned, the watchers end, and the broker and the databases close. Close does not
+//     wait for serve.
 //
 // A second signal ends the process at once, also if the program handles signals itself. RunWith returns
 // nil after a clean stop. The app is closed afterwards, with one exception: after a signal, the broker
-// and the databases stay open while ctx is alive and can end. They close when it ends, or with Close.
+// and the databases stay open while ctx is alive and can end, and watchers get what other processes
+// copy. All end with ctx, or with Close.
 func (a App) RunWith(ctx context.Context, serve func(ctx context.Context) error) error {
 	return shutdown.OwnerOf(a.Stack).Run(ctx, shutdown.Plan{Serve: serve, Service: true, Signals: a.notify, LeaveOpen: true})
 }

@@ -145,3 +145,44 @@ func TestStopCancelsHandlersAfter35SecondsAndEndsAfter40(t *testing.T) {
 		}
 	})
 }
+
+// The process is the only one, so it must also copy the events itself.
+func TestWatchersGetEventsUntilTheLastRequestHasEnded(t *testing.T) {
+	t.Parallel()
+	for _, transport := range []string{"memory", "sql://main"} {
+		for _, cause := range []string{"context", "Shutdown of the bus"} {
+			t.Run(transport+" "+cause, func(t *testing.T) {
+				t.Parallel()
+				file := writeFile(t, "version: 1\nservice: shop\ninbox: {}\ntransport: "+transport+"\n"+sqliteIn(t))
+				synctest.Test(t, func(t *testing.T) {
+					app, watched := openFile(t, file, io.Discard), make(chan context.Context, 1)
+					bus.Watch(app.Bus(), orders, func(ctx context.Context, _ placed) { watched <- ctx })
+					bus.Handle(app.Bus(), mails, "mailer", func(context.Context, placed) error { return nil })
+					ctx, stop := context.WithCancel(t.Context())
+					defer stop()
+					var watching context.Context
+					must(t, app.RunWith(ctx, func(context.Context) error {
+						<-app.Bus().Ready()
+						if cause == "context" {
+							stop()
+						} else {
+							must(t, app.Bus().Shutdown(ctx))
+						}
+						<-app.Stopping()
+						await.Virtual(time.Minute) // after the deadline of the handlers
+						must(t, app.Bus().Publish(t.Context(), orders, placed{"7"}))
+						await.Virtual(5 * time.Second)
+						if len(watched) == 0 {
+							return errors.New("the watcher has not got the event")
+						}
+						watching = <-watched
+						return watching.Err()
+					}))
+					if watching.Err() == nil {
+						t.Error("the watchers outlive the app")
+					}
+				})
+			})
+		}
+	}
+}

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/seambus/seambus/internal/latestart"
+	"github.com/seambus/seambus/internal/observe/sharedlog"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -44,7 +46,8 @@ type opening struct {
 }
 
 // open returns the members that are open after the first attempts. The opener is never nil.
-func (b *Bus) open(ctx context.Context, members []*member) (*opener, []*member, error) {
+func (b *Bus) open(handlers, copiers *stage) (*opener, []*member, error) {
+	members := slices.Concat(handlers.members, copiers.members)
 	o := &opener{results: make(chan *opening, len(members))}
 	var open []*member
 	for i, m := range members {
@@ -58,11 +61,12 @@ func (b *Bus) open(ctx context.Context, members []*member) (*opener, []*member, 
 			o.late[len(o.late)-1].members = members[i-1 : i+1]
 		}
 	}
+	within := func(s *stage) context.Context { return sharedlog.WithLogger(s.live, b.config.logger) }
 	for _, l := range o.late {
-		o.start(ctx, l, b.config.logger)
+		o.start(within(l.members[0].stage), l, b.config.logger)
 	}
-	errs := []error{subscribe(ctx, open)}
-	o.awaitFirstAttempts(ctx)
+	errs := []error{subscribe(within(handlers), handlers.own(open)), subscribe(within(copiers), copiers.own(open))}
+	o.awaitFirstAttempts(handlers.live)
 	for len(o.results) > 0 {
 		opened, err := o.take(<-o.results)
 		open = append(open, opened...)

@@ -29,7 +29,8 @@ import (
 // The watchers of a topic are called one after the other, with the events of a key in their order. There
 // is no transaction, retry or dead letter, and a panic is only reported. fn may also get a copy of an event,
 // a stale one, or one from before the start. If E is an interface, fn gets all events that implement it.
-// The context ends after the handlers have drained.
+// In a stop, watchers run until the handlers have drained, and in an app until its last request has ended.
+// Then their context ends.
 //
 // A slow watcher delays only the watchers of its topic in its process. If it has not returned after 35 seconds,
 // the log, [Bus.Health] and `seambus status` report it. A process catches up after an outage. If it may
@@ -99,6 +100,8 @@ type watching struct {
 	missed   []func(context.Context)
 	watched  *atomic.Bool // the watchers have run; clones share it
 }
+
+func (w *watching) copies() bool { return w.watchers != nil }
 
 // copyTimeout also bounds how long a frozen process keeps the copies of a topic locked.
 const copyTimeout = 10 * time.Second

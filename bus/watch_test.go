@@ -426,3 +426,23 @@ func TestMissingTablesOfWatchersNameTheRemedy(t *testing.T) {
 		}
 	})
 }
+
+func TestWatcherGetsEventsWhileTheHandlersDrain(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f, r := newFlow(t), new(replica)
+		b := newBus(t, f.tr, bus.WithInbox(f.in))
+		bus.Watch(b, f.topic, func(_ context.Context, e placed) { r.note(name(e)) })
+		bus.Subscribe(b, f.topic, "billing", bus.On(func(context.Context, delivered) error { return nil }),
+			bus.Call(func(ctx context.Context, _ placed) (int, error) {
+				await.Work(10 * time.Second)
+				defer await.Work(10 * time.Second)
+				return 0, b.Publish(ctx, f.topic, placedEvent(1, 2))
+			}, func(context.Context, placed, int) error { return nil }))
+		r.running = start(t, b)
+		r.send(t, f, placedEvent(1, 1))
+		await.Virtual(2 * time.Second)
+		r.mustStop(t)
+		r.want(t, "1.1 1.2")
+	})
+}

@@ -69,9 +69,9 @@ const (
 	lossEvery = 5 * time.Second
 )
 
-// tend deletes old copies, and tells all readers if the broker has lost events. It does not depend on
-// the watchers, which may hang.
-func (fs *Feeds) tend(ctx context.Context) {
+// Tend deletes old copies, and tells all readers if the broker has lost events, until ctx ends. It does not
+// depend on the watchers, which may hang.
+func (fs *Feeds) Tend(ctx context.Context) {
 	every, hints := lossEvery, quiet.NewWatch(ctx, fs.db)
 	if !fs.store.Shared() { // so that tests with virtual time run quickly
 		every = sweepEvery

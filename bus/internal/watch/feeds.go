@@ -122,7 +122,6 @@ func (fs *Feeds) Start(ctx context.Context) {
 	for _, f := range fs.all {
 		fs.running.Go(func() { f.read(ctx) })
 	}
-	fs.running.Go(func() { fs.tend(ctx) })
 	quiet.Await(ctx, fs.behind)
 	if fs.store.Name() == dialect.Postgres {
 		fs.running.Go(func() { fs.listen(ctx) })

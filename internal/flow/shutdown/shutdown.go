@@ -11,11 +11,14 @@
 //  1. /readyz fails, and the bus begins no handler. It refuses events that would now be lost.
 //  2. After the notice for the load balancer, the context of the server ends.
 //  3. The server and the running handlers finish. They share one deadline.
-//  4. The broker and the databases close.
+//  4. The groups that copy events for watchers stop. Until here a request could read a cache that only
+//     this process's copies keep fresh.
+//  5. The watchers end, and the broker and the databases close.
 //
 // There are three exceptions. A stack without an app stops its handlers after its server. With
-// [Plan.LeaveOpen], step 4 waits for the caller's context. Close does not wait for the server, because
-// a request may be its caller.
+// [Plan.LeaveOpen], step 5 waits for the caller's context. Step 4 does not: main may exit when Run returns,
+// and a group that was not left would delay the watchers of all processes. Close does not wait for the
+// server, because a request may be its caller.
 //
 // A part that fails skips no step, and Run returns the errors of all parts. The owner cannot end a
 // server that hangs. It reports [Owner.Overdue], so that the liveness probe ends the process.
@@ -52,6 +55,8 @@ type Bus struct {
 	// LastRun tells the bus that its transport closes after this run, and that its handlers stop when
 	// stop ends. The owner calls it before Run.
 	LastRun func(stop context.Context)
+	// StopCopiers and StopWatchers end what such a Run leaves running. StopWatchers includes StopCopiers.
+	StopCopiers, StopWatchers func() error
 	// DrainTimeout is the time for running handlers.
 	DrainTimeout time.Duration
 }
@@ -77,7 +82,7 @@ type Plan struct {
 	// Signals calls first at the first signal, until release is called. If it is nil, signals are not a cause.
 	Signals func(first func()) (release func())
 	// LeaveOpen is for a caller that may handle signals too, and then finishes requests of its own.
-	// After a signal, the broker and the databases stay open until the caller's context ends. This does
+	// After a signal, the watchers, the broker and the databases stay until the caller's context ends. This does
 	// not apply to a context that cannot end.
 	LeaveOpen bool
 }
@@ -134,6 +139,7 @@ func (o *Owner) Run(ctx context.Context, plan Plan) error {
 		}
 	}
 	err := o.runParts(stop, func() { begin(nil) }, plan)
+	err = errors.Join(err, o.parts.Bus.StopCopiers())
 	if callerGoesOn() {
 		context.AfterFunc(ctx, o.closeAndLog)
 		return err
@@ -219,7 +225,7 @@ func (o *Owner) awaitCaller(ctx context.Context) {
 	}
 }
 
-// Close begins the stop, waits for the handlers, and does step 4. Later calls return the same error.
+// Close begins the stop, waits for the handlers, and does steps 4 and 5. Later calls return the same error.
 func (o *Owner) Close() error { return o.closeOnce() }
 
 func (o *Owner) close() error {
@@ -227,7 +233,7 @@ func (o *Owner) close() error {
 	deadline, cancel := context.WithTimeout(context.Background(), o.parts.Bus.DrainTimeout)
 	defer cancel()
 	_ = o.parts.Bus.Shutdown(deadline) // Run of the bus returns the same error
-	return o.parts.Close()
+	return errors.Join(o.parts.Bus.StopWatchers(), o.parts.Close())
 }
 
 func (o *Owner) closeAndLog() {

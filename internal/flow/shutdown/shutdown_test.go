@@ -27,6 +27,8 @@ type service struct {
 	drained chan struct{}
 	closes  atomic.Int32
 	ended   chan error
+
+	noCopiers, noWatchers atomic.Bool
 }
 
 var errBus = errors.New("bus has failed")
@@ -48,14 +50,16 @@ func start(ctx context.Context, t *testing.T, serve func(context.Context) error)
 		},
 		Shutdown:     func(context.Context) error { stopBus(nil); <-s.drained; return nil },
 		LastRun:      func(context.Context) {},
+		StopCopiers:  func() error { s.noCopiers.Store(true); return nil },
+		StopWatchers: func() error { s.noWatchers.Store(true); return nil },
 		DrainTimeout: drainTimeout,
 	}
 	s.Owner = shutdown.New(shutdown.Parts{
 		Bus: bus, DrainTimeout: drainTimeout, Log: slog.New(slog.DiscardHandler),
 		Check: func() error { return nil },
 		Close: func() error {
-			if s.closes.Add(1); !isClosed(s.drained) {
-				t.Error("the databases close under a handler")
+			if s.closes.Add(1); !isClosed(s.drained) || !s.noWatchers.Load() {
+				t.Error("the databases close under a handler or a watcher")
 			}
 			return nil
 		},
@@ -129,13 +133,16 @@ func TestDatabasesStayOpenAfterASignalUntilTheContextEnds(t *testing.T) {
 				s, began := start(ctx, t, c.serve), time.Now()
 				s.signal()
 				time.AfterFunc(c.request, func() {
-					if !isClosed(s.drained) || s.closes.Load() != 0 {
-						t.Error("at the end of the last request the handlers run, or the databases are closed")
+					if !isClosed(s.drained) || s.noWatchers.Load() || s.closes.Load() != 0 {
+						t.Error("at the end of the last request the handlers run, or the watchers or the databases have ended")
 					}
 					cancel()
 				})
 				if err := <-s.ended; err != nil || time.Since(began) != c.run {
 					t.Errorf("Run returned %v after %v, want %v", err, time.Since(began), c.run)
+				}
+				if !s.noCopiers.Load() {
+					t.Error("main may exit now, and the process is still a member of the groups that copy events")
 				}
 				<-ctx.Done()
 				if synctest.Wait(); s.closes.Load() != 1 {

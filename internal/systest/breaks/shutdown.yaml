@@ -20,9 +20,9 @@
   test: TestShutdownLetsHandlersFinishWithLiveContexts
 
 - promise: No handler begins after a shutdown has begun.
-  file: bus/run.go
-  old: b.newHost(liveCtx, running)
-  new: b.newHost(liveCtx, context.WithoutCancel(running))
+  file: bus/stage.go
+  old: b.newHost(s.live, running)
+  new: b.newHost(s.live, context.WithoutCancel(running))
   package: bus
   test: TestNoHandlerBeginsAfterTheStop
 
