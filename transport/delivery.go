@@ -29,6 +29,9 @@ type Delivery struct {
 	// one. The transport has then given it a random UUID. IDChanged is true if an earlier delivery may
 	// have had another one. An inbox cannot recognise such a copy, and makes it a dead letter.
 	RandomID, IDChanged bool
+	// Published is when the broker got the message, by the clock of the broker or of Seambus's publisher.
+	// It is zero if that is unknown. It is not the time of the event, which may have waited in an outbox.
+	Published time.Time
 
 	delay atomic.Int64
 }

@@ -96,6 +96,17 @@ func decode(rec *kgo.Record) *message.Message {
 	return msg
 }
 
+// published returns when the broker got rec, or zero. Another producer may give a new record an old
+// timestamp, as Kafka Streams does, unless the topic has message.timestamp.type=LogAppendTime.
+func published(rec *kgo.Record) time.Time {
+	const logAppendTime = 1
+	ours := len(rec.Headers) > 0 && rec.Headers[0].Key == uuidHeader
+	if rec.Timestamp.Unix() > 0 && (ours || rec.Attrs.TimestampType() == logAppendTime) {
+		return rec.Timestamp
+	}
+	return time.Time{}
+}
+
 // addProperties adds what a record of another producer has besides its headers, for a decoder. A header
 // of the same name stays.
 func addProperties(md message.Metadata, rec *kgo.Record) {

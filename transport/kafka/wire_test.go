@@ -161,6 +161,9 @@ func TestForeignRecords(t *testing.T) {
 			!bytes.Equal(msg.Payload, test.payload) || (msg.Payload == nil) != (test.payload == nil) {
 			t.Errorf("%s: id %q, key %q, metadata %v, payload %#v", test.name, msg.UUID, d.Key, msg.Metadata, msg.Payload)
 		}
+		if !d.Published.IsZero() {
+			t.Errorf("%s: the producer's timestamp counts as the time of the publication", test.name)
+		}
 		msg.Ack()
 	}
 }
@@ -177,6 +180,19 @@ func TestNilPayloadIsNoTombstone(t *testing.T) {
 	if rec := c.records(t, topic, 1)[0]; rec.Value == nil || len(rec.Value) != 0 {
 		t.Errorf("value is %#v, want one that is empty and not nil", rec.Value)
 	}
+}
+
+func TestDeliveryOfOwnMessageSaysWhenItWasPublished(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	topic, tr := c.mustTopic(t, 1), c.open(t)
+	publish(t, tr, topic, keyed("k", "id"))
+	_, msgs := join(t, tr, topic, topic, 1)
+	got := expect(t, msgs, "id")
+	if d, _ := transport.FromContext(got.Context()); d.Published.IsZero() {
+		t.Error("the time is unknown")
+	}
+	got.Ack()
 }
 
 func TestLargeHeadersTravel(t *testing.T) {

@@ -125,7 +125,7 @@ func (c directClaim) Return(cause error) {
 
 // message returns a copy for a member, and sets the broker's data in the delivery.
 func (s *stored) message(d *transport.Delivery, deliveries int, partition int32) *message.Message {
-	d.Key, d.Deliveries, d.Partition = s.key, deliveries, partition
+	d.Key, d.Deliveries, d.Partition, d.Published = s.key, deliveries, partition, time.Unix(s.second, 0)
 	msg := message.NewMessage(s.uuid, slices.Clone(s.payload))
 	for _, h := range s.metadata {
 		msg.Metadata[h.name] = h.value

@@ -28,6 +28,7 @@ type claim struct{ *partition.Taken[*item] }
 func (c claim) Message(d *transport.Delivery) *message.Message {
 	c.Item.deliveries++
 	d.Key, d.Partition, d.Deliveries = c.Item.key, int32(c.Item.lease.partition), c.Item.deliveries
+	d.Published = time.Unix(c.Item.published, 0)
 	return c.Item.message()
 }
 

@@ -55,11 +55,12 @@ func size(msg *message.Message) int { return encode(msg).Size() }
 
 // record is a message of a stream. Thousands wait in memory, so it has no map.
 type record struct {
-	seq      uint64
-	id, key  string
-	metadata [][2]string
-	payload  []byte
-	bytes    int
+	seq       uint64
+	published int64 // Unix time
+	id, key   string
+	metadata  [][2]string
+	payload   []byte
+	bytes     int
 }
 
 // decode accepts any message. It changes raw's header.
@@ -75,7 +76,7 @@ func decode(raw *jetstream.RawStreamMsg) *record {
 		header = withProperties(raw)
 	}
 	r := &record{
-		seq: raw.Sequence, id: cmp.Or(header.Get(uuidHeader), header.Get(event.MetaID)), key: header.Get(event.MetaPartitionKey),
+		seq: raw.Sequence, published: raw.Time.Unix(), id: cmp.Or(header.Get(uuidHeader), header.Get(event.MetaID)), key: header.Get(event.MetaPartitionKey),
 		metadata: make([][2]string, 0, len(header)), payload: raw.Data, bytes: len(raw.Data),
 	}
 	if r.id == "" {

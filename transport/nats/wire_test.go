@@ -22,3 +22,10 @@ func TestOnlyMessagesOfOtherProducersGetPropertiesAsMetadata(t *testing.T) {
 		t.Errorf("our own message has got %v", got)
 	}
 }
+
+func TestRecordHasTheTimeOfTheServer(t *testing.T) {
+	t.Parallel()
+	if got := decode(&jetstream.RawStreamMsg{Time: time.Unix(1_700_000_000, 0)}).published; got != 1_700_000_000 {
+		t.Errorf("got %d", got)
+	}
+}

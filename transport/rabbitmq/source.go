@@ -68,6 +68,7 @@ type item struct {
 	msg        *message.Message
 	tag        uint64
 	deliveries int
+	published  time.Time
 
 	randomID, idChanged bool // see transport.Delivery
 }
@@ -272,7 +273,7 @@ type claim struct {
 func (c claim) Message(d *transport.Delivery) *message.Message {
 	c.Item.deliveries++
 	d.Key, d.Partition, d.Deliveries = c.Key, -1, c.Item.deliveries
-	d.RandomID, d.IDChanged = c.Item.randomID, c.Item.idChanged
+	d.RandomID, d.IDChanged, d.Published = c.Item.randomID, c.Item.idChanged, c.Item.published
 	return clone(c.Item.msg)
 }
 

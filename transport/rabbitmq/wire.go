@@ -24,6 +24,9 @@ const (
 	// In these headers a quorum queue counts the earlier deliveries; the second is new in 4.3.
 	deliveryCount = "x-delivery-count"
 	acquiredCount = "x-acquired-count"
+	// ownApp marks a message whose timestamp is the time of its publication. Another producer may put any
+	// time there. Both are properties, because watermill-amqp refuses a header that is not text.
+	ownApp = "seambus"
 )
 
 func encode(msg *message.Message) amqp.Publishing {
@@ -32,7 +35,7 @@ func encode(msg *message.Message) amqp.Publishing {
 		headers[name] = value
 	}
 	headers[uuidHeader] = msg.UUID
-	return amqp.Publishing{Headers: headers, Body: msg.Payload, DeliveryMode: amqp.Persistent}
+	return amqp.Publishing{Headers: headers, Body: msg.Payload, DeliveryMode: amqp.Persistent, AppId: ownApp, Timestamp: time.Now()}
 }
 
 // checkMetadata refuses names that would not arrive, or would close the channel for other messages too.
@@ -74,7 +77,11 @@ func decode(d *amqp.Delivery) *item {
 			metadata[name] = text
 		}
 	}
-	addProperties(metadata, d, ours)
+	properties := *d
+	if ours && d.AppId == ownApp {
+		it.published, properties.AppId, properties.Timestamp = d.Timestamp, "", time.Time{}
+	}
+	addProperties(metadata, &properties, ours)
 	id := cmp.Or(metadata[uuidHeader], metadata[event.MetaID], d.MessageId)
 	if id == "" { // not a digest of the content, because an inbox would drop the second of two equal messages
 		id = "rabbitmq:" + rand.Text()

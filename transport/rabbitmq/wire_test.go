@@ -105,9 +105,21 @@ func TestPropertiesBecomeMetadata(t *testing.T) {
 func TestOwnMessageGetsNoMoreMetadata(t *testing.T) {
 	t.Parallel()
 	sent := events("a1")[0]
-	headers := encode(sent).Headers
+	encoded := encode(sent)
+	headers := encoded.Headers
 	headers["x-death"] = []any{amqp.Table{}}
-	if got := decode(&amqp.Delivery{Exchange: "orders", Headers: headers}).msg; !maps.Equal(got.Metadata, sent.Metadata) {
+	if got := decode(&amqp.Delivery{Exchange: "orders", Headers: headers, AppId: encoded.AppId, Timestamp: encoded.Timestamp}).msg; !maps.Equal(got.Metadata, sent.Metadata) {
 		t.Errorf("got %v, want %v", got.Metadata, sent.Metadata)
+	}
+}
+
+func TestOnlyOwnMessageSaysWhenItWasPublished(t *testing.T) {
+	t.Parallel()
+	sent := encode(events("a1")[0])
+	for app, known := range map[string]bool{sent.AppId: true, "erp": false} {
+		it := decode(&amqp.Delivery{Headers: sent.Headers, AppId: app, Timestamp: sent.Timestamp})
+		if it.published.IsZero() == known {
+			t.Errorf("the message of %s was published at %v", app, it.published)
+		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/db/failover"
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/partition"
@@ -59,6 +60,7 @@ type entry struct {
 	position          int64
 	id, key, metadata string
 	payload           []byte
+	published         int64 // see [dialect.Micros]
 	deliveries        int
 	failed            bool // it was nacked, and the member has not confirmed the retry
 }
@@ -131,6 +133,7 @@ func (c claim) Message(d *transport.Delivery) *message.Message {
 	e := c.Item
 	e.deliveries++
 	d.Key, d.Partition, d.Deliveries = e.key, int32(e.of.part), e.deliveries
+	d.Published = dialect.Time(e.published)
 	msg := message.NewMessage(e.id, append([]byte{}, e.payload...)) // a handler may change it
 	msg.Metadata, _ = metadata.Decode(e.metadata)                   // was written by encode
 	return msg

@@ -15,7 +15,7 @@ import (
 // The queries also return the id of the message before the first new one. This must be the last
 // message that was read. Otherwise the database has lost messages.
 const (
-	readMessages = `SELECT part, position, message_uuid, partition_key, metadata, payload,
+	readMessages = `SELECT part, position, message_uuid, partition_key, metadata, payload, {micros published_at},
   (SELECT b.message_uuid FROM seambus_log b WHERE b.topic = $1 AND b.part = $2 AND b.position = $5)
 FROM seambus_log WHERE topic = $1 AND part = $2 AND position >= $3 ORDER BY position LIMIT $4`
 )
@@ -92,7 +92,7 @@ func (m *member) readPartitions(ctx context.Context, c *sql.Conn, parts []*owner
 	text, args := m.readQuery(parts, limit)
 	err = m.log.Rows(ctx, c, func(r *sql.Rows) error {
 		e := new(entry)
-		if err := r.Scan(&part, &e.position, &e.id, &e.key, &e.metadata, &e.payload, &before); err != nil {
+		if err := r.Scan(&part, &e.position, &e.id, &e.key, &e.metadata, &e.payload, &e.published, &before); err != nil {
 			return err
 		}
 		i := slices.IndexFunc(parts, func(o *ownership) bool { return o.part == part })

@@ -56,6 +56,9 @@ func TestPartitionsShareAQueryAndKeepTheirOrder(t *testing.T) {
 		for range msgs {
 			msg := next(t, out)
 			key := transport.Key(msg)
+			if d, _ := transport.FromContext(msg.Context()); d.Published.IsZero() {
+				t.Fatalf("key %s: the delivery does not say when its message was published", key)
+			}
 			if msg.UUID != strconv.Itoa(seen[key]) {
 				t.Fatalf("key %s: message %s, want %d", key, msg.UUID, seen[key])
 			}

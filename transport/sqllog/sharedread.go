@@ -21,7 +21,7 @@ const shareFor = time.Second
 // after LIMIT, because PostgreSQL would then plan it for each call.
 const readTopics = `SELECT w.n, l.* FROM unnest(CAST($1 AS text[]), CAST($2 AS integer[]), CAST($3 AS bigint[]))
   WITH ORDINALITY AS w (topic, part, next, n), LATERAL (
-  SELECT position, message_uuid, partition_key, metadata, payload,
+  SELECT position, message_uuid, partition_key, metadata, payload, {micros published_at},
     (SELECT b.message_uuid FROM seambus_log b WHERE b.topic = w.topic AND b.part = w.part AND b.position = w.next - 1)
   FROM seambus_log WHERE topic = w.topic AND part = w.part AND position >= w.next ORDER BY position LIMIT 100) AS l`
 
@@ -114,7 +114,7 @@ func (s *store) readFor(ctx context.Context, c *sql.Conn, readers ...*reader) er
 	var before sql.NullString
 	return s.Rows(ctx, c, func(r *sql.Rows) error {
 		e := new(entry)
-		if err := r.Scan(&n, &e.position, &e.id, &e.key, &e.metadata, &e.payload, &before); err != nil {
+		if err := r.Scan(&n, &e.position, &e.id, &e.key, &e.metadata, &e.payload, &e.published, &before); err != nil {
 			return err
 		}
 		e.of = parts[n-1]

@@ -60,6 +60,21 @@ func TestLeaseIsNotExtendedAfterTheMessageEnded(t *testing.T) {
 	}
 }
 
+func TestDeliverySaysWhenItsMessageWasPublished(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		tr, sent := open(t, fakeaws.New()), time.Now()
+		publish(t, tr, keyed("a", "a1"))
+		await.Virtual(time.Hour)
+		_, msgs := join(t, tr, 1)
+		m := expect(t, msgs, "a1")
+		if d, _ := transport.FromContext(m.Context()); !d.Published.Truncate(time.Second).Equal(sent) {
+			t.Errorf("got %v, want %v", d.Published, sent)
+		}
+		m.Ack()
+	})
+}
+
 func delayed(m *message.Message, d time.Duration) {
 	if del, ok := transport.FromContext(m.Context()); ok {
 		del.SetDelay(d)

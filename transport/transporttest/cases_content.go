@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -96,9 +97,14 @@ func otherLimits(e *env, m *member) {
 }
 
 func deliverySaysWhere(e *env) {
-	m := e.join(1)
+	m, began := e.join(1), time.Now()
 	e.publish(ids("a1")...)
 	msg := m.next("a1")
+	// A transport need not know the time, but a wrong one makes watchers skip events.
+	const clocksDiffer = 5 * time.Minute
+	if at := e.delivery(msg).Published; !at.IsZero() && (at.Before(began.Add(-clocksDiffer)) || at.After(time.Now().Add(clocksDiffer))) {
+		e.failf("the message was published at %v, and its delivery says %v", began, at)
+	}
 	if d := e.delivery(msg); d.Topic != e.topic || d.Group != groupName || d.Key != "a" || d.Deliveries < 1 {
 		e.failf("delivery is %q %q %q, number %d", d.Topic, d.Group, d.Key, d.Deliveries)
 	}
