@@ -28,7 +28,9 @@ import (
 //
 // The watchers of a topic are called one after the other, with the events of a key in their order. There
 // is no transaction, retry or dead letter, and a panic is only reported. fn may also get a copy of an event,
-// a stale one, or one from before the start. If E is an interface, fn gets all events that implement it.
+// a stale one, or one from before the start. The process skips events that were published more than ten minutes
+// before its start, if the transport knows [transport.Delivery.Published].
+// If E is an interface, fn gets all events that implement it.
 // In a stop, watchers run until the handlers have drained, and in an app until its last request has ended.
 // Then their context ends.
 //

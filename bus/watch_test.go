@@ -3,8 +3,10 @@ package bus_test
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"runtime"
 	"slices"
 	"strings"
@@ -444,5 +446,104 @@ func TestWatcherGetsEventsWhileTheHandlersDrain(t *testing.T) {
 		await.Virtual(2 * time.Second)
 		r.mustStop(t)
 		r.want(t, "1.1 1.2")
+	})
+}
+
+// While the group is paused, one process runs and another one starts. The events were recorded a day before
+// they were published, as after an outage of the broker or with a schedule.
+func TestProcessSkipsOnlyWhatWasPublishedTenMinutesBeforeItsStart(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := watchedFlow(t, openDB(t))
+		running := startReplica(t, f, f.tr, nil)
+		if err := running.Pause(f.topic, "shop-watch"); err != nil {
+			t.Fatal(err)
+		}
+		publish := func(n uint64, thenWait time.Duration) {
+			env, err := f.topic.Encode(t.Context(), placedEvent(1, n))
+			if err != nil {
+				t.Fatal(err)
+			}
+			env.Source, env.Time = "shop", time.Now().Add(-24*time.Hour)
+			if err := f.tr.Publisher().Publish("orders", env.Message()); err != nil {
+				t.Fatal(err)
+			}
+			await.Virtual(thenWait)
+		}
+		publish(1, 2*time.Second)
+		publish(2, 10*time.Minute-time.Second)
+		started := startReplica(t, f, f.tr, nil)
+		if err := running.Resume(f.topic, "shop-watch"); err != nil {
+			t.Fatal(err)
+		}
+		publish(3, time.Minute)
+		running.mustStop(t)
+		started.mustStop(t)
+		running.want(t, "1.1 1.2 1.3")
+		started.want(t, "1.2 1.3")
+	})
+}
+
+// dump is all that a decoder can see of a message.
+type dump struct{ Text string }
+
+func (dump) EventType() string    { return "dump" }
+func (dump) PartitionKey() string { return "all" }
+
+func decodeAsDump(msg *message.Message) (*event.Envelope, error) {
+	d, _ := transport.FromContext(msg.Context())
+	data, err := json.Marshal(dump{fmt.Sprintf("%q %q %q %#v", msg.UUID, d.Key, msg.Metadata, msg.Payload)})
+	return &event.Envelope{ID: fmt.Sprintf("%x", msg.UUID), Source: "erp", Type: "dump", PartitionKey: "all", ContentType: "application/json", Data: data}, err
+}
+
+func randomMessage(random *rand.Rand, n int) *message.Message {
+	parts := []string{"a", "é", `"`, `\`, `\ufffd`, "\ufffd", "\u2028", "<", "\x00", "\n", "\xc8", "\xff", "\xed\xa0\x80"}
+	parts = parts[:1+random.IntN(len(parts))] // many messages are all UTF-8
+	text := func() (s string) {
+		for range random.IntN(4) {
+			s += parts[random.IntN(len(parts))]
+		}
+		return s
+	}
+	msg := message.NewMessage(fmt.Sprint(n, "-", text()), [][]byte{nil, {}, []byte(text())}[random.IntN(3)])
+	for range random.IntN(3) {
+		msg.Metadata[text()] = text()
+	}
+	msg.Metadata[event.MetaPartitionKey] = text()
+	return msg
+}
+
+func TestWatcherAndHandlerGetTheSameMessagesOnEachDatabase(t *testing.T) {
+	t.Parallel()
+	const messages = 200
+	seed := rand.Uint64()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		t.Log("seed", seed)
+		in, err := inbox.New(d.Migrated(t, dialect.SetInbox, dialect.SetWatch))
+		if err != nil {
+			t.Fatal(err)
+		}
+		tr, topic, handler, watcher := newMemory(t), event.NewTopic("dumps", dump{}), new(replica), new(replica)
+		handling, watching := newBus(t, tr), newBus(t, tr, bus.WithInbox(in))
+		bus.Handle(handling, topic, "search", func(_ context.Context, e dump) error { handler.note(e.Text); return nil }, bus.WithDecoder(decodeAsDump))
+		bus.Watch(watching, topic, func(_ context.Context, e dump) { watcher.note(e.Text) },
+			bus.WithDecoder(decodeAsDump), bus.OnMissed(func(context.Context) { watcher.note("missed") }))
+		handler.running, watcher.running = start(t, handling), start(t, watching)
+		random := rand.New(rand.NewPCG(seed, 0))
+		for n := range messages {
+			if err := tr.Publisher().Publish("dumps", randomMessage(random, n)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		await.That(t, "both have all messages", func() bool {
+			return len(handler.notes()) >= messages && (len(watcher.notes()) >= messages || slices.Contains(watcher.notes(), "missed"))
+		})
+		handler.mustStop(t)
+		watcher.mustStop(t)
+		for _, got := range watcher.notes() {
+			if !slices.Contains(handler.notes(), got) {
+				t.Fatalf("only the watcher got %s", got)
+			}
+		}
 	})
 }

@@ -25,7 +25,7 @@ func (f *Feed) Copy(ctx context.Context, msgs []*message.Message) error {
 	for i, msg := range msgs {
 		copies[i] = watchstore.Copy{UUID: msg.UUID, Metadata: msg.Metadata, Payload: msg.Payload}
 		if d, ok := transport.FromContext(msg.Context()); ok {
-			copies[i].Key = d.Key
+			copies[i].Key, copies[i].Published = d.Key, d.Published
 		}
 		if env, err := event.Of(msg); err == nil { // otherwise the inbox has refused the message
 			copies[i].Event = watchstore.Event{Source: env.Source, ID: env.ID, Key: metadata.KeyText(transport.EventKey(msg)), Type: env.Type}

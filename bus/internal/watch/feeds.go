@@ -75,6 +75,8 @@ type Feed struct {
 	log  *slog.Logger
 	wake chan struct{}
 	done atomic.Int64 // the position up to which all calls have returned; -1 before the first read
+	// oldest is the time of the oldest event that the watchers get.
+	oldest time.Time
 
 	losses sync.Mutex
 	told   map[string]bool // losses on the broker of which the readers know
@@ -100,11 +102,16 @@ func Open(ctx context.Context, db *sql.DB, migrate bool, log *slog.Logger, incid
 // OnServer reports whether the database is a server, and not a file.
 func (fs *Feeds) OnServer() bool { return fs.store.Shared() }
 
-// Add adds a topic. Its watchers get each event that is copied from now on.
+// longBefore is how long before its start an event must have been published so that a process skips it. The
+// time of the event is from another machine, so this is also how far the clocks may differ.
+const longBefore = 10 * time.Minute
+
+// Add adds a topic. Its watchers get each event that is copied from now on, unless it was published long ago.
+// The group copies such an event all the same, because another process may have been running then.
 func (fs *Feeds) Add(ctx context.Context, t Topic) (f *Feed, err error) {
 	f = &Feed{
 		Topic: t, of: fs, name: watchstore.Topic{Group: t.Group, Name: t.Name()}, log: fs.log.With("topic", t.Name()),
-		wake: make(chan struct{}, 1), missed: t.Resumed,
+		wake: make(chan struct{}, 1), missed: t.Resumed, oldest: time.Now().Add(-longBefore),
 	}
 	if f.position, err = fs.store.End(ctx, f.name); err != nil {
 		return nil, fmt.Errorf("watch %q: %w", t.Name(), dialect.Explain(err))

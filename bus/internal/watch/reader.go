@@ -50,7 +50,8 @@ func (f *Feed) read(ctx context.Context) {
 		failing, f.position, f.missed = false, page.Next, page.Missed
 		f.tell(ctx)
 		for _, c := range page.Copies {
-			if ctx.Err() == nil {
+			old := !c.Published.IsZero() && c.Published.Before(f.oldest)
+			if ctx.Err() == nil && !old {
 				f.deliver(ctx, c)
 			}
 		}
@@ -129,7 +130,7 @@ func (f *Feed) note(env *event.Envelope, err error) {
 // deliver gives an event to its watchers. An event that this process cannot decode is a missed one.
 func (f *Feed) deliver(ctx context.Context, c watchstore.Copy) {
 	msg := &message.Message{UUID: c.UUID, Metadata: c.Metadata, Payload: c.Payload}
-	msg.SetContext(transport.WithDelivery(ctx, &transport.Delivery{Topic: f.Name(), Group: f.Group, Key: c.Key, Partition: -1, Deliveries: 1}))
+	msg.SetContext(transport.WithDelivery(ctx, &transport.Delivery{Topic: f.Name(), Group: f.Group, Key: c.Key, Partition: -1, Deliveries: 1, Published: c.Published}))
 	event.Attach(msg, f.Topic.Topic.Decoder(f.Decoder))
 	named := &event.Envelope{Source: c.Event.Source, ID: c.Event.ID, Type: c.Event.Type, PartitionKey: c.Event.Key}
 	defer f.begin(named).Returned()

@@ -74,3 +74,25 @@ const WatermillCorrelation = "correlation_id"
 
 // CQRSName is the header in which the marshalers of Watermill's package cqrs name an event.
 const CQRSName = "name"
+
+// Pairs is the form of metadata that JSON cannot hold as an object, because it is not UTF-8. JSON writes
+// each name and value in base64, so every byte is kept.
+type Pairs [][2][]byte
+
+// PairsOf returns the pairs of md, in any order.
+func PairsOf(md map[string]string) Pairs {
+	pairs := make(Pairs, 0, len(md))
+	for name, value := range md {
+		pairs = append(pairs, [2][]byte{[]byte(name), []byte(value)})
+	}
+	return pairs
+}
+
+// Map returns the metadata. It is never nil.
+func (pairs Pairs) Map() map[string]string {
+	md := make(map[string]string, len(pairs))
+	for _, p := range pairs {
+		md[string(p[0])] = string(p[1])
+	}
+	return md
+}

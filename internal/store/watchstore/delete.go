@@ -3,7 +3,6 @@ package watchstore
 import (
 	"context"
 	"database/sql"
-	"encoding/json"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dbschema"
@@ -85,7 +84,7 @@ func (s *Store) EachEvent(ctx context.Context, fn func(t Topic, position int64, 
 				if err := r.Scan(&position, &header); err != nil {
 					return err
 				}
-				if err := json.Unmarshal(header, &c); err != nil {
+				if _, err := c.readHeader(header); err != nil {
 					return err
 				}
 				read++

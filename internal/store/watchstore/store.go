@@ -4,19 +4,19 @@
 // Positions count from 1, and become visible in their order. So a reader that finds a position without
 // a copy knows that it has missed an event, whatever the cause: retention, erase, or [Store.Skip].
 //
+//	copy.go    a copy, and its encoding
 //	store.go   appends and reads copies
 //	delete.go  finds and deletes them, after their retention or for package erase
 package watchstore
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
 	"database/sql"
-	"encoding/json"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -52,23 +52,6 @@ func IsGroup(name string) bool { return strings.HasSuffix(name, "-watch") }
 type Topic struct{ Group, Name string }
 
 func (t Topic) String() string { return t.Name + "/" + t.Group }
-
-// Copy is a message of the broker.
-type Copy struct {
-	UUID     string            `json:"uuid"`
-	Key      string            `json:"key"` // on the broker
-	Metadata map[string]string `json:"metadata"`
-	Payload  []byte            `json:"-"`
-	Event    Event             `json:"event"`
-}
-
-// Event names the event of a copy for package erase, which does not have the program's decoder.
-type Event struct {
-	Source string `json:"source"`
-	ID     string `json:"id"`
-	Key    string `json:"key"`
-	Type   string `json:"type"`
-}
 
 // Store runs the statements on the inbox's database.
 type Store struct {
@@ -119,32 +102,77 @@ func (s *Store) reserve(ctx context.Context, tx dialect.Querier, t Topic, n int)
 	return last, err
 }
 
-// Append adds copies in their order.
+// Append adds copies in their order. A copy that is too large for the server gets only its position.
 func (s *Store) Append(ctx context.Context, tx *sql.Tx, t Topic, copies []Copy) error {
 	position, err := s.reserve(ctx, tx, t, len(copies))
 	if err != nil {
 		return err
 	}
 	position -= int64(len(copies))
-	for some := range slices.Chunk(copies, pageRows) {
-		var rows []string
-		var args []any
-		for _, c := range some {
-			header, err := json.Marshal(c)
-			if err != nil {
-				return err
-			}
-			position++
-			n := len(args)
-			rows = append(rows, strings.NewReplacer("$1", param(n+1), "$2", param(n+2), "$3", param(n+3), "$4", param(n+4), "$5", param(n+5)).Replace(insertRow))
-			args = append(args, t.Group, t.Name, position, header, append([]byte{}, c.Payload...))
-		}
-		text := `INSERT INTO seambus_watch (grp, topic, position, header, payload, copied_at) VALUES ` + strings.Join(rows, ", ")
-		if _, err := s.Exec(ctx, tx, text, args...); err != nil {
+	var rows insert
+	for _, c := range copies {
+		position++
+		header, err := c.header()
+		if err != nil {
 			return err
 		}
+		size := len(header) + len(c.Payload)
+		if len(rows.texts) == pageRows || rows.bytes+size > insertBytes {
+			if err := s.flush(ctx, tx, &rows); err != nil {
+				return err
+			}
+		}
+		fits, err := s.fits(ctx, tx, header, c.Payload)
+		if err != nil {
+			return err
+		}
+		if fits {
+			rows.add(size, t.Group, t.Name, position, header, append([]byte{}, c.Payload...))
+		}
 	}
-	return nil
+	return s.flush(ctx, tx, &rows)
+}
+
+// insertBytes limits a statement with several copies. It is far below the default max_allowed_packet of
+// MariaDB, 16 MiB, because a driver that escapes the values may double them.
+const insertBytes = 1 << 20
+
+// insert is the rows of one statement.
+type insert struct {
+	texts []string
+	args  []any
+	bytes int
+}
+
+func (i *insert) add(size int, args ...any) {
+	n := len(i.args)
+	i.texts = append(i.texts, strings.NewReplacer("$1", param(n+1), "$2", param(n+2), "$3", param(n+3), "$4", param(n+4), "$5", param(n+5)).Replace(insertRow))
+	i.args, i.bytes = append(i.args, args...), i.bytes+size
+}
+
+func (s *Store) flush(ctx context.Context, tx *sql.Tx, rows *insert) error {
+	if len(rows.texts) == 0 {
+		return nil
+	}
+	_, err := s.Exec(ctx, tx, `INSERT INTO seambus_watch (grp, topic, position, header, payload, copied_at) VALUES `+strings.Join(rows.texts, ", "), rows.args...)
+	*rows = insert{}
+	return err
+}
+
+// fits reports whether the server takes a statement with this one copy. MySQL would close the connection at
+// each attempt, and so the later events of the key would never be copied.
+func (s *Store) fits(ctx context.Context, tx *sql.Tx, header, payload []byte) (bool, error) {
+	size := len(header) + len(payload)
+	if s.Name() != dialect.MySQL || size <= insertBytes {
+		return true, nil
+	}
+	for _, escaped := range []byte("\x00\n\r\x1a'\"\\") {
+		size += bytes.Count(header, []byte{escaped}) + bytes.Count(payload, []byte{escaped})
+	}
+	const statementText = 1024
+	var most int
+	err := s.Row(ctx, tx, `SELECT @@max_allowed_packet`).Scan(&most)
+	return size+statementText <= most, err
 }
 
 func param(n int) string { return fmt.Sprint("$", n) }
@@ -164,6 +192,9 @@ type Position struct {
 	stamp int64
 	// server has answered. A new primary may lack copies whose events the broker has deleted.
 	server int64
+	// rows limits the next page after one that was cut by its bytes, because the server reads all rows
+	// of the limit to learn their sizes. Zero means pageRows.
+	rows int
 }
 
 // End returns the position after which new copies come.
@@ -172,8 +203,11 @@ func (s *Store) End(ctx context.Context, t Topic) (p Position, err error) {
 	return p, err
 }
 
-// pageRows limits a statement, and the memory of a reader.
-const pageRows = 50
+// These limit a statement, and the memory of a reader. A page ends with the copy that reaches pageBytes.
+const (
+	pageRows  = 50
+	pageBytes = 4 << 20
+)
 
 // Page is what follows a position.
 type Page struct {
@@ -190,13 +224,17 @@ const readPage = `SELECT ` + newest + `, ` + dialect.ServerID + `,
   coalesce((SELECT {micros copied_at} FROM seambus_watch` + ofTopic + ` AND position = $3), 0),
   coalesce(w.position, 0), coalesce(w.stamp, 0), w.header, w.payload
 FROM (SELECT 1 AS n) one LEFT JOIN (
-  SELECT position, {micros copied_at} AS stamp, header, payload FROM seambus_watch` + ofTopic + ` AND position > $3 ORDER BY position LIMIT $4
-) w ON 1 = 1 ORDER BY w.position`
+  SELECT c.*, sum(c.bytes) OVER (ORDER BY c.position) - c.bytes AS ahead FROM (
+    SELECT position, {micros copied_at} AS stamp, header, payload, length(header) + length(payload) AS bytes
+    FROM seambus_watch` + ofTopic + ` AND position > $3 ORDER BY position LIMIT $4
+  ) c
+) w ON w.ahead < $5 ORDER BY w.position`
 
 // Read returns the copies after a position.
 func (s *Store) Read(ctx context.Context, t Topic, after Position) (Page, error) {
 	page := Page{Next: after}
 	var end, stamp int64
+	read, size, rows := 0, 0, cmp.Or(after.rows, pageRows)
 	err := s.Rows(ctx, s.db, func(r *sql.Rows) error {
 		var c Copy
 		var at Position
@@ -209,17 +247,24 @@ func (s *Store) Read(ctx context.Context, t Topic, after Position) (Page, error)
 			return nil
 		}
 		page.Missed = page.Missed || at.Number != page.Next.Number+1
-		page.Copies, page.Next = append(page.Copies, c), at
-		_ = json.Unmarshal(header, &page.Copies[len(page.Copies)-1]) // without a header the reader cannot decode the event, and says so
+		page.Next, size = at, size+len(header)+len(c.Payload)
+		read++
+		if intact, err := c.readHeader(header); err == nil && intact {
+			page.Copies = append(page.Copies, c)
+		} else {
+			page.Missed = true
+		}
 		return nil
-	}, readPage, t.Group, t.Name, after.Number, pageRows)
+	}, readPage, t.Group, t.Name, after.Number, rows, pageBytes)
 	if err != nil {
 		return Page{}, err
 	}
 	if rewound := end < after.Number || stamp != 0 && after.stamp != 0 && stamp != after.stamp; rewound {
 		return Page{Next: Position{Number: end, server: page.Next.server}, Missed: true}, nil
 	}
-	page.More = len(page.Copies) == pageRows
+	if page.More = read == rows || size >= pageBytes; page.More {
+		page.Next.rows = min(2*read, pageRows)
+	}
 	if !page.More && page.Next.Number < end {
 		page.Missed, page.Next.Number, page.Next.stamp = true, end, 0
 	}

@@ -1,0 +1,82 @@
+package watchstore
+
+import (
+	"bytes"
+	"encoding/json"
+	"time"
+
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/metadata"
+)
+
+// Copy is a message of the broker.
+type Copy struct {
+	UUID      string
+	Key       string // on the broker
+	Metadata  map[string]string
+	Payload   []byte
+	Published time.Time // zero if it is unknown
+	Event     Event
+}
+
+// Event names the event of a copy for package erase, which does not have the program's decoder.
+type Event struct {
+	Source string `json:"source"`
+	ID     string `json:"id"`
+	Key    string `json:"key"`
+	Type   string `json:"type"`
+}
+
+// header is the column header. v0.6.0 writes and reads only the first four fields.
+type header struct {
+	UUID      string            `json:"uuid"`
+	Key       string            `json:"key"`
+	Metadata  map[string]string `json:"metadata"`
+	Event     Event             `json:"event"`
+	Published int64             `json:"published,omitzero"`
+	NoPayload bool              `json:"no_payload,omitzero"` // nil and not empty, as in a tombstone of Kafka
+	Exact     *exact            `json:"exact,omitzero"`
+}
+
+// exact has the first three fields of a header again, if they are not all UTF-8.
+type exact struct {
+	UUID     []byte         `json:"uuid"`
+	Key      []byte         `json:"key"`
+	Metadata metadata.Pairs `json:"metadata"`
+}
+
+func (c *Copy) header() ([]byte, error) {
+	h := header{UUID: c.UUID, Key: c.Key, Metadata: c.Metadata, Event: c.Event, Published: dialect.Micros(c.Published), NoPayload: c.Payload == nil}
+	text, err := json.Marshal(h)
+	if err != nil || !damaged(text) {
+		return text, err
+	}
+	h.Exact = &exact{[]byte(c.UUID), []byte(c.Key), metadata.PairsOf(c.Metadata)}
+	return json.Marshal(h)
+}
+
+// damaged reports whether JSON has replaced a byte that is not UTF-8. It writes an escape for such a byte,
+// but not for the character U+FFFD itself.
+func damaged(text []byte) bool {
+	replaced := []byte(`\ufffd`)
+	return bytes.Contains(text, replaced) && bytes.Contains(bytes.ReplaceAll(text, []byte(`\\`), nil), replaced)
+}
+
+// readHeader completes c, which has its payload. It returns false if v0.6.0 has damaged the copy.
+func (c *Copy) readHeader(text []byte) (intact bool, err error) {
+	var h header
+	if err := json.Unmarshal(text, &h); err != nil {
+		return false, err
+	}
+	c.UUID, c.Key, c.Metadata, c.Event, c.Published = h.UUID, h.Key, h.Metadata, h.Event, dialect.Time(h.Published)
+	if h.NoPayload {
+		c.Payload = nil
+	} else if c.Payload == nil { // drivers differ
+		c.Payload = []byte{}
+	}
+	if h.Exact == nil {
+		return !damaged(text), nil
+	}
+	c.UUID, c.Key, c.Metadata = string(h.Exact.UUID), string(h.Exact.Key), h.Exact.Metadata.Map()
+	return true, nil
+}

@@ -1,0 +1,101 @@
+package watchstore_test
+
+import (
+	"bytes"
+	"database/sql"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/watchstore"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+)
+
+var prices = watchstore.Topic{Group: "shop-watch", Name: "prices"}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// filled returns a store with these copies, and the position before them.
+func filled(t *testing.T, db *sql.DB, copies ...watchstore.Copy) (*watchstore.Store, watchstore.Position) {
+	t.Helper()
+	s, err := watchstore.Open(t.Context(), db, false)
+	must(t, err)
+	before, err := s.End(t.Context(), prices)
+	must(t, err)
+	tx, err := db.BeginTx(t.Context(), nil)
+	must(t, err)
+	defer tx.Rollback()
+	must(t, s.Append(t.Context(), tx, prices, copies))
+	must(t, tx.Commit())
+	return s, before
+}
+
+// Together the copies are larger than the 16 MiB that MariaDB takes in one statement.
+func TestLargeCopiesAreWrittenAndReadInPartsOnEachDatabase(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		large := watchstore.Copy{Payload: bytes.Repeat([]byte("x"), 1<<20)}
+		copies := append(slices.Repeat([]watchstore.Copy{large}, 18), make([]watchstore.Copy, 100)...)
+		s, at := filled(t, d.Migrated(t, dialect.SetWatch), copies...)
+		var sizes []int
+		for more := true; more; {
+			page, err := s.Read(t.Context(), prices, at)
+			if must(t, err); page.Missed {
+				t.Errorf("copies are missing after position %d", at.Number)
+			}
+			sizes, at, more = append(sizes, len(page.Copies)), page.Next, page.More
+		}
+		if got, want := fmt.Sprint(sizes), "[4 4 4 4 8 16 32 46]"; got != want {
+			t.Errorf("the pages have %s copies, want %s", got, want)
+		}
+	})
+}
+
+func TestCopyThatIsTooLargeForMariaDBIsAMissedOne(t *testing.T) {
+	t.Parallel()
+	db := dialecttest.MySQL(t).Migrated(t, dialect.SetWatch)
+	var most int
+	must(t, db.QueryRow(`SELECT @@max_allowed_packet`).Scan(&most))
+	s, at := filled(t, db, watchstore.Copy{Payload: bytes.Repeat([]byte("x"), most)}, watchstore.Copy{UUID: "next"})
+	page, err := s.Read(t.Context(), prices, at)
+	if must(t, err); !page.Missed || len(page.Copies) != 1 || page.Copies[0].UUID != "next" {
+		t.Errorf("the page has %d copies; missed: %v", len(page.Copies), page.Missed)
+	}
+}
+
+// releasedHeader is the header as v0.6.0 writes and reads it.
+type releasedHeader struct {
+	UUID     string            `json:"uuid"`
+	Key      string            `json:"key"`
+	Metadata map[string]string `json:"metadata"`
+	Event    watchstore.Event  `json:"event"`
+}
+
+func TestBinaryKeyDuringARolloutFromTheLastRelease(t *testing.T) {
+	t.Parallel()
+	db := dialecttest.SQLite(t).Migrated(t, dialect.SetWatch)
+	s, at := filled(t, db, watchstore.Copy{UUID: "1", Key: "\xc8", Metadata: map[string]string{"ce_type": "changed"}, Event: watchstore.Event{ID: "1"}})
+	var text []byte
+	var old releasedHeader
+	must(t, db.QueryRow(`SELECT header FROM seambus_watch`).Scan(&text))
+	if err := json.Unmarshal(text, &old); err != nil || old.UUID != "1" || old.Metadata["ce_type"] != "changed" || old.Event.ID != "1" {
+		t.Errorf("the release reads %+v, %v", old, err)
+	}
+	for key, damaged := range map[string]bool{"\xc8": true, "\\\xc8": true, "\ufffd": false, `\ufffd`: false} {
+		text, err := json.Marshal(releasedHeader{Key: key})
+		must(t, err)
+		_, err = db.Exec(`UPDATE seambus_watch SET header = ?`, text)
+		must(t, err)
+		page, err := s.Read(t.Context(), prices, at)
+		if must(t, err); page.Missed != damaged || (len(page.Copies) == 0) != damaged {
+			t.Errorf("the release has copied the key %q, and the page is %+v", key, page)
+		}
+	}
+}
