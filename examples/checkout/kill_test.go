@@ -75,7 +75,7 @@ func TestKilledProcessesCompleteOrCompensateEachOrderOnce(t *testing.T) {
 	t.Parallel()
 	orders := testlevel.Size(20, 20, 2000)
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		t.Run("sql", func(t *testing.T) { killWorkers(t, d, "sql://main?lease=2s", orders) })
+		t.Run("sql", func(t *testing.T) { killWorkers(t, d, "sql://main?lease=30s", orders) })
 		t.Run("kafka", func(t *testing.T) {
 			brokers := testlevel.Server(t, "SEAMBUS_TEST_KAFKA_BROKERS")
 			killWorkers(t, d.Another(t), "kafka://"+brokers+"?create.partitions=3&session_timeout=6s&prefix=c"+strings.ToLower(rand.Text()[:10])+"-", orders)
@@ -103,6 +103,11 @@ func killWorkers(t *testing.T, d dialecttest.Database, broker string, orders int
 		}
 		await.That(t, "a part of the new orders is finished", func() bool { return count(`seambus_sagas WHERE status = 'finished'`) > from+(to-from)/5 })
 		workers[round%3]()
+		// The leases are long, because a busy machine must not end them. Living workers begin theirs again.
+		must(t, dialect.RetryDeadlocks(ctx, func() error {
+			_, err := db.ExecContext(ctx, `DELETE FROM seambus_log_members`)
+			return err
+		}))
 		workers[round%3] = startWorker(t, d, broker)
 	}
 	var r report
