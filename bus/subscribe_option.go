@@ -144,10 +144,9 @@ func outageLimit(s *shared) time.Duration {
 // A database server rolls the inbox's transaction back if it is idle for 10 seconds longer than the
 // timeout. Without a timeout, a frozen process keeps its events locked.
 //
-// If a partition moves to another process, the handler is interrupted and called again there. A
-// partition moves when a process joins; on Kafka and sql, its handlers first get the time of
-// revoke_grace. It also moves when its lease is lost, on sql for example during an outage of the
-// database.
+// A partition moves to another process when that process joins. Its running handlers first get the
+// transport's revoke_grace, and first steps of [Call] get the time of [WithDrainTimeout]. A handler is then
+// interrupted, and called again there. It is interrupted at once if the partition's lease is lost.
 func WithTimeout(d time.Duration) SharedOption {
 	return numberOption("bus.WithTimeout", "timeout", d, 0, func(s *shared) *time.Duration { return &s.Timeout })
 }

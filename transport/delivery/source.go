@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"context"
+	"math"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -67,12 +68,24 @@ func (s *Subscription) Expire(cause *transport.AckTimeoutError, lost func(Claim)
 	s.core.Revoke(cause, func(c core.Claim) bool { return lost(c.(claim).Claim) })
 }
 
-// Recall asks for the messages in flight back for which moves returns true. Call it when their
-// partition is to go to another member after its handlers have finished. A bus nacks the messages whose
-// handlers have not begun. Running handlers continue. moves must not block.
-func (s *Subscription) Recall(moves func(Claim) bool) {
-	s.core.Recall(func(c core.Claim) bool { return moves(c.(claim).Claim) })
+// Move stops the messages in flight for which moves returns true. Call it when their partition is to go
+// to another member after its handlers have finished, and let no further claim of it begin. A bus nacks
+// the messages whose handlers have not begun. Running handlers are revoked after grace. A first step of
+// bus.Call gets the bus's time for a drain if that is longer, and during a drain so does every handler.
+// Later calls for the same message do not change its limit. moves must not block.
+func (s *Subscription) Move(grace time.Duration, moves func(Claim) bool) {
+	s.core.Move(func(c core.Claim) bool { return moves(c.(claim).Claim) }, core.Grace{Time: grace})
 }
+
+// Recall is [Subscription.Move] without a limit for running handlers.
+//
+// Deprecated: Use [Subscription.Move].
+func (s *Subscription) Recall(moves func(Claim) bool) { s.Move(math.MaxInt64, moves) }
+
+// OnSlowStop sets a function that is called if handlers still run half a second after Drain has begun.
+// The source should then take no more partitions, and give each one away as soon as it has no running
+// handler. Call OnSlowStop in [Open]. fn must not block.
+func (s *Subscription) OnSlowStop(fn func()) { s.core.OnSlowStop(fn) }
 
 // source and claim fill in the parts of the inner interfaces that only brokers like SQS need.
 type source struct{ Source }

@@ -19,6 +19,9 @@
 // their cause. Messages that are settled within [WithRevokeGrace] still count. Then the transport
 // commits the watermark and releases the partition. It ignores later acks.
 //
+// First steps of bus.Call keep their contexts, and so do all handlers of a subscriber that drains. Only
+// their own partitions wait for them: each moves in a further rebalance when its handlers have ended.
+//
 // # Wire format
 //
 // The wire format is that of watermill-kafka, in both directions. Metadata entries are record

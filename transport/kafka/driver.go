@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -30,7 +31,7 @@ type Settings struct {
 	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"256MiB" doc:"Largest message, payload and metadata together."`
 	SessionTimeout  time.Duration     `config:"session_timeout" min:"100ms" max:"1h" doc:"How long the group waits for a member that no longer responds."`
 	CommitInterval  time.Duration     `config:"commit_interval" min:"1ms" max:"1h" doc:"How often offsets are committed. After a crash, messages that were finished after the last commit are delivered again."`
-	RevokeGrace     time.Duration     `config:"revoke_grace" min:"0s" max:"1h" doc:"How long the handlers of a revoked partition may take to finish."`
+	RevokeGrace     time.Duration     `config:"revoke_grace" min:"0s" max:"1h" doc:"How long the handlers of a revoked partition may take to finish. If it is not set, first steps of bus.Call get drain_timeout."`
 	DeliveryTimeout time.Duration     `config:"delivery_timeout" min:"1s" max:"1h" doc:"How long a message may wait for the broker's acknowledgement."`
 	MaxWaiting      int               `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number the process stops reading the partition until some are finished."`
 	MaxGap          int               `config:"max_gap" min:"1" doc:"How many messages beyond the oldest unfinished one the process may read in a partition. After a crash they may be delivered again."`
@@ -88,6 +89,7 @@ func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 		return nil, fmt.Errorf("kafka: %w", err)
 	}
 	cfg := s.config(WithLogger(needs.Logger), WithRequiredTopics(needs.Publishes...), WithRequiredTopics(needs.DeadLetters...))
+	cfg.graceIsSet = stopping.GraceIsSet(ctx)
 	cfg.found = needs.Found
 	cfg.changed = needs.Changed
 	if needs.ReadOnly {

@@ -25,20 +25,31 @@ func (m *member) onAssigned(parts map[string][]int32) {
 // settleCheck is how often a member checks whether the handlers of revoked partitions have finished.
 const settleCheck = 5 * time.Millisecond
 
+// shortCall is how long a rebalance waits for a slow handler. After that its partition drains.
+const shortCall = 500 * time.Millisecond
+
 // onRevoked runs while this member still owns the partitions. It waits for their handlers, at most
-// for the grace period, and commits the finished records.
+// for the grace period, and commits the finished records. The client fetches nothing meanwhile, and the
+// group waits. So onRevoked leaves partitions with slow handlers to [member.releaseDrained].
 func (m *member) onRevoked(parts map[string][]int32) {
 	revoked := m.assignments(parts)
 	if len(parts) == 0 || len(revoked) == 0 {
 		return
 	}
 	m.log(slog.LevelDebug, "partitions revoked", slog.Any("partitions", parts))
+	began, slow := time.Now(), make(map[*assignment]bool)
 	for _, a := range revoked {
-		a.retire()
+		slow[a] = a.move()
 	}
-	for end := time.Now().Add(m.transport.cfg.RevokeGrace); slices.ContainsFunc(revoked, (*assignment).busy) && time.Now().Before(end); {
+	awaited := func(a *assignment) bool { return a.busy() && (!slow[a] || time.Since(began) < shortCall) }
+	for slices.ContainsFunc(revoked, awaited) && time.Since(began) < m.transport.cfg.RevokeGrace {
 		time.Sleep(settleCheck)
 	}
+	revoked = slices.DeleteFunc(revoked, func(a *assignment) bool {
+		a.draining.Store(slow[a] && a.busy())
+		return a.draining.Load()
+	})
+	signal(m.drained) // a handler may have ended just now
 	ctx, cancel := context.WithTimeout(context.Background(), commitTimeout)
 	defer cancel()
 	m.committing <- struct{}{}
@@ -51,7 +62,7 @@ func (m *member) onRevoked(parts map[string][]int32) {
 
 // onLost runs when another member may already own the partitions. So it cannot commit.
 func (m *member) onLost(parts map[string][]int32) {
-	lost := m.assignments(parts)
+	lost := m.assignments(nil) // parts lacks those that drain
 	if len(lost) == 0 {
 		return
 	}
@@ -74,7 +85,7 @@ func (m *member) release(gone []*assignment) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, a := range gone {
-		if id := (partitionID{a.stream.topic, a.number}); m.assigned[id] == a {
+		if id := a.id(); m.assigned[id] == a {
 			delete(m.assigned, id)
 		}
 	}

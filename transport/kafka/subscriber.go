@@ -64,6 +64,7 @@ func (t *Transport) open(ctx context.Context, sub *delivery.Subscription) (deliv
 	if err != nil {
 		return nil, err
 	}
+	sub.OnSlowStop(st.stop)
 	return &source{st, sub}, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -87,13 +88,30 @@ func (g *group) fits(s *stream) bool {
 	return g.Stream.Created.Equal(s.Created) || !renumbered && len(g.Partitions) == len(s.subjects)
 }
 
-// share returns how many partitions a member should own.
+// stopping ends the id of a member that waits for its last handlers. It is part of the id, because
+// members of earlier releases would drop a field of its own.
+const stopping = "/stops"
+
+// markStopping gives a member and its partitions the id of a stopping member, and returns this id.
+func (g *group) markStopping(member string) string {
+	before := strings.TrimSuffix(member, stopping) // an earlier write may have failed
+	delete(g.Members, before)
+	for i, p := range g.Partitions {
+		if p.Owner == before {
+			g.Partitions[i].Owner = before + stopping
+		}
+	}
+	return before + stopping
+}
+
+// share returns how many partitions a member should own. Those that stop get none.
 func (g *group) share(member string) int {
-	rank := slices.Index(slices.Sorted(maps.Keys(g.Members)), member)
+	staying := slices.DeleteFunc(slices.Sorted(maps.Keys(g.Members)), func(id string) bool { return strings.HasSuffix(id, stopping) })
+	rank := slices.Index(staying, member)
 	if rank < 0 {
 		return 0
 	}
-	return (len(g.Partitions) + rank) / len(g.Members)
+	return (len(g.Partitions) + rank) / len(staying)
 }
 
 // take gives partitions without a live owner to member, until it has its share.

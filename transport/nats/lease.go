@@ -178,16 +178,13 @@ func (l *lease) progress() progress {
 func (l *lease) renew(until time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.active.Err() == nil {
-		l.until = until
-		l.expiry.Reset(time.Until(until))
-	}
+	l.until = until
+	l.expiry.Reset(time.Until(until))
 }
 
-// stop lets running handlers finish until the lease expires, and recalls the other messages. The round
-// after that frees the partition.
+// stop begins the move of the partition. The round after the end of its last handler frees it.
 func (l *lease) stop() {
-	defer l.m.sub.Recall(l.has)
+	defer l.m.sub.Move(l.m.usableLease(), l.has)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.cancel(); l.ended() {

@@ -22,7 +22,7 @@ const leaveTimeout = 5 * time.Second
 type member struct {
 	t        *Transport
 	sub      *delivery.Subscription
-	id       string
+	id       string        // only rounds use it
 	interval time.Duration // between two rounds
 	lanes    *partition.Lanes[*item]
 	wake     chan struct{} // asks for a round now
@@ -30,6 +30,7 @@ type member struct {
 	life     context.Context
 	end      context.CancelFunc
 	running  sync.WaitGroup
+	stops    atomic.Bool // waits for its last handlers
 	gone     atomic.Bool // has crashed or left
 	skipping atomic.Bool // skipIdle runs
 
@@ -50,6 +51,10 @@ func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (deliv
 		m.end()
 		return nil, t.reach(err)
 	}
+	sub.OnSlowStop(func() {
+		m.stops.Store(true)
+		signal(m.wake)
+	})
 	m.running.Go(m.run)
 	return m, nil
 }
@@ -110,6 +115,9 @@ func (m *member) update(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if m.stops.Load() {
+		m.id = g.markStopping(m.id)
+	}
 	m.checkEnd(ctx, g, s, reports)
 	m.record(g, reports)
 	reset, err := g.align(s)
@@ -125,9 +133,12 @@ func (m *member) update(ctx context.Context) error {
 		return err
 	}
 	m.watchIdle(s, reports)
-	m.follow(g, s, began.Add(length*9/10)) // handlers stop a little before another member may begin
+	m.follow(g, s, began.Add(m.usableLease()))
 	return nil
 }
+
+// usableLease is shorter than the lease, so that handlers stop a little before another member may begin.
+func (m *member) usableLease() time.Duration { return m.t.settings.Lease * 9 / 10 }
 
 // record puts the positions of valid leases into g, and frees partitions that the member no longer reads.
 func (m *member) record(g *group, reports map[int]progress) {
@@ -190,6 +201,7 @@ func (m *member) follow(g *group, s *stream, until time.Time) {
 		case keep > 0:
 			l.renew(until)
 		default:
+			l.renew(until)
 			l.stop()
 		}
 		keep--

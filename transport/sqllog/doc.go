@@ -15,13 +15,16 @@
 // a partition, keys are handled in parallel, and the messages of one key in order. The transport
 // stores the position below which everything is handled, once a second for each partition. After a
 // crash the messages from this position on are delivered again. A new group starts at the oldest
-// message that is not ready to be deleted. Before a partition moves to another member, the old
-// member stops delivering from it and waits for its handlers, at most for [WithRevokeGrace]. Then
-// their contexts end with transport.ErrLeaseLost as their cause, and later acks are ignored.
+// message that is not ready to be deleted.
+//
+// Before a partition moves to another member, the old member stops delivering from it and waits for its
+// handlers, at most for [WithRevokeGrace]. Then their contexts end with transport.ErrLeaseLost as their
+// cause, and later acks are ignored. A member that stops gives each partition away as soon as it has no
+// running handler.
 //
 // A member keeps a database connection, so that it can renew its lease while handlers use all
 // others. If this connection breaks, the server may have lost commits, so the member reads again
-// from the stored positions. An inbox that uses the same pool runs fewer handlers at once because of
+// from the stored positions. First steps of bus.Call go on as long as the lease holds. An inbox that uses the same pool runs fewer handlers at once because of
 // these connections, so that publishers and relays still get one.
 //
 // After a failover, neither an inbox nor a relay continues with what was read from the former server.

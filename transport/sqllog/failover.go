@@ -5,6 +5,8 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/db/failover"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/delivery"
 )
 
 // After a crash or a failover the database may lack its latest commits: messages, positions, and the
@@ -15,22 +17,98 @@ import (
 //   - An inbox finds another server, and breaks the fence of the message's ownership.
 //   - It asks the server before it delivers a failed message again; see confirmRetries.
 //   - Its own statements find another server, or positions and messages that it does not expect.
+//
+// The partition stays with the member meanwhile, so its slow calls go on. The broken fence refuses their
+// second steps. The bus keeps their results, and uses them when the member has read their messages again.
 
 // Fence returns the fence for the message's context.
 func (c claim) Fence() *failover.Fence { return c.Item.of.fence }
 
-// abandon is called when the fence breaks, by any goroutine. The member drops the partition in its
-// next round.
+// abandon is called when the fence breaks, by any goroutine.
 func (o *ownership) abandon() {
-	o.member.interrupt(o)
-	o.member.regroup.Store(true)
-	signal(o.member.awake)
+	if !o.gone.Load() {
+		o.refused.Store(true)
+		o.readAgain()
+	}
 }
 
-// startAgain drops all partitions. The next round takes them again.
-func (m *member) startAgain() {
-	m.lose(m.ownerships()...)
+// readAgain ends the ownership. The member's next round begins a new one at the stored position, or finds
+// that another member has the partition. It is safe for concurrent use.
+func (o *ownership) readAgain() {
+	m := o.member
+	o.leaving.Store(true)
+	if o.gone.Swap(true) {
+		return
+	}
+	if o.fence == nil { // nothing would refuse a second step
+		m.sub.Revoke(transport.ErrLeaseLost, o.has)
+	} else {
+		o.fence.Break()
+		m.sub.RevokeAllButCalls(o.has)
+	}
 	m.regroup.Store(true)
+	signal(m.awake)
+}
+
+// startAgain reads all partitions again.
+func (m *member) startAgain() {
+	for _, o := range m.ownerships() {
+		o.readAgain()
+	}
+	m.regroup.Store(true)
+}
+
+// order names the messages that must not be handled at the same time: those of a key, or the copies of a
+// message without a key.
+type order struct {
+	key      string
+	position int64
+}
+
+func (e *entry) order() order {
+	if e.key != "" {
+		return order{key: e.key}
+	}
+	return order{position: e.position}
+}
+
+// runningCalls returns the messages of an ended ownership, and of earlier ones, whose handlers still run.
+func (o *ownership) runningCalls() map[order]*entry {
+	calls := make(map[order]*entry)
+	o.member.sub.Each(func(c delivery.Claim, _ bool) {
+		if e := c.(claim).Item; o.has(c) && e.running.Load() {
+			calls[e.order()] = e
+		}
+	})
+	return calls
+}
+
+// follows reports whether a call of an earlier ownership runs for the message's key. It then keeps the
+// message, and so its key, until that call has ended.
+func (c claim) follows() bool {
+	o := c.Item.of
+	call := o.earlier[c.Item.order()]
+	if call == nil {
+		return false
+	}
+	o.member.mu.Lock()
+	defer o.member.mu.Unlock()
+	if !call.running.Load() {
+		return false
+	}
+	call.followers = append(call.followers, c)
+	return true
+}
+
+func (e *entry) wakeFollowers() {
+	m := e.of.member
+	m.mu.Lock()
+	followers := e.followers
+	e.followers = nil
+	m.mu.Unlock()
+	for _, c := range followers {
+		c.Retry(0)
+	}
 }
 
 // awaitConfirmation keeps a message, and so its key, until confirmRetries has run.

@@ -69,7 +69,7 @@ func (m *member) divide(ctx context.Context) error {
 		return err
 	}
 	s := m.log
-	alive, err := s.liveMembers(ctx, m.topic.name, m.group)
+	members, err := s.rollOf(ctx, m.topic.name, m.group)
 	if err != nil {
 		return err
 	}
@@ -80,18 +80,17 @@ func (m *member) divide(ctx context.Context) error {
 	if all == nil {
 		return m.enterAgain(ctx)
 	}
-	place := slices.Index(alive, m.name)
-	if place < 0 {
+	if !members.has(m.name) {
 		return errors.New("the lease ended before it could be used: is it shorter than the database's response time?")
 	}
-	share := shareOf(place, len(alive), len(all))
-	if err := m.takeShare(ctx, all, alive, m.keepShare(all, share), share); err != nil {
+	share := members.share(m.name, len(all))
+	if err := m.takeShare(ctx, all, members, m.keepShare(all, share), share); err != nil {
 		return err
 	}
 	if err := m.release(ctx, slices.DeleteFunc(all, func(p position) bool { return !m.hasDropped(p) })); err != nil {
 		return err
 	}
-	if place > 0 {
+	if members.first() != m.name {
 		return nil
 	}
 	_, err = s.exec(ctx, noteSeen, m.topic.name, m.group)
@@ -101,17 +100,9 @@ func (m *member) divide(ctx context.Context) error {
 	return err
 }
 
-// shareOf returns how many partitions the member at this place gets.
-func shareOf(place, members, partitions int) int {
-	if place < partitions%members {
-		return partitions/members + 1
-	}
-	return partitions / members
-}
-
 // matches reports whether the database agrees with o. Its position or its end is lower if it has lost commits.
 func (o *ownership) matches(p position) bool {
-	return !o.fence.Broken() && p.owner == o.member.name && p.token == o.token && p.position >= o.stored && p.end >= o.next.Load()
+	return !o.gone.Load() && p.owner == o.member.name && p.token == o.token && p.position >= o.stored && p.end >= o.next.Load()
 }
 
 var errNoGroup = errors.New("the group was removed while this program subscribes to it")
@@ -131,32 +122,45 @@ func (m *member) enterAgain(ctx context.Context) error {
 
 func (m *member) renew(ctx context.Context) error {
 	asked, lease := time.Since(began), m.transport.cfg.Lease
-	n, err := m.log.exec(ctx, renewLease, m.topic.name, m.group, m.name, lease.Microseconds())
-	if err == nil && n == 0 {
-		if _, err = m.log.exec(ctx, beginLease, m.topic.name, m.group, m.name, lease.Microseconds()); err == nil {
-			err = m.tellGroup(ctx)
-		}
+	if err := m.lease(ctx, m.name, lease); err != nil {
+		return err
 	}
-	if err == nil {
-		m.leaseEnds.Store(int64(asked + lease))
+	m.leaseEnds.Store(int64(asked + lease))
+	if m.stops.Load() {
+		return m.lease(ctx, m.name+stopMark, 0)
 	}
-	return err
+	return nil
 }
 
-// keepShare drops partitions that another member has taken, and stops delivering from partitions
-// beyond the share. It returns how many this member keeps.
+// lease sets the end of a row of the members. If the row is new, it tells the group.
+func (m *member) lease(ctx context.Context, name string, length time.Duration) error {
+	n, err := m.log.exec(ctx, renewLease, m.topic.name, m.group, name, length.Microseconds())
+	if err != nil || n > 0 {
+		return err
+	}
+	if _, err = m.log.exec(ctx, beginLease, m.topic.name, m.group, name, length.Microseconds()); err != nil {
+		return err
+	}
+	return m.tellGroup(ctx)
+}
+
+// keepShare drops partitions that another member may take, and begins the move of partitions beyond the
+// share. It returns how many this member keeps.
 func (m *member) keepShare(all []position, share int) (kept int) {
 	for _, p := range all {
 		o := m.owned[p.part]
+		if o != nil && !o.matches(p) {
+			o.readAgain()
+		}
 		switch {
 		case o == nil:
-		case !o.matches(p):
+		case p.owner != m.name:
 			m.lose(o)
-		case o.leaving.Load():
+		case o.moving:
 		case kept == share:
-			o.leaveBy = time.Now().Add(m.transport.cfg.RevokeGrace)
+			o.moving = true
 			o.leaving.Store(true)
-			m.sub.Recall(o.has)
+			m.sub.Move(o.has, m.transport.cfg.grace())
 		default:
 			kept++
 		}
@@ -164,12 +168,17 @@ func (m *member) keepShare(all []position, share int) (kept int) {
 	return kept
 }
 
-// takeShare takes partitions that no living member has, in one transaction.
-func (m *member) takeShare(ctx context.Context, all []position, alive []string, kept, share int) error {
+// takeShare takes partitions that no living member has, and those that this member reads again, in one
+// transaction.
+func (m *member) takeShare(ctx context.Context, all []position, members roll, kept, share int) error {
 	var free []position
 	for _, p := range all {
-		if p.position > p.end || kept+len(free) < share && m.owned[p.part] == nil && (p.owner == m.name || !slices.Contains(alive, p.owner)) {
+		switch o := m.owned[p.part]; {
+		case p.position > p.end, o != nil && o.gone.Load() && !o.moving:
 			free = append(free, p)
+		case o == nil && kept < share && (p.owner == m.name || !members.has(p.owner)):
+			free = append(free, p)
+			kept++
 		}
 	}
 	if free == nil {
@@ -194,12 +203,24 @@ func (m *member) takeShare(ctx context.Context, all []position, alive []string, 
 	if err != nil {
 		return err
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	for _, o := range taken {
-		m.owned[o.part] = o
+		m.own(o)
 	}
 	return nil
+}
+
+// own begins an ownership. It takes the place of an earlier one that has ended.
+func (m *member) own(o *ownership) {
+	before := m.owned[o.part]
+	if before != nil {
+		o.earlier = before.runningCalls()
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if before != nil {
+		m.drop(before)
+	}
+	m.owned[o.part] = o
 }
 
 // take takes one partition. It returns nil if the members have to look at the partitions again
@@ -223,16 +244,12 @@ func (m *member) take(ctx context.Context, tx dialect.Querier, p position) (*own
 	return newOwnership(m, p, instance), nil
 }
 
-// handOver releases the partitions that are leaving, once their handlers have finished or their
-// grace period is over.
+// handOver releases the partitions that move, as soon as they have no running handler.
 func (m *member) handOver(ctx context.Context) error {
 	var ready []*ownership
-	var rows []position
 	for _, part := range slices.Sorted(maps.Keys(m.owned)) {
-		o := m.owned[part]
-		if o.leaving.Load() && !o.fence.Broken() && (o.inFlight.Load() == 0 || time.Now().After(o.leaveBy)) {
+		if o := m.owned[part]; o.moving && !o.busy() {
 			ready = append(ready, o)
-			rows = append(rows, position{part: o.part, token: o.token})
 		}
 	}
 	if ready == nil {
@@ -240,6 +257,15 @@ func (m *member) handOver(ctx context.Context) error {
 	}
 	if err := m.store(ctx); err != nil {
 		return err
+	}
+	var rows []position
+	for _, o := range ready {
+		if o.gone.Load() { // another server may have given its token to another member, so divide looks first
+			m.regroup.Store(true)
+			signal(m.awake)
+		} else {
+			rows = append(rows, position{part: o.part, token: o.token})
+		}
 	}
 	m.lose(ready...)
 	return m.release(ctx, rows)

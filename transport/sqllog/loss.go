@@ -68,7 +68,7 @@ func (m *member) checkDropped(ctx context.Context) error {
 			return err
 		case !kept:
 			messages = seen.lost()
-		case o.fence.Broken() && seen.server == server:
+		case o.refused.Load() && seen.server == server:
 			effects = errInboxServer
 		}
 	}

@@ -27,6 +27,8 @@ type ownership struct {
 	lane   string          // prefix of its lane names: messages must not wait behind those of an earlier ownership
 	mark   partition.Watermark
 	watch  incident.Watch
+	// earlier has the calls that earlier ownerships have left running. It does not change.
+	earlier map[order]*entry
 
 	next     atomic.Int64 // position to read from
 	more     atomic.Bool  // there may be messages from next on
@@ -34,13 +36,14 @@ type ownership struct {
 	inFlight atomic.Int64 // messages that workers are handling
 	leaving  atomic.Bool  // nothing more is delivered
 	gone     atomic.Bool  // acks and nacks are ignored
+	refused  atomic.Bool  // it has ended because a writer found another server
 
 	// Used by the member's goroutine only.
 	stored  int64     // position
 	last    string    // id of the message before next, once a message was read
 	backlog bool      // the last read found many messages
 	missing time.Time // when the message at next was first missing while later ones existed
-	leaveBy time.Time // when running handlers are interrupted
+	moving  bool      // the partition goes to another member when its handlers have ended
 }
 
 // newOwnership returns the ownership of a partition that m has just taken. Taking it has raised the
@@ -63,6 +66,9 @@ type entry struct {
 	published         int64 // see [dialect.Micros]
 	deliveries        int
 	failed            bool // it was nacked, and the member has not confirmed the retry
+
+	running   atomic.Bool // a worker is handling it
+	followers []claim     // of later ownerships, which wait until it has ended; guarded by the member's lock
 }
 
 // room returns how many messages may be read now.
@@ -120,10 +126,20 @@ func (o *ownership) position() int64 {
 	return o.stored
 }
 
-// has reports whether c is a message of this ownership.
+// has reports whether c is a message of the partition, from this ownership or an earlier one.
 func (o *ownership) has(c delivery.Claim) bool {
 	of, ok := c.(claim)
-	return ok && of.Item.of == o
+	return ok && of.Item.of.part == o.part
+}
+
+// busy reports whether a handler of the partition runs.
+func (o *ownership) busy() bool {
+	for _, e := range o.earlier {
+		if e.running.Load() {
+			return true
+		}
+	}
+	return o.inFlight.Load() > 0
 }
 
 // claim is a message that a worker has taken.
@@ -145,6 +161,7 @@ func (c claim) Message(d *transport.Delivery) *message.Message {
 func (c claim) Begin() bool {
 	o := c.Item.of
 	o.inFlight.Add(1)
+	c.Item.running.Store(true)
 	switch {
 	case o.leaving.Load():
 		c.left()
@@ -159,7 +176,12 @@ func (c claim) Begin() bool {
 }
 
 func (c claim) left() {
-	if o := c.Item.of; o.inFlight.Add(-1) == 0 && o.leaving.Load() {
+	o := c.Item.of
+	c.Item.running.Store(false)
+	if o.gone.Load() {
+		c.Item.wakeFollowers()
+	}
+	if o.inFlight.Add(-1) == 0 && o.leaving.Load() {
 		signal(o.member.awake)
 	}
 }
@@ -180,7 +202,7 @@ func (c claim) Ack() delivery.Claim {
 
 func (c claim) Nack(delay time.Duration) {
 	c.Item.of.watch.Nacked()
-	c.Item.failed = c.Item.of.fence != nil
+	c.Item.failed = c.Item.of.fence != nil && !c.Item.of.gone.Load()
 	c.left()
 	c.Retry(min(delay, maxDelay))
 }

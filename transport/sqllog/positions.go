@@ -53,16 +53,11 @@ func (m *member) store(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var lost []*ownership
 	for _, a := range changed {
 		a.stored = a.to
 		if !slices.Contains(stored, a.part) {
-			lost = append(lost, a.ownership)
+			a.readAgain()
 		}
-	}
-	if lost != nil {
-		m.lose(lost...)
-		m.regroup.Store(true)
 	}
 	return nil
 }

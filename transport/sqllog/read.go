@@ -141,8 +141,7 @@ var unions = func() []string {
 // accept puts the messages of a partition into the lanes, and reports whether to read again at once.
 func (m *member) accept(o *ownership, p page, limit int) (again bool) {
 	if o.last != "" && p.before.Valid && p.before.String != o.last {
-		m.lose(o)
-		m.regroup.Store(true)
+		o.readAgain()
 		return true
 	}
 	// Only the subqueries have an order.

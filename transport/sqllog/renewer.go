@@ -24,7 +24,7 @@ const (
 
 	renewLeases = `UPDATE seambus_log_members SET expires_at = {later $1}
 WHERE topic IN (%s) AND member IN (%s) AND expires_at > {now} AND expires_at < {later $1}`
-	membersOfTopics   = `SELECT topic, grp, member FROM seambus_log_members WHERE topic IN (%s) AND expires_at > {now} ORDER BY member`
+	membersOfTopics   = `SELECT topic, grp, member FROM seambus_log_members WHERE topic IN (%s) AND %s ORDER BY member`
 	positionsOfTopics = `SELECT o.topic, o.grp, o.part, o.position, o.owner, o.token, {end}, {instance} FROM seambus_log_positions o
 JOIN seambus_log_partitions p ON p.topic = o.topic AND p.part = o.part WHERE o.topic IN (%s)`
 )
@@ -32,7 +32,7 @@ JOIN seambus_log_partitions p ON p.topic = o.topic AND p.part = o.part WHERE o.t
 // renewal is the state of a group after the renewer has renewed the lease of its member.
 type renewal struct {
 	asked  time.Duration // since began
-	alive  []string
+	alive  roll
 	all    []position
 	server int64 // that has answered
 }
@@ -82,7 +82,7 @@ func (s *store) readGroups(ctx context.Context, topics []any, groups map[groupID
 			g.alive = append(g.alive, name)
 		}
 		return err
-	}, fmt.Sprintf(membersOfTopics, list(1, len(topics))), topics...)
+	}, fmt.Sprintf(membersOfTopics, list(1, len(topics)), onRoll), topics...)
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (m *member) acceptRenewal() {
 	if r == nil || time.Since(m.divided) > limit {
 		return
 	}
-	place, kept := slices.Index(r.alive, m.name), 0
+	kept := 0
 	for _, p := range r.all {
 		switch o := m.owned[p.part]; {
 		case p.position > p.end, m.hasDropped(p):
@@ -120,7 +120,7 @@ func (m *member) acceptRenewal() {
 			kept++
 		}
 	}
-	if place >= 0 && len(r.all) > 0 && kept == len(m.owned) && kept == shareOf(place, len(r.alive), len(r.all)) {
+	if r.alive.has(m.name) && len(r.all) > 0 && kept == len(m.owned) && kept == r.alive.share(m.name, len(r.all)) {
 		m.leaseEnds.Store(max(m.leaseEnds.Load(), int64(r.asked+m.transport.cfg.Lease)))
 	}
 }

@@ -121,16 +121,6 @@ func (s *store) server(ctx context.Context, q dialect.Querier) (server int64, er
 	return server, err
 }
 
-// liveMembers returns the names of a group's members whose leases have not ended, in order.
-func (s *store) liveMembers(ctx context.Context, topic, group string) (names []string, err error) {
-	err = s.rows(ctx, func(r *sql.Rows) error {
-		name, err := dbpool.Column[string](r)
-		names = append(names, name)
-		return err
-	}, `SELECT member FROM seambus_log_members WHERE topic = $1 AND grp = $2 AND expires_at > {now} ORDER BY member`, topic, group)
-	return names, err
-}
-
 // list returns a list of n parameters that begins with $from.
 func list(from, n int) string {
 	var b strings.Builder

@@ -78,7 +78,10 @@ func TestLeaseLastsWhileItsHandlerRunsAndEndsAfterACrash(t *testing.T) {
 // returner nacks a message when it is recalled, as a bus does before the handler begins.
 type returner struct{ *message.Message }
 
-func (r returner) Recall() { r.Nack() }
+func (r returner) Recall() stopping.Call {
+	r.Nack()
+	return stopping.Call{}
+}
 
 func TestMovingPartitionDoesNotWaitForMessagesWithoutAHandler(t *testing.T) {
 	t.Parallel()

@@ -18,6 +18,7 @@ import (
 // the context ends, and the event goes back to the broker without a counted attempt.
 type admission struct {
 	running context.Context // ends when the bus stops
+	drain   time.Duration   // of a stop
 
 	mu      sync.Mutex
 	waiting map[*entrant]struct{}
@@ -27,8 +28,10 @@ type admission struct {
 type entrant struct {
 	lazyctx.Context
 
-	of       *admission
-	recalled bool // guarded by of.mu
+	of *admission
+	// Guarded by of.mu.
+	recalled bool
+	calls    bool // its handler has begun, and has two steps
 }
 
 type entrantKey struct{}
@@ -47,8 +50,8 @@ func entrantOf(msg *message.Message) *entrant {
 	return e
 }
 
-func newAdmission(running context.Context) *admission {
-	a := &admission{running: running, waiting: make(map[*entrant]struct{})}
+func newAdmission(running context.Context, drain time.Duration) *admission {
+	a := &admission{running: running, drain: drain, waiting: make(map[*entrant]struct{})}
 	context.AfterFunc(running, func() {
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -76,7 +79,7 @@ func (a *admission) wait(e *entrant) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.waiting[e] = struct{}{}
+	a.waiting[e], e.calls = struct{}{}, false
 	a.refuse(e)
 }
 
@@ -87,13 +90,17 @@ func (a *admission) leave(e *entrant) {
 }
 
 // Recall implements [stopping.Receiver].
-func (e *entrant) Recall() {
+func (e *entrant) Recall() stopping.Call {
 	e.of.mu.Lock()
 	defer e.of.mu.Unlock()
 	e.recalled = true
 	if _, waits := e.of.waiting[e]; waits {
 		e.of.refuse(e)
 	}
+	if !e.calls {
+		return stopping.Call{}
+	}
+	return stopping.Call{Runs: true, Drain: e.of.drain}
 }
 
 // refuse cancels e if its handler must not begin. The caller holds the lock.
@@ -107,8 +114,8 @@ func (a *admission) refuse(e *entrant) {
 }
 
 // begin returns nil if the handler may be called. msgs are all events of its transaction, because
-// the cancellation of any of them would end the call.
-func (a *admission) begin(msgs ...*message.Message) error {
+// the cancellation of any of them would end the call. twoSteps describes the handler.
+func (a *admission) begin(msgs []*message.Message, twoSteps bool) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	var refused error
@@ -126,7 +133,10 @@ func (a *admission) begin(msgs ...*message.Message) error {
 		return refused
 	}
 	for _, msg := range msgs {
-		delete(a.waiting, entrantOf(msg))
+		if e := entrantOf(msg); e != nil {
+			delete(a.waiting, e)
+			e.calls = twoSteps
+		}
 	}
 	return nil
 }

@@ -28,6 +28,8 @@ type Config struct {
 	DedupMax int
 	// DefaultTimeout limits how long other calls wait for a handler that has no timeout.
 	DefaultTimeout time.Duration
+	// Drain is how long running handlers get at a stop, and first steps when their partition moves.
+	Drain time.Duration
 }
 
 // Host has what the subscriptions of one running bus share.

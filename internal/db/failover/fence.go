@@ -20,7 +20,7 @@ import (
 )
 
 // ErrOtherServer is the error of a write that a [Fence] has refused.
-var ErrOtherServer = errors.New("the database server has restarted or another one has taken over, so the event is read again")
+var ErrOtherServer = errors.New("the database server may have restarted, or another one has taken over, so the event is read again")
 
 // MayHaveStopped reports whether err may come from a crash or a failover.
 func MayHaveStopped(err error) bool {

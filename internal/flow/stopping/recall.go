@@ -3,6 +3,7 @@ package stopping
 import (
 	"context"
 	"sync"
+	"time"
 )
 
 // Recall is the signal with which a transport asks for a message back, because its partition moves
@@ -17,7 +18,14 @@ type Recall struct {
 // Receiver is the holder of a delivered message.
 type Receiver interface {
 	// Recall returns the message unless its handler runs. It must not block.
-	Recall()
+	Recall() Call
+}
+
+// Call describes a running handler that has begun with a first step. For other handlers it is zero.
+type Call struct {
+	Runs bool
+	// Drain is how long the handler would get at a stop.
+	Drain time.Duration
 }
 
 // RecallKey is the key under which the context of a delivery has its *[Recall].
@@ -38,12 +46,24 @@ func OnRecall(ctx context.Context, r Receiver) {
 	}
 }
 
-// Raise recalls the message.
-func (s *Recall) Raise() {
+// Raise recalls the message. No handler begins after it, so the result does not change from zero to a call.
+func (s *Recall) Raise() Call {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.raised = true
-	if s.receiver != nil {
-		s.receiver.Recall()
+	if s.receiver == nil {
+		return Call{}
 	}
+	return s.receiver.Recall()
 }
+
+type graceKey struct{}
+
+// WithGraceSet tells a transport's Open that the file sets revoke_grace. The settings cannot show this
+// if it has the default value.
+func WithGraceSet(ctx context.Context) context.Context {
+	return context.WithValue(ctx, graceKey{}, true)
+}
+
+// GraceIsSet reports whether ctx comes from [WithGraceSet].
+func GraceIsSet(ctx context.Context) bool { return ctx.Value(graceKey{}) != nil }

@@ -14,7 +14,7 @@
 // the worker passes the same cause to [Claim.Return]:
 //
 //   - transport.ErrLeaseLost: the source has called [Subscription.Revoke], because another member
-//     may have received the message;
+//     may have received the message, or the grace of [Subscription.Move] is over;
 //   - transport.ErrShutdown: the subscriber was closed, or its drain took too long;
 //   - [ErrCrashed]: a test simulates a crash of the member.
 //

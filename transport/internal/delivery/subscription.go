@@ -23,6 +23,7 @@ type Subscription struct {
 	out        chan *message.Message
 	values     context.Context // Subscribe's context without its cancellation
 	hook       crash.HookFunc
+	onSlowStop func() // may be nil
 
 	taking     context.Context // ends when deliveries stop; its cause is passed to undelivered claims
 	stopTaking context.CancelCauseFunc
@@ -71,16 +72,6 @@ func (sub *Subscription) Idle() int {
 // worker has not noticed this yet. fn must not call methods of the subscription.
 func (sub *Subscription) Each(fn func(c Claim, acked bool)) {
 	sub.each(func(d *inFlight) { fn(d.claim, isClosed(d.msg.Acked())) })
-}
-
-// Recall asks for messages in flight back, because their partition moves to another member. A bus
-// nacks those whose handlers have not begun. Running handlers continue.
-func (sub *Subscription) Recall(of func(Claim) bool) {
-	sub.each(func(d *inFlight) {
-		if of(d.claim) {
-			d.recall.Raise()
-		}
-	})
 }
 
 // CancelContexts cancels the contexts of messages in flight with cause. Acks and nacks of their
@@ -147,6 +138,7 @@ func (sub *Subscription) stop() {
 func (sub *Subscription) drain(ctx context.Context) error {
 	defer sub.deadline.Watch(ctx)()
 	left := 0
+	sub.announceIfSlow(ctx)
 	select {
 	case <-sub.stopped:
 	case <-ctx.Done():

@@ -1,0 +1,59 @@
+package sqllog
+
+import (
+	"context"
+	"database/sql"
+	"slices"
+	"strings"
+
+	"github.com/seambus/seambus/internal/db/dbpool"
+)
+
+// stopMark follows the name of a member that waits for its last handlers. Such a member keeps its own row
+// and its lease, and adds a row with this name. The lease of that row is always over, so earlier releases
+// ignore it.
+const stopMark = "/stops"
+
+// onRoll selects the rows of a [roll].
+const onRoll = `(expires_at > {now} OR member LIKE '%` + stopMark + `')`
+
+// roll has the names of a group's members whose leases have not ended, and the marks of those that stop,
+// in order.
+type roll []string
+
+func (s *store) rollOf(ctx context.Context, topic, group string) (names roll, err error) {
+	err = s.rows(ctx, func(r *sql.Rows) error {
+		name, err := dbpool.Column[string](r)
+		names = append(names, name)
+		return err
+	}, `SELECT member FROM seambus_log_members WHERE topic = $1 AND grp = $2 AND `+onRoll+` ORDER BY member`, topic, group)
+	return names, err
+}
+
+func (r roll) has(member string) bool { return slices.Contains(r, member) }
+
+// staying returns the members that do not stop.
+func (r roll) staying() []string {
+	return slices.DeleteFunc(slices.Clone(r), func(name string) bool { return strings.HasSuffix(name, stopMark) || r.has(name+stopMark) })
+}
+
+// first returns the member that tidies the group's rows, or "".
+func (r roll) first() string {
+	if staying := r.staying(); len(staying) > 0 {
+		return staying[0]
+	}
+	return ""
+}
+
+// share returns how many partitions a member gets. One that stops gets none.
+func (r roll) share(member string, partitions int) int {
+	staying := r.staying()
+	switch place := slices.Index(staying, member); {
+	case place < 0:
+		return 0
+	case place < partitions%len(staying):
+		return partitions/len(staying) + 1
+	default:
+		return partitions / len(staying)
+	}
+}
