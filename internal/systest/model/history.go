@@ -199,6 +199,8 @@ type Order struct {
 type Disturbance struct {
 	At   Time
 	What string
+	// Move is true if a process has joined or stopped in the regular way. That interrupts no first step.
+	Move bool
 }
 
 // Shutdown is a regular stop of a process.

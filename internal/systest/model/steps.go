@@ -1,6 +1,9 @@
 package model
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // This file has the rules for handlers with two steps. The first step calls another system, and the second
 // one gets its result in the transaction. For all other rules, both steps together are one [Call].
@@ -18,6 +21,8 @@ type Step struct {
 	Result Result
 	// TimedOut is true if the step has returned the error of its timeout.
 	TimedOut bool
+	// Revoked is true if the transport or a stop has ended the step's context.
+	Revoked bool
 }
 
 // NoInput is the Input of a second step that got an empty result.
@@ -55,6 +60,8 @@ func (c *checker) judgeStep(s *story, t *Try, step Step) string {
 	switch {
 	case !step.first():
 		return s.judgeInput(t, step)
+	case step.Revoked && c.Virtual && !c.faultBetween(t.Begin-noticeWithin, step.End):
+		return "call interrupted by a move or a stop"
 	case c.committedBefore(s, t.Begin) && !s.outlived(s.group.KeepsIDs, step.Begin):
 		return "call for a handled event"
 	case slices.ContainsFunc(t.Steps, func(o Step) bool { return o.gaveResult() && o.Begin < step.Begin }):
@@ -71,6 +78,14 @@ func (c *checker) judgeStep(s *story, t *Try, step Step) string {
 		return "call behind a held key"
 	}
 	return ""
+}
+
+// noticeWithin is how long a process may need to notice that it has lost a lease.
+const noticeWithin = time.Second
+
+// faultBetween reports whether more than moves and regular stops has happened in a period.
+func (c *checker) faultBetween(from, to Time) bool {
+	return slices.ContainsFunc(c.Disturbances, func(d Disturbance) bool { return !d.Move && from <= d.At && d.At <= to })
 }
 
 // judgeInput checks that a second step has the result of a first step of its event and process. If a second

@@ -29,6 +29,10 @@ func TestEachRuleOfTwoStepsCanBeBroken(t *testing.T) {
 		}
 	}
 	callsB := all(heldB, try("q", "b", 36, 50, Fine, first(40)))
+	revoked := func(d Disturbance) change {
+		return all(try("q", "a", 40, 50, Failed, Step{Begin: 41, End: 45, IdempotencyKey: "key", Result: Interrupted, Revoked: true}), handled,
+			func(h *History) { h.Virtual, h.Disturbances = true, []Disturbance{d} })
+	}
 	for name, c := range map[string]struct {
 		rule   string
 		change change
@@ -47,6 +51,8 @@ func TestEachRuleOfTwoStepsCanBeBroken(t *testing.T) {
 		"held during the call":   {"", all(heldB, try("q", "b", 34, 50, Fine, first(40)))},
 		"shared step repeated":   {"", try("p", "a", 90, 105, Fine, first(91), second(94, 91, Fine), second(99, 91, Fine))},
 		"call repeated with it":  {"call repeated within an attempt", try("p", "a", 90, 105, Fine, first(91), first(94), second(99, 94, Fine))},
+		"revoked after a crash":  {"", revoked(Disturbance{At: 43})},
+		"revoked by a move":      {"call interrupted by a move or a stop", revoked(Disturbance{At: 43, Move: true})},
 		"result kept":            {"", all(commitFails("p"), reused)},
 		"result forgotten":       {"call repeated although only the database failed", all(commitFails("p"), handled)},
 		"another process calls":  {"", all(commitFails("q"), handled)},

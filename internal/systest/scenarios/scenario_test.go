@@ -115,13 +115,18 @@ func (s scenario) run(t *testing.T) {
 				taken, err := places()
 				must(t, err)
 				taken <- struct{}{}
+				var w *world
 				t.Cleanup(func() {
 					<-taken
 					mu.Lock()
 					defer mu.Unlock()
 					results[b.name] = s.result(t, b.name)
+					if w != nil && w.figures != "" {
+						results[b.name] += ": " + w.figures
+					}
 				})
-				s.test(t, newWorld(t, s, b))
+				w = newWorld(t, s, b)
+				s.test(t, w)
 			})
 		})
 	}

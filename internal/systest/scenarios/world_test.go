@@ -41,6 +41,9 @@ type world struct {
 	// refuses the case, or that `seambus check` reports it.
 	cannot string
 
+	// figures is what the test has measured. It follows the result in the table.
+	figures string
+
 	// These are for the broker's own tools.
 	broker     string // its name in brokers
 	url        string // host:port for Kafka and NATS, otherwise a URL

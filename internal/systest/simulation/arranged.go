@@ -1,9 +1,11 @@
 package simulation
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/seambus/seambus/internal/systest/model"
+	"github.com/seambus/seambus/transport/memory"
 )
 
 // The plans of this file force situations that a random history has only with some timing.
@@ -24,6 +26,18 @@ func PageWithAStaleEvent() *Plan {
 func FollowUpsBeforeARestore() *Plan {
 	e := recordVersion(1) // the follow-up events of the second or the third one contain the time
 	return arranged(single, []string{"follow-ups"}, consumerRestore{[]step{e, e, e, wait{5 * time.Second}}})
+}
+
+// RolloutDuringCalls returns a plan for SQLite in which processes stop and join while first steps run.
+func RolloutDuringCalls() *Plan {
+	var calls writes
+	for k := range 6 {
+		calls.List = append(calls.List, write{topic: "orders", key: fmt.Sprint("k", k), records: true, advance: 1, script: script{Work: 100 * time.Millisecond}})
+	}
+	begin := wait{50 * time.Millisecond}
+	p := arranged(calling, []string{"calls"}, calls, calls, calls, begin, shutDown{}, calls, calls, begin, shutDown{Member: 1}, begin)
+	p.broker, p.services[0].Members = memory.Kafka, 2
+	return p
 }
 
 func arranged(s style, features []string, steps ...step) *Plan {

@@ -158,7 +158,7 @@ func (c client) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber
 
 func (c client) join(b *broker, cfg transport.SubscriberConfig) (transport.Subscriber, error) {
 	if c.p.world.plan.broker == memory.Kafka {
-		c.p.world.disturbf("%s joins, so partitions move", c.p.name)
+		c.p.world.disturb(model.Disturbance{What: c.p.name + " joins, so partitions move", Move: true})
 	}
 	s, err := b.of(cfg.Group).Subscriber(cfg)
 	if member, ok := s.(*memory.Subscriber); ok {

@@ -10,11 +10,13 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/systest/model"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/transport"
 )
 
 // With the feature calls, some handlers have two steps. The first one calls the system of outages.go, and
@@ -51,6 +53,15 @@ func drawCalls(d dice, offer func(name string, percent int)) {
 			p.steps = slices.Insert(p.steps, d.below(len(p.steps)+1), step(kill{d.below(60), crash.Called}))
 		}
 	}
+}
+
+// drainTimeout is what first steps get when their partition moves. It is longer than their timeout. A regular
+// stop has its own deadline, and a crashed process needs no time.
+func (w *world) drainTimeout() time.Duration {
+	if w.plan.has("calls") {
+		return time.Second
+	}
+	return 0
 }
 
 // receipt is the result of a first step: the time at which it began, which no other step has.
@@ -131,6 +142,7 @@ func (p *process) choose(b body, n int) int {
 func (a *attempt) note(ctx context.Context, s model.Step, err error) {
 	s.IdempotencyKey = bus.IdempotencyKey(ctx)
 	s.TimedOut = errors.Is(err, context.DeadlineExceeded)
+	s.Revoked = errors.Is(context.Cause(ctx), transport.ErrLeaseLost) || errors.Is(context.Cause(ctx), transport.ErrShutdown)
 	a.add(s)
 }
 
