@@ -12,14 +12,15 @@ import (
 
 // mayUseRealTime lists the packages whose tests may have limits in real time.
 var mayUseRealTime = []string{
-	"internal/testkit/await",    // it has the one limit that guards against a hang
-	"internal/systest/clusters", // make test-clusters runs on an idle machine
+	"internal/testkit/await",                     // it has the one limit that guards against a hang
+	"internal/systest/clusters",                  // make test-clusters runs on an idle machine
+	"internal/systest/scenarios/figures_test.go", // it measures for the table, and fails no test
 }
 
 // testKits are the packages whose ordinary files are tests.
 var testKits = []string{
 	"internal/testkit/dialecttest", "internal/testkit/consoletest", "internal/testkit/outagetest", "internal/testkit/tracetest",
-	"internal/testkit/configtest", "internal/testkit/verifytest",
+	"internal/testkit/configtest", "internal/testkit/verifytest", "internal/testkit/movetest",
 	"transport/internal/kafkatest", "transport/internal/wmtest", "transport/transporttest",
 }
 
@@ -35,6 +36,7 @@ func TestNoResultDependsOnTheSpeedOfTheMachine(t *testing.T) {
 		if slices.Contains(testKits, name) {
 			names = append(names, p.GoFiles...)
 		}
+		names = slices.DeleteFunc(names, func(file string) bool { return slices.Contains(mayUseRealTime, name+"/"+file) })
 		positions := token.NewFileSet()
 		var files []*ast.File
 		for _, file := range names {

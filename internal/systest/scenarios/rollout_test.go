@@ -22,11 +22,7 @@ import (
 	"github.com/seambus/seambus/transport/memory"
 )
 
-const (
-	callTakes = 20 * time.Second
-	// An answer is stale if its price was replaced this long before the request.
-	staleAfter = 3 * time.Second
-)
+const callTakes = 20 * time.Second
 
 func TestRolloutDisturbsNeitherCallsNorWatchers(t *testing.T) {
 	scenario{
@@ -65,13 +61,13 @@ func TestRolloutDisturbsNeitherCallsNorWatchers(t *testing.T) {
 			await.Work(callTakes)
 
 			end()
-			w.await("each event has an end", func() bool { return ends(w) >= len(c.recorded) })
-			wantLabels(w, len(c.recorded))
+			w.await("each event has an end", func() bool { return ends(w) >= len(c.seen.recorded) })
+			wantLabels(w, len(c.seen.recorded))
 			c.mu.Lock()
 			defer c.mu.Unlock()
-			w.figures = fmt.Sprintf("%d of %d calls; %.0f s; %d of %d answers", c.repeated, len(c.recorded), c.longestWait.Seconds(), c.stale, c.answers)
-			if t.Log(w.figures); c.repeated > 0 {
-				t.Errorf("%d calls were repeated", c.repeated)
+			w.figures = c.seen.String()
+			if t.Log(w.figures); c.seen.repeated > 0 {
+				t.Errorf("%d calls were repeated", c.seen.repeated)
 			}
 		},
 	}.run(t)
@@ -112,16 +108,13 @@ type customers struct {
 	writing sync.Mutex // locked while the database is away
 	asked   atomic.Pointer[[]*process]
 
-	mu                       sync.Mutex
-	recorded                 []time.Time // by number, of the parcel and of the change of the price
-	called                   map[int]bool
-	repeated, stale, answers int
-	longestWait              time.Duration
+	mu   sync.Mutex
+	seen rolloutFigures
 }
 
 func newCustomers(w *world) *customers {
 	w.exec(`CREATE TABLE labels (parcel text, label text); CREATE TABLE price AS SELECT -1 AS number`)
-	c := &customers{world: w, called: map[int]bool{}}
+	c := &customers{world: w}
 	c.asked.Store(new([]*process))
 	carrier := httptest.NewServer(c)
 	w.t.Cleanup(carrier.Close)
@@ -139,12 +132,7 @@ func (c *customers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	parcel := strings.TrimPrefix(r.URL.Path, "/")
 	number, _ := strconv.Atoi(parcel)
 	c.mu.Lock()
-	if c.called[number] {
-		c.repeated++
-	} else {
-		c.longestWait = max(c.longestWait, time.Since(c.recorded[number]))
-	}
-	c.called[number] = true
+	c.seen.call(number)
 	c.mu.Unlock()
 	select {
 	case <-time.After(callTakes):
@@ -182,8 +170,7 @@ func (c *customers) order(box *outbox.Outbox) {
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	c.mu.Lock()
-	number := len(c.recorded)
-	c.recorded = append(c.recorded, time.Now())
+	number := c.seen.order()
 	c.mu.Unlock()
 	ctx := context.WithoutCancel(c.t.Context())
 	err := box.InTx(ctx, func(tx *sql.Tx) error {
@@ -215,9 +202,7 @@ func (c *customers) ask() {
 			continue
 		}
 		c.mu.Lock()
-		if c.answers++; number+1 < len(c.recorded) && began.Sub(c.recorded[number+1]) > staleAfter {
-			c.stale++
-		}
+		c.seen.answer(number, began)
 		c.mu.Unlock()
 	}
 }
