@@ -28,7 +28,7 @@ func encrypted[O any](c *Config, with func(topic string, keys event.Keys) O) (op
 func (c *Config) checkEncryption(d *decoder) {
 	for topic, e := range c.Encryption {
 		if event.CheckName("topic", topic) != nil {
-			c.wrong(d, "does not name a topic", "write up to 30 lower-case letters, digits and -", "encryption", topic)
+			c.wrong(d, "does not name a topic", "write up to 30 lower-case letters, digits and -"+otherNames, "encryption", topic)
 		}
 		path := []string{"encryption", topic, "keys"}
 		if c.in().root.lookup(path) != nil && (e.Keys == "" || isKey(e.Keys)) { // errors quote the directory

@@ -10,6 +10,9 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
+// otherNames ends the remedy for an invalid name of a topic.
+const otherNames = "; if the broker must keep another name, set the transport's key topics, for example transport.kafka.topics: {ticket-sales: ticket.sales}"
+
 // topicNames reports the entries that name no known topic. The command knows only the topics of the
 // file's subscriptions, so it warns only of a similar name. The bus and the outboxes repeat the
 // check with all topics of the program.

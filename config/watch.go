@@ -24,7 +24,7 @@ func (c *Config) addWatched(d *decoder) {
 	}
 	for _, topic := range c.Watch {
 		if event.CheckName("topic", topic) != nil {
-			c.wrong(d, shown(topic)+" does not name a topic", "write up to 30 lower-case letters, digits and -", "watch")
+			c.wrong(d, shown(topic)+" does not name a topic", "write up to 30 lower-case letters, digits and -"+otherNames, "watch")
 			continue
 		}
 		name := topic + "/" + watchstore.Group(c.Service)
