@@ -1,6 +1,9 @@
 package cli
 
 import (
+	"context"
+	"database/sql"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -12,9 +15,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/configtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
@@ -106,7 +111,9 @@ func TestCreatePreparesEachBroker(t *testing.T) {
 					t.Errorf("before create:\n%s", out)
 				}
 			}
-			printsAll(t, exitOK, create, own.Replace(c.created), "orders_billing_dead", "seambus verify --repair")
+			if out := printsAll(t, exitOK, create, own.Replace(c.created), "orders_billing_dead"); strings.Contains(out, "--repair") {
+				t.Errorf("a repair of a new topic:\n%s", out)
+			}
 			if c.mayCreate != "" {
 				printsAll(t, exitOK, check, "is ready")
 			}
@@ -140,7 +147,73 @@ func TestCreateDoesNotCountChangesThatItCannotSee(t *testing.T) {
 	blind, _, _ := strings.Cut(rabbitURL(t), "?")
 	create := []string{"create", "--config", billingFile(t, fmt.Sprintf("transport: '%s?prefix=c%x-'", blind, rand.Uint64()))}
 	printsAll(t, exitOK, create, "billing.yaml: 4 changes\n")
-	printsAll(t, exitOK, create, "unknown whether the binding was missing", "set management", "billing.yaml: changes unknown\n", "seambus verify --repair")
+	printsAll(t, exitOK, create, "unknown whether the binding was missing", "set management", "billing.yaml: changes unknown\n")
+}
+
+// Each new file of the log is a broker that has lost everything.
+func TestCreateWarnsOfLostEventsOnlyForTopicsThatWereInUse(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		part string
+		use  func(*testing.T, *config.Stack, func(*sql.Tx) error)
+	}{
+		"inbox": {"inbox: {database: main}", func(t *testing.T, s *config.Stack, _ func(*sql.Tx) error) {
+			t.Helper()
+			await.Success(t, "the subscription is stored", func() error {
+				return s.DB("main").QueryRow("SELECT topic FROM seambus_retentions").Scan(new(string))
+			})
+		}},
+		"outbox": {"outboxes: {default: {database: main}}", func(t *testing.T, s *config.Stack, record func(*sql.Tx) error) {
+			t.Helper()
+			succeeds(t, s.Outbox("").InTx(t.Context(), record))
+			await.Success(t, "the event is published", func() error {
+				return s.DB("main").QueryRow("SELECT topic FROM seambus_outbox WHERE published_at IS NOT NULL").Scan(new(string))
+			})
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			file := billingFile(t, fmt.Sprintf("transport: sql://log\n%s\ndatabases: {main: {url: 'sqlite://%s/main.db'}, log: {url: 'sqlite://%[2]s/log.db'}}", c.part, dir))
+			create := []string{"create", "--config", file}
+			if out := printsAll(t, exitOK, create, "created topic orders"); strings.Contains(out, "warn") {
+				t.Errorf("the first run:\n%s", out)
+			}
+
+			cfg, err := (&configFlags{file: file}).load()
+			succeeds(t, err)
+			s, err := config.Open(t.Context(), cfg)
+			succeeds(t, err)
+			orders := configtest.Orders()
+			bus.Handle(s.Bus(), orders, "billing", func(context.Context, configtest.Placed) error { return nil })
+			ended := make(chan error, 1)
+			go func() { ended <- s.Run(t.Context()) }()
+			c.use(t, s, func(tx *sql.Tx) error { return s.Outbox("").Record(t.Context(), tx, orders, configtest.Placed{}) })
+			succeeds(t, errors.Join(s.Close(), <-ended))
+
+			create = append(create, "--set", "subscriptions.orders-eu/billing.concurrency=2")
+			if out := printsAll(t, exitOK, create, "created topic orders-eu"); strings.Contains(out, "warn") {
+				t.Errorf("a new topic beside a used one:\n%s", out)
+			}
+			create = append(create, "--set", "databases.log.url=sqlite://"+dir+"/new.db")
+			if out := printsAll(t, exitOK, create, "topic orders was in use before", "seambus verify --repair"); strings.Count(out, "warn") != 1 {
+				t.Errorf("after the loss:\n%s", out)
+			}
+		})
+	}
+}
+
+func TestCreateKnowsAUsedTopicByItsNamesOnTheBroker(t *testing.T) {
+	t.Parallel()
+	cfg, err := (&configFlags{file: billingFile(t, "transport: {rabbitmq: {servers: ['localhost:5672'], topics: {orders: sales.v1}, groups: {orders/billing: invoices}}}")}).load()
+	succeeds(t, err)
+	for text, want := range map[string]bool{
+		`created exchange "sales.v1"`: true, `created queue "invoices"`: true, `created queue "eu-orders_mail"`: true, `created exchange "orders-eu"`: false,
+	} {
+		if got := namesOnBrokers([]*config.Config{cfg}, "orders").MatchString(text); got != want {
+			t.Errorf("%s: %v, want %v", text, got, want)
+		}
+	}
 }
 
 func TestCreateSaysWhatItCouldNotDo(t *testing.T) {

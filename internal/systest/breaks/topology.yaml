@@ -36,12 +36,12 @@
   test: TestCreateDoesNotCountChangesThatItCannotSee
   level: all
 
-- promise: create points to the repair after a change.
+- promise: create points to the repair after a change of a topic that was in use.
   file: cmd/cli/create.go
-  old: if changed {
-  new: if changed && false {
+  old: if len(changes) > 0 {
+  new: if len(changes) < 0 {
   package: cmd/cli
-  test: TestCreatePreparesEachBroker/sql
+  test: TestCreateWarnsOfLostEventsOnlyForTopicsThatWereInUse
 
 - promise: A lifetime that retention names is accepted.
   file: transport/rabbitmq/examine.go
