@@ -115,6 +115,15 @@ func (b *Bus) startHeartbeats(ctx context.Context, bg *background) {
 	}
 }
 
+// checkSchedules returns the errors with which the schedules would end the bus just after its start.
+func (b *Bus) checkSchedules(ctx context.Context) error {
+	var errs []error
+	for _, box := range slices.Concat(b.config.boxes, b.config.unrelayed) {
+		errs = append(errs, outboxlink.Of(box).CheckSchedules(ctx))
+	}
+	return errors.Join(errs...)
+}
+
 // compareSchedules logs a warning for each schedule whose events get the same ids on two outboxes.
 // This is not an error, because equal events do no harm.
 func (b *Bus) compareSchedules() {

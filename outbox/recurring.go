@@ -37,8 +37,8 @@ const ScheduleOff = recurrence.Off
 // fn gets the time in the zone. It must have no effects: each process may call it for one time, and the
 // start calls it to check its event. If an operator runs the schedule now, fn gets the time of that request.
 //
-// Call Every before the bus or [Outbox.Run] starts. A wrong name, rule, zone or event ends their Run. The name
-// must match [a-z0-9][a-z0-9-]{0,29}. Schedules need a table of their own; see docs/guide/events.md.
+// Call Every before the bus or [Outbox.Run] starts. With a wrong name, rule, zone or event they do not
+// start. The name must match [a-z0-9][a-z0-9-]{0,29}. Schedules need a table of their own; see docs/guide/events.md.
 //
 // Rules have these further forms:
 //
@@ -121,6 +121,12 @@ type schedules struct {
 	declared []declaration
 	running  int              // calls of RunSchedules
 	failing  map[string]error // by name
+}
+
+func (s *schedules) declarations() []declaration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.declared)
 }
 
 // begin returns the declarations for a run. Call end after the run.

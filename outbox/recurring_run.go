@@ -57,6 +57,22 @@ func (o *Outbox) RunSchedules(ctx context.Context) error {
 	return o.runSchedules(ctx, 0, false)
 }
 
+// checkSchedules is [outboxlink.Link.CheckSchedules].
+func (o *Outbox) checkSchedules(ctx context.Context) error {
+	all, _, err := o.plan(o.schedules.declarations())
+	if err != nil {
+		return err
+	}
+	on := slices.IndexFunc(all, func(r *recurring) bool { return r.plan.String() != ScheduleOff })
+	if on < 0 || !o.store.Shared() { // on SQLite the run creates the table
+		return nil
+	}
+	if err := o.prepareSchedules(ctx); dialect.TroubleOf(err).HidesTable() { // after other errors the run tries again
+		return o.needsTable(all[on].name, err)
+	}
+	return nil
+}
+
 // recordDue is [outboxlink.Link.RecordDue].
 func (o *Outbox) recordDue(ctx context.Context, ahead time.Duration) error {
 	return o.runSchedules(ctx, ahead, true)
@@ -65,9 +81,12 @@ func (o *Outbox) recordDue(ctx context.Context, ahead time.Duration) error {
 func (o *Outbox) runSchedules(ctx context.Context, ahead time.Duration, once bool) error {
 	declared := o.schedules.begin()
 	defer o.schedules.end()
-	all, err := o.plan(ctx, declared)
+	all, unknown, err := o.plan(declared)
 	if err != nil {
 		return err
+	}
+	for _, name := range unknown {
+		o.log.Get().WarnContext(ctx, "setting names no schedule of this program", "outbox", o.Name(), "schedule", name)
 	}
 	for _, r := range all {
 		if !once && r.plan.String() != ScheduleOff {
@@ -100,8 +119,9 @@ func (o *Outbox) runSchedules(ctx context.Context, ahead time.Duration, once boo
 	return nil
 }
 
-// plan applies the options to the declarations, and returns the problems of all.
-func (o *Outbox) plan(ctx context.Context, declared []declaration) (all []*recurring, _ error) {
+// plan applies the options to the declarations, and returns the problems of all. unknown are the names
+// of options that belong to no declaration.
+func (o *Outbox) plan(declared []declaration) (all []*recurring, unknown []string, _ error) {
 	var errs []error
 	has := func(name string) bool {
 		return slices.ContainsFunc(all, func(r *recurring) bool { return r.name == name })
@@ -129,10 +149,10 @@ func (o *Outbox) plan(ctx context.Context, declared []declaration) (all []*recur
 		case o.cfg.timings[name].rule == ScheduleOff:
 			all = append(all, &recurring{declaration: declaration{name: name}, unknown: len(declared) > 0})
 		case len(declared) > 0: // otherwise another program of the service has the schedules
-			o.log.Get().WarnContext(ctx, "setting names no schedule of this program", "outbox", o.Name(), "schedule", name)
+			unknown = append(unknown, name)
 		}
 	}
-	return all, errors.Join(errs...)
+	return all, unknown, errors.Join(errs...)
 }
 
 func (o *Outbox) ruleOf(d declaration) (recurrence.Rule, error) {
@@ -142,10 +162,7 @@ func (o *Outbox) ruleOf(d declaration) (recurrence.Rule, error) {
 
 // nextEvents is [outboxlink.Link.Schedules].
 func (o *Outbox) nextEvents() (all []outboxlink.Schedule) {
-	o.schedules.mu.Lock()
-	declared := slices.Clone(o.schedules.declared)
-	o.schedules.mu.Unlock()
-	for _, d := range declared {
+	for _, d := range o.schedules.declarations() {
 		rule, err := o.ruleOf(d)
 		if err != nil || rule.String() == ScheduleOff || d.topic == nil {
 			continue
@@ -195,8 +212,7 @@ func (o *Outbox) turn(ctx context.Context, r *recurring, ahead time.Duration, on
 	case hidden && r.plan.String() == ScheduleOff: // there is nothing to turn off
 		rest, err = time.Hour, nil
 	case hidden:
-		return fmt.Errorf("outbox: schedule %q needs the table %soutbox_recurring: run `seambus migrate up` with --set %s, or after you have listed "+
-			"the schedule in the configuration, and grant SELECT, INSERT and UPDATE on the table: %w", r.name, o.cfg.prefix, dialect.SetRecurring, err)
+		return o.needsTable(r.name, err)
 	case once && err != nil:
 		return fmt.Errorf("outbox: schedule %q: %w", r.name, err)
 	}
@@ -213,6 +229,13 @@ func (o *Outbox) turn(ctx context.Context, r *recurring, ahead time.Duration, on
 	}
 	r.wake = time.Now().Add(rest)
 	return nil
+}
+
+// needsTable explains an error that hides the table of schedules.
+func (o *Outbox) needsTable(name string, err error) error {
+	return fmt.Errorf("outbox: schedule %q needs the table %soutbox_recurring: add `%s: {}` under the key schedules of the configuration file, "+
+		"run `seambus migrate up` (without a file, add --set %s), and grant SELECT, INSERT and UPDATE on the table: %w",
+		name, o.cfg.prefix, name, dialect.SetRecurring, err)
 }
 
 // look reads the schedule's row, and does what [recurrence.Rule.Plan] says. Each process does this at a due
