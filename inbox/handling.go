@@ -183,13 +183,16 @@ func (h *handling) waitForUnread() (held bool, err error) {
 	return true, h.in.store.Append(h.ctx, h.tx, h.parked(store.Park))
 }
 
-// explainWait adds the likely cause to the error of a handler that did not get a connection or
-// SQLite's write lock in time. The handler's own transaction may have it. Neither the driver nor
-// the pool can tell. In a pool of several connections other causes are more likely.
-func (in *Inbox) explainWait(err error) error {
+// explain adds the likely cause to the error of a handler that has used an ended transaction, or did
+// not get a connection or SQLite's write lock in time. The handler's own transaction may have these.
+// Neither the driver nor the pool can tell. In a pool of several connections other causes are more likely.
+func (in *Inbox) explain(ctx context.Context, err error) error {
 	alone := in.queue != nil || in.store.Pool.Connections().Size() == 1 // queue is set on SQLite
 	if alone && errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "database is locked") {
 		return fmt.Errorf("%w (did the handler use the database without inbox.Tx(ctx)? Then it waited for its own transaction)", err)
+	}
+	if errors.Is(err, sql.ErrTxDone) && ctx.Err() == nil {
+		return fmt.Errorf("%w (did the handler call Commit or Rollback on inbox.Tx? Remove that call: the inbox ends this transaction)", err)
 	}
 	return err
 }

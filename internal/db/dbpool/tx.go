@@ -400,6 +400,15 @@ func (t *Tx) CommitBy(block func(ctx context.Context) error) error {
 	return nil
 }
 
+// ErrEndedByFunction is the error of an InTx whose function has ended the transaction.
+var ErrEndedByFunction = errors.New("the function of InTx has called Commit or Rollback: remove that call, and return nil to commit, or an error to roll back")
+
+// EndedByCaller reports whether a commit has failed with err because code that was given [Tx.SQL] has
+// committed or rolled back itself. database/sql returns the same error after the context has ended.
+func (t *Tx) EndedByCaller(err error) bool {
+	return t.ctx.Err() == nil && errors.Is(err, sql.ErrTxDone)
+}
+
 // Rollback rolls back. It returns [sql.ErrTxDone] if the transaction or its context has ended before.
 func (t *Tx) Rollback() error {
 	t.mu.Lock()
