@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/flow/outage"
+	"github.com/seambus/seambus/internal/nilcheck"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -21,7 +22,7 @@ import (
 func WithInbox(in *inbox.Inbox) SharedOption {
 	return sharedOption{"bus.WithInbox", in, func(s *shared) error {
 		if in == nil {
-			return errors.New("inbox is nil")
+			return nilcheck.ErrInbox
 		}
 		s.Inbox = in
 		return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/flow/ratelimit"
+	"github.com/seambus/seambus/internal/nilcheck"
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -34,6 +35,9 @@ import (
 //
 // In a plain router, each handler of a topic needs a Replay for its own group.
 func (in *Inbox) Replay(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
+	if in == nil {
+		return nil, fmt.Errorf("inbox: replay: %w", nilcheck.ErrInbox)
+	}
 	return in.replays.New(cfg)
 }
 
@@ -42,6 +46,9 @@ func (in *Inbox) Replay(cfg transport.SubscriberConfig) (transport.Subscriber, e
 //
 // Deprecated: only Seambus itself needs Attach. Use bus.WithInbox.
 func (in *Inbox) Attach(topic string, cfg transport.SubscriberConfig, t consume.Types) (consume.Attachment, *swap.Inbox, error) {
+	if in == nil {
+		return consume.Attachment{}, nil, fmt.Errorf("inbox: attach: %w", nilcheck.ErrInbox)
+	}
 	r, err := in.replays.New(cfg)
 	if err != nil {
 		return consume.Attachment{}, nil, err
@@ -144,6 +151,7 @@ const (
 //
 // Deprecated: only Seambus itself needs Heartbeat. Use bus.WithHeartbeat.
 func (in *Inbox) Heartbeat(ctx context.Context, topic, group string, local transport.Inspector) {
+	in.mustExist()
 	sub, member := store.Subscription{Group: group, Topic: topic}, rand.Text()
 	beat := func(ctx context.Context, lasts time.Duration) (err error) {
 		state := transport.GroupState{Lag: -1, Oldest: -1}

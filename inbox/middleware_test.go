@@ -423,7 +423,7 @@ func TestNewReportsEveryInvalidOption(t *testing.T) {
 	if !ok || len(joined.Unwrap()) != 2 {
 		t.Fatalf("got %v", err)
 	}
-	for _, want := range []string{"db is nil", "retention", "sweep interval", "logger"} {
+	for _, want := range []string{"database is nil", "retention", "sweep interval", "logger"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%q does not name %q", err, want)
 		}

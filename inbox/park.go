@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/nilcheck"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
@@ -38,6 +39,9 @@ func (in *Inbox) Put(ctx context.Context, letter *event.DeadLetter) error {
 }
 
 func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, holds, inRouter bool) error {
+	if in == nil {
+		return fmt.Errorf("inbox: park: %w", nilcheck.ErrInbox)
+	}
 	if letter == nil {
 		return errors.New("inbox: park: the letter is nil")
 	}
@@ -177,6 +181,9 @@ func (h holding) Put(ctx context.Context, letter *event.DeadLetter) error {
 // parked, so nack it with any delay. Outside a router, it fails for an event whose returned messages
 // may be unpublished (see [Inbox.Middleware]).
 func (in *Inbox) Delay(msg *message.Message, d time.Duration) (parked bool, err error) {
+	if in == nil {
+		return false, fmt.Errorf("inbox: delay: %w", nilcheck.ErrInbox)
+	}
 	if msg == nil {
 		return false, errors.New("inbox: delay: message is nil")
 	}

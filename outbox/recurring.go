@@ -66,6 +66,7 @@ const ScheduleOff = recurrence.Off
 // It is refused if the schedule is off. Processes of v0.5.0 ignore such requests, and the tools of
 // v0.5.0 list one as a schedule NAME/run that is never due.
 func (o *Outbox) Every(name, rule string, zone *time.Location, topic *event.Topic, fn func(due time.Time) event.Event) {
+	o.mustExist()
 	s := &o.schedules
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -54,6 +54,9 @@ type recurring struct {
 // RunSchedules returns an error at once if a schedule is wrong, or if its table or the rights on it are
 // missing. After other errors it tries again, and [Outbox.Failing] returns them meanwhile.
 func (o *Outbox) RunSchedules(ctx context.Context) error {
+	if o == nil {
+		return fmt.Errorf("outbox: run schedules: %w", nilcheck.ErrOutbox)
+	}
 	return o.runSchedules(ctx, 0, false)
 }
 

@@ -12,6 +12,8 @@ import (
 	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/seambus/seambus/internal/nilcheck"
 )
 
 // Name is the name of a database product.
@@ -54,7 +56,7 @@ type Dialect struct{ name Name }
 // for example because it wraps another one, For asks the database.
 func For(db *sql.DB) (Dialect, error) {
 	if db == nil {
-		return Dialect{}, errors.New("database is nil")
+		return Dialect{}, nilcheck.ErrDB
 	}
 	driver := driverOf(db)
 	for _, known := range []struct {
