@@ -70,7 +70,7 @@ func (b *beginner) begin(ctx context.Context) (err error) {
 	}
 	if !b.read {
 		if b.past, err = b.inbox.Past(ctx); err != nil {
-			return fmt.Errorf("read the group's beginning from seambus_retentions: %w", dialect.Explain(err))
+			return fmt.Errorf("read the group's beginning from seambus_retentions: %w", explainRetentions(err))
 		}
 		b.read = true
 	}
@@ -87,7 +87,7 @@ func (b *beginner) begin(ctx context.Context) (err error) {
 		return err
 	}
 	if err := b.inbox.Begin(ctx, began); err != nil {
-		return fmt.Errorf("store the group's beginning in seambus_retentions: %w", dialect.Explain(err))
+		return fmt.Errorf("store the group's beginning in seambus_retentions: %w", explainRetentions(err))
 	}
 	b.past = consume.Past{Ran: true, Beginning: began}
 	if began.IsZero() {
@@ -96,6 +96,14 @@ func (b *beginner) begin(ctx context.Context) (err error) {
 		b.log.InfoContext(ctx, "group begins with new events", slog.Time("since", began))
 	}
 	return nil
+}
+
+// explainRetentions adds the reason to an error of that table, and the remedy if rights are missing.
+func explainRetentions(err error) error {
+	if dialect.TroubleOf(err) == dialect.Denied {
+		return fmt.Errorf("%w: bus.Watch and begin_with: new need SELECT, INSERT and UPDATE on this table; `seambus check` prints the GRANT statement", err)
+	}
+	return dialect.Explain(err)
 }
 
 // clockSlack is how much older than a group's beginning a later event may seem.

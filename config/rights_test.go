@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"strings"
 	"sync/atomic"
@@ -19,6 +18,7 @@ import (
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/configtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/saga"
 	"github.com/seambus/seambus/transport/memory"
 	"github.com/seambus/seambus/transport/sqllog"
 )
@@ -74,20 +74,149 @@ func (e revised) AggregateVersion() uint64 { return e.Version }
 
 const onlyRecords = "transport: memory\noutboxes: {default: {relay: false}}\n"
 
+// printedRights returns a new user who has run the GRANT statements of a check, and has no other
+// rights. The statements of warnings count only if optional is true.
+func printedRights(t *testing.T, d dialecttest.Database, text string, optional bool) dialecttest.Database {
+	t.Helper()
+	owner := d.Open(t)
+	_, err := owner.ExecContext(t.Context(), "CREATE TABLE IF NOT EXISTS own (n INT)") // MySQL refuses a user without any right
+	noError(t, err)
+	user := d.Limited(t, "SELECT ON own")
+	_, warnings, err := examineOn(t, user, text)
+	wrong, ok := errors.AsType[*config.Error](err)
+	if !ok {
+		t.Fatalf("the check of a user without rights returns %v", err)
+	}
+	found := wrong.Problems
+	if optional {
+		found = append(found, warnings...)
+	}
+	for _, p := range found {
+		lines := strings.Split(p.String(), "\n")
+		if len(lines) == 1 {
+			t.Errorf("a finding has no statement: %s", p)
+		}
+		for _, statement := range lines[1:] {
+			_, err := owner.ExecContext(t.Context(), statement)
+			noError(t, err)
+		}
+	}
+	return user
+}
+
+// openWithPrintedRights also checks that the statements leave no finding of their kind.
+func openWithPrintedRights(t *testing.T, d dialecttest.Database, text string, optional bool, log *await.Buffer) *config.Stack {
+	t.Helper()
+	c, warnings, err := examineOn(t, printedRights(t, d, text, optional), text, logTo(log))
+	if err != nil || optional && warnings != nil {
+		t.Fatalf("after the statements the check finds %v, %v", err, warnings)
+	}
+	s, err := config.Open(t.Context(), c)
+	noError(t, err)
+	t.Cleanup(func() { _ = s.Close() })
+	return s
+}
+
+// Each feature of the file works with the statements of the problems alone. The file does not show a
+// saga, so it also gets those of the warnings.
+func TestEachFeatureRunsWithTheRightsThatCheckDemands(t *testing.T) {
+	t.Parallel()
+	const service = "transport: memory\nservice: shop\ninbox: {}\noutboxes: {default: {}}\n"
+	for name, text := range map[string]string{
+		"sql":        strings.Replace(service, "memory", "sql://main", 1),
+		"watch":      service + "watch: [orders]\n",
+		"begin_with": service + "subscriptions: {orders/g: {begin_with: new}}\n",
+		"rate_limit": service + "defaults: {rate_limit: 1000}\n",
+		"transports": service + "transports: {log: 'sql://main'}\ntopics: {orders: {transport: log}}\n",
+		"saga":       service,
+		"schedules":  onlyRecords + "schedules: {report: {}}\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+				owner := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog, dialect.SetRecurring, dialect.SetWatch)
+				topic, log := configtest.Orders(), new(await.Buffer)
+				s := openWithPrintedRights(t, d, text, name == "saga", log)
+				box, got := s.Outbox(""), new(atomic.Bool)
+				switch name {
+				case "watch":
+					bus.Watch(s.Bus(), topic, func(context.Context, configtest.Placed) { got.Store(true) })
+				case "saga":
+					noError(t, sagaWithDeadline(topic, got).Register(s.Bus(), box))
+				case "schedules":
+					box.Every("report", "@every 1s", time.UTC, topic, func(time.Time) event.Event { return configtest.Placed{} })
+				default:
+					bus.Handle(s.Bus(), topic, "g", func(context.Context, configtest.Placed) error { got.Store(true); return nil })
+				}
+				ctx, stop := context.WithCancel(t.Context())
+				defer stop()
+				ended := make(chan error, 1)
+				go func() { ended <- s.Run(ctx) }()
+				select {
+				case err := <-ended:
+					t.Fatal(err)
+				case <-s.Bus().Ready():
+				}
+				noError(t, box.InTx(ctx, func(tx *sql.Tx) error { return box.Record(ctx, tx, topic, configtest.Placed{OrderID: 1}) }))
+				await.Success(t, "the event has arrived, or the schedule has recorded one", func() error {
+					noError(t, box.Failing())
+					var rows int
+					noError(t, owner.QueryRowContext(ctx, "SELECT count(*) FROM seambus_outbox").Scan(&rows))
+					if !got.Load() && (name != "schedules" || rows < 2) {
+						return fmt.Errorf("the log is %s", log)
+					}
+					return nil
+				})
+				stop()
+				noError(t, <-ended)
+			})
+		})
+	}
+}
+
+func sagaWithDeadline(topic *event.Topic, ended *atomic.Bool) saga.Saga[struct{}] {
+	return saga.Saga[struct{}]{Name: "checkout", Steps: []saga.Step[struct{}]{
+		saga.Start(topic, configtest.Placed.PartitionKey, func(_ context.Context, in *saga.Instance[struct{}], _ configtest.Placed) error {
+			in.SetDeadline("soon", in.Time().Add(time.Millisecond))
+			return nil
+		}),
+		saga.OnDeadline("soon", func(_ context.Context, in *saga.Instance[struct{}]) error {
+			in.Finish()
+			ended.Store(true)
+			return nil
+		}),
+	}}
+}
+
+func TestCheckPrintsTheGrantForASchema(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	owner, user := d.Migrated(t, dialect.SetOutbox), d.Limited(t)
+	var role string
+	noError(t, user.Open(t).QueryRowContext(t.Context(), "SELECT current_user").Scan(&role))
+	_, err := owner.ExecContext(t.Context(), "REVOKE USAGE ON SCHEMA "+d.Schema()+" FROM "+role)
+	noError(t, err)
+	_, _, err = examineOn(t, user, onlyRecords)
+	configtest.WantAll(t, fmt.Sprint(err), "GRANT USAGE ON SCHEMA "+d.Schema()+" TO "+role+";")
+}
+
+// The features run with the rights that the check prints, and the manual's table includes these.
 func TestTheDocumentedRightsSuffice(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		d.Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog, dialect.SetRecurring, dialect.SetWatch)
+		if d.Name == dialect.Postgres {
+			_, err := d.Open(t).ExecContext(t.Context(), "REVOKE ALL ON ALL FUNCTIONS IN SCHEMA "+d.Schema()+" FROM PUBLIC")
+			noError(t, err)
+		}
 		topic, log := event.NewTopic("orders", revised{}), new(await.Buffer)
 		openAs := func(t *testing.T, text string, parts ...string) *config.Stack {
-			c, warnings, err := examineOn(t, d.Limited(t, documentedRights(t, d, parts...)...), text, config.WithLogger(slog.New(slog.NewTextHandler(log, nil))))
-			if err != nil || warnings != nil {
-				t.Fatalf("the check finds %v, %v", err, warnings)
-			}
-			s, err := config.Open(t.Context(), c)
-			noError(t, err)
-			t.Cleanup(func() { _ = s.Close() })
-			return s
+			t.Run("manual", func(t *testing.T) {
+				if _, warnings, err := examineOn(t, d.Limited(t, documentedRights(t, d, parts...)...), text); err != nil || warnings != nil {
+					t.Errorf("the check finds %v, %v", err, warnings)
+				}
+			})
+			return openWithPrintedRights(t, d, text, true, log)
 		}
 		if !t.Run("writer", func(t *testing.T) {
 			box, ctx := openAs(t, onlyRecords, "writer").Outbox("default"), t.Context()
@@ -144,9 +273,9 @@ func TestCheckSaysWhatFailsWithoutARight(t *testing.T) {
 		user := d.Limited(t, "SELECT ON seambus_migrations", "INSERT ON seambus_outbox")
 		_, warnings, err := examineOn(t, user, onlyRecords)
 		noError(t, err)
-		configtest.WantAll(t, fmt.Sprint(warnings), "Record fails for events with an EventID: this user may not read", "RecordAt or Cancel fails")
+		configtest.WantAll(t, fmt.Sprint(warnings), "GRANT SELECT", "; -- otherwise Record fails for events with an EventID", "RecordAt or Cancel fails")
 		_, _, err = examineOn(t, user, "transport: memory\ninbox: {}\nsubscriptions: {orders/g: {rate_limit: 5}}\n")
-		configtest.WantAll(t, fmt.Sprint(err), "may not read, insert, update in seambus_rates")
+		configtest.WantAll(t, fmt.Sprint(err), "GRANT SELECT, INSERT, UPDATE ON ", ".seambus_rates TO ")
 	})
 }
 

@@ -121,7 +121,7 @@ func TestErrorsAboutTheUserSayEachThingOnce(t *testing.T) {
 			dialect.MySQL:    "Error 1142 (42000): SELECT command denied to user …",
 		}
 		wantText(t, failedStart(t, limited, anOutbox),
-			"config: seambus.yaml:3: outboxes.default: "+denied[d.Name]+": grant the rights in docs/reference/databases.md")
+			"config: seambus.yaml:3: outboxes.default: "+denied[d.Name]+": grant the rights that `seambus check` prints")
 
 		limited.User = url.UserPassword("limited_"+d.Schema()[len(d.Schema())-12:], "mistyped") // on PostgreSQL it may not log in
 		refused := map[dialect.Name]string{dialect.Postgres: "FATAL: … (SQLSTATE 28…)", dialect.MySQL: "Error 1045 (28000): Access denied for user …"}

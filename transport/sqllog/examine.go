@@ -41,7 +41,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if err == nil {
 		err = warnOfAbandoned(ctx, tables, needs)
 	}
-	if dialect.TroubleOf(err) == dialect.NoTables {
+	if dialect.TroubleOf(err).HidesTable() {
 		err = nil // the examination of the tables reports this
 	}
 	return errors.Join(few, err)

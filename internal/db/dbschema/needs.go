@@ -4,20 +4,32 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
-// Use says what a process does with a set of tables.
+// Use says what a process does with a set of tables. Several uses are combined with |.
 type Use int
 
-// The uses that [Schema.Rights] knows.
+// Full is for relays and inboxes.
+const Full Use = 0
+
+// The other uses that [Schema.Rights] knows.
 const (
-	// Full is for relays and inboxes.
-	Full Use = iota
 	// RecordOnly is for processes that only record events in an outbox.
-	RecordOnly
+	RecordOnly Use = 1 << iota
 	// Restore is for processes that insert the rows that [Schema.Seeded] reports.
 	Restore
-	// RateLimited is [Full] for an inbox whose groups have a rate limit.
+	// RateLimited is for an inbox whose groups have a rate limit.
 	RateLimited
+	// BeginsWithNew is for an inbox with watchers, or with a group that begins with new events.
+	BeginsWithNew
+	// Recurring is for an outbox that has schedules.
+	Recurring
+	// Routed is for a service that has named transports.
+	Routed
+	// Starts is for a process that has not read the versions of the tables yet.
+	Starts
 )
+
+// has reports whether u includes one of the uses in others.
+func (u Use) has(others Use) bool { return u&others != 0 }
 
 // need says what the library's statements do with a table. column is any text column.
 type need struct {
@@ -25,11 +37,26 @@ type need struct {
 	does          string // letters for read, insert, update and delete
 }
 
-// needs returns the rights without which a process cannot work.
+// required returns the rights without which a process cannot work with its use.
+func (d Schema) required(set string, use Use) []need {
+	all := needs(set, use)
+	for _, f := range d.featureNeeds(set, use) {
+		if use.has(f.requiredFor) {
+			all = append(all, f.need)
+		}
+	}
+	if use.has(Starts) {
+		all = append(all, need{"seambus_migrations", "name", "r"})
+	}
+	if countsChanges(set) && d.Name() == dialect.MySQL { // for the test of clientFoundRows in Check
+		all = append(all, need{"seambus_migrations", "name", "u"})
+	}
+	return all
+}
+
+// needs returns the rights that a process needs whatever features it uses.
 func needs(set string, use Use) []need {
 	switch {
-	case use == RateLimited:
-		return append(needs(set, Full), rates)
 	case set == dialect.SetInbox:
 		return []need{
 			{"seambus_inbox", "topic", "riud"}, {"seambus_versions", "topic", "riud"}, {"seambus_attempts", "source", "riud"},
@@ -44,9 +71,9 @@ func needs(set string, use Use) []need {
 		return []need{{"seambus_outbox_recurring", "name", "riu"}}
 	case set == dialect.SetWatch:
 		return []need{{"seambus_watch", "topic", "rid"}, {"seambus_watch_ends", "topic", "riu"}}
-	case use == RecordOnly:
+	case use.has(RecordOnly):
 		return []need{{"seambus_outbox", "topic", "i"}}
-	case use == Restore:
+	case use.has(Restore):
 		return []need{{"seambus_outbox_leases", "owner", "i"}, {"seambus_outbox_locks", "name", "i"}}
 	default:
 		return []need{
@@ -56,12 +83,12 @@ func needs(set string, use Use) []need {
 	}
 }
 
-var rates = need{"seambus_rates", "grp", "riu"}
-
-// featureNeed is a need of one feature. A process starts without these rights.
+// featureNeed is a need of one feature. A process starts without these rights, unless it has
+// one of the uses in requiredFor.
 type featureNeed struct {
 	need
-	otherwise string
+	requiredFor Use
+	otherwise   string
 }
 
 func (d Schema) featureNeeds(set string, use Use) []featureNeed {
@@ -73,29 +100,29 @@ func (d Schema) featureNeeds(set string, use Use) []featureNeed {
 	case set == dialect.SetInbox:
 		const backfill = "old events of the broker may follow a backfill"
 		return []featureNeed{
-			{need{"seambus_audit", "topic", "ri"}, "stale events and dead letters do not expire"},
-			{need{"seambus_retentions", "topic", "riu"}, "other services do not see this inbox's retentions"},
-			{need{"seambus_past_keys", "topic", "rd"}, backfill},
-			{need{"seambus_backfills", "topic", "r"}, backfill},
-			{need{"seambus_members", "topic", "riud"}, "the members of groups on SQS and memory are unknown"},
-			{need{"seambus_sagas", "state", "riud"}, "the steps of sagas fail"},
-			{need{"seambus_routes", "topic", "riu"}, "groups wait if the service has named transports"},
-			{need{"seambus_handlers", "topic", "riu"}, "a plain router refuses a topic with several handlers"},
-			{rates, "a group with a rate limit does not start, status misses failing events, and a saga's deadlines may wait for an empty backlog"},
+			{need{"seambus_audit", "topic", "ri"}, 0, "stale events and dead letters do not expire"},
+			{need{"seambus_retentions", "topic", "riu"}, BeginsWithNew, "bus.Watch and begin_with: new do not start, and other services do not see this inbox's retentions"},
+			{need{"seambus_past_keys", "topic", "rd"}, 0, backfill},
+			{need{"seambus_backfills", "topic", "r"}, 0, backfill},
+			{need{"seambus_members", "topic", "riud"}, 0, "the members of groups on SQS and memory are unknown"},
+			{need{"seambus_sagas", "state", "riud"}, 0, "the steps of sagas fail"},
+			{need{"seambus_routes", "topic", "riu"}, Routed, "groups wait if the service has named transports"},
+			{need{"seambus_handlers", "topic", "riu"}, 0, "a plain router refuses a topic with several handlers"},
+			{need{"seambus_rates", "grp", "riu"}, RateLimited, "a group with a rate limit does not start, status misses failing events, and a saga's deadlines may wait for an empty backlog"},
 		}
 	case set == dialect.SetLog, set == dialect.SetRecurring, set == dialect.SetWatch:
 		return nil
-	case use == RecordOnly:
+	case use.has(RecordOnly):
 		return []featureNeed{
-			{need{"seambus_outbox", "topic", upsert}, "Record fails for events with an EventID"},
-			{need{"seambus_outbox_scheduled", "topic", upsert + "d"}, "RecordAt or Cancel fails"},
+			{need{"seambus_outbox", "topic", upsert}, Recurring, "Record fails for events with an EventID"},
+			{need{"seambus_outbox_scheduled", "topic", upsert + "d"}, 0, "RecordAt or Cancel fails"},
 		}
 	default:
 		return []featureNeed{
-			{need{"seambus_outbox_scheduled", "topic", "riud"}, "scheduled events are not published"},
-			{need{"seambus_outbox_retentions", "source", "riud"}, "the relay applies its own retention to all rows"},
-			{need{"seambus_outbox_routes", "topic", "riu"}, "the relay waits if the service has named transports"},
-			{need{"seambus_outbox_audit", "who", "i"}, "only the log names scheduled events that were dropped as duplicates"},
+			{need{"seambus_outbox_scheduled", "topic", "riud"}, 0, "scheduled events are not published"},
+			{need{"seambus_outbox_retentions", "source", "riud"}, 0, "the relay applies its own retention to all rows"},
+			{need{"seambus_outbox_routes", "topic", "riu"}, Routed, "the relay waits if the service has named transports"},
+			{need{"seambus_outbox_audit", "who", "i"}, 0, "only the log names scheduled events that were dropped as duplicates"},
 		}
 	}
 }

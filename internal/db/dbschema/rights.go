@@ -10,10 +10,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
-// These statements affect no rows. A database checks the rights before it looks for rows.
+// These statements affect no rows. A database checks the rights before it looks for rows. The first
+// word of each is the name of its right.
 var rightProbes = []struct {
 	does rune
 	name string
@@ -34,10 +36,7 @@ func (d Schema) Rights(ctx context.Context, db *sql.DB, set, prefix string, use 
 	if err := dialect.CheckPrefix(prefix); err != nil {
 		return err
 	}
-	all := needs(set, use)
-	if countsChanges(set) && d.Name() == dialect.MySQL { // for the test of clientFoundRows in Check
-		all = append(all, need{"seambus_migrations", "name", "u"})
-	}
+	all := d.required(set, use)
 	var errs []error
 	for _, n := range all {
 		err := n.probe(ctx, db, prefix)
@@ -49,10 +48,13 @@ func (d Schema) Rights(ctx context.Context, db *sql.DB, set, prefix string, use 
 	return errors.Join(append(errs, d.functionRights(ctx, db, set, prefix), d.session(ctx, db), d.hidden(ctx, db, prefix, all...))...)
 }
 
-// FeatureRights describes the missing rights on tables and sequences that only some features need, and
-// what happens without them. It changes nothing.
-func (d Schema) FeatureRights(ctx context.Context, db *sql.DB, set, prefix string, use Use) (missing []string, _ error) {
+// FeatureRights returns an error for each table and sequence on which the user lacks a right that only
+// some features need. Each error says what happens without the right. It changes nothing.
+func (d Schema) FeatureRights(ctx context.Context, db *sql.DB, set, prefix string, use Use) (missing []error, _ error) {
 	for _, n := range d.featureNeeds(set, use) {
+		if use.has(n.requiredFor) {
+			continue // Rights reports it
+		}
 		err := n.probe(ctx, db, prefix)
 		if err != nil && dialect.TroubleOf(err) != dialect.Denied {
 			return missing, err
@@ -61,25 +63,26 @@ func (d Schema) FeatureRights(ctx context.Context, db *sql.DB, set, prefix strin
 			err = d.hidden(ctx, db, prefix, n.need)
 		}
 		if err != nil {
-			missing = append(missing, n.otherwise+": "+err.Error())
+			missing = append(missing, &featureError{n.otherwise, err})
 		}
 	}
-	if d.Name() != dialect.Postgres || use == RecordOnly {
+	if d.Name() != dialect.Postgres || use.has(RecordOnly) {
 		return missing, nil
 	}
-	var sequences string
-	err := db.QueryRowContext(ctx, `SELECT coalesce(string_agg(s, ', '), '')
+	sequences, err := dbpool.Collect(ctx, dbpool.NewRunner(nil, d.Dialect, prefix), db, dbpool.Column[string], `SELECT s
 FROM unnest(string_to_array($1, ',')) AS t, pg_get_serial_sequence(t, 'seq') AS s
-WHERE NOT (has_sequence_privilege(s, 'SELECT') AND has_sequence_privilege(s, 'UPDATE'))`, dialect.Prefixed(strings.Join(numbered[set], ","), prefix)).Scan(&sequences)
-	if sequences != "" {
-		missing = append(missing, "after a restore the program cannot repair the numbers of new rows: this user may not read and update the sequences "+sequences)
+WHERE NOT (has_sequence_privilege(s, 'SELECT') AND has_sequence_privilege(s, 'UPDATE'))`, dialect.Prefixed(strings.Join(numbered[set], ","), prefix))
+	for _, name := range sequences {
+		missing = append(missing, &featureError{"after a restore the program cannot repair the numbers of new rows", &deniedError{
+			errors.New("this user may not read and update the sequence " + name), []string{"SELECT", "UPDATE"}, onSequence, name,
+		}})
 	}
 	return missing, err
 }
 
 // probe returns an error that names what the database refuses.
 func (n need) probe(ctx context.Context, db *sql.DB, prefix string) error {
-	var refused []string
+	var refused, rights []string
 	var cause error
 	for _, p := range rightProbes {
 		if !strings.ContainsRune(n.does, p.does) {
@@ -90,6 +93,7 @@ func (n need) probe(ctx context.Context, db *sql.DB, prefix string) error {
 		case err == nil, passedRights.MatchString(err.Error()):
 		case trouble == dialect.Denied:
 			refused, cause = append(refused, p.name), err
+			rights = append(rights, strings.Fields(p.text)[0])
 		case trouble == dialect.ReadOnly:
 			return fmt.Errorf("%w: %w", errReadOnly, err)
 		default:
@@ -99,7 +103,8 @@ func (n need) probe(ctx context.Context, db *sql.DB, prefix string) error {
 	if refused == nil {
 		return nil
 	}
-	return fmt.Errorf("this user may not %s in %s: %w", strings.Join(refused, ", "), dialect.Prefixed(n.table, prefix), cause)
+	table := dialect.Prefixed(n.table, prefix)
+	return &deniedError{fmt.Errorf("this user may not %s in %s: %w", strings.Join(refused, ", "), table, cause), rights, onTable, table}
 }
 
 // MySQL reports missing columns and sql_safe_updates only after it has checked the rights.
@@ -113,13 +118,15 @@ func (d Schema) functionRights(ctx context.Context, db *sql.DB, set, prefix stri
 	if err != nil || functions == nil {
 		return err
 	}
-	var refused string
-	err = db.QueryRowContext(ctx, `SELECT coalesce(string_agg(f, ', '), '') FROM unnest(string_to_array($1, ',')) AS f
-WHERE has_function_privilege(to_regproc(f), 'EXECUTE') IS NOT TRUE`, strings.Join(functions, ",")).Scan(&refused)
-	if refused != "" {
-		return fmt.Errorf("this user may not call the functions %s, or they are missing: grant EXECUTE on them", refused)
+	refused, err := dbpool.Collect(ctx, dbpool.NewRunner(nil, d.Dialect, prefix), db, dbpool.Column[string], `SELECT f FROM unnest(string_to_array($1, ',')) AS f
+WHERE has_function_privilege(to_regproc(f), 'EXECUTE') IS NOT TRUE`, strings.Join(functions, ","))
+	errs := []error{err}
+	for _, name := range refused {
+		errs = append(errs, &deniedError{
+			fmt.Errorf("this user may not call the function %s, or it is missing: grant EXECUTE on it", name), []string{"EXECUTE"}, onFunction, name,
+		})
 	}
-	return err
+	return errors.Join(errs...)
 }
 
 // Room contains the limits of a database server.
