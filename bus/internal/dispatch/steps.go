@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/recent"
 )
@@ -117,6 +118,8 @@ func onlyDatabaseFailed(ctx context.Context, err error, called *consume.Called) 
 	case err == nil:
 		return false
 	case ctx.Err() != nil || consume.IsUncounted(err) || errors.Is(err, driver.ErrBadConn) || errors.Is(err, dialect.ErrNoAnswer):
+		return true
+	case dialect.NotStatementsFault(err) || errors.Is(err, dbpool.ErrRolledBack):
 		return true
 	case trouble == dialect.Unreachable || trouble == dialect.Unanswered: // any server or file can cause these
 		return !called.Refused
