@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"context"
 	"log/slog"
 	"slices"
 	"time"
@@ -77,12 +78,19 @@ func (m *member) stops(topic string) bool {
 	return st.stops
 }
 
-// stop gives the partitions of a topic away, unless a subscription still receives. A static member keeps
-// them, because its process is to get them back without a rebalance.
+// stopSoon calls stop after one heartbeat. The other members need as long to notice a rebalance, so an
+// earlier one would only delay a stop that ends meanwhile.
+func (st *stream) stopSoon() { time.AfterFunc(st.member.transport.heartbeat(), st.stop) }
+
+// stop gives the partitions of a topic away, unless a subscription still receives, or all have ended. A
+// static member keeps them.
 func (st *stream) stop() {
+	if st.member.static() || !slices.ContainsFunc(st.assignments(), (*assignment).busy) {
+		return
+	}
 	st.mu.Lock()
 	defer st.mu.Unlock()
-	if st.member.transport.cfg.InstanceID == "" && !slices.ContainsFunc(st.subs, (*delivery.Subscription).Receives) {
+	if !slices.ContainsFunc(st.subs, (*delivery.Subscription).Receives) {
 		st.stops = true
 		st.member.client.ForceRebalance()
 	}
@@ -100,16 +108,23 @@ func (m *member) releaseDrained() {
 		if len(drained) == 0 {
 			continue
 		}
-		err := m.commitNow(m.ctx)
-		for end := time.Now().Add(usualRebalance); err != nil && m.ctx.Err() == nil && time.Now().Before(end); err = m.commitNow(m.ctx) {
-			time.Sleep(rejoinPause) // a commit fails during a rebalance
-		}
-		if err != nil && m.ctx.Err() == nil {
+		if err := m.commitBetweenRebalances(m.ctx); err != nil && m.ctx.Err() == nil {
 			m.log(slog.LevelWarn, "commit before the release of partitions failed", slog.Any("error", err))
 		}
 		m.committing <- struct{}{}
 		m.release(drained)
 		<-m.committing
-		m.client.ForceRebalance()
+		if st := drained[0].stream; len(m.assignments(nil)) > 0 || !m.stops(st.topic) { // otherwise the member is about to leave
+			m.client.ForceRebalance()
+		}
+	}
+}
+
+// commitBetweenRebalances is commitNow for a member that causes rebalances. A commit fails during one.
+func (m *member) commitBetweenRebalances(ctx context.Context) error {
+	for end := time.Now().Add(usualRebalance); ; time.Sleep(rejoinPause) {
+		if err := m.commitNow(ctx); err == nil || ctx.Err() != nil || time.Now().After(end) {
+			return err
+		}
 	}
 }

@@ -164,3 +164,13 @@ func WithHeartbeat(d time.Duration) Option { return option(func(c *config) { c.h
 
 // SetStallLimit sets the time after which calls count as stalled.
 func (t *Transport) SetStallLimit(d time.Duration) { t.board.SetLimit(d) }
+
+// Draining returns how many partitions drain.
+func (t *Transport) Draining() (n int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, m := range t.members {
+		n += len(m.draining())
+	}
+	return n
+}

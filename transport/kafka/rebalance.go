@@ -25,8 +25,28 @@ func (m *member) onAssigned(parts map[string][]int32) {
 // settleCheck is how often a member checks whether the handlers of revoked partitions have finished.
 const settleCheck = 5 * time.Millisecond
 
-// shortCall is how long a rebalance waits for a slow handler. After that its partition drains.
-const shortCall = 500 * time.Millisecond
+const (
+	// shortCall is how long a rebalance waits for a slow handler. After that its partition drains.
+	shortCall = 500 * time.Millisecond
+	// staticWait leaves a member time to commit and to join before the rebalance's timeout.
+	staticWait = rebalanceTimeout - 3*commitTimeout
+)
+
+// patience returns how long a rebalance waits for the handlers of a partition.
+func (m *member) patience(slow bool) time.Duration {
+	switch grace := m.transport.cfg.RevokeGrace; {
+	case !slow:
+		return grace
+	case m.static():
+		return max(grace, staticWait)
+	default:
+		return min(grace, shortCall)
+	}
+}
+
+// static reports whether the member's process gets its assignment back after a restart, without a rebalance.
+// No partition of such a member drains, because it would then stay without a reader.
+func (m *member) static() bool { return m.transport.cfg.InstanceID != "" }
 
 // onRevoked runs while this member still owns the partitions. It waits for their handlers, at most
 // for the grace period, and commits the finished records. The client fetches nothing meanwhile, and the
@@ -41,12 +61,12 @@ func (m *member) onRevoked(parts map[string][]int32) {
 	for _, a := range revoked {
 		slow[a] = a.move()
 	}
-	awaited := func(a *assignment) bool { return a.busy() && (!slow[a] || time.Since(began) < shortCall) }
-	for slices.ContainsFunc(revoked, awaited) && time.Since(began) < m.transport.cfg.RevokeGrace {
+	awaited := func(a *assignment) bool { return a.busy() && time.Since(began) < m.patience(slow[a]) }
+	for slices.ContainsFunc(revoked, awaited) {
 		time.Sleep(settleCheck)
 	}
 	revoked = slices.DeleteFunc(revoked, func(a *assignment) bool {
-		a.draining.Store(slow[a] && a.busy())
+		a.draining.Store(slow[a] && a.busy() && !m.static())
 		return a.draining.Load()
 	})
 	signal(m.drained) // a handler may have ended just now

@@ -64,7 +64,7 @@ func (t *Transport) open(ctx context.Context, sub *delivery.Subscription) (deliv
 	if err != nil {
 		return nil, err
 	}
-	sub.OnSlowStop(st.stop)
+	sub.OnSlowStop(st.stopSoon)
 	return &source{st, sub}, nil
 }
 
@@ -87,7 +87,11 @@ func (s *source) Flush(ctx context.Context) error {
 	late, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopping.Grace/2, cancel) })()
-	if err := s.member.commitNow(late); err != nil {
+	commit := s.member.commitNow
+	if s.member.stops(s.topic) {
+		commit = s.member.commitBetweenRebalances
+	}
+	if err := commit(late); err != nil {
 		return errors.Join(err, ctx.Err())
 	}
 	return nil

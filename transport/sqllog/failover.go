@@ -2,6 +2,7 @@ package sqllog
 
 import (
 	"context"
+	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/db/failover"
@@ -20,6 +21,7 @@ import (
 //
 // The partition stays with the member meanwhile, so its slow calls go on. The broken fence refuses their
 // second steps. The bus keeps their results, and uses them when the member has read their messages again.
+// So such a partition does not begin to move. If it moves already, or the member stops, the calls are of no use.
 
 // Fence returns the fence for the message's context.
 func (c claim) Fence() *failover.Fence { return c.Item.of.fence }
@@ -41,13 +43,41 @@ func (o *ownership) readAgain() {
 		return
 	}
 	if o.fence == nil { // nothing would refuse a second step
-		m.sub.Revoke(transport.ErrLeaseLost, o.has)
+		o.revokeEnded()
 	} else {
 		o.fence.Break()
-		m.sub.RevokeAllButCalls(o.has)
+		m.sub.RevokeAllButCalls(o.hasEnded)
+		o.limitCalls()
 	}
 	m.regroup.Store(true)
 	signal(m.awake)
+}
+
+// hasEnded reports whether c is a message of the partition whose ownership has ended.
+func (o *ownership) hasEnded(c delivery.Claim) bool { return o.has(c) && c.(claim).Item.of.gone.Load() }
+
+func (o *ownership) revokeEnded() { o.member.sub.Revoke(transport.ErrLeaseLost, o.hasEnded) }
+
+// limitCalls interrupts the calls of an ended ownership when the lease is over. It uses a timer, because
+// the member's goroutine may be waiting for the database.
+func (o *ownership) limitCalls() {
+	switch left := o.member.leaseLeft(); {
+	case o.inFlight.Load() == 0:
+	case left <= 0:
+		o.revokeEnded()
+	default:
+		time.AfterFunc(min(left, time.Second), o.limitCalls)
+	}
+}
+
+// awaitsCalls reports whether a message is unfinished whose call has outlasted an ownership.
+func (o *ownership) awaitsCalls() bool {
+	for _, call := range o.earlier {
+		if call.position >= o.position() {
+			return true
+		}
+	}
+	return o.gone.Load() && o.busy()
 }
 
 // startAgain reads all partitions again.

@@ -157,7 +157,7 @@ func (m *member) keepShare(all []position, share int) (kept int) {
 		case p.owner != m.name:
 			m.lose(o)
 		case o.moving:
-		case kept == share:
+		case kept >= share && (m.stops.Load() || !o.awaitsCalls()):
 			o.moving = true
 			o.leaving.Store(true)
 			m.sub.Move(o.has, m.transport.cfg.grace())
@@ -248,7 +248,11 @@ func (m *member) take(ctx context.Context, tx dialect.Querier, p position) (*own
 func (m *member) handOver(ctx context.Context) error {
 	var ready []*ownership
 	for _, part := range slices.Sorted(maps.Keys(m.owned)) {
-		if o := m.owned[part]; o.moving && !o.busy() {
+		o := m.owned[part]
+		if o.moving && o.awaitsCalls() {
+			o.revokeEnded()
+		}
+		if o.moving && !o.busy() {
 			ready = append(ready, o)
 		}
 	}

@@ -164,6 +164,45 @@ func TestCallGoesOnWhileItsPartitionIsReadAgain(t *testing.T) {
 	})
 }
 
+// Only this process can use the result.
+func TestCallThatHasOutlastedItsConnectionKeepsItsPartition(t *testing.T) {
+	testlevel.Central(t)
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		admin := d.Migrated(t, dialect.SetLog, dialect.SetInbox)
+		d, proxy := dialecttest.Behind(t, d)
+		db := d.Open(t)
+		db.SetMaxIdleConns(0)
+		c, tr := startCaller(t, db)
+		const token = `SELECT token FROM seambus_log_positions`
+		before := column(t, admin, token)
+		proxy.Cut()
+		proxy.Restore()
+		await.That(t, "the member takes its partition again", func() bool {
+			tr.Renew()
+			return column(t, admin, token) != before
+		})
+		// This name is the first in the order, so the only partition is its share.
+		_, err := admin.Exec(`INSERT INTO seambus_log_members (topic, grp, member, expires_at) VALUES ('changes', 'billing', '+', '2999-01-01')`)
+		check(t, err)
+		for range 2 { // the second round begins after the first has ended
+			tr.Renew()
+			await.That(t, "a round begins", tr.Renewing)
+		}
+		close(c.answer)
+		await.That(t, "the call has an end", func() bool {
+			return c.cancelled.Load() > 0 || column(t, admin, `SELECT count(*) FROM seambus_inbox WHERE event_id = '2'`) == "1"
+		})
+		if c.calls.Load() != 1 || c.cancelled.Load() != 0 {
+			t.Errorf("version 2 has %d calls, of which %d were cancelled", c.calls.Load(), c.cancelled.Load())
+		}
+		await.That(t, "the partition moves", func() bool {
+			tr.Renew()
+			return tr.Owned() == 0
+		})
+	})
+}
+
 // Another member may have the partition then.
 func TestCallIsCancelledWhenTheLeaseEndsInAnOutage(t *testing.T) {
 	t.Parallel()

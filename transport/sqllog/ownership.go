@@ -134,8 +134,8 @@ func (o *ownership) has(c delivery.Claim) bool {
 
 // busy reports whether a handler of the partition runs.
 func (o *ownership) busy() bool {
-	for _, e := range o.earlier {
-		if e.running.Load() {
+	for _, call := range o.earlier {
+		if call.running.Load() {
 			return true
 		}
 	}

@@ -55,9 +55,9 @@
   test: TestCallGoesOnWhileItsPartitionIsReadAgain/postgres
 
 - promise: On sql, a call is cancelled when the lease ends during an outage.
-  file: transport/sqllog/member.go
-  old: 'context.WithTimeout(m.ctx, m.leaseLeft())'
-  new: 'context.WithTimeout(m.ctx, time.Hour)'
+  file: transport/sqllog/failover.go
+  old: 'case left <= 0:'
+  new: 'case left <= -time.Hour:'
   package: transport/sqllog
   test: TestCallIsCancelledWhenTheLeaseEndsInAnOutage/postgres
   level: all
@@ -91,3 +91,24 @@
   new: 'delivery.Grace{Set: true}'
   package: internal/systest/simulation
   test: TestRolloutDuringCallsKeepsThePromises
+
+- promise: A subscription without running handlers leaves its group while another one drains.
+  file: bus/run.go
+  old: 'closeAll([]*member{m})'
+  new: 'closeAll(nil)'
+  package: transport/memory
+  test: TestMovesLikeKafkaLetCallsFinish/stop
+
+- promise: On sql, a partition whose call has outlasted a lost connection stays until its result is stored.
+  file: transport/sqllog/group.go
+  old: '(m.stops.Load() || !o.awaitsCalls())'
+  new: 'true'
+  package: transport/sqllog
+  test: TestCallThatHasOutlastedItsConnectionKeepsItsPartition/postgres
+
+- promise: On Kafka, no partition of a static member drains.
+  file: transport/kafka/rebalance.go
+  old: 'return m.transport.cfg.InstanceID != ""'
+  new: 'return false'
+  package: transport/kafka
+  test: TestStaticMemberHoldsUpTheRebalanceForItsCall

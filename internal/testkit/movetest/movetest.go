@@ -72,7 +72,7 @@ func joinRepeatsNoCall(t *testing.T, topic string, connect Connect) {
 	}
 }
 
-// stopGivesEachPartitionAway stops a process that has slow calls in two partitions.
+// stopGivesEachPartitionAway stops a process that has slow calls in two partitions, and an idle second group.
 func stopGivesEachPartitionAway(t *testing.T, topic string, connect Connect) {
 	t.Helper()
 	g := newGroup(t, topic, connect)
@@ -87,6 +87,7 @@ func stopGivesEachPartitionAway(t *testing.T, topic string, connect Connect) {
 	for p := range Partitions {
 		g.publish(job{keyIn(p, "other"), "other"})
 	}
+	await.That(t, "the idle group has moved", func() bool { return g.count("other read in b") >= Partitions })
 	for p := range busy + 1 {
 		want := Partitions - busy + p
 		await.That(t, fmt.Sprint(want, " partitions have moved"), func() bool { return g.count("other in b") >= want })
@@ -158,6 +159,10 @@ func (g *group) start(name string) (stop func()) {
 		return g.wait(ctx, c.Key, "chore cancelled")
 	}
 	bus.Subscribe(b, g.topic, g.topic.Name()+"-workers", bus.Call(call, nil), bus.On(plain))
+	bus.Subscribe(b, g.topic, g.topic.Name()+"-readers", bus.On(func(_ context.Context, j job) error {
+		g.note(j.Kind + " read in " + name)
+		return nil
+	}), bus.On(func(context.Context, chore) error { return nil }))
 	ctx, stop := context.WithCancel(g.t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- b.Run(ctx) }()
