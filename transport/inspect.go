@@ -34,3 +34,22 @@ type GroupState struct {
 	// refuse to count when the process holds none.
 	Local bool `json:"-"`
 }
+
+// Identifier may be implemented by a [Transport] that can ask its broker who it is. `seambus check` and
+// `seambus status` use it to compare services, which may reach one broker by different addresses.
+type Identifier interface {
+	// Identify returns where a group reads a topic. For an empty group it returns where Publish sends
+	// the topic. It must not change anything, and must return when ctx ends.
+	Identify(ctx context.Context, topic, group string) (Identity, error)
+}
+
+// Identity names a topic and a group among those of all brokers. Its texts are only compared.
+type Identity struct {
+	// Topic is equal for a publisher and for the groups that get its messages.
+	Topic string
+	// Group is equal for subscriptions that divide the messages between them.
+	Group string
+	// Address is set if two brokers may give the same texts. Equal texts are then certain only if the
+	// addresses are equal too.
+	Address string
+}

@@ -90,3 +90,9 @@ func Check(key, name string, valid *regexp.Regexp) error {
 	}
 	return &transport.SettingError{Key: key, Problem: fmt.Sprintf("%.80q is not a valid name", name), Remedy: "it must match " + valid.String()}
 }
+
+// OnKafka returns the result of [transport.Identifier]. Both transports for Kafka must give the same one.
+func (m Map) OnKafka(cluster, topic, group string) transport.Identity {
+	id := "kafka " + cluster + " " + m.Topic(topic)
+	return transport.Identity{Topic: id, Group: id + " " + m.Group(group)}
+}

@@ -1,0 +1,27 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/seambus/seambus/transport"
+)
+
+var _ transport.Identifier = (*Transport)(nil)
+
+// Identify names a topic and a group by the id of the cluster; see [transport.Identifier].
+func (t *Transport) Identify(ctx context.Context, topic, group string) (transport.Identity, error) {
+	req := kmsg.NewPtrMetadataRequest()
+	req.Topics = []kmsg.MetadataRequestTopic{} // nil would ask for all topics
+	resp, err := req.RequestWith(ctx, t.client)
+	if err != nil {
+		return transport.Identity{}, fmt.Errorf("kafka: identify the cluster: %w", classify(err))
+	}
+	if resp.ClusterID == nil || *resp.ClusterID == "" {
+		return transport.Identity{}, errors.New("kafka: the cluster has no id")
+	}
+	return t.cfg.names().OnKafka(*resp.ClusterID, topic, group), nil
+}

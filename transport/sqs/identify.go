@@ -1,0 +1,53 @@
+package sqs
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/seambus/seambus/transport"
+)
+
+var _ transport.Identifier = (*Transport)(nil)
+
+// Identify returns the ARNs of the SNS topic and of the queue; see [transport.Identifier]. Without SNS, the
+// queue is also the topic. One that does not exist yet is known only by its name.
+func (t *Transport) Identify(ctx context.Context, topic, group string) (transport.Identity, error) {
+	id, err := t.identify(ctx, topic, group)
+	if err != nil {
+		return transport.Identity{}, fmt.Errorf("sqs: identify topic %q: %w", topic, ended(ctx, err))
+	}
+	return id, nil
+}
+
+func (t *Transport) identify(ctx context.Context, topic, group string) (id transport.Identity, err error) {
+	id.Address = t.cfg.Endpoint // all emulators give the same ARNs
+	whereNamed := fmt.Sprintf("%s %s %s", t.cfg.Endpoint, t.cfg.Region, t.cfg.Profile)
+	fansOut := t.cfg.fansOut(topic)
+	if group == "" && !fansOut {
+		if group, err = t.cfg.groupOf(topic); err != nil {
+			return id, err
+		}
+	}
+	if group != "" {
+		switch q, err := t.look(ctx, topicGroup{topic, group}); {
+		case notFound(err):
+			name, _ := t.cfg.queueName(topic, group) // look has checked it
+			id.Group, id.Address = "queue "+name, whereNamed
+		case err != nil:
+			return id, err
+		default:
+			id.Group = q.arn
+		}
+	}
+	if id.Topic = id.Group; !fansOut {
+		return id, nil
+	}
+	arn := t.knownARN(topic)
+	if arn == "" {
+		arn, err = t.findTopic(ctx, t.cfg.snsName(topic))
+	}
+	if id.Topic = arn; arn == "" {
+		id.Topic, id.Address = "topic "+t.cfg.snsName(topic), whereNamed
+	}
+	return id, err
+}
