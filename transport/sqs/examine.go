@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/seambus/seambus/transport"
@@ -65,7 +66,17 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 		}
 	}
 	s.warnOfProducer(needs, warn)
+	t.cfg.describeReach(needs)
 	return errors.Join(append(errs, t.Close())...)
+}
+
+// describeReach names the only topics to which an outbox can publish. The file does not say whether the
+// program needs others.
+func (c *config) describeReach(needs transport.Needs) {
+	topics := c.destinations()
+	if _, all := topics["*"]; needs.Relays && needs.Found != nil && !all {
+		needs.Found(fmt.Sprintf("the outbox can publish only to the topics %q; for another one, add topic/group to the transport's queues", slices.Sorted(maps.Keys(topics))))
+	}
 }
 
 // onceEach returns a function that passes each text to report only once. report may be nil.

@@ -1,0 +1,69 @@
+package config
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
+)
+
+// serverPool is a pool with what its server has said.
+type serverPool struct {
+	poolSize
+	room   dbschema.Room
+	server dbschema.Server
+}
+
+// noteServer keeps a pool for [examination.poolsFit].
+func (x *examination) noteServer(ctx context.Context, d dialect.Dialect, db *sql.DB, p poolSize, room dbschema.Room) {
+	server, err := dbschema.Of(d).Server(ctx, db)
+	if err != nil && len(x.config.databaseNames()) > 1 {
+		x.warn("it is unknown whether other pools use the same server: "+err.Error(), "", p.path()...)
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.servers = append(x.servers, serverPool{p, room, server})
+}
+
+// poolsFit compares the pools with their servers' limits. Pools that share a limit are added up.
+func (x *examination) poolsFit() {
+	slices.SortFunc(x.servers, func(a, b serverPool) int { return strings.Compare(a.database, b.database) })
+	for _, p := range x.servers {
+		limit, size, databases := x.tightestLimit(p)
+		fitsAlone := p.size > 0 && 2*p.size <= p.room.ForUser
+		pools := fmt.Sprintf("the pools of %s use one server", strings.Join(databases, " and "))
+		allowed := fmt.Sprintf("%s allows %d", limit.Of, limit.Connections)
+		switch {
+		case !fitsAlone || len(databases) < 2:
+			x.poolFits(p.poolSize, p.room)
+		case 2*size <= limit.Connections:
+			x.fine(fmt.Sprintf("%s; a process uses up to %d connections, and %s: enough for %d processes", pools, size, allowed, limit.Connections/size), p.path()...)
+		case p.server.Pooled:
+			x.fine(pools+" through a pooler, so it is unknown how many processes fit", p.path()...)
+		default:
+			x.warn(fmt.Sprintf("%s; two busy processes need %d connections, and %s", pools, 2*size, allowed),
+				fmt.Sprintf("lower their sizes to %d together, or raise the limit", max(len(databases), limit.Connections/2)), p.path()...)
+		}
+	}
+}
+
+// tightestLimit returns the limit of p that allows the fewest processes, with the pools that count towards it.
+func (x *examination) tightestLimit(p serverPool) (tightest dbschema.Limit, size int, databases []string) {
+	for _, limit := range p.server.Limits {
+		sum, names := 0, []string(nil)
+		for _, other := range x.servers {
+			if slices.Contains(other.server.Limits, limit) {
+				sum += other.size
+				names = append(names, other.database)
+			}
+		}
+		if databases == nil || limit.Connections*size < tightest.Connections*sum {
+			tightest, size, databases = limit, sum, names
+		}
+	}
+	return tightest, size, databases
+}
