@@ -76,6 +76,9 @@ func (s *Stack) Close() error { return shutdown.OwnerOf(s).Close() }
 
 // closeParts closes the transport and then the databases.
 func (s *Stack) closeParts() error {
+	if s.stopWatching != nil {
+		s.stopWatching()
+	}
 	var errs []error
 	if s.transport != nil {
 		errs = append(errs, s.transport.Close())
