@@ -5,11 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/ops/system"
 )
 
 // errWrong is the error of `check` after it has printed problems.
@@ -20,6 +23,8 @@ type checkFlags struct {
 	offline bool
 	asJSON  bool
 	timeout time.Duration
+
+	compared func() []system.Finding // of all files; the command runs once for each
 }
 
 func checkCommand(own ownDrivers) *cobra.Command {
@@ -33,14 +38,19 @@ for as long as the broker may deliver an event again? The command prints all pro
 prints secrets. It cannot check the topics to which a program publishes, or that the program has a handler for each subscription, because
 only the program knows these. The program checks them when it starts.
 
+With several --config the command also compares the services: A topic and group must have one inbox, each subscription must get what the
+given producers publish, and all pools on one server must fit into its limits. What it cannot compare is "unknown", and is not a problem.
+
 A missing topic or queue that the service may create is a warning, because it is normal before the first start.
 
 Warnings do not prevent the start. For example, a variable that begins with SEAMBUS_ and sets no key may belong to the program, and a group
 of the transport sql that no process runs may belong to a service that starts next.
 
 The exit code is 0 if there are no problems, also with warnings, 6 if there are some, and 2 if there was no configuration to check.`,
-		Example: "  seambus check --config seambus.yaml\n  seambus check --config seambus.yaml --offline --json",
-		RunE:    func(c *cobra.Command, _ []string) error { return f.run(c.Context(), c.OutOrStdout()) },
+		Example: "  seambus check --config seambus.yaml\n  seambus check --config seambus.yaml --offline --json\n  seambus check --config shop.yaml --config billing.yaml",
+		RunE: func(c *cobra.Command, _ []string) error {
+			return f.run(c.Context(), c.OutOrStdout(), valuesOf(c, "config"))
+		},
 	}
 	c.Flags().StringVar(&f.file, "config", "", "the configuration `FILE`")
 	c.Flags().Var(&f.set, "set", "set a key of the configuration, for example transport=memory")
@@ -55,12 +65,17 @@ type verdict struct {
 	OK       bool             `json:"ok"`
 	Problems []config.Problem `json:"problems"`
 	Warnings []config.Problem `json:"warnings,omitempty"`
+	Unknown  []config.Problem `json:"unknown,omitempty"`
 	Seen     []config.Seen    `json:"seen"`
 }
 
-func (f *checkFlags) run(ctx context.Context, out io.Writer) error {
+func (f *checkFlags) run(ctx context.Context, out io.Writer, files []string) error {
 	if f.timeout <= 0 {
 		return fmt.Errorf("%w: --timeout is %v, want more than zero", errUsage, f.timeout)
+	}
+	if all := (systemFiles{files: files, set: f.set, own: f.own, timeout: f.timeout}); f.compared == nil {
+		whole := ctx
+		f.compared = sync.OnceValue(func() []system.Finding { return all.compare(whole) })
 	}
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
@@ -80,7 +95,10 @@ func (f *checkFlags) run(ctx context.Context, out io.Writer) error {
 	} else if err != nil {
 		return err
 	}
-	v.OK = err == nil
+	if cfg != nil && !f.offline {
+		v.add(f.compared(), slices.Index(files, f.file))
+	}
+	v.OK = err == nil && len(v.Problems) == 0
 	if err := f.print(out, v); err != nil {
 		return err
 	}
@@ -88,6 +106,16 @@ func (f *checkFlags) run(ctx context.Context, out io.Writer) error {
 		return errWrong
 	}
 	return nil
+}
+
+// add adds the findings about the file at this position. A finding about several files appears with each.
+func (v *verdict) add(found []system.Finding, file int) {
+	for _, f := range found {
+		to := map[system.Level]*[]config.Problem{system.Critical: &v.Problems, system.Warning: &v.Warnings, system.Unknown: &v.Unknown}[f.Level]
+		if slices.Contains(f.Services, file) {
+			*to = append(*to, config.Problem{Text: printable(f.Text), Remedy: printable(f.Remedy)})
+		}
+	}
 }
 
 func counted(n int, what string) string {
@@ -110,12 +138,18 @@ func (f *checkFlags) print(out io.Writer, v verdict) error {
 	for _, w := range v.Warnings {
 		sayf(out, "warn   %s\n", w)
 	}
+	for _, u := range v.Unknown {
+		sayf(out, "unknown  %s\n", u)
+	}
 	end := "no problems"
 	switch {
 	case !v.OK:
 		end = counted(len(v.Problems), "problem")
 	case len(v.Warnings) > 0:
 		end = counted(len(v.Warnings), "warning")
+	}
+	if len(v.Unknown) > 0 {
+		end += fmt.Sprintf(", %d unknown", len(v.Unknown))
 	}
 	_, err := fmt.Fprintf(out, "%s: %s\n", f.file, end)
 	return err

@@ -78,7 +78,7 @@ func (f *metricsFlags) run(c *cobra.Command, _ []string) (err error) {
 	if err := f.addTables(c, e, w); err != nil {
 		return err
 	}
-	stop, err := e.addStatus(c.Context(), w.all, &f.verify, f.every, f.listen == "")
+	stop, err := e.addStatus(c.Context(), w, &f.verify, f.every, f.listen == "")
 	defer stop()
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/ops/system"
 	"github.com/seambus/seambus/verify"
 )
 
@@ -80,6 +81,7 @@ func (f *verifyFlags) run(c *cobra.Command, _ []string) (err error) {
 	}
 	defer func() { err = errors.Join(err, all.close()) }()
 	f.options.Retired = all.retired(f.options.Retired)
+	misconfigured := f.warnOfSystem(c)
 	r, err := all.with(c.Context(), func(services []verify.Service) (*verify.Report, error) {
 		if f.repair {
 			return verify.Repair(c.Context(), services, f.options, f.order)
@@ -96,7 +98,22 @@ func (f *verifyFlags) run(c *cobra.Command, _ []string) (err error) {
 	if err != nil {
 		return err
 	}
-	return f.verdict(r)
+	if err = f.verdict(r); err != nil && misconfigured {
+		return fmt.Errorf("first correct the configurations as the warnings above say, or more events will be lost; %w", err)
+	}
+	return err
+}
+
+// warnOfSystem prints the mistakes in the files that make groups miss events, and reports whether there are any.
+func (f *verifyFlags) warnOfSystem(c *cobra.Command) (found bool) {
+	selects := func(names []string, name string) bool { return len(names) == 0 || slices.Contains(names, name) }
+	for _, one := range (systemFiles{files: f.files, own: f.own, retired: f.options.Retired}).compare(c.Context()) {
+		if one.Level != system.Unknown && one.Topic != "" && selects(f.options.Topics, one.Topic) && selects(f.options.Groups, one.Group) {
+			warnOnce(c, printable(one.String()))
+			found = true
+		}
+	}
+	return found
 }
 
 func (f *verifyFlags) check() (err error) {
@@ -200,15 +217,18 @@ func (f *verifyFlags) repairedAll(g *verify.Group) bool {
 
 func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 	var t table
-	t.row("TOPIC", "GROUP", "STATUS", "HANDLED", "ON ITS WAY", "FAILED", "DEAD", "HELD", "STALE", "DISCARDED", "IGNORED", "UNKNOWN", "MISSING", "ORPHANS")
+	t.row("TOPIC", "GROUP", "STATUS", "HANDLED", "ON ITS WAY", "FAILED", "DEAD", "HELD", "STALE", "DISCARDED", "IGNORED", "UNKNOWN", "MISSING", "ORPHANS", "SERVICE")
 	for i := range r.Groups {
 		g := &r.Groups[i]
-		t.row(g.Topic, g.Group, f.statusWord(g), g.Applied, g.OnItsWay, g.Failed, g.Dead, g.Held, g.Stale, g.Discarded, g.Ignored, g.Unknown, g.Missing, g.Orphans)
+		t.row(g.Topic, g.Group, f.statusWord(g), g.Applied, g.OnItsWay, g.Failed, g.Dead, g.Held, g.Stale, g.Discarded, g.Ignored, g.Unknown, g.Missing, g.Orphans, g.Service)
 	}
 	err := t.print(out)
 	for i := range r.Groups {
 		g := &r.Groups[i]
 		name := printable(g.Topic + "/" + g.Group)
+		if slices.ContainsFunc(r.Groups, func(o verify.Group) bool { return o.Topic == g.Topic && o.Group == g.Group && o.Service != g.Service }) {
+			name += " of " + printable(g.Service)
+		}
 		title := name + ": missing"
 		if f.repairedAll(g) {
 			title = name + ": were lost, and are now stored for the group"

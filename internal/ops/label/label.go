@@ -27,6 +27,9 @@ var (
 		"retrying":    "events wait in the inbox",
 		"unreachable": "cannot be checked",
 		"unverified":  "losses unknown",
+		"divided":     "shares its events with another service",
+		"unfed":       "cut off from its producer",
+		"connections": "too many connections",
 		"leftover":    "left on its old broker",
 	}
 	answers = map[fate.State]string{

@@ -76,6 +76,9 @@ type Report struct {
 	Verdict
 	Outboxes []*Outbox
 	Groups   []*Group
+	// NotCompared says what is unknown about how the services fit together. It does not change the level,
+	// because the given services may be a right part of a larger system.
+	NotCompared []string
 }
 
 // Outbox is the judgement of an outbox.

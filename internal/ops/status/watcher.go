@@ -111,6 +111,7 @@ func (s *Service) lagDelay(topic string) time.Duration {
 // methods are safe for concurrent use.
 type Watcher struct {
 	services []Service
+	comparer Comparer // may be nil
 	// Only Look uses these two fields.
 	marks    map[groupOf]*marks
 	mostRows int64
@@ -120,6 +121,8 @@ type Watcher struct {
 	last    *Report
 	began   time.Time // of the reading that runs, or zero
 	history history
+	// Only Look changes compared.
+	compared comparison
 }
 
 // NewWatcher returns a Watcher that has read nothing yet.
@@ -153,18 +156,21 @@ func (w *Watcher) Look(ctx context.Context) *Report {
 	w.mu.Lock()
 	w.began = time.Now()
 	w.mu.Unlock()
-	facts := w.readTables(ctx, true)
 	var wg sync.WaitGroup
+	var compared comparison
+	wg.Go(func() { compared = w.compareServices(ctx) })
+	facts := w.readTables(ctx, true)
 	for i := range facts {
 		wg.Go(func() { facts[i].Broker = askBroker(ctx, w.services[i].Broker, &facts[i]) })
 	}
 	wg.Wait()
 	w.readAges(ctx, facts)
 	w.readBusiestKeys(ctx, facts, Judge(facts, time.Now()))
-	r := Judge(facts, time.Now())
+	r := compared.addTo(Judge(facts, time.Now()))
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.facts, w.last, w.began = facts, r, time.Time{}
+	w.compared = compared
 	w.history.add(r, time.Now())
 	return r
 }
@@ -184,7 +190,10 @@ func (w *Watcher) hangs() bool { return !w.began.IsZero() && time.Since(w.began)
 
 // Glance is a fast Look. For brokers, and for databases that have failed, it uses the latest reading.
 func (w *Watcher) Glance(ctx context.Context) *Report {
-	return Judge(w.readTables(ctx, false), time.Now())
+	w.mu.Lock()
+	compared := w.compared
+	w.mu.Unlock()
+	return compared.addTo(Judge(w.readTables(ctx, false), time.Now()))
 }
 
 func (w *Watcher) readTables(ctx context.Context, failedToo bool) []Facts {

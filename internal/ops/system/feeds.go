@@ -1,0 +1,172 @@
+package system
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// writer is a topic that a service's relay has in its outbox.
+type writer struct {
+	service *Service
+	at      int
+	topic   string
+}
+
+func (w writer) ends() []End { return w.service.Sends[w.topic] }
+
+// flow has both sides of the given services.
+type flow struct {
+	readers []reader
+	writers []writer
+	relays  []writer // one for each service that publishes, without a topic
+}
+
+// unfedSubscriptions finds subscriptions that do not get what a given service publishes to their topic.
+func unfedSubscriptions(services []Service) (found []Finding) {
+	all := flow{readers: readersOf(services)}
+	for i := range services {
+		all.addRelay(services, i)
+	}
+	for _, r := range all.readers {
+		published := false
+		for _, w := range all.writers {
+			if w.topic != r.Topic {
+				continue
+			}
+			published = true
+			if f, ok := all.judge(w, r); ok {
+				found = append(found, f)
+			}
+		}
+		if f, ok := all.outOfReach(r); ok && !published {
+			found = append(found, f)
+		}
+	}
+	return found
+}
+
+// addRelay adds what a service publishes. A file with relay: false counts only if no other file relays its
+// outbox, because `seambus relay` may run with it.
+func (all *flow) addRelay(services []Service, at int) {
+	s := &services[at]
+	var topics []string
+	publishes := false
+	for _, box := range s.Outboxes {
+		relays := func(other Outbox) bool { return other.Relays && other.ID == box.ID }
+		if box.Relays || !slices.ContainsFunc(services, func(other Service) bool { return slices.ContainsFunc(other.Outboxes, relays) }) {
+			publishes = true
+			topics = append(topics, box.Topics...)
+		}
+	}
+	if publishes {
+		all.relays = append(all.relays, writer{service: s, at: at})
+	}
+	slices.Sort(topics)
+	for _, topic := range slices.Compact(topics) {
+		all.writers = append(all.writers, writer{s, at, topic})
+	}
+}
+
+// reaches says whether what is published to these ends arrives at r. A queue gets messages from its topic,
+// and on SQS also directly.
+func reaches(ends []End, r reader) answer {
+	return compareEnds(ends, r.Ends, func(to, from End) bool { return to.Topic == from.Topic || to.Topic == from.Group })
+}
+
+const sameTransport = "give both files the same broker, prefix and names; the transport sql needs one database for all services"
+
+// judge compares a producer and a subscription that use the same name for a topic.
+func (all *flow) judge(w writer, r reader) (_ Finding, found bool) {
+	// If no file lists a group, it is not known which of the services that share its inbox runs it.
+	fedThroughInbox := func(other reader) bool { return !r.Declared && other.sameAs(r) && reaches(w.ends(), other) == yes }
+	reached := reaches(w.ends(), r)
+	if reached == yes || slices.ContainsFunc(all.readers, fedThroughInbox) {
+		return Finding{}, false
+	}
+	groups, listed := all.groupsOf(w, r)
+	read := len(groups) > 0
+	fed := slices.ContainsFunc(all.writers, func(other writer) bool { return reaches(other.ends(), r) == yes })
+	if reached == no && read && fed { // two systems use the same names
+		return Finding{}, false
+	}
+	f := Finding{Kind: "unfed", Services: []int{r.at, w.at}, Subscription: r.Subscription.Subscription, Remedy: sameTransport}
+	to, from := namesOf(w.ends()), namesOf(r.Ends)
+	if reached == no && to == from {
+		from = "another place of that name"
+	}
+	f.Text = fmt.Sprintf("%s publishes %s to %s, and %s of %s reads %s", w.service.File, w.topic, to, r.name(), r.service.File, from)
+	if len(w.ends()) == 0 {
+		f.Remedy = fmt.Sprintf("add %s to the queues of the transport in %s, or set fanout in both files", r.name(), w.service.File)
+	}
+	// The subscription may belong to a second system, whose producer has not published yet.
+	secondSystem := read && (slices.Contains(groups, r.Group) || slices.ContainsFunc(all.relays, func(other writer) bool {
+		return other.at != r.at && reaches(other.service.Sends[r.Topic], r) != no
+	}))
+	switch {
+	case reached == maybe:
+		f.Text += "; it is unknown whether these are the same"
+		f.Remedy = "if events do not arrive, " + f.Remedy
+	case r.active() && r.Starved && !fed && !secondSystem:
+		f.Level = Critical
+		f.Text += "; so the group cannot get these events, and it has no others"
+	case r.active() && listed && !read:
+		f.Level = Warning
+		f.Text += "; so neither this group nor another one gets these events"
+	default:
+		f.Text += "; it is unknown whether the group needs these events"
+		f.Remedy = "if it does, " + f.Remedy
+	}
+	return f, true
+}
+
+// groupsOf returns the groups that get the events of w. listed is true if there can be no others.
+func (all *flow) groupsOf(w writer, r reader) (groups []string, listed bool) {
+	for _, other := range all.readers {
+		if reaches(w.ends(), other) != no {
+			groups = append(groups, other.Group)
+		}
+	}
+	listed = true
+	for _, e := range w.ends() {
+		listed = listed && e.Groups != nil
+		for group, members := range e.Groups {
+			if leftBehind := group == r.Group && members == 0; !leftBehind {
+				groups = append(groups, group)
+			}
+		}
+	}
+	return groups, listed
+}
+
+// outOfReach reports a subscription that no other given service could feed. Before the first event, the
+// files do not tell which of them is its producer, if any.
+func (all *flow) outOfReach(r reader) (_ Finding, found bool) {
+	var files []string
+	for _, w := range all.relays {
+		if w.at == r.at {
+			continue
+		}
+		if reaches(w.service.Sends[r.Topic], r) != no {
+			return Finding{}, false
+		}
+		files = append(files, w.service.File)
+	}
+	return Finding{
+		Kind: "unfed", Services: []int{r.at}, Subscription: r.Subscription.Subscription,
+		Text: fmt.Sprintf("it is unknown who publishes to %s of %s: it reads %s, and events of %s cannot get there",
+			r.name(), r.service.File, namesOf(r.Ends), strings.Join(files, " and ")),
+		Remedy: "add the file of its producer; if that is among these, " + sameTransport,
+	}, r.active() && r.Starved && len(files) > 0
+}
+
+func namesOf(ends []End) string {
+	if len(ends) == 0 {
+		return "no queue"
+	}
+	names := make([]string, len(ends))
+	for i, e := range ends {
+		names[i] = e.Name
+	}
+	return strings.Join(names, " and ")
+}

@@ -1,0 +1,78 @@
+# The comparison of services, and the two warnings of a process.
+
+- promise: Two services with one group and two inboxes are found.
+  file: internal/ops/system/inboxes.go
+  old: "case !withoutInbox && one.Inbox == other.Inbox:"
+  new: "case !withoutInbox:"
+  package: internal/ops/system
+  test: TestEachFindingHasItsLevelAndNamesBothFiles
+
+- promise: One group name on separate brokers is not a finding.
+  file: internal/ops/system/inboxes.go
+  old: return a.Group == b.Group })
+  new: return true })
+  package: internal/ops/system
+  test: TestRightSystemsHaveNoFinding
+
+- promise: A subscription that cannot get its producer's events is critical.
+  file: internal/ops/system/feeds.go
+  old: "case r.active() && r.Starved && !fed && !secondSystem:"
+  new: "case r.active() && r.Starved && fed && !secondSystem:"
+  package: internal/ops/system
+  test: TestEachFindingHasItsLevelAndNamesBothFiles
+
+- promise: Two systems with the same names on separate brokers are not a finding.
+  file: internal/ops/system/feeds.go
+  old: if reached == no && read && fed {
+  new: if reached == no && read && !fed {
+  package: internal/ops/system
+  test: TestRightSystemsHaveNoFinding
+
+- promise: Brokers that may only have the same name are unknown.
+  file: internal/ops/system/facts.go
+  old: "case a.Address != b.Address:"
+  new: "case false:"
+  package: internal/ops/system
+  test: TestEachFindingHasItsLevelAndNamesBothFiles
+
+- promise: The pools of all services on one server are added up.
+  file: internal/ops/system/pools.go
+  old: d.sum, d.largest = d.sum+n,
+  new: d.sum, d.largest = n,
+  package: internal/ops/system
+  test: TestEachFindingHasItsLevelAndNamesBothFiles
+
+- promise: A finding between services makes check fail.
+  file: cmd/cli/check.go
+  old: v.OK = err == nil && len(v.Problems) == 0
+  new: v.OK = err == nil
+  package: cmd/cli
+  test: TestCheckAndStatusFindSeparateLogs
+
+- promise: What cannot be compared does not change the status.
+  file: internal/ops/status/compared.go
+  old: r.NotCompared = append(r.NotCompared, f.String())
+  new: "r.Add(Problem{Level: Unknown, Text: text})"
+  package: cmd/cli
+  test: TestWhatCannotBeComparedKeepsTheExitCode
+
+- promise: Check adds up the pools of one file that use one server.
+  file: config/servers.go
+  old: sum += other.size
+  new: sum = other.size
+  package: config
+  test: TestCheckAddsUpThePoolsOfOneServer
+
+- promise: A process warns of members that its inbox does not know, and of no others.
+  file: config/strangers.go
+  old: return state.Members, known
+  new: return state.Members, 1
+  package: config
+  test: TestProcessWarnsOnceOfMembersThatItsInboxDoesNotKnow
+
+- promise: A relay warns of a topic of the log that no group reads.
+  file: transport/sqllog/unread.go
+  old: if err == nil && groups == 0 {
+  new: if err == nil && groups < 0 {
+  package: config
+  test: TestRelayWarnsOnceOfATopicOfTheLogThatNoGroupReads
