@@ -160,7 +160,7 @@ func TestWatchersGetEventsUntilTheLastRequestHasEnded(t *testing.T) {
 					bus.Handle(app.Bus(), mails, "mailer", func(context.Context, placed) error { return nil })
 					ctx, stop := context.WithCancel(t.Context())
 					defer stop()
-					var watching context.Context
+					var watching func() error
 					must(t, app.RunWith(ctx, func(context.Context) error {
 						<-app.Bus().Ready()
 						if cause == "context" {
@@ -175,10 +175,10 @@ func TestWatchersGetEventsUntilTheLastRequestHasEnded(t *testing.T) {
 						if len(watched) == 0 {
 							return errors.New("the watcher has not got the event")
 						}
-						watching = <-watched
-						return watching.Err()
+						watching = (<-watched).Err
+						return watching()
 					}))
-					if watching.Err() == nil {
+					if watching() == nil {
 						t.Error("the watchers outlive the app")
 					}
 				})

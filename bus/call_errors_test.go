@@ -60,7 +60,7 @@ func failuresOf(name dialect.Name) []failure {
 			failure{`SET STATEMENT max_statement_time = 0.001 FOR SELECT count(*) FROM seq_1_to_10000000000 WHERE seq % 7 = 9`, false},
 			failure{`KILL CONNECTION_ID()`, false},
 			failure{`ROLLBACK`, false}) // as after a deadlock whose error the step has dropped
-	default:
+	case dialect.SQLite:
 		return append(
 			raising(false, `!%s %s`, `access permission denied (3), query aborted (4), abort due to ROLLBACK (516), database is locked (5) (SQLITE_BUSY),
 				database table is locked (6), out of memory (7), attempt to write a readonly database (8), interrupted (9), disk I/O error (778),
@@ -70,6 +70,7 @@ func failuresOf(name dialect.Name) []failure {
 			failure{`SELEC`, true}, failure{`INSERT INTO deferred VALUES (1), (1)`, true}, failure{`SELECT zeroblob(3000000000)`, true},
 			failure{`!the model is out of memory`, true})
 	}
+	return nil
 }
 
 // failingSteps is a handler whose second step fails once for each event, with the failure of its number.

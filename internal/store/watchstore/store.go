@@ -224,7 +224,7 @@ const readPage = `SELECT ` + newest + `, ` + dialect.ServerID + `,
   coalesce((SELECT {micros copied_at} FROM seambus_watch` + ofTopic + ` AND position = $3), 0),
   coalesce(w.position, 0), coalesce(w.stamp, 0), w.header, w.payload
 FROM (SELECT 1 AS n) one LEFT JOIN (
-  SELECT c.*, sum(c.bytes) OVER (ORDER BY c.position) - c.bytes AS ahead FROM (
+  SELECT c.position, c.stamp, c.header, c.payload, sum(c.bytes) OVER (ORDER BY c.position) - c.bytes AS ahead FROM (
     SELECT position, {micros copied_at} AS stamp, header, payload, length(header) + length(payload) AS bytes
     FROM seambus_watch` + ofTopic + ` AND position > $3 ORDER BY position LIMIT $4
   ) c

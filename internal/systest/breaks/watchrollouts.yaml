@@ -7,10 +7,17 @@
 
 - promise: A stopping process still copies events for its watchers.
   file: bus/run.go
-  old: "b.newStage(reading, reading, members, true)"
-  new: "b.newStage(reading, ctx, members, true)"
+  old: "b.last.draining.Store(true)"
+  new: "b.last.draining.Store(true); _ = drain(deadline, copiers.members)"
   package: .
   test: TestWatchersGetEventsUntilTheLastRequestHasEnded
+
+- promise: A bus still copies events for its watchers while its handlers drain.
+  file: bus/run.go
+  old: "b.last.draining.Store(true)"
+  new: "b.last.draining.Store(true); _ = drain(deadline, copiers.members)"
+  package: bus
+  test: TestWatcherGetsEventsWhileTheHandlersDrain
 
 - promise: A process has left the groups that copy events when Run returns.
   file: internal/flow/shutdown/shutdown.go
