@@ -225,10 +225,7 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 	err := t.print(out)
 	for i := range r.Groups {
 		g := &r.Groups[i]
-		name := printable(g.Topic + "/" + g.Group)
-		if slices.ContainsFunc(r.Groups, func(o verify.Group) bool { return o.Topic == g.Topic && o.Group == g.Group && o.Service != g.Service }) {
-			name += " of " + printable(g.Service)
-		}
+		name := groupName(r, g)
 		title := name + ": missing"
 		if f.repairedAll(g) {
 			title = name + ": were lost, and are now stored for the group"
@@ -270,6 +267,15 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 		sayf(out, "The counts are from before the repair. Let the groups run, and check with `seambus verify` until the status is complete.\n")
 	}
 	return err
+}
+
+// groupName returns topic/group, and the service too if another one has the same group.
+func groupName(r *verify.Report, g *verify.Group) string {
+	name := g.Topic + "/" + g.Group
+	if slices.ContainsFunc(r.Groups, func(o verify.Group) bool { return o.Topic == g.Topic && o.Group == g.Group && o.Service != g.Service }) {
+		name += " of " + g.Service
+	}
+	return printable(name)
 }
 
 func printIDs(out io.Writer, title string, events []verify.Event, total int64) {
