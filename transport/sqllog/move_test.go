@@ -154,6 +154,7 @@ func TestCallGoesOnWhileItsPartitionIsReadAgain(t *testing.T) {
 				check(t, openQuiet(t, admin).Publisher().Publish("changes", other.Message()))
 				const handled = `SELECT event_id FROM seambus_inbox WHERE stale = 0 ORDER BY seq`
 				await.That(t, "another key is handled", func() bool { return strings.Contains(column(t, admin, handled), "other") })
+				await.That(t, "version 2 is read again", func() bool { return tr.Following() > 0 || c.calls.Load() > 1 })
 				close(c.answer)
 				awaitColumn(t, admin, strings.Replace(handled, "WHERE", "WHERE event_id <> 'other' AND", 1), "1 2 3")
 				if c.calls.Load() != 1 || c.cancelled.Load() != 0 {
