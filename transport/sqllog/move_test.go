@@ -18,7 +18,6 @@ import (
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/movetest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
-	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqllog"
 )
@@ -104,7 +103,7 @@ func startCaller(t *testing.T, db *sql.DB) (*caller, *sqllog.Transport) {
 	c, tr := &caller{answer: make(chan struct{})}, openQuiet(t, db)
 	in, err := inbox.New(db)
 	check(t, err)
-	b, err := bus.New(tr, bus.WithInbox(in), bus.WithTimeout(time.Hour), bus.WithDrainTimeout(0), bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 1}))
+	b, err := bus.New(tr, bus.WithInbox(in), bus.WithTimeout(time.Hour), bus.WithDrainTimeout(0))
 	check(t, err)
 	bus.Subscribe(b, changes, "billing", bus.Call(func(ctx context.Context, e versioned) (struct{}, error) {
 		if e.Version != 2 {
