@@ -155,7 +155,7 @@ func findSubscriptions(ctx context.Context, services []Service, o *Options, r *R
 		}
 	}
 	for _, s := range slices.Concat(named, found) {
-		selected := selects(o.Topics, s.Topic) && selects(o.Groups, s.Group) && !slices.Contains(o.Retired, s.Subscription)
+		selected := selects(o.Topics, s.Topic) && selects(o.Groups, s.Group) && !slices.Contains(slices.Concat(o.Retired, s.service.Retired), s.Subscription)
 		if s.Topic != "" && selected && !slices.ContainsFunc(all, s.same) {
 			all = append(all, s)
 		}

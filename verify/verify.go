@@ -81,6 +81,8 @@ type Service struct {
 	// Subscriptions are compared in addition to those that the inbox knows. Name those that have no
 	// inbox or may never have run.
 	Subscriptions []transport.Subscription
+	// Retired are left out of this service's inbox. Unlike those of [Options], another service may run them.
+	Retired []transport.Subscription
 }
 
 // Outbox names the tables of an outbox.

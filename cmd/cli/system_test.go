@@ -171,6 +171,25 @@ func TestAllToolsFindAGroupWithTwoInboxes(t *testing.T) {
 	}
 }
 
+// The old service has followed the remedy for a divided group.
+func TestGroupThatHasMovedIsJudgedOnlyInItsNewService(t *testing.T) {
+	t.Parallel()
+	l := newLandscape(t)
+	t.Run("before", func(t *testing.T) {
+		old := &landscape{T: t, dir: l.dir}
+		old.start(old.write("mail", "mail", "log", onLog+consumer("notify")), "notify")
+	})
+	l.start(l.write("mail", "mail", "log", onLog+consumer("mail")+"retired: [orders/notify]\n"), "mail")
+	l.start(l.write("sms", "sms", "log", onLog+consumer("notify")), "notify")
+	l.start(l.write("shop", "shop", "log", onLog+producer))
+	await.That(t, "no event waits", func() bool {
+		code, _, _ := call(t, append([]string{"verify"}, l.flags...)...)
+		return code == exitOK || code == exitBroken
+	})
+	l.prints("verify", exitOK)
+	l.prints("status", exitOK)
+}
+
 func TestCheckAndStatusFindSeparateLogs(t *testing.T) {
 	t.Parallel()
 	l := newLandscape(t)

@@ -42,7 +42,7 @@ func (set *compared) add(c *cobra.Command, file string) error {
 	if err != nil {
 		return err
 	}
-	to := verify.Service{Name: s.name, Broker: brokerName(file, set.own), Subscriptions: subscriptionsIn(s.config)}
+	to := verify.Service{Name: s.name, Broker: brokerName(file, set.own), Subscriptions: subscriptionsIn(s.config), Retired: s.retired()}
 	stores := s.outboxesAndInbox()
 	for i := range stores {
 		at := &stores[i]

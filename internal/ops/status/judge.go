@@ -78,7 +78,7 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 	case f.Err != nil:
 		o.Add(unreachable(o.Place, "The outbox", f.Err))
 	case f.Oldest > outboxLimit:
-		o.Add(Problem{o.Place, Critical, "unpublished", "Events are not published. Check that a relay runs and reaches the broker."})
+		o.Add(Problem{o.Place, Critical, "unpublished", "Events are not published. Check that a relay runs and reaches the broker. With relay: false, another process must relay the outbox."})
 	case f.Untimed:
 		o.Add(Problem{o.Place, Unknown, "unknown", "A row without a time waits. Check that a relay runs."})
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/seambus/seambus/internal/safetext/spelling"
 )
 
 // writer is a topic that a service's relay has in its outbox.
@@ -39,7 +41,12 @@ func unfedSubscriptions(services []Service) (found []Finding) {
 				found = append(found, f)
 			}
 		}
-		if f, ok := all.outOfReach(r); ok && !published {
+		if published {
+			continue
+		}
+		if f, ok := all.misspelt(r); ok {
+			found = append(found, f)
+		} else if f, ok := all.outOfReach(r); ok {
 			found = append(found, f)
 		}
 	}
@@ -74,7 +81,7 @@ func reaches(ends []End, r reader) answer {
 	return compareEnds(ends, r.Ends, func(to, from End) bool { return to.Topic == from.Topic || to.Topic == from.Group })
 }
 
-const sameTransport = "give both files the same broker, prefix and names; the transport sql needs one database for all services"
+const sameTransport = "give both files the same broker, prefix and names; the transport sql needs one database and schema for all services"
 
 // judge compares a producer and a subscription that use the same name for a topic.
 func (all *flow) judge(w writer, r reader) (_ Finding, found bool) {
@@ -99,9 +106,10 @@ func (all *flow) judge(w writer, r reader) (_ Finding, found bool) {
 	if len(w.ends()) == 0 {
 		f.Remedy = fmt.Sprintf("add %s to the queues of the transport in %s, or set fanout in both files", r.name(), w.service.File)
 	}
-	// The subscription may belong to a second system, whose producer has not published yet.
+	// The subscription may belong to a second system, whose producer has not published yet. That may be
+	// its own service.
 	secondSystem := read && (slices.Contains(groups, r.Group) || slices.ContainsFunc(all.relays, func(other writer) bool {
-		return other.at != r.at && reaches(other.service.Sends[r.Topic], r) != no
+		return reaches(other.service.Sends[r.Topic], r) != no
 	}))
 	switch {
 	case reached == maybe:
@@ -137,6 +145,22 @@ func (all *flow) groupsOf(w writer, r reader) (groups []string, listed bool) {
 		}
 	}
 	return groups, listed
+}
+
+// misspelt reports a subscription without events whose topic is similar to a published one that its group does not read.
+func (all *flow) misspelt(r reader) (_ Finding, found bool) {
+	for _, w := range all.writers {
+		read := slices.ContainsFunc(all.readers, func(other reader) bool { return other.Topic == w.topic && other.Group == r.Group })
+		if read || spelling.Nearest(r.Topic, []string{w.topic}) == "" {
+			continue
+		}
+		return Finding{
+			Kind: "unfed", Services: []int{r.at, w.at}, Subscription: r.Subscription.Subscription,
+			Text:   fmt.Sprintf("it is unknown who publishes to %s of %s: it has no events, and %s publishes %s", r.name(), r.service.File, w.service.File, w.topic),
+			Remedy: "if one of the names is misspelt, correct it; otherwise add the file of its producer",
+		}, r.active() && r.Starved
+	}
+	return Finding{}, false
 }
 
 // outOfReach reports a subscription that no other given service could feed. Before the first event, the

@@ -120,7 +120,7 @@ func TestEachFindingHasItsLevelAndNamesBothFiles(t *testing.T) {
 
 		"another broker":               {Critical, "unfed", []Service{shop, service("billing", reads("billing", "b"), starved)}},
 		"no queue":                     {Critical, "unfed", []Service{service("shop", publishes()), service("billing", reads("billing", "b"), starved)}},
-		"only one group is cut off":    {Critical, "unfed", []Service{shop, service("billing", reads("billing", "b"), starved, publishes("b"), emptyOutbox), mail}},
+		"only one group is cut off":    {Critical, "unfed", []Service{shop, service("billing", reads("billing", "b"), starved), mail}},
 		"a separate relay":             {Critical, "unfed", []Service{service("shop", publishes("a"), recordsInto("x")), service("billing", reads("billing", "b"), starved)}},
 		"a log that no group reads":    {Warning, "unfed", []Service{service("shop", publishes("a"), listed(map[string]int{})), service("billing", reads("billing", "b"))}},
 		"a group that has left alone":  {Warning, "unfed", []Service{service("shop", publishes("a"), listed(map[string]int{"billing": 0})), service("billing", reads("billing", "b"))}},
@@ -129,8 +129,10 @@ func TestEachFindingHasItsLevelAndNamesBothFiles(t *testing.T) {
 		"a second producer, still empty": {
 			Unknown, "unfed", []Service{shop, service("billing", reads("billing", "b"), starved), mail, service("shop2", publishes("b"), emptyOutbox)},
 		},
-		"a silent broker":        {Unknown, "unfed", []Service{shop, service("billing", reads("billing", "?"), starved)}},
-		"before the first event": {Unknown, "unfed", []Service{service("shop", publishes("a"), emptyOutbox), service("billing", reads("billing", "b"), starved)}},
+		"its own producer, still empty": {Unknown, "unfed", []Service{shop, service("billing", reads("billing", "b"), starved, publishes("b"), emptyOutbox), mail}},
+		"a misspelt topic":              {Unknown, "unfed", []Service{shop, service("billing", reads("billing", "a"), starved, func(s *Service) { s.Subscriptions[0].Topic = "order" })}},
+		"a silent broker":               {Unknown, "unfed", []Service{shop, service("billing", reads("billing", "?"), starved)}},
+		"before the first event":        {Unknown, "unfed", []Service{service("shop", publishes("a"), emptyOutbox), service("billing", reads("billing", "b"), starved)}},
 
 		"one connection too many": {Warning, "connections", []Service{service("shop", pool("x", 20, false), pool("x", 20, false)), service("billing", pool("x", 21, false))}},
 		"behind a pooler":         {Unknown, "connections", []Service{service("shop", pool("x", 80, true)), service("billing", pool("x", 40, false))}},

@@ -76,3 +76,10 @@
   new: if err == nil && groups < 0 {
   package: config
   test: TestRelayWarnsOnceOfATopicOfTheLogThatNoGroupReads
+
+- promise: verify does not look for a group's events in the service that has retired it.
+  file: verify/survey.go
+  old: slices.Concat(o.Retired, s.service.Retired)
+  new: o.Retired
+  package: cmd/cli
+  test: TestGroupThatHasMovedIsJudgedOnlyInItsNewService
