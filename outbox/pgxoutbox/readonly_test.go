@@ -8,7 +8,9 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
+	"github.com/seambus/seambus/transport/memory"
 )
 
 func TestInTxReplacesReadOnlyConnections(t *testing.T) {
@@ -22,7 +24,11 @@ func TestInTxReplacesReadOnlyConnections(t *testing.T) {
 		_, err := tx.Exec(t.Context(), `CREATE TABLE orders (id int)`)
 		return err
 	}
-	if err := pgxoutbox.InTx(t.Context(), nil, pool, write); dialect.TroubleOf(err) != dialect.ReadOnly {
+	unused := memory.New()
+	defer unused.Close()
+	box, err := outbox.New(dialecttest.SQLite(t).Open(t), unused)
+	check(t, err)
+	if err := pgxoutbox.InTx(t.Context(), box, pool, write); dialect.TroubleOf(err) != dialect.ReadOnly {
 		t.Fatalf("InTx on a read-only connection = %v", err)
 	}
 	check(t, pgx.BeginFunc(t.Context(), pool, write))

@@ -113,7 +113,7 @@ func headerText(value any, nested bool) (text string, ok bool) {
 	}
 }
 
-// addProperties adds the properties that the producer has set; Seambus sets none. A header of the same
+// addProperties adds the properties that another producer has set. A header of the same
 // name stays.
 func addProperties(metadata message.Metadata, d *amqp.Delivery, ours bool) {
 	add := func(name, value string) {

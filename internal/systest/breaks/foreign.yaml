@@ -36,7 +36,7 @@
 
 - promise: A decoder sees the properties of a RabbitMQ message.
   file: transport/rabbitmq/wire.go
-  old: addProperties(metadata, d, ours)
+  old: addProperties(metadata, &properties, ours)
   new: '_ = addProperties'
   package: transport/rabbitmq
   test: TestPropertiesBecomeMetadata

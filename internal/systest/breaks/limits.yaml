@@ -163,8 +163,8 @@
 
 - promise: Committed wakes the relay.
   file: outbox/outbox.go
-  old: '{ o.relay.Committed() }'
-  new: '{}'
+  old: o.relay.Committed()
+  new: _ = o.relay
   package: outbox
   test: TestEveryWayOfCommittingWakesTheRelay/Committed
 
