@@ -178,16 +178,19 @@ func TestGroupThatHasMovedIsJudgedOnlyInItsNewService(t *testing.T) {
 	t.Run("before", func(t *testing.T) {
 		old := &landscape{T: t, dir: l.dir}
 		old.start(old.write("mail", "mail", "log", onLog+consumer("notify")), "notify")
+		old.start(old.write("shop", "shop", "log", onLog+producer))
+		await.That(t, "the old service has handled an event", func() bool {
+			_, out, _ := call(t, append([]string{"verify"}, old.flags...)...)
+			return regexp.MustCompile(`(?m)^orders +notify +\w+ +1 `).MatchString(out)
+		})
 	})
 	l.start(l.write("mail", "mail", "log", onLog+consumer("mail")+"retired: [orders/notify]\n"), "mail")
 	l.start(l.write("sms", "sms", "log", onLog+consumer("notify")), "notify")
-	l.start(l.write("shop", "shop", "log", onLog+producer))
-	await.That(t, "no event waits", func() bool {
-		code, _, _ := call(t, append([]string{"verify"}, l.flags...)...)
-		return code == exitOK || code == exitBroken
-	})
-	l.prints("verify", exitOK)
-	l.prints("status", exitOK)
+	l.write("shop", "shop", "log", onLog+producer)
+	_, out, _ := call(t, append([]string{"verify"}, l.flags...)...)
+	if rows := regexp.MustCompile(`(?m)^orders +notify .*$`).FindAllString(out, -1); len(rows) != 1 || !strings.HasSuffix(rows[0], " sms") {
+		t.Errorf("want a row of the group only for sms in\n%s", out)
+	}
 }
 
 func TestCheckAndStatusFindSeparateLogs(t *testing.T) {
