@@ -1,7 +1,10 @@
 package sqllog_test
 
 import (
+	"database/sql"
+	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -50,5 +53,106 @@ func TestTopicHasTheLongestRetentionOfItsGroups(t *testing.T) {
 		sweeps(0, 0)
 		join("orders", "billing", 0)
 		sweeps(time.Hour, 1)
+	})
+}
+
+// keptLog is a log whose topic orders has one group, and keeps messages for an hour.
+type keptLog struct {
+	t  *testing.T
+	d  dialecttest.Database
+	db *sql.DB
+	tr *sqllog.Transport
+}
+
+// newKeptLog fills each partition with rows new messages, which the group has handled.
+func newKeptLog(t *testing.T, d dialecttest.Database, partitions, rows int) keptLog {
+	t.Helper()
+	l := keptLog{t: t, d: d, db: d.Migrated(t, dialect.SetLog)}
+	l.db.SetMaxOpenConns(1)
+	l.exec(`INSERT INTO seambus_log_groups (topic, grp, seen_at, retention) VALUES ('orders', 'billing', {now}, $1)`, time.Hour.Microseconds())
+	l.exec(`INSERT INTO seambus_log_positions (topic, grp, part, position) SELECT 'orders', 'billing', n, ` + fmt.Sprint(rows) + ` FROM ` + dialecttest.Numbers(partitions))
+	l.exec(`INSERT INTO seambus_log SELECT 'orders', p.part, n, '', '', '{}', {sqlite zeroblob(500)}{server ''}, {now} FROM seambus_log_positions p, ` + dialecttest.Numbers(rows))
+	d.Analyze(t, l.db)
+	var err error
+	l.tr, err = sqllog.New(t.Context(), l.db, sqllog.WithLogger(logger()))
+	check(t, err)
+	t.Cleanup(func() { check(t, l.tr.Close()) })
+	return l
+}
+
+func (l keptLog) exec(text string, args ...any) {
+	l.t.Helper()
+	l.d.Exec(l.t, l.db, text, args...)
+}
+
+// age sets the age of the messages that match a condition.
+func (l keptLog) age(age time.Duration, condition string) {
+	l.t.Helper()
+	l.exec(`UPDATE seambus_log SET published_at = {ago $1} WHERE `+condition, age.Microseconds())
+}
+
+func (l keptLog) sweeps(want int64) {
+	l.t.Helper()
+	if n, err := l.tr.Sweep(l.t.Context()); err != nil || n != want {
+		l.t.Fatalf("deleted %d messages, %v, want %d", n, err, want)
+	}
+}
+
+func TestSweepReadsOnlyWhatIsDue(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		const partitions = 4
+		l := newKeptLog(t, d, partitions, 1000)
+		reads := func(state string, deleted, most int64) {
+			t.Helper()
+			read := d.Reads(t, l.db, func() { l.sweeps(deleted) })
+			if t.Logf("%s: %d reads", state, read); read > most*partitions {
+				t.Errorf("%s: the sweep made %d reads, want at most %d for each of %d partitions", state, read, most, partitions)
+			}
+		}
+		reads("all messages are young", 0, 12)
+		l.age(2*time.Hour, `position < 2`)
+		reads("two messages of each partition are due", 2*partitions, 50)
+		l.exec(`UPDATE seambus_log_positions SET position = 5`)
+		l.age(2*time.Hour, `position >= 0`)
+		reads("the group has handled two more old messages", 2*partitions, 50)
+		reads("the old messages are not handled", 0, 12)
+	})
+}
+
+func TestSweepDeletesAllThatIsDue(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		t.Run("many partitions", func(t *testing.T) {
+			l := newKeptLog(t, d, 70, 10)
+			l.age(2*time.Hour, `position < 5 AND part > 0`)
+			l.sweeps(69 * 5)
+			l.sweeps(0)
+		})
+		t.Run("wrong clock", func(t *testing.T) {
+			l := newKeptLog(t, d.Another(t), 1, 2500)
+			l.age(-time.Hour, `position < 1200`)
+			l.sweeps(0)
+			l.age(2*time.Hour, `position >= 20 AND position < 2400`)
+			l.sweeps(2400) // a later message shows that the first 20 are old
+		})
+	})
+}
+
+func TestRestoredMessagesAreDeletedWithinAnHour(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l := newKeptLog(t, dialecttest.SQLite(t), 1, 10)
+		l.age(2*time.Hour, `position >= 0`)
+		l.exec(`CREATE TABLE backup AS SELECT * FROM seambus_log WHERE position < 9`)
+		l.sweeps(9)
+		l.exec(`INSERT INTO seambus_log SELECT * FROM backup`)
+		l.tr.StartSweeping()
+		<-time.After(time.Hour + time.Second)
+		var left int
+		check(t, l.db.QueryRowContext(t.Context(), `SELECT count(*) FROM seambus_log`).Scan(&left))
+		if left != 1 {
+			t.Errorf("the log has %d messages, want only the newest", left)
+		}
 	})
 }

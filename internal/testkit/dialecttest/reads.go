@@ -1,0 +1,98 @@
+package dialecttest
+
+import (
+	"database/sql"
+	"fmt"
+	"testing"
+
+	"modernc.org/sqlite"
+
+	"github.com/seambus/seambus/internal/db/dialect"
+)
+
+// Numbers returns a table for a FROM clause. Its column n has the numbers from 0 to count-1, at most 10,000.
+func Numbers(count int) string {
+	const digits = `(SELECT 0 AS d UNION ALL SELECT 1 UNION ALL SELECT 2 UNION ALL SELECT 3 UNION ALL SELECT 4
+UNION ALL SELECT 5 UNION ALL SELECT 6 UNION ALL SELECT 7 UNION ALL SELECT 8 UNION ALL SELECT 9)`
+	return fmt.Sprintf(`(SELECT n FROM (SELECT a.d + 10 * b.d + 100 * c.d + 1000 * e.d AS n FROM %[1]s a, %[1]s b, %[1]s c, %[1]s e) every
+WHERE n < %[2]d ORDER BY n LIMIT %[2]d) numbers`, digits, count)
+}
+
+// Exec runs a statement in the notation of [dialect.Statement].
+func (d Database) Exec(tb testing.TB, db *sql.DB, text string, args ...any) {
+	tb.Helper()
+	of, err := dialect.Named(string(d.Name))
+	check(tb, err)
+	s := of.Statement(text)
+	_, err = db.ExecContext(tb.Context(), s.Text, s.Args(args...)...)
+	check(tb, err)
+}
+
+// Analyze updates the statistics of all tables, as a server does by itself. SQLite has none by default.
+func (d Database) Analyze(tb testing.TB, db *sql.DB) {
+	tb.Helper()
+	if d.Name == dialect.SQLite {
+		return
+	}
+	for _, table := range Tables(tb, db) {
+		d.Exec(tb, db, `ANALYZE {mysql TABLE} `+table)
+	}
+}
+
+// Reads returns how much the database reads while fn runs: rows on a server, and pages on SQLite. The
+// counts belong to a session, so db must be limited to one connection.
+func (d Database) Reads(tb testing.TB, db *sql.DB, fn func()) int64 {
+	tb.Helper()
+	if db.Stats().MaxOpenConnections != 1 {
+		tb.Fatal("Reads needs a pool of one connection")
+	}
+	before := d.readSoFar(tb, db)
+	fn()
+	read := d.readSoFar(tb, db) - before
+	if read < 0 {
+		tb.Fatal("the connection was replaced, so its count is lost")
+	}
+	return read
+}
+
+func (d Database) readSoFar(tb testing.TB, db *sql.DB) (sum int64) {
+	tb.Helper()
+	text := `SHOW SESSION STATUS WHERE Variable_name LIKE 'Handler_read%' OR Variable_name = 'Handler_icp_attempts'`
+	switch d.Name {
+	case dialect.SQLite:
+		return pagesRead(tb, db)
+	case dialect.Postgres:
+		d.Exec(tb, db, `SELECT pg_stat_force_next_flush()`)
+		text = `SELECT relname, pg_stat_get_tuples_returned(oid) FROM pg_class WHERE relnamespace = CAST(current_schema() AS regnamespace)`
+	case dialect.MySQL:
+	}
+	rows, err := db.QueryContext(tb.Context(), text)
+	check(tb, err)
+	defer func() { check(tb, rows.Close()) }()
+	for rows.Next() {
+		var name string
+		var n int64
+		check(tb, rows.Scan(&name, &n))
+		sum += n
+	}
+	check(tb, rows.Err())
+	return sum
+}
+
+func pagesRead(tb testing.TB, db *sql.DB) (sum int64) {
+	tb.Helper()
+	c, err := db.Conn(tb.Context())
+	check(tb, err)
+	defer func() { check(tb, c.Close()) }()
+	check(tb, c.Raw(func(raw any) error {
+		for _, op := range []sqlite.DBStatusOp{sqlite.DBStatusCacheHit, sqlite.DBStatusCacheMiss} {
+			n, _, err := raw.(sqlite.DBStatus).Status(op, false)
+			if err != nil {
+				return err
+			}
+			sum += int64(n)
+		}
+		return nil
+	}))
+	return sum
+}
