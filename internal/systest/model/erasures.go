@@ -1,6 +1,9 @@
 package model
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // Erasure is a run of `seambus erase` for a key of all topics, or for one id.
 type Erasure struct {
@@ -138,4 +141,12 @@ func (c *checker) erasedTimers(topic string) (n int) {
 // A late copy is then new to the group, as after a discard.
 func (s *story) erasedAndForgotten() bool {
 	return unhandledIn(s.erasures) && s.group.KeepsIDs > 0 && s.group.KeepsDiscarded > 0
+}
+
+// forgottenBetween reports whether the event was erased unhandled in this time, and the retentions may then
+// have deleted its records. A copy that arrives afterwards is a new event.
+func (s *story) forgottenBetween(from, to time.Duration) bool {
+	return s.erasedAndForgotten() && slices.ContainsFunc(s.erasures, func(e Erasure) bool {
+		return e.Unhandled && e.End >= from && e.Begin+max(s.group.KeepsIDs, s.group.KeepsDiscarded) <= to
+	})
 }

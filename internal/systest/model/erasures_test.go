@@ -1,8 +1,10 @@
 package model
 
 import (
+	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestRulesAboutErasures(t *testing.T) {
@@ -107,4 +109,25 @@ func TestAnErasureIsCompleteExactlyIfNothingIsLeft(t *testing.T) {
 		"old instance":        {all(step(140), erases(Erasure{Complete: true, Instance: true})), "erased step is in a saga"},
 		"erased event's step": {all(step(160), erases(Erasure{Complete: true, Erased: ids("s")})), "erased step is in a saga"},
 	})
+}
+
+// A copy that arrives after both retentions is a new event, and begins with the first attempt.
+func TestAttemptsBeginAgainOnlyAfterAnErasedEventIsForgotten(t *testing.T) {
+	for _, c := range []struct {
+		keeps, erasedAt Time
+		blamed          bool
+	}{
+		{keeps: time.Second, erasedAt: 50},
+		{keeps: time.Minute, erasedAt: 50, blamed: true},
+		{keeps: time.Second, erasedAt: 10, blamed: true},
+		{erasedAt: 50, blamed: true},
+	} {
+		h := good()
+		delayed(4*time.Second, 1)(h)
+		h.Groups[0].KeepsIDs, h.Groups[0].KeepsDiscarded = c.keeps, c.keeps
+		h.Erasures = []Erasure{{Begin: c.erasedAt, End: c.erasedAt + 1, Key: "k", Unhandled: true, Erased: []string{"a"}, Groups: []string{"g"}}}
+		if blamed := slices.ContainsFunc(Check(h), func(v Violation) bool { return v.Rule == "attempts not carried over" }); blamed != c.blamed {
+			t.Errorf("%+v: blamed is %t", c, blamed)
+		}
+	}
 }

@@ -71,7 +71,8 @@ func (c *checker) delays(s *story) {
 	for i := 1; i < len(s.calls); i++ {
 		a, b := s.calls[i-1], s.calls[i]
 		unused = slices.DeleteFunc(unused, func(o Order) bool { return i > 1 && o.End < s.calls[i-2].End })
-		if !c.moves(s, a) || s.orderedBetween(a.Begin, b.Begin, GiveUp) || c.setBackBetween(a.Begin, b.End) {
+		if !c.moves(s, a) || s.orderedBetween(a.Begin, b.Begin, GiveUp) || c.setBackBetween(a.Begin, b.End) ||
+			s.forgottenBetween(a.Begin, b.Begin) {
 			continue
 		}
 		switch {
