@@ -6,13 +6,22 @@
 //	err = b.Run(ctx)
 //
 // [Handle] registers a handler for one event type, and [Subscribe] for several. With [WithInbox] a
-// handler writes through [inbox.Tx], and each event takes effect once. [HandleBatch] with [Each]
-// commits many events together. A handler of [Call] holds no connection while it waits for another
-// system.
+// handler writes through [inbox.Tx], and each event takes effect once.
 //
 // An event that belongs to a change in the database is recorded with [outbox.Outbox.Record], and
 // [Bus.Run] relays it to the broker. [Bus.Publish] sends other events directly. [Bus.Health] reports
 // what is wrong with a running bus. Package bustest runs a bus in a test.
+//
+// # Kinds of handlers
+//
+//   - [Handle] and [On] give each event its own transaction. Begin with them.
+//   - [Call] holds no connection while it waits for another system, such as a mail service.
+//   - [HandleBatch] and [OnBatch] commit many events together. [Each] adapts a handler of single events.
+//   - [github.com/seambus/seambus/bus/pgxbus.Writes] queues statements for PostgreSQL, and has the highest rate.
+//   - [Watch] runs in every process, for a cache or for browsers. A watcher has no transaction and no retry.
+//   - [github.com/seambus/seambus/saga.Saga] keeps a state across the events of several topics.
+//
+// docs/guide/handlers.md helps to choose.
 //
 // # Errors
 //

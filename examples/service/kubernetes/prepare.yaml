@@ -13,7 +13,7 @@ data:
     databases:
       main: {url: "${env:DATABASE_URL}"}
     outboxes:
-      default: {database: main}
+      default: {database: main, require_tx: true}
     inbox: {database: main}
     subscriptions:
       orders/billing: {timeout: 10s}

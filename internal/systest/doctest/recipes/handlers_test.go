@@ -21,41 +21,41 @@ import (
 
 func TestPageOfHandlersShowsTestedCode(t *testing.T) {
 	t.Parallel()
-	doctest.Same(t, 3, "../../../../docs/guide/handlers.md", "handlers_test.go", "writes_test.go", "slow.yaml")
+	doctest.Same(t, 4, "../../../../docs/guide/handlers.md", "handlers_test.go", "writes_test.go", "slow.yaml")
 }
 
-// Labels buys shipping labels from a carrier.
-type Labels struct {
-	Order func(ctx context.Context, idempotencyKey, order string) (label string, err error)
+// Mailer confirms each order by mail.
+type Mailer struct {
+	Send func(ctx context.Context, idempotencyKey, order string) (mailID string, err error)
 }
 
-func (l Labels) Register(b *bus.Bus) {
-	bus.Subscribe(b, Orders, "labels", bus.Call(l.buy, l.store))
+func (m Mailer) Register(b *bus.Bus) {
+	bus.Subscribe(b, Orders, "mail", bus.Call(m.send, m.store))
 }
 
-// buy has no transaction, and holds no connection.
-func (l Labels) buy(ctx context.Context, e OrderPlaced) (string, error) {
-	return l.Order(ctx, bus.IdempotencyKey(ctx), e.OrderID)
+// send has no transaction.
+func (m Mailer) send(ctx context.Context, e OrderPlaced) (string, error) {
+	return m.Send(ctx, bus.IdempotencyKey(ctx), e.OrderID)
 }
 
 // store commits together with the event's id. It may record events.
-func (l Labels) store(ctx context.Context, e OrderPlaced, label string) error {
-	_, err := inbox.Tx(ctx).ExecContext(ctx, `INSERT INTO labels VALUES ($1, $2)`, e.OrderID, label)
+func (m Mailer) store(ctx context.Context, e OrderPlaced, mailID string) error {
+	_, err := inbox.Tx(ctx).ExecContext(ctx, `INSERT INTO mails VALUES ($1, $2)`, e.OrderID, mailID)
 	return err
 }
 
-const labelsTable = `CREATE TABLE labels (order_id text, label text)`
+const mailsTable = `CREATE TABLE mails (order_id text, mail_id text)`
 
 // The pool has 8 connections, and 20 calls wait at once.
 func TestSlowCallsLeaveConnectionsToOtherGroups(t *testing.T) {
 	t.Parallel()
 	d := dialecttest.Postgres(t)
 	db := d.Migrated(t, dialect.SetInbox)
-	exec(t, db, labelsTable)
+	exec(t, db, mailsTable)
 	var waiting, billed atomic.Int64
 	answer := make(chan struct{})
 	app := open(t, "slow.yaml", "DATABASE_URL="+d.DSN)
-	Labels{Order: func(_ context.Context, key, _ string) (string, error) {
+	Mailer{Send: func(_ context.Context, key, _ string) (string, error) {
 		waiting.Add(1)
 		select {
 		case <-answer:
@@ -73,27 +73,27 @@ func TestSlowCallsLeaveConnectionsToOtherGroups(t *testing.T) {
 	}
 	await.That(t, "billing is done while all calls wait", func() bool { return billed.Load() == 20 && waiting.Load() == 20 })
 	close(answer)
-	awaitText(t, db, `SELECT count(DISTINCT label) FROM labels`, "20")
+	awaitText(t, db, `SELECT count(DISTINCT mail_id) FROM mails`, "20")
 }
 
 func TestCrashBetweenTheStepsRepeatsTheCallWithItsKey(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		k := bustest.New(t)
-		exec(t, k.DB(), labelsTable)
+		exec(t, k.DB(), mailsTable)
 		var keys []string
-		Labels{Order: func(_ context.Context, key, _ string) (string, error) {
+		Mailer{Send: func(_ context.Context, key, _ string) (string, error) {
 			keys = append(keys, key)
-			return "label", nil
+			return "mail-1", nil
 		}}.Register(k.Bus())
 		k.Start()
 		k.CrashAt(bustest.Called)
 		k.Record(Orders, OrderPlaced{OrderID: "7"})
 		k.Settle()
 		if len(keys) != 2 || keys[0] != keys[1] {
-			t.Errorf("the carrier got the keys %q, want the same key twice", keys)
+			t.Errorf("the mail service got the keys %q, want the same key twice", keys)
 		}
-		awaitText(t, k.DB(), `SELECT count(*) FROM labels`, "1")
+		awaitText(t, k.DB(), `SELECT count(*) FROM mails`, "1")
 	})
 }
 

@@ -1,17 +1,21 @@
 package recipes_test
 
 import (
+	"bytes"
 	"context"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/bus/pgxbus"
+	"github.com/seambus/seambus/internal/systest/doctest/recipes/queries"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/doctest"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 )
@@ -56,4 +60,57 @@ func TestQueuedStatementsTakeEffectOnceAfterEveryCrash(t *testing.T) {
 		k.Settle()
 		awaitText(t, k.DB(), `SELECT count(*) || ' ' || (SELECT count(*) FROM orders) FROM invoices`, "1 1")
 	}, bustest.WithDatabase(d.Driver, d.DSN), bustest.WithPatience(2*time.Minute))
+}
+
+// queued lets the code of sqlc queue its statements.
+type queued struct {
+	queries.DBTX // nil, so a query that reads panics
+
+	batch *pgx.Batch
+}
+
+func (q queued) Exec(_ context.Context, sql string, args ...any) (pgconn.CommandTag, error) {
+	q.batch.Queue(sql, args...)
+	return pgconn.CommandTag{}, nil
+}
+
+func billWithSQLC(ctx context.Context, e OrderPlaced, q *pgx.Batch) error {
+	return queries.New(queued{batch: q}).AddInvoice(ctx, queries.AddInvoiceParams{OrderID: e.OrderID, Cents: e.Cents})
+}
+
+func kitOnPostgres(t *testing.T, tables string) *bustest.Kit {
+	t.Helper()
+	d := dialecttest.Postgres(t)
+	k := bustest.New(t, bustest.WithDatabase(d.Driver, d.DSN), bustest.WithPatience(2*time.Minute))
+	exec(t, k.DB(), tables)
+	return k
+}
+
+func TestQueuedStatementOfSQLCTakesEffectOnce(t *testing.T) {
+	t.Parallel()
+	k := kitOnPostgres(t, doctest.Read(t, "queries/schema.sql"))
+	bus.Subscribe(k.Bus(), Orders, "billing", pgxbus.Writes(billWithSQLC))
+	k.Start()
+	k.FailAttempt(1, nil)
+	k.Duplicate(1)
+	k.Record(Orders, OrderPlaced{OrderID: "7", Cents: 500})
+	k.Settle()
+	k.Retried().Want(1)
+	awaitText(t, k.DB(), `SELECT string_agg(order_id || ' ' || cents, ',') FROM invoices`, "7 500")
+}
+
+// The buffer changes before the handler has returned, so the bus could not copy it in time.
+func TestQueuedBufferNeedsACopyIfItIsReused(t *testing.T) {
+	t.Parallel()
+	k := kitOnPostgres(t, `CREATE TABLE bodies (buffer bytea, copy bytea)`)
+	bus.Subscribe(k.Bus(), Orders, "archive", pgxbus.Writes(func(_ context.Context, _ OrderPlaced, q *pgx.Batch) error {
+		buffer := []byte("mine")
+		defer copy(buffer, "next") // as the next user of a sync.Pool would
+		q.Queue(`INSERT INTO bodies VALUES ($1, $2)`, buffer, bytes.Clone(buffer))
+		return nil
+	}))
+	k.Start()
+	k.Record(Orders, OrderPlaced{OrderID: "7"})
+	k.Settle()
+	awaitText(t, k.DB(), `SELECT encode(buffer || ' ' || copy, 'escape') FROM bodies`, "next mine")
 }

@@ -1,0 +1,1 @@
+CREATE TABLE invoices (order_id text NOT NULL, cents bigint NOT NULL);
