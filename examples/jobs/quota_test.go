@@ -1,0 +1,68 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/bus/bustest"
+	"github.com/seambus/seambus/event"
+)
+
+// provider accepts ten calls in each 15 minutes.
+type provider struct {
+	mu            sync.Mutex
+	reset         time.Time
+	left, refused int
+}
+
+func (p *provider) call() *http.Response {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if now := time.Now(); !now.Before(p.reset) {
+		p.reset, p.left = now.Truncate(15*time.Minute).Add(15*time.Minute), 10
+	}
+	if p.left == 0 {
+		p.refused++
+		return &http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {p.reset.UTC().Format(http.TimeFormat)}}}
+	}
+	p.left--
+	return &http.Response{StatusCode: http.StatusOK}
+}
+
+func TestQuotaOf15MinutesMakesNoDeadLetter(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
+		p := new(provider)
+		bus.Subscribe(k.Bus(), BulkMails, "mailer", bus.Call(func(context.Context, MailDue) (struct{}, error) {
+			return struct{}{}, ErrorOf(p.call()) //nolint:bodyclose // it has no body
+		}, nil))
+		k.Start()
+		var mails []event.Event
+		for n := range 150 {
+			mails = append(mails, MailDue{To: fmt.Sprint(n)})
+		}
+		k.Record(BulkMails, mails...)
+		<-time.After(15*15*time.Minute - time.Second) // so each of 15 periods must be used fully
+		k.DeadLettered().Want(0)
+		k.Handled().Want(150)
+		k.Stop()
+		t.Logf("%d calls were refused", p.refused)
+	})
+}
+
+func TestRetryAfterIsSecondsOrADate(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, _ *bustest.Kit) {
+		for header, want := range map[string]time.Duration{
+			"900": 15 * time.Minute, "Sat, 01 Jan 2000 00:15:00 GMT": 15 * time.Minute, "4000000000": time.Hour,
+			"Fri, 31 Dec 1999 00:00:00 GMT": 0, "": 0, "-1": 0, "soon": 0,
+		} {
+			if got := delayOf(header); got != want {
+				t.Errorf("%q gives %v, want %v", header, got, want)
+			}
+		}
+	})
+}
