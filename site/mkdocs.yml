@@ -1,10 +1,13 @@
 # The site of the manual. scripts/site fills docs_dir with site/pages.py, and adds the navigation from docs/README.md.
 site_name: Seambus
 site_description: An event bus for Go services, with an outbox and an inbox
+repo_url: https://github.com/seambus/seambus
+extra: {api_url: https://pkg.go.dev/github.com/seambus/seambus}
 use_directory_urls: false # so the paths of images stay those of the repository
 
 theme:
   name: material
+  custom_dir: ../site/theme # from .site, where scripts/site puts this file
   font: false # the site loads nothing from other servers
   features: [navigation.tabs, navigation.sections, navigation.footer, content.code.copy, search.highlight]
   palette:
@@ -19,6 +22,11 @@ theme:
       accent: blue
       toggle: {icon: material/weather-sunny, name: Use light colours}
 extra_css: [site.css]
+
+plugins:
+  - search:
+      # Punctuation divides words too, so that OnMissed finds bus.OnMissed(…).
+      separator: '[\s\-,:;!?=\[\](){}"`/]+|\.(?!\d)|&[lg]t;'
 
 markdown_extensions:
   - tables

@@ -5,7 +5,7 @@ Usage: pages.py ROOT TARGET
 The pages are written for the repository. So this script changes three things:
 - It turns GitHub's Markdown into that of MkDocs, which needs other indentation in lists.
 - It makes a page for each source file or directory that a page links to.
-- It adds the script for diagrams to the pages that have one.
+- It adds the scripts for diagrams to the pages that have one.
 """
 
 import json
@@ -22,6 +22,7 @@ LINK = re.compile(r'(\]\(|<img src=")([^\s)"#:]+)(?=[#)"])')
 CODE = re.compile(r"(?ms)(^ *```.*?^ *```|`[^`\n]*`)")
 IMAGES = {".png", ".svg"}
 LANGUAGES = {".go": "go", ".yml": "yaml", ".yaml": "yaml", ".json": "json", ".sql": "sql", ".html": "html", ".js": "js"}
+DIAGRAM_SCRIPTS = ["mermaid.min.js", "diagrams.js"]  # otherwise the theme loads Mermaid from another server
 NOT_SEARCHED = "---\nsearch: {exclude: true}\n---\n\n"
 
 
@@ -66,8 +67,9 @@ class Site:
         text = outside_code(text, lambda prose: LINK.sub(relink, prose))
         text = mdformat.text(text, extensions={"gfm", "mkdocs"}, options={"number": True})
         text = outside_code(text, lambda prose: prose.replace("\\<", "&lt;"))  # MkDocs does not know this escape
-        if "```mermaid" in text:  # otherwise the theme loads it from another server
-            text += f'\n<script src="{posixpath.relpath("mermaid.min.js", here or ".")}"></script>\n'
+        if "```mermaid" in text:
+            for script in DIAGRAM_SCRIPTS:
+                text += f'\n<script src="{posixpath.relpath(script, here or ".")}"></script>\n'
         is_manual = path == "README.md" or path.startswith("docs/") and path != "docs/tables/results.md"
         return text if is_manual else NOT_SEARCHED + text
 

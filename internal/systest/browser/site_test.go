@@ -7,6 +7,8 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/cdproto/page"
@@ -35,15 +37,10 @@ func TestSiteFindsDeadLettersAndDrawsTheirDiagramWithoutANetwork(t *testing.T) {
 			address := serveSite(t)
 			b := openPage(t, 1400, 900, 1)
 			b.prefer("prefers-color-scheme", scheme)
-			_, err := chromedp.Call(b.ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
-				Source: `const attach = Element.prototype.attachShadow // the theme hides each diagram from scripts
-					Element.prototype.attachShadow = function () { return attach.call(this, {mode: "open"}) }`,
-			})
-			must(t, err)
+			b.showDiagramsToScripts()
 			b.run(chromedp.Navigate(address))
 			b.is("the colours follow the system", `document.body.dataset.mdColorScheme === "`+colours+`"`)
-			b.is("the search is ready", `document.querySelector('.md-search-result__meta').textContent.includes("Type to start")`)
-			b.run(chromedp.Click(`input[name=query]`), chromedp.SendKeys(`input[name=query]`, "dead letter"))
+			b.search("dead letter")
 			const result = `.md-search-result__item:first-child > a[href*="dead-letters.html"][href*="h=dead+letter"]`
 			b.is("the runbook is the first result", `document.querySelector('`+result+`')`)
 			b.shootSite(scheme + "-search")
@@ -54,6 +51,107 @@ func TestSiteFindsDeadLettersAndDrawsTheirDiagramWithoutANetwork(t *testing.T) {
 			b.quiet()
 		})
 	}
+}
+
+func TestSiteSearchLeadsToThePageThatAnswers(t *testing.T) {
+	b := openPage(t, 1400, 900, 1)
+	b.run(chromedp.Navigate(serveSite(t)))
+	for query, want := range map[string]string{
+		"OnMissed":          "guide/watch.html",
+		"WithPools":         "guide/production.html",
+		"permission denied": "reference/databases.html",
+		"DLQ":               "operations/dead-letters.html",
+		"priority":          "guide/jobs.html",
+		"cron":              "guide/events.html",
+		"idempotency key":   "guide/failures.html",
+	} {
+		b.search(query)
+		first := b.list(`[...document.querySelectorAll('.md-search-result__item > a:first-child')].slice(0, 3).map(a => a.pathname)`)
+		t.Log(query, first)
+		if !slices.Contains(first, "/docs/"+want) {
+			t.Errorf("the first results for %q are %q, want %s among them", query, first, want)
+		}
+	}
+}
+
+func TestSiteHeaderLinksToTheRepositoryAndTheAPI(t *testing.T) {
+	b := openPage(t, 1400, 900, 1)
+	b.run(chromedp.Navigate(serveSite(t)))
+	links := b.list(`[...document.querySelectorAll('header a')].filter(a => a.checkVisibility()).map(a => a.href)`)
+	for _, want := range []string{"https://github.com/seambus/seambus", "https://pkg.go.dev/github.com/seambus/seambus"} {
+		if !slices.Contains(links, want) {
+			t.Errorf("the header links to %q, and not to %s", links, want)
+		}
+	}
+}
+
+// phoneFaults lists a page's diagrams with text below 11 pixels, and the names that break although
+// they fit on a line. It also reports a page that is wider than the screen.
+const phoneFaults = `(() => {
+	const faults = [], width = document.querySelector('article').clientWidth
+	if (document.documentElement.scrollWidth > screen.width) faults.push('the page scrolls sideways')
+	for (const diagram of document.querySelectorAll('div.mermaid')) {
+		const svg = diagram.shadowRoot.querySelector('svg'), label = svg.querySelector('.nodeLabel')
+		const size = parseFloat(getComputedStyle(label).fontSize) * svg.getScreenCTM().a
+		if (size < 11) faults.push('the diagram with "' + label.textContent + '" has text of ' + size.toFixed(1) + ' pixels')
+	}
+	for (const code of document.querySelectorAll('article :not(pre) > code')) {
+		const text = new Range()
+		text.selectNodeContents(code)
+		const lines = [...text.getClientRects()], length = lines.reduce((sum, line) => sum + line.width, 0)
+		if (lines.length > 1 && length < 0.8 * width) faults.push(code.textContent + ' breaks')
+	}
+	return faults
+})()`
+
+func TestSiteCanBeReadOnAPhone(t *testing.T) {
+	address := serveSite(t)
+	b := openPage(t, 375, 2400, 1)
+	b.showDiagramsToScripts()
+	for _, name := range []string{
+		"index", "docs/guide/first-service", "docs/guide/failures", "docs/guide/production", "docs/reference/configuration",
+	} {
+		b.run(chromedp.Navigate(address + "/" + name + ".html"))
+		b.is("the diagrams are drawn", `[...document.querySelectorAll('.mermaid')].every(d => d.shadowRoot?.querySelector('svg')) &&
+			document.querySelectorAll('.mermaid').length >= document.querySelectorAll('script[src$="mermaid.min.js"]').length`)
+		if faults := b.list(phoneFaults); len(faults) > 0 {
+			t.Errorf("%s:\n%s", name, strings.Join(faults, "\n"))
+		}
+		b.shootSite("phone-" + filepath.Base(name))
+	}
+}
+
+// showDiagramsToScripts opens the shadow roots in which the theme hides each diagram.
+func (b *browser) showDiagramsToScripts() {
+	b.t.Helper()
+	_, err := chromedp.Call(b.ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
+		Source: `const attach = Element.prototype.attachShadow
+			Element.prototype.attachShadow = function () { return attach.call(this, {mode: "open"}) }`,
+	})
+	must(b.t, err)
+}
+
+// search enters a query at once, so that no result belongs to a part of it, and waits for the answer.
+func (b *browser) search(query string) {
+	b.t.Helper()
+	const state = `document.querySelector('.md-search-result__meta').textContent`
+	enter := func(text string) {
+		b.list(`(input => (input.focus(), input.value = "` + text + `", input.dispatchEvent(new KeyboardEvent("keyup")), []))
+			(document.querySelector('input[name=query]'))`)
+	}
+	b.is("the search is ready", `!`+state+`.includes("Initializing")`)
+	enter("")
+	b.is("the search is empty", state+`.includes("Type to start") && !document.querySelector('.md-search-result__item')`)
+	enter(query)
+	b.is("the search has answered", state+`.includes("matching document")`)
+}
+
+// list returns the value of an expression that is a list of strings.
+func (b *browser) list(expression string) []string {
+	b.t.Helper()
+	values, err := chromedp.Run(b.ctx, chromedp.Evaluate[[]string](expression))
+	must(b.t, err)
+	return values
 }
 
 // shootSite saves a screenshot if SITE_SCREENSHOTS names a directory.
