@@ -26,7 +26,7 @@ import (
 // documentedRights returns the grants that the manual lists for some parts.
 func documentedRights(t *testing.T, d dialecttest.Database, parts ...string) (grants []string) {
 	t.Helper()
-	page, err := os.ReadFile("../docs/reference/databases.md")
+	page, err := os.ReadFile("../docs/tables/rights.md")
 	noError(t, err)
 	_, table, _ := strings.Cut(string(page), "| part | rights |")
 	table, _, _ = strings.Cut(table, "\n\n")

@@ -23,6 +23,7 @@ CODE = re.compile(r"(?ms)(^ *```.*?^ *```|`[^`\n]*`)")
 IMAGES = {".png", ".svg"}
 LANGUAGES = {".go": "go", ".yml": "yaml", ".yaml": "yaml", ".json": "json", ".sql": "sql", ".html": "html", ".js": "js"}
 DIAGRAM_SCRIPTS = ["mermaid.min.js", "diagrams.js"]  # otherwise the theme loads Mermaid from another server
+SEARCH_WEIGHTS = {"docs/guide": 2, "docs/operations": 2, "docs/tables": 0.5}  # an explanation comes before a list
 NOT_SEARCHED = "---\nsearch: {exclude: true}\n---\n\n"
 
 
@@ -71,7 +72,9 @@ class Site:
             for script in DIAGRAM_SCRIPTS:
                 text += f'\n<script src="{posixpath.relpath(script, here or ".")}"></script>\n'
         is_manual = path == "README.md" or path.startswith("docs/") and path != "docs/tables/results.md"
-        return text if is_manual else NOT_SEARCHED + text
+        if not is_manual:
+            return NOT_SEARCHED + text
+        return f"---\nsearch: {{boost: {SEARCH_WEIGHTS.get(here, 1)}}}\n---\n\n{text}"
 
     def listing(self, path: str) -> str:
         files = [f for f in sorted((self.root / path).iterdir()) if f.suffix in LANGUAGES or f.name == "Dockerfile"]

@@ -115,7 +115,7 @@ UNION SELECT routine_name FROM information_schema.routines WHERE routine_schema 
 		}
 		for _, name := range names {
 			if !regexp.MustCompile(name + `\b`).MatchString(said) {
-				t.Errorf("no check names %s: add it to needs.go and docs/reference/databases.md", name)
+				t.Errorf("no check names %s: add it to needs.go and docs/tables/rights.md", name)
 			}
 		}
 	})

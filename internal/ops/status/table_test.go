@@ -30,7 +30,7 @@ import (
 	"github.com/seambus/seambus/transport/memory"
 )
 
-// This file has the table of which docs/reference/metrics.md shows a short form.
+// This file has the table of which docs/tables/problems.md shows a short form.
 
 // The places at which a program's code runs.
 const (

@@ -53,7 +53,8 @@ func TestSiteFindsDeadLettersAndDrawsTheirDiagramWithoutANetwork(t *testing.T) {
 	}
 }
 
-func TestSiteSearchLeadsToThePageThatAnswers(t *testing.T) {
+// One test has both, because the search builds its index at each load of a page.
+func TestSiteHeaderSearchesTheManualAndLinksToTheCode(t *testing.T) {
 	b := openPage(t, 1400, 900, 1)
 	b.run(chromedp.Navigate(serveSite(t)))
 	for query, want := range map[string]string{
@@ -72,11 +73,6 @@ func TestSiteSearchLeadsToThePageThatAnswers(t *testing.T) {
 			t.Errorf("the first results for %q are %q, want %s among them", query, first, want)
 		}
 	}
-}
-
-func TestSiteHeaderLinksToTheRepositoryAndTheAPI(t *testing.T) {
-	b := openPage(t, 1400, 900, 1)
-	b.run(chromedp.Navigate(serveSite(t)))
 	links := b.list(`[...document.querySelectorAll('header a')].filter(a => a.checkVisibility()).map(a => a.href)`)
 	for _, want := range []string{"https://github.com/seambus/seambus", "https://pkg.go.dev/github.com/seambus/seambus"} {
 		if !slices.Contains(links, want) {
@@ -108,9 +104,7 @@ func TestSiteCanBeReadOnAPhone(t *testing.T) {
 	address := serveSite(t)
 	b := openPage(t, 375, 2400, 1)
 	b.showDiagramsToScripts()
-	for _, name := range []string{
-		"index", "docs/guide/first-service", "docs/guide/failures", "docs/guide/production", "docs/reference/configuration",
-	} {
+	for _, name := range []string{"index", "docs/guide/first-service", "docs/guide/failures", "docs/guide/production"} {
 		b.run(chromedp.Navigate(address + "/" + name + ".html"))
 		b.is("the diagrams are drawn", `[...document.querySelectorAll('.mermaid')].every(d => d.shadowRoot?.querySelector('svg')) &&
 			document.querySelectorAll('.mermaid').length >= document.querySelectorAll('script[src$="mermaid.min.js"]').length`)

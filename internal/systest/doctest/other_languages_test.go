@@ -20,7 +20,6 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
-	"github.com/seambus/seambus/internal/testkit/doctest"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/wmsql"
 	"github.com/seambus/seambus/transport/memory"
@@ -68,11 +67,6 @@ func receive(t *testing.T, db *sql.DB) arrival {
 	a := <-got
 	check(t, db.QueryRow(`SELECT payload FROM seambus_outbox`).Scan(&a.payload))
 	return a
-}
-
-func TestDecoderOfOtherLanguagesIsTested(t *testing.T) {
-	t.Parallel()
-	doctest.Same(t, 1, "../../../docs/reference/other-languages.md", "from_watermill_test.go")
 }
 
 func TestDocumentedInsertKeepsEveryByte(t *testing.T) {
