@@ -1,4 +1,4 @@
-// Package recipes_test has the code of docs/guide/recipes.md, handlers.md and watch.md, and runs it.
+// Package recipes_test has the code of docs/guide/recipes.md and handlers.md, and runs it.
 package recipes_test
 
 import (
