@@ -26,6 +26,11 @@ func (o *options) bench(ctx context.Context) error {
 	if err := os.Setenv(stand.RunVariable, strconv.Itoa(os.Getpid())); err != nil {
 		return err
 	}
+	if o.out == published {
+		if err := report.CheckCommit(ctx, "."); err != nil {
+			return fmt.Errorf("the published report must name its code, but %w, or choose another directory with --out", err)
+		}
+	}
 	r, err := o.report(began)
 	if err != nil {
 		return err

@@ -18,8 +18,8 @@ func parsed(t *testing.T, args string) *options {
 func TestOnlyACompleteRunOrAnUpdateChangesThePublishedReport(t *testing.T) {
 	t.Parallel()
 	for args, want := range map[string]string{
-		"": published, "--long": published, "--render": published, "--update": published, "--update --only chain": published,
-		"--quick": partialRuns, "--tiny": partialRuns, "--only chain": partialRuns, "--only chain --out mine": "mine",
+		"": published, "--long": published, "--render": published, "--update": published, "--update --only backlog": published,
+		"--quick": partialRuns, "--tiny": partialRuns, "--only backlog": partialRuns, "--only backlog --out mine": "mine",
 	} {
 		if o := parsed(t, args); o.out != want {
 			t.Errorf("%q writes to %s, want %s", args, o.out, want)
@@ -38,7 +38,7 @@ func TestPublishedReportRefusesTooLittleWork(t *testing.T) {
 
 func TestFullRunKeepsItsTime(t *testing.T) {
 	t.Parallel()
-	if sum := planned(parsed(t, "").chosen); sum > 25*time.Minute {
+	if sum := planned(parsed(t, "").chosen); sum > 20*time.Minute {
 		t.Errorf("the experiments are planned for %v", sum)
 	}
 }

@@ -17,34 +17,24 @@ func All() []frame.Experiment {
 		return e
 	}
 	return []frame.Experiment{
-		plan(wholePath(), 9, 370),
-		plan(wholePathFar(), 5, 95),
-		plan(producerAlone(), 5, 40),
-		plan(backlog(), 5, 80),
-		plan(wholePathGroups(), 5, 90),
+		plan(wholePath(), 9, 270),
+		plan(ordinaryDelay(), 3, 160),
+		plan(ordinaryNeighbours(), 3, 50),
+		plan(wholePathFar(), 5, 90),
+		plan(producerAlone(), 5, 35),
+		plan(backlog(), 5, 75),
+		plan(wholePathGroups(), 5, 75),
 		plan(wholePathQuiet(), 5, 73),
-		plan(wholePathKafka(), 3, 43),
-		plan(slowCalls(), 3, 42),
-		plan(rabbitConsume(), 3, 38),
-		plan(wholePathMariaDB(), 3, 28),
+		plan(wholePathKafka(), 3, 50),
+		plan(slowCalls(), 3, 60),
+		plan(wholePathMariaDB(), 3, 25),
 		plan(roundTrips(), 1, 1),
 		plan(oldSnapshot(), 1, 18),
-		plan(chain(), 5, 20),
-		plan(topicsCost(), 3, 50),
-		plan(topicsLatency(), 3, 36),
-		plan(topicsIdle(), 1, 35),
 		plan(watchLatency(), 3, 25),
 		plan(watchIdle(), 1, 18),
-		plan(sqsEndToEnd(), 3, 15),
-		plan(sagaStep(), 3, 75),
-		plan(consolePages(), 1, 194),
+		plan(ordinaryIdle(), 1, 105), // last, because the server writes its large table for a long time
 	}
 }
-
-// handlerTime is the duration of a slow handler.
-const handlerTime = 2 * time.Millisecond
-
-var notes = stand.Topic("notes")
 
 // run does the work of one side once.
 type run = func(ctx context.Context) (frame.Sample, error)
@@ -59,15 +49,4 @@ func onDatabase(service string, do func(ctx context.Context, d *stand.Database) 
 		defer d.Close()
 		return do(ctx, d)
 	}
-}
-
-// bothServers lists the databases that run as servers.
-var bothServers = []string{frame.Postgres, frame.MariaDB}
-
-// needs returns the services that an experiment on this database needs. SQLite needs none.
-func needs(service string) []string {
-	if service == stand.SQLite {
-		return nil
-	}
-	return []string{service}
 }

@@ -10,8 +10,11 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/seambus/seambus/bench/internal/frame"
 	"github.com/seambus/seambus/bench/internal/stand"
@@ -60,39 +63,69 @@ func (r role) start(ctx context.Context, d *stand.Database, called func(placed))
 	}
 }
 
+// replicaPlan describes a process. If Service is set, Role has no effect.
 type replicaPlan struct {
-	Role role   `json:"role"`
-	DSN  string `json:"dsn"`
+	Role    role     `json:"role"`
+	Service *service `json:"service"`
+	DSN     string   `json:"dsn"`
 }
 
-// call is a call of a handler or watcher with the order N.
+func (p replicaPlan) start(ctx context.Context, called func(n int)) (path, error) {
+	d := &stand.Database{Service: frame.Postgres, DSN: p.DSN}
+	if p.Service == nil {
+		_, stop, err := p.Role.start(ctx, d, func(e placed) { called(e.N) })
+		return path{stop: stop}, err
+	}
+	s := &shop{load: load{pool: defaultPool}, d: d, called: called}
+	s.nameTables()
+	return p.Service.start(ctx, s)
+}
+
+// call is the time at which the order N was committed, or at which a handler or watcher got it.
 type call struct {
 	N  int       `json:"n"`
 	At time.Time `json:"at"`
 }
 
-// Replica runs one process of a service until its input ends. It answers each line with its calls so far.
+// journal is what a process has done so far.
+type journal struct {
+	Calls   []call `json:"calls"`
+	Commits []call `json:"commits"`
+}
+
+// Replica runs one process of a service until its input ends. It places an order for each line with a
+// number, and answers each other line with its journal.
 func Replica(ctx context.Context, text string) error {
 	var plan replicaPlan
 	if err := json.Unmarshal([]byte(text), &plan); err != nil {
 		return fmt.Errorf("%s: %w", ReplicaVariable, err)
 	}
 	var mu sync.Mutex
-	var calls []call
-	_, stop, err := plan.Role.start(ctx, &stand.Database{Service: frame.Postgres, DSN: plan.DSN}, func(e placed) {
+	var done journal
+	note := func(list *[]call, n int) {
+		now := time.Now()
 		mu.Lock()
 		defer mu.Unlock()
-		calls = append(calls, call{e.N, time.Now()})
-	})
+		*list = append(*list, call{n, now})
+	}
+	running, err := plan.start(ctx, func(n int) { note(&done.Calls, n) })
 	if err != nil {
 		return err
 	}
+	var placing errgroup.Group
 	for lines := bufio.NewScanner(os.Stdin); err == nil && lines.Scan(); {
-		mu.Lock()
-		err = json.NewEncoder(os.Stdout).Encode(calls)
-		mu.Unlock()
+		if n, notNumber := strconv.Atoi(lines.Text()); notNumber == nil {
+			placing.Go(func() error {
+				defer note(&done.Commits, n)
+				return running.place(order(n))
+			})
+		} else if err = placing.Wait(); err == nil {
+			mu.Lock()
+			err = json.NewEncoder(os.Stdout).Encode(done)
+			mu.Unlock()
+		}
 	}
-	return errors.Join(err, stop())
+	return errors.Join(err, running.stop())
 }
 
 // replica is a process that runs [Replica].
@@ -105,9 +138,9 @@ type replica struct {
 type replicas []replica
 
 // startReplicas returns when n processes are ready. The caller must stop them, also after an error.
-func startReplicas(ctx context.Context, d *stand.Database, r role, n int) (all replicas, err error) {
+func startReplicas(ctx context.Context, p replicaPlan, n int) (all replicas, err error) {
 	self, selfErr := os.Executable()
-	plan, err := json.Marshal(replicaPlan{r, d.DSN})
+	plan, err := json.Marshal(p)
 	if err := errors.Join(selfErr, err); err != nil {
 		return nil, err
 	}
@@ -125,16 +158,54 @@ func startReplicas(ctx context.Context, d *stand.Database, r role, n int) (all r
 	return all, err
 }
 
+func (r replica) journal() (j journal, err error) {
+	if _, err := fmt.Fprintln(r.in); err != nil {
+		return j, err
+	}
+	err = r.out.Decode(&j)
+	return j, err
+}
+
+// place lets one of the processes commit the order n. It does not wait for the commit.
+func (all replicas) place(n int) error {
+	_, err := fmt.Fprintln(all[n%len(all)].in, n)
+	return err
+}
+
+// sell places the first orders, and waits until each has reached a handler.
+func (all replicas) sell(orders int) error {
+	for n := range orders {
+		if err := all.place(n); err != nil {
+			return err
+		}
+	}
+	_, err := all.await(orders, 1)
+	return err
+}
+
+// commits returns when each order was committed.
+func (all replicas) commits() (map[int]time.Time, error) {
+	at := make(map[int]time.Time)
+	for i, r := range all {
+		j, err := r.journal()
+		if err != nil {
+			return nil, fmt.Errorf("process %d: %w", i, err)
+		}
+		for _, c := range j.Commits {
+			at[c.N] = c.At
+		}
+	}
+	return at, nil
+}
+
 // calls returns the calls of all processes. It fails if a process got an order twice.
 func (all replicas) calls() (calls []call, err error) {
 	for i, r := range all {
-		var own []call
-		if _, err := fmt.Fprintln(r.in); err != nil {
+		j, err := r.journal()
+		if err != nil {
 			return nil, fmt.Errorf("process %d: %w", i, err)
 		}
-		if err := r.out.Decode(&own); err != nil {
-			return nil, fmt.Errorf("process %d: %w", i, err)
-		}
+		own := j.Calls
 		slices.SortFunc(own, func(a, b call) int { return a.N - b.N })
 		if len(slices.CompactFunc(slices.Clone(own), func(a, b call) bool { return a.N == b.N })) != len(own) {
 			return nil, fmt.Errorf("process %d got an order twice", i)

@@ -70,8 +70,8 @@ type shop struct {
 
 	d  *stand.Database
 	db *sql.DB // for the tables and the checks; its round trips are not counted
-	// billed is called after the handler has inserted an invoice. It may be nil.
-	billed func(n int)
+	// called is called when bill begins, and billed when an invoice is inserted. Both may be nil.
+	called, billed func(n int)
 
 	insertOrder   string
 	insertInvoice []string // of each group
@@ -138,18 +138,23 @@ func (s *shop) createTables(ctx context.Context) (err error) {
 	if s.db, err = s.d.OpenSized(int(s.poolSize())); err != nil {
 		return err
 	}
+	for _, table := range s.nameTables() {
+		if _, err := s.db.ExecContext(ctx, `CREATE TABLE `+table+` (n int PRIMARY KEY)`); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// nameTables prepares the statements of producer and handlers, and returns the tables that they need.
+func (s *shop) nameTables() []string {
 	s.insertOrder, s.next = s.d.Bind(`INSERT INTO orders VALUES (?)`), make([][shopKeys]atomic.Int64, s.groupCount())
 	tables := []string{"orders"}
 	for g := range s.groupCount() {
 		table := fmt.Sprint("invoices", g)
 		tables, s.insertInvoice = append(tables, table), append(s.insertInvoice, s.d.Bind(`INSERT INTO `+table+` VALUES (?)`))
 	}
-	for _, table := range tables {
-		if _, err := s.db.ExecContext(ctx, `CREATE TABLE `+table+` (n int PRIMARY KEY)`); err != nil {
-			return err
-		}
-	}
-	return nil
+	return tables
 }
 
 // invoices returns a subquery with the invoices of all groups.
@@ -190,6 +195,9 @@ func (s *shop) produce(more func(i int) bool) error {
 
 // bill is the handler, with both of its steps in one transaction.
 func (s *shop) bill(e placed, in txExec) error {
+	if s.called != nil {
+		s.called(e.N)
+	}
 	s.wait()
 	return s.invoice(e, in)
 }

@@ -3,6 +3,7 @@ package experiments
 import (
 	"cmp"
 	"context"
+	"database/sql"
 	"errors"
 	"time"
 
@@ -21,6 +22,7 @@ type load struct {
 	delay   time.Duration // of each round trip to PostgreSQL
 	work    time.Duration // the handler sleeps for this time
 	pool    int32         // the connections of a side; default the constant connections
+	disk    bool          // measure the size of Seambus's tables
 }
 
 func (l load) groupCount() int { return cmp.Or(l.groups, 1) }
@@ -45,6 +47,9 @@ func (l load) side(name string, start startPath) frame.Side {
 		after, err := s.walPosition(ctx) // after the stop, so that the last marks and positions count
 		if l.service == frame.Postgres {
 			sample[walBytes] = (after - before) / float64(l.events)
+		}
+		if l.disk {
+			err = errors.Join(err, s.addDisk(ctx, sample))
 		}
 		return sample, err
 	})}
@@ -80,6 +85,25 @@ func (s *shop) measure(ctx context.Context, n int, work func() error) (frame.Sam
 		sample[frame.SessionCPU] = sample[frame.CPU] + float64(after.Since(before).Microseconds())/float64(n)
 	}
 	return sample, err
+}
+
+// daysKept has the default retention of each table that gets a row for each event.
+var daysKept = map[string]float64{"outbox": 7, "log": 1, "inbox": 14}
+
+// addDisk adds the bytes that an event takes in each table with its indexes, and the size that the
+// tables reach in an ordinary service. It adds nothing for a side without these tables.
+func (s *shop) addDisk(ctx context.Context, sample frame.Sample) error {
+	for table, days := range daysKept {
+		var size sql.NullFloat64
+		err := s.db.QueryRowContext(ctx, `SELECT pg_total_relation_size(to_regclass($1))`, "seambus_"+table).Scan(&size)
+		if err != nil || !size.Valid {
+			return err
+		}
+		each := size.Float64 / float64(s.placed.Load())
+		sample[table+" B/event"] = each
+		sample["GB at 10 events/s"] += each * ordinaryRate * days * (24 * time.Hour).Seconds() / 1e9
+	}
+	return nil
 }
 
 // walPosition returns how many bytes the server has written to its write-ahead log, or 0 on MariaDB.

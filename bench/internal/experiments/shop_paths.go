@@ -33,22 +33,12 @@ type viaSeambus struct {
 	send    bool // Send instead of InTx
 	call    bool // Call instead of Handle
 	workers int  // the concurrency of a subscription; default that of the bus
-	topics  int  // among which the keys are divided; default 1
-	apart   bool // the producer shares only the database with the consumer
 }
 
 // onSQL uses the transport sql, in the shop's database.
 func (v viaSeambus) onSQL(ctx context.Context, s *shop) (path, error) {
 	connect := func(db *sql.DB) (transport.Transport, error) { return sqllog.New(ctx, db, sqllog.WithMigrate()) }
-	consumer, err := v.on(ctx, s, connect, true)
-	if err != nil || !v.apart {
-		return consumer, err
-	}
-	producer, err := v.on(ctx, s, connect, false)
-	if err != nil {
-		return path{}, errors.Join(err, consumer.stop())
-	}
-	return path{ordered: true, place: producer.place, stop: func() error { return errors.Join(producer.stop(), consumer.stop()) }}, nil
+	return v.on(ctx, s, connect, true)
 }
 
 // on starts one process with its own pool.
@@ -61,10 +51,7 @@ func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (tran
 	if err != nil {
 		return path{}, err
 	}
-	p := &process{viaSeambus: v, shop: s, db: db, broker: broker, consumes: consumes, all: []*event.Topic{ordersTopic}}
-	for len(p.all) < v.topics {
-		p.all = append(p.all, event.NewTopic(fmt.Sprint("orders-", len(p.all)), placed{}))
-	}
+	p := &process{viaSeambus: v, shop: s, db: db, broker: broker, consumes: consumes}
 	if p.box, p.in, err = newBoxes(db, broker); err == nil {
 		err = p.resume(ctx)
 	}
@@ -78,7 +65,7 @@ func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (tran
 	return path{
 		ordered: true,
 		halves:  p,
-		place:   func(e placed) error { return record(ctx, p.box, p.all[e.N%shopKeys%len(p.all)], e) },
+		place:   func(e placed) error { return record(ctx, p.box, ordersTopic, e) },
 		stop:    func() error { return errors.Join(p.pause(), broker.Close()) },
 	}, nil
 }
@@ -91,7 +78,6 @@ type process struct {
 	db       *sql.DB
 	broker   transport.Transport
 	consumes bool
-	all      []*event.Topic
 
 	box      *outbox.Outbox
 	in       *inbox.Inbox
@@ -99,10 +85,7 @@ type process struct {
 }
 
 func (p *process) resume(ctx context.Context) error {
-	opts := []bus.Option{bus.WithInbox(p.in)}
-	if !p.consumes || !p.apart {
-		opts = append(opts, bus.WithOutbox(p.box))
-	}
+	opts := []bus.Option{bus.WithInbox(p.in), bus.WithOutbox(p.box)}
 	if p.workers > 0 {
 		opts = append(opts, bus.WithConcurrency(p.workers))
 	}
@@ -110,10 +93,8 @@ func (p *process) resume(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, topic := range p.all {
-		for group := 0; p.consumes && group < p.shop.groupCount(); group++ {
-			p.subscribe(b, topic, group)
-		}
+	for group := 0; p.consumes && group < p.shop.groupCount(); group++ {
+		p.subscribe(b, p.shop, ordersTopic, group)
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- b.Run(ctx) }()
@@ -126,18 +107,18 @@ func (p *process) resume(ctx context.Context) error {
 	return nil
 }
 
-func (p *process) subscribe(b *bus.Bus, topic *event.Topic, group int) {
-	s, name := p.shop, fmt.Sprint("billing", group)
+func (v viaSeambus) subscribe(b *bus.Bus, s *shop, topic *event.Topic, group int) {
+	name := fmt.Sprint("billing", group)
 	handle := func(ctx context.Context, e placed) error { return s.bill(e.of(group), execIn(ctx, inbox.Tx(ctx))) }
 	switch {
-	case p.each:
+	case v.each:
 		bus.HandleBatch(b, topic, name, bus.Each(handle))
-	case p.writes:
+	case v.writes:
 		bus.Subscribe(b, topic, name, pgxbus.Writes(func(_ context.Context, e placed, q *pgx.Batch) error {
 			s.billInto(q, e.of(group))
 			return nil
 		}))
-	case p.call:
+	case v.call:
 		call := func(context.Context, placed) (struct{}, error) { s.wait(); return struct{}{}, nil }
 		bus.Subscribe(b, topic, name, bus.Call(call, func(ctx context.Context, e placed, _ struct{}) error {
 			return s.invoice(e.of(group), execIn(ctx, inbox.Tx(ctx)))

@@ -18,21 +18,35 @@ import (
 	"github.com/seambus/seambus/bench/internal/stand"
 )
 
-// manyWorkers is River's number of workers, and the concurrency of Seambus with slow calls.
-const manyWorkers = 500
-
-// viaRiver inserts a job for each group in the order's transaction.
+// viaRiver inserts a job for each group in the order's transaction. River fetches at most one job for
+// each free worker, and then waits for its cooldown. So workers and fetch limit its rate.
 type viaRiver struct {
-	once    riverOnce
-	bySQL   bool          // the producer inserts the jobs with its own SQL
-	fetch   time.Duration // the cooldown; default 100 ms
-	workers int           // default manyWorkers
+	once     riverOnce
+	bySQL    bool          // the producer inserts the jobs with its own SQL
+	fetch    time.Duration // the cooldown; default 100 ms
+	poll     time.Duration // default 100 ms
+	workers  int           // default 500
+	defaults bool          // River's own cooldown and poll, and the 100 workers of its guide
 }
 
-// inSQL returns River with one round trip for the producer, and one for the worker.
+// shortFetch is a cooldown that limits no rate.
+const shortFetch = 10 * time.Millisecond
+
+// inSQL returns River with one round trip for the producer, and one for the worker. This producer
+// sends no notification, so River polls after each cooldown.
 func (v viaRiver) inSQL() viaRiver {
-	v.once, v.bySQL = inOneTrip, true
-	return v
+	fetch := min(cmp.Or(v.fetch, shortFetch), shortFetch)
+	return viaRiver{once: inOneTrip, bySQL: true, fetch: fetch, poll: fetch, workers: 2000}
+}
+
+func (v viaRiver) config(workers *river.Workers) *river.Config {
+	c, count := &river.Config{Workers: workers, Logger: slog.New(slog.DiscardHandler)}, 100
+	if !v.defaults {
+		const usual = 100 * time.Millisecond
+		c.FetchCooldown, c.FetchPollInterval, count = cmp.Or(v.fetch, usual), cmp.Or(v.poll, usual), cmp.Or(v.workers, 500)
+	}
+	c.Queues = map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: count}}
+	return c
 }
 
 // riverOnce is a way in which a job takes effect once.
@@ -98,20 +112,15 @@ func execWith(ctx context.Context, tx pgx.Tx) txExec {
 }
 
 func (v viaRiver) start(ctx context.Context, s *shop) (path, error) {
-	if _, err := s.db.ExecContext(ctx, `CREATE TABLE handled (id bigint PRIMARY KEY)`); err != nil {
-		return path{}, err
-	}
 	pool, err := stand.RiverPool(ctx, s.d, s.poolSize())
 	if err != nil {
 		return path{}, err
 	}
 	workers := river.NewWorkers()
 	river.AddWorker(workers, river.WorkFunc(func(ctx context.Context, job *river.Job[placed]) error { return v.once(ctx, pool, s, job) }))
-	const poll = 100 * time.Millisecond
-	client, err := river.NewClient(riverpgxv5.New(pool), &river.Config{
-		Workers: workers, Logger: slog.New(slog.DiscardHandler), FetchCooldown: cmp.Or(v.fetch, poll), FetchPollInterval: poll,
-		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: cmp.Or(v.workers, manyWorkers)}},
-	})
+	client, clientErr := river.NewClient(riverpgxv5.New(pool), v.config(workers))
+	_, err = pool.Exec(ctx, `CREATE TABLE IF NOT EXISTS handled (id bigint PRIMARY KEY)`)
+	err = errors.Join(clientErr, err)
 	if err == nil {
 		err = client.Start(ctx)
 	}

@@ -48,11 +48,11 @@ func (w watchLoad) side(name string, r role) frame.Side {
 			return nil, err
 		}
 		connect := func(db *sql.DB) (transport.Transport, error) { return sqllog.New(ctx, db, sqllog.WithMigrate()) }
-		producer, err := viaSeambus{apart: true}.on(ctx, s, connect, false)
+		producer, err := viaSeambus{}.on(ctx, s, connect, false)
 		if err != nil {
 			return nil, err
 		}
-		all, err := startReplicas(ctx, d, r, w.processes)
+		all, err := startReplicas(ctx, replicaPlan{Role: r, DSN: d.DSN}, w.processes)
 		defer func() { err = errors.Join(err, all.stop(), producer.stop()) }()
 		if err != nil {
 			return nil, err

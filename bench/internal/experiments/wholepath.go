@@ -18,13 +18,15 @@ func wholePath() frame.Experiment {
 			"\"river\" is its fastest way that takes effect once with any handler: it uses `InsertManyTx`, inserts the job's id into a table in " +
 			"the handler's transaction, and completes jobs in batches. It sends BEGIN with the first statement of the producer and of the handler. " +
 			"\"river, SQL\" inserts the job into River's table with its own SQL. Its producer and its worker each send one batch that commits by " +
-			"itself, so neither can check a result before the commit. River has 500 workers and a fetch every 100 ms. It keeps no order.\n\n" +
+			"itself, so neither can check a result before the commit. River keeps no order. \"river\" has 500 workers and a fetch every " +
+			"100 ms, which allows 5,000 jobs a second. \"river, SQL\" comes close to that, so it always has 2,000 workers and a fetch at least every 10 ms.\n\n" +
 			"Round trips are all those of a side. WAL is all that the server writes to its write-ahead log, business rows included. No side pays " +
-			"for the later deletion of its rows: three for an event, and two for a job.",
+			"for the later deletion of its rows: three for an event, and two for a job. The sizes of Seambus's tables include their " +
+			"indexes, and are taken before a vacuum. The gigabytes are calculated from them and the default retentions.",
 		Needs:  []string{frame.Postgres},
 		Metric: frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {
-			l := load{service: frame.Postgres, events: frame.Of(size, 100, 2000, 12_000)}
+			l := load{service: frame.Postgres, events: frame.Of(size, 100, 2000, 12_000), disk: true}
 			return []frame.Case{{Name: "postgres", Sides: besideRiver(l.side, viaRiver{once: idWithBegin})}}
 		},
 	}
@@ -61,7 +63,7 @@ func wholePathGroups() frame.Experiment {
 		Name:     "wholepath-groups",
 		Question: "How fast is the whole path if three groups get each event?",
 		How: "The workload of \"wholepath\", with 2,400 events. Each of three groups commits its own invoice for each event. A job has only one " +
-			"consumer, so River's producer inserts three jobs with one statement. River has 2,000 workers and a fetch cooldown of 20 ms.",
+			"consumer, so River's producer inserts three jobs with one statement. \"river\" has 2,000 workers and a fetch cooldown of 20 ms.",
 		Needs:  []string{frame.Postgres},
 		Metric: frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {

@@ -93,7 +93,7 @@ func (s *shop) addBacklog(ctx context.Context) error {
 		events[i] = order(from + i)
 	}
 	s.placed.Add(int64(s.events))
-	if err := s.d.Series(ctx, s.db, fmt.Sprintf(`INSERT INTO orders SELECT %d + i - 1`, from), s.events); err != nil {
+	if _, err := s.db.ExecContext(ctx, `INSERT INTO orders SELECT generate_series($1::int, $2::int)`, from, from+s.events-1); err != nil {
 		return err
 	}
 	if err := s.path.halves.fill(ctx, events); err != nil {

@@ -6,6 +6,7 @@ import (
 	"database/sql/driver"
 	"encoding/json"
 	"errors"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill"
 	wsql "github.com/ThreeDotsLabs/watermill-sql/v3/pkg/sql"
@@ -25,18 +26,21 @@ func wholePathKafka() frame.Experiment {
 		Name:     "wholepath-kafka",
 		Question: "How many events a second take effect through PostgreSQL and Kafka, if a handler takes 2 ms?",
 		How: "The workload of \"wholepath\", with 5,000 events and a handler that sleeps for 2 ms in its transaction. The topic has 16 partitions, " +
-			"because watermill-kafka handles one event of a partition at a time. Seambus has its defaults and `Handle`. The other side records " +
+			"because watermill-kafka handles one event of a partition at a time. Seambus has its defaults, with `InTx` and `Handle`, or with " +
+			"`Send` and `Writes`, whose handler sleeps before the transaction. The other side records " +
 			"with watermill-sql and publishes with Watermill's forwarder, which reads 1,000 rows at once and polls every 10 ms. Its handler inserts " +
-			"the event's id into a table of handled ids, in the invoice's transaction. Both sides use a pool of pgx, send BEGIN together with " +
+			"the event's id into a table of handled ids, in the invoice's transaction. All sides use a pool of pgx, send BEGIN together with " +
 			"the first statement, and must keep the order of each key. The broker has " +
 			"no replicas. Only Seambus compresses, and the payload is random letters. The forwarder publishes one event at a time, and does not mark its rows.",
 		Needs:  []string{frame.Postgres, frame.Kafka},
 		Metric: frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {
-			l := load{service: frame.Postgres, events: frame.Of(size, 50, 1000, 5000, 20_000), work: handlerTime}
+			l := load{service: frame.Postgres, events: frame.Of(size, 50, 1000, 5000, 20_000), work: 2 * time.Millisecond}
 			fake := size == frame.Tiny
 			return []frame.Case{{Name: "2 ms handler", Sides: []frame.Side{
-				l.side("seambus", withTopic(fake, seambusOnKafka)), l.side("watermill", withTopic(fake, watermillOnKafka)),
+				l.side("seambus, Writes", withTopic(fake, viaSeambus{writes: true}.onKafka)),
+				l.side("watermill", withTopic(fake, watermillOnKafka)),
+				l.side("seambus", withTopic(fake, viaSeambus{}.onKafka)),
 			}}}
 		},
 	}
@@ -60,11 +64,11 @@ func withTopic(fake bool, start func(context.Context, *shop, *stand.Cluster) (pa
 	}
 }
 
-func seambusOnKafka(ctx context.Context, s *shop, c *stand.Cluster) (path, error) {
+func (v viaSeambus) onKafka(ctx context.Context, s *shop, c *stand.Cluster) (path, error) {
 	connect := func(*sql.DB) (transport.Transport, error) {
 		return kafka.New(ctx, c.Brokers, kafka.WithPrefix(c.Prefix))
 	}
-	return viaSeambus{}.on(ctx, s, connect, true)
+	return v.on(ctx, s, connect, true)
 }
 
 func watermillOnKafka(ctx context.Context, s *shop, c *stand.Cluster) (path, error) {
@@ -95,6 +99,13 @@ func watermillOnKafka(ctx context.Context, s *shop, c *stand.Cluster) (path, err
 		place:   func(e placed) error { return s.recordForForwarder(ctx, pool, c.Topic, e) },
 		stop:    func() error { defer pool.Close(); return errors.Join(relay.Stop(), pub.Close(), stop()) },
 	}, nil
+}
+
+// runRouter runs a router in the background and returns a function that stops it.
+func runRouter(ctx context.Context, router *message.Router) func() error {
+	running := stand.Start(ctx, func(context.Context) error { return router.Run(context.WithoutCancel(ctx)) })
+	<-router.Running()
+	return func() error { return errors.Join(router.Close(), running.Stop()) }
 }
 
 // pgxExecutor lets the publisher of watermill-sql write in a transaction of pgx.

@@ -39,8 +39,6 @@ const (
 	Postgres = "postgres"
 	MariaDB  = "mariadb"
 	Kafka    = "kafka"
-	SQS      = "sqs"
-	RabbitMQ = "rabbitmq"
 )
 
 // Experiment answers one question.
@@ -91,10 +89,8 @@ const (
 	P99    = "p99 ms"
 	Max    = "max ms"
 	Allocs = "allocs/event"
-	Bytes  = "B/event"
 	CPU    = "cpu µs/event"
 	RSS    = "peak RSS MiB"
-	Calls  = "calls/event"
 
 	MachineCPU = "cpu µs/event with servers"
 	SessionCPU = "cpu µs/event with sessions" // of this process, and of PostgreSQL's processes that serve it
@@ -103,7 +99,7 @@ const (
 )
 
 // metricOrder is the order of metrics in tables.
-var metricOrder = []string{Rate, P50, P90, P99, Max, Calls, Trips, Delay, MachineCPU, SessionCPU, CPU, Allocs, Bytes, RSS}
+var metricOrder = []string{Rate, P50, P90, P99, Max, Trips, Delay, MachineCPU, SessionCPU, CPU, Allocs, RSS}
 
 // Metrics returns the names of all metrics in the samples, in the order for tables.
 func Metrics(samples []Sample) []string {

@@ -44,7 +44,6 @@ func (m *Meter) Stop(n int) Sample {
 		Rate:   events / took.Seconds(),
 		CPU:    float64(cpu.Nanoseconds()) / 1e3 / events,
 		Allocs: float64(after.Mallocs-m.memory.Mallocs) / events,
-		Bytes:  float64(after.TotalAlloc-m.memory.TotalAlloc) / events,
 	}
 	if rss, ok := memoryMiB("VmHWM:"); ok {
 		s[RSS] = rss
@@ -64,18 +63,6 @@ func processCPU() time.Duration {
 		return 0
 	}
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
-}
-
-// Resident returns the resident memory of this process in MiB. It works only on Linux.
-func Resident() float64 {
-	rss, _ := memoryMiB("VmRSS:")
-	return rss
-}
-
-// Private is [Resident] without the pages of files, such as the program's code.
-func Private() float64 {
-	rss, _ := memoryMiB("RssAnon:")
-	return rss
 }
 
 // memoryMiB returns a field of this process's status.

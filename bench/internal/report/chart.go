@@ -13,7 +13,6 @@ type bar struct{ name, ratio, colour string }
 
 const blue, grey = "#56b4e9", "#bbbbbb"
 
-// bars has the ratios that the README's text has.
 var bars = []bar{
 	{"Seambus, Send and Writes", "writes/river", blue},
 	{"Seambus, InTx and Handle", "handle/river", blue},

@@ -1,19 +1,12 @@
 package report
 
-import (
-	"strings"
-
-	"github.com/seambus/seambus/bench/internal/frame"
-)
+import "github.com/seambus/seambus/bench/internal/frame"
 
 // figure names a value of the report. Targets, pages and the chart all read their values through it.
 type figure struct {
-	experiment string
-	// setting is the beginning of the case's name, and side the full name of a side in it.
-	setting, side string
-	metric        string
+	experiment   string
+	side, metric string
 	// by is another side of the case. If it is set, the figure is the ratio of side to by.
-	// A name that ends in * means the fastest side whose name begins like it.
 	by string
 }
 
@@ -37,11 +30,11 @@ func (r *Report) value(f figure) frame.Spread {
 		return frame.Spread{}
 	}
 	for _, c := range result.Cases {
-		if !strings.HasPrefix(c.Name, f.setting) || c.Error != "" {
+		if c.Error != "" {
 			continue
 		}
-		side, hasSide := sideOf(&c, f.side)
-		by, hasBy := sideOf(&c, f.by)
+		side, hasSide := c.Side(f.side)
+		by, hasBy := c.Side(f.by)
 		switch {
 		case hasSide && f.by == "":
 			return side.Of(f.metric)
@@ -50,20 +43,6 @@ func (r *Report) value(f figure) frame.Spread {
 		}
 	}
 	return frame.Spread{}
-}
-
-func sideOf(c *frame.CaseResult, name string) (fastest *frame.SideResult, found bool) {
-	prefix, several := strings.CutSuffix(name, "*")
-	if !several {
-		return c.Side(name)
-	}
-	for i := range c.Sides {
-		s := &c.Sides[i]
-		if strings.HasPrefix(s.Name, prefix) && (fastest == nil || s.Of(frame.Rate).Median > fastest.Of(frame.Rate).Median) {
-			fastest = s
-		}
-	}
-	return fastest, fastest != nil
 }
 
 // Names of sides.
@@ -79,16 +58,42 @@ const (
 
 // figures has the names by which the templates in pages, the targets and the chart ask for a figure.
 var figures = withRiver(map[string]figure{
-	"mariadb.handle":  rate("wholepath-mariadb", ours),
-	"mariadb.each":    rate("wholepath-mariadb", oursEach),
-	"kafka":           rate("wholepath-kafka", ours),
-	"kafka/watermill": rate("wholepath-kafka", ours).over("watermill"),
+	"delay":           delay(ours, frame.P50),
+	"delay.river":     delay(river, frame.P50),
+	"delay.p99":       delay(ours, frame.P99),
+	"delay.p99.river": delay(river, frame.P99),
+
+	"beside 7":  rate("ordinary-neighbours", "beside 7").over("alone"),
+	"beside 99": rate("ordinary-neighbours", "beside 99").over("alone"),
+
+	"idle.connections":  {experiment: "ordinary-idle", side: ours, metric: "connections, empty"},
+	"idle.transactions": {experiment: "ordinary-idle", side: ours, metric: "transactions/s, full"},
+	"idle.blocks":       {experiment: "ordinary-idle", side: ours, metric: "blocks, full by empty"},
+
+	"disk.outbox": {experiment: "wholepath", side: ours, metric: "outbox B/event"},
+	"disk.log":    {experiment: "wholepath", side: ours, metric: "log B/event"},
+	"disk.inbox":  {experiment: "wholepath", side: ours, metric: "inbox B/event"},
+	"disk":        {experiment: "wholepath", side: ours, metric: "GB at 10 events/s"},
+
+	"mariadb.handle": rate("wholepath-mariadb", ours),
+	"mariadb.each":   rate("wholepath-mariadb", oursEach),
+
+	"kafka.handle":           rate("wholepath-kafka", ours),
+	"kafka.writes":           rate("wholepath-kafka", oursWrites),
+	"kafka.handle/watermill": rate("wholepath-kafka", ours).over("watermill"),
+	"kafka.writes/watermill": rate("wholepath-kafka", oursWrites).over("watermill"),
 
 	"calls.call":        rate("wholepath-calls", oursCall),
 	"calls.handle":      rate("wholepath-calls", ours),
 	"calls.river":       rate("wholepath-calls", river),
 	"calls.call/handle": rate("wholepath-calls", oursCall).over(ours),
 	"calls.call/river":  rate("wholepath-calls", oursCall).over(river),
+	"calls.cpu.call":    {experiment: "wholepath-calls", side: oursCall, metric: frame.SessionCPU},
+	"calls.cpu.handle":  {experiment: "wholepath-calls", side: ours, metric: frame.SessionCPU},
+	"calls.cpu.river":   {experiment: "wholepath-calls", side: river, metric: frame.SessionCPU},
+
+	"writes/river SQL": rate("wholepath", oursWrites).over(riverSQL),
+	"river SQL/writes": rate("wholepath", riverSQL).over(oursWrites),
 
 	"trips.writes":    {experiment: "wholepath", side: oursWrites, metric: frame.Trips},
 	"trips.handle":    {experiment: "wholepath", side: ours, metric: frame.Trips},
@@ -117,33 +122,11 @@ var figures = withRiver(map[string]figure{
 	"quiet.cpu.handle":    quiet(ours, frame.SessionCPU),
 	"quiet.cpu.river":     quiet(riverQuiet, frame.SessionCPU),
 
-	"topics.cpu":      {experiment: "topics", side: "200 topics", by: "one topic", metric: frame.MachineCPU},
-	"topics.latency":  {experiment: "topics-latency", side: "200 topics", by: "one topic", metric: frame.P50},
-	"idle.goroutines": {experiment: "topics-idle", side: ours, metric: "goroutines"},
-	"idle.memory":     {experiment: "topics-idle", side: ours, metric: "RSS without code MiB"},
-	"idle.trips":      {experiment: "topics-idle", side: ours, metric: "round trips/s"},
-
 	"watch.watcher":         {experiment: "watch-latency", side: "watcher", metric: frame.P50},
 	"watch.handler":         {experiment: "watch-latency", side: "handler", metric: frame.P50},
 	"watch.watcher/handler": {experiment: "watch-latency", side: "watcher", by: "handler", metric: frame.P50},
 	"watch.added":           {experiment: "watch-idle", side: ours, metric: "added round trips/s"},
 	"watch.alone":           {experiment: "watch-idle", side: ours, metric: "round trips/s with only a watcher"},
-
-	"chain":              rate("chain", ours),
-	"chain/watermill":    rate("chain", ours).over("watermill"),
-	"rabbitmq":           rate("rabbitmq", ours),
-	"rabbitmq/watermill": rate("rabbitmq", ours).over("watermill-amqp*"),
-	"sqs":                rate("sqs", ours),
-	"sqs/watermill":      rate("sqs", ours).over("watermill-aws"),
-	"sqs.calls":          {experiment: "sqs", side: ours, metric: frame.Calls},
-
-	"saga.postgres":    sagaCost("many", frame.Postgres),
-	"saga.mariadb":     sagaCost("many", frame.MariaDB),
-	"console.postgres": {experiment: "console", setting: frame.Postgres, side: "key", metric: frame.P50},
-	"console.mariadb":  {experiment: "console", setting: frame.MariaDB, side: "key", metric: frame.P50},
-
-	"console.postgres.p99": {experiment: "console", setting: frame.Postgres, side: "key", metric: frame.P99},
-	"console.mariadb.p99":  {experiment: "console", setting: frame.MariaDB, side: "key", metric: frame.P99},
 })
 
 // withRiver adds the figures of the experiments that have both ways to use Seambus and both ways to use River.
@@ -155,9 +138,12 @@ func withRiver(all map[string]figure) map[string]figure {
 			all[prefix+name+"/river"] = rate(experiment, side).over(river)
 		}
 		all[prefix+"river"] = rate(experiment, river)
-		all[prefix+"writes/river SQL"] = rate(experiment, oursWrites).over(riverSQL)
 	}
 	return all
+}
+
+func delay(side, metric string) figure {
+	return figure{experiment: "ordinary-delay", side: side, metric: metric}
 }
 
 func quiet(side, metric string) figure {
@@ -166,8 +152,4 @@ func quiet(side, metric string) figure {
 
 func rate(experiment, side string) figure {
 	return figure{experiment: experiment, side: side, metric: frame.Rate}
-}
-
-func sagaCost(open, service string) figure {
-	return figure{experiment: "saga", setting: open + ", " + service, side: "by hand", by: "saga", metric: frame.Rate}
 }

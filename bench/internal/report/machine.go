@@ -7,7 +7,6 @@ import (
 	"context"
 	"maps"
 	"os"
-	"os/exec"
 	"runtime"
 	"runtime/debug"
 	"strconv"
@@ -34,16 +33,15 @@ type Machine struct {
 // peers are the modules whose versions the report shows.
 var peers = []string{
 	"github.com/ThreeDotsLabs/watermill", "github.com/ThreeDotsLabs/watermill-sql/v3", "github.com/ThreeDotsLabs/watermill-kafka/v3",
-	"github.com/ThreeDotsLabs/watermill-aws", "github.com/ThreeDotsLabs/watermill-amqp/v3",
 	"github.com/riverqueue/river", "github.com/twmb/franz-go", "github.com/IBM/sarama",
-	"github.com/jackc/pgx/v5", "github.com/go-sql-driver/mysql", "github.com/aws/aws-sdk-go-v2/service/sqs",
+	"github.com/jackc/pgx/v5", "github.com/go-sql-driver/mysql",
 }
 
 // Look describes this machine. It watches the processors for the given time. Unknown values are empty.
 func Look(ctx context.Context, watch time.Duration) Machine {
 	m := Machine{
 		Cores: runtime.NumCPU(), Go: runtime.Version(), System: runtime.GOOS + "/" + runtime.GOARCH,
-		CPU: field("/proc/cpuinfo", "model name"), Commit: commit(ctx), Modules: make(map[string]string), Servers: stand.Versions(ctx),
+		CPU: field("/proc/cpuinfo", "model name"), Commit: commit(ctx, "."), Modules: make(map[string]string), Servers: stand.Versions(ctx),
 	}
 	if kib, err := strconv.Atoi(strings.TrimSuffix(field("/proc/meminfo", "MemTotal"), " kB")); err == nil {
 		m.MemoryGB = (kib + 1<<19) >> 20
@@ -82,18 +80,4 @@ func field(file, name string) string {
 		}
 	}
 	return ""
-}
-
-func commit(ctx context.Context) string {
-	id, err := exec.CommandContext(ctx, "git", "rev-parse", "--short=12", "HEAD").Output()
-	if err != nil {
-		return "unknown"
-	}
-	// An earlier run has changed the report and the pages.
-	changed, err := exec.CommandContext(ctx, "git", "status", "--porcelain", "--untracked-files=no", "--", ":/", ":(top,exclude)*.md", ":(top,exclude)bench/results").Output()
-	suffix := ""
-	if err != nil || len(changed) > 0 {
-		suffix = ", with changes"
-	}
-	return strings.TrimSpace(string(id)) + suffix
 }

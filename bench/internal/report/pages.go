@@ -76,15 +76,8 @@ func (r *Report) fill(name string) (text string, shown []figure, err error) {
 		"figure": show(spread),
 		"median": show(func(v frame.Spread) string { return number(v.Median) }),
 		"whole":  show(func(v frame.Spread) string { return fmt.Sprintf("%.0f", v.Median) }),
-		// rounds returns the fewest rounds among the measured figures that stand before it.
-		"rounds": func() (fewest int) {
-			for _, f := range shown {
-				if n := r.value(f).N; n > 0 && (fewest == 0 || n < fewest) {
-					fewest = n
-				}
-			}
-			return fewest
-		},
+		"tenths": show(func(v frame.Spread) string { return fmt.Sprintf("%.1f", v.Median) }),
+		"speed":  show(speed),
 	}).ParseFS(templates, "pages/"+name)
 	if err != nil {
 		return "", nil, err
@@ -92,4 +85,16 @@ func (r *Report) fill(name string) (text string, shown []figure, err error) {
 	var out bytes.Buffer
 	err = t.Execute(&out, r)
 	return out.String(), shown, err
+}
+
+// speed says a ratio of two rates in words. Two runs of the same code can differ by a tenth.
+func speed(ratio frame.Spread) string {
+	switch {
+	case ratio.Median > 1.1:
+		return "faster than"
+	case ratio.Median < 0.9:
+		return "slower than"
+	default:
+		return "about as fast as"
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/seambus/seambus/bench/internal/experiments"
@@ -41,18 +42,27 @@ func shownBy(t *testing.T, page string) []figure {
 	return shown
 }
 
-func TestReadmeHasTheRatiosOfItsChartFromNineRounds(t *testing.T) {
+func TestReadmeAndItsChartHaveFiguresOfNineRounds(t *testing.T) {
 	t.Parallel()
-	var drawn []figure
+	shown := shownBy(t, "README.md")
 	for _, b := range bars {
-		drawn = append(drawn, figures[b.ratio])
-	}
-	if shown := shownBy(t, "README.md"); !slices.Equal(shown, drawn) {
-		t.Errorf("the text has %v, and the chart %v", shown, drawn)
+		shown = append(shown, figures[b.ratio])
 	}
 	for _, e := range experiments.All() {
-		if e.Rounds < 9 && slices.ContainsFunc(drawn, func(f figure) bool { return f.experiment == e.Name }) {
+		if e.Rounds < 9 && slices.ContainsFunc(shown, func(f figure) bool { return f.experiment == e.Name }) {
 			t.Errorf("%s has %d rounds", e.Name, e.Rounds)
+		}
+	}
+}
+
+func TestReadmeSaysInWordsWhichSideIsFaster(t *testing.T) {
+	t.Parallel()
+	for rate, want := range map[float64]string{88: "slower than", 92: "about as fast as", 108: "about as fast as", 112: "faster than"} {
+		measured := result(100, rate)
+		measured.Name, measured.Cases[0].Sides[0].Name, measured.Cases[0].Sides[1].Name = "wholepath", oursWrites, riverSQL
+		text, _, err := (&Report{Results: []frame.Result{measured}}).fill(pages["README.md"])
+		if err != nil || !strings.Contains(text, "River is "+want+" Seambus") {
+			t.Errorf("River has %v %% of the rate: error %v, or the text lacks %q:\n%s", rate, err, want, text)
 		}
 	}
 }
@@ -93,7 +103,7 @@ func TestFiguresNameExistingSides(t *testing.T) {
 	for name, f := range figures {
 		check(name, f)
 	}
-	for _, target := range slices.Concat(headline(), otherTargets(), partTargets()) {
+	for _, target := range slices.Concat(ordinaryTargets(), headline(), otherTargets()) {
 		check(target.text, target.figure)
 	}
 }

@@ -85,10 +85,10 @@ func (r *Report) Write(dir string) error {
 func (r *Report) markdown() []byte {
 	var md bytes.Buffer
 	r.head(&md)
-	verdictTable(&md, "What a service gets", r.judge(headline()))
+	verdictTable(&md, "An ordinary service", r.judge(ordinaryTargets()))
+	verdictTable(&md, "One process beside River", r.judge(headline()))
 	verdictTable(&md, "Other brokers, databases and workloads", r.judge(otherTargets()))
 	r.machine(&md)
-	verdictTable(&md, "Targets of single parts", r.judge(partTargets()))
 	for _, e := range r.Experiments {
 		if result := r.result(e.Name); result != nil {
 			section(&md, e, result)

@@ -34,17 +34,7 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-func TestPeerWithSeveralSettingsCountsWithItsFastest(t *testing.T) {
-	t.Parallel()
-	measured := result(30, 10)
-	measured.Cases[0].Sides = append(measured.Cases[0].Sides, frame.SideResult{Name: "peer, tuned", Samples: []frame.Sample{{frame.Rate: 20}}})
-	r := Report{Results: []frame.Result{measured}}
-	if got := r.value(rate("x", "seambus").over("peer*")).Median; got != 1.5 {
-		t.Errorf("the ratio is %v, want 1.5", got)
-	}
-}
-
-func TestReportOpensWithAtMostTwelveRows(t *testing.T) {
+func TestHeadlineHasAtMostTwelveRows(t *testing.T) {
 	t.Parallel()
 	if n := len(headline()); n > 12 {
 		t.Errorf("%d rows", n)

@@ -48,12 +48,19 @@ type Database struct {
 	Link *Link
 	open []io.Closer
 	dir  string
+	own  bool // Schema is the name of a database of PostgreSQL
+}
+
+var background = context.Background()
+
+func newName() string {
+	return fmt.Sprintf("%s%s_%d_%d", Prefix, os.Getenv(RunVariable), os.Getpid(), serial.Add(1))
 }
 
 // NewDatabase creates an empty database on the service. It does not change the durability settings
 // of the server.
 func NewDatabase(ctx context.Context, service string) (*Database, error) {
-	d := &Database{Service: service, Schema: fmt.Sprintf("%s%s_%d_%d", Prefix, os.Getenv(RunVariable), os.Getpid(), serial.Add(1))}
+	d := &Database{Service: service, Schema: newName()}
 	var err error
 	switch service {
 	case SQLite:
@@ -73,6 +80,19 @@ func NewDatabase(ctx context.Context, service string) (*Database, error) {
 		err = fmt.Errorf("no such database: %q", service)
 	}
 	return d, err
+}
+
+// NewOwnDatabase is [NewDatabase] on PostgreSQL, but creates a database instead of a schema. The server
+// counts its activity separately.
+func NewOwnDatabase(ctx context.Context) (*Database, error) {
+	u, err := url.Parse(os.Getenv(postgresVariable))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", postgresVariable, err)
+	}
+	d := &Database{Service: frame.Postgres, Driver: "pgx", Schema: newName(), own: true}
+	u.Path = "/" + d.Schema
+	d.DSN = u.String()
+	return d, admin(ctx, frame.Postgres, "CREATE DATABASE "+d.Schema)
 }
 
 func postgresDSN(schema string) (string, error) {
@@ -131,8 +151,15 @@ func (d *Database) pool() (*sql.DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg.DialFunc = d.Link.dial
+	d.UseLink(cfg)
 	return stdlib.OpenDB(*cfg), nil
+}
+
+// UseLink lets connections with this configuration go through d.Link, if it is set.
+func (d *Database) UseLink(cfg *pgx.ConnConfig) {
+	if d.Link != nil {
+		cfg.DialFunc = d.Link.dial
+	}
 }
 
 // Close drops the database.
@@ -142,28 +169,14 @@ func (d *Database) Close() {
 	}
 	ctx, cancel := context.WithTimeout(background, time.Minute)
 	defer cancel()
-	switch d.Service {
-	case SQLite:
+	switch {
+	case d.Service == SQLite:
 		_ = os.RemoveAll(d.dir)
-	case frame.Postgres:
+	case d.Service == frame.Postgres && !d.own:
 		_ = admin(ctx, d.Service, "DROP SCHEMA IF EXISTS "+d.Schema+" CASCADE")
 	default:
 		_ = admin(ctx, d.Service, "DROP DATABASE IF EXISTS "+d.Schema)
 	}
-}
-
-// Analyze updates the planner's statistics of a table, so that no side is slow because they are
-// missing.
-func (d *Database) Analyze(ctx context.Context, db *sql.DB, table string) error {
-	text := "ANALYZE TABLE " + table //nolint:gosec // this program chooses the table
-	switch d.Service {
-	case frame.Postgres:
-		text = "VACUUM ANALYZE " + table
-	case SQLite:
-		return nil
-	}
-	_, err := db.ExecContext(ctx, text)
-	return err
 }
 
 // Bind replaces question marks by the placeholders of the database.

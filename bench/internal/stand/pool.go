@@ -31,11 +31,7 @@ func (d *Database) OpenAsService(ctx context.Context, connections int) (*sql.DB,
 		}
 	}
 	text := fmt.Sprintf("version: 1\ntransport: memory\ndatabases: {main: {url: %q, max_open: %d}}\n", address, connections)
-	link := func(c *pgxpool.Config) {
-		if d.Link != nil {
-			c.ConnConfig.DialFunc = d.Link.dial
-		}
-	}
+	link := func(c *pgxpool.Config) { d.UseLink(c.ConnConfig) }
 	cfg, err := config.Parse("bench.yaml", []byte(text), pgxdb.WithPools(link), config.WithEnvironment(nil))
 	if err != nil {
 		return nil, err
@@ -65,8 +61,6 @@ func (d *Database) PgxPool(ctx context.Context, connections int32) (*pgxpool.Poo
 		return nil, err
 	}
 	cfg.MaxConns = connections
-	if d.Link != nil {
-		cfg.ConnConfig.DialFunc = d.Link.dial
-	}
+	d.UseLink(cfg.ConnConfig)
 	return pgxpool.NewWithConfig(ctx, cfg)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"os"
 	"strconv"
 	"strings"
@@ -19,12 +20,13 @@ import (
 // run, and those of runs whose process has ended. No experiment of this run may be active.
 func Sweep(ctx context.Context, service string) error {
 	switch service {
-	case frame.Postgres, frame.MariaDB:
-		return sweepDatabase(ctx, service)
-	case frame.Kafka:
-		return sweepKafka(ctx)
+	case frame.Postgres:
+		return errors.Join(sweepNames(ctx, service, listSchemas, "DROP SCHEMA IF EXISTS %s CASCADE"),
+			sweepNames(ctx, service, "SELECT datname FROM pg_database", "DROP DATABASE IF EXISTS %s WITH (FORCE)"))
+	case frame.MariaDB:
+		return sweepNames(ctx, service, listSchemas, "DROP DATABASE IF EXISTS %s")
 	default:
-		return nil // the emulator keeps no data
+		return sweepKafka(ctx)
 	}
 }
 
@@ -39,30 +41,29 @@ func abandoned(name, prefix string) bool {
 	return err == nil && (run[0] == os.Getenv(RunVariable) || errors.Is(syscall.Kill(pid, 0), syscall.ESRCH))
 }
 
-func sweepDatabase(ctx context.Context, service string) error {
+const listSchemas = "SELECT schema_name FROM information_schema.schemata"
+
+// sweepNames runs the statement drop for each abandoned name that the query list returns.
+func sweepNames(ctx context.Context, service, list, drop string) error {
 	db, err := server(service)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = db.Close() }()
-	names, err := schemas(ctx, db)
+	names, err := listNames(ctx, db, list)
 	errs := []error{err}
 	for _, name := range names {
 		if !abandoned(name, Prefix) {
 			continue
 		}
-		text := "DROP DATABASE IF EXISTS " + name //nolint:gosec // this program made the name
-		if service == frame.Postgres {
-			text = "DROP SCHEMA IF EXISTS " + name + " CASCADE"
-		}
-		_, err := db.ExecContext(ctx, text)
+		_, err := db.ExecContext(ctx, fmt.Sprintf(drop, name))
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
 }
 
-func schemas(ctx context.Context, db *sql.DB) (names []string, err error) {
-	rows, err := db.QueryContext(ctx, "SELECT schema_name FROM information_schema.schemata")
+func listNames(ctx context.Context, db *sql.DB, list string) (names []string, err error) {
+	rows, err := db.QueryContext(ctx, list)
 	if err != nil {
 		return nil, err
 	}

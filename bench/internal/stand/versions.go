@@ -5,15 +5,11 @@ import (
 	"os"
 	"time"
 
-	amqp "github.com/rabbitmq/amqp091-go"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/seambus/seambus/bench/internal/frame"
 )
-
-// RabbitMQVariable names the environment variable with the URL of RabbitMQ.
-const RabbitMQVariable = "SEAMBUS_TEST_RABBITMQ_URL"
 
 // Versions returns the versions of the servers whose addresses are in environment variables.
 func Versions(ctx context.Context) map[string]string {
@@ -34,15 +30,6 @@ func Versions(ctx context.Context) map[string]string {
 	}
 	if os.Getenv(kafkaVariable) != "" {
 		versions[frame.Kafka] = kafkaVersion(ctx)
-	}
-	if os.Getenv("SEAMBUS_TEST_SQS_ENDPOINT") != "" {
-		versions[frame.SQS] = "fauxqs, an emulator; its version is in scripts/services-sqs"
-	}
-	if url := os.Getenv(RabbitMQVariable); url != "" {
-		if conn, err := amqp.Dial(url); err == nil {
-			versions[frame.RabbitMQ], _ = conn.Properties["version"].(string)
-			_ = conn.Close()
-		}
 	}
 	return versions
 }

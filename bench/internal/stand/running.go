@@ -1,29 +1,12 @@
+// Package stand provides what the experiments need: separate databases and topics, counters, and
+// the projects that Seambus is compared with.
 package stand
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"time"
-
-	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/outbox"
-	"github.com/seambus/seambus/transport"
 )
-
-// Outbox returns a new outbox in d with its own connection pool. It creates the tables if
-// necessary.
-func Outbox(d *Database, t transport.Transport) (*outbox.Outbox, *sql.DB, error) {
-	db, err := d.Open()
-	if err != nil {
-		return nil, nil, err
-	}
-	box, err := outbox.New(db, t, outbox.WithMigrate())
-	return box, db, err
-}
-
-// Inbox returns a new inbox. It creates the tables if necessary.
-func Inbox(db *sql.DB) (*inbox.Inbox, error) { return inbox.New(db, inbox.WithMigrate()) }
 
 // Running is a function that runs in the background.
 type Running struct {
@@ -37,6 +20,17 @@ func Start(ctx context.Context, run func(context.Context) error) *Running {
 	r := &Running{cancel: cancel, done: make(chan error, 1)}
 	go func() { r.done <- run(ctx) }()
 	return r
+}
+
+// Await waits until ready is closed. It returns an error if the function ends first; do not call Stop then.
+func (r *Running) Await(ready <-chan struct{}) error {
+	select {
+	case <-ready:
+		return nil
+	case err := <-r.done:
+		r.cancel()
+		return errors.Join(errors.New("stopped before it was ready"), err)
+	}
 }
 
 // errStuck means that a function did not return after it was cancelled.
