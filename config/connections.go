@@ -80,43 +80,37 @@ func (u *poolUsage) demand(c *Config, p poolSize, subs []transport.Subscription)
 			}
 		}
 	}
-	d.Listeners = c.listeners(p)
-	if d.Listeners == 0 && d.Members > 0 && p.dialect.Name() == dialect.Postgres {
-		d.Listeners = 1 // the transport sql needs no WithListener
-	}
-	if len(c.Watch) > 0 && c.InboxDatabase() == p.database && p.dialect.Name() == dialect.Postgres {
-		d.Listeners++
+	watches := len(c.Watch) > 0 && c.InboxDatabase() == p.database
+	if c.asksToListen(p) || (d.Members > 0 || watches) && p.dialect.Name() == dialect.Postgres {
+		d.Listeners = 1 // they share it
 	}
 	return d
 }
 
-// listeners returns how many connections of a pool wait for new rows because of [WithListener]: one
-// for each relay, and with them one for the transport sql.
-func (c *Config) listeners(p poolSize) (n int) {
+// asksToListen reports whether a relay keeps a connection of a pool because of [WithListener]. Other
+// relays need none: they listen only if the pool has room.
+func (c *Config) asksToListen(p poolSize) bool {
 	if c.in().listen == nil || p.dialect.Name() != dialect.Postgres {
-		return 0
+		return false
 	}
 	for _, box := range c.Outboxes {
 		if box.relays() && c.database(box.Database) == p.database {
-			n++
+			return true
 		}
 	}
-	if at, _, ok := c.TransportTables(); ok && at == p.database && n > 0 {
-		n++
-	}
-	return n
+	return false
 }
 
-// judge returns a problem for each pool whose listeners would leave no connection for statements,
+// judge returns a problem for each pool whose listener would leave no connection for statements,
 // and a warning for each other pool that is too small.
 func (u *poolUsage) judge(c *Config, subs []transport.Subscription) (problems, warnings []Problem) {
 	for _, p := range u.sizes {
-		listeners, d := c.listeners(p), u.demand(c, p, subs)
+		d := u.demand(c, p, subs)
 		switch {
 		case p.size == 0:
-		case p.size <= listeners && !p.hidden && !p.inURL: // earlier releases started with such a pgxpool or URL
-			problems = append(problems, c.problem(fmt.Sprintf("is %d, and %d connections wait for new rows all the time", p.size, listeners),
-				fmt.Sprintf("set it to %d or more", listeners+1), "databases", p.database, "max_open"))
+		case p.size == 1 && c.asksToListen(p) && !p.hidden && !p.inURL: // earlier releases started with such a pgxpool or URL
+			problems = append(problems, c.problem("is 1, and that connection waits for new rows all the time",
+				"set it to 2 or more", "databases", p.database, "max_open"))
 		case p.size < d.Size():
 			warnings = append(warnings, c.problem(
 				fmt.Sprintf("the pool's size is %d, and listeners and subscriptions keep %d connections, so slow handlers can stop other work", p.size, d.Kept()),

@@ -50,7 +50,7 @@ func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int)
 		<-s.Bus().Ready()
 		kept := subscriptions
 		if d.Name == dialect.Postgres {
-			kept += 2 // the relay and the transport listen
+			kept++ // the relay and the transport listen on one connection
 		}
 		await.That(t, "subscriptions and listeners keep their connections", func() bool { return dbpool.ConnectionsOf(db).Kept() == kept })
 		for n := range events {

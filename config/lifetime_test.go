@@ -50,7 +50,7 @@ defaults: {timeout: 1h}
 				return n
 			}
 			for range 2 {
-				await.That(t, "relay and transport listen", func() bool { return count(`query LIKE 'LISTEN%'`) == 2 })
+				await.That(t, "relay and transport listen", func() bool { return count(`query LIKE 'LISTEN%log%outbox%'`) == 1 })
 				var now time.Time
 				noError(t, other.QueryRow(`SELECT now()`).Scan(&now))
 				await.That(t, "all connections are replaced", func() bool { return count(`backend_start < $2`, now) == 0 })

@@ -155,8 +155,8 @@ func TestCheckComparesThePoolWithTheProgramAndTheServer(t *testing.T) {
 	}{
 		{transport: "memory", size: 4, seen: fmt.Sprintf("enough for %d processes", room.ForUser/4)},
 		{transport: "memory", size: 3, warns: "raise max_open to 4"},
-		{transport: "memory", size: 1, fails: "is 1, and 1 connections wait for new rows"},
-		{transport: "sql://main", size: 9, warns: "keep 5 connections, so slow handlers can stop other work: raise max_open to 10"},
+		{transport: "memory", size: 1, fails: "is 1, and that connection waits for new rows"},
+		{transport: "sql://main", size: 9, warns: "keep 4 connections, so slow handlers can stop other work: raise max_open to 10"},
 		{transport: "sql://main", size: 10},
 		{transport: "watermill-sql://main?create=true", size: 6, warns: "keep 4 connections, so slow handlers can stop other work: raise max_open to 7"},
 		{transport: "memory", size: room.ForUser/2 + 1, warns: fmt.Sprintf("lower max_open to %d", room.ForUser/2)},

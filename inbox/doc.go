@@ -53,8 +53,8 @@
 // # Connections
 //
 // Relays and the program's own transactions keep a quarter of the pool, at most 5 connections. On
-// PostgreSQL, one connection receives notifications for each relay that uses pgxoutbox.Listen, one
-// for the transport sql, and one for all calls of bus.Watch. Each subscription on sql or
+// PostgreSQL, one connection receives the notifications for all relays, the transport sql and
+// bus.Watch. Each subscription on sql or
 // watermill-sql keeps one too. Handlers get the rest, and at least 2. The log line "bus started"
 // shows their number for each subscription. The subscriptions share these connections and take
 // turns. If the handlers of one subscription hang, the other subscriptions may wait until one of

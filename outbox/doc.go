@@ -48,7 +48,8 @@
 //
 // [Outbox.InTx] and [Outbox.Committed] wake the relay of the same Outbox. On a database server a
 // relay polls for rows of other processes every 200 milliseconds. On SQLite set [WithPoll] if other
-// processes record events. On PostgreSQL a relay can be notified at once: see [WithListener].
+// processes record events. On PostgreSQL InTx and Committed also wake the relays of other
+// processes; see [WithListener].
 //
 // # PostgreSQL, MySQL and MariaDB
 //

@@ -17,6 +17,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	_ "github.com/jackc/pgx/v5/stdlib" // programs may rely on this package to register the driver
+
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dbpool"
@@ -180,7 +182,7 @@ func (fs *Feeds) listen(ctx context.Context) {
 		if ctx.Err() == nil && (worked || !warned) {
 			fs.log.InfoContext(ctx, "watchers get no notifications, polling", "error", errtext.Clean(err))
 		}
-		if errors.Is(err, pglisten.ErrPooler) || !sleep(ctx, retryPause, nil) {
+		if errors.Is(err, pglisten.ErrPooler) || errors.Is(err, pglisten.ErrDriver) || !sleep(ctx, retryPause, nil) {
 			return
 		}
 	}

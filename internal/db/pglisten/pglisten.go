@@ -1,133 +1,189 @@
-// Package pglisten waits for PostgreSQL's notifications, for relays and for the transport sql.
+// Package pglisten waits for PostgreSQL's notifications, for relays, the transport sql and watchers.
+//
+// All listeners of one pool share a session, which is one connection and the goroutine that owns it.
+//
+//   - The first listener starts the session, and the last one ends it and waits for it. The session has
+//     its own context, so the end of one listener's context does not disturb the others.
+//   - When a listener comes or goes, it interrupts the session's wait. The session then sends LISTEN or
+//     UNLISTEN on the same connection, and tells the new listener that it is ready.
+//   - When the session replaces its connection, it tells all listeners again that they are ready.
+//   - When the connection fails, each listener returns the error. Its owner polls, and tries again.
+//   - Each listener has a queue, and calls its functions on its own goroutine. So a slow listener
+//     delays no other one.
+//   - Statements come first: a listener leaves while its pool is too small.
 package pglisten
 
 import (
 	"context"
-	"crypto/rand"
 	"database/sql"
 	"errors"
 	"fmt"
-	"strings"
+	"sync"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-	_ "github.com/jackc/pgx/v5/stdlib" // programs may rely on this package to register the driver
-
 	"github.com/seambus/seambus/internal/db/dbpool"
-	"github.com/seambus/seambus/internal/db/dialect"
 )
 
-// ErrPooler is returned behind a pooler that does not keep a client's session, such as PgBouncer in
-// transaction mode. The caller must poll.
-var ErrPooler = errors.New("a connection pooler does not pass on notifications")
+var (
+	// ErrPooler is returned behind a pooler that does not keep a client's session, such as PgBouncer in
+	// transaction mode. The caller must poll.
+	ErrPooler = errors.New("a connection pooler does not pass on notifications")
+	// ErrDriver is returned if the driver does not pass on notifications. The caller must poll.
+	ErrDriver = errors.New("the driver does not pass on notifications")
+	// ErrSmallPool is returned if statements need the connection.
+	ErrSmallPool = errors.New("allow more connections")
+)
 
-var errNotPgx = errors.New("the database is not opened with pgx's stdlib driver")
+const (
+	// leastFree is how many connections of a pool must remain for statements: two for handlers, or for a
+	// transaction and a call inside it, and one for the relay.
+	leastFree = 3
+	// roomEvery is how often a listener looks at its pool. Subscriptions may keep connections later.
+	roomEvery = time.Second
+	queueSize = 256
+)
 
-// Listener listens on a connection of its own.
+// Listener listens to one channel, on the connection that all listeners of the pool share.
 type Listener struct {
 	DB       *sql.DB
-	Patience time.Duration // of a [dbpool.Pool]
+	Patience time.Duration // of a [dbpool.Pool]; the session uses the shortest one
 	Channel  string
-	Ready    func() // called when it listens; earlier notifications are lost
-	Notified func(payload string)
+	// Requested is true if the program has asked for this listener. It then leaves only one connection
+	// of the pool for statements.
+	Requested bool
+	Ready     func() // called when it listens; earlier notifications may be lost
+	Notified  func(payload string)
 }
 
-// Run listens until ctx ends or the connection fails or goes silent. It always returns an error.
-// After each [dbpool.KeepTime] it takes another connection, and calls Ready again.
+// Run listens until ctx ends, the connection fails or goes silent, or the pool becomes too small. It
+// always returns an error. If the pool is too small at the start, Run waits, unless l is Requested.
+//
+// Run calls Ready again after each [dbpool.KeepTime], when the session takes another connection, and
+// when Notified was too slow for some notifications.
 func (l Listener) Run(ctx context.Context) error {
-	d, err := dialect.For(l.DB)
+	m := &member{
+		Listener: l, conns: dbpool.ConnectionsOf(l.DB),
+		ready: make(chan struct{}, 1), payloads: make(chan string, queueSize),
+	}
+	tick := time.NewTicker(roomEvery)
+	defer tick.Stop()
+	s, err := m.join(ctx, tick.C)
 	if err != nil {
 		return err
 	}
-	pool := dbpool.NewPool(l.DB, d, l.Patience)
-	conns := pool.Connections()
-	defer conns.Keep()()
-	if size := conns.Size(); size > 0 && conns.Kept() >= size {
-		return fmt.Errorf("the pool's size is %d, and listening would keep its last connection: allow more connections", size)
-	}
+	defer m.leave(s)
 	for {
-		if err := l.useConnection(ctx, pool); err != nil {
-			return err
+		select {
+		case <-m.ready:
+			l.Ready()
+		case payload := <-m.payloads:
+			l.Notified(payload)
+		case <-tick.C:
+			mu.Lock()
+			err := m.checkRoom(s)
+			mu.Unlock()
+			if err != nil {
+				return err
+			}
+		case <-s.ended:
+			return s.err
+		case <-ctx.Done():
+			return ctx.Err()
 		}
 	}
 }
 
-// useConnection listens on one connection. It returns nil when it has kept it long enough.
-func (l Listener) useConnection(ctx context.Context, pool *dbpool.Pool) error {
-	conn, err := pool.Take(ctx)
-	if err != nil {
-		return err
-	}
-	defer dbpool.Discard(conn) // it still listens, so the pool must not use it again
-	return conn.Raw(func(raw any) error {
-		c, ok := raw.(interface{ Conn() *pgx.Conn })
-		if !ok {
-			return fmt.Errorf("driver connection is %T: %w", raw, errNotPgx)
-		}
-		if err := pool.Do(ctx, func(ctx context.Context) error { return l.checkSession(ctx, c.Conn()) }); err != nil {
-			return err
-		}
-		return l.receive(ctx, pool, c.Conn())
-	})
+// member is one call of [Listener.Run].
+type member struct {
+	Listener
+
+	conns    dbpool.Connections
+	ready    chan struct{} // holds a token when Ready is due
+	payloads chan string
 }
 
-// probeTimeout is how long a committed notification may take to arrive.
-const probeTimeout = 2 * time.Second
+var (
+	mu       sync.Mutex               // guards sessions and their members
+	sessions = make(map[any]*session) // by Connections.ID, until they have ended
+)
 
-// checkSession returns ErrPooler unless conn has a session of its own. Otherwise the LISTEN would stay
-// in a session that other clients get, and pgx would keep each notification in their memory.
-func (l Listener) checkSession(ctx context.Context, conn *pgx.Conn) error {
-	var pid uint32
-	err := conn.QueryRow(ctx, `SELECT pg_backend_pid()`, pgx.QueryExecModeExec).Scan(&pid)
-	if err != nil || pid == conn.PgConn().PID() { // a pooler gives its clients numbers of its own
-		return err
-	}
-	// The pooler may be in session mode. The test uses a channel that gets only one notification.
-	probe := "seambus_probe_" + rand.Text()
-	if _, err := conn.Exec(ctx, `LISTEN `+probe); err != nil {
-		return err
-	}
-	if _, err := l.DB.ExecContext(ctx, `SELECT pg_notify(lower($1), '')`, probe); err != nil {
-		return err
-	}
-	within, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	for {
-		n, missed := conn.WaitForNotification(within)
-		if missed == nil && !strings.EqualFold(n.Channel, probe) { // another client has left a LISTEN
-			continue
+// join adds m to the session of its pool, and starts one if there is none.
+func (m *member) join(ctx context.Context, tick <-chan time.Time) (*session, error) {
+	for ctx.Err() == nil {
+		s, joined, err := m.tryJoin()
+		if joined || err != nil && m.Requested {
+			return s, err
 		}
-		if _, err := conn.Exec(ctx, `UNLISTEN `+probe); err != nil || missed == nil {
-			return err
+		var ended chan struct{}
+		if s != nil {
+			ended = s.ended
 		}
-		return ErrPooler
+		select {
+		case <-ended:
+		case <-tick:
+		case <-ctx.Done():
+		}
+	}
+	return nil, ctx.Err()
+}
+
+// tryJoin does not join if the pool is too small, or if its session is about to end.
+func (m *member) tryJoin() (s *session, joined bool, err error) {
+	mu.Lock()
+	defer mu.Unlock()
+	s = sessions[m.conns.ID()]
+	if s != nil && len(s.members) == 0 {
+		return s, false, nil
+	}
+	if err := m.checkRoom(s); err != nil {
+		return nil, false, err
+	}
+	if s == nil {
+		s = startSession(m.DB, m.conns)
+	}
+	s.members[m] = true
+	s.interrupt()
+	return s, true, nil
+}
+
+// checkRoom returns ErrSmallPool if statements need the connection of s, which is nil before its
+// start. The caller has locked mu.
+func (m *member) checkRoom(s *session) error {
+	size, requested := m.conns.Size(), m.Requested
+	free := size - m.conns.Kept()
+	if s == nil {
+		free--
+	} else {
+		for other := range s.members { // if the connection is kept anyway, m costs nothing
+			requested = requested || other.Requested
+		}
+	}
+	switch {
+	case size == 0, free >= leastFree, requested && free > 0:
+		return nil
+	case requested:
+		return fmt.Errorf("the pool's size is %d, and listening would keep its last connection: %w", size, ErrSmallPool)
+	default:
+		return fmt.Errorf("the pool's size is %d, and listening would leave fewer than %d connections: %w", size, leastFree, ErrSmallPool)
 	}
 }
 
-func (l Listener) receive(ctx context.Context, pool *dbpool.Pool, conn *pgx.Conn) error {
-	listen := func(ctx context.Context) error {
-		_, err := conn.Exec(ctx, `LISTEN `+pgx.Identifier{l.Channel}.Sanitize())
-		return err
+// leave removes m from s. The last member waits until the pool has its place back.
+func (m *member) leave(s *session) {
+	mu.Lock()
+	delete(s.members, m)
+	last := len(s.members) == 0
+	s.interrupt()
+	mu.Unlock()
+	if last {
+		s.stop()
+		<-s.ended
 	}
-	if err := pool.Do(ctx, listen); err != nil {
-		return err
+}
+
+func (m *member) setReady() {
+	select {
+	case m.ready <- struct{}{}:
+	default:
 	}
-	l.Ready()
-	keeping := ctx
-	if d := dbpool.KeepTime(l.DB); d > 0 {
-		var cancel context.CancelFunc
-		keeping, cancel = context.WithTimeout(ctx, d)
-		defer cancel()
-	}
-	err := pool.Listen(keeping, func(ctx context.Context) error {
-		n, err := conn.WaitForNotification(ctx)
-		if err == nil {
-			l.Notified(n.Payload)
-		}
-		return err
-	}, listen) // as the ping, so that pg_stat_activity shows what the connection is for
-	if keeping.Err() != nil {
-		return ctx.Err()
-	}
-	return err
 }
