@@ -71,7 +71,7 @@ class Site:
         if "```mermaid" in text:
             for script in DIAGRAM_SCRIPTS:
                 text += f'\n<script src="{posixpath.relpath(script, here or ".")}"></script>\n'
-        is_manual = path == "README.md" or path.startswith("docs/") and path != "docs/tables/results.md"
+        is_manual = path == "README.md" or path.startswith("docs/") and not path.startswith(("docs/tables/results.md", "docs/contributing/"))
         if not is_manual:
             return NOT_SEARCHED + text
         return f"---\nsearch: {{boost: {SEARCH_WEIGHTS.get(here, 1)}}}\n---\n\n{text}"

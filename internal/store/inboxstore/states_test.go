@@ -9,7 +9,7 @@ import (
 
 func TestEachArrowInTheDrawingIsAnAllowedChange(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../CONTRIBUTING.md")
+	page, err := os.ReadFile("../../../docs/contributing/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}
