@@ -1,4 +1,4 @@
-# A tag publishes the command's archives and its image.
+# A tag publishes the command's archives and its image. A tag such as v1.0.0-rc.1 makes a pre-release.
 name: release
 
 on:
@@ -9,7 +9,18 @@ permissions:
   contents: read
 
 jobs:
+  tag:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Refuse a release that says it is not tagged yet
+        run: scripts/release check "$GITHUB_REF_NAME"
+
   check:
+    needs: tag
     uses: ./.github/workflows/stage.yml
     with:
       stage: release
@@ -39,6 +50,7 @@ jobs:
       - name: Build and publish the archives
         run: scripts/release publish
         env:
+          GORELEASER_CURRENT_TAG: ${{ github.ref_name }} # the commit may also have the tag of a candidate
           GITHUB_TOKEN: ${{ github.token }}
       - name: Add the licences to the image, and publish it
         run: |

@@ -5,6 +5,9 @@ import (
 	"database/sql"
 	"errors"
 	"os"
+	"regexp"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/seambus/seambus/internal/testkit/await"
@@ -46,4 +49,15 @@ func TestQuickstart(t *testing.T) {
 func TestReadmeShowsLinesOfThisProgram(t *testing.T) {
 	t.Parallel()
 	doctest.Same(t, 2, "../../README.md", "main.go")
+}
+
+func TestReadmeBeginsWithTheDemoAndTheTests(t *testing.T) {
+	t.Parallel()
+	var commands []string
+	for _, found := range regexp.MustCompile(`(?m)^    \$ ([^#\n]+)`).FindAllStringSubmatch(doctest.Read(t, "../../README.md"), 2) {
+		commands = append(commands, strings.TrimSpace(found[1]))
+	}
+	if want := []string{"go run ./examples/fulfillment", "make test"}; !slices.Equal(commands, want) {
+		t.Errorf("the README's first commands are %q, want %q", commands, want)
+	}
 }
