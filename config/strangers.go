@@ -69,7 +69,7 @@ func (w *strangerWatch) confirm(suspects []inboxstore.Subscription) {
 		if members, known := w.count(sub); members > known {
 			w.stack.Logger().Warn("group has members that its inbox does not know", "topic", sub.Topic, "group", sub.Group, "members", members, "known", known,
 				"remedy", "if another service uses this group's name, each gets only a part of the events: give each its own group; "+
-					"processes of v0.6.0 and plain Watermill routers also count as unknown")
+					"plain Watermill routers also count as unknown")
 		}
 	}
 }

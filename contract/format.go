@@ -16,7 +16,7 @@ import (
 // currentFormat is the [Contract].Format that [Of] returns.
 const currentFormat = 2
 
-// inFirstFormat returns c as v0.2.0 would have derived it from the same Go types.
+// inFirstFormat returns c as the first format's rules derive it from the same Go types.
 func (c *Contract) inFirstFormat() *Contract {
 	types := maps.Clone(c.Types)
 	for wire := range types {
@@ -48,14 +48,14 @@ func (c *comparison) sameFormat(before, after *Contract) (_, _ *Contract) {
 		_, was := before.FirstFormat[wire]
 		if _, is := after.FirstFormat[wire]; was || is {
 			c.change.Type = wire
-			c.add(AnyOrder, "not fully checked", "a contract file of v0.2.0 does not describe this type exactly",
+			c.add(AnyOrder, "not fully checked", "a contract file in the first format does not describe this type exactly",
 				"Write the file again before you change the type")
 		}
 	}
 	return before.inFirstFormat(), after.inFirstFormat()
 }
 
-// ownInFirstFormat is [inference.own] of v0.2.0. Do not correct it: files contain its results.
+// ownInFirstFormat is [inference.own] of that format. Do not correct it: files contain its results.
 func ownInFirstFormat(rt reflect.Type) *jsonschema.Schema {
 	switch values := plain(listed(rt)); {
 	case rt == reflect.TypeFor[time.Time]():
@@ -74,7 +74,7 @@ func ownInFirstFormat(rt reflect.Type) *jsonschema.Schema {
 	return nil
 }
 
-// keyInFirstFormat is [inference.key] of v0.2.0.
+// keyInFirstFormat is [inference.key] of that format.
 func keyInFirstFormat(rt reflect.Type) *jsonschema.Schema {
 	switch s := ownInFirstFormat(rt); {
 	case rt.Kind() == reflect.String && (s == nil || s.Enum == nil):

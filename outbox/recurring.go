@@ -63,8 +63,7 @@ const ScheduleOff = recurrence.Off
 //
 // An operator's request to run the schedule now causes no second event if the latest request still
 // waits or is not a minute old, or if the same operator gave the same reason within the last hour.
-// It is refused if the schedule is off. Processes of v0.5.0 ignore such requests, and the tools of
-// v0.5.0 list one as a schedule NAME/run that is never due.
+// It is refused if the schedule is off.
 func (o *Outbox) Every(name, rule string, zone *time.Location, topic *event.Topic, fn func(due time.Time) event.Event) {
 	o.mustExist()
 	s := &o.schedules

@@ -14,7 +14,7 @@ import (
 //   - The event's topic, type and key.
 //   - How often the instance has recorded an event with these three before.
 //
-// Releases up to v0.5.0 counted payloads. Their counts stay in the row beside the new ones, and their
+// Some earlier releases counted payloads. Their counts stay in the row beside the new ones, and their
 // digests differ, so no id is used again if both versions run steps of one instance.
 
 // maxCounted limits the digests that an instance counts. After that it continues with a new seed.

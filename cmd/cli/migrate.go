@@ -60,7 +60,7 @@ func migrateCommand() *cobra.Command {
 	f.bindPrint(add("print", "Print the SQL that up runs, or write it into files for goose or golang-migrate",
 		"  seambus migrate print --dialect postgres --set outbox >outbox.sql\n"+
 			"  seambus migrate print --config seambus.yaml --format goose --dir migrations", f.print))
-	adopt := add("adopt", "Take over tables that were created with the SQL of print up to v0.4.0, after comparing them with the steps",
+	adopt := add("adopt", "Take over tables that have no version in seambus_migrations, after comparing them with the steps",
 		"  seambus migrate adopt --config seambus.yaml", f.adopt)
 	adopt.Long = migrateAdoptHelp
 	return group
@@ -348,8 +348,8 @@ The services can keep writing, except on SQLite. On PostgreSQL a step also waits
 A step tries to get its lock for 10 minutes, and lets the services write between its tries. If slow handlers use the table all the
 time, pause their group.`
 
-const migrateAdoptHelp = `Takes over tables that were created with the SQL of migrate print up to v0.4.0. That SQL wrote no version into seambus_migrations,
-so a service does not start on these tables.
+const migrateAdoptHelp = `Takes over tables that have no version in seambus_migrations. A service does not start on such tables. You need this command only if
+an earlier release's migrate print has created them with SQL that stored no version.
 
 1. Run this command on each database, as the owner of the tables. It stores the version that the tables match. If they match no
    version, it names the differences and changes nothing.

@@ -47,12 +47,11 @@ Run "migrate force" with the number of the file before it, and apply the files a
 If you squash your migrations with pg_dump --schema-only, delete the files of Seambus too, and repeat this command. The new files
 recognize the tables of the dump. If the dump has the tables of an earlier release, run the command a second time with --from.
 
-sqlc ignores the tables of Seambus. It cannot read the files that v0.5.0 wrote for MySQL: replace them in a squash, or list only
-your own files in sqlc.yaml.`
+sqlc ignores the tables of Seambus.`
 	flags := c.Flags()
 	flags.StringVar(&f.format, "format", formatSQL, "sql, which is printed; or goose or golang-migrate, whose files are written into --dir")
 	flags.StringVar(&f.dir, "dir", "", "the directory of your migrations; existing files stay as they are")
-	flags.StringVar(&f.from, "from", "", "upgrade the tables of this release, such as v0.3.0, or with this version in migrate status "+
+	flags.StringVar(&f.from, "from", "", "upgrade the tables of the release with this tag, or those with this version in migrate status "+
 		"(default: continue after the files in --dir, or install)")
 	flags.BoolVar(&f.breaking, "breaking", false, "in an upgrade, include steps that an earlier release cannot work with")
 }

@@ -39,7 +39,7 @@ func scheduleCommand() *cobra.Command {
 	run := &cobra.Command{
 		Use: "run NAME", Short: "Ask the service to record one more event of a schedule now", Args: usage(cobra.ExactArgs(1)), RunE: f.onSchedule(f.run),
 		Long: `Stores a request, and prints the id that its event will have. A process that has the schedule records the event within seconds. If none
-runs, or all are of v0.5.0, the request waits, and expires after an hour. The regular times do not change.
+runs, the request waits, and expires after an hour. The regular times do not change.
 
 It is safe to repeat the command. It gets the event of an earlier request if that still waits, is not a minute old, or had the same --by and
 --why within an hour.`,
@@ -146,7 +146,7 @@ func (f *scheduleFlags) run(c *cobra.Command, s *schedules.Schedule, _ []trail.S
 	case repeated:
 		sayf(out, "already requested: event %s\nFor another event, wait until this one is recorded and a minute old, and give another reason.\n", id)
 	default:
-		sayf(out, "requested: event %s\nA running process that has the schedule records it within seconds, unless it is of v0.5.0. The request expires in an hour.\n", id)
+		sayf(out, "requested: event %s\nA running process that has the schedule records it within seconds. The request expires in an hour.\n", id)
 	}
 	sayf(out, "`seambus schedule show %s` shows what became of it.\n", printable(s.Name))
 	return nil

@@ -250,7 +250,7 @@ func (e *exam) arguments(what string, q queue, have table) {
 	}
 	if q.dead && have[singleConsumer] == true {
 		tellf(e.needs.Warn, "%s has %s, so only a consumer or a shovel can read its dead letters: "+
-			"when it is empty and no process of v0.5.0 will run again, delete it and run `seambus create`", what, singleConsumer)
+			"when it is empty and no process of the release that created it will run again, delete it and run `seambus create`", what, singleConsumer)
 	}
 }
 

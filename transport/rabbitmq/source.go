@@ -145,7 +145,7 @@ func (s *source) run(ctx context.Context, n *session) {
 var timeoutRefusal = regexp.MustCompile(`acknowledgement on channel \d+ timed out\. Timeout value used: (\d+) ms`)
 
 // revoke interrupts the handlers of a session that has ended for this reason. A new queue has no
-// consumer timeout, but a policy, a queue of v0.5.0 or RabbitMQ before 3.12 can have one.
+// consumer timeout, but a policy, an older queue or RabbitMQ before 3.12 can have one.
 func (s *source) revoke(reason error) {
 	all := func(delivery.Claim) bool { return true }
 	if found := timeoutRefusal.FindStringSubmatch(reason.Error()); found != nil {

@@ -22,10 +22,6 @@
 // the queue with the first letter. Without create and without the queue, the letter's key waits,
 // and the log says what to do.
 //
-// RabbitMQ refuses "Get messages" for a queue of dead letters that v0.5.0 has created, because that
-// has a single active consumer. Read it with a consumer, or move its letters with a shovel. When it
-// is empty and you will not return to v0.5.0, delete it and run `seambus create`.
-//
 // # Policies
 //
 // `seambus check` reads the policies and operator policies of the exchanges and queues that exist.

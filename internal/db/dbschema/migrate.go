@@ -186,7 +186,7 @@ func (d Schema) apply(ctx context.Context, db *sql.DB, steps []Migration, set, p
 var errEmptied = errors.New("the tables exist, but the table of migrations does not list their steps (was it emptied?): " +
 	"restore its rows, or drop the tables if they hold nothing; " +
 	"if a dump of the schema has created them, add the files of `seambus migrate print` after it; " +
-	"if `seambus migrate print` of v0.4.0 or earlier has created them, run `" + MigrateAdopt + "`")
+	"if `seambus migrate print` of an earlier release has created them, run `" + MigrateAdopt + "`")
 
 // Breaking is a part of the names of breaking steps. Releases that do not know such a step cannot
 // use the tables after it. All other steps are additive: they add tables, indexes, or columns that

@@ -81,7 +81,7 @@ func (s *Schedule) requested(ctx context.Context) (h History, _ error) {
 			o.Text = "The event was recorded, and is older than the retentions."
 		case latest.Waits():
 			o.Waits = true
-			o.Text = fmt.Sprintf("Waits for a process of %q that has the schedule turned on and is newer than v0.5.0. Such a process needs a few seconds. "+
+			o.Text = fmt.Sprintf("Waits for a process of %q that has the schedule turned on. Such a process needs a few seconds. "+
 				"The request expires at %s.", s.Source, latest.At.Add(outboxstore.RunExpiry).UTC().Format(time.RFC3339))
 		default:
 			o.Text = "Expired without an event: no process has served the request within an hour."

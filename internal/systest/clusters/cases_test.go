@@ -138,10 +138,10 @@ func allCases() (all []testCase) {
 	add(fault{name: "partitions are added under load", cause: addPartitions, disorder: possible, health: "disorder: "}, postgresKafka)
 	add(fault{name: "partitions are added as documented", cause: addPartitionsSafely}, postgresKafka)
 
-	add(fault{name: "migration from v0.1.0 with a million rows", cause: migrateLargeTables, release: firstRelease, round: large},
+	add(fault{name: "migration from the first release with a million rows", cause: migrateLargeTables, release: firstRelease, round: large},
 		postgresKafka, mariadbKafka)
-	add(fault{name: "migration from v0.2.0 behind a reader", cause: migrateBehindReaders, release: secondRelease, round: last},
+	add(fault{name: "migration from the second release behind a reader", cause: migrateBehindReaders, release: secondRelease, round: last},
 		postgresSQL, mariadbSQL)
-	add(fault{name: "migration from v0.2.0 with another search_path", cause: migrateWithSearchPath, release: secondRelease}, postgresSQL)
+	add(fault{name: "migration from the second release with another search_path", cause: migrateWithSearchPath, release: secondRelease}, postgresSQL)
 	return slices.Concat(all, natsCases(), rabbitCases(), runbookCases())
 }

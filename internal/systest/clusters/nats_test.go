@@ -25,7 +25,7 @@ func natsCases() []testCase {
 		{fault{name: "a node is killed", cause: killFollower}, mariadbNATS},
 		{fault{name: "the leader of the stream is killed", cause: killLeaderOf("seambus_orders")}, postgresNATS},
 		{fault{name: "the leader of the bucket is killed", cause: killLeaderOf("KV_seambus_groups")}, postgresNATS},
-		{fault{name: "processes of v0.3.0 are replaced one by one", cause: replaceOneByOne, release: thirdRelease}, postgresNATS},
+		{fault{name: "processes of the third release are replaced one by one", cause: replaceOneByOne, release: thirdRelease}, postgresNATS},
 	}
 }
 
