@@ -71,6 +71,7 @@ func newKeptLog(t *testing.T, d dialecttest.Database, partitions, rows int) kept
 	l.db.SetMaxOpenConns(1)
 	l.exec(`INSERT INTO seambus_log_groups (topic, grp, seen_at, retention) VALUES ('orders', 'billing', {now}, $1)`, time.Hour.Microseconds())
 	l.exec(`INSERT INTO seambus_log_positions (topic, grp, part, position) SELECT 'orders', 'billing', n, ` + fmt.Sprint(rows) + ` FROM ` + dialecttest.Numbers(partitions))
+	l.exec(`INSERT INTO seambus_log_partitions SELECT topic, part{sqlite , position}{mysql , position} FROM seambus_log_positions`)
 	l.exec(`INSERT INTO seambus_log SELECT 'orders', p.part, n, '', '', '{}', {sqlite zeroblob(500)}{server ''}, {now} FROM seambus_log_positions p, ` + dialecttest.Numbers(rows))
 	d.Analyze(t, l.db)
 	var err error
@@ -102,21 +103,24 @@ func TestSweepReadsOnlyWhatIsDue(t *testing.T) {
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		const partitions = 4
+		young := map[dialect.Name]int64{dialect.Postgres: 4, dialect.MySQL: 10, dialect.SQLite: 7}[d.Name] // for a position and a message
 		l := newKeptLog(t, d, partitions, 1000)
 		reads := func(state string, deleted, most int64) {
 			t.Helper()
 			read := d.Reads(t, l.db, func() { l.sweeps(deleted) })
-			if t.Logf("%s: %d reads", state, read); read > most*partitions {
+			if read > most*partitions {
 				t.Errorf("%s: the sweep made %d reads, want at most %d for each of %d partitions", state, read, most, partitions)
 			}
 		}
-		reads("all messages are young", 0, 12)
+		reads("all messages are young", 0, young)
+		d.WantFewReads(t, l.db, "the lag", 20*partitions, func() error { _, err := l.tr.Lag(t.Context(), "orders", "billing"); return err })
 		l.age(2*time.Hour, `position < 2`)
 		reads("two messages of each partition are due", 2*partitions, 50)
 		l.exec(`UPDATE seambus_log_positions SET position = 5`)
 		l.age(2*time.Hour, `position >= 0`)
 		reads("the group has handled two more old messages", 2*partitions, 50)
-		reads("the old messages are not handled", 0, 12)
+		reads("the old messages are not handled", 0, young)
+		d.WantFewReads(t, l.db, "the group's state", 20*partitions, func() error { _, err := l.tr.Inspect(t.Context(), "orders", "billing"); return err })
 	})
 }
 

@@ -55,6 +55,19 @@ func (d Database) Reads(tb testing.TB, db *sql.DB, fn func()) int64 {
 	return read
 }
 
+// WantFewReads fails the test if a call of a periodic task makes more than most [Database.Reads]. It calls
+// the task eight times, because PostgreSQL may change the plan of a statement after five calls.
+func (d Database) WantFewReads(tb testing.TB, db *sql.DB, name string, most int64, task func() error) {
+	tb.Helper()
+	var highest int64
+	for range 8 {
+		highest = max(highest, d.Reads(tb, db, func() { check(tb, task()) }))
+	}
+	if highest > most {
+		tb.Errorf("%s: %d reads, want at most %d", name, highest, most)
+	}
+}
+
 func (d Database) readSoFar(tb testing.TB, db *sql.DB) (sum int64) {
 	tb.Helper()
 	text := `SHOW SESSION STATUS WHERE Variable_name LIKE 'Handler_read%' OR Variable_name = 'Handler_icp_attempts'`
