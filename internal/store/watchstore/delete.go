@@ -12,20 +12,31 @@ import (
 // searchRows is how many copies one statement of a sweep or search reads.
 const searchRows = 1000
 
+// firstSweepRows is how many copies a sweep reads first. Until it finds a young one, each statement reads four
+// times as many. So a sweep reads few more copies than it deletes.
+const firstSweepRows = 4
+
+// oldCopies returns the last old one of the next copies, and how many of them are not young. A copy from the
+// future is not young, or a clock that was wrong once would stop the topic's sweep.
+const oldCopies = `SELECT coalesce(max(CASE WHEN w.copied_at < {ago $5} THEN w.position END), 0), count(*)
+FROM (SELECT position, copied_at FROM seambus_watch` + ofTopic + ` AND position > $3 ORDER BY position LIMIT $4) w
+WHERE w.copied_at < {ago $5} OR w.copied_at > {now}`
+
 // Sweep deletes the copies that are older than [Retention], also of topics that are no longer watched.
 func (s *Store) Sweep(ctx context.Context) error {
 	return s.eachTopic(ctx, func(t Topic) error {
-		for from := int64(0); ; {
+		for from, rows := int64(0), firstSweepRows; ; rows = min(4*rows, searchRows) {
 			var last int64
-			err := s.Row(ctx, s.db, `SELECT coalesce(max(w.position), 0) FROM (SELECT position, copied_at FROM seambus_watch`+ofTopic+`
-  AND position > $3 ORDER BY position LIMIT $4) w WHERE w.copied_at < {ago $5}`, t.Group, t.Name, from, searchRows, Retention.Microseconds()).Scan(&last)
-			if err != nil || last == 0 {
+			var notYoung int
+			err := s.Row(ctx, s.db, oldCopies, t.Group, t.Name, from, rows, Retention.Microseconds()).Scan(&last, &notYoung)
+			if err == nil && last > 0 {
+				err = s.Delete(ctx, t, from+1, last)
+				from = last
+			}
+			onlyFuture := last == 0 && rows == searchRows
+			if err != nil || notYoung < rows || onlyFuture {
 				return err
 			}
-			if err := s.Delete(ctx, t, from+1, last); err != nil {
-				return err
-			}
-			from = last
 		}
 	})
 }
