@@ -128,7 +128,9 @@ func (s *Store) NextDue(ctx context.Context) (time.Time, error) {
 // returns zero if the database user may not read the table.
 func (s *Store) overdue(ctx context.Context) (n int64, since time.Time, err error) {
 	var due sql.NullInt64
-	err = s.row(ctx, `SELECT count(*), min(due_at) - `+now+` FROM seambus_outbox_scheduled WHERE due_at <= `+now, nil, &n, &due)
+	// Without a lower bound, PostgreSQL expects a third of the events to be due, and reads the whole table.
+	const fromFirst = `{postgres  AND due_at >= (SELECT min(due_at) FROM seambus_outbox_scheduled)}`
+	err = s.row(ctx, `SELECT count(*), min(due_at) - `+now+` FROM seambus_outbox_scheduled WHERE due_at <= `+now+fromFirst, nil, &n, &due)
 	if dialect.TroubleOf(err) == dialect.Denied {
 		err = nil
 	}

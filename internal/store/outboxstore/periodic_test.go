@@ -1,0 +1,36 @@
+package outboxstore_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+)
+
+// The outbox keeps published rows, and events that are scheduled for tomorrow.
+func TestPeriodicTasksDoNotReadTheRowsThatAreKept(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		const rows, everyRange = 5000, 1<<16 - 1
+		ctx := t.Context()
+		db, o := newOutbox(t, d)
+		db.SetMaxOpenConns(1)
+		d.Exec(t, db, `INSERT INTO seambus_outbox (event_id, topic, type, payload, state, published_at)
+SELECT concat('a', n), 't', 'x', '', 3, {now} FROM `+dialecttest.Numbers(rows))
+		d.Exec(t, db, `INSERT INTO seambus_outbox_scheduled (event_id, topic, type, payload, due_at)
+SELECT concat('b', n), 't', 'x', '', n + CAST($1 AS {postgres bigint}{mysql signed}{sqlite integer}) FROM `+dialecttest.Numbers(rows), time.Now().Add(24*time.Hour).UnixMicro())
+		d.Analyze(t, db)
+		for name, task := range map[string]func() error{
+			"an idle relay's poll": func() error { _, err := o.Glance(ctx, 0); return err },
+			"the blocked keys":     func() error { _, err := o.Blocked(ctx, everyRange, true); return err },
+			"the next due event":   func() error { _, err := o.NextDue(ctx); return err },
+			"moving due events":    func() error { _, err := o.MoveDue(ctx, 100); return err },
+			"the sweep of locks":   func() error { _, err := o.SweepLocks(ctx, time.Hour, 100); return err },
+			"the sweep of rows":    func() error { _, err := o.Sweep(ctx, 0, time.Now().Add(-time.Hour), 5); return err },
+			"the gauge of rows":    func() error { _, err := o.Depth(ctx, 0); return err },
+			"the gauge of the age": func() error { _, err := o.Oldest(ctx); return err },
+		} {
+			d.WantFewReads(t, db, name, 30, task)
+		}
+	})
+}
