@@ -76,9 +76,12 @@ func (s *Store) handled(ctx context.Context, text string, args ...any) ([]Handle
 // eachPair calls fn for each group in a table and each value of a column in the group. An index must
 // begin with both. It needs one index lookup for each.
 func (s *Store) eachPair(ctx context.Context, table, column string, fn func(group, value string) error) error {
-	// For one condition instead of these two, some databases would read the whole index.
-	const next = `SELECT grp, @ FROM (SELECT grp, @ FROM (SELECT grp, @ FROM # WHERE grp = $1 AND @ > $2 ORDER BY grp, @ LIMIT 1) same
+	// Each database has its own form, because with the other forms it may read all rows of a group.
+	next := `SELECT grp, @ FROM # WHERE {postgres (grp, @) > ($1, $2)}{mysql grp = $1 AND @ > $2 OR grp > $1} ORDER BY grp, @ LIMIT 1`
+	if s.Name() == dialect.SQLite {
+		next = `SELECT grp, @ FROM (SELECT grp, @ FROM (SELECT grp, @ FROM # WHERE grp = $1 AND @ > $2 ORDER BY grp, @ LIMIT 1) same
 UNION ALL SELECT grp, @ FROM (SELECT grp, @ FROM # WHERE grp > $1 ORDER BY grp, @ LIMIT 1) later) n ORDER BY grp, @ LIMIT 1`
+	}
 	text := strings.NewReplacer("@", column, "#", table).Replace(next)
 	for group, value := "", ""; ; {
 		err := s.slow.Row(ctx, s.db, text, group, value).Scan(&group, &value)
