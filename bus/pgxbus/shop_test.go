@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strconv"
 	"sync"
 	"testing"
@@ -53,6 +54,7 @@ type shop struct {
 	bus    *bus.Bus
 	broker *memory.Transport
 	box    *outbox.Outbox
+	log    await.Buffer
 	// more is called after the handler has queued its row. It may be nil.
 	more func(context.Context, placed, *pgx.Batch) error
 
@@ -84,7 +86,7 @@ func (s *shop) start(opts ...bus.SubscribeOption) {
 	s.check(err)
 	s.box, err = outbox.New(s.db, broker)
 	s.check(err)
-	s.bus, err = bus.New(broker, bus.WithInbox(in), attempts(2))
+	s.bus, err = bus.New(broker, bus.WithInbox(in), attempts(2), bus.WithLogger(slog.New(slog.NewTextHandler(&s.log, nil))))
 	s.check(err)
 	bus.Subscribe(s.bus, s.topic, "billing", append(opts, pgxbus.Writes(s.handle))...)
 	ended := make(chan error, 1)

@@ -181,7 +181,7 @@ func (l *calls) deadlocked(events int, places int64) {
 		l.slowDown()
 		return
 	}
-	now, log := time.Now(), l.log().With("remedy", "sort each batch by the rows that it changes")
+	now, log := time.Now(), l.log().With("remedy", l.remedy("sort each batch by the rows that it changes"))
 	if !now.Before(l.serialUntil) {
 		l.serialUntil, l.aloneFor = now.Add(serialFor), 0
 		log.Warn("batches deadlock, handling one at a time", "for", serialFor)
@@ -195,6 +195,16 @@ func (l *calls) deadlocked(events int, places int64) {
 	}
 }
 
+// remedy returns the advice against deadlocks. That of a handler replaces the usual one.
+func (l *calls) remedy(usual string) string {
+	for _, h := range l.c.Handlers {
+		if h != nil && h.DeadlockRemedy != "" {
+			return h.DeadlockRemedy
+		}
+	}
+	return usual
+}
+
 // slowDown halves the number of calls that really ran, because the pool may allow fewer than the limit.
 func (l *calls) slowDown() {
 	if l.all() == 1 {
@@ -204,7 +214,7 @@ func (l *calls) slowDown() {
 	ran := min(before, l.running.Load()+1) // with the call that has lost
 	l.limit.Store(max(1, ran/2))
 	if before == l.all() {
-		l.log().Warn("handlers deadlock, running fewer at once", "calls", l.limit.Load(), "remedy", "lock rows in a fixed order")
+		l.log().Warn("handlers deadlock, running fewer at once", "calls", l.limit.Load(), "remedy", l.remedy("lock rows in a fixed order"))
 	}
 	if l.calm == nil {
 		l.calm = time.AfterFunc(calmFor, l.speedUp)

@@ -3,7 +3,8 @@
   old: if h.from < h.below && !h.keeps(age) {
   new: if h.from < h.below {
   package: transport/sqllog
-  test: TestSweepReadsOnlyWhatIsDue/sqlite
+  test: TestSweepReadsOnlyWhatIsDue/postgres
+  level: all
 
 - promise: The log's sweep reads few more messages than it deletes.
   file: transport/sqllog/sweep.go
@@ -25,3 +26,49 @@
   new: if n == 0 {
   package: transport/sqllog
   test: TestRestoredMessagesAreDeletedWithinAnHour
+
+- promise: The sweep of the watchers' copies reads few more copies than it deletes.
+  file: internal/store/watchstore/delete.go
+  old: const firstSweepRows = 4
+  new: const firstSweepRows = 1000
+  package: internal/store/watchstore
+  test: TestSweepReadsOnlyTheCopiesThatAreDue/sqlite
+
+- promise: A copy from the future does not stop the sweep of the watchers' copies.
+  file: internal/store/watchstore/delete.go
+  old: " OR w.copied_at > {now}"
+  new: ""
+  package: internal/store/watchstore
+  test: TestSweepReadsOnlyTheCopiesThatAreDue/sqlite
+
+- promise: The outbox's gauges do not read the events that are scheduled for later.
+  file: internal/store/outboxstore/schedule.go
+  old: AND due_at >= (SELECT min(due_at) FROM seambus_outbox_scheduled)
+  new: AND true
+  package: internal/store/outboxstore
+  test: TestPeriodicTasksDoNotReadTheRowsThatAreKept/postgres
+  level: all
+
+- promise: The inbox's gauges do not read discarded letters.
+  file: internal/store/inboxstore/list.go
+  old: state < 'discarded' OR state > 'discarded'
+  new: state <> 'discarded'
+  package: inbox
+  test: TestPeriodicTasksDoNotReadTheRowsThatAreKept/postgres
+  level: all
+
+- promise: The inbox's sweep finds the groups and states without reading their rows.
+  file: internal/store/inboxstore/history.go
+  old: if s.Name() == dialect.SQLite {
+  new: if s.Name() != dialect.Postgres {
+  package: inbox
+  test: TestPeriodicTasksDoNotReadTheRowsThatAreKept/mysql
+  level: all
+
+- promise: After a deadlock of pgxbus.Writes, the log names a remedy that works.
+  file: bus/pgxbus/pgxbus.go
+  old: pg_advisory_xact_lock(hashtext('<table>'))
+  new: pg_advisory_xact_lock_shared(hashtext('<table>'))
+  package: bus/pgxbus
+  test: TestRemedyOfTheLogPreventsDeadlocksOfCounters
+  level: all
