@@ -70,18 +70,20 @@ func (u *poolUsage) demand(c *Config, p poolSize, subs []transport.Subscription)
 	}
 	d.Handlers = shared && c.InboxDatabase() == p.database
 	for _, b := range u.transports[p.database] {
+		n := 0
 		for _, sub := range subs {
-			if !swap.Route(c.Route(sub.Topic)).Uses(b.name) {
-				continue
+			if swap.Route(c.Route(sub.Topic)).Uses(b.name) {
+				n++
 			}
-			d.Subscriptions++
-			if _, isLog := b.Settings.(logSettings); isLog {
-				d.Members++
-			}
+		}
+		if _, isLog := b.Settings.(logSettings); isLog {
+			d.Logs += min(n, 1)
+		} else {
+			d.Subscriptions += n
 		}
 	}
 	watches := len(c.Watch) > 0 && c.InboxDatabase() == p.database
-	if c.asksToListen(p) || (d.Members > 0 || watches) && p.dialect.Name() == dialect.Postgres {
+	if c.asksToListen(p) || (d.Logs > 0 || watches) && p.dialect.Name() == dialect.Postgres {
 		d.Listeners = 1 // they share it
 	}
 	return d

@@ -17,7 +17,7 @@ import (
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
-// Everything shares one pool, in which each subscription keeps a connection. Handlers that take long
+// Everything shares one pool, in which the transport keeps a connection. Handlers that take long
 // must not stop publishers and the relay, neither with the default size of the pool nor with the
 // smallest one that the documentation allows.
 func TestSlowHandlersStopNeitherRelayNorPublishers(t *testing.T) {
@@ -48,11 +48,11 @@ func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int)
 		ended := make(chan error, 1)
 		go func() { ended <- s.Run(ctx) }()
 		<-s.Bus().Ready()
-		kept := subscriptions
+		kept := 1
 		if d.Name == dialect.Postgres {
 			kept++ // the relay and the transport listen on one connection
 		}
-		await.That(t, "subscriptions and listeners keep their connections", func() bool { return dbpool.ConnectionsOf(db).Kept() == kept })
+		await.That(t, "the transport and the listener keep their connections", func() bool { return dbpool.ConnectionsOf(db).Kept() == kept })
 		for n := range events {
 			if err := s.Bus().Publish(t.Context(), topic, configtest.Placed{OrderID: int64(n)}); err != nil {
 				t.Fatal(err)

@@ -4,113 +4,342 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
-// connection is a connection that a member keeps for its own statements. So the member can renew
-// its lease while handlers use all other connections of the pool.
+// Members take their connections from the pool, so a member that waits for a lock delays no other. The
+// transport keeps one connection for all of them, which has two jobs:
 //
-// It also shows that the server may have lost its latest commits, because a crash or a failover
-// breaks the connection. The lost commits may include the effects of messages that the member has
-// noted as handled, so the member must then read again from the stored positions.
-type connection struct {
-	db      *sql.DB
-	conn    *sql.Conn // nil until the first use, and after the connection has broken
-	broken  func()    // called when the connection has broken
-	release func()    // tells the inbox that the pool has one connection more for handlers
+//   - It is the reserve. If the pool has no connection for them, the members take turns on it. So they
+//     renew their leases while handlers use all others.
+//   - It is the witness of a crash, which breaks it. The server may then have lost the effects of messages
+//     that a member has noted as handled. A pool replaces broken connections without a word. So members
+//     use a connection only after the kept one has answered once more, and from the same server.
+//
+// When the kept connection is lost, an epoch ends, and each member reads again from the stored positions.
+
+// keeper has the kept connection. It is safe for concurrent use.
+type keeper struct {
+	store     *store
+	lease     time.Duration
+	lost      func(error) // called when an epoch has ended
+	unchanged func(error) // called if the pool has no successor for the kept connection
+	release   func()      // tells the inbox that the pool has one connection more for handlers
+
+	avoidUntil atomic.Int64  // since began; the pool has failed to give a connection
+	turn       chan struct{} // full while the kept connection is in use
+	closed     bool          // guarded by turn
+
+	// A change of conn, server or epoch needs turn and then mu. So either is enough to read them.
+	mu     sync.Mutex
+	conn   *sql.Conn // nil until the first use, and after it was lost
+	server int64     // of conn
+	epoch  int64
+	known  map[any]bool // by dbpool.SessionOf: whether a connection leads to server
 }
 
-func keepConnection(db *sql.DB, broken func()) *connection {
-	return &connection{db: db, broken: broken, release: dbpool.ConnectionsOf(db).Keep()}
-}
+// knownMost limits the memory for connections that the pool may have closed long ago.
+const knownMost = 256
 
-// use runs fn on the connection. After an error it keeps the connection only if a lock was the cause.
-// It also drops the connection if ctx has ended meanwhile: that closes it, even if fn still succeeds.
-func (c *connection) use(ctx context.Context, fn func(ctx context.Context, c *sql.Conn) error) (err error) {
-	if ctx.Err() != nil {
-		return ctx.Err()
+var errEpoch = errors.New("the kept connection was lost, so the server may have lost its latest commits")
+
+// keepConnection starts the keeper if the pool is large enough. Otherwise members wait for the pool, as
+// handlers do. The caller holds the lock.
+func (t *Transport) keepConnection() {
+	switch size := t.store.Pool.Connections().Size(); {
+	case !t.store.Shared(): // SQLite has one writer at a time, and no server that could lose commits
+	case size == 0 || size >= dbpool.SizeForLog:
+		t.keeper = newKeeper(t)
+		t.running.Go(func() { t.keeper.run(t.ctx) })
+	default:
+		t.cfg.logger.Warn("the pool is too small to keep a connection for the subscriptions; slow handlers may make them lose their partitions",
+			"max_open", size, "needed", dbpool.SizeForLog)
 	}
-	if c.conn == nil {
-		if c.conn, err = c.db.Conn(ctx); err != nil {
-			return err
+}
+
+func newKeeper(t *Transport) *keeper {
+	return &keeper{
+		store: t.store, lease: t.cfg.Lease, release: t.store.Pool.Connections().Keep(),
+		turn: make(chan struct{}, 1), known: make(map[any]bool),
+		lost: func(err error) {
+			if t.ctx.Err() == nil {
+				t.cfg.logger.Info("the kept connection is lost, so subscriptions read again from their stored positions", "error", err)
+			}
+			for _, m := range t.membersOf("") {
+				m.startAgain() // at once, because its goroutine may be waiting for the database
+				signal(m.awake)
+			}
+		},
+		unchanged: func(err error) {
+			if !t.probe.Away() {
+				t.warn("the subscriptions get no new connection, keeping the old one", err)
+			}
+		},
+	}
+}
+
+// joinEpoch makes the member read again if its epoch has ended. The keeper has told it already, but
+// it may have taken a partition since then.
+func (m *member) joinEpoch() {
+	if k := m.log.keeper; k != nil {
+		if now := k.now(); now != m.log.epoch {
+			m.log.epoch = now
+			m.startAgain()
 		}
 	}
-	err = fn(ctx, c.conn)
-	trouble := dialect.TroubleOf(err)
-	failed := err != nil && trouble != dialect.Deadlock && trouble != dialect.Locked
-	if failed || ctx.Err() != nil {
-		dbpool.Discard(c.conn)
-		c.conn = nil
-		c.broken()
+}
+
+// now returns the current epoch.
+func (k *keeper) now() int64 {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.epoch
+}
+
+// patience is how long a member waits for the pool or for its turn, before it tries the other.
+func (k *keeper) patience() time.Duration { return min(time.Second, k.lease/6) }
+
+// use runs fn on a connection of this epoch. It returns [errEpoch] if the epoch has ended before.
+func (k *keeper) use(ctx context.Context, epoch int64, fn func(ctx context.Context, c *sql.Conn) error) error {
+	for avoid := time.Since(began) < time.Duration(k.avoidUntil.Load()); ctx.Err() == nil; avoid = false {
+		if !avoid {
+			if c := k.borrow(ctx, epoch); c != nil {
+				return useBorrowed(ctx, c, fn)
+			}
+		}
+		if k.awaitTurn(ctx) {
+			defer k.endTurn()
+			return k.useKept(ctx, epoch, fn)
+		}
+	}
+	return ctx.Err()
+}
+
+func useBorrowed(ctx context.Context, c *sql.Conn, fn func(ctx context.Context, c *sql.Conn) error) error {
+	defer func() { _ = c.Close() }() // fails only if c is closed already
+	err := fn(ctx, c)
+	if dialect.TroubleOf(err) == dialect.ReadOnly {
+		dbpool.Discard(c)
 	}
 	return err
 }
 
-// end gives the connection back to the pool. A nil connection has nothing to give back.
-func (c *connection) end() {
-	if c == nil {
-		return
+// borrow returns a connection of the pool that leads to the server of this epoch, or nil.
+func (k *keeper) borrow(ctx context.Context, epoch int64) *sql.Conn {
+	k.mu.Lock()
+	witnessed := k.epoch == epoch && k.conn != nil
+	k.mu.Unlock()
+	if !witnessed || k.store.Pool.Connections().Full() {
+		return nil
 	}
-	if c.conn != nil {
-		_ = c.conn.Close() // it is not used any more
-		c.conn = nil
+	within, cancel := context.WithTimeout(ctx, k.patience())
+	defer cancel()
+	c, err := k.store.db.Conn(within)
+	if err != nil { // each further statement could wait as long
+		k.avoidUntil.Store(int64(time.Since(began) + k.lease/3))
+		return nil
 	}
-	c.release()
+	if !k.vouch(ctx, epoch, c) {
+		_ = c.Close() // fails only if c is closed already
+		return nil
+	}
+	return c
 }
 
-// successor is a connection that may replace the one that a member keeps.
-type successor struct {
-	conn   *sql.Conn
-	server int64
+// vouch reports whether c leads to the server of this epoch. It asks the server once for each connection.
+func (k *keeper) vouch(ctx context.Context, epoch int64, c *sql.Conn) bool {
+	session := dbpool.SessionOf(c)
+	k.mu.Lock()
+	same, known := k.known[session]
+	current := k.epoch == epoch
+	k.mu.Unlock()
+	if known || !current {
+		return same && current
+	}
+	server, err := k.store.primary(ctx, c)
+	if err != nil {
+		dbpool.Discard(c)
+		return false
+	}
+	if !k.awaitTurn(ctx) {
+		return false
+	}
+	defer k.endTurn()
+	if k.useKept(ctx, epoch, k.checkServer) != nil {
+		return false
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if len(k.known) >= knownMost {
+		clear(k.known)
+	}
+	if session != nil {
+		k.known[session] = server == k.server
+	}
+	return server == k.server
 }
 
-// offerSuccessors takes a connection for the member after each [dbpool.KeepTime], until the member
-// stops. It has its own goroutine, because the member must not wait for a full pool or a login.
-func (m *member) offerSuccessors(offers chan<- successor) {
-	s := m.transport.store
-	keepTime := dbpool.KeepTime(s.db)
-	if m.log.kept == nil || keepTime == 0 {
-		return
+// checkServer fails if the kept connection is broken, or a pooler has another server behind it.
+func (k *keeper) checkServer(ctx context.Context, kept *sql.Conn) error {
+	server, err := k.store.primary(ctx, kept)
+	if err == nil && server != k.server {
+		return errEpoch
 	}
-	for wait(m.ctx, keepTime); !m.stopping(); wait(m.ctx, keepTime) {
-		var next successor
-		err := s.Pool.Do(m.ctx, func(ctx context.Context) (err error) {
-			if next.conn, err = s.db.Conn(ctx); err != nil {
-				return err
-			}
-			if next.server, err = s.server(ctx, next.conn); err != nil || ctx.Err() != nil {
-				dbpool.Discard(next.conn)
-			}
-			return cmp.Or(err, ctx.Err())
-		})
-		if err != nil {
-			if !m.stopping() && !m.transport.probe.Away() {
-				m.warn("group member gets no new connection, keeping its old one", err)
-			}
-			continue
+	return err
+}
+
+func (k *keeper) awaitTurn(ctx context.Context) bool {
+	select {
+	case k.turn <- struct{}{}:
+		return true
+	case <-time.After(k.patience()):
+	case <-ctx.Done():
+	}
+	return false
+}
+
+func (k *keeper) endTurn() { <-k.turn }
+
+// useKept runs fn on the kept connection. The caller has the turn. After an error it keeps the connection
+// only if a lock was the cause. It also drops it if ctx has ended meanwhile: that closes it, even if fn
+// still succeeds.
+func (k *keeper) useKept(ctx context.Context, epoch int64, fn func(ctx context.Context, c *sql.Conn) error) error {
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case k.closed || k.epoch != epoch:
+		return errEpoch
+	case k.conn == nil:
+		if err := k.connect(ctx); err != nil {
+			return err
 		}
+	}
+	err := fn(ctx, k.conn)
+	trouble := dialect.TroubleOf(err)
+	if failed := err != nil && trouble != dialect.Deadlock && trouble != dialect.Locked; failed || ctx.Err() != nil {
+		dbpool.Discard(k.conn)
+		k.endEpoch()
+		k.lost(cmp.Or(err, ctx.Err()))
+	}
+	return err
+}
+
+func (k *keeper) connect(ctx context.Context) error {
+	c, err := k.store.db.Conn(ctx)
+	if err != nil {
+		return err
+	}
+	server, err := k.store.primary(ctx, c)
+	if err != nil {
+		dbpool.Discard(c)
+		return err
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.conn, k.server = c, server
+	return nil
+}
+
+func (k *keeper) endEpoch() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.epoch++
+	k.conn = nil
+	clear(k.known)
+}
+
+// run looks after the kept connection until ctx ends, and then gives it back to the pool. The pings notice
+// its loss while no member needs it, and keep a proxy from closing it.
+func (k *keeper) run(ctx context.Context) {
+	defer k.close()
+	pings := time.NewTicker(min(k.lease/3, dbpool.IdleConnTime))
+	defer pings.Stop()
+	var changing sync.WaitGroup
+	defer changing.Wait()
+	changing.Go(func() { k.changeConnections(ctx) })
+	for {
 		select {
-		case offers <- next:
-		case <-m.ctx.Done():
-			_ = next.conn.Close() // it was not used
+		case <-pings.C:
+			k.pingKept(ctx)
+		case <-ctx.Done():
+			return
 		}
 	}
 }
 
-// changeConnection keeps next, and gives the old connection back to the pool, which closes it if it
-// is too old. Handlers go on if the old connection still reaches the server of next: no crash or
-// failover then lies between the two.
-func (m *member) changeConnection(next successor) {
-	if old := m.log.kept.conn; old != nil {
-		ctx, cancel := context.WithTimeout(m.running, max(m.transport.cfg.Lease, leaveTimeout))
-		defer cancel()
-		if server, err := m.log.server(ctx, old); err != nil || server != next.server {
-			dbpool.Discard(old)
-			m.startAgain()
-		}
-		_ = old.Close() // fails only if it is closed already
+func (k *keeper) pingKept(ctx context.Context) {
+	if !k.awaitTurn(ctx) {
+		return
 	}
-	m.log.kept.conn = next.conn
+	defer k.endTurn()
+	if k.conn != nil {
+		_ = k.store.Pool.Do(ctx, func(ctx context.Context) error { // lost reports it
+			return k.useKept(ctx, k.epoch, ping)
+		})
+	}
+}
+
+func ping(ctx context.Context, c *sql.Conn) error { return c.PingContext(ctx) }
+
+// changeConnections replaces the kept connection after each [dbpool.KeepTime].
+func (k *keeper) changeConnections(ctx context.Context) {
+	keepTime := dbpool.KeepTime(k.store.db)
+	if keepTime == 0 {
+		return
+	}
+	for wait(ctx, keepTime); ctx.Err() == nil; wait(ctx, keepTime) {
+		if err := k.store.Pool.Do(ctx, k.changeConnection); err != nil && ctx.Err() == nil {
+			k.unchanged(err)
+		}
+	}
+}
+
+// changeConnection gives the old connection back to the pool, which closes it if it is too old. The
+// epoch goes on if the old one still reaches the server of the next: no crash or failover then lies
+// between the two. It waits for a full pool or a login before it takes its turn.
+func (k *keeper) changeConnection(ctx context.Context) error {
+	next, err := k.store.db.Conn(ctx)
+	if err != nil {
+		return err
+	}
+	server, err := k.store.primary(ctx, next)
+	if err != nil {
+		dbpool.Discard(next)
+		return err
+	}
+	select {
+	case k.turn <- struct{}{}:
+		defer k.endTurn()
+	case <-ctx.Done():
+		return errors.Join(ctx.Err(), next.Close())
+	}
+	goesOn := k.conn != nil && k.useKept(ctx, k.epoch, func(ctx context.Context, old *sql.Conn) error {
+		if server != k.server {
+			return errEpoch
+		}
+		return k.checkServer(ctx, old)
+	}) == nil
+	if goesOn {
+		k.mu.Lock()
+		k.conn, next = next, k.conn
+		k.mu.Unlock()
+	}
+	return next.Close()
+}
+
+func (k *keeper) close() {
+	k.turn <- struct{}{}
+	defer k.endTurn()
+	if k.conn != nil {
+		_ = k.conn.Close() // it is not used any more
+	}
+	k.closed = true
+	k.endEpoch()
+	k.release()
 }

@@ -2,10 +2,13 @@ package sqllog_test
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
@@ -18,54 +21,133 @@ import (
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
-// Handlers may use all connections that they can get. The member must still renew its lease and store
-// its positions.
-func TestMemberKeepsItsLeaseWhileHandlersUseThePool(t *testing.T) {
+// Handlers may use all connections that they can get. The members must still renew their leases, read
+// messages and store their positions.
+func TestMembersKeepTheirLeasesWhileHandlersUseThePool(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		const connections = 6
+		const connections, groups = 6, 8
 		other := d.Migrated(t, dialect.SetLog)
 		db := d.Open(t)
 		db.SetMaxOpenConns(connections)
-		tr, err := sqllog.New(t.Context(), db, sqllog.WithLease(time.Hour), sqllog.WithCommitInterval(10*time.Millisecond), sqllog.WithLogger(logger()))
+		tr, err := sqllog.New(t.Context(), db, sqllog.WithLease(time.Hour), sqllog.WithPartitions(1),
+			sqllog.WithCommitInterval(10*time.Millisecond), sqllog.WithLogger(logger()))
 		check(t, err)
 		defer func() {
 			check(t, tr.Close())
-			if n := db.Stats().InUse; n != 0 {
-				t.Errorf("%d connections are in use after Close", n)
+			if n, kept := db.Stats().InUse, dbpool.ConnectionsOf(db).Kept(); n != 0 || kept != 0 {
+				t.Errorf("%d connections are in use after Close, and %d count as kept", n, kept)
 			}
 		}()
-		out := subscribe(t, tr, "orders", "billing")
-		check(t, tr.Publisher().Publish("orders", newMessage("a", "1")))
-		msg := next(t, out)
-		free := connections - 1
-		if d.Name == dialect.Postgres {
-			free-- // one listens
+		var outs []<-chan *message.Message
+		for n := range groups {
+			outs = append(outs, subscribe(t, tr, "orders", fmt.Sprint("group", n)))
 		}
-		for range free {
+		check(t, tr.Publisher().Publish("orders", newMessage("a", "1")))
+		var running []*message.Message
+		for _, out := range outs {
+			running = append(running, next(t, out))
+		}
+		kept := 1
+		if d.Name == dialect.Postgres {
+			kept++ // one listens
+		}
+		await.That(t, "one connection is kept for all members", func() bool {
+			return dbpool.ConnectionsOf(db).Kept() == kept && db.Stats().InUse == kept
+		})
+		for range connections - kept {
 			c, err := db.Conn(t.Context())
 			check(t, err)
 			defer c.Close()
 		}
 		ends := make(map[string]bool)
-		await.Success(t, "the lease is renewed again and again", func() error {
+		await.Success(t, "each lease is renewed again and again", func() error {
 			tr.Renew()
 			var end string
-			err := other.QueryRowContext(t.Context(), `SELECT expires_at FROM seambus_log_members`).Scan(&end)
-			if ends[end] = true; err == nil && len(ends) < 5 { // joining the group renews it too
+			err := other.QueryRowContext(t.Context(), `SELECT min(expires_at) FROM seambus_log_members`).Scan(&end)
+			if ends[end] = true; err == nil && len(ends) < groups+3 { // joining the group renews it too
 				err = fmt.Errorf("%d renewals", len(ends)-1)
 			}
 			return err
 		})
-		if err := msg.Context().Err(); err != nil {
-			t.Errorf("the handler was interrupted: %v", err)
+		check(t, openQuiet(t, other).Publisher().Publish("orders", newMessage("b", "2")))
+		tr.Look("orders") // its own query waits for the pool
+		for i, msg := range running {
+			receive(t, outs[i], "2")
+			if err := msg.Context().Err(); err != nil {
+				t.Errorf("a handler was interrupted: %v", err)
+			}
+			msg.Ack()
 		}
-		msg.Ack()
-		await.That(t, "the position is stored", func() bool {
-			var position int
-			check(t, other.QueryRow(`SELECT max(position) FROM seambus_log_positions`).Scan(&position))
-			return position == 1
-		})
+		awaitColumn(t, other, `SELECT min(position) FROM seambus_log_positions`, "2")
+	})
+}
+
+// A frozen process may hold a lock on the rows of one group.
+func TestMemberThatWaitsForALockDelaysNoOther(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetLog)
+		tr := openQuiet(t, db, sqllog.WithLease(time.Hour), sqllog.WithPartitions(1), sqllog.WithPatience(time.Hour))
+		subscribe(t, tr, "refunds", "billing")
+		out := subscribe(t, tr, "orders", "billing")
+		await.That(t, "the members have their partitions", func() bool { return tr.Owned() == 2 })
+		blocker, err := d.Open(t).BeginTx(t.Context(), &sql.TxOptions{Isolation: sql.LevelReadCommitted})
+		check(t, err)
+		defer blocker.Rollback()
+		_, err = blocker.Exec(`UPDATE seambus_log_members SET member = member WHERE topic = 'refunds'`)
+		check(t, err)
+		tr.Renew()
+		await.That(t, "the rounds have begun", tr.Renewing)
+		for _, id := range []string{"1", "2", "3"} {
+			check(t, tr.Publisher().Publish("orders", newMessage("a", id)))
+			receive(t, out, id)
+		}
+	})
+}
+
+// A pool replaces its broken connections without a word. Here it has no idle ones that could fail, and the
+// members are idle, so only the kept connection shows the crash.
+func TestNewConnectionAfterACrashIsNotUsedBeforeAllMembersReadAgain(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetLog)
+		db.SetMaxIdleConns(0)
+		tr := openQuiet(t, db, sqllog.WithLease(time.Hour), sqllog.WithCommitInterval(time.Hour), sqllog.WithPartitions(1))
+		orders, refunds := subscribe(t, tr, "orders", "billing"), subscribe(t, tr, "refunds", "billing")
+		check(t, tr.Publisher().Publish("orders", newMessage("a", "1")))
+		check(t, tr.Publisher().Publish("refunds", newMessage("a", "1")))
+		receive(t, orders, "1")
+		receive(t, refunds, "1")
+		tr.BreakKeptConnection()
+		check(t, tr.Publisher().Publish("orders", newMessage("a", "2")))
+		receive(t, orders, "1")
+		receive(t, orders, "2")
+		receive(t, refunds, "1")
+	})
+}
+
+// During a failover new connections may reach another server than the old ones. A member must not
+// continue there with what it has read.
+func TestMembersDoNotUseConnectionsToAnotherServer(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		publisher := openQuiet(t, d.Migrated(t, dialect.SetLog), sqllog.WithPartitions(1)).Publisher()
+		another, failOver := dialecttest.Replaceable(t, d)
+		check(t, failOver())
+		behind, proxy := dialecttest.Behind(t, d)
+		db := behind.Open(t)
+		db.SetMaxIdleConns(0)
+		tr := openQuiet(t, db, sqllog.WithLease(time.Hour), sqllog.WithCommitInterval(time.Hour))
+		out := subscribe(t, tr, "orders", "billing")
+		check(t, publisher.Publish("orders", newMessage("a", "1")))
+		receive(t, out, "1")
+		kept, err := tr.ServerOfMembers(t.Context())
+		check(t, err)
+		proxy.Redirect(t, d.Name, another.DSN)
+		if server, err := tr.ServerOfMembers(t.Context()); server != kept || err != nil {
+			t.Errorf("the members use server %d after %d: %v", server, kept, err)
+		}
 	})
 }
 

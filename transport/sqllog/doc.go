@@ -22,10 +22,9 @@
 // cause, and later acks are ignored. A member that stops gives each partition away as soon as it has no
 // running handler.
 //
-// A member keeps a database connection, so that it can renew its lease while handlers use all
-// others. If this connection breaks, the server may have lost commits, so the member reads again
-// from the stored positions. First steps of bus.Call go on as long as the lease holds. An inbox that uses the same pool runs fewer handlers at once because of
-// these connections, so that publishers and relays still get one.
+// The transport keeps one database connection for all its members, so that they can renew their leases
+// while handlers use all others. If this connection breaks, the server may have lost commits, so the
+// members read again from the stored positions. First steps of bus.Call go on as long as the lease holds.
 //
 // After a failover, neither an inbox nor a relay continues with what was read from the former server.
 // [Transport.Incidents] reports messages that the database has lost.
@@ -47,7 +46,7 @@
 //
 // # Connections and failovers
 //
-// Give the pool of the transport sql at least 4 connections, plus 2 for each subscription. With
+// Give the pool of the transport sql at least 6 connections, for any number of subscriptions. With
 // fewer, slow handlers can keep a subscription from renewing its lease, and it loses its
 // partitions. On PostgreSQL the transport does not work with fewer than 3.
 //

@@ -2,9 +2,9 @@ package sqllog
 
 import (
 	"context"
+	"database/sql"
 	"time"
 
-	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/db/failover"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/delivery"
@@ -14,7 +14,7 @@ import (
 // effects of messages that a member has noted as handled. The member must then read again from the
 // stored positions, before it delivers a later message. It learns this in four ways:
 //
-//   - It loses its connection.
+//   - It loses a connection, or the transport loses the one that it keeps; see keeper.
 //   - An inbox finds another server, and breaks the fence of the message's ownership.
 //   - It asks the server before it delivers a failed message again; see confirmRetries.
 //   - Its own statements find another server, or positions and messages that it does not expect.
@@ -161,8 +161,8 @@ func (m *member) confirmRetries(ctx context.Context) error {
 		return nil
 	}
 	var server int64
-	err := m.log.tx(ctx, func(ctx context.Context, tx dialect.Querier) (err error) {
-		server, err = m.log.server(ctx, tx)
+	err := m.log.conn(ctx, func(ctx context.Context, c *sql.Conn) (err error) {
+		server, err = m.log.primary(ctx, c)
 		return err
 	})
 	for _, o := range m.owned {

@@ -183,14 +183,13 @@ func TestTopicsShareATransactionThatWaitsForNoLock(t *testing.T) {
 	awaitColumn(t, admin, `SELECT count(*) FROM seambus_log`, strconv.Itoa(2*topics*each))
 }
 
-func TestMembersWithoutConnectionsShareTheirQueries(t *testing.T) {
+func TestMembersShareTheirQueries(t *testing.T) {
 	t.Parallel()
 	testlevel.Central(t)
 	const topics = 6
 	d := dialecttest.Postgres(t)
 	admin := d.Migrated(t, dialect.SetLog)
 	db, sent := traced(t, d)
-	db.SetMaxOpenConns(4) // no member keeps one
 	tr := openQuiet(t, db, sqllog.WithPartitions(2), sqllog.WithCommitInterval(10*time.Millisecond))
 	var outs []<-chan *message.Message
 	for i := range topics {
@@ -236,7 +235,6 @@ func TestAMemberReadsAloneIfTheSharedQueryHangs(t *testing.T) {
 	t.Parallel()
 	testlevel.Central(t)
 	db := dialecttest.Postgres(t).Migrated(t, dialect.SetLog)
-	db.SetMaxOpenConns(4) // no member keeps one
 	tr := openQuiet(t, db)
 	tr.HangSharedRead()
 	out := subscribe(t, tr, "orders", "billing")

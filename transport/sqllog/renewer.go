@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/seambus/seambus/internal/db/dbpool"
 )
 
 // Each member can keep its lease alone, with five statements each time. In a process with several
@@ -18,8 +16,8 @@ import (
 const (
 	// renewerFrom is the number of members from which a process renews their leases together.
 	renewerFrom = 2
-	// aloneAfter is how long a member relies on the renewer. Then it does a round of its own, which also
-	// notes that the group is in use, and removes dead members.
+	// aloneAfter is how long a member relies on the renewer at most. Then it does a round of its own, which also
+	// notes that the group is in use, and removes dead members. Rounds at the same time would each need a connection.
 	aloneAfter = 2 * time.Minute
 
 	renewLeases = `UPDATE seambus_log_members SET expires_at = {later $1}
@@ -99,11 +97,8 @@ func (s *store) readGroups(ctx context.Context, topics []any, groups map[groupID
 
 // acceptRenewal extends the lease if the renewer has renewed it, and divide would have nothing to do.
 func (m *member) acceptRenewal() {
-	r, limit := m.renewal.Swap(nil), aloneAfter
-	if m.log.kept != nil { // a proxy may close a connection that is idle for longer
-		limit = dbpool.IdleConnTime
-	}
-	if r == nil || time.Since(m.divided) > limit {
+	r := m.renewal.Swap(nil)
+	if r == nil || time.Now().After(m.aloneAt) {
 		return
 	}
 	kept := 0
@@ -114,7 +109,7 @@ func (m *member) acceptRenewal() {
 		case o == nil:
 		case o.leaving.Load() || !o.matches(p):
 			return
-		case o.fence.Server() != r.server: // the member's own connection may still lead to the old server
+		case o.fence.Server() != r.server: // the kept connection may still lead to the old server
 			return
 		default:
 			kept++

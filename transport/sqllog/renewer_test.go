@@ -10,7 +10,7 @@ import (
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
-// frozenMember returns a transport whose only member has its partition, and keeps a connection.
+// frozenMember returns a transport whose only member has its partition.
 func frozenMember(t *testing.T, d dialecttest.Database) *sqllog.Transport {
 	tr := openQuiet(t, d.Migrated(t, dialect.SetLog), sqllog.WithLease(time.Hour), sqllog.WithPoll(time.Hour), sqllog.WithPartitions(1))
 	subscribe(t, tr, "orders", "billing")
@@ -22,7 +22,7 @@ func frozenMember(t *testing.T, d dialecttest.Database) *sqllog.Transport {
 	return tr
 }
 
-// The member's own connection may still lead to the old server, where no message will ever arrive.
+// The kept connection may still lead to the old server, where no message will ever arrive.
 func TestAMemberRefusesARenewalOnAnotherServer(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
@@ -35,11 +35,11 @@ func TestAMemberRefusesARenewalOnAnotherServer(t *testing.T) {
 	})
 }
 
-// Proxies close connections that are idle for a minute, and the member would then drop its partitions.
-func TestAMemberUsesItsConnectionAlthoughTheRenewerRuns(t *testing.T) {
+// Its own round notes that the group is in use, and removes dead members.
+func TestAMemberDoesARoundOfItsOwnAlthoughTheRenewerRuns(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		if len(frozenMember(t, d).RenewTogether(45*time.Second)) != 0 {
+		if len(frozenMember(t, d).RenewTogether(121*time.Second)) != 0 {
 			t.Error("the member has extended its lease without a round of its own")
 		}
 	})

@@ -11,8 +11,8 @@ import (
 )
 
 // If events are spread over many topics, a member finds only one or two with each query. So on
-// PostgreSQL, the members that have no connection of their own share their queries. If that takes
-// long, for example because its connection is silent, each member reads alone, and so keeps its lease.
+// PostgreSQL, the members of a process share their queries. If that takes long, for example because
+// its connection is silent, each member reads alone, and so keeps its lease.
 
 // shareFor is the longest time that a member waits for a shared query.
 const shareFor = time.Second
@@ -41,7 +41,7 @@ type reader struct {
 }
 
 func (m *member) sharesRead(parts []*ownership) bool {
-	return m.log.Name() == dialect.Postgres && m.log.kept == nil && len(parts) > 0 && len(parts) <= severalParts
+	return m.log.Name() == dialect.Postgres && len(parts) > 0 && len(parts) <= severalParts
 }
 
 // readWithOthers is readPartitions with a shared query. It returns [errAlone] if that is too slow.
@@ -65,6 +65,7 @@ func (m *member) readWithOthers(ctx context.Context, parts []*ownership) (more b
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
+	m.joinEpoch() // the query may have run in a later one
 	return m.acceptAll(parts, own.pages, severalRows, err)
 }
 
@@ -88,7 +89,7 @@ func (t *Transport) readForAll() {
 	for next := t.readers.take(); next != nil; next = t.readers.take() {
 		if err == nil {
 			ctx, cancel := context.WithTimeout(t.ctx, max(t.cfg.Lease, leaveTimeout))
-			err = t.store.conn(ctx, func(ctx context.Context, c *sql.Conn) error { return t.store.readFor(ctx, c, next...) })
+			err = t.store.witnessed(t.keeper).conn(ctx, func(ctx context.Context, c *sql.Conn) error { return t.store.readFor(ctx, c, next...) })
 			cancel()
 		}
 		for _, r := range next {

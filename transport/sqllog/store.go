@@ -25,7 +25,9 @@ type store struct {
 
 	db    *sql.DB
 	words *strings.Replacer
-	kept  *connection // runs all statements; if it is nil, each call takes a connection from the pool
+
+	keeper *keeper // chooses the connections; if it is nil, each call takes any connection from the pool
+	epoch  int64   // of keeper, in which the statements must run
 }
 
 // newestEnd looks at the messages, because the rows of seambus_log_partitions do not change on
@@ -81,10 +83,10 @@ func (s *store) checkDriver(ctx context.Context) error {
 
 // conn runs fn on one connection.
 func (s *store) conn(ctx context.Context, fn func(ctx context.Context, c *sql.Conn) error) error {
-	if s.kept == nil {
+	if s.keeper == nil {
 		return s.Pool.Conn(ctx, fn)
 	}
-	return s.Pool.Do(ctx, func(ctx context.Context) error { return s.kept.use(ctx, fn) })
+	return s.Pool.Do(ctx, func(ctx context.Context) error { return s.keeper.use(ctx, s.epoch, fn) })
 }
 
 // tx runs fn in a transaction; see [dbpool.Pool.Short].
@@ -109,16 +111,28 @@ func (s *store) exec(ctx context.Context, text string, args ...any) (changed int
 // rows runs one query by itself.
 func (s *store) rows(ctx context.Context, scan func(*sql.Rows) error, text string, args ...any) error {
 	text = s.words.Replace(text)
-	if s.kept == nil {
+	if s.keeper == nil {
 		return s.Rows(ctx, s.db, scan, text, args...) // the pool replaces a broken connection and runs the query again
 	}
 	return s.conn(ctx, func(ctx context.Context, c *sql.Conn) error { return s.Rows(ctx, c, scan, text, args...) })
 }
 
-// server returns the [dialect.ServerID] of the server that answers.
-func (s *store) server(ctx context.Context, q dialect.Querier) (server int64, err error) {
-	err = s.Row(ctx, q, `SELECT `+dialect.ServerID).Scan(&server)
+// primary returns the [dialect.ServerID] of the server that c writes to. It asks in a transaction,
+// because a proxy may send other queries to a replica.
+func (s *store) primary(ctx context.Context, c *sql.Conn) (server int64, err error) {
+	err = s.ShortWith(ctx, c, nil, func(ctx context.Context, tx dialect.Querier) error {
+		return s.Row(ctx, tx, `SELECT `+dialect.ServerID).Scan(&server)
+	})
 	return server, err
+}
+
+// witnessed returns a copy of s whose statements run in the current epoch of k, which may be nil.
+func (s *store) witnessed(k *keeper) *store {
+	own := *s
+	if k != nil {
+		own.keeper, own.epoch = k, k.now()
+	}
+	return &own
 }
 
 // list returns a list of n parameters that begins with $from.

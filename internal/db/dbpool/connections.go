@@ -128,26 +128,26 @@ func spareConns(size int) int { return min(size/4, 5) }
 // HandlerConns returns how many handlers may use a pool at once, if so many of its connections are kept.
 func HandlerConns(size, kept int) int { return max(handlersLeast, size-spareConns(size)-kept) }
 
-// SizeForMembers returns the size of a pool in which so many subscriptions of the transport sql keep
-// a connection. Half of the pool, and at least four connections, remain for all other work.
-func SizeForMembers(members int) int { return 4 + 2*members }
+// SizeForLog is the smallest pool in which the transport sql keeps a connection for its subscriptions.
+// With a listener, four remain for all other work.
+const SizeForLog = 6
 
 // Demand is what the parts of a program need from one pool.
 type Demand struct {
 	Listeners     int  // each keeps a connection
-	Subscriptions int  // of transports in this database; each keeps a connection
-	Members       int  // those of Subscriptions that are on the transport sql
+	Subscriptions int  // of Watermill's transport in this database; each keeps a connection
+	Logs          int  // transports sql with subscriptions; each keeps a connection
 	Handlers      bool // an inbox shares the pool with an outbox or a transport
 }
 
 // Kept returns how many connections are occupied all the time.
-func (d Demand) Kept() int { return d.Listeners + d.Subscriptions }
+func (d Demand) Kept() int { return d.Listeners + d.Subscriptions + d.Logs }
 
 // Size returns the smallest pool in which slow handlers stop nothing else.
 func (d Demand) Size() int {
 	size := d.Kept() + 1
-	if d.Members > 0 {
-		size = max(size, SizeForMembers(d.Members))
+	if d.Logs > 0 {
+		size = max(size, SizeForLog)
 	}
 	for d.Handlers && (spareConns(size) == 0 || size < d.Kept()+spareConns(size)+handlersLeast) {
 		size++

@@ -17,6 +17,20 @@ func Discard(c *sql.Conn) {
 	})
 }
 
+// SessionOf returns a comparable value that is equal whenever a pool lends the same connection to the
+// server, or nil if there is none. While the caller keeps the value, no other connection has it.
+func SessionOf(c *sql.Conn) (session any) {
+	_ = c.Raw(func(raw any) error { // fails only if c is closed
+		if pgx := pgxConnOf(raw); pgx.Conn != nil { // a pgxpool lends it in a new wrapper each time
+			session = pgx.Conn
+		} else if reflect.TypeOf(raw).Kind() == reflect.Pointer {
+			session = raw
+		}
+		return nil
+	})
+	return session
+}
+
 // socketOf returns the network connection of MySQL's driver, or nil.
 //
 // Closing it is the only way to end a Commit or Rollback that gets no answer: they have no context,
