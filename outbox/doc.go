@@ -43,7 +43,8 @@
 // # Relays
 //
 // Several relays may serve one outbox, in one process or in many. They divide the keys by leases
-// ([WithLeaseTTL]). When a relay dies, its leases expire and other relays take its keys. Late
+// ([WithLeaseTTL]). When a relay stops, the others take its keys at their next poll, or at once if
+// PostgreSQL notifies them. When a relay dies, they take them after its leases have expired. Late
 // writes of the old relay are refused.
 //
 // [Outbox.InTx] and [Outbox.Committed] wake the relay of the same Outbox. On a database server a
