@@ -97,7 +97,7 @@ func TestListenersComeAndGoOnOneConnection(t *testing.T) {
 	second.notify(t, db, "b").want(t, "b")
 	first.notify(t, db, "a").want(t, "a")
 	if kept, used := dbpool.ConnectionsOf(db).Kept(), db.Stats().InUse; kept != 1 || used != 1 {
-		t.Errorf("%d connections are kept and %d are in use, want 1", kept, used)
+		t.Fatalf("%d connections are kept and %d are in use, want 1", kept, used)
 	}
 
 	first.stop()

@@ -13,6 +13,7 @@
   package: internal/db/pglisten
   test: TestSlowListenerDelaysNoOtherAndLearnsOfItsLoss
   level: all
+  accept: hang
 
 - promise: A listener gives its connection back when statements need it.
   file: internal/db/pglisten/pglisten.go
@@ -21,6 +22,7 @@
   package: internal/db/pglisten
   test: TestListenerLeavesThreeConnectionsForStatements
   level: all
+  accept: hang
 
 - promise: A relay listens without a setting.
   file: outbox/internal/relay/notify.go
@@ -29,6 +31,7 @@
   package: outbox/pgxoutbox
   test: TestRelayListensByDefault
   level: all
+  accept: hang
 
 - promise: A relay that cannot listen by default logs no warning.
   file: outbox/internal/relay/notify.go
@@ -45,6 +48,7 @@
   package: outbox/pgxoutbox
   test: TestPoolOfPgxClosesWhileTheRelayListens
   level: all
+  accept: hang
 
 - promise: A relay's own notification does not wake it.
   file: outbox/internal/relay/notify.go
@@ -76,3 +80,4 @@
   package: outbox
   test: TestRelayThatStopsWakesAnotherOne
   level: all
+  accept: hang
