@@ -11,13 +11,14 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/db/failover"
 )
 
 // Members take their connections from the pool, so a member that waits for a lock delays no other. The
 // transport keeps one connection for all of them, which has two jobs:
 //
 //   - It is the reserve. If the pool has no connection for them, the members take turns on it. So they
-//     renew their leases while handlers use all others.
+//     renew their leases while handlers use all others. The server ends lock waits on it early.
 //   - It is the witness of a crash, which breaks it. The server may then have lost the effects of messages
 //     that a member has noted as handled. A pool replaces broken connections without a word. So members
 //     use a connection only after the kept one has answered once more, and from the same server.
@@ -27,10 +28,11 @@ import (
 // keeper has the kept connection. It is safe for concurrent use.
 type keeper struct {
 	store     *store
-	lease     time.Duration
-	lost      func(error) // called when an epoch has ended
-	unchanged func(error) // called if the pool has no successor for the kept connection
-	release   func()      // tells the inbox that the pool has one connection more for handlers
+	pingPause time.Duration
+	patience  time.Duration // how long a member waits for the pool or for its turn, before it tries the other
+	lost      func(error)   // called when an epoch has ended
+	unchanged func(error)   // called if the pool has no successor for the kept connection
+	release   func()        // tells the inbox that the pool has one connection more for handlers
 
 	avoidUntil atomic.Int64  // since began; the pool has failed to give a connection
 	turn       chan struct{} // full while the kept connection is in use
@@ -65,7 +67,8 @@ func (t *Transport) keepConnection() {
 
 func newKeeper(t *Transport) *keeper {
 	return &keeper{
-		store: t.store, lease: t.cfg.Lease, release: t.store.Pool.Connections().Keep(),
+		store: t.store, release: t.store.Pool.Connections().Keep(),
+		pingPause: min(t.cfg.Lease/3, dbpool.IdleConnTime), patience: min(t.cfg.Lease/6, t.cfg.poolWait),
 		turn: make(chan struct{}, 1), known: make(map[any]bool),
 		lost: func(err error) {
 			if t.ctx.Err() == nil {
@@ -102,9 +105,6 @@ func (k *keeper) now() int64 {
 	return k.epoch
 }
 
-// patience is how long a member waits for the pool or for its turn, before it tries the other.
-func (k *keeper) patience() time.Duration { return min(time.Second, k.lease/6) }
-
 // use runs fn on a connection of this epoch. It returns [errEpoch] if the epoch has ended before.
 func (k *keeper) use(ctx context.Context, epoch int64, fn func(ctx context.Context, c *sql.Conn) error) error {
 	for avoid := time.Since(began) < time.Duration(k.avoidUntil.Load()); ctx.Err() == nil; avoid = false {
@@ -138,11 +138,11 @@ func (k *keeper) borrow(ctx context.Context, epoch int64) *sql.Conn {
 	if !witnessed || k.store.Pool.Connections().Full() {
 		return nil
 	}
-	within, cancel := context.WithTimeout(ctx, k.patience())
+	within, cancel := context.WithTimeout(ctx, k.patience)
 	defer cancel()
 	c, err := k.store.db.Conn(within)
-	if err != nil { // each further statement could wait as long
-		k.avoidUntil.Store(int64(time.Since(began) + k.lease/3))
+	if err != nil {
+		k.avoidPool()
 		return nil
 	}
 	if !k.vouch(ctx, epoch, c) {
@@ -152,7 +152,10 @@ func (k *keeper) borrow(ctx context.Context, epoch int64) *sql.Conn {
 	return c
 }
 
-// vouch reports whether c leads to the server of this epoch. It asks the server once for each connection.
+// avoidPool is called if the pool was too slow. Each further statement could wait as long.
+func (k *keeper) avoidPool() { k.avoidUntil.Store(int64(time.Since(began) + 3*k.patience)) }
+
+// vouch reports whether c leads to the server of this epoch. It remembers the answer for a while.
 func (k *keeper) vouch(ctx context.Context, epoch int64, c *sql.Conn) bool {
 	session := dbpool.SessionOf(c)
 	k.mu.Lock()
@@ -162,9 +165,12 @@ func (k *keeper) vouch(ctx context.Context, epoch int64, c *sql.Conn) bool {
 	if known || !current {
 		return same && current
 	}
-	server, err := k.store.primary(ctx, c)
+	within, cancel := context.WithTimeout(ctx, k.patience) // it may have gone silent while it was idle
+	defer cancel()
+	server, err := k.store.primary(within, c)
 	if err != nil {
 		dbpool.Discard(c)
+		k.avoidPool()
 		return false
 	}
 	if !k.awaitTurn(ctx) {
@@ -198,7 +204,7 @@ func (k *keeper) awaitTurn(ctx context.Context) bool {
 	select {
 	case k.turn <- struct{}{}:
 		return true
-	case <-time.After(k.patience()):
+	case <-time.After(k.patience):
 	case <-ctx.Done():
 	}
 	return false
@@ -206,9 +212,9 @@ func (k *keeper) awaitTurn(ctx context.Context) bool {
 
 func (k *keeper) endTurn() { <-k.turn }
 
-// useKept runs fn on the kept connection. The caller has the turn. After an error it keeps the connection
-// only if a lock was the cause. It also drops it if ctx has ended meanwhile: that closes it, even if fn
-// still succeeds.
+// useKept runs fn on the kept connection. The caller has the turn. A driver closes the connection of an
+// interrupted statement, even if it still succeeds, and then all members would read again. So fn may
+// take a little longer than ctx.
 func (k *keeper) useKept(ctx context.Context, epoch int64, fn func(ctx context.Context, c *sql.Conn) error) error {
 	switch {
 	case ctx.Err() != nil:
@@ -220,14 +226,33 @@ func (k *keeper) useKept(ctx context.Context, epoch int64, fn func(ctx context.C
 			return err
 		}
 	}
-	err := fn(ctx, k.conn)
-	trouble := dialect.TroubleOf(err)
-	if failed := err != nil && trouble != dialect.Deadlock && trouble != dialect.Locked; failed || ctx.Err() != nil {
+	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(k.patience, cancel) })()
+	err := fn(longer, k.conn)
+	if err != nil && longer.Err() != nil {
+		err = errors.Join(ctx.Err(), err)
+	}
+	if longer.Err() != nil || err != nil && (errors.Is(err, errEpoch) || failover.MayHaveStopped(err) || ping(longer, k.conn) != nil) {
 		dbpool.Discard(k.conn)
 		k.endEpoch()
 		k.lost(cmp.Or(err, ctx.Err()))
 	}
 	return err
+}
+
+// lockLimit returns the step with which a transaction on c must begin, if c is the kept connection. On MySQL
+// the limit stays, so the pool never gets this connection back.
+func (k *keeper) lockLimit(c *sql.Conn) []dbpool.Step {
+	if k == nil {
+		return nil
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if c != k.conn {
+		return nil
+	}
+	return []dbpool.Step{{Text: `{postgres SET LOCAL lock_timeout = '1s'}{mysql SET SESSION innodb_lock_wait_timeout = 1}`}}
 }
 
 func (k *keeper) connect(ctx context.Context) error {
@@ -254,12 +279,14 @@ func (k *keeper) endEpoch() {
 	clear(k.known)
 }
 
-// run looks after the kept connection until ctx ends, and then gives it back to the pool. The pings notice
+// run looks after the kept connection until ctx ends, and then closes it. The pings notice
 // its loss while no member needs it, and keep a proxy from closing it.
 func (k *keeper) run(ctx context.Context) {
 	defer k.close()
-	pings := time.NewTicker(min(k.lease/3, dbpool.IdleConnTime))
+	pings := time.NewTicker(k.pingPause)
 	defer pings.Stop()
+	forget := time.NewTicker(dbpool.IdleConnTime)
+	defer forget.Stop()
 	var changing sync.WaitGroup
 	defer changing.Wait()
 	changing.Go(func() { k.changeConnections(ctx) })
@@ -267,6 +294,10 @@ func (k *keeper) run(ctx context.Context) {
 		select {
 		case <-pings.C:
 			k.pingKept(ctx)
+		case <-forget.C:
+			k.mu.Lock()
+			clear(k.known)
+			k.mu.Unlock()
 		case <-ctx.Done():
 			return
 		}
@@ -300,9 +331,9 @@ func (k *keeper) changeConnections(ctx context.Context) {
 	}
 }
 
-// changeConnection gives the old connection back to the pool, which closes it if it is too old. The
-// epoch goes on if the old one still reaches the server of the next: no crash or failover then lies
-// between the two. It waits for a full pool or a login before it takes its turn.
+// changeConnection keeps another connection. The epoch goes on if the old one still reaches the server
+// of the next: no crash or failover then lies between the two. It waits for a full pool or a login
+// before it takes its turn.
 func (k *keeper) changeConnection(ctx context.Context) error {
 	next, err := k.store.db.Conn(ctx)
 	if err != nil {
@@ -325,19 +356,21 @@ func (k *keeper) changeConnection(ctx context.Context) error {
 		}
 		return k.checkServer(ctx, old)
 	}) == nil
-	if goesOn {
-		k.mu.Lock()
-		k.conn, next = next, k.conn
-		k.mu.Unlock()
+	if !goesOn {
+		return next.Close()
 	}
-	return next.Close()
+	dbpool.Discard(k.conn)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.conn = next
+	return nil
 }
 
 func (k *keeper) close() {
 	k.turn <- struct{}{}
 	defer k.endTurn()
 	if k.conn != nil {
-		_ = k.conn.Close() // it is not used any more
+		dbpool.Discard(k.conn)
 	}
 	k.closed = true
 	k.endEpoch()

@@ -29,23 +29,32 @@ func runKeeper(t *testing.T, lease time.Duration) *keeper {
 	return k
 }
 
-// A stop may interrupt a COMMIT whose answer has just arrived.
-func TestConnectionIsReplacedIfItsContextEndsDuringACallThatSucceeds(t *testing.T) {
+// One member's stop or error must not make all members read again.
+func TestOnlyTheLossOfTheKeptConnectionEndsTheEpoch(t *testing.T) {
 	t.Parallel()
-	k := runKeeper(t, time.Hour)
-	ctx, stop := context.WithCancel(t.Context())
-	defer stop()
-	k.turn <- struct{}{}
-	first := k.useKept(ctx, 0, func(_ context.Context, c *sql.Conn) error {
-		stop()
-		dbpool.Discard(c)
-		return nil
+	synctest.Test(t, func(t *testing.T) {
+		k := runKeeper(t, time.Hour)
+		// stoppedFor is a statement that still runs for d after its member has stopped.
+		stoppedFor := func(d time.Duration, result error) error {
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			k.turn <- struct{}{}
+			defer k.endTurn()
+			return k.useKept(ctx, 0, func(context.Context, *sql.Conn) error {
+				stop()
+				await.Work(d)
+				return result
+			})
+		}
+		if err := stoppedFor(999*time.Millisecond, sql.ErrNoRows); !errors.Is(err, sql.ErrNoRows) || k.now() != 0 {
+			t.Fatalf("a statement that ends in time returned %v, and the epoch is %d", err, k.now())
+		}
+		first := stoppedFor(1001*time.Millisecond, nil) // a COMMIT whose answer has just arrived
+		late, next := k.use(t.Context(), 0, ping), k.use(t.Context(), 1, ping)
+		if first != nil || !errors.Is(late, errEpoch) || next != nil {
+			t.Errorf("the calls returned %v, %v in the same epoch, and %v in the next", first, late, next)
+		}
 	})
-	k.endTurn()
-	late, next := k.use(t.Context(), 0, ping), k.use(t.Context(), 1, ping)
-	if first != nil || !errors.Is(late, errEpoch) || next != nil {
-		t.Errorf("the calls returned %v, %v in the same epoch, and %v in the next", first, late, next)
-	}
 }
 
 // Proxies close connections that are idle for a minute, and all members would then read again.

@@ -3,8 +3,10 @@ package sqllog_test
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -33,12 +35,12 @@ func TestMembersKeepTheirLeasesWhileHandlersUseThePool(t *testing.T) {
 		tr, err := sqllog.New(t.Context(), db, sqllog.WithLease(time.Hour), sqllog.WithPartitions(1),
 			sqllog.WithCommitInterval(10*time.Millisecond), sqllog.WithLogger(logger()))
 		check(t, err)
-		defer func() {
+		t.Cleanup(func() {
 			check(t, tr.Close())
 			if n, kept := db.Stats().InUse, dbpool.ConnectionsOf(db).Kept(); n != 0 || kept != 0 {
 				t.Errorf("%d connections are in use after Close, and %d count as kept", n, kept)
 			}
-		}()
+		})
 		var outs []<-chan *message.Message
 		for n := range groups {
 			outs = append(outs, subscribe(t, tr, "orders", fmt.Sprint("group", n)))
@@ -48,18 +50,7 @@ func TestMembersKeepTheirLeasesWhileHandlersUseThePool(t *testing.T) {
 		for _, out := range outs {
 			running = append(running, next(t, out))
 		}
-		kept := 1
-		if d.Name == dialect.Postgres {
-			kept++ // one listens
-		}
-		await.That(t, "one connection is kept for all members", func() bool {
-			return dbpool.ConnectionsOf(db).Kept() == kept && db.Stats().InUse == kept
-		})
-		for range connections - kept {
-			c, err := db.Conn(t.Context())
-			check(t, err)
-			defer c.Close()
-		}
+		fillPool(t, d, db)
 		ends := make(map[string]bool)
 		await.Success(t, "each lease is renewed again and again", func() error {
 			tr.Renew()
@@ -83,27 +74,55 @@ func TestMembersKeepTheirLeasesWhileHandlersUseThePool(t *testing.T) {
 	})
 }
 
-// A frozen process may hold a lock on the rows of one group.
-func TestMemberThatWaitsForALockDelaysNoOther(t *testing.T) {
+// A frozen process may hold a lock on the rows of one group. With a full pool, the member waits for it on
+// the connection that the others need too.
+func TestMemberThatWaitsForALockDoesNotStopOthers(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		db := d.Migrated(t, dialect.SetLog)
+		other := d.Migrated(t, dialect.SetLog)
+		db := d.Open(t)
+		db.SetMaxOpenConns(6)
 		tr := openQuiet(t, db, sqllog.WithLease(time.Hour), sqllog.WithPartitions(1), sqllog.WithPatience(time.Hour))
 		subscribe(t, tr, "refunds", "billing")
 		out := subscribe(t, tr, "orders", "billing")
 		await.That(t, "the members have their partitions", func() bool { return tr.Owned() == 2 })
-		blocker, err := d.Open(t).BeginTx(t.Context(), &sql.TxOptions{Isolation: sql.LevelReadCommitted})
+		check(t, tr.Publisher().Publish("orders", newMessage("a", "1")))
+		running := next(t, out)
+		fillPool(t, d, db)
+		blocker, err := other.BeginTx(t.Context(), &sql.TxOptions{Isolation: sql.LevelReadCommitted})
 		check(t, err)
 		defer blocker.Rollback()
 		_, err = blocker.Exec(`UPDATE seambus_log_members SET member = member WHERE topic = 'refunds'`)
 		check(t, err)
 		tr.Renew()
 		await.That(t, "the rounds have begun", tr.Renewing)
-		for _, id := range []string{"1", "2", "3"} {
-			check(t, tr.Publisher().Publish("orders", newMessage("a", id)))
+		publisher := openQuiet(t, other).Publisher()
+		for _, id := range []string{"2", "3"} {
+			check(t, publisher.Publish("orders", newMessage("b", id)))
+			tr.Look("orders")
 			receive(t, out, id)
 		}
+		if err := running.Context().Err(); err != nil {
+			t.Errorf("the handler was interrupted: %v", err)
+		}
 	})
+}
+
+// fillPool takes all connections that the transport does not keep, as handlers may do.
+func fillPool(t *testing.T, d dialecttest.Database, db *sql.DB) {
+	t.Helper()
+	kept := 1
+	if d.Name == dialect.Postgres {
+		kept++ // one listens
+	}
+	await.That(t, "one connection is kept for all members", func() bool {
+		return dbpool.ConnectionsOf(db).Kept() == kept && db.Stats().InUse == kept
+	})
+	for range db.Stats().MaxOpenConnections - kept {
+		c, err := db.Conn(t.Context())
+		check(t, err)
+		t.Cleanup(func() { _ = c.Close() })
+	}
 }
 
 // A pool replaces its broken connections without a word. Here it has no idle ones that could fail, and the
@@ -127,24 +146,35 @@ func TestNewConnectionAfterACrashIsNotUsedBeforeAllMembersReadAgain(t *testing.T
 	})
 }
 
+// movingAddress opens connections to the data source name that it has at this moment.
+type movingAddress struct {
+	driver driver.Driver
+	dsn    atomic.Value
+}
+
+func (a *movingAddress) Driver() driver.Driver { return a.driver }
+
+func (a *movingAddress) Connect(context.Context) (driver.Conn, error) {
+	return a.driver.Open(fmt.Sprint(a.dsn.Load()))
+}
+
 // During a failover new connections may reach another server than the old ones. A member must not
 // continue there with what it has read.
 func TestMembersDoNotUseConnectionsToAnotherServer(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		publisher := openQuiet(t, d.Migrated(t, dialect.SetLog), sqllog.WithPartitions(1)).Publisher()
-		another, failOver := dialecttest.Replaceable(t, d)
-		check(t, failOver())
-		behind, proxy := dialecttest.Behind(t, d)
-		db := behind.Open(t)
+		another, _ := dialecttest.Replaceable(t, d)
+		address := &movingAddress{driver: d.Migrated(t, dialect.SetLog).Driver()}
+		address.dsn.Store(d.DSN)
+		db := sql.OpenDB(address)
+		t.Cleanup(func() { check(t, db.Close()) })
 		db.SetMaxIdleConns(0)
-		tr := openQuiet(t, db, sqllog.WithLease(time.Hour), sqllog.WithCommitInterval(time.Hour))
-		out := subscribe(t, tr, "orders", "billing")
-		check(t, publisher.Publish("orders", newMessage("a", "1")))
-		receive(t, out, "1")
+		tr := openQuiet(t, db, sqllog.WithLease(time.Hour), sqllog.WithPoolWait(time.Hour), sqllog.WithPartitions(1))
+		subscribe(t, tr, "orders", "billing")
+		await.That(t, "the member has its partition", func() bool { return tr.Owned() == 1 })
 		kept, err := tr.ServerOfMembers(t.Context())
 		check(t, err)
-		proxy.Redirect(t, d.Name, another.DSN)
+		address.dsn.Store(another.DSN)
 		if server, err := tr.ServerOfMembers(t.Context()); server != kept || err != nil {
 			t.Errorf("the members use server %d after %d: %v", server, kept, err)
 		}

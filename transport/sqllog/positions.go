@@ -92,10 +92,12 @@ func (m *member) storeAtOnce(ctx context.Context, changed []advance) (stored []i
 		parts[i], positions[i], tokens[i] = int32(a.part), a.to, a.token
 		servers[i], lasts[i], ids[i] = a.fence.Server(), a.next.Load()-1, a.last
 	}
-	err = m.log.rows(ctx, func(r *sql.Rows) error {
-		part, err := dbpool.Column[int](r)
-		stored = append(stored, part)
-		return err
-	}, storePositions, m.topic.name, m.group, parts, positions, tokens, servers, lasts, ids)
+	err = m.log.write(ctx, func(ctx context.Context, q dialect.Querier) error {
+		return m.log.Rows(ctx, q, func(r *sql.Rows) error {
+			part, err := dbpool.Column[int](r)
+			stored = append(stored, part)
+			return err
+		}, m.log.words.Replace(storePositions), m.topic.name, m.group, parts, positions, tokens, servers, lasts, ids)
+	})
 	return stored, err
 }

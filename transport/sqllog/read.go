@@ -27,7 +27,8 @@ const (
 )
 
 // read reads new messages of all partitions that have room, and reports whether there may be more.
-// It waits for a connection once, because many handlers may wait for one too.
+// Without a kept connection it waits for the pool once, because many handlers may wait for it too. With
+// one it lets other members take their turns between its queries.
 //
 // A publisher's batch usually brings a few messages to each of many partitions. On a server these
 // partitions share a query. A partition with a backlog has a query of its own.
@@ -51,19 +52,28 @@ func (m *member) read(ctx context.Context) (more bool, err error) {
 	if queries = append(slices.Collect(slices.Chunk(several, severalParts)), queries...); queries == nil {
 		return false, nil
 	}
-	err = m.log.conn(ctx, func(ctx context.Context, c *sql.Conn) error {
-		for _, parts := range queries {
-			if m.stopping() {
-				break
+	each := len(queries)
+	if m.log.keeper != nil {
+		each = 1
+	}
+	for chunk := range slices.Chunk(queries, each) {
+		err = m.log.conn(ctx, func(ctx context.Context, c *sql.Conn) error {
+			for _, parts := range chunk {
+				if m.stopping() {
+					break
+				}
+				again, err := m.readPartitions(ctx, c, parts)
+				if err != nil {
+					return err
+				}
+				more = more || again
 			}
-			again, err := m.readPartitions(ctx, c, parts)
-			if err != nil {
-				return err
-			}
-			more = more || again
+			return nil
+		})
+		if err != nil {
+			break
 		}
-		return nil
-	})
+	}
 	return more, err
 }
 

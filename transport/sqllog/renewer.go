@@ -51,8 +51,9 @@ func (t *Transport) runRenewer() {
 
 // renewAll ignores errors. The members then run their own statements, and report theirs.
 func (t *Transport) renewAll(members []*member) {
-	ctx, cancel := context.WithTimeout(t.ctx, t.cfg.Lease/4)
+	ctx, cancel := context.WithTimeout(t.ctx, max(t.cfg.Lease, leaveTimeout))
 	defer cancel()
+	s := t.store.witnessed(t.keeper)
 	asked, groups := time.Since(began), make(map[groupID]*renewal)
 	var topics, names []any
 	for _, m := range members {
@@ -60,8 +61,8 @@ func (t *Transport) renewAll(members []*member) {
 		topics, names = append(topics, m.topic.name), append(names, m.name)
 	}
 	text := fmt.Sprintf(renewLeases, list(2, len(topics)), list(2+len(topics), len(names)))
-	n, err := t.store.exec(ctx, text, slices.Concat([]any{t.cfg.Lease.Microseconds()}, topics, names)...)
-	if err != nil || n != int64(len(members)) || t.store.readGroups(ctx, topics, groups) != nil {
+	n, err := s.exec(ctx, text, slices.Concat([]any{t.cfg.Lease.Microseconds()}, topics, names)...)
+	if err != nil || n != int64(len(members)) || s.readGroups(ctx, topics, groups) != nil {
 		return
 	}
 	for _, m := range members {

@@ -96,13 +96,28 @@ func (s *store) tx(ctx context.Context, fn func(ctx context.Context, tx dialect.
 
 // txWith runs steps and then fn in a transaction; see [dbpool.Runner.ShortWith].
 func (s *store) txWith(ctx context.Context, steps []dbpool.Step, fn func(ctx context.Context, tx dialect.Querier) error) error {
-	return s.conn(ctx, func(ctx context.Context, c *sql.Conn) error { return s.ShortWith(ctx, c, steps, fn) })
+	return s.conn(ctx, func(ctx context.Context, c *sql.Conn) error {
+		if limit := s.keeper.lockLimit(c); limit != nil {
+			return s.ShortWith(ctx, c, append(limit, steps...), fn)
+		}
+		return s.ShortWith(ctx, c, steps, fn)
+	})
+}
+
+// write runs fn, which sends one statement that may wait for a lock.
+func (s *store) write(ctx context.Context, fn func(ctx context.Context, q dialect.Querier) error) error {
+	return s.conn(ctx, func(ctx context.Context, c *sql.Conn) error {
+		if limit := s.keeper.lockLimit(c); limit != nil {
+			return s.ShortWith(ctx, c, limit, fn)
+		}
+		return fn(ctx, c)
+	})
 }
 
 // exec runs one statement by itself and returns how many rows it changed.
 func (s *store) exec(ctx context.Context, text string, args ...any) (changed int64, err error) {
-	err = s.conn(ctx, func(ctx context.Context, c *sql.Conn) error {
-		changed, err = s.Exec(ctx, c, text, args...)
+	err = s.write(ctx, func(ctx context.Context, q dialect.Querier) error {
+		changed, err = s.Exec(ctx, q, text, args...)
 		return err
 	})
 	return changed, err

@@ -5,14 +5,23 @@
   package: transport/sqllog
   test: TestMembersKeepTheirLeasesWhileHandlersUseThePool
   level: all
+  accept: hang
 
-- promise: A subscription on sql that waits for a lock delays no other.
+- promise: A subscription on sql that waits for a lock does not stop the others, also with a full pool.
   file: transport/sqllog/connection.go
-  old: "if !witnessed || k.store.Pool.Connections().Full() {"
-  new: "if !witnessed || k.lease > 0 {"
+  old: "if c != k.conn {"
+  new: "if c != nil {"
   package: transport/sqllog
-  test: TestMemberThatWaitsForALockDelaysNoOther
+  test: TestMemberThatWaitsForALockDoesNotStopOthers
   level: all
+  accept: hang
+
+- promise: The stop of one subscription on sql does not make the others read again.
+  file: transport/sqllog/connection.go
+  old: "time.AfterFunc(k.patience, cancel)"
+  new: "cancel()"
+  package: transport/sqllog
+  test: TestOnlyTheLossOfTheKeptConnectionEndsTheEpoch
 
 - promise: After a crash that the pool hides, no later message is delivered before the earlier ones.
   file: transport/sqllog/connection.go
@@ -35,11 +44,11 @@
   old: "case k.closed || k.epoch != epoch:"
   new: "case k.closed:"
   package: transport/sqllog
-  test: TestConnectionIsReplacedIfItsContextEndsDuringACallThatSucceeds
+  test: TestOnlyTheLossOfTheKeptConnectionEndsTheEpoch
 
 - promise: The kept connection is never idle for a minute, after which proxies close it.
   file: transport/sqllog/connection.go
-  old: "min(k.lease/3, dbpool.IdleConnTime)"
-  new: "k.lease / 3"
+  old: "min(t.cfg.Lease/3, dbpool.IdleConnTime)"
+  new: "t.cfg.Lease / 3"
   package: transport/sqllog
   test: TestKeptConnectionIsUsedAlthoughNoMemberNeedsIt
