@@ -45,7 +45,7 @@ func TestFirstServiceRunsUnchangedOnThePgxPool(t *testing.T) {
 	box, pool := app.Outbox("default"), pgxdb.Pool(app.DB("main"))
 
 	if err := box.Record(ctx, app.DB("main"), Orders, OrderPlaced{OrderID: "6"}); err == nil {
-		t.Error("Record has accepted the pool: the file lacks require_tx")
+		t.Fatal("Record has accepted the pool: the file lacks require_tx")
 	}
 	err = errors.Join(placeOrder(ctx, box, "7"), pgxoutbox.InTx(ctx, box, pool, func(tx pgx.Tx) error {
 		return box.Record(ctx, pgxoutbox.Tx(tx), Orders, OrderPlaced{OrderID: "8"})
