@@ -80,6 +80,15 @@ func (c Connections) Full() bool {
 	return c.pgx != nil && s.Idle == 0 && int(c.pgx.Stat().AcquiredConns()) >= c.pgxSize
 }
 
+// InUse returns how many connections are in use.
+func (c Connections) InUse() int {
+	s := c.db.Stats()
+	if c.pgx != nil {
+		return int(c.pgx.Stat().AcquiredConns()) - s.Idle
+	}
+	return s.InUse
+}
+
 // idle returns how many connections are open and not in use.
 func (c Connections) idle() int {
 	idle := c.db.Stats().Idle

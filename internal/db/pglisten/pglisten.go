@@ -151,9 +151,12 @@ func (m *member) tryJoin() (s *session, joined bool, err error) {
 func (m *member) checkRoom(s *session) error {
 	size, requested := m.conns.Size(), m.Requested
 	free := size - m.conns.Kept()
-	if s == nil {
+	switch {
+	case s == nil && requested:
 		free--
-	} else {
+	case s == nil: // the program may hold connections too, for example for a lock
+		free = min(free, size-m.conns.InUse()) - 1
+	default:
 		for other := range s.members { // if the connection is kept anyway, m costs nothing
 			requested = requested || other.Requested
 		}

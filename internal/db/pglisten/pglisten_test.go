@@ -160,6 +160,21 @@ func TestListenerLeavesThreeConnectionsForStatements(t *testing.T) {
 	second.want(t, ready)
 }
 
+// A program may hold connections for its own LISTEN, or for a lock.
+func TestListenerDoesNotTakeWhatTheProgramHasLeftOfThePool(t *testing.T) {
+	t.Parallel()
+	db := dialecttest.Postgres(t).Open(t)
+	db.SetMaxOpenConns(4)
+	held, err := db.Conn(t.Context())
+	check(t, err)
+	if err := pglisten.Room(db); !errors.Is(err, pglisten.ErrSmallPool) {
+		t.Errorf("a listener may start: %v", err)
+	}
+	waiting := start(t, db, false)
+	check(t, held.Close())
+	waiting.want(t, ready)
+}
+
 func TestRequestedListenerLeavesOneConnectionAndSharesItsOwn(t *testing.T) {
 	t.Parallel()
 	db := dialecttest.Postgres(t).Open(t)

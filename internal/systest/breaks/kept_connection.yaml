@@ -52,3 +52,11 @@
   new: "t.cfg.Lease / 3"
   package: transport/sqllog
   test: TestKeptConnectionIsUsedAlthoughNoMemberNeedsIt
+
+- promise: A listener that nobody has asked for leaves three connections beside those that the program holds.
+  file: internal/db/pglisten/pglisten.go
+  old: "min(free, size-m.conns.InUse()) - 1"
+  new: "free - 1"
+  package: internal/db/pglisten
+  test: TestListenerDoesNotTakeWhatTheProgramHasLeftOfThePool
+  level: all
