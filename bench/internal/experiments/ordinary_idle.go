@@ -87,7 +87,7 @@ func (r rest) fillLog(ctx context.Context, s *shop, rows int) error {
 			_, err = conn.ExecContext(ctx, text, args...)
 		}
 	}
-	run(`CREATE TEMPORARY TABLE original AS SELECT * FROM seambus_log`)
+	run(`CREATE TEMPORARY TABLE original AS SELECT partition_key, metadata, payload FROM seambus_log`)
 	run(`TRUNCATE seambus_log`)
 	run(`INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at)
 SELECT 'orders-' || i % $2::int, i / $2 % parts, i / $2 / parts, md5(i::text), partition_key, metadata, payload,

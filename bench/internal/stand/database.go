@@ -121,7 +121,7 @@ func admin(ctx context.Context, service, statement string) error {
 	if err != nil {
 		return err
 	}
-	_, err = db.ExecContext(ctx, statement) //nolint:gosec // this program makes the names
+	_, err = db.ExecContext(ctx, statement)
 	return errors.Join(err, db.Close())
 }
 
