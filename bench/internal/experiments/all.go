@@ -32,7 +32,7 @@ func All() []frame.Experiment {
 		plan(oldSnapshot(), 1, 18),
 		plan(watchLatency(), 3, 25),
 		plan(watchIdle(), 1, 18),
-		plan(ordinaryIdle(), 1, 105), // last, because the server writes its large table for a long time
+		plan(ordinaryIdle(), 1, 135), // last, because the server writes its large table for a long time
 	}
 }
 

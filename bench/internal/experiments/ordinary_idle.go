@@ -19,9 +19,9 @@ func ordinaryIdle() frame.Experiment {
 		Question: "An ordinary service: what do three idle replicas cost, with an empty log and with a day's events?",
 		How: "Two services of \"ordinary-delay\" run at once, each in a database of its own. One has an empty log. The log of the other has 320,000 " +
 			"handled copies of a real event, spread evenly over the last 24 hours, so some are due at each sweep. Outbox and inbox have one row. " +
-			"The server counts for 60 seconds, beginning 15 seconds after the processes are ready, so each process sweeps once in this time. Blocks " +
-			"are all that are read in the database, also from the server's cache. Connections are counted at the end, when those of the start " +
-			"have closed. Then each subscription must handle an event.",
+			"The server counts for 60 seconds, beginning 48 seconds after the processes are ready. So the connections of the start have closed, and " +
+			"each process sweeps once. Blocks are all that are read in the database, also from the server's cache. Connections are the " +
+			"mean of 30 counts in this time. Then each subscription must handle an event.",
 		Needs:  []string{frame.Postgres},
 		Metric: moreBlocks,
 		Cases: func(size frame.Size) []frame.Case {
@@ -72,7 +72,8 @@ func (r rest) run(ctx context.Context) (frame.Sample, error) {
 		"blocks/s, empty": empty.Blocks / seconds, "blocks/s, full": full.Blocks / seconds, moreBlocks: full.Blocks / max(empty.Blocks, 1),
 		"transactions/s, empty": empty.Transactions / seconds, "transactions/s, full": full.Transactions / seconds,
 		"connections, empty": empty.Connections, "connections, full": full.Connections,
-		"swept rows": float64(r.rows+r.Topics) - left,
+		"most connections": max(empty.MostConnections, full.MostConnections),
+		"swept rows":       float64(r.rows+r.Topics) - left,
 	}, err
 }
 
@@ -108,11 +109,8 @@ func (r rest) count(ctx context.Context, s *shop) (_ stand.Activity, err error) 
 	if err != nil {
 		return stand.Activity{}, err
 	}
-	// A session reports its counts up to 10 seconds late. With this pause the start is reported before
-	// the count begins, and the last sweep before it ends.
-	time.Sleep(min(r.length/4, 15*time.Second))
-	before, errBefore := s.d.Activity(ctx)
-	time.Sleep(r.length)
-	after, errAfter := s.d.Activity(ctx)
-	return after.Since(before), errors.Join(errBefore, errAfter, all.sell(r.Topics))
+	// A pool closes a connection 30 to 45 seconds after its last use. The first sweep comes after a minute.
+	time.Sleep(min(r.length*4/5, 48*time.Second))
+	activity, err := s.d.Watch(ctx, r.length)
+	return activity, errors.Join(err, all.sell(r.Topics))
 }

@@ -7,7 +7,7 @@ func ordinaryTargets() []target {
 		{text: "The same for p99", figure: figures["delay.p99"].over(river), most: 0.5},
 		{text: "Rate of a handler of 20 ms beside 7 idle subscriptions, relative to its rate alone", figure: figures["beside 7"], least: 0.85},
 		{text: "The same beside 99", figure: figures["beside 99"], least: 0.85},
-		{text: "Connections of 3 idle replicas with 20 subscriptions", figure: figures["idle.connections"], most: 15},
+		{text: "Connections of 3 idle replicas with 20 subscriptions, mean of a minute", figure: figures["idle.connections"], most: 15},
 		{text: "Blocks that they read with a day's events in the log, relative to an empty log", figure: figures["idle.blocks"], most: 1.5},
 	}
 }

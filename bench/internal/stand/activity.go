@@ -2,7 +2,7 @@ package stand
 
 import (
 	"context"
-	"errors"
+	"time"
 
 	"github.com/seambus/seambus/bench/internal/frame"
 )
@@ -11,25 +11,35 @@ import (
 type Activity struct {
 	Blocks       float64 // read from the disk or from a cache
 	Transactions float64
-	Connections  float64 // that are open now
+
+	Connections, MostConnections float64 // the mean and the highest number
 }
 
-// Activity returns the counts of a database from [NewOwnDatabase]. It asks from another database, so
-// the question is not counted.
-func (d *Database) Activity(ctx context.Context) (a Activity, err error) {
+// Watch returns what happens during the given time in a database from [NewOwnDatabase]. It asks from
+// another database, so its questions are not counted.
+func (d *Database) Watch(ctx context.Context, length time.Duration) (a Activity, err error) {
 	db, err := server(frame.Postgres)
 	if err != nil {
 		return a, err
 	}
-	err = db.QueryRowContext(ctx, `SELECT blks_hit + blks_read, xact_commit + xact_rollback,
+	defer func() { _ = db.Close() }()
+	look := func() (now Activity, err error) {
+		err = db.QueryRowContext(ctx, `SELECT blks_hit + blks_read, xact_commit + xact_rollback,
   (SELECT count(*) FROM pg_stat_activity WHERE datname = $1 AND backend_type = 'client backend')
-FROM pg_stat_database WHERE datname = $1`, d.Schema).Scan(&a.Blocks, &a.Transactions, &a.Connections)
-	return a, errors.Join(err, db.Close())
-}
-
-// Since returns what was counted after before.
-func (a Activity) Since(before Activity) Activity {
-	a.Blocks -= before.Blocks
-	a.Transactions -= before.Transactions
-	return a
+FROM pg_stat_database WHERE datname = $1`, d.Schema).Scan(&now.Blocks, &now.Transactions, &now.Connections)
+		return now, err
+	}
+	const looks = 30
+	first, err := look()
+	began := time.Now()
+	for i := 1; i <= looks && err == nil; i++ {
+		time.Sleep(time.Until(began.Add(time.Duration(i) * length / looks)))
+		var now Activity
+		now, err = look()
+		a.Blocks, a.Transactions = now.Blocks-first.Blocks, now.Transactions-first.Transactions
+		a.Connections += now.Connections
+		a.MostConnections = max(a.MostConnections, now.Connections)
+	}
+	a.Connections /= looks
+	return a, err
 }
