@@ -15,10 +15,14 @@ func ErrorOf(res *http.Response) error {
 		return nil
 	}
 	err := fmt.Errorf("the provider answered %d", res.StatusCode)
-	if res.StatusCode == http.StatusTooManyRequests {
+	switch res.StatusCode {
+	case http.StatusTooManyRequests:
 		return bus.RetryAfter(bus.Unavailable(err), delayOf(res.Header.Get("Retry-After")))
+	case http.StatusBadRequest, http.StatusUnprocessableEntity:
+		return bus.Permanent(err) // a retry cannot fix it
+	default:
+		return err
 	}
-	return err
 }
 
 // delayOf reads seconds or a date. For other text it returns zero, and the bus chooses the delay.

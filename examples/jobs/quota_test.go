@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -51,6 +52,24 @@ func TestQuotaOf15MinutesMakesNoDeadLetter(t *testing.T) {
 		k.Handled().Want(150)
 		k.Stop()
 		t.Logf("%d calls were refused", p.refused)
+	})
+}
+
+func TestBadRequestIsNotRepeated(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
+		var calls atomic.Int64
+		RegisterMailer(k.Bus(), func(context.Context, MailDue) (struct{}, error) {
+			calls.Add(1)
+			return struct{}{}, ErrorOf(&http.Response{StatusCode: http.StatusBadRequest})
+		})
+		k.Start()
+		k.Record(BulkMails, MailDue{To: "nobody"})
+		<-time.After(time.Hour)
+		k.DeadLettered().Want(1)
+		k.Stop()
+		if n := calls.Load(); n != 1 {
+			t.Errorf("the provider got %d calls", n)
+		}
 	})
 }
 

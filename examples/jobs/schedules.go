@@ -77,9 +77,12 @@ func (s Schedules) OnTick(ctx context.Context, e Tick) error {
 	return s.Outbox.Record(ctx, tx, Reports, ReportDue(e))
 }
 
+// rules have five fields. As in cron, a rule with a day of the month and a weekday is due on both.
+var rules = cron.MustNewParser(cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.Descriptor | cron.Extended | cron.DowOrDom)
+
 // nextTime reads a rule such as "CRON_TZ=Europe/Berlin 0 9 * * MON". The default zone is UTC.
 func nextTime(rule string, after time.Time) (time.Time, error) {
-	schedule, err := cron.ParseStandard(rule)
+	schedule, err := rules.Parse(rule)
 	if err != nil {
 		return time.Time{}, fmt.Errorf("rule %q: %w", rule, err)
 	}

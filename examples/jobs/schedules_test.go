@@ -131,6 +131,8 @@ func TestRulesHaveAZoneAndBadOnesAreRefused(t *testing.T) {
 		{berlin, "2026-10-25T00:00:00Z", "2026-10-25T00:30:00Z"}, // the clock shows it twice
 		{berlin, "2026-10-25T00:30:00Z", "2026-10-26T01:30:00Z"},
 		{"CRON_TZ=Europe/Berlin 30 * * * *", "2026-10-25T00:30:00Z", "2026-10-25T01:30:00Z"},
+		{"0 9 13 * FRI", "2026-01-01T00:00:00Z", "2026-01-02T09:00:00Z"},
+		{"0 2 L * *", "2026-02-01T00:00:00Z", "2026-02-28T02:00:00Z"},
 		{"0 9 30 2 *", "2026-01-01T00:00:00Z", "error"},
 		{"each morning", "2026-01-01T00:00:00Z", "error"},
 	} {
