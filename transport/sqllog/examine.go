@@ -16,7 +16,7 @@ import (
 var _ transport.Examiner = (*Settings)(nil)
 
 // connectionsLeast is the minimum number of connections of a subscribing process on PostgreSQL: one
-// waits for notifications, one reads and writes the log, and one is for handlers.
+// reads the log, one writes to it, and one is for handlers.
 const connectionsLeast = 3
 
 const allTopics = `SELECT p.topic, count(*), (SELECT count(*) FROM seambus_log_groups g WHERE g.topic = p.topic)
