@@ -24,7 +24,7 @@ func All() []frame.Experiment {
 		plan(producerAlone(), 5, 35),
 		plan(backlog(), 5, 75),
 		plan(wholePathGroups(), 5, 75),
-		plan(wholePathQuiet(), 5, 73),
+		plan(wholePathQuiet(), 3, 44),
 		plan(wholePathKafka(), 3, 50),
 		plan(slowCalls(), 3, 60),
 		plan(wholePathMariaDB(), 3, 25),
@@ -32,7 +32,7 @@ func All() []frame.Experiment {
 		plan(oldSnapshot(), 1, 18),
 		plan(watchLatency(), 3, 25),
 		plan(watchIdle(), 1, 18),
-		plan(ordinaryIdle(), 1, 135), // last, because the server writes its large table for a long time
+		plan(ordinaryIdle(), 1, 195), // last, because the server writes its large table for a long time
 	}
 }
 

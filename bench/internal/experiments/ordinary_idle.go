@@ -19,8 +19,8 @@ func ordinaryIdle() frame.Experiment {
 		Question: "An ordinary service: what do three idle replicas cost, with an empty log and with a day's events?",
 		How: "Two services of \"ordinary-delay\" run at once, each in a database of its own. One has an empty log. The log of the other has 320,000 " +
 			"handled copies of a real event, spread evenly over the last 24 hours, so some are due at each sweep. Outbox and inbox have one row. " +
-			"The server counts for 60 seconds, beginning 48 seconds after the processes are ready. So the connections of the start have closed, and " +
-			"each process sweeps once. Blocks are all that are read in the database, also from the server's cache. Connections are the " +
+			"The server counts for 60 seconds, beginning 108 seconds after the processes are ready. So the connections of the start have closed, and " +
+			"each process sweeps for the second time. Blocks are all that are read in the database, also from the server's cache. Connections are the " +
 			"mean of 30 counts in this time. Then each subscription must handle an event.",
 		Needs:  []string{frame.Postgres},
 		Metric: moreBlocks,
@@ -28,7 +28,7 @@ func ordinaryIdle() frame.Experiment {
 			r := rest{
 				service: service{Topics: frame.Of(size, 2, ordinaryTopics, ordinaryTopics)},
 				rows:    frame.Of(size, 100, 32_000, 320_000),
-				length:  frame.Of(size, 400*time.Millisecond, time.Minute, time.Minute, 5*time.Minute),
+				length:  frame.Of(size, 250*time.Millisecond, time.Minute, time.Minute, 5*time.Minute),
 			}
 			return []frame.Case{{Name: "postgres", Sides: []frame.Side{{Name: "seambus", Run: r.run}}}}
 		},
@@ -65,16 +65,14 @@ func (r rest) run(ctx context.Context) (frame.Sample, error) {
 	if err := services.Wait(); err != nil {
 		return nil, err
 	}
-	var left float64
-	err := shops[1].db.QueryRowContext(ctx, `SELECT count(*) FROM seambus_log`).Scan(&left)
 	seconds := r.length.Seconds()
 	return frame.Sample{
 		"blocks/s, empty": empty.Blocks / seconds, "blocks/s, full": full.Blocks / seconds, moreBlocks: full.Blocks / max(empty.Blocks, 1),
 		"transactions/s, empty": empty.Transactions / seconds, "transactions/s, full": full.Transactions / seconds,
 		"connections, empty": empty.Connections, "connections, full": full.Connections,
-		"most connections": max(empty.MostConnections, full.MostConnections),
-		"swept rows":       float64(r.rows+r.Topics) - left,
-	}, err
+		"most connections":   max(empty.MostConnections, full.MostConnections),
+		"deleted rows, full": full.Deleted,
+	}, nil
 }
 
 // fillLog replaces the log's only event by copies, which all groups have handled.
@@ -109,8 +107,9 @@ func (r rest) count(ctx context.Context, s *shop) (_ stand.Activity, err error) 
 	if err != nil {
 		return stand.Activity{}, err
 	}
-	// A pool closes a connection 30 to 45 seconds after its last use. The first sweep comes after a minute.
-	time.Sleep(min(r.length*4/5, 48*time.Second))
+	// A start opens many connections, and so do the answers to its roll call, a minute later. A pool closes
+	// them 30 to 45 seconds after their last use.
+	time.Sleep(min(r.length*9/5, 108*time.Second))
 	activity, err := s.d.Watch(ctx, r.length)
 	return activity, errors.Join(err, all.sell(r.Topics))
 }

@@ -11,6 +11,7 @@ import (
 type Activity struct {
 	Blocks       float64 // read from the disk or from a cache
 	Transactions float64
+	Deleted      float64 // rows
 
 	Connections, MostConnections float64 // the mean and the highest number
 }
@@ -24,9 +25,9 @@ func (d *Database) Watch(ctx context.Context, length time.Duration) (a Activity,
 	}
 	defer func() { _ = db.Close() }()
 	look := func() (now Activity, err error) {
-		err = db.QueryRowContext(ctx, `SELECT blks_hit + blks_read, xact_commit + xact_rollback,
+		err = db.QueryRowContext(ctx, `SELECT blks_hit + blks_read, xact_commit + xact_rollback, tup_deleted,
   (SELECT count(*) FROM pg_stat_activity WHERE datname = $1 AND backend_type = 'client backend')
-FROM pg_stat_database WHERE datname = $1`, d.Schema).Scan(&now.Blocks, &now.Transactions, &now.Connections)
+FROM pg_stat_database WHERE datname = $1`, d.Schema).Scan(&now.Blocks, &now.Transactions, &now.Deleted, &now.Connections)
 		return now, err
 	}
 	const looks = 30
@@ -36,7 +37,7 @@ FROM pg_stat_database WHERE datname = $1`, d.Schema).Scan(&now.Blocks, &now.Tran
 		time.Sleep(time.Until(began.Add(time.Duration(i) * length / looks)))
 		var now Activity
 		now, err = look()
-		a.Blocks, a.Transactions = now.Blocks-first.Blocks, now.Transactions-first.Transactions
+		a.Blocks, a.Transactions, a.Deleted = now.Blocks-first.Blocks, now.Transactions-first.Transactions, now.Deleted-first.Deleted
 		a.Connections += now.Connections
 		a.MostConnections = max(a.MostConnections, now.Connections)
 	}
