@@ -25,7 +25,8 @@ import (
 // ReplicaVariable makes this program one process of a service. Its value is the argument of [Replica].
 const ReplicaVariable = "SEAMBUS_BENCH_REPLICA"
 
-const replicaPool = 5
+// replicaPool is the smallest pool that the manual advises for the transport sql.
+const replicaPool = 6
 
 // role says what a process does with orders.
 type role struct {

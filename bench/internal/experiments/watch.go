@@ -26,7 +26,7 @@ func watchLatency() frame.Experiment {
 	return frame.Experiment{
 		Name:     "watch-latency",
 		Question: "How much later than a handler does a watcher get an event, with ten processes?",
-		How: "Ten processes of one service run on the transport sql, each with a pool of 5 connections. Either each has a watcher and gets all events, " +
+		How: "Ten processes of one service run on the transport sql, each with a pool of 6 connections. Either each has a watcher and gets all events, " +
 			"or each has a handler and gets a part. Another process commits 100 orders a second with their events, and relays them. After 1.5 seconds, " +
 			"2 seconds are measured: the time from when an order is due until the handler or watcher is called. All calls in all processes count.",
 		Needs:  []string{frame.Postgres},
