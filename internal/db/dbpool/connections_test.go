@@ -54,13 +54,13 @@ func TestSizeOfAPoolIsKnownHoweverItWasOpened(t *testing.T) {
 func TestDemandLeavesSpareConnectionsAndTwoHandlers(t *testing.T) {
 	t.Parallel()
 	for d, want := range map[dbpool.Demand]int{
-		{}:                                  1,
-		{Listeners: 2}:                      3,
-		{Handlers: true}:                    4,
-		{Handlers: true, Listeners: 1}:      4,
-		{Handlers: true, Subscriptions: 13}: 19,
-		{Handlers: true, Listeners: 2, Subscriptions: 1, Members: 1}: 6,
-		{Handlers: true, Listeners: 2, Subscriptions: 8, Members: 8}: 20,
+		{}:                                      1,
+		{Listeners: 2}:                          3,
+		{Handlers: true}:                        4,
+		{Handlers: true, Listeners: 1}:          4,
+		{Handlers: true, Subscriptions: 13}:     19,
+		{Handlers: true, Listeners: 1, Logs: 1}: 6,
+		{Handlers: true, Listeners: 1, Logs: 4}: 9,
 	} {
 		if got := d.Size(); got != want {
 			t.Errorf("%+v needs %d connections, want %d", d, got, want)
