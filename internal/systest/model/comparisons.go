@@ -23,6 +23,8 @@ type Comparison struct {
 	Doubts     []string
 	// Final is true if the work had ended.
 	Final bool
+	// Repair is true if the comparison belongs to a repair.
+	Repair bool
 	// Opaque is true if the broker does not show which events wait. A lost event may then be unknown.
 	Opaque bool
 	// KeepsEvents is the retention of the outbox. Zero means longer than the history.

@@ -55,11 +55,26 @@ func (c *checker) placeLost(s, o *story) bool {
 	passes := func(repair Time) bool {
 		return repair < applied && c.unplaced(s, repair) && !c.lostByProducer(o, repair)
 	}
-	return late || slices.ContainsFunc(c.byKey[s.key()], func(m *story) bool {
+	behindCopy := slices.ContainsFunc(c.Comparisons, func(v Comparison) bool {
+		return v.Repair && passes(v.Begin) && c.waitsBehindRescheduled(o, v.Begin)
+	})
+	return late || behindCopy || slices.ContainsFunc(c.byKey[s.key()], func(m *story) bool {
 		if slices.Contains(c.Lost, m.ID) {
 			return (o == m || o.before(m) || c.rescheduled(o, m.write.Begin)) && passes(m.write.Begin)
 		}
 		return c.afterSetBack(m, Lacks.all, func(v *Comparison, _ *Row) bool { return c.rescheduled(m, v.Begin) && passes(v.Begin) })
+	})
+}
+
+// waitsBehindRescheduled reports whether a repair gives the group o although nothing is lost. The broker has
+// the first copy of a rescheduled event in front of o, or of a later event, and the outbox has them the other
+// way round. That looks like a late copy of a lost event.
+func (c *checker) waitsBehindRescheduled(o *story, repair Time) bool {
+	number := c.End.Numbers
+	return number[o.ID] != 0 && c.keyHas(o, func(m *story) bool {
+		return c.rescheduled(m, repair) && slices.ContainsFunc(c.byKey[o.key()], func(x *story) bool {
+			return x.sent != nil && m.sent[0] < x.sent[0] && x.sent[0] <= repair && number[o.ID] <= number[x.ID] && number[x.ID] < number[m.ID]
+		})
 	})
 }
 

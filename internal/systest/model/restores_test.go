@@ -71,3 +71,24 @@ func TestARepairOrdersOnlyConcurrentEventsByTheirNumbers(t *testing.T) {
 		"due only after the write": {all(applies("b", "a"), due(25, 30), numbers(2, 1), repaired), "applied out of order"},
 	})
 }
+
+func TestARepairFollowsTheOutboxThatHasSentAScheduledEventAgain(t *testing.T) {
+	t.Parallel()
+	// a is sent at 14, the restore undoes this, and b is recorded at 20.
+	overtaken := all(applies("b", "a"), func(h *History) {
+		h.Writes[0].Events[0].Due, h.Sends = 13, []Send{{14, "a"}, {22, "b"}, {23, "a"}}
+	})
+	restored := func(h *History) { h.Restores = []Restore{{Backup: 12, At: 15, Producer: true}} }
+	numbers := func(a, b int64) change { return func(h *History) { h.End.Numbers = map[string]int64{"a": a, "b": b} } }
+	compared := func(repair bool) change {
+		return func(h *History) {
+			h.Comparisons = []Comparison{{Begin: 24, End: 24, Verdict: IsComplete, Repair: repair}}
+		}
+	}
+	checkCases(t, map[string]ruleCase{
+		"by the numbers":      {all(overtaken, restored, numbers(2, 1), compared(true)), ""},
+		"against the numbers": {all(overtaken, restored, numbers(1, 2), compared(true)), "applied out of order"},
+		"no repair":           {all(overtaken, restored, numbers(2, 1), compared(false)), "applied out of order"},
+		"no restore":          {all(overtaken, numbers(2, 1), compared(true)), "applied out of order"},
+	})
+}

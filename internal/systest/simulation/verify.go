@@ -206,7 +206,7 @@ func (w *world) repair(lacks map[string]model.Lacks) {
 	order := verify.Order{By: operatorName, Why: "simulation"}
 	await.Until(func() bool {
 		w.disturbf("a repair copies events that are on their way (out of order: %t)", order.OutOfOrder)
-		fact := model.Comparison{Begin: w.now()}
+		fact := model.Comparison{Begin: w.now(), Repair: true}
 		var r *verify.Report
 		r, err = verify.Repair(w.ctx, w.compared(), verify.Options{}, order)
 		if r != nil && lacks != nil {
