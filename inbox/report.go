@@ -25,9 +25,15 @@ const (
 func (a *attached) Report(ctx context.Context, all []consume.Reporter) {
 	table, process := store.NewSummaries(a.in.db, a.in.store.Dialect), rand.Text()
 	reports := make(map[store.Subscription]*report)
+	// A roll call wakes all reports at once, and each would open a connection. On SQLite a handler holds
+	// the only lock, and waiting for that lock would use a connection too.
+	turn := a.in.queue
+	if turn == nil {
+		turn = make(queue, 1)
+	}
 	var wg sync.WaitGroup
 	for _, of := range all {
-		r := &report{Reporter: of, in: a.in, table: table, process: process, sub: store.Subscription{Group: of.Group, Topic: of.Topic}}
+		r := &report{Reporter: of, in: a.in, table: table, turn: turn, process: process, sub: store.Subscription{Group: of.Group, Topic: of.Topic}}
 		reports[r.sub] = r
 		wg.Go(func() { r.run(ctx) })
 	}
@@ -75,6 +81,7 @@ type report struct {
 
 	in      *Inbox
 	table   *store.Summaries
+	turn    queue
 	sub     store.Subscription
 	process string
 
@@ -121,8 +128,7 @@ func (r *report) write(ctx context.Context) (healthy bool) {
 	if state.Healthy() && !r.outdated.Load() || r.in.probe.Away() {
 		return state.Healthy()
 	}
-	// On SQLite a handler holds the only lock, and waiting for that lock would use a connection.
-	leave, ok := r.in.queue.await(ctx)
+	leave, ok := r.turn.await(ctx)
 	if !ok {
 		return true
 	}

@@ -105,9 +105,10 @@ func (k *keeper) now() int64 {
 	return k.epoch
 }
 
-// use runs fn on a connection of this epoch. It returns [errEpoch] if the epoch has ended before.
-func (k *keeper) use(ctx context.Context, epoch int64, fn func(ctx context.Context, c *sql.Conn) error) error {
-	for avoid := time.Since(began) < time.Duration(k.avoidUntil.Load()); ctx.Err() == nil; avoid = false {
+// use runs fn on a connection of this epoch. It returns [errEpoch] if the epoch has ended before. Routine
+// work tries the kept connection first, so that an idle process opens no others for it.
+func (k *keeper) use(ctx context.Context, epoch int64, routine bool, fn func(ctx context.Context, c *sql.Conn) error) error {
+	for avoid := routine || time.Since(began) < time.Duration(k.avoidUntil.Load()); ctx.Err() == nil; avoid = false {
 		if !avoid {
 			if c := k.borrow(ctx, epoch); c != nil {
 				return useBorrowed(ctx, c, fn)

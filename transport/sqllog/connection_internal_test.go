@@ -23,7 +23,7 @@ func runKeeper(t *testing.T, lease time.Duration) *keeper {
 	t.Cleanup(func() { _ = tr.Close() })
 	k := newKeeper(tr)
 	tr.running.Go(func() { k.run(tr.ctx) })
-	if err := k.use(t.Context(), 0, ping); err != nil {
+	if err := k.use(t.Context(), 0, false, ping); err != nil {
 		t.Fatal(err)
 	}
 	return k
@@ -50,7 +50,7 @@ func TestOnlyTheLossOfTheKeptConnectionEndsTheEpoch(t *testing.T) {
 			t.Fatalf("a statement that ends in time returned %v, and the epoch is %d", err, k.now())
 		}
 		first := stoppedFor(1001*time.Millisecond, nil) // a COMMIT whose answer has just arrived
-		late, next := k.use(t.Context(), 0, ping), k.use(t.Context(), 1, ping)
+		late, next := k.use(t.Context(), 0, false, ping), k.use(t.Context(), 1, false, ping)
 		if first != nil || !errors.Is(late, errEpoch) || next != nil {
 			t.Errorf("the calls returned %v, %v in the same epoch, and %v in the next", first, late, next)
 		}

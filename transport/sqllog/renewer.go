@@ -16,8 +16,8 @@ import (
 const (
 	// renewerFrom is the number of members from which a process renews their leases together.
 	renewerFrom = 2
-	// aloneAfter is how long a member relies on the renewer at most. Then it does a round of its own, which also
-	// notes that the group is in use, and removes dead members. Rounds at the same time would each need a connection.
+	// aloneAfter is how long a member relies on the renewer. Then it does a round of its own, which also
+	// notes that the group is in use, and removes dead members.
 	aloneAfter = 2 * time.Minute
 
 	renewLeases = `UPDATE seambus_log_members SET expires_at = {later $1}
@@ -54,6 +54,7 @@ func (t *Transport) renewAll(members []*member) {
 	ctx, cancel := context.WithTimeout(t.ctx, max(t.cfg.Lease, leaveTimeout))
 	defer cancel()
 	s := t.store.witnessed(t.keeper)
+	s.routine = true
 	asked, groups := time.Since(began), make(map[groupID]*renewal)
 	var topics, names []any
 	for _, m := range members {

@@ -26,8 +26,9 @@ type store struct {
 	db    *sql.DB
 	words *strings.Replacer
 
-	keeper *keeper // chooses the connections; if it is nil, each call takes any connection from the pool
-	epoch  int64   // of keeper, in which the statements must run
+	keeper  *keeper // chooses the connections; if it is nil, each call takes any connection from the pool
+	epoch   int64   // of keeper, in which the statements must run
+	routine bool    // the statements only keep leases; see [keeper.use]
 }
 
 // newestEnd looks at the messages, because the rows of seambus_log_partitions do not change on
@@ -86,7 +87,7 @@ func (s *store) conn(ctx context.Context, fn func(ctx context.Context, c *sql.Co
 	if s.keeper == nil {
 		return s.Pool.Conn(ctx, fn)
 	}
-	return s.Pool.Do(ctx, func(ctx context.Context) error { return s.keeper.use(ctx, s.epoch, fn) })
+	return s.Pool.Do(ctx, func(ctx context.Context) error { return s.keeper.use(ctx, s.epoch, s.routine, fn) })
 }
 
 // tx runs fn in a transaction; see [dbpool.Pool.Short].

@@ -60,3 +60,11 @@
   package: internal/db/pglisten
   test: TestListenerDoesNotTakeWhatTheProgramHasLeftOfThePool
   level: all
+
+- promise: The reports of a process's subscriptions do not each open a connection.
+  file: inbox/report.go
+  old: "turn = make(queue, 1)"
+  new: "turn = make(queue, len(all))"
+  package: inbox
+  test: TestReportsOfAProcessShareOneConnection
+  level: all
