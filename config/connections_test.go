@@ -22,11 +22,12 @@ import (
 // smallest one that the documentation allows.
 func TestSlowHandlersStopNeitherRelayNorPublishers(t *testing.T) {
 	t.Parallel()
-	t.Run("default", func(t *testing.T) { slowHandlersStopNothing(t, 20, 5, 8) })
-	t.Run("smallest", func(t *testing.T) { slowHandlersStopNothing(t, 6, 1, 1) })
+	t.Run("default", func(t *testing.T) { slowHandlersStopNothing(t, 20, 5, 1, 8) })
+	t.Run("smallest", func(t *testing.T) { slowHandlersStopNothing(t, 6, 1, 0, 1) })
 }
 
-func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int) {
+// Of the free connections, so many may be lent to subscriptions that start late.
+func slowHandlersStopNothing(t *testing.T, connections, free, lent, subscriptions int) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		const events = 30
@@ -90,7 +91,7 @@ func slowHandlersStopNothing(t *testing.T, connections, free, subscriptions int)
 			}
 			return err
 		})
-		if n := len(called); n != 0 {
+		if n := len(called) - lent; n > 0 {
 			t.Errorf("%d more handlers run than connections allow", n)
 		}
 		close(end)

@@ -92,7 +92,9 @@ type line struct {
 	lastTurn uint64          // slots.admitted when its latest handler started
 }
 
-// reserveDivisor says which part of the slots is reserved at most: a fifth, and at least one.
+// reserveDivisor says which part of the slots is reserved at most: a fifth, and at least one. The
+// reserve is unused most of the time, and costs a busy subscription as much of its rate. So if it has
+// several slots, one of them is a spare connection of the pool.
 const reserveDivisor = 5
 
 // poolSlots has the slots of each pool, because several inboxes may share one. An entry is deleted
@@ -254,6 +256,7 @@ func (l *line) before(other *line) bool {
 // handler, and otherwise idle.
 type occupancy struct {
 	free, reserve int // slots
+	lent          int // of the reserve, from the pool's spare connections
 	busy, idle    int // subscriptions
 	idleGroup     bool
 }
@@ -261,6 +264,7 @@ type occupancy struct {
 func (s *slots) occupancy() occupancy {
 	most := dbpool.HandlerConns(s.size, s.conns.Kept())
 	o := occupancy{free: most, reserve: max(1, most/reserveDivisor)}
+	o.lent = min(o.reserve-1, 1)
 	for _, g := range s.groups {
 		o.idleGroup = o.idleGroup || !g.busy()
 		if len(g.lines) == 0 {
@@ -281,7 +285,7 @@ func (s *slots) occupancy() occupancy {
 // admits reports whether a subscription may start a handler.
 func (o occupancy) admits(busy, groupBusy bool) bool {
 	if busy {
-		return o.free > min(o.reserve, o.idle)
+		return o.free > min(o.reserve-o.lent, o.idle)
 	}
 	// The last slot is for another group, because all topics of a group may hang for one reason.
 	leave := 0
@@ -290,5 +294,5 @@ func (o occupancy) admits(busy, groupBusy bool) bool {
 	}
 	// The reserve also holds if handlers have started before this subscription, or before a listener
 	// took its connection. Then no slot is free, and the handler uses a spare connection.
-	return o.free > leave || o.busy+leave <= o.reserve
+	return o.free+o.lent > leave || o.busy+leave <= o.reserve
 }

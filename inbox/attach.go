@@ -109,7 +109,7 @@ func (in *Inbox) poolAllows() int {
 	in.slots.mu.Lock()
 	defer in.slots.mu.Unlock()
 	o := in.slots.occupancy()
-	reserved := min(o.reserve, o.busy+o.idle-1) // for the other subscriptions
+	reserved := min(o.reserve-o.lent, o.busy+o.idle-1) // for the other subscriptions
 	return dbpool.HandlerConns(in.slots.size, in.slots.conns.Kept()) - reserved
 }
 

@@ -62,7 +62,7 @@ func wantRunning(t *testing.T, what string, got, want int) {
 
 func TestBusySubscriptionLeavesOnlyTheReserve(t *testing.T) {
 	t.Parallel()
-	for others, want := range map[int]int{0: 15, 1: 14, 3: 12, 50: 12} {
+	for others, want := range map[int]int{0: 15, 1: 14, 3: 13, 50: 13} {
 		synctest.Test(t, func(t *testing.T) {
 			h := newHanging(t, 20)
 			for n := range others {
@@ -71,6 +71,20 @@ func TestBusySubscriptionLeavesOnlyTheReserve(t *testing.T) {
 			wantRunning(t, fmt.Sprint(others, " idle subscriptions"), h.deliver("mail", "users", 64), want)
 		})
 	}
+}
+
+func TestReserveGivesEachOfThreeMoreSubscriptionsAHandler(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		h := newHanging(t, 20)
+		groups := []string{"a", "b", "c", "d", "e"}
+		for _, g := range groups {
+			h.expect(g, "orders")
+		}
+		for i, want := range []int{13, 1, 1, 1, 0} {
+			wantRunning(t, groups[i], h.deliver(groups[i], "orders", 64), want)
+		}
+	})
 }
 
 func TestSubscriptionsTakeTurns(t *testing.T) {
@@ -125,7 +139,7 @@ func TestReserveHoldsIfAListenerStartsLate(t *testing.T) {
 	})
 }
 
-// In any history handlers leave the spare connections free, and an idle group waits only while
+// In any history handlers take at most one spare connection, and an idle group waits only while
 // several subscriptions have running handlers.
 func TestSlotsKeepTheirLimitInRandomHistories(t *testing.T) {
 	t.Parallel()
@@ -146,7 +160,7 @@ func TestSlotsKeepTheirLimitInRandomHistories(t *testing.T) {
 					h.finish(s[0], s[1], r.IntN(h.line(s[0], s[1]).running+1))
 				}
 				o := h.occupancy()
-				if o.free < 0 || o.free == 0 && o.idleGroup && o.busy <= o.reserve {
+				if o.free < -1 || o.free < 0 && h.size < 13 || o.free+o.lent == 0 && o.idleGroup && o.busy <= o.reserve {
 					t.Fatalf("seed %d: %+v", seed, o)
 				}
 			}
