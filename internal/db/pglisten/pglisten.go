@@ -65,13 +65,13 @@ func (l Listener) Run(ctx context.Context) error {
 		Listener: l, conns: dbpool.ConnectionsOf(l.DB),
 		ready: make(chan struct{}, 1), payloads: make(chan string, queueSize),
 	}
-	tick := time.NewTicker(roomEvery)
-	defer tick.Stop()
-	s, err := m.join(ctx, tick.C)
+	s, err := m.join(ctx)
 	if err != nil {
 		return err
 	}
 	defer m.leave(s)
+	tick := time.NewTicker(roomEvery)
+	defer tick.Stop()
 	for {
 		select {
 		case <-m.ready:
@@ -107,9 +107,10 @@ var (
 	sessions = make(map[any]*session) // by Connections.ID, until they have ended
 )
 
-// join adds m to the session of its pool, and starts one if there is none.
-func (m *member) join(ctx context.Context, tick <-chan time.Time) (*session, error) {
-	for ctx.Err() == nil {
+// join adds m to the session of its pool, and starts one if there is none. It looks again soon, because
+// a pool is often busy for a moment when its program starts.
+func (m *member) join(ctx context.Context) (*session, error) {
+	for pause := roomEvery / 100; ctx.Err() == nil; pause = min(pause*5/4, roomEvery) {
 		s, joined, err := m.tryJoin()
 		if joined || err != nil && m.Requested {
 			return s, err
@@ -120,7 +121,7 @@ func (m *member) join(ctx context.Context, tick <-chan time.Time) (*session, err
 		}
 		select {
 		case <-ended:
-		case <-tick:
+		case <-time.After(pause):
 		case <-ctx.Done():
 		}
 	}
