@@ -178,7 +178,11 @@ func (k *keeper) vouch(ctx context.Context, epoch int64, c *sql.Conn) bool {
 		return false
 	}
 	defer k.endTurn()
-	if k.useKept(ctx, epoch, k.checkServer) != nil {
+	check := ping
+	if server != k.server {
+		check = k.checkServer
+	}
+	if k.useKept(ctx, epoch, check) != nil {
 		return false
 	}
 	k.mu.Lock()

@@ -25,8 +25,8 @@
 
 - promise: After a crash that the pool hides, no later message is delivered before the earlier ones.
   file: transport/sqllog/connection.go
-  old: "if k.useKept(ctx, epoch, k.checkServer) != nil {"
-  new: "if k.closed {"
+  old: "if k.useKept(ctx, epoch, check) != nil {"
+  new: "if check == nil {"
   package: transport/sqllog
   test: TestNewConnectionAfterACrashIsNotUsedBeforeAllMembersReadAgain
   level: all
@@ -68,3 +68,10 @@
   package: inbox
   test: TestReportsOfAProcessShareOneConnection
   level: all
+
+- promise: Idle subscriptions cost a busy one a handler less than their reserve.
+  file: inbox/admit.go
+  old: "o.lent = min(o.reserve-1, 1)"
+  new: "o.lent = 0"
+  package: inbox
+  test: TestBusySubscriptionLeavesOnlyTheReserve
