@@ -46,7 +46,10 @@ func otherTargets() []target {
 		{text: "Whole path with calls of 200 ms and 20 connections, `Call` relative to `Handle`", figure: figures["calls.call/handle"], least: 8},
 		{text: "The same relative to River", figure: figures["calls.call/river"]},
 		{text: "Processor time with these calls, `Call` relative to River", figure: figures["calls.cpu.call"].over(river)},
-		{text: "Median delay of a watcher in ten processes at 100 events/s, relative to a handler", figure: figures["watch.watcher/handler"], most: 2},
+		{
+			text: "Median delay of a watcher in ten processes at 100 events/s, relative to a handler", figure: figures["watch.watcher/handler"], most: 2,
+			cause: "each of the ten processes reads every event. That fills two slow cores, so events wait for a processor",
+		},
 		{text: "Round trips a second that an idle watcher and its group add to a process with a handler", figure: figures["watch.added"], most: 1},
 	}
 }
