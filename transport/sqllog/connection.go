@@ -5,6 +5,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/db/failover"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
 // Members take their connections from the pool, so a member that waits for a lock delays no other. The
@@ -70,20 +72,26 @@ func newKeeper(t *Transport) *keeper {
 		store: t.store, release: t.store.Pool.Connections().Keep(),
 		pingPause: min(t.cfg.Lease/3, dbpool.IdleConnTime), patience: min(t.cfg.Lease/6, t.cfg.poolWait),
 		turn: make(chan struct{}, 1), known: make(map[any]bool),
-		lost: func(err error) {
-			if t.ctx.Err() == nil {
-				t.cfg.logger.Info("the kept connection is lost, so subscriptions read again from their stored positions", "error", err)
-			}
-			for _, m := range t.membersOf("") {
-				m.startAgain() // at once, because its goroutine may be waiting for the database
-				signal(m.awake)
-			}
-		},
+		lost: t.startAgain,
 		unchanged: func(err error) {
 			if !t.probe.Away() {
 				t.warn("the subscriptions get no new connection, keeping the old one", err)
 			}
 		},
+	}
+}
+
+// startAgain makes all members read again, at once, because their goroutines may be waiting for the database.
+// It logs only if one was still reading: a read-only server ends an epoch with each statement.
+func (t *Transport) startAgain(cause error) {
+	reading := false
+	for _, m := range t.membersOf("") {
+		reading = reading || slices.ContainsFunc(m.ownerships(), func(o *ownership) bool { return !o.gone.Load() })
+		m.startAgain()
+		signal(m.awake)
+	}
+	if reading {
+		t.cfg.logger.Info("the kept connection is lost, so subscriptions read again from their stored positions", "error", errtext.Clean(cause))
 	}
 }
 
