@@ -68,7 +68,9 @@ func TestStartLogsHowManyHandlersCanRunAndNoWarning(t *testing.T) {
 	} {
 		var out await.Buffer
 		log := slog.New(slog.NewTextHandler(&out, nil))
-		s := configtest.Open(t, fmt.Sprintf("%sdatabases: {main: {url: %q, max_open: 8}}\n", busyService, url), config.WithLogger(log))
+		// Without an outbox, because its relay takes a connection to listen while the bus starts.
+		const service = "version: 1\ntransport: memory\ninbox: {migrate: true}\ndatabases: {main: {url: %q, max_open: 8}}\n"
+		s := configtest.Open(t, fmt.Sprintf(service, url), config.WithLogger(log))
 		topic, handle := event.NewTopic("orders", revised{}), func(context.Context, revised) error { return nil }
 		bus.Handle(s.Bus(), topic, "billing", handle)
 		bus.Handle(s.Bus(), topic, "search", handle, bus.WithConcurrency(2))

@@ -57,8 +57,9 @@
 // PostgreSQL, one connection receives the notifications for all relays, the transport sql and
 // bus.Watch. The transport sql keeps one more, and so does each subscription on watermill-sql.
 // Handlers get the rest, and at least 2. The log line "bus started" shows their number for each
-// subscription. The subscriptions share these connections and take turns. If the handlers of one
-// subscription hang, the other subscriptions may wait until one of these handlers times out.
+// subscription, or one more if the process does not listen yet. The subscriptions share these
+// connections and take turns. If the handlers of one subscription hang, the other subscriptions may
+// wait until one of these handlers times out.
 //
 // If the pool is full, the readiness probe pings the database in the background. With a pool from
 // package config or a pgxpool, the ping opens a connection outside the pool, and fails after 5 s.
