@@ -47,15 +47,7 @@ func Explain(h *History, v Violation) string {
 		e := &h.Erasures[i]
 		x.addf(e.Key == "" || x.Key == "" || e.Key == x.Key, e.Begin, "operator until %s: erases %v, keeps %v", seconds(e.End), e.Erased, e.Kept)
 	}
-	for i := range h.Comparisons {
-		v := &h.Comparisons[i]
-		for j := range v.Rows {
-			r := &v.Rows[j]
-			lacks := slices.Concat(r.Missing, r.Lacks.all())
-			x.addf(slices.ContainsFunc(lacks, func(id string) bool { return x.about(r.Group, id) }), v.Begin,
-				"verify until %s: %s of %s misses %v, and really lacks %+v", seconds(v.End), r.Group, r.Topic, r.Missing, r.Lacks)
-		}
-	}
+	x.comparisons(h.Comparisons)
 	for _, r := range h.Restores {
 		x.addf(true, r.Backup, "backup")
 	}
@@ -133,3 +125,16 @@ func (x *explanation) watchers(h *Watching) {
 }
 
 func seconds(t Time) string { return fmt.Sprintf("%.3fs", t.Seconds()) }
+
+// comparisons adds those that concern a missing event.
+func (x *explanation) comparisons(all []Comparison) {
+	for i := range all {
+		v := &all[i]
+		for j := range v.Rows {
+			r := &v.Rows[j]
+			lacks := slices.Concat(r.Missing, r.Lacks.all())
+			x.addf(slices.ContainsFunc(lacks, func(id string) bool { return x.about(r.Group, id) }), v.Begin,
+				"verify until %s: %s of %s misses %v, and really lacks %+v", seconds(v.End), r.Group, r.Topic, r.Missing, r.Lacks)
+		}
+	}
+}
