@@ -146,6 +146,29 @@ func TestNewConnectionAfterACrashIsNotUsedBeforeAllMembersReadAgain(t *testing.T
 	})
 }
 
+// The effects may be lost, so the position must stay. That is no failure of the stop.
+func TestDrainThatFindsACrashStoresNoPosition(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetLog)
+		db.SetMaxIdleConns(0)
+		tr := openQuiet(t, db, sqllog.WithLease(time.Hour), sqllog.WithCommitInterval(time.Hour), sqllog.WithPoolWait(time.Hour))
+		sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing"})
+		check(t, err)
+		out, err := sub.Subscribe(t.Context(), "orders")
+		check(t, err)
+		check(t, tr.Publisher().Publish("orders", newMessage("a", "1")))
+		msg := next(t, out)
+		tr.Freeze()
+		msg.Ack()
+		tr.BreakKeptConnection()
+		check(t, sub.Drain(t.Context()))
+		if lag, err := tr.Lag(t.Context(), "orders", "billing"); lag != 1 || err != nil {
+			t.Errorf("after Drain %d messages are left, %v", lag, err)
+		}
+	})
+}
+
 // movingAddress opens connections to the data source name that it has at this moment.
 type movingAddress struct {
 	driver driver.Driver

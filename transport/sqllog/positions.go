@@ -3,6 +3,7 @@ package sqllog
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"maps"
 	"slices"
 
@@ -50,6 +51,10 @@ func (m *member) store(ctx context.Context) error {
 		write = m.storeAtOnce
 	}
 	stored, err := write(ctx, changed)
+	if errors.Is(err, errEpoch) { // as if the statements had found another server
+		m.joinEpoch()
+		return nil
+	}
 	if err != nil {
 		return err
 	}

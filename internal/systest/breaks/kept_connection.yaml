@@ -75,3 +75,11 @@
   new: "o.lent = 0"
   package: inbox
   test: TestBusySubscriptionLeavesOnlyTheReserve
+
+- promise: A stop on sql that finds a crash or a failover stores no position, and does not fail.
+  file: transport/sqllog/positions.go
+  old: "if errors.Is(err, errEpoch) {"
+  new: "if errors.Is(err, errAlone) {"
+  package: transport/sqllog
+  test: TestDrainThatFindsACrashStoresNoPosition
+  level: all
