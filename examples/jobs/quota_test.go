@@ -63,7 +63,7 @@ func TestBadRequestIsNotRepeated(t *testing.T) {
 			return struct{}{}, ErrorOf(&http.Response{StatusCode: http.StatusBadRequest})
 		})
 		k.Start()
-		k.Record(BulkMails, MailDue{To: "nobody"})
+		k.Record(BulkMails, MailDue{To: "not an address"})
 		<-time.After(time.Hour)
 		k.DeadLettered().Want(1)
 		k.Stop()

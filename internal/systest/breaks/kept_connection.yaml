@@ -53,7 +53,7 @@
   package: transport/sqllog
   test: TestKeptConnectionIsUsedAlthoughNoMemberNeedsIt
 
-- promise: A listener that nobody has asked for leaves three connections beside those that the program holds.
+- promise: The default listener starts only if three connections stay free, also if the program holds some.
   file: internal/db/pglisten/pglisten.go
   old: "min(free, size-m.conns.InUse()) - 1"
   new: "free - 1"
