@@ -202,12 +202,18 @@ func alter(statements ...string) string {
 // reserve returns the part of a block that excludes vacuum and index builds from a table. Writers do
 // not wait for this lock. The block waits for longer than deadlock_timeout, after which autovacuum
 // gives way. It does not wait for an index build, which would wait for the block in turn.
+//
+// A build frees the table just before it commits. Until then its index looks interrupted, and dropping
+// it fails with "tuple concurrently updated". So the table is in use while that transaction runs.
 func reserve(table string) string {
 	return fmt.Sprintf(`IF EXISTS (SELECT FROM pg_index WHERE indrelid = to_regclass('%[1]s') AND NOT indisvalid) THEN
   LOCK TABLE %[1]s IN SHARE UPDATE EXCLUSIVE MODE NOWAIT;
 END IF;
 SET LOCAL lock_timeout = '3s';
 LOCK TABLE %[1]s IN SHARE UPDATE EXCLUSIVE MODE;
+IF EXISTS (SELECT FROM pg_index i JOIN pg_locks ON transactionid = i.xmax WHERE indrelid = to_regclass('%[1]s') AND NOT indisvalid) THEN
+  RAISE lock_not_available USING MESSAGE = 'another session is completing an index of %[1]s';
+END IF;
 SET LOCAL lock_timeout = %[2]d;
 `, table, tableLockWait.Milliseconds())
 }

@@ -283,6 +283,36 @@ func TestSeveralMigratorsReplaceTheIndexOfAnInterruptedBuild(t *testing.T) {
 	o.wantSchemaOfTheFiles(t)
 }
 
+// The server goes on with the build of a killed migration. It frees the table before its last commit,
+// which makes the index valid.
+func TestAMigrationKeepsAnIndexWhoseBuildIsCommitting(t *testing.T) {
+	t.Parallel()
+	const index = `CAST('seambus_outbox_event' AS regclass)`
+	o, done := newOldTables(t, alone(t, dialecttest.Postgres(t)), dialect.SetOutbox), make(chan error, 1)
+	execAll(t, o.db, `CREATE UNIQUE INDEX seambus_outbox_event ON seambus_outbox (event_id, topic)`,
+		`COMMENT ON INDEX seambus_outbox_event IS 'first'`, `UPDATE pg_index SET indisvalid = false WHERE indexrelid = `+index)
+	build := o.reader(t, "seambus_outbox_locks")
+	execAll(t, build, `UPDATE pg_index SET indisvalid = true WHERE indexrelid = `+index)
+	var tries atomic.Int32
+	db := o.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, statement string, _ []driver.NamedValue) error {
+		if strings.Contains(statement, "DROP INDEX") {
+			tries.Add(1)
+		}
+		return nil
+	}})
+	go func() { done <- o.migrate(t.Context(), db) }()
+	await.That(t, "the migration has met the build", func() (waits bool) {
+		check(t, o.db.QueryRow(`SELECT count(*) > 0 FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'transactionid'`).Scan(&waits))
+		return waits || tries.Load() > 1 || len(done) > 0
+	})
+	check(t, errors.Join(build.Commit(), <-done))
+	var kept bool
+	if check(t, o.db.QueryRow(`SELECT obj_description(`+index+`, 'pg_class') IS NOT NULL`).Scan(&kept)); !kept {
+		t.Error("the index was built again")
+	}
+	o.wantSchemaOfTheFiles(t)
+}
+
 func TestAMigrationGivesUpOnATableThatStaysInUse(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
