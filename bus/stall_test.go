@@ -118,6 +118,40 @@ func TestEventThatHangsShowsInHealth(t *testing.T) {
 	}
 }
 
+// On MySQL a batch does not wait for an event that a frozen process has locked, so no call hangs.
+func TestEventThatStaysLockedShowsInHealthAfter15Seconds(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := newBus(t, newMemory(t))
+		free := time.Now().Add(20 * time.Second)
+		bus.HandleBatch(b, orders(), "billing", func(context.Context, []placed) error {
+			if time.Now().Before(free) {
+				return event.BatchError{0: consume.Uncounted(consume.ErrLocked)}
+			}
+			return nil
+		}, bus.Ignore[delivered]())
+		r := start(t, b)
+		if err := b.Publish(t.Context(), orders(), placedEvent(1, 1)); err != nil {
+			t.Fatal(err)
+		}
+		await.Virtual(15 * time.Second)
+		if p := b.Health(t.Context()); len(p) > 0 {
+			t.Errorf("problems after a short wait: %+v", p)
+		}
+		await.Virtual(2 * time.Second)
+		if p := b.Health(t.Context()); len(p) != 1 || p[0].Blocks || !errors.Is(p[0].Err, consume.ErrLocked) {
+			t.Errorf("problems: %+v, want one that names the lock and does not block", p)
+		}
+		await.Virtual(23 * time.Second)
+		if p := b.Health(t.Context()); len(p) > 0 {
+			t.Errorf("problems after the wait has ended: %+v", p)
+		}
+		if err := r.stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // The events of a batch get their own errors only after all its parts have hung too.
 func TestBatchThatHangsShowsInHealthBeforeItsEventsFail(t *testing.T) {
 	t.Parallel()

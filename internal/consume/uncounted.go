@@ -5,6 +5,9 @@ import "errors"
 // ErrPostponed ends a delivery whose event only has to wait. It is not logged or reported as a failure.
 var ErrPostponed = errors.New("bus: the event must wait")
 
+// ErrLocked ends a delivery that does not wait for the transaction which has its event.
+var ErrLocked = errors.New("another transaction is handling the event")
+
 // Uncounted marks the error of a delivery that uses up no attempt: a database failed before the
 // handler was called, or the handler's changes were rolled back with it. The event is delivered again,
 // and does not become a dead letter because of err.

@@ -40,3 +40,18 @@
   new: disconnected &&
   package: bus
   test: TestAnOutageOfTheInboxUsesUpNoAttemptOnEachDatabase
+
+- promise: A migration that was killed while it built an index can be run again at any moment.
+  file: internal/db/dbschema/migrator_postgres.go
+  old: ON transactionid = i.xmax
+  new: ON false
+  package: internal/db/dbschema
+  test: TestAMigrationKeepsAnIndexWhoseBuildIsCommitting
+  level: all
+
+- promise: Health shows an event that a frozen process has locked, also if its batch does not wait for the lock.
+  file: bus/internal/dispatch/deliver.go
+  old: if r.StaysLocked() {
+  new: if false {
+  package: bus
+  test: TestEventThatStaysLockedShowsInHealthAfter15Seconds
