@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"sync"
@@ -16,9 +17,9 @@ import (
 
 // provider accepts ten calls in each 15 minutes.
 type provider struct {
-	mu            sync.Mutex
-	reset         time.Time
-	left, refused int
+	mu    sync.Mutex
+	reset time.Time
+	left  int
 }
 
 func (p *provider) call() *http.Response {
@@ -28,30 +29,48 @@ func (p *provider) call() *http.Response {
 		p.reset, p.left = now.Truncate(15*time.Minute).Add(15*time.Minute), 10
 	}
 	if p.left == 0 {
-		p.refused++
 		return &http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {p.reset.UTC().Format(http.TimeFormat)}}}
 	}
 	p.left--
 	return &http.Response{StatusCode: http.StatusOK}
 }
 
+// sendMails gives the provider 150 mails, and returns a second before its 15th period ends.
+func sendMails(k *bustest.Kit, errorOf func(*http.Response) error) {
+	p := new(provider)
+	bus.Subscribe(k.Bus(), BulkMails, "mailer", bus.Call(func(context.Context, MailDue) (struct{}, error) {
+		return struct{}{}, errorOf(p.call()) //nolint:bodyclose // it has no body
+	}, nil))
+	k.Start()
+	var mails []event.Event
+	for n := range 150 {
+		mails = append(mails, MailDue{To: fmt.Sprint(n)})
+	}
+	k.Record(BulkMails, mails...)
+	<-time.After(15*15*time.Minute - time.Second)
+}
+
 func TestQuotaOf15MinutesMakesNoDeadLetter(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
-		p := new(provider)
-		bus.Subscribe(k.Bus(), BulkMails, "mailer", bus.Call(func(context.Context, MailDue) (struct{}, error) {
-			return struct{}{}, ErrorOf(p.call()) //nolint:bodyclose // it has no body
-		}, nil))
-		k.Start()
-		var mails []event.Event
-		for n := range 150 {
-			mails = append(mails, MailDue{To: fmt.Sprint(n)})
-		}
-		k.Record(BulkMails, mails...)
-		<-time.After(15*15*time.Minute - time.Second) // so each of 15 periods must be used fully
+	inVirtualTime(t, func(_ *testing.T, k *bustest.Kit) {
+		sendMails(k, ErrorOf)
 		k.DeadLettered().Want(0)
-		k.Handled().Want(150)
+		k.Handled().Want(150) // so each period was used fully
 		k.Stop()
-		t.Logf("%d calls were refused", p.refused)
+	})
+}
+
+// Ten attempts are ten periods, in which the provider accepts 100 mails.
+func TestRetryAfterAloneMakesDeadLetters(t *testing.T) {
+	inVirtualTime(t, func(_ *testing.T, k *bustest.Kit) {
+		sendMails(k, func(res *http.Response) error {
+			if res.StatusCode == http.StatusOK {
+				return nil
+			}
+			return bus.RetryAfter(errors.New("too many calls"), delayOf(res.Header.Get("Retry-After")))
+		})
+		k.DeadLettered().Want(50)
+		k.Handled().Want(100)
+		k.Stop()
 	})
 }
 

@@ -47,7 +47,7 @@ type Billing struct{ box *outbox.Outbox }
 
 func (b *Billing) OnPlaced(ctx context.Context, e OrderPlaced) error {
 	tx := inbox.Tx(ctx)
-	if _, err := tx.ExecContext(ctx, `INSERT INTO charges (order_id, cents) VALUES (?, ?)`, e.OrderID, e.Cents); err != nil {
+	if _, err := tx.ExecContext(ctx, `INSERT INTO charges (order_id, cents) VALUES ($1, $2)`, e.OrderID, e.Cents); err != nil {
 		return err
 	}
 	return b.box.Record(ctx, tx, Payments, OrderCharged{OrderID: e.OrderID})
