@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // The tests of this file are not parallel: Linux cannot run a new script while another test's child has its file open.
@@ -45,6 +47,7 @@ func TestReadmeThatInstallsFromACloneCannotBeReleased(t *testing.T) {
 // checkTag commits the two files, and runs the first job of the workflow release on them.
 func checkTag(t *testing.T, tag, readme, changelog string) (out string, err error) {
 	t.Helper()
+	testlevel.All(t) // make test needs no git
 	dir := t.TempDir()
 	if err := errors.Join(
 		os.Mkdir(filepath.Join(dir, "scripts"), 0o700),
