@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"time"
+	"unicode/utf8"
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/metadata"
@@ -38,7 +39,7 @@ type header struct {
 	Exact     *exact            `json:"exact,omitzero"`
 }
 
-// exact has the first three fields of a header again, if they are not all UTF-8.
+// exact has the first three fields of a header again, if JSON may have damaged them.
 type exact struct {
 	UUID     []byte         `json:"uuid"`
 	Key      []byte         `json:"key"`
@@ -55,14 +56,15 @@ func (c *Copy) header() ([]byte, error) {
 	return json.Marshal(h)
 }
 
-// damaged reports whether JSON has replaced a byte that is not UTF-8. It writes an escape for such a byte,
-// but not for the character U+FFFD itself.
+// damaged reports whether JSON may have replaced a byte that is not UTF-8. Go 1.26 writes an escape for
+// such a byte. Go 1.27 writes the character U+FFFD, as it does for that character itself.
 func damaged(text []byte) bool {
-	replaced := []byte(`\ufffd`)
-	return bytes.Contains(text, replaced) && bytes.Contains(bytes.ReplaceAll(text, []byte(`\\`), nil), replaced)
+	escape := []byte(`\ufffd`)
+	return bytes.ContainsRune(text, utf8.RuneError) ||
+		bytes.Contains(text, escape) && bytes.Contains(bytes.ReplaceAll(text, []byte(`\\`), nil), escape)
 }
 
-// readHeader completes c, which has its payload. It returns false if v0.6.0 has damaged the copy.
+// readHeader completes c, which has its payload. It returns false if v0.6.0 may have damaged the copy.
 func (c *Copy) readHeader(text []byte) (intact bool, err error) {
 	var h header
 	if err := json.Unmarshal(text, &h); err != nil {

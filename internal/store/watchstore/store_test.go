@@ -88,7 +88,8 @@ func TestBinaryKeyDuringARolloutFromTheLastRelease(t *testing.T) {
 	if err := json.Unmarshal(text, &old); err != nil || old.UUID != "1" || old.Metadata["ce_type"] != "changed" || old.Event.ID != "1" {
 		t.Errorf("the release reads %+v, %v", old, err)
 	}
-	for key, damaged := range map[string]bool{"\xc8": true, "\\\xc8": true, "\ufffd": false, `\ufffd`: false} {
+	// Built with Go 1.27, the release writes the same for the first key and the third.
+	for key, damaged := range map[string]bool{"\xc8": true, "\\\xc8": true, "\ufffd": true, `\ufffd`: false} {
 		text, err := json.Marshal(releasedHeader{Key: key})
 		must(t, err)
 		_, err = db.Exec(`UPDATE seambus_watch SET header = ?`, text)

@@ -98,3 +98,10 @@
   package: bus
   test: TestOnlyAStatementsOwnFaultRepeatsTheCallOnEachDatabase/mysql
   level: all
+
+- promise: Watchers notice a damaged key also in the form in which Go 1.27 writes it.
+  file: internal/store/watchstore/copy.go
+  old: bytes.ContainsRune(text, utf8.RuneError) ||
+  new: bytes.ContainsRune(nil, utf8.RuneError) ||
+  package: internal/store/watchstore
+  test: TestBinaryKeyDuringARolloutFromTheLastRelease
