@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/seambus/seambus/bus"
@@ -39,6 +40,29 @@ func TestEveryCrashLosesNothing(t *testing.T) {
 		}
 		k.Handled().Group("billing").Type("order.shipped").Want(12)
 	})
+}
+
+// A relay that crashes at its own point may also end its process just after a handler's commit.
+func TestHandledListsACallThatCommittedBeforeTheCrash(t *testing.T) {
+	t.Parallel()
+	for name, register := range map[string]func(*bus.Bus){
+		"one":   func(b *bus.Bus) { bus.Handle(b, orders, "fulfillment", done, bus.Ignore[shipped]()) },
+		"batch": func(b *bus.Bus) { bus.HandleBatch(b, orders, "fulfillment", bus.Each(done), bus.Ignore[shipped]()) },
+	} {
+		for _, point := range []bustest.Point{bustest.Handled, bustest.InboxCommitted} {
+			t.Run(fmt.Sprint(name, " ", point), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					k := bustest.New(t)
+					register(k.Bus())
+					k.Start()
+					k.CrashAt(point)
+					k.Record(orders, placed{OrderID: 1, ID: "a"}, placed{OrderID: 2, ID: "b"})
+					k.Settle()
+					k.Handled().Want(2)
+				})
+			})
+		}
+	}
 }
 
 // Events of two outboxes have no order, nor have events with and without an outbox.

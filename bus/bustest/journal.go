@@ -31,6 +31,7 @@ type journal struct {
 	nacked   []place                  // in order
 	passes   map[Point]int            // how often each point was passed
 	open     map[context.Context]bool // contexts of handler calls whose transaction is open
+	final    map[*consume.State]bool  // attempts that have committed, and have not returned yet
 	effects  map[effect]int           // number of times each effect was committed
 	retrying map[place]bool           // by key, without the id: it is parked because of a retry
 }
@@ -39,7 +40,7 @@ func newJournal() journal {
 	return journal{
 		groups: make(map[string][]string), hands: make(map[place]int), settling: make(map[place]chan struct{}),
 		passes: make(map[Point]int), open: make(map[context.Context]bool), effects: make(map[effect]int),
-		retrying: make(map[place]bool),
+		retrying: make(map[place]bool), final: make(map[*consume.State]bool),
 	}
 }
 
@@ -205,9 +206,12 @@ func (k *Kit) watchCall(ctx context.Context, msgs []*message.Message, call func(
 		if fault := k.faults.next(&k.faults.attempt); fault != nil {
 			faults[i] = fault
 		}
-		if !single { // the context at the commit does not name the events of a batch
-			consume.AfterCommit(ctx, func() { k.seen.tookEffect(msg.Context()) })
-		}
+		consume.AfterCommit(ctx, func() {
+			k.seen.markFinal(msg)
+			if !single { // the context at the commit does not name the events of a batch
+				k.seen.tookEffect(msg.Context())
+			}
+		})
 	}
 	err := call()
 	if err == nil {
@@ -223,9 +227,28 @@ func (k *Kit) watchCall(ctx context.Context, msgs []*message.Message, call func(
 	}
 }
 
-// attempted records the result of an attempt. It ignores attempts that a crash has interrupted.
+// markFinal notes that the handler's transaction for msg has committed.
+func (j *journal) markFinal(msg *message.Message) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.final[consume.Of(msg)] = consume.Of(msg).Outcome == consume.Handled // a middleware may have dropped the event
+}
+
+// takeFinal reports whether the attempt for msg has committed a handler's call, and forgets it.
+func (j *journal) takeFinal(msg *message.Message) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	defer delete(j.final, consume.Of(msg))
+	return j.final[consume.Of(msg)]
+}
+
+// attempted records the result of an attempt. It ignores attempts that a crash has interrupted before
+// their commit.
 func (j *journal) attempted(msg *message.Message, err error) {
-	ctx := msg.Context()
+	ctx, outcome := msg.Context(), consume.Of(msg).Outcome
+	if j.takeFinal(msg) && (ctx.Err() != nil || errors.Is(err, errDied) || err == nil) {
+		outcome, err = consume.Handled, nil
+	}
 	if err != nil && ctx.Err() != nil {
 		if cause := context.Cause(ctx); !errors.Is(cause, transport.ErrLeaseLost) {
 			return
@@ -253,10 +276,10 @@ func (j *journal) attempted(msg *message.Message, err error) {
 	switch {
 	case err != nil:
 		j.failed = append(j.failed, e)
-	case consume.Of(msg).Outcome == consume.Handled:
+	case outcome == consume.Handled:
 		j.handled = append(j.handled, e)
 	default:
-		e.Outcome = consume.Of(msg).Outcome
+		e.Outcome = outcome
 		j.skipped = append(j.skipped, e)
 	}
 }

@@ -11,3 +11,10 @@
   new: if k.faults.awaits(p) && waitedEnough {
   package: bus/bustest
   test: TestEveryCrashWaitsForAProcessThatIsOnItsWayToThePoint
+
+- promise: The kit lists a call as handled if its process crashes after the commit.
+  file: bus/bustest/journal.go
+  old: if j.takeFinal(msg) && (
+  new: if false && (
+  package: bus/bustest
+  test: TestHandledListsACallThatCommittedBeforeTheCrash
