@@ -226,7 +226,7 @@ func killer(t *testing.T) func(t *testing.T, flags string) {
 		t.Helper()
 		keep := t.TempDir()
 		flags += " --json --keep " + keep
-		first := program(t, flags+" --input /dev/stdin")
+		first := program(t, flags+" --input -")
 		first.Stderr = t.Output()
 		pipe, err := first.StdinPipe()
 		if err := errors.Join(err, first.Start()); err != nil {
