@@ -20,6 +20,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -121,35 +122,55 @@ func TestEventThatHangsShowsInHealth(t *testing.T) {
 // On MySQL a batch does not wait for an event that a frozen process has locked, so no call hangs.
 func TestEventThatStaysLockedShowsInHealthAfter15Seconds(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		b := newBus(t, newMemory(t))
-		free := time.Now().Add(20 * time.Second)
-		bus.HandleBatch(b, orders(), "billing", func(context.Context, []placed) error {
-			if time.Now().Before(free) {
-				return event.BatchError{0: consume.Uncounted(consume.ErrLocked)}
-			}
-			return nil
-		}, bus.Ignore[delivered]())
-		r := start(t, b)
-		if err := b.Publish(t.Context(), orders(), placedEvent(1, 1)); err != nil {
-			t.Fatal(err)
-		}
-		await.Virtual(15 * time.Second)
-		if p := b.Health(t.Context()); len(p) > 0 {
-			t.Errorf("problems after a short wait: %+v", p)
-		}
-		await.Virtual(2 * time.Second)
-		if p := b.Health(t.Context()); len(p) != 1 || p[0].Blocks || !errors.Is(p[0].Err, consume.ErrLocked) {
-			t.Errorf("problems: %+v, want one that names the lock and does not block", p)
-		}
-		await.Virtual(23 * time.Second)
-		if p := b.Health(t.Context()); len(p) > 0 {
-			t.Errorf("problems after the wait has ended: %+v", p)
-		}
-		if err := r.stop(); err != nil {
-			t.Error(err)
-		}
-	})
+	for name, c := range map[string]struct {
+		pause          time.Duration // between two tries; zero is the default
+		locks          time.Duration // when the lock begins; the database fails before
+		silent, showed time.Duration // Health says nothing until silent, and names the lock from showed on
+	}{
+		"default delays":   {silent: 15 * time.Second, showed: 17 * time.Second},
+		"long delays":      {pause: 25 * time.Second, silent: 24 * time.Second, showed: 26 * time.Second},
+		"many tries first": {locks: 18 * time.Second, silent: 29 * time.Second, showed: 37 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				const free = 80 * time.Second
+				policy := middleware.RetryPolicy{InitialDelay: 2 * c.pause, Jitter: func() float64 { return 0.5 }}
+				b, began := newBus(t, newMemory(t), bus.WithRetry(policy)), time.Now()
+				bus.HandleBatch(b, orders(), "billing", func(context.Context, []placed) error {
+					switch now := time.Since(began); {
+					case now < c.locks:
+						return event.BatchError{0: consume.Uncounted(errors.New("the statement has failed"))}
+					case now < free:
+						return event.BatchError{0: consume.Uncounted(consume.ErrLocked)}
+					}
+					return nil
+				}, bus.Ignore[delivered]())
+				r := start(t, b)
+				if err := b.Publish(t.Context(), orders(), placedEvent(1, 1)); err != nil {
+					t.Fatal(err)
+				}
+				for now := time.Second; now <= free; now += time.Second {
+					await.Virtual(time.Second)
+					p := b.Health(t.Context())
+					shown := len(p) == 1 && errors.Is(p[0].Err, consume.ErrLocked)
+					if now <= c.silent && shown || now >= c.showed && !shown {
+						t.Fatalf("problems after %v: %+v", now, p)
+					}
+					if now == c.showed && p[0].Blocks {
+						t.Errorf("the problem blocks: %+v", p)
+					}
+				}
+				await.Virtual(c.pause + 25*time.Second)
+				if p := b.Health(t.Context()); len(p) > 0 {
+					t.Errorf("problems after the lock has ended: %+v", p)
+				}
+				if err := r.stop(); err != nil {
+					t.Error(err)
+				}
+			})
+		})
+	}
 }
 
 // The events of a batch get their own errors only after all its parts have hung too.

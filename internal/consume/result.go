@@ -74,14 +74,6 @@ func (r Result) MayBeOutage() bool {
 	return errors.Is(r.Err, event.ErrUnavailable) || delay <= longestSlowDown && (asked || r.Uncounted == 0)
 }
 
-// lockedTries is the delivery of a locked event that comes 15 seconds after the first; see uncountedStep.
-// A claim that waits for the lock gives up after the same time.
-const lockedTries = 18
-
-// StaysLocked reports whether another transaction, for example of a frozen process, has kept the event
-// for long. Call it after [Retrier.Complete].
-func (r Result) StaysLocked() bool { return r.Uncounted >= lockedTries && errors.Is(r.Err, ErrLocked) }
-
 // Failure describes the result for the subscription's gate.
 func (r Result) Failure() outage.Failure {
 	delay, _ := event.Delay(r.Err)

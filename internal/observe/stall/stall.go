@@ -45,7 +45,12 @@ func (w *Watch) Failed(began time.Time, cause error) {
 
 // Hung notes a try that has waited until its deadline. It is shown for a while even if other tries
 // work, because the locks of a frozen process stop only some keys.
-func (w *Watch) Hung(cause error) { w.hung.Store(&failures{latest: time.Now(), cause: cause}) }
+func (w *Watch) Hung(cause error) { w.Blocked(cause, 0) }
+
+// Blocked is [Watch.Hung] for work that pauses between its tries. It is shown beyond the next one.
+func (w *Watch) Blocked(cause error, pause time.Duration) {
+	w.hung.Store(&failures{latest: time.Now().Add(pause), cause: cause})
+}
 
 // Worked ends the stall.
 func (w *Watch) Worked() {

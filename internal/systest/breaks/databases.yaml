@@ -51,7 +51,14 @@
 
 - promise: Health shows an event that a frozen process has locked, also if its batch does not wait for the lock.
   file: bus/internal/dispatch/deliver.go
-  old: if r.StaysLocked() {
+  old: if c.locks.stays(k, v.Cause) {
   new: if false {
+  package: bus
+  test: TestEventThatStaysLockedShowsInHealthAfter15Seconds
+
+- promise: Health shows a locked event also between two tries that are far apart.
+  file: bus/internal/dispatch/deliver.go
+  old: c.stall.Blocked(v.Cause, v.Delay)
+  new: c.stall.Blocked(v.Cause, 0)
   package: bus
   test: TestEventThatStaysLockedShowsInHealthAfter15Seconds
