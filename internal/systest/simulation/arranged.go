@@ -1,10 +1,12 @@
 package simulation
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/seambus/seambus/internal/systest/model"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport/memory"
 )
 
@@ -34,8 +36,7 @@ func RolloutDuringCalls() *Plan {
 	for k := range 6 {
 		calls.List = append(calls.List, write{topic: "orders", key: fmt.Sprint("k", k), records: true, advance: 1, script: script{Work: 100 * time.Millisecond}})
 	}
-	begin := wait{50 * time.Millisecond}
-	p := arranged(calling, []string{"calls"}, calls, calls, calls, begin, shutDown{}, calls, calls, begin, shutDown{Member: 1}, begin)
+	p := arranged(calling, []string{"calls"}, calls, calls, calls, nextCall{}, shutDown{}, calls, calls, nextCall{}, shutDown{Member: 1}, wait{50 * time.Millisecond})
 	p.broker, p.services[0].Members = memory.Kafka, 2
 	return p
 }
@@ -53,6 +54,16 @@ func arranged(s style, features []string, steps ...step) *Plan {
 
 func recordVersion(advance int) step {
 	return writes{List: []write{{topic: "orders", key: "k0", records: true, advance: advance}}}
+}
+
+// nextCall waits until another first step has begun. That takes a poll if another process has the relay.
+type nextCall struct{}
+
+func (nextCall) run(w *world) {
+	before := w.firstSteps.Load()
+	if !await.Until(func() bool { return w.firstSteps.Load() > before }) {
+		w.ok("wait for a call", errors.New("none has begun"))
+	}
 }
 
 type lossesAndCopy struct{}

@@ -96,6 +96,7 @@ func attemptIn(ctx context.Context) *attempt {
 func (p *process) firstStep(ctx context.Context, b body, s style) (r receipt, err error) {
 	w, a := p.world, attemptIn(ctx)
 	call := p.beginCall(ctx, b, s)
+	w.firstSteps.Add(1)
 	defer func() {
 		a.note(ctx, model.Step{Begin: call.Begin, End: w.now(), Result: call.Result}, err)
 		if call.Result != model.Fine {

@@ -66,6 +66,7 @@ type world struct {
 	down               atomic.Pointer[downtime]
 	slow               atomic.Pointer[slowness]
 	gathered           atomic.Pointer[chan struct{}] // see [world.round]
+	firstSteps         atomic.Int64                  // how many have begun
 	brokerReturns      atomic.Int64                  // see [lateStart]
 	keyArrives         atomic.Int64                  // when consumers get the new key; zero before the rotation
 	calm               atomic.Bool                   // statements have no pauses
