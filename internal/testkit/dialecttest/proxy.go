@@ -15,7 +15,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
-// Proxy forwards connections to a database server. It can cut them, or keep them open and forward
+// Proxy forwards connections to a server. It can delay them, cut them, or keep them open and forward
 // nothing.
 type Proxy struct {
 	listener  net.Listener
@@ -24,6 +24,7 @@ type Proxy struct {
 	conns     map[net.Conn]struct{}
 	silent    map[net.Conn]struct{} // open, but nothing is forwarded
 	silenceAt []byte                // the first connection that sends this becomes silent
+	roundTrip roundTrip
 	down      bool
 	refusals  int // connections refused since the last cut
 	running   sync.WaitGroup
@@ -92,11 +93,14 @@ func (p *Proxy) accept() {
 	}
 }
 
+// carry forwards one direction of a connection.
 func (p *Proxy) carry(to, from, client net.Conn) {
+	line := newDelayLine(to, from)
 	defer func() {
+		_ = from.Close()
+		line.close()
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		_ = from.Close()
 		if _, silent := p.silent[client]; !silent { // otherwise the other side learns nothing
 			_ = to.Close()
 		}
@@ -112,12 +116,10 @@ func (p *Proxy) carry(to, from, client net.Conn) {
 			p.silent[client], p.silenceAt = struct{}{}, nil
 		}
 		_, silent := p.silent[client]
+		delay := p.roundTrip.oneWay()
 		p.mu.Unlock()
-		if silent {
-			continue
-		}
-		if _, err := to.Write(buf[:n]); err != nil {
-			return
+		if !silent {
+			line.send(buf[:n], delay)
 		}
 	}
 }
