@@ -23,7 +23,8 @@ import (
 //
 // Both steps are one attempt, and each has the time of [WithTimeout]. If a step returns an error, the
 // next attempt begins with call. If only the database fails after call, the process keeps the result
-// in memory, and repeats only store. So store must not change the result. After call has begun, a
+// in memory, and repeats only store. So store must not change the result. If a wrong result may have
+// caused the database's error, that result gets at most one more attempt. After call has begun, a
 // stop waits for both steps until its deadline; then it cancels them, which costs no attempt.
 //
 // [WithMiddleware] surrounds both steps, and [WithInnerMiddleware] only store. To learn whether an

@@ -23,6 +23,8 @@ type Called struct {
 	// Refused is true if the latest run of the second step has returned an error before its time was
 	// over. The inbox resets it if the transaction had lost its connection.
 	Refused bool
+	// Suspect is true if an attempt has failed with an error of the database that the result may have caused.
+	Suspect bool
 	// Kept is true if the result is from an earlier attempt, and this attempt has not used it yet.
 	Kept bool
 	// Own has what a first step has left for the time after the commit. It is nil unless the second step is shared.

@@ -41,7 +41,7 @@ func (c *consumer) takeSteps(msg *message.Message) (err error) {
 		state.Decrypted = true // an error may quote the result
 	}
 	defer func() {
-		if state.Called != nil && onlyDatabaseFailed(ctx, err, state.Called) {
+		if state.Called != nil && keepsResult(ctx, err, state) {
 			c.results.keep(key, state.Called)
 		}
 		state.Called = nil
@@ -111,21 +111,36 @@ func (c *consumer) firstStepsTook(msgs []*message.Message) (longest time.Duratio
 	return longest
 }
 
-// onlyDatabaseFailed reports whether the result of the first step is still good after err. If the
+// keepsResult reports whether the next delivery gets the result of the first step after err. If the
 // second step has an error of its own, it may have refused the result, and needs a new one.
-func onlyDatabaseFailed(ctx context.Context, err error, called *consume.Called) bool {
-	switch trouble := dialect.TroubleOf(err); {
+func keepsResult(ctx context.Context, err error, state *consume.State) bool {
+	trouble := dialect.TroubleOf(err)
+	noAnswer := trouble == dialect.Unreachable || trouble == dialect.Unanswered || errors.Is(err, context.DeadlineExceeded)
+	switch {
 	case err == nil:
 		return false
 	case ctx.Err() != nil || consume.IsUncounted(err) || errors.Is(err, driver.ErrBadConn) || errors.Is(err, dialect.ErrNoAnswer):
 		return true
-	case dialect.NotStatementsFault(err) || errors.Is(err, dbpool.ErrRolledBack):
+	case dialect.ServerFailed(err) || errors.Is(err, dbpool.ErrRolledBack):
 		return true
-	case trouble == dialect.Unreachable || trouble == dialect.Unanswered: // any server or file can cause these
-		return !called.Refused
+	case noAnswer && !state.Called.Refused: // any server or file can cause these
+		return true
+	case dialect.NotStatementsFault(err):
+		return tryOnceMore(state)
 	default:
-		return trouble != dialect.NoTrouble || errors.Is(err, context.DeadlineExceeded)
+		return false
 	}
+}
+
+// tryOnceMore decides after an error that the database or the result may have caused. No list can
+// tell these apart: MariaDB has one state for both kinds, and extensions of PostgreSQL call a wrong
+// value an internal error. But a wrong result fails each time. So a result gets one more attempt,
+// unless that is the event's last chance for a new one.
+func tryOnceMore(state *consume.State) bool {
+	failedBefore := state.Called.Suspect
+	state.Called.Suspect = true
+	nextIsLast := state.Number()+1 == state.Policy.MaxAttempts
+	return !failedBefore && !nextIsLast
 }
 
 // results keeps the results of first steps between two deliveries of their events. It is limited,

@@ -8,12 +8,32 @@ import (
 	"strings"
 )
 
-// NotStatementsFault reports whether err is an error of a database that would refuse other statements or
+// ServerFailed reports whether err is known to come from the state of a database server, and not from a
+// value. It is false for an unknown error. It also reads the text, because a caller may not have wrapped err.
+func ServerFailed(err error) bool {
+	if err == nil {
+		return false
+	}
+	trouble := TroubleOf(err)
+	if found := postgresText.FindStringSubmatch(err.Error()); found != nil && trouble == NoTrouble {
+		trouble = ofState(found[1])
+	}
+	switch trouble {
+	case ReadOnly, DiskFull, Deadlock, Crowded, Locked, Pooled, NotYet:
+		return true
+	case Unanswered: // any other server can time out too
+		return NotStatementsFault(err)
+	default:
+		return errors.Is(err, sql.ErrConnDone)
+	}
+}
+
+// NotStatementsFault guesses whether err is an error of a database that would refuse other statements or
 // values too, or that may accept the same statement later. It is false for a wrong statement or value, a
 // violated constraint, and an error that the program's own SQL raises.
 //
-// [TroubleOf] names the few reasons on which Seambus acts. This function decides for each error, by the
-// classes in the manuals of the databases. It also reads the text, because a caller may not have wrapped err.
+// The guess follows the classes in the manuals of the databases, and reads the text as [ServerFailed] does.
+// These classes also have errors that a value causes, so a caller must stay right if the guess is wrong.
 func NotStatementsFault(err error) bool {
 	if err == nil {
 		return false
@@ -64,7 +84,7 @@ func postgresFailed(state, text string) bool {
 }
 
 // mysqlFailed follows the error codes of MariaDB and MySQL. Most errors of the server itself have the general
-// state HY000, so an unknown one with that state counts as the server's.
+// state HY000, so an unknown one with that state counts as the server's. The two lists need not be complete.
 func mysqlFailed(number, state string) bool {
 	switch {
 	case slices.Contains(mysqlStatementErrors, number):

@@ -21,8 +21,8 @@
 
 - promise: A second step that refuses the result of a call gets a new one.
   file: bus/internal/dispatch/steps.go
-  old: return !called.Refused
-  new: return true
+  old: "&& !state.Called.Refused:"
+  new: "&& true:"
   package: bus
   test: TestOnlyAnErrorOfTheSecondStepItselfRepeatsTheCall
 

@@ -86,10 +86,31 @@
 
 - promise: Each failure of the database keeps the result of a call.
   file: bus/internal/dispatch/steps.go
-  old: "case dialect.NotStatementsFault(err) || "
-  new: "case "
+  old: "case dialect.NotStatementsFault(err):"
+  new: "case false:"
   package: bus
   test: TestOnlyAStatementsOwnFaultRepeatsTheCallOnEachDatabase/sqlite
+
+- promise: An error that a result may cause keeps that result for only one more attempt.
+  file: bus/internal/dispatch/steps.go
+  old: "return !failedBefore && !nextIsLast"
+  new: "return (failedBefore || true) && !nextIsLast"
+  package: bus
+  test: TestErrorThatAResultMayCauseKeepsItForOneMoreAttemptOnEachDatabase/sqlite
+
+- promise: After an error that a result may cause, the last attempt begins with the call.
+  file: bus/internal/dispatch/steps.go
+  old: "state.Number()+1 == state.Policy.MaxAttempts"
+  new: "false"
+  package: bus
+  test: TestErrorThatAResultMayCauseKeepsItForOneMoreAttemptOnEachDatabase/sqlite
+
+- promise: A lasting failure of the database keeps the result of a call for all attempts.
+  file: bus/internal/dispatch/steps.go
+  old: "case dialect.ServerFailed(err) || "
+  new: "case "
+  package: bus
+  test: TestErrorThatAResultMayCauseKeepsItForOneMoreAttemptOnEachDatabase/sqlite
 
 - promise: A statement's own fault on MariaDB repeats the call.
   file: internal/db/dialect/blame.go
