@@ -5,8 +5,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"time"
-
-	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // Delay makes each round trip through the proxy take a random time between shortest and longest.
@@ -31,7 +29,7 @@ type delayLine struct {
 }
 
 type packet struct {
-	due  time.Time
+	due  <-chan time.Time
 	data []byte
 }
 
@@ -41,7 +39,7 @@ func newDelayLine(receiver io.Writer, sender io.Closer) *delayLine {
 	go func() {
 		defer close(l.done)
 		for p := range l.packets {
-			await.Work(time.Until(p.due))
+			<-p.due
 			if _, err := receiver.Write(p.data); err != nil {
 				_ = sender.Close()
 			}
@@ -51,7 +49,7 @@ func newDelayLine(receiver io.Writer, sender io.Closer) *delayLine {
 }
 
 func (l *delayLine) send(data []byte, delay time.Duration) {
-	l.packets <- packet{time.Now().Add(delay), bytes.Clone(data)}
+	l.packets <- packet{time.After(delay), bytes.Clone(data)}
 }
 
 // close returns when the packets under way have arrived.
