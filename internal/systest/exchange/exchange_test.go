@@ -30,7 +30,8 @@ const (
 	thirdRelease  = "122ec07b" // v0.3.0
 	fourthRelease = "5e838593" // v0.4.0
 	fifthRelease  = "122ab57f" // v0.5.0
-	lastRelease   = "6c605724" // v0.6.0
+	sixthRelease  = "6c605724" // v0.6.0
+	lastRelease   = "c7204862" // v0.7.0
 )
 
 // orderPlacedV1 is the event of the first release. orderPlaced is its new version. It keeps the old

@@ -2,8 +2,9 @@
 // them. `make release-record` runs it. The tests in the directory above check that later releases
 // finish the work in these databases.
 //
-//	go -C internal/systest run ./released/write DIRECTORY
+//	go -C internal/systest run ./released/write DIRECTORY SCENE…
 //
+// A release records only the scenes whose format is new.
 // It needs the addresses that scripts/services env prints. Run it before the library changes again
 // after the release.
 package main
@@ -13,8 +14,10 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -52,12 +55,12 @@ func steps(key string, numbers ...int) (all []event.Event) {
 }
 
 func main() {
-	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: write DIRECTORY")
+	if len(os.Args) < 2 {
+		fmt.Fprintln(os.Stderr, "usage: write DIRECTORY SCENE…")
 		os.Exit(2)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Minute)
-	err := run(ctx, os.Args[1])
+	err := run(ctx, os.Args[1], os.Args[2:])
 	cancel()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "write:", err)
@@ -65,56 +68,67 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, dir string) error {
+func run(ctx context.Context, dir string, names []string) error {
+	all := scenes()
+	for _, name := range names {
+		write, ok := all[name]
+		if !ok {
+			return fmt.Errorf("%q is not a scene; use some of %q", name, slices.Sorted(maps.Keys(all)))
+		}
+		if err := errors.Join(os.MkdirAll(dir, 0o750), write(ctx, filepath.Join(dir, name))); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// scene writes a file or a directory.
+type scene func(ctx context.Context, path string) error
+
+// scenes returns all scenes by the name of what they write.
+func scenes() map[string]scene {
+	databases := func(fill func(context.Context, *sql.DB) error, schemas ...schema) scene {
+		return func(ctx context.Context, dir string) error { return writeDatabases(ctx, dir, fill, schemas) }
+	}
+	tables := func(more ...string) schema {
+		return schema{dialect.DefaultPrefix, append([]string{dialect.SetInbox, dialect.SetOutbox}, more...)}
+	}
 	failures := func(ctx context.Context, db *sql.DB) error {
 		return errors.Join(fillOutbox(ctx, db), fillInbox(ctx, db))
 	}
-	own := []schema{{dialect.DefaultPrefix, []string{dialect.SetInbox, dialect.SetOutbox, dialect.SetLog}}}
-	twoLogs := []schema{own[0], {nextPrefix, []string{dialect.SetLog}}}
-	for _, scene := range []struct {
-		dir     string
-		fill    func(context.Context, *sql.DB) error
-		schemas []schema
-	}{
-		{".", failures, []schema{{dialect.DefaultPrefix, []string{dialect.SetInbox, dialect.SetOutbox}}}},
-		{"shop", fillShop, own},
-		{"sagas", fillSagas, own},
-		{"encrypted", fillEncrypted, own},
-		{"erased", fillErased, own},
-		{"operations", fillOperations, own},
-		{"swap", fillSwap, twoLogs},
-		{"swapped", fillSwapped, twoLogs},
-		{"reminders", fillReminders, own},
-		{"router", fillRouter, own},
-		{"again", fillAgain, own},
-		{"reused", fillReused, own},
-		{"follow-ups", fillFollowUps, own},
-		{"schedules", fillSchedules, []schema{{dialect.DefaultPrefix, []string{dialect.SetInbox, dialect.SetOutbox, dialect.SetLog, dialect.SetRecurring}}}},
-		{"beginning", fillBeginning, own},
-		{"watched", fillWatched, []schema{{dialect.DefaultPrefix, []string{dialect.SetInbox, dialect.SetOutbox, dialect.SetLog, dialect.SetWatch}}}},
-		{"failing", fillFailing, own},
-	} {
-		if err := writeDatabases(ctx, filepath.Join(dir, scene.dir), scene.fill, scene.schemas); err != nil {
-			return fmt.Errorf("%s: %w", scene.dir, err)
-		}
+	own, nextLog := tables(dialect.SetLog), schema{nextPrefix, []string{dialect.SetLog}}
+	return map[string]scene{
+		".":                  databases(failures, tables()),
+		"shop":               databases(fillShop, own),
+		"sagas":              databases(fillSagas, own),
+		"encrypted":          databases(fillEncrypted, own),
+		"erased":             databases(fillErased, own),
+		"operations":         databases(fillOperations, own),
+		"swap":               databases(fillSwap, own, nextLog),
+		"swapped":            databases(fillSwapped, own, nextLog),
+		"reminders":          databases(fillReminders, own),
+		"router":             databases(fillRouter, own),
+		"again":              databases(fillAgain, own),
+		"reused":             databases(fillReused, own),
+		"follow-ups":         databases(fillFollowUps, own),
+		"schedules":          databases(fillSchedules, tables(dialect.SetLog, dialect.SetRecurring)),
+		"beginning":          databases(fillBeginning, own),
+		"watched":            databases(fillWatched, tables(dialect.SetLog, dialect.SetWatch)),
+		"failing":            databases(fillFailing, own),
+		"nats.json":          writeNATS,
+		"nats-overflow.json": writeOverflow,
+		"rabbitmq.json":      writeRabbitMQ,
+		"messages.json":      writeMessages,
+		"contracts":          writeContracts,
 	}
-	if err := writeNATS(ctx, filepath.Join(dir, "nats.json")); err != nil {
-		return err
-	}
-	if err := writeOverflow(ctx, filepath.Join(dir, "nats-overflow.json")); err != nil {
-		return err
-	}
-	if err := writeRabbitMQ(ctx, filepath.Join(dir, "rabbitmq.json")); err != nil {
-		return fmt.Errorf("rabbitmq: %w", err)
-	}
+}
+
+func writeContracts(_ context.Context, dir string) error {
 	c, err := contract.Of(invoices.Topic)
 	if err != nil {
 		return err
 	}
-	if err := c.Save(filepath.Join(dir, "contracts")); err != nil {
-		return err
-	}
-	return writeMessages(ctx, filepath.Join(dir, "messages.json"))
+	return c.Save(dir)
 }
 
 // picky is a broker that refuses some events. It is durable, so the outbox marks the accepted ones
