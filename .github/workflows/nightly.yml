@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [images, migration-tools, pgxpool, race-callers, benchmarks, scenarios, clusters, breaks, simulate, newest, newest-go]
+        stage: [images, migration-tools, pgxpool, race-callers, benchmarks, scenarios, distant, clusters, breaks, simulate, newest, newest-go]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}

@@ -32,6 +32,9 @@
 //	go test ./scenarios -run TestOrdersAreBilled/NATS   # -slow includes the slow cases
 //	go test ./scenarios -short -table                   # adds new scenarios to the table as "not run"
 //
+// With -distant, each process and command has a round trip of 60 to 140 ms to the broker, and of 5 ms to
+// the database. These results have a table of their own, so run the second command with that flag too.
+//
 // With -short, a scenario only checks that the table has its row. `make scenarios` runs all cases
 // and writes their results. After a conflict in the table, take either side and run the second command.
 // `make test-all` runs the cases on sql and NATS that are not slow, and the night runs the others.

@@ -38,7 +38,7 @@ const (
 
 func TestMain(m *testing.M) {
 	if os.Getenv(commandVariable) != "" {
-		cli.Main()
+		cli.Main(kafkaDriver)
 	}
 	m.Run()
 	if *writeTable && len(reported) > 0 && flag.Lookup("test.run").Value.String()+flag.Lookup("test.skip").Value.String() == "" {
@@ -55,6 +55,7 @@ type scenario struct {
 	slow    []string          // the brokers on which it needs more than 40 seconds
 	cannot  map[string]string // by broker, why it cannot pass
 	options []config.Option   // for seambus.Open
+	alone   bool              // it needs the processors and connections of all cases
 	service func(s *service) error
 	test    func(t *testing.T, w *world)
 }
@@ -88,6 +89,30 @@ var places = sync.OnceValues(func() (chan struct{}, error) {
 	return make(chan struct{}, max(min(n/connectionsPerCase, casesPerProcessor*runtime.GOMAXPROCS(0)), 1)), err
 })
 
+// taking lets one case at a time take places. Otherwise two cases could each wait with half of them.
+var taking sync.Mutex
+
+// takePlaces returns when a case may run. It returns a function that frees the places.
+func (s scenario) takePlaces(t *testing.T) (free func()) {
+	t.Helper()
+	taken, err := places()
+	must(t, err)
+	needed := 1
+	if s.alone {
+		needed = cap(taken)
+	}
+	taking.Lock()
+	defer taking.Unlock()
+	for range needed {
+		taken <- struct{}{}
+	}
+	return func() {
+		for range needed {
+			<-taken
+		}
+	}
+}
+
 // run runs the scenario on all brokers. In a process of the scenario, it runs the service.
 func (s scenario) run(t *testing.T) {
 	t.Helper()
@@ -112,12 +137,10 @@ func (s scenario) run(t *testing.T) {
 				if !s.runsOn(b.name, os.Getenv(partVariable), *withSlow) {
 					t.Skip("make scenarios runs this case")
 				}
-				taken, err := places()
-				must(t, err)
-				taken <- struct{}{}
+				free := s.takePlaces(t)
 				var w *world
 				t.Cleanup(func() {
-					<-taken
+					free()
 					mu.Lock()
 					defer mu.Unlock()
 					results[b.name] = s.result(t, b.name)

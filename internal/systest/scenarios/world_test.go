@@ -1,6 +1,7 @@
 package scenarios_test
 
 import (
+	"context"
 	"database/sql"
 	"errors"
 	"fmt"
@@ -54,6 +55,7 @@ type world struct {
 	file      settings // without the key transport
 	transport settings
 	env       []string
+	roundTrip roundTrip // to the broker
 
 	scheme    string
 	addresses []string // of the broker; see proxied
@@ -66,12 +68,15 @@ func newWorld(t *testing.T, s scenario, b broker) *world {
 	w := &world{
 		t: t, db: database.Open(t), database: database, cannot: s.cannot[b.name], broker: b.name, scheme: b.driver().Scheme(),
 		prefix: fmt.Sprintf("s%08x-", rand.Uint32()),
-		file: settings{
-			"version": 1, "service": "shop",
-			"databases": settings{"main": settings{"url": database.DSN}},
-			"outboxes":  settings{"default": settings{"database": "main"}},
-			"inbox":     settings{"database": "main"},
-		},
+	}
+	if *distant {
+		w.moveAway()
+	}
+	w.file = settings{
+		"version": 1, "service": "shop",
+		"databases": settings{"main": settings{"url": w.database.DSN}},
+		"outboxes":  settings{"default": settings{"database": "main"}},
+		"inbox":     settings{"database": "main"},
 	}
 	w.db.SetMaxIdleConns(2)
 	w.configure(s.yaml)
@@ -88,8 +93,8 @@ func (w *world) configure(text string) {
 	maps.DeleteFunc(w.file, func(_ string, value any) bool { return value == nil })
 }
 
-// proxied returns what the file says for an address of the broker. Each process gets its own proxy
-// there, and commands get the address itself.
+// proxied returns what the file says for an address of the broker. Each process and each command gets
+// its own proxy there.
 func (w *world) proxied(address string) string {
 	w.addresses = append(w.addresses, address)
 	return "${env:" + addressVariable(len(w.addresses)-1) + "}"
@@ -126,7 +131,8 @@ func (w *world) program(addresses []string) (*exec.Cmd, string) {
 // command runs the command seambus with the file, and returns both outputs and the exit code.
 func (w *world) command(args ...string) (out string, code int) {
 	w.t.Helper()
-	cmd, path := w.program(w.addresses)
+	_, addresses := w.newProxies()
+	cmd, path := w.program(addresses)
 	cmd.Args = slices.Concat(cmd.Args, args, []string{"--config", path})
 	cmd.Env = append(cmd.Env, commandVariable+"=1")
 	text, err := cmd.CombinedOutput()
@@ -156,11 +162,18 @@ func (w *world) create() {
 // record writes events into the outbox in one transaction. The relay of a process publishes them.
 func (w *world) record(topic *event.Topic, events ...event.Event) {
 	w.t.Helper()
+	must(w.t, w.tryRecord(w.t.Context(), topic, events...))
+}
+
+// tryRecord is like record, and may run on any goroutine.
+func (w *world) tryRecord(ctx context.Context, topic *event.Topic, events ...event.Event) error {
 	unused := memory.New() // this outbox runs no relay
 	defer unused.Close()
 	box, err := outbox.New(w.db, unused)
-	must(w.t, err)
-	must(w.t, box.InTx(w.t.Context(), func(tx *sql.Tx) error { return box.Record(w.t.Context(), tx, topic, events...) }))
+	if err != nil {
+		return err
+	}
+	return box.InTx(ctx, func(tx *sql.Tx) error { return box.Record(ctx, tx, topic, events...) })
 }
 
 func (w *world) exec(statement string, args ...any) {
@@ -204,20 +217,23 @@ type process struct {
 func (w *world) start(name string) *process {
 	w.t.Helper()
 	p := w.launch(name)
-	p.watched = true
-	w.await("process "+name+" is ready", func() bool { code, _ := p.readiness(); return code == http.StatusOK })
+	w.awaitReady(p)
 	return p
+}
+
+func (w *world) awaitReady(processes ...*process) {
+	w.t.Helper()
+	for _, p := range processes {
+		p.watched = true
+		w.await("process "+p.name+" is ready", func() bool { code, _ := p.readiness(); return code == http.StatusOK })
+	}
 }
 
 // launch starts a process that may refuse to run; see process.wait.
 func (w *world) launch(name string) *process {
 	w.t.Helper()
-	p := &process{t: w.t, name: name, ended: make(chan struct{})}
-	var addresses []string
-	for _, address := range w.addresses {
-		proxy := dialecttest.NewProxy(w.t, address)
-		p.proxies, addresses = append(p.proxies, proxy), append(addresses, proxy.Address())
-	}
+	proxies, addresses := w.newProxies()
+	p := &process{t: w.t, name: name, proxies: proxies, ended: make(chan struct{})}
 	cmd, path := w.program(addresses)
 	test, _, _ := strings.Cut(w.t.Name(), "/")
 	cmd.Args = append(cmd.Args, "-test.run=^"+test+"$")
