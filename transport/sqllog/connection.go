@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -26,19 +27,22 @@ import (
 //     use a connection only after the kept one has answered once more, and from the same server.
 //
 // When the kept connection is lost, an epoch ends, and each member reads again from the stored positions.
+// While it is silent, members may have to wait for it, but their leases do not; see [keeper.useAny].
 
 // keeper has the kept connection. It is safe for concurrent use.
 type keeper struct {
-	store     *store
-	pingPause time.Duration
-	patience  time.Duration // how long a member waits for the pool or for its turn, before it tries the other
-	lost      func(error)   // called when an epoch has ended
-	unchanged func(error)   // called if the pool has no successor for the kept connection
-	release   func()        // tells the inbox that the pool has one connection more for handlers
+	store      *store
+	pingPause  time.Duration
+	patience   time.Duration                    // how long a member waits for the pool or for its turn, before it tries the other
+	lost       func(error)                      // called when an epoch has ended
+	unchanged  func(error)                      // called if the pool has no successor for the kept connection
+	background func(func(context.Context)) bool // runs a function until the transport is closed
+	release    func()                           // tells the inbox that the pool has one connection more for handlers
 
-	avoidUntil atomic.Int64  // since began; the pool has failed to give a connection
-	turn       chan struct{} // full while the kept connection is in use
-	closed     bool          // guarded by turn
+	avoidUntil atomic.Int64            // since began; the pool has failed to give a connection
+	turn       chan struct{}           // full while the kept connection is in use
+	current    atomic.Pointer[keptUse] // nil while the kept connection is not in use
+	closed     bool                    // guarded by turn
 
 	// A change of conn, server or epoch needs turn and then mu. So either is enough to read them.
 	mu     sync.Mutex
@@ -46,6 +50,12 @@ type keeper struct {
 	server int64     // of conn
 	epoch  int64
 	known  map[any]bool // by dbpool.SessionOf: whether a connection leads to server
+}
+
+// keptUse is a call that has the kept connection.
+type keptUse struct {
+	since     time.Time
+	interrupt func()
 }
 
 // knownMost limits the memory for connections that the pool may have closed long ago.
@@ -72,7 +82,8 @@ func newKeeper(t *Transport) *keeper {
 		store: t.store, release: t.store.Pool.Connections().Keep(),
 		pingPause: min(t.cfg.Lease/3, dbpool.IdleConnTime), patience: min(t.cfg.Lease/6, t.cfg.poolWait),
 		turn: make(chan struct{}, 1), known: make(map[any]bool),
-		lost: t.startAgain,
+		lost:       t.startAgain,
+		background: func(fn func(context.Context)) bool { return t.start(func() { fn(t.ctx) }) },
 		unchanged: func(err error) {
 			if !t.probe.Away() {
 				t.warn("the subscriptions get no new connection, keeping the old one", err)
@@ -130,6 +141,53 @@ func (k *keeper) use(ctx context.Context, epoch int64, routine bool, fn func(ctx
 	return ctx.Err()
 }
 
+// useAny runs fn on the kept connection or, if that is busy for long, on the first connection that becomes
+// free. That one may lead to another server, or follow a crash.
+func (k *keeper) useAny(ctx context.Context, fn func(ctx context.Context, c *sql.Conn) error) error {
+	waiting, found := context.WithCancel(ctx)
+	defer found()
+	for borrowed := k.request(waiting, k.patience); ; borrowed = nil {
+		select {
+		case k.turn <- struct{}{}:
+			defer k.endTurn()
+			found()
+			return k.useKept(ctx, k.epoch, fn)
+		case c := <-borrowed:
+			if c != nil {
+				return useBorrowed(ctx, c, fn)
+			}
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// request asks the pool for a connection after a delay. The channel delivers nil if the pool has failed.
+// When wanted ends, a login goes on, and the pool gets its connection. Otherwise a distant server, whose
+// logins take longer than a member waits, would never get a second connection.
+func (k *keeper) request(wanted context.Context, delay time.Duration) <-chan *sql.Conn {
+	result := make(chan *sql.Conn)
+	started := k.background(func(ctx context.Context) {
+		defer close(result)
+		if wait(wanted, delay); wanted.Err() != nil {
+			return
+		}
+		c, err := k.store.Pool.Take(ctx)
+		if err != nil {
+			return
+		}
+		select {
+		case result <- c:
+		case <-wanted.Done():
+			_ = c.Close() // fails only if c is closed already
+		}
+	})
+	if !started {
+		close(result)
+	}
+	return result
+}
+
 func useBorrowed(ctx context.Context, c *sql.Conn, fn func(ctx context.Context, c *sql.Conn) error) error {
 	defer func() { _ = c.Close() }() // fails only if c is closed already
 	err := fn(ctx, c)
@@ -149,8 +207,12 @@ func (k *keeper) borrow(ctx context.Context, epoch int64) *sql.Conn {
 	}
 	within, cancel := context.WithTimeout(ctx, k.patience)
 	defer cancel()
-	c, err := k.store.db.Conn(within)
-	if err != nil {
+	var c *sql.Conn
+	select {
+	case c = <-k.request(within, 0):
+	case <-within.Done():
+	}
+	if c == nil {
 		k.avoidPool()
 		return nil
 	}
@@ -229,6 +291,10 @@ func (k *keeper) endTurn() { <-k.turn }
 // interrupted statement, even if it still succeeds, and then all members would read again. So fn may
 // take a little longer than ctx.
 func (k *keeper) useKept(ctx context.Context, epoch int64, fn func(ctx context.Context, c *sql.Conn) error) error {
+	ctx, interrupt := context.WithCancel(ctx)
+	defer interrupt()
+	k.current.Store(&keptUse{time.Now(), interrupt})
+	defer k.current.Store(nil)
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -254,18 +320,41 @@ func (k *keeper) useKept(ctx context.Context, epoch int64, fn func(ctx context.C
 	return err
 }
 
-// lockLimit returns the step with which a transaction on c must begin, if c is the kept connection. On MySQL
-// the limit stays, so the pool never gets this connection back.
-func (k *keeper) lockLimit(c *sql.Conn) []dbpool.Step {
+// interruptAfter interrupts the call that has the kept connection, if it has run for d.
+func (k *keeper) interruptAfter(d time.Duration) {
+	if use := k.current.Load(); use != nil && time.Since(use.since) >= d {
+		use.interrupt()
+	}
+}
+
+// keeps reports whether c is the kept connection. k may be nil.
+func (k *keeper) keeps(c *sql.Conn) bool {
 	if k == nil {
-		return nil
+		return false
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if c != k.conn {
-		return nil
+	return c == k.conn
+}
+
+// setLockLimit makes PostgreSQL end the lock waits of one transaction early. A setting of the session would
+// reach other clients of a pooler.
+const setLockLimit = `set_config('lock_timeout', '1s', true)`
+
+// withLockLimit makes a statement set the limit itself. PostgreSQL checks the condition before it locks a row.
+func withLockLimit(text string) string {
+	return strings.Replace(text, "{lock limit}", `{postgres AND `+setLockLimit+` <> ''}`, 1)
+}
+
+// prepare makes c ready to be kept, and returns its server. On MySQL the limit for lock waits belongs to
+// the session, so the pool must not get c back.
+func (k *keeper) prepare(ctx context.Context, c *sql.Conn) (server int64, err error) {
+	if k.store.Name() == dialect.MySQL {
+		if _, err := c.ExecContext(ctx, `SET SESSION innodb_lock_wait_timeout = 1`); err != nil {
+			return 0, err
+		}
 	}
-	return []dbpool.Step{{Text: `{postgres SET LOCAL lock_timeout = '1s'}{mysql SET SESSION innodb_lock_wait_timeout = 1}`}}
+	return k.store.primary(ctx, c)
 }
 
 func (k *keeper) connect(ctx context.Context) error {
@@ -273,7 +362,7 @@ func (k *keeper) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	server, err := k.store.primary(ctx, c)
+	server, err := k.prepare(ctx, c)
 	if err != nil {
 		dbpool.Discard(c)
 		return err

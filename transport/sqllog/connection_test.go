@@ -109,7 +109,7 @@ func TestMemberThatWaitsForALockDoesNotStopOthers(t *testing.T) {
 }
 
 // fillPool takes all connections that the transport does not keep, as handlers may do.
-func fillPool(t *testing.T, d dialecttest.Database, db *sql.DB) {
+func fillPool(t *testing.T, d dialecttest.Database, db *sql.DB) (free func()) {
 	t.Helper()
 	kept := 1
 	if d.Name == dialect.Postgres {
@@ -118,11 +118,19 @@ func fillPool(t *testing.T, d dialecttest.Database, db *sql.DB) {
 	await.That(t, "one connection is kept for all members", func() bool {
 		return dbpool.ConnectionsOf(db).Kept() == kept && db.Stats().InUse == kept
 	})
+	var taken []*sql.Conn
+	free = func() {
+		for _, c := range taken {
+			_ = c.Close()
+		}
+	}
+	t.Cleanup(free)
 	for range db.Stats().MaxOpenConnections - kept {
 		c, err := db.Conn(t.Context())
 		check(t, err)
-		t.Cleanup(func() { _ = c.Close() })
+		taken = append(taken, c)
 	}
+	return free
 }
 
 // A pool replaces its broken connections without a word. Here it has no idle ones that could fail, and the

@@ -25,6 +25,7 @@
 // The transport keeps one database connection for all its members, so that they can renew their leases
 // while handlers use all others. If this connection breaks, the server may have lost commits, so the
 // members read again from the stored positions. First steps of bus.Call go on as long as the lease holds.
+// A renewal takes another connection if one is silent, so no single connection costs a lease.
 //
 // After a failover, neither an inbox nor a relay continues with what was read from the former server.
 // [Transport.Incidents] reports messages that the database has lost.

@@ -6,17 +6,18 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 const (
-	renewLease = `UPDATE seambus_log_members SET expires_at = {later $4} WHERE topic = $1 AND grp = $2 AND member = $3`
+	renewLease = `UPDATE seambus_log_members SET expires_at = {later $4} WHERE topic = $1 AND grp = $2 AND member = $3 {lock limit}`
 	beginLease = `INSERT INTO seambus_log_members (topic, grp, member, expires_at) VALUES ($1, $2, $3, {later $4})`
-	noteChange = `UPDATE seambus_log_groups SET changes = changes + 1, seen_at = {now} WHERE topic = $1 AND grp = $2`
-	noteSeen   = `UPDATE seambus_log_groups SET seen_at = {now} WHERE topic = $1 AND grp = $2`
-	removeDead = `DELETE FROM seambus_log_members WHERE topic = $1 AND grp = $2 AND expires_at < {ago $3}`
+	noteChange = `UPDATE seambus_log_groups SET changes = changes + 1, seen_at = {now} WHERE topic = $1 AND grp = $2 {lock limit}`
+	noteSeen   = `UPDATE seambus_log_groups SET seen_at = {now} WHERE topic = $1 AND grp = $2 {lock limit}`
+	removeDead = `DELETE FROM seambus_log_members WHERE topic = $1 AND grp = $2 AND expires_at < {ago $3} {lock limit}`
 
 	groupPositions = `SELECT o.part, o.position, o.owner, o.token, {end} FROM seambus_log_positions o
 JOIN seambus_log_partitions p ON p.topic = o.topic AND p.part = o.part WHERE o.topic = $1 AND o.grp = $2 ORDER BY o.part`
@@ -35,7 +36,17 @@ func (m *member) leaseLeft() time.Duration {
 
 func (m *member) leaseOver() bool { return m.leaseLeft() <= 0 }
 
-func (m *member) mustRenew() bool { return m.leaseLeft() < m.transport.cfg.Lease*2/3 }
+// sinceLook returns how long ago the member has looked at its group.
+func (m *member) sinceLook() time.Duration {
+	return time.Since(began) - time.Duration(m.lookedAt.Load())
+}
+
+// raise sets a time since began, unless it is later already.
+func raise(at *atomic.Int64, to time.Duration) {
+	for old := at.Load(); old < int64(to) && !at.CompareAndSwap(old, int64(to)); {
+		old = at.Load()
+	}
+}
 
 // tellGroup notifies the other members, which then divide the partitions again.
 func (m *member) tellGroup(ctx context.Context) error {
@@ -125,7 +136,8 @@ func (m *member) renew(ctx context.Context) error {
 	if err := m.lease(ctx, m.name, lease); err != nil {
 		return err
 	}
-	m.leaseEnds.Store(int64(asked + lease))
+	raise(&m.leaseEnds, asked+lease)
+	m.lookedAt.Store(int64(asked))
 	if m.stops.Load() {
 		return m.lease(ctx, m.name+stopMark, 0)
 	}

@@ -90,7 +90,7 @@ func TestTwoMembersRenewTogether(t *testing.T) {
 	tr := openQuiet(t, db, sqllog.WithMigrate(), sqllog.WithLease(2*time.Second))
 	subscribe(t, tr, "orders", "billing")
 	subscribe(t, tr, "orders", "shop-watch")
-	await.That(t, "one statement renews both leases", func() bool { return len(sent.with("AND member IN (")) > 0 })
+	await.That(t, "one statement renews both leases", func() bool { return len(sent.with("AND member = $4) OR (")) > 0 })
 }
 
 func TestMembersRenewTogetherUntilTheirGroupChanges(t *testing.T) {
@@ -106,7 +106,7 @@ func TestMembersRenewTogetherUntilTheirGroupChanges(t *testing.T) {
 		await.That(t, "all members have their partitions", func() bool { return tr.Owned() == 2*topics })
 		tr.Freeze()
 		if got := tr.RenewTogether(0); len(got) != topics {
-			t.Errorf("the members of %s have extended their leases, want all", got)
+			t.Errorf("the members of %s need no round of their own, want all", got)
 		}
 
 		for _, change := range []string{ // none of them tells the group
@@ -118,13 +118,13 @@ func TestMembersRenewTogetherUntilTheirGroupChanges(t *testing.T) {
 			check(t, err)
 		}
 		if got := strings.Join(tr.RenewTogether(0), " "); got != "topic-3 topic-4" {
-			t.Errorf("the members of %s have extended their leases, want only those of the unchanged groups", got)
+			t.Errorf("the members of %s need no round of their own, want only those of the unchanged groups", got)
 		}
 
 		_, err := db.Exec(`UPDATE seambus_log_members SET expires_at = '2001-01-01' WHERE topic = 'topic-3'`)
 		check(t, err)
 		if got := strings.Join(tr.RenewTogether(0), " "); strings.Contains(got, "topic-3") {
-			t.Errorf("the members of %s have extended their leases, although one has ended", got)
+			t.Errorf("the members of %s need no round of their own, although one lease has ended", got)
 		}
 	})
 }

@@ -24,7 +24,7 @@ FROM unnest(CAST($3 AS integer[]), CAST($4 AS bigint[]), CAST($5 AS bigint[]), C
   AS w (part, position, token, server, last, id)
 WHERE o.topic = $1 AND o.grp = $2 AND o.part = w.part AND o.token = w.token AND {instance} = w.server
 AND w.id = (SELECT l.message_uuid FROM seambus_log l WHERE l.topic = $1 AND l.part = w.part AND l.position = w.last)
-RETURNING o.part`
+{lock limit} RETURNING o.part`
 )
 
 // advance is a partition whose position has changed.
@@ -97,12 +97,12 @@ func (m *member) storeAtOnce(ctx context.Context, changed []advance) (stored []i
 		parts[i], positions[i], tokens[i] = int32(a.part), a.to, a.token
 		servers[i], lasts[i], ids[i] = a.fence.Server(), a.next.Load()-1, a.last
 	}
-	err = m.log.write(ctx, func(ctx context.Context, q dialect.Querier) error {
-		return m.log.Rows(ctx, q, func(r *sql.Rows) error {
+	err = m.log.write(ctx, storePositions, func(ctx context.Context, c *sql.Conn, text string) error {
+		return m.log.Rows(ctx, c, func(r *sql.Rows) error {
 			part, err := dbpool.Column[int](r)
 			stored = append(stored, part)
 			return err
-		}, m.log.words.Replace(storePositions), m.topic.name, m.group, parts, positions, tokens, servers, lasts, ids)
+		}, text, m.topic.name, m.group, parts, positions, tokens, servers, lasts, ids)
 	})
 	return stored, err
 }

@@ -6,31 +6,38 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
-// Each member can keep its lease alone, with five statements each time. In a process with several
-// members, the renewer does it for all of them with three, a little earlier. A member accepts the
-// result only if nothing has changed in its group. In any other case, and after any error here, it
-// goes on alone as if there were no renewer.
+// A member's goroutine may wait for a silent connection or a lock for longer than its lease lasts. So the
+// renewer renews the leases of a process, four times in each lease, and waits for nothing that may hang:
+//
+//   - A renewal begins on time, also if the one before it has not ended.
+//   - It takes any connection; see [keeper.useAny].
+//   - No statement on the members' rows runs in a transaction, whose locks a silent connection would keep.
+//
+// The renewer also reads the groups, which saves each member five statements. If something has changed
+// there, or the renewer has failed, the member renews its lease itself, and divides the partitions.
 
 const (
-	// renewerFrom is the number of members from which a process renews their leases together.
-	renewerFrom = 2
 	// aloneAfter is how long a member relies on the renewer. Then it does a round of its own, which also
 	// notes that the group is in use, and removes dead members.
 	aloneAfter = 2 * time.Minute
 
-	renewLeases = `UPDATE seambus_log_members SET expires_at = {later $1}
-WHERE topic IN (%s) AND member IN (%s) AND expires_at > {now} AND expires_at < {later $1}`
-	membersOfTopics   = `SELECT topic, grp, member FROM seambus_log_members WHERE topic IN (%s) AND %s ORDER BY member`
+	// renewLeases names whole keys, so that MySQL locks no row of another process.
+	renewLeases = `UPDATE seambus_log_members {by key} SET expires_at = {later $1}
+WHERE (%s) AND expires_at > {now} AND expires_at < {later $1} {lock limit}`
+	membersOfTopics   = `SELECT topic, grp, member, {until expires_at} FROM seambus_log_members WHERE topic IN (%s) AND %s ORDER BY member`
 	positionsOfTopics = `SELECT o.topic, o.grp, o.part, o.position, o.owner, o.token, {end}, {instance} FROM seambus_log_positions o
 JOIN seambus_log_partitions p ON p.topic = o.topic AND p.part = o.part WHERE o.topic IN (%s)`
 )
 
-// renewal is the state of a group after the renewer has renewed the lease of its member.
+// renewal is the state of a group after the renewer has renewed the leases.
 type renewal struct {
-	asked  time.Duration // since began
+	asked  time.Duration // since began; before the group was read
 	alive  roll
+	left   map[string]time.Duration // of each member's lease
 	all    []position
 	server int64 // that has answered
 }
@@ -41,52 +48,103 @@ type groupID struct{ topic, name string }
 func (t *Transport) runRenewer() {
 	for t.store.Shared() && t.ctx.Err() == nil {
 		wait(t.ctx, t.cfg.Lease/4)
-		// A member that is late with its own rounds may be stuck, and must then lose its partitions.
-		members := slices.DeleteFunc(t.membersOf(""), func(m *member) bool { return m.stopping() || m.mustRenew() })
-		if len(members) >= renewerFrom {
-			t.renewAll(members)
-		}
+		t.start(func() { t.renewAll(t.renewable) })
 	}
 }
 
-// renewAll ignores errors. The members then run their own statements, and report theirs.
-func (t *Transport) renewAll(members []*member) {
-	ctx, cancel := context.WithTimeout(t.ctx, max(t.cfg.Lease, leaveTimeout))
-	defer cancel()
-	s := t.store.witnessed(t.keeper)
-	s.routine = true
-	asked, groups := time.Since(began), make(map[groupID]*renewal)
-	var topics, names []any
-	for _, m := range members {
-		groups[groupID{m.topic.name, m.group}] = &renewal{asked: asked}
-		topics, names = append(topics, m.topic.name), append(names, m.name)
-	}
-	text := fmt.Sprintf(renewLeases, list(2, len(topics)), list(2+len(topics), len(names)))
-	n, err := s.exec(ctx, text, slices.Concat([]any{t.cfg.Lease.Microseconds()}, topics, names)...)
-	if err != nil || n != int64(len(members)) || s.readGroups(ctx, topics, groups) != nil {
+// renewable returns the members whose leases the renewer renews. A member that has not looked at its
+// group for longer than a silent connection explains is stuck, and must lose its partitions.
+func (t *Transport) renewable() []*member {
+	stuckAfter := t.cfg.Lease + 2*t.cfg.patience
+	return slices.DeleteFunc(t.membersOf(""), func(m *member) bool {
+		return m.stopping() || m.leaseOver() || m.sinceLook() > stuckAfter
+	})
+}
+
+// renewAll ignores errors. The members then run their own statements, and report theirs. It calls members
+// again when it has a connection, because some may have stopped meanwhile.
+func (t *Transport) renewAll(members func() []*member) {
+	if len(members()) == 0 {
 		return
 	}
+	ctx, cancel := context.WithTimeout(t.ctx, max(t.cfg.Lease, leaveTimeout))
+	defer cancel()
+	renew := func(ctx context.Context, c *sql.Conn) error { return t.renewOn(ctx, c, members()) }
+	if t.keeper == nil {
+		_ = t.store.Pool.Conn(ctx, renew)
+		return
+	}
+	defer time.AfterFunc(t.untilUrgent(), t.freeKeptConnection).Stop()
+	_ = t.store.Pool.Do(ctx, func(ctx context.Context) error { return t.keeper.useAny(ctx, renew) })
+}
+
+// untilUrgent returns the time until a lease has only a third left.
+func (t *Transport) untilUrgent() time.Duration {
+	left := t.cfg.Lease
+	for _, m := range t.renewable() {
+		left = min(left, m.leaseLeft())
+	}
+	return left - t.cfg.Lease/3
+}
+
+// freeKeptConnection gives up a kept connection that does not answer, if a lease is about to end and the
+// pool has no other place for a connection. It is the last resort, because all members then read again.
+func (t *Transport) freeKeptConnection() {
+	if t.untilUrgent() <= 0 && t.store.Pool.Connections().Full() {
+		t.keeper.interruptAfter(t.cfg.Lease / 6)
+	}
+}
+
+// renewOn renews the leases in the database, and passes each member the state of its group.
+func (t *Transport) renewOn(ctx context.Context, c *sql.Conn, members []*member) error {
+	if len(members) == 0 {
+		return nil
+	}
+	s, args := t.store, []any{t.cfg.Lease.Microseconds()}
 	for _, m := range members {
-		m.renewal.Store(groups[groupID{m.topic.name, m.group}])
+		args = append(args, m.topic.name, m.group, m.name)
+	}
+	text := fmt.Sprintf(s.words.Replace(renewLeases), anyOf(2, len(members), "topic = $? AND grp = $? AND member = $?"))
+	if _, err := s.Exec(ctx, c, withLockLimit(text), args...); err != nil {
+		return err
+	}
+	var topics []any
+	groups := make(map[groupID]*renewal)
+	for _, m := range members {
+		topics = append(topics, m.topic.name)
+		groups[groupID{m.topic.name, m.group}] = &renewal{asked: time.Since(began), left: make(map[string]time.Duration)}
+	}
+	if err := s.readGroups(ctx, c, topics, groups); err != nil {
+		return err
+	}
+	for _, m := range members {
+		if r := groups[groupID{m.topic.name, m.group}]; r.confirms(m) {
+			raise(&m.leaseEnds, r.asked+min(r.left[m.name], t.cfg.Lease))
+			m.renewal.Store(r)
+		} else {
+			m.regroup.Store(true)
+		}
 		signal(m.awake)
 	}
+	return nil
 }
 
 // readGroups adds the living members and the positions to groups.
-func (s *store) readGroups(ctx context.Context, topics []any, groups map[groupID]*renewal) error {
+func (s *store) readGroups(ctx context.Context, q dialect.Querier, topics []any, groups map[groupID]*renewal) error {
 	var id groupID
-	err := s.rows(ctx, func(r *sql.Rows) error {
+	err := s.Rows(ctx, q, func(r *sql.Rows) error {
 		var name string
-		err := r.Scan(&id.topic, &id.name, &name)
+		var left int64
+		err := r.Scan(&id.topic, &id.name, &name, &left)
 		if g := groups[id]; g != nil {
-			g.alive = append(g.alive, name)
+			g.alive, g.left[name] = append(g.alive, name), time.Duration(left)*time.Microsecond
 		}
 		return err
 	}, fmt.Sprintf(membersOfTopics, list(1, len(topics)), onRoll), topics...)
 	if err != nil {
 		return err
 	}
-	return s.rows(ctx, func(r *sql.Rows) error {
+	return s.Rows(ctx, q, func(r *sql.Rows) error {
 		var p position
 		var server int64
 		err := r.Scan(&id.topic, &id.name, &p.part, &p.position, &p.owner, &p.token, &p.end, &server)
@@ -94,10 +152,22 @@ func (s *store) readGroups(ctx context.Context, topics []any, groups map[groupID
 			g.all, g.server = append(g.all, p), server
 		}
 		return err
-	}, fmt.Sprintf(positionsOfTopics, list(1, len(topics))), topics...)
+	}, fmt.Sprintf(s.words.Replace(positionsOfTopics), list(1, len(topics))), topics...)
 }
 
-// acceptRenewal extends the lease if the renewer has renewed it, and divide would have nothing to do.
+// confirms reports whether m is alive and has all partitions that it reads, on the server that gave them.
+// The renewer needs no witness of a crash because of this check.
+func (r *renewal) confirms(m *member) bool {
+	for _, o := range m.ownerships() {
+		named := slices.ContainsFunc(r.all, func(p position) bool { return p.part == o.part && p.owner == m.name })
+		if !named || o.fence.Server() != r.server {
+			return false
+		}
+	}
+	return r.alive.has(m.name)
+}
+
+// acceptRenewal counts the renewer's look at the group as the member's, if divide would have nothing to do.
 func (m *member) acceptRenewal() {
 	r := m.renewal.Swap(nil)
 	if r == nil || time.Now().After(m.aloneAt) {
@@ -111,13 +181,11 @@ func (m *member) acceptRenewal() {
 		case o == nil:
 		case o.leaving.Load() || !o.matches(p):
 			return
-		case o.fence.Server() != r.server: // the kept connection may still lead to the old server
-			return
 		default:
 			kept++
 		}
 	}
-	if r.alive.has(m.name) && len(r.all) > 0 && kept == len(m.owned) && kept == r.alive.share(m.name, len(r.all)) {
-		m.leaseEnds.Store(max(m.leaseEnds.Load(), int64(r.asked+m.transport.cfg.Lease)))
+	if len(r.all) > 0 && kept == len(m.owned) && kept == r.alive.share(m.name, len(r.all)) {
+		raise(&m.lookedAt, r.asked)
 	}
 }

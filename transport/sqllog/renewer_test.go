@@ -2,6 +2,7 @@ package sqllog_test
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -17,7 +18,7 @@ func frozenMember(t *testing.T, d dialecttest.Database) *sqllog.Transport {
 	await.That(t, "the member has its partition", func() bool { return tr.Owned() == 1 })
 	tr.Freeze()
 	if len(tr.RenewTogether(0)) != 1 {
-		t.Fatal("the member has not extended its lease")
+		t.Fatal("the member needs a round of its own")
 	}
 	return tr
 }
@@ -29,7 +30,7 @@ func TestAMemberRefusesARenewalOnAnotherServer(t *testing.T) {
 		d, failOver := dialecttest.Replaceable(t, d)
 		tr := frozenMember(t, d)
 		check(t, failOver())
-		if len(tr.RenewTogether(0)) != 0 {
+		if before := tr.LeaseEnd(); len(tr.RenewTogether(0)) != 0 || tr.LeaseEnd() != before {
 			t.Error("the member has extended its lease without a round of its own")
 		}
 	})
@@ -40,7 +41,20 @@ func TestAMemberDoesARoundOfItsOwnAlthoughTheRenewerRuns(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		if len(frozenMember(t, d).RenewTogether(121*time.Second)) != 0 {
-			t.Error("the member has extended its lease without a round of its own")
+			t.Error("the member needs no round of its own")
+		}
+	})
+}
+
+// A member waits for one silent connection for up to 15 seconds, and then perhaps for the kept one.
+func TestRenewerLeavesOutAMemberThatIsStuck(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		tr := openQuiet(t, dialecttest.SQLite(t).Open(t), sqllog.WithLease(15*time.Second))
+		subscribe(t, tr, "orders", "billing")
+		synctest.Wait()
+		if early, late := tr.Renewable(44*time.Second), tr.Renewable(46*time.Second); early != 1 || late != 0 {
+			t.Errorf("the renewer serves %d members after 44 seconds and %d after 46, want 1 and 0", early, late)
 		}
 	})
 }

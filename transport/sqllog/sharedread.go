@@ -12,7 +12,7 @@ import (
 
 // If events are spread over many topics, a member finds only one or two with each query. So on
 // PostgreSQL, the members of a process share their queries. If that takes long, for example because
-// its connection is silent, each member reads alone, and so keeps its lease.
+// its connection is silent, each member reads alone.
 
 // shareFor is the longest time that a member waits for a shared query.
 const shareFor = time.Second

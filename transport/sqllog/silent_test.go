@@ -69,3 +69,90 @@ func TestFrozenPublisherDoesNotStopOthers(t *testing.T) {
 		await.Success(t, "another one publishes", func() error { return healthy.Publish("orders", newMessage("a", "2")) })
 	})
 }
+
+// awaitRenewals returns when the renewer has renewed all leases twice, in the database and in the process.
+// The test starts each renewal, because the lease is an hour.
+func awaitRenewals(t *testing.T, tr *sqllog.Transport, admin *sql.DB) {
+	t.Helper()
+	const firstEnd = `SELECT min(expires_at) FROM seambus_log_members`
+	for range 2 {
+		stored, known := column(t, admin, firstEnd), tr.LeaseEnd()
+		tr.StartRenewal()
+		await.That(t, "the leases are renewed", func() bool { return column(t, admin, firstEnd) != stored && tr.LeaseEnd() > known })
+	}
+}
+
+// No deadline ends the silent statement here. With a full pool, members send all statements on the kept connection.
+func TestLeasesAreRenewedWhileOneConnectionIsSilent(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		admin := d.Migrated(t, dialect.SetLog)
+		for _, c := range []struct {
+			name, text string
+			onKept     bool
+			send       func(*sqllog.Transport)
+		}{
+			{"the renewer's renewal", "UPDATE seambus_log_members", false, (*sqllog.Transport).StartRenewal},
+			{"the renewer's read", "FROM seambus_log_positions o", false, (*sqllog.Transport).StartRenewal},
+			{"a member's renewal", "UPDATE seambus_log_members", false, (*sqllog.Transport).Renew},
+			{"a member's read", "FROM seambus_log WHERE", false, func(tr *sqllog.Transport) { tr.Look("orders") }},
+			{"a member's renewal on the kept connection", "UPDATE seambus_log_members", true, (*sqllog.Transport).Renew},
+			{"a commit on the kept connection", "COMMIT", true, (*sqllog.Transport).ReadAgain},
+		} {
+			t.Run(c.name, func(t *testing.T) {
+				tr, db, proxy := twoMembersBehindAProxy(t, d, admin)
+				free := func() {}
+				if c.onKept {
+					free = fillPool(t, d, db)
+				}
+				proxy.SilenceOn(c.text)
+				c.send(tr)
+				await.That(t, "a connection is silent", proxy.IsSilent)
+				free()
+				awaitRenewals(t, tr, admin)
+			})
+		}
+	})
+}
+
+// twoMembersBehindAProxy returns a transport with the smallest pool that the manual allows.
+func twoMembersBehindAProxy(t *testing.T, d dialecttest.Database, admin *sql.DB) (*sqllog.Transport, *sql.DB, *dialecttest.Proxy) {
+	t.Helper()
+	_, err := admin.Exec(`DELETE FROM seambus_log_members`)
+	check(t, err)
+	behind, proxy := dialecttest.Behind(t, d)
+	if d.Name == dialect.Postgres {
+		behind.DSN += "&default_query_exec_mode=exec" // so the proxy sees the text of each statement
+	}
+	db := behind.Open(t)
+	db.SetMaxOpenConns(6)
+	tr := openQuiet(t, db, sqllog.WithPatience(time.Hour), sqllog.WithPoll(time.Hour), sqllog.WithPoolWait(200*time.Millisecond))
+	subscribe(t, tr, "orders", "billing")
+	subscribe(t, tr, "refunds", "billing")
+	await.That(t, "the members have their partitions", func() bool { return tr.Owned() == 2 })
+	t.Cleanup(func() {
+		tr.Crash("billing")
+		proxy.Cut()
+	})
+	return tr, db, proxy
+}
+
+// Only the kept connection's place in the pool is left. But a server that is just slow must not make all
+// members read again.
+func TestSilentKeptConnectionOfAFullPoolIsGivenUpBeforeALeaseEnds(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		admin := d.Migrated(t, dialect.SetLog)
+		tr, db, proxy := twoMembersBehindAProxy(t, d, admin)
+		fillPool(t, d, db)
+		proxy.SilenceOn("expires_at < ")
+		tr.StartRenewal()
+		await.That(t, "the kept connection is silent", proxy.IsSilent)
+		tr.Age(30 * time.Minute)
+		if tr.GivesUpKeptConnection() {
+			t.Error("the kept connection is given up although half of the lease is left")
+		}
+		tr.Age(11 * time.Minute)
+		awaitRenewals(t, tr, admin)
+	})
+}

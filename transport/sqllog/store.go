@@ -15,11 +15,12 @@ import (
 )
 
 // store runs the transport's statements. They are written once for all databases;
-// [dialect.Statement] describes the notation. Three more placeholders are replaced here:
+// [dialect.Statement] describes the notation. Four more placeholders are replaced here:
 //
-//	{end}       the position after the newest message of partition p
-//	{by key}    finds the rows to change by the primary key, so that MySQL locks no others
-//	{instance}  a number that another server does not have, see [dialect.ServerID]
+//	{end}         the position after the newest message of partition p
+//	{by key}      finds the rows to change by the primary key, so that MySQL locks no others
+//	{instance}    a number that another server does not have, see [dialect.ServerID]
+//	{lock limit}  ends a WHERE clause; it is empty unless [withLockLimit] replaces it
 type store struct {
 	*dbpool.Runner
 
@@ -98,27 +99,29 @@ func (s *store) tx(ctx context.Context, fn func(ctx context.Context, tx dialect.
 // txWith runs steps and then fn in a transaction; see [dbpool.Runner.ShortWith].
 func (s *store) txWith(ctx context.Context, steps []dbpool.Step, fn func(ctx context.Context, tx dialect.Querier) error) error {
 	return s.conn(ctx, func(ctx context.Context, c *sql.Conn) error {
-		if limit := s.keeper.lockLimit(c); limit != nil {
-			return s.ShortWith(ctx, c, append(limit, steps...), fn)
+		if s.Name() == dialect.Postgres && s.keeper.keeps(c) {
+			return s.ShortWith(ctx, c, append([]dbpool.Step{{Text: `SELECT ` + setLockLimit}}, steps...), fn)
 		}
 		return s.ShortWith(ctx, c, steps, fn)
 	})
 }
 
-// write runs fn, which sends one statement that may wait for a lock.
-func (s *store) write(ctx context.Context, fn func(ctx context.Context, q dialect.Querier) error) error {
+// write runs fn, which sends text: one statement that may wait for a lock. It commits by itself, so the
+// server holds its locks during no round trip, and a silent connection holds none.
+func (s *store) write(ctx context.Context, text string, fn func(ctx context.Context, c *sql.Conn, text string) error) error {
+	text = s.words.Replace(text)
 	return s.conn(ctx, func(ctx context.Context, c *sql.Conn) error {
-		if limit := s.keeper.lockLimit(c); limit != nil {
-			return s.ShortWith(ctx, c, limit, fn)
+		if s.keeper.keeps(c) {
+			return fn(ctx, c, withLockLimit(text))
 		}
-		return fn(ctx, c)
+		return fn(ctx, c, text)
 	})
 }
 
 // exec runs one statement by itself and returns how many rows it changed.
 func (s *store) exec(ctx context.Context, text string, args ...any) (changed int64, err error) {
-	err = s.write(ctx, func(ctx context.Context, q dialect.Querier) error {
-		changed, err = s.Exec(ctx, q, text, args...)
+	err = s.write(ctx, text, func(ctx context.Context, c *sql.Conn, text string) error {
+		changed, err = s.Exec(ctx, c, text, args...)
 		return err
 	})
 	return changed, err
@@ -153,12 +156,22 @@ func (s *store) witnessed(k *keeper) *store {
 
 // list returns a list of n parameters that begins with $from.
 func list(from, n int) string {
+	return numbered(from, strings.TrimSuffix(strings.Repeat("$?, ", n), ", "))
+}
+
+// anyOf returns n copies of a condition, joined by OR. It numbers each $? in them, beginning with $from.
+func anyOf(from, n int, condition string) string {
+	return numbered(from, strings.Repeat("("+condition+") OR ", n-1)+"("+condition+")")
+}
+
+// numbered numbers each $? in text, beginning with $from.
+func numbered(from int, text string) string {
 	var b strings.Builder
-	for i := range n {
+	for i, piece := range strings.Split(text, "$?") {
 		if i > 0 {
-			b.WriteString(", ")
+			fmt.Fprintf(&b, "$%d", from+i-1)
 		}
-		fmt.Fprintf(&b, "$%d", from+i)
+		b.WriteString(piece)
 	}
 	return b.String()
 }

@@ -3,7 +3,6 @@ package sqllog
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"sync"
 	"time"
 
@@ -72,7 +71,7 @@ func (k *keeper) changeConnection(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	server, err := k.store.primary(ctx, next)
+	server, err := k.prepare(ctx, next)
 	if err != nil {
 		dbpool.Discard(next)
 		return err
@@ -81,7 +80,8 @@ func (k *keeper) changeConnection(ctx context.Context) error {
 	case k.turn <- struct{}{}:
 		defer k.endTurn()
 	case <-ctx.Done():
-		return errors.Join(ctx.Err(), next.Close())
+		dbpool.Discard(next)
+		return ctx.Err()
 	}
 	goesOn := k.conn != nil && k.useKept(ctx, k.epoch, func(ctx context.Context, old *sql.Conn) error {
 		if server != k.server {
@@ -90,7 +90,8 @@ func (k *keeper) changeConnection(ctx context.Context) error {
 		return k.checkServer(ctx, old)
 	}) == nil
 	if !goesOn {
-		return next.Close()
+		dbpool.Discard(next)
+		return nil
 	}
 	dbpool.Discard(k.conn)
 	k.mu.Lock()

@@ -9,8 +9,8 @@
 
 - promise: A subscription on sql that waits for a lock does not stop the others, also with a full pool.
   file: transport/sqllog/connection.go
-  old: "if c != k.conn {"
-  new: "if c != nil {"
+  old: "return c == k.conn"
+  new: "return c == nil"
   package: transport/sqllog
   test: TestMemberThatWaitsForALockDoesNotStopOthers
   level: all
@@ -83,3 +83,21 @@
   package: transport/sqllog
   test: TestDrainThatFindsACrashStoresNoPosition
   level: all
+
+- promise: On sql, leases are renewed while the kept connection is silent.
+  file: transport/sqllog/connection.go
+  old: "k.request(waiting, k.patience)"
+  new: "k.request(waiting, time.Hour)"
+  package: transport/sqllog
+  test: TestLeasesAreRenewedWhileOneConnectionIsSilent/postgres/the_renewer's_renewal
+  level: all
+  accept: hang
+
+- promise: On sql, a silent kept connection costs no lease although the pool is full.
+  file: transport/sqllog/connection.go
+  old: "use.interrupt()"
+  new: "_ = use"
+  package: transport/sqllog
+  test: TestSilentKeptConnectionOfAFullPoolIsGivenUpBeforeALeaseEnds/postgres
+  level: all
+  accept: hang

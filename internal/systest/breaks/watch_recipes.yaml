@@ -7,8 +7,8 @@
 
 - promise: The group of a watcher shares the renewal of its lease with one other subscription.
   file: transport/sqllog/renewer.go
-  old: "renewerFrom = 2"
-  new: "renewerFrom = 4"
+  old: "if len(members()) == 0 {"
+  new: "if len(members()) < 4 {"
   package: transport/sqllog
   test: TestTwoMembersRenewTogether
   level: all
