@@ -43,7 +43,7 @@ type entry struct {
 	key string
 
 	bucket, overflow jetstream.KeyValue // nil until needed, and after an error
-	stored           time.Time          // when the bucket last accepted a store
+	stored           time.Time          // when the member last renewed its lease
 	full             error              // why it has refused the latest one
 }
 
@@ -110,8 +110,9 @@ func (e *entry) loadOverflow(ctx context.Context, g *group, create *StreamSettin
 
 // store returns errConflict if the group must be loaded again.
 func (e *entry) store(ctx context.Context, g *group) error {
-	err := writeKey(ctx, e.bucket, e.key, g.revision, g)
+	revision, err := writeKey(ctx, e.bucket, e.key, g.revision, g)
 	if err == nil {
+		g.revision = revision
 		if g.overflowRevision != 0 { // the copy would count again if an operator deleted the key
 			_ = e.overflow.Delete(ctx, e.key, jetstream.LastRevision(g.overflowRevision))
 		}
@@ -128,7 +129,7 @@ func (e *entry) store(ctx context.Context, g *group) error {
 	if !known {
 		return errConflict // load has not prepared the overflow
 	}
-	if failed := writeKey(ctx, e.overflow, e.key, g.overflowRevision, overflowed{g, g.revision}); failed != nil {
+	if _, failed := writeKey(ctx, e.overflow, e.key, g.overflowRevision, overflowed{g, g.revision}); failed != nil {
 		return fmt.Errorf(noOverflow, err, failed)
 	}
 	return nil
@@ -147,23 +148,23 @@ func readKey(ctx context.Context, kv jetstream.KeyValue, key string, value any) 
 	return revision, nil
 }
 
-// writeKey returns errConflict if key no longer has this revision.
-func writeKey(ctx context.Context, kv jetstream.KeyValue, key string, revision uint64, value any) error {
+// writeKey returns the new revision, or errConflict if key no longer has this revision.
+func writeKey(ctx context.Context, kv jetstream.KeyValue, key string, revision uint64, value any) (uint64, error) {
 	text, err := json.Marshal(value)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if revision == 0 {
-		_, err = kv.Create(ctx, key, text)
+		revision, err = kv.Create(ctx, key, text)
 	} else {
-		_, err = kv.Update(ctx, key, text, revision)
+		revision, err = kv.Update(ctx, key, text, revision)
 	}
 	if hasCode(err, writeInProgress) || errors.Is(err, jetstream.ErrKeyExists) {
-		return errConflict
+		return 0, errConflict
 	} else if err != nil {
-		return fmt.Errorf("write key %s in bucket %s: %w", key, kv.Bucket(), err)
+		return 0, fmt.Errorf("write key %s in bucket %s: %w", key, kv.Bucket(), err)
 	}
-	return nil
+	return revision, nil
 }
 
 // bucket returns the bucket or the overflow. It creates a missing one if create is not nil.

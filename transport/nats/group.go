@@ -1,6 +1,7 @@
 package nats
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -92,16 +93,26 @@ func (g *group) fits(s *stream) bool {
 // members of earlier releases would drop a field of its own.
 const stopping = "/stops"
 
-// markStopping gives a member and its partitions the id of a stopping member, and returns this id.
-func (g *group) markStopping(member string) string {
-	before := strings.TrimSuffix(member, stopping) // an earlier write may have failed
+// markStopping gives the id of a stopping member to the partitions that it had before.
+func (g *group) markStopping(member string) {
+	before := strings.TrimSuffix(member, stopping)
 	delete(g.Members, before)
 	for i, p := range g.Partitions {
 		if p.Owner == before {
-			g.Partitions[i].Owner = before + stopping
+			g.Partitions[i].Owner = member
 		}
 	}
-	return before + stopping
+}
+
+// leaseEnd returns the end of a member's lease under either of its ids, or zero if g lacks the member.
+func (g *group) leaseEnd(member string) time.Time {
+	before := strings.TrimSuffix(member, stopping)
+	return cmp.Or(g.Members[before+stopping], g.Members[before])
+}
+
+// owns reports whether member has partition p under this token.
+func (g *group) owns(member string, p int, token uint64) bool {
+	return p < len(g.Partitions) && g.Partitions[p].Owner == member && g.Partitions[p].Token == token
 }
 
 // share returns how many partitions a member should own. Those that stop get none.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,12 +19,12 @@ import (
 const leaveTimeout = 5 * time.Second
 
 // member is one subscription. In each round it stores its positions, renews its lease, and takes or
-// gives up partitions, all in one write.
+// gives up partitions, all with one note.
 type member struct {
 	t        *Transport
 	sub      *delivery.Subscription
-	id       string        // only rounds use it
-	interval time.Duration // between two rounds
+	id       string
+	interval time.Duration // between the beginnings of two rounds
 	lanes    *partition.Lanes[*item]
 	wake     chan struct{} // asks for a round now
 
@@ -35,11 +36,33 @@ type member struct {
 	skipping atomic.Bool // skipIdle runs
 
 	// Only rounds use these, one at a time.
-	entry      *entry
-	leases     map[int]*lease
-	steady     bool      // the latest round has succeeded
-	reconnects uint64    // of the connection, before that round
-	skipped    time.Time // the latest start of skipIdle
+	turn
+	entry    *entry
+	leases   map[int]*lease
+	failures uint64    // of rounds; a new member counts as interrupted
+	skipped  time.Time // the latest start of skipIdle
+}
+
+// turn decides whether a member writes the group or only posts its note. A member stops writing when
+// another one has answered its note, and begins again when none does. So all members of a small group
+// write, and few of a large or distant one.
+type turn struct {
+	writes bool
+	urgent bool // it writes until its next answer
+
+	posted    *request  // waits for its answer
+	hasPosted bool      // the mailbox may have a note of this member
+	until     time.Time // of the latest note
+	followed  struct{ revision, interruptions uint64 }
+}
+
+// request is a member's own note, with what the member needs when the answer comes.
+type request struct {
+	note
+	began, postedAt time.Time
+	interruptions   uint64 // when it began
+	reports         map[int]progress
+	stream          *stream
 }
 
 func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
@@ -47,7 +70,8 @@ func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (deliv
 		return nil, err
 	}
 	m := t.newMember(sub)
-	if err := m.round(ctx, callTimeout); err != nil {
+	// A conflict shows that other members serve the group. Later rounds go on trying.
+	if err := m.round(ctx, callTimeout); err != nil && (!errors.Is(err, errConflict) || ctx.Err() != nil) {
 		m.end()
 		return nil, t.reach(err)
 	}
@@ -63,105 +87,206 @@ func (t *Transport) newMember(sub *delivery.Subscription) *member {
 	m := &member{
 		t: t, sub: sub, id: event.NewID(), interval: min(t.settings.Lease/10, 500*time.Millisecond),
 		lanes: partition.NewLanes[*item](partition.LanesConfig{}), wake: make(chan struct{}, 1),
-		entry: t.entry(sub.Topic, sub.Group), leases: make(map[int]*lease),
+		turn: turn{writes: true}, entry: t.entry(sub.Topic, sub.Group), leases: make(map[int]*lease), failures: 1,
 	}
 	m.life, m.end = context.WithCancel(context.Background())
 	return m
 }
 
 func (m *member) run() {
+	next := time.NewTimer(m.interval)
+	defer next.Stop()
 	for {
 		select {
 		case <-m.life.Done():
 			return
 		case <-m.wake:
-		case <-time.After(m.interval):
+			m.urgent = true
+		case <-next.C:
 		}
+		next.Reset(m.interval) // before the round, so that a distant member leaves no gap that looks like a restart
 		done := m.t.engine.Try(m.sub.Topic, m.sub.Group, "renew the lease")
 		done(m.round(m.life, min(m.t.settings.Lease/3, callTimeout))) // leaves time for a second try
 	}
 }
 
+// round calls update until it succeeds. The error matches errConflict if conflicts have used up the time.
 func (m *member) round(ctx context.Context, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	reconnects := m.t.conn.Stats().Reconnects
-	hadRoom := m.entry.full == nil
+	hadRoom, conflict := m.entry.full == nil, false
 	err := m.update(ctx)
 	for (errors.Is(err, errConflict) || electing(err)) && pause(ctx, rand.N(m.interval/10)) {
+		conflict = conflict || errors.Is(err, errConflict)
 		err = m.update(ctx)
 	}
-	m.steady = err == nil
-	m.reconnects = reconnects
-	if err == nil && hadRoom && m.entry.full != nil {
+	if err != nil {
+		m.failures++
+	} else if hadRoom && m.entry.full != nil {
 		m.t.log.Warn("broker storage full, positions kept in its memory", "topic", m.sub.Topic, "group", m.sub.Group, "error", m.entry.full)
+	}
+	if conflict && errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("%w, and the next try has not ended in time: %w", errConflict, err)
 	}
 	return m.t.explain(err)
 }
 
-// update reads the progress, the group and the stream, in this order. So the stream's state shows
-// every removal that a position may have passed.
+// update looks for the answer to a posted note. Then it writes the group, posts the next note, or
+// goes on waiting.
 func (m *member) update(ctx context.Context) error {
-	began, length := time.Now(), m.t.settings.Lease
-	reports := make(map[int]progress, len(m.leases))
-	for p, l := range m.leases {
-		reports[p] = l.progress()
+	if m.posted != nil && time.Since(m.posted.postedAt) > m.interval*3/2 {
+		m.writes = true
 	}
-	g, err := m.entry.load(ctx, m.t.settings.Create)
+	writes := m.writes || m.urgent
+	g, authors, err := m.load(ctx, writes)
 	if err != nil {
 		return err
 	}
-	s, err := m.t.ensureStream(ctx, m.sub.Topic)
+	answered := m.isAnswer(g)
+	if answered {
+		m.writes = false
+		m.entry.stored = m.posted.began
+		m.follow(g, m.posted)
+	}
+	switch {
+	case writes && !answered:
+		return m.write(ctx, g, authors)
+	case writes || m.posted != nil:
+		return nil
+	}
+	r, err := m.newRequest(ctx, nil)
 	if err != nil {
 		return err
 	}
-	if m.stops.Load() {
-		m.id = g.markStopping(m.id)
+	m.report(r, false)
+	m.watchIdle(r.stream, r.reports)
+	if !m.post(ctx, r) || r.Leaves {
+		m.urgent = true
+		return errConflict
 	}
-	m.checkEnd(ctx, g, s, reports)
-	m.record(g, reports)
-	reset, err := g.align(s)
-	if err != nil {
-		return err
-	}
-	m.report(s, reset, reports) // before the write, which removes the evidence
-	if g.Members[m.id] = s.TimeStamp.Add(length); m.gone.Load() {
-		delete(g.Members, m.id)
-	}
-	g.take(m.id)
-	if err := m.entry.store(ctx, g); err != nil {
-		return err
-	}
-	m.watchIdle(s, reports)
-	m.follow(g, s, began.Add(m.usableLease()))
 	return nil
+}
+
+// load returns the group, and for a writer the members that have posted a note.
+func (m *member) load(ctx context.Context, writes bool) (g *group, authors []string, err error) {
+	var listing sync.WaitGroup
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if box := m.entry.mailbox(); writes {
+		listing.Go(func() {
+			done := m.t.engine.Try(m.sub.Topic, m.sub.Group, "list the notes of the members")
+			var failed error // without their notes, the other members write for themselves
+			authors, failed = box.authors(ctx)
+			done(m.t.explain(failed))
+		})
+	}
+	if g, err = m.entry.load(ctx, m.t.settings.Create); err != nil {
+		cancel()
+	}
+	listing.Wait()
+	return g, authors, err
+}
+
+// isAnswer reports whether the posted note was applied to g. A node of a cluster may have returned an
+// old entry, and the stream may have been replaced since the note was made.
+func (m *member) isAnswer(g *group) bool {
+	r := m.posted
+	if r == nil || len(g.Partitions) != len(r.stream.subjects) {
+		return false
+	}
+	if r.Leaves { // an entry from before the member's start lacks it too
+		return g.leaseEnd(r.Member).IsZero() && g.revision >= m.followed.revision
+	}
+	return g.Members[r.Member].Equal(r.Until)
+}
+
+// write applies the notes of all members to g and stores it. After a conflict it posts its own note.
+// The notes are read after g, so none is older than g: that could bring back a member that has left.
+func (m *member) write(ctx context.Context, g *group, authors []string) error {
+	box := m.entry.mailbox()
+	done := m.t.engine.Try(m.sub.Topic, m.sub.Group, "read the notes of the members")
+	notes, err := box.read(ctx, authors)
+	done(m.t.explain(err))
+	r, err := m.newRequest(ctx, g)
+	if err != nil {
+		return err
+	}
+	var expired []string
+	for _, n := range notes {
+		if n.expired(r.stream) {
+			expired = append(expired, n.Member)
+		}
+	}
+	others := slices.DeleteFunc(notes, func(n *note) bool { return box.keyOf(n.Member) == box.keyOf(m.id) })
+	reset, err := g.apply(append(others, &r.note), r.stream)
+	if err != nil {
+		return err
+	}
+	m.report(r, reset) // before the write, which removes the evidence
+	if err := m.entry.store(ctx, g); err != nil {
+		// A posted note is not replaced at once, because its answer may be under way.
+		waits := m.posted != nil && time.Since(m.posted.began) < m.t.settings.Lease/3
+		if errors.Is(err, errConflict) && !waits {
+			m.post(ctx, r)
+		}
+		return err
+	}
+	m.watchIdle(r.stream, r.reports)
+	m.follow(g, r)
+	box.discard(ctx, expired...)
+	return nil
+}
+
+// newRequest reads the progress and then the stream. So the stream's state shows every removal that a
+// position may have passed. g is the group that the member is about to write, or nil.
+func (m *member) newRequest(ctx context.Context, g *group) (r *request, err error) {
+	r = &request{began: time.Now(), interruptions: m.interruptions(), reports: make(map[int]progress)}
+	r.note = note{Member: m.id, Held: make(map[int]held), Leaves: m.gone.Load()}
+	if m.stops.Load() {
+		r.Member += stopping
+	}
+	for p, l := range m.leases {
+		now := l.progress()
+		r.reports[p] = now
+		r.Held[p] = held{now.position, l.token, now.ended}
+	}
+	if r.stream, err = m.t.ensureStream(ctx, m.sub.Topic); err != nil {
+		return nil, err
+	}
+	r.Until = r.stream.TimeStamp.Add(m.t.settings.Lease)
+	if !r.Until.After(m.until) { // the clock of a new leader may be behind
+		r.Until = m.until.Add(time.Nanosecond)
+	}
+	m.until = r.Until
+	m.checkEnd(ctx, g, r)
+	return r, nil
+}
+
+// post replaces the member's posted note. It returns false if the member must write the group itself.
+func (m *member) post(ctx context.Context, r *request) bool {
+	box := m.entry.mailbox()
+	if box.kv == nil { // the storage has just become full
+		return false
+	}
+	m.posted = nil // also after an error the new note may be applied
+	m.hasPosted = true
+	done := m.t.engine.Try(m.sub.Topic, m.sub.Group, "post a note")
+	err := box.post(ctx, &r.note)
+	if done(m.t.explain(err)); err != nil {
+		return false
+	}
+	r.postedAt = time.Now()
+	m.posted = r
+	return true
 }
 
 // usableLease is shorter than the lease, so that handlers stop a little before another member may begin.
 func (m *member) usableLease() time.Duration { return m.t.settings.Lease * 9 / 10 }
 
-// record puts the positions of valid leases into g, and frees partitions that the member no longer reads.
-func (m *member) record(g *group, reports map[int]progress) {
-	for p := range g.Partitions {
-		at := &g.Partitions[p]
-		valid := m.holds(g, p)
-		if valid {
-			at.position = reports[p].position
-		}
-		if at.Owner == m.id && (!valid || reports[p].ended) {
-			at.Owner = ""
-		}
-	}
-}
-
-func (m *member) holds(g *group, p int) bool {
-	l := m.leases[p]
-	return l != nil && p < len(g.Partitions) && g.Partitions[p].Owner == m.id && g.Partitions[p].Token == l.token
-}
-
 // report tells the engine about removed messages and about partitions that cannot go on.
-func (m *member) report(s *stream, reset bool, reports map[int]progress) {
+func (m *member) report(r *request, reset bool) {
 	const remedy = "run seambus verify to find and repair missing events"
+	s, reports := r.stream, r.reports
 	unread := s.State.FirstSeq
 	var blocked error
 	for p, l := range m.leases {
@@ -181,23 +306,28 @@ func (m *member) report(s *stream, reset bool, reports map[int]progress) {
 	}
 }
 
-// follow ends, renews and starts leases as the stored group says.
-func (m *member) follow(g *group, s *stream, until time.Time) {
+// follow ends, renews and starts leases as g says. g is the answer to r.
+func (m *member) follow(g *group, r *request) {
+	m.posted = nil
+	m.urgent = false
+	m.followed.revision = g.revision
+	m.followed.interruptions = r.interruptions
+	until := r.began.Add(m.usableLease())
 	for p, l := range m.leases {
-		if !m.holds(g, p) {
+		if !g.owns(r.Member, p, l.token) {
 			l.expiry.Stop()
 			l.revoke()
 			delete(m.leases, p)
 		}
 	}
-	keep := g.share(m.id)
+	keep := g.share(r.Member)
 	for p, at := range g.Partitions {
-		if at.Owner != m.id {
+		if at.Owner != r.Member {
 			continue
 		}
 		switch l := m.leases[p]; {
 		case l == nil:
-			m.leases[p] = m.startLease(s, p, at, until)
+			m.leases[p] = m.startLease(r.stream, p, at, until)
 		case keep > 0:
 			l.renew(until)
 		default:
@@ -234,7 +364,18 @@ func (m *member) leave(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
 	m.skipBeforeLeaving(ctx)
-	return m.round(ctx, leaveTimeout)
+	// A note in the mailbox would bring the member back, so the last note replaces it before any write.
+	m.posted = nil
+	m.writes = !m.hasPosted
+	m.urgent = false
+	if err := m.round(ctx, leaveTimeout); err != nil {
+		// The cause is not wrapped: this timeout must not look like the deadline of the caller's drain.
+		return fmt.Errorf("cannot leave the group within %v, so some events may be delivered again: %s", leaveTimeout, err.Error())
+	}
+	if m.hasPosted {
+		m.entry.mailbox().discard(ctx, m.id)
+	}
+	return nil
 }
 
 func (m *member) Crash() {

@@ -45,40 +45,45 @@ func (g *group) checkEnd(ctx context.Context, s *stream, interrupted bool) error
 	return nil
 }
 
-// checkEnd uses at most half of the round's time. The lease must be renewed also while the server
-// creates no consumers.
-func (m *member) checkEnd(ctx context.Context, g *group, s *stream, reports map[int]progress) {
+// checkEnd checks the reads of the member, and g unless it is nil. It uses at most half of the round's
+// time. The lease must be renewed also while the server creates no consumers.
+func (m *member) checkEnd(ctx context.Context, g *group, r *request) {
 	deadline, _ := ctx.Deadline()
 	ctx, cancel := context.WithTimeout(ctx, time.Until(deadline)/2)
 	defer cancel()
 	done := m.t.engine.Try(m.sub.Topic, m.sub.Group, "check the end of the stream")
-	interrupted := !m.steady || m.t.conn.Stats().Reconnects != m.reconnects
-	err := g.checkEnd(ctx, s, interrupted)
-	if err == nil && !g.rewound {
-		err = m.checkReads(ctx, g, s, reports)
+	var err error
+	if g != nil {
+		err = g.checkEnd(ctx, r.stream, m.interruptions() != m.followed.interruptions)
+	}
+	if err == nil {
+		r.Rewound, err = m.checkReads(ctx, r.stream, r.reports)
 	}
 	done(m.t.explain(err))
 }
 
+// interruptions counts the failed rounds and the lost connections.
+func (m *member) interruptions() uint64 { return m.failures + m.t.conn.Stats().Reconnects }
+
 // checkReads is like checkEnd for the last messages of consumers that have failed. The stream may have
 // lost only messages that were read after the latest sighting.
-func (m *member) checkReads(ctx context.Context, g *group, s *stream, reports map[int]progress) (err error) {
+func (m *member) checkReads(ctx context.Context, s *stream, reports map[int]progress) (rewound bool, err error) {
 	var newest sighting
-	for p, report := range reports {
-		if report.unchecked != nil && report.unchecked.LastSeq > newest.LastSeq && m.holds(g, p) {
+	for _, report := range reports {
+		if report.unchecked != nil && report.unchecked.LastSeq > newest.LastSeq {
 			newest = *report.unchecked
 		}
 	}
 	if newest.LastSeq == 0 {
-		return nil
+		return false, nil
 	}
-	if g.rewound, err = s.rewoundSince(ctx, newest); err != nil || g.rewound {
-		return err
+	if rewound, err = s.rewoundSince(ctx, newest); err != nil || rewound {
+		return rewound, err
 	}
 	for p, report := range reports {
 		m.leases[p].unchecked.CompareAndSwap(report.unchecked, nil)
 	}
-	return nil
+	return false, nil
 }
 
 func (s *stream) rewoundSince(ctx context.Context, seen sighting) (bool, error) {

@@ -1,0 +1,146 @@
+//go:build unix
+
+package nats
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/transport/delivery"
+)
+
+// onePartition returns a group, and a function that applies notes to it. The server's clock shows second 10.
+func onePartition(t *testing.T) (g *group, apply func(...*note) (reset bool)) {
+	s := &stream{StreamInfo: &jetstream.StreamInfo{TimeStamp: second(10)}, subjects: []string{"only"}}
+	s.State.LastSeq = 100
+	g = newGroup()
+	return g, func(notes ...*note) bool {
+		t.Helper()
+		reset, err := g.apply(notes, s)
+		must(t, err)
+		g.revision, g.rewound = g.revision+1, false
+		return reset
+	}
+}
+
+func second(n int64) time.Time { return time.Unix(n, 0) }
+
+func holding(g *group, next uint64) map[int]held {
+	return map[int]held{0: {position: position{Next: next}, Token: g.Partitions[0].Token}}
+}
+
+func TestOldNoteTakesNoPartitionFromItsMember(t *testing.T) {
+	t.Parallel()
+	for _, id := range []string{"a", "a" + stopping} {
+		g, apply := onePartition(t)
+		first := &note{Member: "a", Until: second(20)} // it holds nothing, so it gives up all that it has
+		apply(first)
+		token := g.Partitions[0].Token
+		apply(first)
+		apply(&note{Member: id, Until: second(21), Held: holding(g, 7)})
+		apply(first, &note{Member: "b", Until: second(22)})
+		if !g.owns(id, 0, token) || g.Partitions[0].Next != 7 || len(g.Members) != 2 {
+			t.Errorf("got %+v, want that %s keeps the partition at 7 with token %d", g, id, token)
+		}
+	}
+}
+
+func TestPartitionMovesInOneWriteWithItsPositionAndAHigherToken(t *testing.T) {
+	t.Parallel()
+	g, apply := onePartition(t)
+	apply(&note{Member: "a", Until: second(20)})
+	late := &note{Member: "a", Until: second(22), Held: holding(g, 9)}
+	token := g.Partitions[0].Token
+	apply(&note{Member: "b", Until: second(20)}, &note{Member: "a", Until: second(21), Held: holding(g, 7), Leaves: true})
+	apply(late, &note{Member: "expired", Until: second(9)})
+	if at := g.Partitions[0]; at.Owner != "b" || at.Next != 7 || at.Token <= token || !g.leaseEnd("expired").IsZero() {
+		t.Errorf("got %+v, want the owner b at 7 with a token above %d", g, token)
+	}
+}
+
+func TestLostEndInNotesResetsTheGroupOnce(t *testing.T) {
+	t.Parallel()
+	g, apply := onePartition(t)
+	apply(&note{Member: "a", Until: second(20)})
+	lost := holding(g, 7)
+	for i, want := range []bool{true, false} {
+		if got := apply(&note{Member: "a", Until: second(21 + int64(i)), Held: lost, Rewound: true}); got != want || g.Partitions[0].Next != 1 {
+			t.Errorf("note %d: got the reset %v and %+v, want %v", i, got, g.Partitions, want)
+		}
+	}
+}
+
+// manual returns a member that has a round only when the test calls one.
+func manual(t *testing.T, s *Settings) (m *member, b billing, round func()) {
+	tr := open(t, s)
+	tr.engine = delivery.New("nats", func(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
+		m = tr.newMember(sub)
+		m.interval = time.Second
+		return m, m.round(ctx, callTimeout)
+	}, nil)
+	b = subscribe(t, tr)
+	return m, b, func() {
+		t.Helper()
+		must(t, m.round(t.Context(), callTimeout))
+	}
+}
+
+func leaseEndOf(t *testing.T, m *member) time.Time {
+	g, _, err := m.t.look(t.Context(), "orders", "billing")
+	must(t, err)
+	return g.leaseEnd(m.id)
+}
+
+func TestNoteRenewsALeaseOnlyWhenItIsAnswered(t *testing.T) {
+	t.Parallel()
+	for name, conf := range map[string]string{"in the bucket": "", "in the overflow": limited("max_file: 8KB")} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newServer(t, conf).settings()
+			if tr := open(t, s); conf != "" {
+				subscribe(t, tr).Close()
+				fillStorage(tr)
+			}
+			m, _, round := manual(t, s)
+			_, _, write := manual(t, s)
+			l := m.leases[0]
+			before := l.until
+			m.writes = false
+			round()
+			posted := m.posted
+			posted.postedAt = time.Now().Add(time.Hour) // it is never overdue
+			if round(); !l.until.Equal(before) || leaseEndOf(t, m).Equal(posted.Until) {
+				t.Error("the lease was renewed without an answer")
+			}
+			write()
+			if round(); !l.until.Equal(posted.began.Add(54*time.Second)) || !leaseEndOf(t, m).Equal(posted.Until) {
+				t.Errorf("the lease ends at %v, want 54s after its note was begun at %v", l.until, posted.began)
+			}
+
+			unanswered := m.posted
+			unanswered.postedAt = time.Now().Add(-time.Hour)
+			if round(); !leaseEndOf(t, m).After(unanswered.Until) {
+				t.Error("the member has not written the group itself, although no other one does")
+			}
+		})
+	}
+}
+
+func TestNoteOfAKilledMemberIsRemoved(t *testing.T) {
+	t.Parallel()
+	tr := open(t, newServer(t, "").settings())
+	e := tr.entry("orders", "billing")
+	_, err := e.load(t.Context(), tr.settings.Create)
+	must(t, err)
+	must(t, e.mailbox().post(t.Context(), &note{Member: "killed" + stopping, Until: second(1)}))
+	subscribe(t, tr)
+	await.That(t, "its removal", func() bool {
+		authors, err := e.mailbox().authors(t.Context())
+		return err == nil && !slices.Contains(authors, "killed")
+	})
+}
