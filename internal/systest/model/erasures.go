@@ -14,6 +14,8 @@ type Erasure struct {
 	// Complete and Doubts are those of the report.
 	Complete bool
 	Doubts   []string
+	// AwaitsRelay is true if the only doubt is that a relay may still write an erased event to the transport sql.
+	AwaitsRelay bool
 	// Erased and Kept are the ids in the report. Groups are those that it vouches for.
 	Erased, Kept, Groups []string
 	// Instance is true if the report says that a saga's instance with the id Key is erased.
@@ -52,11 +54,23 @@ func (c *checker) erasureReport(e *Erasure) {
 	forbid(e.Unhandled && len(e.Kept) > 0, "erasure kept events against the order", e.Kept)
 	forbid(e.Complete && len(e.Kept) > 0, "complete erasure has kept events", e.Kept)
 	forbid(e.Complete && len(e.Left) > 0 && !forgets, "complete erasure has left content", e.Left)
-	forbid(!e.Complete && len(e.Kept) == 0 && !backfills, "erasure is not complete without a reason", e.Doubts)
+	forbid(!e.Complete && len(e.Kept) == 0 && !backfills && !c.mayAwaitRelay(e), "erasure is not complete without a reason", e.Doubts)
 	for _, p := range e.Partly {
 		earlier := slices.ContainsFunc(c.erasuresOf(p.ID), func(o Erasure) bool { return o.End < e.Begin })
 		forbid(!earlier && !c.mayReopen(p.ID, e), "event is partly erased without a reason", p)
 	}
+}
+
+// relayTime is how long a relay may write an event to the transport sql after its erasure in the outbox.
+const relayTime = time.Minute
+
+// mayAwaitRelay reports whether e rightly waits for a relay. One of its events must have been erased lately, with
+// the permission that an unpublished event needs.
+func (c *checker) mayAwaitRelay(e *Erasure) bool {
+	return e.AwaitsRelay && slices.ContainsFunc(c.Erasures, func(o Erasure) bool {
+		shared := slices.ContainsFunc(o.Erased, func(id string) bool { return slices.Contains(e.Erased, id) })
+		return shared && o.Unhandled && o.Begin <= e.Begin && e.Begin < o.End+relayTime
+	})
 }
 
 // mayReopen reports whether an event may have become unhandled again between its first erasure in some

@@ -131,3 +131,20 @@ func TestAttemptsBeginAgainOnlyAfterAnErasedEventIsForgotten(t *testing.T) {
 		}
 	}
 }
+
+func TestAnErasureWaitsForARelayOnlyAfterItHasErasedAnUnhandledEvent(t *testing.T) {
+	t.Parallel()
+	const rule = "erasure is not complete without a reason"
+	first := Erasure{Begin: 50, End: 51, Unhandled: true, AwaitsRelay: true, Erased: ids("a")}
+	then := func(at Time, id string, awaits bool) change {
+		return all(applies("b"), is("a", Dropped), func(h *History) {
+			h.Erasures = []Erasure{first, {Begin: at, End: at + 1, AwaitsRelay: awaits, Erased: ids(id)}}
+		})
+	}
+	checkCases(t, map[string]ruleCase{
+		"within a minute": {then(time.Minute, "a", true), ""},
+		"after a minute":  {then(time.Minute+51, "a", true), rule},
+		"another event":   {then(200, "b", true), rule},
+		"another doubt":   {then(200, "a", false), rule},
+	})
+}

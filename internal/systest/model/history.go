@@ -24,6 +24,7 @@ type History struct {
 	Orders       []Order
 	Erasures     []Erasure
 	Disturbances []Disturbance
+	Cuts         []Cut
 	Shutdowns    []Shutdown
 	Comparisons  []Comparison
 	Traces       []Trace
@@ -201,6 +202,15 @@ type Disturbance struct {
 	What string
 	// Move is true if a process has joined or stopped in the regular way. That interrupts no first step.
 	Move bool
+	// Connection is true if only a statement or a connection of a process has failed.
+	Connection bool
+}
+
+// Cut is a period in which one connection of a group's process was lost or silent, and the database was
+// healthy. At its beginning no partition of the group had to move. The machine was quick all the time.
+type Cut struct {
+	Begin, End Time
+	Group      string
 }
 
 // Shutdown is a regular stop of a process.

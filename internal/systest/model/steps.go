@@ -62,6 +62,10 @@ func (c *checker) judgeStep(s *story, t *Try, step Step) string {
 		return s.judgeInput(t, step)
 	case step.Revoked && c.Virtual && !c.faultBetween(t.Begin-noticeWithin, step.End):
 		return "call interrupted by a move or a stop"
+	case step.Revoked && c.onlyCut(s, t.Begin, step.End):
+		return "one connection has interrupted a call"
+	case c.repeatsDuringCut(s, step):
+		return "one connection has repeated a call"
 	case c.committedBefore(s, t.Begin) && !s.outlived(s.group.KeepsIDs, step.Begin):
 		return "call for a handled event"
 	case slices.ContainsFunc(t.Steps, func(o Step) bool { return o.gaveResult() && o.Begin < step.Begin }):
@@ -86,6 +90,22 @@ const noticeWithin = time.Second
 // faultBetween reports whether more than moves and regular stops has happened in a period.
 func (c *checker) faultBetween(from, to Time) bool {
 	return slices.ContainsFunc(c.Disturbances, func(d Disturbance) bool { return !d.Move && from <= d.At && d.At <= to })
+}
+
+// onlyCut reports whether a period lies in a [Cut] of the group, and no other fault has happened since that began.
+func (c *checker) onlyCut(s *story, from, to Time) bool {
+	return slices.ContainsFunc(c.Cuts, func(cut Cut) bool {
+		more := slices.ContainsFunc(c.Disturbances, func(d Disturbance) bool { return !d.Connection && cut.Begin <= d.At && d.At <= to })
+		return cut.Group == s.group.Name && cut.Begin <= from && to <= cut.End && !more
+	})
+}
+
+// repeatsDuringCut reports whether a first step begins while another one of its event runs, although only one
+// connection has failed. A copy may overlap with its event in any case.
+func (c *checker) repeatsDuringCut(s *story, step Step) bool {
+	runs := func(o Step) bool { return o.first() && o.Begin < step.Begin && step.Begin < o.End }
+	return len(s.sent) == 1 && c.onlyCut(s, s.write.Begin, step.Begin) &&
+		slices.ContainsFunc(s.tries, func(t Try) bool { return slices.ContainsFunc(t.Steps, runs) })
 }
 
 // judgeInput checks that a second step has the result of a first step of its event and process. If a second

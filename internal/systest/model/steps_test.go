@@ -1,6 +1,9 @@
 package model
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestEachRuleOfTwoStepsCanBeBroken(t *testing.T) {
 	t.Parallel()
@@ -33,6 +36,17 @@ func TestEachRuleOfTwoStepsCanBeBroken(t *testing.T) {
 		return all(try("q", "a", 40, 50, Failed, Step{Begin: 41, End: 45, IdempotencyKey: "key", Result: Interrupted, Revoked: true}), handled,
 			func(h *History) { h.Virtual, h.Disturbances = true, []Disturbance{d} })
 	}
+	cut := func(group string, begin, end Time, d Disturbance) change {
+		return all(revoked(d), func(h *History) { h.Virtual, h.Cuts = false, []Cut{{Begin: begin, End: end, Group: group}} })
+	}
+	overlap := func(sends int, d Disturbance) change {
+		slow := try("q", "a", 40, 50, Failed, Step{Begin: 41, End: 95, IdempotencyKey: "key", Result: Interrupted})
+		return all(slow, handled, func(h *History) {
+			h.Disturbances, h.Cuts = []Disturbance{d}, []Cut{{Begin: 1, End: 92, Group: "g"}}
+			h.Sends = slices.Repeat([]Send{{At: 30, Name: "a"}}, sends)
+		})
+	}
+	lost := Disturbance{At: 43, Connection: true}
 	for name, c := range map[string]struct {
 		rule   string
 		change change
@@ -53,6 +67,14 @@ func TestEachRuleOfTwoStepsCanBeBroken(t *testing.T) {
 		"call repeated with it":  {"call repeated within an attempt", try("p", "a", 90, 105, Fine, first(91), first(94), second(99, 94, Fine))},
 		"revoked after a crash":  {"", revoked(Disturbance{At: 43})},
 		"revoked by a move":      {"call interrupted by a move or a stop", revoked(Disturbance{At: 43, Move: true})},
+		"revoked by a cut":       {"one connection has interrupted a call", cut("g", 39, 46, lost)},
+		"crash during a cut":     {"", cut("g", 39, 46, Disturbance{At: 43})},
+		"call before a cut":      {"", cut("g", 42, 46, lost)},
+		"revoked after a cut":    {"", cut("g", 39, 44, lost)},
+		"cut in another group":   {"", cut("other", 39, 46, lost)},
+		"repeated by a cut":      {"one connection has repeated a call", overlap(1, lost)},
+		"copy during a cut":      {"", overlap(2, lost)},
+		"move during a cut":      {"", overlap(1, Disturbance{At: 43, Move: true})},
 		"result kept":            {"", all(commitFails("p"), reused)},
 		"result forgotten":       {"call repeated although only the database failed", all(commitFails("p"), handled)},
 		"another process calls":  {"", all(commitFails("q"), handled)},

@@ -41,6 +41,41 @@ func RolloutDuringCalls() *Plan {
 	return p
 }
 
+// CrashBehindAnUnfinishedEvent returns a plan for SQLite on the transport sql. The only process crashes when it has
+// handled later events of a partition, and stored its position, while an earlier event still runs.
+func CrashBehindAnUnfinishedEvent() *Plan {
+	slow := writes{List: []write{{topic: "orders", key: "slow", records: true, advance: 1, script: script{Work: 120 * time.Millisecond}}}}
+	e := recordVersion(1)
+	return onLog(1, arranged(calling, []string{"calls"}, slow, nextCall{}, e, e, wait{100 * time.Millisecond}, kill{}))
+}
+
+// CallsWhileTheKeptConnectionFails returns a plan for a server, on the transport sql. With a silence of zero
+// the connection is lost at once.
+func CallsWhileTheKeptConnectionFails(silence time.Duration) *Plan {
+	p := arranged(calling, []string{"calls", "pgxpool"}, cutDuringCalls{cut{Target: theKeptOne, Silence: silence}})
+	p.services[0].Members, p.services[0].Queues = 2, [2]bool{}
+	return onLog(4, p)
+}
+
+// LostAnswersOnTheLog returns a plan for a server in which two processes lose connections while they publish,
+// handle events and store positions.
+func LostAnswersOnTheLog() *Plan {
+	var steps []step
+	for i, target := range []string{"seambus_log ", "effects", "COMMIT", "seambus_log_positions"} {
+		e := recordVersion(1)
+		steps = append(steps, cut{Target: target, Arrives: i != 1}, cut{Member: 1, Target: target, Arrives: true}, e, e, wait{300 * time.Millisecond})
+	}
+	p := onLog(2, arranged(single, nil, steps...))
+	p.services[0].Members = 2
+	return p
+}
+
+func onLog(partitions int, p *Plan) *Plan {
+	p.features, p.broker = append(p.features, "sql"), memory.Kafka
+	p.log = logSettings{Partitions: partitions, Lease: 3 * time.Second, Commit: 20 * time.Millisecond}
+	return p
+}
+
 func arranged(s style, features []string, steps ...step) *Plan {
 	return &Plan{
 		features: features,

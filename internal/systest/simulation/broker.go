@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"time"
@@ -18,11 +19,22 @@ const longestDelay = 80 * time.Millisecond
 
 // broker outlives all processes, and remembers each message.
 type broker struct {
-	queues
+	backlog
 
+	queues  *queues // the backlog, unless that is a [sharedLog]
 	journal *journal
+	sending sync.Mutex // the queues get the messages in the order of the history
 	mu      sync.Mutex
 	sent    []*message.Message
+}
+
+// backlog has the messages that wait for groups.
+type backlog interface {
+	transport.Peeker
+	transport.Lagger
+	addGroup(ctx context.Context, topic, group string) error
+	publish(topic string, msg *message.Message) error
+	close() error
 }
 
 func newBroker(w *world) *broker {
@@ -30,22 +42,36 @@ func newBroker(w *world) *broker {
 	if mode == memory.SQS && !w.virtual {
 		mode = 0 // each retry would take a second
 	}
-	b := &broker{journal: &w.journal, queues: queues{mode: mode}}
-	b.caps = b.open().Capabilities()
-	return b
+	qs := &queues{mode: mode}
+	qs.caps = qs.open().Capabilities()
+	return &broker{backlog: qs, queues: qs, journal: &w.journal}
 }
 
 func (b *broker) send(msg *message.Message) error {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	if b.queues != nil { // the log waits for the database, and a lock would stop virtual time meanwhile
+		b.sending.Lock()
+		defer b.sending.Unlock()
+	}
+	if !b.accept(msg) {
+		return nil
+	}
+	b.remember(msg)
+	return b.publish(bodyIn(msg).Topic, msg)
+}
+
+// accept notes a message, and returns false if the broker loses it.
+func (b *broker) accept(msg *message.Message) bool {
 	content := bodyIn(msg)
 	fact := model.Send{At: b.journal.now(), Name: content.Name}
 	b.journal.note(func(h *model.History) { h.Sends = append(h.Sends, fact) })
-	if slices.Contains(b.journal.facts().Lost, content.ID) {
-		return nil
-	}
-	b.sent = append(b.sent, msg)
-	return b.publish(content.Topic, msg)
+	return !slices.Contains(b.journal.facts().Lost, content.ID)
+}
+
+// remember keeps messages for late copies.
+func (b *broker) remember(msgs ...*message.Message) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.sent = append(b.sent, msgs...)
 }
 
 func (b *broker) messages() []*message.Message {
@@ -92,8 +118,12 @@ type loseLeases struct{ Member int }
 
 func (s loseLeases) run(w *world) {
 	group := w.process(s.Member).service.Name
+	if log, ok := w.broker.backlog.(sharedLog); ok {
+		log.loseLeases(group)
+		return
+	}
 	for _, msg := range w.broker.messages() {
-		if w.broker.of(group).ExpireLease(bodyIn(msg).Topic, group, msg.UUID) {
+		if w.broker.queues.of(group).ExpireLease(bodyIn(msg).Topic, group, msg.UUID) {
 			w.disturbf("%s loses the lease of %s", group, msg.UUID)
 		}
 	}
@@ -106,12 +136,27 @@ func (c client) Publisher() message.Publisher { return c }
 func (client) Close() error                   { return nil }
 
 func (c client) Capabilities() transport.Capabilities {
-	caps := c.p.world.broker.caps
-	if caps.Durable = true; c.p.world.plan.has("long-delays") {
+	caps := c.p.world.second.queues.caps // both brokers have the same, unless the first is the log
+	caps.Durable = true
+	caps.LongestRedelivery = 0 // allows a short retention of ids
+	return c.p.world.limitDelays(caps)
+}
+
+func (w *world) limitDelays(caps transport.Capabilities) transport.Capabilities {
+	if w.plan.has("long-delays") {
 		caps.MaxDelay, caps.LongDelay = longestDelay, 0
 	}
-	caps.LongestRedelivery = 0 // allows a short retention of ids
 	return caps
+}
+
+// asProduced returns a copy of a message of the services' topics. With decoders it has a foreign format.
+func (w *world) asProduced(msg *message.Message) *message.Message {
+	msg = msg.Copy()
+	if w.plan.has("decoders") {
+		msg.Metadata[foreignType] = msg.Metadata[event.MetaType]
+		delete(msg.Metadata, event.MetaType)
+	}
+	return msg
 }
 
 func (c client) Publish(topic string, msgs ...*message.Message) error {
@@ -123,19 +168,13 @@ func (c client) publishTo(b *broker, topic string, msgs []*message.Message) erro
 	if err := c.p.reachBroker(); err != nil {
 		return err
 	}
-	send := func(msg *message.Message) error {
-		if w.plan.has("decoders") {
-			msg.Metadata[foreignType] = msg.Metadata[event.MetaType]
-			delete(msg.Metadata, event.MetaType)
-		}
-		return b.send(msg)
-	}
+	send := func(msg *message.Message) error { return b.send(w.asProduced(msg)) }
 	if w.topics[topic] == nil { // the history has no Sends of a saga or a reader
 		send = func(msg *message.Message) error {
 			if topic == ticks.Name() {
 				w.noteTick(msg)
 			}
-			return b.publish(topic, msg)
+			return b.publish(topic, msg.Copy())
 		}
 		if w.plan.has("late-copies") {
 			msgs = slices.Repeat(msgs, 2)
@@ -145,7 +184,7 @@ func (c client) publishTo(b *broker, topic string, msgs []*message.Message) erro
 		if c.p.dead.Load() {
 			return errDead
 		}
-		if err := send(msg.Copy()); err != nil {
+		if err := send(msg); err != nil {
 			return err
 		}
 	}
@@ -160,7 +199,7 @@ func (c client) join(b *broker, cfg transport.SubscriberConfig) (transport.Subsc
 	if c.p.world.plan.broker == memory.Kafka {
 		c.p.world.disturb(model.Disturbance{What: c.p.name + " joins, so partitions move", Move: true})
 	}
-	s, err := b.of(cfg.Group).Subscriber(cfg)
+	s, err := b.queues.of(cfg.Group).Subscriber(cfg)
 	if member, ok := s.(*memory.Subscriber); ok {
 		c.p.subscribers.Store(member, nil)
 		s = lateSubscriber{member, c.p, cfg.Group}

@@ -37,13 +37,13 @@ func TestRareCombinationsKeepThePromises(t *testing.T) {
 	} {
 		t.Run(c.features, func(t *testing.T) {
 			n := c.seed
-			for !simulation.Plans("calls", "watchers", "run-now").Example(n).HasAll(strings.Split(c.features, ",")...) {
+			for !simulation.Plans("sql", "calls", "watchers", "run-now").Example(n).HasAll(strings.Split(c.features, ",")...) {
 				n++
 			}
-			plan := simulation.Plans("calls", "watchers", "run-now").Example(n)
+			plan := simulation.Plans("sql", "calls", "watchers", "run-now").Example(n)
 			h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 			if found := model.Check(h); len(found) > 0 {
-				t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=calls,watchers,run-now", report(h, found), plan, n)
+				t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=sql,calls,watchers,run-now", report(h, found), plan, n)
 			}
 			if !c.happened(h) {
 				t.Errorf("the steps of these features had no effect in seed %d: choose another seed", n)
@@ -77,7 +77,7 @@ func TestArrangedHistoriesKeepThePromises(t *testing.T) {
 // The plan has no other feature that cancels a handler.
 func TestHandlersOnThePoolOfPgxAreCancelledInStatements(t *testing.T) {
 	t.Parallel()
-	const others = "run-now,watchers,calls,crashes,lost-leases,shutdowns,late-start,consumer-restore,producer-restore,swap,serializable,slow-renewals"
+	const others = "sql,run-now,watchers,calls,crashes,lost-leases,shutdowns,late-start,consumer-restore,producer-restore,swap,serializable,slow-renewals"
 	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
 	for !plans.Example(n).HasAll("pgxpool", "cancelled-statements", "batches", "two-services") {
 		n++
@@ -94,7 +94,7 @@ func TestHandlersOnThePoolOfPgxAreCancelledInStatements(t *testing.T) {
 
 func TestALateCommitBesideIdleRelaysKeepsThePromises(t *testing.T) {
 	t.Parallel()
-	const others = "watchers,calls,rollbacks,serializable,sagas,swap,outages,slow-renewals,late-start,long-delays,rate-limit,schedules"
+	const others = "sql,watchers,calls,rollbacks,serializable,sagas,swap,outages,slow-renewals,late-start,long-delays,rate-limit,schedules"
 	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
 	for !plans.Example(n).HasAll("late-commits") {
 		n++
@@ -110,7 +110,7 @@ func TestALateCommitBesideIdleRelaysKeepsThePromises(t *testing.T) {
 
 func TestARepairOnAnOpaqueBrokerKeepsThePromises(t *testing.T) {
 	t.Parallel()
-	const others, n = "watchers,calls,sagas,swap,producer-restore,inbox-retention,outbox-retention,decoders,outages", 13
+	const others, n = "sql,watchers,calls,sagas,swap,producer-restore,inbox-retention,outbox-retention,decoders,outages", 13
 	plan := simulation.Plans(strings.Split(others, ",")...).Example(n)
 	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
@@ -125,10 +125,10 @@ func TestARepairOnAnOpaqueBrokerKeepsThePromises(t *testing.T) {
 func TestARepairOvertakesEventsFromBeforeTheGroupOnlyOnRequest(t *testing.T) {
 	t.Parallel()
 	const n = 787470061
-	plan := simulation.Plans().Example(n)
+	plan := simulation.Plans("sql").Example(n)
 	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
-		t.Fatalf("%s%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d", found[0].Rule, report(h, found), plan, n)
+		t.Fatalf("%s%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=sql", found[0].Rule, report(h, found), plan, n)
 	}
 	if len(h.Forced) == 0 {
 		t.Errorf("seed %d has no repair out of order: choose another seed", n)
@@ -138,10 +138,10 @@ func TestARepairOvertakesEventsFromBeforeTheGroupOnlyOnRequest(t *testing.T) {
 func TestDeadlinesOnAnOpaqueBrokerKeepThePromises(t *testing.T) {
 	t.Parallel()
 	const n = 257262396
-	plan := simulation.Plans("calls", "watchers", "run-now").Example(n)
+	plan := simulation.Plans("sql", "calls", "watchers", "run-now").Example(n)
 	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
-		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=calls,watchers,run-now", report(h, found), plan, n)
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=sql,calls,watchers,run-now", report(h, found), plan, n)
 	}
 	if !plan.HasAll("opaque-broker", "sagas") || len(h.Sagas) == 0 {
 		t.Errorf("seed %d has no saga on an opaque broker: choose another seed", n)
@@ -152,10 +152,10 @@ func TestDeadlinesOnAnOpaqueBrokerKeepThePromises(t *testing.T) {
 func TestAHistoryWaitsForFollowUpEventsThatAreParked(t *testing.T) {
 	t.Parallel()
 	const n = 610248593
-	plan := simulation.Plans("calls", "watchers", "run-now").Example(n)
+	plan := simulation.Plans("sql", "calls", "watchers", "run-now").Example(n)
 	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
-		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=calls,watchers,run-now", report(h, found), plan, n)
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=sql,calls,watchers,run-now", report(h, found), plan, n)
 	}
 	if !plan.HasAll("follow-ups", "outages", "long-delays") || len(h.End.FollowUps) == 0 {
 		t.Errorf("seed %d has no follow-up events in an outage: choose another seed", n)
@@ -164,7 +164,7 @@ func TestAHistoryWaitsForFollowUpEventsThatAreParked(t *testing.T) {
 
 func TestHandlersWithTwoStepsKeepThePromises(t *testing.T) {
 	t.Parallel()
-	const others = "watchers,sagas,swap,schedules,inbox-retention,consumer-restore,producer-restore,rate-limit"
+	const others = "sql,watchers,sagas,swap,schedules,inbox-retention,consumer-restore,producer-restore,rate-limit"
 	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
 	for !plans.Example(n).HasAll("calls", "broken-connections", "late-copies", "outages", "error", "permanent", "crashes") {
 		n++
@@ -182,7 +182,7 @@ func TestHandlersWithTwoStepsKeepThePromises(t *testing.T) {
 func TestWatchersKeepThePromises(t *testing.T) {
 	t.Parallel()
 	// These features are slow, start all processes again, or are further causes for OnMissed.
-	const others = "calls,sagas,swap,schedules,follow-ups,consumer-restore,producer-restore,outages,rate-limit,missing-key,decoders,validate-panic"
+	const others = "sql,calls,sagas,swap,schedules,follow-ups,consumer-restore,producer-restore,outages,rate-limit,missing-key,decoders,validate-panic"
 	for name, c := range map[string]struct {
 		with, without string
 		cause         string // of OnMissed, as the plan's steps show it

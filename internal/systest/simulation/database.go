@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"database/sql/driver"
@@ -15,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/systest/model"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
@@ -32,6 +34,9 @@ func (w *world) openDatabase(d dialecttest.Database) {
 	if w.plan.has("watchers") {
 		sets = append(sets, dialect.SetWatch)
 	}
+	if w.plan.has("sql") {
+		sets = append(sets, dialect.SetLog)
+	}
 	plain := d.Migrated(w.tb, sets...)
 	serial := map[dialect.Name]string{dialect.SQLite: "integer", dialect.Postgres: "serial", dialect.MySQL: "integer AUTO_INCREMENT"}[d.Name]
 	_, err := plain.ExecContext(w.ctx, `CREATE TABLE effects (n `+serial+` PRIMARY KEY, written bigint, grp text, id text)`)
@@ -41,9 +46,9 @@ func (w *world) openDatabase(d dialecttest.Database) {
 		_, err = plain.ExecContext(w.ctx, `CREATE TABLE counters (grp text, n integer)`)
 		w.must(err)
 	}
-	w.plain = plain
+	w.plain, w.dsn = plain, d.DSN
 	if d.Name == dialect.Postgres && w.plan.has("pgxpool") {
-		w.openPool(d.DSN)
+		w.openPool()
 		return
 	}
 	w.db = sql.OpenDB(&connector{world: w, driver: plain.Driver(), dsn: d.DSN})
@@ -69,9 +74,10 @@ type user struct {
 	quiet   bool
 }
 
-func userOf(ctx context.Context) *user {
+// userOf returns who sends a statement. owner is the process that the pool belongs to, or nil.
+func userOf(ctx context.Context, owner *process) *user {
 	p, _ := ctx.Value(processKey{}).(*process)
-	return &user{process: p, attempt: attemptIn(ctx), quiet: ctx.Value(quietKey{}) != nil}
+	return &user{process: cmp.Or(owner, p), attempt: attemptIn(ctx), quiet: ctx.Value(quietKey{}) != nil}
 }
 
 func (u *user) dead() bool { return u.process != nil && u.process.dead.Load() }
@@ -79,7 +85,7 @@ func (u *user) dead() bool { return u.process != nil && u.process.dead.Load() }
 // failed notes a failure in a process as a disturbance. u may be nil.
 func (u *user) failed(what string, err error) {
 	if u != nil && u.process != nil {
-		u.process.world.disturbf("%s: %s fails: %v", u.process.name, what, err)
+		u.process.world.disturb(model.Disturbance{What: fmt.Sprintf("%s: %s fails: %v", u.process.name, what, err), Connection: true})
 	}
 }
 
@@ -123,29 +129,41 @@ func (p *pauses) draw(text string) time.Duration {
 
 // connector opens connections that pause at random, and refuse the statements of dead processes.
 type connector struct {
-	world  *world
-	driver driver.Driver
-	dsn    string
+	world   *world
+	process *process // nil if all processes share the pool
+	driver  driver.Driver
+	dsn     string
 }
 
 func (c *connector) Driver() driver.Driver { return c.driver }
 
-func (c *connector) Connect(context.Context) (driver.Conn, error) {
-	var inner driver.Conn
+func (c *connector) Connect(ctx context.Context) (driver.Conn, error) {
+	var opened *conn
 	var err error
 	await.Until(func() bool { // other tests use the same server
-		inner, err = c.driver.Open(c.dsn)
+		opened, err = c.connect(ctx)
 		return dialect.TroubleOf(err) != dialect.Crowded
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &conn{inner.(fullConn), c}, nil
+	return opened, nil
+}
+
+func (c *connector) connect(ctx context.Context) (*conn, error) {
+	if c.process != nil {
+		return c.connectOver(ctx, c.process.network)
+	}
+	inner, err := c.driver.Open(c.dsn)
+	if err != nil {
+		return nil, err
+	}
+	return &conn{fullConn: inner.(fullConn), of: c}, nil
 }
 
 // send runs one statement.
 func send[T any](ctx context.Context, c *connector, text string, run func() (T, error)) (v T, err error) {
-	u := userOf(ctx)
+	u := userOf(ctx, c.process)
 	if c.world.pauseFor(u, text); u.dead() {
 		return v, errDead
 	}
@@ -171,7 +189,13 @@ type fullConn interface {
 type conn struct {
 	fullConn
 
-	of *connector
+	of   *connector
+	wire *wire // nil unless a process owns the pool
+}
+
+func (c *conn) ResetSession(ctx context.Context) error {
+	c.wire.lend()
+	return c.fullConn.ResetSession(ctx)
 }
 
 func (c *conn) IsValid() bool {

@@ -71,7 +71,7 @@ func (w *world) prepareFollowUps(d dialecttest.Database) {
 func (p *process) openFollowUps() bus.Option {
 	w := p.world
 	var err error
-	p.followUps, err = outbox.New(w.db, p.connect(w.route), outbox.WithTablePrefix(consumerPrefix), outbox.WithLeaseTTL(leaseTTL))
+	p.followUps, err = outbox.New(p.db, p.connect(w.route), outbox.WithTablePrefix(consumerPrefix), outbox.WithLeaseTTL(leaseTTL))
 	w.must(err)
 	return bus.WithOutbox(p.followUps)
 }
@@ -106,10 +106,13 @@ func (p *process) recordFollowUps(ctx context.Context, b body, s style) error {
 		ctx = ctx.Value(contextsKey{}).(map[string]context.Context)[b.Name]
 	}
 	e := followUp{FollowUp: model.FollowUp{Group: p.service.Name, Cause: b.ID, Name: b.Name}, Key: b.Key}
+	if p.log != nil && b.Key != "" { // an erasure of the cause's key would find the event in the log
+		e.Key = "after-" + b.Key
+	}
 	if changes := crc32.ChecksumIEEE([]byte(b.Name))%4 != 0; changes {
 		e.At = p.world.now()
 	}
-	tx, err := p.world.handlersTx(ctx, p.world.db)
+	tx, err := p.world.handlersTx(ctx, p.db)
 	for i := 0; i < equalFollowUps && err == nil; i++ {
 		err = p.followUps.Record(ctx, tx, followUps, e)
 	}

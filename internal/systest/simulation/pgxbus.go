@@ -114,7 +114,7 @@ func (p *process) statementTime(b body) time.Duration {
 		return b.Script.Work
 	}
 	w.running.Go(func() {
-		if await.Work(5 * time.Millisecond); w.broker.of(group).ExpireLease(b.Topic, group, b.ID) {
+		if await.Work(5 * time.Millisecond); w.broker.queues.of(group).ExpireLease(b.Topic, group, b.ID) {
 			w.disturbf("%s loses the lease of %s in a statement", group, b.ID)
 		}
 	})

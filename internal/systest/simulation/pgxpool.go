@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/pgxdb"
@@ -26,19 +27,25 @@ func drawPool(offer func(name string, percent int)) {
 	offer("cancelled-statements", 75)
 }
 
-// poolFile has a larger pool than a service, because all processes share it.
+// sharedPoolSize is larger than the pool of a service, because all processes share it.
+const sharedPoolSize = 30
+
 const poolFile = `version: 1
 transport: memory://
-databases: {main: {url: "${env:URL}", max_open: 30}}
+databases: {main: {url: "${env:URL}", max_open: %d}}
 `
 
-func (w *world) openPool(url string) {
-	cfg, err := config.Parse("seambus.yaml", []byte(poolFile),
-		config.WithEnvironment([]string{"URL=" + url}), config.WithDrivers(memory.Driver), pgxdb.WithPools(w.useSockets))
+func (w *world) openPgxPool(size int, adjust func(*pgxpool.Config)) (db *sql.DB, closeDB func() error) {
+	cfg, err := config.Parse("seambus.yaml", fmt.Appendf(nil, poolFile, size),
+		config.WithEnvironment([]string{"URL=" + w.dsn}), config.WithDrivers(memory.Driver), pgxdb.WithPools(adjust))
 	w.must(err)
 	stack, err := config.Open(w.ctx, cfg)
 	w.must(err)
-	w.db, w.closeDB = stack.DB("main"), stack.Close
+	return stack.DB("main"), stack.Close
+}
+
+func (w *world) openPool() {
+	w.db, w.closeDB = w.openPgxPool(sharedPoolSize, func(c *pgxpool.Config) { w.useSockets(c, nil) })
 	if w.pool = pgxdb.Pool(w.db); w.pool == nil {
 		w.tb.Fatal("the configuration has not opened a pool of pgx")
 	}
@@ -122,7 +129,7 @@ func (w *world) loseLeaseInStatement(ctx context.Context, tx pgx.Tx, group strin
 	expired := make(chan struct{})
 	time.AfterFunc(step, func() {
 		defer close(expired)
-		if w.broker.of(group).ExpireLease(b.Topic, group, b.ID) {
+		if w.broker.queues.of(group).ExpireLease(b.Topic, group, b.ID) {
 			w.disturbf("%s loses the lease of %s in a statement", group, b.ID)
 		}
 	})

@@ -58,7 +58,7 @@ func (w *world) handlersTx(ctx context.Context, db *sql.DB) (outbox.Execer, erro
 	if q, ok := ctx.Value(queueKey{}).(*pgx.Batch); ok {
 		return pgxoutbox.Batch(q), nil
 	}
-	if w.pool == nil || db != w.db {
+	if w.pool == nil || db == w.downstream {
 		return inbox.Tx(ctx), nil
 	}
 	tx, err := pgxinbox.Tx(ctx)

@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/systest/model"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/outbox"
 )
 
 // With the feature schedules, each process has the same schedule. Its rule is due in the first seconds of
@@ -96,7 +97,7 @@ func (w *world) prepareSchedule() {
 }
 
 // joinSchedule gives a process the schedule, and makes it a reader of the events.
-func (p *process) joinSchedule() {
+func (p *process) joinSchedule(box *outbox.Outbox) {
 	w := p.world
 	if !w.plan.has("schedules") {
 		return
@@ -104,8 +105,8 @@ func (p *process) joinSchedule() {
 	const day = 24 * 60 * 60
 	zone := time.FixedZone("simulation", -int(w.midnight().Unix()%day))
 	rule := fmt.Sprintf("0-%d/%d 0 0 * * *", w.plan.rule.Last, w.plan.rule.Every)
-	p.outbox.Every("tick", rule, zone, ticks, func(due time.Time) event.Event { return tick{due.Sub(w.start)} })
-	read[tick](p, ticks, w.db)
+	box.Every("tick", rule, zone, ticks, func(due time.Time) event.Event { return tick{due.Sub(w.start)} })
+	read[tick](p, ticks, p.db)
 	p.upSince.Store(int64(w.now()))
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // drawRestores inserts restores into the steps of a plan. Producers and consumers share a database, so a
-// restore sets back the tables of one side.
+// restore sets back the tables of one side. It leaves the log alone, like any other broker.
 func drawRestores(d dice, offer func(name string, percent int)) {
 	p := d.plan
 	if !p.certain() || p.has("swap") || p.has("sagas") { // during a change the relay may wait
@@ -94,7 +94,9 @@ func (w *world) restore(producer bool, between []step, stopped func(setBack func
 	var saved backup
 	w.alone(func() {
 		fact.Backup = w.now()
-		saved = w.backUp(func(table string) bool { return strings.HasPrefix(table, "seambus_outbox") == producer })
+		saved = w.backUp(func(table string) bool {
+			return strings.HasPrefix(table, "seambus_outbox") == producer && !strings.HasPrefix(table, "seambus_log")
+		})
 	})
 	for _, s := range between {
 		s.run(w)

@@ -14,8 +14,8 @@ import (
 )
 
 // useSockets gives a pool of pgx the faults that [connector] gives other pools. It sets no tracer,
-// because a pool with a tracer sends its statements in another way.
-func (w *world) useSockets(c *pgxpool.Config) {
+// because a pool with a tracer sends its statements in another way. owner is nil if all processes share the pool.
+func (w *world) useSockets(c *pgxpool.Config, owner *process) {
 	dial, prepare, onError := c.ConnConfig.DialFunc, c.PrepareConn, c.ConnConfig.OnPgError
 	c.ConnConfig.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
 		inner, err := dial(ctx, network, address)
@@ -25,7 +25,7 @@ func (w *world) useSockets(c *pgxpool.Config) {
 		return &socket{Conn: inner, world: w}, nil
 	}
 	c.PrepareConn = func(ctx context.Context, conn *pgx.Conn) (bool, error) {
-		u := userOf(ctx)
+		u := userOf(ctx, owner)
 		if u.dead() {
 			return true, errDead
 		}
@@ -45,10 +45,10 @@ func (w *world) useSockets(c *pgxpool.Config) {
 type socket struct {
 	net.Conn
 
-	world  *world
-	user   atomic.Pointer[user] // has acquired the connection last; nil before that
-	broken atomic.Bool
-	texts  sync.Map // of prepared statements, by their names
+	world      *world
+	user       atomic.Pointer[user] // has acquired the connection last; nil before that
+	broken     atomic.Bool
+	statements preparedStatements
 }
 
 // socketAddress lets socketOf find a socket through the wrappers around it.
@@ -63,7 +63,7 @@ func (s *socket) LocalAddr() net.Addr { return socketAddress{s.Conn.LocalAddr(),
 func socketOf(conn *pgconn.PgConn) *socket { return conn.Conn().LocalAddr().(socketAddress).socket }
 
 func (s *socket) Write(data []byte) (int, error) {
-	if err := s.pass(s.statementsIn(data)...); err != nil {
+	if err := s.pass(s.statements.in(data)...); err != nil {
 		return 0, err
 	}
 	if u := s.user.Load(); u != nil && u.breaks() {
@@ -103,15 +103,21 @@ func (s *socket) pass(texts ...string) error {
 
 // noteBreak notes the first error of the socket, and returns err.
 func (s *socket) noteBreak(err error) error {
+	if end, ok := s.Conn.(*clientEnd); ok && end.wire.listens.Load() { // it ends each wait with a timeout
+		return err
+	}
 	if u := s.user.Load(); err != nil && !s.broken.Swap(true) && u != nil && !u.dead() {
 		u.failed("a connection", err)
 	}
 	return err
 }
 
-// statementsIn returns the texts of the statements that data runs. Each message has a type of one byte,
+// preparedStatements has the texts of one connection's statements, by their names.
+type preparedStatements struct{ texts sync.Map }
+
+// in returns the texts of the statements that data runs. Each message has a type of one byte,
 // and a length of four bytes that counts itself. With TLS the result is empty.
-func (s *socket) statementsIn(data []byte) (texts []string) {
+func (s *preparedStatements) in(data []byte) (texts []string) {
 	const header = 5
 	for len(data) >= header {
 		end := 1 + int(binary.BigEndian.Uint32(data[1:]))

@@ -136,15 +136,26 @@ func (w *world) endSwap() {
 
 // connect returns the transport of a process.
 func (p *process) connect(r route.Topic) transport.Transport {
+	switch w := p.world; {
+	case p.log != nil:
+		return p.withSecond(logClient{p.log, p}, r)
+	case w.plan.has("swap"):
+		return p.withSecond(side{client{p}, w.broker}, r)
+	}
+	return client{p}
+}
+
+// withSecond returns first, or both brokers if the plan has two.
+func (p *process) withSecond(first transport.Transport, r route.Topic) transport.Transport {
 	w := p.world
 	if !w.plan.has("swap") {
-		return client{p}
+		return first
 	}
 	topics := make(map[string]route.Topic)
 	for _, topic := range slices.Concat(w.plan.topics(), w.plan.sagaTopicNames()) {
 		topics[topic] = r
 	}
-	t, err := route.New(map[string]transport.Transport{"first": side{client{p}, w.broker}, "second": side{client{p}, w.second}}, "first", topics)
+	t, err := route.New(map[string]transport.Transport{"first": first, "second": side{client{p}, w.second}}, "first", topics)
 	w.ok("route", err)
 	return t
 }

@@ -86,8 +86,11 @@ func (w *world) compared() []verify.Service {
 	return []verify.Service{all}
 }
 
-// operatorsTransport returns t, or both brokers if the plan has two.
+// operatorsTransport returns t if the only broker is memory. Otherwise it returns the log, or both brokers.
 func (w *world) operatorsTransport(t transport.Transport) transport.Transport {
+	if log, ok := w.broker.backlog.(sharedLog); ok {
+		return w.process(0).withSecond(log.Transport, onBoth)
+	}
 	if w.plan.has("swap") {
 		return w.process(0).connect(onBoth)
 	}

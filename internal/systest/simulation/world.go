@@ -55,6 +55,7 @@ type world struct {
 	db, plain             *sql.DB       // plain has no pauses and the default isolation
 	downstream            *sql.DB       // of the reader of follow-up events; nil without that feature
 	pool                  *pgxpool.Pool // behind db; nil unless the plan runs with pgx
+	dsn                   string        // of db
 	closeDB               func() error
 	pauses                *pauses
 	broker, second        *broker
@@ -74,7 +75,8 @@ type world struct {
 	broken             sync.Map                      // see [process.breakConnection]
 	subscribed         sync.Map                      // keys are topic and group
 	running, operators sync.WaitGroup
-	comparing          sync.WaitGroup
+	comparing, wires   sync.WaitGroup
+	over               chan struct{} // closed at the end of the history
 	desk               chan struct{} // see [world.alone]
 
 	// Only the goroutine of the steps uses these.
@@ -90,13 +92,16 @@ func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 	w := &world{tb: tb, plan: plan, ctx: tb.Context(), virtual: d.Name == dialect.SQLite, topics: map[string]*event.Topic{}}
 	w.dialect = d.Name
 	w.pauses = newPauses(plan.pauses)
-	w.desk = make(chan struct{}, 1)
+	w.desk, w.over = make(chan struct{}, 1), make(chan struct{})
 	w.erasedFollowUps = map[string]int{}
 	w.quiet = context.WithValue(w.ctx, quietKey{}, true)
 	w.members.Store(new([]*process))
 	w.calm.Store(true)
 	w.openDatabase(d)
 	w.start, w.broker, w.second, w.route = time.Now(), newBroker(w), newBroker(w), onFirst
+	if plan.has("sql") {
+		w.broker = &broker{backlog: w.openSharedLog(), journal: &w.journal}
+	}
 	if w.history.Slack = 2 * time.Minute; w.virtual {
 		w.history.Slack, w.history.Virtual = 200*time.Millisecond, true
 	}
@@ -175,6 +180,7 @@ func (w *world) startService(s service) {
 	for range s.Members {
 		w.members.Store(new(append(slices.Clone(*w.members.Load()), w.startProcess(s))))
 	}
+	w.awaitBeginning(s)
 }
 
 // process returns the current process of a member.
@@ -196,6 +202,7 @@ func (w *world) restart() {
 
 func (w *world) stopFaults() {
 	w.calm.Store(true)
+	w.stopCuts()
 	for i, p := range *w.members.Load() {
 		p.crashAt.Store(crash.Point(""))
 		if w.plan.has("pause") {
@@ -243,7 +250,9 @@ func (w *world) close() {
 		p.cancel()
 	}
 	w.stopSagas()
+	close(w.over)
 	w.running.Wait()
+	w.wires.Wait()
 	w.must(w.broker.close())
 	w.must(w.second.close())
 	w.must(w.plain.Close())
