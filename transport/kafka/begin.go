@@ -212,18 +212,17 @@ type commits struct {
 }
 
 func (t *Transport) commits(ctx context.Context, topic, group string) (*commits, error) {
-	admin := kadm.NewClient(t.client)
-	starts, err := listed(admin.ListStartOffsets(ctx, topic))
+	starts, err := listed(kadm.NewClient(t.client).ListStartOffsets(ctx, topic))
 	if err != nil {
 		return nil, err
 	}
-	fetched, err := admin.FetchOffsets(ctx, group)
-	if err = errors.Join(err, fetched.Error()); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+	fetched, err := t.committed(ctx, topic, group)
+	if err != nil {
 		return nil, err
 	}
 	c := &commits{at: make(map[int32]int64)}
 	for number := range starts[topic] {
-		if o, ok := fetched.Lookup(topic, number); ok && o.At >= 0 {
+		if o, ok := fetched[number]; ok && o.At >= 0 {
 			c.at[number] = o.At
 			c.own = c.own || strings.HasPrefix(o.Metadata, stampWord)
 		} else {

@@ -12,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/seambus/seambus/transport"
 )
@@ -54,6 +56,32 @@ func (c *config) common() []kgo.Opt {
 		opts = append(opts, kgo.DialTLSConfig(c.tls))
 	}
 	return append(opts, c.clientOptions()...)
+}
+
+// lastFetchByName is the last version of the request OffsetFetch whose answer names its topics.
+const lastFetchByName = 9
+
+// newAdmin returns the client for administrative requests.
+//
+// From Kafka 4.2 on, the answer with a group's commits has only the ids of the topics. The client looks
+// them up in a cache, from which each concurrent request for another topic removes entries, and then
+// reports UNKNOWN_TOPIC_ID. So this client asks by name. A member's client does not need that, because
+// it always asks for all its topics together.
+func (t *Transport) newAdmin() (*kgo.Client, error) {
+	producer, err := t.newProducer(nil) // so that New finds invalid options of producers
+	if err != nil {
+		return nil, err
+	}
+	defer producer.Close()
+	allowed, _ := producer.OptValue(kgo.MaxVersions).(*kversion.Versions) // also if a client option has set them
+	versions := new(kversion.Versions)
+	cmp.Or(allowed, kversion.Stable()).EachMaxKeyVersion(func(key, version int16) {
+		if kmsg.Key(key) == kmsg.OffsetFetch {
+			version = min(version, lastFetchByName)
+		}
+		versions.SetMaxKeyVersion(key, version)
+	})
+	return kgo.NewClient(append(slices.Clone(producer.Opts()), kgo.MaxVersions(versions))...)
 }
 
 // classify adds the matching error of package transport to a client's error. Errors of one topic,

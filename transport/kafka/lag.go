@@ -28,8 +28,8 @@ func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error)
 // lag also returns the next offset of each partition in which the group is behind.
 func (t *Transport) lag(ctx context.Context, topic, group string) (int64, map[int32]kgo.Offset, error) {
 	admin := kadm.NewClient(t.client)
-	committed, err := admin.FetchOffsetsForTopics(ctx, group, topic)
-	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) { // such a group has committed nothing
+	committed, err := t.committed(ctx, topic, group)
+	if err != nil {
 		return 0, nil, err
 	}
 	starts, err := listed(admin.ListStartOffsets(ctx, topic))
@@ -43,7 +43,7 @@ func (t *Transport) lag(ctx context.Context, topic, group string) (int64, map[in
 	lag, next := int64(0), make(map[int32]kgo.Offset)
 	for number, end := range ends[topic] {
 		from := starts[topic][number].Offset // for groups without a commit, and for those whose next records were deleted
-		if c, ok := committed.Lookup(topic, number); ok {
+		if c, ok := committed[number]; ok {
 			from = max(from, c.At)
 		}
 		if end.Offset > from {
@@ -52,6 +52,15 @@ func (t *Transport) lag(ctx context.Context, topic, group string) (int64, map[in
 		}
 	}
 	return lag, next, nil
+}
+
+// committed returns a group's commits for one topic. Errors of the group's other topics do not count.
+func (t *Transport) committed(ctx context.Context, topic, group string) (map[int32]kadm.OffsetResponse, error) {
+	all, err := kadm.NewClient(t.client).FetchOffsets(ctx, group)
+	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) { // such a group has committed nothing
+		return nil, err
+	}
+	return all[topic], kadm.OffsetResponses{topic: all[topic]}.Error()
 }
 
 // listed returns an error if any partition has one. A sum without that partition would be too

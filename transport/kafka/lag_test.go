@@ -2,11 +2,15 @@ package kafka_test
 
 import (
 	"errors"
+	"sync/atomic"
 	"testing"
 
+	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport/kafka"
@@ -35,6 +39,42 @@ func TestLagOfAGroupWithoutCommits(t *testing.T) {
 	lag(1)
 	if _, err := tr.Lag(t.Context(), topic+"-missing", "new"); !errors.Is(err, kerr.UnknownTopicOrPartition) {
 		t.Errorf("got %v for a topic that is not there", err)
+	}
+}
+
+// The client finds the name for an id in a cache, from which concurrent requests remove entries. This
+// broker finds no topic by its id, so each such lookup fails.
+func TestCommitsAreReadWithoutALookupOfTopicIDs(t *testing.T) {
+	t.Parallel()
+	c := newFake(t)
+	topic, other := c.mustTopic(t, 1), c.mustTopic(t, 1)
+	publish(t, c.open(t), topic, keyed("a", "a1"), keyed("a", "a2"), keyed("a", "a3"))
+	c.commit(t, "g", 1, topic, other)
+	var byID atomic.Bool
+	c.fake.ControlKey(int16(kmsg.Metadata), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		for i, asked := range r.(*kmsg.MetadataRequest).Topics {
+			if asked.Topic == nil {
+				byID.Store(true)
+				r.(*kmsg.MetadataRequest).Topics[i].TopicID = [16]byte{1}
+			}
+		}
+		return nil, nil, false
+	})
+	for _, versions := range []kgo.Opt{nil, kgo.MaxVersions(kversion.V4_2_0()), kgo.MaxVersions(nil)} {
+		tr, seen := c.open(t, kafka.WithClientOptions(versions)), 0
+		lag, lagErr := tr.Lag(t.Context(), topic, "g")
+		if lagErr != nil {
+			t.Fatal(lagErr) // BeginWithNew would try for minutes
+		}
+		state, inspectErr := tr.Inspect(t.Context(), topic, "g")
+		peekErr := tr.Peek(t.Context(), topic, "g", func(*message.Message) { seen++ })
+		_, beginErr := tr.BeginWithNew(t.Context(), topic, "g")
+		if err := errors.Join(inspectErr, peekErr, beginErr); err != nil || lag != 2 || state.Lag != 2 || seen != 2 {
+			t.Errorf("Lag, Inspect and Peek find %d, %d and %d messages, want 2; errors: %v", lag, state.Lag, seen, err)
+		}
+	}
+	if byID.Load() {
+		t.Error("the client has looked up a topic by its id")
 	}
 }
 

@@ -162,6 +162,20 @@ func (c *cluster) committed(t testing.TB, group, topic string, partition int32) 
 	return -1
 }
 
+// commit stores an offset for each partition of the topics. The group must have no member.
+func (c *cluster) commit(t testing.TB, group string, offset int64, topics ...string) {
+	t.Helper()
+	details, err := c.admin.ListTopics(t.Context(), topics...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	offsets := make(kadm.Offsets)
+	details.EachPartition(func(p kadm.PartitionDetail) { offsets.AddOffset(p.Topic, p.Partition, offset, -1) })
+	if err := c.admin.CommitAllOffsets(t.Context(), group, offsets); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // keyed returns a message with this key. Its UUID and payload are id.
 func keyed(key, id string) *message.Message {
 	msg := message.NewMessage(id, []byte(id))

@@ -2,13 +2,11 @@ package kafka
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/seambus/seambus/transport"
@@ -35,8 +33,8 @@ func (t *Transport) Peek(ctx context.Context, topic, group string, see func(*mes
 // uncommitted returns the range of offsets of each partition in which the group is behind.
 func (t *Transport) uncommitted(ctx context.Context, topic, group string) (from map[int32]kgo.Offset, to map[int32]int64, err error) {
 	admin := kadm.NewClient(t.client)
-	committed, err := admin.FetchOffsets(ctx, group)
-	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+	committed, err := t.committed(ctx, topic, group)
+	if err != nil {
 		return nil, nil, err
 	}
 	starts, err := listed(admin.ListStartOffsets(ctx, topic))
@@ -51,11 +49,7 @@ func (t *Transport) uncommitted(ctx context.Context, topic, group string) (from 
 	from, to = make(map[int32]kgo.Offset), make(map[int32]int64)
 	for number, end := range ends[topic] {
 		first := starts[topic][number].Offset
-		c, ok := committed.Lookup(topic, number)
-		if c.Err != nil {
-			return nil, nil, c.Err
-		}
-		if ok && c.At <= end.Offset { // a member whose commit is beyond the end begins at the start
+		if c, ok := committed[number]; ok && c.At <= end.Offset { // a member whose commit is beyond the end begins at the start
 			first = max(first, c.At)
 		}
 		if first < end.Offset {
