@@ -87,7 +87,7 @@ func (b *barrier) passed(ctx context.Context, t transport.Transport) (bool, erro
 		}
 		for range 3 { // the count is approximate
 			if n, err := t.Lag(ctx, b.Topic, b.Group); errors.Is(err, errors.ErrUnsupported) {
-				return false, errCannotTell
+				return false, fmt.Errorf("%w (%w)", errCannotTell, err)
 			} else if err != nil {
 				return false, fmt.Errorf("that broker cannot be asked: %w", err)
 			} else if n != 0 {

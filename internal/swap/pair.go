@@ -1,6 +1,7 @@
 package swap
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,7 +48,7 @@ func (p pair) Peek(ctx context.Context, topic, group string, see func(*message.M
 	for _, t := range []transport.Transport{p.old, p.Transport} {
 		peeker, ok := t.(transport.Peeker)
 		if !ok {
-			return fmt.Errorf("the topic is changing its broker, and %s does not show which events wait", t.Capabilities().Name)
+			return fmt.Errorf("the topic is changing its broker, and %s does not show which events wait: %w", t.Capabilities().Name, errors.ErrUnsupported)
 		}
 		if err := peeker.Peek(ctx, topic, group, see); err != nil {
 			return err
@@ -66,7 +67,7 @@ func (p pair) Inspect(ctx context.Context, topic, group string) (transport.Group
 			both.Oldest = one.Oldest
 		}
 	}
-	return both, errors.Join(errA, errB)
+	return both, pairError(errA, errB)
 }
 
 // worse returns the larger value. Zero on one transport does not hide that the other is unknown.
@@ -81,11 +82,26 @@ func (p pair) Lag(ctx context.Context, topic, group string) (int64, error) {
 	a, okA := p.old.(transport.Lagger)
 	b, okB := p.Transport.(transport.Lagger)
 	if !okA || !okB {
-		return 0, errors.New("one of the topic's two transports does not report its lag")
+		return 0, fmt.Errorf("one of the topic's two transports does not report its lag: %w", errors.ErrUnsupported)
 	}
 	onOld, errA := a.Lag(ctx, topic, group)
 	onNew, errB := b.Lag(ctx, topic, group)
-	return max(onOld, onNew), errors.Join(errA, errB)
+	return max(onOld, onNew), pairError(errA, errB)
+}
+
+// PairError says that both transports of a topic have failed. Their errors may be of different kinds.
+type PairError struct{ Old, New error }
+
+func (e *PairError) Error() string { return errors.Join(e.Old, e.New).Error() }
+
+// Unwrap returns both errors.
+func (e *PairError) Unwrap() []error { return []error{e.Old, e.New} }
+
+func pairError(ofOld, ofNew error) error {
+	if ofOld == nil || ofNew == nil {
+		return cmp.Or(ofOld, ofNew)
+	}
+	return &PairError{Old: ofOld, New: ofNew}
 }
 
 // Inspect returns what t can tell about a group. The rest is unknown.

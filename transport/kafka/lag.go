@@ -19,6 +19,9 @@ var _ transport.Lagger = (*Transport)(nil)
 // offset until the group has passed it.
 func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error) {
 	n, _, err := t.lag(ctx, t.cfg.names().Topic(topic), t.cfg.names().Group(group))
+	if errors.Is(err, kerr.GroupAuthorizationFailed) || errors.Is(err, kerr.TopicAuthorizationFailed) {
+		err = fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
+	}
 	if err != nil {
 		return 0, fmt.Errorf("kafka: lag of group %q on topic %q: %w", group, topic, classify(err))
 	}

@@ -78,6 +78,22 @@ func TestCommitsAreReadWithoutALookupOfTopicIDs(t *testing.T) {
 	}
 }
 
+// The deadlines of a saga wait after each other error.
+func TestOnlyARefusedRightRulesTheLagOut(t *testing.T) {
+	t.Parallel()
+	for cause, want := range map[*kerr.Error]bool{kerr.GroupAuthorizationFailed: true, kerr.UnknownServerError: false} {
+		c := newFake(t)
+		c.fake.ControlKey(int16(kmsg.OffsetFetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
+			resp := r.ResponseKind().(*kmsg.OffsetFetchResponse)
+			resp.Groups = []kmsg.OffsetFetchResponseGroup{{Group: "g", ErrorCode: cause.Code}}
+			return resp, nil, true
+		})
+		if _, err := c.open(t).Lag(t.Context(), c.mustTopic(t, 1), "g"); !errors.Is(err, cause) || errors.Is(err, errors.ErrUnsupported) != want {
+			t.Errorf("%v: got %v", cause, err)
+		}
+	}
+}
+
 // Transactions of other producers end with markers, which are records but not messages. If a group
 // has handled all messages, its lag must be 0, even if the last transaction was aborted.
 func TestTransactionsLeaveNoLag(t *testing.T) {

@@ -79,7 +79,7 @@ func (t *Transport) get(ctx context.Context, into any, query url.Values, kind st
 	defer answer.Body.Close() //nolint:errcheck // it was only read
 	switch code := answer.StatusCode; {
 	case code == http.StatusUnauthorized, code == http.StatusForbidden:
-		return fmt.Errorf("management API: status %d: check the password, and give the user the tag management", code)
+		return fmt.Errorf("management API: status %d: check the password, and give the user the tag management: %w", code, errors.ErrUnsupported)
 	case code >= http.StatusInternalServerError:
 		return fmt.Errorf("management API: %w: status %d", transport.ErrUnreachable, code)
 	case code != http.StatusOK:
@@ -92,7 +92,8 @@ func (t *Transport) get(ctx context.Context, into any, query url.Values, kind st
 }
 
 // Lag returns the number of messages that a group has not finished; see [transport.Lagger]. Without
-// the setting management, or if the API never counts, the error matches [errors.ErrUnsupported].
+// the setting management, or if the API refuses the user or never counts, the error matches
+// [errors.ErrUnsupported].
 //
 // Messages that wait in the queue or in this process count at once. Those that another process has
 // prefetched count after 15 seconds at most, as LagDelay of [transport.Capabilities] says.

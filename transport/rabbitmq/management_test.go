@@ -183,6 +183,9 @@ func TestErrorsOfTheManagementAPIShowNeitherItsAnswerNorThePassword(t *testing.T
 		if err == nil || strings.Contains(err.Error(), "sesame") || strings.Contains(err.Error(), "\x1b") || errors.Is(err, transport.ErrUnavailable) != outage {
 			t.Errorf("status %d: got %q", status, err)
 		}
+		if errors.Is(err, errors.ErrUnsupported) != (status == http.StatusUnauthorized) {
+			t.Errorf("status %d: got %q; only a refused user rules the question out", status, err)
+		}
 		api.Close()
 	}
 }

@@ -90,8 +90,11 @@ func (c *cluster) Lag(ctx context.Context, topic, group string) (int64, error) {
 		all, err = c.backlogs(c.settings.topic(topic), c.settings.group(group))
 		return err
 	})
-	if errors.Is(err, sarama.ErrOutOfBrokers) {
+	switch {
+	case errors.Is(err, sarama.ErrOutOfBrokers):
 		err = fmt.Errorf("%w: %w", transport.ErrUnavailable, err)
+	case errors.Is(err, sarama.ErrGroupAuthorizationFailed), errors.Is(err, sarama.ErrTopicAuthorizationFailed):
+		err = fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("%s: lag of group %q on topic %q: %w", scheme, group, topic, err)

@@ -11,6 +11,7 @@ import (
 	wmsqs "github.com/ThreeDotsLabs/watermill-aws/sqs"
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/middleware"
 
 	"github.com/seambus/seambus/transport"
@@ -138,10 +139,25 @@ func (q *queues) Inspect(ctx context.Context, topic, group string) (transport.Gr
 // Lag returns the number of messages in the queue. SQS updates it with a delay of up to a minute.
 func (q *queues) Lag(ctx context.Context, topic, _ string) (int64, error) {
 	n, err := q.count(ctx, q.settings.queue(topic))
+	if lacksRight(err) {
+		err = fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
+	}
 	if err != nil {
 		return 0, fmt.Errorf("%s: lag on topic %q: %w", scheme, topic, err)
 	}
 	return n, nil
+}
+
+// lacksRight reports whether SQS has refused a call. STS uses the same code if the SDK gets no credentials
+// from it; its error is then inside that of the call.
+func lacksRight(err error) bool {
+	call, called := errors.AsType[*smithy.OperationError](err)
+	answer, answered := errors.AsType[smithy.APIError](err)
+	if !called || !answered {
+		return false
+	}
+	_, ofOtherService := errors.AsType[*smithy.OperationError](call.Err)
+	return !ofOtherService && (answer.ErrorCode() == "AccessDenied" || answer.ErrorCode() == "AccessDeniedException")
 }
 
 func (q *queues) count(ctx context.Context, name string) (sum int64, err error) {

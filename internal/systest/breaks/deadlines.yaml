@@ -133,3 +133,10 @@
   package: transport/rabbitmq
   test: TestLagIncludesWhatAnotherProcessHolds
   level: all
+
+- promise: A deadline waits after an unknown error of the broker.
+  file: saga/internal/backlog/broker.go
+  old: '(errors.Is(err, errors.ErrUnsupported) || lacksRight(err))'
+  new: '(err != nil || lacksRight(err))'
+  package: saga/internal/backlog
+  test: TestWhatEachKindOfBrokerTellsADeadline/unknown_error

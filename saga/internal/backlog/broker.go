@@ -1,10 +1,12 @@
 package backlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -90,8 +92,8 @@ type position struct {
 	backlog bool
 }
 
-// readBroker adds what the broker has. If the broker has refused the question from the start, for
-// example because a right is missing, deadlines do not wait: each would wait for the whole limit.
+// readBroker adds what the broker has. After an error deadlines wait, unless the question was ruled out
+// from the start: each deadline would then wait for the whole limit.
 func (r *Reader) readBroker(ctx context.Context, v *View, t *topic) {
 	ctx, cancel := context.WithTimeout(ctx, brokerPatience)
 	defer cancel()
@@ -101,7 +103,7 @@ func (r *Reader) readBroker(ctx context.Context, v *View, t *topic) {
 	case err == nil:
 		t.answered = t.answered || !at.local
 		r.addPosition(ctx, v, t, at)
-	case t.answered || at.backlog || ctx.Err() != nil || mayPass(err):
+	case t.answered || at.backlog || ctx.Err() != nil || !ruledOut(err):
 		v.blockAllf("the backlog of topic %q cannot be read: %s", t.name, errtext.Clean(err))
 	default:
 		t.marks = nil
@@ -139,14 +141,29 @@ func (r *Reader) addPosition(ctx context.Context, v *View, t *topic, at position
 	}
 }
 
-// mayPass reports whether err is that of an outage.
-func mayPass(err error) bool {
-	trouble := dialect.TroubleOf(err)
-	return errors.Is(err, transport.ErrUnavailable) || errors.Is(err, transport.ErrClosed) || errors.Is(err, context.DeadlineExceeded) ||
-		trouble != dialect.NoTrouble && !trouble.HidesTable()
+// ruledOut reports whether err says that the transport, its settings or its rights do not allow a
+// question. Each other error may pass.
+func ruledOut(err error) bool {
+	if both, ok := errors.AsType[*swap.PairError](err); ok {
+		return ruledOut(both.Old) && ruledOut(both.New)
+	}
+	return !isOutage(err) && (errors.Is(err, errors.ErrUnsupported) || lacksRight(err))
 }
 
-var errNoLag = errors.New("the transport does not report its lag")
+// lacksRight reports whether a database has refused a statement to its user. A refused login does not
+// count: it may pass, for example while a password is rotated.
+func lacksRight(err error) bool {
+	if dialect.TroubleOf(err) != dialect.Denied {
+		return false
+	}
+	var postgres interface{ SQLState() string }
+	if errors.As(err, &postgres) {
+		return postgres.SQLState() == "42501"
+	}
+	return slices.ContainsFunc([]string{"Error 1044", "Error 1142", "Error 1143"}, func(code string) bool { return strings.Contains(err.Error(), code) })
+}
+
+var errNoLag = fmt.Errorf("the transport does not report its lag: %w", errors.ErrUnsupported)
 
 // position uses the best that the transport has: the events themselves, the age of the oldest one, or
 // only their number.
@@ -165,8 +182,10 @@ func (r *Reader) position(ctx context.Context, t *topic) (position, error) {
 			switch since, found, err := r.peek(ctx, peeker, t.name); {
 			case err == nil && found:
 				return position{watermark: since, seen: true}, nil
-			case err == nil || mayPass(err):
-				return empty, err
+			case err == nil:
+				return empty, nil
+			case !errors.Is(err, errNoTime) && !ruledOut(err): // the age would miss an event that was published late
+				return position{backlog: true}, err
 			}
 		}
 	}
@@ -206,7 +225,7 @@ func (r *Reader) peek(ctx context.Context, broker transport.Peeker, topic string
 			events = append(events, peeked{identity{env.Source, env.ID}, env.Time})
 		}
 	})
-	if err := errors.Join(err, unreadable); err != nil {
+	if err := cmp.Or(err, unreadable); err != nil {
 		return since, false, err
 	}
 	slices.SortFunc(events, func(a, b peeked) int { return a.recorded.Compare(b.recorded) })

@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -67,6 +68,23 @@ func (s showing) Peek(_ context.Context, _, _ string, see func(*message.Message)
 	return nil
 }
 
+// hiding cannot show its events.
+type hiding struct {
+	aging
+
+	peekErr error
+}
+
+func (h hiding) Peek(context.Context, string, string, func(*message.Message)) error { return h.peekErr }
+
+var errUnknown = errors.New("UNKNOWN_TOPIC_ID")
+
+// sqlState is an error of PostgreSQL.
+type sqlState string
+
+func (s sqlState) Error() string    { return string(s) }
+func (s sqlState) SQLState() string { return string(s) }
+
 // The deadline was a minute ago.
 func TestWhatEachKindOfBrokerTellsADeadline(t *testing.T) {
 	t.Parallel()
@@ -79,7 +97,17 @@ func TestWhatEachKindOfBrokerTellsADeadline(t *testing.T) {
 	}{
 		"nothing":                      {broker: silent{}},
 		"no lag":                       {broker: counting{}},
-		"no right":                     {broker: counting{err: errors.New("denied")}},
+		"ruled out":                    {broker: counting{err: errors.ErrUnsupported}},
+		"no right on PostgreSQL":       {broker: counting{err: sqlState("42501")}},
+		"no right on MySQL":            {broker: counting{err: errors.New("Error 1142 (42000): SELECT command denied")}},
+		"no login on PostgreSQL":       {broker: counting{err: sqlState("28P01")}, waits: true},
+		"no login on MySQL":            {broker: counting{err: errors.New("Error 1045 (28000): Access denied")}, waits: true},
+		"no table":                     {broker: counting{err: sqlState("42P01")}, waits: true},
+		"unknown error":                {broker: counting{err: errUnknown}, waits: true},
+		"unknown error of Peek":        {broker: hiding{aging{one, after}, errUnknown}, waits: true},
+		"Peek ruled out":               {broker: hiding{aging{one, after}, errors.ErrUnsupported}},
+		"two brokers, both ruled out":  {broker: counting{err: &swap.PairError{Old: errors.ErrUnsupported, New: sqlState("42501")}}},
+		"two brokers, one fails":       {broker: counting{err: &swap.PairError{Old: errors.ErrUnsupported, New: errUnknown}}, waits: true},
 		"outage":                       {broker: counting{err: transport.ErrUnavailable}, waits: true},
 		"lag before any delivery":      {broker: one, waits: true},
 		"lag after an earlier event":   {broker: one, delivered: before, waits: true},
@@ -174,6 +202,21 @@ func TestRefusedConnectionToTheBrokersDatabaseIsAnOutage(t *testing.T) {
 	})
 }
 
+func TestUnknownErrorCountsAsAnOutage(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		broker, deadline := &counting{err: errUnknown}, time.Now()
+		r := newReader(t, broker)
+		for _, want := range []bool{true, true, true, false} { // after 0, 14, 28 and 42 seconds
+			if got := waits(t, r, deadline); got != want {
+				t.Errorf("after %v: waits is %v", time.Since(deadline), got)
+			}
+			broker.err = nil
+			await.Virtual(14 * time.Second)
+		}
+	})
+}
+
 func TestDeadlinesShareAReadingThatBeganAfterThem(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -237,7 +280,7 @@ func (n numbering) Inspect(context.Context, string, string) (transport.GroupStat
 func TestRefusedRequestFreesNoDeadlineBehindAKnownBacklog(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		refusal := errors.New("management API: status 429")
+		refusal := errors.ErrUnsupported
 		broker, deadline := &numbering{counting: counting{lag: 50}, inspectErr: refusal}, time.Now()
 		r := newReader(t, broker)
 		if !waits(t, r, deadline) {

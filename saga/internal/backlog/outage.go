@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
@@ -41,11 +42,18 @@ func (o *outage) seen(at time.Time) {
 	}
 }
 
-// answered notes the result of a request to the broker.
+// answered notes the result of a question about the backlog. An unknown error counts as an outage.
 func (o *outage) answered(err error) {
-	if mayPass(err) && !errors.Is(err, transport.ErrClosed) {
+	endedHere := errors.Is(err, transport.ErrClosed) || errors.Is(err, context.Canceled)
+	if err != nil && !endedHere && !ruledOut(err) && dialect.TroubleOf(err) != dialect.NoTables {
 		o.seen(time.Now())
 	}
+}
+
+// isOutage reports whether err is known to be that of an outage.
+func isOutage(err error) bool {
+	trouble := dialect.TroubleOf(err)
+	return errors.Is(err, transport.ErrUnavailable) || errors.Is(err, context.DeadlineExceeded) || trouble != dialect.NoTrouble && !trouble.HidesTable()
 }
 
 // delivered notes an event that has come from the broker.
@@ -94,7 +102,9 @@ func (r *Reader) probe(ctx context.Context, topic string) (err error) {
 	defer cancel()
 	switch broker := swap.TransportFor(r.cfg.Transport, topic).(type) {
 	case transport.Pinger:
-		err = broker.Ping(ctx)
+		if err = broker.Ping(ctx); !isOutage(err) {
+			return nil // Ping also reports lasting problems of other subscriptions
+		}
 	case transport.Lagger:
 		_, err = broker.Lag(ctx, topic, r.cfg.Group)
 	}

@@ -28,7 +28,6 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"
@@ -193,7 +192,7 @@ func (r *Reader) read(ctx context.Context) *View {
 // count, like a dead letter.
 func readOutbox(ctx context.Context, v *View, box *outbox.Outbox, topic string) {
 	switch since, err := box.Oldest(ctx, topic); {
-	case dialect.TroubleOf(err) == dialect.Denied: // a process that only records may lack the right
+	case lacksRight(err): // a process that only records may lack the right
 	case err != nil:
 		v.blockAllf("outbox %s cannot be read: %v", box.Name(), err)
 	case !since.IsZero():
