@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -23,5 +24,19 @@ func TestRefusedOffsetIsDroppedIfTheAnswerHasOnlyTheIDOfItsTopic(t *testing.T) {
 	}
 	if left := offsets["orders"]; len(left) != 1 || left[0].Offset != 5 {
 		t.Errorf("the committed offsets are %v, want only that of partition 0", left)
+	}
+}
+
+// Other members may have committed later offsets while this one was out of the group.
+func TestCommitIsNotSentUnderANewMemberID(t *testing.T) {
+	t.Parallel()
+	parts := []*assignment{{stream: &stream{topic: "orders"}, info: new(topicInfo), owner: "old"}}
+	for id, want := range map[string]error{"old": nil, "new": errExpelled} {
+		req := &kmsg.OffsetCommitRequest{MemberID: id, Topics: []kmsg.OffsetCommitRequestTopic{
+			{Topic: "orders", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 5}}},
+		}}
+		if err := completeCommit(req, parts); !errors.Is(err, want) {
+			t.Errorf("as member %q: got %v, want %v", id, err, want)
+		}
 	}
 }

@@ -50,26 +50,6 @@ func (i *topicInfo) outdates(metadata *string) bool {
 	return i.id != noID && metadata != nil && strings.HasPrefix(*metadata, i.stampPrefix()) && *metadata != i.stamp()
 }
 
-// stamped returns a context in which the commits of parts get their metadata.
-func stamped(ctx context.Context, parts []*assignment) context.Context {
-	stamps := make(map[partitionID]*string)
-	for _, a := range parts {
-		if a.info.id != noID {
-			stamps[partitionID{a.stream.topic, a.number}] = new(a.info.stamp())
-		}
-	}
-	return kgo.PreCommitFnContext(ctx, func(req *kmsg.OffsetCommitRequest) error {
-		for _, t := range req.Topics {
-			for i := range t.Partitions {
-				if stamp := stamps[partitionID{t.Topic, t.Partitions[i].Partition}]; stamp != nil {
-					t.Partitions[i].Metadata = stamp
-				}
-			}
-		}
-		return nil
-	})
-}
-
 // onOffsetsFetched marks the assignments whose commit belongs to a deleted topic.
 func (m *member) onOffsetsFetched(_ context.Context, _ *kgo.Client, resp *kmsg.OffsetFetchResponse) error {
 	for _, t := range resp.Topics {
@@ -94,7 +74,7 @@ func (m *member) startOffsets(_ context.Context, offsets map[string]map[int32]kg
 				parts[number] = kgo.NewOffset().AtStart()
 				m.lost(topic, fmt.Errorf("partition %d: %w", number, errCreatedAgain))
 			}
-			a.startAt(parts[number].EpochOffset().Offset)
+			a.startAt(parts[number].EpochOffset())
 		}
 	}
 	return offsets, nil

@@ -13,6 +13,9 @@
 // one. This bounds memory. A partition that [WithMaxGap] stops is logged, and Ping returns an error.
 // A bus with an inbox keeps events with long delays there, so that they do not stop a partition.
 //
+// A member also commits the offsets of quiet partitions: several times a minute, and before it gives
+// a topic up. Otherwise Kafka could delete them at a stop, because of their age.
+//
 // A new group starts at the earliest offset. Only committed transactions are read.
 //
 // When a partition is revoked, the contexts of its handlers end with transport.ErrLeaseLost as

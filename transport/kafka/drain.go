@@ -27,6 +27,7 @@ type balancer struct {
 // JoinGroupMetadata adds the draining partitions to those that the member owns, and leaves out the topics
 // that it stops reading.
 func (b balancer) JoinGroupMetadata(topics []string, assigned map[string][]int32, generation int32) []byte {
+	b.member.joinsWith(topics)
 	encoded := b.GroupBalancer.JoinGroupMetadata(slices.DeleteFunc(slices.Clone(topics), b.member.stops), assigned, generation)
 	draining, meta := b.member.draining(), kmsg.NewConsumerMemberMetadata()
 	if len(draining) == 0 || meta.ReadFrom(encoded) != nil {
@@ -78,15 +79,22 @@ func (m *member) stops(topic string) bool {
 	return st.stops
 }
 
-// stopSoon calls stop after one heartbeat. The other members need as long to notice a rebalance, so an
-// earlier one would only delay a stop that ends meanwhile.
-func (st *stream) stopSoon() { time.AfterFunc(st.member.transport.heartbeat(), st.stop) }
+// stopSoon gives the partitions of a topic away after one heartbeat. The other members need as long to notice a
+// rebalance, so an earlier one would only delay a stop that ends meanwhile. A static member keeps them.
+func (st *stream) stopSoon() {
+	if began := time.Now(); !st.member.static() {
+		go st.member.retryAfterHeartbeats(func(ctx context.Context) bool { return st.stop(ctx, began) })
+	}
+}
 
-// stop gives the partitions of a topic away, unless a subscription still receives, or all have ended. A
-// static member keeps them.
-func (st *stream) stop() {
-	if st.member.static() || !slices.ContainsFunc(st.assignments(), (*assignment).busy) {
-		return
+// stop does nothing if a subscription still receives, or all have ended. It returns false if it could not
+// renew the offsets.
+func (st *stream) stop(ctx context.Context, began time.Time) bool {
+	if st.receives() || !slices.ContainsFunc(st.assignments(), (*assignment).busy) {
+		return true
+	}
+	if !st.renew(ctx, began) {
+		return false
 	}
 	st.mu.Lock()
 	defer st.mu.Unlock()
@@ -94,6 +102,7 @@ func (st *stream) stop() {
 		st.stops = true
 		st.member.client.ForceRebalance()
 	}
+	return true
 }
 
 // releaseDrained gives away each draining partition whose handlers have ended, until the member is closed.

@@ -13,7 +13,9 @@ func (m *member) keptAfterExpulsion() map[*stream]bool {
 	if id == m.id {
 		return nil
 	}
+	m.mu.Lock()
 	m.id = id
+	m.mu.Unlock()
 	kept := make(map[*stream]bool)
 	for _, a := range m.assignments(nil) {
 		kept[a.stream] = true

@@ -174,3 +174,14 @@ func (t *Transport) Draining() (n int) {
 	}
 	return n
 }
+
+// WithRenewal sets how often the offset of a quiet partition is committed again.
+func WithRenewal(d time.Duration) Option { return option(func(c *config) { c.renewEvery = d }) }
+
+// Started returns the number of the member's partitions of a topic whose commits it has read.
+func (t *Transport) Started(group, topic string) int {
+	t.mu.Lock()
+	st := t.members[group].subscribed(topic)
+	t.mu.Unlock()
+	return len(slices.DeleteFunc(st.assignments(), (*assignment).starting))
+}

@@ -55,17 +55,24 @@ func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport
 }
 
 func (t *Transport) countMembers(ctx context.Context, topic, group string) (n int, err error) {
-	groups, err := kadm.NewClient(t.client).DescribeGroups(ctx, group)
-	if err = errors.Join(err, groups[group].Err); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
-		return 0, err
-	}
-	stable := groups[group].State == "Stable" // during a rebalance Kafka does not name the members' topics
-	for _, m := range groups[group].Members {
-		if joined, ok := m.Join.AsConsumer(); !stable || !ok || slices.Contains(joined.Topics, topic) {
+	described, err := t.describeMembers(ctx, group)
+	for _, m := range described.Members {
+		if joined, ok := m.Join.AsConsumer(); described.State != stable || !ok || slices.Contains(joined.Topics, topic) {
 			n++
 		}
 	}
-	return n, nil
+	return n, err
+}
+
+// stable is the state of a group between two rebalances. Only then does Kafka name the members' topics.
+const stable = "Stable"
+
+func (t *Transport) describeMembers(ctx context.Context, group string) (kadm.DescribedGroup, error) {
+	groups, err := kadm.NewClient(t.client).DescribeGroups(ctx, group)
+	if err = errors.Join(err, groups[group].Err); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+		return kadm.DescribedGroup{}, err
+	}
+	return groups[group], nil
 }
 
 var errNoTime = errors.New("the producer of a record has set no time")

@@ -1,20 +1,32 @@
 package kafka
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
 
 // cursor is what an assignment knows about the client's place in the partition. The client skips
 // deleted records without an error, so the assignment compares this place with the start of the log.
 type cursor struct {
-	started bool  // the group's commit was fetched
-	next    int64 // offset of the next record; negative if the group has no commit and no record came yet
-	floor   int64 // offset that may be committed although no record came, or -1
-	behind  bool  // next was below the start of the log at the last check, and no record came since
+	started bool            // the group's commit was fetched
+	first   kgo.EpochOffset // that commit; negative if there is none
+	next    int64           // offset of the next record; negative if the group has no commit and no record came yet
+	floor   int64           // offset that may be committed although no record came, or -1
+	behind  bool            // next was below the start of the log at the last check, and no record came since
 }
 
-func (a *assignment) startAt(offset int64) {
+func (a *assignment) startAt(commit kgo.EpochOffset) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.cursor.started, a.cursor.next = true, offset
+	a.cursor.started, a.cursor.first, a.cursor.next = true, commit, commit.Offset
+}
+
+// starting reports whether the group's commit is still unknown.
+func (a *assignment) starting() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return !a.cursor.started && !a.gone.Load()
 }
 
 // fetchedFrom reports records that were deleted before the fetched ones. Gaps above the start of the

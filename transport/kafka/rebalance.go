@@ -8,6 +8,7 @@ import (
 )
 
 func (m *member) onAssigned(parts map[string][]int32) {
+	m.endComeback()
 	kept := m.keptAfterExpulsion()
 	for topic, numbers := range parts {
 		for _, n := range numbers {
@@ -74,7 +75,7 @@ func (m *member) onRevoked(parts map[string][]int32) {
 	defer cancel()
 	m.committing <- struct{}{}
 	defer func() { <-m.committing }()
-	if err := m.commit(ctx, revoked); err != nil {
+	if err := m.commit(ctx, revoked, progressOnly); err != nil {
 		m.log(slog.LevelWarn, "commit before the release of partitions failed", slog.Any("error", err))
 	}
 	m.release(revoked)

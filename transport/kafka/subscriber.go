@@ -50,7 +50,13 @@ type source struct {
 // open checks that the topic exists and that this user may read it, and joins the group.
 func (t *Transport) open(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
 	topic, group := t.cfg.names().Topic(sub.Topic()), t.cfg.names().Group(sub.Group())
-	check := func() error { return errors.Join(t.checkTopic(ctx, topic, rightRead), t.checkGroup(ctx, group)) }
+	var back *comeback
+	check := func() (err error) {
+		if err = errors.Join(t.checkTopic(ctx, topic, rightRead), t.checkGroup(ctx, group)); err == nil {
+			back, err = t.findComeback(ctx, group)
+		}
+		return err
+	}
 	if err := t.reach(ctx, check); err != nil {
 		return nil, err
 	}
@@ -60,7 +66,7 @@ func (t *Transport) open(ctx context.Context, sub *delivery.Subscription) (deliv
 		return nil, err
 	}
 	defer unlock()
-	st, err := t.join(group, topic, sub)
+	st, err := t.join(group, topic, sub, back)
 	if err != nil {
 		return nil, err
 	}

@@ -112,3 +112,17 @@
   new: 'return false'
   package: transport/kafka
   test: TestStaticMemberHoldsUpTheRebalanceForItsCall
+
+- promise: On Kafka, a member gives a topic up only after it has committed each partition again.
+  file: transport/kafka/expiry.go
+  old: 'return err == nil && known ||'
+  new: 'return err != nil || known ||'
+  package: transport/kafka
+  test: TestMemberGivesATopicUpOnlyAfterItHasCommittedEachPartitionAgain
+
+- promise: On Kafka, the restart of a static member with several topics causes no rebalance.
+  file: transport/kafka/member.go
+  old: 'case renewed && !m.static():'
+  new: 'case renewed:'
+  package: transport/kafka
+  test: TestRestartOfAStaticMemberWithTwoTopicsCausesNoRebalance
