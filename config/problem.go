@@ -161,7 +161,7 @@ func (l Link) unreached(err error) error {
 		text := strings.TrimPrefix(network.Err.Error(), "connect: ")
 		return errtext.Reworded(fmt.Sprintf("%s does not answer: %s: check the address, and that the server runs", l, text), err)
 	}
-	if dialect.TroubleOf(err) == dialect.Denied {
+	if dialect.TroubleOf(err).RefusesLogin() {
 		return errtext.Reworded(fmt.Sprintf("%s refuses the login: %s: check the user, its password and its rights", l, cause), err)
 	}
 	return errtext.Reworded(fmt.Sprintf("%s does not answer: %s", l, cause), err)

@@ -112,7 +112,7 @@ func (h *Health) ping() {
 	switch trouble := dialect.TroubleOf(err); {
 	case err != nil && ctx.Err() != nil:
 		err = fmt.Errorf("%w within %v: %w", dialect.ErrNoAnswer, patience, err)
-	case trouble == dialect.Crowded, trouble == dialect.Denied: // the server answers, and the pool has its connections
+	case trouble == dialect.Crowded, trouble.RefusesLogin(): // the server answers, and the pool has its connections
 		err = nil
 	}
 	h.mu.Lock()

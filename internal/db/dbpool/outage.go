@@ -120,7 +120,7 @@ func (p *Probe) suspects(err error) bool {
 	if trouble == dialect.ReadOnly {
 		return p.write != ""
 	}
-	return trouble == dialect.Unreachable || trouble == dialect.NotYet || trouble == dialect.Denied || trouble == dialect.Crowded
+	return trouble == dialect.Unreachable || trouble == dialect.NotYet || trouble.RefusesLogin() || trouble == dialect.Crowded
 }
 
 // Away reports whether an outage is known. It sends no request.
@@ -231,7 +231,7 @@ func (p *Probe) ask(ctx context.Context, suspicion error) {
 func (p *Probe) request(ctx context.Context, write string) error {
 	err := p.pool.Do(ctx, p.pool.db.PingContext)
 	trouble := dialect.TroubleOf(err)
-	refusesLogin := trouble == dialect.Crowded || trouble == dialect.Denied
+	refusesLogin := trouble == dialect.Crowded || trouble.RefusesLogin()
 	switch {
 	case trouble == dialect.Unanswered && p.pool.conns.Full(): // the request has waited for the pool
 		return nil

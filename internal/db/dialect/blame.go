@@ -19,7 +19,7 @@ func ServerFailed(err error) bool {
 		trouble = ofState(found[1])
 	}
 	switch trouble {
-	case ReadOnly, DiskFull, Deadlock, Crowded, Locked, Pooled, NotYet:
+	case ReadOnly, DiskFull, Deadlock, Crowded, NoLogin, Locked, Pooled, NotYet:
 		return true
 	case Unanswered: // any other server can time out too
 		return NotStatementsFault(err)
@@ -49,6 +49,12 @@ func NotStatementsFault(err error) bool {
 		return mysqlFailed(found[1], found[2])
 	}
 	return errors.Is(err, sql.ErrConnDone) || sqliteFailed.MatchString(text)
+}
+
+// FromServer reports whether err has the code of an answer of PostgreSQL, MariaDB or MySQL.
+func FromServer(err error) bool {
+	_, hasState := errors.AsType[stateError](err)
+	return hasState || err != nil && (postgresText.MatchString(err.Error()) || mysqlText.MatchString(err.Error()))
 }
 
 type stateError interface {

@@ -26,6 +26,7 @@ const (
 	Deadlock    Trouble = "two transactions waited for each other" // or a serialization failure
 	NoTables    Trouble = "tables are missing: run `seambus migrate up`"
 	Denied      Trouble = "the database refuses the user or its rights"
+	NoLogin     Trouble = "the database refuses the login"
 	Crowded     Trouble = "the database takes no more connections"
 	Locked      Trouble = "another transaction holds a lock for too long"
 	Faulty      Trouble = "the database server has an internal error"
@@ -35,8 +36,14 @@ const (
 	Unreachable Trouble = "the database cannot be reached"
 )
 
-// HidesTable reports whether a table is missing, or the database user has no right to it.
+// HidesTable reports whether a table is missing, or the database user has no right to it. Callers
+// then work without the table, so a refused login must not count: it says nothing about a table.
 func (t Trouble) HidesTable() bool { return t == Denied || t == NoTables }
+
+// RefusesLogin is for the error of a request that needs no right on a table, such as a ping. It reports
+// whether the server has refused the user. MySQL has one error for a login and a statement that lack the
+// rights on a database.
+func (t Trouble) RefusesLogin() bool { return t == NoLogin || t == Denied }
 
 // TroubleOf returns the reason that a driver's error shows. It recognises error codes and texts,
 // because this package imports no driver.
@@ -54,10 +61,14 @@ func TroubleOf(err error) Trouble {
 	}
 	var state interface{ SQLState() string }
 	if errors.As(err, &state) {
-		if t := ofState(state.SQLState()); t != NoTrouble || !strings.Contains(text, noConnection) {
+		switch t, connects := ofState(state.SQLState()), strings.Contains(text, noConnection); {
+		case connects && t == Denied: // the user lacks the right CONNECT
+			return NoLogin
+		case connects && t == NoTrouble:
+			return Unreachable
+		default:
 			return t
 		}
-		return Unreachable
 	}
 	for _, t := range troubleTexts {
 		if strings.Contains(text, t.part) {
@@ -88,7 +99,7 @@ const noConnection = "failed to connect to"
 func ofState(state string) Trouble {
 	switch {
 	case strings.HasPrefix(state, "28"):
-		return Denied
+		return NoLogin
 	case strings.HasPrefix(state, "57P"):
 		return NotYet
 	case strings.HasPrefix(state, "08"), state == "25P03": // the server has ended an idle transaction
@@ -122,7 +133,7 @@ var troubleTexts = []struct {
 	{"no such table", NoTables},
 	{"Error 1040", Crowded},
 	{"Error 1044", Denied},
-	{"Error 1045", Denied},
+	{"Error 1045", NoLogin},
 	{"Error 1142", Denied},
 	{"Error 1143", Denied}, // for a column
 	{"Error 1203", Crowded},

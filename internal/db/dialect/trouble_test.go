@@ -28,7 +28,8 @@ func TestTroubleOf(t *testing.T) {
 		{&pgconn.PgError{Code: "53100"}, dialect.DiskFull},
 		{&pgconn.PgError{Code: "40P01"}, dialect.Deadlock},
 		{&pgconn.PgError{Code: "53300"}, dialect.Crowded},
-		{&pgconn.PgError{Code: "28P01"}, dialect.Denied},
+		{&pgconn.PgError{Code: "28P01"}, dialect.NoLogin},
+		{&pgconn.PgError{Code: "42501"}, dialect.Denied},
 		{&pgconn.PgError{Code: "57P03"}, dialect.NotYet},
 		{&pgconn.PgError{Code: "23505", Message: "No space left on device"}, dialect.NoTrouble}, // the code decides, not the text
 		{&mysql.MySQLError{Number: 1290, Message: "The server is running with the --read-only option"}, dialect.ReadOnly},
@@ -36,7 +37,7 @@ func TestTroubleOf(t *testing.T) {
 		{&mysql.MySQLError{Number: 1021, Message: "Disk full"}, dialect.DiskFull},
 		{&mysql.MySQLError{Number: 1213, Message: "Deadlock found"}, dialect.Deadlock},
 		{&mysql.MySQLError{Number: 1467, Message: "Failed to read auto-increment value"}, dialect.Deadlock},
-		{&mysql.MySQLError{Number: 1045, Message: "Access denied"}, dialect.Denied},
+		{&mysql.MySQLError{Number: 1045, Message: "Access denied"}, dialect.NoLogin},
 		{errors.New("attempt to write a readonly database (8)"), dialect.ReadOnly},
 		{errors.New("database or disk is full (13)"), dialect.DiskFull},
 		{errors.New("database is locked (5) (SQLITE_BUSY)"), dialect.Locked},
@@ -60,6 +61,21 @@ func TestTroubleOf(t *testing.T) {
 		}
 		if got := dialect.TroubleOf(err); got != c.want {
 			t.Errorf("%v: %q, want %q", err, got, c.want)
+		}
+	}
+}
+
+// Callers work without a table that is hidden, and some remember that. A password that is being changed
+// says nothing about a table.
+func TestRefusedLoginHidesNoTable(t *testing.T) {
+	t.Parallel()
+	for _, err := range []error{
+		&pgconn.PgError{Code: "28P01"},
+		fmt.Errorf("failed to connect to `user=x database=y`: %w", &pgconn.PgError{Code: "42501"}),
+		&mysql.MySQLError{Number: 1045, Message: "Access denied"},
+	} {
+		if got := dialect.TroubleOf(err); got.HidesTable() || got == dialect.NoTrouble {
+			t.Errorf("%v: %q", err, got)
 		}
 	}
 }
