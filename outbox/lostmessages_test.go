@@ -37,6 +37,8 @@ func TestRowsAreSentAgainIfADatabaseMayHaveLostThem(t *testing.T) {
 			"another broker":   {false, stopped, once},
 			"database stopped": {true, stopped, twice},
 			"rows are locked":  {true, locked, once},
+			"unknown error":    {true, errors.New("commands out of sync"), twice},
+			"server refuses":   {true, errors.New("Error 9999 (HY000): refused"), once},
 		} {
 			t.Run(name, func(t *testing.T) {
 				d := d.Another(t)

@@ -3,6 +3,7 @@ package relay
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"time"
@@ -111,10 +112,12 @@ func (r *runner) restartAfterFailover(ctx context.Context) error {
 }
 
 // suspectFailover treats err as a possible failover. It renews the leases at once, or sends unmarked
-// rows again if the broker is a database.
+// rows again if the broker is a database. An unknown error may come from a crash too, unless it is the
+// server's own answer. That may last, and each try would then send the rows again.
 func (r *runner) suspectFailover(err error) {
+	unknown := dialect.TroubleOf(err) == dialect.NoTrouble && !dialect.FromServer(err) && !errors.Is(err, context.Canceled)
 	switch {
-	case !r.store.Shared() || !failover.MayHaveStopped(err):
+	case !r.store.Shared() || !unknown && !failover.MayHaveStopped(err):
 	case r.caps.InDatabase: // a server may lose commits in a crash, and keep its number
 		r.lease.from.Break()
 	default: // the renewal shows whether the server is another one
