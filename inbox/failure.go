@@ -36,6 +36,8 @@ func (b *batch) classify(err error) error {
 	switch {
 	case b.called && b.ctx.Err() != nil: // for example, the handler has ignored its timeout
 		return err
+	case trouble == dialect.NoTrouble && !b.called && dialect.NotStatementsFault(err): // only the inbox's own statements have run
+		return consume.Uncounted(err)
 	case trouble == dialect.NoTrouble && !b.disconnected(): // the database works, but refuses this event
 		return err
 	case divisible && (!b.handled || len(b.events) > 1): // a part of the batch may succeed, and is tried at once

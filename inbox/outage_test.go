@@ -2,8 +2,10 @@ package inbox_test
 
 import (
 	"context"
+	"database/sql/driver"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -63,6 +65,37 @@ $$ BEGIN RAISE EXCEPTION 'canceling statement due to lock timeout' USING ERRCODE
 	if consume.IsUncounted(err) {
 		t.Errorf("after ten more attempts none counts: %v", err)
 	}
+}
+
+// The claim is the inbox's own statement. If an error of the server counted there, a healthy event could
+// become a dead letter without a call of its handler.
+func TestUnknownErrorOfTheServerInAClaimUsesUpNoAttempt(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		d.Migrated(t, dialect.SetInbox)
+		var answer error
+		in, err := inbox.New(d.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, text string, _ []driver.NamedValue) error {
+			if strings.Contains(text, "INTO seambus_inbox") {
+				return answer
+			}
+			return nil
+		}}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for text, counts := range map[string]bool{
+			"Error 9999 (HY000): a new error":            false,
+			"ERROR: a new limit (SQLSTATE 53999)":        false,
+			"Error 1366 (22007): Incorrect string value": true,
+		} {
+			answer = errors.New(text)
+			msgs := []*message.Message{deliver(keyed("e1", "k"))}
+			err := consume.Single(in.Batch(t.Context(), group, msgs, func(context.Context, []*message.Message) error { return nil }))
+			if !errors.Is(err, answer) || consume.IsUncounted(err) == counts {
+				t.Errorf("%s: got %v, which counts: %t", text, err, !consume.IsUncounted(err))
+			}
+		}
+	})
 }
 
 // After a handler call the inbox may have to write although the message's context has ended. A database
