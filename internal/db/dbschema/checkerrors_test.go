@@ -2,7 +2,9 @@ package dbschema_test
 
 import (
 	"context"
+	"database/sql/driver"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -38,4 +40,24 @@ func TestCheckReturnsAnErrorIfItsDeadlinePasses(t *testing.T) {
 		t.Errorf("Check returns %v, want an error that does not blame the tables", err)
 	}
 	check(t, tx.Rollback())
+}
+
+func TestCheckReturnsAnErrorIfItCannotReadASettingOfTheSession(t *testing.T) {
+	t.Parallel()
+	database := dialecttest.MySQL(t)
+	d, err := dialect.For(database.Migrated(t, dialect.SetOutbox))
+	check(t, err)
+	unknown := errors.New("Error 9999 (HY000): a new error")
+	noVariable := errors.New("Error 1193 (HY000): Unknown system variable 'log_bin'")
+	for answer, want := range map[error]error{unknown: unknown, noVariable: nil} {
+		db := database.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, text string, _ []driver.NamedValue) error {
+			if strings.Contains(text, "@@log_bin") {
+				return answer
+			}
+			return nil
+		}})
+		if err := dbschema.Of(d).Check(t.Context(), db, dialect.SetOutbox, dialect.DefaultPrefix); !errors.Is(err, want) {
+			t.Errorf("Check returns %v, want %v", err, want)
+		}
+	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
+	"strings"
 
 	"github.com/seambus/seambus/internal/db/dialect"
 )
@@ -13,6 +15,9 @@ var (
 	errBinlog     = errors.New("binlog_format is STATEMENT, with which MySQL and MariaDB refuse read committed transactions: " +
 		"set binlog_format to MIXED or ROW on the server")
 )
+
+// unknownVariable is the error of a server that lacks a variable. Such a server does not have its problem.
+const unknownVariable = "Error 1193"
 
 // session returns an error if the settings of a MySQL connection prevent relays or inboxes from
 // working. The error says what to set.
@@ -29,8 +34,11 @@ func (d Schema) session(ctx context.Context, db *sql.DB) error {
 		{`SELECT @@log_bin AND @@sql_log_bin AND @@binlog_format = 'STATEMENT'`, errBinlog},
 	} {
 		var wrong bool
-		if db.QueryRowContext(ctx, s.wrong).Scan(&wrong) == nil && wrong { // ignore errors, because a server without the variable does not have the problem
+		switch err := db.QueryRowContext(ctx, s.wrong).Scan(&wrong); {
+		case err == nil && wrong:
 			errs = append(errs, s.err)
+		case err != nil && !strings.Contains(err.Error(), unknownVariable):
+			return errors.Join(append(errs, fmt.Errorf("read the settings of the connection: %w", err))...)
 		}
 	}
 	return errors.Join(errs...)
