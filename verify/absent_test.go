@@ -2,6 +2,7 @@ package verify_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -49,6 +50,25 @@ func TestAHealthySagaIsComplete(t *testing.T) {
 type behind struct{ transport.Transport }
 
 func (behind) Lag(context.Context, string, string) (int64, error) { return 1, nil }
+
+// uncounted is a broker whose lag cannot be read.
+type uncounted struct {
+	transport.Transport
+
+	err error
+}
+
+func (u uncounted) Lag(context.Context, string, string) (int64, error) { return 0, u.err }
+
+func TestATopicWithoutRowsIsNotCompleteIfItsBrokerFails(t *testing.T) {
+	bubble(t, func(s *verifytest.Scene) {
+		s.Start()
+		s.Services[0].Transport = uncounted{s.Broker, errors.New("UNKNOWN_TOPIC_ID")}
+		s.Want("unknown", "UNKNOWN_TOPIC_ID")
+		s.Services[0].Transport = uncounted{s.Broker, errors.ErrUnsupported}
+		s.Want("complete")
+	})
+}
 
 func TestATopicWithoutRowsIsNotQuietIfItsGroupGetsEvents(t *testing.T) {
 	bubble(t, func(s *verifytest.Scene) {

@@ -3,6 +3,7 @@ package verify
 import (
 	"cmp"
 	"context"
+	"errors"
 	"hash/maphash"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/scan"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -133,7 +135,7 @@ func awaitArrivals(ctx context.Context, waiting []*comparison, end func(*compari
 }
 
 // lags reports whether the broker is known to have messages for the group. Its count may be approximate,
-// so lags reads a zero three times.
+// so lags reads a zero three times. If the broker fails, lags notes a doubt.
 func (c *comparison) lags(ctx context.Context) bool {
 	counter, ok := swap.TransportFor(c.service.Transport, c.Topic).(transport.Lagger)
 	if !ok {
@@ -142,7 +144,11 @@ func (c *comparison) lags(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for range 3 {
-		if n, err := counter.Lag(ctx, c.Topic, c.Group); err != nil || n > 0 {
+		n, err := counter.Lag(ctx, c.Topic, c.Group)
+		if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+			c.doubt("no given outbox has events of the topic, and the broker cannot tell whether it has some: " + errtext.Clean(err))
+		}
+		if err != nil || n > 0 {
 			return err == nil
 		}
 	}
