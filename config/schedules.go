@@ -117,23 +117,25 @@ type runningSchedule struct {
 }
 
 // readSchedules reviews the schedules of an outbox, and notes them for compareSchedules. Only its database
-// knows them, because the program declares them. It ignores errors: other checks report the tables and
-// rights that are needed.
-func (x *examination) readSchedules(ctx context.Context, db *sql.DB, box store) {
+// knows them, because the program declares them.
+func (x *examination) readSchedules(ctx context.Context, db *sql.DB, box store) error {
 	s, err := outboxstore.Open(ctx, db, box.prefix, outboxstore.Patience)
 	if err != nil {
-		return
+		return err
 	}
-	rows, _ := s.AllRecurring(ctx)
+	rows, err := s.AllRecurring(ctx)
+	x.misspeltSchedules(rows, box)
 	for _, r := range rows {
 		x.reviewRule(&r, box.path[1])
 		if r.Rule != recurrence.Off && len(x.config.Outboxes) > 1 {
-			digest, _ := s.LastDigest(ctx, &r)
+			digest, unread := s.LastDigest(ctx, &r)
+			err = cmp.Or(err, unread)
 			x.mu.Lock()
 			x.running = append(x.running, runningSchedule{box.path[1], r.Source, r.Name, digest})
 			x.mu.Unlock()
 		}
 	}
+	return err
 }
 
 // reviewRule warns about the rule with which a program has started, unless the file replaces that rule.

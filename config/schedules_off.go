@@ -1,8 +1,6 @@
 package config
 
 import (
-	"context"
-	"database/sql"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,23 +11,14 @@ import (
 )
 
 // misspeltSchedules warns if off: true names a schedule that has never run, while one with a similar name
-// is on. A retired schedule keeps its row, so it gets no warning. Errors are ignored: other checks
-// report the tables and rights that are needed.
-func (x *examination) misspeltSchedules(ctx context.Context, db *sql.DB, box store) {
+// is on. A retired schedule keeps its row, so it gets no warning.
+func (x *examination) misspeltSchedules(rows []outboxstore.Recurring, box store) {
 	var off []string
 	for name, s := range x.config.Schedules {
 		if s.of(box.path[1]) && (s.Off || s.Cron == recurrence.Off) {
 			off = append(off, name)
 		}
 	}
-	if len(off) == 0 {
-		return
-	}
-	s, err := outboxstore.Open(ctx, db, box.prefix, outboxstore.Patience)
-	if err != nil {
-		return
-	}
-	rows, _ := s.AllRecurring(ctx)
 	var on []string
 	for _, r := range rows {
 		if r.Rule != recurrence.Off && !slices.Contains(off, r.Name) {

@@ -56,3 +56,15 @@ func TestCheckTellsOfAMisspeltScheduleThatIsOff(t *testing.T) {
 		t.Errorf("check warns of a retired schedule:\n%s", out)
 	}
 }
+
+func TestCheckWarnsIfItCannotReadTheSchedules(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	db := d.Migrated(t, dialect.SetOutbox, dialect.SetRecurring)
+	d.Exec(t, db, `ALTER TABLE seambus_outbox_recurring RENAME name TO other`)
+	file := writeConfig(t, fmt.Sprintf("version: 1\nservice: shop\ntransport: memory\ndatabases: {main: {url: %q}}\n"+
+		"outboxes:\n  default: {relay: false}\n", d.DSN))
+	if _, out, errOut := call(t, "check", "--config", file); !strings.Contains(out+errOut, "its schedules were not checked") {
+		t.Errorf("check does not warn:\n%s%s", out, errOut)
+	}
+}
