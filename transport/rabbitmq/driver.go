@@ -159,14 +159,13 @@ func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 	if needs.Found != nil {
 		needs.Found("the broker answers")
 	}
-	for _, topic := range needs.Publishes {
-		err = errors.Join(err, t.ensureExchange(ctx, topic))
-	}
-	for _, q := range slices.DeleteFunc(s.queues(needs), func(q queue) bool { return !q.dead || needs.ReadOnly }) {
-		_, failed := t.ensureQueue(ctx, q)
-		err = errors.Join(err, failed)
-	}
-	if err != nil {
+	exchanges := inParallel(needs.Publishes, func(topic string) error { return t.ensureExchange(ctx, topic) })
+	forDeadLetters := slices.DeleteFunc(s.queues(needs), func(q queue) bool { return !q.dead || needs.ReadOnly })
+	queues := inParallel(forDeadLetters, func(q queue) error {
+		_, err := t.ensureQueue(ctx, q)
+		return err
+	})
+	if err := errors.Join(append(exchanges, queues...)...); err != nil {
 		return nil, fmt.Errorf("rabbitmq: %w", errors.Join(err, t.Close()))
 	}
 	return t, nil

@@ -8,6 +8,7 @@ import (
 	"math"
 	"net/url"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
@@ -27,22 +28,29 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 
 func (t *Transport) examine(ctx context.Context, needs transport.Needs) error {
 	s := &t.settings
-	e := &exam{t: t, needs: needs, began: time.Now(), managed: s.Management != ""}
+	e := &exam{t: t, needs: needs, began: time.Now(), managed: s.Management != "", unreadable: new(atomic.Pointer[error])}
 	if !e.managed {
 		e.unreadyf("unknown: whether the queues are bound, and whether arguments or policies drop messages; the lag is unknown too: set management")
 	}
 	queues := s.queues(needs)
-	for _, topic := range needs.Topics() {
-		e.exchange(ctx, s.exchange(topic), slices.ContainsFunc(queues, func(q queue) bool { return q.topic == topic }))
-	}
-	for _, q := range queues {
-		e.queue(ctx, q)
-	}
+	e.add(reportInOrder(needs, needs.Topics(), func(needs transport.Needs, topic string) *exam {
+		part := e.part(needs)
+		part.exchange(ctx, s.exchange(topic), slices.ContainsFunc(queues, func(q queue) bool { return q.topic == topic }))
+		return part
+	}))
+	e.add(reportInOrder(needs, queues, func(needs transport.Needs, q queue) *exam {
+		part := e.part(needs)
+		part.queue(ctx, q)
+		return part
+	}))
 	if !e.managed && len(needs.Subscriptions) > 0 && t.awaitsLostConsumers() {
 		tellf(needs.Warn, "unknown: whether a policy sets %s: %s", disconnectedTimeout, disconnectedHarm)
 	}
 	if e.managed && e.missing {
 		tellf(needs.Warn, "unknown: whether policies drop messages of the missing exchanges and queues: run `seambus create`, and check again")
+	}
+	if err := e.unreadable.Load(); err != nil {
+		e.failf("bindings and policies are unknown: %w", *err)
 	}
 	return errors.Join(e.errs...)
 }
@@ -56,6 +64,22 @@ type exam struct {
 	managed bool // whether the management API can be asked
 	missing bool // whether the program would create an exchange or a queue
 	errs    []error
+
+	unreadable *atomic.Pointer[error] // the first error of the management API, for all parts
+}
+
+// part returns the exam of one exchange or queue, which may run beside others.
+func (e *exam) part(needs transport.Needs) *exam {
+	return &exam{t: e.t, needs: needs, began: e.began, managed: e.managed && e.unreadable.Load() == nil, unreadable: e.unreadable}
+}
+
+// add takes over the findings of finished parts.
+func (e *exam) add(parts []*exam) {
+	for _, part := range parts {
+		e.managed = e.managed && part.managed
+		e.missing = e.missing || part.missing
+		e.errs = append(e.errs, part.errs...)
+	}
 }
 
 func (e *exam) failf(format string, args ...any) {
@@ -103,7 +127,7 @@ func (e *exam) exists(what string, err error) bool {
 // the API is not asked again.
 func (e *exam) read(ctx context.Context, into any, kind string, path ...string) bool {
 	if err := e.t.get(ctx, into, url.Values{"disable_stats": {"true"}}, kind, path...); err != nil {
-		e.failf("bindings and policies are unknown: %w", err)
+		e.unreadable.CompareAndSwap(nil, &err)
 		e.managed = false
 	}
 	return e.managed

@@ -102,35 +102,32 @@ func (t *Transport) ensure(what string, found error, declare func() error) (crea
 	case err != nil:
 		return false, fmt.Errorf("declare %s: %w", what, err)
 	}
-	if missing && t.needs.Changed != nil {
-		t.needs.Changed("created " + what)
-	}
 	return missing, nil
 }
 
 func (t *Transport) ensureExchange(ctx context.Context, topic string) error {
-	_, err := t.ensureExchangeType(ctx, topic)
+	_, _, err := t.ensureExchangeType(ctx, topic)
 	return err
 }
 
 // ensureExchangeType checks or creates an exchange, and returns its type. The type is empty if the user
 // has no right to compare it.
-func (t *Transport) ensureExchangeType(ctx context.Context, topic string) (kind string, err error) {
+func (t *Transport) ensureExchangeType(ctx context.Context, topic string) (kind string, created bool, err error) {
 	name := t.settings.exchange(topic)
 	if err := checkName("exchange", name); err != nil {
-		return "", err
+		return "", false, err
 	}
-	_, err = t.ensure(fmt.Sprintf("exchange %q", name), t.findExchange(ctx, name), func() (err error) {
+	created, err = t.ensure(fmt.Sprintf("exchange %q", name), t.findExchange(ctx, name), func() (err error) {
 		kind, err = t.declareExchange(ctx, name)
 		return err
 	})
-	return kind, err
+	return kind, created, err
 }
 
 // ensureQueue checks or creates a queue, its exchange and the binding. AMQP cannot ask for a binding,
 // so it is made each time, and not checked without the setting create.
 func (t *Transport) ensureQueue(ctx context.Context, q queue) (created bool, err error) {
-	kind, err := t.ensureExchangeType(ctx, q.topic)
+	kind, _, err := t.ensureExchangeType(ctx, q.topic)
 	if err := errors.Join(checkName("queue", q.name), err); err != nil {
 		return false, err
 	}
@@ -172,32 +169,40 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 	if err != nil {
 		return err
 	}
-	var errs []error
-	note := func(text string, err error) {
-		if errs = append(errs, err); err == nil {
-			needs.Found(text)
-		}
-	}
-	for _, topic := range needs.Topics() {
-		note(fmt.Sprintf("exchange %q exists", s.exchange(topic)), t.ensureExchange(ctx, topic))
-	}
-	for _, q := range s.queues(needs) {
-		note(fmt.Sprintf("queue %q exists and is bound", q.name), t.restoreQueue(ctx, q))
-	}
-	return errors.Join(append(errs, t.Close())...)
+	exchanges := reportInOrder(needs, needs.Topics(), func(needs transport.Needs, topic string) error { return t.restoreExchange(ctx, needs, topic) })
+	queues := reportInOrder(needs, s.queues(needs), func(needs transport.Needs, q queue) error { return t.restoreQueue(ctx, needs, q) })
+	return errors.Join(slices.Concat(exchanges, queues, []error{t.Close()})...)
 }
 
-// restoreQueue is ensureQueue, and also reports the binding of a queue that existed.
-func (t *Transport) restoreQueue(ctx context.Context, q queue) error {
+// restoreExchange is ensureExchange with a report.
+func (t *Transport) restoreExchange(ctx context.Context, needs transport.Needs, topic string) error {
+	_, created, err := t.ensureExchangeType(ctx, topic)
+	if created {
+		tellf(needs.Changed, "created exchange %q", t.settings.exchange(topic))
+	}
+	if err == nil {
+		tellf(needs.Found, "exchange %q exists", t.settings.exchange(topic))
+	}
+	return err
+}
+
+// restoreQueue is ensureQueue with a report, also of the binding of a queue that existed.
+func (t *Transport) restoreQueue(ctx context.Context, needs transport.Needs, q queue) error {
 	bound, unknown := t.isBound(ctx, q)
 	created, err := t.ensureQueue(ctx, q)
 	done := fmt.Sprintf("bound queue %q to exchange %q", q.name, t.settings.exchange(q.topic))
+	if created {
+		tellf(needs.Changed, "created queue %q", q.name)
+	}
 	switch {
 	case err != nil, created, bound:
 	case unknown != nil:
-		tellf(t.needs.MaybeChanged, "%s; it is unknown whether the binding was missing: %v", done, unknown)
+		tellf(needs.MaybeChanged, "%s; it is unknown whether the binding was missing: %v", done, unknown)
 	default:
-		tellf(t.needs.Changed, "%s; it lacks the events that were published while it was not bound", done)
+		tellf(needs.Changed, "%s; it lacks the events that were published while it was not bound", done)
+	}
+	if err == nil {
+		tellf(needs.Found, "queue %q exists and is bound", q.name)
 	}
 	return err
 }

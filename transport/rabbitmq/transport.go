@@ -85,6 +85,7 @@
 //	wire.go        the format of messages
 //	management.go  the lag, from the management API
 //	examine.go     what `seambus check` finds
+//	parallel.go    several exchanges or queues at the same time
 package rabbitmq
 
 import (
