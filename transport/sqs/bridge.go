@@ -113,7 +113,7 @@ func (t *Transport) span(ctx context.Context, from Queue, topic string) (*queue,
 	if err != nil {
 		return nil, nil, err
 	}
-	ctx, unlock, err := t.resolve(ctx)
+	ctx, unlock, err := t.resolve(ctx, topic)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -25,28 +26,28 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 		return err
 	}
 	t, _ := opened.(*Transport) // Open always returns this type
-	t.cfg.changed = needs.Changed
-	t.cfg.unknown = needs.Warn
-	var errs []error
-	for _, sub := range needs.Subscriptions {
-		tg := topicGroup{sub.Topic, sub.Group}
-		q, err := t.subscribeTo(ctx, tg)
-		if err == nil && t.cfg.fansOut(tg.topic) {
-			err = t.deliverable(ctx, q, t.knownARN(tg.topic), q.attrs["Policy"])
+	var changed, unknown, found together.Texts
+	t.cfg.changed, t.cfg.unknown = changed.Add, unknown.Add
+	errs := together.Each(needs.Subscriptions, func(sub transport.Subscription) error {
+		q, err := t.subscribeTo(ctx, topicGroup{sub.Topic, sub.Group})
+		if err == nil && t.cfg.fansOut(sub.Topic) {
+			err = t.deliverable(ctx, q, t.knownARN(sub.Topic), q.attrs["Policy"])
 		}
-		if err != nil {
-			errs = append(errs, err)
-			continue
+		if err == nil {
+			found.Add(t.Locate(sub.Topic, sub.Group) + " exists")
 		}
-		needs.Found(t.Locate(sub.Topic, sub.Group) + " exists")
-	}
-	for _, topic := range s.otherTopics(needs) {
-		if _, err := t.sender(ctx, topic); err != nil {
-			errs = append(errs, err)
-			continue
+		return err
+	})
+	errs = append(errs, together.Each(s.otherTopics(needs), func(topic string) error {
+		_, err := t.sender(ctx, topic)
+		if err == nil {
+			found.Add(t.cfg.destination(topic) + " exists")
 		}
-		needs.Found(t.cfg.destination(topic) + " exists")
-	}
+		return err
+	})...)
+	changed.Report(needs.Changed)
+	unknown.Report(needs.Warn)
+	found.Report(needs.Found)
 	return errors.Join(append(errs, t.Close())...)
 }
 

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -31,44 +32,56 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if needs.Unready != nil {
 		unready = onceEach(needs.Unready)
 	}
-	t.cfg.unknown = warn
+	var unknown together.Texts
+	t.cfg.unknown = unknown.Add
 	var errs []error
 	late := false
-	note := func(err error, required bool) {
-		if late || err == nil {
-			return // the calls after the end of ctx say nothing about the broker
+	note := func(r checked, required bool) {
+		if r.err == nil || r.late && late {
+			return // the other calls that ctx has ended say nothing more about the broker
 		}
-		late = ctx.Err() != nil
-		switch absent, ok := errors.AsType[*missingError](err); {
+		late = late || r.late
+		switch absent, ok := errors.AsType[*missingError](r.err); {
 		case ok && s.Create:
 			reportMissing(absent.what)
 		case required:
-			errs = append(errs, err)
+			errs = append(errs, r.err)
 		default:
-			unready("the outbox cannot publish to a topic of the settings: " + err.Error())
+			unready("the outbox cannot publish to a topic of the settings: " + r.err.Error())
 		}
 	}
-	for _, sub := range needs.Subscriptions {
+	subscribe := func(sub transport.Subscription) []checked {
 		tg := topicGroup{sub.Topic, sub.Group}
 		_, err := t.subscribeTo(ctx, tg)
-		note(err, true)
-		note(s.examineDelivery(ctx, t, tg), true)
+		return []checked{checkedAt(ctx, err), checkedAt(ctx, s.examineDelivery(ctx, t, tg))}
+	}
+	publish := func(topic string) checked {
+		_, err := t.sender(ctx, topic)
+		return checkedAt(ctx, err)
 	}
 	required := slices.Concat(needs.Publishes, needs.DeadLetters)
-	for _, topic := range required {
-		_, err := t.sender(ctx, topic)
-		note(err, true)
+	for _, r := range append(slices.Concat(together.Each(needs.Subscriptions, subscribe)...), together.Each(required, publish)...) {
+		note(r, true)
 	}
-	for _, topic := range s.otherTopics(needs) {
-		if needs.Relays && !slices.Contains(required, topic) { // the service starts also without these
-			_, err := t.sender(ctx, topic)
-			note(err, false)
+	if needs.Relays { // the service starts also without these topics
+		others := slices.DeleteFunc(s.otherTopics(needs), func(topic string) bool { return slices.Contains(required, topic) })
+		for _, r := range together.Each(others, publish) {
+			note(r, false)
 		}
 	}
+	unknown.Report(warn)
 	s.warnOfProducer(needs, warn)
 	t.cfg.describeReach(needs)
 	return errors.Join(append(errs, t.Close())...)
 }
+
+// checked is the result of one check. It is late if the time was over by then.
+type checked struct {
+	err  error
+	late bool
+}
+
+func checkedAt(ctx context.Context, err error) checked { return checked{err, ctx.Err() != nil} }
 
 // describeReach names the only topics to which an outbox can publish. The file does not say whether the
 // program needs others.
@@ -115,7 +128,9 @@ func (s *Settings) examineDelivery(ctx context.Context, t *Transport, tg topicGr
 			return fmt.Errorf("SNS topic %q does not exist; %w", arn, errExternal)
 		}
 	}
+	t.mu.Lock()
 	q := t.queues[tg]
+	t.mu.Unlock()
 	if q == nil {
 		return nil // reported already
 	}

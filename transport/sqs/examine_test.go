@@ -3,6 +3,7 @@ package sqs_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -126,4 +127,44 @@ func TestCheckAcceptsWhatAlterWouldCorrect(t *testing.T) {
 	if got := b.Attributes("orders_billing.fifo")["MaximumMessageSize"]; got != "262144" {
 		t.Errorf("check altered the queue: %s", got)
 	}
+}
+
+func needsOfTopics(n int) transport.Needs {
+	needs := transport.Needs{Logger: slog.New(slog.DiscardHandler)}
+	for i := range n {
+		needs.Subscriptions = append(needs.Subscriptions, transport.Subscription{Topic: fmt.Sprint("topic", i), Group: "billing"})
+	}
+	return needs
+}
+
+// The fake lists two SNS topics on a page, so a listing for each topic would need 110 calls.
+func TestCommandsLookUpTwentyDistantTopicsTogether(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := fakeaws.New()
+		b.Inject(fakeaws.Faults{Latency: 100 * time.Millisecond})
+		s := driver(b)().(*sqs.Settings)
+		s.Fanout = "sns"
+		for _, command := range []func(context.Context, transport.Needs) error{s.CreateMissing, s.Examine} {
+			began, before := time.Now(), b.Calls()["ListTopics"]
+			err := command(t.Context(), needsOfTopics(20))
+			if took, calls := time.Since(began), b.Calls()["ListTopics"]-before; err != nil || took > 8*time.Second || calls > 70 {
+				t.Errorf("got %v after %v and %d pages of topics, want at most 8s and 70", err, took, calls)
+			}
+		}
+	})
+}
+
+func TestTwentySlowLookupsBeginInASecond(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := fakeaws.New()
+		b.Inject(fakeaws.Faults{Latency: 40 * time.Millisecond})
+		ctx, cancel := context.WithTimeout(t.Context(), 990*time.Millisecond)
+		defer cancel()
+		err := driver(b)().(*sqs.Settings).CreateMissing(ctx, needsOfTopics(60))
+		if n := b.Calls()["CreateQueue"]; n < 19 || n > 20 {
+			t.Errorf("%d queues were created, want about 20: %v", n, err)
+		}
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awsarn "github.com/aws/aws-sdk-go-v2/aws/arn"
@@ -86,19 +87,52 @@ func (t *Transport) knownARN(topic string) string {
 	return cmp.Or(t.cfg.TopicARNs[topic], t.arns[topic])
 }
 
+// findTopic returns the ARN of the SNS topic with this name, or "" if it does not exist.
 func (t *Transport) findTopic(ctx context.Context, name string) (string, error) {
-	for pages := awssns.NewListTopicsPaginator(t.cfg.TopicClient, nil); pages.HasMorePages(); {
+	arn, err := t.topics.find(ctx, t.cfg.TopicClient, name)
+	if err != nil {
+		return "", fmt.Errorf("look up SNS topic %q: %w", name, ofCall(err))
+	}
+	return arn, nil
+}
+
+// topicList lets lookups share a listing. SNS finds a name only by listing all topics of the account, page
+// by page, and allows few of these calls.
+type topicList struct {
+	lock  chan struct{} // has room for one token
+	begun atomic.Int64  // the number of listings
+
+	// The latest listing, which ends at the page with its caller's topic.
+	arns     map[string]string // by name
+	complete bool
+}
+
+// find uses only a listing that has begun after the call, so its answer is never out of date.
+func (l *topicList) find(ctx context.Context, client TopicClient, name string) (string, error) {
+	before := l.begun.Load()
+	select {
+	case l.lock <- struct{}{}:
+		defer func() { <-l.lock }()
+	case <-ctx.Done():
+		return "", ctx.Err()
+	}
+	isFresh := l.begun.Load() > before
+	if isFresh && (l.complete || l.arns[name] != "") {
+		return l.arns[name], nil
+	}
+	l.begun.Add(1)
+	l.arns, l.complete = make(map[string]string), false
+	for pages := awssns.NewListTopicsPaginator(client, nil); !l.complete && l.arns[name] == ""; l.complete = !pages.HasMorePages() {
 		out, err := pages.NextPage(ctx)
 		if err != nil {
-			return "", fmt.Errorf("look up SNS topic %q: %w", name, ofCall(err))
+			return "", err
 		}
 		for _, found := range out.Topics {
-			if arn := aws.ToString(found.TopicArn); strings.HasSuffix(arn, ":"+name) {
-				return arn, nil
-			}
+			arn := aws.ToString(found.TopicArn)
+			l.arns[arn[strings.LastIndexByte(arn, ':')+1:]] = arn
 		}
 	}
-	return "", nil
+	return l.arns[name], nil
 }
 
 func (t *Transport) createTopic(ctx context.Context, name string) (string, error) {
