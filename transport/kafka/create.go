@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -19,21 +20,22 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 	settings := *s
 	settings.Create = cmp.Or(s.Create, new(TopicSettings))
 	settings.RequiredTopics = nil // Open would require the right to write
-	opened, err := settings.Open(ctx, transport.Needs{Logger: needs.Logger, Changed: needs.Changed})
+	var changed, found together.Texts
+	opened, err := settings.Open(ctx, transport.Needs{Logger: needs.Logger, Changed: changed.Add})
 	if err != nil {
 		return err
 	}
 	t, _ := opened.(*Transport) // Open always returns this type
 	needs.Publishes = slices.Concat(needs.Publishes, s.RequiredTopics)
-	var errs []error
-	for _, topic := range needs.Topics() {
+	errs := together.Each(needs.Topics(), func(topic string) error {
 		name := s.names().Topic(topic)
 		info, err := t.topic(ctx, name)
-		if err != nil {
-			errs = append(errs, err)
-			continue
+		if err == nil {
+			found.Add(fmt.Sprintf("topic %q exists (partitions: %d)", name, info.partitions))
 		}
-		needs.Found(fmt.Sprintf("topic %q exists (partitions: %d)", name, info.partitions))
-	}
+		return err
+	})
+	changed.Report(needs.Changed)
+	found.Report(needs.Found)
 	return errors.Join(append(errs, t.Close())...)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -59,16 +60,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	}
 	wg.Wait()
 	t.warnOfHiddenSettings(ctx, needs, writes)
-	for _, sub := range needs.Subscriptions {
-		topic, group := s.names().Topic(sub.Topic), s.names().Group(sub.Group)
-		if needs.Warn == nil || t.knownTopic(topic) == nil {
-			continue
-		}
-		if partitions := t.uncommittedByOthers(ctx, topic, group); partitions != nil {
-			needs.Warn(fmt.Sprintf("group %q has no commit for the partitions %v of topic %q, so by default they begin at the oldest record: %s",
-				group, partitions, topic, partialRemedy))
-		}
-	}
+	t.warnOfMissingCommits(ctx, needs)
 	needs.Publishes = writes
 	for _, topic := range needs.Topics() {
 		name := s.names().Topic(topic)
@@ -77,6 +69,34 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 		}
 	}
 	return errors.Join(errors.Join(errs...), t.Close())
+}
+
+// warnOfMissingCommits warns of each group whose commits, made by another program, leave out partitions.
+func (t *Transport) warnOfMissingCommits(ctx context.Context, needs transport.Needs) {
+	warnEach(needs, needs.Subscriptions, func(sub transport.Subscription) string {
+		topic, group := t.cfg.names().Topic(sub.Topic), t.cfg.names().Group(sub.Group)
+		if t.knownTopic(topic) == nil {
+			return ""
+		}
+		partitions := t.uncommittedByOthers(ctx, topic, group)
+		if partitions == nil {
+			return ""
+		}
+		return fmt.Sprintf("group %q has no commit for the partitions %v of topic %q, so by default they begin at the oldest record: %s",
+			group, partitions, topic, partialRemedy)
+	})
+}
+
+// warnEach checks several items at the same time. check returns a warning, or "".
+func warnEach[T any](needs transport.Needs, items []T, check func(T) string) {
+	if needs.Warn == nil {
+		return
+	}
+	for _, text := range together.Each(items, check) {
+		if text != "" {
+			needs.Warn(text)
+		}
+	}
 }
 
 // checkRoom returns an error if the topic refuses messages that Record accepts.

@@ -18,10 +18,10 @@ func (t *Transport) warnOfHiddenSettings(ctx context.Context, needs transport.Ne
 		topics = append(topics, sub.Topic)
 	}
 	slices.Sort(topics)
-	for _, topic := range slices.Compact(topics) {
+	warnEach(needs, slices.Compact(topics), func(topic string) string {
 		name := t.cfg.names().Topic(topic)
-		if _, exists := t.topics.Load(name); !exists || needs.Warn == nil {
-			continue
+		if _, exists := t.topics.Load(name); !exists {
+			return ""
 		}
 		err := persist(ctx, unknownPatience, func() error {
 			configs, err := kadm.NewClient(t.client).DescribeTopicConfigs(ctx, name)
@@ -30,8 +30,9 @@ func (t *Transport) warnOfHiddenSettings(ctx context.Context, needs transport.Ne
 			}
 			return err
 		})
-		if err != nil {
-			needs.Warn(fmt.Sprintf("size limit and retention of topic %q are unknown (%v): give this user DescribeConfigs on the topic", name, err))
+		if err == nil {
+			return ""
 		}
-	}
+		return fmt.Sprintf("size limit and retention of topic %q are unknown (%v): give this user DescribeConfigs on the topic", name, err)
+	})
 }
