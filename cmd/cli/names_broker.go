@@ -2,8 +2,10 @@ package cli
 
 import (
 	"context"
+	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
@@ -36,11 +38,9 @@ func (l *lookup) askBrokers(ctx context.Context) {
 			}
 			l.noSuchTopic = l.noSuchTopic || certain && !exists
 		}
-		for _, topic := range l.known.sorted(kindTopic) {
-			for _, group := range l.missing(kindGroup) {
-				if hasGroup(ctx, t, topic, group) {
-					l.known.add("", group)
-				}
+		for _, group := range l.missing(kindGroup) {
+			if slices.Contains(together.Each(l.known.sorted(kindTopic), func(topic string) bool { return hasGroup(ctx, t, topic, group) }), true) {
+				l.known.add("", group)
 			}
 		}
 	}

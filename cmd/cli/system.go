@@ -19,6 +19,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/internal/ops/system"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/inboxstore"
@@ -91,8 +92,12 @@ type factReader struct {
 	file      string
 	config    *config.Config
 	databases map[string]*askedDatabase
-	brokers   map[string]*askedBroker
-	closers   []func() error
+
+	opening sync.Mutex // for brokers and closers, while the brokers are asked
+	brokers map[string]*askedBroker
+	closers []func() error
+
+	failing sync.Mutex // for Unread
 }
 
 // askedDatabase is a database of the file. Its id is empty if it could not be identified.
@@ -110,6 +115,8 @@ func (r *factReader) close() {
 
 // failed notes err, if it is not nil. One reason for each part is enough.
 func (r *factReader) failed(part string, err error) bool {
+	r.failing.Lock()
+	defer r.failing.Unlock()
 	noted := func(why string) bool { return strings.HasPrefix(why, part+": ") }
 	if err != nil && !slices.ContainsFunc(r.Unread, noted) {
 		r.Unread = append(r.Unread, part+": "+errtext.Clean(err))
@@ -134,9 +141,7 @@ func (r *factReader) read(ctx context.Context, retired []transport.Subscription)
 	r.Subscriptions = slices.DeleteFunc(r.Subscriptions, func(s system.Subscription) bool {
 		return slices.Contains(retired, s.Subscription) || slices.Contains(r.config.Retired, s.Topic+"/"+s.Group)
 	})
-	for i := range r.Subscriptions {
-		r.readEnds(ctx, &r.Subscriptions[i])
-	}
+	r.Subscriptions = together.Each(r.Subscriptions, func(sub system.Subscription) system.Subscription { return r.withEnds(ctx, sub) })
 }
 
 func (r *factReader) openDatabase(ctx context.Context, name string) (err error) {

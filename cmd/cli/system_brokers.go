@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/internal/ops/system"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -34,6 +35,8 @@ var errNoIdentity = errors.New("the transport cannot ask its broker who it is")
 
 // broker returns a transport by its name. The first call connects.
 func (r *factReader) broker(ctx context.Context, name string) *askedBroker {
+	r.opening.Lock()
+	defer r.opening.Unlock()
 	if b := r.brokers[name]; b != nil {
 		return b
 	}
@@ -94,8 +97,8 @@ func (r *factReader) readLog(ctx context.Context, b *askedBroker) error {
 	return nil
 }
 
-// readEnds asks where a subscription reads. It is not starved if events wait there.
-func (r *factReader) readEnds(ctx context.Context, sub *system.Subscription) {
+// withEnds asks where a subscription reads. It is not starved if events wait there.
+func (r *factReader) withEnds(ctx context.Context, sub system.Subscription) system.Subscription {
 	for _, name := range swap.Route(r.config.Route(sub.Topic)).Names() {
 		b := r.broker(ctx, name)
 		end := r.end(ctx, b, sub.Topic, sub.Group)
@@ -114,23 +117,28 @@ func (r *factReader) readEnds(ctx context.Context, sub *system.Subscription) {
 		sub.Starved = sub.Starved && state.Lag <= 0
 		sub.Ends = append(sub.Ends, end)
 	}
+	return sub
 }
 
 // readSends asks where the file's relays publish the topics of their outboxes, and these others.
 func (r *factReader) readSends(ctx context.Context, others []string) {
-	r.Sends = make(map[string][]system.End)
+	var topics []string
 	for _, box := range r.Outboxes {
-		for _, topic := range slices.Concat(box.Topics, others) {
-			if _, asked := r.Sends[topic]; asked {
-				continue
-			}
-			r.Sends[topic] = nil
-			for _, name := range swap.Route(r.config.Route(topic)).Names() {
-				if b := r.broker(ctx, name); b.canPublish(topic) {
-					r.Sends[topic] = append(r.Sends[topic], r.end(ctx, b, topic, ""))
-				}
+		topics = slices.Concat(topics, box.Topics, others)
+	}
+	slices.Sort(topics)
+	topics = slices.Compact(topics)
+	ends := together.Each(topics, func(topic string) (ends []system.End) {
+		for _, name := range swap.Route(r.config.Route(topic)).Names() {
+			if b := r.broker(ctx, name); b.canPublish(topic) {
+				ends = append(ends, r.end(ctx, b, topic, ""))
 			}
 		}
+		return ends
+	})
+	r.Sends = make(map[string][]system.End)
+	for i, topic := range topics {
+		r.Sends[topic] = ends[i]
 	}
 }
 
