@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/events/metadata"
+	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -21,6 +22,7 @@ const retentionTimeout = 30 * time.Second
 
 // peek finds the events that wait on brokers. Only the broker has those of a producer without an outbox.
 func (in *inboxTables) peek(ctx context.Context, s *search) error {
+	var peeks []peek
 	for _, service := range in.users {
 		for _, sub := range in.groups {
 			if !s.coversTopic(sub.Topic) || slices.Contains(s.Retired, sub) {
@@ -31,27 +33,42 @@ func (in *inboxTables) peek(ctx context.Context, s *search) error {
 				switch broker, ok := t.(transport.Peeker); {
 				case isLog(t), t == nil && len(service.Logs) > 0:
 				case ok:
-					s.peek(ctx, broker, sub)
+					peeks = append(peeks, peek{broker: broker, sub: sub})
 				case t == nil || t.Capabilities().Durable:
 					s.unseen = append(s.unseen, sub)
 				}
 			}
 		}
 	}
+	for _, p := range together.Each(peeks, func(p peek) peek { return s.peek(ctx, p) }) {
+		for _, e := range p.found {
+			it := s.item(e)
+			it.waits = append(it.waits, p.sub)
+		}
+		if p.err != nil {
+			s.unseen = append(s.unseen, p.sub)
+			s.doubtf("it is unknown which events wait on the broker for group %q: %v", p.sub.Group, p.err)
+		}
+	}
 	return ctx.Err()
 }
 
-func (s *search) peek(ctx context.Context, broker transport.Peeker, sub subscription) {
-	err := broker.Peek(ctx, sub.Topic, sub.Group, func(msg *message.Message) {
-		if e := eventOf(sub.Topic, msg); e.ID != "" && s.concerns(e) {
-			it := s.item(e)
-			it.waits = append(it.waits, sub)
+// peek is a look at the messages that wait for one group.
+type peek struct {
+	broker transport.Peeker
+	sub    subscription
+	found  []*Item
+	err    error
+}
+
+// peek returns p with its result. It does not change s.
+func (s *search) peek(ctx context.Context, p peek) peek {
+	p.err = p.broker.Peek(ctx, p.sub.Topic, p.sub.Group, func(msg *message.Message) {
+		if e := eventOf(p.sub.Topic, msg); e.ID != "" && s.concerns(e) {
+			p.found = append(p.found, e)
 		}
 	})
-	if err != nil {
-		s.unseen = append(s.unseen, sub)
-		s.doubtf("it is unknown which events wait on the broker for group %q: %v", sub.Group, err)
-	}
+	return p
 }
 
 // onBroker says whether an event waits for a group.

@@ -168,3 +168,27 @@ func TestAnEventThatStillWaitedForTheOldReleaseIsNotIgnoredAfterARestore(t *test
 		s.Want("unknown Ignored=1 Unknown=1", "a restore has lost")
 	})
 }
+
+// distant is a broker that needs a second for each count.
+type distant struct{ transport.Transport }
+
+func (distant) Lag(context.Context, string, string) (int64, error) {
+	await.Work(time.Second)
+	return 0, nil
+}
+
+func TestBrokerIsAskedAboutQuietTopicsAtTheSameTime(t *testing.T) {
+	bubble(t, func(s *verifytest.Scene) {
+		s.Start()
+		s.Want("complete")
+		s.Services[0].Transport = distant{s.Broker}
+		for _, topic := range []string{"mails", "parcels", "refunds"} {
+			s.Services[0].Subscriptions = append(s.Services[0].Subscriptions, transport.Subscription{Topic: topic, Group: "billing"})
+		}
+		began := time.Now()
+		s.Compare()
+		if took := time.Since(began); took != 3*time.Second {
+			s.Errorf("the comparison took %v, want the time of three counts", took)
+		}
+	})
+}

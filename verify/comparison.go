@@ -24,6 +24,7 @@ type comparison struct {
 	options *Options
 	order   *Order // nil unless the comparison is for a repair
 	opaque  bool   // the broker keeps messages, but does not show them
+	lagging bool   // the topic is quiet, but the broker has messages for the group
 	answer  answer
 	arrived time.Time // when the group last got a suspect, or when the wait for them began
 	seed    maphash.Seed
@@ -91,7 +92,7 @@ func (c *comparison) begin(ctx context.Context) error {
 		}
 	}
 	c.countDue()
-	c.doubtProducers(ctx)
+	c.doubtProducers()
 	if c.suspects() == 0 {
 		return nil
 	}

@@ -190,11 +190,11 @@ func (p *producer) ageOf(e *inboxstore.Effect) age {
 }
 
 // doubtProducers notes if the group may lack events that the comparison does not see.
-func (c *comparison) doubtProducers(ctx context.Context) {
+func (c *comparison) doubtProducers() {
 	switch {
 	case c.partial:
 		c.doubt("an outbox that may have events of the topic was not compared")
-	case len(c.sides) == 0, c.quiet && (allKeep(c.sides, c.inbox.LastParked) || c.lags(ctx)):
+	case len(c.sides) == 0, c.quiet && (allKeep(c.sides, c.inbox.LastParked) || c.lagging):
 		c.doubt("no given outbox has events of the topic: also name the service that publishes it")
 	}
 	for _, s := range c.sides {

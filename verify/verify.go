@@ -62,6 +62,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -142,9 +143,17 @@ func compare(ctx context.Context, services []Service, o *Options, order *Order, 
 	r := &Report{At: time.Now().UTC()}
 	subs := survey(ctx, services, o, r)
 	r.Groups = make([]Group, len(subs))
-	var waiting []*comparison
+	all := make([]*comparison, len(subs))
 	for i, sub := range subs {
-		c := newComparison(sub, o, order, &r.Groups[i])
+		all[i] = newComparison(sub, o, order, &r.Groups[i])
+	}
+	lagging := together.Each(all, func(c *comparison) bool {
+		return c.quiet && c.inbox != nil && !c.partial && len(c.sides) > 0 && c.lags(ctx)
+	})
+	var waiting []*comparison
+	for i, c := range all {
+		all[i] = nil // a finished comparison may have much memory
+		c.lagging = lagging[i]
 		if err := c.begin(ctx); err == nil && c.waits() {
 			waiting = append(waiting, c)
 		} else {
