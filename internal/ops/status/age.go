@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/seambus/seambus/inbox"
@@ -70,6 +71,10 @@ type question struct {
 	groupOf
 
 	groups map[transport.Subscription]GroupFacts
+
+	// All questions of a reading share the results of these functions, which need many queries.
+	settings  func() (*inboxstore.Reader, error)
+	producers func() ([]producer, error)
 }
 
 // producer is an outbox during one reading.
@@ -85,12 +90,20 @@ func (w *Watcher) readAges(ctx context.Context, facts []Facts) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	var waiting, empty []question
+	producers := sync.OnceValues(func() ([]producer, error) { return w.producers(ctx) })
 	for i := range facts {
 		s, f := &w.services[i], &facts[i]
+		settings := sync.OnceValues(func() (*inboxstore.Reader, error) {
+			in, err := s.Inbox(ctx)
+			if err != nil {
+				return nil, err
+			}
+			return in.Inspect(ctx)
+		})
 		for sub := range f.subscriptions() {
 			g, asked := f.Broker.Groups[sub]
 			a := f.activity(sub)
-			q := question{groupOf{sub, s}, f.Broker.Groups}
+			q := question{groupOf{sub, s}, f.Broker.Groups, settings, producers}
 			switch {
 			case s.Broker == nil && a != nil && a.Reported != nil && *a.Reported == transport.GroupState{}:
 				f.Broker.Groups[sub] = GroupFacts{GroupState: unpublished(ctx, s, sub.Topic)}
@@ -140,7 +153,7 @@ func (q question) recount(ctx context.Context) bool {
 // answer sets the age of a group. It returns false if another count may give a better one.
 func (w *Watcher) answer(ctx context.Context, q question) (final bool) {
 	g := q.groups[q.Subscription]
-	age := w.ageOf(ctx, q.groupOf, &g)
+	age := w.ageOf(ctx, q, &g)
 	if g.Lag != 0 {
 		g.Age = age
 	} else {
@@ -162,16 +175,16 @@ func (w *Watcher) marksOf(at groupOf) *marks {
 	return w.marks[at]
 }
 
-func (w *Watcher) ageOf(ctx context.Context, at groupOf, broker *GroupFacts) *Age {
+func (w *Watcher) ageOf(ctx context.Context, at question, broker *GroupFacts) *Age {
 	if at.service.Inbox == nil {
 		return &Age{Doubt: noInbox}
 	}
-	s := &search{marks: w.marksOf(at), broker: broker, left: w.mostRows, counted: make(map[scan.Identity]bool)}
+	s := &search{marks: w.marksOf(at.groupOf), broker: broker, left: w.mostRows, counted: make(map[scan.Identity]bool)}
 	s.countedFrom = broker.At
 	if delay := at.service.lagDelay(at.Topic); delay > 0 {
 		s.countedFrom = broker.Asked.Add(-delay - handlerTime)
 	}
-	doubt, err := w.compare(ctx, at, s)
+	doubt, err := at.compare(ctx, s)
 	switch {
 	case errors.Is(err, errLimit), err != nil && ctx.Err() != nil:
 		doubt = tooMany
@@ -190,19 +203,19 @@ func ageAt(t time.Time) time.Duration {
 }
 
 // compare runs a search in all outboxes, and returns why its result may be too young.
-func (w *Watcher) compare(ctx context.Context, at groupOf, s *search) (doubt string, _ error) {
-	in, err := at.service.Inbox(ctx)
+func (q question) compare(ctx context.Context, s *search) (doubt string, _ error) {
+	in, err := q.service.Inbox(ctx)
 	if err != nil {
 		return "", err
 	}
-	settings, err := in.Inspect(ctx)
+	settings, err := q.settings()
 	if err != nil {
 		return "", err
 	}
-	if err = s.begin(ctx, settings.Of(at.Topic, at.Group), at.service.brokerName()); err != nil {
+	if err = s.begin(ctx, settings.Of(q.Topic, q.Group), q.service.brokerName()); err != nil {
 		return "", err
 	}
-	producers, err := w.producers(ctx)
+	producers, err := q.producers()
 	if err != nil {
 		return "", err
 	}
