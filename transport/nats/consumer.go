@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// pullMessages is the most messages that a consumer fetches ahead.
+	// pullMessages is the most messages with payloads that a consumer fetches ahead.
 	pullMessages = 256
 	// abandonedAfter is how long the server keeps the consumers of a killed process.
 	abandonedAfter = time.Minute
@@ -74,7 +74,11 @@ func (s *stream) consumer(ctx context.Context, config jetstream.ConsumerConfig) 
 		return nil, fmt.Errorf("create a consumer of stream %s: %w", s.Config.Name, err)
 	}
 	const statuses = 8
-	c := &consumer{stream: s, api: api, replies: make(chan *natsgo.Msg, pullMessages+statuses)}
+	batch := pullMessages
+	if config.HeadersOnly {
+		batch = countWindow
+	}
+	c := &consumer{stream: s, api: api, replies: make(chan *natsgo.Msg, batch+statuses)}
 	if c.inbox, err = s.conn.ChanSubscribe(s.conn.NewInbox()+".*", c.replies); err != nil {
 		s.discard(api.CachedInfo().Name)
 		return nil, err

@@ -10,30 +10,80 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/nats-io/nats.go/jetstream"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/seambus/seambus/transport"
 )
 
-// countWindow is the largest distance between the positions of partitions that one consumer counts.
-// The consumer reads the headers between them.
+// countWindow is the largest distance between the positions of partitions that one consumer reads.
+// The consumer reads the headers between them, with one request.
 const countWindow = 2048
 
-// Inspect describes a group by its stored positions; see [transport.Inspector]. It uses one temporary
-// consumer at a time, and none for a group that is at the end of the stream.
+// Inspect describes a group by its stored positions; see [transport.Inspector]. It uses a temporary
+// consumer for each set of partitions whose positions are near each other, and none for a group that
+// is at the end of the stream. If max_consumers is reached, it uses them one at a time.
 func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
 	var state transport.GroupState
 	g, s, err := t.look(ctx, topic, group)
 	if err == nil {
-		state.Members = len(g.Members)
-		err = s.countOpen(ctx, g, &state)
-	}
-	if err == nil {
-		err = s.countUnread(ctx, g, &state)
+		state, err = s.count(ctx, g, maxPartitions+1)
+		if hasCode(err, tooManyConsumers) {
+			state, err = s.count(ctx, g, 1)
+		}
 	}
 	if err != nil {
 		return transport.GroupState{Lag: -1, Oldest: -1, Members: -1}, fmt.Errorf("nats: inspect %q as %q: %w", topic, group, err)
 	}
 	return state, nil
+}
+
+// count uses up to atOnce consumers at a time. Each costs three round trips.
+func (s *stream) count(ctx context.Context, g *group, atOnce int) (transport.GroupState, error) {
+	windows := s.windows(g, func(at position) uint64 { return at.Next })
+	if len(windows) > 1 { // each scan would otherwise search for the ends
+		if _, err := s.lastOf(ctx, windows[0].subjects); err != nil {
+			return transport.GroupState{}, err
+		}
+	}
+	parts := make([]transport.GroupState, len(windows)+1)
+	var counting errgroup.Group
+	counting.SetLimit(atOnce)
+	counting.Go(func() error { return new(*s).countOpen(ctx, g, &parts[len(windows)]) })
+	for i, w := range windows {
+		counting.Go(func() error { return new(*s).countUnread(ctx, w, &parts[i]) })
+	}
+	err := counting.Wait()
+	state := transport.GroupState{Members: len(g.Members)}
+	for _, part := range parts {
+		state.Lag += part.Lag
+		state.Oldest = max(state.Oldest, part.Oldest)
+	}
+	return state, err
+}
+
+// window has the partitions that one consumer reads.
+type window struct {
+	subjects  []string
+	positions map[string]position // by subject
+	from, to  uint64              // the lowest and the highest start
+}
+
+// windows divides the partitions of g, so that the starts in each window are at most countWindow apart.
+func (s *stream) windows(g *group, start func(position) uint64) (all []window) {
+	positions := make(map[string]position)
+	for p, at := range g.Partitions {
+		positions[s.subjects[p]] = at.position
+	}
+	byStart := func(a, b string) int { return cmp.Compare(start(positions[a]), start(positions[b])) }
+	for _, subject := range slices.SortedFunc(slices.Values(s.subjects), byStart) {
+		seq := start(positions[subject])
+		if len(all) == 0 || seq > all[len(all)-1].from+countWindow {
+			all = append(all, window{positions: positions, from: seq})
+		}
+		w := &all[len(all)-1]
+		w.subjects, w.to = append(w.subjects, subject), seq
+	}
+	return all
 }
 
 // countOpen adds the unfinished messages before the positions to state.
@@ -53,35 +103,18 @@ func (s *stream) countOpen(ctx context.Context, g *group, state *transport.Group
 	return err
 }
 
-// countUnread adds the messages from the positions on to state.
-func (s *stream) countUnread(ctx context.Context, g *group, state *transport.GroupState) error {
-	next := make(map[string]uint64)
-	for p, at := range g.Partitions {
-		next[s.subjects[p]] = at.Next
-	}
-	rest := slices.SortedFunc(slices.Values(s.subjects), func(a, b string) int { return cmp.Compare(next[a], next[b]) })
-	for len(rest) > 0 {
-		from, n := next[rest[0]], 1
-		for n < len(rest) && next[rest[n]] <= from+countWindow {
-			n++
+// countUnread adds the messages from the positions of w on to state.
+func (s *stream) countUnread(ctx context.Context, w window, state *transport.GroupState) error {
+	return s.scan(ctx, w.subjects, w.from, int(min(w.to-w.from+1, countWindow)), func(msg *fetched) bool {
+		if msg.Sequence >= w.positions[msg.Subject].Next {
+			state.Lag++
+			state.Oldest = max(state.Oldest, s.TimeStamp.Sub(msg.Time))
 		}
-		to := next[rest[n-1]]
-		err := s.scan(ctx, rest[:n], from, int(min(to-from+1, pullMessages)), func(msg *fetched) bool {
-			if msg.Sequence >= next[msg.Subject] {
-				state.Lag++
-				state.Oldest = max(state.Oldest, s.TimeStamp.Sub(msg.Time))
-			}
-			if msg.Sequence >= to { // all later messages are unread too
-				state.Lag += int64(msg.pending)
-			}
-			return msg.Sequence < to
-		})
-		if err != nil {
-			return err
+		if msg.Sequence >= w.to { // all later messages are unread too
+			state.Lag += int64(msg.pending)
 		}
-		rest = rest[n:]
-	}
-	return nil
+		return msg.Sequence < w.to
+	})
 }
 
 // Lag returns the number of messages that a group has not finished; see [transport.Lagger].
@@ -93,17 +126,26 @@ func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error)
 // Peek passes a group's unfinished messages to see; see [transport.Peeker].
 func (t *Transport) Peek(ctx context.Context, topic, group string, see func(*message.Message)) error {
 	g, s, err := t.look(ctx, topic, group)
-	for p := 0; err == nil && p < len(g.Partitions); p++ {
-		at := g.Partitions[p]
-		err = s.scan(ctx, s.subjects[p:p+1], at.first(), pullMessages, func(msg *fetched) bool {
-			if !at.finished(msg.Sequence) {
+	if err == nil {
+		err = s.peek(ctx, g, see)
+	}
+	if err != nil {
+		return fmt.Errorf("nats: peek %q as %q: %w", topic, group, err)
+	}
+	return nil
+}
+
+func (s *stream) peek(ctx context.Context, g *group, see func(*message.Message)) error {
+	for _, w := range s.windows(g, position.first) {
+		err := s.scan(ctx, w.subjects, w.from, countWindow, func(msg *fetched) bool {
+			if !w.positions[msg.Subject].finished(msg.Sequence) {
 				see(decode(&msg.RawStreamMsg).message())
 			}
 			return true
 		})
-	}
-	if err != nil {
-		return fmt.Errorf("nats: peek %q as %q: %w", topic, group, err)
+		if err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -3,15 +3,17 @@
 package nats
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/testkit/await"
-	"github.com/seambus/seambus/transport"
 )
 
 func TestLagIsExactForAnyPositions(t *testing.T) {
@@ -49,13 +51,75 @@ func TestLagIsExactForAnyPositions(t *testing.T) {
 				}
 			}
 		}
-		var got transport.GroupState
-		must(t, s.countOpen(t.Context(), g, &got))
-		must(t, s.countUnread(t.Context(), g, &got))
+		got, err := s.count(t.Context(), g, maxPartitions)
+		must(t, err)
 		if got.Lag != lag || !oldest.Add(got.Oldest).Equal(s.TimeStamp) {
 			t.Fatalf("seed %d: got %+v at %v, want %d messages since %v for %+v", seed, got, s.TimeStamp, lag, oldest, g.Partitions)
 		}
 	}
+}
+
+// spread returns a server with 3072 messages in 16 partitions. The group billing has read none of
+// partition 0, and the others up to the message next.
+func spread(t *testing.T, next uint64) (*Settings, *Transport) {
+	s := newServer(t, "").settings()
+	s.Create.Partitions = 16
+	tr := open(t, s)
+	_, err := tr.BeginWithNew(t.Context(), "orders", "billing") // a member might leave consumers behind
+	must(t, err)
+	msgs := make([]*message.Message, 3072)
+	for i := range msgs {
+		msgs[i] = keyed(fmt.Sprint(i), fmt.Sprint(i))
+	}
+	must(t, tr.Publisher().Publish("orders", msgs...))
+	must(t, changeGroup(tr, "orders", "billing", func(g *group) {
+		for p := 1; p < len(g.Partitions); p++ {
+			g.Partitions[p].Next = next
+		}
+	}))
+	return s, tr
+}
+
+// The bus gives a request for the lag two seconds, which are 14 round trips to a distant server.
+func TestLagAndPeekNeedFewRequests(t *testing.T) {
+	t.Parallel()
+	_, tr := spread(t, 2000)
+	await.Success(t, "few requests", func() error { // a slow server gets some twice
+		start := tr.conn.Stats().OutMsgs
+		_, err := tr.Lag(t.Context(), "orders", "billing")
+		must(t, err)
+		between := tr.conn.Stats().OutMsgs
+		must(t, tr.Peek(t.Context(), "orders", "billing", func(*message.Message) {}))
+		if lag, peek := between-start, tr.conn.Stats().OutMsgs-between; lag > 10 || peek > 10 {
+			return fmt.Errorf("the lag has needed %d, and Peek %d", lag, peek)
+		}
+		return nil
+	})
+}
+
+func TestDistantPositionsAreCountedAtOnceIfTheLimitOfConsumersAllowsIt(t *testing.T) {
+	t.Parallel()
+	s, tr := spread(t, 3000)
+	want, err := tr.Lag(t.Context(), "orders", "billing")
+	must(t, err)
+	s, _ = distant(t, s, 60*time.Millisecond)
+	far := open(t, s)
+	ctx, stop := context.WithCancel(t.Context())
+	var asking sync.WaitGroup
+	asking.Go(func() {
+		for ctx.Err() == nil {
+			_, _ = far.Lag(t.Context(), "orders", "billing")
+		}
+	})
+	await.That(t, "two consumers", func() bool { return ordersStream(t, tr).State.Consumers >= 2 })
+	stop()
+	asking.Wait()
+
+	config := ordersStream(t, tr).Config
+	config.MaxConsumers = 1
+	_, err = tr.js.UpdateStream(t.Context(), config)
+	must(t, err)
+	awaitLag(t, far, int(want))
 }
 
 func TestLagIsKnownAfterTheLastMessageWasDeleted(t *testing.T) {
