@@ -22,6 +22,8 @@ const (
 	accountFull     jetstream.ErrorCode = 10002
 	serverFull      jetstream.ErrorCode = 10023
 	storeFailed     jetstream.ErrorCode = 10077 // also for a bucket at its max_bytes
+	streamOffline   jetstream.ErrorCode = 10118
+	streamUnusable  jetstream.ErrorCode = 10194 // offline, with a reason
 	writeInProgress jetstream.ErrorCode = 10164 // a compare-and-set during another one, on a cluster
 )
 
@@ -81,10 +83,13 @@ func (e *entry) load(ctx context.Context, create *StreamSettings) (g *group, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, overflowTimeout)
 	defer cancel()
-	if newer, err := e.loadOverflow(ctx, g, nil); err == nil {
-		return newer, nil
+	newer, err := e.loadOverflow(ctx, g, nil)
+	// Most accounts never have an overflow, and no member can work in one whose node is away. After any
+	// other error the overflow may have newer owners.
+	if isMissing(err) || unanswered(err) || hasCode(err, streamOffline, streamUnusable) {
+		return g, nil
 	}
-	return g, nil // most accounts never have an overflow
+	return newer, err
 }
 
 // loadOverflow returns the copy of g in the overflow, or g if there is no valid one.

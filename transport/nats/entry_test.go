@@ -6,6 +6,8 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // While a member is away, the others may take its partitions in the overflow. When it returns and the
@@ -40,4 +42,20 @@ func TestMemberThatWasAwayFindsTheOwnersInTheOverflow(t *testing.T) {
 	if got := take(away, "away"); got != "other" {
 		t.Errorf("the owner is %q, want other", got)
 	}
+}
+
+func TestOverflowThatCannotBeReadDoesNotCountAsEmpty(t *testing.T) {
+	t.Parallel()
+	tr := open(t, newServer(t, "").settings())
+	subscribe(t, tr).Close()
+	overflow, err := tr.bucket(t.Context(), overflowName, tr.settings.Create)
+	must(t, err)
+	e := tr.entry("orders", "billing")
+	_, err = overflow.PutString(t.Context(), e.key, `{"members": "in another format"}`)
+	must(t, err)
+	await.That(t, "an error", func() bool { // an overflow that answers late counts as away
+		_, err = e.load(t.Context(), nil)
+		return err != nil
+	})
+	says(t, err, overflowName)
 }

@@ -161,10 +161,13 @@ const keyPrefix = "$KV." + bucketName + "."
 // otherGroups counts the groups of topic in the bucket, apart from those with these subjects.
 func (e *exam) otherGroups(ctx context.Context, topic string, own []string) int {
 	bucket, err := e.t.js.Stream(ctx, "KV_"+bucketName)
-	if err != nil {
+	if isMissing(err) {
 		return 0 // the check of the bucket reports it
 	}
-	info, err := bucket.Info(ctx, jetstream.WithSubjectFilter(keyPrefix+e.t.settings.groupKey(topic, "*")))
+	var info *jetstream.StreamInfo
+	if err == nil {
+		info, err = bucket.Info(ctx, jetstream.WithSubjectFilter(keyPrefix+e.t.settings.groupKey(topic, "*")))
+	}
 	if err != nil {
 		e.errs = append(e.errs, fmt.Errorf("list the groups of topic %q: %w", topic, err))
 		return 0

@@ -124,3 +124,14 @@ func TestMessageFromBeforeALowerMaxPayloadArrives(t *testing.T) {
 	s.MaxMessageBytes = 1000
 	subscribe(t, open(t, s)).next("a1")
 }
+
+func TestCheckReportsThatItCannotCountTheGroups(t *testing.T) {
+	t.Parallel()
+	e := &exam{t: open(t, newServer(t, "").settings())}
+	if e.otherGroups(t.Context(), "orders", nil); e.errs != nil {
+		t.Errorf("got %v without a bucket", e.errs)
+	}
+	e.t.conn.Close()
+	e.otherGroups(t.Context(), "orders", nil)
+	says(t, errors.Join(e.errs...), "list the groups")
+}
