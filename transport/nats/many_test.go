@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
-	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -135,14 +134,6 @@ func (g *group) balanced(members int) bool {
 	return len(g.Members) == members
 }
 
-func keysInBucket(t *testing.T, tr *Transport) int {
-	bucket, err := tr.js.Stream(t.Context(), "KV_"+bucketName)
-	must(t, err)
-	info, err := bucket.Info(t.Context(), jetstream.WithSubjectFilter(">"))
-	must(t, err)
-	return len(info.State.Subjects)
-}
-
 // It does not run in parallel, because the members have five seconds to leave.
 func TestFiftyNearMembersAndADistantOneStartWorkAndStopTogether(t *testing.T) {
 	s := newServer(t, "").settings()
@@ -175,32 +166,57 @@ func TestFiftyNearMembersAndADistantOneStartWorkAndStopTogether(t *testing.T) {
 	c.publish()
 	c.awaitAll()
 	c.atOnce(func(i int) error { return c.members[i].Drain(t.Context()) })
-	if state, err := c.tr.Inspect(t.Context(), "orders", "billing"); err != nil || state.Lag != 0 || state.Members != 0 {
-		t.Errorf("got %+v, %v after the stop, want no lag and no member", state, err)
+
+	c.start([]*Settings{s}) // on a slow machine, its write applies the last notes
+	if state, err := c.tr.Inspect(t.Context(), "orders", "billing"); err != nil || state.Lag != 0 || state.Members != 1 {
+		t.Errorf("got %+v, %v after the stop, want no lag and only the new member", state, err)
 	}
-	await.That(t, "that no note is left", func() bool { return keysInBucket(t, c.tr) == 1 })
 }
 
-// A member of an earlier release writes the group, and applies no note.
-func TestConflictsDoNotEndAStart(t *testing.T) {
-	t.Parallel()
-	s := newServer(t, "").settings()
-	tr := open(t, s)
-	subscribe(t, tr).Close()
-	ctx, stop := context.WithCancel(t.Context())
+// keepWriting writes the group like near members of an earlier release, which apply no notes.
+func keepWriting(t *testing.T, tr *Transport) (stop func()) {
+	ctx, cancel := context.WithCancel(t.Context())
 	var writing sync.WaitGroup
 	writing.Go(func() {
 		for ctx.Err() == nil && changeGroup(tr, "orders", "billing", func(*group) {}) == nil {
 			await.Work(20 * time.Millisecond)
 		}
 	})
-	defer writing.Wait()
-	defer stop()
+	t.Cleanup(writing.Wait)
+	return func() {
+		cancel()
+		writing.Wait()
+	}
+}
+
+func TestConflictsDoNotEndAStart(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "").settings()
+	tr := open(t, s)
+	subscribe(t, tr).Close()
+	stop := keepWriting(t, tr)
 	far, _ := distant(t, s, 140*time.Millisecond)
 	b := subscribe(t, open(t, far))
 	stop()
 	publish(t, tr, "a1")
 	b.next("a1").Ack()
+}
+
+func TestConflictsDoNotFailAStop(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "").settings()
+	tr := open(t, s)
+	far, proxy := distant(t, s, 0)
+	b := subscribe(t, open(t, far))
+	publish(t, tr, "a1")
+	msg := b.next("a1")
+	proxy.Delay(140*time.Millisecond, 140*time.Millisecond)
+	stop := keepWriting(t, tr)
+	msg.Ack()
+	must(t, b.Drain(t.Context()))
+	stop()
+	publish(t, tr, "a2")
+	subscribe(t, tr).next("a2")
 }
 
 func TestLeaveThatTimesOutIsNotADeadlineOfTheDrain(t *testing.T) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -41,28 +40,6 @@ type member struct {
 	leases   map[int]*lease
 	failures uint64    // of rounds; a new member counts as interrupted
 	skipped  time.Time // the latest start of skipIdle
-}
-
-// turn decides whether a member writes the group or only posts its note. A member stops writing when
-// another one has answered its note, and begins again when none does. So all members of a small group
-// write, and few of a large or distant one.
-type turn struct {
-	writes bool
-	urgent bool // it writes until its next answer
-
-	posted    *request  // waits for its answer
-	hasPosted bool      // the mailbox may have a note of this member
-	until     time.Time // of the latest note
-	followed  struct{ revision, interruptions uint64 }
-}
-
-// request is a member's own note, with what the member needs when the answer comes.
-type request struct {
-	note
-	began, postedAt time.Time
-	interruptions   uint64 // when it began
-	reports         map[int]progress
-	stream          *stream
 }
 
 func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
@@ -116,7 +93,7 @@ func (m *member) round(ctx context.Context, timeout time.Duration) error {
 	defer cancel()
 	hadRoom, conflict := m.entry.full == nil, false
 	err := m.update(ctx)
-	for (errors.Is(err, errConflict) || electing(err)) && pause(ctx, rand.N(m.interval/10)) {
+	for (errors.Is(err, errConflict) || electing(err)) && pause(ctx, m.backoff(err)) {
 		conflict = conflict || errors.Is(err, errConflict)
 		err = m.update(ctx)
 	}
@@ -134,7 +111,7 @@ func (m *member) round(ctx context.Context, timeout time.Duration) error {
 // update looks for the answer to a posted note. Then it writes the group, posts the next note, or
 // goes on waiting.
 func (m *member) update(ctx context.Context) error {
-	if m.posted != nil && time.Since(m.posted.postedAt) > m.interval*3/2 {
+	if m.posted != nil && time.Since(m.posted.postedAt) > m.patience() {
 		m.writes = true
 	}
 	writes := m.writes || m.urgent
@@ -203,6 +180,9 @@ func (m *member) isAnswer(g *group) bool {
 // write applies the notes of all members to g and stores it. After a conflict it posts its own note.
 // The notes are read after g, so none is older than g: that could bring back a member that has left.
 func (m *member) write(ctx context.Context, g *group, authors []string) error {
+	if m.yields(authors) {
+		return errYields
+	}
 	box := m.entry.mailbox()
 	done := m.t.engine.Try(m.sub.Topic, m.sub.Group, "read the notes of the members")
 	notes, err := box.read(ctx, authors)
@@ -368,12 +348,14 @@ func (m *member) leave(ctx context.Context) error {
 	m.posted = nil
 	m.writes = !m.hasPosted
 	m.urgent = false
-	if err := m.round(ctx, leaveTimeout); err != nil {
+	switch err := m.round(ctx, leaveTimeout); {
+	case err != nil && m.posted != nil: // the broker has the positions, and the next writer applies them
+		m.t.log.Warn("leave not confirmed, partitions may wait for their lease", "topic", m.sub.Topic, "group", m.sub.Group, "error", err)
+	case err != nil:
 		// The cause is not wrapped: this timeout must not look like the deadline of the caller's drain.
 		return fmt.Errorf("cannot leave the group within %v, so some events may be delivered again: %s", leaveTimeout, err.Error())
-	}
-	if m.hasPosted {
-		m.entry.mailbox().discard(ctx, m.id)
+	case m.hasPosted:
+		m.entry.mailbox().discard(context.WithoutCancel(ctx), m.id)
 	}
 	return nil
 }

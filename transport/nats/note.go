@@ -45,15 +45,14 @@ func (n *note) expired(s *stream) bool { return n.Until.Before(s.TimeStamp) }
 
 // apply makes the changes of notes, and aligns g with s. s must have been read after the notes.
 func (g *group) apply(notes []*note, s *stream) (reset bool, err error) {
-	notes = slices.DeleteFunc(slices.Clone(notes), func(n *note) bool {
-		return n.expired(s) || !n.Until.After(g.leaseEnd(n.Member))
-	})
+	notes = slices.DeleteFunc(slices.Clone(notes), func(n *note) bool { return !n.Until.After(g.leaseEnd(n.Member)) })
 	for _, n := range notes {
 		g.record(n)
 	}
 	if reset, err = g.align(s); err != nil {
 		return false, err
 	}
+	notes = slices.DeleteFunc(notes, func(n *note) bool { return n.expired(s) }) // only their positions count
 	for _, n := range notes {
 		if g.Members[n.Member] = n.Until; n.Leaves {
 			delete(g.Members, n.Member)

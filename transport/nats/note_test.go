@@ -4,8 +4,10 @@ package nats
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -60,6 +62,17 @@ func TestPartitionMovesInOneWriteWithItsPositionAndAHigherToken(t *testing.T) {
 	apply(late, &note{Member: "expired", Until: second(9)})
 	if at := g.Partitions[0]; at.Owner != "b" || at.Next != 7 || at.Token <= token || !g.leaseEnd("expired").IsZero() {
 		t.Errorf("got %+v, want the owner b at 7 with a token above %d", g, token)
+	}
+}
+
+func TestExpiredNoteStillStoresItsPositions(t *testing.T) {
+	t.Parallel()
+	g, apply := onePartition(t)
+	apply(&note{Member: "a", Until: second(20)})
+	g.Members["a"] = second(8) // the group has had no writer since
+	apply(&note{Member: "a", Until: second(9), Held: holding(g, 7)}, &note{Member: "b", Until: second(20)})
+	if at := g.Partitions[0]; at.Owner != "b" || at.Next != 7 || len(g.Members) != 1 {
+		t.Errorf("got %+v, want only the member b, at 7", g)
 	}
 }
 
@@ -131,16 +144,46 @@ func TestNoteRenewsALeaseOnlyWhenItIsAnswered(t *testing.T) {
 	}
 }
 
-func TestNoteOfAKilledMemberIsRemoved(t *testing.T) {
+func TestNotesOfKilledAndStoppedMembersAreRemoved(t *testing.T) {
 	t.Parallel()
-	tr := open(t, newServer(t, "").settings())
-	e := tr.entry("orders", "billing")
-	_, err := e.load(t.Context(), tr.settings.Create)
-	must(t, err)
-	must(t, e.mailbox().post(t.Context(), &note{Member: "killed" + stopping, Until: second(1)}))
-	subscribe(t, tr)
-	await.That(t, "its removal", func() bool {
-		authors, err := e.mailbox().authors(t.Context())
-		return err == nil && !slices.Contains(authors, "killed")
+	m, b, round := manual(t, newServer(t, "").settings())
+	box := m.entry.mailbox()
+	awaitAuthors := func(want ...string) {
+		await.That(t, fmt.Sprint("notes of ", want), func() bool {
+			authors, err := box.authors(t.Context())
+			return err == nil && slices.Equal(authors, want)
+		})
+	}
+	must(t, box.post(t.Context(), &note{Member: "killed" + stopping, Until: second(1)}))
+	awaitAuthors("killed")
+	round()
+	m.writes = false
+	round()
+	awaitAuthors(m.id)
+	must(t, b.Drain(t.Context()))
+	awaitAuthors()
+}
+
+func TestMembersBeginToWriteOneAfterAnother(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var authors []string
+		for i := range 50 {
+			authors = append(authors, fmt.Sprint(10+i))
+		}
+		m := (&Transport{settings: *Defaults()}).newMember(new(delivery.Subscription))
+		m.posted = &request{postedAt: time.Now()}
+		for seconds, want := range []int{1, 2, 3, 5, 6, 50} { // all after a third of the lease
+			writers := 0
+			for _, m.id = range authors {
+				if !m.yields(authors) {
+					writers++
+				}
+			}
+			if writers != want {
+				t.Errorf("%d members write after %d seconds, want %d", writers, seconds, want)
+			}
+			await.Virtual(time.Second)
+		}
 	})
 }

@@ -4,8 +4,8 @@
 // messages of a key overtake each other when a group has several members, so they are not used.
 // Instead each group has an entry in a key-value bucket, with its members and with the owner and
 // position of each partition (group.go, entry.go). Members change it with compare-and-set
-// (member.go). A member that loses to others posts its change, and they write it (note.go). Members
-// also notice a stream that has lost its end (rewind.go). The owner reads a partition
+// (member.go). A member that loses to others posts its change, and they write it (note.go,
+// turn.go). Members also notice a stream that has lost its end (rewind.go). The owner reads a partition
 // from its position (cursor.go, consumer.go) and tracks what is finished (lease.go, idle.go). Lag
 // and waiting messages are read without joining (inspect.go, scan.go). Requests are repeated while a
 // cluster lacks a node or a leader (ask.go).
