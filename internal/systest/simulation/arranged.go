@@ -72,7 +72,7 @@ func LostAnswersOnTheLog() *Plan {
 
 func onLog(partitions int, p *Plan) *Plan {
 	p.features, p.broker = append(p.features, "sql"), memory.Kafka
-	p.log = logSettings{Partitions: partitions, Lease: 3 * time.Second, Commit: 20 * time.Millisecond}
+	p.log = logSettings{Partitions: partitions, Lease: 3 * time.Second, Commit: 20 * time.Millisecond, Poll: 100 * time.Millisecond}
 	return p
 }
 

@@ -25,8 +25,8 @@ var needMemory = []string{"opaque-broker", "late-start", "cancelled-statements"}
 
 // logSettings are those of all transports of a plan.
 type logSettings struct {
-	Partitions    int
-	Lease, Commit time.Duration
+	Partitions          int
+	Lease, Commit, Poll time.Duration
 }
 
 // drawLog gives a plan the transport sql, and the faults that only it has.
@@ -38,12 +38,13 @@ func drawLog(d dice, offer func(name string, percent int)) {
 		Partitions: oneOf(d, 1, 2, 4, 4, sqllog.DefaultPartitions),
 		Lease:      oneOf(d, 3*time.Second, 3*time.Second, 6*time.Second, sqllog.DefaultLease),
 		Commit:     oneOf(d, 20*time.Millisecond, 200*time.Millisecond, sqllog.DefaultCommitInterval),
+		Poll:       oneOf(d, sqllog.DefaultPoll, 400*time.Millisecond, 400*time.Millisecond), // polls take most of the processor's time
 	}
 	drawCuts(d, offer)
 }
 
 func (s logSettings) options() []sqllog.Option {
-	return []sqllog.Option{sqllog.WithPartitions(s.Partitions), sqllog.WithLease(s.Lease), sqllog.WithCommitInterval(s.Commit)}
+	return []sqllog.Option{sqllog.WithPartitions(s.Partitions), sqllog.WithLease(s.Lease), sqllog.WithCommitInterval(s.Commit), sqllog.WithPoll(s.Poll)}
 }
 
 // sharedLog is the transport of operators and of the simulation itself. It has no members.

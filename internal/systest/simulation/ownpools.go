@@ -70,7 +70,9 @@ func (p *process) openPool() (db *sql.DB, closeDB func() error) {
 	}
 	db = sql.OpenDB(&connector{world: w, process: p, driver: w.plain.Driver(), dsn: w.dsn})
 	db.SetMaxOpenConns(ownPoolSize)
-	db.SetMaxIdleConns(ownPoolSize / 2)
+	if db.SetMaxIdleConns(ownPoolSize); w.dialect == dialect.MySQL { // its server allows fewer, and a login is cheap
+		db.SetMaxIdleConns(ownPoolSize / 2)
+	}
 	return db, db.Close
 }
 

@@ -1,0 +1,13 @@
+- promise: The simulation finds an event that is lost because sql stores a position too early.
+  file: transport/sqllog/ownership.go
+  old: "\t\treturn low\n"
+  new: "\t\treturn max(low, o.next.Load())\n"
+  package: internal/systest/simulation
+  test: TestACrashOnTheLogKeepsThePromises
+
+- promise: The simulation finds a call that a lost connection of sql interrupts.
+  file: transport/sqllog/failover.go
+  old: m.sub.RevokeAllButCalls(o.hasEnded)
+  new: o.revokeEnded()
+  package: internal/systest/simulation
+  test: TestFailedConnectionsOfTheLogKeepThePromises/kept_lost
