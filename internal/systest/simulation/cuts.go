@@ -64,7 +64,7 @@ func drawCuts(d dice, offer func(name string, percent int)) {
 		c.Saga = d.with("sagas", 30)
 		insert(c)
 	}
-	if c := draw(); d.with("calls", 70) {
+	if c := draw(); d.with("calls", 70) && !p.has("swap") { // the second broker has much shorter leases
 		insert(cutDuringCalls{c})
 	}
 }
