@@ -1,7 +1,7 @@
 - promise: The simulation finds an event that is lost because sql stores a position too early.
   file: transport/sqllog/ownership.go
-  old: "\t\treturn low\n"
-  new: "\t\treturn max(low, o.next.Load())\n"
+  old: return low
+  new: return max(low, o.next.Load())
   package: internal/systest/simulation
   test: TestACrashOnTheLogKeepsThePromises
 
@@ -11,3 +11,4 @@
   new: o.revokeEnded()
   package: internal/systest/simulation
   test: TestFailedConnectionsOfTheLogKeepThePromises/kept_lost
+  level: all
