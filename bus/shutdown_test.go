@@ -309,3 +309,32 @@ func TestBrokerAndStuckHandlerShareTheTimeAfterTheDeadline(t *testing.T) {
 		}
 	})
 }
+
+// failsToLeave has a timeout of its own for leaving the group.
+type failsToLeave struct{ transport.Transport }
+
+func (t failsToLeave) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
+	sub, err := t.Transport.Subscriber(cfg)
+	return failingDrain{sub}, err
+}
+
+type failingDrain struct{ transport.Subscriber }
+
+func (s failingDrain) Drain(ctx context.Context) error {
+	err := s.Subscriber.Drain(ctx)
+	await.Work(3 * time.Second)
+	return errors.Join(err, context.DeadlineExceeded)
+}
+
+func TestFailedStopIsErrDrainOnlyAfterTheDeadline(t *testing.T) {
+	t.Parallel()
+	for drain, want := range map[time.Duration]bool{2999 * time.Millisecond: true, 3001 * time.Millisecond: false} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBus(t, failsToLeave{newMemory(t)}, bus.WithDrainTimeout(drain))
+			bus.Handle(b, orders(), "g", func(context.Context, placed) error { return nil }, bus.Ignore[delivered]())
+			if err := start(t, b).stop(); !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, bus.ErrDrain) != want {
+				t.Errorf("with a drain timeout of %v, a leave that fails after 3s returns %v", drain, err)
+			}
+		})
+	}
+}

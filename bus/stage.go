@@ -3,7 +3,6 @@ package bus
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -110,7 +109,7 @@ func (w *watchRun) stop() error {
 	last, end := until(w.deadline.Add(stopping.Grace))
 	defer end()
 	if waitErr := w.feeds.Wait(last); waitErr != nil {
-		return errors.Join(err, fmt.Errorf("%w: %w", ErrDrain, waitErr))
+		return errors.Join(err, asDrainError(inGrace(last), waitErr))
 	}
 	return err
 }
