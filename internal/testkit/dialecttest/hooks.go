@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"database/sql/driver"
+	"reflect"
 	"testing"
 )
 
@@ -92,6 +93,15 @@ func (c hookedConn) query(ctx context.Context, text string, args []driver.NamedV
 		return rows, err
 	}
 	return hookedRows{rows, c.Row}, nil
+}
+
+// CheckNamedValue lets pgx take arrays.
+func (c hookedConn) CheckNamedValue(v *driver.NamedValue) error {
+	_, valuer := v.Value.(driver.Valuer)
+	if checker, ok := c.Conn.(driver.NamedValueChecker); ok && !valuer && reflect.ValueOf(v.Value).Kind() == reflect.Slice {
+		return checker.CheckNamedValue(v)
+	}
+	return driver.ErrSkip
 }
 
 func (c hookedConn) BeginTx(ctx context.Context, opts driver.TxOptions) (driver.Tx, error) {
