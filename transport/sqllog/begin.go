@@ -13,13 +13,16 @@ import (
 var _ transport.Beginner = (*Transport)(nil)
 
 // skipToEnd raises the token, so that a later call leaves the position alone.
-const skipToEnd = `UPDATE seambus_log_positions SET position = $4, token = 1 WHERE topic = $1 AND grp = $2 AND part = $3 AND token = 0`
+const skipToEnd = `UPDATE seambus_log_positions SET position = CASE part %s ELSE position END, token = 1 WHERE topic = $1 AND grp = $2 AND token = 0`
 
 // BeginWithNew puts a group at the end of the topic, unless a member has ever taken one of its
 // partitions. So it also moves a group that `seambus create` has prepared. See [transport.Beginner].
 func (t *Transport) BeginWithNew(ctx context.Context, topic, group string) (time.Time, error) {
 	var moved bool
 	_, err := t.topic(ctx, topic)
+	if err == nil {
+		err = t.enterGroup(ctx, topic, group)
+	}
 	if err == nil {
 		err = dialect.RetryDeadlocks(ctx, func() error {
 			return t.store.tx(ctx, func(ctx context.Context, tx dialect.Querier) (err error) {
@@ -38,21 +41,18 @@ func (t *Transport) BeginWithNew(ctx context.Context, topic, group string) (time
 }
 
 func (t *Transport) skipIfUnused(ctx context.Context, tx dialect.Querier, topic, group string) (moved bool, err error) {
-	if err := t.insertGroup(ctx, tx, topic, group); err != nil { // it locks the group's row
-		return false, err
-	}
 	s := t.store
 	var all []position
 	if err := s.Rows(ctx, tx, appendPosition(&all), s.words.Replace(groupPositions), topic, group); err != nil {
 		return false, err
 	}
-	if slices.ContainsFunc(all, func(p position) bool { return p.token != 0 }) {
+	if all == nil || slices.ContainsFunc(all, func(p position) bool { return p.token != 0 }) {
 		return false, nil
 	}
+	args := []any{topic, group}
 	for _, p := range all {
-		if _, err := s.Exec(ctx, tx, skipToEnd, topic, group, p.part, p.end); err != nil {
-			return false, err
-		}
+		args = append(args, p.part, p.end)
 	}
-	return true, nil
+	n, err := s.Exec(ctx, tx, fmt.Sprintf(skipToEnd, cases(3, len(all))), args...)
+	return n > 0, err
 }

@@ -3,8 +3,11 @@ package sqllog
 import (
 	"context"
 	"database/sql"
+	"errors"
+	"slices"
 	"time"
 
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/db/failover"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/delivery"
@@ -14,7 +17,7 @@ import (
 // effects of messages that a member has noted as handled. The member must then read again from the
 // stored positions, before it delivers a later message. It learns this in four ways:
 //
-//   - It loses a connection, or the transport loses the one that it keeps; see keeper.
+//   - A statement fails, or the transport loses the connection that it keeps; see suspectCrash and keeper.
 //   - An inbox finds another server, and breaks the fence of the message's ownership.
 //   - It asks the server before it delivers a failed message again; see confirmRetries.
 //   - Its own statements find another server, or positions and messages that it does not expect.
@@ -78,6 +81,20 @@ func (o *ownership) awaitsCalls() bool {
 		}
 	}
 	return o.gone.Load() && o.busy()
+}
+
+// suspectCrash makes the member read again after an error, unless the error is known to have another cause
+// than a crash. A pooler may hide the crash from the kept connection, and report it in its own words.
+func (m *member) suspectCrash(err error) {
+	otherCauses := []dialect.Trouble{
+		dialect.Deadlock, dialect.Locked, dialect.Unanswered, dialect.DiskFull, dialect.NoTables, dialect.Denied, dialect.Crowded, dialect.Pooled,
+	}
+	switch {
+	case err == nil, !m.log.Shared(), errors.Is(err, context.Canceled), slices.Contains(otherCauses, dialect.TroubleOf(err)):
+	case errors.Is(err, errEpoch): // see joinEpoch
+	default:
+		m.startAgain()
+	}
 }
 
 // startAgain reads all partitions again.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -21,9 +22,9 @@ const (
 
 	groupPositions = `SELECT o.part, o.position, o.owner, o.token, {end} FROM seambus_log_positions o
 JOIN seambus_log_partitions p ON p.topic = o.topic AND p.part = o.part WHERE o.topic = $1 AND o.grp = $2 ORDER BY o.part`
-	takePartition     = `UPDATE seambus_log_positions SET owner = $1, token = token + 1 WHERE topic = $2 AND grp = $3 AND part = $4 AND token = $5`
-	partitionPosition = `SELECT position, {instance} FROM seambus_log_positions WHERE topic = $1 AND grp = $2 AND part = $3`
-	release           = `UPDATE seambus_log_positions SET owner = '' WHERE topic = $1 AND grp = $2 AND part = $3 AND token = $4`
+	takePartitions    = `UPDATE seambus_log_positions {by key} SET owner = $3, token = token + 1 WHERE topic = $1 AND grp = $2 AND (%s) {lock limit}`
+	ownPositions      = `SELECT part, position, token, {instance} FROM seambus_log_positions WHERE topic = $1 AND grp = $2 AND owner = $3`
+	releasePartitions = `UPDATE seambus_log_positions {by key} SET owner = '' WHERE topic = $1 AND grp = $2 AND owner = $3 AND (%s) {lock limit}`
 	rewind            = `UPDATE seambus_log_positions SET position = coalesce((SELECT min(position) FROM seambus_log WHERE topic = $1 AND part = $3), $5),
   token = token + 1, owner = '' WHERE topic = $1 AND grp = $2 AND part = $3 AND token = $4`
 )
@@ -80,16 +81,17 @@ func (m *member) divide(ctx context.Context) error {
 		return err
 	}
 	s := m.log
-	members, err := s.rollOf(ctx, m.topic.name, m.group)
-	if err != nil {
-		return err
-	}
 	var all []position
 	if err := s.rows(ctx, appendPosition(&all), groupPositions, m.topic.name, m.group); err != nil {
 		return err
 	}
 	if all == nil {
 		return m.enterAgain(ctx)
+	}
+	// The roll comes second. Otherwise it could lack a member that has just joined and taken partitions.
+	members, err := s.rollOf(ctx, m.topic.name, m.group)
+	if err != nil {
+		return err
 	}
 	if !members.has(m.name) {
 		return errors.New("the lease ended before it could be used: is it shorter than the database's response time?")
@@ -180,45 +182,86 @@ func (m *member) keepShare(all []position, share int) (kept int) {
 	return kept
 }
 
-// takeShare takes partitions that no living member has, and those that this member reads again, in one
-// transaction.
+// takeShare takes partitions that no living member has, and those that this member reads again. Each member
+// begins to look at another partition. Otherwise all would want the same one, and only one would get it.
 func (m *member) takeShare(ctx context.Context, all []position, members roll, kept, share int) error {
-	var free []position
-	for _, p := range all {
+	var free, beyond []position
+	start := members.start(m.name, len(all))
+	for _, p := range slices.Concat(all[start:], all[:start]) {
 		switch o := m.owned[p.part]; {
-		case p.position > p.end, o != nil && o.gone.Load() && !o.moving:
+		case p.position > p.end:
+			beyond = append(beyond, p)
+		case o != nil && o.gone.Load() && !o.moving:
 			free = append(free, p)
 		case o == nil && kept < share && (p.owner == m.name || !members.has(p.owner)):
 			free = append(free, p)
 			kept++
 		}
 	}
+	if err := m.take(ctx, free); err != nil {
+		return err
+	}
+	for _, p := range beyond { // the table was truncated, or an earlier log was restored
+		m.regroup.Store(true)
+		err := m.log.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
+			_, err := m.log.Exec(ctx, tx, rewind, m.topic.name, m.group, p.part, p.token, p.end)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// take takes those of the partitions whose tokens have not changed.
+func (m *member) take(ctx context.Context, free []position) error {
 	if free == nil {
 		return nil
 	}
+	if err := m.change(ctx, takePartitions, free); err != nil {
+		return err
+	}
+	// The former owner may have stored a later position meanwhile. The server is asked in a transaction,
+	// because a proxy may send other queries to a replica.
 	var taken []*ownership
 	err := m.log.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
-		taken = nil
-		for _, p := range free {
-			o, err := m.take(ctx, tx, p)
-			if err != nil {
-				return err
+		return m.log.Rows(ctx, tx, func(r *sql.Rows) error {
+			var p position
+			var instance int64
+			err := r.Scan(&p.part, &p.position, &p.token, &instance)
+			if slices.ContainsFunc(free, func(was position) bool { return was.part == p.part && was.token+1 == p.token }) {
+				taken = append(taken, newOwnership(m, p, instance))
 			}
-			if o == nil {
-				m.regroup.Store(true)
-				continue
-			}
-			taken = append(taken, o)
-		}
-		return nil
+			return err
+		}, m.log.words.Replace(ownPositions), m.topic.name, m.group, m.name)
 	})
 	if err != nil {
 		return err
+	}
+	if len(taken) < len(free) { // another member was faster
+		m.regroup.Store(true)
 	}
 	for _, o := range taken {
 		m.own(o)
 	}
 	return nil
+}
+
+// change runs takePartitions or releasePartitions for the rows that still have their tokens.
+func (m *member) change(ctx context.Context, text string, rows []position) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	args := []any{m.topic.name, m.group, m.name}
+	for _, p := range rows {
+		args = append(args, p.part, p.token)
+	}
+	text = fmt.Sprintf(text, anyOf(4, len(rows), "part = $? AND token = $?"))
+	return dialect.RetryDeadlocks(ctx, func() error { // the server chooses the order of the locks
+		_, err := m.log.exec(ctx, text, args...)
+		return err
+	})
 }
 
 // own begins an ownership. It takes the place of an earlier one that has ended.
@@ -233,27 +276,6 @@ func (m *member) own(o *ownership) {
 		m.drop(before)
 	}
 	m.owned[o.part] = o
-}
-
-// take takes one partition. It returns nil if the members have to look at the partitions again
-// first.
-func (m *member) take(ctx context.Context, tx dialect.Querier, p position) (*ownership, error) {
-	s := m.log
-	if p.position > p.end { // the table was truncated, or an earlier log was restored
-		_, err := s.Exec(ctx, tx, rewind, m.topic.name, m.group, p.part, p.token, p.end)
-		return nil, err
-	}
-	n, err := s.Exec(ctx, tx, takePartition, m.name, m.topic.name, m.group, p.part, p.token)
-	if err != nil || n == 0 { // another member was faster
-		return nil, err
-	}
-	// The former owner may have stored a later position meanwhile. The server is asked in this
-	// transaction, because a proxy may send other queries to a replica.
-	var instance int64
-	if err := s.Row(ctx, tx, s.words.Replace(partitionPosition), m.topic.name, m.group, p.part).Scan(&p.position, &instance); err != nil {
-		return nil, err
-	}
-	return newOwnership(m, p, instance), nil
 }
 
 // handOver releases the partitions that move, as soon as they have no running handler.
@@ -296,15 +318,7 @@ func (m *member) release(ctx context.Context, rows []position) error {
 	if len(rows) == 0 {
 		return nil
 	}
-	err := m.log.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
-		for _, p := range rows {
-			if _, err := m.log.Exec(ctx, tx, release, m.topic.name, m.group, p.part, p.token); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if err != nil {
+	if err := m.change(ctx, releasePartitions, rows); err != nil {
 		m.regroup.Store(true) // the database still names this member as the owner, so it takes the partitions again or releases them
 		return err
 	}

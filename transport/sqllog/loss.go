@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/transport"
@@ -23,13 +25,19 @@ type sighting struct {
 }
 
 // stillThere accepts a missing message if later ones exist, because the retention may have deleted it.
-const stillThere = `SELECT {instance}, EXISTS (SELECT 1 FROM seambus_log_partitions p WHERE p.topic = $1 AND p.part = $2 AND {end} > $3)
-AND NOT EXISTS (SELECT 1 FROM seambus_log WHERE topic = $1 AND part = $2 AND position = $3 AND message_uuid <> $4)`
+const stillThere = `EXISTS (SELECT 1 FROM seambus_log_partitions p WHERE p.topic = $1 AND p.part = $? AND {end} > $?)
+AND NOT EXISTS (SELECT 1 FROM seambus_log WHERE topic = $1 AND part = $? AND position = $? AND message_uuid <> $?)`
 
-// find reports whether the database has kept the message, and which server has answered.
-func (s *store) find(ctx context.Context, topic string, seen sighting) (kept bool, server int64, err error) {
+// find reports for each message whether the database has kept it, and which server has answered.
+func (s *store) find(ctx context.Context, topic string, seen ...sighting) (kept []bool, server int64, err error) {
+	kept = make([]bool, len(seen))
+	args, into := []any{topic}, []any{&server}
+	for i, one := range seen {
+		args, into = append(args, one.part, one.position, one.part, one.position, one.id), append(into, &kept[i])
+	}
+	text := s.words.Replace(numbered(2, `SELECT {instance}`+strings.Repeat(", "+stillThere, len(seen))))
 	err = s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
-		return s.Row(ctx, tx, s.words.Replace(stillThere), topic, seen.part, seen.position, seen.id).Scan(&server, &kept)
+		return s.Row(ctx, tx, text, args...).Scan(into...)
 	})
 	return kept, server, err
 }
@@ -47,7 +55,7 @@ func (t *Transport) checkWritten(ctx context.Context, tp *topic, b *batch) {
 		if err != nil {
 			return // the next batch looks again
 		}
-		if !kept {
+		if !kept[0] {
 			t.board.Lost(tp.name, "", tp.written.lost())
 		}
 	}
@@ -57,22 +65,32 @@ func (t *Transport) checkWritten(ctx context.Context, tp *topic, b *batch) {
 var errInboxServer = errors.New("the inbox is on another database server than the log, and that server has restarted or was replaced; " +
 	"if it has lost commits, effects from before the group's stored positions do not happen again: send these events again")
 
-// checkDropped looks for the last message of each partition that the member has dropped. It makes one
-// report for all of them.
+// checkDropped looks for the last message of some partitions that the member has dropped. It makes one
+// report for all of them. The next round looks at the others.
 func (m *member) checkDropped(ctx context.Context) error {
+	if len(m.dropped) == 0 {
+		return nil
+	}
+	seen := make([]sighting, min(len(m.dropped), severalParts))
+	for i, o := range m.dropped[:len(seen)] {
+		seen[i] = sighting{o.part, o.next.Load() - 1, o.last, o.fence.Server()}
+	}
+	kept, server, err := m.log.find(ctx, m.topic.name, seen...)
+	if err != nil {
+		return err
+	}
 	var messages, effects error
-	for _, o := range m.dropped {
-		seen := sighting{o.part, o.next.Load() - 1, o.last, o.fence.Server()}
-		switch kept, server, err := m.log.find(ctx, m.topic.name, seen); {
-		case err != nil:
-			return err
-		case !kept:
-			messages = seen.lost()
-		case o.refused.Load() && seen.server == server:
+	for i, one := range seen {
+		switch {
+		case !kept[i]:
+			messages = one.lost()
+		case m.dropped[i].refused.Load() && one.server == server:
 			effects = errInboxServer
 		}
 	}
-	m.dropped = nil
+	if m.dropped = slices.Delete(m.dropped, 0, len(seen)); len(m.dropped) > 0 {
+		signal(m.awake)
+	}
 	if loss := errors.Join(messages, effects); loss != nil {
 		m.transport.board.Lost(m.topic.name, m.group, loss)
 	}

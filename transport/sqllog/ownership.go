@@ -46,11 +46,10 @@ type ownership struct {
 	moving  bool      // the partition goes to another member when its handlers have ended
 }
 
-// newOwnership returns the ownership of a partition that m has just taken. Taking it has raised the
-// token.
+// newOwnership returns the ownership of a partition that m has just taken.
 func newOwnership(m *member, p position, instance int64) *ownership {
 	m.taken++
-	o := &ownership{member: m, part: p.part, token: p.token + 1, lane: strconv.Itoa(m.taken) + "/", stored: p.position}
+	o := &ownership{member: m, part: p.part, token: p.token, lane: strconv.Itoa(m.taken) + "/", stored: p.position}
 	o.fence = failover.NewFence(m.log.db, instance, o.abandon)
 	o.next.Store(p.position)
 	o.more.Store(true)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -15,8 +16,9 @@ import (
 // partition to the member, or if the last message read is gone. In both cases the database may have lost
 // its latest commits: effects of handled messages, or messages whose positions new ones have now.
 const (
-	storePosition = `UPDATE seambus_log_positions SET position = $1 WHERE topic = $2 AND grp = $3 AND part = $4 AND token = $5
-AND {instance} = $8 AND EXISTS (SELECT 1 FROM seambus_log l WHERE l.topic = $2 AND l.part = $4 AND l.position = $6 AND l.message_uuid = $7)`
+	storeByCase = `UPDATE seambus_log_positions {by key} SET position = CASE part %s END WHERE topic = $1 AND grp = $2 AND (%s)`
+	mayStore    = `part = $? AND token = $? AND {instance} = $?
+AND EXISTS (SELECT 1 FROM seambus_log l WHERE l.topic = $1 AND l.part = $? AND l.position = $? AND l.message_uuid = $?)`
 
 	// storePositions is for PostgreSQL. With EXISTS its planner could choose to read the whole topic.
 	storePositions = `UPDATE seambus_log_positions o SET position = w.position
@@ -34,10 +36,10 @@ type advance struct {
 	to int64
 }
 
-// store stores the positions that have changed, in one transaction.
+// store stores the positions that have changed, with one statement.
 func (m *member) store(ctx context.Context) error {
 	var changed []advance
-	for _, part := range slices.Sorted(maps.Keys(m.owned)) { // all transactions lock rows in this order, so they cannot block each other
+	for _, part := range slices.Sorted(maps.Keys(m.owned)) {
 		o := m.owned[part]
 		if position := o.position(); position != o.stored && !o.gone.Load() {
 			changed = append(changed, advance{o, position})
@@ -46,7 +48,7 @@ func (m *member) store(ctx context.Context) error {
 	if changed == nil {
 		return nil
 	}
-	write := m.storeEach
+	write := m.storeInTx
 	if m.log.Name() == dialect.Postgres {
 		write = m.storeAtOnce
 	}
@@ -67,26 +69,38 @@ func (m *member) store(ctx context.Context) error {
 	return nil
 }
 
-// storeEach returns the partitions whose positions it has stored.
-func (m *member) storeEach(ctx context.Context, changed []advance) (stored []int, err error) {
-	s, text := m.log, m.log.words.Replace(storePosition)
+// storeInTx returns the partitions whose positions are stored. In a statement that commits by itself,
+// MySQL would lock the messages that it looks at.
+func (m *member) storeInTx(ctx context.Context, changed []advance) (stored []int, err error) {
+	s, n, args := m.log, len(changed), []any{m.topic.name, m.group}
+	for _, a := range changed {
+		args = append(args, a.part, a.to)
+	}
+	for _, a := range changed {
+		args = append(args, a.part, a.token, a.fence.Server(), a.part, a.next.Load()-1, a.last)
+	}
+	text := s.words.Replace(fmt.Sprintf(storeByCase, cases(3, n), anyOf(3+2*n, n, mayStore)))
 	err = s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
-		stored = nil
+		count, err := s.Exec(ctx, tx, text, args...)
+		var all []position
+		if err == nil && count < int64(n) {
+			err = s.Rows(ctx, tx, appendPosition(&all), s.words.Replace(groupPositions), m.topic.name, m.group)
+		}
 		for _, a := range changed {
-			n, err := s.Exec(ctx, tx, text, a.to, m.topic.name, m.group, a.part, a.token, a.next.Load()-1, a.last, a.fence.Server())
-			if err != nil {
-				return err
-			}
-			if n != 0 {
+			if count == int64(n) || slices.ContainsFunc(all, a.isIn) {
 				stored = append(stored, a.part)
 			}
 		}
-		return nil
+		return err
 	})
 	return stored, err
 }
 
-// storeAtOnce is storeEach with one round trip. If events are spread over many topics, nearly each of
+func (a advance) isIn(p position) bool {
+	return p.part == a.part && p.token == a.token && p.position == a.to
+}
+
+// storeAtOnce is storeInTx with one round trip. If events are spread over many topics, nearly each of
 // them changes another position. The server chooses the order of the locks. If that causes a deadlock
 // with a member that takes the partitions over, one of the two repeats its round.
 func (m *member) storeAtOnce(ctx context.Context, changed []advance) (stored []int, err error) {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
 )
@@ -56,21 +57,24 @@ func (m *member) read(ctx context.Context) (more bool, err error) {
 	if m.log.keeper != nil {
 		each = 1
 	}
+	// With a distant server, many queries would outlast the round, and delay the positions and the group.
+	until, late := time.Now().Add(m.transport.cfg.Lease/3), false
 	for chunk := range slices.Chunk(queries, each) {
 		err = m.log.conn(ctx, func(ctx context.Context, c *sql.Conn) error {
 			for _, parts := range chunk {
-				if m.stopping() {
+				if late || m.stopping() {
 					break
 				}
 				again, err := m.readPartitions(ctx, c, parts)
 				if err != nil {
 					return err
 				}
-				more = more || again
+				late = time.Now().After(until)
+				more = more || again || late
 			}
 			return nil
 		})
-		if err != nil {
+		if err != nil || late {
 			break
 		}
 	}

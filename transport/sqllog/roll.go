@@ -57,3 +57,13 @@ func (r roll) share(member string, partitions int) int {
 		return partitions / len(staying)
 	}
 }
+
+// start returns the first partition that a member would get if all were free.
+func (r roll) start(member string, partitions int) int {
+	staying := r.staying()
+	place := slices.Index(staying, member)
+	if place < 0 {
+		return 0
+	}
+	return place*(partitions/len(staying)) + min(place, partitions%len(staying))
+}

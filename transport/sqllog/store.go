@@ -164,6 +164,11 @@ func anyOf(from, n int, condition string) string {
 	return numbered(from, strings.Repeat("("+condition+") OR ", n-1)+"("+condition+")")
 }
 
+// cases returns n branches of a CASE, with two parameters each. They begin with $from.
+func cases(from, n int) string {
+	return numbered(from, strings.Repeat("WHEN $? THEN {postgres CAST(}$?{postgres  AS bigint)} ", n))
+}
+
 // numbered numbers each $? in text, beginning with $from.
 func numbered(from int, text string) string {
 	var b strings.Builder
