@@ -180,6 +180,69 @@ func TestSilentConnectionInATransactionIsClosed(t *testing.T) {
 	})
 }
 
+// The statement that gets no answer fails only after one and a half leases. A relay whose statements go on
+// failing must leave its keys to others.
+func TestRelayKeepsItsLeasesWhileOneConnectionIsSilent(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		inBubble(t, d, func(t *testing.T, watch *sql.DB) {
+			const lease = 3 * time.Minute
+			var silent atomic.Bool
+			db := d.Hooked(t, dialecttest.Hooks{Before: func(ctx context.Context, text string, _ []driver.NamedValue) error {
+				if silent.Load() && !strings.Contains(text, "AND expires_at < ") {
+					<-ctx.Done()
+				}
+				return ctx.Err()
+			}})
+			start(t, t.Context(), newBox(t, db, newFake(), outbox.WithLeaseTTL(lease)))
+			await.Virtual(time.Second)
+			silent.Store(true)
+			defer silent.Store(false)
+			ends := func() (ends [2]string) {
+				check(t, watch.QueryRow(`SELECT min(l.expires_at), min(r.expires_at) FROM seambus_outbox_leases l, seambus_outbox_relays r`).Scan(&ends[0], &ends[1]))
+				return ends
+			}
+			var prolonged []int
+			for minute := 1; minute <= 8; minute++ {
+				before := ends()
+				await.Virtual(time.Minute)
+				if after := ends(); after[0] != before[0] && after[1] != before[1] {
+					prolonged = append(prolonged, minute)
+				}
+			}
+			if got := fmt.Sprint(prolonged); got != "[2 3 4 5]" {
+				t.Errorf("the leases were prolonged after the minutes %s, want 2 to 5", got)
+			}
+		})
+	})
+}
+
+// All renewals wait for the locks of such a transaction, and have two thirds of the default lease for that.
+func TestTransactionThatLocksLeasesMayBeIdleForFiveSeconds(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		d.Migrated(t, dialect.SetOutbox)
+		limits := make(chan string, 1)
+		db := d.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, text string, _ []driver.NamedValue) error {
+			if strings.Contains(text, "idle_in_transaction_session_timeout") || strings.Contains(text, "LEAST(@@session.wait_timeout") {
+				select {
+				case limits <- text:
+				default:
+				}
+			}
+			return nil
+		}})
+		box := newBox(t, db, newFake(), outbox.WithLeaseTTL(10*time.Second))
+		for len(limits) > 0 {
+			<-limits
+		}
+		start(t, t.Context(), box)
+		if text := await.Receive(t, "the first renewal begins", limits); !strings.Contains(text, "CAST(5 AS") && !strings.Contains(text, "wait_timeout, 5)") {
+			t.Errorf("the renewal begins with %s", text)
+		}
+	})
+}
+
 func TestReadOnlyDatabase(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {

@@ -21,9 +21,16 @@ const idleMost = 10 * time.Second
 // Idle returns how long a transaction may be idle if no code of the user runs in it.
 func (p *Pool) Idle() time.Duration {
 	if p.patience == 0 {
-		return idleMost
+		return p.idle
 	}
-	return min(idleMost, p.patience*2/3)
+	return min(p.idle, p.patience*2/3)
+}
+
+// IdleAtMost returns a pool like p, whose transactions may be idle for at most limit.
+func (p *Pool) IdleAtMost(limit time.Duration) *Pool {
+	other := NewPool(p.db, p.dialect, p.patience)
+	other.idle = min(p.idle, limit)
+	return other
 }
 
 // IdleSeconds rounds a limit up to seconds. It returns zero, which means no limit, if PostgreSQL

@@ -38,6 +38,7 @@ type Pool struct {
 	conns    Connections
 	dialect  dialect.Dialect
 	patience time.Duration // zero means no deadline
+	idle     time.Duration // see Idle
 
 	cleaning sync.Mutex
 	pinged   time.Time            // guarded by cleaning
@@ -47,7 +48,7 @@ type Pool struct {
 // NewPool returns a Pool for db. With a patience of zero, calls have only the caller's deadline.
 // If db is nil, the caller brings its own connection to [Pool.Do], and no connections are closed.
 func NewPool(db *sql.DB, d dialect.Dialect, patience time.Duration) *Pool {
-	return &Pool{db: db, conns: ConnectionsOf(db), dialect: d, patience: patience}
+	return &Pool{db: db, conns: ConnectionsOf(db), dialect: d, patience: patience, idle: idleMost}
 }
 
 // Connections returns the connections of the database.

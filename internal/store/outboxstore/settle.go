@@ -32,7 +32,7 @@ WHERE seq {in $2} AND state IN (0, 1)` + leased
 // not call fn if no range is held under token, or if another server answers than the one of the
 // [Claim]. That one may have given the same numbers to other rows. A server of zero allows all.
 func (s *Store) fenced(ctx context.Context, token, server int64, fn func(ctx context.Context, tx dialect.Querier, fence int64) error) error {
-	return s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
+	return s.leasing.Short(ctx, func(ctx context.Context, tx dialect.Querier) error {
 		if !s.Shared() { // SQLite has one writer at a time, so each statement checks the token itself
 			return fn(ctx, tx, token)
 		}

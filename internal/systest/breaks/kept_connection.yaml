@@ -101,3 +101,28 @@
   test: TestSilentKeptConnectionOfAFullPoolIsGivenUpBeforeALeaseEnds/postgres
   level: all
   accept: hang
+
+- promise: A relay keeps its leases while one connection is silent.
+  file: outbox/internal/relay/lease.go
+  old: "prolongMost = 4"
+  new: "prolongMost = 0"
+  package: outbox
+  test: TestRelayKeepsItsLeasesWhileOneConnectionIsSilent/postgres
+  level: all
+
+- promise: A silent connection does not lock the relays' leases until they expire.
+  file: internal/store/outboxstore/lease.go
+  old: "max(ttl/2, leastIdle)"
+  new: "max(ttl, leastIdle)"
+  package: outbox
+  test: TestTransactionThatLocksLeasesMayBeIdleForFiveSeconds/postgres
+  level: all
+
+- promise: A subscription on sql reads again after an unknown error of the database.
+  file: transport/sqllog/failover.go
+  old: "dialect.Deadlock, dialect.Locked,"
+  new: "dialect.NoTrouble, dialect.Deadlock, dialect.Locked,"
+  package: transport/sqllog
+  test: TestMemberReadsAgainAfterAnUnknownError/postgres
+  level: all
+  accept: hang
