@@ -5,6 +5,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -78,7 +79,7 @@ func (t *Transport) keepConnection() {
 }
 
 func newKeeper(t *Transport) *keeper {
-	return &keeper{
+	k := &keeper{
 		store: t.store, release: t.store.Pool.Connections().Keep(),
 		pingPause: min(t.cfg.Lease/3, dbpool.IdleConnTime), patience: min(t.cfg.Lease/6, t.cfg.poolWait),
 		turn: make(chan struct{}, 1), known: make(map[any]bool),
@@ -90,6 +91,8 @@ func newKeeper(t *Transport) *keeper {
 			}
 		},
 	}
+	k.avoidUntil.Store(math.MinInt64)
+	return k
 }
 
 // startAgain makes all members read again, at once, because their goroutines may be waiting for the database.
