@@ -87,7 +87,8 @@ func (o *ownership) awaitsCalls() bool {
 // than a crash. A pooler may hide the crash from the kept connection, and report it in its own words.
 func (m *member) suspectCrash(err error) {
 	otherCauses := []dialect.Trouble{
-		dialect.Deadlock, dialect.Locked, dialect.Unanswered, dialect.DiskFull, dialect.NoTables, dialect.Denied, dialect.Crowded, dialect.Pooled,
+		dialect.Deadlock, dialect.Locked, dialect.Unanswered, dialect.DiskFull, dialect.NoTables,
+		dialect.Denied, dialect.NoLogin, dialect.Crowded, dialect.Pooled,
 	}
 	switch {
 	case err == nil, !m.log.Shared(), errors.Is(err, context.Canceled), slices.Contains(otherCauses, dialect.TroubleOf(err)):
