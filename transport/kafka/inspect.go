@@ -24,11 +24,14 @@ var (
 func (t *Transport) FindMissing(ctx context.Context, topic, _ string) (string, error) {
 	name := t.cfg.names().Topic(topic)
 	resp, err := metadataRequest(name).RequestWith(ctx, t.client)
-	if err != nil {
-		return "", fmt.Errorf("kafka: find topic %q: %w", name, classify(err))
+	if err == nil && len(resp.Topics) == 1 {
+		err = kerr.ErrorForCode(resp.Topics[0].ErrorCode)
 	}
-	if len(resp.Topics) == 1 && resp.Topics[0].ErrorCode == kerr.UnknownTopicOrPartition.Code {
+	switch {
+	case errors.Is(err, kerr.UnknownTopicOrPartition):
 		return fmt.Sprintf("topic %q", name), nil
+	case err != nil:
+		return "", fmt.Errorf("kafka: find topic %q: %w", name, classify(err))
 	}
 	return "", nil
 }

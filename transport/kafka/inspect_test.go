@@ -1,11 +1,14 @@
 package kafka_test
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
@@ -43,4 +46,21 @@ func TestInspectFindsTheAgeOfTheFirstUnfinishedRecord(t *testing.T) {
 	expect(t, msgs, "a").Ack()
 	becomes(topic, transport.GroupState{Lag: 1, Oldest: time.Hour, Members: 1})
 	becomes(other, transport.GroupState{})
+}
+
+func TestUnknownErrorOfATopicDoesNotMeanThatItExists(t *testing.T) {
+	t.Parallel()
+	c := newFake(t)
+	tr := c.open(t)
+	c.fake.ControlKey(int16(kmsg.Metadata), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		asked, resp := r.(*kmsg.MetadataRequest).Topics, r.ResponseKind().(*kmsg.MetadataResponse)
+		if len(asked) != 1 {
+			return nil, nil, false
+		}
+		resp.Topics = []kmsg.MetadataResponseTopic{{Topic: asked[0].Topic, ErrorCode: kerr.UnknownServerError.Code}}
+		return resp, nil, true
+	})
+	if part, err := tr.FindMissing(t.Context(), "orders", "g"); part != "" || !errors.Is(err, kerr.UnknownServerError) {
+		t.Errorf("got %q and %v, want the broker's error", part, err)
+	}
 }
