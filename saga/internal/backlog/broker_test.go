@@ -79,11 +79,11 @@ func (h hiding) Peek(context.Context, string, string, func(*message.Message)) er
 
 var errUnknown = errors.New("UNKNOWN_TOPIC_ID")
 
-// sqlState is an error of PostgreSQL.
-type sqlState string
+// postgresError is an error of PostgreSQL.
+type postgresError string
 
-func (s sqlState) Error() string    { return string(s) }
-func (s sqlState) SQLState() string { return string(s) }
+func (s postgresError) Error() string    { return string(s) }
+func (s postgresError) SQLState() string { return string(s) }
 
 // The deadline was a minute ago.
 func TestWhatEachKindOfBrokerTellsADeadline(t *testing.T) {
@@ -98,15 +98,15 @@ func TestWhatEachKindOfBrokerTellsADeadline(t *testing.T) {
 		"nothing":                      {broker: silent{}},
 		"no lag":                       {broker: counting{}},
 		"ruled out":                    {broker: counting{err: errors.ErrUnsupported}},
-		"no right on PostgreSQL":       {broker: counting{err: sqlState("42501")}},
+		"no right on PostgreSQL":       {broker: counting{err: postgresError("42501")}},
 		"no right on MySQL":            {broker: counting{err: errors.New("Error 1142 (42000): SELECT command denied")}},
-		"no login on PostgreSQL":       {broker: counting{err: sqlState("28P01")}, waits: true},
+		"no login on PostgreSQL":       {broker: counting{err: postgresError("28P01")}, waits: true},
 		"no login on MySQL":            {broker: counting{err: errors.New("Error 1045 (28000): Access denied")}, waits: true},
-		"no table":                     {broker: counting{err: sqlState("42P01")}, waits: true},
+		"no table":                     {broker: counting{err: postgresError("42P01")}, waits: true},
 		"unknown error":                {broker: counting{err: errUnknown}, waits: true},
 		"unknown error of Peek":        {broker: hiding{aging{one, after}, errUnknown}, waits: true},
 		"Peek ruled out":               {broker: hiding{aging{one, after}, errors.ErrUnsupported}},
-		"two brokers, both ruled out":  {broker: counting{err: &swap.PairError{Old: errors.ErrUnsupported, New: sqlState("42501")}}},
+		"two brokers, both ruled out":  {broker: counting{err: &swap.PairError{Old: errors.ErrUnsupported, New: postgresError("42501")}}},
 		"two brokers, one fails":       {broker: counting{err: &swap.PairError{Old: errors.ErrUnsupported, New: errUnknown}}, waits: true},
 		"outage":                       {broker: counting{err: transport.ErrUnavailable}, waits: true},
 		"lag before any delivery":      {broker: one, waits: true},
