@@ -53,7 +53,7 @@ func TestRenewerLeavesOutAMemberThatIsStuck(t *testing.T) {
 		tr := openQuiet(t, dialecttest.SQLite(t).Open(t), sqllog.WithLease(15*time.Second))
 		subscribe(t, tr, "orders", "billing")
 		synctest.Wait()
-		if left := tr.LeaseEnd() - sqllog.Now(); left != 15*time.Second {
+		if left := tr.LeaseLeft(); left != 15*time.Second {
 			t.Errorf("the new lease lasts %v", left)
 		}
 		if early, late := tr.Renewable(44*time.Second), tr.Renewable(46*time.Second); early != 1 || late != 0 {
