@@ -23,9 +23,9 @@ func ServerFailed(err error) bool {
 		return true
 	case Unanswered: // any other server can time out too
 		return NotStatementsFault(err)
-	default:
-		return errors.Is(err, sql.ErrConnDone)
+	case NoTrouble, NoTables, Denied, Faulty, Unreachable: // a value can cause these
 	}
+	return errors.Is(err, sql.ErrConnDone)
 }
 
 // NotStatementsFault guesses whether err is an error of a database that would refuse other statements or
