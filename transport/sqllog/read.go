@@ -53,6 +53,11 @@ func (m *member) read(ctx context.Context) (more bool, err error) {
 	if queries = append(slices.Collect(slices.Chunk(several, severalParts)), queries...); queries == nil {
 		return false, nil
 	}
+	return m.runQueries(ctx, queries)
+}
+
+// runQueries reads each list of partitions with one query, and reports whether there may be more.
+func (m *member) runQueries(ctx context.Context, queries [][]*ownership) (more bool, err error) {
 	each := len(queries)
 	if m.log.keeper != nil {
 		each = 1
