@@ -54,8 +54,10 @@ func (l *logTables) read(ctx context.Context, s *search) error {
 	l.readers, l.rows = nil, make(map[*item][]position)
 	var parts []position
 	var r reader
-	err := l.run.Each(ctx, `SELECT topic, part FROM seambus_log_partitions ORDER BY topic, part`, nil, []any{&r.topic, &r.part},
-		func() { parts = append(parts, r.position) })
+	// Each partition costs a round trip, so the empty ones are left out. LIMIT keeps the server from scanning the log.
+	const used = `SELECT topic, part FROM seambus_log_partitions p
+WHERE (SELECT position FROM seambus_log l WHERE l.topic = p.topic AND l.part = p.part ORDER BY position LIMIT 1) IS NOT NULL ORDER BY topic, part`
+	err := l.run.Each(ctx, used, nil, []any{&r.topic, &r.part}, func() { parts = append(parts, r.position) })
 	for _, p := range parts {
 		if err == nil { // any topic may have dead letters of a selected one
 			err = l.readPartition(ctx, s, p)
