@@ -1,6 +1,7 @@
 package sqllog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -50,21 +52,25 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 }
 
 func (t *Transport) createTopics(ctx context.Context, needs transport.Needs) error {
-	for _, name := range needs.Topics() {
+	var changed, found together.Texts
+	errs := together.Each(needs.Topics(), func(name string) error {
 		before, err := t.countPartitions(ctx, name)
 		if err != nil {
 			return fmt.Errorf("topic %s: %w", name, err)
 		}
-		found, err := t.topic(ctx, name)
+		topic, err := t.topic(ctx, name)
 		if err != nil {
 			return fmt.Errorf("create topic %s: %w", name, err)
 		}
 		if before == 0 {
-			needs.Changed("created topic " + name)
+			changed.Add("created topic " + name)
 		}
-		needs.Found(fmt.Sprintf("topic %s exists (partitions: %d)", name, found.partitions))
-	}
-	return nil
+		found.Add(fmt.Sprintf("topic %s exists (partitions: %d)", name, topic.partitions))
+		return nil
+	})
+	changed.Report(needs.Changed)
+	found.Report(needs.Found)
+	return cmp.Or(errs...) // the others mostly have the same cause
 }
 
 // createGroups leaves existing groups alone, because enterGroup would replace their retention.
@@ -73,15 +79,19 @@ func (t *Transport) createGroups(ctx context.Context, needs transport.Needs) err
 	if err != nil {
 		return fmt.Errorf("list the groups: %w", err)
 	}
-	for _, sub := range needs.Subscriptions {
+	var changed, found together.Texts
+	errs := together.Each(needs.Subscriptions, func(sub transport.Subscription) error {
 		what := fmt.Sprintf("group %s of topic %s", sub.Group, sub.Topic)
 		if !slices.ContainsFunc(groups, func(g Group) bool { return g.Topic == sub.Topic && g.Name == sub.Group }) {
 			if err := t.enterGroup(ctx, sub.Topic, sub.Group); err != nil {
 				return fmt.Errorf("create %s: %w", what, err)
 			}
-			needs.Changed("created " + what)
+			changed.Add("created " + what)
 		}
-		needs.Found(what + " exists")
-	}
-	return nil
+		found.Add(what + " exists")
+		return nil
+	})
+	changed.Report(needs.Changed)
+	found.Report(needs.Found)
+	return cmp.Or(errs...)
 }
