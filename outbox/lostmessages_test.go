@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -53,6 +54,41 @@ func TestRowsAreSentAgainIfADatabaseMayHaveLostThem(t *testing.T) {
 			})
 		}
 	})
+}
+
+// The broker is a database, and a publish fails while the relay has not yet marked an earlier row.
+func TestRowsAreSentAgainIfAPublishFailsWithAnUnknownError(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	plain := d.Migrated(t, dialect.SetOutbox)
+	fails := &failingDB{driver: plain.Driver(), dsn: d.DSN, err: errors.New("Error 1205: lock wait timeout exceeded")}
+	var failed atomic.Bool
+	fails.when(func(query string) bool { return strings.Contains(query, "SET state = 3") && !failed.Load() })
+	db := sql.OpenDB(fails)
+	t.Cleanup(func() { check(t, db.Close()) })
+	f := newFake()
+	f.inDB = true
+	box := newBox(t, db, f)
+	var tries atomic.Int32
+	f.onCall = func(_ context.Context, _ string, msgs []*message.Message) error {
+		if transport.Key(msgs[0]) != "b" {
+			return nil
+		}
+		if tries.Add(1) == 1 {
+			return fmt.Errorf("%w: commands out of sync", transport.ErrUnavailable)
+		}
+		failed.Store(true)
+		return nil
+	}
+	record(t, box, keyed("a", 1)...)
+	stop := start(t, t.Context(), box)
+	await.That(t, "row a is sent", func() bool { return len(f.ids()) == 1 })
+	record(t, box, keyed("b", 1)...)
+	await.That(t, "both rows are marked", func() bool { return count(t, plain, "state = 3") == 2 })
+	check(t, stop())
+	if got := slices.DeleteFunc(f.ids(), func(id string) bool { return id != "a-1" }); len(got) != 2 {
+		t.Errorf("row a was sent %d times, want 2", len(got))
+	}
 }
 
 // A pooler may keep its connections while another server takes over, so no statement fails.

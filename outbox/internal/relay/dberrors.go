@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/internal/db/failover"
 	"github.com/seambus/seambus/internal/observe/stall"
 	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/transport"
 )
 
 const (
@@ -112,15 +113,21 @@ func (r *runner) restartAfterFailover(ctx context.Context) error {
 }
 
 // suspectFailover treats err as a possible failover. It renews the leases at once, or sends unmarked
-// rows again if the broker is a database. An unknown error may come from a crash too, unless it is the
-// server's own answer. That may last, and each try would then send the rows again.
+// rows again if the broker is a database.
 func (r *runner) suspectFailover(err error) {
-	unknown := dialect.TroubleOf(err) == dialect.NoTrouble && !dialect.FromServer(err) && !errors.Is(err, context.Canceled)
 	switch {
-	case !r.store.Shared() || !unknown && !failover.MayHaveStopped(err):
+	case !r.store.Shared() || !mayHaveCrashed(err):
 	case r.caps.InDatabase: // a server may lose commits in a crash, and keep its number
 		r.lease.from.Break()
 	default: // the renewal shows whether the server is another one
 		r.lease.until = time.Time{}
 	}
+}
+
+// mayHaveCrashed reports whether a database may have lost commits before err. An unknown error counts, unless
+// it is the server's own answer. That may last, and each try would then send the rows again.
+func mayHaveCrashed(err error) bool {
+	endedHere := errors.Is(err, context.Canceled) || errors.Is(err, transport.ErrClosed)
+	unknown := dialect.TroubleOf(err) == dialect.NoTrouble && !dialect.FromServer(err) && !endedHere
+	return unknown || failover.MayHaveStopped(err)
 }
