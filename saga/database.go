@@ -7,11 +7,12 @@ import (
 	"fmt"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/sagastore"
 )
 
 // checkDatabase returns an error if the outbox is certainly not in the inbox's database. Two pools may
-// lead to one database, so it asks both. If one does not answer, the service must still start.
+// lead to one database, so it asks both. If one does not answer, the service must still start, and warns.
 //
 // Earlier releases did not check this, and a saga that records nothing worked with any outbox. So a
 // saga that has instances already is not refused.
@@ -23,8 +24,14 @@ func (r *runner[S]) checkDatabase() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), dbpool.Patience)
 	defer cancel()
-	if parts.Inbox.Dialect() == r.box.Dialect() && !sagastore.Differ(ctx, own, other) {
-		return nil
+	if parts.Inbox.Dialect() == r.box.Dialect() {
+		differ, err := sagastore.Differ(ctx, own, other)
+		if err != nil {
+			parts.Logger.Warn("cannot check that the saga's outbox is in the inbox's database", "saga", r.Name, "error", errtext.Clean(err))
+		}
+		if !differ {
+			return nil
+		}
 	}
 	err := fmt.Errorf("outbox %s is not in the inbox's database: pass an outbox of that database, because a step records in the inbox's transaction", r.box.Name())
 	for _, db := range []*sql.DB{own, other} {

@@ -102,6 +102,23 @@ func TestRegisterRefusesAnOutboxInAnotherDatabase(t *testing.T) {
 	})
 }
 
+func TestRegisterWarnsIfItCannotCompareTheDatabases(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.SQLite(t)
+	s := serve(t, d, newSaga(), sql.LevelDefault)
+	broker := memory.New()
+	defer broker.Close()
+	db := d.Open(t)
+	box, err := outbox.New(db, broker)
+	must(t, err)
+	must(t, db.Close())
+	var log await.Buffer
+	b, err := bus.New(broker, bus.WithInbox(s.in), bus.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	must(t, err)
+	must(t, newSaga().Register(b, box))
+	wantText(t, log.String(), "cannot check that the saga's outbox is in the inbox's database")
+}
+
 // The statements of the backlog run on each database.
 func TestDeadlineWaitsForARetryOnEachDatabase(t *testing.T) {
 	t.Parallel()

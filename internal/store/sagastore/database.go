@@ -10,20 +10,22 @@ import (
 const identity = `SELECT {postgres current_database()}{mysql database()}{sqlite (SELECT file FROM pragma_database_list WHERE name = 'main')},
   coalesce({micros min(applied_at)}, 0) FROM seambus_migrations`
 
-// Differ reports whether two pools certainly lead to different databases or schemas. It returns false
-// if one does not answer.
-func Differ(ctx context.Context, a, b *sql.DB) bool {
+// Differ reports whether two pools lead to different databases or schemas.
+func Differ(ctx context.Context, a, b *sql.DB) (bool, error) {
 	var found [2]struct {
 		name    string
 		created int64
 	}
 	for i, db := range []*sql.DB{a, b} {
 		s, err := For(db)
-		if err != nil || s.run.Row(ctx, db, identity).Scan(&found[i].name, &found[i].created) != nil {
-			return false
+		if err == nil {
+			err = s.run.Row(ctx, db, identity).Scan(&found[i].name, &found[i].created)
+		}
+		if err != nil {
+			return false, err
 		}
 	}
-	return found[0] != found[1]
+	return found[0] != found[1], nil
 }
 
 // Has reports whether the saga is known to have an instance.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -152,16 +151,7 @@ func ruledOut(err error) bool {
 
 // lacksRight reports whether a database has refused a statement to its user. A refused login does not
 // count: it may pass, for example while a password is rotated.
-func lacksRight(err error) bool {
-	if dialect.TroubleOf(err) != dialect.Denied {
-		return false
-	}
-	var postgres interface{ SQLState() string }
-	if errors.As(err, &postgres) {
-		return postgres.SQLState() == "42501"
-	}
-	return slices.ContainsFunc([]string{"Error 1044", "Error 1142", "Error 1143"}, func(code string) bool { return strings.Contains(err.Error(), code) })
-}
+func lacksRight(err error) bool { return dialect.TroubleOf(err) == dialect.Denied }
 
 var errNoLag = fmt.Errorf("the transport does not report its lag: %w", errors.ErrUnsupported)
 
