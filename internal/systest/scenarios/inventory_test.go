@@ -59,7 +59,8 @@ func listOnNATS(w *world) (names []string) {
 	}
 	bucket, err := js.Stream(w.t.Context(), "KV_seambus_groups")
 	must(w.t, err)
-	info, err := bucket.Info(w.t.Context(), jetstream.WithSubjectFilter(">")) // Keys may miss a key that changes
+	const groups = "$KV.seambus_groups.*.*"                                      // and not the notes of their members
+	info, err := bucket.Info(w.t.Context(), jetstream.WithSubjectFilter(groups)) // Keys may miss a key that changes
 	must(w.t, err)
 	return w.own(slices.AppendSeq(names, maps.Keys(info.State.Subjects)))
 }
