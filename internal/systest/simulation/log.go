@@ -160,9 +160,10 @@ func (l logPublisher) publishOthers(topic string, msgs []*message.Message) error
 }
 
 // awaitBeginning waits until the processes of a service have subscribed. On the transport sql, a group that
-// begins with new events does not get those from before.
+// begins with new events does not get those from before, and a group that copies for watchers always begins so.
 func (w *world) awaitBeginning(s service) {
-	if !w.plan.HasAll("sql", "begin-with-new") {
+	beginsWithNew := w.plan.has("begin-with-new") || slices.Contains(w.plan.copiers(), s.copier())
+	if !w.plan.has("sql") || !beginsWithNew {
 		return
 	}
 	began := await.Until(func() bool {
