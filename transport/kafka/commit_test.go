@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -24,6 +25,23 @@ func TestRefusedOffsetIsDroppedIfTheAnswerHasOnlyTheIDOfItsTopic(t *testing.T) {
 	}
 	if left := offsets["orders"]; len(left) != 1 || left[0].Offset != 5 {
 		t.Errorf("the committed offsets are %v, want only that of partition 0", left)
+	}
+}
+
+// The log was truncated below the group's commit, which the member has just renewed.
+func TestProgressBelowARenewedOffsetIsCommittedAtOnce(t *testing.T) {
+	t.Parallel()
+	a := &assignment{committed: -1, cursor: cursor{floor: -1}}
+	a.startAt(kgo.EpochOffset{Offset: 100})
+	a.hasCommitted(100, time.Now())
+	a.mark.Begin(50)
+	a.mark.Done(50)
+	if at, due := a.pending(progressOnly); !due || at.Offset != 51 {
+		t.Errorf("offset %d is due: %t, want that 51 is due", at.Offset, due)
+	}
+	a.hasCommitted(51, time.Now())
+	if _, due := a.pending(progressOnly); due {
+		t.Error("an offset is due again without progress")
 	}
 }
 
