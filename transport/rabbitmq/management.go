@@ -79,7 +79,11 @@ func (t *Transport) get(ctx context.Context, into any, query url.Values, kind st
 	defer answer.Body.Close() //nolint:errcheck // it was only read
 	switch code := answer.StatusCode; {
 	case code == http.StatusUnauthorized, code == http.StatusForbidden:
-		return fmt.Errorf("management API: status %d: check the password, and give the user the tag management: %w", code, errors.ErrUnsupported)
+		refused := fmt.Errorf("management API: status %d: check the password, and give the user the tag management", code)
+		if lacksRight(answer.Body) {
+			return fmt.Errorf("%w: %w", refused, errors.ErrUnsupported)
+		}
+		return refused
 	case code >= http.StatusInternalServerError:
 		return fmt.Errorf("management API: %w: status %d", transport.ErrUnreachable, code)
 	case code != http.StatusOK:
@@ -91,8 +95,18 @@ func (t *Transport) get(ctx context.Context, into any, query url.Values, kind st
 	return nil
 }
 
+// lacksRight reports whether an answer refuses a right to a user whose login has succeeded. A wrong
+// password has the same status, but may pass, for example during a rotation.
+func lacksRight(body io.Reader) bool {
+	var refusal struct {
+		Reason string `json:"reason"`
+	}
+	err := json.NewDecoder(io.LimitReader(body, maxAnswer)).Decode(&refusal)
+	return err == nil && (refusal.Reason == "Not management user" || strings.HasPrefix(refusal.Reason, "User not authorised to access"))
+}
+
 // Lag returns the number of messages that a group has not finished; see [transport.Lagger]. Without
-// the setting management, or if the API refuses the user or never counts, the error matches
+// the setting management, or if the API refuses a right or never counts, the error matches
 // [errors.ErrUnsupported].
 //
 // Messages that wait in the queue or in this process count at once. Those that another process has

@@ -183,8 +183,28 @@ func TestErrorsOfTheManagementAPIShowNeitherItsAnswerNorThePassword(t *testing.T
 		if err == nil || strings.Contains(err.Error(), "sesame") || strings.Contains(err.Error(), "\x1b") || errors.Is(err, transport.ErrUnavailable) != outage {
 			t.Errorf("status %d: got %q", status, err)
 		}
-		if errors.Is(err, errors.ErrUnsupported) != (status == http.StatusUnauthorized) {
-			t.Errorf("status %d: got %q; only a refused user rules the question out", status, err)
+		if errors.Is(err, errors.ErrUnsupported) {
+			t.Errorf("status %d: got %q; an unknown answer must not rule the question out", status, err)
+		}
+		api.Close()
+	}
+}
+
+// A saga does not wait for a lag that is ruled out. A wrong password may be that of a rotation.
+func TestOnlyARefusedRightRulesTheLagOut(t *testing.T) {
+	t.Parallel()
+	for reason, ruledOut := range map[string]bool{
+		"Not management user": true, "User not authorised to access virtual host": true, "Not_Authorized": false, "Login failed": false,
+	} {
+		api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(http.StatusUnauthorized)
+			fmt.Fprintf(w, `{"error":"not_authorised","reason":%q}`, reason)
+		}))
+		s := Defaults("localhost:5672")
+		s.Management = api.URL
+		tr := &Transport{settings: *s, dialer: &dialer{settings: s}}
+		if err := tr.get(t.Context(), new(report), nil, "queues", "q"); err == nil || errors.Is(err, errors.ErrUnsupported) != ruledOut {
+			t.Errorf("%s: got %v, want that it rules the lag out: %t", reason, err, ruledOut)
 		}
 		api.Close()
 	}
