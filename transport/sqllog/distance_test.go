@@ -59,6 +59,30 @@ func TestWritesDoNotGrowWithTheNumberOfPartitions(t *testing.T) {
 	})
 }
 
+// Positions keep messages, so a group that no command lists must have none.
+func TestGroupIsCreatedWholeOrNotAtAll(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		admin := d.Migrated(t, dialect.SetLog)
+		tr := openQuiet(t, before(t, d, func(text string) error {
+			if strings.HasPrefix(text, "INSERT INTO seambus_log_groups") {
+				return errors.New("the process ends here")
+			}
+			return nil
+		}))
+		sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing"})
+		check(t, err)
+		if _, err := sub.Subscribe(t.Context(), "orders"); err == nil {
+			t.Fatal("the subscription has begun without its group")
+		}
+		var positions int
+		check(t, admin.QueryRowContext(t.Context(), `SELECT count(*) FROM seambus_log_positions`).Scan(&positions))
+		if positions > 0 {
+			t.Errorf("%d positions have no group", positions)
+		}
+	})
+}
+
 // A slow member waits between its statements. It must then hold no lock that the others need, and must
 // not take a member that joins meanwhile for a dead one.
 func TestOthersJoinBetweenAnyTwoStatementsOfASlowMember(t *testing.T) {
