@@ -19,14 +19,17 @@ import (
 // The consumer reads the headers between them, with one request.
 const countWindow = 2048
 
+// maxCounters limits the consumers and subscriptions of one count, because new owners of partitions need them too.
+const maxCounters = 4
+
 // Inspect describes a group by its stored positions; see [transport.Inspector]. It uses a temporary
 // consumer for each set of partitions whose positions are near each other, and none for a group that
-// is at the end of the stream. If max_consumers is reached, it uses them one at a time.
+// is at the end of the stream. It uses four at a time, or one if max_consumers is reached.
 func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
 	var state transport.GroupState
 	g, s, err := t.look(ctx, topic, group)
 	if err == nil {
-		state, err = s.count(ctx, g, maxPartitions+1)
+		state, err = s.count(ctx, g, maxCounters)
 		if hasCode(err, tooManyConsumers) {
 			state, err = s.count(ctx, g, 1)
 		}
