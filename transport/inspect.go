@@ -39,7 +39,7 @@ type GroupState struct {
 // `seambus status` use it to compare services, which may reach one broker by different addresses.
 type Identifier interface {
 	// Identify returns where a group reads a topic. For an empty group it returns where Publish sends
-	// the topic. It must not change anything, and must return when ctx ends.
+	// the topic. It must not change anything, must return when ctx ends, and must be safe for concurrent use.
 	Identify(ctx context.Context, topic, group string) (Identity, error)
 }
 

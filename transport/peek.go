@@ -14,7 +14,7 @@ type Peeker interface {
 	// Unordered: a repair takes another order for the sign of a loss. Payloads may be left out.
 	//
 	// If Peek returns nil, each message that the broker had before the call was passed to see, or the
-	// group has finished it. Peek must end even if messages keep coming, must not change anything, and
-	// must return when ctx ends.
+	// group has finished it. Peek must end even if messages keep coming, must not change anything,
+	// must return when ctx ends, and must be safe for concurrent use.
 	Peek(ctx context.Context, topic, group string, see func(*message.Message)) error
 }
