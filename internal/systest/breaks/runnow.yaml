@@ -69,9 +69,9 @@
   test: TestScheduleShowsItsEventsAndRunsOnce
 
 - promise: check warns of a misspelt schedule that is off.
-  file: config/examine.go
-  old: 'x.misspeltSchedules(ctx, pool, s)'
-  new: '_ = s'
+  file: config/schedules.go
+  old: 'x.misspeltSchedules(rows, box)'
+  new: '_ = rows'
   package: cmd/cli
   test: TestCheckTellsOfAMisspeltScheduleThatIsOff
   level: all

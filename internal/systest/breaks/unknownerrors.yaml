@@ -7,8 +7,8 @@
 
 - promise: After an unknown error, a relay sends rows again that a crash of the database may have lost.
   file: outbox/internal/relay/dberrors.go
-  old: "!unknown && !failover"
-  new: "(unknown || true) && !failover"
+  old: "return unknown || failover"
+  new: "return unknown && false || failover"
   package: outbox
   test: TestRowsAreSentAgainIfADatabaseMayHaveLostThem/postgres
   level: all
