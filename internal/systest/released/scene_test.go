@@ -35,7 +35,8 @@ import (
 // release.
 func eachDatabase(t *testing.T, scene string, test func(*testing.T, *sql.DB)) {
 	t.Helper()
-	released.Each(t, scene, func(t *testing.T, dir string) {
+	released.Each(t, filepath.Join(scene, "sqlite.sql"), func(t *testing.T, dump string) {
+		dir := filepath.Dir(dump)
 		dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) { test(t, load(t, d, dir)) })
 		for _, year := range []int{2000, 2060} {
 			t.Run(fmt.Sprint("sqlite in ", year), func(t *testing.T) {

@@ -87,7 +87,7 @@ func Dir(t *testing.T) string {
 }
 
 // Each runs a parallel subtest for each release that has a file or directory with this name, and
-// passes its path. The name "." is the release's own directory. Each fails t if no release has one.
+// passes its path. Each fails t if no release has one.
 func Each(t *testing.T, name string, test func(t *testing.T, path string)) {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(Dir(t), "v*", name))

@@ -75,7 +75,7 @@ func run(ctx context.Context, dir string, names []string) error {
 		if !ok {
 			return fmt.Errorf("%q is not a scene; use some of %q", name, slices.Sorted(maps.Keys(all)))
 		}
-		if err := errors.Join(os.MkdirAll(dir, 0o750), write(ctx, filepath.Join(dir, name))); err != nil {
+		if err := errors.Join(os.MkdirAll(dir, 0o750), write(ctx, filepath.Join(dir, name))); err != nil { //nolint:gosec // the caller names the directory
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
