@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -124,7 +125,7 @@ func (w *world) alone(fn func()) {
 
 // stopServices stops all processes at a time when the outbox has published all that is due.
 func (w *world) stopServices() {
-	await.Until(func() bool {
+	published := await.Until(func() bool {
 		w.awaitRelays()
 		for i := range *w.members.Load() {
 			shutDown{Member: i}.run(w)
@@ -132,6 +133,9 @@ func (w *world) stopServices() {
 		w.running.Wait()
 		return w.count(`seambus_outbox WHERE state < 3`) == 0
 	})
+	if !published { // the model would take the remaining rows for lost events, and blame verify
+		w.must(errors.New("the relays have not published all rows within two minutes"))
+	}
 }
 
 // recorded returns the events of which a group has a record.
