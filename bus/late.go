@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/latestart"
 	"github.com/seambus/seambus/internal/observe/sharedlog"
 	"github.com/seambus/seambus/internal/safetext/errtext"
@@ -179,7 +180,7 @@ func (o *opener) hold(topic string) error {
 // wakeRelays makes the relays publish the rows that they have held for a subscription.
 func (b *Bus) wakeRelays() {
 	for _, box := range b.config.boxes {
-		box.Committed()
+		outboxlink.Of(box).Wake()
 	}
 }
 

@@ -83,16 +83,20 @@ func (u *poolUsage) demand(c *Config, p poolSize, subs []transport.Subscription)
 		}
 	}
 	watches := len(c.Watch) > 0 && c.InboxDatabase() == p.database
-	if c.asksToListen(p) || (d.Logs > 0 || watches) && p.dialect.Name() == dialect.Postgres {
+	if c.asksToListen(p) || (d.Logs > 0 || watches) && c.hasHints(p) {
 		d.Listeners = 1 // they share it
 	}
 	return d
 }
 
+func (c *Config) hasHints(p poolSize) bool {
+	return p.dialect.Name() == dialect.Postgres && c.Databases[p.database].hints()
+}
+
 // asksToListen reports whether a relay keeps a connection of a pool because of [WithListener]. Other
 // relays need none: they listen only if the pool has room.
 func (c *Config) asksToListen(p poolSize) bool {
-	if c.in().listen == nil || p.dialect.Name() != dialect.Postgres {
+	if c.in().listen == nil || !c.hasHints(p) {
 		return false
 	}
 	for _, box := range c.Outboxes {

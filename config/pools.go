@@ -110,6 +110,7 @@ func (s *Stack) openDatabase(ctx context.Context, db Database) (*sql.DB, error) 
 		return nil, fmt.Errorf("%s cannot be opened: %w", db.URL, db.URL.doubt.Hide(err))
 	}
 	s.releases = append(s.releases, release)
+	db.applyHints(handle)
 	if err := dialect.Reach(ctx, handle); err != nil {
 		return nil, errors.Join(fmt.Errorf("%s does not answer: %w", db.URL, db.URL.doubt.Hide(err)), handle.Close())
 	}

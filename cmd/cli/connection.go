@@ -28,6 +28,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/db/hint"
 	"github.com/seambus/seambus/internal/safetext/password"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/transport/sqllog"
@@ -243,7 +244,11 @@ func (p place) connect() (*sql.DB, error) {
 		if err != nil {
 			return nil, fmt.Errorf("open the database in %s: %w", p.where, err)
 		}
-		return sql.OpenDB(connector), nil
+		db := sql.OpenDB(connector)
+		if p.server.Hints != nil && !*p.server.Hints {
+			hint.TurnOff(db)
+		}
+		return db, nil
 	}
 	if p.dialect.Name() == dialect.Postgres {
 		return openPostgres(p.source, nil), nil

@@ -4,18 +4,28 @@ import (
 	"context"
 	"database/sql"
 	"database/sql/driver"
+	"errors"
+	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/stdlib"
 
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/db/hint"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/outbox/pgxoutbox"
+	"github.com/seambus/seambus/partition"
 )
 
 // The relay polls only once an hour, so only a NOTIFY can wake it.
@@ -31,10 +41,6 @@ func TestRelayListensByDefault(t *testing.T) {
 		b.listening(t, "count(*)")
 		for _, id := range ids {
 			check(t, writer.InTx(t.Context(), func(tx *sql.Tx) error { return writer.Record(t.Context(), tx, orders, placed{id}) }))
-			await.That(t, id+" arrives", func() bool {
-				writer.Committed() // a NOTIFY has only a second
-				return len(b.seen) > 0
-			})
 			b.await(t, id)
 		}
 	}
@@ -43,9 +49,54 @@ func TestRelayListensByDefault(t *testing.T) {
 	deliver("d", "e", "f")
 }
 
+func TestEachWayToCommitNamesOnlyTheRangeOfItsEvent(t *testing.T) {
+	t.Parallel()
+	b, broker := setUp(t)
+	ctx, prefix := t.Context(), fmt.Sprintf("t%x_", rand.Uint32()) // a channel of its own
+	box, err := outbox.New(b.db, broker, outbox.WithTablePrefix(prefix), outbox.WithMigrate())
+	check(t, err)
+	hints := make(chan hint.Hint, 100)
+	var listener sync.WaitGroup
+	t.Cleanup(listener.Wait)
+	listener.Go(func() {
+		hint.Open(ctx, b.db, prefix+"outbox", dbpool.Patience, slog.Default).Listen(ctx, hint.Source{}, func(h hint.Hint) { hints <- h })
+	})
+	await.Receive(t, "the test listens", hints)
+	inOwnTx := func(ctx context.Context, e placed) error {
+		return pgx.BeginFunc(ctx, b.pool, func(tx pgx.Tx) error { return box.Record(ctx, pgxoutbox.Tx(tx), orders, e) })
+	}
+	for way, commit := range map[string]func(placed) error{
+		"InTx": func(e placed) error {
+			return box.InTx(ctx, func(tx *sql.Tx) error { return box.Record(ctx, tx, orders, e) })
+		},
+		"pgxoutbox.InTx": func(e placed) error {
+			return pgxoutbox.InTx(ctx, box, b.pool, func(tx pgx.Tx) error { return box.Record(ctx, pgxoutbox.Tx(tx), orders, e) })
+		},
+		"Send": func(e placed) error {
+			var batch pgx.Batch
+			return errors.Join(box.Record(ctx, pgxoutbox.Batch(&batch), orders, e), pgxoutbox.Send(ctx, box, b.pool, &batch))
+		},
+		"Committed": func(e placed) error {
+			defer box.Committed()
+			return inOwnTx(ctx, e)
+		},
+		"handler": func(e placed) error {
+			var handler consume.Transaction
+			defer handler.Committed()
+			return inOwnTx(consume.WithTransaction(ctx, &handler), e)
+		},
+	} {
+		check(t, commit(placed{way}))
+		want := hint.Part(outboxstore.RangeOf(partition.Shard(way)))
+		if got := await.Receive(t, "a hint arrives", hints); got.Parts != want {
+			t.Errorf("%s: the hint has the ranges %b, want %b", way, got.Parts, want)
+		}
+	}
+}
+
 func TestRelayThatCannotListenPollsWithoutAWarning(t *testing.T) {
 	t.Parallel()
-	const polls = "relay gets no notifications, polling"
+	const polls = "hints do not arrive, polling"
 	for name, open := range map[string]func(*testing.T) (db *sql.DB, logged string){
 		"small pool": func(t *testing.T) (*sql.DB, string) {
 			db := dialecttest.Postgres(t).Migrated(t, dialect.SetOutbox)

@@ -150,23 +150,14 @@ func TestNotifyWakesAnotherProcess(t *testing.T) {
 	listener, err := outbox.New(b.db, broker, outbox.WithPoll(time.Hour), outbox.WithLeaseTTL(time.Hour), pgxoutbox.Listen(b.db))
 	check(t, err)
 	run(t, listener)
-	var log await.Buffer
-	writer, err := outbox.New(b.db, broker, outbox.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	writer, err := outbox.New(b.db, broker)
 	check(t, err)
 	b.listening(t, "count(*)")
-	timeouts := 0
 	for i := range 20 {
 		id := fmt.Sprint("e", i)
 		check(t, pgxoutbox.InTx(t.Context(), writer, b.pool, func(tx pgx.Tx) error {
 			return writer.Record(t.Context(), pgxoutbox.Tx(tx), orders, placed{id})
 		}))
-		await.That(t, id+" arrives", func() bool {
-			if n := strings.Count(log.String(), "could not be notified"); n > timeouts { // a NOTIFY has only a second
-				timeouts = n
-				writer.Committed()
-			}
-			return len(b.seen) > 0
-		})
 		b.await(t, id)
 	}
 }
@@ -186,7 +177,7 @@ func TestListenAgainAfterTheConnectionIsLost(t *testing.T) {
 		return writer.Record(t.Context(), pgxoutbox.Tx(tx), orders, placed{"after"})
 	}))
 	b.await(t, "after")
-	await.That(t, "the log names the lost connection", func() bool { return strings.Contains(log.String(), "polling meanwhile") })
+	await.That(t, "the log names the lost connection", func() bool { return strings.Contains(log.String(), "hints do not arrive") })
 }
 
 // PostgreSQL tables of the first release have a constraint that ids are unique across topics, until

@@ -33,11 +33,10 @@
 // # Wake-up
 //
 // Publishers wake the members of their own process directly. On PostgreSQL they wake other
-// processes by a NOTIFY that names the topics. The transport listens on one connection of the pool,
-// which it shares with relays and watchers. On other databases, behind a pooler that does not support
-// LISTEN, and if fewer than three connections would remain for statements,
-// a process looks for new messages every [WithPoll]. The
-// number of messages in the log does not make this query slower.
+// processes by a NOTIFY that names the partitions, so only their owners read. The transport listens on
+// one connection of the pool, which it shares with relays and watchers; see Hints in
+// docs/reference/databases.md. While it does not listen, and on other databases, a process looks for new
+// messages every [WithPoll]. The number of messages in the log does not make this query slower.
 //
 // # Retention
 //

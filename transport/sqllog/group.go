@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/db/hint"
 )
 
 const (
@@ -52,8 +53,7 @@ func raise(at *atomic.Int64, to time.Duration) {
 // tellGroup notifies the other members, which then divide the partitions again.
 func (m *member) tellGroup(ctx context.Context) error {
 	_, err := m.log.exec(ctx, noteChange, m.topic.name, m.group)
-	m.transport.lookAt(m.topic.name)
-	m.transport.notify(m.topic.name)
+	m.transport.announce(hint.Hint{Subject: m.topic.name, Parts: hint.Anything})
 	return err
 }
 

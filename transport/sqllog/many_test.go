@@ -63,7 +63,7 @@ func traced(t *testing.T, d dialecttest.Database) (*sql.DB, *statements) {
 
 func topicNumber(i int) string { return "topic-" + strconv.Itoa(i) }
 
-func TestANotificationMakesOthersLookOnlyAtItsTopic(t *testing.T) {
+func TestHintMakesOthersReadOnlyItsPartition(t *testing.T) {
 	t.Parallel()
 	testlevel.Central(t)
 	d := dialecttest.Postgres(t)
@@ -73,12 +73,13 @@ func TestANotificationMakesOthersLookOnlyAtItsTopic(t *testing.T) {
 	consumer, producer := openQuiet(t, db, slow...), openQuiet(t, d.Open(t), slow...)
 	first, _ := subscribe(t, consumer, topicNumber(0), "billing"), subscribe(t, consumer, topicNumber(1), "billing")
 
-	await.That(t, "a notification names its topic", func() bool {
-		before := len(sent.with("AS grp, p.part"))
+	await.That(t, "a message costs one read of one partition", func() bool { // the start has further statements
+		before := len(sent.with(""))
 		check(t, producer.Publisher().Publish(topicNumber(0), newMessage("a", "1")))
-		next(t, first).Ack()
-		looks := sent.with("AS grp, p.part")[before:]
-		return len(looks) > 0 && strings.Contains(fmt.Sprint(looks), topicNumber(0)) && !strings.Contains(fmt.Sprint(looks), topicNumber(1))
+		msg := next(t, first)
+		defer msg.Ack()
+		reads := sent.with("")[before:]
+		return len(reads) == 1 && strings.HasPrefix(fmt.Sprint(reads[0]), "[[topic-0] ")
 	})
 }
 

@@ -22,18 +22,19 @@ func TestEventsFlowBehindPgBouncerAndLeaveNoNotifications(t *testing.T) {
 	t.Parallel()
 	direct, pooled := dialecttest.PgBouncer(t)
 	admin, db := direct.Migrated(t, dialect.SetLog, dialect.SetInbox, dialect.SetOutbox), pooled.Open(t)
-	box, err := outbox.New(db, openQuiet(t, db), pgxoutbox.Listen(db))
+	var log await.Buffer
+	logger := slog.New(slog.NewTextHandler(&log, nil))
+	box, err := outbox.New(db, openQuiet(t, db), pgxoutbox.Listen(db), outbox.WithLogger(logger))
 	check(t, err)
 	runUntilEnd(t.Context(), t, box.Run)
 	in, err := inbox.New(db)
 	check(t, err)
-	var log await.Buffer
-	tr := openQuiet(t, db, sqllog.WithCommitInterval(sqllog.DefaultPoll), sqllog.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	tr := openQuiet(t, db, sqllog.WithCommitInterval(sqllog.DefaultPoll), sqllog.WithLogger(logger))
 	b, err := bus.New(tr, bus.WithInbox(in))
 	check(t, err)
 	bus.Handle(b, changes, "billing", func(context.Context, versioned) error { return nil })
 	runUntilEnd(t.Context(), t, b.Run)
-	await.That(t, "the pooler is found", func() bool { return strings.Contains(log.String(), "connection pooler found") })
+	await.That(t, "the pooler is found", func() bool { return strings.Contains(log.String(), "a connection pooler") })
 
 	check(t, box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, changes, versioned{1}, versioned{2}) }))
 	awaitColumn(t, admin, `SELECT event_id FROM seambus_inbox WHERE stale = 0 ORDER BY seq`, "1 2")

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/stdlib"
 
+	"github.com/seambus/seambus/internal/db/hint"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport/sqllog"
@@ -40,6 +41,7 @@ func oneSession(t *testing.T, mode pgx.QueryExecMode) (db *sql.DB, trips *atomic
 		return countedConn{conn, trips}, err
 	}
 	db = stdlib.OpenDB(*cfg, stdlib.OptionShouldPing(func(context.Context, stdlib.ShouldPingParams) bool { return false }))
+	hint.TurnOff(db)
 	db.SetMaxOpenConns(1)
 	t.Cleanup(func() { check(t, db.Close()) })
 	return db, trips

@@ -31,7 +31,7 @@ func (f *Feed) Copy(ctx context.Context, msgs []*message.Message) error {
 			copies[i].Event = watchstore.Event{Source: env.Source, ID: env.ID, Key: metadata.KeyText(transport.EventKey(msg)), Type: env.Type}
 		}
 	}
-	consume.AfterCommit(ctx, f.signal)
+	consume.AfterCommit(ctx, f.announce)
 	if err := f.of.store.Append(ctx, consume.TransactionOf(ctx).Tx, f.name, copies); err != nil {
 		return fmt.Errorf("copy for watchers: %w", err)
 	}
@@ -59,7 +59,7 @@ func (f *Feed) Guard(next message.HandlerFunc) message.HandlerFunc {
 }
 
 func (f *Feed) skip(ctx context.Context) error {
-	defer f.signal()
+	defer f.announce()
 	return f.of.store.Skip(ctx, f.name)
 }
 
@@ -72,7 +72,7 @@ const (
 // Tend deletes old copies, and tells all readers if the broker has lost events, until ctx ends. It does not
 // depend on the watchers, which may hang.
 func (fs *Feeds) Tend(ctx context.Context) {
-	every, hints := lossEvery, quiet.NewWatch(ctx, fs.db)
+	every, changes := lossEvery, quiet.NewWatch(ctx, fs.db)
 	if !fs.store.Shared() { // so that tests with virtual time run quickly
 		every = sweepEvery
 	}
@@ -87,7 +87,7 @@ func (fs *Feeds) Tend(ctx context.Context) {
 		for _, f := range fs.all {
 			f.tellLosses(ctx)
 		}
-		if time.Since(swept) < sweepEvery || hints.SkipsSweep() {
+		if time.Since(swept) < sweepEvery || changes.SkipsSweep() {
 			continue
 		}
 		swept = time.Now()

@@ -2,7 +2,7 @@
 // inbox calls [Feed.Copy] in one process of the service, and each process reads the copies. So the
 // broker sees one group, and a process leaves nothing behind.
 //
-//	feeds.go   what the topics of a bus share: the start, notifications, the end
+//	feeds.go   what the topics of a bus share: the start, hints, the end
 //	copy.go    the handler of the group, and the upkeep of its copies
 //	reader.go  reads the copies of one topic, and calls its watchers
 package watch
@@ -23,10 +23,9 @@ import (
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/db/pglisten"
+	"github.com/seambus/seambus/internal/db/hint"
 	"github.com/seambus/seambus/internal/flow/quiet"
 	"github.com/seambus/seambus/internal/flow/stopping"
-	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/watchstore"
 	"github.com/seambus/seambus/transport"
 )
@@ -64,7 +63,7 @@ type Feeds struct {
 	log       *slog.Logger
 	incidents func() []transport.Incident
 	all       []*Feed
-	listening atomic.Bool // notifications of other processes arrive
+	hints     *hint.Channel // nil if other processes only poll
 	running   sync.WaitGroup
 }
 
@@ -98,7 +97,8 @@ func Open(ctx context.Context, db *sql.DB, migrate bool, log *slog.Logger, incid
 		return nil, fmt.Errorf("watchers need the tables seambus_watch and seambus_watch_ends: list the topics under the key watch "+
 			"and run `seambus migrate up`, or run it with --set watch: %w", err)
 	}
-	return &Feeds{db: db, store: store, log: log, incidents: incidents}, nil
+	hints := hint.Open(ctx, db, "seambus_watch", dbpool.Patience, func() *slog.Logger { return log })
+	return &Feeds{db: db, hints: hints, store: store, log: log, incidents: incidents}, nil
 }
 
 // OnServer reports whether the database is a server, and not a file.
@@ -132,9 +132,7 @@ func (fs *Feeds) Start(ctx context.Context) {
 		fs.running.Go(func() { f.read(ctx) })
 	}
 	quiet.Await(ctx, fs.behind)
-	if fs.store.Name() == dialect.Postgres {
-		fs.running.Go(func() { fs.listen(ctx) })
-	}
+	fs.running.Go(func() { fs.hints.Listen(ctx, hint.Source{}, fs.hinted) })
 }
 
 var errIgnoresContext = errors.New("a watcher ignores its cancelled context")
@@ -144,6 +142,7 @@ func (fs *Feeds) Wait(ctx context.Context) error {
 	if fs == nil {
 		return nil
 	}
+	defer fs.hints.Flush(ctx)
 	ended := make(chan struct{})
 	go func() {
 		fs.running.Wait()
@@ -159,33 +158,19 @@ func (fs *Feeds) Wait(ctx context.Context) error {
 	}
 }
 
-// listen wakes the readers when another process has copied events. While it fails, they poll.
-func (fs *Feeds) listen(ctx context.Context) {
-	wake := func(name string) {
-		for _, f := range fs.all {
-			if name == "" || name == f.name.String() {
-				f.signal()
-			}
+// hinted wakes a reader when another process has copied events.
+func (fs *Feeds) hinted(h hint.Hint) {
+	for _, f := range fs.all {
+		if h.Subject == "" || h.Subject == f.name.String() {
+			f.signal()
 		}
 	}
-	listener := pglisten.Listener{
-		DB: fs.db, Patience: dbpool.Patience, Channel: watchstore.Channel, Notified: wake,
-		Ready: func() {
-			fs.listening.Store(true)
-			wake("")
-		},
-	}
-	for warned := false; ; warned = true {
-		err := listener.Run(ctx)
-		worked := fs.listening.Swap(false)
-		wake("")
-		if ctx.Err() == nil && (worked || !warned) {
-			fs.log.InfoContext(ctx, "watchers get no notifications, polling", "error", errtext.Clean(err))
-		}
-		if errors.Is(err, pglisten.ErrPooler) || errors.Is(err, pglisten.ErrDriver) || !sleep(ctx, retryPause, nil) {
-			return
-		}
-	}
+}
+
+// announce wakes the readers of all processes, after a commit.
+func (f *Feed) announce() {
+	f.signal()
+	f.of.hints.Send(hint.Hint{Subject: f.name.String(), Parts: hint.Anything})
 }
 
 func (f *Feed) signal() {

@@ -18,7 +18,7 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// A reader is woken by copies of its own process, and by notifications. Polls find the rest.
+// A reader is woken by copies of its own process, and by hints. Polls find the rest.
 const (
 	pollNotified = 10 * time.Second
 	pollServer   = 200 * time.Millisecond
@@ -35,7 +35,7 @@ func (f *Feed) read(ctx context.Context) {
 			f.of.running.Go(func() { f.read(ctx) })
 		}
 	}()
-	hints := quiet.NewWatch(ctx, f.of.db)
+	changes := quiet.NewWatch(ctx, f.of.db)
 	for failing := false; ctx.Err() == nil; {
 		f.tell(ctx)
 		page, err := f.of.store.Read(ctx, f.name, f.position)
@@ -57,7 +57,7 @@ func (f *Feed) read(ctx context.Context) {
 		}
 		if !page.More && !f.missed {
 			f.done.Store(f.position.Number)
-			sleep(ctx, f.pause(hints), f.wake)
+			sleep(ctx, f.pause(changes), f.wake)
 		}
 	}
 }
@@ -77,13 +77,13 @@ func (fs *Feeds) behind(ctx context.Context) error {
 	return nil
 }
 
-func (f *Feed) pause(hints *quiet.Watch) time.Duration {
+func (f *Feed) pause(changes *quiet.Watch) time.Duration {
 	switch {
-	case f.of.listening.Load():
+	case f.of.hints.Listening():
 		return pollNotified
 	case f.of.store.Shared():
 		return pollServer
-	case hints.SkipsPoll():
+	case changes.SkipsPoll():
 		return pollQuiet
 	default:
 		return pollSQLite

@@ -1,6 +1,7 @@
 package dbpool
 
 import (
+	"context"
 	"database/sql"
 	"database/sql/driver"
 	"sync"
@@ -87,6 +88,24 @@ func (c Connections) InUse() int {
 		return int(c.pgx.Stat().AcquiredConns()) - s.Idle
 	}
 	return s.InUse
+}
+
+// CheckOpen returns an error if a pgxpool lends no more connections. Its Close waits for those that are
+// kept, and nothing tells their users of it. CheckOpen asks for a connection only if the pool has no others.
+func (c Connections) CheckOpen(ctx context.Context, timeout time.Duration) error {
+	if c.pgx == nil || int(c.pgx.Stat().TotalConns()) > c.Kept() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conn, err := c.pgx.Acquire(ctx)
+	switch {
+	case err == nil:
+		conn.Release()
+	case ctx.Err() == nil: // otherwise the login goes on
+		return err
+	}
+	return nil
 }
 
 // idle returns how many connections are open and not in use.

@@ -114,22 +114,6 @@ func (p *Pool) Take(ctx context.Context) (c *sql.Conn, err error) {
 	return c, err
 }
 
-// Listen calls wait again and again, until it fails. A connection that only waits cannot notice
-// that it has gone silent. So Listen calls ping whenever nothing has arrived for half the patience.
-func (p *Pool) Listen(ctx context.Context, wait, ping func(ctx context.Context) error) error {
-	for {
-		within, cancel := context.WithTimeout(ctx, p.patience/2)
-		err := wait(within)
-		if err != nil && within.Err() != nil && ctx.Err() == nil {
-			err = p.Do(ctx, ping)
-		}
-		cancel()
-		if err != nil {
-			return err
-		}
-	}
-}
-
 // clean closes the idle connections that have the same problem as the one that returned err.
 func (p *Pool) clean(ctx context.Context, err error) {
 	switch {

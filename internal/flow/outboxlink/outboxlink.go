@@ -16,6 +16,8 @@ type Link struct {
 	// Run is Outbox.Run for a bus. While hold returns an error for a topic, its rows wait. The bus wakes
 	// the relay when that has ended.
 	Run func(ctx context.Context, hold func(topic string) error) error
+	// Wake wakes the relay of this process.
+	Wake func()
 	// CheckSchedules returns the errors with which a run of the schedules would end at once.
 	CheckSchedules func(ctx context.Context) error
 	// RecordDue looks at each schedule once, as if the database's clock were ahead, and then returns.

@@ -29,9 +29,6 @@ import (
 // Retention is how long a copy is kept. A process that is further behind has missed events.
 const Retention = 10 * time.Minute
 
-// Channel gets a notification on PostgreSQL when a topic has new positions. Its payload is [Topic.String].
-const Channel = "seambus_watch"
-
 var notInName = regexp.MustCompile(`[^a-z0-9]+`)
 
 // Group returns the group that copies events for the watchers of a service. If the service's name does
@@ -90,9 +87,8 @@ ON CONFLICT (grp, topic) DO UPDATE SET position = seambus_watch_ends.position + 
 
 // reserve adds n positions and returns the last one. The topic stays locked until tx ends.
 func (s *Store) reserve(ctx context.Context, tx dialect.Querier, t Topic, n int) (last int64, err error) {
-	if s.Name() == dialect.Postgres { // the notification is sent at the commit
-		err = s.Row(ctx, tx, `WITH e AS (`+advance+` RETURNING position) SELECT e.position FROM e, pg_notify($4, $5)`,
-			t.Group, t.Name, n, Channel, t.String()).Scan(&last)
+	if s.Name() == dialect.Postgres {
+		err = s.Row(ctx, tx, advance+` RETURNING position`, t.Group, t.Name, n).Scan(&last)
 		return last, err
 	}
 	if _, err := s.Exec(ctx, tx, advance, t.Group, t.Name, n); err != nil {

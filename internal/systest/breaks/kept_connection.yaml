@@ -54,10 +54,10 @@
   test: TestKeptConnectionIsUsedAlthoughNoMemberNeedsIt
 
 - promise: The default listener starts only if three connections stay free, also if the program holds some.
-  file: internal/db/pglisten/pglisten.go
-  old: "min(free, size-m.conns.InUse()) - 1"
+  file: internal/db/hint/room.go
+  old: "min(free, size-conns.InUse()) - 1"
   new: "free - 1"
-  package: internal/db/pglisten
+  package: internal/db/hint
   test: TestListenerDoesNotTakeWhatTheProgramHasLeftOfThePool
   level: all
 

@@ -1,66 +1,79 @@
 - promise: All listeners of a pool share one connection.
-  file: internal/db/pglisten/session.go
-  old: sessions[conns.ID()] = s
-  new: _ = sessions
-  package: internal/db/pglisten
+  file: internal/db/hint/listen.go
+  old: 'if l.session == nil {'
+  new: 'if true {'
+  package: internal/db/hint
   test: TestListenersComeAndGoOnOneConnection
   level: all
 
-- promise: A listener that was too slow for a notification is told so.
-  file: internal/db/pglisten/session.go
-  old: m.setReady() // its owner then looks for everything
-  new: _ = m
-  package: internal/db/pglisten
-  test: TestSlowListenerDelaysNoOtherAndLearnsOfItsLoss
+- promise: A pool has at most one statement with hints under way.
+  file: internal/db/hint/send.go
+  old: 'if s.current != nil {'
+  new: 'if false {'
+  package: internal/db/hint
+  test: TestPoolHasOneStatementUnderWayAndLaterHintsShareTheNext
   level: all
-  accept: hang
 
-- promise: A listener gives its connection back when statements need it.
-  file: internal/db/pglisten/pglisten.go
+- promise: A listener gives its connection up when callers wait.
+  file: internal/db/hint/room.go
+  old: 'case full == fullLooks:'
+  new: 'case full < 0:'
+  package: internal/db/hint
+  test: TestPoolIsNeededAfterItWasFullFor300Milliseconds
+
+- promise: A listener leaves three connections for statements.
+  file: internal/db/hint/room.go
   old: 'case size == 0, free >= leastFree, requested && free > 0:'
   new: 'case size == 0, free > 0:'
-  package: internal/db/pglisten
-  test: TestListenerLeavesThreeConnectionsForStatements
+  package: internal/db/hint
+  test: TestListenerDoesNotTakeWhatTheProgramHasLeftOfThePool
   level: all
-  accept: hang
+
+- promise: A hint does not wake a service in another schema.
+  file: internal/db/hint/listen.go
+  old: 'if m.name != channel || otherSchema {'
+  new: 'if m.name != channel && otherSchema {'
+  package: internal/db/hint
+  test: TestHintArrivesOnceAndOnlyAtOthersWithItsTables
+  level: all
 
 - promise: A relay listens without a setting.
-  file: outbox/internal/relay/notify.go
-  old: 'case !virtualTime():'
-  new: 'case virtualTime():'
+  file: internal/db/hint/listen.go
+  old: 'virtualTime() && !from.Requested()'
+  new: '!from.Requested()'
   package: outbox/pgxoutbox
   test: TestRelayListensByDefault
   level: all
   accept: hang
 
 - promise: A relay that cannot listen by default logs no warning.
-  file: outbox/internal/relay/notify.go
-  old: 'r.log.Info("relay gets no notifications'
-  new: 'r.log.Warn("relay gets no notifications'
+  file: internal/db/hint/listen.go
+  old: 'case errors.Is(err, errDriver) && m.from.Requested():'
+  new: 'case errors.Is(err, errDriver):'
   package: outbox/pgxoutbox
   test: TestRelayThatCannotListenPollsWithoutAWarning/other_driver
   level: all
 
 - promise: The default listener does not keep a pgxpool from closing.
-  file: outbox/internal/relay/run.go
-  old: r.pauseListening()
-  new: _ = r.pauseListening
+  file: internal/db/hint/listen.go
+  old: 'conns.CheckOpen(ctx, lookEvery)'
+  new: 'nil'
   package: outbox/pgxoutbox
   test: TestPoolOfPgxClosesWhileTheRelayListens
   level: all
   accept: hang
 
-- promise: A relay's own notification does not wake it.
-  file: outbox/internal/relay/notify.go
-  old: 'case r.id:'
-  new: 'case r.owner + r.id + r.id:'
+- promise: A hint wakes only the relay that has its ranges.
+  file: outbox/internal/relay/wake.go
+  old: 'case r.mayOwn(store.Mask(h.Parts)):'
+  new: 'default:'
   package: outbox/internal/relay
-  test: TestOwnNotificationDoesNotWakeTheRelay
+  test: TestHintWakesOnlyTheOwnerOfItsRanges
 
 - promise: The default listener does not make polls rarer.
   file: outbox/internal/relay/pace.go
-  old: 'case r.cfg.Listener != nil && r.listening.Load():'
-  new: 'case r.listening.Load():'
+  old: 'case r.cfg.Listener.Requested() && r.cfg.Hints.Listening():'
+  new: 'case r.cfg.Hints.Listening():'
   package: outbox/internal/relay
   test: TestOnlyAListeningRelayPollsAServerLessOften
   level: all
@@ -75,7 +88,7 @@
 
 - promise: A relay that stops wakes the others.
   file: outbox/internal/relay/run.go
-  old: r.announceRelease(late)
+  old: r.announceRelease()
   new: _ = late
   package: outbox
   test: TestRelayThatStopsWakesAnotherOne

@@ -25,7 +25,7 @@
 //   - cursor.go: where a read begins, and how rows are found that commit late.
 //   - floor.go: where the polls of an idle relay begin, so that they pass no published rows.
 //   - pace.go: how often the relay reads under load (a token bucket), and polls while idle.
-//   - notify.go: wakes the relays of other processes with PostgreSQL's NOTIFY.
+//   - wake.go: decides which relays a commit wakes.
 //   - schedule.go: makes scheduled events pending when they are due.
 //   - sweep.go: deletes published rows after their retention.
 //   - dberrors.go: repeats failed statements, and starts again after a failover of the database.

@@ -1,0 +1,236 @@
+package hint
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/stdlib"
+
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
+)
+
+func TestListenersComeAndGoOnOneConnection(t *testing.T) {
+	t.Parallel()
+	db := dialecttest.Postgres(t).Open(t)
+	first := listening(t, db)
+	pid := first.backend(t)
+	second := listening(t, db)
+	second.wantNext(t)
+	first.wantNext(t)
+	if kept, used := dbpool.ConnectionsOf(db).Kept(), db.Stats().InUse; kept != 1 || used != 1 {
+		t.Fatalf("%d connections are kept and %d are in use, want 1", kept, used)
+	}
+
+	first.stop()
+	await.That(t, "the first channel is dropped", func() bool { return first.backend(t) == 0 && second.backend(t) == pid })
+	second.wantNext(t)
+	second.stop()
+	if kept, used := dbpool.ConnectionsOf(db).Kept(), db.Stats().InUse; kept != 0 || used != 0 {
+		t.Errorf("%d connections are kept and %d are in use after the last listener", kept, used)
+	}
+}
+
+func TestHintArrivesOnceAndOnlyAtOthersWithItsTables(t *testing.T) {
+	t.Parallel()
+	testlevel.Central(t)
+	d := dialecttest.Postgres(t)
+	sender := listening(t, d.Open(t))
+	replica := open(t, d.Open(t), sender.name).listen(t, Source{}).want(t, everything)
+	otherSchema := open(t, d.Another(t).Open(t), sender.name).listen(t, Source{}).want(t, everything)
+	for _, h := range []Hint{{"orders", Part(3) | Part(15)}, {"orders/shop-watch", Anything}, everything} {
+		sender.send(t, h)
+		replica.want(t, h)
+	}
+	otherSchema.wantNext(t)
+	sender.wantNext(t)
+	replica.want(t, Hint{"next", Part(1)})
+
+	execute(t, sender.db, `SELECT pg_notify($1, 'orders/shop-watch')`, sender.name) // as v0.7.0 does
+	replica.want(t, Hint{"orders/shop-watch", Anything})
+}
+
+func TestListenersReadAllAfterLostConnectionsAndWarnOnce(t *testing.T) {
+	t.Parallel()
+	db := dialecttest.Postgres(t).Open(t)
+	first, second := listening(t, db), listening(t, db)
+	for range 2 {
+		execute(t, db, `SELECT pg_terminate_backend($1)`, first.backend(t))
+		for _, p := range []*party{first, second} {
+			p.want(t, everything).want(t, everything).wantNext(t) // at the end, and at the new beginning
+		}
+	}
+	if log := first.logged.String() + second.logged.String(); strings.Count(log, "WARN") != 1 {
+		t.Errorf("want one warning, got:\n%s", log)
+	}
+}
+
+func TestListenerReplacesAnOldConnection(t *testing.T) {
+	t.Parallel()
+	db := dialecttest.Postgres(t).Open(t)
+	dbpool.NoteLifetime(db, 1)
+	if log := listening(t, db).want(t, everything).want(t, everything).logged.String(); log != "" {
+		t.Errorf("the log has %s", log)
+	}
+}
+
+func TestListenerGivesWayToCallersThatWait(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	plain, pooled := d.Open(t), stdlib.OpenDBFromPool(d.PgxPool(t, 4))
+	t.Cleanup(func() { check(t, pooled.Close()) })
+	plain.SetMaxOpenConns(4)
+	began := time.Now()
+	parties := []*party{listening(t, plain), listening(t, pooled)}
+	for _, p := range parties {
+		release := hold(t, p.db, 4)
+		if p.want(t, everything).Listening() {
+			t.Error("the channel has no connection, but says that it listens")
+		}
+		release()
+	}
+	for _, p := range parties {
+		p.want(t, everything).wantNext(t)
+		await.NotEarly(t, "the listener returns", began, time.Now(), 10*time.Second)
+		if log := p.logged.String(); strings.Contains(log, "WARN") || !strings.Contains(log, "the pool is full") {
+			t.Errorf("want the reason and no warning, got:\n%s", log)
+		}
+	}
+}
+
+func TestPoolIsNeededAfterItWasFullFor300Milliseconds(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		db := dialecttest.SQLite(t).Open(t)
+		db.SetMaxOpenConns(1)
+		needed := make(chan error, 1)
+		go func() { needed <- awaitNeed(t.Context(), dbpool.ConnectionsOf(db), nil) }()
+		for _, full := range []time.Duration{200 * time.Millisecond, 200 * time.Millisecond, 300 * time.Millisecond} {
+			await.Virtual(time.Second)
+			if len(needed) > 0 {
+				t.Fatal("a short wait has cost the connection")
+			}
+			release := hold(t, db, 1)
+			await.Virtual(full)
+			release()
+		}
+		if len(needed) == 0 {
+			t.Error("the connection is not given up")
+		}
+	})
+}
+
+func TestListenerLeavesThreeConnectionsForStatements(t *testing.T) {
+	t.Parallel()
+	db := dialecttest.Postgres(t).Open(t)
+	db.SetMaxOpenConns(4)
+	p := listening(t, db)
+	defer dbpool.ConnectionsOf(db).Keep()()
+	p.awaitLog(t, "would leave fewer than 3 connections")
+	if used := db.Stats().InUse; used != 0 {
+		t.Errorf("%d connections are in use", used)
+	}
+}
+
+// A program may hold connections for its own LISTEN, or for a lock.
+func TestListenerDoesNotTakeWhatTheProgramHasLeftOfThePool(t *testing.T) {
+	t.Parallel()
+	db := dialecttest.Postgres(t).Open(t)
+	db.SetMaxOpenConns(4)
+	release := hold(t, db, 1)
+	if err := checkRoom(dbpool.ConnectionsOf(db), false, false); !errors.Is(err, errSmallPool) {
+		t.Errorf("a listener may start: %v", err)
+	}
+	waiting := open(t, db, newTable()).listen(t, Source{})
+	release()
+	waiting.want(t, everything)
+}
+
+func TestRequestedListenerLeavesOneConnectionAndSharesItsOwn(t *testing.T) {
+	t.Parallel()
+	db := dialecttest.Postgres(t).Open(t)
+	db.SetMaxOpenConns(2)
+	other, requested := open(t, db, newTable()), open(t, db, newTable())
+	other.listen(t, Source{})
+	requested.listen(t, Source{DB: db}).want(t, everything)
+	other.want(t, everything)
+	defer dbpool.ConnectionsOf(db).Keep()()
+	requested.awaitLog(t, "would keep its last connection")
+	if other.Listening() {
+		t.Error("the other channel still listens")
+	}
+}
+
+// openWith returns a pool whose connections have changed settings.
+func openWith(t *testing.T, change func(*pgx.ConnConfig)) *sql.DB {
+	t.Helper()
+	cfg, err := pgx.ParseConfig(dialecttest.Postgres(t).DSN)
+	check(t, err)
+	change(cfg)
+	db := stdlib.OpenDB(*cfg)
+	t.Cleanup(func() { check(t, db.Close()) })
+	return db
+}
+
+func TestProgramThatTakesAllNotificationsMustPoll(t *testing.T) {
+	t.Parallel()
+	p := listening(t, openWith(t, func(c *pgx.ConnConfig) { c.OnNotification = func(*pgconn.PgConn, *pgconn.Notification) {} }))
+	p.send(t, everything)
+	p.awaitLog(t, "OnNotification")
+}
+
+func TestBusyListenerPingsAndOutlastsTheServersIdleTimeout(t *testing.T) {
+	t.Parallel()
+	db := openWith(t, func(c *pgx.ConnConfig) { c.RuntimeParams["idle_session_timeout"] = "5s" })
+	p := listening(t, db)
+	pid := p.backend(t)
+	pinged := func() (at time.Time) { // it fails if the session has ended
+		check(t, db.QueryRowContext(t.Context(), `SELECT query_start FROM pg_stat_activity WHERE pid = $1`, pid).Scan(&at))
+		return at
+	}
+	first := pinged()
+	await.That(t, "the listener pings", func() bool {
+		p.send(t, everything)
+		await.Work(100 * time.Millisecond)
+		return pinged().After(first)
+	})
+}
+
+// The listeners block in their first hint, so they neither read nor ping.
+func TestServerEndsTheSessionOfAFrozenListener(t *testing.T) {
+	t.Parallel()
+	if testing.Short() || runtime.GOOS != "linux" {
+		t.Skip("it takes 30 seconds, and needs Linux")
+	}
+	d := dialecttest.Postgres(t)
+	d.NeedSuperuser(t)
+	admin, name := d.Open(t), newTable()
+	execute(t, admin, `CREATE DATABASE `+name) // so that the snapshot disturbs no other test
+	t.Cleanup(func() {
+		_, err := admin.ExecContext(context.WithoutCancel(t.Context()), `DROP DATABASE `+name+` WITH (FORCE)`)
+		check(t, err)
+	})
+	freeze := func() *party {
+		p := open(t, openWith(t, func(c *pgx.ConnConfig) { c.Database, c.RuntimeParams["search_path"] = name, "public" }), newTable())
+		var running sync.WaitGroup
+		t.Cleanup(running.Wait)
+		running.Go(func() { p.Listen(t.Context(), Source{}, func(Hint) { <-t.Context().Done() }) })
+		await.That(t, "it listens", p.Listening)
+		return p
+	}
+	idle, flooded := freeze(), freeze()
+	execute(t, flooded.db, `SELECT count(pg_notify($1, n || repeat(' ', 7000))) FROM generate_series(1, 3000) n`, flooded.name)
+	await.That(t, "the idle session ends", func() bool { return idle.backend(t) == 0 })
+	await.That(t, "the session with a full socket ends", func() bool { return flooded.backend(t) == 0 })
+}
