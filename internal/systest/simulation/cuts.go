@@ -27,7 +27,7 @@ const keptAfter = 500 * time.Millisecond
 
 var targets = []string{
 	theKeptOne, theKeptOne, theKeptOne, theListener, "", "", "COMMIT", "COMMIT",
-	"seambus_log ", "seambus_log_members", "seambus_log_positions", "seambus_outbox", "effects",
+	"seambus_log ", "seambus_log_members", "seambus_log_positions", "seambus_outbox", "effects", "pg_notify", "pg_notify",
 }
 
 // cut lets one connection of a process fail when it sends what Target names. The next steps run meanwhile.

@@ -41,6 +41,7 @@ func drawLog(d dice, offer func(name string, percent int)) {
 		Poll:       oneOf(d, sqllog.DefaultPoll, 400*time.Millisecond, 400*time.Millisecond), // polls take most of the processor's time
 	}
 	drawCuts(d, offer)
+	offer("hints-off", 30) // in every second process
 }
 
 func (s logSettings) options() []sqllog.Option {

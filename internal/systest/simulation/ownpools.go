@@ -16,6 +16,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/db/hint"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/sqllog"
 )
@@ -45,6 +46,9 @@ func (p *process) open() (closeAll func()) {
 		p.network = newNetwork(p)
 		db, closeDB = p.openPool()
 		p.db = db
+		if w.plan.has("hints-off") && w.started%2 == 0 {
+			hint.TurnOff(db)
+		}
 	}
 	var err error
 	p.log, err = sqllog.New(w.ctx, db, w.plan.log.options()...)
