@@ -22,10 +22,10 @@ AND EXISTS (SELECT 1 FROM seambus_log l WHERE l.topic = $1 AND l.part = $? AND l
 
 	// storePositions is for PostgreSQL. With EXISTS its planner could choose to read the whole topic.
 	storePositions = `UPDATE seambus_log_positions o SET position = w.position
-FROM unnest(CAST($3 AS integer[]), CAST($4 AS bigint[]), CAST($5 AS bigint[]), CAST($6 AS bigint[]), CAST($7 AS bigint[]), CAST($8 AS text[]))
+FROM unnest({array $3 AS integer}, {array $4 AS bigint}, {array $5 AS bigint}, {array $6 AS bigint}, {array $7 AS bigint}, {array $8 AS text})
   AS w (part, position, token, server, last, id)
 WHERE o.topic = $1 AND o.grp = $2 AND o.part = w.part AND o.token = w.token AND {instance} = w.server
-AND w.id = (SELECT l.message_uuid FROM seambus_log l WHERE l.topic = $1 AND l.part = w.part AND l.position = w.last)
+AND w.id = (SELECT l.message_uuid FROM seambus_log l WHERE l.topic = $1 AND l.part = w.part AND l.position = w.last {noscan l.position})
 {lock limit} RETURNING o.part`
 )
 

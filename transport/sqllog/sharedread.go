@@ -17,13 +17,18 @@ import (
 // shareFor is the longest time that a member waits for a shared query.
 const shareFor = time.Second
 
-// readTopics reads partitions of one or several topics. w.n counts them from 1. It has no parameter
-// after LIMIT, because PostgreSQL would then plan it for each call.
-const readTopics = `SELECT w.n, l.* FROM unnest(CAST($1 AS text[]), CAST($2 AS integer[]), CAST($3 AS bigint[]))
+// readTopics reads partitions of one or several topics. w.n counts them from 1.
+const readTopics = `SELECT w.n, l.* FROM unnest({array $1 AS text}, {array $2 AS integer}, {array $3 AS bigint})
   WITH ORDINALITY AS w (topic, part, next, n), LATERAL (
   SELECT position, message_uuid, partition_key, metadata, payload, {micros published_at},
-    (SELECT b.message_uuid FROM seambus_log b WHERE b.topic = w.topic AND b.part = w.part AND b.position = w.next - 1)
-  FROM seambus_log WHERE topic = w.topic AND part = w.part AND position >= w.next ORDER BY position LIMIT 100) AS l`
+    (SELECT b.message_uuid FROM seambus_log b WHERE b.topic = w.topic AND b.part = w.part AND b.position = w.next - 1 {noscan b.position})
+  FROM seambus_log WHERE topic = w.topic AND part = w.part AND position >= w.next {noscan position} ORDER BY position LIMIT 100) AS l
+WHERE ` + keepPlan
+
+// keepPlan is always true, and does no work. PostgreSQL keeps a plan only if it seems cheaper than the
+// average of the plans that the session has made for single calls. After the log has grown, that would take
+// thousands of calls. So keepPlan adds an estimated cost of 25,000 to each plan that knows $1.
+const keepPlan = `(SELECT count(*) = 0 FROM generate_series(1, CASE WHEN $1 IS NOT NULL THEN 2000000 END) WHERE (SELECT false))`
 
 // readers holds the members that wait for a shared query.
 type readers struct {

@@ -100,7 +100,7 @@ func (t *Transport) writeShared() {
 }
 
 // lockFree is lockPartitions for several topics, but skips the partitions that are locked.
-const lockFree = `SELECT p.topic FROM unnest(CAST($1 AS text[]), CAST($2 AS integer[])) AS w (topic, part), LATERAL (
+const lockFree = `SELECT p.topic FROM unnest({array $1 AS text}, {array $2 AS integer}) AS w (topic, part), LATERAL (
   SELECT topic FROM seambus_log_partitions WHERE topic = w.topic AND part = w.part FOR UPDATE SKIP LOCKED) AS p`
 
 // lockShared returns the batches whose partitions it could all lock at once.

@@ -28,6 +28,19 @@ import (
 //	{in $n}     is one of the numbers of a [List]
 //	{list $n}   the table wanted, whose column n has the numbers of a [List]; on MySQL only
 //	{sqlite x}  x on SQLite only; also {postgres x}, {mysql x}, and {server x} for both of these
+//
+// PostgreSQL plans a prepared statement at each call if the arguments promise a cheaper plan, as a
+// short array or a high position does. Planning may take five times as long as running. Otherwise a
+// session keeps one plan until the next ANALYZE, however much the table grows. So frequent statements
+// use these words:
+//
+//	{hidden $n}         $n as a bigint, whose value the planner does not see
+//	{array $n AS type}  $n as an array of the type, whose length the planner does not see; on PostgreSQL only
+//	{noscan c}          follows a condition, and makes the planner use an index even for a small table
+//
+// {noscan c} is true for each row, because c must be an integer column without NULL. It has a subquery
+// that never runs, but the planner counts its cost for each row that a plan reads. Use it only for a
+// limited number of rows, because a high cost turns on the JIT compiler.
 type Statement struct {
 	Text  string
 	order []int // numbers of the arguments in the driver's order; zero is the process's time; nil means unchanged
@@ -65,7 +78,7 @@ var (
 var words = map[Name]map[string]string{
 	SQLite: {
 		"now": "$0", "later": "$0 + @", "ago": "$0 - @", "micros": "@", "until": "@ - $0", "none": "0",
-		"index": "INDEXED BY @", "in": "IN (SELECT value FROM json_each(@))", "sqlite": "@",
+		"index": "INDEXED BY @", "in": "IN (SELECT value FROM json_each(@))", "sqlite": "@", "hidden": "@",
 	},
 	Postgres: {
 		"now":    "clock_timestamp()",
@@ -74,6 +87,9 @@ var words = map[Name]map[string]string{
 		"micros": "CAST(extract(epoch FROM @) * 1000000 AS bigint)",
 		"until":  "CAST(extract(epoch FROM @ - clock_timestamp()) * 1000000 AS bigint)",
 		"none":   "NULL", "in": "= ANY ((SELECT CAST(translate(@, '[]', '{}') AS bigint[]))::bigint[])", "postgres": "@", "server": "@",
+		"hidden": "(SELECT CAST(@ AS bigint))",
+		"array":  "(SELECT CAST(@[]))",
+		"noscan": "AND coalesce(@, (SELECT count(*) FROM generate_series(0, @))) IS NOT NULL",
 	},
 	MySQL: {
 		"now":    "UTC_TIMESTAMP(6)",
@@ -84,7 +100,7 @@ var words = map[Name]map[string]string{
 		"none":   "NULL", "dual": "FROM DUAL", "index": "FORCE INDEX (@)", "all": "LIMIT 1000000000",
 		// MySQL refuses FOR UPDATE if the query joins JSON_TABLE itself.
 		"list": "(SELECT n FROM JSON_TABLE('[@]', '$[*]' COLUMNS (n BIGINT PATH '$')) AS list) AS wanted",
-		"in":   "IN (@)", "mysql": "@", "server": "@",
+		"in":   "IN (@)", "mysql": "@", "server": "@", "hidden": "@",
 	},
 }
 

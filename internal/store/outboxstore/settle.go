@@ -23,7 +23,7 @@ const (
 	leased = inLease + ` {all}`
 
 	markText = `UPDATE seambus_outbox ` + byNumber + ` SET state = 3, published_at = {now}, ` + attempted + `, error_class = '', last_error = ''` + unblock + `
-WHERE seq {in $2} AND state IN (0, 1)` + leased
+WHERE seq {in $2} {noscan seq} AND state IN (0, 1)` + leased
 )
 
 // fenced runs fn in a transaction. Until it commits, no other relay can claim the ranges that are
@@ -125,7 +125,7 @@ func (s *Store) markWith(ctx context.Context, token, server int64, text string, 
 // MariaDB refuses that if sql_safe_updates is on.
 func (s *Store) deleteText(table, list string) string {
 	if s.Name() != dialect.MySQL {
-		return `DELETE FROM ` + table + ` WHERE seq {in ` + list + `}`
+		return `DELETE FROM ` + table + ` WHERE seq {in ` + list + `} {noscan seq}`
 	}
 	return `/*M! SET STATEMENT sql_safe_updates = 0 FOR */ DELETE t FROM {list ` + list + `}
 STRAIGHT_JOIN ` + table + ` t {index PRIMARY} WHERE t.seq = wanted.n`

@@ -215,15 +215,16 @@ type Page struct {
 	More bool
 }
 
-// readPage is one statement, so the end and the copies belong to the same moment.
+// readPage is one statement, so the end and the copies belong to the same moment. The second LIMIT is
+// pageRows. It tells PostgreSQL's planner that the cost does not grow with the table.
 const readPage = `SELECT ` + newest + `, ` + dialect.ServerID + `,
-  coalesce((SELECT {micros copied_at} FROM seambus_watch` + ofTopic + ` AND position = $3), 0),
+  coalesce((SELECT {micros copied_at} FROM seambus_watch` + ofTopic + ` AND position = $3 {noscan position}), 0),
   coalesce(w.position, 0), coalesce(w.stamp, 0), w.header, w.payload
 FROM (SELECT 1 AS n) one LEFT JOIN (
   SELECT c.position, c.stamp, c.header, c.payload, sum(c.bytes) OVER (ORDER BY c.position) - c.bytes AS ahead FROM (
     SELECT position, {micros copied_at} AS stamp, header, payload, length(header) + length(payload) AS bytes
-    FROM seambus_watch` + ofTopic + ` AND position > $3 ORDER BY position LIMIT $4
-  ) c
+    FROM seambus_watch` + ofTopic + ` AND position > {hidden $3} ORDER BY position LIMIT {hidden $4}
+  ) c {postgres ORDER BY c.position LIMIT 50}
 ) w ON w.ahead < $5 ORDER BY w.position`
 
 // Read returns the copies after a position.

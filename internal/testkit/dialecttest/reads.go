@@ -109,3 +109,23 @@ func pagesRead(tb testing.TB, db *sql.DB) (sum int64) {
 	}))
 	return sum
 }
+
+// WantKeptPlans calls task twelve times, and fails the test if PostgreSQL still plans one of its statements
+// in the last four calls. Plans belong to a session, so db must be limited to one connection.
+func WantKeptPlans(tb testing.TB, db *sql.DB, task func()) {
+	tb.Helper()
+	for range 8 { // the first five calls are always planned
+		task()
+	}
+	var before string
+	check(tb, db.QueryRowContext(tb.Context(), `SELECT json_object_agg(name, custom_plans) FROM pg_prepared_statements`).Scan(&before))
+	for range 4 {
+		task()
+	}
+	var planned sql.NullString
+	check(tb, db.QueryRowContext(tb.Context(), `SELECT string_agg(statement, e'\n\n') FROM pg_prepared_statements
+WHERE custom_plans > greatest(5, CAST(CAST($1 AS json) ->> name AS bigint))`, before).Scan(&planned))
+	if planned.Valid {
+		tb.Errorf("PostgreSQL plans these statements at each call:\n%s", planned.String)
+	}
+}
