@@ -74,12 +74,12 @@ func TestHintMakesOthersReadOnlyItsPartition(t *testing.T) {
 	first, _ := subscribe(t, consumer, topicNumber(0), "billing"), subscribe(t, consumer, topicNumber(1), "billing")
 
 	await.That(t, "a message costs one read of one partition", func() bool { // the start has further statements
-		before := len(sent.with(""))
+		const look, read = "AS grp, p.part", "WITH ORDINALITY AS w (topic, part, next, n)"
+		looks, before := len(sent.with(look)), len(sent.with(read))
 		check(t, producer.Publisher().Publish(topicNumber(0), newMessage("a", "1")))
-		msg := next(t, first)
-		defer msg.Ack()
-		reads := sent.with("")[before:]
-		return len(reads) == 1 && strings.HasPrefix(fmt.Sprint(reads[0]), "[[topic-0] ")
+		next(t, first).Ack()
+		reads := sent.with(read)[before:]
+		return len(sent.with(look)) == looks && len(reads) == 1 && strings.Count(fmt.Sprint(reads), "topic-") == 1
 	})
 }
 

@@ -129,9 +129,14 @@ const longestPause = 30 * time.Second
 // run listens until ctx ends, or until it is clear that no hint can arrive.
 func (s *session) run(ctx context.Context) {
 	var failures, yields series
+	room := &reservation{conns: dbpool.ConnectionsOf(s.leader().source())}
+	defer room.end()
 	for pause := retryPause; ctx.Err() == nil; {
-		err := s.attempt(ctx, s.leader())
-		m := s.leader() // members may have come and gone
+		err := s.attempt(ctx, room)
+		if err != nil && !errors.Is(err, errPoolNeeded) {
+			room.end()
+		}
+		m := s.leader()
 		if s.setUnready() {
 			pause, failures.worked, yields.worked = retryPause, true, true
 		}
@@ -173,31 +178,36 @@ func (s *session) leader() *member {
 var errReturned = errors.New("the program's listener has returned")
 
 // attempt listens on one connection. It returns nil if it is time to take another one.
-func (s *session) attempt(ctx context.Context, m *member) error {
-	if m.from.Func != nil {
+func (s *session) attempt(ctx context.Context, room *reservation) error {
+	if m := s.leader(); m.from.Func != nil {
 		m.receive(everything) // the function does not tell when it listens
 		return cmp.Or(m.from.Func(ctx, m.name, func() { s.deliver(m.name, message{hints: []Hint{{Parts: AllParts}}}) }), errReturned)
 	}
-	conns := dbpool.ConnectionsOf(m.source())
-	if err := s.awaitRoom(ctx, conns); err != nil {
+	if err := s.awaitRoom(ctx, room); err != nil {
 		return err
 	}
-	defer conns.Keep()()
+	room.begin()
 	check := func(ctx context.Context) error { // subscriptions may keep connections later
-		return cmp.Or(checkRoom(conns, s.leader().from.Requested(), true), conns.CheckOpen(ctx, lookEvery))
+		return cmp.Or(room.check(s.leader().from.Requested()), room.conns.CheckOpen(ctx, lookEvery))
 	}
-	return whileSpare(ctx, conns, 0, check, func(ctx context.Context) error { return s.useConnection(ctx, m) })
+	return whileSpare(ctx, room.conns, 0, check, func(ctx context.Context) error { return s.useConnection(ctx, s.leader()) })
 }
 
 // awaitRoom looks again soon, because a pool is often busy for a moment when its program starts. It does
 // not wait for a listener that the program has requested, so that the log says what is wrong.
-func (s *session) awaitRoom(ctx context.Context, conns dbpool.Connections) error {
-	for pause := lookEvery / 10; ; pause = min(pause*5/4, time.Second) {
+func (s *session) awaitRoom(ctx context.Context, room *reservation) error {
+	for pause := lookEvery / 10; ctx.Err() == nil; pause = min(pause*5/4, time.Second) {
 		requested := s.leader().from.Requested()
-		if err := checkRoom(conns, requested, false); err == nil || requested || !sleep(ctx, pause) {
+		err := room.check(requested)
+		if requested || err == nil && !room.busy() {
 			return err
 		}
+		if err != nil {
+			room.end()
+		}
+		sleep(ctx, pause)
 	}
+	return ctx.Err()
 }
 
 // channels returns the names to listen to. When the members change, the session calls interrupt.

@@ -1,7 +1,6 @@
 package hint
 
 import (
-	"context"
 	"database/sql"
 	"errors"
 	"runtime"
@@ -98,6 +97,9 @@ func TestListenerGivesWayToCallersThatWait(t *testing.T) {
 		if p.want(t, everything).Listening() {
 			t.Error("the channel has no connection, but says that it listens")
 		}
+		if dbpool.ConnectionsOf(p.db).Kept() != 1 {
+			t.Error("a further handler may take the connection")
+		}
 		release()
 	}
 	for _, p := range parties {
@@ -149,8 +151,8 @@ func TestListenerDoesNotTakeWhatTheProgramHasLeftOfThePool(t *testing.T) {
 	db := dialecttest.Postgres(t).Open(t)
 	db.SetMaxOpenConns(4)
 	release := hold(t, db, 1)
-	if err := checkRoom(dbpool.ConnectionsOf(db), false, false); !errors.Is(err, errSmallPool) {
-		t.Errorf("a listener may start: %v", err)
+	if room := (reservation{conns: dbpool.ConnectionsOf(db)}); !room.busy() {
+		t.Error("a listener may start")
 	}
 	waiting := open(t, db, newTable()).listen(t, Source{})
 	release()
@@ -215,12 +217,13 @@ func TestServerEndsTheSessionOfAFrozenListener(t *testing.T) {
 	}
 	d := dialecttest.Postgres(t)
 	d.NeedSuperuser(t)
-	admin, name := d.Open(t), newTable()
-	execute(t, admin, `CREATE DATABASE `+name) // so that the snapshot disturbs no other test
-	t.Cleanup(func() {
-		_, err := admin.ExecContext(context.WithoutCancel(t.Context()), `DROP DATABASE `+name+` WITH (FORCE)`)
+	// In a database of its own the snapshot disturbs no other test. The database stays, because DROP DATABASE
+	// waits for a checkpoint of the whole server.
+	const name, exists = "seambus_frozen_listener", "42P04"
+	_, err := d.Open(t).ExecContext(t.Context(), `CREATE DATABASE `+name)
+	if refusal, ok := errors.AsType[*pgconn.PgError](err); !ok || refusal.Code != exists {
 		check(t, err)
-	})
+	}
 	freeze := func() *party {
 		p := open(t, openWith(t, func(c *pgx.ConnConfig) { c.Database, c.RuntimeParams["search_path"] = name, "public" }), newTable())
 		var running sync.WaitGroup

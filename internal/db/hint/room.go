@@ -26,17 +26,40 @@ const (
 	stayAway = 10 * time.Second
 )
 
-// checkRoom returns an error that wraps errSmallPool if a listener leaves too few connections. One that
-// the program has requested leaves only one. listens is true if the listener has its connection already.
-func checkRoom(conns dbpool.Connections, requested, listens bool) error {
-	size := conns.Size()
-	free := size - conns.Kept()
-	switch {
-	case listens:
-	case requested:
+// reservation counts a listener's connection as kept, so that the inbox runs one handler fewer. It lasts
+// while the listener gives way: the connection is then for the callers that wait, and not for a further handler.
+type reservation struct {
+	conns   dbpool.Connections
+	release func() // nil if there is none
+}
+
+func (r *reservation) begin() {
+	if r.release == nil {
+		r.release = r.conns.Keep()
+	}
+}
+
+func (r *reservation) end() {
+	if r.release != nil {
+		r.release()
+	}
+	r.release = nil
+}
+
+// busy reports whether too few connections are free to begin listening. The program may hold some for a
+// long time, for example for a lock.
+func (r *reservation) busy() bool {
+	size := r.conns.Size()
+	return size > 0 && size-r.conns.InUse() <= leastFree
+}
+
+// check returns an error that wraps errSmallPool if the kept connections leave too few others. A listener
+// that the program has requested leaves only one.
+func (r *reservation) check(requested bool) error {
+	size := r.conns.Size()
+	free := size - r.conns.Kept()
+	if r.release == nil {
 		free--
-	default: // the program may hold connections too, for example for a lock
-		free = min(free, size-conns.InUse()) - 1
 	}
 	switch {
 	case size == 0, free >= leastFree, requested && free > 0:

@@ -55,8 +55,8 @@
 
 - promise: The default listener starts only if three connections stay free, also if the program holds some.
   file: internal/db/hint/room.go
-  old: "min(free, size-conns.InUse()) - 1"
-  new: "free - 1"
+  old: "size-r.conns.InUse() <= leastFree"
+  new: "size <= leastFree"
   package: internal/db/hint
   test: TestListenerDoesNotTakeWhatTheProgramHasLeftOfThePool
   level: all

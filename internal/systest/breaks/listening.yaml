@@ -26,8 +26,9 @@
   old: 'case size == 0, free >= leastFree, requested && free > 0:'
   new: 'case size == 0, free > 0:'
   package: internal/db/hint
-  test: TestListenerDoesNotTakeWhatTheProgramHasLeftOfThePool
+  test: TestListenerLeavesThreeConnectionsForStatements
   level: all
+  accept: hang
 
 - promise: A hint does not wake a service in another schema.
   file: internal/db/hint/listen.go
@@ -56,7 +57,7 @@
 
 - promise: The default listener does not keep a pgxpool from closing.
   file: internal/db/hint/listen.go
-  old: 'conns.CheckOpen(ctx, lookEvery)'
+  old: 'room.conns.CheckOpen(ctx, lookEvery)'
   new: 'nil'
   package: outbox/pgxoutbox
   test: TestPoolOfPgxClosesWhileTheRelayListens
