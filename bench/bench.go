@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/seambus/seambus/bench/internal/experiments"
@@ -18,8 +20,8 @@ import (
 // errFailed means that at least one experiment failed. The report says which one and why.
 var errFailed = errors.New("not everything was measured")
 
-// bench runs each chosen experiment in its own process. It writes the report after each one, so a
-// failure or an interrupt loses only the running experiment.
+// bench runs each chosen experiment in its own process. It writes the report after each step, so
+// an interrupt loses only the running step.
 func (o *options) bench(ctx context.Context) error {
 	began := time.Now()
 	log := logger(o.verbose)
@@ -45,28 +47,48 @@ func (o *options) bench(ctx context.Context) error {
 	} else {
 		r.Machine = machine
 	}
-	for i, e := range o.chosen {
+	for _, step := range steps(o.chosen) {
 		frame.Settle(ctx, frame.Of(o.size, 0, time.Second, 3*time.Second, 20*time.Second))
-		fmt.Fprintf(os.Stderr, "%s %2d of %d, %s: %s\n", time.Now().Format(time.TimeOnly), i+1, len(o.chosen), e.Name, e.Question)
-		result := o.child(ctx, e, missing)
+		results := o.runStep(ctx, step, missing)
 		if ctx.Err() != nil {
-			return fmt.Errorf("interrupted in %s; %s/latest.md has the finished experiments, and --update measures the missing ones", e.Name, o.out)
+			return fmt.Errorf("interrupted in %s; %s/latest.md has the finished experiments, and --update measures the missing ones", step[0].Name, o.out)
 		}
-		if o.update {
-			result.Again = &frame.Origin{Commit: machine.Commit, Began: began, Busy: machine.Busy}
-		} else {
-			r.Took = time.Since(began)
+		failed := false
+		for _, result := range results {
+			if o.update {
+				result.Again = &frame.Origin{Commit: machine.Commit, Began: began, Busy: machine.Busy}
+			} else {
+				r.Took = time.Since(began)
+			}
+			r.Put(result)
+			failed = failed || result.Failed()
 		}
-		r.Put(result)
 		if err = o.write(r); err != nil {
 			log.Warn("report could not be written", "error", err)
 		}
-		if result.Failed() {
+		if failed {
 			o.sweep(ctx, missing, log) // clean up first, so that leftovers do not slow down the next experiment
 		}
 	}
 	fmt.Fprintf(os.Stderr, "%s/latest.md: %d experiments in %v\n", o.out, len(o.chosen), time.Since(began).Round(time.Second))
 	return errors.Join(err, failures(r))
+}
+
+// runStep runs the first experiment, and meanwhile the others.
+func (o *options) runStep(ctx context.Context, step []frame.Experiment, missing map[string]string) []frame.Result {
+	results := make([]frame.Result, len(step))
+	var first sync.WaitGroup
+	for i, e := range step {
+		place := slices.IndexFunc(o.chosen, func(c frame.Experiment) bool { return c.Name == e.Name })
+		fmt.Fprintf(os.Stderr, "%s %2d of %d, %s: %s\n", time.Now().Format(time.TimeOnly), place+1, len(o.chosen), e.Name, e.Question)
+		if i == 0 {
+			first.Go(func() { results[i] = o.child(ctx, e, missing) })
+		} else {
+			results[i] = o.child(ctx, e, missing)
+		}
+	}
+	first.Wait()
+	return results
 }
 
 // report returns the report that gets the results. With --update it is the stored one, and without

@@ -42,3 +42,15 @@ func TestFullRunKeepsItsTime(t *testing.T) {
 		t.Errorf("the experiments are planned for %v", sum)
 	}
 }
+
+// Without the two others, "ordinary-delay" would measure times while the log is filled.
+func TestExperimentsShareAStepOnlyIfAllOfItAreChosen(t *testing.T) {
+	t.Parallel()
+	for only, want := range map[string]int{
+		"ordinary-idle,watch-idle,snapshot,ordinary-delay": 1, "ordinary-idle,ordinary-delay": 2, "ordinary-idle": 1, "replicas,wholepath": 2,
+	} {
+		if got := len(steps(parsed(t, "--only "+only).chosen)); got != want {
+			t.Errorf("%s: %d steps, want %d", only, got, want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"time"
 
 	"github.com/seambus/seambus/bench/internal/frame"
@@ -26,10 +27,24 @@ func (o *options) timeoutOf(e frame.Experiment) time.Duration {
 	}
 }
 
+// steps divides experiments into the steps of a run. While the first experiment of a step waits, the
+// others run one after the other. If one of those is not chosen, each runs alone.
+func steps(chosen []frame.Experiment) (all [][]frame.Experiment) {
+	for len(chosen) > 0 {
+		names := chosen[0].Meanwhile
+		n := min(1+len(names), len(chosen))
+		if !slices.EqualFunc(chosen[1:n], names, func(e frame.Experiment, name string) bool { return e.Name == name }) {
+			n = 1
+		}
+		all, chosen = append(all, chosen[:n]), chosen[n:]
+	}
+	return all
+}
+
 // planned returns the expected duration of the experiments in a full run.
 func planned(all []frame.Experiment) (sum time.Duration) {
-	for _, e := range all {
-		sum += e.Time
+	for _, step := range steps(all) {
+		sum += max(step[0].Time, planned(step[1:]))
 	}
 	return sum
 }

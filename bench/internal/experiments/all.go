@@ -17,8 +17,8 @@ func All() []frame.Experiment {
 		return e
 	}
 	return []frame.Experiment{
+		plan(ordinaryGrowth(), 3, 200), // first, because it would count the server's cleanup after other experiments
 		plan(wholePath(), 9, 270),
-		plan(ordinaryDelay(), 3, 160),
 		plan(ordinaryNeighbours(), 3, 50),
 		plan(wholePathFar(), 5, 90),
 		plan(producerAlone(), 5, 35),
@@ -29,10 +29,11 @@ func All() []frame.Experiment {
 		plan(slowCalls(), 3, 60),
 		plan(wholePathMariaDB(), 3, 25),
 		plan(roundTrips(), 1, 1),
-		plan(oldSnapshot(), 1, 18),
 		plan(watchLatency(), 3, 25),
+		plan(ordinaryIdle(), 1, 195), // after all rates, because the server writes its large table for a long time
 		plan(watchIdle(), 1, 18),
-		plan(ordinaryIdle(), 1, 195), // last, because the server writes its large table for a long time
+		plan(oldSnapshot(), 1, 18),
+		plan(ordinaryDelay(), 3, 140),
 	}
 }
 

@@ -32,6 +32,8 @@ type service struct {
 	River  bool `json:"river"`
 	Topics int  `json:"topics"` // that get events
 	Idle   int  `json:"idle"`   // further topics
+
+	program string // that the replicas run; default: this one
 }
 
 const serviceFile = `version: 1
@@ -85,31 +87,39 @@ func openApp(ctx context.Context, d *stand.Database) (*seambus.App, error) {
 // install creates all tables of the service, and sends one event through them. It leaves no order.
 func (v service) install(ctx context.Context, d *stand.Database) (*shop, error) {
 	s := &shop{load: load{pool: defaultPool}, d: d}
-	if err := s.open(ctx, v.start, 1); err != nil {
+	if err := s.createTables(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.close(ctx); err != nil {
+	first, err := v.replicas(ctx, d, 1)
+	if err == nil {
+		err = first.sell(1, 1)
+	}
+	if err := errors.Join(err, first.stop()); err != nil {
 		return nil, err
 	}
 	s.db.SetMaxIdleConns(0) // so that only replicas keep connections
-	_, err := s.db.ExecContext(ctx, `TRUNCATE orders, invoices0`)
+	_, err = s.db.ExecContext(ctx, `TRUNCATE orders, invoices0`)
 	return s, err
+}
+
+func (v service) replicas(ctx context.Context, d *stand.Database, n int) (replicas, error) {
+	return startReplicas(ctx, replicaPlan{Service: &v, DSN: d.DSN, program: v.program}, n)
 }
 
 // divided is true when each of $1 replicas relays some keys, and reads some partitions of each topic.
 const divided = `SELECT (SELECT count(DISTINCT owner) = $1 AND bool_and(owner <> '') FROM seambus_outbox_leases) AND
 (SELECT count(DISTINCT (topic, owner)) = $1 * count(DISTINCT topic) AND bool_and(owner <> '') FROM seambus_log_positions)`
 
-// deploy starts the replicas, and returns when they have divided their work. The caller must stop
-// them, also after an error.
-func (v service) deploy(ctx context.Context, s *shop) (replicas, error) {
-	all, err := startReplicas(ctx, replicaPlan{Service: &v, DSN: s.d.DSN}, ordinaryReplicas)
+// deploy starts n replicas, and returns when the query ready says that they have divided their work.
+// The caller must stop them, also after an error.
+func (v service) deploy(ctx context.Context, s *shop, n int, ready string) (replicas, error) {
+	all, err := v.replicas(ctx, s.d, n)
 	began := time.Now()
 	for done := v.River; !done && err == nil; time.Sleep(100 * time.Millisecond) {
 		if time.Since(began) > time.Minute {
 			return all, errors.New("the replicas have not divided their work in a minute")
 		}
-		err = s.db.QueryRowContext(ctx, divided, len(all)).Scan(&done)
+		err = s.db.QueryRowContext(ctx, ready, n).Scan(&done)
 	}
 	return all, err
 }
@@ -123,7 +133,7 @@ func ordinaryDelay() frame.Experiment {
 			"workers, and a pool of the same size. When the processes have divided their work, 60 orders come first. Then 200 orders are " +
 			"measured, at random times with a mean of 10 a second, because even intervals would fall in step with the timers. Both sides get " +
 			"the same times, and the processes take turns. The clock runs from the end of the producer's commit until the handler is called, " +
-			"which on both sides is after the insert of the event's id.",
+			"which on both sides is after the insert of the event's id. In a full run, the idle replicas of \"ordinary-idle\" run beside both sides.",
 		Needs:  []string{frame.Postgres},
 		Metric: frame.P50,
 		Cases: func(size frame.Size) []frame.Case {
@@ -151,12 +161,12 @@ func (a *arrivals) run(ctx context.Context, d *stand.Database) (_ frame.Sample, 
 	if err != nil {
 		return nil, err
 	}
-	all, err := a.deploy(ctx, s)
+	all, err := a.deploy(ctx, s, ordinaryReplicas, divided)
 	defer func() { err = errors.Join(err, all.stop()) }()
 	if err != nil {
 		return nil, err
 	}
-	if err := all.sell(a.first); err != nil {
+	if err := all.sell(a.first, a.first); err != nil {
 		return nil, err
 	}
 	a.round++
@@ -168,18 +178,8 @@ func (a *arrivals) run(ctx context.Context, d *stand.Database) (_ frame.Sample, 
 			return nil, err
 		}
 	}
-	calls, err := all.await(a.first+a.events, 1)
-	if err != nil {
-		return nil, err
-	}
-	commits, err := all.commits()
-	var took []time.Duration
-	for _, c := range calls {
-		if c.N >= a.first {
-			took = append(took, c.At.Sub(commits[c.N]))
-		}
-	}
-	return frame.Percentiles(took), err
+	_, err = all.await(a.first+a.events, 1)
+	return all.delays(a.first), err
 }
 
 func ordinaryNeighbours() frame.Experiment {

@@ -24,6 +24,8 @@ func ordinaryIdle() frame.Experiment {
 			"mean of 30 counts in this time. Then each subscription must handle an event.",
 		Needs:  []string{frame.Postgres},
 		Metric: moreBlocks,
+		// The first two only count. So the log is filled before the third measures times.
+		Meanwhile: []string{"watch-idle", "snapshot", "ordinary-delay"},
 		Cases: func(size frame.Size) []frame.Case {
 			r := rest{
 				service: service{Topics: frame.Of(size, 2, ordinaryTopics, ordinaryTopics)},
@@ -102,7 +104,7 @@ SET position = coalesce((SELECT max(position) + 1 FROM seambus_log l WHERE l.top
 
 // count returns what the idle replicas do. It then checks that they still handle events.
 func (r rest) count(ctx context.Context, s *shop) (_ stand.Activity, err error) {
-	all, err := startReplicas(ctx, replicaPlan{Service: &r.service, DSN: s.d.DSN}, ordinaryReplicas)
+	all, err := r.replicas(ctx, s.d, ordinaryReplicas)
 	defer func() { err = errors.Join(err, all.stop()) }()
 	if err != nil {
 		return stand.Activity{}, err
@@ -111,5 +113,5 @@ func (r rest) count(ctx context.Context, s *shop) (_ stand.Activity, err error) 
 	// them 30 to 45 seconds after their last use.
 	time.Sleep(min(r.length*9/5, 108*time.Second))
 	activity, err := s.d.Watch(ctx, r.length)
-	return activity, errors.Join(err, all.sell(r.Topics))
+	return activity, errors.Join(err, all.sell(r.Topics, r.Topics))
 }

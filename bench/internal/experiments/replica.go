@@ -1,7 +1,7 @@
 package experiments
 
 import (
-	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
@@ -69,10 +68,12 @@ type replicaPlan struct {
 	Role    role     `json:"role"`
 	Service *service `json:"service"`
 	DSN     string   `json:"dsn"`
+
+	program string // default: this one
 }
 
-func (p replicaPlan) start(ctx context.Context, called func(n int)) (path, error) {
-	d := &stand.Database{Service: frame.Postgres, DSN: p.DSN}
+func (p replicaPlan) start(ctx context.Context, link *stand.Link, called func(n int)) (path, error) {
+	d := &stand.Database{Service: frame.Postgres, DSN: p.DSN, Link: link}
 	if p.Service == nil {
 		_, stop, err := p.Role.start(ctx, d, func(e placed) { called(e.N) })
 		return path{stop: stop}, err
@@ -82,20 +83,28 @@ func (p replicaPlan) start(ctx context.Context, called func(n int)) (path, error
 	return p.Service.start(ctx, s)
 }
 
-// call is the time at which the order N was committed, or at which a handler or watcher got it.
+// call is the time at which the order N is due, was committed, or has reached a handler or watcher.
 type call struct {
 	N  int       `json:"n"`
 	At time.Time `json:"at"`
 }
 
-// journal is what a process has done so far.
+// usage is what processes have used since their start.
+type usage struct {
+	Trips int64         `json:"trips"`
+	CPU   time.Duration `json:"cpu"`
+}
+
+// journal is what a process has done.
 type journal struct {
 	Calls   []call `json:"calls"`
 	Commits []call `json:"commits"`
+	Used    usage  `json:"used"`
 }
 
-// Replica runs one process of a service until its input ends. It places an order for each line with a
-// number, and answers each other line with its journal.
+// Replica runs one process of a service until its input ends. Each list of orders in the input starts
+// a producer, which places them one after the other, when they are due. For an empty list, Replica
+// waits for the producers, and answers with the new part of its journal.
 func Replica(ctx context.Context, text string) error {
 	var plan replicaPlan
 	if err := json.Unmarshal([]byte(text), &plan); err != nil {
@@ -109,20 +118,34 @@ func Replica(ctx context.Context, text string) error {
 		defer mu.Unlock()
 		*list = append(*list, call{n, now})
 	}
-	running, err := plan.start(ctx, func(n int) { note(&done.Calls, n) })
+	link := new(stand.Link)
+	running, err := plan.start(ctx, link, func(n int) { note(&done.Calls, n) })
 	if err != nil {
 		return err
 	}
+	produce := func(orders []call) error {
+		for _, due := range orders {
+			time.Sleep(time.Until(due.At))
+			if err := running.place(order(due.N)); err != nil {
+				return err
+			}
+			note(&done.Commits, due.N)
+		}
+		return nil
+	}
 	var placing errgroup.Group
-	for lines := bufio.NewScanner(os.Stdin); err == nil && lines.Scan(); {
-		if n, notNumber := strconv.Atoi(lines.Text()); notNumber == nil {
-			placing.Go(func() error {
-				defer note(&done.Commits, n)
-				return running.place(order(n))
-			})
+	for in := json.NewDecoder(os.Stdin); err == nil && in.More(); {
+		var orders []call
+		if err = in.Decode(&orders); err != nil {
+			break
+		}
+		if len(orders) > 0 {
+			placing.Go(func() error { return produce(orders) })
 		} else if err = placing.Wait(); err == nil {
 			mu.Lock()
+			done.Used = usage{link.Trips(), frame.ProcessCPU()}
 			err = json.NewEncoder(os.Stdout).Encode(done)
+			done = journal{}
 			mu.Unlock()
 		}
 	}
@@ -131,12 +154,13 @@ func Replica(ctx context.Context, text string) error {
 
 // replica is a process that runs [Replica].
 type replica struct {
-	cmd *exec.Cmd
-	in  io.WriteCloser
-	out *json.Decoder
+	cmd  *exec.Cmd
+	in   io.WriteCloser
+	out  *json.Decoder
+	done journal // all answers so far
 }
 
-type replicas []replica
+type replicas []*replica
 
 // startReplicas returns when n processes are ready. The caller must stop them, also after an error.
 func startReplicas(ctx context.Context, p replicaPlan, n int) (all replicas, err error) {
@@ -146,37 +170,48 @@ func startReplicas(ctx context.Context, p replicaPlan, n int) (all replicas, err
 		return nil, err
 	}
 	for range n {
-		cmd := exec.CommandContext(ctx, self) //nolint:gosec // this very program
+		cmd := exec.CommandContext(ctx, cmp.Or(p.program, self)) //nolint:gosec // a build of this program
 		cmd.Env, cmd.Stderr = append(os.Environ(), ReplicaVariable+"="+string(plan)), os.Stderr
 		in, inErr := cmd.StdinPipe()
 		out, outErr := cmd.StdoutPipe()
 		if err := errors.Join(inErr, outErr, cmd.Start()); err != nil {
 			return all, err
 		}
-		all = append(all, replica{cmd, in, json.NewDecoder(out)})
+		all = append(all, &replica{cmd: cmd, in: in, out: json.NewDecoder(out)})
 	}
-	_, err = all.calls()
-	return all, err
+	return all, all.update()
 }
 
-func (r replica) journal() (j journal, err error) {
-	if _, err := fmt.Fprintln(r.in); err != nil {
-		return j, err
+// produce starts a producer for at least one order. It does not wait for the commits.
+func (r *replica) produce(orders ...call) error { return json.NewEncoder(r.in).Encode(orders) }
+
+// update waits for the producers of all processes, and reads their journals.
+func (all replicas) update() error {
+	for i, r := range all {
+		var news journal
+		_, err := fmt.Fprintln(r.in, "[]")
+		if err == nil {
+			err = r.out.Decode(&news)
+		}
+		if err != nil {
+			return fmt.Errorf("process %d: %w", i, err)
+		}
+		r.done = journal{append(r.done.Calls, news.Calls...), append(r.done.Commits, news.Commits...), news.Used}
 	}
-	err = r.out.Decode(&j)
-	return j, err
+	return nil
 }
 
 // place lets one of the processes commit the order n. It does not wait for the commit.
-func (all replicas) place(n int) error {
-	_, err := fmt.Fprintln(all[n%len(all)].in, n)
-	return err
-}
+func (all replicas) place(n int) error { return all[n%len(all)].produce(call{N: n}) }
 
-// sell places the first orders, and waits until each has reached a handler.
-func (all replicas) sell(orders int) error {
-	for n := range orders {
-		if err := all.place(n); err != nil {
+// sell lets this number of producers place the first orders, and waits until each has reached a handler.
+func (all replicas) sell(orders, producers int) error {
+	for p := range min(orders, producers) {
+		var own []call
+		for n := p; n < orders; n += producers {
+			own = append(own, call{N: n})
+		}
+		if err := all[p%len(all)].produce(own...); err != nil {
 			return err
 		}
 	}
@@ -184,29 +219,42 @@ func (all replicas) sell(orders int) error {
 	return err
 }
 
-// commits returns when each order was committed.
-func (all replicas) commits() (map[int]time.Time, error) {
-	at := make(map[int]time.Time)
-	for i, r := range all {
-		j, err := r.journal()
-		if err != nil {
-			return nil, fmt.Errorf("process %d: %w", i, err)
-		}
-		for _, c := range j.Commits {
-			at[c.N] = c.At
+// delays returns the times from commit to handler, without the first orders. Call await before.
+func (all replicas) delays(first int) frame.Sample {
+	committed := make(map[int]time.Time)
+	for _, r := range all {
+		for _, c := range r.done.Commits {
+			committed[c.N] = c.At
 		}
 	}
-	return at, nil
+	var took []time.Duration
+	for _, r := range all {
+		for _, c := range r.done.Calls {
+			if c.N >= first {
+				took = append(took, c.At.Sub(committed[c.N]))
+			}
+		}
+	}
+	return frame.Percentiles(took)
+}
+
+// used returns the sum of all processes.
+func (all replicas) used() (sum usage, err error) {
+	err = all.update()
+	for _, r := range all {
+		sum.Trips += r.done.Used.Trips
+		sum.CPU += r.done.Used.CPU
+	}
+	return sum, err
 }
 
 // calls returns the calls of all processes. It fails if a process got an order twice.
 func (all replicas) calls() (calls []call, err error) {
+	if err := all.update(); err != nil {
+		return nil, err
+	}
 	for i, r := range all {
-		j, err := r.journal()
-		if err != nil {
-			return nil, fmt.Errorf("process %d: %w", i, err)
-		}
-		own := j.Calls
+		own := r.done.Calls
 		slices.SortFunc(own, func(a, b call) int { return a.N - b.N })
 		if len(slices.CompactFunc(slices.Clone(own), func(a, b call) bool { return a.N == b.N })) != len(own) {
 			return nil, fmt.Errorf("process %d got an order twice", i)

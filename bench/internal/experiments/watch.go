@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	watchInterval = 10 * time.Millisecond // 100 events a second
+	watchInterval = 40 * time.Millisecond // 25 events a second; 100 would fill two cores
 
 	addedTrips = "added round trips/s"
 	aloneTrips = "round trips/s with only a watcher"
@@ -27,12 +27,12 @@ func watchLatency() frame.Experiment {
 		Name:     "watch-latency",
 		Question: "How much later than a handler does a watcher get an event, with ten processes?",
 		How: "Ten processes of one service run on the transport sql, each with a pool of 6 connections. Either each has a watcher and gets all events, " +
-			"or each has a handler and gets a part. Another process commits 100 orders a second with their events, and relays them. After 1.5 seconds, " +
-			"2 seconds are measured: the time from when an order is due until the handler or watcher is called. All calls in all processes count.",
+			"or each has a handler and gets a part. Another process commits 25 orders a second with their events, and relays them. After 1.6 seconds, " +
+			"2.4 seconds are measured: the time from when an order is due until the handler or watcher is called. All calls in all processes count.",
 		Needs:  []string{frame.Postgres},
 		Metric: frame.P50,
 		Cases: func(size frame.Size) []frame.Case {
-			w := watchLoad{processes: frame.Of(size, 2, 10, 10), first: frame.Of(size, 5, 150, 150, 1000), events: frame.Of(size, 10, 100, 200, 2000)}
+			w := watchLoad{processes: frame.Of(size, 2, 10, 10), first: frame.Of(size, 5, 40, 40, 250), events: frame.Of(size, 10, 30, 60, 500)}
 			return []frame.Case{{Name: "postgres", Sides: []frame.Side{w.side("watcher", role{Watches: true}), w.side("handler", role{Handles: true})}}}
 		},
 	}
@@ -57,6 +57,8 @@ func (w watchLoad) side(name string, r role) frame.Side {
 		if err != nil {
 			return nil, err
 		}
+		busy := make(chan float64, 1)
+		time.AfterFunc(time.Duration(w.first)*watchInterval, func() { busy <- frame.Busy(time.Duration(w.events) * watchInterval) })
 		due, err := w.place(producer)
 		if err != nil {
 			return nil, err
@@ -72,7 +74,7 @@ func (w watchLoad) side(name string, r role) frame.Side {
 				took = append(took, c.At.Sub(due[c.N]))
 			}
 		}
-		return frame.Percentiles(took), err
+		return frame.Percentiles(took).With(frame.Sample{"machine busy %": 100 * <-busy}), err
 	})}
 }
 

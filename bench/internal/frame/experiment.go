@@ -55,6 +55,8 @@ type Experiment struct {
 	// Rounds is the number of rounds in a full run, and Time its expected duration.
 	Rounds int
 	Time   time.Duration
+	// Meanwhile names the next experiments, if they may run while this one waits.
+	Meanwhile []string
 	// Cases returns the cases. It must be fast; expensive preparation belongs in Case.Prepare.
 	Cases func(size Size) []Case
 }
@@ -64,6 +66,8 @@ type Case struct {
 	Name string
 	// Needs lists services that this case needs besides the experiment's.
 	Needs []string
+	// Once limits the case to one round.
+	Once bool
 	// Prepare creates data that all sides use. undo removes it. Prepare may be nil.
 	Prepare func(ctx context.Context) (undo func(), err error)
 	// Sides are measured alternately. The others are compared with the first one.
@@ -92,14 +96,15 @@ const (
 	CPU    = "cpu µs/event"
 	RSS    = "peak RSS MiB"
 
-	MachineCPU = "cpu µs/event with servers"
-	SessionCPU = "cpu µs/event with sessions" // of this process, and of PostgreSQL's processes that serve it
-	Trips      = "round trips/event"
-	Delay      = "delay ms/round trip"
+	MachineCPU  = "cpu µs/event with servers"
+	SessionCPU  = "cpu µs/event with sessions"   // of this process, and of PostgreSQL's processes that serve it
+	PostgresCPU = "cpu µs/event with PostgreSQL" // of the replicas, and of all processes of the server
+	Trips       = "round trips/event"
+	Delay       = "delay ms/round trip"
 )
 
 // metricOrder is the order of metrics in tables.
-var metricOrder = []string{Rate, P50, P90, P99, Max, Trips, Delay, MachineCPU, SessionCPU, CPU, Allocs, RSS}
+var metricOrder = []string{Rate, P50, P90, P99, Max, Trips, Delay, MachineCPU, PostgresCPU, SessionCPU, CPU, Allocs, RSS}
 
 // Metrics returns the names of all metrics in the samples, in the order for tables.
 func Metrics(samples []Sample) []string {

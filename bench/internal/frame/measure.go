@@ -29,14 +29,14 @@ func Start() *Meter {
 	m := new(Meter)
 	runtime.ReadMemStats(&m.memory)
 	m.machine = machineCPU()
-	m.cpu, m.began = processCPU(), time.Now()
+	m.cpu, m.began = ProcessCPU(), time.Now()
 	return m
 }
 
 // Stop returns the measurements for n events. Allocations and CPU are those of the whole process,
 // with database drivers, clients and the checks of the experiment, but without the servers.
 func (m *Meter) Stop(n int) Sample {
-	took, cpu := time.Since(m.began), processCPU()-m.cpu
+	took, cpu := time.Since(m.began), ProcessCPU()-m.cpu
 	var after runtime.MemStats
 	runtime.ReadMemStats(&after)
 	events := float64(max(n, 1))
@@ -57,7 +57,8 @@ func (m *Meter) StopWithServers(n int) Sample {
 	return m.Stop(n).With(Sample{MachineCPU: float64(used.Microseconds()) / float64(max(n, 1))})
 }
 
-func processCPU() time.Duration {
+// ProcessCPU returns the processor time of this process.
+func ProcessCPU() time.Duration {
 	var u syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &u) != nil {
 		return 0

@@ -66,6 +66,9 @@ func (p Plan) rounds(ctx context.Context, name string, c Case, r *CaseResult) er
 		}
 		defer undo()
 	}
+	if c.Once {
+		p.Rounds = 1
+	}
 	for round := range p.Rounds {
 		for i := range c.Sides {
 			if round%2 == 1 {

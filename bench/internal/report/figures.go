@@ -57,7 +57,7 @@ const (
 )
 
 // figures has the names by which the templates in pages, the targets and the chart ask for a figure.
-var figures = withRiver(map[string]figure{
+var figures = withReplicas(withRiver(map[string]figure{
 	"delay":           delay(ours, frame.P50),
 	"delay.river":     delay(river, frame.P50),
 	"delay.p99":       delay(ours, frame.P99),
@@ -108,8 +108,8 @@ var figures = withRiver(map[string]figure{
 	"kafka.wal":     {experiment: "wholepath-kafka", side: ours, metric: "WAL B/event"},
 	"mariadb.trips": {experiment: "roundtrips", side: ours, metric: "round trips"},
 
-	"snapshot.old":  {experiment: "snapshot", side: "old snapshot", metric: "blocks/s"},
-	"snapshot.none": {experiment: "snapshot", side: "no snapshot", metric: "blocks/s"},
+	"snapshot.old/none": {experiment: "snapshot", side: "old snapshot", by: "no snapshot", metric: "blocks/s"},
+	"snapshot.none":     {experiment: "snapshot", side: "no snapshot", metric: "blocks/s"},
 
 	"quiet.writes/handle": quiet(oursWrites, frame.P50).over("seambus, Send and Handle"),
 	"quiet.writes":        quiet(oursWrites, frame.P50),
@@ -127,7 +127,20 @@ var figures = withRiver(map[string]figure{
 	"watch.watcher/handler": {experiment: "watch-latency", side: "watcher", by: "handler", metric: frame.P50},
 	"watch.added":           {experiment: "watch-idle", side: ours, metric: "added round trips/s"},
 	"watch.alone":           {experiment: "watch-idle", side: ours, metric: "round trips/s with only a watcher"},
-})
+}))
+
+// withReplicas adds the figures of the experiment "replicas", such as "trips.3" and "trips.3.river".
+func withReplicas(all map[string]figure) map[string]figure {
+	for name, metric := range map[string]string{"trips.": frame.Trips, "cpu.": frame.PostgresCPU, "delay.": frame.P50, "connections.": "connections"} {
+		for _, n := range []string{"1", "3", "10"} {
+			f := figure{experiment: "replicas", side: ours + ", " + n, metric: metric}
+			all[name+n], all[name+n+".river"] = f, f.of(river+", "+n)
+		}
+	}
+	all["cpu.10/base"] = all["cpu.10"].over("v0.7.0, 10")
+	all["delay.10/river"] = all["delay.10"].over(river + ", 10")
+	return all
+}
 
 // withRiver adds the figures of the experiments that have both ways to use Seambus and both ways to use River.
 func withRiver(all map[string]figure) map[string]figure {

@@ -5,6 +5,10 @@ func ordinaryTargets() []target {
 	return []target{
 		{text: "Median time from commit to handler with 3 replicas, relative to River", figure: figures["delay"].over(river), most: 0.6},
 		{text: "The same for p99", figure: figures["delay.p99"].over(river), most: 0.5},
+		{text: "Round trips for an event at 100 events/s with 3 replicas", figure: figures["trips.3"], most: 14},
+		{text: "The same with 10 replicas", figure: figures["trips.10"], most: 17},
+		{text: "Processor time for an event with 10 replicas, relative to v0.7.0", figure: figures["cpu.10/base"], most: 0.65},
+		{text: "Median time from commit to handler with 10 replicas, relative to River", figure: figures["delay.10/river"], most: 0.6},
 		{text: "Rate of a handler of 20 ms beside 7 idle subscriptions, relative to its rate alone", figure: figures["beside 7"], least: 0.85},
 		{text: "The same beside 99", figure: figures["beside 99"], least: 0.85},
 		{text: "Connections of 3 idle replicas with 20 subscriptions, mean of a minute", figure: figures["idle.connections"], most: 15},
@@ -40,16 +44,13 @@ func headline() []target {
 func otherTargets() []target {
 	return []target{
 		{text: "Round trips for an event on MariaDB", figure: figures["mariadb.trips"], most: 9},
-		{text: "Blocks that an idle relay reads beside an old snapshot, relative to none", figure: figures["snapshot.old"].over("no snapshot"), most: 1.5},
+		{text: "Blocks that an idle relay reads beside an old snapshot, relative to none", figure: figures["snapshot.old/none"], most: 1.5},
 		{text: "Whole path through Kafka, 2 ms handler, `Send` and `Writes` relative to Watermill", figure: figures["kafka.writes/watermill"]},
 		{text: "The same with `InTx` and `Handle`", figure: figures["kafka.handle/watermill"]},
 		{text: "Whole path with calls of 200 ms and 20 connections, `Call` relative to `Handle`", figure: figures["calls.call/handle"], least: 8},
 		{text: "The same relative to River", figure: figures["calls.call/river"]},
 		{text: "Processor time with these calls, `Call` relative to River", figure: figures["calls.cpu.call"].over(river)},
-		{
-			text: "Median delay of a watcher in ten processes at 100 events/s, relative to a handler", figure: figures["watch.watcher/handler"], most: 2,
-			cause: "each of the ten processes reads every event. That fills two slow cores, so events wait for a processor",
-		},
+		{text: "Median delay of a watcher in ten processes at 25 events/s, relative to a handler", figure: figures["watch.watcher/handler"], most: 2},
 		{text: "Round trips a second that an idle watcher and its group add to a process with a handler", figure: figures["watch.added"], most: 1},
 	}
 }

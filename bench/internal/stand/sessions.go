@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -40,6 +42,42 @@ func postgresCPU(pid int) (used time.Duration, ok bool) {
 	times, _ := os.ReadFile(fmt.Sprintf("/proc/%d/schedstat", pid))
 	_, err := fmt.Sscan(string(times), &used)
 	return used, err == nil && string(name) == "postgres\n"
+}
+
+// ServerCPU returns the processor time of all processes of PostgreSQL, also of those that have ended.
+// db must keep an idle connection. The result is 0 unless the server runs on this machine, and the
+// system is Linux.
+func ServerCPU(ctx context.Context, db *sql.DB) (time.Duration, error) {
+	var session int
+	if err := db.QueryRowContext(ctx, `SELECT pg_backend_pid()`).Scan(&session); err != nil {
+		return 0, err
+	}
+	if _, local := postgresCPU(session); !local {
+		return 0, nil
+	}
+	postmaster, _ := family(session)
+	_, total := family(postmaster)
+	entries, err := os.ReadDir("/proc")
+	for _, entry := range entries {
+		pid, _ := strconv.Atoi(entry.Name())
+		if parent, _ := family(pid); parent == postmaster || pid == postmaster {
+			used, _ := postgresCPU(pid)
+			total += used
+		}
+	}
+	return total, err
+}
+
+// family returns the parent of a process, and the processor time of its children that have ended.
+func family(pid int) (parent int, ended time.Duration) {
+	const ppid, cutime, cstime = 3, 15, 16 // see proc(5)
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	fields := strings.Fields(string(text))
+	if len(fields) <= cstime {
+		return 0, 0
+	}
+	number := func(i int) int { n, _ := strconv.Atoi(fields[i]); return n }
+	return number(ppid), time.Duration(number(cutime)+number(cstime)) * 10 * time.Millisecond
 }
 
 // Since returns the processor time that the sessions have used since before.
