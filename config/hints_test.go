@@ -69,6 +69,19 @@ inbox: {migrate: true}
 	}
 }
 
+func TestProgramThatOnlyRecordsSendsItsHintBeforeItCloses(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	await.That(t, "Close waits for the hint", func() bool { // it gives up after a second
+		traced := new(hintTracer)
+		s := configtest.Open(t, fmt.Sprintf("%sdatabases: {main: {url: %q}}\n", outboxAndInbox, d.DSN),
+			pgxdb.WithPools(func(c *pgxpool.Config) { c.ConnConfig.Tracer = traced }))
+		s.Outbox("default").Committed()
+		noError(t, s.Close())
+		return traced.String() != ""
+	})
+}
+
 func openTraced(t *testing.T, d dialecttest.Database, tracer pgx.QueryTracer) *sql.DB {
 	t.Helper()
 	settings, err := pgx.ParseConfig(d.DSN)

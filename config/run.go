@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/flow/shutdown"
 )
 
@@ -78,6 +79,9 @@ func (s *Stack) Close() error { return shutdown.OwnerOf(s).Close() }
 func (s *Stack) closeParts() error {
 	if s.stopWatching != nil {
 		s.stopWatching()
+	}
+	for _, box := range s.outboxes {
+		outboxlink.Of(box).FlushHints(context.Background())
 	}
 	var errs []error
 	if s.transport != nil {

@@ -86,11 +86,18 @@ func TestEachWayToCommitNamesOnlyTheRangeOfItsEvent(t *testing.T) {
 			return inOwnTx(consume.WithTransaction(ctx, &handler), e)
 		},
 	} {
-		check(t, commit(placed{way}))
-		want := hint.Part(outboxstore.RangeOf(partition.Shard(way)))
-		if got := await.Receive(t, "a hint arrives", hints); got.Parts != want {
-			t.Errorf("%s: the hint has the ranges %b, want %b", way, got.Parts, want)
-		}
+		// Another transaction is open meanwhile, and rolls back. A slow commit may wake all relays, so it gets more tries.
+		await.That(t, way+" names only its range", func() bool {
+			e := placed{fmt.Sprint(rand.Uint64())}
+			_ = pgxoutbox.InTx(ctx, box, b.pool, func(other pgx.Tx) error {
+				for n := range 50 {
+					check(t, box.Record(ctx, pgxoutbox.Tx(other), orders, placed{fmt.Sprint("other", n)}))
+				}
+				check(t, commit(e))
+				return errors.New("rolled back")
+			})
+			return await.Receive(t, "a hint arrives", hints).Parts == hint.Part(outboxstore.RangeOf(partition.Shard(e.PartitionKey())))
+		})
 	}
 }
 

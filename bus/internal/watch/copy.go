@@ -83,7 +83,7 @@ func (fs *Feeds) Tend(ctx context.Context) {
 			f.tellLosses(last)
 		}
 	}()
-	for swept := time.Now(); sleep(ctx, every, nil); {
+	for swept := time.Now(); sleep(ctx, every); {
 		for _, f := range fs.all {
 			f.tellLosses(ctx)
 		}

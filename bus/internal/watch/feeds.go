@@ -183,11 +183,10 @@ func (f *Feed) signal() {
 // retryPause follows an error of the database.
 const retryPause = time.Second
 
-// sleep waits for d or for wake. It returns false if ctx has ended.
-func sleep(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
+// sleep waits for d. It returns false if ctx has ended.
+func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
-	case <-wake:
 	case <-ctx.Done():
 	}
 	return ctx.Err() == nil

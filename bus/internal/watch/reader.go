@@ -36,7 +36,7 @@ func (f *Feed) read(ctx context.Context) {
 		}
 	}()
 	changes := quiet.NewWatch(ctx, f.of.db)
-	for failing := false; ctx.Err() == nil; {
+	for failing, polls := false, false; ctx.Err() == nil; {
 		f.tell(ctx)
 		page, err := f.of.store.Read(ctx, f.name, f.position)
 		if err != nil {
@@ -44,9 +44,13 @@ func (f *Feed) read(ctx context.Context) {
 				f.log.WarnContext(ctx, "watchers cannot read events, trying again", "error", errtext.Clean(err))
 			}
 			failing = true
-			sleep(ctx, retryPause, nil)
+			sleep(ctx, retryPause)
 			continue
 		}
+		if polls && len(page.Copies) > 0 && len(f.wake) == 0 {
+			f.of.hints.Missed()
+		}
+		polls = false
 		failing, f.position, f.missed = false, page.Next, page.Missed
 		f.tell(ctx)
 		for _, c := range page.Copies {
@@ -57,7 +61,12 @@ func (f *Feed) read(ctx context.Context) {
 		}
 		if !page.More && !f.missed {
 			f.done.Store(f.position.Number)
-			sleep(ctx, f.pause(changes), f.wake)
+			select {
+			case <-time.After(f.pause(changes)):
+				polls = true
+			case <-f.wake:
+			case <-ctx.Done():
+			}
 		}
 	}
 }

@@ -81,6 +81,20 @@ func (c Connections) Full() bool {
 	return c.pgx != nil && s.Idle == 0 && int(c.pgx.Stat().AcquiredConns()) >= c.pgxSize
 }
 
+// WatchWaits returns a function that reports whether callers may be waiting: the pool is full, and a caller
+// has begun to wait since the function last found room. A pgxpool does not tell the second.
+func (c Connections) WatchWaits() (waiting func() bool) {
+	served := int64(-1)
+	return func() bool {
+		waits := c.db.Stats().WaitCount
+		if !c.Full() {
+			served = waits
+			return false
+		}
+		return c.pgx != nil || waits > served
+	}
+}
+
 // InUse returns how many connections are in use.
 func (c Connections) InUse() int {
 	s := c.db.Stats()

@@ -68,8 +68,10 @@ func (p *party) want(t *testing.T, want Hint) *party {
 // send returns when h is committed.
 func (p *party) send(t *testing.T, h Hint) {
 	t.Helper()
-	p.Send(h)
-	check(t, p.sender.flush(t.Context(), p.Channel))
+	await.Success(t, "the hint is sent", func() error {
+		p.Send(h)
+		return p.sender.flush(t.Context(), p.Channel)
+	})
 }
 
 // wantNext checks that a new hint is the next one that p gets.

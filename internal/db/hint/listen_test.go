@@ -111,19 +111,24 @@ func TestListenerGivesWayToCallersThatWait(t *testing.T) {
 	}
 }
 
-func TestPoolIsNeededAfterItWasFullFor300Milliseconds(t *testing.T) {
+func TestPoolIsNeededAfterCallersHaveWaitedFor300Milliseconds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		db := dialecttest.SQLite(t).Open(t)
 		db.SetMaxOpenConns(1)
 		needed := make(chan error, 1)
 		go func() { needed <- awaitNeed(t.Context(), dbpool.ConnectionsOf(db), nil) }()
+		await.Virtual(time.Second)
+		release := hold(t, db, 1) // no caller waits
+		await.Virtual(time.Second)
+		release()
 		for _, full := range []time.Duration{200 * time.Millisecond, 200 * time.Millisecond, 300 * time.Millisecond} {
 			await.Virtual(time.Second)
 			if len(needed) > 0 {
 				t.Fatal("a short wait has cost the connection")
 			}
 			release := hold(t, db, 1)
+			go func() { _ = db.PingContext(t.Context()) }()
 			await.Virtual(full)
 			release()
 		}

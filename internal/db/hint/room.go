@@ -18,8 +18,8 @@ const (
 	// leastFree is how many connections of a pool must remain for statements: two for handlers, or for a
 	// transaction and a call inside it, and one for the relay.
 	leastFree = 3
-	// A pgxpool does not tell whether callers wait. So they are assumed to wait if the pool is full at
-	// fullLooks looks in a row. Shorter waits are usual in a busy process.
+	// Callers need a connection if they wait at fullLooks looks in a row. Shorter waits are usual in a
+	// busy process.
 	fullLooks = 3
 	lookEvery = 100 * time.Millisecond
 	// stayAway is how long other work keeps a connection that it has needed.
@@ -93,9 +93,10 @@ func whileSpare(ctx context.Context, conns dbpool.Connections, grace time.Durati
 
 // awaitNeed returns why the pool needs a connection back, or nil when ctx ends.
 func awaitNeed(ctx context.Context, conns dbpool.Connections, check func(context.Context) error) (err error) {
+	waiting := conns.WatchWaits()
 	for full := 0; err == nil && sleep(ctx, lookEvery); {
 		full++
-		if !conns.Full() {
+		if !waiting() {
 			full = 0
 		}
 		switch {

@@ -69,6 +69,8 @@ type statement struct {
 	cancel context.CancelFunc
 	done   chan struct{} // closed when err is set
 	err    error
+
+	givenUp bool // guarded by the lock of the sender
 }
 
 // add needs the lock.
@@ -80,6 +82,15 @@ func (s *sender) add(c *Channel, h Hint) {
 		s.waiting[c] = make(map[string]Parts)
 	}
 	s.waiting[c][h.Subject] |= h.Parts
+}
+
+// addAll needs the lock.
+func (s *sender) addAll(hints batch) {
+	for c, subjects := range hints {
+		for subject, parts := range subjects {
+			s.add(c, Hint{subject, parts})
+		}
+	}
 }
 
 // schedule sends the waiting hints after delay, unless they are due earlier. It needs the lock.
@@ -124,19 +135,18 @@ func (s *sender) start() {
 		defer cancel()
 		c := slices.Collect(maps.Keys(hints))[0] // all have the same pool
 		st.err = notify(ctx, c.pool(c.db), hints)
-		if s.finish(st, ctx.Err() != nil) {
-			c.log().Warn("hints cannot be sent, other processes poll", "error", errtext.Clean(st.err),
-				"remedy", "if this lasts, set hints to false for the database")
+		if s.finish(st) {
+			c.log().Warn("hints cannot be sent, other processes poll", "error", errtext.Clean(st.err), "see", "docs/reference/databases.md#hints")
 		}
 	}()
 }
 
 // finish decides what follows a statement, and reports whether to warn.
-func (s *sender) finish(st *statement, givenUp bool) (warn bool) {
+func (s *sender) finish(st *statement) (warn bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.current = nil
-	if st.err == nil || givenUp {
+	if st.err == nil || st.givenUp {
 		s.failures.worked = s.failures.worked || st.err == nil
 		s.startIfDue()
 		return false
@@ -147,11 +157,7 @@ func (s *sender) finish(st *statement, givenUp bool) (warn bool) {
 	}
 	// One broken connection loses no hint. Further tries might never end, because the pool may be closed.
 	if s.failures.worked || s.failures.latest.IsZero() {
-		for c, subjects := range st.batch {
-			for subject, parts := range subjects {
-				s.add(c, Hint{subject, parts})
-			}
-		}
+		s.addAll(st.batch)
 	}
 	s.due = time.Time{}
 	s.schedule(0)
@@ -189,10 +195,12 @@ func (s *sender) flush(ctx context.Context, c *Channel) error {
 func (s *sender) giveUp(c *Channel) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.waiting, c)
-	if s.current != nil && s.current.batch[c] != nil {
-		s.current.cancel()
+	if st := s.current; st != nil && st.batch[c] != nil && !st.givenUp {
+		st.givenUp = true
+		st.cancel()
+		s.addAll(st.batch) // the other channels have not given up
 	}
+	delete(s.waiting, c)
 }
 
 // notifyText takes pairs of a channel and a payload. They are JSON, because not each driver takes arrays.

@@ -135,8 +135,15 @@ func TestFlushGivesUpAfterASecond(t *testing.T) {
 	inBubble(t, func(t *testing.T, s server) {
 		p := open(t, s.db, newTable())
 		p.SendWithin(time.Minute, everything)
+		other := open(t, s.db, newTable())
+		other.SendWithin(time.Minute, everything)
 		go p.Flush(t.Context())
-		s.wantAfter(t, time.Second, 1)
+		s.wantAfter(t, time.Second-time.Millisecond, 1)
+		if next := s.wantAfter(t, time.Millisecond, 1); strings.Contains(next, p.name) || !strings.Contains(next, other.name) {
+			t.Errorf("the next statement has %s, want only the hint of the other channel", next)
+		}
+		s.answers <- nil
+		s.wantAfter(t, 0, 0)
 		if s.db.Stats().InUse != 0 {
 			t.Error("the statement still has its connection")
 		}

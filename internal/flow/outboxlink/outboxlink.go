@@ -18,6 +18,12 @@ type Link struct {
 	Run func(ctx context.Context, hold func(topic string) error) error
 	// Wake wakes the relay of this process.
 	Wake func()
+	// Began and Ended report a transaction, so that its commit wakes only the relays of its events. tx is
+	// what Record gets. A batch needs only Ended.
+	Began func(tx any)
+	Ended func(tx any, committed bool)
+	// FlushHints waits for a moment until the relays of other processes know of the last commits.
+	FlushHints func(ctx context.Context)
 	// CheckSchedules returns the errors with which a run of the schedules would end at once.
 	CheckSchedules func(ctx context.Context) error
 	// RecordDue looks at each schedule once, as if the database's clock were ahead, and then returns.

@@ -142,15 +142,15 @@
 
 - promise: Send wakes the relay.
   file: outbox/pgxoutbox/batch.go
-  old: 'box.Committed()'
-  new: '_ = box'
+  old: 'Ended(Batch(b), err == nil)'
+  new: 'Ended(Batch(b), false)'
   package: outbox/pgxoutbox
   test: TestSendAndInTxWakeTheRelay
 
 - promise: InTx of pgxoutbox wakes the relay.
   file: outbox/pgxoutbox/pgxoutbox.go
-  old: 'transact(ctx, pool, fn); err != nil'
-  new: 'transact(ctx, pool, fn); true'
+  old: 'committed = true'
+  new: 'committed = false'
   package: outbox/pgxoutbox
   test: TestSendAndInTxWakeTheRelay
 

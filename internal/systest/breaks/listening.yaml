@@ -19,7 +19,7 @@
   old: 'case full == fullLooks:'
   new: 'case full < 0:'
   package: internal/db/hint
-  test: TestPoolIsNeededAfterItWasFullFor300Milliseconds
+  test: TestPoolIsNeededAfterCallersHaveWaitedFor300Milliseconds
 
 - promise: A listener leaves three connections for statements.
   file: internal/db/hint/room.go
@@ -47,7 +47,7 @@
   level: all
   accept: hang
 
-- promise: A relay that cannot listen by default logs no warning.
+- promise: A relay whose driver cannot listen logs no warning.
   file: internal/db/hint/listen.go
   old: 'case errors.Is(err, errDriver) && m.from.Requested():'
   new: 'case errors.Is(err, errDriver):'

@@ -27,6 +27,12 @@ const (
 	burstFor   = time.Second
 )
 
+// Began notes a transaction whose end the library reports with [Relay.Ended].
+func (r *Relay) Began(tx any) { r.commits.begin(tx) }
+
+// Writes notes rows of tx, and returns true, if [Relay.Began] was called for it.
+func (r *Relay) Writes(tx any, ranges store.Mask) bool { return r.commits.write(tx, ranges) }
+
 // ExpectCommit notes rows in a transaction that the program commits itself. It may not call
 // [Relay.Committed] then, so the relay polls often for a short time. That would not help with a batch,
 // which is not even sent yet.
@@ -44,7 +50,15 @@ func (r *Relay) ExpectCommit(tx any, ranges store.Mask) {
 	}
 }
 
-// Committed follows the commit of a transaction whose ranges the caller does not know. It never blocks.
+// Ended follows the end of a transaction of Began or ExpectCommit. If no row of it is known, a commit wakes
+// all relays: Record may have got a wrapper of tx, or the program has written rows itself.
+func (r *Relay) Ended(tx any, committed bool) {
+	if ranges := r.commits.end(tx); committed {
+		r.CommittedIn(cmp.Or(ranges, allRanges))
+	}
+}
+
+// Committed follows the commit of a transaction that the caller cannot name. It never blocks.
 func (r *Relay) Committed() {
 	burst := r.burstUntil.Load()
 	ranges, last := r.commits.reported(time.Now())
@@ -90,42 +104,101 @@ func (r *Relay) Wake() {
 	}
 }
 
-// commits follows the commits of this process.
+// commits has the ranges of the open transactions of this process.
 //
 // Committed does not say which transaction has committed. So each call stands for the ranges of all
 // expected ones, until there have been as many calls as transactions. No call follows a rollback, so the
-// count begins again after burstFor. A call that is not expected stands for all ranges.
+// count begins again after burstFor. A call that is late or not expected stands for all ranges.
 type commits struct {
 	mu       sync.Mutex
-	expected map[any]bool // the transactions since began
+	open     map[any]store.Mask // see [Relay.Began]
+	expected map[any]store.Mask // since began; see [Relay.ExpectCommit]
 	began    time.Time
-	calls    int // of Committed since began
-	ranges   store.Mask
-	pace     pace // of the hints
+	calls    int        // of Committed since began
+	older    store.Mask // of the transactions that were expected before began
+	pace     pace       // of the hints
+}
+
+// isKey reports whether a map takes tx. It may have any type of the program.
+func isKey(tx any) bool { return reflect.ValueOf(tx).Comparable() }
+
+func (c *commits) begin(tx any) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.open == nil {
+		c.open = make(map[any]store.Mask)
+	}
+	if isKey(tx) {
+		c.open[tx] = 0
+	}
+}
+
+func (c *commits) write(tx any, ranges store.Mask) bool {
+	if !isKey(tx) {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_, open := c.open[tx]
+	if open {
+		c.open[tx] |= ranges
+	}
+	return open
 }
 
 func (c *commits) expect(now time.Time, tx any, ranges store.Mask) {
-	if !reflect.ValueOf(tx).Comparable() {
+	if !isKey(tx) {
 		tx = new(int)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.expected == nil || now.Sub(c.began) > burstFor {
-		c.expected, c.began, c.calls = make(map[any]bool), now, 0
+	if len(c.expected) == 0 || now.Sub(c.began) > burstFor {
+		c.older = c.allExpected()
+		c.expected, c.began, c.calls = make(map[any]store.Mask), now, 0
 	}
-	c.expected[tx] = true
-	c.ranges |= ranges
+	c.expected[tx] |= ranges
+}
+
+// allExpected needs the lock.
+func (c *commits) allExpected() store.Mask {
+	all := c.older
+	for _, ranges := range c.expected {
+		if all |= ranges; all == allRanges {
+			break
+		}
+	}
+	return all
+}
+
+// end forgets tx, and returns its ranges.
+func (c *commits) end(tx any) store.Mask {
+	if !isKey(tx) {
+		return 0
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	ranges := c.open[tx]
+	if expected := c.expected[tx]; expected != 0 { // its first rows may be among the older ones
+		ranges |= expected | c.older
+		c.older = 0
+	}
+	delete(c.open, tx)
+	delete(c.expected, tx)
+	return ranges
 }
 
 // reported returns the ranges for a call of Committed. last is true if it was the last expected one.
 func (c *commits) reported(now time.Time) (ranges store.Mask, last bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	ranges = cmp.Or(c.ranges, allRanges)
 	c.calls++
-	last = c.calls == len(c.expected)
-	if last || now.Sub(c.began) > burstFor {
-		c.expected, c.ranges = nil, 0
+	ranges, last = c.allExpected(), c.calls == len(c.expected)
+	unknown := c.calls > len(c.expected) || now.Sub(c.began) > burstFor
+	if unknown {
+		ranges = allRanges
+	}
+	if last || unknown {
+		c.expected, c.older = nil, 0
 	}
 	return ranges, last
 }

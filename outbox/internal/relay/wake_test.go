@@ -36,7 +36,10 @@ func TestRelayPollsOftenOnlyUntilItsRowsAreCommitted(t *testing.T) {
 		t.Error("the relay looks for the rows of another relay")
 	}
 	r = owner()
+	r.owned.Store(int64(allRanges))
 	r.ExpectCommit("tx", 0b1)
+	r.Began("without events")
+	r.Ended("without events", true)
 	if r.burstUntil.Load() == 0 {
 		t.Error("the relay does not look for its rows")
 	}
@@ -72,6 +75,10 @@ func TestCommittedStandsForEachTransactionThatMayBeMeant(t *testing.T) {
 	c.expect(now, "d", 0b100)
 	want("a later one", 0b100)
 	want("the slow one", allRanges)
+
+	c.expect(now, "rolled back", 0b1)
+	now = now.Add(2 * time.Second)
+	want("rows of plain SQL", allRanges)
 }
 
 func TestHintsAreDelayedAbove200CommitsASecond(t *testing.T) {
