@@ -61,14 +61,20 @@ func (f *Feed) read(ctx context.Context) {
 		}
 		if !page.More && !f.missed {
 			f.done.Store(f.position.Number)
-			select {
-			case <-time.After(f.pause(changes)):
-				polls = true
-			case <-f.wake:
-			case <-ctx.Done():
-			}
+			polls = f.rest(ctx, f.pause(changes))
 		}
 	}
+}
+
+// rest waits until the reader is woken, and returns true if the pause has passed first.
+func (f *Feed) rest(ctx context.Context, pause time.Duration) bool {
+	select {
+	case <-time.After(pause):
+		return true
+	case <-f.wake:
+	case <-ctx.Done():
+	}
+	return false
 }
 
 // behind tells the test kit what the watchers have yet to do, and wakes their reader.

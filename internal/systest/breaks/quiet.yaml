@@ -47,9 +47,9 @@
   level: all
 
 - promise: The relay does not poll for the rows of a batch.
-  file: outbox/record.go
-  old: "if _, queues := tx.(store.Queue); !queues {"
-  new: "if true {"
+  file: outbox/internal/relay/wake.go
+  old: 'batch || !r.mayOwn(ranges)'
+  new: 'batch && !r.mayOwn(ranges)'
   package: outbox
   test: TestRelayReadsOnceForEachSend
   level: all

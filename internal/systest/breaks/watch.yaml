@@ -50,8 +50,8 @@
 
 - promise: Copies for watchers are deleted after their retention.
   file: bus/internal/watch/copy.go
-  old: "if time.Since(swept) < sweepEvery || hints.SkipsSweep() {"
-  new: "if time.Since(swept) < 99*sweepEvery || hints.SkipsSweep() {"
+  old: "if time.Since(swept) < sweepEvery || changes.SkipsSweep() {"
+  new: "if time.Since(swept) < 99*sweepEvery || changes.SkipsSweep() {"
   package: bus
   test: TestFrozenWatcherHoldsUpNoOtherProcessAndIsTold
 
