@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -17,6 +18,9 @@ import (
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
 )
+
+// glanceText is part of an idle relay's poll.
+const glanceText = "coalesce((SELECT changes FROM"
 
 // idleRelay is a relay on PostgreSQL that nothing wakes, so only its polls find rows.
 type idleRelay struct {
@@ -29,6 +33,8 @@ type idleRelay struct {
 	floorPolls int    // polls that begin at a floor
 	poll       string // the latest one
 	pollArgs   []any
+	read       string // the latest query for whole rows
+	readArgs   []any
 }
 
 func startIdleRelay(t *testing.T, opts ...outbox.Option) *idleRelay {
@@ -40,19 +46,22 @@ func startIdleRelay(t *testing.T, opts ...outbox.Option) *idleRelay {
 		switch {
 		case strings.Contains(text, "pg_locks"):
 			r.lockReads++
-		case strings.Contains(text, "(SELECT min(due_at) FROM"), strings.Contains(text, "SELECT min(seq) FROM seambus_outbox WHERE state = 0"):
-			if strings.Contains(text, "min(due_at)") && len(args) > 0 {
+		case strings.Contains(text, glanceText), strings.Contains(text, "seq >= (SELECT seq FROM"):
+			if strings.Contains(text, glanceText) && len(args) > 0 {
 				r.floorPolls++
 			}
 			r.poll, r.pollArgs = text, nil
 			for _, arg := range args {
 				r.pollArgs = append(r.pollArgs, arg.Value)
 			}
+			if strings.Contains(text, "payload") {
+				r.read, r.readArgs = text, r.pollArgs
+			}
 		}
 		return nil
 	}})
 	start(t, t.Context(), newBox(t, db, r.broker, append(opts, outbox.WithLeaseTTL(time.Hour), outbox.WithPoll(20*time.Millisecond))...))
-	await.That(t, "the relay is idle", func() bool { return r.seen(func() bool { return strings.Contains(r.poll, "min(due_at)") }) })
+	await.That(t, "the relay is idle", func() bool { return r.seen(func() bool { return strings.Contains(r.poll, glanceText) }) })
 	return r
 }
 
@@ -88,6 +97,10 @@ func (r *idleRelay) pollBlocks(t *testing.T) int {
 	r.mu.Lock()
 	text, args := r.poll, r.pollArgs
 	r.mu.Unlock()
+	return r.blocks(t, text, args)
+}
+
+func (r *idleRelay) blocks(t *testing.T, text string, args []any) int {
 	var answer []byte
 	check(t, r.db.QueryRow(`EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) `+text, args...).Scan(&answer))
 	var plans []struct{ Plan map[string]any }
@@ -101,11 +114,7 @@ func TestIdlePollsPassNoPublishedRowsBesideAnOldSnapshot(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := startIdleRelay(t, outbox.WithRetention(retention))
-			backup, err := r.db.BeginTx(t.Context(), &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true})
-			check(t, err)
-			defer func() { _ = backup.Rollback() }()
-			_, err = backup.Exec(`SELECT count(*) FROM seambus_outbox`)
-			check(t, err)
+			dialecttest.KeepSnapshot(t, r.db)
 			r.publish(t, 2000) // about 40 blocks
 			await.Success(t, "a poll reads few blocks", func() error {
 				if blocks := r.pollBlocks(t); blocks > 15 {
@@ -142,7 +151,7 @@ func TestIdlePollsFindARowThatIsReplayed(t *testing.T) {
 	r := startIdleRelay(t)
 	r.publish(t, 300)
 	r.awaitFloor(t)
-	// A notification would wake the relay, which then reads without the floor.
+	// A notification would wake the relay, which then needs no poll.
 	op, err := outbox.NewOperator(r.server.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, text string, _ []driver.NamedValue) error {
 		if strings.Contains(text, "pg_notify") {
 			return errors.New("the notification is lost")
@@ -170,4 +179,38 @@ func TestIdlePollsFindRowsAfterTheNumbersHaveBegunAgain(t *testing.T) {
 	r.awaitFloor(t)
 	execute(t, r.db, `TRUNCATE seambus_outbox RESTART IDENTITY`, insertRows("new", 1))
 	r.broker.await(t, 301)
+}
+
+func TestReadsPassNoPublishedRowsBesideAnOldSnapshot(t *testing.T) {
+	t.Parallel()
+	r := startIdleRelay(t)
+	dialecttest.KeepSnapshot(t, r.db)
+	r.publish(t, 2000)
+	sent := 2000
+	await.Success(t, "the read of an event begins at a floor, and needs few blocks", func() error {
+		execute(t, r.db, insertRows(fmt.Sprint(sent), 5))
+		sent += 5
+		r.broker.await(t, sent)
+		r.mu.Lock()
+		text, args := r.read, slices.Clone(r.readArgs)
+		r.mu.Unlock()
+		args[1] = int64(0) // the cursor, which a relay uses only after a slow read
+		if blocks := r.blocks(t, text, args); blocks > 25 {
+			return fmt.Errorf("it reads %d", blocks)
+		}
+		return nil
+	})
+}
+
+func TestIdlePollsPassNoCancelledEventsBesideAnOldSnapshot(t *testing.T) {
+	t.Parallel()
+	const schedule = `INSERT INTO seambus_outbox_scheduled (event_id, topic, type, due_at) SELECT n, 'notes', 'note.taken', `
+	r := startIdleRelay(t)
+	dialecttest.KeepSnapshot(t, r.db)
+	execute(t, r.db, schedule+`9e15 FROM generate_series(1, 3000) n`, `DELETE FROM seambus_outbox_scheduled`)
+	await.That(t, "a poll reads few blocks", func() bool {
+		return r.seen(func() bool { return strings.Contains(r.poll, glanceText) && r.blocks(t, r.poll, r.pollArgs) <= 25 })
+	})
+	execute(t, r.db, schedule+`1 FROM generate_series(1, 1) n`)
+	r.broker.await(t, 1)
 }

@@ -49,7 +49,7 @@ func (s *statements) containing(part string) []string {
 
 func TestIdleRelayPollsWithOneQueryAndFindsAllWork(t *testing.T) {
 	t.Parallel()
-	const glance = "(SELECT min(due_at) FROM"
+	const glance = "coalesce((SELECT changes FROM"
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		plain, watched, s := watchStatements(t, d)
 		f := newFake()

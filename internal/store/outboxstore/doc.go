@@ -27,7 +27,8 @@
 //	routes.go             stores the plans for changes of broker, together with the leases
 //	due.go                moves due events to seambus_outbox
 //	read.go               reads the rows to publish
-//	floor.go              lets an idle relay leave out old rows, on PostgreSQL
+//	floor.go              lets a relay leave out published rows, on PostgreSQL
+//	duefloor.go           the same for scheduled events that have gone
 //	settle.go             marks rows as published, held or failed
 //	retention.go          stores and compares retentions
 //	sweep.go              deletes old rows

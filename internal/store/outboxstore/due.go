@@ -44,10 +44,16 @@ func (s *Store) MoveDue(ctx context.Context, limit int) (moved Moved, err error)
 const idFree = `CASE WHEN EXISTS (SELECT 1 FROM seambus_outbox o WHERE o.event_id = e.event_id AND o.topic <> e.topic)
   OR EXISTS (SELECT 1 FROM seambus_outbox_scheduled o WHERE o.event_id = e.event_id AND o.seq < e.seq) THEN 0 ELSE 1 END`
 
+const touchOperator = `UPDATE seambus_outbox_locks SET changes = changes + 0 WHERE name = 'operator'`
+
 // moveDue moves the events for which the SQL expression movable is 1.
 func (s *Store) moveDue(ctx context.Context, limit int, movable string) (moved Moved, err error) {
+	lock := touchOperator
+	if s.Name() == dialect.Postgres { // a new version of the row would begin a new [Epoch]
+		lock = `SELECT FROM seambus_outbox_locks WHERE name = 'operator' FOR UPDATE`
+	}
 	err = s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
-		_, err := s.Exec(ctx, tx, `UPDATE seambus_outbox_locks SET changes = changes + 0 WHERE name = 'operator'`)
+		_, err := s.Exec(ctx, tx, lock)
 		if err != nil {
 			return err
 		}
@@ -60,9 +66,10 @@ func (s *Store) moveDue(ctx context.Context, limit int, movable string) (moved M
 		moved.Dropped, rest, err = s.dropUsed(ctx, tx, seqs)
 		if err == nil && len(rest) > 0 {
 			// If a transaction records one of the ids just now, the insert fails, and the next call drops
-			// the event. ON CONFLICT would drop it without a record.
+			// the event. ON CONFLICT would drop it without a record. "+ 0" keeps the planner from reading
+			// the whole index of due times.
 			_, err = s.Exec(ctx, tx, `INSERT INTO seambus_outbox (`+inserted+`{sqlite , created_at})
-SELECT `+withoutVersion+`{sqlite , $0} FROM seambus_outbox_scheduled WHERE seq {in $1} ORDER BY due_at, seq`, rest)
+SELECT `+withoutVersion+`{sqlite , $0} FROM seambus_outbox_scheduled WHERE seq {in $1} {noscan seq} ORDER BY due_at + 0, seq`, rest)
 		}
 		if err == nil {
 			_, err = s.Exec(ctx, tx, s.deleteText(`seambus_outbox_scheduled`, `$1`), seqs)
@@ -79,13 +86,13 @@ SELECT `+withoutVersion+`{sqlite , $0} FROM seambus_outbox_scheduled WHERE seq {
 var withoutVersion = strings.Replace(inserted, "aggregate_version", "NULL", 1)
 
 // dropUsed writes an audit entry for each of the scheduled events whose id is in the outbox. It returns
-// their ids, and the numbers of the other events.
+// their ids, and the numbers of the other events. OFFSET prevents a join that reads a whole index.
 func (s *Store) dropUsed(ctx context.Context, tx dialect.Querier, seqs dialect.List) (ids []string, rest dialect.List, err error) {
 	used, err := dbpool.Collect(ctx, s.Runner, tx, func(rows *sql.Rows) (r Row, err error) {
 		err = rows.Scan(&r.Seq, &r.ID, &r.Topic, &r.Type, &r.Key)
 		return r, err
 	}, `SELECT seq, event_id, topic, type, partition_key FROM seambus_outbox_scheduled e
-WHERE seq {in $1} AND EXISTS (SELECT 1 FROM seambus_outbox o WHERE o.event_id = e.event_id AND o.topic = e.topic)`, seqs)
+WHERE seq {in $1} {noscan seq} AND EXISTS (SELECT 1 FROM seambus_outbox o WHERE o.event_id = e.event_id AND o.topic = e.topic {postgres OFFSET 0})`, seqs)
 	if err != nil || used == nil {
 		return nil, seqs, err
 	}
@@ -120,13 +127,15 @@ func scanDue(rows *sql.Rows) (e dueEvent, err error) {
 	return e, err
 }
 
+const afterLast = `{postgres (due_at, seq) > ($1, $2)}`
+
 // dueText selects due events in order, after the one that was due at $1 and has the number $2. It
 // leaves out the keys of the events $4, and events after number $5. MySQL cannot search an index for a
 // comparison of rows.
 func dueText(movable string) string {
 	return `SELECT due_at, seq, topic, partition_key, ` + movable + ` FROM seambus_outbox_scheduled e WHERE due_at <= ` + now + ` AND seq <= $5
-AND {postgres (due_at, seq) > ($1, $2)}{sqlite (due_at, seq) > ($1, $2)}{mysql (due_at > $1 OR due_at = $1 AND seq > $2)}
-AND (topic, partition_key) NOT IN (SELECT topic, partition_key FROM seambus_outbox_scheduled ` + byNumber + ` WHERE seq {in $4})
+AND ` + afterLast + `{sqlite (due_at, seq) > ($1, $2)}{mysql (due_at > $1 OR due_at = $1 AND seq > $2)}
+AND (topic, partition_key) NOT IN (SELECT topic, partition_key FROM seambus_outbox_scheduled ` + byNumber + ` WHERE seq {in $4} {noscan seq})
 ORDER BY due_at, seq LIMIT $3`
 }
 
@@ -139,11 +148,19 @@ func (s *Store) chooseDue(ctx context.Context, tx dialect.Querier, limit int, mo
 	blocked := make(map[dueKey]bool)
 	blocking := dialect.List{0} // the first event of each blocked key; MySQL accepts no empty list
 	last, newest := dueEvent{at: math.MinInt64}, int64(0)
-	if err := s.Row(ctx, tx, `SELECT coalesce(max(seq), 0) FROM seambus_outbox_scheduled`).Scan(&newest); err != nil {
+	floor := s.due.floor()
+	text, args := floor.newest()
+	if err := s.Row(ctx, tx, text, args...).Scan(&newest); err != nil {
 		return nil, err
 	}
 	for read := limit; read == limit && len(chosen) < limit; {
-		page, err := dbpool.Collect(ctx, s.Runner, tx, scanDue, dueText(movable), last.at, last.seq, limit, blocking, newest)
+		text, args = dueText(movable), []any{last.at, last.seq, limit, blocking, newest}
+		if floor.Seq > 0 && last.seq == 0 { // in the page's own query, so that no event can commit in between
+			var earliest string
+			earliest, args = floor.earliest(args...)
+			text = strings.Replace(text, afterLast, `(due_at, seq) > (greatest($1, `+earliest+`), $2)`, 1)
+		}
+		page, err := dbpool.Collect(ctx, s.Runner, tx, scanDue, text, args...)
 		if read = len(page); err != nil || read == 0 {
 			return chosen, err
 		}
@@ -170,7 +187,7 @@ func (s *Store) chooseDue(ctx context.Context, tx dialect.Querier, limit int, mo
 // entries: CancelID and CancelKey lock an entry before its event, and would otherwise deadlock with
 // the deletion.
 func (s *Store) lockDue(ctx context.Context, tx dialect.Querier, events []dueEvent) (locked map[int64]bool, err error) {
-	text := `SELECT seq FROM seambus_outbox_scheduled WHERE seq {in $1} {postgres FOR UPDATE SKIP LOCKED}`
+	text := `SELECT seq FROM seambus_outbox_scheduled WHERE seq {in $1} {noscan seq} {postgres FOR UPDATE SKIP LOCKED}`
 	if s.Name() == dialect.MySQL {
 		text = `SELECT k.seq FROM {list $1} STRAIGHT_JOIN seambus_outbox_scheduled s ON s.seq = wanted.n
 STRAIGHT_JOIN seambus_outbox_scheduled e {index seambus_outbox_scheduled_event} ON e.event_id = s.event_id AND e.topic = s.topic

@@ -117,11 +117,10 @@ func (s *Store) cancel(ctx context.Context, x dialect.Execer, index, where strin
 }
 
 // NextDue returns when the next scheduled event is due. It is zero if the table is empty, and
-// centuries ahead if it has only locks.
+// centuries ahead if it has only locks. After [Store.RaiseDueFloor] it may be an earlier time in the
+// future, at which the caller must ask again.
 func (s *Store) NextDue(ctx context.Context) (time.Time, error) {
-	var due sql.NullInt64
-	err := s.row(ctx, `SELECT min(due_at) - `+now+` FROM seambus_outbox_scheduled`, nil, &due)
-	return inIf(due), err
+	return s.searchDue(ctx, `SELECT `, nil)
 }
 
 // overdue returns the number of scheduled events that are due, and the earliest due time. It
@@ -129,8 +128,13 @@ func (s *Store) NextDue(ctx context.Context) (time.Time, error) {
 func (s *Store) overdue(ctx context.Context) (n int64, since time.Time, err error) {
 	var due sql.NullInt64
 	// Without a lower bound, PostgreSQL expects a third of the events to be due, and reads the whole table.
-	const fromFirst = `{postgres  AND due_at >= (SELECT min(due_at) FROM seambus_outbox_scheduled)}`
-	err = s.row(ctx, `SELECT count(*), min(due_at) - `+now+` FROM seambus_outbox_scheduled WHERE due_at <= `+now+fromFirst, nil, &n, &due)
+	var fromFirst string
+	var args []any
+	if s.Name() == dialect.Postgres {
+		fromFirst, args = s.due.floor().next()
+		fromFirst = ` AND due_at >= ` + fromFirst
+	}
+	err = s.row(ctx, `SELECT count(*), min(due_at) - `+now+` FROM seambus_outbox_scheduled WHERE due_at <= `+now+fromFirst, args, &n, &due)
 	if dialect.TroubleOf(err) == dialect.Denied {
 		err = nil
 	}
@@ -140,5 +144,8 @@ func (s *Store) overdue(ctx context.Context) (n int64, since time.Time, err erro
 // Hasten makes all scheduled events due earlier by d. It is for the test kit.
 func (s *Store) Hasten(ctx context.Context, d time.Duration) error {
 	_, err := s.bounded.Exec(ctx, s.db, `UPDATE seambus_outbox_scheduled SET due_at = due_at - $1 WHERE seq > 0`, d.Microseconds())
+	if err == nil && s.Name() == dialect.Postgres { // a new epoch ends the floors of relays
+		_, err = s.bounded.Exec(ctx, s.db, touchOperator)
+	}
 	return err
 }

@@ -43,8 +43,8 @@
 
 - promise: The outbox's gauges do not read the events that are scheduled for later.
   file: internal/store/outboxstore/schedule.go
-  old: AND due_at >= (SELECT min(due_at) FROM seambus_outbox_scheduled)
-  new: AND true
+  old: fromFirst = ` AND due_at >= ` + fromFirst
+  new: fromFirst = ""
   package: internal/store/outboxstore
   test: TestPeriodicTasksDoNotReadTheRowsThatAreKept/postgres
   level: all

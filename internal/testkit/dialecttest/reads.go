@@ -129,3 +129,13 @@ WHERE custom_plans > greatest(5, CAST(CAST($1 AS json) ->> name AS bigint))`, be
 		tb.Errorf("PostgreSQL plans these statements at each call:\n%s", planned.String)
 	}
 }
+
+// KeepSnapshot keeps a snapshot of PostgreSQL open until the end of the test, as a backup does.
+func KeepSnapshot(tb testing.TB, db *sql.DB) {
+	tb.Helper()
+	tx, err := db.BeginTx(tb.Context(), &sql.TxOptions{Isolation: sql.LevelRepeatableRead, ReadOnly: true})
+	check(tb, err)
+	tb.Cleanup(func() { _ = tx.Rollback() })
+	_, err = tx.ExecContext(tb.Context(), `SELECT 1`)
+	check(tb, err)
+}

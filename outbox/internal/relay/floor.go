@@ -14,24 +14,39 @@ import (
 // So the polls of an idle relay begin at a floor: no row up to this number is pending, and no open
 // transaction can add one. Unlike the cursor, the floor never passes a row that may commit late.
 //
-// Only glance uses the floor. A relay that was woken, or has found a row, reads without it.
-const (
-	floorStep  = 200         // the floor is not worth raising by fewer rows
-	floorPause = time.Second // between two tries to raise the floor
-	// floorFor is how long the relay trusts a floor. It then finds rows that were made pending by hand.
-	floorFor = 5 * time.Minute
-)
+// A relay that was woken, or has found a row, uses the floor only if the server does keep old rows.
+// Otherwise it saves the statements that raise the floor, and finds rows that were made pending by hand.
+
+// floorStep is the number of rows by which the floor is worth raising.
+const floorStep = 200
 
 // floor says where the polls of an idle relay begin. It stays zero except on PostgreSQL.
 type floor struct {
 	seq   int64
 	epoch store.Epoch // in which seq and read are valid
-	until time.Time   // see floorFor
+	until time.Time   // see [store.FloorFor]
 	read  int64       // highest number that the relay has read; its row may be deleted by now
 
 	current bool // few rows are above seq, as far as the relay knows
 	behind  bool // many rows are above seq, and the last try could not raise it
 	tryAt   time.Time
+	writers store.Writers
+	oldRows oldRows
+}
+
+// oldRows is the latest answer of [store.Store.KeepsOldRows].
+type oldRows struct {
+	kept  bool
+	read  int64     // of the floor at that time
+	askAt time.Time // the next question is not before
+}
+
+// ofReads returns the floor for a read of pending rows.
+func (f *floor) ofReads() store.Floor {
+	if !f.oldRows.kept || time.Now().After(f.until) {
+		return store.Floor{}
+	}
+	return store.Floor{Seq: f.seq, Epoch: f.epoch}
 }
 
 func (f *floor) drop() {
@@ -64,6 +79,23 @@ func (f *floor) holdsIn(e store.Epoch) bool {
 	return false
 }
 
+// keepFloorOfReads is keepFloor for a relay that has read rows. After an error it reads without a floor.
+func (r *runner) keepFloorOfReads(ctx context.Context, now time.Time) {
+	f, old := &r.floor, &r.floor.oldRows
+	old.read = min(old.read, f.read)
+	mayHaveChanged := old.kept || f.read-old.read >= floorStep
+	if r.store.Name() == dialect.Postgres && mayHaveChanged && !now.Before(old.askAt) {
+		kept, err := r.store.KeepsOldRows(ctx)
+		*old = oldRows{kept: kept && err == nil, read: f.read, askAt: now.Add(store.FloorPause)}
+		if old.kept {
+			old.askAt = now.Add(store.FloorFor)
+		}
+	}
+	if old.kept {
+		r.keepFloor(ctx, now)
+	}
+}
+
 // keepFloor raises the floor if this is due. The relay also works without a floor, for example if its
 // user may not read pg_locks, so an error only delays the next try.
 func (r *runner) keepFloor(ctx context.Context, now time.Time) {
@@ -74,15 +106,15 @@ func (r *runner) keepFloor(ctx context.Context, now time.Time) {
 	if r.store.Name() != dialect.Postgres || f.current || now.Before(f.tryAt) {
 		return
 	}
-	f.tryAt = now.Add(floorPause)
+	f.tryAt = now.Add(store.FloorPause)
 	if err := r.raiseFloor(ctx, now); err != nil {
-		f.tryAt = now.Add(floorFor)
-		r.log.Debug("idle polls cannot leave out published rows", "error", errtext.Clean(err))
+		f.tryAt = now.Add(store.FloorFor)
+		r.log.Debug("polls cannot leave out published rows", "error", errtext.Clean(err))
 	}
 }
 
 // raiseFloor needs its three statements in this order. The numbers up to top were taken before the
-// first. If the second finds no writer, their transactions have ended, so the third sees all their rows.
+// first. The second tells up to which of them all transactions have ended, so the third sees their rows.
 func (r *runner) raiseFloor(ctx context.Context, now time.Time) error {
 	f := &r.floor
 	from := f.seq
@@ -96,22 +128,23 @@ func (r *runner) raiseFloor(ctx context.Context, now time.Time) error {
 		f.current = true
 		return nil
 	}
-	if open, err := r.store.BeingWritten(ctx); err != nil || open {
+	final, err := r.store.Final(ctx, &f.writers, top, epoch)
+	if err != nil || final <= from {
 		return err
 	}
-	pending, err := r.store.PendingNumbers(ctx, from, top, allRanges, 1)
+	pending, err := r.store.PendingNumbers(ctx, store.Floor{}, from, final, allRanges, 1)
 	if err != nil {
 		return err
 	}
 	if from == 0 {
-		f.until = now.Add(floorFor)
+		f.until = now.Add(store.FloorFor)
 	}
-	f.current = len(pending) == 0
-	if !f.current {
-		top = pending[0] - 1
+	f.current = len(pending) == 0 && final == top
+	if len(pending) > 0 {
+		final = pending[0] - 1
 		f.read = 0 // it is too high if the numbers have begun again
 	}
-	f.seq = top
+	f.seq = final
 	f.behind = false
 	return nil
 }

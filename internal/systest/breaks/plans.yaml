@@ -1,0 +1,31 @@
+- promise: PostgreSQL does not plan the log's read at each call.
+  file: transport/sqllog/sharedread.go
+  old: 'THEN 2000000 END'
+  new: 'THEN 1 END'
+  package: transport/sqllog
+  test: TestMembersKeepPlansThatSuitAGrowingLog
+  level: all
+
+- promise: A plan that was made for an empty outbox does not read all rows later.
+  file: internal/store/outboxstore/settle.go
+  old: '{in $2} {noscan seq}'
+  new: '{in $2}'
+  package: internal/store/outboxstore
+  test: TestRelayKeepsPlansThatSuitAGrowingOutbox
+  level: all
+
+- promise: Beside an old snapshot, a relay does not read the scheduled events that have gone.
+  file: internal/store/outboxstore/duefloor.go
+  old: 's.due.setFloor(f)'
+  new: 's.due.setFloor(dueFloor{})'
+  package: internal/store/outboxstore
+  test: TestScheduledEventsThatHaveGoneAreNotReadBesideAnOldSnapshot
+  level: all
+
+- promise: A floor hides no scheduled event that commits late.
+  file: internal/store/outboxstore/duefloor.go
+  old: 'f.Seq = max(f.Seq, final)'
+  new: 'f.Seq = top'
+  package: internal/store/outboxstore
+  test: TestFloorHidesNoScheduledEvent
+  level: all
