@@ -24,7 +24,7 @@
 
 - promise: The lock of a small publish is not planned each time.
   file: transport/sqllog/append.go
-  old: "ANY (CAST((SELECT CAST($2 AS integer[])) AS integer[]))"
+  old: "ANY (CAST({array $2 AS integer} AS integer[]))"
   new: "ANY ($2)"
   package: transport/sqllog
   test: TestSmallPublishesAreNotPlannedEachTime
