@@ -131,7 +131,7 @@ func (s *session) run(ctx context.Context) {
 	var failures, yields series
 	room := &reservation{conns: dbpool.ConnectionsOf(s.leader().source())}
 	defer room.end()
-	for pause := retryPause; ctx.Err() == nil; {
+	for pause, absence := retryPause, firstAbsence; ctx.Err() == nil; {
 		err := s.attempt(ctx, room)
 		if err != nil && !errors.Is(err, errPoolNeeded) {
 			room.end()
@@ -152,10 +152,12 @@ func (s *session) run(ctx context.Context) {
 			report(slog.LevelInfo)
 			return
 		case errors.Is(err, errPoolNeeded), errors.Is(err, errSmallPool) && !m.from.Requested():
+			absence = min(2*absence, longestAbsence)
 			if yields.fail() {
+				absence = firstAbsence
 				report(slog.LevelInfo)
 			}
-			sleep(ctx, stayAway)
+			sleep(ctx, absence)
 		case dbpool.NewProbe(m.db, m.dialect, m.log, "").WaitOut(ctx, err, nil): // it logs an outage
 		default:
 			if ctx.Err() == nil && failures.fail() {

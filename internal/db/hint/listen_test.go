@@ -90,21 +90,20 @@ func TestListenerGivesWayToCallersThatWait(t *testing.T) {
 	plain, pooled := d.Open(t), stdlib.OpenDBFromPool(d.PgxPool(t, 4))
 	t.Cleanup(func() { check(t, pooled.Close()) })
 	plain.SetMaxOpenConns(4)
-	began := time.Now()
-	parties := []*party{listening(t, plain), listening(t, pooled)}
-	for _, p := range parties {
-		release := hold(t, p.db, 4)
-		if p.want(t, everything).Listening() {
-			t.Error("the channel has no connection, but says that it listens")
+	for _, p := range []*party{listening(t, plain), listening(t, pooled)} {
+		for _, absence := range []time.Duration{2 * time.Second, 4 * time.Second} {
+			began := time.Now()
+			release := hold(t, p.db, 4)
+			if p.want(t, everything).Listening() {
+				t.Error("the channel has no connection, but says that it listens")
+			}
+			if dbpool.ConnectionsOf(p.db).Kept() != 1 {
+				t.Error("a further handler may take the connection")
+			}
+			release()
+			p.want(t, everything).wantNext(t)
+			await.NotEarly(t, "the listener returns", began, time.Now(), absence)
 		}
-		if dbpool.ConnectionsOf(p.db).Kept() != 1 {
-			t.Error("a further handler may take the connection")
-		}
-		release()
-	}
-	for _, p := range parties {
-		p.want(t, everything).wantNext(t)
-		await.NotEarly(t, "the listener returns", began, time.Now(), 10*time.Second)
 		if log := p.logged.String(); strings.Contains(log, "WARN") || !strings.Contains(log, "the pool is full") {
 			t.Errorf("want the reason and no warning, got:\n%s", log)
 		}

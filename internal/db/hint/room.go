@@ -22,8 +22,10 @@ const (
 	// busy process.
 	fullLooks = 3
 	lookEvery = 100 * time.Millisecond
-	// stayAway is how long other work keeps a connection that it has needed.
-	stayAway = 10 * time.Second
+	// Other work keeps a connection that it has needed for firstAbsence, and twice as long each time that
+	// it needs it again. So a single burst costs few hints, and regular ones seldom wait.
+	firstAbsence   = 2 * time.Second
+	longestAbsence = 16 * time.Second
 )
 
 // reservation counts a listener's connection as kept, so that the inbox runs one handler fewer. It lasts

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	gatherFor    = time.Millisecond // the shortest delay of a hint, so that several commits share a statement
+	gatherFor    = time.Millisecond // the pause between two statements, so that several commits share one
 	sendTimeout  = 5 * time.Second  // from the moment at which the statement has a connection
 	flushTimeout = time.Second
 	retryPause   = time.Second
@@ -36,7 +36,7 @@ func (c *Channel) SendWithin(delay time.Duration, h Hint) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.add(c, h)
-	s.schedule(max(delay, gatherFor))
+	s.schedule(delay)
 }
 
 // Flush is for a caller whose process may end soon. It waits until the hints of c are sent, for at most
@@ -59,7 +59,7 @@ type sender struct {
 	waiting    batch
 	due        time.Time  // when to send them; zero if none waits
 	current    *statement // nil if none is under way
-	pauseUntil time.Time  // after a failure
+	pauseUntil time.Time  // no statement begins before
 	failures   series
 }
 
@@ -103,18 +103,17 @@ func (s *sender) schedule(delay time.Duration) {
 		return
 	}
 	s.due = due
+	if !due.After(time.Now()) { // a timer would wake the process once more
+		s.start()
+		return
+	}
 	time.AfterFunc(time.Until(due), func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.startIfDue()
+		if !time.Now().Before(s.due) {
+			s.start()
+		}
 	})
-}
-
-// startIfDue needs the lock.
-func (s *sender) startIfDue() {
-	if !time.Now().Before(s.due) {
-		s.start()
-	}
 }
 
 // start sends the waiting hints, unless a statement is under way. It needs the lock.
@@ -145,23 +144,27 @@ func (s *sender) start() {
 func (s *sender) finish(st *statement) (warn bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.current = nil
-	if st.err == nil || st.givenUp {
-		s.failures.worked = s.failures.worked || st.err == nil
-		s.startIfDue()
-		return false
+	pause := gatherFor
+	switch {
+	case st.err == nil:
+		s.failures.worked = true
+	case !st.givenUp:
+		pause = retryPause
+		if errors.Is(st.err, errPoolNeeded) {
+			pause = longestAbsence
+		}
+		// One broken connection loses no hint. Further tries might never end, because the pool may be closed.
+		if s.failures.worked || s.failures.latest.IsZero() {
+			s.addAll(st.batch)
+		}
+		warn = s.failures.fail()
 	}
-	s.pauseUntil = time.Now().Add(retryPause)
-	if errors.Is(st.err, errPoolNeeded) {
-		s.pauseUntil = time.Now().Add(stayAway)
+	delay := max(time.Until(s.due), 0)
+	s.current, s.due, s.pauseUntil = nil, time.Time{}, time.Now().Add(pause)
+	if len(s.waiting) > 0 {
+		s.schedule(delay)
 	}
-	// One broken connection loses no hint. Further tries might never end, because the pool may be closed.
-	if s.failures.worked || s.failures.latest.IsZero() {
-		s.addAll(st.batch)
-	}
-	s.due = time.Time{}
-	s.schedule(0)
-	return s.failures.fail()
+	return warn
 }
 
 // flush returns nil if the hints that c had at the call are sent.

@@ -67,7 +67,7 @@ func TestPoolHasOneStatementUnderWayAndLaterHintsShareTheNext(t *testing.T) {
 		}
 		s.wantAfter(t, 0, 1)
 		s.answers <- nil
-		if next := s.wantAfter(t, 0, 1); !strings.Contains(next, ":fe ") || !strings.Contains(next, ":fe00 orders") {
+		if next := s.wantAfter(t, time.Millisecond, 1); !strings.Contains(next, ":fe ") || !strings.Contains(next, ":ff00 orders") {
 			t.Errorf("the next statement has %s, want the later parts of both channels", next)
 		}
 		s.answers <- nil
@@ -125,7 +125,7 @@ func TestSlowHintGivesItsConnectionToOtherWork(t *testing.T) {
 		if s.db.Stats().InUse != 0 {
 			t.Fatal("the statement keeps the only connection")
 		}
-		s.wantAfter(t, 9*time.Second, 0)
+		s.wantAfter(t, 15*time.Second, 0)
 		s.wantAfter(t, time.Second, 1)
 	})
 }
@@ -139,7 +139,7 @@ func TestFlushGivesUpAfterASecond(t *testing.T) {
 		other.SendWithin(time.Minute, everything)
 		go p.Flush(t.Context())
 		s.wantAfter(t, time.Second-time.Millisecond, 1)
-		if next := s.wantAfter(t, time.Millisecond, 1); strings.Contains(next, p.name) || !strings.Contains(next, other.name) {
+		if next := s.wantAfter(t, 2*time.Millisecond, 1); strings.Contains(next, p.name) || !strings.Contains(next, other.name) {
 			t.Errorf("the next statement has %s, want only the hint of the other channel", next)
 		}
 		s.answers <- nil
