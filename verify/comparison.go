@@ -196,6 +196,9 @@ func (c *comparison) count(row *outboxstore.Entry, a fate.Answer) {
 		g.Failed++
 	case a.State == fate.NotDue, a.State == fate.Unpublished, a.State == fate.OnItsWay:
 		g.OnItsWay++
+		if a.State == fate.OnItsWay && !a.Inferred && a.Kind != fate.RecordTrying {
+			g.InInbox++
+		}
 	case a.State == fate.Discarded, a.State == fate.Erased:
 		g.Discarded++
 	case a.State == fate.Ignored:

@@ -61,6 +61,8 @@ type Group struct {
 	Missing     int64 `json:"missing"`
 	Unknown     int64 `json:"unknown"` // Doubts has the reasons, unless a repair has settled them
 
+	// InInbox counts those of OnItsWay that the inbox has stored. They need no broker any more.
+	InInbox int64 `json:"in_inbox,omitempty"`
 	// Orphans counts applied events that their producer's outbox should still have, but does not.
 	Orphans int64 `json:"orphans"`
 	// Overtaken counts the missing events that can no longer be handled in order.

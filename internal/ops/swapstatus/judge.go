@@ -131,7 +131,7 @@ func (f *facts) judgeGroup(g *group, target swap.Route) (state, text string) {
 	case g.Orphans > 0:
 		return Unknown, fmt.Sprintf("has handled %d events that no outbox has: run `seambus verify`", g.Orphans)
 	case !g.finished():
-		return Waiting, fmt.Sprintf("has not finished %d events: let it catch up, or run `seambus verify`", g.Missing+g.OnItsWay+g.Failed)
+		return Waiting, fmt.Sprintf("has not finished %d events: let it catch up, or run `seambus verify`", g.expected()+g.Failed)
 	case closed == nil:
 		return Ready, "has finished the earlier events, and reads " + target.Transport + f.notCompared(g)
 	case !f.allPublishTo(target.Transport):

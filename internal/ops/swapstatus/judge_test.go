@@ -35,6 +35,8 @@ func TestOnlyWhatWasSeenToBeFinishedIsReady(t *testing.T) {
 		"older events are cut":    {func(f *facts, _ *group) { f.options.Since = day }, Ready, unseen},
 		"the gate is not open":    {func(_ *facts, g *group) { g.progress.Open, g.KeptFrom = nil, day }, Waiting, "--record (" + unseen},
 		"an event is unfinished":  {func(_ *facts, g *group) { g.Status, g.Missing = verify.Missing, 1 }, Waiting, "has not finished 1"},
+		"a retry is in the inbox": {func(_ *facts, g *group) { g.Status, g.OnItsWay, g.InInbox = verify.Waiting, 1, 1 }, Ready, "reads b"},
+		"a row is unpublished":    {func(_ *facts, g *group) { g.Status, g.OnItsWay, g.InInbox = verify.Waiting, 2, 1 }, Waiting, "has not finished 1"},
 		"the comparison doubts":   {func(_ *facts, g *group) { g.Doubts = []string{"no answer"} }, Unknown, "no answer"},
 		"a producer is not named": {func(_ *facts, g *group) { g.Orphans = 1 }, Unknown, "that no outbox has"},
 		"the group has no inbox":  {func(_ *facts, g *group) { g.progress = nil }, Unknown, "has no inbox"},

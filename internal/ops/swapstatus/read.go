@@ -118,11 +118,14 @@ func (g *group) subscription() transport.Subscription {
 	return transport.Subscription{Topic: g.Topic, Group: g.Group.Group}
 }
 
-// finished reports whether the inbox has each compared event. Dead and held events are there, so they
-// no longer need the old broker.
+// finished reports whether the inbox has each compared event. Events that are dead, held or wait there for
+// an attempt no longer need the old broker.
 func (g *group) finished() bool {
-	return g.Status == verify.Complete || g.Status == verify.Waiting && g.OnItsWay+g.Failed == 0
+	return g.Status == verify.Complete || g.Status == verify.Waiting && g.expected()+g.Failed == 0
 }
+
+// expected counts the events that may still reach the inbox without an operator.
+func (g *group) expected() int64 { return g.Missing + g.OnItsWay - g.InInbox }
 
 func (f *facts) read(ctx context.Context, producers []producer) error {
 	var routed, others []plan
@@ -185,7 +188,7 @@ func (f *facts) compare(ctx context.Context, until time.Time) error {
 			at := slices.IndexFunc(services, func(s verify.Service) bool { return s.Name == r.Groups[i].Service })
 			f.groups = append(f.groups, &group{Group: r.Groups[i], service: &f.services[at]})
 		}
-		if !slices.ContainsFunc(f.groups, func(g *group) bool { return g.Missing+g.OnItsWay > 0 }) {
+		if !slices.ContainsFunc(f.groups, func(g *group) bool { return g.expected() > 0 }) {
 			break
 		}
 	}

@@ -23,10 +23,12 @@ func (s *Scene) LoseAndRepair() {
 	const rest = " Dead=1 Held=1 Stale=1 Ignored=1"
 	const before, ids = "missing Applied=4 OnItsWay=2" + rest + " Missing=5 Overtaken=1", " a2< a4 r1 b3 _1"
 	s.Want(before + ids)
+	s.wantInInbox(0)
 	s.Repair(verify.Order{DryRun: true}, before+" Repaired=3 Refused=2"+ids)
 	s.Repair(Signed, before+" Repaired=3 Refused=2"+ids)
 	s.Repair(verify.Order{By: "ada", Why: "test", OutOfOrder: true}, "missing Applied=4 OnItsWay=5"+rest+" Missing=2 Overtaken=1 Repaired=2 a2< a4")
 	s.Repair(Signed, "waiting Applied=4 OnItsWay=7"+rest)
+	s.wantInInbox(6) // b4 is only on the broker
 	s.Await(`SELECT event_id FROM seambus_audit WHERE action = 'repair' AND who = 'ada' ORDER BY seq`, "r1 b2 b3 _1 a2 a4")
 	s.Start()
 	s.CaughtUp()
@@ -39,6 +41,13 @@ func (s *Scene) LoseAndRepair() {
 	s.Options.Since = time.Now().Add(-time.Hour)
 	s.Publish("c1!")
 	s.underLoad(1)
+}
+
+func (s *Scene) wantInInbox(want int64) {
+	s.Helper()
+	if got := s.Compare().Groups[0].InInbox; got != want {
+		s.Errorf("%d events wait in the inbox, want %d", got, want)
+	}
 }
 
 // CaughtUp waits until the group has no lag.

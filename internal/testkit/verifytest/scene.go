@@ -286,7 +286,7 @@ func Summary(r *verify.Report) string {
 	words := []string{string(r.Status)}
 	for _, g := range r.Groups {
 		for field, v := range reflect.ValueOf(g).Fields() {
-			if v.CanInt() && v.Int() != 0 {
+			if v.CanInt() && v.Int() != 0 && field.Name != "InInbox" { // OnItsWay includes it
 				words = append(words, fmt.Sprintf("%s=%d", field.Name, v.Int()))
 			}
 		}
