@@ -33,6 +33,18 @@ func (r Route) Names() []string {
 // Uses reports whether name is one of the route's transports.
 func (r Route) Uses(name string) bool { return slices.Contains(r.Names(), name) }
 
+// HasUsed reports whether a group or an outbox with the configured route r has had a topic on one of r's
+// transports. It must have had the topic somewhere. stored is the route of its progress or plan, or zero.
+func (r Route) HasUsed(name string, stored Route, fallback string) bool {
+	switch {
+	case r.From == "": // without a router nothing is stored, or what is stored is old
+		return name == fallback || stored.Uses(name)
+	case name == r.From:
+		return stored.Transport == "" || stored.Uses(name)
+	}
+	return stored.Transport == name // stored.From may be that of an earlier change in the other direction
+}
+
 func (r Route) String() string { return strings.Join(r.Names(), " and ") }
 
 // Check returns the problems of a route among transports with these capabilities.

@@ -53,6 +53,7 @@ type Facts struct {
 	Parked            map[transport.Subscription]ParkedFacts
 	Failing           map[transport.Subscription]FailingFacts
 	Busiest           map[transport.Subscription]BusiestKey
+	HasInbox          bool
 	InboxErr          error
 	Broker            BrokerFacts
 	Transports        func(topic string) []string // see Router; may be nil
@@ -85,6 +86,9 @@ type GroupFacts struct {
 	Err error
 	// Missing names a topic, a queue or another part that the group needs, and that does not exist.
 	Missing string
+	// Unprepared is true if that part belongs to the new broker of a change, where the group is not known to
+	// have run.
+	Unprepared bool
 	// MissingErr says why the search for such a part has failed.
 	MissingErr error
 	// Age is nil unless events may wait, and the broker does not say for how long.

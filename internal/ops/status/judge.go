@@ -78,7 +78,8 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 	case f.Err != nil:
 		o.Add(unreachable(o.Place, "The outbox", f.Err))
 	case f.Oldest > outboxLimit:
-		o.Add(Problem{o.Place, Critical, "unpublished", "Events are not published. Check that a relay runs and reaches the broker. With relay: false, another process must relay the outbox."})
+		o.Add(Problem{o.Place, Critical, "unpublished", "Events are not published. Check that a relay runs, and see its log: the broker may be down, " +
+			"or the program's own requests may fill its pool (max_open). With relay: false, another process must relay the outbox."})
 	case f.Untimed:
 		o.Add(Problem{o.Place, Unknown, "unknown", "A row without a time waits. Check that a relay runs."})
 	}
@@ -138,12 +139,21 @@ func (g *Group) judgeBroker(broker *GroupFacts) {
 	// Nothing shows that such a group has ever run, and judgeFlow says that it is stopped.
 	mayBeNew := g.Inbox == nil && broker.Members == 0
 	switch {
+	case broker.Unprepared:
+		g.note(Unknown, "unknown", "Its new broker lacks "+broker.Missing+". Run seambus create with the files of all services before you deploy them.")
+	case broker.Missing != "" && g.isNew() && broker.Members <= 0:
+		broker.Members = 0 // a broker cannot count the members of a missing queue
 	case broker.Missing != "" && !mayBeNew:
 		g.note(Critical, "unreachable", "The broker lacks "+broker.Missing+", so the group misses events. If it was deleted, events may be lost: "+
 			"see docs/operations/restore.md#the-broker-has-lost-its-data. Otherwise run seambus create.")
 	case broker.Err != nil:
 		g.Add(unreachable(g.Place, "The broker", broker.Err))
 	}
+}
+
+// isNew reports whether the service's file lists the group, and its inbox has no record of it.
+func (g *Group) isNew() bool {
+	return g.declared && g.Inbox == nil && g.seenBy.HasInbox && g.seenBy.InboxErr == nil
 }
 
 // measure takes each figure from the best source: the broker, heartbeats, or outboxes and inbox.
@@ -189,7 +199,11 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 		g.note(Warning, "paused", "An operator has paused it.")
 	case g.Members == 0 && !g.owned():
 		g.note(Critical, "stopped", "No process of the group runs on this service's broker. The group may belong to another service. "+
-			"Start its service. If the topic has moved to another broker, check that all producers have moved, and see seambus log remove.")
+			"Add that service's file, which shows whether the group is paused or retired. Otherwise start the service. "+
+			"If the topic has moved to another broker, check that all producers have moved, and see seambus log remove.")
+	case g.Members == 0 && g.isNew():
+		g.note(Critical, "stopped", "No process of the group runs, and its inbox has no record of it. "+
+			"If the group is new, start its service after seambus create, and after its backfill if it needs one.")
 	case g.Members == 0:
 		g.note(Critical, "stopped", "No process of the group runs. Start its service. If its database was restored, run seambus verify --repair first.")
 	case g.has("stalled"), g.has("hung") && g.Lag+int64(in.Waiting) <= int64(g.work.overdue): // a process has said why
@@ -203,6 +217,9 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 		g.judgeLongCalls(now)
 	case g.waited > groupLimit && progresses:
 		g.note(Warning, "behind", "It handles events, but some have waited for more than 3 minutes."+orLost)
+	case g.waited > groupLimit && !g.owned(): // a broker knows neither pauses nor long calls
+		g.note(Unknown, "unknown", "Events have waited for more than 3 minutes, and it is unknown whether the group is paused, in a long call or stalled. "+
+			"Add the file of its service. If that has no inbox, list the group under subscriptions.")
 	case g.waited > groupLimit:
 		g.note(Critical, "stalled", "Events have waited for more than 3 minutes, and no progress was seen. See /readyz and the log of its service."+orLost)
 	case in.Oldest > groupLimit && in.Dead == 0:
@@ -257,8 +274,9 @@ func (g *Group) repeats(other *Group) bool {
 	if g.Topic != other.Topic || g.Group != other.Group {
 		return false
 	}
-	if g.Inbox == nil { // only the broker names it, and a broker knows no pauses
-		return g.Level == Fine || other.Level != Fine
+	if g.Inbox == nil { // only the broker names it, and a broker knows neither pauses nor long calls
+		works := g.Members > 0 && other.work.events > 0
+		return g.Level == Fine || other.Level != Fine || works
 	}
 	return slices.EqualFunc(g.Problems, other.Problems, func(a, b Problem) bool { return a.Kind == b.Kind })
 }

@@ -3,10 +3,13 @@ package status
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -53,6 +56,11 @@ func TestOnlyWhatWasSeenToWorkIsFine(t *testing.T) {
 		{"critical unreachable {5 1s 1}", func() { g.Missing = "a binding" }},
 		{"critical unreachable stopped {5 1s 0}", func() { g.Missing, g.Members = "a group", 0 }},
 		{"critical stopped {5 1s 0}", func() { g.Missing, g.Members, f.Inbox = "a group", 0, nil }}, // before its first start
+		{"critical stopped {-1 -1ns 0}", func() {
+			g.Missing, g.Err = "a queue", broken
+			f.Inbox, f.HasInbox, f.Declared = nil, true, []transport.Subscription{mail}
+		}},
+		{"unknown unknown {-1 -1ns -1}", func() { g.Missing, g.Err, g.Unprepared = "a queue", broken, true }},
 		{"critical unreachable unknown {-1 -1ns 1}", func() { f.Inbox, f.InboxErr = nil, broken }},
 		{"critical unreachable {5 1s 1}", func() { f.Outboxes[0].Err = broken }},
 		{"critical unpublished refused {5 1s 1}", func() { f.Outboxes[0].Oldest, f.Outboxes[0].Failed = long, 1 }},
@@ -113,5 +121,36 @@ func TestHistoryKeepsTheWorstOfEachMinuteForAnHour(t *testing.T) {
 	}
 	if len(h) != 60 || h[99][Place{}].Waiting != 2 {
 		t.Errorf("%d minutes, the last is %v", len(h), h[99])
+	}
+}
+
+func TestOnlyItsOwnServiceJudgesAGroupInALongCall(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	broker := BrokerFacts{Groups: map[transport.Subscription]GroupFacts{mail: {GroupState: transport.GroupState{Lag: 1, Oldest: 4 * time.Minute, Members: 1}}}}
+	calls := consume.Calls{Events: 1, Oldest: []consume.RunningCall{{Since: now.Add(-4 * time.Minute)}}}
+	shop := Facts{Service: "shop", Broker: broker}
+	idle := Facts{Service: "post", Broker: broker, Inbox: []inbox.Activity{{Subscription: inbox.Subscription{Topic: "orders", Group: "mail"}}}}
+	calling := idle
+	calling.Failing = map[transport.Subscription]FailingFacts{mail: {Members: []consume.Member{{Timeout: time.Hour, Calls: calls}}}}
+	for want, services := range map[string][]Facts{
+		"fine {1 4m0s 1}":             {shop, calling},
+		"critical stalled {1 4m0s 1}": {shop, idle},
+		"unknown unknown {1 4m0s 1}":  {shop},
+	} {
+		if got := summary(Judge(services, now)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestEachNumberOfHangingWatchersIsCritical(t *testing.T) {
+	t.Parallel()
+	hanging := consume.Member{Calls: consume.Calls{Overdue: 1, Oldest: []consume.RunningCall{{Watcher: true, Overdue: true}}}}
+	for n, want := range map[int]string{1: "A watcher has not", 2: "In 2 processes", 3: "In 3 processes"} {
+		g := Group{work: workOf(slices.Repeat([]consume.Member{hanging}, n))}
+		if g.judgeOverdue(time.Now()); g.Level != Critical || len(g.Problems) != 1 || !strings.HasPrefix(g.Problems[0].Text, want) {
+			t.Errorf("%d processes: %v", n, g.Problems)
+		}
 	}
 }

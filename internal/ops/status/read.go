@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
@@ -81,7 +83,8 @@ func unpublished(ctx context.Context, s *Service, topic string) transport.GroupS
 }
 
 // askBroker asks about all groups of a service at once. f.Broker has the previous answers.
-func askBroker(ctx context.Context, broker transport.Inspector, f *Facts) BrokerFacts {
+func askBroker(ctx context.Context, s *Service, f *Facts) BrokerFacts {
+	broker := s.Broker
 	b := BrokerFacts{Groups: make(map[transport.Subscription]GroupFacts)}
 	if broker == nil {
 		return b
@@ -113,6 +116,7 @@ func askBroker(ctx context.Context, broker transport.Inspector, f *Facts) Broker
 			g, before := GroupFacts{GroupState: state, Err: err, Asked: asked, At: time.Now()}, f.Broker.Groups[sub]
 			g.follow(&before)
 			g.Missing, g.MissingErr = findMissing(ctx, broker, sub)
+			g.Unprepared = g.Missing != "" && f.beforeChange(ctx, s, sub)
 			mu.Lock()
 			defer mu.Unlock()
 			b.Groups[sub] = g
@@ -130,4 +134,27 @@ func findMissing(ctx context.Context, broker transport.Inspector, sub transport.
 		return swap.FindMissing(ctx, b, sub.Topic, sub.Group)
 	}
 	return "", nil
+}
+
+// beforeChange reports whether the service's file has a change of broker that the group is not known to have
+// entered. It returns false after an error.
+func (f *Facts) beforeChange(ctx context.Context, s *Service, sub transport.Subscription) bool {
+	if f.Transports == nil || f.InboxErr != nil {
+		return false
+	}
+	names := f.Transports(sub.Topic)
+	if changes := len(names) > 1; !changes || f.activity(sub) == nil {
+		return changes
+	}
+	in, err := s.Inbox(ctx)
+	if err != nil {
+		return false
+	}
+	kind, err := dialect.For(in.DB())
+	if err != nil {
+		return false
+	}
+	stored, err := swap.NewInbox(inboxstore.NewRoutes(in.DB(), kind)).Read(ctx, sub)
+	route := swap.Route{From: names[0], Transport: names[1]}
+	return err == nil && !route.HasUsed(route.Transport, stored.Route, "")
 }

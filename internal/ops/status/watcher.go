@@ -132,6 +132,7 @@ func NewWatcher(services []Service) *Watcher {
 		s := &services[i]
 		w.facts = append(w.facts, Facts{
 			Service: s.Name, Declared: s.Declared, Retired: s.Retired, Outboxes: make([]OutboxFacts, len(s.Outboxes)), Broker: BrokerFacts{Pending: s.Broker != nil},
+			HasInbox: s.Inbox != nil,
 		})
 		if r, ok := s.Broker.(Router); ok {
 			w.facts[i].Transports = r.Transports
@@ -161,7 +162,7 @@ func (w *Watcher) Look(ctx context.Context) *Report {
 	wg.Go(func() { compared = w.compareServices(ctx) })
 	facts := w.readTables(ctx, true)
 	for i := range facts {
-		wg.Go(func() { facts[i].Broker = askBroker(ctx, w.services[i].Broker, &facts[i]) })
+		wg.Go(func() { facts[i].Broker = askBroker(ctx, &w.services[i], &facts[i]) })
 	}
 	wg.Wait()
 	w.readAges(ctx, facts)

@@ -4,3 +4,31 @@
   new: 'g.OnItsWay'
   package: internal/ops/swapstatus
   test: TestOnlyWhatWasSeenToBeFinishedIsReady
+
+- promise: The new broker of a change has lost nothing before the deployment.
+  file: internal/swap/router.go
+  old: 'return stored.Transport == name'
+  new: 'return true'
+  package: internal/swap
+  test: TestOnlyTransportsThatATopicHasReachedCountAsUsed
+
+- promise: A long call gets no second row from the file of its producer.
+  file: internal/ops/status/judge.go
+  old: ' || other.Level != Fine || works'
+  new: ' || other.Level != Fine || works && false'
+  package: internal/ops/status
+  test: TestOnlyItsOwnServiceJudgesAGroupInALongCall
+
+- promise: The file of a producer alone does not show that a group is stalled.
+  file: internal/ops/status/judge.go
+  old: 'case g.waited > groupLimit && !g.owned():'
+  new: 'case false:'
+  package: internal/ops/status
+  test: TestOnlyItsOwnServiceJudgesAGroupInALongCall
+
+- promise: Exactly two processes with hanging watchers are critical.
+  file: internal/ops/status/calls.go
+  old: 'case w.watchers > 1:'
+  new: 'case w.watchers > 2:'
+  package: internal/ops/status
+  test: TestEachNumberOfHangingWatchersIsCritical
