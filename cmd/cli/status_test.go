@@ -99,7 +99,7 @@ func TestStatusOfWhatCannotBeReachedIsUnknown(t *testing.T) {
 	file := writeConfig(t, fmt.Sprintf(`{version: 1, transport: "kafka://%s", databases: {main: {url: "sqlite://%s"}},
   outboxes: {default: {}}, inbox: {}, subscriptions: {orders/mail: {}}}`, wire.address, db))
 	code, out, errOut := call(t, "status", "--config", file)
-	wantText(t, out+errOut, "The broker cannot be read", "The inbox cannot be read", "The outbox cannot be read", "unknown  unknown  unknown")
+	wantText(t, out+errOut, "The broker cannot be read", "The inbox and outbox cannot be read", "unknown  unknown  unknown")
 	if _, err := os.Stat(db); code != exitWrong || err == nil {
 		t.Errorf("exit %d; the file must not be created: %v", code, err)
 	}

@@ -35,7 +35,8 @@ func (w *Watcher) Comparing(c Comparer) *Watcher {
 
 // compareServices returns the latest comparison, or a new one if that is too old. Only Look may call it.
 func (w *Watcher) compareServices(ctx context.Context) comparison {
-	if w.comparer == nil || time.Since(w.compared.at) < compareEvery {
+	incomplete := w.last != nil && len(w.last.unread) > 0 // its errors must not outlast the outage
+	if w.comparer == nil || time.Since(w.compared.at) < compareEvery && !incomplete {
 		return w.compared
 	}
 	found, names := w.comparer.CompareServices(ctx)
@@ -47,7 +48,9 @@ func (c comparison) addTo(r *Report) *Report {
 	for _, f := range c.found {
 		text := f.Text + ". " + strings.ToUpper(f.Remedy[:1]) + f.Remedy[1:] + "."
 		if f.Level == system.Unknown {
-			r.NotCompared = append(r.NotCompared, f.String())
+			if !slices.ContainsFunc(f.Services, func(at int) bool { return r.cannotRead(c.names[at]) }) { // a problem has the cause
+				r.NotCompared = append(r.NotCompared, f.String())
+			}
 			continue
 		}
 		p := Problem{Level: Warning, Kind: f.Kind, Text: text}

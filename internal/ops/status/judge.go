@@ -26,11 +26,6 @@ func Judge(services []Facts, now time.Time) *Report {
 	for i := range services {
 		f := &services[i]
 		r.judgeService(f)
-		for j := range f.Outboxes {
-			box := judgeOutbox(f.Service, &f.Outboxes[j])
-			r.Outboxes = append(r.Outboxes, box)
-			r.Add(box.Problems...)
-		}
 		subs := f.subscriptions()
 		for sub := range f.Broker.Groups {
 			subs[sub] = true
@@ -48,35 +43,42 @@ func Judge(services []Facts, now time.Time) *Report {
 	})
 	for _, g := range r.Groups {
 		r.Add(g.Problems...)
+		r.unread = append(r.unread, g.unread...)
 	}
 	if len(r.Groups) == 0 {
-		r.Add(Problem{Place{}, Unknown, "unknown", "No group is known, so nothing shows that events are handled. Add the configurations of the consumers."})
+		r.Add(noGroups)
 	}
 	return r
 }
 
+var noGroups = Problem{Place{}, Unknown, "unknown", "No group is known, so nothing shows that events are handled. Add the configurations of the consumers."}
+
 func (r *Report) judgeService(f *Facts) {
 	at := Place{Service: f.Service}
-	if f.InboxErr != nil {
-		r.Add(unreachable(at, "The inbox", f.InboxErr))
-	}
-	if f.Broker.Err != nil {
-		r.Add(unreachable(at, "The broker", f.Broker.Err))
+	for _, u := range []unread{{at, partInbox, f.InboxErr}, {at, partBroker, f.Broker.Err}} {
+		if u.err != nil {
+			r.Add(u.problem())
+			r.unread = append(r.unread, u)
+		}
 	}
 	if f.Broker.Pending {
 		r.Add(Problem{at, Unknown, "unknown", "The broker has not answered yet."})
 	}
-}
-
-func unreachable(at Place, what string, err error) Problem {
-	return Problem{at, Critical, "unreachable", what + " cannot be read: " + errtext.Clean(err)}
+	for i := range f.Outboxes {
+		box := judgeOutbox(f.Service, &f.Outboxes[i])
+		r.Outboxes = append(r.Outboxes, box)
+		r.Add(box.Problems...)
+		if box.Err != nil {
+			r.unread = append(r.unread, unread{box.Place, partOutbox, box.Err})
+		}
+	}
 }
 
 func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 	o := &Outbox{Place: Place{Service: service, Outbox: f.Name}, OutboxFacts: *f}
 	switch {
 	case f.Err != nil:
-		o.Add(unreachable(o.Place, "The outbox", f.Err))
+		o.Add(unread{o.Place, partOutbox, f.Err}.problem())
 	case f.Oldest > outboxLimit:
 		o.Add(Problem{o.Place, Critical, "unpublished", "Events are not published. Check that a relay runs, and see its log: the broker may be down, " +
 			"or the program's own requests may fill its pool (max_open). With relay: false, another process must relay the outbox."})
@@ -147,7 +149,8 @@ func (g *Group) judgeBroker(broker *GroupFacts) {
 		g.note(Critical, "unreachable", "The broker lacks "+broker.Missing+", so the group misses events. If it was deleted, events may be lost: "+
 			"see docs/operations/restore.md#the-broker-has-lost-its-data. Otherwise run seambus create.")
 	case broker.Err != nil:
-		g.Add(unreachable(g.Place, "The broker", broker.Err))
+		g.unread = []unread{{g.Place, partBroker, broker.Err}}
+		g.Add(g.unread[0].problem())
 	}
 }
 

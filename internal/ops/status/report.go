@@ -79,6 +79,8 @@ type Report struct {
 	// NotCompared says what is unknown about how the services fit together. It does not change the level,
 	// because the given services may be a right part of a larger system.
 	NotCompared []string
+
+	unread []unread
 }
 
 // Outbox is the judgement of an outbox.
@@ -110,6 +112,7 @@ type Group struct {
 	waited   time.Duration // an event has waited on the broker at least this long, also if the age is unknown
 	repaired time.Duration // see Age.Repaired
 	ageDoubt string        // why the age is unknown
+	unread   []unread      // its broker, if that has failed for this group
 	declared bool
 	seenBy   *Facts
 }

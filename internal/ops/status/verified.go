@@ -8,7 +8,7 @@ import (
 
 // WithComparison returns a copy of r with what package verify has found. v is nil before its first result.
 func (r *Report) WithComparison(v *verify.Report) *Report {
-	with := &Report{Verdict: Verdict{r.Level, slices.Clone(r.Problems)}, Outboxes: r.Outboxes, NotCompared: r.NotCompared}
+	with := &Report{Verdict: Verdict{r.Level, slices.Clone(r.Problems)}, Outboxes: r.Outboxes, NotCompared: r.NotCompared, unread: r.unread}
 	for _, g := range r.Groups {
 		g := *g
 		g.Problems = slices.Clone(g.Problems)

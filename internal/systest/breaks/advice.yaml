@@ -32,3 +32,10 @@
   new: 'case w.watchers > 2:'
   package: internal/ops/status
   test: TestEachNumberOfHangingWatchersIsCritical
+
+- promise: A database that is down gives no line for each of its groups.
+  file: internal/ops/status/lines.go
+  old: 'told[p] || g.follows(p)'
+  new: 'told[p] || false'
+  package: internal/ops/status
+  test: TestOneCauseGivesOneLine
