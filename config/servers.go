@@ -53,16 +53,13 @@ func (x *examination) poolsFit() {
 
 // tightestLimit returns the limit of p that allows the fewest processes, with the pools that count towards it.
 func (x *examination) tightestLimit(p serverPool) (tightest dbschema.Limit, size int, databases []string) {
+	var pools []dbschema.Pool
+	for _, other := range x.servers {
+		pools = append(pools, dbschema.Pool{Database: other.database, Size: other.size, Server: other.server})
+	}
 	for _, limit := range p.server.Limits {
-		sum, names := 0, []string(nil)
-		for _, other := range x.servers {
-			if slices.Contains(other.server.Limits, limit) {
-				sum += other.size
-				names = append(names, other.database)
-			}
-		}
-		if databases == nil || limit.Connections*size < tightest.Connections*sum {
-			tightest, size, databases = limit, sum, names
+		if load := limit.LoadOf(pools); databases == nil || limit.Connections*size < tightest.Connections*load.Connections {
+			tightest, size, databases = limit, load.Connections, load.Databases
 		}
 	}
 	return tightest, size, databases

@@ -6,13 +6,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/swap"
-	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
-
-// latestRows is how many rows [examination.waitingTopics] reads. No index finds them by state.
-const latestRows = 1000
 
 // waitingTopics reports events that wait in an outbox for a topic to which the transport cannot publish, such
 // as one without a queue on SQS. The file does not name a program's topics, but its outbox does.
@@ -22,22 +19,16 @@ func (x *examination) waitingTopics(ctx context.Context, db *sql.DB, box store) 
 	if len(brokers) == 0 || !x.config.Outboxes[box.path[1]].relays() {
 		return nil
 	}
-	op, err := outbox.NewOperator(db, outbox.WithTablePrefix(box.prefix))
+	s, err := outboxstore.Open(ctx, db, box.prefix, outboxstore.Patience)
 	if err != nil {
 		return err
 	}
-	rows, err := op.Rows(ctx, outbox.Filter{Newest: true, Limit: latestRows})
+	latest, err := s.LatestTopics(ctx)
 	if err != nil {
 		return err
 	}
-	var topics []string
-	for i := range rows {
-		if slices.Contains([]string{outbox.StatePending, outbox.StateHeld, outbox.StateFailed}, rows[i].State) {
-			topics = append(topics, rows[i].Topic)
-		}
-	}
-	slices.Sort(topics)
-	for _, topic := range slices.Compact(topics) {
+	for _, waiting := range slices.DeleteFunc(latest, func(t outboxstore.Topic) bool { return !t.Waits }) {
+		topic := waiting.Name
 		for _, b := range brokers {
 			needs := x.config.needsOf(b)
 			needs.Publishes, needs.Relays = []string{topic}, false

@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/safetext/spelling"
 	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/sqllog"
 )
@@ -263,7 +264,6 @@ func (l *lookup) readInbox(ctx context.Context, s *store, db *sql.DB) error {
 
 // readOutbox begins with the latest rows, because topics have no index.
 func (l *lookup) readOutbox(ctx context.Context, s *store, db *sql.DB) error {
-	const latestRows = 500
 	if len(l.missing(kindTopic)) == 0 {
 		return nil
 	}
@@ -278,8 +278,11 @@ func (l *lookup) readOutbox(ctx context.Context, s *store, db *sql.DB) error {
 		}
 		return err
 	}
-	latest, err := op.Latest(ctx)
-	errs := []error{err, read(outbox.Filter{After: max(0, latest-latestRows), Limit: latestRows})}
+	latest, err := outboxstore.Lent(op).LatestTopics(ctx)
+	for _, t := range latest {
+		l.known.add(t.Name, "")
+	}
+	errs := []error{err}
 	for _, topic := range l.missing(kindTopic) {
 		errs = append(errs, read(outbox.Filter{Topic: topic, Limit: 1}), read(outbox.Filter{Topic: topic, State: outbox.StateScheduled, Limit: 1}))
 	}

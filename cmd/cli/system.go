@@ -161,7 +161,7 @@ func (r *factReader) openDatabase(ctx context.Context, name string) (err error) 
 		return err
 	}
 	d.id = server.Schema
-	r.Pools = append(r.Pools, system.Pool{Database: name, Size: dbpool.ConnectionsOf(d.db).Size(), Server: server})
+	r.Pools = append(r.Pools, dbschema.Pool{Database: name, Size: dbpool.ConnectionsOf(d.db).Size(), Server: server})
 	return nil
 }
 

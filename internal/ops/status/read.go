@@ -9,13 +9,11 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
-
-// topicRows is how many of an outbox's latest rows a reading searches for topics.
-const topicRows = 200
 
 func (f *OutboxFacts) read(ctx context.Context, source OutboxSource) error {
 	op, err := source.Open(ctx)
@@ -29,11 +27,11 @@ func (f *OutboxFacts) read(ctx context.Context, source OutboxSource) error {
 		return err
 	}
 	f.Schedules, f.SchedulesErr = op.Schedules(ctx)
-	rows, err := op.Rows(ctx, outbox.Filter{Newest: true, Limit: topicRows})
-	for i := range rows {
-		f.Untimed = f.Untimed || rows[i].State == outbox.StatePending && rows[i].Recorded.IsZero()
-		if !slices.Contains(f.Topics, rows[i].Topic) {
-			f.Topics = append(f.Topics, rows[i].Topic)
+	topics, err := outboxstore.Lent(op).LatestTopics(ctx)
+	for _, t := range topics {
+		f.Untimed = f.Untimed || t.Untimed
+		if !slices.Contains(f.Topics, t.Name) {
+			f.Topics = append(f.Topics, t.Name)
 		}
 	}
 	return err

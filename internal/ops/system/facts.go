@@ -40,7 +40,7 @@ type Service struct {
 	// of all starved subscriptions. A topic has no end if the transport has no queue for it.
 	Sends map[string][]End
 
-	Pools []Pool
+	Pools []dbschema.Pool
 }
 
 // Subscription is one that the file or the inbox names.
@@ -80,13 +80,6 @@ type End struct {
 }
 
 func (e End) known() bool { return e.Topic != "" }
-
-// Pool is the pool of one process for a database server.
-type Pool struct {
-	Database string
-	Size     int
-	Server   dbschema.Server
-}
 
 // Level says how certain and how bad a finding is.
 type Level int

@@ -34,23 +34,11 @@ func exceeded(services []Service, limit dbschema.Limit) (_ Finding, found bool) 
 	var parts []string
 	var all, direct demand
 	for i := range services {
-		var sum, unpooled int
-		var databases []string
-		for _, p := range services[i].Pools {
-			if !slices.Contains(p.Server.Limits, limit) {
-				continue
-			}
-			sum += p.Size
-			databases = append(databases, p.Database)
-			if !p.Server.Pooled {
-				unpooled += p.Size
-			}
-		}
-		if sum > 0 {
-			all.add(sum)
-			direct.add(unpooled)
+		if load := limit.LoadOf(services[i].Pools); load.Connections > 0 {
+			all.add(load.Connections)
+			direct.add(load.Direct)
 			f.Services = append(f.Services, i)
-			parts = append(parts, fmt.Sprintf("%d for %s (%s)", sum, services[i].File, strings.Join(databases, ", ")))
+			parts = append(parts, fmt.Sprintf("%d for %s (%s)", load.Connections, services[i].File, strings.Join(load.Databases, ", ")))
 		}
 	}
 	f.Text = fmt.Sprintf("%s allows %d connections, and one process of each service may use %d, or %d during a deployment: %s",

@@ -69,7 +69,7 @@ func recordsInto(outbox string) part {
 func pool(server string, size int, pooled bool) part {
 	return func(s *Service) {
 		limits := []dbschema.Limit{{ID: server, Of: "the server", Connections: 100}}
-		s.Pools = append(s.Pools, Pool{Database: "main", Size: size, Server: dbschema.Server{Limits: limits, Pooled: pooled}})
+		s.Pools = append(s.Pools, dbschema.Pool{Database: "main", Size: size, Server: dbschema.Server{Limits: limits, Pooled: pooled}})
 	}
 }
 

@@ -39,6 +39,7 @@
 //	records.go            finds rows by id or by cause, for a trace
 //	history.go            reads rows for a backfill or a repair
 //	rate.go               counts the latest rows
+//	topics.go             lists the topics of the latest rows
 //	verify.go             the [Reader] of package verify; it only reads
 //	follow.go             lets the status read the rows page by page, from where it has stopped
 //	erase.go              the [Eraser] of package erase; it erases the content of an event

@@ -57,9 +57,9 @@
   test: TestWhatCannotBeComparedKeepsTheExitCode
 
 - promise: Check adds up the pools of one file that use one server.
-  file: config/servers.go
-  old: sum += other.size
-  new: sum = other.size
+  file: internal/db/dbschema/pools.go
+  old: sum.Connections += p.Size
+  new: sum.Connections = p.Size
   package: config
   test: TestCheckAddsUpThePoolsOfOneServer
 

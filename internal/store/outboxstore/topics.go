@@ -1,0 +1,30 @@
+package outboxstore
+
+import (
+	"context"
+	"database/sql"
+)
+
+// topicRows is how many of the latest rows [Store.LatestTopics] reads. No index has the topics.
+const topicRows = 1000
+
+// Topic describes the latest rows of one topic.
+type Topic struct {
+	Name string
+	// Published is true if a broker has accepted a row. Waits is true if one is pending, held or failed.
+	Published, Waits bool
+	// Untimed is true if a pending row has no time.
+	Untimed bool
+}
+
+// LatestTopics returns the topics of the latest rows, sorted by name. A configuration does not name the
+// topics to which its program publishes, so the commands learn them here.
+func (s *Store) LatestTopics(ctx context.Context) ([]Topic, error) {
+	return collect(ctx, s, func(rows *sql.Rows) (t Topic, err error) {
+		err = rows.Scan(&t.Name, &t.Published, &t.Waits, &t.Untimed)
+		return t, err
+	}, `SELECT topic, count(CASE WHEN state = 3 THEN 1 END) > 0, count(CASE WHEN state < 3 THEN 1 END) > 0,
+  count(CASE WHEN state = 0 AND coalesce(recorded, 0) = 0 THEN 1 END) > 0
+FROM (SELECT topic, state, {micros created_at} AS recorded FROM seambus_outbox ORDER BY seq DESC LIMIT $1) latest
+GROUP BY topic ORDER BY topic`, topicRows)
+}
