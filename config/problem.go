@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/internal/safetext/input"
 	"github.com/seambus/seambus/internal/safetext/password"
 	"github.com/seambus/seambus/internal/safetext/spelling"
 )
@@ -29,7 +30,8 @@ type Problem struct {
 	// Remedy says what to write instead.
 	Remedy string `json:"remedy,omitempty"`
 
-	cause error
+	cause      error
+	unresolved bool // a reference has no value
 }
 
 func (p Problem) String() string {
@@ -58,6 +60,9 @@ type Error struct{ Problems []Problem }
 func (e *Error) Unwrap() []error {
 	var causes []error
 	for _, p := range e.Problems {
+		if p.unresolved {
+			causes = append(causes, input.ErrReference)
+		}
 		if p.cause != nil {
 			causes = append(causes, p.cause)
 		}

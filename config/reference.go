@@ -6,6 +6,8 @@ import (
 	"os"
 	"regexp"
 	"strings"
+
+	"github.com/seambus/seambus/internal/safetext/input"
 )
 
 // reference matches a reference to a value outside the file, ${env:NAME} or ${file:/path}. It also
@@ -58,12 +60,12 @@ func (r *resolver) follow(ref string) (string, error) {
 		if variable, _, hasDefault := strings.Cut(name, ":"); hasDefault { // the default may be a secret
 			return "", fmt.Errorf("gives the environment variable %s a default as a shell does, which a reference cannot have: write ${env:%[1]s}, and set the variable", variable)
 		}
-		return "", fmt.Errorf("refers to the environment variable %s, which is not set: set it", name)
+		return "", fmt.Errorf("%w the environment variable %s, which is not set: set it", input.ErrReference, name)
 	case "file":
 		r.files = true
 		return readSecret(name)
 	default:
-		return "", fmt.Errorf("refers to %s, which is neither env nor file: write ${env:NAME} or ${file:/path}", shown(from))
+		return "", fmt.Errorf("%w %s, which is neither env nor file: write ${env:NAME} or ${file:/path}", input.ErrReference, shown(from))
 	}
 }
 
@@ -72,17 +74,17 @@ func readSecret(name string) (string, error) {
 	info, err := os.Stat(name)
 	switch {
 	case err != nil:
-		return "", fmt.Errorf("refers to a file: %w", err)
+		return "", fmt.Errorf("%w a file: %w", input.ErrReference, err)
 	case !info.Mode().IsRegular() || info.Size() > 64<<10:
-		return "", fmt.Errorf("refers to %s, which is not a regular file of up to 64 KiB", name)
+		return "", fmt.Errorf("%w %s, which is not a regular file of up to 64 KiB", input.ErrReference, name)
 	}
 	text, err := os.ReadFile(name) //nolint:gosec // the configuration names the file
 	if err != nil {
-		return "", fmt.Errorf("refers to a file: %w", err)
+		return "", fmt.Errorf("%w a file: %w", input.ErrReference, err)
 	}
 	v := strings.TrimRight(string(text), "\r\n")
 	if v == "" {
-		return "", fmt.Errorf("refers to %s, which is empty", name)
+		return "", fmt.Errorf("%w %s, which is empty", input.ErrReference, name)
 	}
 	return v, nil
 }

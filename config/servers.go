@@ -43,7 +43,8 @@ func (x *examination) poolsFit() {
 		case 2*size <= limit.Connections:
 			x.fine(fmt.Sprintf("%s; a process uses up to %d connections, and %s: enough for %d processes", pools, size, allowed, limit.Connections/size), p.path()...)
 		case p.server.Pooled:
-			x.fine("it is unknown how many processes fit: "+pools+" through a pooler", p.path()...)
+			text := "it is unknown how many processes fit: " + pools + " through a pooler"
+			x.found.Unknown = append(x.found.Unknown, Problem{Key: strings.Join(p.path(), "."), Text: text})
 		default:
 			x.warn(fmt.Sprintf("%s; two busy processes need %d connections, and %s", pools, 2*size, allowed),
 				fmt.Sprintf("lower their sizes to %d together, or raise the limit", max(len(databases), limit.Connections/2)), p.path()...)

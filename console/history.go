@@ -1,8 +1,6 @@
 package console
 
 import (
-	"strings"
-
 	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/ops/trail"
 )
@@ -11,8 +9,6 @@ import (
 type shownStep struct {
 	*trail.Step
 
-	// Group is empty for a step of an outbox.
-	Group string
 	// Repeats is true if the step is an attempt with the same error as the group's previous one.
 	Repeats bool
 }
@@ -22,9 +18,6 @@ func shownSteps(steps []trail.Step) []shownStep {
 	previous := make(map[string][2]string)
 	for i := range steps {
 		all[i].Step = &steps[i]
-		if group, ok := strings.CutPrefix(steps[i].Place, "group "); ok {
-			all[i].Group = group
-		}
 		if f := steps[i].Attempt; f != nil {
 			where, failure := steps[i].Where(), [2]string{f.Class, f.Reason}
 			all[i].Repeats = previous[where] == failure

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -88,7 +87,8 @@ func (f *checkFlags) run(ctx context.Context, out io.Writer, files []string) err
 	if err == nil && !f.offline {
 		var found config.Findings
 		found, err = config.Examine(ctx, cfg)
-		v.see(found.Seen)
+		v.Seen = append(v.Seen, found.Seen...)
+		v.Unknown = found.Unknown
 		v.Warnings = append(v.Warnings, found.Warnings...)
 	}
 	if found, ok := errors.AsType[*config.Error](err); ok {
@@ -107,17 +107,6 @@ func (f *checkFlags) run(ctx context.Context, out io.Writer, files []string) err
 		return errWrong
 	}
 	return nil
-}
-
-// see adds what an examination has seen. It has no list for what it could not see, and begins such a text so.
-func (v *verdict) see(all []config.Seen) {
-	for _, s := range all {
-		if strings.HasPrefix(s.Text, "it is unknown") {
-			v.Unknown = append(v.Unknown, config.Problem{Key: s.Key, Text: s.Text})
-		} else {
-			v.Seen = append(v.Seen, s)
-		}
-	}
 }
 
 // add adds the findings about the file at this position. A finding about several files appears with each.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/safetext/input"
 )
 
 // loadToPrint reads a configuration for `migrate print`, which connects to nothing. It replaces each
@@ -49,7 +50,7 @@ func (f *migrateFlags) loadToPrint(c *cobra.Command) (*config.Config, error) {
 func (f *migrateFlags) replaceServers(c *cobra.Command, root *yaml.Node, problems []config.Problem) (guessed []string) {
 	unresolved := func(key string) bool {
 		return slices.ContainsFunc(problems, func(p config.Problem) bool {
-			return strings.HasPrefix(p.Key+".", key+".") && strings.Contains(p.Text, "refers to")
+			return strings.HasPrefix(p.Key+".", key+".") && errors.Is(&config.Error{Problems: []config.Problem{p}}, input.ErrReference)
 		})
 	}
 	replaceBroker := func(key string, n *yaml.Node) {

@@ -85,7 +85,7 @@ func (s *search) answerFor(ctx context.Context, e *Event, service *Service, g *i
 	}
 	e.Answers = append(e.Answers, Answer{service.Name, g.Group, a.State, a.Reason, a.Kind})
 
-	step := Step{Service: service.Name, Place: place(g.Group), What: Unknown, Text: "no record"}
+	step := Step{Service: service.Name, Place: place(g.Group), Group: g.Group, What: Unknown, Text: "no record"}
 	switch {
 	case e.in(step.Service, step.Place):
 	case pause != nil && slices.Contains([]fate.State{fate.NotDue, fate.Unpublished, fate.OnItsWay}, a.State):

@@ -68,7 +68,7 @@ type inboxReader struct {
 }
 
 func (r *inboxReader) add(e *Event, group string, at time.Time, what, text string) {
-	e.add(Step{Time: at, Service: r.service, Place: place(group), What: what, Text: text})
+	e.add(Step{Time: at, Service: r.service, Place: place(group), Group: group, What: what, Text: text})
 }
 
 func place(group string) string { return "group " + group }

@@ -54,6 +54,8 @@ type Step struct {
 	Place   string    `json:"place"` // for example "outbox default" or "group shipping"
 	What    string    `json:"what"`  // one of the constants
 	Text    string    `json:"text,omitempty"`
+	// Group is empty for a step of an outbox.
+	Group string `json:"-"`
 	// Attempt is set if the step is a failed attempt of a handler.
 	Attempt *event.Failure `json:"-"`
 
