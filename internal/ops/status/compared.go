@@ -69,9 +69,8 @@ func (c comparison) addTo(r *Report) *Report {
 	return r
 }
 
-// concerns reports whether g is a group of the finding. The console joins the names of services that share an inbox.
+// concerns reports whether g is a group of the finding.
 func (c comparison) concerns(f system.Finding, g *Group) bool {
-	owners := append(strings.Split(g.Service, " and "), g.Service)
-	named := func(service int) bool { return slices.Contains(owners, c.names[service]) }
+	named := func(service int) bool { return c.names[service] == g.Service }
 	return g.Topic == f.Topic && g.Group == f.Group && slices.ContainsFunc(f.Services, named)
 }

@@ -1,6 +1,6 @@
-// Package system finds the mistakes that no single configuration shows. The command seambus collects
-// a [Service] for each file, and the pure function [Compare] judges them. The commands check, status,
-// metrics, console and verify only show its findings.
+// Package system finds the mistakes that no single configuration shows. [Collect] reads a [Service] from
+// each [Source] (collect.go, brokers.go), and the pure function [Compare] judges them. The commands and
+// the console only describe the sources, and show the findings.
 //
 // There are three rules:
 //
@@ -19,6 +19,7 @@ import (
 	"slices"
 
 	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -28,7 +29,7 @@ type Service struct {
 	Name string
 	File string
 	// Unread says why some of the facts are missing.
-	Unread []string
+	Unread []Unread
 
 	// Inbox identifies the tables of the inbox. It is empty if there is none, or if InboxUnknown is true.
 	Inbox         string
@@ -41,6 +42,12 @@ type Service struct {
 	Sends map[string][]End
 
 	Pools []dbschema.Pool
+}
+
+// Unread is a part of a service that could not be read.
+type Unread struct {
+	Part string
+	Err  error
 }
 
 // Subscription is one that the file or the inbox names.
@@ -71,6 +78,8 @@ type Outbox struct {
 type End struct {
 	// Identity is zero if the broker has not told it.
 	transport.Identity
+	// Transport is the broker's name in the service, and Kind its scheme.
+	Transport, Kind string
 	// Name describes the place for people.
 	Name string
 	// Members is the broker's count for the group, or less than 1.
@@ -101,6 +110,8 @@ type Finding struct {
 	Services []int
 	// Subscription is zero if the finding is not about one.
 	transport.Subscription
+	// Transport is the name of the broker in the first of the services. It is empty if the finding is about none.
+	Transport string
 	// Text names the files.
 	Text, Remedy string
 }
@@ -111,8 +122,9 @@ func (f Finding) String() string { return f.Text + ": " + f.Remedy }
 func Compare(services []Service) []Finding {
 	var all []Finding
 	for i := range services {
-		for _, why := range services[i].Unread {
-			all = append(all, Finding{Services: []int{i}, Text: services[i].File + " was not fully compared with the other files", Remedy: why})
+		for _, u := range services[i].Unread {
+			why := u.Part + ": " + errtext.Clean(u.Err)
+			all = append(all, Finding{Services: []int{i}, Text: services[i].File + " was not fully compared with the other services", Remedy: why})
 		}
 	}
 	all = slices.Concat(all, dividedGroups(services), unfedSubscriptions(services), fullServers(services))
@@ -166,6 +178,15 @@ func readersOf(services []Service) []reader {
 	return slices.DeleteFunc(slices.Clone(all), func(r reader) bool {
 		return !r.Declared && slices.ContainsFunc(all, func(other reader) bool { return other.Declared && other.sameAs(r) })
 	})
+}
+
+// finding returns an unknown finding about r and these other services.
+func (r reader) finding(kind string, others ...int) Finding {
+	f := Finding{Kind: kind, Services: append([]int{r.at}, others...), Subscription: r.Subscription.Subscription}
+	if len(r.Ends) > 0 {
+		f.Transport = r.Ends[len(r.Ends)-1].Transport
+	}
+	return f
 }
 
 // sameAs reports whether both are one subscription of one inbox.

@@ -50,7 +50,8 @@ func unfedSubscriptions(services []Service) (found []Finding) {
 			found = append(found, f)
 		}
 	}
-	return found
+	unread := func(at int) bool { return len(services[at].Unread) > 0 } // its own finding has the cause
+	return slices.DeleteFunc(found, func(f Finding) bool { return f.Level == Unknown && slices.ContainsFunc(f.Services, unread) })
 }
 
 // addRelay adds what a service publishes. A file with relay: false counts only if no other file relays its
@@ -97,7 +98,8 @@ func (all *flow) judge(w writer, r reader) (_ Finding, found bool) {
 	if reached == no && read && fed { // two systems use the same names
 		return Finding{}, false
 	}
-	f := Finding{Kind: "unfed", Services: []int{r.at, w.at}, Subscription: r.Subscription.Subscription, Remedy: sameTransport}
+	f := r.finding("unfed", w.at)
+	f.Remedy = sameTransport
 	to, from := namesOf(w.ends()), namesOf(r.Ends)
 	if reached == no && to == from {
 		from = "another place of that name"
@@ -154,11 +156,10 @@ func (all *flow) misspelt(r reader) (_ Finding, found bool) {
 		if read || spelling.Nearest(r.Topic, []string{w.topic}) == "" {
 			continue
 		}
-		return Finding{
-			Kind: "unfed", Services: []int{r.at, w.at}, Subscription: r.Subscription.Subscription,
-			Text:   fmt.Sprintf("it is unknown who publishes to %s of %s: it has no events, and %s publishes %s", r.name(), r.service.File, w.service.File, w.topic),
-			Remedy: "if one of the names is misspelt, correct it; otherwise add the file of its producer",
-		}, r.active() && r.Starved
+		f := r.finding("unfed", w.at)
+		f.Text = fmt.Sprintf("it is unknown who publishes to %s of %s: it has no events, and %s publishes %s", r.name(), r.service.File, w.service.File, w.topic)
+		f.Remedy = "if one of the names is misspelt, correct it; otherwise add the file of its producer"
+		return f, r.active() && r.Starved
 	}
 	return Finding{}, false
 }
@@ -176,12 +177,11 @@ func (all *flow) outOfReach(r reader) (_ Finding, found bool) {
 		}
 		files = append(files, w.service.File)
 	}
-	return Finding{
-		Kind: "unfed", Services: []int{r.at}, Subscription: r.Subscription.Subscription,
-		Text: fmt.Sprintf("it is unknown who publishes to %s of %s: it reads %s, and events of %s cannot get there",
-			r.name(), r.service.File, namesOf(r.Ends), strings.Join(files, " and ")),
-		Remedy: "add the file of its producer; if that is among these, " + sameTransport,
-	}, r.active() && r.Starved && len(files) > 0
+	f := r.finding("unfed")
+	f.Text = fmt.Sprintf("it is unknown who publishes to %s of %s: it reads %s, and events of %s cannot get there",
+		r.name(), r.service.File, namesOf(r.Ends), strings.Join(files, " and "))
+	f.Remedy = "add the file of its producer; if that is among these, " + sameTransport
+	return f, r.active() && r.Starved && len(files) > 0
 }
 
 func namesOf(ends []End) string {

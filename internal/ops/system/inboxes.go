@@ -33,7 +33,7 @@ func divided(a, b reader) (_ Finding, found bool) {
 	if shared == no || shared == maybe && a.name() != b.name() {
 		return Finding{}, false
 	}
-	f := Finding{Kind: "divided", Services: []int{a.at, b.at}, Subscription: a.Subscription.Subscription}
+	f := a.finding("divided", b.at)
 	both := fmt.Sprintf("%s and %s both have the subscription %s", one.File, other.File, a.name())
 	if a.name() != b.name() {
 		both = fmt.Sprintf("%s of %s and %s of %s are one group on the broker", a.name(), one.File, b.name(), other.File)

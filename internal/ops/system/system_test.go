@@ -1,6 +1,7 @@
 package system
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -46,9 +47,9 @@ func publishes(brokers ...string) part {
 	}
 }
 
-func starved(s *Service)     { s.Subscriptions[0].Starved = true }
-func emptyOutbox(s *Service) { s.Outboxes[0].Topics = nil }
-func inbox(id string) part   { return func(s *Service) { s.Inbox = id } }
+func starved(s *Service)       { s.Subscriptions[0].Starved = true }
+func emptyOutbox(s *Service)   { s.Outboxes[0].Topics = nil }
+func withInbox(id string) part { return func(s *Service) { s.Inbox = id } }
 
 // inCode makes the subscription one that only the inbox knows.
 func inCode(processes, members int) part {
@@ -77,9 +78,9 @@ func TestRightSystemsHaveNoFinding(t *testing.T) {
 	t.Parallel()
 	for name, services := range map[string][]Service{
 		"a producer and two groups":   {service("shop", publishes("a")), service("billing", reads("billing", "a"), starved), service("mail", reads("mail", "a"))},
-		"a web process and a worker":  {service("web", reads("shop", "a"), inbox("db")), service("worker", reads("shop", "a"), inbox("db"), publishes("a"))},
+		"a web process and a worker":  {service("web", reads("shop", "a"), withInbox("db")), service("worker", reads("shop", "a"), withInbox("db"), publishes("a"))},
 		"a web process without relay": {service("web", publishes("memory"), recordsInto("worker")), service("worker", publishes("a"), reads("shop", "a"), starved), service("mail", reads("mail", "a"))},
-		"one service without inbox":   {service("mail", reads("mail", "a"), inbox("")), service("mail", reads("mail", "a"), inbox(""))},
+		"one service without inbox":   {service("mail", reads("mail", "a"), withInbox("")), service("mail", reads("mail", "a"), withInbox(""))},
 		"the producer moves first":    {service("shop", publishes("a", "b")), service("billing", reads("billing", "a"), starved)},
 		"the group moves first":       {service("shop", publishes("a")), service("billing", reads("billing", "a", "b"), starved)},
 		"the producer ends first":     {service("shop", publishes("b")), service("billing", reads("billing", "a", "b"), starved)},
@@ -89,8 +90,8 @@ func TestRightSystemsHaveNoFinding(t *testing.T) {
 			service("shop", publishes("a")), service("billing", reads("billing", "a")), service("shop2", publishes("b")), service("billing2", reads("billing", "b"), starved),
 		},
 		"a shared inbox and two brokers": {
-			service("shop", publishes("a", "c"), listed(map[string]int{})), service("billing", reads("billing", "a"), inbox("db")),
-			service("mail", reads("billing", "b"), inCode(1, 0), starved, inbox("db")),
+			service("shop", publishes("a", "c"), listed(map[string]int{})), service("billing", reads("billing", "a"), withInbox("db")),
+			service("mail", reads("billing", "b"), inCode(1, 0), starved, withInbox("db")),
 		},
 		"pools that just fit":  {service("shop", pool("x", 20, false), pool("x", 20, false)), service("billing", pool("x", 20, false))},
 		"pools on two servers": {service("shop", pool("x", 50, false)), service("billing", pool("y", 50, false))},
@@ -110,10 +111,11 @@ func TestEachFindingHasItsLevelAndNamesBothFiles(t *testing.T) {
 		services []Service // the finding is about the first two
 	}{
 		"a copied service":              {Critical, "divided", []Service{mail, service("sms", reads("notify", "a"))}},
+		"a copy that has kept its name": {Critical, "divided", []Service{mail, service("sms", reads("notify", "a"), func(s *Service) { s.Name = "mail" })}},
 		"a copy in a change of broker":  {Critical, "divided", []Service{mail, service("sms", reads("notify", "a", "b"))}},
 		"a copy that the broker counts": {Critical, "divided", []Service{mail, service("sms", reads("notify", "a"), inCode(1, 2))}},
 		"a copy that may be killed":     {Warning, "divided", []Service{mail, service("sms", reads("notify", "a"), inCode(1, 1))}},
-		"a copy without inbox":          {Warning, "divided", []Service{mail, service("sms", reads("notify", "a"), inbox(""))}},
+		"a copy without inbox":          {Warning, "divided", []Service{mail, service("sms", reads("notify", "a"), withInbox(""))}},
 		"a group that has moved":        {Unknown, "divided", []Service{mail, service("monolith", reads("notify", "a"), inCode(0, 2))}},
 		"a broker that does not answer": {Unknown, "divided", []Service{mail, service("sms", reads("notify", "?"))}},
 		"brokers with the same name":    {Unknown, "divided", []Service{service("mail", reads("notify", "a@x")), service("sms", reads("notify", "a@y"))}},
@@ -147,7 +149,9 @@ func TestEachFindingHasItsLevelAndNamesBothFiles(t *testing.T) {
 
 func TestAnUnreadInboxIsUnknown(t *testing.T) {
 	t.Parallel()
-	unread := func(s *Service) { s.Inbox, s.InboxUnknown, s.Unread = "", true, []string{"inbox: no answer"} }
+	unread := func(s *Service) {
+		s.Inbox, s.InboxUnknown, s.Unread = "", true, []Unread{{"inbox", errors.New("no answer")}}
+	}
 	found := Compare([]Service{service("mail", reads("notify", "a")), service("sms", reads("notify", "a"), unread)})
 	if len(found) != 1 || found[0].Level != Unknown || !strings.Contains(found[0].String(), "no answer") {
 		t.Errorf("%#v", found)

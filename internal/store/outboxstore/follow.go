@@ -2,6 +2,7 @@ package outboxstore
 
 import (
 	"context"
+	"database/sql"
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/scan"
@@ -14,6 +15,9 @@ type Lender struct{ s *Store }
 func Lend(s *Store) Lender { return Lender{s} }
 
 func (l Lender) lent() *Store { return l.s }
+
+// Tables returns the database of the outbox, and the prefix of its tables.
+func (s *Store) Tables() (db *sql.DB, prefix string) { return s.db, s.prefix }
 
 // Follow returns a [Reader] for a caller that remembers how far it has read. It scans no table, so the
 // Reader has no Spans and no Sources.

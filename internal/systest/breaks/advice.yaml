@@ -39,3 +39,17 @@
   new: 'told[p] || false'
   package: internal/ops/status
   test: TestOneCauseGivesOneLine
+
+- promise: A copied file that has kept the key service is found.
+  file: internal/ops/system/inboxes.go
+  old: 'case withoutInbox && one.Name == other.Name:'
+  new: 'case one.Name == other.Name:'
+  package: internal/ops/system
+  test: TestEachFindingHasItsLevelAndNamesBothFiles
+
+- promise: An embedded console compares its services.
+  file: console/console.go
+  old: 'comparer == nil && len(services) > 1'
+  new: 'comparer == nil && len(services) > 2'
+  package: console
+  test: TestEmbeddedConsoleComparesServices
