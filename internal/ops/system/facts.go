@@ -90,6 +90,9 @@ type End struct {
 
 func (e End) known() bool { return e.Topic != "" }
 
+// withoutSNS reports whether e is a queue of SQS to which producers send directly.
+func (e End) withoutSNS() bool { return e.Kind == "sqs" && e.known() && e.Topic == e.Group }
+
 // Level says how certain and how bad a finding is.
 type Level int
 

@@ -44,7 +44,9 @@ func unfedSubscriptions(services []Service) (found []Finding) {
 		if published {
 			continue
 		}
-		if f, ok := all.misspelt(r); ok {
+		if f, ok := all.secondGroup(r); ok {
+			found = append(found, f)
+		} else if f, ok := all.misspelt(r); ok {
 			found = append(found, f)
 		} else if f, ok := all.outOfReach(r); ok {
 			found = append(found, f)
@@ -82,7 +84,19 @@ func reaches(ends []End, r reader) answer {
 	return compareEnds(ends, r.Ends, func(to, from End) bool { return to.Topic == from.Topic || to.Topic == from.Group })
 }
 
-const sameTransport = "give both files the same broker, prefix and names; the transport sql needs one database and schema for all services"
+const useSNS = "without SNS a topic has only one group: set fanout: sns in the files of its producers and consumers, and run `seambus create`"
+
+// remedyFor says how events that are published to these ends can reach r.
+func remedyFor(to []End, r reader) string {
+	const same = "give both files the same broker, prefix and names"
+	switch {
+	case slices.ContainsFunc(to, End.withoutSNS) && slices.ContainsFunc(r.Ends, func(e End) bool { return e.Kind == "sqs" }):
+		return same + "; " + useSNS
+	case slices.ContainsFunc(slices.Concat(to, r.Ends), func(e End) bool { return e.Kind == "sql" }):
+		return same + "; the transport sql needs one database and schema for all services"
+	}
+	return same
+}
 
 // judge compares a producer and a subscription that use the same name for a topic.
 func (all *flow) judge(w writer, r reader) (_ Finding, found bool) {
@@ -99,7 +113,7 @@ func (all *flow) judge(w writer, r reader) (_ Finding, found bool) {
 		return Finding{}, false
 	}
 	f := r.finding("unfed", w.at)
-	f.Remedy = sameTransport
+	f.Remedy = remedyFor(w.ends(), r)
 	to, from := namesOf(w.ends()), namesOf(r.Ends)
 	if reached == no && to == from {
 		from = "another place of that name"
@@ -113,6 +127,7 @@ func (all *flow) judge(w writer, r reader) (_ Finding, found bool) {
 	secondSystem := read && (slices.Contains(groups, r.Group) || slices.ContainsFunc(all.relays, func(other writer) bool {
 		return reaches(other.service.Sends[r.Topic], r) != no
 	}))
+	second, lacksSNS := all.secondGroup(r)
 	switch {
 	case reached == maybe:
 		f.Text += "; it is unknown whether these are the same"
@@ -120,6 +135,8 @@ func (all *flow) judge(w writer, r reader) (_ Finding, found bool) {
 	case r.active() && r.Starved && !fed && !secondSystem:
 		f.Level = Critical
 		f.Text += "; so the group cannot get these events, and it has no others"
+	case lacksSNS:
+		return second, true
 	case r.active() && listed && !read:
 		f.Level = Warning
 		f.Text += "; so neither this group nor another one gets these events"
@@ -149,6 +166,25 @@ func (all *flow) groupsOf(w writer, r reader) (groups []string, listed bool) {
 	return groups, listed
 }
 
+// secondGroup reports a queue of SQS without events and without a producer, whose topic has another group.
+// A relay can always send to the queues of its own service, so that relay does not count.
+func (all *flow) secondGroup(r reader) (_ Finding, found bool) {
+	direct := func(one reader) bool { return one.active() && slices.ContainsFunc(one.Ends, End.withoutSNS) }
+	feeds := func(w writer) bool { return w.at != r.at && reaches(w.service.Sends[r.Topic], r) != no }
+	if !direct(r) || !r.Starved || slices.ContainsFunc(all.relays, feeds) {
+		return Finding{}, false
+	}
+	for _, other := range all.readers {
+		if other.Topic == r.Topic && other.Group != r.Group && direct(other) {
+			f := r.finding("unfed", other.at)
+			f.Level, f.Remedy = Warning, useSNS
+			f.Text = fmt.Sprintf("%s of %s has no events, and %s of %s reads the same topic on SQS", r.name(), r.service.File, other.name(), other.service.File)
+			return f, true
+		}
+	}
+	return Finding{}, false
+}
+
 // misspelt reports a subscription without events whose topic is similar to a published one that its group does not read.
 func (all *flow) misspelt(r reader) (_ Finding, found bool) {
 	for _, w := range all.writers {
@@ -168,6 +204,7 @@ func (all *flow) misspelt(r reader) (_ Finding, found bool) {
 // files do not tell which of them is its producer, if any.
 func (all *flow) outOfReach(r reader) (_ Finding, found bool) {
 	var files []string
+	var to []End
 	for _, w := range all.relays {
 		if w.at == r.at {
 			continue
@@ -176,11 +213,12 @@ func (all *flow) outOfReach(r reader) (_ Finding, found bool) {
 			return Finding{}, false
 		}
 		files = append(files, w.service.File)
+		to = append(to, w.service.Sends[r.Topic]...)
 	}
 	f := r.finding("unfed")
 	f.Text = fmt.Sprintf("it is unknown who publishes to %s of %s: it reads %s, and events of %s cannot get there",
 		r.name(), r.service.File, namesOf(r.Ends), strings.Join(files, " and "))
-	f.Remedy = "add the file of its producer; if that is among these, " + sameTransport
+	f.Remedy = "add the file of its producer; if that is among these, " + remedyFor(to, r)
 	return f, r.active() && r.Starved && len(files) > 0
 }
 

@@ -157,3 +157,41 @@ func TestAnUnreadInboxIsUnknown(t *testing.T) {
 		t.Errorf("%#v", found)
 	}
 }
+
+// onSQS makes each broker of a service a queue without SNS.
+func onSQS(s *Service) {
+	all := [][]End{s.Sends["orders"]}
+	for _, sub := range s.Subscriptions {
+		all = append(all, sub.Ends)
+	}
+	for _, some := range all {
+		for i := range some {
+			some[i].Kind, some[i].Transport, some[i].Group = "sqs", "aws", some[i].Topic
+		}
+	}
+}
+
+func TestSecondGroupOnSQSNeedsSNS(t *testing.T) {
+	t.Parallel()
+	quiet, shop := service("shop", publishes("a"), emptyOutbox, onSQS), service("shop", publishes("a"), onSQS)
+	billing, mail := service("billing", reads("billing", "a"), starved, onSQS), service("mail", reads("mail", "b"), starved, onSQS)
+	if found := Compare([]Service{quiet, billing}); found != nil {
+		t.Errorf("one group: %v", found)
+	}
+	for name, c := range map[string]struct {
+		level    Level
+		services []Service
+	}{
+		"before the first event":       {Warning, []Service{quiet, billing, mail}},
+		"after it":                     {Critical, []Service{shop, billing, mail}},
+		"the second group has a relay": {Warning, []Service{shop, billing, service("mail", reads("mail", "b"), starved, publishes("b"), emptyOutbox, onSQS)}},
+		"the first group is not given": {Unknown, []Service{quiet, mail}},
+	} {
+		found := Compare(c.services)
+		if len(found) != 1 || found[0].Level != c.level || found[0].Group != "mail" || found[0].Transport != "aws" {
+			t.Errorf("%s: %#v", name, found)
+		} else if remedy := found[0].Remedy; !strings.Contains(remedy, "SNS") || strings.Contains(remedy, "sql") {
+			t.Errorf("%s: %s", name, remedy)
+		}
+	}
+}

@@ -53,3 +53,10 @@
   new: 'comparer == nil && len(services) > 2'
   package: console
   test: TestEmbeddedConsoleComparesServices
+
+- promise: A second group on SQS without SNS is a warning.
+  file: internal/ops/system/feeds.go
+  old: 'if !direct(r) || !r.Starved'
+  new: 'if true || !r.Starved'
+  package: internal/ops/system
+  test: TestSecondGroupOnSQSNeedsSNS
