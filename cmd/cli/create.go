@@ -3,29 +3,25 @@ package cli
 import (
 	"cmp"
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/internal/db/dbschema"
-	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/safetext/errtext"
-	"github.com/seambus/seambus/internal/store/inboxstore"
-	"github.com/seambus/seambus/internal/store/outboxstore"
-	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/internal/ops/system"
 )
 
-const repairNote = "warn   topic %s was in use before, so its groups may have lost events. Run `seambus verify --repair` with the files of all " +
+const repairNote = "warn   topic %s was in use before, so %s may have lost events. Run `seambus verify --repair` with the files of all " +
 	"services, before later events overtake the lost ones: see docs/operations/restore.md#the-broker-has-lost-its-data\n"
+
+const doubtNote = "warn   %s: it is unknown whether these parts are new; if they were deleted, run `seambus verify`: %s\n"
 
 type createFlags struct {
 	files   fileList
@@ -49,8 +45,8 @@ With alter: true on SQS, the command also corrects existing queues and subscript
 Behind SNS, a queue gets only the events that are published after its subscription. So run the command before any relay publishes, and
 name the files of all consumers.
 
-The command does not bring back the events of a deleted topic, queue, binding or subscription. If it changes a topic that an inbox or an
-outbox of the files has used, it warns. Then run seambus verify --repair.
+The command does not bring back the events of a deleted topic, queue, binding or subscription. If it creates a part that an inbox or an
+outbox of the files has used on that transport, it warns. Then run seambus verify --repair.
 
 The exit code is 0 if everything exists now, 1 if something could not be created, and 2 if a file is invalid.`,
 		Example: "  seambus create --config shop.yaml --config billing.yaml\n  seambus create --config billing.yaml --set transport.kafka.create.partitions=12",
@@ -76,17 +72,18 @@ func (f *createFlags) run(ctx context.Context, out io.Writer) error {
 			return err
 		}
 	}
+	before := f.losses(ctx)
 	var errs []error
-	var changes []config.Seen
+	var changes []string
 	named := false
 	for i, cfg := range configs {
 		found, err := f.create(ctx, out, f.files[i], cfg)
 		errs = append(errs, err)
 		named = named || err != nil || len(found.Seen)+len(found.Changed) > 0
-		changes = slices.Concat(changes, found.Changed, found.MaybeChanged)
+		changes = append(changes, changedTransports(cfg, &found)...)
 	}
 	if len(changes) > 0 {
-		f.warnOfLosses(ctx, out, configs, changes)
+		f.warnOfLosses(ctx, out, before, changes)
 	}
 	if !named { // a producer's file need not name a topic, because those of its consumers do
 		sayf(out, "warn   no topic is named, so nothing was created: list the subscriptions, or add the files of the consumers\n")
@@ -126,95 +123,49 @@ func (f *createFlags) create(ctx context.Context, out io.Writer, file string, cf
 	return found, errors.Join(failed, err)
 }
 
-// warnOfLosses names the changed topics that were in use before. A broker does not tell a new topic
-// from a lost one, so the databases of the services decide.
-func (f *createFlags) warnOfLosses(ctx context.Context, out io.Writer, configs []*config.Config, changes []config.Seen) {
-	var used []string
-	for i, cfg := range configs {
-		topics, err := f.usedTopics(ctx, f.files[i], cfg)
-		if err != nil {
-			sayf(out, "warn   %s: it is unknown whether these topics are new; if they are not, run `seambus verify --repair`: %s\n", f.files[i], errtext.Clean(err))
-		}
-		used = append(used, topics...)
-	}
-	slices.Sort(used)
-	for _, topic := range slices.Compact(used) {
-		name := namesOnBrokers(configs, topic)
-		if slices.ContainsFunc(changes, func(c config.Seen) bool { return name.MatchString(c.Text) }) {
-			sayf(out, repairNote, topic)
-		}
-	}
-}
-
-// usedTopics returns the topics to which a file's inbox has subscribed, or its outboxes have published.
-func (f *createFlags) usedTopics(ctx context.Context, file string, cfg *config.Config) (topics []string, _ error) {
+// losses asks the brokers for the parts that they lack, although a service has used them.
+func (f *createFlags) losses(ctx context.Context) []system.Finding {
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
-	add := func(database, set, prefix string, read func(context.Context, *sql.DB, string) ([]string, error)) error {
-		db, err := openDatabase(ctx, file, cfg, database, true)
-		if errors.Is(err, dbschema.ErrSchema) { // the file of SQLite does not exist yet
-			return nil
-		} else if err != nil {
-			return err
-		}
-		defer func() { _ = db.Close() }() // nothing was written
-		d, err := dialect.For(db)
-		if err != nil {
-			return err
-		}
-		if version, err := dbschema.Of(d).Applied(ctx, db, set, prefix); err != nil || version == 0 {
-			return err
-		}
-		found, err := read(ctx, db, prefix)
-		topics = append(topics, found...)
-		return err
-	}
-	var first error // the others mostly have the same cause
-	if cfg.Inbox != nil {
-		first = add(cfg.Inbox.Database, dialect.SetInbox, dialect.DefaultPrefix, subscribedTopics)
-	}
-	for _, box := range cfg.Outboxes {
-		first = cmp.Or(first, add(box.Database, dialect.SetOutbox, cmp.Or(box.Prefix, dialect.DefaultPrefix), outboxstore.PublishedTopics))
-	}
-	return topics, first
+	return system.Losses(ctx, systemFiles{files: f.files, set: f.set, own: f.own}.sources())
 }
 
-func subscribedTopics(ctx context.Context, db *sql.DB, _ string) (topics []string, _ error) {
-	in, err := inboxstore.OpenSettings(ctx, db)
-	if err != nil {
-		return nil, err
-	}
-	for _, s := range in.Subscriptions {
-		if s.Topic != "" { // a group of a plain router has none
-			topics = append(topics, s.Topic)
+// changedTransports returns the names of the transports on which something may have been created.
+func changedTransports(cfg *config.Config, found *config.Findings) (names []string) {
+	for _, change := range slices.Concat(found.Changed, found.MaybeChanged) {
+		name, listed := strings.CutPrefix(change.Key, "transports.")
+		if !listed {
+			name = cfg.Route("").Transport
 		}
+		names = append(names, name)
 	}
-	return topics, nil
+	return names
 }
 
-// namesOnBrokers matches the names of a topic and its queues in the text of a change. A transport may
-// put a prefix before the topic, and a group or a suffix after _ or a dot.
-func namesOnBrokers(configs []*config.Config, topic string) *regexp.Regexp {
-	names := []string{topic}
-	for _, cfg := range configs {
-		for _, t := range append(slices.Collect(maps.Values(cfg.Transports)), cfg.Transport) {
-			namer, ok := t.Settings.(transport.Namer)
-			if !ok {
-				continue
-			}
-			topics, groups := namer.Names()
-			if name := topics[topic]; name != "" {
-				names = append(names, name)
-			}
-			for key, name := range groups {
-				if strings.HasPrefix(key, topic+"/") || strings.HasPrefix(key, "*/") {
-					names = append(names, strings.ReplaceAll(name, "*", topic))
-				}
-			}
+// warnOfLosses names the lost parts that the command has created again. before has the losses from before the
+// changes. A part that is still missing is one that no file names, such as the queue of an old group.
+func (f *createFlags) warnOfLosses(ctx context.Context, out io.Writer, before []system.Finding, changed []string) {
+	after := sync.OnceValue(func() []system.Finding { return f.losses(ctx) })
+	groups := make(map[string][]string) // by topic
+	doubts := make([]string, len(f.files))
+	for _, loss := range before {
+		remains := func(now system.Finding) bool {
+			return now.Level == loss.Level && now.Subscription == loss.Subscription && now.Transport == loss.Transport && slices.Equal(now.Services, loss.Services)
+		}
+		switch {
+		case loss.Level == system.Unknown && (loss.Transport == "" || slices.Contains(changed, loss.Transport)):
+			doubts[loss.Services[0]] = loss.Text
+		case loss.Level != system.Unknown && !slices.ContainsFunc(after(), remains):
+			groups[loss.Topic] = append(groups[loss.Topic], cmp.Or(loss.Group, "its groups"))
 		}
 	}
-	for i, name := range names {
-		names[i] = regexp.QuoteMeta(name)
+	for i, why := range doubts {
+		if why != "" {
+			sayf(out, doubtNote, f.files[i], why)
+		}
 	}
-	return regexp.MustCompile(`(` + strings.Join(names, "|") + `)($|[^a-z0-9-])`)
+	for _, topic := range slices.Sorted(maps.Keys(groups)) {
+		slices.Sort(groups[topic])
+		sayf(out, repairNote, printable(topic), printable(strings.Join(slices.Compact(groups[topic]), " and ")))
+	}
 }

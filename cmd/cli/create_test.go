@@ -15,6 +15,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kfake"
+
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
@@ -195,6 +197,10 @@ func TestCreateWarnsOfLostEventsOnlyForTopicsThatWereInUse(t *testing.T) {
 			if out := printsAll(t, exitOK, create, "created topic orders-eu"); strings.Contains(out, "warn") {
 				t.Errorf("a new topic beside a used one:\n%s", out)
 			}
+			create = append(create, "--set", "subscriptions.orders/mail.concurrency=2")
+			if out := printsAll(t, exitOK, create, "created group mail"); strings.Contains(out, "warn") {
+				t.Errorf("a new group beside one that has run:\n%s", out)
+			}
 			create = append(create, "--set", "databases.log.url=sqlite://"+dir+"/new.db")
 			if out := printsAll(t, exitOK, create, "topic orders was in use before", "seambus verify --repair"); strings.Count(out, "warn") != 1 {
 				t.Errorf("after the loss:\n%s", out)
@@ -203,16 +209,29 @@ func TestCreateWarnsOfLostEventsOnlyForTopicsThatWereInUse(t *testing.T) {
 	}
 }
 
-func TestCreateKnowsAUsedTopicByItsNamesOnTheBroker(t *testing.T) {
+func TestOnlyABrokerThatWasInUseCanHaveLostEvents(t *testing.T) {
 	t.Parallel()
-	cfg, err := (&configFlags{file: billingFile(t, "transport: {rabbitmq: {servers: ['localhost:5672'], topics: {orders: sales.v1}, groups: {orders/billing: invoices}}}")}).load()
+	l := newLandscape(t)
+	t.Run("before", func(t *testing.T) {
+		old := &landscape{T: t, dir: l.dir}
+		old.start(old.write("shop", "shop", "log", onLog+producer+consumer("billing")), "billing")
+	})
+	kafka, err := kfake.NewCluster(kfake.NumBrokers(1))
 	succeeds(t, err)
-	for text, want := range map[string]bool{
-		`created exchange "sales.v1"`: true, `created queue "invoices"`: true, `created queue "eu-orders_mail"`: true, `created exchange "orders-eu"`: false,
-	} {
-		if got := namesOnBrokers([]*config.Config{cfg}, "orders").MatchString(text); got != want {
-			t.Errorf("%s: %v, want %v", text, got, want)
+	defer kafka.Close()
+	write := func(prefix, rest string) {
+		l.flags = nil
+		l.write("shop", "shop", "log", fmt.Sprintf("transports: {new: 'kafka://%s?prefix=%s-'}\n%s", kafka.ListenAddrs()[0], prefix, rest))
+	}
+	for name, part := range map[string]string{"outbox": producer, "inbox": consumer("billing")} {
+		write("moved-"+name, onLog+"topics: {orders: {transport: new, from: sql}}\n"+part)
+		out := l.prints("status", exitUnknown, "Its new broker lacks topic")
+		out += l.prints("create", exitOK, "created topic")
+		if strings.Contains(out, "lost") || strings.Contains(out, "warn") {
+			t.Errorf("a change of broker with the %s:\n%s", name, out)
 		}
+		write("lost-"+name, "transport: new\ntopics: {orders: {transport: new}}\n"+part)
+		l.prints("create", exitOK, "topic orders was in use before")
 	}
 }
 

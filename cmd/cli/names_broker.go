@@ -3,9 +3,9 @@ package cli
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/seambus/seambus/internal/flow/together"
+	"github.com/seambus/seambus/internal/ops/system"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
@@ -49,14 +49,10 @@ func (l *lookup) askBrokers(ctx context.Context) {
 // hasTopic asks a broker for a topic. The answer is not certain if the broker has only the queues of groups.
 func hasTopic(ctx context.Context, t transport.Transport, topic string) (exists, certain bool) {
 	t = swap.TransportFor(t, topic)
-	lacks := func(topic string) (bool, error) {
-		part, err := swap.FindMissing(ctx, t, topic, noGroup)
-		return part != "" && !strings.Contains(part, noGroup), err
-	}
-	if tells, err := lacks(noTopic); !tells || err != nil {
+	if tells, err := system.LacksTopic(ctx, t, noTopic); !tells || err != nil {
 		return false, false
 	}
-	missing, err := lacks(topic)
+	missing, err := system.LacksTopic(ctx, t, topic)
 	return !missing && err == nil, err == nil
 }
 

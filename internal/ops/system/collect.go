@@ -240,9 +240,11 @@ func (c *collector) readInbox(ctx context.Context) error {
 		if err != nil && dialect.TroubleOf(err) != dialect.Denied { // a user with the rights of an earlier release
 			return err
 		}
+		_, sub.Known = activities[sub.Subscription]
 		sub.Processes = len(reported[stored].Members)
 		if a.Reported != nil { // a process that may not write its summary still has a heartbeat
 			sub.Processes = max(sub.Processes, a.Reported.Members)
+			sub.InMemory = a.Reported.Members > 0 && a.Reported.Lag >= 0
 		}
 		if a.LastHandled.IsZero() && a.Waiting+a.Dead+a.Stale == 0 {
 			_, handled, err := inspector.LastHandled(ctx, stored)

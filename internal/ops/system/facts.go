@@ -1,6 +1,6 @@
 // Package system finds the mistakes that no single configuration shows. [Collect] reads a [Service] from
 // each [Source] (collect.go, brokers.go), and the pure function [Compare] judges them. The commands and
-// the console only describe the sources, and show the findings.
+// the console only describe the sources, and show the findings. [Losses] finds deleted parts of brokers.
 //
 // There are three rules:
 //
@@ -57,6 +57,8 @@ type Subscription struct {
 	Ends []End
 	// Declared is true if the file lists it. Otherwise it may have moved to another service.
 	Declared bool
+	// Known is true if the inbox has a record of it. InMemory is true if it runs now, on a broker in its process.
+	Known, InMemory bool
 	// Processes is the number of processes that report to the inbox.
 	Processes int
 	// Starved is true if neither its inbox nor its broker has any event for it.

@@ -50,19 +50,6 @@ type Entry struct {
 	Stamp int64
 }
 
-// PublishedTopics returns the topics of the published rows that an outbox still has. It scans the table.
-func PublishedTopics(ctx context.Context, db *sql.DB, prefix string) (topics []string, _ error) {
-	tables, err := scan.OpenReader(ctx, db, dialect.SetOutbox, prefix)
-	if err != nil {
-		return nil, err
-	}
-	var topic string
-	err = tables.Each(ctx, `SELECT DISTINCT topic FROM seambus_outbox WHERE published_at IS NOT NULL`, nil, []any{&topic}, func() {
-		topics = append(topics, topic)
-	})
-	return topics, err
-}
-
 // OpenReader reads what an outbox contains. It scans the table once, because no index has the times.
 // Unless until is zero, it leaves out scheduled events that are due at that time or later.
 func OpenReader(ctx context.Context, db *sql.DB, prefix string, since, until time.Time) (*Reader, error) {

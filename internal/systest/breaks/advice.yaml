@@ -60,3 +60,10 @@
   new: 'if true || !r.Starved'
   package: internal/ops/system
   test: TestSecondGroupOnSQSNeedsSNS
+
+- promise: create advises no repair during a change of broker.
+  file: internal/ops/system/losses.go
+  old: 'unread == nil && !route.HasUsed'
+  new: 'false && !route.HasUsed'
+  package: cmd/cli
+  test: TestOnlyABrokerThatWasInUseCanHaveLostEvents

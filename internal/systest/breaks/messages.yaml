@@ -66,8 +66,8 @@
   level: all
 
 - promise: create does not speak of lost events for a new topic.
-  file: cmd/cli/create.go
-  old: 'return name.MatchString(c.Text)'
-  new: 'return name != nil'
+  file: internal/ops/system/losses.go
+  old: if sub.Known {
+  new: if true {
   package: cmd/cli
   test: TestCreateWarnsOfLostEventsOnlyForTopicsThatWereInUse
