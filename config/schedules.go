@@ -127,6 +127,11 @@ func (x *examination) readSchedules(ctx context.Context, db *sql.DB, box store) 
 	x.misspeltSchedules(rows, box)
 	for _, r := range rows {
 		x.reviewRule(&r, box.path[1])
+		if r.Ahead(r.Now) {
+			until := time.Unix(r.Done, 0).UTC().Format(time.RFC3339)
+			x.warn(fmt.Sprintf("schedule %q of %q records nothing until %s, because the database's clock has gone back", r.Name, r.Source, until),
+				recurrence.AheadRemedy(box.prefix, r.Source, r.Name), box.path...)
+		}
 		if r.Rule != recurrence.Off && len(x.config.Outboxes) > 1 {
 			digest, unread := s.LastDigest(ctx, &r)
 			err = cmp.Or(err, unread)

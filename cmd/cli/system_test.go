@@ -19,6 +19,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/testkit/await"
@@ -362,4 +363,24 @@ func TestOneInboxBehindAPoolerAndTooManyConnections(t *testing.T) {
 	l.wantFinding("unknown connections")
 	l.flags = append(file(direct, limit*2/5), file(direct, limit*2/5)...)
 	l.prints("check --timeout 2m", exitOK, "warn   the server allows", fmt.Sprintf("one process of each service may use %d", 2*(limit*2/5)))
+}
+
+func TestAllToolsWarnOfAScheduleThatHasRunInTheFuture(t *testing.T) {
+	t.Parallel()
+	l := newLandscape(t)
+	l.start(l.write("shop", "shop", "log", onLog+producer+consumer("billing")), "billing")
+	db, err := sql.Open("sqlite", filepath.Join(l.dir, "shop.db")+"?_pragma=busy_timeout(120000)&_txlock=immediate")
+	succeeds(t, err)
+	defer db.Close()
+	kind, _ := dialect.For(db)
+	succeeds(t, dbschema.Of(kind).Migrate(t.Context(), db, dialect.SetRecurring))
+	for name, last := range map[string]int64{"right": time.Now().Unix(), "tick": time.Now().Add(8 * time.Hour).Unix()} {
+		_, err = db.Exec(`INSERT INTO seambus_outbox_recurring VALUES ('shop', ?, '@hourly UTC', ?, ?, ?)`, name, last, last, last+3600)
+		succeeds(t, err)
+	}
+	for _, out := range []string{l.prints("check --timeout 2m", exitOK, "'tick'"), l.prints("status", exitOK, "'tick'"), l.consolePage()} {
+		if strings.Count(out, "records nothing until") != 1 {
+			t.Errorf("want one warning in\n%s", out)
+		}
+	}
 }

@@ -23,6 +23,7 @@ var (
 		"refused":     "events refused",
 		"unpublished": "events not published",
 		"overdue":     "schedule overdue",
+		"ahead":       "schedule stands still",
 		"unchecked":   "not fully checked",
 		"retrying":    "events wait in the inbox",
 		"unreachable": "cannot be checked",

@@ -40,6 +40,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -71,6 +72,9 @@ type OutboxFacts struct {
 
 	Schedules    []outbox.Schedule
 	SchedulesErr error
+	// Ahead are the schedules whose last run lies in the future. Prefix is that of their table.
+	Ahead  []outboxstore.Recurring
+	Prefix string
 }
 
 // BrokerFacts are what a service's broker has answered.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/events/recurrence"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/transport"
 )
@@ -96,6 +97,10 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 			o.Add(Problem{o.Place, Critical, "overdue", fmt.Sprintf("The schedule %q was due at %s, and has no event. Check that its service, %q, runs. "+
 				"If that service no longer has the schedule, set off: true for it.", s.Name, s.Next.Format(time.RFC3339), s.Source)})
 		}
+	}
+	for _, s := range f.Ahead {
+		o.Add(Problem{o.Place, Warning, "ahead", fmt.Sprintf("The schedule %q records nothing until %s, because the database's clock has gone back; %s",
+			s.Name, time.Unix(s.Done, 0).UTC().Format(time.RFC3339), recurrence.AheadRemedy(f.Prefix, s.Source, s.Name))})
 	}
 	return o
 }

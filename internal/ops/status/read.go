@@ -26,7 +26,7 @@ func (f *OutboxFacts) read(ctx context.Context, source OutboxSource) error {
 	if f.Recorded, f.Within, err = op.Rate(ctx); err != nil {
 		return err
 	}
-	f.Schedules, f.SchedulesErr = op.Schedules(ctx)
+	f.SchedulesErr = f.readSchedules(ctx, op)
 	topics, err := outboxstore.Lent(op).LatestTopics(ctx)
 	for _, t := range topics {
 		f.Untimed = f.Untimed || t.Untimed
@@ -34,6 +34,17 @@ func (f *OutboxFacts) read(ctx context.Context, source OutboxSource) error {
 			f.Topics = append(f.Topics, t.Name)
 		}
 	}
+	return err
+}
+
+func (f *OutboxFacts) readSchedules(ctx context.Context, op *outbox.Operator) (err error) {
+	if f.Schedules, err = op.Schedules(ctx); len(f.Schedules) == 0 {
+		return err
+	}
+	tables := outboxstore.Lent(op)
+	_, f.Prefix = tables.Tables()
+	rows, err := tables.AllRecurring(ctx) // only they have the database's time
+	f.Ahead = slices.DeleteFunc(rows, func(r outboxstore.Recurring) bool { return !r.Ahead(r.Now) })
 	return err
 }
 

@@ -67,3 +67,10 @@
   new: 'false && !route.HasUsed'
   package: cmd/cli
   test: TestOnlyABrokerThatWasInUseCanHaveLostEvents
+
+- promise: status warns of a schedule whose last run lies in the future.
+  file: internal/ops/status/read.go
+  old: 'return !r.Ahead(r.Now)'
+  new: 'return true'
+  package: cmd/cli
+  test: TestAllToolsWarnOfAScheduleThatHasRunInTheFuture
