@@ -77,10 +77,11 @@ func (s *store) checkDriver(ctx context.Context) error {
 		return nil
 	}
 	var n int
-	if err := s.db.QueryRowContext(ctx, `SELECT cardinality(CAST($1 AS text[]))`, []string{"a", "b"}).Scan(&n); err != nil {
+	err := s.db.QueryRowContext(ctx, `SELECT cardinality(CAST($1 AS text[]))`, []string{"a", "b"}).Scan(&n)
+	if err != nil && strings.HasPrefix(err.Error(), "sql: converting argument") { // database/sql has no type for this error
 		return fmt.Errorf("%w: %w", errDriver, err)
 	}
-	return nil
+	return dialect.Explain(err)
 }
 
 // conn runs fn on one connection.
