@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/seambus/seambus/event"
@@ -121,6 +122,8 @@ type schedules struct {
 	declared []declaration
 	running  int              // calls of RunSchedules
 	failing  map[string]error // by name
+
+	advanced atomic.Int64 // the time by which recordDue has put the rows ahead on purpose
 }
 
 func (s *schedules) declarations() []declaration {
@@ -145,7 +148,8 @@ func (s *schedules) end() {
 	}
 }
 
-// note stores the latest result of a schedule. It returns true if failures begin or end with it.
+// note stores the latest result of a schedule. It returns true if failures begin or end with it. A
+// wrong clock often follows the errors of a failover, so it counts as a new beginning.
 func (s *schedules) note(name string, err error) (changed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -153,14 +157,14 @@ func (s *schedules) note(name string, err error) (changed bool) {
 }
 
 func (s *schedules) noteLocked(name string, err error) (changed bool) {
-	_, failed := s.failing[name]
+	before, failed := s.failing[name]
 	if delete(s.failing, name); err != nil {
 		if s.failing == nil {
 			s.failing = make(map[string]error)
 		}
 		s.failing[name] = fmt.Errorf("schedule %.80q: %w", name, err)
 	}
-	return failed != (err != nil)
+	return failed != (err != nil) || errors.Is(err, errAhead) && !errors.Is(before, errAhead)
 }
 
 func (s *schedules) errors() (all []error) {

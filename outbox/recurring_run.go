@@ -78,6 +78,7 @@ func (o *Outbox) checkSchedules(ctx context.Context) error {
 
 // recordDue is [outboxlink.Link.RecordDue].
 func (o *Outbox) recordDue(ctx context.Context, ahead time.Duration) error {
+	o.schedules.advanced.Store(int64(ahead))
 	return o.runSchedules(ctx, ahead, true)
 }
 
@@ -276,8 +277,19 @@ func (o *Outbox) look(ctx context.Context, r *recurring, ahead time.Duration) (r
 			log.WarnContext(ctx, "setting names no schedule of this program")
 		}
 		r.started = true
-		return step.Rest - time.Since(read), nil
+		return step.Rest - time.Since(read), o.checkClock(r, step.State, row.Now)
 	}
+}
+
+var errAhead = errors.New("the database's clock has gone back")
+
+// checkClock returns an error if the schedule stands still because its row is in the future.
+func (o *Outbox) checkClock(r *recurring, row recurrence.State, now time.Time) error {
+	if !row.Ahead(now.Add(time.Duration(o.schedules.advanced.Load()))) {
+		return nil
+	}
+	return fmt.Errorf("%w, so no due time until %s gets an event: %s",
+		errAhead, time.Unix(row.Done, 0).UTC().Format(time.RFC3339), recurrence.AheadRemedy(o.cfg.prefix, o.cfg.source, r.name))
 }
 
 // prepareSchedules creates the table if the outbox may, and finds missing rights before the first due time.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
@@ -343,6 +344,31 @@ func TestScheduleThatCannotRecordIsFailingUntilItHasRecorded(t *testing.T) {
 		if box.Failing() == nil {
 			d.Error("a schedule that was declared after the start is not reported")
 		}
+	})
+}
+
+func TestScheduleInTheFutureIsFailingUntilItsRemedyIsApplied(t *testing.T) {
+	inDays(t, func(d *days) {
+		box := d.box()
+		box.Every("report", "0 * * * *", time.UTC, notes, dueNote("report"))
+		d.run(box)
+		_, err := d.db.Exec(`UPDATE seambus_outbox_recurring SET done_at = done_at + 8 * 3600`) // as after a clock that was ahead
+		noError(d.T, err)
+		d.sleepTo("1 01:05")
+		_, remedy, found := strings.Cut(fmt.Sprint(box.Failing()), "begin again: ")
+		if !found || strings.Count(d.log.String(), remedy) != 1 {
+			d.Fatalf("Failing returns %v, and the log is\n%s", box.Failing(), &d.log)
+		}
+		_, err = d.db.Exec(remedy)
+		noError(d.T, err)
+		d.sleepTo("1 01:06")
+		noError(d.T, box.Failing())
+		d.sleepTo("1 02:01")
+		d.want("1 02:00", "0 * * * * UTC, next 1 03:00, late 0s")
+
+		noError(d.T, outboxlink.Of(box).RecordDue(d.Context(), 8*time.Hour)) // the test kit goes ahead on purpose
+		d.sleepTo("1 03:05")
+		noError(d.T, box.Failing())
 	})
 }
 
