@@ -123,6 +123,9 @@ func TestOnlyTheTopicOfAWaitingSubscriptionIsHeld(t *testing.T) {
 	await.That(t, "the bus runs", func() bool {
 		return !slices.ContainsFunc(b.Health(t.Context()), func(p bus.Problem) bool { return p.Part == "bus" })
 	})
+	if found := b.Health(t.Context()); len(found) != 1 || !errors.Is(found[0].Err, transport.ErrUnreachable) {
+		t.Errorf("want one problem for the broker, got %v", found)
+	}
 	if err := b.Publish(t.Context(), topic, lateEvent{"3"}); !errors.Is(err, transport.ErrUnreachable) {
 		t.Errorf("Publish returned %v before the group subscribed", err)
 	}

@@ -75,7 +75,11 @@ func TestStallShowsInHealthWithItsCause(t *testing.T) {
 		_, err = conn.ExecContext(t.Context(), `PRAGMA query_only = 1`)
 		ok(errors.Join(err, conn.Close(), b.Publish(t.Context(), orders(), placedEvent(3, 1))))
 		after(29 * time.Second)
-		after(6*time.Second, "outbox "+box.Name(), "inbox", "subscription orders/billing")
+		after(6*time.Second, "outbox "+box.Name())
+		wrapped := b.Health(t.Context())[0].Err.(interface{ Unwrap() []error }).Unwrap()
+		if len(wrapped) != 3 {
+			t.Errorf("the problem wraps %q, want the stalls of outbox, inbox and subscription", wrapped)
+		}
 
 		dialecttest.OnConnections(t, db, 1, `PRAGMA query_only = 0`)
 		after(30 * time.Second)

@@ -45,7 +45,10 @@ func TestAFullPoolIsReadyUntilItsDatabaseIsGone(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 				defer cancel()
 				found := s.Bus().Health(ctx)
-				configtest.WantAll(t, fmt.Sprint(found), "outbox default the pool is full", "inbox the pool is full")
+				configtest.WantAll(t, fmt.Sprint(found), "outbox default the pool is full")
+				if strings.Count(fmt.Sprint(found), "the pool is full") != 1 {
+					t.Errorf("want one problem for the pool, got %v", found)
+				}
 				return slices.ContainsFunc(found, func(p bus.Problem) bool { return p.Blocks })
 			}
 			if blocks() {
@@ -56,6 +59,20 @@ func TestAFullPoolIsReadyUntilItsDatabaseIsGone(t *testing.T) {
 			proxy.Restore()
 			await.That(t, "the process is ready, with the same full pool", func() bool { return !blocks() })
 		})
+	}
+}
+
+func TestDatabaseThatIsDownIsOneProblem(t *testing.T) {
+	t.Parallel()
+	d, proxy := dialecttest.Behind(t, dialecttest.Postgres(t))
+	onSQL := strings.Replace(busyService, "memory", "sql://main?migrate=true", 1)
+	s := configtest.Open(t, fmt.Sprintf("%sdatabases: {main: {url: %q}}\n", onSQL, d.DSN))
+	bus.Handle(s.Bus(), event.NewTopic("orders", revised{}), "billing", func(context.Context, revised) error { return nil })
+	proxy.Cut()
+	defer proxy.Restore()
+	found := s.Bus().Health(t.Context())[1:] // the first says that the bus does not run
+	if len(found) != 1 || found[0].Part != "outbox default" || !found[0].Blocks {
+		t.Errorf("want one problem that blocks, got %v", found)
 	}
 }
 

@@ -217,7 +217,7 @@ func TestBrokerAwayIsDegraded(t *testing.T) {
 	await.That(t, "the relay pauses", func() bool { return box.Stats().Paused })
 	await.That(t, "the row has an age", func() bool { age, _ := box.Age(ctx); return age > 0 }) // SQLite's clock is coarse
 	a, parts := ask(t, patient(health.Handler(b)), health.ReadyPath, http.StatusOK)
-	if a.Status != "degraded" || !slices.Equal(parts, []string{"transport memory", "outbox seambus"}) {
+	if a.Status != "degraded" || !slices.Equal(parts, []string{"transport memory"}) {
 		t.Errorf("broker away: %+v", a)
 	}
 	cancel()

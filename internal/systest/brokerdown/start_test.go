@@ -158,7 +158,7 @@ func TestServiceStartsWithoutItsBrokerAndCatchesUp(t *testing.T) {
 				if err := s.record(orders, placed{Order: "2", Note: strings.Repeat("x", 1<<20)}); !errors.Is(err, transport.ErrTooLarge) {
 					t.Errorf("got %v for a large event, want ErrTooLarge", err)
 				}
-				s.awaitReadiness(`"degraded"`, `"transport `+b.scheme+`"`, `"subscription orders/billing"`)
+				s.awaitReadiness(`"degraded"`, `"transport `+b.scheme+`"`)
 				select {
 				case <-s.Bus().Ready():
 					t.Error("Ready is closed before the subscription is open")
