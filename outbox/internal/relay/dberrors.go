@@ -27,6 +27,7 @@ const (
 // the probe logs.
 type dbRetry struct {
 	probe    *dbpool.Probe
+	conns    dbpool.Connections
 	log      *slog.Logger
 	failure  string // the log message
 	stall    *stall.Watch
@@ -36,10 +37,18 @@ type dbRetry struct {
 	attempts int
 }
 
+func (r *runner) newDBRetry(watch *stall.Watch, failure string) dbRetry {
+	return dbRetry{probe: r.database, conns: dbpool.ConnectionsOf(r.cfg.DB), log: r.log, stall: watch, failure: failure}
+}
+
 // failed logs err and returns how long to wait.
 func (d *dbRetry) failed(err error) (pause time.Duration) {
 	now := time.Now()
 	why := dialect.TroubleOf(err)
+	if metFullPool(d.conns, err) {
+		why = poolIsFull
+		err = fmt.Errorf("all %d connections of the pool are in use; if the database works, %s: %w", d.conns.Size(), stall.FullPoolRemedy, err)
+	}
 	if d.attempts == 0 {
 		d.since = now
 	}
@@ -55,6 +64,13 @@ func (d *dbRetry) failed(err error) (pause time.Duration) {
 		d.log.Warn(d.failure+", trying again", args...)
 	}
 	return min(dbPause<<min(d.attempts-1, 10), dbLongestPause)
+}
+
+const poolIsFull dialect.Trouble = "the pool is full"
+
+// metFullPool reports whether a call has timed out while others use all connections.
+func metFullPool(conns dbpool.Connections, err error) bool {
+	return errors.Is(err, dialect.ErrNoAnswer) && conns.Full()
 }
 
 // stillAway returns the error of an outage if the latest try has failed. The relay then sends no
