@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/jackc/pgx/v5"
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
@@ -194,7 +195,17 @@ func (in *Inbox) explain(ctx context.Context, err error) error {
 	if errors.Is(err, sql.ErrTxDone) && ctx.Err() == nil {
 		return fmt.Errorf("%w (did the handler call Commit or Rollback on inbox.Tx? Remove that call: the inbox ends this transaction)", err)
 	}
+	if aborted(err) {
+		return fmt.Errorf("%w (did the handler ignore the error of an earlier statement? Return that error)", err)
+	}
 	return err
+}
+
+// aborted reports whether PostgreSQL has refused a statement or a commit because an earlier statement
+// of the transaction has failed.
+func aborted(err error) bool {
+	var server interface{ SQLState() string }
+	return errors.Is(err, pgx.ErrTxCommitRollback) || errors.As(err, &server) && server.SQLState() == "25P02"
 }
 
 // wrap adds the operation to err. If the context has ended, it also adds the cause, because drivers

@@ -1,8 +1,11 @@
 package inbox_test
 
 import (
+	"context"
 	"database/sql"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -42,6 +45,32 @@ func TestADeadlockThatTheHandlerIgnoresFailsTheEvent(t *testing.T) {
 		t.Error(err)
 	}
 	wantStats(t, in, inbox.Stats{Handled: 1})
+}
+
+func TestErrorThatTheHandlerIgnoresOnPostgresIsNamed(t *testing.T) {
+	t.Parallel()
+	in, err := inbox.New(dialecttest.Postgres(t).Migrated(t, dialect.SetInbox))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, goesOn := range map[string]bool{"the handler has not returned its error": false, "did the handler ignore the error": true} {
+		handle := func(ctx context.Context, _ []*message.Message) (err error) {
+			if _, _ = inbox.Tx(ctx).ExecContext(ctx, `SELECT 1 / 0`); goesOn {
+				_, err = inbox.Tx(ctx).ExecContext(ctx, `SELECT 1`)
+			}
+			return err
+		}
+		_, err := in.Middleware(group)(func(msg *message.Message) ([]*message.Message, error) {
+			return nil, handle(msg.Context(), nil)
+		})(deliver(versioned("a", "k", 1)))
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+		err = in.Batch(t.Context(), group, []*message.Message{deliver(versioned("a", "k", 1)), deliver(versioned("b", "l", 1))}, handle)
+		if !goesOn && !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v for a batch, want %q", err, want)
+		}
+	}
 }
 
 // BenchmarkHandleOnMySQL measures an event whose handler runs no statement.

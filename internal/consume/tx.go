@@ -8,7 +8,9 @@ import (
 
 // Transaction is the inbox transaction in which a handler runs. It is not safe for concurrent use.
 type Transaction struct {
-	Tx   *sql.Tx
+	Tx *sql.Tx
+	// Pool identifies the pool of Tx; see dbpool.Connections.ID.
+	Pool any
 	Conn *sql.Conn // the connection of Tx; only on PostgreSQL
 	// Owner is the *dbpool.Tx that ends Tx; only on PostgreSQL. With its type, package middleware would link pgx.
 	Owner any

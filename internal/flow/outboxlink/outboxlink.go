@@ -30,6 +30,8 @@ type Link struct {
 	RecordDue func(ctx context.Context, ahead time.Duration) error
 	// Schedules returns the schedules that are on. It leaves out wrong ones, which their run reports.
 	Schedules func() []Schedule
+	// WarnInHandler must be called before a transaction begins for the caller of an InTx.
+	WarnInHandler func(ctx context.Context)
 }
 
 // Schedule has what the ids of a schedule's events come from, apart from the due time.
