@@ -63,7 +63,7 @@ func TestLogTellsTheStartAndEachFailedAttemptOnce(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var out await.Buffer
-		b := newBus(t, newMemory(t), bus.WithLogger(slog.New(slog.NewTextHandler(&out, nil))), bus.WithConcurrency(3), bus.WithTimeout(time.Hour),
+		b := newBus(t, newMemory(t), bus.WithLogger(slog.New(slog.NewTextHandler(&out, nil))), bus.WithConcurrency(3), bus.WithTimeout(0),
 			bus.WithRetry(middleware.RetryPolicy{Jitter: func() float64 { return 0.5 }}))
 		var calls atomic.Int32
 		topic := orders()
