@@ -112,7 +112,7 @@ func (g *Group) judgeLongCalls(now time.Time) {
 	case w.unlimited:
 		g.note(Unknown, "unknown", "Events have waited for more than 3 minutes for a handler that has no timeout, so it is unknown whether it hangs. Set a timeout.")
 	case g.Lag > int64(w.events) || g.waited > now.Sub(w.since)+groupLimit:
-		g.note(Warning, "behind", "Its handlers run within their timeout, but other events have waited for more than 3 minutes.")
+		g.note(Warning, "behind", "Its handlers run within their timeout, but events have waited for more than 3 minutes.")
 	}
 }
 

@@ -213,7 +213,8 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 		g.note(Critical, "stopped", "No process of the group runs, and its inbox has no record of it. "+
 			"If the group is new, start its service after seambus create, and after its backfill if it needs one.")
 	case g.Members == 0:
-		g.note(Critical, "stopped", "No process of the group runs. Start its service. If its database was restored, run seambus verify --repair first.")
+		g.note(Critical, "stopped", "No process of the group runs. Start its service. "+
+			"If its database was restored or the broker has lost data, run seambus verify --repair first.")
 	case g.has("stalled"), g.has("hung") && g.Lag+int64(in.Waiting) <= int64(g.work.overdue): // a process has said why
 	case g.Parked.ForBackfill:
 		g.note(Critical, "stalled", "Events have waited in the inbox for more than 3 minutes for a backfill or a repair, and no progress was seen. "+
