@@ -29,9 +29,9 @@
   test: TestRateOfAGroupShowsADropInTheNextMinute
 
 - promise: The name of a group in an event's history links to its page.
-  file: console/history.go
-  old: "all[i].Group = group"
-  new: "_ = group"
+  file: internal/ops/trail/inbox.go
+  old: 'place(group), Group: group,'
+  new: place(group),
   package: console
   test: TestEachNameOfAGroupLinksToItsPage
 
