@@ -384,3 +384,17 @@ func TestAllToolsWarnOfAScheduleThatHasRunInTheFuture(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusNamesASkippedStepOfAChangeOfBroker(t *testing.T) {
+	t.Parallel()
+	l := newLandscape(t)
+	both := onLog + consumer("billing") + fmt.Sprintf("transports: {kafka: 'kafka://%s'}\n", kafkaWithID(t, "new"))
+	l.start(l.write("billing", "billing", "log", both+"topics: {orders: {transport: sql}}"), "billing")
+	l.prints("status", exitOK)
+	file := l.write("billing", "billing", "log", both+"topics: {orders: {transport: kafka}}")
+	db, err := sql.Open("sqlite", filepath.Join(l.dir, "billing.db"))
+	succeeds(t, err)
+	defer db.Close()
+	await.Success(t, "the group has stored its transport", func() error { return db.QueryRow("SELECT topic FROM seambus_routes").Scan(new(string)) })
+	printsAll(t, exitWrong, []string{"status", "--config", file}, "Events may wait on its old broker", "transport: kafka, from: sql")
+}

@@ -144,7 +144,7 @@ func (q question) recount(ctx context.Context) bool {
 	if err != nil {
 		return false
 	}
-	g := GroupFacts{GroupState: state, Missing: before.Missing, Unprepared: before.Unprepared, Asked: asked, At: time.Now()}
+	g := GroupFacts{GroupState: state, Missing: before.Missing, Unprepared: before.Unprepared, Skipped: before.Skipped, Asked: asked, At: time.Now()}
 	g.follow(&before)
 	q.groups[q.Subscription] = g
 	return true

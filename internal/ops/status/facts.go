@@ -93,6 +93,8 @@ type GroupFacts struct {
 	// Unprepared is true if that part belongs to the new broker of a change, where the group is not known to
 	// have run.
 	Unprepared bool
+	// Skipped says why events may wait on a broker that the file no longer has for the topic.
+	Skipped error
 	// MissingErr says why the search for such a part has failed.
 	MissingErr error
 	// Age is nil unless events may wait, and the broker does not say for how long.

@@ -156,6 +156,8 @@ func (g *Group) judgeBroker(broker *GroupFacts) {
 	case broker.Err != nil:
 		g.unread = []unread{{g.Place, partBroker, broker.Err}}
 		g.Add(g.unread[0].problem())
+	case broker.Skipped != nil:
+		g.note(Unknown, "unknown", "Events may wait on its old broker: "+errtext.Clean(broker.Skipped))
 	}
 }
 

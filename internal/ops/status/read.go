@@ -126,6 +126,7 @@ func askBroker(ctx context.Context, s *Service, f *Facts) BrokerFacts {
 			g.follow(&before)
 			g.Missing, g.MissingErr = findMissing(ctx, broker, sub)
 			g.Unprepared = g.Missing != "" && f.beforeChange(ctx, s, sub)
+			g.Skipped = f.skippedStep(ctx, s, sub)
 			mu.Lock()
 			defer mu.Unlock()
 			b.Groups[sub] = g
@@ -155,15 +156,39 @@ func (f *Facts) beforeChange(ctx context.Context, s *Service, sub transport.Subs
 	if changes := len(names) > 1; !changes || f.activity(sub) == nil {
 		return changes
 	}
-	in, err := s.Inbox(ctx)
+	in, err := s.progress(ctx)
 	if err != nil {
 		return false
+	}
+	stored, err := in.Read(ctx, sub)
+	route := swap.Route{From: names[0], Transport: names[1]}
+	return err == nil && !route.HasUsed(route.Transport, stored.Route, "")
+}
+
+// skippedStep runs a statement only for a topic that has left the default transport.
+func (f *Facts) skippedStep(ctx context.Context, s *Service, sub transport.Subscription) error {
+	r, routes := s.Broker.(Router)
+	if !routes || f.activity(sub) == nil || slices.Equal(r.Transports(sub.Topic), r.Transports("")) {
+		return nil
+	}
+	in, err := s.progress(ctx)
+	if err == nil {
+		err = r.Skipped(ctx, in, sub)
+	}
+	if dialect.TroubleOf(err).HidesTable() { // a user with the rights of an earlier release
+		return nil
+	}
+	return err
+}
+
+func (s *Service) progress(ctx context.Context) (*swap.Inbox, error) {
+	in, err := s.Inbox(ctx)
+	if err != nil {
+		return nil, err
 	}
 	kind, err := dialect.For(in.DB())
 	if err != nil {
-		return false
+		return nil, err
 	}
-	stored, err := swap.NewInbox(inboxstore.NewRoutes(in.DB(), kind)).Read(ctx, sub)
-	route := swap.Route{From: names[0], Transport: names[1]}
-	return err == nil && !route.HasUsed(route.Transport, stored.Route, "")
+	return swap.NewInbox(inboxstore.NewRoutes(in.DB(), kind)), nil
 }

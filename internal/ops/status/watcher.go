@@ -45,6 +45,8 @@ type Connector interface {
 type Router interface {
 	// Transports returns the names of the transports that the service uses for a topic.
 	Transports(topic string) []string
+	// Skipped returns the result of [swap.Inbox.Lacks] for the broker's transport.
+	Skipped(ctx context.Context, in *swap.Inbox, sub transport.Subscription) error
 }
 
 // Named may be implemented by a service's broker.

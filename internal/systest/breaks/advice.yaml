@@ -74,3 +74,10 @@
   new: 'return true'
   package: cmd/cli
   test: TestAllToolsWarnOfAScheduleThatHasRunInTheFuture
+
+- promise: status names a skipped step of a change of broker.
+  file: internal/ops/status/judge.go
+  old: 'case broker.Skipped != nil:'
+  new: 'case false && broker.Skipped != nil:'
+  package: cmd/cli
+  test: TestStatusNamesASkippedStepOfAChangeOfBroker
