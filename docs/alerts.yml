@@ -29,7 +29,12 @@ groups:
   - name: seambus
     rules:
       - alert: SeambusGroupStopped
-        expr: max by (service_name, topic, group) (seambus_status_problem{problem=~"stopped|stalled"})
+        # A service to which you give the label scales_to_zero may have no process while no event waits.
+        expr: |
+          max by (service_name, topic, group) (
+            seambus_status_problem{problem=~"stopped|stalled"}
+            unless (seambus_status_problem{problem="stopped",scales_to_zero="true"} and ignoring (problem, outbox) seambus_group_lag == 0)
+          )
         for: 1m
         labels:
           severity: critical

@@ -485,3 +485,51 @@ tests:
               summary: "A handler or watcher of group shop-watch does not return on prices"
               description: "seambus status names its process and its event."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-call-hangs"
+  - interval: 1m
+    input_series: # scaled to zero: only idle and starting are fine
+      - series: seambus_status_problem{service_name="export",topic="orders",group="idle",scales_to_zero="true",problem="stopped"}
+        values: 1x5
+      - series: seambus_group_lag{service_name="export",topic="orders",group="idle",scales_to_zero="true"}
+        values: 0x5
+      - series: seambus_status_problem{service_name="export",topic="orders",group="starting",scales_to_zero="true",problem="stopped"}
+        values: 1x5
+      - series: seambus_group_lag{service_name="export",topic="orders",group="starting",scales_to_zero="true"}
+        values: 0 0 0 1
+      - series: seambus_status_problem{service_name="export",topic="orders",group="needed",scales_to_zero="true",problem="stopped"}
+        values: 1x5
+      - series: seambus_group_lag{service_name="export",topic="orders",group="needed",scales_to_zero="true"}
+        values: 0 0 1 1
+      - series: seambus_status_problem{service_name="export",topic="orders",group="unknown",scales_to_zero="true",problem="stopped"}
+        values: 1x5
+      - series: seambus_status_problem{service_name="export",topic="orders",group="hanging",scales_to_zero="true",problem="stalled"}
+        values: 1x5
+      - series: seambus_group_lag{service_name="export",topic="orders",group="hanging",scales_to_zero="true"}
+        values: 0x5
+      - series: seambus_status_problem{service_name="export",topic="orders",group="unlabelled",problem="stopped"}
+        values: 1x5
+      - series: seambus_group_lag{service_name="export",topic="orders",group="unlabelled"}
+        values: 0x5
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: SeambusGroupStopped
+        exp_alerts:
+          - exp_labels: {severity: critical, service_name: export, topic: orders, group: needed}
+            exp_annotations:
+              summary: "Group needed does not handle orders"
+              description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+          - exp_labels: {severity: critical, service_name: export, topic: orders, group: unknown}
+            exp_annotations:
+              summary: "Group unknown does not handle orders"
+              description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+          - exp_labels: {severity: critical, service_name: export, topic: orders, group: hanging}
+            exp_annotations:
+              summary: "Group hanging does not handle orders"
+              description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+          - exp_labels: {severity: critical, service_name: export, topic: orders, group: unlabelled}
+            exp_annotations:
+              summary: "Group unlabelled does not handle orders"
+              description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"

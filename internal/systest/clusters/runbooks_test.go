@@ -59,6 +59,7 @@ const onlyReads = "its commands change nothing"
 // The steps for more partitions have no command; addPartitionsSafely follows them.
 var withoutRunbook = map[string]string{
 	"Update Seambus":              "the cases in migrations_test.go follow it",
+	"A service is scaled to zero": "pauseGroup pauses; promtool tests the alert",
 	"Did everything arrive?":      "each case ends with its command",
 	"Use your own migration tool": "the package internal/systest/migrationtools follows it",
 	"A group fails":               onlyReads,
