@@ -11,7 +11,9 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/scan"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -26,7 +28,7 @@ const (
 
 // notShown is the doubt about an event that a group lacks, if its broker is opaque.
 const notShown = "the group lacks published events, and the broker does not show which events wait: " +
-	"compare again when the group has caught up, or repair"
+	"compare again when the group has caught up and its calls have ended; if the events stay unknown, repair"
 
 // answer is what the broker says about the suspects.
 type answer struct {
@@ -42,6 +44,9 @@ func (c *comparison) askBroker(ctx context.Context) answer {
 	if t == nil {
 		return answer{doubt: "the broker cannot be asked: there is no connection"}
 	}
+	if err := c.skippedStep(ctx); err != nil {
+		return answer{doubt: "another broker may have the events: " + err.Error()}
+	}
 	if p, ok := t.(transport.Peeker); ok {
 		if err := c.peek(ctx, p, keepsOrder(t)); err != nil {
 			return noAnswer(err)
@@ -53,6 +58,19 @@ func (c *comparison) askBroker(ctx context.Context) answer {
 	}
 	c.opaque = true
 	return answer{doubt: notShown}
+}
+
+// skippedStep says why events may wait on a broker that the service is not configured to read, or returns
+// nil. A repair does not ask: a restored inbox looks the same, and only the operator knows which it is.
+func (c *comparison) skippedStep(ctx context.Context) error {
+	if c.order != nil {
+		return nil
+	}
+	d, err := dialect.For(c.service.Inbox)
+	if err != nil {
+		return err
+	}
+	return swap.NewInbox(inboxstore.NewRoutes(c.service.Inbox, d)).Lacks(ctx, c.service.Transport, c.Subscription)
 }
 
 // keepsOrder reports whether t delivers the events of a key in the order in which it shows them.

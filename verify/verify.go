@@ -13,6 +13,7 @@
 //
 //   - The --config of a service is missing, or a database or broker cannot be read.
 //   - Producer and consumer have different transports or prefixes.
+//   - The group has skipped a step of a change of broker, so the other broker may have the event.
 //   - The group has no inbox, or keeps its dead letters outside the inbox.
 //   - The inbox may have deleted the event's id, because the event is older than the inbox's
 //     retention, or because an operator has run inbox forget.
