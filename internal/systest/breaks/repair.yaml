@@ -95,3 +95,10 @@
   new: mayCome := false &&
   package: internal/systest/simulation
   test: TestARepairOvertakesEventsFromBeforeTheGroupOnlyOnRequest
+
+- promise: After a skipped step of a change of broker, verify reports no loss.
+  file: verify/broker.go
+  old: if err := c.skippedStep(ctx); err != nil {
+  new: if err := c.skippedStep(ctx); false {
+  package: cmd/cli
+  test: TestRunbookForASkippedStep
