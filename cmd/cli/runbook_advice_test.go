@@ -190,10 +190,10 @@ func (r *runbook) alarmsOf(command, files string) (found []alarm, text string) {
 var (
 	// A condition lasts until the end of its sentence: "If its database was restored, run …".
 	conditionalAdvice = regexp.MustCompile(`(?m)\b[Ii]f .*?(\. |$)`)
-	lossOrRepair      = regexp.MustCompile(`--repair|or repair|\blost\b|misses events|restore\.md`)
+	lossOrRepair      = regexp.MustCompile(`--repair|or repair|seambus backfill|\blost\b|misses events|restore\.md`)
 )
 
-// wantNoRepair fails if a text tells of a loss, or advises a repair, and names no condition.
+// wantNoRepair fails if a text tells of a loss, or advises a repair or a backfill, and names no condition.
 func (r *runbook) wantNoRepair(what, text string) {
 	r.Helper()
 	if found := lossOrRepair.FindString(conditionalAdvice.ReplaceAllString(text, "")); found != "" {
