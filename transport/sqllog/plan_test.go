@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/transport/sqllog"
 )
@@ -24,16 +25,22 @@ FROM generate_series($1 + 0, $2) n`, from, to)
 	d.Exec(t, db, `ANALYZE seambus_log`)
 	tr := openQuiet(t, db, sqllog.WithCommitInterval(time.Millisecond), sqllog.WithPoll(time.Hour))
 	out, sent := subscribe(t, tr, "orders", "billing"), 0
+	// The test's own reads depend on the machine. PostgreSQL counts them only after their transaction.
+	polls, err := other.BeginTx(t.Context(), nil)
+	check(t, err)
+	defer func() { check(t, polls.Rollback()) }()
 	deliver := func() {
 		sent++
 		id := strconv.Itoa(sent)
 		check(t, tr.Publisher().Publish("orders", newMessage("a", id)))
 		receive(t, out, id)
-		awaitColumn(t, other, `SELECT position FROM seambus_log_positions`, id)
+		await.That(t, "the position is stored", func() (stored bool) {
+			check(t, polls.QueryRowContext(t.Context(), `SELECT sum(position) = $1 FROM seambus_log_positions`, sent).Scan(&stored))
+			return stored
+		})
 	}
 	dialecttest.WantKeptPlans(t, db, deliver)
 	fill(61, 5000)
-	// The count includes the reads of the other pool, whose number depends on the machine.
 	d.WantFewReads(t, db, "a message", 4000, func() error { deliver(); return nil })
 	d.Exec(t, db, `ANALYZE seambus_log`)
 	dialecttest.WantKeptPlans(t, db, deliver)

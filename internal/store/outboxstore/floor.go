@@ -50,9 +50,11 @@ type Epoch struct {
 
 // epochOf returns the two columns of a table's [Epoch].
 func epochOf(table string) string {
-	return `concat(` + dialect.ServerID + `, ' ', pg_relation_filenode('` + table + `')),
+	return `concat(` + dialect.ServerID + `, ' ', pg_relation_filenode('` + table + `'), ' ', pg_relation_filenode(` + sequenceOf(table) + `)),
   concat((SELECT xmin FROM seambus_outbox_locks WHERE name = 'operator'))`
 }
+
+func sequenceOf(table string) string { return `to_regclass('` + table + `_seq_seq')` }
 
 // TopAbove returns the highest sequence number, or floor if no row is above it.
 func (s *Store) TopAbove(ctx context.Context, floor int64) (top int64, e Epoch, err error) {
@@ -76,12 +78,14 @@ func (s *Store) Final(ctx context.Context, w *Writers, top int64, e Epoch) (int6
 }
 
 // final reads the locks of a table. An INSERT takes its lock before it takes a number, and keeps it
-// until its rows are visible. A prepared transaction may have had any name before.
+// until its rows are visible. A prepared transaction may have had any name before. If the sequence
+// has a cache, any session may have an unused number.
 func (s *Store) final(ctx context.Context, table string, w *Writers, top int64, e Epoch) (final int64, err error) {
-	open, err := collect(ctx, s, dbpool.Column[string], `SELECT CASE WHEN pid IS NULL THEN 'prepared' ELSE virtualtransaction END
+	open, err := collect(ctx, s, dbpool.Column[string], `SELECT CASE WHEN pid IS NULL THEN 'unknown' ELSE virtualtransaction END
 FROM pg_locks WHERE relation = CAST('`+table+`' AS regclass) AND mode = 'RowExclusiveLock'
-  AND database = (SELECT oid FROM pg_database WHERE datname = current_database())`)
-	stillOpen := slices.ContainsFunc(open, func(name string) bool { return name == "prepared" || slices.Contains(w.open, name) })
+  AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+UNION ALL SELECT 'unknown' FROM pg_sequence WHERE seqcache > 1 AND seqrelid = `+sequenceOf(table))
+	stillOpen := slices.ContainsFunc(open, func(name string) bool { return name == "unknown" || slices.Contains(w.open, name) })
 	switch {
 	case err != nil, stillOpen:
 		return 0, err

@@ -49,6 +49,23 @@ SELECT n, 't', 'x', n % 2 * 9e15 + n FROM generate_series(1, 4000) n`) // half a
 	dialecttest.WantKeptPlans(t, db, func() { wantDue(t, o, false) })
 }
 
+func TestNoFloorHoldsIfNewRowsCanGetLowerNumbers(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	db, o := newOutbox(t, d)
+	_, before, err := o.TopAbove(t.Context(), 0)
+	check(t, err)
+	d.Exec(t, db, `ALTER SEQUENCE seambus_outbox_seq_seq RESTART CACHE 20`)
+	_, after, err := o.TopAbove(t.Context(), 0)
+	check(t, err)
+	if after == before {
+		t.Error("the numbers have begun again in the same epoch")
+	}
+	if final, err := o.Final(t.Context(), new(store.Writers), 100, after); err != nil || final != 0 {
+		t.Errorf("sessions keep numbers for later, but those up to %d are final: %v", final, err)
+	}
+}
+
 func TestFloorHidesNoScheduledEvent(t *testing.T) {
 	t.Parallel()
 	d := dialecttest.Postgres(t)

@@ -180,7 +180,9 @@ func (c *commits) end(tx any) store.Mask {
 	ranges := c.open[tx]
 	if expected := c.expected[tx]; expected != 0 { // its first rows may be among the older ones
 		ranges |= expected | c.older
-		c.older = 0
+		if len(c.expected) == 1 {
+			c.older = 0
+		}
 	}
 	delete(c.open, tx)
 	delete(c.expected, tx)
