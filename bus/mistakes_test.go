@@ -14,6 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
@@ -80,6 +82,23 @@ func TestCallThatMeetsItsTimeoutNamesTheSetting(t *testing.T) {
 	ownTimeout := bus.On(func(context.Context, placed) error { return context.DeadlineExceeded })
 	if log := warningsOf(t, ownTimeout, bus.WithTimeout(5*time.Second)); strings.Contains(log, named) {
 		t.Errorf("the log blames the setting for the timeout of a client: %q", log)
+	}
+}
+
+func TestMiddlewareGetsTheHandlersOwnErrorAfterATimeout(t *testing.T) {
+	t.Parallel()
+	compares := func(next message.HandlerFunc) message.HandlerFunc {
+		return func(msg *message.Message) ([]*message.Message, error) {
+			_, err := next(msg)
+			if err != context.DeadlineExceeded { //nolint:errorlint // programs may compare it in this way
+				t.Errorf("the middleware gets %v", err)
+			}
+			return nil, err
+		}
+	}
+	hangs := bus.On(func(ctx context.Context, _ placed) error { <-ctx.Done(); return ctx.Err() })
+	if log := warningsOf(t, hangs, bus.WithTimeout(5*time.Second), bus.WithMiddleware(compares)); !strings.Contains(log, "timeout of 5s") {
+		t.Errorf("the log is %q", log)
 	}
 }
 
