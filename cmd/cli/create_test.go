@@ -12,6 +12,7 @@ import (
 	neturl "net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -205,8 +206,27 @@ func TestCreateWarnsOfLostEventsOnlyForTopicsThatWereInUse(t *testing.T) {
 			if out := printsAll(t, exitOK, create, "topic orders was in use before", "seambus verify --repair"); strings.Count(out, "warn") != 1 {
 				t.Errorf("after the loss:\n%s", out)
 			}
+			migrated := "sqlite://" + dir + "/migrated.db"
+			onlyLog := billingFile(t, "transport: sql://log\ndatabases: {log: {url: '"+migrated+"'}}")
+			printsAll(t, exitOK, []string{"migrate", "up", "--config", onlyLog}, "log: applied")
+			printsAll(t, exitOK, append(create, "--set", "databases.log.url="+migrated), "topic orders was in use before")
 		})
 	}
+}
+
+func TestCreateWarnsOfALostTopicWhoseRowsAreOld(t *testing.T) {
+	t.Parallel()
+	file := billingFile(t, fmt.Sprintf("transport: sql://main\noutboxes: {default: {}}\ndatabases: {main: {url: 'sqlite://%s/main.db'}}", t.TempDir()))
+	cfg, err := (&configFlags{file: file}).load()
+	succeeds(t, err)
+	s, err := config.Open(t.Context(), cfg)
+	succeeds(t, err)
+	succeeds(t, s.Outbox("").InTx(t.Context(), func(tx *sql.Tx) error {
+		return s.Outbox("").Record(t.Context(), tx, configtest.Orders(), slices.Repeat([]event.Event{configtest.Placed{}}, 1001)...)
+	}))
+	_, err = s.DB("main").Exec("UPDATE seambus_outbox SET state = 3, topic = CASE seq WHEN 1 THEN topic ELSE 'busy' END")
+	succeeds(t, errors.Join(err, s.Close()))
+	printsAll(t, exitOK, []string{"create", "--config", file}, "topic orders was in use before")
 }
 
 func TestOnlyABrokerThatWasInUseCanHaveLostEvents(t *testing.T) {

@@ -61,6 +61,7 @@ func (s *loadedService) source() *system.Source {
 	cfg := s.config
 	to := &system.Source{
 		Name: cfg.Service, Declared: subscriptionsIn(cfg), Retired: s.retired(),
+		Topics:    slices.AppendSeq(slices.Clone(cfg.Watch), maps.Keys(cfg.Topics)),
 		Route:     func(topic string) swap.Route { return swap.Route(cfg.Route(topic)) },
 		Databases: make(map[string]func(context.Context) (system.Database, error)),
 		Brokers:   make(map[string]func(context.Context) (system.Broker, error)),

@@ -25,12 +25,19 @@ var errNoFinder = errors.New("the transport cannot ask its broker for missing pa
 func Losses(ctx context.Context, sources []*Source) []Finding {
 	var uses []use
 	var found []Finding
+	var topics []string
 	all := make([]*collector, len(sources))
 	for i, s := range sources {
 		all[i] = newCollector(s)
 		defer all[i].close()
+		topics = append(topics, s.Topics...)
+		for _, sub := range s.Declared {
+			topics = append(topics, sub.Topic)
+		}
 	}
-	for i, own := range together.Each(all, func(c *collector) []use { return c.uses(ctx) }) {
+	slices.Sort(topics)
+	topics = slices.Compact(topics)
+	for i, own := range together.Each(all, func(c *collector) []use { return c.uses(ctx, topics) }) {
 		for _, u := range own {
 			u.at = i
 			uses = append(uses, u)
@@ -51,17 +58,19 @@ func Losses(ctx context.Context, sources []*Source) []Finding {
 	return append(found, slices.Concat(lost...)...)
 }
 
-// use is a subscription that an inbox knows or, without a group, a topic that an outbox has published.
+// use is a subscription that an inbox knows or, without a group, a topic that an outbox may have published.
 type use struct {
 	transport.Subscription
 
 	at       int
 	inMemory bool // see Subscription
+	// published is nil for a group. It may scan the outbox, so it is called only if the topic may be missing.
+	published func() (bool, error)
 	// stored reads the route of the group's progress or the outbox's plan.
 	stored func() (swap.Route, error)
 }
 
-func (c *collector) uses(ctx context.Context) (all []use) {
+func (c *collector) uses(ctx context.Context, topics []string) (all []use) {
 	c.failed("configuration", c.source.Err)
 	c.failed("inbox", c.readSubscriptions(ctx))
 	for _, sub := range c.Subscriptions {
@@ -74,13 +83,21 @@ func (c *collector) uses(ctx context.Context) (all []use) {
 		}
 	}
 	for _, box := range c.source.Outboxes {
-		_, topics, err := c.topics(ctx, box.Tables)
+		_, db, err := c.tables(ctx, box.Tables)
 		c.failed("outboxes."+box.Name, err)
-		for _, t := range slices.DeleteFunc(topics, func(t outboxstore.Topic) bool { return !t.Published }) {
-			all = append(all, use{Subscription: transport.Subscription{Topic: t.Name}, stored: func() (swap.Route, error) {
+		if db == nil {
+			continue
+		}
+		store, err := outboxstore.Open(ctx, db, box.Prefix, outboxstore.Patience)
+		if c.failed("outboxes."+box.Name, err) {
+			continue
+		}
+		for _, topic := range topics {
+			published := func() (bool, error) { return store.HasPublished(ctx, topic) }
+			all = append(all, use{Subscription: transport.Subscription{Topic: topic}, published: published, stored: func() (swap.Route, error) {
 				d := c.database(ctx, box.Database)
 				plans, err := outboxstore.Routes{SQL: dbpool.NewRunner(d.DB, d.dialect, box.Prefix), In: d.DB}.Plans(ctx)
-				return plans[t.Name].Route, err
+				return plans[topic].Route, err
 			}})
 		}
 	}
@@ -90,9 +107,16 @@ func (c *collector) uses(ctx context.Context) (all []use) {
 func (c *collector) losses(ctx context.Context, u use) (found []Finding) {
 	route, fallback := c.source.Route(u.Topic), c.source.Route("").Transport
 	for _, name := range route.Names() {
-		lacks, err := c.broker(ctx, name).lacks(ctx, u.Subscription)
+		lacks, err := c.lacks(ctx, c.broker(ctx, name), u.Subscription)
 		if err == nil && !lacks {
 			continue
+		}
+		if u.published != nil {
+			published, unread := u.published()
+			if unread == nil && !published {
+				return nil
+			}
+			err = cmp.Or(err, unread)
 		}
 		if route != (swap.Route{Transport: fallback}) { // otherwise the user may have no right on the routes
 			stored, unread := u.stored()
@@ -111,16 +135,18 @@ func (c *collector) losses(ctx context.Context, u use) (found []Finding) {
 }
 
 // lacks reports whether the broker lacks a part that a group needs or, for an empty group, the topic itself.
-func (b *askedBroker) lacks(ctx context.Context, sub transport.Subscription) (bool, error) {
+func (c *collector) lacks(ctx context.Context, b *askedBroker, sub transport.Subscription) (bool, error) {
 	finder, finds := b.Transport.(transport.Finder)
 	switch {
 	case b.noTables, errors.Is(b.err, ErrNoFile):
 		return true, nil
 	case b.err != nil, b.Process != "":
 		return false, b.err
+	case b.groups != nil && sub.Group == "":
+		return c.logLacks(ctx, b.Tables, sub.Topic)
 	case b.groups != nil:
 		_, listed := b.groups[sub]
-		return sub.Group != "" && !listed, nil
+		return !listed, nil
 	case !finds:
 		return false, errNoFinder
 	case sub.Group == "":
@@ -128,6 +154,14 @@ func (b *askedBroker) lacks(ctx context.Context, sub transport.Subscription) (bo
 	}
 	part, err := finder.FindMissing(ctx, sub.Topic, sub.Group)
 	return part != "", err
+}
+
+// logLacks reports whether the transport sql lacks a topic. Its groups do not tell, because a topic may have none.
+func (c *collector) logLacks(ctx context.Context, log *Tables, topic string) (lacks bool, err error) {
+	const noPartitions = `SELECT count(*) = 0 FROM seambus_log_partitions WHERE topic = $1`
+	d := c.database(ctx, log.Database)
+	err = dbpool.NewRunner(d.DB, d.dialect, log.Prefix).Row(ctx, d.DB, noPartitions, topic).Scan(&lacks)
+	return lacks, err
 }
 
 // LacksTopic reports whether a broker is known to lack a topic. A transport answers only for a group. If two

@@ -27,6 +27,8 @@ type Source struct {
 	Declared, Retired []transport.Subscription
 	Inbox             *Tables // may be nil
 	Outboxes          []OutboxSource
+	// Topics are those that the service names outside its subscriptions.
+	Topics []string
 
 	// Route returns the transports of a topic. The empty name stands for the default.
 	Route func(topic string) swap.Route

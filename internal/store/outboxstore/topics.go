@@ -11,8 +11,8 @@ const topicRows = 1000
 // Topic describes the latest rows of one topic.
 type Topic struct {
 	Name string
-	// Published is true if a broker has accepted a row. Waits is true if one is pending, held or failed.
-	Published, Waits bool
+	// Waits is true if a row is pending, held or failed.
+	Waits bool
 	// Untimed is true if a pending row has no time.
 	Untimed bool
 }
@@ -21,10 +21,19 @@ type Topic struct {
 // topics to which its program publishes, so the commands learn them here.
 func (s *Store) LatestTopics(ctx context.Context) ([]Topic, error) {
 	return collect(ctx, s, func(rows *sql.Rows) (t Topic, err error) {
-		err = rows.Scan(&t.Name, &t.Published, &t.Waits, &t.Untimed)
+		err = rows.Scan(&t.Name, &t.Waits, &t.Untimed)
 		return t, err
-	}, `SELECT topic, count(CASE WHEN state = 3 THEN 1 END) > 0, count(CASE WHEN state < 3 THEN 1 END) > 0,
+	}, `SELECT topic, count(CASE WHEN state < 3 THEN 1 END) > 0,
   count(CASE WHEN state = 0 AND coalesce(recorded, 0) = 0 THEN 1 END) > 0
 FROM (SELECT topic, state, {micros created_at} AS recorded FROM seambus_outbox ORDER BY seq DESC LIMIT $1) latest
 GROUP BY topic ORDER BY topic`, topicRows)
+}
+
+// HasPublished reports whether the outbox still has a published row of a topic. It may scan the table.
+func (s *Store) HasPublished(ctx context.Context, topic string) (bool, error) {
+	found, err := collect(ctx, s, func(rows *sql.Rows) (one int, err error) {
+		err = rows.Scan(&one)
+		return one, err
+	}, `SELECT 1 FROM seambus_outbox WHERE topic = $1 AND state = 3 LIMIT 1`, topic)
+	return len(found) > 0, err
 }
