@@ -90,7 +90,7 @@ func TestMiddlewareGetsTheHandlersOwnErrorAfterATimeout(t *testing.T) {
 	compares := func(next message.HandlerFunc) message.HandlerFunc {
 		return func(msg *message.Message) ([]*message.Message, error) {
 			_, err := next(msg)
-			if err != context.DeadlineExceeded { //nolint:errorlint // programs may compare it in this way
+			if err != context.DeadlineExceeded { // programs may compare it in this way
 				t.Errorf("the middleware gets %v", err)
 			}
 			return nil, err
