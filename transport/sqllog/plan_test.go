@@ -13,7 +13,7 @@ import (
 
 func TestMembersKeepPlansThatSuitAGrowingLog(t *testing.T) {
 	t.Parallel()
-	d := dialecttest.Postgres(t)
+	d := dialecttest.PostgresAlone(t, "plans")
 	db, other := d.Migrated(t, dialect.SetLog), d.Open(t)
 	db.SetMaxOpenConns(1)
 	fill := func(from, to int) {
@@ -21,6 +21,7 @@ func TestMembersKeepPlansThatSuitAGrowingLog(t *testing.T) {
 FROM generate_series($1 + 0, $2) n`, from, to)
 	}
 	d.Exec(t, db, `ALTER TABLE seambus_log SET (autovacuum_enabled = off)`)
+	d.Exec(t, db, `ALTER TABLE seambus_log_positions SET (autovacuum_enabled = off)`)
 	fill(1, 60) // autovacuum analyzes a table after 50 rows
 	d.Exec(t, db, `ANALYZE seambus_log`)
 	tr := openQuiet(t, db, sqllog.WithCommitInterval(time.Millisecond), sqllog.WithPoll(time.Hour))

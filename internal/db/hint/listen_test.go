@@ -2,7 +2,6 @@ package hint
 
 import (
 	"database/sql"
-	"errors"
 	"runtime"
 	"strings"
 	"sync"
@@ -219,17 +218,9 @@ func TestServerEndsTheSessionOfAFrozenListener(t *testing.T) {
 	if testing.Short() || runtime.GOOS != "linux" {
 		t.Skip("it takes 30 seconds, and needs Linux")
 	}
-	d := dialecttest.Postgres(t)
-	d.NeedSuperuser(t)
-	// In a database of its own the snapshot disturbs no other test. The database stays, because DROP DATABASE
-	// waits for a checkpoint of the whole server.
-	const name, exists = "seambus_frozen_listener", "42P04"
-	_, err := d.Open(t).ExecContext(t.Context(), `CREATE DATABASE `+name)
-	if refusal, ok := errors.AsType[*pgconn.PgError](err); !ok || refusal.Code != exists {
-		check(t, err)
-	}
+	d := dialecttest.PostgresAlone(t, "frozen") // so that the snapshot disturbs no other test
 	freeze := func() *party {
-		p := open(t, openWith(t, func(c *pgx.ConnConfig) { c.Database, c.RuntimeParams["search_path"] = name, "public" }), newTable())
+		p := open(t, d.Open(t), newTable())
 		var running sync.WaitGroup
 		t.Cleanup(running.Wait)
 		running.Go(func() { p.Listen(t.Context(), Source{}, func(Hint) { <-t.Context().Done() }) })

@@ -21,7 +21,7 @@ func wantDue(t *testing.T, o *store.Store, want bool) {
 
 func TestScheduledEventsThatHaveGoneAreNotReadBesideAnOldSnapshot(t *testing.T) {
 	t.Parallel()
-	d := dialecttest.Postgres(t)
+	d := dialecttest.PostgresAlone(t, "plans")
 	db, o := newOutbox(t, d)
 	db.SetMaxOpenConns(1)
 	dialecttest.KeepSnapshot(t, d.Open(t))

@@ -10,7 +10,7 @@ import (
 
 func TestReadKeepsAPlanThatSuitsAGrowingTable(t *testing.T) {
 	t.Parallel()
-	d := dialecttest.Postgres(t)
+	d := dialecttest.PostgresAlone(t, "plans")
 	db := d.Migrated(t, dialect.SetWatch)
 	s, position := filled(t, db, make([]watchstore.Copy, 60)...) // autovacuum analyzes a table after 50 rows
 	db.SetMaxOpenConns(1)

@@ -25,7 +25,28 @@ func PgBouncer(tb testing.TB) (direct, pooled Database) {
 		return Database{Name: dialect.Postgres, Driver: "pgx", DSN: u.String(), schema: "public"}
 	}
 	direct, pooled = at(PostgresVariable), at("SEAMBUS_TEST_PGBOUNCER_URL")
+	reserve(tb, name, direct)
+	return direct, pooled
+}
 
+// PostgresAlone returns an empty database that no other test uses meanwhile. Tests with the same purpose
+// use it one after the other. It needs a superuser.
+func PostgresAlone(tb testing.TB, purpose string) Database {
+	tb.Helper()
+	d := Database{Name: dialect.Postgres, Driver: "pgx", DSN: testlevel.Server(tb, PostgresVariable), schema: "public"}
+	d.NeedSuperuser(tb)
+	u, err := url.Parse(d.DSN)
+	check(tb, err)
+	name := "seambus_test_" + purpose
+	u.Path = "/" + name
+	d.DSN = u.String()
+	reserve(tb, name, d)
+	return d
+}
+
+// reserve creates or empties the database d, and keeps other tests away until this one ends.
+func reserve(tb testing.TB, name string, d Database) {
+	tb.Helper()
 	lock, err := Database{Driver: "pgx", DSN: testlevel.Server(tb, PostgresVariable)}.Open(tb).Conn(tb.Context())
 	check(tb, err)
 	tb.Cleanup(func() { dbpool.Discard(lock) })
@@ -41,6 +62,9 @@ func PgBouncer(tb testing.TB) (direct, pooled Database) {
 	tb.Cleanup(func() { // PgBouncer would keep its sessions for the next test
 		run(lock, `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '`+name+`' AND backend_type = 'client backend'`)
 	})
-	run(direct.Open(tb), `DROP SCHEMA public CASCADE; CREATE SCHEMA public`)
-	return direct, pooled
+	db := d.Open(tb)
+	if run(db, `SELECT WHERE current_database() = '`+name+`'`) == 0 {
+		tb.Fatalf("%s names its database in a parameter: write it in the path", PostgresVariable)
+	}
+	run(db, `DROP SCHEMA public CASCADE; CREATE SCHEMA public`)
 }

@@ -111,7 +111,8 @@ func pagesRead(tb testing.TB, db *sql.DB) (sum int64) {
 }
 
 // WantKeptPlans calls task twelve times, and fails the test if PostgreSQL still plans one of its statements
-// in the last four calls. Plans belong to a session, so db must be limited to one connection.
+// in the last four calls. Plans belong to a session, so db must be limited to one connection. Each new schema
+// discards all plans of its database, so db must come from [PostgresAlone].
 func WantKeptPlans(tb testing.TB, db *sql.DB, task func()) {
 	tb.Helper()
 	for range 8 { // the first five calls are always planned
