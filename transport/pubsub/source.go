@@ -1,6 +1,7 @@
 package pubsub
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,18 +59,32 @@ func (t *Transport) open(ctx context.Context, sub *delivery.Subscription) (deliv
 	return s, nil
 }
 
-func (s *source) run(ctx context.Context, c *connection) {
+// run reads from all subscribers until ctx ends. The start waits only for the first one, so a
+// subscription also works if the broker refuses further connections.
+func (s *source) run(ctx context.Context, first *connection) {
 	defer close(s.stopped)
-	for ; c != nil; c = s.reconnect(ctx) {
+	errs := make([]error, min(max(s.t.cfg.MaxSubscribers, 1), s.sub.Concurrency))
+	var others sync.WaitGroup
+	for i := 1; i < len(errs); i++ {
+		others.Go(func() { errs[i] = s.read(ctx, s.connectAfter(ctx, 0)) })
+	}
+	errs[0] = s.read(ctx, first)
+	others.Wait()
+	s.err = cmp.Or(errs...)
+}
+
+// read receives from c, and replaces it if it ends. It returns the error of the last close.
+func (s *source) read(ctx context.Context, c *connection) error {
+	for ; c != nil; c = s.connectAfter(ctx, reconnectAfter) {
 		s.receive(ctx, c)
 		if ctx.Err() != nil {
 			s.awaitAcks()
-			s.err = c.close()
-			return
+			return c.close()
 		}
 		c.cancel()
 		s.failed(errors.Join(errEnded, c.close()))
 	}
+	return nil
 }
 
 func (s *source) receive(ctx context.Context, c *connection) {
@@ -103,13 +118,13 @@ func (s *source) add(ctx context.Context, c *connection, msg *message.Message) e
 	return s.lanes.Add(ctx, transport.Key(msg), r)
 }
 
-// reconnect returns nil when ctx ends.
-func (s *source) reconnect(ctx context.Context) *connection {
-	for {
+// connectAfter tries to connect until it succeeds. It returns nil when ctx ends.
+func (s *source) connectAfter(ctx context.Context, pause time.Duration) *connection {
+	for ; ; pause = reconnectAfter {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(reconnectAfter):
+		case <-time.After(pause):
 		}
 		c, err := s.connect(ctx)
 		if err == nil || ctx.Err() != nil {

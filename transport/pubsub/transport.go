@@ -7,8 +7,9 @@
 // [transport.ErrLeaseLost]. A shutdown closes the Pub/Sub's subscriber after the handlers have
 // finished.
 //
-// The Pub/Sub decides how many messages run at the same time. Many deliver the next one only after
-// an ack, so other keys may wait for a slow or failing message.
+// Many Pub/Subs give a subscriber the next message only after an ack. Set MaxSubscribers in [Config]
+// to handle several at the same time. A bus moves an event that keeps failing into its inbox; without
+// an inbox, other keys may wait for that event.
 package pubsub
 
 import (
@@ -39,6 +40,12 @@ type Config struct {
 	// one topic, and closes it afterwards unless it is also the Publisher. If the subscriber keeps
 	// logging errors to log, the transport reports a stall. Default: the transport only publishes.
 	Subscriber func(group string, log watermill.LoggerAdapter) (message.Subscriber, error)
+	// MaxSubscribers limits the subscribers of one subscription, which otherwise has as many as its
+	// concurrency. Raise it if a subscriber gets one message at a time, as on Redis Streams and AMQP.
+	// The subscribers of a group must share its messages, and the function Subscriber must be safe for
+	// concurrent use. Unless Ordered is true, events of a key then overtake each other also in a
+	// single process. Default: 1.
+	MaxSubscribers int
 
 	// Ordered promises that no member of a group gets a message before the previous one with the
 	// same [transport.Key] was acknowledged. The transport cannot check this; package transporttest
@@ -93,8 +100,15 @@ func New(cfg Config) (*Transport, error) {
 	if cfg.Topic == nil {
 		cfg.Topic = func(topic string) string { return topic }
 	}
+	_, isChannel := cfg.Publisher.(*gochannel.GoChannel)
+	switch {
+	case cfg.MaxSubscribers < 0:
+		return nil, fmt.Errorf("%s: MaxSubscribers is %d, want zero for the default or more", cfg.Name, cfg.MaxSubscribers)
+	case cfg.MaxSubscribers > 1 && isChannel:
+		return nil, fmt.Errorf("%s: a GoChannel gives each message to all its subscribers: leave out MaxSubscribers", cfg.Name)
+	}
 	t := &Transport{cfg: cfg}
-	if _, is := cfg.Publisher.(*gochannel.GoChannel); is || cfg.InProcess {
+	if isChannel || cfg.InProcess {
 		t.cfg.InProcess, t.unsettled = true, newUnsettled()
 	}
 	t.engine = delivery.New(cfg.Name, t.open, cfg.Logger)
