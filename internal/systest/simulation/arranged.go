@@ -70,6 +70,12 @@ func LostAnswersOnTheLog() *Plan {
 	return p
 }
 
+// RepairOfAnEventThatADueOneHasPassed returns a plan for a server. A scheduled event is handled while a
+// transaction of its key is open. That transaction's event has the lower number, and the broker loses it.
+func RepairOfAnEventThatADueOneHasPassed() *Plan {
+	return arranged(single, nil, lossBehindDueEvent{})
+}
+
 func onLog(partitions int, p *Plan) *Plan {
 	p.features, p.broker = append(p.features, "sql"), memory.Kafka
 	p.log = logSettings{Partitions: partitions, Lease: 3 * time.Second, Commit: 20 * time.Millisecond, Poll: 100 * time.Millisecond}
@@ -107,4 +113,18 @@ func (lossesAndCopy) run(w *world) {
 	if _, err := w.round([]script{{LosesConnection: true}, {LosesConnection: true}}); w.ok("round", err) {
 		lateCopy{}.run(w)
 	}
+}
+
+type lossBehindDueEvent struct{}
+
+func (lossBehindDueEvent) run(w *world) {
+	due := write{topic: "orders", key: "k0", records: true, delay: 20 * time.Millisecond}
+	late := write{topic: "orders", key: "k0", records: true, beforeCommit: func() {
+		writes{List: []write{due}}.run(w)
+		if !await.Until(func() bool { return w.count(`effects`) == 1 }) {
+			w.ok("wait for the scheduled event", errors.New("it has no effect"))
+		}
+	}}
+	await.Until(w.repairable)
+	loss{writes{List: []write{late}}}.run(w)
 }

@@ -135,6 +135,18 @@ func TestARepairOvertakesEventsFromBeforeTheGroupOnlyOnRequest(t *testing.T) {
 	}
 }
 
+func TestTheRunbookRepairsAnEventThatADueOneHasPassed(t *testing.T) {
+	t.Parallel()
+	h := simulation.Run(t, dialecttest.Postgres(t), simulation.RepairOfAnEventThatADueOneHasPassed(), *patience)
+	if found := model.Check(h); len(found) > 0 {
+		t.Fatal(report(h, found))
+	}
+	refused := slices.ContainsFunc(h.Comparisons, func(c model.Comparison) bool { return c.Rows[0].Refused == 1 })
+	if !refused || len(h.Forced) > 0 {
+		t.Errorf("refused first: %t, exempt from the order: %v; want a refusal and no exemption", refused, h.Forced)
+	}
+}
+
 func TestDeadlinesOnAnOpaqueBrokerKeepThePromises(t *testing.T) {
 	t.Parallel()
 	const n = 257262396
