@@ -19,7 +19,7 @@ import (
 // only these.
 //
 // When ctx ends or the process gets SIGTERM or SIGINT, Serve stops as [App.RunWith] does. Requests
-// and handlers have drain_timeout (30 s), plus five seconds if /readyz was ever asked. A second signal
+// and handlers have drain_timeout (30 s), plus five seconds if a probe was ever asked. A second signal
 // ends the process at once. A request that would run longer must watch [App.Stopping].
 //
 // Serve returns nil after a clean stop. In each case the app is closed afterwards.

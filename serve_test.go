@@ -118,7 +118,31 @@ func TestStoppingServiceIsUnreadyBeforeItsPortCloses(t *testing.T) {
 	})
 }
 
-func TestServiceWithoutAReadinessProbeStopsAtOnce(t *testing.T) {
+// Some load balancers ask only /healthz.
+func TestEitherProbeKeepsThePortOpenForFiveSeconds(t *testing.T) {
+	t.Parallel()
+	for _, probe := range []string{"/healthz", "/readyz"} {
+		synctest.Test(t, func(t *testing.T) {
+			get, stop, ended := serveOnPipes(t)
+			get(probe)
+			stop()
+			await.Virtual(5*time.Second - time.Millisecond)
+			if answer := get("/orders"); answer.status != http.StatusOK {
+				t.Errorf("%s was asked, but a request within five seconds got %+v", probe, answer)
+			}
+			await.Virtual(time.Millisecond)
+			synctest.Wait()
+			if answer := get("/orders"); answer != (reply{}) {
+				t.Errorf("%s was asked, and a request after five seconds got %+v", probe, answer)
+			}
+			if err := <-ended; err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+func TestServiceWithoutAProbeStopsAtOnce(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		get, stop, ended := serveOnPipes(t)

@@ -24,8 +24,8 @@ func (a App) Run(ctx context.Context) error { return a.RunWith(ctx, nil) }
 // bus fails, or when Close is called:
 //
 //  1. No new handler of an event begins, the relays stop, and /readyz fails.
-//  2. If /readyz was ever asked, serve goes on for five seconds, or for drain_timeout if that is
-//     shorter. Then its context ends, and so does [App.Stopping].
+//  2. If /healthz or /readyz was ever asked, serve goes on for five seconds, or for drain_timeout
+//     if that is shorter. Then its context ends, and so does [App.Stopping].
 //  3. Running handlers and requests have drain_timeout (30 s) more to finish. Then handlers
 //     are cancelled, and have five seconds to return. serve must end its own requests by then.
 //  4. When serve has returned, the watchers end, and the broker and the databases close. Close does not
@@ -69,7 +69,7 @@ type frontend struct {
 func (f *frontend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ready, live := r.URL.Path == health.ReadyPath, r.URL.Path == health.LivePath
 	if !f.stop.Unready() || !ready && !live {
-		if ready {
+		if ready || live {
 			f.stop.Probed()
 		}
 		f.health.ServeHTTP(w, r)

@@ -242,7 +242,8 @@ func (o *Owner) closeAndLog() {
 	}
 }
 
-// Probed notes that /readyz was asked. A load balancer may then send the requests, and gets [Notice].
+// Probed notes that /healthz or /readyz was asked. A load balancer may then send the requests,
+// and gets [Notice].
 func (o *Owner) Probed() { o.probed.Store(true) }
 
 // Unready reports whether a service has begun to stop.
