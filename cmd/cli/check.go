@@ -35,8 +35,10 @@ func checkCommand(own ownDrivers) *cobra.Command {
 		Long: `Reads a configuration as a service would, with the same environment variables, and checks it: Do databases and broker answer? Are the
 tables migrated? Do topics and queues exist? Are the rights on them sufficient, and the limits of the servers high enough? Are ids kept
 for as long as the broker may deliver an event again? The command prints all problems at once, each with file, line and remedy. It never
-prints secrets. It cannot check the topics to which a program publishes, or that the program has a handler for each subscription, because
-only the program knows these. The program checks them when it starts.
+prints secrets.
+
+The command does not see your code. It checks the topics that the file names, and those in the latest 1,000 rows of each outbox. So it
+misses a topic that is in neither place. The program itself checks at its start that it has a handler for each subscription.
 
 With several --config the command also compares the services: A topic and group must have one inbox, each subscription must get what the
 given producers publish, and all pools on one server must fit into its limits. What it cannot compare is "unknown", and is not a problem.
