@@ -48,7 +48,7 @@ func TestQuickstart(t *testing.T) {
 
 func TestReadmeShowsLinesOfThisProgram(t *testing.T) {
 	t.Parallel()
-	doctest.Same(t, 2, "../../README.md", "main.go")
+	doctest.Same(t, 3, "../../README.md", "main.go")
 }
 
 func TestReadmeBeginsWithTheDemoAndTheTests(t *testing.T) {
