@@ -3,8 +3,6 @@ package sqs_test
 import (
 	"context"
 	"fmt"
-	"os"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -12,21 +10,32 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/doctest"
+	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
 )
 
-// filesOfManual returns the producer's file and the consumer's file in docs/reference/sqs.md.
-func filesOfManual(t *testing.T) (producer, consumer string) {
+// filesOfManual returns the configuration files in docs/reference/sqs.md.
+func filesOfManual(t *testing.T) (production, producer, consumer string) {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/reference/sqs.md")
+	files := doctest.Blocks(t, "../../docs/reference/sqs.md", "yaml")
+	if len(files) != 3 {
+		t.Fatalf("the page has %d files, want 3", len(files))
+	}
+	return files[0], files[1], files[2]
+}
+
+func TestProductionFileOfTheManualGoesThroughSNS(t *testing.T) {
+	t.Parallel()
+	file, _, _ := filesOfManual(t)
+	env := []string{"DATABASE_URL=sqlite://main.db"}
+	c, err := config.Parse("seambus.yaml", []byte(file), config.WithEnvironment(env), config.WithDrivers(sqs.Driver))
 	if err != nil {
 		t.Fatal(err)
 	}
-	files := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-	if len(files) != 2 {
-		t.Fatalf("the page has %d files, want 2", len(files))
+	if s, ok := c.Transport.Settings.(*sqs.Settings); !ok || s.Fanout != "sns" || s.Endpoint != "" {
+		t.Errorf("want SNS at the endpoint of AWS in\n%s", file)
 	}
-	return files[0][1], files[1][1]
 }
 
 // parsed reads a file whose service has a new database.
@@ -47,7 +56,7 @@ func TestProducerAndConsumerOfTheManualRun(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := fakeaws.New()
-			producer, consumer := filesOfManual(t)
+			_, producer, consumer := filesOfManual(t)
 			with := strings.NewReplacer("  sqs:\n", "  sqs:\n"+settings)
 			configs := []*config.Config{parsed(t, b, with.Replace(producer)), parsed(t, b, with.Replace(consumer))}
 			if found, err := config.Examine(t.Context(), configs[0]); err != nil || !strings.Contains(fmt.Sprint(found.Warnings), "does not exist") ||
