@@ -9,7 +9,8 @@ theme:
   name: material
   custom_dir: ../site/theme # from .site, where scripts/site puts this file
   font: false # the site loads nothing from other servers
-  features: [navigation.tabs, navigation.sections, navigation.footer, content.code.copy, search.highlight]
+  # toc.integrate puts the headings of a page into the left column, which leaves more room for code.
+  features: [navigation.tabs, navigation.sections, navigation.footer, toc.integrate, content.code.copy, search.highlight]
   palette:
     - media: "(prefers-color-scheme: light)"
       scheme: default
@@ -22,6 +23,7 @@ theme:
       accent: blue
       toggle: {icon: material/weather-sunny, name: Use light colours}
 extra_css: [site.css]
+extra_javascript: [tables.js]
 
 plugins:
   - search:
