@@ -138,17 +138,31 @@ func (w withoutOrder) Capabilities() transport.Capabilities {
 	return caps
 }
 
-func TestFailingEventHoldsNoKeyOnATransportWithoutOrder(t *testing.T) {
+func TestOnlyOlderEventsPassAFailingOneOnATransportWithoutOrder(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		w := &waitingRoom{flow: newFlow(t), t: t}
+	inWaitingRoom(t, func(t *testing.T, w *waitingRoom) {
+		var next atomic.Uint64 // the only version that succeeds
 		b := newBus(t, withoutOrder{w.tr}, bus.WithInbox(w.in), bus.WithAnyOrder())
-		bus.Handle(b, w.topic, "g", failFirst, bus.Ignore[delivered]())
+		bus.Handle(b, w.topic, "g", func(_ context.Context, e placed) error {
+			if next.CompareAndSwap(e.N, e.N+1) {
+				return nil
+			}
+			return errTomorrow
+		}, bus.Ignore[delivered]())
 		w.now = start(t, b)
-		defer w.stop()
+		w.publish(placedEvent(1, 3), placedEvent(1, 4), placedEvent(1, 2))
+		w.await("e-1.3:ready:1 e-1.4:held:0 e-1.2:held:0")
+		w.order(w.in.TryNow, "e-1.3")
+		w.await("e-1.3:ready:2 e-1.4:held:0 e-1.2:ready:1")
 		w.publish(placedEvent(1, 1))
-		await.Virtual(time.Minute)
-		wantParked(t, w.flow, "")
+		w.await("e-1.3:ready:2 e-1.4:held:0 e-1.2:ready:1 e-1.1:held:0")
+		next.Store(1)
+		w.order(w.in.TryNow, "e-1.2")
+		w.order(w.in.TryNow, "e-1.3")
+		w.await("")
+		if next.Load() != 5 {
+			t.Errorf("version %d was not handled", next.Load())
+		}
 	})
 }
 

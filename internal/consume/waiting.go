@@ -29,6 +29,8 @@ type Waiting struct {
 	// Handler and Holds are what a dead letter of the subscription would have.
 	Handler string `json:"handler,omitempty"`
 	Holds   bool   `json:"holds,omitempty"`
+	// Unordered is true if the transport keeps no order, so older events may be parked behind this one.
+	Unordered bool `json:"unordered,omitempty"`
 	// Hurried is not zero if an operator has asked for an attempt. Each request has its own number.
 	Hurried int64 `json:"hurried,omitempty"`
 }

@@ -44,7 +44,7 @@ type Config struct {
 	// concurrency. Raise it if a subscriber gets one message at a time, as on Redis Streams and AMQP.
 	// The subscribers of a group must share its messages, and the function Subscriber must be safe for
 	// concurrent use. Unless Ordered is true, events of a key then overtake each other also in a
-	// single process. Default: 1.
+	// single process. With InProcess, more than one is an error. Default: 1.
 	MaxSubscribers int
 
 	// Ordered promises that no member of a group gets a message before the previous one with the
@@ -101,15 +101,16 @@ func New(cfg Config) (*Transport, error) {
 		cfg.Topic = func(topic string) string { return topic }
 	}
 	_, isChannel := cfg.Publisher.(*gochannel.GoChannel)
+	cfg.InProcess = cfg.InProcess || isChannel
 	switch {
 	case cfg.MaxSubscribers < 0:
 		return nil, fmt.Errorf("%s: MaxSubscribers is %d, want zero for the default or more", cfg.Name, cfg.MaxSubscribers)
-	case cfg.MaxSubscribers > 1 && isChannel:
-		return nil, fmt.Errorf("%s: a GoChannel gives each message to all its subscribers: leave out MaxSubscribers", cfg.Name)
+	case cfg.MaxSubscribers > 1 && cfg.InProcess: // a GoChannel would give each message to all of them
+		return nil, fmt.Errorf("%s: a Pub/Sub in this process has one subscriber for each subscription: leave out MaxSubscribers", cfg.Name)
 	}
 	t := &Transport{cfg: cfg}
-	if isChannel || cfg.InProcess {
-		t.cfg.InProcess, t.unsettled = true, newUnsettled()
+	if cfg.InProcess {
+		t.unsettled = newUnsettled()
 	}
 	t.engine = delivery.New(cfg.Name, t.open, cfg.Logger)
 	t.publisher = newPublisher(t)

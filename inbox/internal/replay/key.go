@@ -48,21 +48,34 @@ func (r *replay) step(lease inboxstore.Lease, renew <-chan time.Time) (more bool
 		return false, err
 	case !found || !inboxstore.Replay.AllowedIn(inboxstore.State(head.State)):
 		return false, r.Transact(r.taking, func(tx *sql.Tx) error { return r.Store.EndReplay(r.taking, tx, lease) })
-	case head.Waiting != nil && head.Waiting.Due.Sub(head.Read) > time.Millisecond: // databases round times
+	case !isDue(&head):
 		// The key was due for an earlier event.
 		return false, r.wait(lease, &head, nil, head.Waiting.Due.Sub(head.Read))
+	case head.Waiting != nil && head.Waiting.Unordered:
+		if err := r.replayOvertaken(lease, &head, renew); err != nil {
+			return false, err
+		}
 	}
 	acked, failed, delay := r.deliver(lease, &head, renew)
 	if acked == nil {
 		return false, r.wait(lease, &head, failed, delay)
 	}
+	return true, r.remove(&head, acked)
+}
+
+func isDue(p *inboxstore.Parked) bool {
+	return p.Waiting == nil || p.Waiting.Due.Sub(p.Read) <= time.Millisecond // databases round times
+}
+
+// remove makes sure that an acknowledged event is no longer parked.
+func (r *replay) remove(p *inboxstore.Parked, acked *consume.Parked) error {
 	if acked.Settled {
-		return true, nil
+		return nil
 	}
 	// If the subscription ignores this type of event, the message was acknowledged without the
 	// middleware, and the event is still parked.
-	_, err = r.Store.Take(r.writing, r.DB, head.Sequence, head.Revision, head.Server)
-	return true, err
+	_, err := r.Store.Take(r.writing, r.DB, p.Sequence, p.Revision, p.Server)
+	return err
 }
 
 // deliver sends one event to the handler and waits until it is acked or nacked. Meanwhile it renews

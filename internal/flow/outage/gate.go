@@ -49,6 +49,8 @@ type Event struct {
 	Batched bool
 	// Movable is true if the queue of its key can fill a partition, and an inbox can take it.
 	Movable bool
+	// Blocks is true if newer events may not arrive while it is on the broker, and an inbox can take it.
+	Blocks bool
 }
 
 type eventID struct{ source, id string }
@@ -124,14 +126,19 @@ func (g *Gate) Ask(now time.Time, e Event) Answer {
 	if g.waitedOut(now, m) || m.successes != g.successes && g.pace.useless(now) {
 		return Answer{Ticket: Ticket{Alone: true}}
 	}
-	if g.stop.hasFewKeys(now, e) && e.Movable && !m.moved { // behind a moved event, no handler is called
+	// An event that blocks newer ones moves only after a failure, so the probes limit what the inbox gets.
+	blocks := e.Blocks && now.Sub(g.stop.since) >= fewKeysAfter
+	hidesOthers := g.stop.hasFewKeys(now, e) && e.Movable || blocks && m.failed
+	if hidesOthers && !m.moved { // behind a moved event, no handler is called
 		m.moved = true
 		return Answer{Ticket: Ticket{Alone: true, Move: true}}
 	}
 	if m.polls > 0 && m.polls <= pollsMost && now.Sub(g.stop.since) < pollsFor {
 		return Answer{Ticket: Ticket{Alone: true}}
 	}
-	return g.stop.ask(now, e, m.failed)
+	answer := g.stop.ask(now, e, m.failed)
+	answer.Ticket.Move = blocks
+	return answer
 }
 
 // Used reports whether an event has ever failed. Before that, only [Gate.Failed] needs to be called.

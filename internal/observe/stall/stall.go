@@ -31,9 +31,14 @@ type failures struct {
 }
 
 // Failed notes the failure of a try that began at this time.
-func (w *Watch) Failed(began time.Time, cause error) {
+func (w *Watch) Failed(began time.Time, cause error) { w.note(began, cause, 0) }
+
+// Waits is [Watch.Failed] for work that stands still during the pause before its next try.
+func (w *Watch) Waits(cause error, pause time.Duration) { w.note(time.Now(), cause, pause) }
+
+func (w *Watch) note(began time.Time, cause error, pause time.Duration) {
 	for {
-		old, next := w.failing.Load(), &failures{since: began, latest: time.Now(), took: time.Since(began), cause: cause}
+		old, next := w.failing.Load(), &failures{since: began, latest: time.Now().Add(pause), took: time.Since(began), cause: cause}
 		if old != nil && began.Sub(old.latest) < forget {
 			next.since = old.since
 		}
@@ -61,7 +66,7 @@ func (w *Watch) Worked() {
 
 // stalled returns the failures if they have lasted long enough, and otherwise nil.
 func (w *Watch) stalled() *failures {
-	if f := w.failing.Load(); f != nil && f.latest.Sub(f.since) >= After && time.Since(f.latest) <= max(forget, 2*f.took) {
+	if f := w.failing.Load(); f != nil && min(f.latest.Sub(f.since), time.Since(f.since)) >= After && time.Since(f.latest) <= max(forget, 2*f.took) {
 		return f
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
@@ -153,21 +154,37 @@ const (
 	blocksLane = ` FROM seambus_parked WHERE {sqlite ` + ofLane + `}{mysql ` + ofLane + `}
   {postgres (partition_key, grp, topic) >= ($3, $1, $2) AND (partition_key, grp, topic) <= ($3, $1, $2)} AND (state IN ('held', 'ready', 'applying') OR holds = 1)`
 	firstInLane = ` ORDER BY partition_key, grp, topic, seq LIMIT 1`
+
+	inLeasedLane = `SELECT ` + parkedColumns + `, ` + dialect.ServerID + blocksLane + ` AND EXISTS (SELECT 1 FROM seambus_held WHERE ` + ofLease + `)
+  AND seq <= coalesce((SELECT up_to FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key = ''), 9223372036854775807)`
 )
 
 // Head returns the first event in a lane that the rest of the lane waits for. It returns false if
 // the lane has no such event, or if the lease is lost. While a backfill runs, it returns no live events.
 func (s *Store) Head(ctx context.Context, q dialect.Querier, l Lease) (p Parked, ok bool, err error) {
-	row := s.Row(ctx, q, `SELECT `+parkedColumns+`, `+dialect.ServerID+blocksLane+` AND EXISTS (SELECT 1 FROM seambus_held WHERE `+ofLease+`)
-  AND seq <= coalesce((SELECT up_to FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key = ''), 9223372036854775807)`+firstInLane,
-		l.Group, l.Topic, l.Key, l.token)
-	var server int64
-	p, err = scanParked(withServer{row, &server})
-	p.Server = server
+	p, err = scanWithServer(s.Row(ctx, q, inLeasedLane+firstInLane, l.Group, l.Topic, l.Key, l.token))
 	if errors.Is(err, sql.ErrNoRows) {
 		return p, false, nil
 	}
 	return p, err == nil, err
+}
+
+// Behind returns the next 100 events behind the head of the lane, by the rules of [Store.Head]. It
+// returns none behind a dead letter that holds the lane.
+func (l Lease) Behind(ctx context.Context, s *Store, head *Parked) ([]Parked, error) {
+	all, err := dbpool.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (Parked, error) { return scanWithServer(rows) },
+		inLeasedLane+` AND seq > $5 ORDER BY partition_key, grp, topic, seq LIMIT 100`, l.Group, l.Topic, l.Key, l.token, head.Sequence)
+	if i := slices.IndexFunc(all, func(p Parked) bool { return p.Holds }); i >= 0 {
+		all = all[:i]
+	}
+	return all, err
+}
+
+func scanWithServer(row interface{ Scan(dest ...any) error }) (Parked, error) {
+	var server int64
+	p, err := scanParked(withServer{row, &server})
+	p.Server = server
+	return p, err
 }
 
 // Take deletes a parked event that is being handled. It returns false if another process has

@@ -1,0 +1,62 @@
+package replay
+
+import (
+	"cmp"
+	"database/sql"
+	"slices"
+	"time"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+)
+
+// replayOvertaken tries the events that head has overtaken on a transport without order, the oldest
+// first. head may fail until one of them is handled. Newer events keep waiting, because their versions
+// would make head stale.
+func (r *replay) replayOvertaken(lease inboxstore.Lease, head *inboxstore.Parked, renew <-chan time.Time) error {
+	all, err := lease.Behind(r.taking, r.Store, head)
+	if err != nil {
+		return err
+	}
+	all = slices.DeleteFunc(all, func(p inboxstore.Parked) bool { return !isDue(&p) || compareAge(&p, head) > 0 })
+	slices.SortStableFunc(all, func(a, b inboxstore.Parked) int { return compareAge(&a, &b) })
+	for i := range all {
+		switch acked, failed, _ := r.deliver(lease, &all[i], renew); {
+		case acked != nil:
+			err = r.remove(&all[i], acked)
+		case failed != nil:
+			err = r.noteFailure(&all[i], failed)
+		}
+		if err := cmp.Or(err, r.taking.Err()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// compareAge is negative if a is older than b, and zero if their order is unknown.
+func compareAge(a, b *inboxstore.Parked) int {
+	x, errX := event.FromMessage(a.Message)
+	y, errY := event.FromMessage(b.Message)
+	switch {
+	case errX != nil || errY != nil:
+		return 0
+	case x.HasVersion && y.HasVersion && x.Version != y.Version:
+		return cmp.Compare(x.Version, y.Version)
+	}
+	return x.Time.Compare(y.Time)
+}
+
+// noteFailure stores the failure of p, and keeps the lease.
+func (r *replay) noteFailure(p *inboxstore.Parked, failed *consume.Waiting) error {
+	return r.Transact(r.writing, func(tx *sql.Tx) error {
+		if held, err := r.Store.LockHeld(r.writing, tx, p.In()); err != nil || !held {
+			return err
+		}
+		if err := r.Store.CheckServer(r.writing, tx, p.Server); err != nil {
+			return err
+		}
+		return r.Store.NoteWaiting(r.writing, tx, p.Sequence, p.Revision, failed)
+	})
+}
