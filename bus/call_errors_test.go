@@ -41,6 +41,10 @@ func raising(own bool, format, codes string) (all []failure) {
 const (
 	raiseOnPostgres = `DO $$ BEGIN RAISE USING ERRCODE = '%s', MESSAGE = 'test: %s'; END $$`
 	signalOnMySQL   = `SIGNAL SQLSTATE '%[2]s' SET MYSQL_ERRNO = %[1]s, MESSAGE_TEXT = 'test'`
+
+	// MariaDB reads its time limit from the first comment, and MySQL from the second.
+	timeoutOnMySQL = `/*M! SET STATEMENT max_statement_time = 0.001 FOR */ SELECT /*+ MAX_EXECUTION_TIME(1) */ count(*)
+		FROM information_schema.collations WHERE SLEEP(1) = 1`
 )
 
 func failuresOf(name dialect.Name) []failure {
@@ -62,7 +66,7 @@ func failuresOf(name dialect.Name) []failure {
 				1927 70100, 1932 42S02, 3024 HY000`),
 			raising(true, signalOnMySQL, `1048 23000, 1054 42S22, 1062 23000, 1064 42000, 1242 21000, 1264 22003, 1267 HY000, 1364 HY000, 1366 HY000,
 				1406 22001, 1452 23000, 1526 HY000, 1644 45000, 1644 HY000, 3819 HY000, 4025 23000`)...),
-			failure{`SET STATEMENT max_statement_time = 0.001 FOR SELECT count(*) FROM seq_1_to_10000000000 WHERE seq % 7 = 9`, false},
+			failure{timeoutOnMySQL, false},
 			failure{`KILL CONNECTION_ID()`, false},
 			failure{`ROLLBACK`, false}) // as after a deadlock whose error the step has dropped
 	case dialect.SQLite:
@@ -170,6 +174,9 @@ func failEachOnce(t *testing.T, db *sql.DB, group, kind string, failures []failu
 	r.mustStop(t)
 }
 
+// For wrongJSON MariaDB returns a general state. MySQL blames the value, so no result is kept there.
+const wrongJSON = `INSERT INTO answers (doc) VALUES (JSON_MERGE_PATCH('{}', '<html>'))`
+
 // lastingFailures has statements that fail each time. A wrong result may be the cause of those that are own.
 var lastingFailures = map[dialect.Name][]failure{
 	dialect.Postgres: append(
@@ -177,7 +184,7 @@ var lastingFailures = map[dialect.Name][]failure{
 		raising(false, raiseOnPostgres, `55P03, 57014, 53300, 57P03`)...),
 	dialect.MySQL: append(raising(false, signalOnMySQL, `1205 HY000, 1969 70100, 1047 08S01`),
 		failure{`INSERT INTO answers (day) VALUES (STR_TO_DATE('n/a', '%d.%m.%Y'))`, true},
-		failure{`INSERT INTO answers (doc) VALUES (JSON_MERGE_PATCH('{}', '<html>'))`, true},
+		failure{wrongJSON, true},
 		failure{`SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 9999`, true}),
 	dialect.SQLite: {{`SELECT * FROM missing`, true}, {`!out of memory (7)`, true}, {`!database is locked`, false}},
 }
@@ -187,12 +194,16 @@ func TestErrorThatAResultMayCauseKeepsItForOneMoreAttemptOnEachDatabase(t *testi
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Migrated(t, dialect.SetInbox)
 		mustExec(t, db, `CREATE TABLE answers (day date, doc json)`)
+		_, err := db.Exec(wrongJSON)
+		blamesJSON := strings.HasPrefix(fmt.Sprint(err), "Error 3141 (22032)")
 		// The last attempt gets a new result too, so that no limit of attempts leaves an event with only one.
 		for _, ofOwn := range [][]int{{1, 2}, {1, 1, 2, 2, 3, 4}} {
 			for n, failure := range lastingFailures[d.Name] {
 				want := ofOwn
 				if !failure.own {
 					want = slices.Repeat([]int{1}, len(ofOwn))
+				} else if failure.statement == wrongJSON && blamesJSON {
+					want = []int{1, 2, 3, 4, 5, 6}[:len(ofOwn)]
 				}
 				if got := resultsOfAllAttempts(t, db, fmt.Sprint("labels", n, "of", len(want)), len(want), failure); !slices.Equal(got, want) {
 					t.Errorf("%s: the attempts had the results of the calls %v, want %v", failure.statement, got, want)
