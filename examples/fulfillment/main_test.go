@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -304,13 +303,12 @@ func generated(t *testing.T, seed uint64, orders int) (lines []string) {
 	}
 }
 
-// incidents returns the path of a real stream of changes, if there is one: SEAMBUS_INCIDENTS has
-// its path, or it is next to the repository.
+// incidents returns the path of a real stream of changes. The repository does not have the file.
 func incidents(t *testing.T) string {
 	t.Helper()
-	path := cmp.Or(os.Getenv("SEAMBUS_INCIDENTS"), "../../../shared/data/orders-incidents.jsonl.gz")
-	if _, err := os.Stat(path); err != nil {
-		t.Skipf("no stream of incidents here: set SEAMBUS_INCIDENTS to a file of them (%v)", err)
+	path := os.Getenv("SEAMBUS_TEST_INCIDENTS")
+	if path == "" {
+		t.Skip("SEAMBUS_TEST_INCIDENTS is not set: set it to the absolute path of a stream of incidents")
 	}
 	return path
 }
