@@ -5,20 +5,6 @@
   package: outbox
   test: TestFollowUpEventsAreCopiesAfterARestore
 
-- promise: The simulation finds an id that depends on the content of a follow-up event.
-  file: event/topic.go
-  old: wire, env.PartitionKey))
-  new: wire, env.PartitionKey+string(env.Data)))
-  package: internal/systest/simulation
-  test: TestArrangedHistoriesKeepThePromises/follow-ups
-
-- promise: A saga's event is a copy after a restore, even if its content has changed.
-  file: event/topic.go
-  old: wire, env.PartitionKey))
-  new: wire, env.PartitionKey+string(env.Data)))
-  package: saga
-  test: TestSecondRunGivesTheSameIDsInAnyOrder
-
 - promise: In a chain of handlers, a cause whose content has changed gives the same ids.
   file: internal/events/eventid/series.go
   old: if Uncounted(id) {

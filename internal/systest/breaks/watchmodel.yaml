@@ -5,13 +5,6 @@
   package: internal/systest/simulation
   test: TestArrangedHistoriesKeepThePromises/watchers
 
-- promise: The simulation finds watchers that do not get a stale event.
-  file: bus/watch.go
-  old: "Unversioned: true,"
-  new: "Unversioned: false,"
-  package: internal/systest/simulation
-  test: TestArrangedHistoriesKeepThePromises/watchers
-
 - promise: The simulation finds watchers that are told without a cause.
   file: internal/store/watchstore/store.go
   old: at.Number != page.Next.Number+1
@@ -25,13 +18,6 @@
   new: e, _ := f.Decode(env); return e, nil
   package: internal/systest/simulation
   test: TestWatchersKeepThePromises/undecodable
-
-- promise: The simulation finds watchers that are not told of an erased event.
-  file: erase/inbox.go
-  old: if force && r.state != stateHandled {
-  new: if false {
-  package: internal/systest/simulation
-  test: TestAnErasureBeforeTheCopyKeepsThePromises
 
 - promise: Watchers are told of an event that is erased before it is copied.
   file: erase/inbox.go

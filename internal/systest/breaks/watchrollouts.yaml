@@ -12,13 +12,6 @@
   package: .
   test: TestWatchersGetEventsUntilTheLastRequestHasEnded
 
-- promise: A bus still copies events for its watchers while its handlers drain.
-  file: bus/run.go
-  old: "b.last.draining.Store(true)"
-  new: "b.last.draining.Store(true); _ = drain(deadline, copiers.members)"
-  package: bus
-  test: TestWatcherGetsEventsWhileTheHandlersDrain
-
 - promise: A process has left the groups that copy events when Run returns.
   file: internal/flow/shutdown/shutdown.go
   old: "err = errors.Join(err, o.parts.Bus.StopCopiers())"

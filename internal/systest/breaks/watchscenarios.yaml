@@ -1,19 +1,3 @@
-- promise: On a real broker, a slow watcher is told of copies that a failover has lost.
-  file: internal/store/watchstore/store.go
-  old: "page.Missed || page.Next.server != after.server"
-  new: "page.Missed"
-  package: internal/systest/scenarios
-  test: TestEachWatcherHasAllEventsOrIsTold/NATS
-  level: all
-
-- promise: On a real broker, a watcher that has all events is not told.
-  file: internal/store/watchstore/store.go
-  old: "page.Missed || at.Number != page.Next.Number+1"
-  new: "true"
-  package: internal/systest/scenarios
-  test: TestEachWatcherHasAllEventsOrIsTold/NATS
-  level: all
-
 - promise: On NATS, processes with watchers create no lasting consumer.
   file: transport/nats/consumer.go
   old: "named.Name = event.NewID()"

@@ -21,10 +21,16 @@ func TestEachBreakStillHasItsLineAndItsTest(t *testing.T) {
 	if err != nil || len(entries) == 0 {
 		t.Errorf("read %d entries: %v", len(entries), err)
 	}
+	promises := map[[3]string]string{}
 	for _, e := range entries {
 		if err := e.check(repo); err != nil {
 			t.Error(e.problem(err))
 		}
+		change := [3]string{e.File, e.Old, e.New}
+		if other, repeated := promises[change]; repeated {
+			t.Error(e.problem(fmt.Errorf("%q has the same change: keep the entry with the quicker test", other)))
+		}
+		promises[change] = e.Promise
 	}
 }
 
