@@ -63,8 +63,8 @@
 // transactions are short and read committed, whatever the server's default is. To record in a
 // pgx.Tx use package pgxoutbox. To write rows with a watermill-sql v3 Publisher use package wmsql.
 //
-// The outbox is tested on PostgreSQL 15, MariaDB 10.11 and MySQL 9.7. It needs at least MariaDB
-// 10.6 or MySQL 8.0.16, for SKIP LOCKED, expressions as defaults, and checks.
+// The outbox is tested on PostgreSQL 15 and 18, MariaDB 10.11 and MySQL 8.4. It needs at least
+// MariaDB 10.6 or MySQL 8.0.16, for SKIP LOCKED, expressions as defaults, and checks.
 //
 // # SQLite
 //
