@@ -13,9 +13,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [images, migration-tools, pgxpool, race-callers, benchmarks, scenarios, distant, clusters, breaks, simulate, newest, newest-go]
+        stage: [mysql, race-callers, newest, simulate]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}
       minutes: 120
-      options: ${{ matrix.stage == 'images' && '--privileged' || '' }} # buildah mounts file systems

@@ -35,7 +35,7 @@ jobs:
       - uses: actions/setup-node@v5 # for the emulator of SQS
         with:
           node-version: 20
-      - uses: mamba-org/setup-micromamba@v2 # for RabbitMQ
+      - uses: mamba-org/setup-micromamba@v2 # for RabbitMQ, MySQL and the newest PostgreSQL
         with:
           init-shell: none
       - uses: actions/cache@v4

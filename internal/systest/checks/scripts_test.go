@@ -54,7 +54,7 @@ tool*) for last; do :; done; command -v "$last" ;;
 "list -e "*) echo example.com/bus ;;
 esac`,
 	"golangci-lint": "echo linted",
-	"gotestsum":     `echo "$SKIPPED" >"$2"; echo "tested on <$SEAMBUS_TEST_POSTGRES_URL> with $*"`,
+	"gotestsum":     `echo "$JSON" >"$2"; echo "tested on <$SEAMBUS_TEST_POSTGRES_URL> with $*"`,
 }
 
 // onMacOS runs a copy of the scripts with fakePrograms and with only a few other programs.
@@ -66,7 +66,7 @@ func onMacOS(t *testing.T, command string, env ...string) (out string, err error
 	for name, text := range fakePrograms {
 		problems = append(problems, os.WriteFile(filepath.Join(bin, name), []byte("#!/bin/sh\n"+text+"\n"), 0o700))
 	}
-	for _, name := range strings.Fields("bash cat dirname grep head mktemp nice rm sed") {
+	for _, name := range strings.Fields("bash cat dirname grep head mktemp nice rm sed sort") {
 		path, err := exec.LookPath(name)
 		problems = append(problems, err, os.Symlink(path, filepath.Join(bin, name)))
 	}
@@ -95,7 +95,7 @@ func TestWithoutLinuxTestAndCheckUseTheGivenServerOrSayWhatTheyLeaveOut(t *testi
 			"a small server":  {env: []string{given, "FREE=399"}, has: "-parallel 3", lacks: "Not run"},
 			"a wrong server":  {env: []string{given}, has: "Using the PostgreSQL", lacks: "tested on", fails: true},
 			"an ordinary role": {
-				env: []string{given, "FREE=400", "SKIPPED=the test needs a superuser of PostgreSQL"},
+				env: []string{given, "FREE=400", "JSON=the test needs a superuser of PostgreSQL"},
 				has: "Not run: the tests that need a superuser", lacks: "Also passed",
 			},
 		} {
@@ -107,8 +107,17 @@ func TestWithoutLinuxTestAndCheckUseTheGivenServerOrSayWhatTheyLeaveOut(t *testi
 	}
 }
 
+func TestRunPrintsItsSlowestPackages(t *testing.T) {
+	out, err := onMacOS(t, "scripts/test quick", `JSON={"Action":"pass","Package":"quick","Elapsed":9.5}
+{"Action":"pass","Package":"slow","Test":"TestOne","Elapsed":11}
+{"Action":"fail","Package":"slow","Elapsed":12}`)
+	if want := "The slowest packages:\n12 s  slow\n9 s  quick\n"; err != nil || !strings.Contains(out, want) {
+		t.Errorf("got %v, want %q in:\n%s", err, want, out)
+	}
+}
+
 func TestWithoutLinuxCommandsThatStartServersRefuse(t *testing.T) {
-	for _, command := range []string{"test all", "test soak", "test mysql", "services up", "services-kafka up", "clusters", "fulldisk"} {
+	for _, command := range []string{"test all", "test soak", "test mysql", "test newest-postgres", "services up", "services-kafka up", "clusters", "fulldisk"} {
 		out, err := onMacOS(t, "scripts/"+command)
 		if err == nil || !strings.Contains(out, "needs Linux") || strings.Contains(out, "not found") {
 			t.Errorf("scripts/%s: got %v, want a refusal that names Linux:\n%s", command, err, out)

@@ -37,5 +37,5 @@
 //
 // With -short, a scenario only checks that the table has its row. `make scenarios` runs all cases
 // and writes their results. After a conflict in the table, take either side and run the second command.
-// `make test-all` runs the cases on sql and NATS that are not slow, and the night runs the others.
+// `make test-all` runs the cases on sql and NATS that are not slow, and `make weekly` runs the others.
 package scenarios
