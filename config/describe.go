@@ -25,7 +25,7 @@ func (c *Config) Describe() (wiring.Bus, error) {
 	if err != nil {
 		return wiring.Bus{}, fmt.Errorf("config: %w", err)
 	}
-	b, err := bus.New(t, c.busOptions(c.plannedInbox(), nil)...)
+	b, err := bus.New(t, c.busOptions(c.plannedInbox(), nil, role{})...)
 	if err != nil {
 		return wiring.Bus{}, fmt.Errorf("config: %w", err)
 	}

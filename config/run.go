@@ -12,6 +12,7 @@ import (
 
 // Run runs the bus until ctx ends, and then closes everything; see [bus.Bus.Run]. If the file has
 // settings for a subscription that is not registered, or retires one that is, Run returns an [Error] at once.
+// For a process that runs only a part of the file, see [WithoutHandlers] and [WithoutWatchers].
 func (s *Stack) Run(ctx context.Context) error {
 	return s.RunWith(ctx, nil)
 }
@@ -48,16 +49,18 @@ func (s *Stack) checkStart() error {
 // checkRegistered reports the settings that belong to nothing in this program, and retired
 // subscriptions that it still handles.
 func (s *Stack) checkRegistered() error {
-	var problems []Problem
+	problems := s.checkRole()
 	for name := range s.config.Subscriptions {
 		topic, group, _ := strings.Cut(name, "/")
 		switch {
-		case s.bus.Handles(topic, group):
+		case s.bus.Handles(topic, group), !s.config.in().role.runs(s.config.Service, group):
 		case s.config.watches(topic, group):
-			problems = append(problems, s.config.problem(shown(topic)+" is not watched by this program", "call bus.Watch for it, or remove it from the list", "watch"))
+			problems = append(problems, s.config.problem(shown(topic)+" is not watched by this program",
+				"call bus.Watch for it, or remove it from the list; if only other processes watch, pass config.WithoutWatchers", "watch"))
 		default:
 			problems = append(problems, s.config.problem("is not handled by this program",
-				"register a handler of group "+group+" on topic "+topic+", or remove the subscription from the configuration", "subscriptions", name))
+				"register a handler of group "+group+" on topic "+topic+", or remove the subscription from the configuration; "+
+					"if only other processes have handlers, pass config.WithoutHandlers", "subscriptions", name))
 		}
 	}
 	for _, name := range s.config.Retired {

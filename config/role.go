@@ -1,0 +1,46 @@
+package config
+
+import "github.com/seambus/seambus/internal/store/watchstore"
+
+// WithoutHandlers says that this process runs no handlers and no sagas, as a web process beside a
+// worker. Both can then use one file. By default a process must handle each subscription of the file.
+//
+// The process joins none of these groups, and [Stack.Run] returns an error if a handler is registered.
+// It still runs its relays, schedules and watchers. [Examine], [Create] and [Config.Describe] cover
+// the whole file. See docs/guide/jobs.md#a-web-process-and-a-worker.
+func WithoutHandlers() Option { return option(func(c *options) { c.role.noHandlers = true }) }
+
+// WithoutWatchers says that this process does not call bus.Watch, although the file has the key
+// watch. [Stack.Run] returns an error if it does. By default a process must watch each listed topic.
+// See also [WithoutHandlers].
+func WithoutWatchers() Option { return option(func(c *options) { c.role.noWatchers = true }) }
+
+// role is the part of the file's subscriptions that a process runs. The zero value runs all of them.
+//
+// Only the bus follows the role. The transport learns of all subscriptions, because a publisher on
+// SQS finds the queue of a topic through them.
+type role struct{ noHandlers, noWatchers bool }
+
+func (r role) runs(service, group string) bool {
+	if group == watchstore.Group(service) {
+		return !r.noWatchers
+	}
+	return !r.noHandlers
+}
+
+// checkRole reports registrations that the role excludes. They would run without the file's settings.
+func (s *Stack) checkRole() (problems []Problem) {
+	described := s.bus.Describe()
+	for _, sub := range described.Subscriptions {
+		switch {
+		case s.config.in().role.runs(described.Service, sub.Group):
+		case sub.Group == watchstore.Group(described.Service):
+			problems = append(problems, s.config.problem(shown(sub.Topic)+" is watched by a process with config.WithoutWatchers",
+				"remove the option, or call bus.Watch only in the other processes", "watch"))
+		default:
+			problems = append(problems, s.config.problem("is handled by a process with config.WithoutHandlers",
+				"remove the option, or register the handler only in the other processes", "subscriptions", sub.Topic+"/"+sub.Group))
+		}
+	}
+	return problems
+}
