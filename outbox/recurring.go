@@ -78,6 +78,24 @@ func (o *Outbox) Every(name, rule string, zone *time.Location, topic *event.Topi
 	}
 }
 
+// NextDue returns the first time later than after at which a rule of [Outbox.Every] is due, in the zone.
+// Use it with [Outbox.RecordAt] for schedules that change while the program runs; see
+// docs/guide/jobs.md#cron-schedules-that-users-change.
+//
+// NextDue returns an error for a rule or a zone that Every refuses, and for [ScheduleOff]. It does not
+// warn of a rule with two meanings.
+func NextDue(rule string, zone *time.Location, after time.Time) (time.Time, error) {
+	parsed, err := recurrence.Parse(rule, zone)
+	if err != nil {
+		return time.Time{}, fmt.Errorf("outbox: %w", err)
+	}
+	due := parsed.Next(after)
+	if due.IsZero() { // RecordAt would publish at once
+		return time.Time{}, fmt.Errorf("outbox: the rule %.255q is never due", rule)
+	}
+	return due, nil
+}
+
 // WithSchedule overrides the rule or the zone that [Outbox.Every] gives a schedule. An empty rule and a nil
 // zone change nothing. [ScheduleOff] turns the schedule off, also one that the program no longer has.
 func WithSchedule(name, rule string, zone *time.Location) Option {
