@@ -145,3 +145,29 @@ func TestIdleRelayFindsTheRowOfAnotherOutbox(t *testing.T) {
 		k.Handled().Want(1)
 	})
 }
+
+type invoiceDue struct{ Month string }
+
+func (invoiceDue) EventType() string      { return "invoice.due" }
+func (e invoiceDue) PartitionKey() string { return e.Month }
+func (e invoiceDue) EventID() string      { return e.Month }
+
+func TestOnlyAKitWithRealRetentionForgetsAnIDAfter14Days(t *testing.T) {
+	t.Parallel()
+	invoices := event.NewTopic("invoices", invoiceDue{})
+	for want, option := range map[int]bustest.Option{1: nil, 2: bustest.WithRealRetention()} {
+		synctest.Test(t, func(t *testing.T) {
+			k := bustest.New(t, option)
+			bus.Handle(k.Bus(), invoices, "billing", func(context.Context, invoiceDue) error { return nil })
+			k.Start()
+			k.Record(invoices, invoiceDue{"january"}, invoiceDue{"february"}, invoiceDue{"march"})
+			k.Advance(13 * 24 * time.Hour)
+			k.Record(invoices, invoiceDue{"january"})
+			k.Advance(26 * time.Hour)
+			k.Record(invoices, invoiceDue{"february"})
+			k.Settle()
+			k.Handled().Key("january").Want(1)
+			k.Handled().Key("february").Want(want)
+		})
+	}
+}

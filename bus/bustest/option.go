@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -58,6 +59,15 @@ func WithBus(opts ...bus.Option) Option {
 // change the table prefix.
 func WithOutbox(opts ...outbox.Option) Option {
 	return option(func(c *config) { c.outbox = append(c.outbox, opts...) })
+}
+
+// WithRealRetention makes the kit forget events as a service does by default: the outbox after 7 days,
+// and the inbox after 14. An event with a forgotten id is then handled again. So much time passes only
+// in a synctest bubble. [Kit.Recorded] lists only the rows that are left; SQLite keeps the newest one.
+//
+// By default the kit's outbox keeps all rows, and so drops each event whose id was ever recorded.
+func WithRealRetention() Option {
+	return WithOutbox(outbox.WithRetention(outboxstore.DefaultRetention))
 }
 
 // WithTransport sets options of the memory transport. Outside a bubble its lease is one second.
