@@ -2,30 +2,22 @@ package main
 
 import (
 	"context"
-	"slices"
+	"database/sql"
+	"errors"
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/saga"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/outbox"
 )
 
-var (
-	Batches = event.NewTopic("batches", BatchStarted{})
-	Parts   = event.NewTopic("parts", PartDone{})
-	Results = event.NewTopic("results", BatchEnded{})
-)
+var Batches = event.NewTopic("batches", BatchDeadline{}, BatchEnded{})
 
-// BatchStarted says how many parts a batch has. Record it together with the jobs of the parts.
-type BatchStarted struct {
-	Batch string
-	Parts int
-}
+// BatchDeadline ends a batch that still waits for parts.
+type BatchDeadline struct{ Batch string }
 
-// PartDone is recorded by the handler of a part, in its transaction.
-type PartDone struct {
-	Batch string
-	Part  int
-}
+func (BatchDeadline) EventType() string      { return "batch.deadline" }
+func (e BatchDeadline) PartitionKey() string { return e.Batch }
 
 // BatchEnded comes once for each batch. Missing is zero if all parts have finished in time.
 type BatchEnded struct {
@@ -33,44 +25,40 @@ type BatchEnded struct {
 	Missing int
 }
 
-func (BatchStarted) EventType() string      { return "batch.started" }
-func (PartDone) EventType() string          { return "part.done" }
-func (BatchEnded) EventType() string        { return "batch.ended" }
-func (e BatchStarted) PartitionKey() string { return e.Batch }
-func (e PartDone) PartitionKey() string     { return e.Batch }
-func (e BatchEnded) PartitionKey() string   { return e.Batch }
+func (BatchEnded) EventType() string      { return "batch.ended" }
+func (e BatchEnded) PartitionKey() string { return e.Batch }
 
-type Batch struct {
-	Started bool
-	Parts   int
-	Done    []int
-}
+// FanIn counts the parts of batches. Register OnDeadline as a handler of Batches.
+type FanIn struct{ Outbox *outbox.Outbox }
 
-var FanIn = saga.Saga[Batch]{Name: "fan-in", Steps: []saga.Step[Batch]{
-	saga.Start(Batches, BatchStarted.PartitionKey, func(ctx context.Context, b *saga.Instance[Batch], e BatchStarted) error {
-		b.State.Started, b.State.Parts = true, e.Parts
-		b.SetDeadline("parts", b.Time().Add(time.Hour))
-		return endIfComplete(ctx, b)
-	}),
-	// Start and not On: an instance keeps only 100 events that come before its start.
-	saga.Start(Parts, PartDone.PartitionKey, func(ctx context.Context, b *saga.Instance[Batch], e PartDone) error {
-		if !slices.Contains(b.State.Done, e.Part) {
-			b.State.Done = append(b.State.Done, e.Part)
-		}
-		return endIfComplete(ctx, b)
-	}),
-	saga.OnDeadline("parts", end),
-	saga.AfterEnd(Parts, func(context.Context, *saga.Instance[Batch], PartDone) error { return nil }),
-}}
-
-func endIfComplete(ctx context.Context, b *saga.Instance[Batch]) error {
-	if !b.State.Started || len(b.State.Done) < b.State.Parts {
-		return nil
+// Begin must run in the transaction that records the parts. It fails if the id was used before.
+func (f FanIn) Begin(ctx context.Context, tx *sql.Tx, id string, parts int, deadline time.Time) error {
+	if _, err := tx.ExecContext(ctx, `INSERT INTO batches VALUES ($1, $2, false)`, id, parts); err != nil {
+		return err
 	}
-	return end(ctx, b)
+	if parts == 0 {
+		deadline = time.Now()
+	}
+	return f.Outbox.RecordAt(ctx, tx, Batches, deadline, BatchDeadline{id})
 }
 
-func end(ctx context.Context, b *saga.Instance[Batch]) error {
-	b.Finish()
-	return b.Record(ctx, Results, BatchEnded{Batch: b.ID(), Missing: b.State.Parts - len(b.State.Done)})
+// PartDone must run in the handler of a part. The inbox makes it count once.
+func (f FanIn) PartDone(ctx context.Context, id string) error {
+	return f.update(ctx, id, `UPDATE batches SET missing = missing - 1, ended = (missing = 1)`)
+}
+
+func (f FanIn) OnDeadline(ctx context.Context, e BatchDeadline) error {
+	return f.update(ctx, e.Batch, `UPDATE batches SET ended = true`)
+}
+
+func (f FanIn) update(ctx context.Context, id, statement string) error {
+	var missing int
+	var ended bool
+	err := inbox.Tx(ctx).QueryRowContext(ctx, statement+` WHERE id = $1 AND NOT ended RETURNING missing, ended`, id).Scan(&missing, &ended)
+	if errors.Is(err, sql.ErrNoRows) {
+		return nil // the batch has ended before
+	} else if err != nil || !ended {
+		return err
+	}
+	return f.Outbox.Record(ctx, inbox.Tx(ctx), Batches, BatchEnded{id, missing})
 }

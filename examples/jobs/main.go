@@ -1,25 +1,28 @@
-// Command jobs has the recipes of docs/guide/jobs.md, one in each file. This file runs as a web
-// process or as a worker. Start both in this directory, because they read web.yaml and worker.yaml:
+// Command jobs is one application with all recipes of docs/guide/jobs.md, each in its own file. It runs
+// as a web process (web.go) or as a worker (worker.go). Start both in this directory:
 //
 //	go run . --role web --listen 127.0.0.1:8080
 //	go run . --role worker
 //	curl -X PUT 127.0.0.1:8080/invoices/acme/2026-01
+//	curl 127.0.0.1:8080/balances/acme
 //
-// The tests run the other recipes.
+// For PostgreSQL, set SEAMBUS_DATABASES_MAIN_URL, and first run `seambus migrate up` and `seambus create`.
 package main
 
 import (
 	"context"
 	"database/sql"
+	_ "embed"
+	"errors"
 	"flag"
 	"log"
 	"net/http"
 	_ "time/tzdata" // a schedule may name any time zone
 
+	_ "github.com/jackc/pgx/v5/stdlib"
 	_ "modernc.org/sqlite"
 
 	"github.com/seambus/seambus"
-	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/sqllog"
@@ -28,39 +31,50 @@ import (
 func main() {
 	role := flag.String("role", "worker", "web or worker")
 	address := flag.String("listen", "127.0.0.1:0", "address of the HTTP server")
+	remote := flag.String("remote", "", "URL of a server that gets the calls of the jobs (default: only log them)")
 	flag.Parse()
-	if err := run(context.Background(), *role, *address); err != nil {
+	if *role != "web" && *role != "worker" {
+		log.Fatalf("--role is %q, want web or worker", *role)
+	}
+	if err := run(context.Background(), *role, *address, Remote{*remote, http.DefaultClient}); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func run(ctx context.Context, role, address string) error {
-	app, err := seambus.Open(ctx, role+".yaml", config.WithDrivers(sqllog.Driver))
+// Service has what both roles work with.
+type Service struct {
+	DB           *sql.DB
+	Outbox, Bulk *outbox.Outbox
+}
+
+func run(ctx context.Context, role, address string, remote Remote) error {
+	part := config.WithoutWatchers()
+	if role == "web" {
+		part = config.WithoutHandlers()
+	}
+	app, err := seambus.Open(ctx, "seambus.yaml", config.WithDrivers(sqllog.Driver), part)
 	if err != nil {
 		return err
 	}
-	if role == "web" {
-		return app.Serve(ctx, address, routes(app.Outbox("default")))
+	s := Service{DB: app.DB("main"), Outbox: app.Outbox("default"), Bulk: app.Outbox("bulk")}
+	if err := s.createTables(ctx); err != nil {
+		return errors.Join(err, app.Close())
 	}
-	bus.Handle(app.Bus(), Invoices, "billing", writeInvoice)
+	if role == "web" {
+		return app.Serve(ctx, address, s.Web(app.Bus())) // the routes, and a cache
+	}
+	s.Worker(app.Bus(), remote)         // the handlers, and a nightly schedule
 	return app.Serve(ctx, address, nil) // only /healthz and /readyz
 }
 
-func routes(box *outbox.Outbox) http.Handler {
-	mux := http.NewServeMux()
-	mux.HandleFunc("PUT /invoices/{customer}/{month}", func(w http.ResponseWriter, r *http.Request) {
-		ctx, job := r.Context(), InvoiceDue{Customer: r.PathValue("customer"), Month: r.PathValue("month")}
-		if err := box.InTx(ctx, func(tx *sql.Tx) error { return box.Record(ctx, tx, Invoices, job) }); err != nil {
-			log.Print(err)
-			http.Error(w, "the job was not stored", http.StatusInternalServerError)
-			return
-		}
-		w.WriteHeader(http.StatusAccepted)
-	})
-	return mux
-}
+//go:embed tables.sql
+var tables string
 
-func writeInvoice(_ context.Context, e InvoiceDue) error {
-	log.Printf("write the invoice of %s for %s", e.Customer, e.Month)
-	return nil
+// createTables stands for your migration tool.
+func (s Service) createTables(ctx context.Context) error {
+	_, err := s.DB.ExecContext(ctx, tables)
+	if err != nil { // PostgreSQL fails if another process has created them at the same time
+		_, err = s.DB.ExecContext(ctx, tables)
+	}
+	return err
 }

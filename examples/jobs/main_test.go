@@ -18,14 +18,13 @@ import (
 )
 
 func TestGuideShowsTheseRecipes(t *testing.T) {
-	doctest.Same(t, 9, "../../docs/guide/jobs.md", "main.go", "unique.go", "priority.go", "schedules.go", "fanin.go", "tenants.go", "quota.go")
+	doctest.Same(t, 10, "../../docs/guide/jobs.md", "seambus.yaml",
+		"main.go", "unique.go", "debounce.go", "priority.go", "schedules.go", "fanin.go", "tenants.go", "quota.go", "polling.go")
 }
 
 func TestWebProcessRecordsAJobAndOnlyTheWorkerHandlesIt(t *testing.T) {
 	dir := t.TempDir()
-	for _, file := range []string{"web.yaml", "worker.yaml"} {
-		must(t, os.WriteFile(filepath.Join(dir, file), []byte(doctest.Read(t, file)), 0o600))
-	}
+	must(t, os.WriteFile(filepath.Join(dir, "seambus.yaml"), []byte(doctest.Read(t, "seambus.yaml")), 0o600))
 	t.Chdir(dir)
 	logged := doctest.Log(t)
 	start := func(role string) (stop func()) {
@@ -33,7 +32,7 @@ func TestWebProcessRecordsAJobAndOnlyTheWorkerHandlesIt(t *testing.T) {
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
-			if err := run(ctx, role, "127.0.0.1:0"); err != nil {
+			if err := run(ctx, role, "127.0.0.1:0", Remote{}); err != nil {
 				t.Errorf("%s: %v", role, err)
 			}
 		}()
@@ -74,7 +73,7 @@ func TestWebProcessRecordsAJobAndOnlyTheWorkerHandlesIt(t *testing.T) {
 	put("2026-02")
 	await.That(t, "the worker handles the last job", func() bool { return strings.Contains(logged.String(), "for 2026-02") })
 	want := "write the invoice of acme for 2026-01\nwrite the invoice of acme for 2026-02"
-	if got := doctest.Lines(logged.String(), "write the invoice"); got != want {
+	if got := doctest.Lines(logged.String(), "write the invoice of acme for 2026-0[12]"); got != want {
 		t.Errorf("the log has\n%s\nwant\n%s", got, want)
 	}
 }
@@ -82,7 +81,11 @@ func TestWebProcessRecordsAJobAndOnlyTheWorkerHandlesIt(t *testing.T) {
 // inVirtualTime runs a test with a kit. Its clock begins on 1 January 2000 at 00:00 UTC.
 func inVirtualTime(t *testing.T, test func(t *testing.T, k *bustest.Kit), opts ...bustest.Option) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) { test(t, bustest.New(t, opts...)) })
+	synctest.Test(t, func(t *testing.T) {
+		k := bustest.New(t, opts...)
+		execute(t, k, tables)
+		test(t, k)
+	})
 }
 
 func inTx(k *bustest.Kit, fn func(ctx context.Context, tx *sql.Tx) error) {
@@ -91,7 +94,7 @@ func inTx(k *bustest.Kit, fn func(ctx context.Context, tx *sql.Tx) error) {
 	})
 }
 
-func exec(t *testing.T, k *bustest.Kit, statement string) {
+func execute(t *testing.T, k *bustest.Kit, statement string) {
 	t.Helper()
 	_, err := k.DB().Exec(statement)
 	must(t, err)

@@ -2,23 +2,48 @@ package main
 
 import (
 	"context"
+	"database/sql"
+	"fmt"
+	"time"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
 )
-
-// MailDue asks for one mail.
-type MailDue struct{ To, Subject string }
-
-func (MailDue) EventType() string      { return "mail.due" }
-func (e MailDue) PartitionKey() string { return e.To }
 
 var (
 	UrgentMails = event.NewTopic("urgent-mails", MailDue{})
 	BulkMails   = event.NewTopic("bulk-mails", MailDue{})
 )
 
-func RegisterMailer(b *bus.Bus, send func(context.Context, MailDue) (struct{}, error)) {
+// MailDue asks for one mail. Only a bulk mail has a Batch.
+type MailDue struct{ To, Subject, Batch string }
+
+func (MailDue) EventType() string      { return "mail.due" }
+func (e MailDue) PartitionKey() string { return e.To }
+
+func (s Service) registerMailer(b *bus.Bus, send func(context.Context, MailDue) (string, error)) {
 	bus.Subscribe(b, UrgentMails, "mailer", bus.Call(send, nil), bus.WithConcurrency(16))
-	bus.Subscribe(b, BulkMails, "mailer", bus.Call(send, nil), bus.WithConcurrency(4))
+	bus.Subscribe(b, BulkMails, "mailer", bus.Call(send, s.countMail), bus.WithConcurrency(4))
+}
+
+// SendNewsletter records its mails in the outbox for bulk work, as one batch.
+func (s Service) SendNewsletter(ctx context.Context, tx *sql.Tx, id string, readers []string) error {
+	var mails []event.Event
+	for _, to := range readers {
+		mails = append(mails, MailDue{To: to, Subject: "news", Batch: id})
+	}
+	if err := s.Bulk.Record(ctx, tx, BulkMails, mails...); err != nil {
+		return err
+	}
+	return FanIn{s.Outbox}.Begin(ctx, tx, id, len(mails), time.Now().Add(12*time.Hour))
+}
+
+func (s Service) countMail(ctx context.Context, e MailDue, _ string) error {
+	return FanIn{s.Outbox}.PartDone(ctx, e.Batch)
+}
+
+func (s Service) tellEditor(ctx context.Context, e BatchEnded) error {
+	mail := MailDue{To: "editor", Subject: fmt.Sprintf("newsletter %s: %d missing", e.Batch, e.Missing)}
+	return s.Outbox.Record(ctx, inbox.Tx(ctx), UrgentMails, mail)
 }

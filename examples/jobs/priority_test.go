@@ -2,32 +2,43 @@ package main
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"testing"
 	"time"
 
 	"github.com/seambus/seambus/bus/bustest"
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/outbox"
 )
 
+// A relay reads only 20 rows ahead here, so that 200 mails are a backlog in their outbox too.
 func TestUrgentMailDoesNotWaitForABacklogOfBulkMails(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
-		RegisterMailer(k.Bus(), func(context.Context, MailDue) (struct{}, error) {
+		s := newService(t, k, outbox.WithInFlight(20))
+		s.registerMailer(k.Bus(), func(context.Context, MailDue) (string, error) {
 			<-time.After(time.Second)
-			return struct{}{}, nil
+			return "", nil
 		})
-		k.Start()
-		var newsletter []event.Event
+		var readers []string
 		for n := range 200 {
-			newsletter = append(newsletter, MailDue{To: fmt.Sprint(n), Subject: "news"})
+			readers = append(readers, fmt.Sprint(n))
 		}
-		k.Record(BulkMails, newsletter...)
+		inTx(k, func(ctx context.Context, tx *sql.Tx) error { return s.SendNewsletter(ctx, tx, "1", readers) })
+		k.Start()
+		k.Run(s.Bulk.Run)
 		<-time.After(10 * time.Second)
 		k.Record(UrgentMails, MailDue{To: "199", Subject: "your password"}) // this key has a bulk mail too
 		<-time.After(1500 * time.Millisecond)
 		k.Handled().Topic("urgent-mails").Want(1)
 		k.Handled().Topic("bulk-mails").Want(44) // four in each second
-		k.Settle()
+		<-time.After(time.Minute)
 		k.Handled().Want(201)
-	})
+	}, bustest.WithOutbox(outbox.WithInFlight(20)))
+}
+
+// newService adds the outbox for bulk work to the kit's database. The caller runs its relay.
+func newService(t *testing.T, k *bustest.Kit, opts ...outbox.Option) Service {
+	bulk, err := outbox.New(k.DB(), k.Transport(), append(opts, outbox.WithTablePrefix("bulk_"))...)
+	must(t, err)
+	return Service{DB: k.DB(), Outbox: k.Outbox(), Bulk: bulk}
 }

@@ -77,9 +77,9 @@ func TestRetryAfterAloneMakesDeadLetters(t *testing.T) {
 func TestBadRequestIsNotRepeated(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
 		var calls atomic.Int64
-		RegisterMailer(k.Bus(), func(context.Context, MailDue) (struct{}, error) {
+		Service{}.registerMailer(k.Bus(), func(context.Context, MailDue) (string, error) {
 			calls.Add(1)
-			return struct{}{}, ErrorOf(&http.Response{StatusCode: http.StatusBadRequest})
+			return "", ErrorOf(&http.Response{StatusCode: http.StatusBadRequest})
 		})
 		k.Start()
 		k.Record(BulkMails, MailDue{To: "not an address"})

@@ -4,6 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +15,7 @@ import (
 )
 
 func startSchedules(t *testing.T, k *bustest.Kit, report func(context.Context, ReportDue) error) {
-	exec(t, k, SchedulesTable)
+	execute(t, k, tables)
 	bus.Handle(k.Bus(), Ticks, "schedules", Schedules{k.Outbox()}.OnTick)
 	bus.Handle(k.Bus(), Reports, "reports", report)
 	k.Start()
@@ -21,7 +23,7 @@ func startSchedules(t *testing.T, k *bustest.Kit, report func(context.Context, R
 
 func setRule(k *bustest.Kit, rule string, now time.Time) {
 	inTx(k, func(ctx context.Context, tx *sql.Tx) error {
-		return Schedules{k.Outbox()}.Set(ctx, tx, "sales", rule, now)
+		return Schedules{k.Outbox()}.Set(ctx, tx, Schedule{ID: "sales", Rule: rule}, now)
 	})
 }
 
@@ -48,7 +50,7 @@ func TestScheduleFollowsEachChangeWhileItsNextTickIsPending(t *testing.T) {
 		k.Advance(2 * time.Hour)
 		wantReports(t, k, "01:00 02:00 02:30 03:30")
 
-		exec(t, k, `DELETE FROM schedules`)
+		execute(t, k, `DELETE FROM schedules`)
 		k.Advance(3 * time.Hour)
 		wantReports(t, k, "01:00 02:00 02:30 03:30")
 		k.DeadLettered().Want(0)
@@ -86,7 +88,7 @@ func TestProcessWithASlowClockCausesNoSecondReport(t *testing.T) {
 		startSchedules(t, k, succeed)
 		setRule(k, "0 * * * *", time.Now())
 		k.Advance(61 * time.Minute)
-		setRule(k, "0 * * * *", time.Now().Add(-2*time.Minute))
+		setRule(k, "@hourly", time.Now().Add(-2*time.Minute))
 		k.Advance(time.Hour)
 		wantReports(t, k, "01:00 02:00")
 	})
@@ -109,41 +111,27 @@ func TestScheduleSurvivesEveryCrash(t *testing.T) {
 	t.Parallel()
 	bustest.EveryCrash(t, func(t *testing.T, k *bustest.Kit) {
 		startSchedules(t, k, succeed)
-		inTx(k, func(ctx context.Context, tx *sql.Tx) error {
-			// A repeated request would record a second tick, which EveryCrash would count as an effect.
-			if tx.QueryRowContext(ctx, `SELECT 1 FROM schedules`).Scan(new(int)) == nil {
-				return nil
-			}
-			return Schedules{k.Outbox()}.Set(ctx, tx, "sales", "0 * * * *", time.Now())
-		})
+		setRule(k, "0 * * * *", time.Now())
 		k.Advance(150 * time.Minute)
 		wantReports(t, k, "01:00 02:00")
 	})
 }
 
-func TestRulesHaveAZoneAndBadOnesAreRefused(t *testing.T) {
-	t.Parallel()
-	const berlin = "CRON_TZ=Europe/Berlin 30 2 * * *"
-	for _, c := range []struct{ rule, after, want string }{
-		{"0 9 * * *", "2026-01-01T00:00:00+05:00", "2026-01-01T09:00:00Z"},
-		{berlin, "2026-01-01T00:00:00Z", "2026-01-01T01:30:00Z"},
-		{berlin, "2026-03-29T00:00:00Z", "2026-03-29T01:30:00Z"}, // the clock skips 02:30
-		{berlin, "2026-10-25T00:00:00Z", "2026-10-25T00:30:00Z"}, // the clock shows it twice
-		{berlin, "2026-10-25T00:30:00Z", "2026-10-26T01:30:00Z"},
-		{"CRON_TZ=Europe/Berlin 30 * * * *", "2026-10-25T00:30:00Z", "2026-10-25T01:30:00Z"},
-		{"0 9 13 * FRI", "2026-01-01T00:00:00Z", "2026-01-02T09:00:00Z"},
-		{"0 2 L * *", "2026-02-01T00:00:00Z", "2026-02-28T02:00:00Z"},
-		{"0 9 30 2 *", "2026-01-01T00:00:00Z", "error"},
-		{"each morning", "2026-01-01T00:00:00Z", "error"},
-	} {
-		after, err := time.Parse(time.RFC3339, c.after)
-		must(t, err)
-		got := "error"
-		if due, err := nextTime(c.rule, after); err == nil {
-			got = due.UTC().Format(time.RFC3339)
+func TestScheduleFollowsAChangeOfItsZoneAndRefusesBadInput(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
+		web := Service{DB: k.DB(), Outbox: k.Outbox()}.Web(k.Bus())
+		startSchedules(t, k, succeed)
+		setRule(k, "0 3 * * *", time.Now())
+		for query, want := range map[string]int{
+			"rule=0+3+*+*+*&zone=Europe/Berlin": 202, "rule=each+morning": 400, "rule=off": 400, "rule=@daily&zone=Mars": 400,
+		} {
+			res := httptest.NewRecorder()
+			web.ServeHTTP(res, httptest.NewRequest(http.MethodPut, "/schedules/sales?"+query, nil))
+			if res.Code != want {
+				t.Errorf("%s: status %d, want %d", query, res.Code, want)
+			}
 		}
-		if got != c.want {
-			t.Errorf("%q after %s: %s, want %s", c.rule, c.after, got, c.want)
-		}
-	}
+		k.Advance(4 * time.Hour)
+		wantReports(t, k, "02:00")
+	})
 }

@@ -9,13 +9,14 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
 )
 
 var Webhooks = event.NewTopic("webhooks", WebhookDue{})
 
 // WebhookDue tells a tenant's endpoint about an order.
-type WebhookDue struct{ Tenant, Order string }
+type WebhookDue struct{ Tenant, Order, State string }
 
 func (WebhookDue) EventType() string { return "webhook.due" }
 
@@ -24,19 +25,21 @@ func (e WebhookDue) PartitionKey() string {
 	return fmt.Sprint(e.Tenant, "/", crc32.ChecksumIEEE([]byte(e.Order))%3)
 }
 
-// TurnsTable has the time of each tenant's last job, in Unix seconds.
-const TurnsTable = `CREATE TABLE turns (tenant TEXT PRIMARY KEY, due BIGINT NOT NULL)`
-
-// RecordInTurn gives each tenant one job a second.
+// RecordInTurn gives each tenant one job a second. The tenant's row stays locked until tx ends.
 func RecordInTurn(ctx context.Context, box *outbox.Outbox, tx *sql.Tx, e WebhookDue) error {
-	var due int64
-	err := tx.QueryRowContext(ctx, `INSERT INTO turns VALUES ($1, $2) ON CONFLICT (tenant)
-		DO UPDATE SET due = CASE WHEN turns.due < $2 THEN $2 ELSE turns.due + 1 END RETURNING due`,
-		e.Tenant, time.Now().Unix()).Scan(&due)
+	var last int64
+	err := tx.QueryRowContext(ctx, `INSERT INTO turns VALUES ($1, 0)
+		ON CONFLICT (tenant) DO UPDATE SET due = turns.due RETURNING due`, e.Tenant).Scan(&last)
 	if err != nil {
 		return err
 	}
-	return box.RecordAt(ctx, tx, Webhooks, time.Unix(due, 0), e)
+	// Always in the future: a job for now would overtake due jobs that a late relay has not taken yet.
+	due := max(last+1, time.Now().Unix()+2)
+	if err := box.RecordAt(ctx, tx, Webhooks, time.Unix(due, 0), e); err != nil {
+		return err
+	}
+	_, err = tx.ExecContext(ctx, `UPDATE turns SET due = $2 WHERE tenant = $1`, e.Tenant, due)
+	return err
 }
 
 // Sender calls the endpoints of tenants. Post should send bus.IdempotencyKey(ctx) with each request.
@@ -45,12 +48,17 @@ type Sender struct {
 }
 
 func (s Sender) Register(b *bus.Bus) {
-	bus.Subscribe(b, Webhooks, "sender", bus.Call(s.send, nil), bus.WithTimeout(10*time.Second))
+	bus.Subscribe(b, Webhooks, "sender", bus.Call(s.send, nil), bus.WithTimeout(10*time.Second),
+		bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 100})) // more than a day needs
 }
 
+// send tries for a day. Permanent and RetryAfter return nil if the call has succeeded.
 func (s Sender) send(ctx context.Context, e WebhookDue) (struct{}, error) {
-	if err := s.Post(ctx, e); err != nil {
-		return struct{}{}, bus.RetryAfter(err, 5*time.Minute)
+	err := s.Post(ctx, e)
+	env, _ := event.FromContext(ctx)
+	age := time.Since(env.Time)
+	if age > 24*time.Hour {
+		return struct{}{}, bus.Permanent(err)
 	}
-	return struct{}{}, nil
+	return struct{}{}, bus.RetryAfter(err, min(2*time.Minute+age/4, time.Hour))
 }

@@ -17,7 +17,7 @@ import (
 
 func webhooks(tenant string, n int) (due []event.Event) {
 	for order := range n {
-		due = append(due, WebhookDue{tenant, fmt.Sprint(order)})
+		due = append(due, WebhookDue{tenant, fmt.Sprint(order), "paid"})
 	}
 	return due
 }
@@ -51,7 +51,6 @@ func TestTenantHasThreeCallsAtOnceAndOthersDoNotWait(t *testing.T) {
 
 func TestTenantGetsOneJobASecondAndSavesNoTurnsWhileIdle(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
-		exec(t, k, TurnsTable)
 		Sender{Post: succeed[WebhookDue]}.Register(k.Bus())
 		k.Start()
 		record := func(tenant string, n int) {
@@ -61,11 +60,11 @@ func TestTenantGetsOneJobASecondAndSavesNoTurnsWhileIdle(t *testing.T) {
 		}
 		record("big", 30)
 		record("small", 2)
-		<-time.After(9500 * time.Millisecond)
+		<-time.After(11500 * time.Millisecond)
 		wantSent(t, k, map[string]int{"big": 10, "small": 2})
 		<-time.After(time.Minute + 500*time.Millisecond)
 		record("big", 30)
-		<-time.After(4500 * time.Millisecond)
+		<-time.After(6500 * time.Millisecond)
 		wantSent(t, k, map[string]int{"big": 35, "small": 2})
 	})
 }
@@ -103,16 +102,14 @@ func TestDeadEndpointsDoNotDelayOtherTenants(t *testing.T) {
 	}
 }
 
-func TestEachEventOfADeadEndpointTakes45MinutesToBecomeADeadLetter(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
+func TestAllEventsOfADeadEndpointBecomeDeadLettersAfterADay(t *testing.T) {
+	inVirtualTime(t, func(_ *testing.T, k *bustest.Kit) {
 		Sender{Post: func(context.Context, WebhookDue) error { return errors.New("connection refused") }}.Register(k.Bus())
 		k.Start()
-		k.Record(Webhooks, WebhookDue{"dead", "7"}, WebhookDue{"dead", "7"})
-		for dead := range 2 {
-			<-time.After(44 * time.Minute)
-			k.DeadLettered().Want(dead)
-			<-time.After(90 * time.Second)
-			k.DeadLettered().Want(dead + 1)
-		}
+		k.Record(Webhooks, WebhookDue{"dead", "7", "paid"}, WebhookDue{"dead", "7", "sent"})
+		<-time.After(24*time.Hour - time.Minute)
+		k.DeadLettered().Want(0)
+		<-time.After(62 * time.Minute)
+		k.DeadLettered().Want(2)
 	})
 }

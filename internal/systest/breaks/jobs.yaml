@@ -1,12 +1,12 @@
 - promise: A unique job of the recipes runs once.
   file: examples/jobs/unique.go
-  old: "return event.DeriveID(e.Customer, \"invoice.due\", e.Month)"
-  new: "return \"\""
+  old: "n == 0"
+  new: "n < 0"
   package: examples/jobs
-  test: TestUniqueJobRunsOnceAsLongAsTheInboxKeepsItsID
+  test: TestEachJobHasItsEffectsFor45Days
 
 - promise: A debounced job of the recipes replaces the waiting one.
-  file: examples/jobs/unique.go
+  file: examples/jobs/debounce.go
   old: "box.CancelKey(ctx, tx, Indexing, document)"
   new: "box.CancelKey(ctx, tx, Indexing, \"none\")"
   package: examples/jobs
@@ -26,45 +26,45 @@
   package: examples/jobs
   test: TestScheduleFollowsEachChangeWhileItsNextTickIsPending
 
-- promise: A user's schedule runs once when the clock shows its time twice.
+- promise: Saving a user's schedule again keeps its missed run.
   file: examples/jobs/schedules.go
-  old: "for !due.IsZero() && isRepeated(schedule, due) {"
-  new: "for false {"
+  old: "s.due IS NULL OR"
+  new: "true OR"
   package: examples/jobs
-  test: TestRulesHaveAZoneAndBadOnesAreRefused
+  test: TestEachJobHasItsEffectsFor45Days
 
-- promise: Any number of parts may finish before their batch starts.
-  file: examples/jobs/fanin.go
-  old: "saga.Start(Parts,"
-  new: "saga.On(Parts,"
+- promise: Bulk jobs of the recipes have their own relay.
+  file: examples/jobs/priority.go
+  old: "s.Bulk.Record"
+  new: "s.Outbox.Record"
   package: examples/jobs
-  test: TestAllPartsMayFinishBeforeTheBatchStarts
+  test: TestUrgentMailDoesNotWaitForABacklogOfBulkMails
 
-- promise: A batch counts a repeated part once.
+- promise: A batch ends once.
   file: examples/jobs/fanin.go
-  old: "if !slices.Contains(b.State.Done, e.Part) {"
-  new: "if !slices.Contains(b.State.Done, -1) {"
-  package: examples/jobs
-  test: TestBatchEndsOnceInEveryOrderAndCountsARepeatedPartOnce
-
-- promise: Late parts of a batch do not become dead letters.
-  file: examples/jobs/fanin.go
-  old: "saga.AfterEnd(Parts, func(context.Context, *saga.Instance[Batch], PartDone) error { return nil }),"
+  old: " AND NOT ended"
   new: ""
   package: examples/jobs
-  test: TestDeadlineReportsMissingPartsAndLatePartsChangeNothing
+  test: TestBatchEndsOnceAndCountsARepeatedPartOnce
+
+- promise: A tenant's jobs keep their order if the relay is late.
+  file: examples/jobs/tenants.go
+  old: "Unix()+2"
+  new: "Unix()"
+  package: examples/jobs
+  test: TestEachJobHasItsEffectsFor45Days
 
 - promise: An idle tenant saves no turns.
   file: examples/jobs/tenants.go
-  old: "WHEN turns.due < $2"
-  new: "WHEN turns.due < 0"
+  old: "max(last+1, time.Now().Unix()+2)"
+  new: "last + 1"
   package: examples/jobs
   test: TestTenantGetsOneJobASecondAndSavesNoTurnsWhileIdle
 
 - promise: Dead endpoints do not delay the webhooks of other tenants.
   file: examples/jobs/tenants.go
-  old: "bus.RetryAfter(err, 5*time.Minute)"
-  new: "err"
+  old: "bus.RetryAfter(err, min(2*time.Minute+age/4, time.Hour))"
+  new: "bus.Unavailable(err)"
   package: examples/jobs
   test: TestDeadEndpointsDoNotDelayOtherTenants
 

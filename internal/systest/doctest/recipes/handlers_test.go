@@ -3,25 +3,22 @@ package recipes_test
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
-	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/doctest"
-	"github.com/seambus/seambus/outbox"
 )
 
 func TestPageOfHandlersShowsTestedCode(t *testing.T) {
 	t.Parallel()
-	doctest.Same(t, 4, "../../../../docs/guide/handlers.md", "handlers_test.go", "writes_test.go", "slow.yaml")
+	doctest.Same(t, 4, "../../../../docs/guide/handlers.md", "handlers_test.go", "writes_test.go", "slow.yaml", "../../../../examples/jobs/export.go")
 }
 
 // Mailer confirms each order by mail.
@@ -94,80 +91,5 @@ func TestCrashBetweenTheStepsRepeatsTheCallWithItsKey(t *testing.T) {
 			t.Errorf("the mail service got the keys %q, want the same key twice", keys)
 		}
 		awaitText(t, k.DB(), `SELECT count(*) FROM mails`, "1")
-	})
-}
-
-// PageDue asks for one page of an export. Record page 1 when you insert the export's row.
-type PageDue struct {
-	Export      string
-	Page, Pages int
-}
-
-func (PageDue) EventType() string      { return "export.page_due" }
-func (e PageDue) PartitionKey() string { return e.Export }
-
-var Exports = event.NewTopic("exports", PageDue{})
-
-// Exporter uploads an export page by page.
-type Exporter struct {
-	Outbox *outbox.Outbox
-	Upload func(ctx context.Context, export string, page int) error
-}
-
-func (x Exporter) Register(b *bus.Bus) {
-	bus.Subscribe(b, Exports, "exporter", bus.Call(x.write, x.advance))
-}
-
-func (x Exporter) write(ctx context.Context, e PageDue) (struct{}, error) {
-	return struct{}{}, x.Upload(ctx, e.Export, e.Page) // a repeated call overwrites the page
-}
-
-// advance stores the progress. Unless the export is complete or cancelled, it asks for the next page.
-func (x Exporter) advance(ctx context.Context, e PageDue, _ struct{}) error {
-	tx := inbox.Tx(ctx)
-	var cancelled bool
-	err := tx.QueryRowContext(ctx, `UPDATE exports SET done = $1 WHERE id = $2 RETURNING cancelled`, e.Page, e.Export).Scan(&cancelled)
-	if err != nil || cancelled || e.Page == e.Pages {
-		return err
-	}
-	e.Page++
-	return x.Outbox.Record(ctx, tx, Exports, e)
-}
-
-// export runs an export of five pages to its end.
-func export(t *testing.T, k *bustest.Kit, upload func(ctx context.Context, export string, page int) error) {
-	t.Helper()
-	exec(t, k.DB(), `CREATE TABLE exports (id text, done integer, cancelled boolean); INSERT INTO exports VALUES ('a', 0, false)`)
-	Exporter{Outbox: k.Outbox(), Upload: upload}.Register(k.Bus())
-	k.Start()
-	k.Record(Exports, PageDue{Export: "a", Page: 1, Pages: 5})
-	k.Settle()
-}
-
-func TestLongWorkRepeatsAtMostOneStepAfterACrash(t *testing.T) {
-	t.Parallel()
-	bustest.EveryCrash(t, func(t *testing.T, k *bustest.Kit) {
-		var pages []int
-		export(t, k, func(_ context.Context, _ string, page int) error {
-			pages = append(pages, page)
-			return nil
-		})
-		if len(pages) > 6 || !slices.Equal(slices.Compact(slices.Clone(pages)), []int{1, 2, 3, 4, 5}) {
-			t.Errorf("uploaded %v, want 1 to 5 and at most one page twice", pages)
-		}
-		awaitText(t, k.DB(), `SELECT done FROM exports`, "5")
-	})
-}
-
-func TestCancelledWorkEndsAfterItsCurrentStep(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		k := bustest.New(t)
-		export(t, k, func(ctx context.Context, export string, page int) error {
-			_, err := k.DB().ExecContext(ctx, `UPDATE exports SET cancelled = $1 WHERE id = $2`, page == 2, export)
-			return err
-		})
-		k.Recorded().Want(2)
-		awaitText(t, k.DB(), `SELECT done FROM exports`, "2")
 	})
 }
