@@ -1,14 +1,19 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"iter"
 	"maps"
 	"net/url"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/internal/nodriver"
+	"github.com/seambus/seambus/internal/safetext/password"
+	"github.com/seambus/seambus/internal/safetext/spelling"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -43,7 +48,9 @@ func (d *decoder) transport(n *node, t *Transport, key string) {
 	t.Name = e.name
 	settings := d.settings(e.name)
 	if settings == nil {
-		if !d.lenient {
+		if d.standsIn(key, e.name) {
+			t.Settings = nodriver.Settings{Name: e.name}
+		} else if !d.lenient {
 			d.bad(e.at, join(key, printable(e.name)), "has no driver in this program", d.driverRemedy(key, e.name))
 		}
 		return
@@ -62,6 +69,31 @@ func (d *decoder) transport(n *node, t *Transport, key string) {
 	}
 }
 
+var schemeName = regexp.MustCompile(`^[a-z][a-z0-9+._-]{0,62}$`)
+
+// inCommand reports whether the drivers include [nodriver.Driver].
+func (d *decoder) inCommand() bool {
+	return slices.ContainsFunc(d.drivers, func(driver transport.Driver) bool { return driver != nil && isStandIn(driver()) })
+}
+
+func isStandIn(s transport.Settings) bool {
+	_, is := s.(nodriver.Settings)
+	return is
+}
+
+// standsIn reports whether a name without a driver counts as a transport of another program.
+func (d *decoder) standsIn(key, name string) bool {
+	var known []string
+	for s := range settingsOf(d.drivers) {
+		known = append(known, schemesOf(s)...)
+	}
+	if key == "transport" {
+		known = append(known, d.declared...)
+	}
+	misspelled := slices.ContainsFunc(known, func(right string) bool { return spelling.IsTypo(name, right) })
+	return d.inCommand() && schemeName.MatchString(name) && !misspelled
+}
+
 // driverRemedy returns the remedy for a transport without a driver, with what the key may have meant
 // by name.
 func (d *decoder) driverRemedy(key, name string) string {
@@ -72,7 +104,10 @@ func (d *decoder) driverRemedy(key, name string) string {
 	if key == "transport" {
 		known = append(known, d.declared...)
 	}
-	const remedy = "pass its driver to config.WithDrivers"
+	remedy := "pass its driver to config.WithDrivers"
+	if d.inCommand() {
+		remedy = "pass its driver to cli.Main, see docs/reference/watermill.md#commands"
+	}
 	if len(known) == 0 {
 		return remedy
 	}
@@ -83,14 +118,14 @@ func (d *decoder) driverRemedy(key, name string) string {
 	return guess + " Otherwise " + remedy
 }
 
-// settingsOf returns new settings of each driver.
+// settingsOf returns new settings of each real driver.
 func settingsOf(drivers []transport.Driver) iter.Seq[transport.Settings] {
 	return func(yield func(transport.Settings) bool) {
 		for _, driver := range drivers {
 			if driver == nil {
 				continue
 			}
-			if s := driver(); s != nil && !yield(s) {
+			if s := driver(); s != nil && !isStandIn(s) && !yield(s) {
 				return
 			}
 		}
@@ -143,25 +178,34 @@ func (d *decoder) unfold(n *node, key string) {
 			return
 		}
 	}
-	*n = node{kind: mapping, at: n.at, keys: []entry{{p.scheme, scheme, d.blockOf(p, key, at)}}}
+	*n = node{kind: mapping, at: n.at, keys: []entry{{p.scheme, scheme, d.blockOf(text, p, key, at)}}}
 }
 
-// blockOf returns the settings in the parts of a URL.
-func (d *decoder) blockOf(p parts, key string, at origin) *node {
+// blockOf returns the settings in a URL, whose parts are p.
+func (d *decoder) blockOf(whole string, p parts, key string, at origin) *node {
 	block := &node{kind: mapping, at: at}
-	if s := d.settings(p.scheme); s != nil {
-		t := base(reflect.TypeOf(s))
-		for _, part := range []struct{ flag, text string }{
-			{"host", p.host}, {"user", p.user}, {"password", p.password}, {"path", p.path},
-		} {
-			path, _, ok := find(t, part.flag)
-			switch {
-			case part.text == "" || part.flag == "path" && part.text == "/":
-			case !ok:
-				d.bad(at, key, fmt.Sprintf("has a %s, but %s:// uses none", part.flag, p.scheme), "leave it out")
-			default:
-				block.set(path, &node{kind: scalar, text: part.text, at: at})
-			}
+	s := d.settings(p.scheme)
+	if s == nil {
+		if d.standsIn(key, p.scheme) && !at.trusted && isPlain(p.password) { // every driver refuses it
+			d.wrong(block, key, "", errPlainSecret)
+		}
+		return block
+	}
+	t := base(reflect.TypeOf(s))
+	if path, _, ok := find(t, "url"); ok {
+		block.set(path, &node{kind: scalar, text: whole, at: at})
+		return block
+	}
+	for _, part := range []struct{ flag, text string }{
+		{"host", p.host}, {"user", p.user}, {"password", p.password}, {"path", p.path},
+	} {
+		path, _, ok := find(t, part.flag)
+		switch {
+		case part.text == "" || part.flag == "path" && part.text == "/":
+		case !ok:
+			d.bad(at, key, fmt.Sprintf("has a %s, but %s:// uses none", part.flag, p.scheme), "leave it out")
+		default:
+			block.set(path, &node{kind: scalar, text: part.text, at: at})
 		}
 	}
 	for _, q := range p.query {
@@ -179,6 +223,52 @@ func (d *decoder) blockOf(p parts, key string, at origin) *node {
 	}
 	return block
 }
+
+// wholeURL reads a URL that a driver parses itself.
+func (d *decoder) wholeURL(n *node, v reflect.Value, key string) {
+	if !d.is(n, scalar, key, "write a URL") {
+		return
+	}
+	text, err := d.expandURL(n.text, n.at.trusted)
+	if err != nil {
+		d.wrong(n, key, "", err)
+		return
+	}
+	v.Set(reflect.ValueOf(transport.NewSecret(text)))
+}
+
+// expandURL resolves the references in a URL, and escapes their values in the login and the
+// parameters. The rest stays as it was written.
+func (r *resolver) expandURL(text string, trusted bool) (string, error) {
+	if onlyReferences(text) {
+		value, _, err := r.expand(text)
+		if err != nil {
+			return "", err
+		}
+		text, trusted = strings.ReplaceAll(value, "${", "$${"), true
+	}
+	p, err := takeApart(text, false)
+	if err != nil {
+		return "", fmt.Errorf("%w: write scheme://host?key=value", err)
+	}
+	plainParameter := func(q pair) bool { return password.IsSecret(unescape(q.name)) && isPlain(q.value) }
+	if !trusted && (isPlain(p.password) || slices.ContainsFunc(p.query, plainParameter)) {
+		return "", errPlainSecret
+	}
+	var errs []error
+	text = reference.ReplaceAllStringFunc(text, func(ref string) string {
+		value, _, err := r.expand(ref)
+		errs = append(errs, err)
+		if strings.Contains(p.host+p.path, ref) {
+			return value
+		}
+		return strings.ReplaceAll(url.QueryEscape(value), "+", "%20")
+	})
+	return text, errors.Join(errs...)
+}
+
+// isPlain reports whether a secret is written out, at least in part.
+func isPlain(secret string) bool { return secret != "" && !onlyReferences(secret) }
 
 // urlReader returns new settings of the driver that reads standard URLs with this scheme, or nil.
 func (d *decoder) urlReader(scheme string) transport.Settings {

@@ -21,6 +21,7 @@ type Driver func() Settings
 //	config:"name,user"         the URL form sets it to the user's name
 //	config:"name,password"     the URL form sets it to the user's password; the type must be [Secret]
 //	config:"name,path"         the URL form sets it to the path, without the first slash
+//	config:"name,url"          the URL form sets it to the whole URL, and sets no other key; the type must be [Secret]
 //	config:"name,size"         a number of bytes, written with a unit: 512KiB, 1MB
 //	config:"name,required"     the key must be present
 //	doc:"…"                    description with default and cost, for the JSON Schema and the documentation

@@ -40,11 +40,7 @@ func openRoutesToRead(ctx context.Context, file string, cfg *config.Config) (tra
 		one := *cfg
 		one.Transport = settings
 		subs := slices.DeleteFunc(subscriptionsIn(cfg), func(s transport.Subscription) bool { return !swap.Route(cfg.Route(s.Topic)).Uses(name) })
-		t, closeIt, err := openOneToRead(ctx, file, &one, subs)
-		if errors.Is(err, errInProcess) {
-			t = inService{memory.New()}
-			closeIt, err = t.Close, nil
-		}
+		t, closeIt, err := orInService(openOneToRead(ctx, file, &one, subs))
 		if err != nil {
 			return nil, nil, errors.Join(fmt.Errorf("transport %s: %w", name, err), closeAll())
 		}
@@ -58,6 +54,15 @@ func openRoutesToRead(ctx context.Context, file string, cfg *config.Config) (tra
 		return nil, nil, errors.Join(err, closeAll())
 	}
 	return r, closeAll, nil
+}
+
+// orInService replaces [errInProcess] by an [inService].
+func orInService(t transport.Transport, closeIt func() error, err error) (transport.Transport, func() error, error) {
+	if errors.Is(err, errInProcess) {
+		t = inService{memory.New()}
+		return t, t.Close, nil
+	}
+	return t, closeIt, err
 }
 
 // inService stands for a broker in the service's own process. Only heartbeats tell about its groups.

@@ -85,12 +85,13 @@ func (f *checkFlags) run(ctx context.Context, out io.Writer, files []string) err
 	cfg, err := f.load()
 	if err == nil {
 		v.Warnings = cfg.Warnings()
+		v.Unknown = withoutDrivers(cfg)
 	}
 	if err == nil && !f.offline {
 		var found config.Findings
 		found, err = config.Examine(ctx, cfg)
 		v.Seen = append(v.Seen, found.Seen...)
-		v.Unknown = found.Unknown
+		v.Unknown = append(v.Unknown, found.Unknown...)
 		v.Warnings = append(v.Warnings, found.Warnings...)
 	}
 	if found, ok := errors.AsType[*config.Error](err); ok {

@@ -53,6 +53,10 @@ var (
 //
 // Configuration files may name the transports of Seambus and those of drivers. A driver replaces
 // that of Seambus with the same scheme. Nil drivers are ignored.
+//
+// Without the driver of a transport, the commands still read the databases, and the broker is
+// unknown. With it, check also judges the transport's settings and promises, and relay and drill
+// can use the broker; see docs/reference/watermill.md#commands.
 func Main(drivers ...transport.Driver) {
 	ctx, stop := signals()
 	code := run(ctx, os.Args[1:], os.Stdout, os.Stderr, drivers...)

@@ -68,7 +68,7 @@ func brokerName(file string, own ownDrivers) string {
 	if err != nil || len(cfg.Topics) > 0 { // with topics there is not one broker
 		return ""
 	}
-	if strings.HasPrefix(cfg.Transport.Name, "watermill-") { // its topics may be those of another kind of transport
+	if strings.HasPrefix(cfg.Transport.Name, "watermill-") || lacksDriver(cfg.Transport) { // its topics may be those of another kind of transport
 		return ""
 	}
 	if prefix := prefixOf(cfg); prefix != "" {

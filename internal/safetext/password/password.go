@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -129,3 +130,35 @@ func (e hiddenError) Unwrap() error { return e.cause }
 
 // HiddenText returns the text of the cause, for code that classifies errors by their texts.
 func (e hiddenError) HiddenText() string { return e.cause.Error() }
+
+// shortestKey is the length from which the value of any parameter may be a key or a signature.
+const shortestKey = 8
+
+// Scrubber returns a function that removes the secrets of a URL from a text: its password, a user
+// without a password, which may be a token, and the values of secret or long parameters. It finds
+// them as written, decoded, encoded again and quoted. Use [Doubt.Hide] too, for a URL that is not escaped.
+func Scrubber(address string) func(text string) string {
+	_, rest, _ := strings.Cut(address, "://")
+	rest, query, _ := strings.Cut(rest, "?")
+	login := rest[:max(strings.LastIndexByte(rest, '@'), 0)]
+	secrets := []string{login[strings.IndexByte(login, ':')+1:]}
+	for parameter := range strings.SplitSeq(query, "&") {
+		if name, value, _ := strings.Cut(parameter, "="); IsSecret(name) || len(value) >= shortestKey {
+			secrets = append(secrets, value, strings.ReplaceAll(value, "+", " "))
+		}
+	}
+	var forms []string
+	for _, written := range secrets {
+		plain, _ := url.PathUnescape(written)
+		quoted := strconv.Quote(plain)
+		forms = append(forms, written, plain, url.User(plain).String(), url.QueryEscape(plain), quoted[1:len(quoted)-1])
+	}
+	slices.SortFunc(forms, func(a, b string) int { return len(b) - len(a) }) // one secret may begin with another
+	var pairs []string
+	for _, form := range forms {
+		if form != "" {
+			pairs = append(pairs, form, "(hidden)")
+		}
+	}
+	return strings.NewReplacer(pairs...).Replace
+}

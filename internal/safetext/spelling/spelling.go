@@ -1,6 +1,8 @@
 // Package spelling measures how similar two names are.
 package spelling
 
+import "slices"
+
 // Edits returns the number of different letters in two words (Levenshtein distance).
 func Edits(a, b string) int {
 	if len(a) > 100 {
@@ -31,6 +33,14 @@ func Distance[T any](a, b []T, remove func(T) int, replace func(x, y T) int) int
 		}
 	}
 	return row[len(b)]
+}
+
+// IsTypo reports whether name is probably meant to be right. It is stricter than [Nearest], because
+// two edits turn a short word into another one: "nsq" is not "sql", but "slq" is.
+func IsTypo(name, right string) bool {
+	letters := func(word string) string { return string(slices.Sorted(slices.Values([]byte(word)))) }
+	edits := Edits(name, right)
+	return edits <= 1 || edits == 2 && (len(right) > 4 || letters(name) == letters(right))
 }
 
 // Nearest returns the one of names that is most similar to name, or "" if none is similar.

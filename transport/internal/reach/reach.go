@@ -28,6 +28,14 @@ func (unreachableError) Is(target error) bool {
 	return errors.Is(transport.ErrUnreachable, target) //nolint:staticcheck // it asks whether ErrUnreachable is or wraps target
 }
 
+// Network returns err, marked if it says that no answer came through the network.
+func Network(err error) error {
+	if silent(err) {
+		return Mark(err)
+	}
+	return err
+}
+
 // silent reports whether err says that no answer came through the network.
 func silent(err error) bool {
 	_, badAddress := errors.AsType[*net.AddrError](err)
