@@ -1,0 +1,53 @@
+// Package redisdriver makes Watermill's Redis Streams a transport. Copy it into your module.
+package redisdriver
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill"
+	"github.com/ThreeDotsLabs/watermill-redisstream/pkg/redisstream"
+	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/redis/go-redis/v9"
+
+	"github.com/seambus/seambus/transport/pubsub"
+)
+
+// Driver lets a configuration say "transport: redis://host:6379".
+var Driver = pubsub.NewDriver("redis", open)
+
+func open(_ context.Context, url string) (pubsub.Config, error) {
+	options, err := redis.ParseURL(url)
+	if err != nil {
+		return pubsub.Config{}, err
+	}
+	subscriber := func(group string, log watermill.LoggerAdapter) (message.Subscriber, error) {
+		return redisstream.NewSubscriber(subscriberConfig(*options, group), log)
+	}
+	publisher, err := redisstream.NewPublisher(redisstream.PublisherConfig{Client: redis.NewClient(options)}, nil)
+	return pubsub.Config{Publisher: publisher, Subscriber: subscriber, MaxSubscribers: 16}, err
+}
+
+func subscriberConfig(options redis.Options, group string) redisstream.SubscriberConfig {
+	return redisstream.SubscriberConfig{
+		// A subscriber closes its client, so it cannot share one.
+		Client: redis.NewClient(&options),
+		// Without a group, a subscriber misses what is published while it is stopped.
+		ConsumerGroup: group,
+		// With "$", a new group misses what was published before its first start.
+		OldestId: "0",
+		// After this time another subscriber gets a message that is not acknowledged. Keep it above
+		// the handlers' timeout.
+		MaxIdleTime:   15 * time.Second,
+		ClaimInterval: time.Second,
+		// Never delete an idle consumer. It may get a message between Watermill's check and the
+		// deletion, and Redis would not deliver that message again.
+		ConsumerTimeout: math.MaxInt64,
+		// Otherwise the first read has no timeout, and does not notice a dead connection.
+		DisableIndefiniteInitialBlock: true,
+		BlockTime:                     time.Second,
+		// If Redis has lost the group, the transport subscribes again, which creates it.
+		ShouldStopOnReadErrors: func(err error) bool { return redis.HasErrorPrefix(err, "NOGROUP") },
+	}
+}
