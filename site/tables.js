@@ -3,7 +3,9 @@ function fitTables() {
   for (const table of document.querySelectorAll("article table")) {
     table.removeAttribute("data-stacked");
     const room = table.closest("li, article").clientWidth;
-    table.toggleAttribute("data-stacked", table.scrollWidth > room);
+    const tooWide = table.offsetWidth > room || table.scrollWidth > table.clientWidth;
+    const cramped = room < 480 && table.rows[0].cells.length > 2; // a line would have one or two words
+    table.toggleAttribute("data-stacked", tooWide || cramped);
   }
 }
 
