@@ -39,6 +39,7 @@ prints secrets.
 
 The command does not see your code. It checks the topics that the file names, and those in the latest 1,000 rows of each outbox. So it
 misses a topic that is in neither place. The program itself checks at its start that it has a handler for each subscription.
+A transport whose driver is not in this command is "unknown", unless its name looks like a misspelling of a known one.
 
 With several --config the command also compares the services: A topic and group must have one inbox, each subscription must get what the
 given producers publish, and all pools on one server must fit into its limits. What it cannot compare is "unknown", and is not a problem.
