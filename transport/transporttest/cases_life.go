@@ -28,8 +28,7 @@ func leaseOutlasts(e *env) {
 
 func leaseLost(e *env) {
 	m := e.join(4)
-	e.publish(ids("a1", "a2")...)
-	first := m.next("a1")
+	first := m.firstOfTwo()
 	e.must(e.ExpireLease(e.transport, e.topic, groupName, "a1"))
 	e.within(first.Context().Done(), "the end of the context of a lost lease")
 	if cause := context.Cause(first.Context()); !errors.Is(cause, transport.ErrLeaseLost) {
@@ -101,8 +100,7 @@ func sharedRound(one, two *member, total int, seen map[string]bool, got map[*mem
 
 func takenOver(e *env) {
 	first := e.join(4)
-	e.publish(ids("a1", "a2")...)
-	first.ack("a1")
+	first.firstOfTwo().Ack()
 	// The member may have received a2 without starting its handler. Drain returns a2 to the broker.
 	e.must(first.Drain(e.ctx))
 	e.must(first.Close())
@@ -111,8 +109,7 @@ func takenOver(e *env) {
 
 func crashed(e *env) {
 	first := e.join(4)
-	e.publish(ids("a1", "a2")...)
-	lost := first.next("a1")
+	lost := first.firstOfTwo()
 	e.must(e.Crash(e.transport, groupName))
 	second := e.subscribe(e.ctx, e.open(), e.topic, groupName, 4)
 	lost.Ack() // without effect
@@ -121,8 +118,7 @@ func crashed(e *env) {
 
 func drainFinishes(e *env) {
 	m := e.join(4)
-	e.publish(ids("a1", "a2")...)
-	msg := m.next("a1")
+	msg := m.firstOfTwo()
 	drained := m.beginDrain()
 	m.silent("while draining")
 	if msg.Context().Err() != nil {
@@ -176,8 +172,7 @@ func (c *watchedContext) Err() error {
 
 func drainCutsOff(e *env) {
 	m := e.join(4)
-	e.publish(ids("a1", "a2")...)
-	msg := m.next("a1")
+	msg := m.firstOfTwo()
 	ctx, cancel := context.WithTimeout(e.ctx, e.Unit)
 	defer cancel()
 	if err := m.Drain(ctx); !errors.Is(err, context.DeadlineExceeded) {
@@ -194,8 +189,7 @@ func drainCutsOff(e *env) {
 // drainTakesBack does what a bus does at a stop with an event whose handler has not begun.
 func drainTakesBack(e *env) {
 	m := e.join(4)
-	e.publish(ids("a1", "a2")...)
-	msg := m.next("a1")
+	msg := m.firstOfTwo()
 	drained := m.beginDrain()
 	msg.Nack()
 	m.silent("again while draining")

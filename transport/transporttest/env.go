@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -107,10 +108,32 @@ func (m *member) receive(id string) (*message.Message, error) {
 	}
 }
 
-// ack receives and acknowledges messages in this order.
+// firstOfTwo publishes a1 and a2, and receives a1.
+func (m *member) firstOfTwo() *message.Message {
+	if !m.env.transport.Capabilities().Unordered {
+		m.env.publish(ids("a1", "a2")...)
+		return m.next("a1")
+	}
+	m.env.publish(ids("a1")...)
+	first := m.next("a1")
+	m.env.publish(ids("a2")...)
+	return first
+}
+
+// ack receives and acknowledges messages: in this order, if the transport promises order.
 func (m *member) ack(ids ...string) {
-	for _, id := range ids {
-		m.next(id).Ack()
+	for left := slices.Clone(ids); len(left) > 0; {
+		want := left[0]
+		if len(left) > 1 && m.env.transport.Capabilities().Unordered {
+			want = ""
+		}
+		msg := m.next(want)
+		if want == "" && left[0] != "" && !slices.Contains(left, msg.UUID) {
+			m.env.failf("got message %q, want one of %q", msg.UUID, left)
+		}
+		i := max(slices.Index(left, msg.UUID), 0)
+		left = slices.Delete(left, i, i+1)
+		msg.Ack()
 	}
 }
 
