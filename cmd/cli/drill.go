@@ -135,6 +135,10 @@ func (f *drillFlags) broker(ctx context.Context) (t transport.Transport, closeAl
 	if err != nil {
 		return nil, nothing, err
 	}
+	if caps := t.Capabilities(); caps.Unordered {
+		err = fmt.Errorf("%w: the drills check the order of each key, but transport %s keeps none: leave out --config", errUsage, caps.Name)
+		return nil, nothing, errors.Join(err, closeAll())
+	}
 	return t, closeAll, nil
 }
 
