@@ -30,6 +30,7 @@ func TestCheckPrintsAllProblemsOfAFile(t *testing.T) {
 				t.Fatal(err)
 			}
 			text := strings.ReplaceAll(string(golden), "testdata/broken/", dir)
+			text = strings.ReplaceAll(text, "config.WithDrivers", "cli.Main, see docs/reference/watermill.md#commands")
 			var want strings.Builder
 			for line := range strings.Lines(text) {
 				if problem, ok := strings.CutPrefix(line, "  "); ok {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,7 +40,7 @@ func TestNoOutputQuotesAPartOfAPassword(t *testing.T) {
 	host, port, _ := net.SplitHostPort(address)
 	var schemes []string
 	for _, driver := range drivers() {
-		schemes = append(schemes, driver().Scheme())
+		schemes = append(schemes, cmp.Or(driver().Scheme(), "pigeon")) // the stand-in takes any name
 		if reader, ok := driver().(transport.URLReader); ok {
 			schemes = append(schemes, reader.URLSchemes()...)
 		}

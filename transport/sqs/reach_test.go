@@ -1,4 +1,4 @@
-package reach_test
+package sqs_test
 
 import (
 	"errors"
@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/transport/internal/reach"
 )
 
+// This test is not in package reach, because it would bring smithy into the go.sum of users of package pubsub.
 func TestOnlySilenceAndFaultsOfAWSAreUnreachable(t *testing.T) {
 	t.Parallel()
 	of := func(service string, err error) error { return &smithy.OperationError{ServiceID: service, Err: err} }
