@@ -156,13 +156,13 @@ func (a *application) work(day int) {
 		await.Virtual(10 * time.Minute)
 	case 8: // an hour without the network
 		a.locked(func() { a.offline = true })
-		a.order("offline", 0)
+		a.ask("POST /passwords/eva")
+		a.expect("mail to eva", "your password")
 		for tenant := range 20 {
 			a.webhooks(fmt.Sprint(tenant), "offline", "placed")
 		}
 		await.Virtual(time.Hour)
 		a.locked(func() { a.offline = false })
-		await.Virtual(10 * time.Minute)
 	case 12: // requests only record for 23 hours, so webhooks and all schedules are late
 		a.ask("POST /webhooks/dead/1/placed")
 		await.Virtual(time.Minute)

@@ -30,8 +30,12 @@ type Exporter struct {
 }
 
 func (x Exporter) Start(ctx context.Context, tx *sql.Tx, id string, pages int) error {
-	if _, err := tx.ExecContext(ctx, `INSERT INTO exports VALUES ($1, 'running', 0, '', $2)`, id, time.Now().Unix()); err != nil {
+	res, err := tx.ExecContext(ctx, `INSERT INTO exports VALUES ($1, 'running', 0, '', $2) ON CONFLICT DO NOTHING`, id, time.Now().Unix())
+	if err != nil {
 		return err
+	}
+	if n, err := res.RowsAffected(); err != nil || n == 0 {
+		return err // nil for a repeated request
 	}
 	return x.Outbox.Record(ctx, tx, Exports, PageDue{Export: id, Page: 1, Pages: pages})
 }

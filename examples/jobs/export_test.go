@@ -18,12 +18,7 @@ func export(t *testing.T, k *bustest.Kit, upload func(page int) error) Exporter 
 	x := Exporter{k.DB(), k.Outbox(), func(_ context.Context, e PageDue) (string, error) { return "a.csv", upload(e.Page) }}
 	x.Register(k.Bus())
 	k.Start()
-	inTx(k, func(ctx context.Context, tx *sql.Tx) error {
-		if tx.QueryRowContext(ctx, `SELECT 1 FROM exports`).Scan(new(int)) == nil {
-			return nil // the kit repeats the request after a crash
-		}
-		return x.Start(ctx, tx, "a", 5)
-	})
+	inTx(k, func(ctx context.Context, tx *sql.Tx) error { return x.Start(ctx, tx, "a", 5) })
 	k.Settle()
 	return x
 }
