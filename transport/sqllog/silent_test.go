@@ -156,3 +156,30 @@ func TestSilentKeptConnectionOfAFullPoolIsGivenUpBeforeALeaseEnds(t *testing.T) 
 		awaitRenewals(t, tr, admin)
 	})
 }
+
+// The transport cannot tell an overloaded server from one that has crashed. So it repeats a message whose
+// position is not stored, and does so before the next one of its key.
+func TestServerThatAnswersTooLateCausesARedeliveryInOrder(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.MySQL(t)
+	publisher := openQuiet(t, d.Migrated(t, dialect.SetLog)).Publisher()
+	check(t, publisher.Publish("orders", newMessage("a", "1")))
+	behind, proxy := dialecttest.Behind(t, d)
+	db := behind.Open(t)
+	db.SetMaxOpenConns(6)
+	tr := openQuiet(t, db, sqllog.WithPatience(time.Hour), sqllog.WithPoll(time.Hour))
+	defer proxy.Cut()
+	defer tr.Crash("billing")
+	out := subscribe(t, tr, "orders", "billing")
+	receive(t, out, "1")
+
+	fillPool(t, d, db)
+	proxy.SilenceOn("expires_at < ")
+	tr.StartRenewal()
+	await.That(t, "the kept connection waits for an answer", proxy.IsSilent)
+	check(t, publisher.Publish("orders", newMessage("a", "2")))
+	tr.Age(41 * time.Minute) // less than a third of the lease is left
+	tr.StartRenewal()
+	receive(t, out, "1")
+	receive(t, out, "2")
+}
