@@ -87,6 +87,7 @@ func newShop(t *testing.T, transport string) *shop {
 
 func (s *shop) configure(transport string) {
 	text := strings.Replace(doctest.Read(s.t, "seambus.yaml"), onRedis, transport, 1)
+	text = strings.Replace(text, "timeout: 10s", "timeout: 10m", 1) // a call that a test holds must not end
 	must(s.t, os.WriteFile(filepath.Join(s.dir, "seambus.yaml"), []byte(strings.ReplaceAll(text, "orders", s.topic)), 0o600))
 }
 
