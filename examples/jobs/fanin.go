@@ -31,15 +31,19 @@ func (e BatchEnded) PartitionKey() string { return e.Batch }
 // FanIn counts the parts of batches. Register OnDeadline as a handler of Batches.
 type FanIn struct{ Outbox *outbox.Outbox }
 
-// Begin must run in the transaction that records the parts. It fails if the id was used before.
-func (f FanIn) Begin(ctx context.Context, tx *sql.Tx, id string, parts int, deadline time.Time) error {
-	if _, err := tx.ExecContext(ctx, `INSERT INTO batches VALUES ($1, $2, false)`, id, parts); err != nil {
-		return err
+// Begin must run in the transaction that records the parts. Record them only if the id is new.
+func (f FanIn) Begin(ctx context.Context, tx *sql.Tx, id string, parts int, deadline time.Time) (isNew bool, err error) {
+	res, err := tx.ExecContext(ctx, `INSERT INTO batches VALUES ($1, $2, false) ON CONFLICT DO NOTHING`, id, parts)
+	if err != nil {
+		return false, err
+	}
+	if n, err := res.RowsAffected(); err != nil || n == 0 {
+		return false, err
 	}
 	if parts == 0 {
 		deadline = time.Now()
 	}
-	return f.Outbox.RecordAt(ctx, tx, Batches, deadline, BatchDeadline{id})
+	return true, f.Outbox.RecordAt(ctx, tx, Batches, deadline, BatchDeadline{id})
 }
 
 // PartDone must run in the handler of a part. The inbox makes it count once.

@@ -17,7 +17,8 @@ func beginBatch(k *bustest.Kit, parts int) {
 	bus.Handle(k.Bus(), BulkMails, "mailer", func(ctx context.Context, _ MailDue) error { return f.PartDone(ctx, "7") })
 	bus.Subscribe(k.Bus(), Batches, "fan-in", bus.On(f.OnDeadline), bus.Ignore[BatchEnded]())
 	inTx(k, func(ctx context.Context, tx *sql.Tx) error {
-		return f.Begin(ctx, tx, "7", parts, time.Now().Add(time.Hour))
+		_, err := f.Begin(ctx, tx, "7", parts, time.Now().Add(time.Hour))
+		return err
 	})
 	k.Start()
 }

@@ -17,7 +17,6 @@ import (
 	"flag"
 	"log"
 	"net/http"
-	_ "time/tzdata" // a schedule may name any time zone
 
 	_ "github.com/jackc/pgx/v5/stdlib"
 	_ "modernc.org/sqlite"

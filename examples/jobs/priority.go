@@ -29,14 +29,15 @@ func (s Service) registerMailer(b *bus.Bus, send func(context.Context, MailDue) 
 
 // SendNewsletter records its mails in the outbox for bulk work, as one batch.
 func (s Service) SendNewsletter(ctx context.Context, tx *sql.Tx, id string, readers []string) error {
+	isNew, err := FanIn{s.Outbox}.Begin(ctx, tx, id, len(readers), time.Now().Add(12*time.Hour))
+	if err != nil || !isNew {
+		return err // nil for a repeated request
+	}
 	var mails []event.Event
 	for _, to := range readers {
 		mails = append(mails, MailDue{To: to, Subject: "news", Batch: id})
 	}
-	if err := s.Bulk.Record(ctx, tx, BulkMails, mails...); err != nil {
-		return err
-	}
-	return FanIn{s.Outbox}.Begin(ctx, tx, id, len(mails), time.Now().Add(12*time.Hour))
+	return s.Bulk.Record(ctx, tx, BulkMails, mails...)
 }
 
 func (s Service) countMail(ctx context.Context, e MailDue, _ string) error {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 	"time"
 
@@ -34,6 +36,17 @@ func TestUrgentMailDoesNotWaitForABacklogOfBulkMails(t *testing.T) {
 		<-time.After(time.Minute)
 		k.Handled().Want(201)
 	}, bustest.WithOutbox(outbox.WithInFlight(20)))
+}
+
+// URL.Query drops what it cannot parse, and all of a query with more than 10,000 values.
+func TestNewsletterIsRefusedIfReadersWouldBeLost(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
+		res := httptest.NewRecorder()
+		newService(t, k).Web(k.Bus()).ServeHTTP(res, httptest.NewRequest(http.MethodPost, "/newsletters/1?to=ann&to=bob;cem", nil))
+		if res.Code != http.StatusBadRequest {
+			t.Errorf("status %d, want 400", res.Code)
+		}
+	})
 }
 
 // newService adds the outbox for bulk work to the kit's database. The caller runs its relay.

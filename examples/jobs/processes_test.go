@@ -6,13 +6,16 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -50,16 +53,11 @@ func TestThreeReplicasOfEachRoleShareOneFileOnPostgreSQL(t *testing.T) {
 		must(t, err)
 		return res
 	}
-	invoice := func(month string) {
-		for range webs {
-			w.ask("PUT /invoices/acme/%s", month)
-		}
-	}
 	awaitAll := func(path, want string) { // each web process gets one of the requests
 		await.Success(t, "all replicas agree", func() error { return errors.Join(w.shows(path, want), w.shows(path, want), w.shows(path, want)) })
 	}
 
-	invoice("2001-01")
+	askAtOnce(t, webs, "PUT /invoices/acme/2001-01")
 	w.order("first", 0)
 	await.Success(t, "the batch is published before a worker has run", func() error {
 		return db.QueryRow(`SELECT 1 FROM bulk_outbox WHERE published_at IS NOT NULL`).Scan(new(int))
@@ -79,14 +77,31 @@ func TestThreeReplicasOfEachRoleShareOneFileOnPostgreSQL(t *testing.T) {
 			workers[1] = start("worker")
 		}
 	}
-	invoice("2001-02")
+	askAtOnce(t, webs, "PUT /invoices/acme/2001-02")
+	askAtOnce(t, webs, "POST /exports/shared")
+	w.expect("export shared", "1", "2", "3")
+	readers := url.Values{}
+	for n := range 30 { // all workers count in one row
+		readers.Add("to", fmt.Sprint(n))
+		w.expect(fmt.Sprint("mail to ", n), "news")
+	}
+	askAtOnce(t, webs, "POST /newsletters/shared?"+readers.Encode())
+	w.expect("newsletter shared", "0 missing")
 	await.Success(t, "each job has its effects", w.compare)
 	awaitAll("/balances/acme", "1800")
 	awaitAll("/exports/4", completeExport)
 
-	for range webs {
-		w.ask("PUT /schedules/often?rule=@every+1s")
+	tomorrow := time.Now().Add(24 * time.Hour).Unix()
+	_, err := db.Exec(`INSERT INTO turns VALUES ('big', $1)`, tomorrow)
+	must(t, err)
+	askAtOnce(t, slices.Repeat(webs, 4), "POST /webhooks/big/7/paid")
+	var turns int
+	must(t, db.QueryRow(`SELECT due - $1 FROM turns WHERE tenant = 'big'`, tomorrow).Scan(&turns))
+	if turns != 12 {
+		t.Errorf("12 webhooks got %d turns", turns)
 	}
+
+	askAtOnce(t, webs, "PUT /schedules/often?rule=@every+1s")
 	var reports []string
 	await.That(t, "the schedule runs three times", func() bool {
 		w.locked(func() { reports = slices.Clone(w.got["report often"]) })
@@ -99,6 +114,32 @@ func TestThreeReplicasOfEachRoleShareOneFileOnPostgreSQL(t *testing.T) {
 		w.expect("report often", slices.Compact(slices.Sorted(slices.Values(w.got["report often"])))...)
 	})
 	must(t, w.compare())
+}
+
+// askAtOnce sends the same request to all web processes at the same time. Each must accept it.
+func askAtOnce(t *testing.T, webs []*process, request string) {
+	t.Helper()
+	method, path, _ := strings.Cut(request, " ")
+	errs := make([]error, len(webs))
+	var running sync.WaitGroup
+	for i, p := range webs {
+		req, err := http.NewRequestWithContext(t.Context(), method, "http://"+p.address(t)+path, nil)
+		must(t, err)
+		running.Go(func() {
+			client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+			res, err := client.Do(req)
+			if err != nil {
+				errs[i] = err
+				return
+			}
+			defer res.Body.Close()
+			if res.StatusCode != http.StatusAccepted {
+				errs[i] = fmt.Errorf("%s: status %d", request, res.StatusCode)
+			}
+		})
+	}
+	running.Wait()
+	must(t, errors.Join(errs...))
 }
 
 // prepare does the work of the commands migrate up, create and check.

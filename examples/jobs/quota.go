@@ -16,7 +16,7 @@ func ErrorOf(res *http.Response) error {
 	}
 	err := fmt.Errorf("the provider answered %d", res.StatusCode)
 	switch res.StatusCode {
-	case http.StatusTooManyRequests:
+	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		return bus.RetryAfter(bus.Unavailable(err), delayOf(res.Header.Get("Retry-After")))
 	case http.StatusBadRequest, http.StatusUnprocessableEntity:
 		return bus.Permanent(err) // a retry cannot fix it

@@ -74,6 +74,27 @@ func TestRetryAfterAloneMakesDeadLetters(t *testing.T) {
 	})
 }
 
+// One key is too few for the bus to notice an outage by itself.
+func TestSingleMailSurvivesAnHourWithoutItsProvider(t *testing.T) {
+	for _, status := range []int{http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout} {
+		t.Run(fmt.Sprint(status), func(t *testing.T) {
+			inVirtualTime(t, func(_ *testing.T, k *bustest.Kit) {
+				repaired := time.Now().Add(time.Hour)
+				Service{}.registerMailer(k.Bus(), func(context.Context, MailDue) (string, error) {
+					if time.Now().After(repaired) {
+						return "", nil
+					}
+					return "", ErrorOf(&http.Response{StatusCode: status})
+				})
+				k.Start()
+				k.Record(UrgentMails, MailDue{To: "ann"})
+				<-time.After(2 * time.Hour)
+				k.Handled().Want(1)
+			})
+		})
+	}
+}
+
 func TestBadRequestIsNotRepeated(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
 		var calls atomic.Int64

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"time"
+	_ "time/tzdata" // a schedule may name any time zone
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"

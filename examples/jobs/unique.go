@@ -37,7 +37,8 @@ func (e BalanceChanged) PartitionKey() string { return e.Customer }
 const monthlyCents = 900
 
 // Billing charges each customer once a month. A customer begins with the first invoice.
-type Billing struct{ Outbox *outbox.Outbox }
+// The nightly jobs of all customers go through Bulk, so that they delay no urgent work.
+type Billing struct{ Outbox, Bulk *outbox.Outbox }
 
 func (c Billing) Register(b *bus.Bus) {
 	c.Outbox.Every("billing", "0 3 * * *", time.UTC, Invoices, func(due time.Time) event.Event {
@@ -63,7 +64,7 @@ func (c Billing) billAll(ctx context.Context, e BillingDue) error {
 	if err := rows.Err(); err != nil {
 		return err
 	}
-	return c.Outbox.Record(ctx, inbox.Tx(ctx), Invoices, jobs...)
+	return c.Bulk.Record(ctx, inbox.Tx(ctx), Invoices, jobs...)
 }
 
 // writeInvoice relies on the table's PRIMARY KEY (customer, month).

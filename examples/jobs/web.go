@@ -7,12 +7,15 @@ import (
 	"errors"
 	"log"
 	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/examples/watchers"
 	"github.com/seambus/seambus/outbox"
 )
+
+var errMonth = errors.New("invalid month: write it as in 2026-01")
 
 // Web registers the watcher of the cache, and returns the routes. They do not check who asks.
 func (s Service) Web(b *bus.Bus) http.Handler {
@@ -25,6 +28,9 @@ func (s Service) Web(b *bus.Bus) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /balances/{id}", show(balances.Get))
 	mux.Handle("PUT /invoices/{customer}/{month}", accept(s.Outbox, func(r *http.Request, tx *sql.Tx) error {
+		if _, err := time.Parse("2006-01", r.PathValue("month")); err != nil {
+			return errMonth // another spelling of a month would get a second invoice
+		}
 		return s.Outbox.Record(r.Context(), tx, Invoices, InvoiceDue{r.PathValue("customer"), r.PathValue("month")})
 	}))
 	mux.Handle("PUT /documents/{id}", accept(s.Outbox, func(r *http.Request, tx *sql.Tx) error {
@@ -59,6 +65,10 @@ func (s Service) Web(b *bus.Bus) http.Handler {
 // accept runs record in a transaction, and answers 202 after the commit.
 func accept(box *outbox.Outbox, record func(*http.Request, *sql.Tx) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
+		if _, err := url.ParseQuery(r.URL.RawQuery); err != nil { // URL.Query would drop values silently
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
 		if err := box.InTx(r.Context(), func(tx *sql.Tx) error { return record(r, tx) }); err != nil {
 			refuse(w, err)
 			return
@@ -86,7 +96,7 @@ func refuse(w http.ResponseWriter, err error) {
 	switch {
 	case errors.Is(err, sql.ErrNoRows):
 		http.Error(w, "not found", http.StatusNotFound)
-	case errors.Is(err, ErrSchedule):
+	case errors.Is(err, ErrSchedule), errors.Is(err, errMonth):
 		http.Error(w, err.Error(), http.StatusBadRequest)
 	default:
 		log.Print(err)

@@ -17,7 +17,7 @@ import (
 
 // Worker registers all handlers, and the nightly schedule.
 func (s Service) Worker(b *bus.Bus, remote Remote) {
-	Billing{s.Outbox}.Register(b)
+	Billing{s.Outbox, s.Bulk}.Register(b)
 	bus.Subscribe(b, Indexing, "search", bus.Call(call[IndexDue](remote), nil))
 	bus.Handle(b, Ticks, "schedules", Schedules{s.Outbox}.OnTick)
 	bus.Subscribe(b, Reports, "reports", bus.Call(call[ReportDue](remote), nil))

@@ -51,7 +51,9 @@ func (w *world) expect(of string, effects ...string) { w.want[of] = append(w.wan
 
 // order asks for mails, a batch, webhooks, an export, and a video that needs the given time.
 func (w *world) order(id string, video time.Duration) {
-	w.ask("POST /newsletters/%s?to=ann-%[1]s&to=busy-%[1]s", id)
+	for range 2 { // as a client that got no answer
+		w.ask("POST /newsletters/%s?to=ann-%[1]s&to=busy-%[1]s", id)
+	}
 	w.expect("mail to ann-"+id, "news")
 	w.expect("mail to busy-"+id, "news")
 	w.expect("newsletter "+id, "0 missing")
