@@ -92,10 +92,16 @@ func (p *Policy) again(v Verdict, r Result, failures int, bound time.Duration) V
 		bound = asked
 	}
 	keepsFailing := max(v.Delay, bound) >= parkAfter/time.Duration(max(failures, 1))
-	tooLong := p.ParkAbove > 0 && v.Delay > p.ParkAbove || p.ParkAskedAbove > 0 && asked > p.ParkAskedAbove
+	tooLong := p.ParkAbove > 0 && v.Delay > p.ParkAbove || p.AsksTooLong(v.Cause)
 	v.Action = Retry
 	if tooLong || p.ParkFailing && (keepsFailing && !r.Widespread || r.Move) && !IsUncounted(r.Err) {
 		v.Action = Park
 	}
 	return v
+}
+
+// AsksTooLong reports whether err asks for a delay during which its event must not wait on the broker.
+func (p *Policy) AsksTooLong(err error) bool {
+	asked, _ := event.Delay(err)
+	return p.ParkAskedAbove > 0 && asked > p.ParkAskedAbove
 }
