@@ -117,7 +117,9 @@ func (g *Gate) Ask(now time.Time, e Event) Answer {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.forgetIdleStop(now); g.stop == nil {
-		return g.pace.ask(now, e.Batched)
+		answer := g.pace.ask(now, e.Batched)
+		answer.Ticket.Move = g.blocksTooLong(now, e)
+		return answer
 	}
 	g.stop.active = now
 	m := g.mark(now, e)
@@ -139,6 +141,18 @@ func (g *Gate) Ask(now time.Time, e Event) Answer {
 	answer := g.stop.ask(now, e, m.failed)
 	answer.Ticket.Move = blocks
 	return answer
+}
+
+// maxBlock limits how long an event blocks newer ones while many keys fail and the gate is not stopped.
+// It is long because attempts count: if the cause is an outage, each event that follows may be given up.
+const maxBlock = 5 * time.Minute
+
+func (g *Gate) blocksTooLong(now time.Time, e Event) bool {
+	if !e.Blocks {
+		return false
+	}
+	m := g.marks.Get(eventID{e.Source, e.ID})
+	return m != nil && now.Sub(m.since) >= maxBlock
 }
 
 // Used reports whether an event has ever failed. Before that, only [Gate.Failed] needs to be called.
