@@ -94,6 +94,7 @@ type Monitor struct {
 	mu       sync.Mutex
 	latest   Trouble  // the latest failure of a delivery
 	watchers *Trouble // nil while they work
+	broker   *Trouble // nil while the subscriber can receive
 }
 
 // NewMonitor returns a monitor that has seen nothing.
@@ -119,6 +120,21 @@ func (m *Monitor) Failed(e Example, unavailable bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.latest = Trouble{Last: time.Now(), Unavailable: unavailable, Example: e}
+	m.Wake()
+}
+
+// SetBrokerStall notes why the subscription gets nothing from its broker. A nil err ends the stall.
+func (m *Monitor) SetBrokerStall(err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if err == nil {
+		m.broker = nil
+		return
+	}
+	if m.broker == nil {
+		m.broker = &Trouble{Since: time.Now()}
+	}
+	m.broker.Last, m.broker.Example.Error = time.Now(), errtext.Clean(err)
 	m.Wake()
 }
 
@@ -168,6 +184,8 @@ func (m *Monitor) Snapshot(member Member, outageSince time.Time, singles bool) S
 	if latest := m.latest; !outageSince.IsZero() && !latest.Last.Before(outageSince) {
 		latest.Since = outageSince
 		s.Member.Outage = &latest
+	} else if m.broker != nil {
+		s.Member.Outage = new(*m.broker)
 	}
 	if m.watchers != nil && time.Since(m.watchers.Last) > watchersShown {
 		m.watchers = nil

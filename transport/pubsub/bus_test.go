@@ -24,6 +24,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/ops/status"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/middleware"
@@ -51,6 +52,8 @@ type kitchen struct {
 	t           *testing.T
 	db          *sql.DB
 	subscribers int
+	refuses     func() bool                             // a new subscriber; may be nil
+	log         atomic.Pointer[watermill.LoggerAdapter] // of the latest subscriber
 }
 
 func inKitchens(t *testing.T, test func(t *testing.T, k *kitchen)) {
@@ -70,7 +73,13 @@ func inKitchens(t *testing.T, test func(t *testing.T, k *kitchen)) {
 func (k *kitchen) transport() *pubsub.Transport {
 	return open(k.t, pubsub.Config{
 		Publisher: k, Ordered: k.ordered, MaxSubscribers: k.subscribers,
-		Subscriber: func(string, watermill.LoggerAdapter) (message.Subscriber, error) { return &k.queue, nil },
+		Subscriber: func(_ string, log watermill.LoggerAdapter) (message.Subscriber, error) {
+			if k.refuses != nil && k.refuses() {
+				return nil, errors.New("too many connections")
+			}
+			k.log.Store(&log)
+			return &k.queue, nil
+		},
 	})
 }
 
@@ -125,9 +134,10 @@ func TestOtherKeysGoOnBehindFailingEvents(t *testing.T) {
 		err    error
 		within time.Duration
 	}{
-		"one key":        {1, bus.Unavailable(errPrinter), 10 * time.Second},
-		"an outage":      {24, bus.Unavailable(errPrinter), 5 * time.Minute},
-		"counted errors": {6, errPrinter, time.Minute},
+		"one key":             {1, bus.Unavailable(errPrinter), 10 * time.Second},
+		"an outage":           {24, bus.Unavailable(errPrinter), 5 * time.Minute},
+		"counted errors":      {4, errPrinter, time.Minute},
+		"an unnoticed outage": {5, errPrinter, 11 * time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inKitchens(t, func(t *testing.T, k *kitchen) {
@@ -159,6 +169,128 @@ func TestOutageLeavesMostEventsOnThePubSub(t *testing.T) {
 		await.Virtual(time.Minute)
 		if health := fmt.Sprint(b.Health(t.Context())); k.length() < 140 || !strings.Contains(health, "outage since") {
 			t.Errorf("the Pub/Sub has %d events; health: %s", k.length(), health)
+		}
+	})
+}
+
+// A retry policy of the program turns off the circuit breaker, so attempts count.
+func TestUnnoticedOutageMakesFewDeadLetters(t *testing.T) {
+	inKitchens(t, func(t *testing.T, k *kitchen) {
+		b := k.start(t.Context(), func(dish) error { return errPrinter }, everyTenSeconds(3))
+		for table := range 40 {
+			wmtest.Must(t, b.Publish(t.Context(), dishes, dish{Table: table}))
+		}
+		await.Virtual(25 * time.Second)
+		k.want(5, "seambus_parked WHERE state = 'dead'")
+	})
+}
+
+func everyTenSeconds(attempts int) bus.Option {
+	const delay = 10 * time.Second
+	return bus.WithRetry(middleware.RetryPolicy{MaxAttempts: attempts, InitialDelay: delay, MaxDelay: delay, Jitter: func() float64 { return 1 }})
+}
+
+func TestEventMayFailUntilANewerOneIsHandledWithoutOrder(t *testing.T) {
+	for name, c := range map[string]struct {
+		attempts, effects int
+		err               error
+	}{
+		"many attempts":    {1000, 2, errPrinter},
+		"the last attempt": {2, 2, errPrinter},
+		"a short delay":    {1000, 2, bus.RetryAfter(errPrinter, 3*time.Second)},
+		"a long delay":     {1000, 0, bus.RetryAfter(errPrinter, 4*time.Second)},
+		"unavailable":      {1000, 0, bus.Unavailable(errPrinter)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inKitchens(t, func(t *testing.T, k *kitchen) {
+				var newer atomic.Bool
+				b := k.start(t.Context(), func(e dish) error {
+					if e.N == 0 && !newer.Load() {
+						return c.err
+					}
+					newer.Store(true)
+					return nil
+				}, everyTenSeconds(c.attempts))
+				for n := range 2 {
+					wmtest.Must(t, b.Publish(t.Context(), dishes, dish{N: n}))
+					await.Virtual(time.Second)
+				}
+				if await.Virtual(30 * time.Second); k.ordered {
+					k.want(0, "effects WHERE n = 0")
+				} else {
+					k.want(c.effects, "effects")
+				}
+			})
+		})
+	}
+}
+
+func TestEventThatSucceedsInTheInboxStaysAheadOfNewerOnes(t *testing.T) {
+	inKitchens(t, func(t *testing.T, k *kitchen) {
+		var failed atomic.Bool
+		b := k.start(t.Context(), func(dish) error {
+			if failed.Swap(true) {
+				return nil
+			}
+			return errPrinter
+		}, everyTenSeconds(3))
+		wmtest.Must(t, b.Publish(t.Context(), dishes, dish{N: 1}))
+		await.Virtual(time.Second)
+		wmtest.Must(t, b.Publish(t.Context(), dishes, dish{N: 2}))
+		await.Virtual(15 * time.Second)
+		k.want(2, "effects WHERE n = rowid")
+	})
+}
+
+// status returns the text of what `seambus status` finds without the broker.
+func (k *kitchen) status() string {
+	service := status.Service{Name: "kitchen", Inbox: func(context.Context) (*inbox.Inbox, error) { return inbox.New(k.db) }}
+	return fmt.Sprint(status.NewWatcher([]status.Service{service}).Look(k.t.Context()).Groups[0].Problems)
+}
+
+func TestStatusAndHealthShowASubscriptionThatOnlyFails(t *testing.T) {
+	for cause, want := range map[error]string{errPrinter: "other keys may wait", bus.Unavailable(errPrinter): "outage since"} {
+		t.Run(want, func(t *testing.T) {
+			inKitchens(t, func(t *testing.T, k *kitchen) {
+				b := k.start(t.Context(), func(dish) error { return cause }, everyTenSeconds(1000))
+				for table := range 10 {
+					wmtest.Must(t, b.Publish(t.Context(), dishes, dish{Table: table}))
+				}
+				await.Virtual(45 * time.Second)
+				if found, health := k.status(), fmt.Sprint(b.Health(t.Context())); !strings.Contains(found, "handles nothing") || !strings.Contains(health, want) {
+					t.Errorf("status: %s\nhealth: %s", found, health)
+				}
+			})
+		})
+	}
+}
+
+func TestStatusShowsASubscriberThatCannotReceive(t *testing.T) {
+	inKitchens(t, func(t *testing.T, k *kitchen) {
+		b := k.start(t.Context(), func(dish) error { return nil })
+		for range 80 {
+			(*k.log.Load()).Error("read failed", errors.New("access denied"), nil)
+			await.Virtual(time.Second)
+		}
+		if found := k.status(); !strings.Contains(found, "access denied") {
+			t.Errorf("status: %s", found)
+		}
+		wmtest.Must(t, b.Publish(t.Context(), dishes, dish{}))
+		await.Virtual(25 * time.Second)
+		if found := k.status(); strings.Contains(found, "access denied") {
+			t.Errorf("status after a message: %s", found)
+		}
+	})
+}
+
+func TestRefusedFurtherSubscribersAreNotAStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var connected atomic.Bool
+		k := &kitchen{t: t, subscribers: 2, refuses: func() bool { return connected.Swap(true) }}
+		b := k.start(t.Context(), func(dish) error { return nil })
+		await.Virtual(time.Minute)
+		if found := b.Health(t.Context()); len(found) > 0 {
+			t.Errorf("health: %v", found)
 		}
 	})
 }

@@ -37,8 +37,9 @@ type source struct {
 
 	stop    context.CancelFunc
 	stopped chan struct{}
-	err     error       // of closing; set before stopped is closed
-	failing atomic.Bool // the Pub/Sub has logged an error since its last message
+	err     error        // of closing; set before stopped is closed
+	failing atomic.Bool  // the Pub/Sub has logged an error since its last message
+	readers atomic.Int64 // the subscribers that are connected
 
 	mu     sync.Mutex
 	acking []context.Context // of the latest acknowledged messages
@@ -76,13 +77,15 @@ func (s *source) run(ctx context.Context, first *connection) {
 // read receives from c, and replaces it if it ends. It returns the error of the last close.
 func (s *source) read(ctx context.Context, c *connection) error {
 	for ; c != nil; c = s.connectAfter(ctx, reconnectAfter) {
+		s.readers.Add(1)
 		s.receive(ctx, c)
+		s.readers.Add(-1)
 		if ctx.Err() != nil {
 			s.awaitAcks()
 			return c.close()
 		}
 		c.cancel()
-		s.failed(errors.Join(errEnded, c.close()))
+		s.disconnected(errors.Join(errEnded, c.close()))
 	}
 	return nil
 }
@@ -130,8 +133,17 @@ func (s *source) connectAfter(ctx context.Context, pause time.Duration) *connect
 		if err == nil || ctx.Err() != nil {
 			return c
 		}
-		s.failed(err)
+		s.disconnected(err)
 	}
+}
+
+// disconnected notes that a subscriber has no connection. The subscription works while another has one.
+func (s *source) disconnected(err error) {
+	if s.readers.Load() == 0 {
+		s.failed(err)
+		return
+	}
+	s.log.Warn("subscriber failed, others continue", "error", err)
 }
 
 func (s *source) failed(err error) {
