@@ -91,7 +91,9 @@ func (d *decoder) standsIn(key, name string) bool {
 		known = append(known, d.declared...)
 	}
 	misspelled := slices.ContainsFunc(known, func(right string) bool { return spelling.IsTypo(name, right) })
-	return d.inCommand() && schemeName.MatchString(name) && !misspelled
+	// A database's URL is a mistake for the transport sql, or comes from the wrong variable.
+	database := slices.Contains([]string{postgresScheme, "postgresql", mysqlScheme, "mariadb", sqliteScheme}, name)
+	return d.inCommand() && schemeName.MatchString(name) && !misspelled && !database
 }
 
 // driverRemedy returns the remedy for a transport without a driver, with what the key may have meant

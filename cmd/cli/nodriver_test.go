@@ -67,6 +67,7 @@ func TestCommandsWorkWithoutTheDriverOfTheirFile(t *testing.T) {
 		{"check --set transport=slq://main", exitWrong, "did you mean"},
 		{"check --set transport=rabbit://roof", exitWrong, `did you mean "rabbitmq"`},
 		{"check --set transport=ampq://roof", exitWrong, "has no driver in this program"},
+		{"check --set transport=postgres://roof/shop", exitWrong, "has no driver in this program"},
 		{"describe", exitOK, "pigeon"},
 		{"status", exitUnknown, `orders +unknown`},
 		{"verify", exitOK, ""},
