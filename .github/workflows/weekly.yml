@@ -42,3 +42,5 @@ jobs:
           LC_ALL=C "$bin/pg_ctl" -D "$RUNNER_TEMP/postgres" -l "$RUNNER_TEMP/postgres.log" start
       - run: make test
       - run: make check SINCE=HEAD~1
+        env:
+          CI: "false" # otherwise a change of examples/orm or examples/redis fails, because this job has no MariaDB or Redis
