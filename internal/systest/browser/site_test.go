@@ -115,6 +115,19 @@ func TestSiteCanBeReadOnAPhone(t *testing.T) {
 	}
 }
 
+func TestSiteCutsOffNoCodeOnALaptop(t *testing.T) {
+	address := serveSite(t)
+	b := openPage(t, 1280, 900, 1)
+	const blocks = `[...document.querySelectorAll('article pre > code')]`
+	for _, name := range []string{"index", "docs/guide/jobs", "docs/reference/kafka"} {
+		b.run(chromedp.Navigate(address + "/" + name + ".html"))
+		b.is("the page has code", blocks+`.length > 0`)
+		if cut := b.list(blocks + `.filter(c => c.scrollWidth > c.clientWidth + 1).map(c => c.textContent.slice(0, 60))`); len(cut) > 0 {
+			t.Errorf("%s cuts off %q", name, cut)
+		}
+	}
+}
+
 // showDiagramsToScripts opens the shadow roots in which the theme hides each diagram.
 func (b *browser) showDiagramsToScripts() {
 	b.t.Helper()
