@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"math"
+	"os"
 	"strconv"
 	"sync"
 	"testing"
@@ -33,7 +34,10 @@ const streamProducers = 16
 // replace them, with the same tables and the same report.
 func TestIncidentsStreamEndsInTheSameStateWithQueuedStatements(t *testing.T) {
 	url := testlevel.Server(t, testlevel.PostgresVariable)
-	path := firstLines(t, incidents(t), testlevel.Size(150, 150, math.MaxInt))
+	path := writeInput(t, generated(t, 9, 40)...)
+	if os.Getenv("SEAMBUS_TEST_INCIDENTS") != "" {
+		path = firstLines(t, incidents(t), testlevel.Size(150, 150, math.MaxInt))
+	}
 	status, want, _, stderr := command(t, "--input", path, "--db", url, "--producers", strconv.Itoa(streamProducers), "--json")
 	if status != exitHeld {
 		t.Fatalf("status %d, %+v\n%s", status, want, stderr)

@@ -157,7 +157,8 @@ func (s scenario) run(t *testing.T) {
 	report(t, s.title, results)
 }
 
-// partVariable selects a part of the cases: "ci" or "night". Each case is in one of them. Default: both.
+// partVariable selects a part of the cases: "ci", or "night" for those of the weekly run. Each case is in
+// one of them. Default: both.
 const partVariable = "SEAMBUS_TEST_SCENARIOS"
 
 // brokersInCI have the cases of the part "ci". NATS needs the least processor time of the real brokers.
