@@ -39,6 +39,12 @@ type report struct {
 	Reductions *int64 `json:"reductions"` // the work of the queue's process, which grows with each report
 }
 
+// worksUncounted reports whether the queue works and has no count. Without statistics, RabbitMQ 3.10
+// says "live". It has totals only in the list of all queues, which is too much to read for each lag.
+func (r report) worksUncounted() bool {
+	return (r.State == "running" || r.State == "live") && r.Messages == nil
+}
+
 // table is a JSON object. Some versions write an empty one as a list.
 type table map[string]any
 
@@ -122,14 +128,17 @@ func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error)
 	return state.Lag, err
 }
 
-// whyNoCount tells a count that is late from one that will never come. Even a new queue has totals.
+// whyNoCount tells a count that is late from one that will never come. It asks twice, so that a new
+// queue counts as late: on RabbitMQ 4.2 it already has totals, and on 3.10 it has no state until its first report.
 func (t *Transport) whyNoCount(ctx context.Context, name string) error {
-	var info report
-	err := t.get(ctx, &info, url.Values{"disable_stats": {"true"}, "enable_queue_totals": {"true"}}, "queues", name)
-	if err == nil && info.State == "running" && info.Messages == nil && t.get(ctx, &info, nil, "queues", name) == nil && info.Messages == nil {
-		return errNeverCounts
+	totals := url.Values{"disable_stats": {"true"}, "enable_queue_totals": {"true"}}
+	for _, query := range []url.Values{totals, nil} {
+		var info report
+		if t.get(ctx, &info, query, "queues", name) != nil || !info.worksUncounted() {
+			return errNoCount
+		}
 	}
-	return errNoCount
+	return errNeverCounts
 }
 
 // Inspect returns the lag and the members; see [transport.Inspector]. RabbitMQ 3.10 and 4.2 do not count

@@ -132,15 +132,43 @@ func TestBrokerWithoutStatisticsTellsTheLagOrTheCheckWarns(t *testing.T) {
 			lag, err = standby.Lag(t.Context(), "orders", "billing")
 			return lag == 2 || err != nil
 		})
-		if totals && err != nil || !totals && !errors.Is(err, errors.ErrUnsupported) {
+		counts := totals && !isVersion3(standby) // 3.10 ignores the request for totals
+		if counts && err != nil || !counts && !errors.Is(err, errors.ErrUnsupported) {
 			t.Errorf("totals is %v: got %d and %v", totals, lag, err)
 		}
 		var warnings string
 		must(t, s.Examine(t.Context(), transport.Needs{
 			Subscriptions: []transport.Subscription{{Topic: "orders", Group: "billing"}}, Warn: func(text string) { warnings += text },
 		}))
-		if strings.Contains(warnings, "the lag of") == totals {
+		if strings.Contains(warnings, "the lag of") == counts {
 			t.Errorf("totals is %v, and the check warns %q", totals, warnings)
+		}
+	}
+}
+
+// The answers are those of real servers. A deadline waits for a late count, and not for a missing one.
+func TestLateCountDiffersFromAMissingOne(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		totals, report string
+		want           error
+	}{
+		"a new queue on 3.10":   {`{"state":"live"}`, `{}`, transport.ErrUnavailable},
+		"statistics on 3.10":    {`{"state":"live"}`, `{"state":"running","messages":0}`, transport.ErrUnavailable},
+		"no statistics on 3.10": {`{"state":"live"}`, `{"state":"live"}`, errors.ErrUnsupported},
+	} {
+		api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Query().Has("disable_stats") {
+				fmt.Fprint(w, c.totals)
+				return
+			}
+			fmt.Fprint(w, c.report)
+		}))
+		t.Cleanup(api.Close)
+		s := settings(t)
+		s.Management = api.URL
+		if err := open(t, s).whyNoCount(t.Context(), "orders"); !errors.Is(err, c.want) {
+			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}
 }
