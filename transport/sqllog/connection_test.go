@@ -108,7 +108,7 @@ func TestMemberThatWaitsForALockDoesNotStopOthers(t *testing.T) {
 	})
 }
 
-// fillPool takes all connections that the transport does not keep, as handlers may do.
+// fillPool takes all connections except the one that is kept for the members, as handlers may do.
 func fillPool(t *testing.T, d dialecttest.Database, db *sql.DB) (free func()) {
 	t.Helper()
 	kept := 1
@@ -125,7 +125,7 @@ func fillPool(t *testing.T, d dialecttest.Database, db *sql.DB) (free func()) {
 		}
 	}
 	t.Cleanup(free)
-	for range db.Stats().MaxOpenConnections - kept {
+	for range db.Stats().MaxOpenConnections - 1 { // the listener gives its connection to whoever waits
 		c, err := db.Conn(t.Context())
 		check(t, err)
 		taken = append(taken, c)
