@@ -15,7 +15,7 @@ import (
 )
 
 // Advice is the remedy for a URL whose parts are not shown.
-const Advice = "in a password write %2F for /, %3F for ?, %40 for @, %26 for & and %25 for %; after the host write %40 for @"
+const Advice = "in a password write %2F for /, %3F for ?, %40 for @, %26 for &, %20 for a space and %25 for %; after the host write %40 for @"
 
 // Doubt says which parts of an address may belong to its password. The zero value means none.
 type Doubt struct {
@@ -41,6 +41,7 @@ var (
 	urlScheme    = regexp.MustCompile(`^\w+://`)
 	firstKeyword = regexp.MustCompile(`^\s*\w+\s*=`)
 	plainLogin   = regexp.MustCompile(`^[\w.~!$&'()*+,;=:%-]*$`)
+	badValue     = regexp.MustCompile(`\s\S|%00`)
 )
 
 // InSource examines a text that another library parses: a URL, the keywords of PostgreSQL, or a data
@@ -52,7 +53,8 @@ func InSource(text string) Doubt {
 		d := InURL(text)
 		_, err := url.PathUnescape(text)
 		login := text[len(scheme):max(at, len(scheme))]
-		d.all = d.all || err != nil || strings.Contains(login, ":") && !plainLogin.MatchString(login)
+		malformed := err != nil || len(d.names) > 0 && badValue.MatchString(text) // an error may quote a value without its name
+		d.all = d.all || malformed || strings.Contains(login, ":") && !plainLogin.MatchString(login)
 		return d
 	case firstKeyword.MatchString(text):
 		return Doubt{names: afterSecret(strings.Fields(text))}
