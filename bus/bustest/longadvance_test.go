@@ -105,10 +105,12 @@ func TestIdleDaysCostLittleWork(t *testing.T) {
 		const days, pagesPerDay = 60, 130
 		k := ringing(t, "@yearly", func(context.Context, rang) error { return nil })
 		k.Advance(time.Hour)
-		before := pagesRead(t, k.DB())
-		k.Advance(days * 24 * time.Hour)
-		if pages := (pagesRead(t, k.DB()) - before) / days; pages > pagesPerDay {
-			t.Errorf("an idle day reads %d pages, want at most %d", pages, pagesPerDay)
+		for _, n := range []int{4, days} { // a kit that polls would need a minute for all days
+			before := pagesRead(t, k.DB())
+			k.Advance(time.Duration(n) * 24 * time.Hour)
+			if pages := pagesRead(t, k.DB()) - before; pages > days*pagesPerDay {
+				t.Fatalf("%d idle days read %d pages, want at most %d in %d days", n, pages, days*pagesPerDay, days)
+			}
 		}
 	})
 }
