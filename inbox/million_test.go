@@ -58,6 +58,32 @@ func TestManyParkedEvents(t *testing.T) {
 	}
 }
 
+// Events that wait have the empty cause, which is also where a list of causes begins. PostgreSQL does not
+// count the entries that it skips in an index, so there only the benchmark shows a search among them.
+func TestListsOfCausesDoNotReadWaitingEvents(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetInbox)
+		db.SetMaxOpenConns(1)
+		in, err := inbox.New(db)
+		if err != nil {
+			t.Fatal(err)
+		}
+		fillParked(t, d.Name, db, 20_000, inbox.StateHeld)
+		list := func(after string) int64 {
+			return d.Reads(t, db, func() {
+				if found, err := in.Causes(t.Context(), after, parkedSince, 1); err != nil || len(found) != 1 {
+					t.Fatalf("after %q: %d causes, %v, want 1", after, len(found), err)
+				}
+			})
+		}
+		list("1") // reads the schema
+		if first, later := list(""), list("1"); first > later*3/2 {
+			t.Errorf("the first page costs %d reads, and a later one %d", first, later)
+		}
+	})
+}
+
 // In make soak there are a million parked events, and a slow read of an operator fails.
 func BenchmarkManyParkedEvents(b *testing.B) {
 	rows := testlevel.Size(3000, 3000, 1_000_000)

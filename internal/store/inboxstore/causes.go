@@ -183,6 +183,10 @@ FROM (SELECT seq` + lastOnes + `$2) n`
 func (s *Store) countCause(ctx context.Context, id string, recent sql.NullInt64, most int) (c Cause, next string, err error) {
 	var first, last sql.NullInt64
 	var following sql.NullString
+	if id == "" { // all waiting events have this cause, and a search for its letters would read them
+		err = s.slow.Row(ctx, s.db, `SELECT (`+nextCause+`)`, id).Scan(&following)
+		return c, following.String, err
+	}
 	err = s.slow.Row(ctx, s.db, countCause, id, most, recent.Int64).Scan(&c.Count, &c.Recent, &last, &first, &following)
 	c.ID, c.First.Sequence, c.Last.Sequence = id, first.Int64, last.Int64
 	if !recent.Valid {
