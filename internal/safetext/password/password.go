@@ -53,14 +53,25 @@ func InSource(text string) Doubt {
 		d := InURL(text)
 		_, err := url.PathUnescape(text)
 		login := text[len(scheme):max(at, len(scheme))]
-		malformed := err != nil || len(d.names) > 0 && badValue.MatchString(text) // an error may quote a value without its name
-		d.all = d.all || malformed || strings.Contains(login, ":") && !plainLogin.MatchString(login)
+		d.all = d.all || err != nil || badValueAfterSecret(text) || strings.Contains(login, ":") && !plainLogin.MatchString(login)
 		return d
 	case firstKeyword.MatchString(text):
 		return Doubt{names: afterSecret(strings.Fields(text))}
 	default: // MySQL's driver looks for the last @ before the last /
 		return Doubt{all: at > strings.LastIndexByte(text, '/') || at >= 0 && !strings.Contains(text[at:], "(") && !strings.HasPrefix(text[at:], "@/")}
 	}
+}
+
+// badValueAfterSecret reports whether a parser may refuse a value that follows a secret parameter of a
+// URL. Its error quotes the value without the name.
+func badValueAfterSecret(address string) bool {
+	_, query, _ := strings.Cut(address, "?")
+	parameters := strings.Split(query, "&")
+	secret := slices.IndexFunc(parameters, func(p string) bool {
+		name, _, _ := strings.Cut(p, "=")
+		return IsSecret(name)
+	})
+	return secret >= 0 && slices.ContainsFunc(parameters[secret+1:], badValue.MatchString)
 }
 
 // usualName matches parameters that often follow a password, and that drivers name in most errors.
@@ -102,10 +113,11 @@ func (d Doubt) Hide(err error) error {
 	if err == nil {
 		return nil
 	}
-	// Servers shorten names, and parsers end them at other characters. So any word of a name counts.
+	// Servers shorten names, and parsers end them at other characters. So any word of a name counts, and a
+	// name of symbols alone always does.
 	quoted := words(err.Error())
 	inText := func(name string) bool {
-		return slices.ContainsFunc(words(name), func(word string) bool {
+		return len(words(name)) == 0 || slices.ContainsFunc(words(name), func(word string) bool {
 			return slices.ContainsFunc(quoted, func(q string) bool { return q == word || len(q) > 8 && strings.HasPrefix(word, q) })
 		})
 	}

@@ -2,7 +2,7 @@ package password_test
 
 import (
 	"errors"
-	"strings"
+	"regexp"
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -13,24 +13,24 @@ import (
 // The passwords have each sequence of up to three separators between their words.
 func TestErrorsOfPgxQuoteNoPartOfAPasswordInAParameter(t *testing.T) {
 	t.Parallel()
-	secrets, longest := []string{}, []string{"zq0"}
+	secrets, longest := []string{"zq0&!$*", "zq0 !$*"}, []string{"zq0"}
 	for _, word := range []string{"zq1", "zq2", "zq3"} {
 		var longer []string
 		for _, secret := range longest {
-			for _, separator := range []string{"&", "=", " ", "\t", "%", "%00", "'", `\`, "#", "?", "@", "/"} {
+			for _, separator := range []string{"&", "=", "&=", "&user=", " ", "\t", "%", "%00", "'", `\`, "#", "?", "@", "/"} {
 				longer = append(longer, secret+separator+word)
 			}
 		}
 		secrets, longest = append(secrets, longer...), longer
 	}
-	refused := 0
+	refused, secretPart := 0, regexp.MustCompile(`zq|!`)
 	for _, start := range []string{"postgres://db/shop?password=", "host=db password="} {
 		for _, secret := range secrets {
 			_, err := pgconn.ParseConfig(start + secret)
 			if unread, ok := errors.AsType[*pgconn.ParseConfigError](err); ok {
 				refused++
 				unread.ConnString = "" // as the command does
-				if shown := password.InSource(start + secret).Hide(err); strings.Contains(shown.Error(), "zq") {
+				if shown := password.InSource(start + secret).Hide(err); secretPart.MatchString(shown.Error()) {
 					t.Errorf("%q: %v", start+secret, shown)
 				}
 			}
@@ -43,7 +43,7 @@ func TestErrorsOfPgxQuoteNoPartOfAPasswordInAParameter(t *testing.T) {
 
 func TestUsualValuesAfterAPasswordHideNoError(t *testing.T) {
 	t.Parallel()
-	doubt := password.InSource("postgres://db/shop?password=zq0&application_name=shop&pool_max_conns=1")
+	doubt := password.InSource("postgres://db/shop?name=my app&password=zq0&application_name=shop&pool_max_conns=1")
 	if err := doubt.Hide(errors.New(`10.0.0.1: database "shop" does not exist`)); password.IsHidden(err) {
 		t.Error(err)
 	}
