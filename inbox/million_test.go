@@ -78,7 +78,7 @@ func TestListsOfCausesDoNotReadWaitingEvents(t *testing.T) {
 			})
 		}
 		list("1") // reads the schema
-		if first, later := list(""), list("1"); first > later*3/2 {
+		if first, later := list(""), list("1"); first > later*3/2 || later > 1000 {
 			t.Errorf("the first page costs %d reads, and a later one %d", first, later)
 		}
 	})
