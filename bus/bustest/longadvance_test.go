@@ -105,7 +105,7 @@ func TestIdleDaysCostLittleWork(t *testing.T) {
 		const days, pagesPerDay = 60, 130
 		k := ringing(t, "@yearly", func(context.Context, rang) error { return nil })
 		k.Advance(time.Hour)
-		for _, n := range []int{4, days} { // a kit that polls would need a minute for all days
+		for _, n := range []int{4, days} { // four days first, so that a kit that polls fails quickly
 			before := pagesRead(t, k.DB())
 			k.Advance(time.Duration(n) * 24 * time.Hour)
 			if pages := pagesRead(t, k.DB()) - before; pages > days*pagesPerDay {

@@ -40,7 +40,7 @@ type report struct {
 }
 
 // worksUncounted reports whether the queue works and has no count. Without statistics, RabbitMQ 3.10
-// says "live". It has totals only in the list of all queues, which is too much to read for each lag.
+// says "live". That version has totals only in the list of all queues, which is too long to read each time.
 func (r report) worksUncounted() bool {
 	return (r.State == "running" || r.State == "live") && r.Messages == nil
 }
@@ -129,7 +129,7 @@ func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error)
 }
 
 // whyNoCount tells a count that is late from one that will never come. It asks twice, so that a new
-// queue counts as late: on RabbitMQ 4.2 it already has totals, and on 3.10 it has no state until its first report.
+// queue counts as late: on RabbitMQ 4.2 the first answer has totals, and on 3.10 the second has no state.
 func (t *Transport) whyNoCount(ctx context.Context, name string) error {
 	totals := url.Values{"disable_stats": {"true"}, "enable_queue_totals": {"true"}}
 	for _, query := range []url.Values{totals, nil} {

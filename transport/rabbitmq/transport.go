@@ -52,7 +52,8 @@
 // own process. So `seambus status` can show a lag of zero for up to 15 seconds after another
 // process has received an event. If the API has no recent count, for example in a queue's first
 // seconds, the lag is unknown. If the broker's statistics are off, Seambus reads the queue's totals
-// instead. RabbitMQ 3.10 has none for a single queue, so there `seambus check` asks for the statistics.
+// instead. RabbitMQ 3.10 has none for a single queue, so there the lag is unknown, and
+// `seambus check` tells you to enable the statistics.
 //
 // RabbitMQ counts only the active process as a member, and does not show which events wait. As on
 // SQS, `seambus status` and `seambus verify` compare the outbox with the inbox instead.
