@@ -125,7 +125,7 @@ func fillPool(t *testing.T, d dialecttest.Database, db *sql.DB) (free func()) {
 		}
 	}
 	t.Cleanup(free)
-	for range db.Stats().MaxOpenConnections - 1 { // the listener gives its connection to whoever waits
+	for range db.Stats().MaxOpenConnections - 1 { // the listener returns its connection when the pool is full
 		c, err := db.Conn(t.Context())
 		check(t, err)
 		taken = append(taken, c)
