@@ -54,6 +54,9 @@ func TestThirtyMembersStartRollOutAndStop(t *testing.T) {
 		},
 		test: func(t *testing.T, w *world) {
 			maps.Copy(w.transport, partitionForEach[w.broker])
+			if w.broker == "SQS" || w.broker == "SNS" {
+				w.transport["endpoint"] = w.proxiedURL(keepLongPolls(w))
+			}
 			for _, database := range w.file["databases"].(settings) {
 				database.(settings)["max_open"] = 8 // so that the pools fit into the server
 			}
@@ -75,8 +78,9 @@ func TestThirtyMembersStartRollOutAndStop(t *testing.T) {
 				return started
 			}
 			awaitShare := func(p *process) {
-				before := agency.callsOf(p)
+				before, began := agency.callsOf(p), time.Now()
 				w.await("the distant process "+p.name+" makes a call", func() bool { return agency.callsOf(p) > before })
+				t.Logf("the distant process %s has made a call after %v", p.name, time.Since(began).Round(time.Second))
 			}
 
 			old := launch("old", 0, 1) // on RabbitMQ the first member gets all events
