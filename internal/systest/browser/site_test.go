@@ -3,6 +3,8 @@
 package browser_test
 
 import (
+	"bytes"
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -119,13 +121,35 @@ func TestSiteCutsOffNoCodeOnALaptop(t *testing.T) {
 	address := serveSite(t)
 	b := openPage(t, 1280, 900, 1)
 	const blocks = `[...document.querySelectorAll('article pre > code')]`
-	for _, name := range []string{"index", "docs/guide/jobs", "docs/reference/kafka"} {
-		b.run(chromedp.Navigate(address + "/" + name + ".html"))
+	for _, name := range pagesWithCode(t) {
+		b.run(chromedp.Navigate(address + "/" + name))
 		b.is("the page has code", blocks+`.length > 0`)
 		if cut := b.list(blocks + `.filter(c => c.scrollWidth > c.clientWidth + 1).map(c => c.textContent.slice(0, 60))`); len(cut) > 0 {
 			t.Errorf("%s cuts off %q", name, cut)
 		}
 	}
+}
+
+// pagesWithCode returns the pages of the manual that have a block of code. It adds one page of a source
+// file, because all of these have the same layout.
+func pagesWithCode(t *testing.T) []string {
+	t.Helper()
+	site := os.DirFS(testlevel.Server(t, "SEAMBUS_TEST_SITE"))
+	var manual []string
+	must(t, fs.WalkDir(site, "docs", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(name) != ".html" {
+			return err
+		}
+		html, err := fs.ReadFile(site, name)
+		if bytes.Contains(html, []byte("<pre><span></span><code>")) {
+			manual = append(manual, name)
+		}
+		return err
+	}))
+	if len(manual) == 0 {
+		t.Fatal("no page of the manual has code")
+	}
+	return append(manual, "index.html", "examples/quickstart/main.go.html")
 }
 
 // showDiagramsToScripts opens the shadow roots in which the theme hides each diagram.
