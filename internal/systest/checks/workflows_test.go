@@ -102,7 +102,7 @@ var testedServers = []struct{ server, command, file, text string }{
 	{"PostgreSQL 18", "make test-newest-postgres", "scripts/test", "NEWEST_POSTGRES=18"},
 	{"MariaDB 10.11", "scripts/test ci", stageWorkflow, "-bookworm"},
 	{"MySQL 8.4", "make test-mysql", "scripts/services-mysql", "VERSION=8.4."},
-	{"SQLite 3.54", "make test", "go.mod", "modernc.org/sqlite "},
+	{"SQLite 3.54", "make test", "go.mod", "modernc.org/sqlite v1.62."},
 	{"PgBouncer 1.18", "scripts/test ci", stageWorkflow, "-bookworm"},
 	{"Kafka 4.2", "scripts/test ci", "scripts/services-kafka", "VERSION:-4.2."},
 	{"nats-server 2.14.2", "scripts/test ci", "scripts/services", "NATS_VERSION=2.14.2"},
