@@ -42,7 +42,7 @@ func TestThirtyMembersStartRollOutAndStop(t *testing.T) {
 	)
 	scenario{
 		title: "Thirty processes have a saga and calls, and one is 100 ms further from the broker. They start together, go through a rollout, and stop together: " +
-			"the distant one gets its share, no call is repeated, keys keep their order, deadlines follow earlier answers, and no error is logged.",
+			"the distant one gets work too, no call is repeated, keys keep their order, deadlines follow earlier answers, and no error is logged.",
 		yaml:  "subscriptions: {legs/booking: {}, carts/carts: {}, cart-payments/carts: {}, carts-deadlines/carts: {}}",
 		slow:  []string{"sql", "Kafka", "NATS", "RabbitMQ", "SQS", "SNS"},
 		alone: true,
@@ -77,7 +77,7 @@ func TestThirtyMembersStartRollOutAndStop(t *testing.T) {
 				w.awaitReady(started...)
 				return started
 			}
-			awaitShare := func(p *process) {
+			awaitCall := func(p *process) {
 				before, began := agency.callsOf(p), time.Now()
 				w.await("the distant process "+p.name+" makes a call", func() bool { return agency.callsOf(p) > before })
 				t.Logf("the distant process %s has made a call after %v", p.name, time.Since(began).Round(time.Second))
@@ -85,7 +85,7 @@ func TestThirtyMembersStartRollOutAndStop(t *testing.T) {
 
 			old := launch("old", 0, 1) // on RabbitMQ the first member gets all events
 			old = append(old, launch("old", 1, members)...)
-			awaitShare(old[0])
+			awaitCall(old[0])
 			w.await("a deadline has run", func() bool { return w.count(`SELECT count(*) FROM decisions WHERE action = 'cancel'`) > 0 })
 			var next []*process
 			for replaced := range slices.Chunk(old, wave) {
@@ -93,7 +93,7 @@ func TestThirtyMembersStartRollOutAndStop(t *testing.T) {
 				stop(replaced...)
 			}
 			if w.broker != "RabbitMQ" {
-				awaitShare(next[0])
+				awaitCall(next[0])
 			}
 			stop(next...)
 			warned := countWarned(t, slices.Concat(old, next))
