@@ -29,7 +29,7 @@ import (
 )
 
 // openQuiet returns a transport whose members neither renew their leases nor store positions during a
-// test. So they do not notice a failover by chance.
+// test. So they notice a failover only if a round takes a connection that they have not used before.
 func openQuiet(t *testing.T, db *sql.DB, opts ...sqllog.Option) *sqllog.Transport {
 	t.Helper()
 	tr, err := sqllog.New(t.Context(), db, append(quiet(), opts...)...)
@@ -112,8 +112,14 @@ func TestInboxWritesNothingThatWasReadBeforeAFailover(t *testing.T) {
 				keyed := next(t, out)
 				check(t, tr.Publisher().Publish(topic, newMessage("", "3")))
 				keyless := next(t, out)
-				check(t, failOver())
-				if err := write(keyed, keyless); !errors.Is(err, failover.ErrOtherServer) {
+				// Otherwise a late round of the member could notice the failover before the inbox does.
+				release := tr.OccupyKeptConnection()
+				err := failOver()
+				if err == nil {
+					err = write(keyed, keyless)
+				}
+				release()
+				if !errors.Is(err, failover.ErrOtherServer) {
 					t.Fatalf("got %v, want %v", err, failover.ErrOtherServer)
 				}
 				if got := column(t, db, `SELECT event_id FROM seambus_inbox UNION ALL SELECT event_id FROM seambus_parked`); got != "0" {
