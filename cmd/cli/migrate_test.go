@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,10 +34,14 @@ func call(t *testing.T, args ...string) (code int, out, errOut string) {
 		o.Reset()
 		e.Reset()
 		code = run(context.Background(), args, &o, &e)
-		return !slices.Contains(args, "metrics") || !strings.Contains(e.String(), "no answer within 4s")
+		return !slices.Contains(args, "metrics") || !lateScrape.MatchString(e.String())
 	})
 	return code, o.String(), e.String()
 }
+
+// lateScrape matches the error of a query that was cancelled after four seconds, and that of a query
+// whose driver has not returned.
+var lateScrape = regexp.MustCompile(`context deadline exceeded|no answer within 4s`)
 
 const variable = "SEAMBUS_COMMAND_TEST_DSN"
 
