@@ -123,7 +123,7 @@ func (r *runbook) ask(step string, alarms ...alarm) {
 			continue
 		}
 		for _, files := range append(selections, all) {
-			found, text := r.alarmsOf(command, files)
+			found, text := r.settledAlarmsOf(command, files, alarms)
 			for _, s := range found {
 				if !s.isRight(alarms, files) {
 					r.Errorf("%s: seambus %s%s reports %q:\n%s", step, command, files, s, text)
@@ -154,6 +154,18 @@ func (r *runbook) awaitMembers(files string, stopped bool) {
 		}
 		return nil
 	})
+}
+
+// settledAlarmsOf is alarmsOf, but in real time it waits until the status sees the long call. A new process
+// shows its call only after three seconds. On a slow machine the event is by then more than three minutes
+// old, so the status rightly doubts it in between.
+func (r *runbook) settledAlarmsOf(command, files string, alarms []alarm) (found []alarm, text string) {
+	r.Helper()
+	await.Until(func() bool {
+		found, text = r.alarmsOf(command, files)
+		return r.virtual || slices.Contains(alarms, eventsLost) || !strings.Contains(text, "They may also be lost")
+	})
+	return found, text
 }
 
 // alarmsOf runs a command, and returns what it reports, and its text.
