@@ -15,14 +15,19 @@ import (
 
 var mail = transport.Subscription{Topic: "orders", Group: "mail"}
 
-// summary returns the level, the problems, and lag, age and members of each group.
+// summary returns the level, the problems, and lag, age and members of each group. Ages are cut to tenths
+// of a second, because milliseconds pass also in a bubble if a statement meets the lock of SQLite.
 func summary(r *Report) string {
 	text := r.Level.String()
 	for _, p := range r.Problems {
 		text += " " + p.Kind
 	}
 	for _, g := range r.Groups {
-		text += fmt.Sprintf(" {%d %v %d}", g.Lag, g.Oldest, g.Members)
+		age := g.Oldest
+		if age > 0 {
+			age = age.Truncate(100 * time.Millisecond)
+		}
+		text += fmt.Sprintf(" {%d %v %d}", g.Lag, age, g.Members)
 	}
 	return text
 }
