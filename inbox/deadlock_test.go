@@ -150,10 +150,13 @@ AND query LIKE '%seambus_held%'`
 func TestEventIsHandledAfterADeadlockOfItsClaim(t *testing.T) {
 	t.Parallel()
 	var claims atomic.Int64
-	name := fmt.Sprintf("claims_%d", rand.Uint64())
-	sqlite.MustRegisterScalarFunction(name, 0, func(*sqlite.FunctionContext, []driver.Value) (driver.Value, error) { return claims.Add(1), nil })
-	db := dialecttest.SQLite(t).Migrated(t, dialect.SetInbox)
-	_, err := db.Exec(`CREATE TRIGGER deadlock BEFORE INSERT ON seambus_inbox WHEN ` + name + `() = 2 BEGIN SELECT RAISE(FAIL, '` + errVictim.Error() + `'); END`)
+	own := new(sqlite.Driver) // a driver must not get a function while other tests connect with it
+	own.MustRegisterScalarFunction("claims", 0, func(*sqlite.FunctionContext, []driver.Value) (driver.Value, error) { return claims.Add(1), nil })
+	d := dialecttest.SQLite(t)
+	d.Driver = fmt.Sprintf("claims_%d", rand.Uint64())
+	sql.Register(d.Driver, own)
+	db := d.Migrated(t, dialect.SetInbox)
+	_, err := db.Exec(`CREATE TRIGGER deadlock BEFORE INSERT ON seambus_inbox WHEN claims() = 2 BEGIN SELECT RAISE(FAIL, '` + errVictim.Error() + `'); END`)
 	if err != nil {
 		t.Fatal(err)
 	}
