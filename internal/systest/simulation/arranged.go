@@ -30,6 +30,14 @@ func FollowUpsBeforeARestore() *Plan {
 	return arranged(single, []string{"follow-ups"}, consumerRestore{[]step{e, e, e, wait{5 * time.Second}}})
 }
 
+// DeadlineBehindItsCancellation returns a plan for SQLite in which a saga's deadline is parked, because the event
+// that cancels it fails until the given time.
+func DeadlineBehindItsCancellation(till model.Time) *Plan {
+	return arranged(single, []string{"sagas", "verify"},
+		sagaStep{Events: map[int]sagaEvent{0: {Delay: time.Second}}}, wait{500 * time.Millisecond},
+		sagaStep{Events: map[int]sagaEvent{2: {SagaEvent: model.SagaEvent{Cancels: true}, FailsTill: till}}})
+}
+
 // RolloutDuringCalls returns a plan for SQLite in which processes stop and join while first steps run.
 func RolloutDuringCalls() *Plan {
 	var calls writes

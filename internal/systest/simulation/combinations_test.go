@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/seambus/seambus/internal/systest/model"
 	"github.com/seambus/seambus/internal/systest/simulation"
@@ -171,6 +172,20 @@ func TestAHistoryWaitsForFollowUpEventsThatAreParked(t *testing.T) {
 	}
 	if !plan.HasAll("follow-ups", "outages", "long-delays") || len(h.End.FollowUps) == 0 {
 		t.Errorf("seed %d has no follow-up events in an outage: choose another seed", n)
+	}
+}
+
+// The parked event of a cancelled deadline changes no instance, but verify counts it. It is tried at growing
+// intervals, so some of these histories would end between two tries.
+func TestAHistoryWaitsForDeadlinesThatAreParked(t *testing.T) {
+	t.Parallel()
+	for till := 6 * time.Second; till < 7*time.Second; till += 200 * time.Millisecond {
+		t.Run(till.String(), func(t *testing.T) {
+			h := simulation.Run(t, dialecttest.SQLite(t), simulation.DeadlineBehindItsCancellation(till), *patience)
+			if found := model.Check(h); len(found) > 0 {
+				t.Error(report(h, found))
+			}
+		})
 	}
 }
 
