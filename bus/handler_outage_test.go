@@ -101,6 +101,34 @@ func TestAnHourOfOutageCostsFewCallsAndNoEvent(t *testing.T) {
 	}
 }
 
+// Four keys do not stop the subscription, so only the growing delay of each event limits the calls.
+func TestAnHourOfOutageCostsEachOfAFewKeysFewCalls(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const keys = 4
+		c := startCaller(t, newMemory(t), "single", downFor(time.Hour, bus.Unavailable(errDown)))
+		publishOrders(t, c.running, orders(), keys, 1)
+		await.Virtual(time.Hour + 2*time.Minute)
+		c.want(t, keys, 0)
+		if t.Log(c.failed.Load(), "calls during the outage"); c.failed.Load() >= keys*300 {
+			t.Error("want fewer than 300 for each key")
+		}
+	})
+}
+
+func TestAttemptsCountUntilTheFifthKeyFails(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := startCaller(t, newMemory(t), "single", downFor(70*time.Minute, errDown))
+		for order := range int64(6) {
+			must(t, c.Publish(t.Context(), orders(), placedEvent(order, 1)))
+			await.Virtual(10 * time.Minute)
+		}
+		await.Virtual(12 * time.Minute)
+		c.want(t, 2, 4)
+	})
+}
+
 func TestARunOfBadEventsDelaysGoodOnesByAMinuteAtMost(t *testing.T) {
 	t.Parallel()
 	const bad = 1000

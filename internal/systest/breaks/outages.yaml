@@ -12,6 +12,13 @@
   package: bus
   test: TestAnHourOfOutageCostsFewCallsAndNoEvent
 
+- promise: In an hour of outage, each of a few keys costs fewer than 300 calls.
+  file: internal/consume/decide.go
+  old: uncountedStep = 100 * time.Millisecond
+  new: uncountedStep = 50 * time.Millisecond
+  package: bus
+  test: TestAnHourOfOutageCostsEachOfAFewKeysFewCalls
+
 - promise: '1,000 bad events delay a good event by at most a minute.'
   file: internal/flow/outage/stop.go
   old: if s.isNewest(e) && !s.newestTried {
