@@ -22,10 +22,11 @@ const floorStep = 200
 
 // floor says where the polls of an idle relay begin. It stays zero except on PostgreSQL.
 type floor struct {
-	seq   int64
-	epoch store.Epoch // in which seq and read are valid
-	until time.Time   // see [store.FloorFor]
-	read  int64       // highest number that the relay has read; its row may be deleted by now
+	seq     int64
+	highest int64       // highest value of seq; it outlasts a drop
+	epoch   store.Epoch // in which seq and read are valid
+	until   time.Time   // see [store.FloorFor]
+	read    int64       // highest number that the relay has read; its row may be deleted by now
 
 	current bool // few rows are above seq, as far as the relay knows
 	behind  bool // many rows are above seq, and the last try could not raise it
@@ -56,9 +57,9 @@ func (f *floor) drop() {
 
 // saw notes a pending row.
 func (f *floor) saw(seq int64) {
-	if seq <= f.seq { // the row is sent again, or the numbers have begun again
+	if seq <= f.highest { // the row is sent again, or the numbers have begun again
 		f.drop()
-		f.read = 0
+		f.read, f.highest = 0, 0
 	}
 	f.read = max(f.read, seq)
 	if f.read-f.seq >= floorStep {
@@ -141,10 +142,10 @@ func (r *runner) raiseFloor(ctx context.Context, now time.Time) error {
 	}
 	f.current = len(pending) == 0 && final == top
 	if len(pending) > 0 {
+		f.saw(pending[0])
 		final = pending[0] - 1
-		f.read = 0 // it is too high if the numbers have begun again
 	}
-	f.seq = final
+	f.seq, f.highest = final, max(f.highest, final)
 	f.behind = false
 	return nil
 }

@@ -1,0 +1,111 @@
+package relay
+
+import (
+	"database/sql"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/internal/db/dialect"
+	store "github.com/seambus/seambus/internal/store/outboxstore"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
+)
+
+// poller is an idle relay on PostgreSQL. The test says when it polls, and what it has read.
+type poller struct {
+	*runner
+	t  *testing.T
+	db *sql.DB
+}
+
+func newPoller(t *testing.T) poller {
+	db := dialecttest.Postgres(t).Migrated(t, dialect.SetOutbox)
+	s, err := store.Open(t.Context(), db, dialect.DefaultPrefix, store.Patience)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &runner{Relay: &Relay{store: s, created: time.Now()}}
+	r.schedule.askedAt = r.created
+	return poller{r, t, db}
+}
+
+func (p poller) execute(statement string) {
+	if _, err := p.db.Exec(statement); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+func (p poller) insert(pending int) {
+	p.execute(fmt.Sprintf(`INSERT INTO seambus_outbox (event_id, topic, type, partition_key, shard)
+SELECT 'e' || n, 'notes', 'note.taken', 'key', 0 FROM generate_series(1, %d) n`, pending))
+}
+
+// findsRow polls once, at this time after the relay's start.
+func (p poller) findsRow(after time.Duration) bool {
+	p.cursor.slowStart = false // the machine's speed must not decide whether it polls
+	nothingPending, err := p.glance(p.t.Context(), p.created.Add(after))
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	return !nothingPending
+}
+
+func TestRowThatIsMadePendingByHandIsFoundInFiveMinutes(t *testing.T) {
+	t.Parallel()
+	testlevel.Central(t)
+	p := newPoller(t)
+	p.insert(300)
+	p.execute(`UPDATE seambus_outbox SET state = 3`)
+	if p.findsRow(0) {
+		t.Fatal("a poll finds a row, but all are published")
+	}
+	p.execute(`UPDATE seambus_outbox SET state = 0 WHERE event_id = 'e1'`)
+	if p.findsRow(time.Minute) {
+		t.Fatal("the polls have no floor above the row, so the test proves nothing")
+	}
+	if !p.findsRow(5*time.Minute + time.Second) {
+		t.Error("after five minutes the polls still leave out the row")
+	}
+}
+
+func TestFloorPassesDeletedRowsThatWerePendingAtAnEarlierTry(t *testing.T) {
+	t.Parallel()
+	p := newPoller(t)
+	p.findsRow(0)
+	p.insert(300)
+	p.floor.saw(300)
+	p.execute(`DELETE FROM seambus_outbox WHERE seq < 10`)
+	if !p.findsRow(time.Minute) || p.floor.seq != 9 {
+		t.Fatalf("the floor is %d, want it just below the pending row 10", p.floor.seq)
+	}
+	p.execute(`DELETE FROM seambus_outbox`)
+	if p.findsRow(2*time.Minute) || p.floor.seq != 300 {
+		t.Errorf("the floor is %d, want it at the last deleted row, 300", p.floor.seq)
+	}
+}
+
+// setval does not change the epoch.
+func TestNumbersThatAreSetBackByHandDelayRowsOnlyOnce(t *testing.T) {
+	t.Parallel()
+	p := newPoller(t)
+	p.findsRow(0)
+	p.insert(300)
+	p.floor.saw(300)
+	p.execute(`DELETE FROM seambus_outbox`)
+	p.findsRow(time.Minute)
+	p.execute(`SELECT setval('seambus_outbox_seq_seq', 1)`)
+	p.insert(1)
+	if p.findsRow(2 * time.Minute) {
+		t.Fatal("the polls have no floor above the row, so the test proves nothing")
+	}
+	if !p.findsRow(7 * time.Minute) {
+		t.Fatal("after five minutes the polls still leave out the row")
+	}
+	p.execute(`DELETE FROM seambus_outbox`)
+	p.findsRow(8 * time.Minute)
+	p.insert(1)
+	if !p.findsRow(9 * time.Minute) {
+		t.Errorf("the floor has returned to %d, and the polls leave out the next row", p.floor.seq)
+	}
+}
