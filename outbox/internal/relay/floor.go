@@ -22,11 +22,11 @@ const floorStep = 200
 
 // floor says where the polls of an idle relay begin. It stays zero except on PostgreSQL.
 type floor struct {
-	seq     int64
-	highest int64       // highest value of seq; it outlasts a drop
-	epoch   store.Epoch // in which seq and read are valid
-	until   time.Time   // see [store.FloorFor]
-	read    int64       // highest number that the relay has read; its row may be deleted by now
+	seq    int64
+	maxSeq int64       // highest seq since forget; drop keeps it
+	epoch  store.Epoch // in which seq and read are valid
+	until  time.Time   // see [store.FloorFor]
+	read   int64       // highest number that the relay has seen; its row may be deleted by now
 
 	current bool // few rows are above seq, as far as the relay knows
 	behind  bool // many rows are above seq, and the last try could not raise it
@@ -55,11 +55,16 @@ func (f *floor) drop() {
 	f.current = false
 }
 
+// forget drops the floor, and all numbers that could raise it too high.
+func (f *floor) forget() {
+	f.drop()
+	f.read, f.maxSeq = 0, 0
+}
+
 // saw notes a pending row.
 func (f *floor) saw(seq int64) {
-	if seq <= f.highest { // the row is sent again, or the numbers have begun again
-		f.drop()
-		f.read, f.highest = 0, 0
+	if seq <= f.maxSeq { // the row is sent again, or the numbers have begun again
+		f.forget()
 	}
 	f.read = max(f.read, seq)
 	if f.read-f.seq >= floorStep {
@@ -72,10 +77,7 @@ func (f *floor) holdsIn(e store.Epoch) bool {
 	if e == f.epoch {
 		return true
 	}
-	if e.Numbers != f.epoch.Numbers {
-		f.read = 0
-	}
-	f.drop()
+	f.forget() // also for an operator, who may have set the numbers back
 	f.epoch = e
 	return false
 }
@@ -124,6 +126,7 @@ func (r *runner) raiseFloor(ctx context.Context, now time.Time) error {
 		return err
 	}
 	top = max(top, f.read)
+	f.read = top
 	f.behind = top-from >= floorStep
 	if !f.behind {
 		f.current = true
@@ -145,7 +148,7 @@ func (r *runner) raiseFloor(ctx context.Context, now time.Time) error {
 		f.saw(pending[0])
 		final = pending[0] - 1
 	}
-	f.seq, f.highest = final, max(f.highest, final)
+	f.seq, f.maxSeq = final, max(f.maxSeq, final)
 	f.behind = false
 	return nil
 }

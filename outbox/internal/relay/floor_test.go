@@ -12,7 +12,7 @@ import (
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
-// poller is an idle relay on PostgreSQL. The test says when it polls, and what it has read.
+// poller is an idle relay on PostgreSQL. The test decides when the relay polls, and which rows it has read.
 type poller struct {
 	*runner
 	t  *testing.T
@@ -71,41 +71,74 @@ func TestRowThatIsMadePendingByHandIsFoundInFiveMinutes(t *testing.T) {
 
 func TestFloorPassesDeletedRowsThatWerePendingAtAnEarlierTry(t *testing.T) {
 	t.Parallel()
-	p := newPoller(t)
-	p.findsRow(0)
-	p.insert(300)
-	p.floor.saw(300)
-	p.execute(`DELETE FROM seambus_outbox WHERE seq < 10`)
-	if !p.findsRow(time.Minute) || p.floor.seq != 9 {
-		t.Fatalf("the floor is %d, want it just below the pending row 10", p.floor.seq)
-	}
-	p.execute(`DELETE FROM seambus_outbox`)
-	if p.findsRow(2*time.Minute) || p.floor.seq != 300 {
-		t.Errorf("the floor is %d, want it at the last deleted row, 300", p.floor.seq)
+	for name, c := range map[string]struct {
+		firstTry bool
+		deleted  string // before the try
+	}{
+		"the highest rows are deleted first": {false, "seq <> 10"},
+		"the first try of the relay":         {true, "seq < 10"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newPoller(t)
+			if !c.firstTry {
+				p.findsRow(0)
+			}
+			p.insert(300)
+			p.floor.saw(300)
+			p.execute(`DELETE FROM seambus_outbox WHERE ` + c.deleted)
+			if !p.findsRow(time.Minute) || p.floor.seq != 9 {
+				t.Fatalf("the floor is %d, want it just below the pending row 10", p.floor.seq)
+			}
+			p.execute(`DELETE FROM seambus_outbox`)
+			if p.findsRow(2*time.Minute) || p.floor.seq != 300 {
+				t.Errorf("the floor is %d, want it at the last deleted row, 300", p.floor.seq)
+			}
+		})
 	}
 }
 
-// setval does not change the epoch.
-func TestNumbersThatAreSetBackByHandDelayRowsOnlyOnce(t *testing.T) {
-	t.Parallel()
+// afterSetval returns a relay whose floor is above the next numbers. One minute has passed.
+func afterSetval(t *testing.T) poller {
 	p := newPoller(t)
 	p.findsRow(0)
 	p.insert(300)
 	p.floor.saw(300)
 	p.execute(`DELETE FROM seambus_outbox`)
-	p.findsRow(time.Minute)
-	p.execute(`SELECT setval('seambus_outbox_seq_seq', 1)`)
-	p.insert(1)
-	if p.findsRow(2 * time.Minute) {
-		t.Fatal("the polls have no floor above the row, so the test proves nothing")
+	if p.findsRow(time.Minute) || p.floor.seq != 300 {
+		t.Fatalf("the floor is %d, so the test proves nothing", p.floor.seq)
 	}
+	p.execute(`SELECT setval('seambus_outbox_seq_seq', 1)`)
+	return p
+}
+
+func TestNumbersThatAreSetBackByHandDelayRowsOnlyOnce(t *testing.T) {
+	t.Parallel()
+	p := afterSetval(t)
+	p.insert(1)
 	if !p.findsRow(7 * time.Minute) {
 		t.Fatal("after five minutes the polls still leave out the row")
 	}
 	p.execute(`DELETE FROM seambus_outbox`)
-	p.findsRow(8 * time.Minute)
+	if p.findsRow(8 * time.Minute) {
+		t.Fatal("a poll finds a row, but the table is empty")
+	}
 	p.insert(1)
 	if !p.findsRow(9 * time.Minute) {
+		t.Errorf("the floor has returned to %d, and the polls leave out the next row", p.floor.seq)
+	}
+}
+
+func TestNumbersThatAreSetBackWithTheManualsStatementDelayNoRow(t *testing.T) {
+	t.Parallel()
+	p := afterSetval(t)
+	p.execute(`UPDATE seambus_outbox_locks SET changes = changes + 1 WHERE name = 'operator'`)
+	p.findsRow(2 * time.Minute) // drops the floor
+	if p.findsRow(3 * time.Minute) {
+		t.Fatal("a poll finds a row, but the table is empty")
+	}
+	p.insert(1)
+	if !p.findsRow(4 * time.Minute) {
 		t.Errorf("the floor has returned to %d, and the polls leave out the next row", p.floor.seq)
 	}
 }
