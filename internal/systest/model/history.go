@@ -41,8 +41,8 @@ type History struct {
 	Forced []Repaired
 	Twins  []Twin
 	Sagas  []Saga
-	// SagasParked is the most events of the saga that were seen in the inbox after the plan's last step.
-	SagasParked int
+	// MaxParkedSagaEvents is the highest number of a group's events in the inbox after the plan's last step.
+	MaxParkedSagaEvents int
 	// Recurring is zero if the producers have no schedule.
 	Recurring Recurring
 	// FollowUps is the number of equal events that each call of a handler records. It may be zero.

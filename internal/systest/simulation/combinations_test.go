@@ -185,8 +185,8 @@ func TestAHistoryWaitsForDeadlinesThatAreParked(t *testing.T) {
 			if found := model.Check(h); len(found) > 0 {
 				t.Error(report(h, found))
 			}
-			if h.SagasParked != 2 {
-				t.Errorf("%d events were parked, want the cancellation and the deadline", h.SagasParked)
+			if h.MaxParkedSagaEvents != 2 {
+				t.Errorf("%d events were parked, want the cancellation and the deadline", h.MaxParkedSagaEvents)
 			}
 		})
 	}
