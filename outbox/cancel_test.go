@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -51,15 +53,23 @@ func TestCancelLeavesOtherTopicsAlone(t *testing.T) {
 }
 
 // All transactions of a round stay open, so one that waits for another never returns.
+//
+// InnoDB also locks the gap before a deleted row that is the first of its page, and the numbers of guards
+// are random. So the table must fit into one page, with the deleted rows of two rounds.
 func TestPostponingDoesNotLockOtherKeys(t *testing.T) {
 	t.Parallel()
-	eachServer(t, func(t *testing.T, db *sql.DB) {
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetOutbox)
 		box := newBox(t, db, newFake())
 		ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 		defer stop()
 		for _, level := range []sql.IsolationLevel{sql.LevelRepeatableRead, sql.LevelReadCommitted} {
 			for by, cancel := range cancelBy {
+				execute(t, db, "DELETE FROM seambus_outbox_scheduled WHERE due_at > 0")
 				for round, when := range []time.Time{inAnHour(), inAnHour(), inAnHour(), time.Now()} {
+					if d.Name == dialect.MySQL && round%2 == 0 {
+						execute(t, db, "ALTER TABLE seambus_outbox_scheduled FORCE") // removes deleted rows
+					}
 					var open []*sql.Tx
 					for _, key := range []string{"11", "12", "10", "110", "1"} {
 						name := fmt.Sprint(level, by, key)

@@ -17,6 +17,9 @@ import (
 // level if its id was just deleted. So the caller's transaction inserts these two neighbours before
 // the statement, and deletes them after it. They are never committed, and no result depends on them.
 //
+// One gap lock remains. If a page of the primary key is split just before a neighbour, its DELETE also
+// locks the unused numbers below it. Another transaction waits only if it picks one of them.
+//
 // Reading the numbers first and deleting by number would not work: such a read sees an old snapshot.
 type guard struct{ before, after position }
 
