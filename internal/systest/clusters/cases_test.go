@@ -59,12 +59,13 @@ const (
 	certain
 )
 
-// The cases of a round run side by side.
+// The cases of a round run side by side, unless the round is alone.
 type round int
 
 const (
 	ordinary round = iota
 	large          // these keep the processors busy
+	alone          // these must work off a backlog within recovery, and need all processors for that
 	last           // these measure short waits, or disturb the Kafka cluster
 )
 

@@ -25,12 +25,14 @@ func TestPromisesHoldOnClusters(t *testing.T) {
 	}
 	shared := prepare(t, cases)
 	results := make([]result, len(cases))
-	for r, name := range []string{ordinary: "ordinary", large: "large", last: "last"} {
+	for r, name := range []string{ordinary: "ordinary", large: "large", alone: "alone", last: "last"} {
 		t.Run(name, func(t *testing.T) {
 			for i, c := range cases {
 				if c.round == round(r) {
 					t.Run(c.String(), func(t *testing.T) {
-						t.Parallel()
+						if c.round != alone {
+							t.Parallel()
+						}
 						runCase(t, shared, c, &results[i])
 					})
 				}
