@@ -71,14 +71,19 @@ func TestFrozenPublisherDoesNotStopOthers(t *testing.T) {
 }
 
 // awaitRenewals returns when the renewer has renewed all leases twice, in the database and in the process.
-// The test starts each renewal, because the lease is an hour.
+// The test starts each renewal, because the lease is an hour. The process takes the time that its read
+// needs off the lease, so a slow renewal may not move the end that it knows. Then the next one must.
 func awaitRenewals(t *testing.T, tr *sqllog.Transport, admin *sql.DB) {
 	t.Helper()
 	const firstEnd = `SELECT min(expires_at) FROM seambus_log_members`
 	for range 2 {
-		stored, known := column(t, admin, firstEnd), tr.LeaseEnd()
-		tr.StartRenewal()
-		await.That(t, "the leases are renewed", func() bool { return column(t, admin, firstEnd) != stored && tr.LeaseEnd() > known })
+		known := tr.LeaseEnd()
+		await.That(t, "the leases are renewed in the process", func() bool {
+			stored := column(t, admin, firstEnd)
+			tr.StartRenewal()
+			await.That(t, "the leases are renewed in the database", func() bool { return column(t, admin, firstEnd) != stored })
+			return tr.LeaseEnd() > known
+		})
 	}
 }
 
