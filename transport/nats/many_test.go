@@ -16,6 +16,7 @@ import (
 
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -134,13 +135,14 @@ func (g *group) balanced(members int) bool {
 	return len(g.Members) == members
 }
 
-// It does not run in parallel, because the members have five seconds to leave.
-func TestFiftyNearMembersAndADistantOneStartWorkAndStopTogether(t *testing.T) {
+// It does not run in parallel, because the members have five seconds to leave. They share one process, and
+// with the race detector the stop of fifty costs two seconds of a processor. So only make soak has fifty.
+func TestManyNearMembersAndADistantOneStartWorkAndStopTogether(t *testing.T) {
 	s := newServer(t, "").settings()
 	s.Create.Partitions = maxPartitions
 	near, _ := distant(t, s, 10*time.Millisecond)
 	far, _ := distant(t, s, 100*time.Millisecond)
-	all := append(slices.Repeat([]*Settings{near}, 50), far)
+	all := append(slices.Repeat([]*Settings{near}, testlevel.Size(10, 10, 50)), far)
 	c := &crowd{t: t, tr: open(t, s)}
 	t.Cleanup(c.running.Wait)
 
