@@ -197,6 +197,36 @@ func TestSingleSuccessesDuringAnOutageCostNoEvent(t *testing.T) {
 	})
 }
 
+// Among many successes, only its error can tell that an event is not a bad one.
+func TestOnlyUnavailableEventsOutlastAnOutageWhileOthersSucceed(t *testing.T) {
+	t.Parallel()
+	const waiting, others = 10, 360
+	for name, tc := range map[string]struct {
+		err  error
+		dead int
+	}{"a plain error": {errDown, waiting}, "Unavailable": {bus.Unavailable(errDown), 0}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				call := downFor(time.Hour, tc.err)
+				c := startCaller(t, newMemory(t), "single", func(ctx context.Context, e placed) error {
+					if e.OrderID >= waiting { // it needs no call
+						return nil
+					}
+					return call(ctx, e)
+				})
+				publishOrders(t, c.running, orders(), waiting, 1)
+				for k := range int64(others) {
+					await.Virtual(time.Hour / others)
+					must(t, c.Publish(t.Context(), orders(), placedEvent(waiting+k, 1)))
+				}
+				await.Virtual(5 * time.Minute)
+				c.want(t, int64(waiting+others-tc.dead), tc.dead)
+			})
+		})
+	}
+}
+
 func TestASystemThatKeepsCrashingCostsNoEvent(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

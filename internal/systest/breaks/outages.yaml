@@ -53,3 +53,10 @@
   new: if false { // its batch
   package: bus
   test: TestWaitOfABatchForItsRateLimitIsNoHang
+
+- promise: An event that returns Unavailable uses up no attempt, even while other events succeed.
+  file: internal/flow/outage/gate.go
+  old: '(g.stop != nil || doubts || f.Unavailable)'
+  new: '(g.stop != nil || doubts)'
+  package: bus
+  test: TestOnlyUnavailableEventsOutlastAnOutageWhileOthersSucceed
