@@ -25,13 +25,14 @@ import (
 
 // The commits of the releases.
 const (
-	firstRelease  = "e4e6d5c"  // v0.1.0
-	secondRelease = "38a0073"  // v0.2.0
-	thirdRelease  = "122ec07b" // v0.3.0
-	fourthRelease = "5e838593" // v0.4.0
-	fifthRelease  = "122ab57f" // v0.5.0
-	sixthRelease  = "6c605724" // v0.6.0
-	lastRelease   = "c7204862" // v0.7.0
+	firstRelease   = "e4e6d5c"  // v0.1.0
+	secondRelease  = "38a0073"  // v0.2.0
+	thirdRelease   = "122ec07b" // v0.3.0
+	fourthRelease  = "5e838593" // v0.4.0
+	fifthRelease   = "122ab57f" // v0.5.0
+	sixthRelease   = "6c605724" // v0.6.0
+	seventhRelease = "c7204862" // v0.7.0
+	lastRelease    = "28191394" // v0.8.0
 )
 
 // orderPlacedV1 is the event of the first release. orderPlaced is its new version. It keeps the old

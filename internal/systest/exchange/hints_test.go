@@ -20,11 +20,15 @@ var phaseLength = flag.Duration("phase", 500*time.Millisecond, "how long each ph
 func TestHintsPassBetweenTheLastReleaseAndThisVersion(t *testing.T) {
 	testlevel.All(t)
 	t.Parallel()
-	d := ownDatabase(t)
-	released, current := buildRelease(t, lastRelease, "hints"), build(t, ".", "hints")
-	t.Run("old_relay", func(t *testing.T) { wakeEachOther(t, d, current, released) })
-	t.Run("new_relay", func(t *testing.T) { wakeEachOther(t, d, released, current) })
-	t.Run("rollout", func(t *testing.T) { logDelaysOfRollout(t, d, released, current) })
+	current := build(t, ".", "hints")
+	for _, commit := range []string{seventhRelease, lastRelease} { // the hints of v0.7.0 have another format
+		t.Run(commit, func(t *testing.T) {
+			d, released := ownDatabase(t), buildRelease(t, commit, "hints")
+			t.Run("old_relay", func(t *testing.T) { wakeEachOther(t, d, current, released) })
+			t.Run("new_relay", func(t *testing.T) { wakeEachOther(t, d, released, current) })
+			t.Run("rollout", func(t *testing.T) { logDelaysOfRollout(t, d, released, current) })
+		})
+	}
 }
 
 // wakeEachOther records each event when the previous one has arrived everywhere. The producer must wake

@@ -22,13 +22,19 @@ import (
 	"github.com/seambus/seambus/transport/nats"
 )
 
-// Members of this version write the group for each other, and those of the release do not know that. In a
+// Members of this version write the group for each other, and those of v0.7.0 do not know that. In a
 // rollout forth and back, each event is handled once and in order, and no key by two members at a time.
 func TestReleasedMembersShareAGroupOnNATS(t *testing.T) {
 	testlevel.All(t)
 	t.Parallel()
 	server := testlevel.Server(t, "SEAMBUS_NATS_SERVERS")
-	released, current := buildRelease(t, lastRelease, "members"), build(t, ".", "members")
+	current := build(t, ".", "members")
+	for _, commit := range []string{seventhRelease, lastRelease} {
+		t.Run(commit, func(t *testing.T) { shareGroup(t, server, buildRelease(t, commit, "members"), current) })
+	}
+}
+
+func shareGroup(t *testing.T, server, released, current string) {
 	g := newNATSGroup(t, server)
 	far := dialecttest.NewProxy(t, server)
 	far.Delay(60*time.Millisecond, 140*time.Millisecond)
