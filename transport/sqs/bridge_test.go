@@ -20,9 +20,9 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
-	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
 )
 
 const phpQueue = "php-order-status.fifo"

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
-	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
 	"github.com/seambus/seambus/transport/transporttest"
 )
 

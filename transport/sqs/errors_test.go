@@ -9,9 +9,9 @@ import (
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 	"github.com/aws/smithy-go"
 
+	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
-	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
 )
 
 // documented lists the SDK's errors for the operations that the transport calls.

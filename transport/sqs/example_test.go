@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
-	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
 )
 
 // One group handles each topic, so that its messages go straight to that group's queue. A program

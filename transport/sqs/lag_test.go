@@ -4,9 +4,9 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
-	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
 )
 
 // Lag needs one call if the transport has used the queue before, else two. It never creates a

@@ -10,9 +10,9 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
-	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -11,8 +11,8 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/doctest"
+	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport/sqs"
-	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
 )
 
 // filesOfManual returns the configuration files in docs/reference/sqs.md.

@@ -11,8 +11,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/middleware"
-	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
 )
 
 const deadQueue = "native-dead.fifo"

@@ -9,8 +9,8 @@ import (
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/internal/testkit/released"
-	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
 )
 
 func TestReleasedMessagesAreRead(t *testing.T) {

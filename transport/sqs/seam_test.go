@@ -20,10 +20,10 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
-	"github.com/seambus/seambus/transport/sqs/internal/fakeaws"
 )
 
 // statusChanged is an event as a PHP monolith sends it, in the monolith's own format.

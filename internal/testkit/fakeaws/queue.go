@@ -74,29 +74,36 @@ func (b *Broker) put(q *queue, m *message) (id, sequence string) {
 	return m.id, m.sequence
 }
 
-// collect receives the visible messages of all groups that are not locked, in order.
+// collect receives visible messages of groups that are not locked. It takes as many as it can of
+// the group with the oldest message, and only then turns to the next group.
 func (b *Broker) collect(q *queue, most int, visibility time.Duration) []*message {
 	now := time.Now()
 	locked := make(map[string]bool)
+	byGroup := make(map[string][]*message)
+	var groups []string
 	for _, m := range q.messages {
-		if m.inFlight(now) {
-			locked[m.group] = true
+		if byGroup[m.group] == nil {
+			groups = append(groups, m.group)
 		}
+		byGroup[m.group] = append(byGroup[m.group], m)
+		locked[m.group] = locked[m.group] || m.inFlight(now)
 	}
 	var got []*message
-	for _, m := range slices.Clone(q.messages) {
-		if len(got) == most {
-			break
+	for _, group := range groups {
+		for _, m := range byGroup[group] {
+			if len(got) == most {
+				return got
+			}
+			if locked[group] || b.redriven(q, m) {
+				continue
+			}
+			if m.receives++; m.receives == 1 {
+				m.first = now
+			}
+			m.current, m.visible = now, now.Add(visibility)
+			m.receipt = q.name + "|" + m.id + "|" + b.next()
+			got = append(got, m)
 		}
-		if locked[m.group] || b.redriven(q, m) {
-			continue
-		}
-		if m.receives++; m.receives == 1 {
-			m.first = now
-		}
-		m.current, m.visible = now, now.Add(visibility)
-		m.receipt = q.name + "|" + m.id + "|" + b.next()
-		got = append(got, m)
 	}
 	return got
 }
