@@ -196,6 +196,7 @@ func TestBridgeMovesMessagesUnchanged(t *testing.T) {
 		stop()
 		out, err := b.ReceiveMessage(t.Context(), &awssqs.ReceiveMessageInput{
 			QueueUrl: urlOf(t, b, "orders_one.fifo"), MaxNumberOfMessages: 10, VisibilityTimeout: 30,
+			MessageAttributeNames: []string{"All"}, MessageSystemAttributeNames: []sqstypes.MessageSystemAttributeName{"All"},
 		})
 		if err != nil || len(out.Messages) != len(sent) {
 			t.Fatal(err, len(out.Messages))
@@ -399,7 +400,10 @@ func TestBridgeReturnsWhatItCannotMoveBeforeItEnds(t *testing.T) {
 		if took := time.Since(began) - time.Minute; done != (sqs.Bridged{}) || took > 35*time.Second {
 			t.Errorf("bridged %+v, ending took %s", done, took)
 		}
-		out, err := b.ReceiveMessage(t.Context(), &awssqs.ReceiveMessageInput{QueueUrl: url, MaxNumberOfMessages: 10, VisibilityTimeout: 30})
+		out, err := b.ReceiveMessage(t.Context(), &awssqs.ReceiveMessageInput{
+			QueueUrl: url, MaxNumberOfMessages: 10, VisibilityTimeout: 30,
+			MessageAttributeNames: []string{"All"}, MessageSystemAttributeNames: []sqstypes.MessageSystemAttributeName{"All"},
+		})
 		if err != nil || len(out.Messages) != 10 {
 			t.Fatal(err, len(out.Messages))
 		}

@@ -1,43 +1,54 @@
-// Package fakeaws is a fake of SQS FIFO and SNS FIFO for tests. Tests can inject faults, and it
-// works in a testing/synctest bubble. It follows AWS's documentation wherever the order of messages
-// depends on it: a group is locked while one of its messages is in flight. One receive returns up
-// to ten messages of a group in order. A receipt handle becomes invalid when its message is visible
-// again. A deduplication id is used for five minutes even if its message was deleted.
 package fakeaws
 
 import (
 	"context"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"sync"
 	"time"
 
 	"github.com/aws/smithy-go"
 )
 
+// Region is the region in the ARNs of all queues and topics.
+const Region = "eu-central-1"
+
+const account = "000000000000"
+
+// These limits are from AWS's documentation.
 const (
-	region       = "eu-central-1"
-	account      = "000000000000"
-	dedupWindow  = 5 * time.Minute
-	nameReserved = time.Minute // after a queue was deleted
-	maxVisible   = 12 * time.Hour
-	maxTotal     = 1 << 20
-	maxEntries   = 10
-	maxAttribute = 10
-	maxLongPoll  = 20
+	dedupWindow      = 5 * time.Minute
+	maxVisible       = 12 * time.Hour
+	maxTotal         = 1 << 20
+	maxEntries       = 10
+	maxAttribute     = 10
+	maxAttributeName = 256
+	maxName          = 80
+	maxToken         = 128
+	maxLongPoll      = 20
+	maxInFlight      = 120_000
+	lookAhead        = 120_000
+	perSecond        = 300
+	perTopic         = 3000 // messages a second
 )
+
+// failureRate says that a seeded broker fails one of this many entries, and misses the messages in
+// one of this many long polls.
+const failureRate = 50
 
 // Broker is both services. The zero value is not usable; see [New].
 type Broker struct {
+	choose   chooser
+	reserved time.Duration // how long the name of a deleted queue cannot be used
+
 	mu     sync.Mutex
 	queues map[string]*queue
+	gone   map[string]*queue // deleted queues
 	topics map[string]*topic // by ARN
 	calls  map[string]int
 	serial int
-	gone   map[string]time.Time // when queues were deleted, by name
 	faults Faults
-	// answers has the receipt handles of each receive by its attempt id.
-	answers map[string][]string
 }
 
 // Faults are injected into calls. The functions are called before every call and must be safe for
@@ -55,9 +66,21 @@ type Faults struct {
 	Entry func(op, group, body string) (code string)
 }
 
-// New returns a broker without queues.
+// New returns a broker without queues that takes the plain choices. It is never late, and no valid
+// call fails.
 func New() *Broker {
-	return &Broker{gone: make(map[string]time.Time), queues: make(map[string]*queue), topics: make(map[string]*topic), calls: make(map[string]int), answers: make(map[string][]string)}
+	return &Broker{
+		reserved: time.Minute, queues: make(map[string]*queue), gone: make(map[string]*queue), topics: make(map[string]*topic), calls: make(map[string]int),
+	}
+}
+
+// NewSeeded returns a broker without queues that chooses by a seed wherever AWS may choose. late
+// stands for each "up to 60 seconds" of AWS's documentation: pass a minute, or less in a test that
+// runs in real time. The choices also depend on the order of the calls.
+func NewSeeded(seed uint64, late time.Duration) *Broker {
+	b := New()
+	b.choose, b.reserved = chooser{rand.New(rand.NewPCG(seed, 0)), late}, late
+	return b
 }
 
 // Inject replaces the faults.
@@ -125,13 +148,6 @@ func call[Out any](ctx context.Context, b *Broker, op string, fn func() (*Out, e
 		return nil, err
 	}
 	return out, after
-}
-
-func (b *Broker) entryFault(op, group, body string) string {
-	if b.faults.Entry == nil {
-		return ""
-	}
-	return b.faults.Entry(op, group, body)
 }
 
 func (b *Broker) next() string {
