@@ -10,6 +10,11 @@ import (
 // beats is how many times per lease the heartbeat runs.
 const beats = 4
 
+// maxWait is how long a message may wait for its handler. Then it returns to the broker, because SQS
+// ends a lease twelve hours after the receive, also while a handler runs. It does not return earlier,
+// because a redrive policy counts each receive.
+const maxWait = maxVisibility / 2
+
 // beat extends the leases of all messages that the member has, until the subscription has ended. It
 // extends a lease after half its time, so a message that is handled sooner costs no call.
 func (s *source) beat() {
@@ -26,7 +31,7 @@ func (s *source) beat() {
 }
 
 // expiring returns entries for the leases that must be extended now. It ends messages whose leases
-// have expired.
+// have expired, and returns those to the broker that have waited for maxWait.
 func (s *source) expiring() []*batchItem {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -42,6 +47,9 @@ func (s *source) expiring() []*batchItem {
 				s.log.Warn("lease has ended, because SQS extends it no further", "event_id", h.msg.UUID)
 			}
 			items = append(items, s.lose(h)...)
+		case h.state == waiting && now.Sub(h.received) >= maxWait:
+			behind := s.detach(h)
+			items = append(items, s.returning(append(behind, h), 0)...)
 		case left <= s.cfg.Lease*5/8 && !h.renewing && h.extensible():
 			h.renewing = true
 			items = append(items, s.extension(h))

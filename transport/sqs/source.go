@@ -35,11 +35,14 @@ type source struct {
 	running    sync.WaitGroup
 
 	mu       sync.Mutex
-	work     sync.Cond                     // a lane is ready, or taking has ended
-	room     sync.Cond                     // a receiver may continue
-	lanes    map[string][]*held            // by group; see setLane
-	ready    []*held                       // first messages of their groups; may contain messages that are gone
-	held     map[string]*held              // by the broker's id, without those that are gone
+	work     sync.Cond          // a lane is ready, or taking has ended
+	room     sync.Cond          // a receiver may continue
+	lanes    map[string][]*held // by group; see setLane
+	inLanes  int                // number of messages in all lanes
+	ready    []*held            // first messages of their groups; may contain messages that are gone
+	held     map[string]*held   // by the broker's id, without those that are gone
+	bytes    int                // size of the messages that are not gone
+	acks     pace
 	done     *recent.Map[string, struct{}] // ids of acknowledged messages
 	polling  int                           // number of receivers that wait for the broker
 	pollers  int                           // maximum of polling
@@ -65,7 +68,7 @@ func newSource(ctx context.Context, t *Transport, q *queue, sub *delivery.Subscr
 		client: t.client, cfg: &t.cfg, queue: q, sub: sub, board: t.board,
 		log:     t.cfg.log.With("topic", sub.Topic(), "group", sub.Group(), "queue", q.name),
 		beating: make(chan struct{}), lanes: make(map[string][]*held), held: make(map[string]*held), pollers: 1, idle: make(chan struct{}),
-		done: recent.New[string, struct{}](finishedMemory, maxFinished),
+		done: recent.New[string, struct{}](finishedMemory, maxFinished), acks: pace{lease: t.cfg.Lease},
 	}
 	s.work.L, s.room.L = &s.mu, &s.mu
 	s.deletes, s.visibility = newBatcher(s.deleting()), newBatcher(s.changing())
@@ -89,7 +92,7 @@ func (s *source) Next(context.Context) (delivery.Claim, error) {
 			continue
 		}
 		h := s.ready[0]
-		s.ready = s.ready[1:]
+		s.ready[0], s.ready = nil, s.ready[1:]
 		if h.state == waiting {
 			h.state = inFlight
 			return h, nil

@@ -151,3 +151,10 @@
   new: '_ = plainbody.Client{}'
   package: transport/watermillsqs
   test: TestReceiveWithTheProgramsClientHasABodyWithoutWriteTo
+
+- promise: In a backlog on SQS, each free place of concurrency gets an event of another key.
+  file: transport/sqs/receive.go
+  old: 'spare - len(s.lanes) - s.reserved'
+  new: 'spare - s.inLanes - s.reserved'
+  package: transport/sqs
+  test: TestEachFreePlaceGetsAnotherKey
