@@ -123,21 +123,30 @@ func (h *Health) ping() {
 // way returns how to ping the database. If no connection can be opened outside the pool, the ping
 // waits in the pool's queue.
 func (h *Health) way() (ask func(context.Context) error, patience time.Duration) {
-	if h.conns.pgx != nil {
-		return h.pingWithPgx, loginPatience
-	}
-	if c, known := connectors.Load(weak.Make(h.db)); known {
-		return func(ctx context.Context) error {
-			outside := sql.OpenDB(c.(driver.Connector))
-			defer func() { _ = outside.Close() }() // nothing was written
-			return outside.PingContext(ctx)
-		}, loginPatience
+	if ping := outsidePing(h.db); ping != nil {
+		return ping, loginPatience
 	}
 	return h.db.PingContext, Patience
 }
 
-func (h *Health) pingWithPgx(ctx context.Context) error {
-	settings := h.conns.pgx.Config() // a copy
+// outsidePing returns a ping on a connection outside the pool of db, or nil if it cannot open one.
+func outsidePing(db *sql.DB) func(context.Context) error {
+	if conns := ConnectionsOf(db); conns.pgx != nil {
+		return conns.pingWithPgx
+	}
+	c, known := connectors.Load(weak.Make(db))
+	if !known {
+		return nil
+	}
+	return func(ctx context.Context) error {
+		outside := sql.OpenDB(c.(driver.Connector))
+		defer func() { _ = outside.Close() }() // nothing was written
+		return outside.PingContext(ctx)
+	}
+}
+
+func (c Connections) pingWithPgx(ctx context.Context) error {
+	settings := c.pgx.Config() // a copy
 	if settings.BeforeConnect != nil {
 		if err := settings.BeforeConnect(ctx, settings.ConnConfig); err != nil {
 			return err

@@ -42,6 +42,7 @@ type probeState struct {
 	asking chan struct{}          // has an element while a caller sends a request, or waits to send it
 	outage atomic.Pointer[outage] // nil while the server works
 	coming atomic.Pointer[answer] // of the next request
+	alarm  atomic.Pointer[alarm]  // see lost.go
 }
 
 // answer is the result of one request.
@@ -82,6 +83,7 @@ func NewProbe(db *sql.DB, d dialect.Dialect, log func() *slog.Logger, write stri
 	if p.shared = probeStates[id].Value(); p.shared == nil {
 		p.shared = &probeState{asking: make(chan struct{}, 1)}
 		p.shared.coming.Store(&answer{came: make(chan struct{})})
+		p.shared.alarm.Store(&alarm{raised: make(chan struct{})})
 		probeStates[id] = weak.Make(p.shared)
 		runtime.AddCleanup(p.shared, forgetProbeState, id)
 	}
@@ -109,6 +111,8 @@ func (p *Probe) Explains(ctx context.Context, err error) bool {
 	o := p.shared.outage.Load()
 	if o != nil {
 		o.announce(ctx, p.log())
+	} else if dialect.TroubleOf(err) == dialect.Unanswered {
+		p.shared.raise(Began(err))
 	}
 	return o != nil
 }
@@ -218,6 +222,7 @@ func (p *Probe) ask(ctx context.Context, suspicion error) {
 	case err != nil:
 		o.failed(ctx, err)
 		s.outage.Store(o)
+		s.raise(o.since)
 	case !begins:
 		o.end(ctx)
 		s.outage.Store(nil)

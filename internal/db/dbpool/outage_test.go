@@ -30,6 +30,7 @@ type probed struct {
 
 	down, readOnly atomic.Bool
 	crowded        atomic.Bool // it refuses new connections
+	silent         atomic.Bool // pings get no answer
 	pings          atomic.Int64
 	log            await.Buffer
 	db             *sql.DB
@@ -46,7 +47,11 @@ func (s *probed) Connect(context.Context) (driver.Conn, error) {
 func (*probed) Driver() driver.Driver { return nil }
 func (*probed) Close() error          { return nil }
 
-func (s *probed) Ping(context.Context) error {
+func (s *probed) Ping(ctx context.Context) error {
+	if s.silent.Load() {
+		<-ctx.Done()
+		return ctx.Err()
+	}
 	if s.pings.Add(1); s.down.Load() {
 		return errRefused
 	}

@@ -3,7 +3,8 @@
 //
 // In reading order: pool.go has the deadlines, runner.go runs statements, tx.go and commit.go run a
 // transaction that a handler gets, and shorttx.go and steps.go one of the library alone. outage.go
-// decides whether the server is away, and full.go tells a busy pool from a server that hangs.
+// decides whether the server is away, full.go tells a busy pool from a server that hangs, and lost.go
+// says when one of the two has lasted.
 // connections.go divides a pool's connections, and idle.go ends transactions of frozen processes.
 package dbpool
 

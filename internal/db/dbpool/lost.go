@@ -1,0 +1,101 @@
+package dbpool
+
+import (
+	"context"
+	"time"
+
+	"github.com/seambus/seambus/internal/db/dialect"
+)
+
+// A process has lost its database if the probe knows an outage, or if the route drops packets. In the
+// second case calls only time out. That begins no outage, so this file pings the server after a timeout.
+
+// alarm wakes the callers of [Probe.Follow].
+type alarm struct {
+	raised chan struct{} // closed when since is set
+	since  time.Time     // when the failed call began
+}
+
+func (s *probeState) raise(since time.Time) {
+	a := s.alarm.Swap(&alarm{raised: make(chan struct{})})
+	a.since = since
+	close(a.raised)
+}
+
+// Follow calls lost with true when the server has been unavailable or silent for the time after, and with
+// false when it answers again. It sends no request while the other calls work. It returns when ctx ends,
+// or at once if p is nil.
+func (p *Probe) Follow(ctx context.Context, after time.Duration, lost func(bool)) {
+	for p != nil && ctx.Err() == nil {
+		since, awaitEnd := p.awaitTrouble(ctx)
+		if awaitEnd == nil {
+			continue
+		}
+		short, cancel := context.WithDeadline(ctx, since.Add(after))
+		awaitEnd(short)
+		lasts := short.Err() != nil
+		cancel()
+		if !lasts || ctx.Err() != nil {
+			continue
+		}
+		lost(true)
+		if awaitEnd(ctx); ctx.Err() == nil {
+			lost(false)
+		}
+	}
+}
+
+// awaitTrouble returns when a trouble began, and a function that waits for its end. The function is nil
+// after a false alarm.
+func (p *Probe) awaitTrouble(ctx context.Context) (since time.Time, awaitEnd func(context.Context)) {
+	a := p.shared.alarm.Load()
+	if !p.Away() {
+		select {
+		case <-a.raised:
+		case <-ctx.Done():
+			return time.Time{}, nil
+		}
+	}
+	if o := p.shared.outage.Load(); o != nil {
+		return o.since, func(ctx context.Context) { p.Await(ctx, nil) }
+	}
+	select {
+	case <-a.raised:
+	default: // the outage has just ended
+		return time.Time{}, nil
+	}
+	if p.silent(ctx) {
+		return a.since, p.awaitAnswer
+	}
+	pause(ctx, pingPause) // a lock can cause many timeouts
+	return time.Time{}, nil
+}
+
+func (p *Probe) awaitAnswer(ctx context.Context) {
+	for p.silent(ctx) && ctx.Err() == nil {
+		pause(ctx, probePauseMost)
+	}
+}
+
+// silent pings the server, and reports whether it has failed to answer. A full pool explains a timeout, so
+// the ping then needs a connection outside the pool. If there is none, silent returns false.
+func (p *Probe) silent(ctx context.Context) bool {
+	ping := p.pool.db.PingContext
+	if p.pool.conns.Full() {
+		if ping = outsidePing(p.pool.db); ping == nil {
+			return false
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, loginPatience)
+	defer cancel()
+	err := ping(ctx)
+	trouble := dialect.TroubleOf(err)
+	return err != nil && trouble != dialect.Crowded && !trouble.RefusesLogin()
+}
+
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}

@@ -1,0 +1,84 @@
+package dbpool_test
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/testkit/await"
+)
+
+// follow returns a function that advances the time, and checks whether the database then counts as lost.
+func follow(t *testing.T, s *probed) (after func(d time.Duration, want bool)) {
+	t.Helper()
+	var lost atomic.Bool
+	go s.probe().Follow(t.Context(), 15*time.Second, lost.Store)
+	began := time.Now()
+	return func(d time.Duration, want bool) {
+		t.Helper()
+		if await.Virtual(d); lost.Load() != want {
+			t.Errorf("after %v: lost is %t, want %t", time.Since(began), !want, want)
+		}
+	}
+}
+
+func TestDatabaseIsLostWhenAnOutageHasLasted(t *testing.T) {
+	t.Parallel()
+	withProbed(t, func(t *testing.T, s *probed) {
+		after := follow(t, s)
+		if after(time.Hour, false); s.pings.Load() > 0 {
+			t.Errorf("%d pings without an error", s.pings.Load())
+		}
+		for _, long := range []bool{false, true, false, true} {
+			s.down.Store(true)
+			s.probe().Explains(t.Context(), errRefused)
+			after(13*time.Second, false)
+			if long {
+				after(3*time.Second, true)
+				after(time.Hour, true)
+			}
+			s.down.Store(false)
+			after(time.Second, false)
+			after(time.Minute, false)
+		}
+	})
+}
+
+func TestDatabaseIsLostWhenItsRouteDropsPackets(t *testing.T) {
+	t.Parallel()
+	withProbed(t, func(t *testing.T, s *probed) {
+		after := follow(t, s)
+		s.probe().Explains(t.Context(), context.DeadlineExceeded) // a lock
+		after(time.Minute, false)
+
+		s.silent.Store(true)
+		s.probe().Explains(t.Context(), context.DeadlineExceeded)
+		after(14*time.Second, false)
+		after(2*time.Second, true)
+		s.silent.Store(false)
+		after(6*time.Second, false)
+	})
+}
+
+func TestFullPoolIsALossOnlyIfAnotherConnectionGetsNoAnswer(t *testing.T) {
+	t.Parallel()
+	withProbed(t, func(t *testing.T, s *probed) {
+		s.db.SetMaxOpenConns(1)
+		busy, err := s.db.Conn(t.Context())
+		wantErr(t, err, nil)
+		defer busy.Close()
+		after := follow(t, s)
+		timeOut := func(wantLost bool) {
+			t.Helper()
+			s.probe().Explains(t.Context(), dbpool.NoAnswer(dbpool.Patience, context.DeadlineExceeded))
+			after(6*time.Second, wantLost)
+		}
+		timeOut(false)
+		dbpool.NoteConnector(s.db, s)
+		timeOut(false)
+		s.silent.Store(true)
+		timeOut(true)
+	})
+}
