@@ -87,6 +87,20 @@ func (s *Subscription) Recall(moves func(Claim) bool) { s.Move(math.MaxInt64, mo
 // handler. Call OnSlowStop in [Open]. fn must not block.
 func (s *Subscription) OnSlowStop(fn func()) { s.core.OnSlowStop(fn) }
 
+// OnStandby sets a function that is called when the process has been without its inbox's database for 15
+// seconds. The source should show this to the other members, and call [Subscription.AwaitOthers]. The
+// context of fn ends when the database answers, or when the subscription stops. Then fn must let the member
+// work as before, and return. Call OnStandby in [Open]. Default: the member keeps its messages.
+func (s *Subscription) OnStandby(fn func(context.Context)) { s.core.OnStandby(fn) }
+
+// AwaitOthers is for the function of [Subscription.OnStandby]. It regularly calls othersWork, which reports
+// whether the group may have a member that is not on standby. When that has been so for 15 seconds, AwaitOthers
+// returns true, and the source should hand its share over; see [Subscription.Move]. It skips answers with
+// an error, and returns false when ctx ends.
+func (s *Subscription) AwaitOthers(ctx context.Context, othersWork func(context.Context) (bool, error)) bool {
+	return s.core.AwaitOthers(ctx, othersWork)
+}
+
 // source and claim fill in the parts of the inner interfaces that only brokers like SQS need.
 type source struct{ Source }
 

@@ -47,7 +47,11 @@ func (i *topicInfo) stamp() string { return fmt.Sprintf("%s%x", i.stampPrefix(),
 
 // outdates reports whether a commit with this metadata belongs to another topic of the same name.
 func (i *topicInfo) outdates(metadata *string) bool {
-	return i.id != noID && metadata != nil && strings.HasPrefix(*metadata, i.stampPrefix()) && *metadata != i.stamp()
+	if i.id == noID || metadata == nil {
+		return false
+	}
+	_, stamp := cutStandby(*metadata)
+	return strings.HasPrefix(stamp, i.stampPrefix()) && stamp != i.stamp()
 }
 
 // onOffsetsFetched marks the assignments whose commit belongs to a deleted topic.

@@ -25,10 +25,10 @@ type balancer struct {
 }
 
 // JoinGroupMetadata adds the draining partitions to those that the member owns, and leaves out the topics
-// that it stops reading.
+// that it stops reading or has handed over.
 func (b balancer) JoinGroupMetadata(topics []string, assigned map[string][]int32, generation int32) []byte {
 	b.member.joinsWith(topics)
-	encoded := b.GroupBalancer.JoinGroupMetadata(slices.DeleteFunc(slices.Clone(topics), b.member.stops), assigned, generation)
+	encoded := b.GroupBalancer.JoinGroupMetadata(slices.DeleteFunc(slices.Clone(topics), b.member.withdraws), assigned, generation)
 	draining, meta := b.member.draining(), kmsg.NewConsumerMemberMetadata()
 	if len(draining) == 0 || meta.ReadFrom(encoded) != nil {
 		return encoded
@@ -67,6 +67,12 @@ func (m *member) draining() []*assignment {
 	all := slices.DeleteFunc(m.assignments(nil), func(a *assignment) bool { return !a.draining.Load() })
 	slices.SortFunc(all, func(a, b *assignment) int { return a.id().compare(b.id()) })
 	return all
+}
+
+// withdraws reports whether the member asks for no partitions of a topic.
+func (m *member) withdraws(topic string) bool {
+	st := m.subscribed(topic)
+	return st != nil && st.handedOver.Load() || m.stops(topic)
 }
 
 func (m *member) stops(topic string) bool {

@@ -71,6 +71,7 @@ func (t *Transport) open(ctx context.Context, sub *delivery.Subscription) (deliv
 		return nil, err
 	}
 	sub.OnSlowStop(st.stopSoon)
+	sub.OnStandby(func(ctx context.Context) { st.standBy(ctx, sub) })
 	return &source{st, sub}, nil
 }
 

@@ -72,10 +72,11 @@ func (q *direct) add(ctx context.Context, s *stored) error {
 	return c.added(q.lanes.Add(ctx, s.key, entry{stored: s, queue: q, cohort: c}))
 }
 
-func (q *direct) open(*delivery.Subscription) delivery.Source { return q }
-func (q *direct) held() int                                   { return q.lanes.Len() }
-func (q *direct) close()                                      { q.lanes.Close() }
-func (q *direct) rebalance() int                              { return 0 }
+func (q *direct) open(sub *delivery.Subscription) delivery.Source { return yieldOnStandby(sub, q) }
+
+func (q *direct) held() int      { return q.lanes.Len() }
+func (q *direct) close()         { q.lanes.Close() }
+func (q *direct) rebalance() int { return 0 }
 
 func (q *direct) Next(ctx context.Context) (delivery.Claim, error) {
 	taken, err := q.lanes.Take(ctx)

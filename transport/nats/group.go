@@ -1,7 +1,6 @@
 package nats
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -89,13 +88,17 @@ func (g *group) fits(s *stream) bool {
 	return g.Stream.Created.Equal(s.Created) || !renumbered && len(g.Partitions) == len(s.subjects)
 }
 
-// stopping ends the id of a member that waits for its last handlers. It is part of the id, because
-// members of earlier releases would drop a field of its own.
+// stopping ends the id of a member that waits for its last handlers, or is on standby. It is part of the
+// id, because members of earlier releases would drop a field of its own.
 const stopping = "/stops"
 
-// markStopping gives the id of a stopping member to the partitions that it had before.
-func (g *group) markStopping(member string) {
-	before := strings.TrimSuffix(member, stopping)
+// rename gives a member the partitions that it had under its other id. If an earlier release applies the note
+// that ends a standby, the member loses its partitions instead, and they wait for the end of their lease.
+func (g *group) rename(member string) {
+	before, marked := strings.CutSuffix(member, stopping)
+	if !marked {
+		before += stopping
+	}
 	delete(g.Members, before)
 	for i, p := range g.Partitions {
 		if p.Owner == before {
@@ -107,7 +110,7 @@ func (g *group) markStopping(member string) {
 // leaseEnd returns the end of a member's lease under either of its ids, or zero if g lacks the member.
 func (g *group) leaseEnd(member string) time.Time {
 	before := strings.TrimSuffix(member, stopping)
-	return cmp.Or(g.Members[before+stopping], g.Members[before])
+	return slices.MaxFunc([]time.Time{g.Members[before+stopping], g.Members[before]}, time.Time.Compare)
 }
 
 // owns reports whether member has partition p under this token.
@@ -115,9 +118,14 @@ func (g *group) owns(member string, p int, token uint64) bool {
 	return p < len(g.Partitions) && g.Partitions[p].Owner == member && g.Partitions[p].Token == token
 }
 
-// share returns how many partitions a member should own. Those that stop get none.
+// staying returns the members that neither stop nor are on standby, in order.
+func (g *group) staying() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(g.Members)), func(id string) bool { return strings.HasSuffix(id, stopping) })
+}
+
+// share returns how many partitions a member should own. Only those that stay get some.
 func (g *group) share(member string) int {
-	staying := slices.DeleteFunc(slices.Sorted(maps.Keys(g.Members)), func(id string) bool { return strings.HasSuffix(id, stopping) })
+	staying := g.staying()
 	rank := slices.Index(staying, member)
 	if rank < 0 {
 		return 0

@@ -33,6 +33,7 @@ type member struct {
 	stops    atomic.Bool // waits for its last handlers
 	gone     atomic.Bool // has crashed or left
 	skipping atomic.Bool // skipIdle runs
+	standby  standby
 
 	// Only rounds use these, one at a time.
 	turn
@@ -56,6 +57,7 @@ func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (deliv
 		m.stops.Store(true)
 		signal(m.wake)
 	})
+	sub.OnStandby(m.standBy)
 	m.running.Go(m.run)
 	return m, nil
 }
@@ -222,9 +224,11 @@ func (m *member) write(ctx context.Context, g *group, authors []string) error {
 func (m *member) newRequest(ctx context.Context, g *group) (r *request, err error) {
 	r = &request{began: time.Now(), interruptions: m.interruptions(), reports: make(map[int]progress)}
 	r.note = note{Member: m.id, Held: make(map[int]held), Leaves: m.gone.Load()}
-	if m.stops.Load() {
+	stops, onStandby := m.stops.Load(), m.standby.on.Load()
+	if stops || onStandby {
 		r.Member += stopping
 	}
+	r.keepsAll = onStandby && !stops && !m.standby.handedOver.Load()
 	for p, l := range m.leases {
 		now := l.progress()
 		r.reports[p] = now
@@ -300,7 +304,11 @@ func (m *member) follow(g *group, r *request) {
 			delete(m.leases, p)
 		}
 	}
+	m.standby.othersWork.Store(r.Member != m.id && len(g.staying()) > 0)
 	keep := g.share(r.Member)
+	if r.keepsAll {
+		keep = len(g.Partitions)
+	}
 	for p, at := range g.Partitions {
 		if at.Owner != r.Member {
 			continue

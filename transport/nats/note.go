@@ -66,9 +66,7 @@ func (g *group) apply(notes []*note, s *stream) (reset bool, err error) {
 
 // record stores the positions of valid leases, and frees partitions that the member no longer reads.
 func (g *group) record(n *note) {
-	if strings.HasSuffix(n.Member, stopping) {
-		g.markStopping(n.Member)
-	}
+	g.rename(n.Member)
 	for p := range g.Partitions {
 		at := &g.Partitions[p]
 		h, reads := n.Held[p]

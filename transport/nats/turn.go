@@ -53,4 +53,5 @@ type request struct {
 	interruptions   uint64 // when it began
 	reports         map[int]progress
 	stream          *stream
+	keepsAll        bool // the member is on standby, and has not handed over
 }

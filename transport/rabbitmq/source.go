@@ -34,8 +34,9 @@ const (
 )
 
 var (
-	errCancelled = errors.New("the broker has cancelled the consumer")
-	errFull      = fmt.Errorf("all %d prefetched messages wait for failing ones, so other keys wait too: fix the handler, or use an inbox", prefetch)
+	errCancelled  = errors.New("the broker has cancelled the consumer")
+	errHandedOver = errors.New("handed over")
+	errFull       = fmt.Errorf("all %d prefetched messages wait for failing ones, so other keys wait too: fix the handler, or use an inbox", prefetch)
 )
 
 // source is one member of a group. It has one session after the other.
@@ -61,6 +62,13 @@ type session struct {
 	ended    atomic.Bool
 	full     atomic.Bool   // errFull was reported
 	replaced chan struct{} // closed when the source has its next session
+
+	// See standby.go.
+	handlers   atomic.Int64    // claims between Begin and their result
+	withoutID  atomic.Int64    // unfinished messages with a random id
+	leaving    atomic.Bool     // no handler begins
+	handedOver chan struct{}   // closed when until is set
+	until      <-chan struct{} // closed at the end of the standby
 }
 
 // item is a message in the lanes of a session.
@@ -84,6 +92,7 @@ func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (deliv
 	}
 	s.session.Store(first)
 	t.sources.Store(s, true)
+	sub.OnStandby(s.standBy)
 	ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))
 	go s.run(ctx, first)
 	return s, nil
@@ -97,7 +106,7 @@ func (s *source) consume(ctx context.Context) (*session, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	keep := context.AfterFunc(ctx, conn.cut)
-	n := &session{conn: conn, lanes: partition.NewLanes[*item](partition.LanesConfig{}), replaced: make(chan struct{})}
+	n := &session{conn: conn, lanes: partition.NewLanes[*item](partition.LanesConfig{}), replaced: make(chan struct{}), handedOver: make(chan struct{})}
 	if n.ch, err = conn.Channel(); err == nil {
 		n.closes = n.ch.NotifyClose(make(chan *amqp.Error, 1))
 		err = n.ch.Qos(prefetch, 0, false)
@@ -128,9 +137,13 @@ func (s *source) run(ctx context.Context, n *session) {
 			s.err = n.leave(s.queue.name)
 			return
 		}
-		s.revoke(lost)
-		n.conn.close()
-		s.t.log.Warn("broker connection lost", "topic", s.sub.Topic, "group", s.sub.Group, "error", lost)
+		if errors.Is(lost, errHandedOver) {
+			s.stayAway(ctx, n)
+		} else {
+			s.revoke(lost)
+			n.conn.close()
+			s.t.log.Warn("broker connection lost", "topic", s.sub.Topic, "group", s.sub.Group, "error", lost)
+		}
 		next := s.reconnect(ctx)
 		if next == nil {
 			return
@@ -164,11 +177,16 @@ func (n *session) receive(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-n.handedOver:
+			return errHandedOver
 		case d, open := <-n.deliveries:
 			if !open {
 				return n.whyEnded()
 			}
 			it := decode(&d)
+			if it.randomID {
+				n.withoutID.Add(1)
+			}
 			_ = n.lanes.TryAdd(transport.Key(it.msg), it) // the lanes are open and have no limit
 		}
 	}
@@ -277,12 +295,24 @@ func (c claim) Message(d *transport.Delivery) *message.Message {
 	return clone(c.Item.msg)
 }
 
-// Begin leaves the message of an ended session unsettled, so that its key stays blocked.
-func (c claim) Begin() bool { return !c.session.ended.Load() && !c.session.ch.IsClosed() }
+// Begin leaves the message of a session that ends unsettled, so that its key stays blocked.
+func (c claim) Begin() bool {
+	n := c.session
+	n.handlers.Add(1)
+	if n.leaving.Load() || n.ended.Load() || n.ch.IsClosed() {
+		n.handlers.Add(-1)
+		return false
+	}
+	return true
+}
 
 func (c claim) Ack() {
+	defer c.session.handlers.Add(-1)
 	if c.session.ended.Load() || c.session.ch.Ack(c.Item.tag, false) != nil {
 		return // the session is over, and the broker delivers the message again
+	}
+	if c.Item.randomID {
+		c.session.withoutID.Add(-1)
 	}
 	c.Done()
 	if c.session.full.CompareAndSwap(true, false) {
@@ -293,6 +323,7 @@ func (c claim) Ack() {
 // Nack tries again in this process. It sends no nack, because some versions and delivery limits put a
 // nacked message at the end of the queue.
 func (c claim) Nack(delay time.Duration) {
+	defer c.session.handlers.Add(-1)
 	if c.session.lanes.Len() >= prefetch {
 		c.session.full.Store(true)
 		c.report(errFull)
@@ -300,7 +331,10 @@ func (c claim) Nack(delay time.Duration) {
 	c.Retry(min(delay, maxDelay))
 }
 
-func (c claim) Return(error) { c.Retry(0) }
+func (c claim) Return(error) {
+	c.Retry(0)
+	c.session.handlers.Add(-1)
+}
 
 func (c claim) report(err error) {
 	c.source.t.engine.Try(c.source.sub.Topic, c.source.sub.Group, "receive more messages")(err)

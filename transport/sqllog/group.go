@@ -77,7 +77,9 @@ func appendPosition(all *[]position) func(*sql.Rows) error {
 // divide renews the lease. Then it takes partitions that are free, or stops delivering from some,
 // so that each member has its share.
 func (m *member) divide(ctx context.Context) error {
-	if err := m.renew(ctx); err != nil {
+	stops, onStandby := m.stops.Load(), m.standby.on.Load()
+	keepsAll := onStandby && !stops && !m.standby.handedOver.Load()
+	if err := m.renew(ctx, stops || onStandby); err != nil {
 		return err
 	}
 	s := m.log
@@ -97,7 +99,12 @@ func (m *member) divide(ctx context.Context) error {
 		return errors.New("the lease ended before it could be used: is it shorter than the database's response time?")
 	}
 	share := members.share(m.name, len(all))
-	if err := m.takeShare(ctx, all, members, m.keepShare(all, share), share); err != nil {
+	m.standby.othersWork.Store(m.marked && len(members.staying()) > 0)
+	keep := share
+	if keepsAll {
+		keep = len(all)
+	}
+	if err := m.takeShare(ctx, all, members, m.keepShare(all, keep), share); err != nil {
 		return err
 	}
 	if err := m.release(ctx, slices.DeleteFunc(all, func(p position) bool { return !m.hasDropped(p) })); err != nil {
@@ -133,17 +140,27 @@ func (m *member) enterAgain(ctx context.Context) error {
 	return m.transport.enterGroup(ctx, m.topic.name, m.group)
 }
 
-func (m *member) renew(ctx context.Context) error {
+// renew renews the lease, and sets or removes the [stopMark].
+func (m *member) renew(ctx context.Context, mark bool) error {
 	asked, lease := time.Since(began), m.transport.cfg.Lease
 	if err := m.lease(ctx, m.name, lease); err != nil {
 		return err
 	}
 	raise(&m.leaseEnds, asked+lease)
 	m.lookedAt.Store(int64(asked))
-	if m.stops.Load() {
+	if mark {
+		m.marked = true
 		return m.lease(ctx, m.name+stopMark, 0)
 	}
-	return nil
+	if !m.marked {
+		return nil
+	}
+	_, err := m.log.exec(ctx, removeMember, m.topic.name, m.group, m.name+stopMark)
+	if err == nil {
+		err = m.tellGroup(ctx)
+	}
+	m.marked = err != nil
+	return err
 }
 
 // lease sets the end of a row of the members. If the row is new, it tells the group.
@@ -171,7 +188,7 @@ func (m *member) keepShare(all []position, share int) (kept int) {
 		case p.owner != m.name:
 			m.lose(o)
 		case o.moving:
-		case kept >= share && (m.stops.Load() || !o.awaitsCalls()):
+		case kept >= share && (m.marked || !o.awaitsCalls()):
 			o.moving = true
 			o.leaving.Store(true)
 			m.sub.Move(o.has, m.transport.cfg.grace())

@@ -170,7 +170,7 @@ func (r *renewal) confirms(m *member) bool {
 // acceptRenewal counts the renewer's look at the group as the member's, if divide would have nothing to do.
 func (m *member) acceptRenewal() {
 	r := m.renewal.Swap(nil)
-	if r == nil || time.Now().After(m.aloneAt) {
+	if r == nil || time.Now().After(m.aloneAt) || m.marked { // only divide renews the mark
 		return
 	}
 	kept := 0

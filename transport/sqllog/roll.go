@@ -9,9 +9,9 @@ import (
 	"github.com/seambus/seambus/internal/db/dbpool"
 )
 
-// stopMark follows the name of a member that waits for its last handlers. Such a member keeps its own row
-// and its lease, and adds a row with this name. The lease of that row is always over, so earlier releases
-// ignore it.
+// stopMark follows the name of a member that waits for its last handlers, or is on standby. Such a member
+// keeps its own row and its lease, and adds a row with this name. The lease of that row is always over, so
+// earlier releases ignore it.
 const stopMark = "/stops"
 
 // onRoll selects the rows of a [roll].

@@ -10,6 +10,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/flow/standby"
 	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/transport"
 )
@@ -23,7 +24,9 @@ type Subscription struct {
 	out        chan *message.Message
 	values     context.Context // Subscribe's context without its cancellation
 	hook       crash.HookFunc
-	onSlowStop func() // may be nil
+	onSlowStop func()                // may be nil
+	standby    *standby.Signal       // nil without an inbox
+	onStandby  func(context.Context) // may be nil
 
 	taking     context.Context // ends when deliveries stop; its cause is passed to undelivered claims
 	stopTaking context.CancelCauseFunc
@@ -41,7 +44,7 @@ type Subscription struct {
 func newSubscription(ctx context.Context, s *Subscriber, topic string) *Subscription {
 	n := s.cfg.Concurrency
 	sub := &Subscription{
-		subscriber: s, topic: topic, out: make(chan *message.Message), hook: crash.Hook(ctx),
+		subscriber: s, topic: topic, out: make(chan *message.Message), hook: crash.Hook(ctx), standby: standby.From(ctx),
 		values: context.WithoutCancel(ctx), workers: make([]worker, n), stopped: make(chan struct{}), ended: make(chan struct{}),
 	}
 	sub.taking, sub.stopTaking = context.WithCancelCause(sub.values)
@@ -109,6 +112,7 @@ func (sub *Subscription) each(fn func(*inFlight)) {
 func (sub *Subscription) start(ctx context.Context, source Source) {
 	sub.source = source
 	sub.addWorker()
+	sub.followStandby()
 	go func() {
 		sub.running.Wait()
 		close(sub.stopped)
