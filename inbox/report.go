@@ -10,6 +10,7 @@ import (
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/flow/quiet"
+	"github.com/seambus/seambus/internal/flow/standby"
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 )
 
@@ -32,13 +33,38 @@ func (a *attached) Report(ctx context.Context, all []consume.Reporter) {
 		turn = make(queue, 1)
 	}
 	var wg sync.WaitGroup
+	var first *report
 	for _, of := range all {
 		r := &report{Reporter: of, in: a.in, table: table, turn: turn, process: process, sub: store.Subscription{Group: of.Group, Topic: of.Topic}}
 		reports[r.sub] = r
+		if first == nil {
+			first = r
+			r.renews = a.in.store.Shared()
+		}
 		wg.Go(func() { r.run(ctx) })
+	}
+	if first != nil && first.renews {
+		wg.Go(func() { first.renew(ctx) })
+		wg.Go(func() { a.in.followDatabase(ctx, all, first) })
 	}
 	a.in.answerRollCalls(ctx, table, process, reports)
 	wg.Wait()
+}
+
+// followDatabase puts the subscriptions on standby while the process is without its database; see package
+// standby. renewing is the report that shows that the process reaches it.
+func (in *Inbox) followDatabase(ctx context.Context, all []consume.Reporter, renewing *report) {
+	in.probe.Follow(ctx, standby.After, func(lost bool) {
+		for _, of := range all {
+			of.Standby.Set(lost)
+		}
+		if lost {
+			in.log.Get().WarnContext(ctx, "process on standby, others may take its events")
+			return
+		}
+		in.log.Get().InfoContext(ctx, "standby is over")
+		renewing.writeAgain()
+	})
 }
 
 // answerRollCalls makes a report write again if the table has lost it, or lets it expire. It needs one
@@ -57,10 +83,7 @@ func (in *Inbox) answerRollCalls(ctx context.Context, table *store.Summaries, pr
 			return
 		}
 		for _, sub := range missing {
-			if r := reports[sub]; !r.denied.Load() {
-				r.outdated.Store(true)
-				r.Wake()
-			}
+			reports[sub].writeAgain()
 		}
 	}
 }
@@ -84,6 +107,7 @@ type report struct {
 	turn    queue
 	sub     store.Subscription
 	process string
+	renews  bool // it is written regularly, so that the status can name a process without its database
 
 	outdated atomic.Bool // the table does not have the summary of a healthy process
 	denied   atomic.Bool // the latest write lacked a right
@@ -112,6 +136,22 @@ func (r *report) run(ctx context.Context) {
 	}
 }
 
+// renew has the report written regularly, until ctx ends.
+func (r *report) renew(ctx context.Context) {
+	for hints := quiet.NewWatch(ctx, r.in.db); sleep(ctx, store.RenewEvery); {
+		if !hints.SkipsPoll() {
+			r.writeAgain()
+		}
+	}
+}
+
+func (r *report) writeAgain() {
+	if !r.denied.Load() {
+		r.outdated.Store(true)
+		r.Wake()
+	}
+}
+
 // follow reports until the subscription is healthy, or ctx ends.
 func (r *report) follow(ctx context.Context) {
 	began := time.Now()
@@ -136,6 +176,7 @@ func (r *report) write(ctx context.Context) (healthy bool) {
 	if state = r.Snapshot(); state.Healthy() && !r.outdated.Load() {
 		return true
 	}
+	state.Renewed = r.renews
 	erased, err := r.table.Report(ctx, r.sub, r.process, &state, !r.joined)
 	for _, e := range erased {
 		r.Erased(e)

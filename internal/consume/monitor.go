@@ -6,6 +6,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/events/metadata"
+	"github.com/seambus/seambus/internal/flow/standby"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
@@ -70,6 +71,8 @@ type Snapshot struct {
 	// tried during an outage.
 	Failing []Failing
 	More    bool
+	// Renewed is true if the process writes this report regularly, also while it is healthy.
+	Renewed bool
 }
 
 // Healthy reports whether s has nothing to tell but the settings.
@@ -81,6 +84,8 @@ type Reporter struct {
 
 	Topic, Group string
 	Snapshot     func() Snapshot
+	// Standby is set by the inbox while it is without its database.
+	Standby *standby.Signal
 }
 
 // Monitor follows the calls and failures of one subscription in one process. A quick call that succeeds

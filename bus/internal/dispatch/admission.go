@@ -8,6 +8,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/flow/lazyctx"
+	"github.com/seambus/seambus/internal/flow/standby"
 	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/transport"
 )
@@ -31,7 +32,8 @@ type entrant struct {
 	of *admission
 	// Guarded by of.mu.
 	recalled bool
-	calls    bool // its handler has begun, and has two steps
+	calls    bool            // its handler has begun, and has two steps
+	standby  *standby.Signal // set while it waits for the database between these steps
 }
 
 type entrantKey struct{}
@@ -94,7 +96,7 @@ func (e *entrant) Recall() stopping.Call {
 	e.of.mu.Lock()
 	defer e.of.mu.Unlock()
 	e.recalled = true
-	if _, waits := e.of.waiting[e]; waits {
+	if _, waits := e.of.waiting[e]; waits || e.yields() {
 		e.of.refuse(e)
 	}
 	if !e.calls {
@@ -102,6 +104,22 @@ func (e *entrant) Recall() stopping.Call {
 	}
 	return stopping.Call{Runs: true, Drain: e.of.drain}
 }
+
+// yieldOn lets a recall end the wait of e between two steps, if s is on. The second step cannot run then,
+// so the partition would wait in vain. A nil s ends this.
+func (a *admission) yieldOn(e *entrant, s *standby.Signal) {
+	if e == nil {
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	e.standby = s
+	if e.recalled && e.yields() {
+		a.refuse(e)
+	}
+}
+
+func (e *entrant) yields() bool { return e.standby != nil && e.standby.On() }
 
 // refuse cancels e if its handler must not begin. The caller holds the lock.
 func (a *admission) refuse(e *entrant) {

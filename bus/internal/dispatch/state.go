@@ -42,7 +42,7 @@ func (s *Subscription) Reporter(version string) consume.Reporter {
 		Version: version, Started: time.Now(), Timeout: o.Timeout, Concurrency: s.AtOnce(),
 		Attempts: o.Retry.Attempts(), LongestDelay: o.Retry.Longest(), RateLimit: o.RateLimit,
 	}
-	return consume.Reporter{Monitor: s.monitor, Topic: s.Topic.Name(), Group: s.Group, Snapshot: func() consume.Snapshot {
+	return consume.Reporter{Monitor: s.monitor, Standby: s.standby, Topic: s.Topic.Name(), Group: s.Group, Snapshot: func() consume.Snapshot {
 		if s.InOutage() {
 			return s.monitor.Snapshot(member, s.outageStatus().Since, true)
 		}

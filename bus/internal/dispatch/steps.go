@@ -72,11 +72,19 @@ func (c *consumer) takeSteps(msg *message.Message) (err error) {
 	for {
 		state.Called.Refused = false
 		err := c.transact(msg)
-		// During an outage the event stays here, because the broker might give it to another process.
-		if !consume.IsUncounted(err) || ctx.Err() != nil || c.Database == nil || !c.Database.Explains(ctx, err) || c.awaitDatabase(ctx) != nil {
+		if !consume.IsUncounted(err) || ctx.Err() != nil || c.Database == nil || !c.Database.Explains(ctx, err) || c.awaitWithResult(msg) != nil {
 			return err
 		}
 	}
+}
+
+// awaitWithResult keeps the event here during an outage, because the broker might give it to another
+// process, which would call again. Only a handover ends the wait.
+func (c *consumer) awaitWithResult(msg *message.Message) error {
+	e := entrantOf(msg)
+	c.admission.yieldOn(e, c.standby)
+	defer c.admission.yieldOn(e, nil)
+	return c.awaitDatabase(msg.Context())
 }
 
 // callFirst is [consumer.call] for a first step. If it succeeds, its time is measured with that of the

@@ -18,6 +18,7 @@ var (
 	problems = map[string]string{
 		"dead":        "has dead letters",
 		"hung":        "a call hangs",
+		"silent":      "a process is silent",
 		"stale":       "has stale events",
 		"missing":     "events missing",
 		"refused":     "events refused",

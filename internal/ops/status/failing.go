@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/seambus/seambus/event"
@@ -58,6 +59,7 @@ type FailingFacts struct {
 	inboxstore.Failing
 
 	Members []consume.Member
+	Silent  []inboxstore.Silent
 
 	// Denied is true if the user of the database may not read all of them.
 	Denied bool
@@ -86,7 +88,7 @@ func (f *Facts) readFailing(ctx context.Context, in *inbox.Inbox) error {
 	}
 	f.Failing = make(map[transport.Subscription]FailingFacts)
 	for i, sub := range subs {
-		found := FailingFacts{Failing: reported[sub].Failing, Members: reported[sub].Members, Denied: denied}
+		found := FailingFacts{Failing: reported[sub].Failing, Members: reported[sub].Members, Silent: reported[sub].Silent, Denied: denied}
 		if err := found.read(ctx, inspector, &f.Inbox[i]); dialect.TroubleOf(err) == dialect.Denied {
 			found.Denied = true
 		} else if err != nil {
@@ -186,6 +188,24 @@ func (g *Group) judgeTroubles(in *inbox.Activity, handled, now time.Time) {
 		}
 		g.noteTrouble(t, int(max(g.Lag, 1)), "Each attempt in "+m.Host+" has failed", remedy)
 	}
+}
+
+// judgeSilent names the processes that no longer reach the inbox's database.
+func (g *Group) judgeSilent(all []inboxstore.Silent) {
+	const mostNamed = 5
+	if len(all) == 0 {
+		return
+	}
+	var names []string
+	for _, p := range all[:min(len(all), mostNamed)] {
+		names = append(names, p.Host+" since "+p.Since.UTC().Format(time.RFC3339))
+	}
+	text := "A process has lost its database, or was killed: " + names[0] + ". If it still runs, see its /readyz and its log."
+	if len(all) > 1 {
+		text = fmt.Sprintf("%d processes have lost their database, or were killed, among them %s. If they still run, see their /readyz and their logs.",
+			len(all), strings.Join(names, ", "))
+	}
+	g.note(Warning, "silent", text)
 }
 
 func (g *Group) noteTrouble(t *consume.Trouble, events int, what, remedy string) {

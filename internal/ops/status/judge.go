@@ -135,6 +135,7 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	if g.Level < Unknown {
 		g.judgeGaps(in)
 	}
+	g.judgeSilent(failing.Silent)
 	// This is only a warning, because the user of a healthy service may lack the right for the search.
 	if broker.MissingErr != nil && broker.Err == nil {
 		g.note(Warning, "unchecked", "It was not checked whether its topic, queue and binding exist: "+errtext.Clean(broker.MissingErr))

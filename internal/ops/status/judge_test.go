@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -51,6 +52,9 @@ func TestOnlyWhatWasSeenToWorkIsFine(t *testing.T) {
 		{"warning paused {5 4m0s 1}", func() { g.Oldest, a.Pause = long, new(inbox.Pause) }},
 		{"warning retrying {7 4m0s 1}", func() { a.Waiting, a.Oldest = 2, long }},
 		{"critical dead stale {5 1s 1}", func() { a.Dead, a.Stale = 1, 1 }},
+		{"warning silent {5 1s 1}", func() {
+			f.Failing = map[transport.Subscription]FailingFacts{mail: {Silent: []inboxstore.Silent{{Host: "web-2/7", Since: now}}}}
+		}},
 		{"unknown unknown {5 1s 1}", func() { a.Partial = true }},
 		{"unknown unknown {5 1s -1}", func() { g.Members = -1 }},
 		{"unknown unknown {5 -1ns 1}", func() { g.Oldest = -1 }},

@@ -24,15 +24,24 @@ const (
 	RollCallEvery = time.Minute
 	rollCallLasts = 3 * RollCallEvery
 	healthyLasts  = 50 * 365 * 24 * time.Hour
+
+	// RenewEvery is how often a process on a database server renews one of its summaries.
+	RenewEvery = 20 * time.Second
+	// silentAfter allows for one renewal that fails. silentFor limits how long a killed process is named.
+	silentAfter = 50 * time.Second
+	silentFor   = 24 * time.Hour
 )
 
 // Summaries writes and reads what the processes of a subscription report. Each has its part in the
 // subscription's row of seambus_rates.
 //
-// A healthy process does not renew its summary, so that summary cannot expire by itself. Instead each process
+// A healthy process does not renew all its summaries, so these cannot expire by themselves. Instead each process
 // that starts calls the roll: it lets the summaries of the others expire soon. Those that still run notice
 // this, and write again. The same cures a restore, and a write of v0.6.0, which drops the fields that it
 // does not know.
+//
+// On a server each process renews one summary. If that ends, the process is silent: it has lost the database,
+// or was killed. The table cannot show which, so a roll call also ends the time in which it is named.
 type Summaries struct {
 	db  *sql.DB
 	run *dbpool.Runner
@@ -50,11 +59,27 @@ type summary struct {
 	// Member is nil if v0.6.0 has written the summary.
 	Member *consume.Member `json:"member,omitempty"`
 	Until  time.Time       `json:"until"`
+	// Renewal is set in the summary that the process renews.
+	Renewal *renewal `json:"renewal,omitempty"`
 }
 
-// Expiry implements [Part]. A process in trouble may be unable to write, so its settings stay for longer
-// than the rest.
+type renewal struct {
+	At time.Time `json:"at"`
+	// Until is the end of the time in which the process is named if it is silent.
+	Until time.Time `json:"until"`
+}
+
+// Expiry implements [Part].
 func (s summary) Expiry() time.Time {
+	if s.Renewal != nil && s.Renewal.Until.After(s.memberUntil()) {
+		return s.Renewal.Until
+	}
+	return s.memberUntil()
+}
+
+// memberUntil returns how long the process counts as a member. A process in trouble may be unable to write,
+// so its settings stay for longer than the rest.
+func (s summary) memberUntil() time.Time {
 	if s.Member != nil && (len(s.Causes) > 0 || !s.Member.Healthy()) {
 		return s.Until.Add(rollCallLasts)
 	}
@@ -152,6 +177,12 @@ func (s *Summaries) Report(
 				other.Until = now.Add(rollCallLasts)
 				all[id] = other
 			}
+			if r := other.Renewal; joins && r != nil && r.Until.Sub(now) > rollCallLasts {
+				r.Until = now.Add(rollCallLasts)
+			}
+		}
+		if state.Renewed {
+			own.Renewal = &renewal{At: now, Until: now.Add(silentFor)}
 		}
 		ahead := time.Until(now)
 		own.shift(ahead - shifted)
@@ -229,14 +260,31 @@ type Reported struct {
 
 	// Members begin with the process that has started last. Those of v0.6.0 are missing.
 	Members []consume.Member
+	// Silent begins with the process that has been silent for longest.
+	Silent []Silent
+}
+
+// Silent is a process that no longer reaches the database, and has not ended regularly.
+type Silent struct {
+	Host  string
+	Since time.Time // of its last write
 }
 
 // Reported returns what the processes of each of subs have reported, with times of this process's clock.
 func (s *Summaries) Reported(ctx context.Context, subs []Subscription) (map[Subscription]Reported, error) {
 	found := make(map[Subscription]Reported)
+	silent := make(map[string]Silent)
+	processes := make(map[Subscription][]string)
 	err := s.each(ctx, subs, func(sub Subscription, text string, now time.Time) {
 		var sum Reported
-		for _, part := range liveParts[summary](text, now) {
+		for process, part := range liveParts[summary](text, now) {
+			processes[sub] = append(processes[sub], process)
+			if r := part.Renewal; r != nil && part.Member != nil && now.Sub(r.At) > silentAfter && r.Until.After(now) {
+				silent[process] = Silent{Host: part.Member.Host, Since: r.At.Add(time.Since(now))}
+			}
+			if !part.memberUntil().After(now) {
+				continue
+			}
 			if m := part.Member; !part.Until.After(now) {
 				part.Failing, m.Calls, m.Outage, m.Watchers = Failing{}, consume.Calls{}, nil, nil
 			}
@@ -250,6 +298,15 @@ func (s *Summaries) Reported(ctx context.Context, subs []Subscription) (map[Subs
 		})
 		found[sub] = sum
 	})
+	for sub, sum := range found {
+		for _, process := range processes[sub] {
+			if one, is := silent[process]; is {
+				sum.Silent = append(sum.Silent, one)
+			}
+		}
+		slices.SortFunc(sum.Silent, func(a, b Silent) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Host, b.Host)) })
+		found[sub] = sum
+	}
 	return found, err
 }
 

@@ -1,0 +1,65 @@
+package bus_test
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/middleware"
+	"github.com/seambus/seambus/transport/memory"
+)
+
+// The sick process loses its database between the two steps of a call. The partition must not wait for the
+// second step, although that has an hour.
+func TestHealthyProcessTakesOverFromOneWithoutItsDatabase(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	db := d.Migrated(t, dialect.SetInbox)
+	withEffects(t, db)
+	through, proxy := dialecttest.Behind(t, d)
+	routed := through.Open(t)
+	routed.SetMaxIdleConns(0) // so that the first error is that of a new connection
+	own, err := inbox.New(routed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	in, err := inbox.New(db)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := &flow{db: db, in: in, tr: newMemory(t, memory.WithStrict(memory.Kafka), memory.WithLease(time.Hour)), topic: orders()}
+	var log await.Buffer
+	oneAttempt := bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 1})
+	sick := &carrier{during: func(_ context.Context, e placed) error {
+		if name(e) == "1.1" {
+			proxy.Cut()
+		}
+		return nil
+	}}
+	first := sick.serve(t, &flow{db: routed, in: own, tr: f.tr, topic: f.topic}, oneAttempt, bus.WithDrainTimeout(time.Hour),
+		bus.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	began := time.Now()
+	first.send(t, f, placedEvent(1, 1), placedEvent(1, 2))
+	await.That(t, "the process is on standby", func() bool { return strings.Contains(log.String(), "process on standby") })
+	await.NotEarly(t, "the standby", began, time.Now(), 15*time.Second)
+
+	healthy := new(carrier)
+	second := healthy.serve(t, f, oneAttempt)
+	settled(t, f)
+	healthy.want(t, "1.1 1.2")
+	second.mustStop(t)
+
+	proxy.Restore()
+	first.send(t, f, placedEvent(1, 3))
+	settled(t, f)
+	first.mustStop(t)
+	sick.want(t, "1.1 1.3")
+	wantEffects(t, f, "1.1 1.2 1.3")
+}
