@@ -47,6 +47,7 @@ type source struct {
 	polling  int                           // number of receivers that wait for the broker
 	pollers  int                           // maximum of polling
 	reserved int                           // number of messages that these receivers may return
+	standby  bool                          // nothing is received
 	crashed  bool
 	trouble  trouble       // failed receive calls
 	idle     chan struct{} // closed when taking has ended and held is empty
@@ -58,7 +59,9 @@ func (t *Transport) open(ctx context.Context, sub *delivery.Subscription) (deliv
 	if err != nil {
 		return nil, reach.AWS(err)
 	}
-	return newSource(ctx, t, q, sub), nil
+	s := newSource(ctx, t, q, sub)
+	sub.OnStandby(s.standBy)
+	return s, nil
 }
 
 // newSource starts to receive from q. Receive calls use the values of ctx, but continue after its
@@ -106,19 +109,29 @@ func (s *source) Next(context.Context) (delivery.Claim, error) {
 // already have selected messages for it, and these would stay hidden for a lease.
 func (s *source) Release() {
 	s.mu.Lock()
-	var back []*held
-	if s.taking.Err() == nil {
+	first := s.taking.Err() == nil
+	if first {
 		s.endTaking()
-		for group, ln := range s.lanes {
-			inHand := 0
-			if ln[0].state == inFlight {
-				inHand = 1
-			}
-			back = append(back, ln[inHand:]...)
-			s.setLane(group, ln[:inHand:inHand])
-		}
-		s.ready = nil
 	}
+	s.mu.Unlock()
+	if first {
+		s.returnWaiting()
+	}
+}
+
+// returnWaiting returns the messages that no worker has.
+func (s *source) returnWaiting() {
+	s.mu.Lock()
+	var back []*held
+	for group, ln := range s.lanes {
+		inHand := 0
+		if ln[0].state == inFlight {
+			inHand = 1
+		}
+		back = append(back, ln[inHand:]...)
+		s.setLane(group, ln[:inHand:inHand])
+	}
+	s.ready = nil
 	items := s.returning(back, 0)
 	s.mu.Unlock()
 	s.visibility.add(items...)
