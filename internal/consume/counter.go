@@ -35,16 +35,19 @@ type Attempt struct {
 type Counter struct {
 	store abilities
 	open  openAttempts
+	debts *debts
 
 	mu        sync.Mutex
-	owed      *recent.Map[Key, struct{}] // events whose latest attempt could not be given back
-	revisions *recent.Map[Key, int]      // of redriven events, when their count began
+	revisions *recent.Map[Key, int] // of redriven events, when their count began
 }
 
 // Peek reads what crashes have left of an event's attempts. It counts nothing.
 func (c *Counter) Peek(ctx context.Context, a *Attempt) (err error) {
 	if c.store.interrupted == nil {
 		return nil
+	}
+	if err := c.debts.pay(ctx, a.Key); err != nil { // otherwise the attempt would look like a crash
+		return Uncounted(fmt.Errorf("give back attempt: %w", err))
 	}
 	a.Past, a.Crashes, err = c.store.interrupted(ctx, a.Key)
 	if err != nil && !errors.Is(err, event.ErrContract) { // Begin reports a contract break
@@ -99,16 +102,8 @@ func (c *Counter) begin(ctx context.Context, p *Policy, a *Attempt) error {
 
 // count first gives back the event's latest attempt, if that has failed before.
 func (c *Counter) count(ctx context.Context, k Key) (int, error) {
-	c.mu.Lock()
-	owes := c.owed.Get(k) != nil
-	c.mu.Unlock()
-	if owes {
-		if err := c.store.giveBack(ctx, k); err != nil {
-			return 0, err
-		}
-		c.mu.Lock()
-		c.owed.Delete(k)
-		c.mu.Unlock()
+	if err := c.debts.pay(ctx, k); err != nil {
+		return 0, err
 	}
 	return c.store.begin(ctx, k)
 }
@@ -133,9 +128,7 @@ func (c *Counter) readPast(ctx context.Context, a *Attempt) {
 
 func (c *Counter) giveBack(ctx context.Context, k Key) {
 	if err := c.store.giveBack(context.WithoutCancel(ctx), k); err != nil {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.owed.Put(k, struct{}{})
+		c.debts.add(k)
 	}
 }
 

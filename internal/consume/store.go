@@ -56,7 +56,7 @@ func NewCounter[K ~struct{ Group, Source, ID, Topic string }](store Store[K]) *C
 	}
 	_, can.inMemory = store.(interface{ InMemory() })
 	return &Counter{
-		store: can, open: openAttempts{all: make(map[Key]openAttempt)}, owed: recent.New[Key, struct{}](0, MaxCounted),
+		store: can, open: openAttempts{all: make(map[Key]openAttempt)}, debts: newDebts(can.giveBack),
 		revisions: recent.New[Key, int](0, MaxCounted),
 	}
 }

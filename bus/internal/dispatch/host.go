@@ -53,7 +53,11 @@ func NewHost(live, running context.Context, config Config) *Host {
 func (h *Host) Start(s *Subscription, caps transport.Capabilities, move *swap.Group, outageLimit time.Duration) *Pool {
 	c := newConsumer(h, s, caps, move, outageLimit)
 	s.outage.Store(c.gate)
-	return newPool(c.deliver, c.admission, s.waitWhilePaused, s.InFlight())
+	p := newPool(c.deliver, c.admission, s.waitWhilePaused, s.InFlight())
+	if s.Settings.Durable && s.Database != nil {
+		p.wg.Go(func() { c.counter.Repay(h.live, s.Database) })
+	}
+	return p
 }
 
 // ShareRates calls start for each rate limit that the processes of a group share through an inbox.

@@ -82,3 +82,23 @@ func TestFullPoolIsALossOnlyIfAnotherConnectionGetsNoAnswer(t *testing.T) {
 		timeOut(true)
 	})
 }
+
+func TestOtherProcessesGetThreeSecondsToRecover(t *testing.T) {
+	t.Parallel()
+	withProbed(t, func(t *testing.T, s *probed) {
+		p := s.probe()
+		if d := p.Recovering(); d != 0 {
+			t.Errorf("%v without an outage", d)
+		}
+		s.down.Store(true)
+		p.Explains(t.Context(), errRefused)
+		s.down.Store(false)
+		p.Await(t.Context(), nil)
+		for _, want := range []time.Duration{3 * time.Second, time.Second, 0} {
+			if d := p.Recovering(); d != want {
+				t.Errorf("got %v, want %v", d, want)
+			}
+			await.Virtual(2 * time.Second)
+		}
+	})
+}
