@@ -1,6 +1,7 @@
 package experiments
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -30,6 +31,7 @@ const (
 type placed struct {
 	N     int
 	Group int `json:"G,omitempty"` // whose invoice is inserted; only River's jobs carry it
+	Keys  int `json:"K,omitempty"` // among which the orders are divided; default shopKeys
 	Note  string
 }
 
@@ -54,6 +56,14 @@ func (e placed) of(group int) placed {
 	return e
 }
 
+// among returns the event of a workload with this number of keys.
+func (e placed) among(keys int) placed {
+	e.Keys = keys
+	return e
+}
+
+func (e placed) keys() int { return cmp.Or(e.Keys, shopKeys) }
+
 // EventType is the wire name.
 func (placed) EventType() string { return "order.placed" }
 
@@ -61,7 +71,7 @@ func (placed) EventType() string { return "order.placed" }
 func (placed) Kind() string { return "order_placed" }
 
 // PartitionKey returns the key.
-func (e placed) PartitionKey() string { return strconv.Itoa(e.N % shopKeys) }
+func (e placed) PartitionKey() string { return strconv.Itoa(e.N % e.keys()) }
 
 // shop is the business work of the whole path, which is the same for all sides: a producer inserts
 // an order, and a handler inserts its invoice.
@@ -86,10 +96,11 @@ type shop struct {
 
 // path carries events from the producer's transaction to the handler.
 type path struct {
-	place   func(e placed) error // commits an order with its event
-	stop    func() error
-	ordered bool // whether it promises the order of each key
-	halves  halves
+	place    func(e placed) error // commits an order with its event
+	stop     func() error
+	ordered  bool // whether it promises the order of each key
+	halves   halves
+	requests func() int // counts those that SQS has got; nil for other brokers
 }
 
 // halves lets an experiment run only the producer or only the consumer of a path on PostgreSQL.
@@ -179,12 +190,16 @@ func (s *shop) sell(ctx context.Context, more func(i int) bool) error {
 // produce is sell without the wait for the invoices.
 func (s *shop) produce(more func(i int) bool) error {
 	from := int(s.placed.Load())
+	producers := producers
+	if s.keys%producers != 0 { // otherwise a key would have several producers, and so no order
+		producers = 1
+	}
 	errs := make([]error, producers)
 	var group sync.WaitGroup
 	for p := range producers {
 		group.Go(func() {
 			for i := p; errs[p] == nil && more(i); i += producers {
-				errs[p] = s.path.place(order(from + i))
+				errs[p] = s.path.place(order(from + i).among(s.keys))
 				s.placed.Add(1)
 			}
 		})
@@ -223,7 +238,7 @@ func (s *shop) invoice(e placed, in txExec) error {
 		return err
 	}
 	// An earlier event of the key may come again, after its transaction was rolled back.
-	if next, nth := &s.next[e.Group][e.N%shopKeys], int64(e.N/shopKeys); !next.CompareAndSwap(nth, nth+1) && next.Load() < nth {
+	if next, nth := &s.next[e.Group][e.N%e.keys()], int64(e.N/e.keys()); !next.CompareAndSwap(nth, nth+1) && next.Load() < nth {
 		s.overtaken.Add(1)
 	}
 	if s.billed != nil {

@@ -14,10 +14,14 @@ import (
 // walBytes is the metric for PostgreSQL's write-ahead log.
 const walBytes = "WAL B/event"
 
+// requests is the metric for the requests that AWS would bill.
+const requests = "requests/event"
+
 // load describes one run of the shop.
 type load struct {
 	service string
 	events  int
+	keys    int           // at most shopKeys, which is the default
 	groups  int           // that each get every event; default 1
 	delay   time.Duration // of each round trip to PostgreSQL
 	work    time.Duration // the handler sleeps for this time
@@ -58,9 +62,17 @@ func (l load) side(name string, start startPath) frame.Side {
 // measure returns the rate and the cost of work, which handles n events.
 func (s *shop) measure(ctx context.Context, n int, work func() error) (frame.Sample, error) {
 	metered := func() (frame.Sample, error) {
+		before := 0
+		if s.path.requests != nil {
+			before = s.path.requests()
+		}
 		meter := frame.Start()
 		err := work()
-		return meter.StopWithServers(n).Only(frame.Rate, frame.MachineCPU, frame.CPU, frame.Allocs, frame.RSS), err
+		sample := meter.StopWithServers(n).Only(frame.Rate, frame.MachineCPU, frame.CPU, frame.Allocs, frame.RSS)
+		if s.path.requests != nil {
+			sample[requests] = float64(s.path.requests()-before) / float64(n)
+		}
+		return sample, err
 	}
 	link := s.d.Link
 	if link == nil {

@@ -28,12 +28,17 @@ var ordersTopic = event.NewTopic(stand.KafkaTopic, placed{})
 
 // viaSeambus is the path through outbox, transport and inbox. Its zero value has the defaults.
 type viaSeambus struct {
-	each    bool // HandleBatch with Each instead of Handle
-	writes  bool // Send and Writes instead of InTx and Handle
-	send    bool // Send instead of InTx
-	call    bool // Call instead of Handle
-	workers int  // the concurrency of a subscription; default that of the bus
+	each    bool          // HandleBatch with Each instead of Handle
+	writes  bool          // Send and Writes instead of InTx and Handle
+	send    bool          // Send instead of InTx
+	call    bool          // Call instead of Handle
+	workers int           // the concurrency of a subscription; default that of the bus
+	late    bool          // the process subscribes only when it resumes after a pause
+	drain   time.Duration // limits a shutdown; default no limit
 }
+
+// shortDrain is for SQS, where an idle subscription would wait 20 seconds for its long poll.
+const shortDrain = 100 * time.Millisecond
 
 // onSQL uses the transport sql, in the shop's database.
 func (v viaSeambus) onSQL(ctx context.Context, s *shop) (path, error) {
@@ -58,6 +63,7 @@ func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (tran
 	if err != nil {
 		return path{}, errors.Join(err, broker.Close())
 	}
+	p.consumes = consumes || v.late
 	record := s.record
 	if v.writes || v.send {
 		record = s.sender(pgxdb.Pool(db))
@@ -96,15 +102,33 @@ func (p *process) resume(ctx context.Context) error {
 	for group := 0; p.consumes && group < p.shop.groupCount(); group++ {
 		p.subscribe(b, p.shop, ordersTopic, group)
 	}
+	shutdown, err := runBus(ctx, b, p.drain)
+	if err == nil {
+		p.shutdown = shutdown
+	}
+	return err
+}
+
+// runBus returns when b is ready. Unless drain is zero, shutdown abandons what is unfinished after that time.
+func runBus(ctx context.Context, b *bus.Bus, drain time.Duration) (shutdown func() error, err error) {
 	ended := make(chan error, 1)
 	go func() { ended <- b.Run(ctx) }()
 	select {
 	case <-b.Ready():
 	case err := <-ended:
-		return errors.Join(errors.New("the bus has stopped"), err)
+		return nil, errors.Join(errors.New("the bus has stopped"), err)
 	}
-	p.shutdown = sync.OnceValue(func() error { return errors.Join(b.Shutdown(ctx), <-ended) })
-	return nil
+	return sync.OnceValue(func() error {
+		if drain == 0 {
+			return errors.Join(b.Shutdown(ctx), <-ended)
+		}
+		ctx, cancel := context.WithTimeout(ctx, drain)
+		defer cancel()
+		if err := b.Shutdown(ctx); ctx.Err() == nil {
+			return err
+		}
+		return nil
+	}), nil
 }
 
 func (v viaSeambus) subscribe(b *bus.Bus, s *shop, topic *event.Topic, group int) {

@@ -73,24 +73,27 @@ func backlog() frame.Experiment {
 }
 
 func (l load) draining(name string, start startPath) frame.Side {
-	return l.paused(name, start, func(ctx context.Context, s *shop) (frame.Sample, error) {
-		if err := s.addBacklog(ctx); err != nil {
-			return nil, errors.Join(err, s.path.stop())
+	return l.paused(name, start, func(ctx context.Context, s *shop) (frame.Sample, error) { return s.drainBacklog(ctx) })
+}
+
+// drainBacklog fills a paused path, measures its consumer, and closes the shop.
+func (s *shop) drainBacklog(ctx context.Context) (frame.Sample, error) {
+	if err := s.addBacklog(ctx); err != nil {
+		return nil, errors.Join(err, s.path.stop())
+	}
+	sample, err := s.measure(ctx, s.events, func() error {
+		if err := s.path.halves.resume(ctx); err != nil {
+			return err
 		}
-		sample, err := s.measure(ctx, l.events, func() error {
-			if err := s.path.halves.resume(ctx); err != nil {
-				return err
-			}
-			return s.await(ctx)
-		})
-		return sample, errors.Join(err, s.close(ctx))
+		return s.await(ctx)
 	})
+	return sample, errors.Join(err, s.close(ctx))
 }
 
 func (s *shop) addBacklog(ctx context.Context) error {
 	from, events := int(s.placed.Load()), make([]placed, s.events)
 	for i := range events {
-		events[i] = order(from + i)
+		events[i] = order(from + i).among(s.keys)
 	}
 	s.placed.Add(int64(s.events))
 	if _, err := s.db.ExecContext(ctx, `INSERT INTO orders SELECT generate_series($1::int, $2::int)`, from, from+s.events-1); err != nil {

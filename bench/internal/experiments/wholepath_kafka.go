@@ -6,6 +6,7 @@ import (
 	"database/sql/driver"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill"
@@ -18,7 +19,6 @@ import (
 	"github.com/seambus/seambus/bench/internal/stand"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/transport/kafka"
 )
 
 func wholePathKafka() frame.Experiment {
@@ -36,50 +36,75 @@ func wholePathKafka() frame.Experiment {
 		Metric: frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {
 			l := load{service: frame.Postgres, events: frame.Of(size, 50, 1000, 5000, 20_000), work: 2 * time.Millisecond}
-			fake := size == frame.Tiny
+			open := func(ctx context.Context) (broker, error) {
+				return stand.NewCluster(ctx, size == frame.Tiny, kafkaPartitions, 0)
+			}
 			return []frame.Case{{Name: "2 ms handler", Sides: []frame.Side{
-				l.side("seambus, Writes", withTopic(fake, viaSeambus{writes: true}.onKafka)),
-				l.side("watermill", withTopic(fake, watermillOnKafka)),
-				l.side("seambus", withTopic(fake, viaSeambus{}.onKafka)),
+				l.side("seambus, Writes", through(open, viaSeambus{writes: true}.onBroker)),
+				l.side("watermill", through(open, viaWatermill{forwarders: 1, readers: 1}.onBroker)),
+				l.side("seambus", through(open, viaSeambus{}.onBroker)),
 			}}}
 		},
 	}
 }
 
-// withTopic gives a path a new Kafka topic, which is deleted when the path stops.
-func withTopic(fake bool, start func(context.Context, *shop, *stand.Cluster) (path, error)) startPath {
+const kafkaPartitions = 16
+
+// broker is Kafka or SQS, with the topics of one run.
+type broker interface {
+	Transport(ctx context.Context) (transport.Transport, error)
+	WatermillTopic() string
+	WatermillPublisher() (message.Publisher, error)
+	WatermillSubscriber() (message.Subscriber, error)
+	Close()
+}
+
+type openBroker func(ctx context.Context) (broker, error)
+
+// through gives a path a broker with new topics, which are deleted when the path stops.
+func through(open openBroker, start func(context.Context, *shop, broker) (path, error)) startPath {
 	return func(ctx context.Context, s *shop) (path, error) {
-		c, err := stand.NewCluster(ctx, fake, 16)
+		b, err := open(ctx)
 		if err != nil {
 			return path{}, err
 		}
-		p, err := start(ctx, s, c)
+		p, err := start(ctx, s, b)
 		if err != nil {
-			c.Close()
+			b.Close()
 			return p, err
 		}
+		if sqs, ok := b.(*stand.SQS); ok {
+			p.requests = sqs.Requests
+		}
 		stop := p.stop
-		p.stop = func() error { defer c.Close(); return stop() }
+		p.stop = func() error { defer b.Close(); return stop() }
 		return p, nil
 	}
 }
 
-func (v viaSeambus) onKafka(ctx context.Context, s *shop, c *stand.Cluster) (path, error) {
-	connect := func(*sql.DB) (transport.Transport, error) {
-		return kafka.New(ctx, c.Brokers, kafka.WithPrefix(c.Prefix))
-	}
-	return v.on(ctx, s, connect, true)
+func (v viaSeambus) onBroker(ctx context.Context, s *shop, b broker) (path, error) {
+	return v.on(ctx, s, func(*sql.DB) (transport.Transport, error) { return b.Transport(ctx) }, !v.late)
 }
 
-func watermillOnKafka(ctx context.Context, s *shop, c *stand.Cluster) (path, error) {
-	forwarder := stand.BestForwarder()
-	_, err := s.db.ExecContext(ctx, `CREATE TABLE handled (id text PRIMARY KEY)`)
-	if err := errors.Join(err, forwarder.Tables(s.d)); err != nil {
+// viaWatermill is the path through Watermill's forwarder, a broker and a table of handled ids.
+type viaWatermill struct {
+	forwarders int // each has its own table; it must divide shopKeys, so that a key has one forwarder
+	readers    int // subscriptions of the topic
+}
+
+func (v viaWatermill) forwarder(n int) stand.Forwarder {
+	f := stand.BestForwarder()
+	f.Number = n % v.forwarders
+	return f
+}
+
+func (v viaWatermill) onBroker(ctx context.Context, s *shop, b broker) (path, error) {
+	if _, err := s.db.ExecContext(ctx, `CREATE TABLE handled (id text PRIMARY KEY)`); err != nil {
 		return path{}, err
 	}
 	router, routerErr := message.NewRouter(message.RouterConfig{}, watermill.NopLogger{})
-	sub, subErr := c.WatermillSubscriber()
-	pub, err := c.WatermillPublisher()
+	sub, subErr := b.WatermillSubscriber()
+	pub, err := b.WatermillPublisher()
 	if err := errors.Join(routerErr, subErr, err); err != nil {
 		return path{}, err
 	}
@@ -87,19 +112,53 @@ func watermillOnKafka(ctx context.Context, s *shop, c *stand.Cluster) (path, err
 	if err != nil {
 		return path{}, errors.Join(err, pub.Close())
 	}
-	relay, err := forwarder.Start(ctx, s.d, pub)
+	stopForwarders, err := v.forward(ctx, s.d, pub)
 	if err != nil {
 		pool.Close()
 		return path{}, errors.Join(err, pub.Close())
 	}
-	router.AddConsumerHandler("billing", c.Topic, sub, func(m *message.Message) error { return s.billOnce(ctx, pool, m) })
+	for n := range v.readers {
+		router.AddConsumerHandler(fmt.Sprint("billing", n), b.WatermillTopic(), sub, func(m *message.Message) error { return s.billOnce(ctx, pool, m) })
+	}
 	stop := runRouter(ctx, router)
 	return path{
 		ordered: true,
-		place:   func(e placed) error { return s.recordForForwarder(ctx, pool, c.Topic, e) },
-		stop:    func() error { defer pool.Close(); return errors.Join(relay.Stop(), pub.Close(), stop()) },
+		place:   func(e placed) error { return s.recordFor(ctx, v.forwarder(e.N), pool, b.WatermillTopic(), e) },
+		stop:    func() error { defer pool.Close(); return errors.Join(stopForwarders(), pub.Close(), stop()) },
 	}, nil
 }
+
+// forward creates the tables of the forwarders, and starts them.
+func (v viaWatermill) forward(ctx context.Context, d *stand.Database, to message.Publisher) (stop func() error, err error) {
+	db, err := d.Open()
+	if err != nil {
+		return nil, err
+	}
+	var running []*stand.Running
+	stop = func() (err error) {
+		for _, r := range running {
+			err = errors.Join(err, r.Stop())
+		}
+		return err
+	}
+	for n := range v.forwarders {
+		if err := v.forwarder(n).Tables(db); err != nil {
+			return nil, errors.Join(err, stop())
+		}
+		r, err := v.forwarder(n).Start(ctx, db, keptOpen{to})
+		if err != nil {
+			return nil, errors.Join(err, stop())
+		}
+		running = append(running, r)
+	}
+	return stop, nil
+}
+
+// keptOpen is a publisher that a forwarder cannot close, because others use it too.
+type keptOpen struct{ message.Publisher }
+
+// Close does nothing.
+func (keptOpen) Close() error { return nil }
 
 // runRouter runs a router in the background and returns a function that stops it.
 func runRouter(ctx context.Context, router *message.Router) func() error {
@@ -121,10 +180,10 @@ func (x pgxExecutor) ExecContext(ctx context.Context, text string, args ...any) 
 	return driver.RowsAffected(tag.RowsAffected()), err
 }
 
-func (s *shop) recordForForwarder(ctx context.Context, pool *pgxpool.Pool, topic string, e placed) error {
+func (s *shop) recordFor(ctx context.Context, f stand.Forwarder, pool *pgxpool.Pool, topic string, e placed) error {
 	return afterInsert(ctx, pool, s.insertOrder, e.N, func(tx pgx.Tx) error {
 		payload, jsonErr := json.Marshal(e) //nolint:musttag // the other sides use these names too
-		pub, err := stand.BestForwarder().Publisher(pgxExecutor{tx: tx})
+		pub, err := f.Publisher(pgxExecutor{tx: tx})
 		if err := errors.Join(jsonErr, err); err != nil {
 			return err
 		}

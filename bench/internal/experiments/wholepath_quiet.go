@@ -67,6 +67,6 @@ func (l load) paced(start startPath, rate float64, length time.Duration) run {
 		for i := range took {
 			took[i] = billed[i].Load().Sub(due(i))
 		}
-		return frame.Percentiles(took).With(cost.Only(frame.Trips, frame.SessionCPU, frame.CPU)).With(frame.Sample{frame.Rate: rate}), nil
+		return frame.Percentiles(took).With(cost.Only(frame.Trips, frame.SessionCPU, frame.CPU, requests)).With(frame.Sample{frame.Rate: rate}), nil
 	})
 }

@@ -57,7 +57,7 @@ const (
 )
 
 // figures has the names by which the templates in pages, the targets and the chart ask for a figure.
-var figures = withReplicas(withRiver(map[string]figure{
+var figures = withDistance(withReplicas(withRiver(map[string]figure{
 	"delay":           delay(ours, frame.P50),
 	"delay.river":     delay(river, frame.P50),
 	"delay.p99":       delay(ours, frame.P99),
@@ -127,7 +127,28 @@ var figures = withReplicas(withRiver(map[string]figure{
 	"watch.watcher/handler": {experiment: "watch-latency", side: "watcher", by: "handler", metric: frame.P50},
 	"watch.added":           {experiment: "watch-idle", side: ours, metric: "added round trips/s"},
 	"watch.alone":           {experiment: "watch-idle", side: ours, metric: "round trips/s with only a watcher"},
-}))
+})))
+
+// withDistance adds the figures of the experiments with a distant broker, such as "distant.SQS/watermill".
+func withDistance(all map[string]figure) map[string]figure {
+	const requests = "requests/event"
+	for _, broker := range []string{"Kafka", "SQS"} {
+		name, f := "distant."+broker, rate("distant", ours+", "+broker)
+		all[name] = f
+		for peer, side := range map[string]string{"watermill": "watermill, " + broker, "eight": "watermill, 8 forwarders, " + broker} {
+			all[name+"."+peer], all[name+"/"+peer] = f.of(side), f.over(side)
+		}
+		all["busy key."+broker] = figure{experiment: "distant-busy-key", side: broker, metric: frame.Max}
+	}
+	for _, side := range []string{"backlog", "one key", "100 events/s", "10 events/s"} {
+		all["sqs."+side] = rate("distant-sqs", side)
+		all["sqs.requests."+side] = figure{experiment: "distant-sqs", side: side, metric: requests}
+	}
+	all["sqs.share"] = figure{experiment: "distant-sqs", side: "backlog", metric: "share of the calls"}
+	all["sqs.requests"] = figure{experiment: "distant", side: ours + ", SQS", metric: requests}
+	all["sqs.requests.watermill"] = all["sqs.requests"].of("watermill, 8 forwarders, SQS")
+	return all
+}
 
 // withReplicas adds the figures of the experiment "replicas", such as "trips.3" and "trips.3.river".
 func withReplicas(all map[string]figure) map[string]figure {

@@ -33,7 +33,7 @@ type Machine struct {
 // peers are the modules whose versions the report shows.
 var peers = []string{
 	"github.com/ThreeDotsLabs/watermill", "github.com/ThreeDotsLabs/watermill-sql/v3", "github.com/ThreeDotsLabs/watermill-kafka/v3",
-	"github.com/riverqueue/river", "github.com/twmb/franz-go", "github.com/IBM/sarama",
+	"github.com/ThreeDotsLabs/watermill-aws", "github.com/riverqueue/river", "github.com/twmb/franz-go", "github.com/IBM/sarama",
 	"github.com/jackc/pgx/v5", "github.com/go-sql-driver/mysql",
 }
 

@@ -21,6 +21,7 @@ var templates embed.FS
 var pages = map[string]string{
 	"README.md":                     "readme.tmpl",
 	"docs/reference/performance.md": "performance.tmpl",
+	"docs/reference/sqs.md":         "sqs.tmpl",
 }
 
 const (

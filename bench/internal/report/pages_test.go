@@ -103,7 +103,7 @@ func TestFiguresNameExistingSides(t *testing.T) {
 	for name, f := range figures {
 		check(name, f)
 	}
-	for _, target := range slices.Concat(ordinaryTargets(), headline(), otherTargets()) {
+	for _, target := range slices.Concat(ordinaryTargets(), headline(), distantTargets(), otherTargets()) {
 		check(target.text, target.figure)
 	}
 }

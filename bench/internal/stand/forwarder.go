@@ -12,13 +12,15 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 )
 
-const forwarderTopic = "events"
-
 // Forwarder is Watermill's forwarder on watermill-sql and PostgreSQL. Zero fields mean its defaults.
 type Forwarder struct {
 	Batch int
 	Poll  time.Duration
+	// Number distinguishes the tables of several forwarders.
+	Number int
 }
+
+func (f Forwarder) topic() string { return fmt.Sprint("events", f.Number) }
 
 // BestForwarder returns the best settings. A sweep over many settings found them.
 func BestForwarder() Forwarder { return Forwarder{Batch: 1000, Poll: 10 * time.Millisecond} }
@@ -33,38 +35,34 @@ func (f Forwarder) Publisher(tx wsql.ContextExecutor) (message.Publisher, error)
 	if err != nil {
 		return nil, err
 	}
-	return forwarder.NewPublisher(pub, forwarder.PublisherConfig{ForwarderTopic: forwarderTopic}), nil
+	return forwarder.NewPublisher(pub, forwarder.PublisherConfig{ForwarderTopic: f.topic()}), nil
 }
 
 // Tables creates watermill-sql's tables.
-func (f Forwarder) Tables(d *Database) error {
-	sub, err := f.subscriber(d)
+func (f Forwarder) Tables(db *sql.DB) error {
+	sub, err := f.subscriber(db)
 	if err != nil {
 		return err
 	}
-	return errors.Join(sub.SubscribeInitialize(forwarderTopic), sub.Close())
+	return errors.Join(sub.SubscribeInitialize(f.topic()), sub.Close())
 }
 
-func (f Forwarder) subscriber(d *Database) (*wsql.Subscriber, error) {
-	db, err := d.Open()
-	if err != nil {
-		return nil, err
-	}
+func (f Forwarder) subscriber(db *sql.DB) (*wsql.Subscriber, error) {
 	return wsql.NewSubscriber(db, wsql.SubscriberConfig{
 		SchemaAdapter: f.schema(), OffsetsAdapter: wsql.DefaultPostgreSQLOffsetsAdapter{}, InitializeSchema: true, PollInterval: f.Poll,
 	}, nil)
 }
 
 // Start runs the forwarder in the background until it is stopped.
-func (f Forwarder) Start(ctx context.Context, d *Database, to message.Publisher) (*Running, error) {
-	if err := checkOpenTransactions(ctx, d); err != nil {
+func (f Forwarder) Start(ctx context.Context, db *sql.DB, to message.Publisher) (*Running, error) {
+	if err := checkOpenTransactions(ctx, db); err != nil {
 		return nil, err
 	}
-	sub, err := f.subscriber(d)
+	sub, err := f.subscriber(db)
 	if err != nil {
 		return nil, err
 	}
-	fwd, err := forwarder.NewForwarder(sub, to, nil, forwarder.Config{ForwarderTopic: forwarderTopic})
+	fwd, err := forwarder.NewForwarder(sub, to, nil, forwarder.Config{ForwarderTopic: f.topic()})
 	if err != nil {
 		return nil, err
 	}
@@ -84,13 +82,9 @@ func (f Forwarder) Start(ctx context.Context, d *Database, to message.Publisher)
 // checkOpenTransactions returns an error if the forwarder could not publish anything. On
 // PostgreSQL, the forwarder ignores rows that are newer than the oldest writing transaction on the
 // server.
-func checkOpenTransactions(ctx context.Context, d *Database) error {
-	db, err := d.Open()
-	if err != nil {
-		return err
-	}
+func checkOpenTransactions(ctx context.Context, db *sql.DB) error {
 	var pid, age int
-	err = db.QueryRowContext(ctx, `SELECT pid, CAST(extract(epoch FROM now() - xact_start) AS int) FROM pg_stat_activity
+	err := db.QueryRowContext(ctx, `SELECT pid, CAST(extract(epoch FROM now() - xact_start) AS int) FROM pg_stat_activity
 WHERE backend_xid IS NOT NULL AND now() - xact_start > interval '10 s' ORDER BY 2 DESC LIMIT 1`).Scan(&pid, &age)
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil

@@ -1,6 +1,7 @@
 package stand
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -17,6 +18,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/kafka"
 )
 
 const (
@@ -32,15 +35,21 @@ type Cluster struct {
 	Brokers []string
 	Prefix  string // of the names on the cluster
 	Topic   string // Prefix and KafkaTopic
+	away    Distance
+	topics  []string
 	admin   *kadm.Client
 	fake    *kfake.Cluster
 }
 
-// NewCluster creates a topic with that many partitions. If fake is true, the cluster is a fake inside this
-// process. A fake shows that an experiment works but not how fast it is.
-func NewCluster(ctx context.Context, fake bool, partitions int32) (*Cluster, error) {
-	c := &Cluster{Prefix: fmt.Sprintf("%s%s-%x-%d-", topicPrefix, os.Getenv(RunVariable), time.Now().UnixMilli(), serial.Add(1))}
+// NewCluster creates [KafkaTopic] and the other topics with that many partitions. If fake is true, the cluster
+// is a fake inside this process. A fake shows that an experiment works but not how fast it is.
+func NewCluster(ctx context.Context, fake bool, partitions int32, away Distance, others ...string) (*Cluster, error) {
+	c := &Cluster{Prefix: fmt.Sprintf("%s%s-%x-%d-", topicPrefix, os.Getenv(RunVariable), time.Now().UnixMilli(), serial.Add(1)), away: away}
 	c.Topic = c.Prefix + KafkaTopic
+	c.topics = []string{c.Topic}
+	for _, topic := range others {
+		c.topics = append(c.topics, c.Prefix+topic)
+	}
 	if fake {
 		var err error
 		if c.fake, err = kfake.NewCluster(kfake.NumBrokers(1), kfake.GroupMinSessionTimeout(100*time.Millisecond)); err != nil {
@@ -55,15 +64,15 @@ func NewCluster(ctx context.Context, fake bool, partitions int32) (*Cluster, err
 		return nil, err
 	}
 	c.admin = kadm.NewClient(client)
-	_, err = c.admin.CreateTopic(ctx, partitions, 1, nil, c.Topic)
-	return c, err
+	created, err := c.admin.CreateTopics(ctx, partitions, 1, nil, c.topics...)
+	return c, cmp.Or(err, created.Error())
 }
 
-// Close deletes the topic.
+// Close deletes the topics.
 func (c *Cluster) Close() {
 	ctx, cancel := context.WithTimeout(background, 30*time.Second)
 	defer cancel()
-	_, _ = c.admin.DeleteTopic(ctx, c.Topic)
+	_, _ = c.admin.DeleteTopics(ctx, c.topics...)
 	c.admin.Close()
 	if c.fake != nil {
 		c.fake.Close()
@@ -75,22 +84,35 @@ func (c *Cluster) Group() string {
 	return fmt.Sprintf("bench-%016x", rand.Uint64())
 }
 
-// Careful returns a configuration for watermill-kafka that does not lose events. The default
+// Transport returns the transport kafka with its defaults.
+func (c *Cluster) Transport(ctx context.Context) (transport.Transport, error) {
+	opts := []kafka.Option{kafka.WithPrefix(c.Prefix)}
+	if c.away > 0 {
+		opts = append(opts, kafka.WithClientOptions(kgo.Dialer(c.away.DialContext)))
+	}
+	return kafka.New(ctx, c.Brokers, opts...)
+}
+
+// WatermillTopic returns c.Topic.
+func (c *Cluster) WatermillTopic() string { return c.Topic }
+
+// careful returns a configuration for watermill-kafka that does not lose events. The default
 // configuration uses the protocol of Kafka 1.0.
-func Careful() *sarama.Config {
+func (c *Cluster) careful() *sarama.Config {
 	cfg := sarama.NewConfig()
 	cfg.Version = sarama.V2_8_0_0
 	cfg.Producer.Return.Successes = true
 	cfg.Producer.RequiredAcks = sarama.WaitForAll
 	cfg.Producer.Retry.Max = 10
 	cfg.Consumer.Offsets.Initial = sarama.OffsetOldest
+	cfg.Net.Proxy.Enable, cfg.Net.Proxy.Dialer = c.away > 0, c.away
 	return cfg
 }
 
 // WatermillSubscriber returns watermill-kafka's subscriber.
 func (c *Cluster) WatermillSubscriber() (message.Subscriber, error) {
 	return wmkafka.NewSubscriber(wmkafka.SubscriberConfig{
-		Brokers: c.Brokers, Unmarshaler: wmkafka.DefaultMarshaler{}, OverwriteSaramaConfig: Careful(), ConsumerGroup: c.Group(),
+		Brokers: c.Brokers, Unmarshaler: wmkafka.DefaultMarshaler{}, OverwriteSaramaConfig: c.careful(), ConsumerGroup: c.Group(),
 	}, watermill.NopLogger{})
 }
 
@@ -98,7 +120,7 @@ func (c *Cluster) WatermillSubscriber() (message.Subscriber, error) {
 // record's key.
 func (c *Cluster) WatermillPublisher() (message.Publisher, error) {
 	return wmkafka.NewPublisher(wmkafka.PublisherConfig{
-		Brokers: c.Brokers, OverwriteSaramaConfig: Careful(),
+		Brokers: c.Brokers, OverwriteSaramaConfig: c.careful(),
 		Marshaler: wmkafka.NewWithPartitioningMarshaler(func(_ string, m *message.Message) (string, error) {
 			return m.Metadata[event.MetaPartitionKey], nil
 		}),
