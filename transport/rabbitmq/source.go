@@ -64,6 +64,7 @@ type session struct {
 	replaced chan struct{} // closed when the source has its next session
 
 	// See standby.go.
+	wasActive  bool            // it has got a message; only run uses it
 	handlers   atomic.Int64    // claims between Begin and their result
 	withoutID  atomic.Int64    // unfinished messages with a random id
 	leaving    atomic.Bool     // no handler begins
@@ -183,6 +184,7 @@ func (n *session) receive(ctx context.Context) error {
 			if !open {
 				return n.whyEnded()
 			}
+			n.wasActive = true
 			it := decode(&d)
 			if it.randomID {
 				n.withoutID.Add(1)

@@ -17,7 +17,10 @@ const (
 	// handOverGrace is how long running handlers may delay a handover. A first step of bus.Call gets the
 	// time of a drain.
 	handOverGrace = 10 * time.Second
-	settleCheck   = 20 * time.Millisecond
+	// rejoinDelay lets the member that was active come back first, because its process has the results of
+	// first steps. All processes notice the end of an outage within a second.
+	rejoinDelay = 2 * time.Second
+	settleCheck = 20 * time.Millisecond
 )
 
 func (s *source) standBy(ctx context.Context) {
@@ -71,6 +74,13 @@ func (s *source) stayAway(ctx context.Context, n *session) {
 	}
 	select {
 	case <-n.until:
+	case <-ctx.Done():
+	}
+	if n.wasActive {
+		return
+	}
+	select {
+	case <-time.After(rejoinDelay):
 	case <-ctx.Done():
 	}
 }

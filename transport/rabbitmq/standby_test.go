@@ -49,3 +49,20 @@ func TestMemberOnStandbyKeepsAMessageWithoutAnID(t *testing.T) {
 	msg.Ack()
 	await.That(t, "the member leaves", n.ended.Load)
 }
+
+// The process of the active member has the results of first steps.
+func TestMemberThatWasNotActiveComesBackLater(t *testing.T) {
+	t.Parallel()
+	tr, signal := open(t, settings(t)), standby.NewSignal(time.Hour)
+	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "g"})
+	must(t, err)
+	_, err = sub.Subscribe(standby.With(t.Context(), signal), "orders")
+	must(t, err)
+	n := sourcesOf(tr, "_g")[0].session.Load()
+	signal.Set(true)
+	await.That(t, "the member leaves", n.ended.Load)
+	cured := time.Now()
+	signal.Set(false)
+	await.Receive(t, "the member comes back", n.replaced)
+	await.NotEarly(t, "the return", cured, time.Now(), 2*time.Second)
+}
