@@ -79,7 +79,7 @@ func NothingMoves(t *testing.T, b Broker) {
 	}
 
 	late.signal.Set(true)
-	await.Work(5 * handOverAfter)
+	await.Work(10 * handOverAfter)
 	if got := late.count(); b.Marked != nil && !got.recalledAt.IsZero() {
 		t.Error("a member has handed its messages over, although no other member works")
 	}

@@ -1,0 +1,64 @@
+- promise: A route that drops packets puts a process on standby.
+  file: internal/db/dbpool/outage.go
+  old: '} else if dialect.TroubleOf(err) == dialect.Unanswered {'
+  new: '} else if false {'
+  package: internal/db/dbpool
+  test: TestDatabaseIsLostWhenItsRouteDropsPackets
+
+- promise: A short outage puts no process on standby.
+  file: internal/db/dbpool/lost.go
+  old: 'since.Add(after)'
+  new: 'since.Add(after / 2)'
+  package: internal/db/dbpool
+  test: TestDatabaseIsLostWhenAnOutageHasLasted
+
+- promise: A member on standby does not hand over to one that notices the outage later.
+  file: internal/flow/standby/standby.go
+  old: 'case !work:'
+  new: 'case !work && since.IsZero():'
+  package: internal/flow/standby
+  test: TestHandoverNeedsFifteenSecondsInWhichAnotherMemberWorks
+
+- promise: A process on standby receives nothing from SQS.
+  file: transport/sqs/receive.go
+  old: ' && !s.standby {'
+  new: ' {'
+  package: transport/sqs
+  test: TestMessagesAreReturnedOnceIfAllMembersAreOnStandby
+
+- promise: Static members of Kafka cause no rebalance if all are on standby.
+  file: transport/kafka/standby.go
+  old: 'return !marked[member] }'
+  new: 'return member != own }'
+  package: transport/kafka
+  test: TestStaticMembersCauseNoRebalanceIfAllAreOnStandby
+
+- promise: No partition of NATS moves if all members are on standby.
+  file: transport/nats/member.go
+  old: 'if r.keepsAll {'
+  new: 'if false {'
+  package: transport/nats
+  test: TestNothingMovesIfAllMembersAreOnStandby
+  level: all
+
+- promise: No partition of sql moves if all members are on standby.
+  file: transport/sqllog/group.go
+  old: 'if keepsAll {'
+  new: 'if keepsAll && stops {'
+  package: transport/sqllog
+  test: TestNothingMovesIfAllMembersAreOnStandby/sqlite
+
+- promise: A standby on RabbitMQ makes no dead letter of a message without an id.
+  file: transport/rabbitmq/standby.go
+  old: 'withoutID.Load() > 0 {'
+  new: 'withoutID.Load() < 0 {'
+  package: transport/rabbitmq
+  test: TestMemberOnStandbyKeepsAMessageWithoutAnID
+  level: all
+
+- promise: A durable attempt is given back before a process on standby gets the event again.
+  file: internal/consume/debts.go
+  old: 'err := c.debts.payAll(ctx)'
+  new: 'var err error'
+  package: internal/consume
+  test: TestAttemptIsGivenBackOnceWhenTheDatabaseReturns
