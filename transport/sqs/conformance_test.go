@@ -1,8 +1,12 @@
 package sqs_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"flag"
+	"math/rand/v2"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,18 +18,47 @@ import (
 
 func TestConformance(t *testing.T) {
 	t.Parallel()
-	transporttest.Run(t, harness(func(b *fakeaws.Broker) (transport.Transport, error) {
-		return newStraight(b, sqs.WithCreate(), sqs.WithLease(10*time.Second))
-	}))
+	transporttest.Run(t, withoutSNS(fakeaws.New))
 }
 
 func TestConformanceBehindSNS(t *testing.T) {
 	t.Parallel()
-	h := harness(func(b *fakeaws.Broker) (transport.Transport, error) {
+	transporttest.Run(t, behindSNS(fakeaws.New))
+}
+
+func TestConformanceWithBadChoices(t *testing.T) {
+	t.Parallel()
+	transporttest.Run(t, withoutSNS(badChoices(t)))
+}
+
+func TestConformanceWithBadChoicesBehindSNS(t *testing.T) {
+	t.Parallel()
+	transporttest.Run(t, behindSNS(badChoices(t)))
+}
+
+var awsSeed = flag.Uint64("aws-seed", 0, "the seed of the fake of SQS and SNS; 0 takes a random one")
+
+// badChoices returns a function that makes fakes with the delays that AWS documents.
+func badChoices(t *testing.T) func() *fakeaws.Broker {
+	t.Helper()
+	seed := cmp.Or(*awsSeed, rand.Uint64())
+	t.Logf("-aws-seed=%d", seed)
+	var made atomic.Uint64
+	return func() *fakeaws.Broker { return fakeaws.NewSeeded(seed+made.Add(1), time.Minute) }
+}
+
+func withoutSNS(newBroker func() *fakeaws.Broker) transporttest.Harness {
+	return harness(newBroker, func(b *fakeaws.Broker) (transport.Transport, error) {
+		return newStraight(b, sqs.WithCreate(), sqs.WithLease(10*time.Second))
+	})
+}
+
+func behindSNS(newBroker func() *fakeaws.Broker) transporttest.Harness {
+	h := harness(newBroker, func(b *fakeaws.Broker) (transport.Transport, error) {
 		return sqs.New(b, sqs.WithFanout(fakeaws.SNS{Broker: b}), sqs.WithCreate(), sqs.WithLease(10*time.Second))
 	})
 	h.Declares = append(h.Declares, transporttest.Beginning)
-	transporttest.Run(t, h)
+	return h
 }
 
 func TestGroupWithoutSNSCannotBeginWithNewMessages(t *testing.T) {
@@ -40,7 +73,7 @@ func TestGroupWithoutSNSCannotBeginWithNewMessages(t *testing.T) {
 	}
 }
 
-func harness(open func(*fakeaws.Broker) (transport.Transport, error)) transporttest.Harness {
+func harness(newBroker func() *fakeaws.Broker, open func(*fakeaws.Broker) (transport.Transport, error)) transporttest.Harness {
 	return transporttest.Harness{
 		Bubble: true,
 		Unit:   time.Second,
@@ -50,7 +83,7 @@ func harness(open func(*fakeaws.Broker) (transport.Transport, error)) transportt
 		},
 		Open: func(_ context.Context, first transport.Transport) (transport.Transport, error) {
 			if first == nil {
-				return open(fakeaws.New())
+				return open(newBroker())
 			}
 			return open(broker(first))
 		},

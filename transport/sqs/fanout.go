@@ -82,14 +82,15 @@ func (t *Transport) feed(ctx context.Context, tg topicGroup, q *queue) error {
 // changesPolicy reports whether the transport may add to the policy of a queue.
 func (s *Settings) changesPolicy(q *queue) bool { return q.ours && (s.Alter || s.Create) }
 
-// policyTries is how often letIn tries to add its statement while others change the policy.
+// policyTries is how often letIn tries to add its statement while others change the policy. The last
+// try reads the policy 63 seconds after the first change.
 const policyTries = 7
 
 // letIn adds a statement for the topic to the queue's policy and keeps all others. SQS has no
 // conditional write, and another process may change the policy at the same time. So letIn reads the
 // policy again after the change.
 func (t *Transport) letIn(ctx context.Context, q *queue, arn string) error {
-	for try := range policyTries {
+	for try := 0; ; try++ {
 		merged, err := mergePolicy(q.attrs["Policy"], q.arn, arn)
 		switch {
 		case err != nil:
@@ -98,6 +99,8 @@ func (t *Transport) letIn(ctx context.Context, q *queue, arn string) error {
 			return nil
 		case !t.cfg.changesPolicy(q), t.cfg.dry:
 			return nil
+		case try == policyTries:
+			return fmt.Errorf("policy of queue %q: another program changes it at the same time and removes the statement for %q", q.name, arn)
 		}
 		if try > 0 && !pause(ctx, time.Second<<(try-1)) { // SQS may return the old policy for up to a minute
 			return fmt.Errorf("policy of queue %q: %w", q.name, ctx.Err())
@@ -111,7 +114,6 @@ func (t *Transport) letIn(ctx context.Context, q *queue, arn string) error {
 			return err
 		}
 	}
-	return fmt.Errorf("policy of queue %q: another program changes it at the same time and removes the statement for %q", q.name, arn)
 }
 
 // pause waits for the time d. It returns false if ctx ends first.
