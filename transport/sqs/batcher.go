@@ -175,7 +175,7 @@ func (b *batcher) send(batch []*batchItem) {
 	var results []result
 	b.mu.Lock()
 	b.sending--
-	b.throttle(err)
+	b.throttle(err, batch)
 	for i, it := range batch {
 		it.sending, it.sent = false, began
 		e := err
@@ -202,14 +202,16 @@ func report(results []result) {
 	}
 }
 
-// throttle delays the next call after a failed one, because the broker may be unavailable.
-func (b *batcher) throttle(err error) {
+// throttle delays the next call after a failed one, because the broker may be unavailable. AWS also has
+// a quota for each group, so a throttled call with only one lane does not delay the other lanes.
+func (b *batcher) throttle(err error, batch []*batchItem) {
 	if err == nil || !errors.Is(err, transport.ErrUnavailable) {
 		b.failing.note(nil)
 		return
 	}
 	b.failing.note(err)
-	if !b.failsAtOnce(err) {
+	severalLanes := slices.ContainsFunc(batch, func(it *batchItem) bool { return it.lane != batch[0].lane })
+	if !b.failsAtOnce(err) && (severalLanes || !isThrottled(err)) {
 		b.pause = time.Now().Add(backoff(b.failing.times))
 	}
 }
@@ -226,10 +228,11 @@ func (b *batcher) ping(what, name string) error {
 }
 
 func backoff(n int) time.Duration {
-	d := minBackoff << min(n-1, 10)
-	d = min(d, maxBackoff)
+	d := longestBackoff(n)
 	return d/2 + rand.N(d/2)
 }
+
+func longestBackoff(n int) time.Duration { return min(minBackoff<<min(n-1, 10), maxBackoff) }
 
 // sendAgain decides whether and when an entry is sent again. whole is true if the call failed, and not
 // only this entry. Then all calls wait; see throttle.
@@ -239,7 +242,11 @@ func (b *batcher) sendAgain(it *batchItem, err error, whole, shared bool) bool {
 		return false
 	case errors.Is(err, transport.ErrUnavailable):
 		it.tries++
-		if !whole {
+		if isThrottled(err) {
+			// A quota is for one second, so the tries must outlast it. Without jitter the entries of a
+			// call stay together, and need no more calls than before.
+			it.after = it.sent.Add(longestBackoff(2 * it.tries))
+		} else if !whole {
 			it.after = time.Now().Add(backoff(it.tries))
 		}
 		return b.cfg.tries == 0 || it.tries < b.cfg.tries
