@@ -20,7 +20,7 @@ const (
 )
 
 // AWS charges for each call. With full batches an event needs 0.3 calls: one tenth of a call each
-// to send, receive and delete it. Some batches are not full, so the test allows 0.45. Watermill-aws
+// to send, receive and delete it. Some batches are not full, so the test allows 0.4. Watermill-aws
 // needs three.
 func TestCallsPerEvent(t *testing.T) {
 	t.Parallel()
@@ -58,8 +58,8 @@ func TestCallsPerEvent(t *testing.T) {
 		await.Virtual(time.Second)
 		perEvent := float64(total(b)-before) / events
 		t.Logf("%.3f calls per event, %.0f events/s (virtual); %v", perEvent, events/took.Seconds(), b.Calls())
-		if perEvent > 0.45 {
-			t.Errorf("%.3f calls per event, want at most 0.45: %v", perEvent, b.Calls())
+		if perEvent > 0.4 {
+			t.Errorf("%.3f calls per event, want at most 0.4: %v", perEvent, b.Calls())
 		}
 	})
 }
