@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
@@ -37,4 +38,16 @@ func TestLagCostsOneOrTwoCallsAndCreatesNothing(t *testing.T) {
 	if _, err := elsewhere.Lag(t.Context(), topic, group); !errors.Is(err, transport.ErrClosed) {
 		t.Errorf("got %v, want ErrClosed", err)
 	}
+}
+
+// A saga's deadline relies on this.
+func TestLagHasEachMessageAfterItsDelay(t *testing.T) {
+	onBadChoices(t, 30, func(t *testing.T, b *fakeaws.Broker) {
+		tr := open(t, b)
+		publish(t, tr, keyed("a", "a1"))
+		await.Virtual(tr.Capabilities().LagDelay)
+		if lag, err := tr.Lag(t.Context(), topic, group); err != nil || lag != 1 {
+			t.Errorf("the lag is %d, %v, want 1", lag, err)
+		}
+	})
 }

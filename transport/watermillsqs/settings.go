@@ -65,7 +65,7 @@ func (*Settings) Scheme() string { return scheme }
 func (s *Settings) Capabilities() transport.Capabilities {
 	sqs := brokers.SQS(s.MessageBytes)
 	caps := wmdriver.Capabilities(scheme, sqs.Limits)
-	caps.LongestRedelivery, caps.Groups = sqs.LongestRedelivery, 1
+	caps.LongestRedelivery, caps.LagDelay, caps.Groups = sqs.LongestRedelivery, brokers.SQSLagDelay, 1
 	return caps
 }
 

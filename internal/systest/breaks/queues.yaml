@@ -158,3 +158,10 @@
   new: 'spare - s.inLanes - s.reserved'
   package: transport/sqs
   test: TestEachFreePlaceGetsAnotherKey
+
+- promise: On SQS a deadline waits until the count includes the earlier events.
+  file: transport/sqs/transport.go
+  old: "true, brokers.SQSLagDelay"
+  new: "true, 0"
+  package: transport/sqs
+  test: TestLagHasEachMessageAfterItsDelay

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox/pgxinbox"
@@ -99,7 +100,7 @@ func TestDeadlinesFollowEarlierAnswersOnBusyTopics(t *testing.T) {
 			}
 			decided := func(phase string) {
 				for n := 1; n <= paid+1; n++ {
-					w.await(fmt.Sprintf("decision %d after %s", n, phase), func() bool {
+					w.awaitDeadline(fmt.Sprintf("decision %d after %s", n, phase), func() bool {
 						keepBusy()
 						return w.count(`SELECT count(*) FROM decisions WHERE cart LIKE $1`, phase+"%") >= n
 					})
@@ -137,9 +138,20 @@ func TestDeadlinesFollowEarlierAnswersOnBusyTopics(t *testing.T) {
 	}.run(t)
 }
 
+// awaitDeadline is like await. On SQS it allows a minute more, for which each deadline waits there.
+func (w *world) awaitDeadline(what string, fact func() bool) {
+	w.t.Helper()
+	if w.scheme == "sqs" {
+		minute, cancel := context.WithTimeout(w.t.Context(), time.Minute)
+		defer cancel()
+		w.await(what, func() bool { return fact() || minute.Err() != nil })
+	}
+	w.await(what, fact)
+}
+
 // pauseOfDeadlines returns the seconds for which the manual lets a deadline wait whatever the lag is.
 func pauseOfDeadlines(broker string, afterOutage bool) int {
-	seconds := map[string]int{"RabbitMQ": 30, "SQS": 75, "SNS": 75}[broker] // on SQS a minute, and three reports
+	seconds := map[string]int{"RabbitMQ": 30, "SQS": 135, "SNS": 135}[broker] // on SQS two minutes, and three reports
 	if afterOutage {
 		seconds += 40
 	}
@@ -151,7 +163,7 @@ func TestDeadlineRunsWhetherOrNotTheBrokerTellsItsLag(t *testing.T) {
 	scenario{
 		title:   "The broker tells its lag, or `check` says that it cannot. No deadline waits for an hour.",
 		yaml:    cartsFile,
-		slow:    []string{"RabbitMQ"},
+		slow:    []string{"RabbitMQ", "SQS", "SNS"},
 		service: serveCarts,
 		test: func(t *testing.T, w *world) {
 			w.create()
@@ -169,7 +181,7 @@ func TestDeadlineRunsWhetherOrNotTheBrokerTellsItsLag(t *testing.T) {
 					w.record(carts, cartPlaced{cart + "-paid"})
 				}
 				w.record(carts, cartPlaced{cart})
-				w.await("the deadline of "+cart, func() bool { return w.count(`SELECT count(*) FROM decisions WHERE cart = $1`, cart) == 1 })
+				w.awaitDeadline("the deadline of "+cart, func() bool { return w.count(`SELECT count(*) FROM decisions WHERE cart = $1`, cart) == 1 })
 				if tellsLag && w.count(`SELECT count(*) FROM decisions WHERE cart = $1 AND action = 'ship'`, cart+"-paid") != 1 {
 					t.Errorf("%s: a deadline has overtaken the earlier payment", cart)
 				}

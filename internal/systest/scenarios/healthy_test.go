@@ -45,6 +45,7 @@ func TestAHealthyServiceLooksHealthy(t *testing.T) {
 		yaml: `
 schedules: {report: {}}
 subscriptions: {trips/travel: {}, trip-payments/travel: {}, travel-deadlines/travel: {}, reports/office: {}}`,
+		slow: []string{"SQS", "SNS"},
 		service: func(s *service) error {
 			box := s.Outbox("default")
 			box.Every("report", "@every 2s", time.UTC, reports, func(time.Time) event.Event { return reportDue{} })
@@ -85,7 +86,7 @@ subscriptions: {trips/travel: {}, trip-payments/travel: {}, travel-deadlines/tra
 			// Ten reports take 20 seconds, in which RabbitMQ renews its counts several times.
 			w.await("ten reports are written", func() bool { bookAndLook(); return results("report") >= 10 })
 			// If the count is never zero, a deadline waits for about 90 seconds.
-			w.await("a trip is paid, and a deadline has run", func() bool { bookAndLook(); return results("cancelled") > 0 && results("paid") > paidEarly })
+			w.awaitDeadline("a trip is paid, and a deadline has run", func() bool { bookAndLook(); return results("cancelled") > 0 && results("paid") > paidEarly })
 
 			stop(processes...)
 			for _, p := range processes {

@@ -86,7 +86,7 @@ func TestThirtyMembersStartRollOutAndStop(t *testing.T) {
 			old := launch("old", 0, 1) // on RabbitMQ the first member gets all events
 			old = append(old, launch("old", 1, members)...)
 			awaitCall(old[0])
-			w.await("a deadline has run", func() bool { return w.count(`SELECT count(*) FROM decisions WHERE action = 'cancel'`) > 0 })
+			w.awaitDeadline("a deadline has run", func() bool { return w.count(`SELECT count(*) FROM decisions WHERE action = 'cancel'`) > 0 })
 			var next []*process
 			for replaced := range slices.Chunk(old, wave) {
 				next = append(next, launch("new", len(next), len(next)+len(replaced))...)
@@ -209,7 +209,7 @@ func (a *agency) order(ctx context.Context, n int) error {
 func (a *agency) wantAllDone(orders int) {
 	a.t.Helper()
 	a.await("all legs are booked", func() bool { return a.count(`SELECT count(DISTINCT (journey, leg)) FROM legs`) == 2*orders })
-	a.await("all carts are decided", func() bool { return a.count(`SELECT count(DISTINCT cart) FROM decisions`) == orders })
+	a.awaitDeadline("all carts are decided", func() bool { return a.count(`SELECT count(DISTINCT cart) FROM decisions`) == orders })
 	for fault, rows := range map[string]string{
 		"legs took effect twice":        `(SELECT FROM legs GROUP BY journey, leg HAVING count(*) > 1) AS twice`,
 		"legs were out of order":        `legs AS a JOIN legs AS b USING (journey) WHERE a.leg < b.leg AND a.position > b.position`,

@@ -15,6 +15,8 @@ const (
 	SQSPackingReserve = 2048
 	// SQSVisibility is how long SQS can hide a received message, including all extensions.
 	SQSVisibility = 12 * time.Hour
+	// SQSLagDelay is how long SQS may take to include a message in its counts.
+	SQSLagDelay = time.Minute
 
 	// KafkaMessageBytes is the default limit of a message. Together with the overhead of its
 	// record, the message fits into a batch of 1,048,588 bytes, the default limit of a broker.
