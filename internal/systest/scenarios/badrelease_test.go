@@ -27,7 +27,7 @@ func TestStatusNamesTheErrorOfABadRelease(t *testing.T) {
 			return nil
 		},
 		test: func(t *testing.T, w *world) {
-			if w.scheme == "sqs" { // the emulator gives messages to a receive call that the stop has cancelled
+			if w.scheme == "sqs" { // SQS may give messages to a receive call that the stop has cancelled
 				w.transport["long_poll"] = "1s"
 			}
 			w.create()

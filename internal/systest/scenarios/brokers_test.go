@@ -1,20 +1,27 @@
 package scenarios_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
-	"regexp"
 	"strings"
+	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
@@ -66,19 +73,37 @@ func onNATS(w *world) {
 	w.transport = settings{"servers": []string{w.proxied(w.url)}, "prefix": w.prefix}
 }
 
+var awsSeed = flag.Uint64("aws-seed", 0, "the seed of the fake of SQS and SNS; 0 takes a random one")
+
+// awsDelay stands for each delay that AWS documents as "up to 60 seconds".
+const awsDelay = 5 * time.Second
+
+// onSQS gives the case a fake of its own, which takes bad choices wherever AWS may choose.
 func onSQS(w *world) {
-	found := regexp.MustCompile(`fauxqs=([^,]+)`).FindStringSubmatch(testlevel.Server(w.t, "SEAMBUS_TEST_SQS_ENDPOINT"))
-	if found == nil {
-		w.t.Fatal("SEAMBUS_TEST_SQS_ENDPOINT does not name fauxqs")
-	}
-	w.url = found[1]
-	w.transport = settings{"region": "us-east-1", "endpoint": w.proxiedURL(w.url), "prefix": w.prefix}
+	seed := cmp.Or(*awsSeed, rand.Uint64())
+	w.t.Logf("-aws-seed=%d", seed)
+	server := httptest.NewServer(fakeaws.NewSeeded(seed, awsDelay))
+	w.t.Cleanup(server.Close)
+	w.url = server.URL
+	w.transport = settings{"region": fakeaws.Region, "endpoint": w.proxiedURL(w.url), "prefix": w.prefix}
 	w.env = append(w.env, "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test", "AWS_EC2_METADATA_DISABLED=true")
 }
 
 func onSNS(w *world) {
 	onSQS(w)
 	w.transport["fanout"] = "sns"
+}
+
+// awsConfig is for the test's own clients of SQS and SNS. They repeat calls that the fake refuses
+// for a short time.
+func awsConfig(w *world) aws.Config {
+	return aws.Config{Region: fakeaws.Region, BaseEndpoint: &w.url, Credentials: aws.AnonymousCredentials{}, Retryer: func() aws.Retryer {
+		return retry.AddWithErrorCodes(retry.AddWithMaxAttempts(retry.NewStandard(), 6), "AWS.SimpleQueueService.NonExistentQueue")
+	}}
+}
+
+func snsTopicARN(w *world, topic string) *string {
+	return new("arn:aws:sns:" + fakeaws.Region + ":000000000000:" + w.prefix + topic + ".fifo")
 }
 
 func onRabbitMQ(w *world) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testkit/fakeaws"
 )
 
 // crateStored has its name as key. The name also says how its handler fails.
@@ -292,9 +293,9 @@ func (d *depot) readConsole(p *process) {
 // prepareBridge creates the queue of another program, and returns the flags of a bridge from there.
 func (d *depot) prepareBridge(address string) []string {
 	queue := d.prefix + "foreign.fifo"
-	_, err := sqs.NewFromConfig(emulatorOf(d.world)).CreateQueue(d.t.Context(), &sqs.CreateQueueInput{QueueName: &queue, Attributes: map[string]string{"FifoQueue": "true"}})
+	_, err := sqs.NewFromConfig(awsConfig(d.world)).CreateQueue(d.t.Context(), &sqs.CreateQueueInput{QueueName: &queue, Attributes: map[string]string{"FifoQueue": "true"}})
 	must(d.t, err)
-	flags := []string{"--region", "us-east-1", "--endpoint", "http://" + address, "--queue", queue, "--topic", d.prefix + "shelf0"}
+	flags := []string{"--region", fakeaws.Region, "--endpoint", "http://" + address, "--queue", queue, "--topic", d.prefix + "shelf0"}
 	if d.broker == "SQS" {
 		flags = append(flags, "--group", "stock")
 	}
@@ -302,7 +303,7 @@ func (d *depot) prepareBridge(address string) []string {
 }
 
 func (d *depot) sendToBridge(*process) {
-	client := sqs.NewFromConfig(emulatorOf(d.world))
+	client := sqs.NewFromConfig(awsConfig(d.world))
 	queue, err := client.GetQueueUrl(d.t.Context(), &sqs.GetQueueUrlInput{QueueName: new(d.prefix + "foreign.fifo")})
 	must(d.t, err)
 	_, err = client.SendMessage(d.t.Context(), &sqs.SendMessageInput{

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aws/aws-sdk-go-v2/credentials"
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 	natsgo "github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -97,15 +96,15 @@ func (w *world) readWithBrokersClient(topic string) string {
 	case "RabbitMQ": // "Get messages" of the management UI
 		return string(w.manage(http.MethodPost, "queues/%2F/"+name+"/get", `{"count": 1, "ackmode": "ack_requeue_true", "encoding": "auto"}`))
 	case "SQS", "SNS":
-		client := awssqs.New(awssqs.Options{Region: "us-east-1", BaseEndpoint: &w.url, Credentials: credentials.NewStaticCredentialsProvider("test", "test", "")})
+		client := awssqs.NewFromConfig(awsConfig(w))
 		queue, err := client.GetQueueUrl(ctx, &awssqs.GetQueueUrlInput{QueueName: new(name + ".fifo")})
 		must(t, err)
-		// If the SDK loses the answer and repeats the call, the message must be visible again.
-		got, err := client.ReceiveMessage(ctx, &awssqs.ReceiveMessageInput{QueueUrl: queue.QueueUrl, WaitTimeSeconds: 20, VisibilityTimeout: 1})
-		must(t, err)
-		if len(got.Messages) == 0 {
-			return ""
-		}
+		var got *awssqs.ReceiveMessageOutput
+		w.await("the queue gives a message", func() bool { // an empty answer does not mean that the queue is empty
+			got, err = client.ReceiveMessage(ctx, &awssqs.ReceiveMessageInput{QueueUrl: queue.QueueUrl, WaitTimeSeconds: 20, VisibilityTimeout: 1})
+			must(t, err)
+			return len(got.Messages) > 0
+		})
 		return *got.Messages[0].Body
 	}
 	t.Fatalf("add a client of %s", w.broker)

@@ -2,13 +2,11 @@ package scenarios_test
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"strings"
 	"syscall"
 	"testing"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	natsgo "github.com/nats-io/nats.go"
@@ -19,6 +17,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox/pgxinbox"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 type meterRead struct{ Number int }
@@ -58,7 +57,7 @@ func TestDeletedPartIsNamedRestoredAndRepaired(t *testing.T) {
 	scenario{
 		title: "A topic, queue, binding or subscription is deleted: `status` names it, `create` restores it, and after the repair each event has taken effect once.",
 		yaml:  "subscriptions: {readings/billing: {}}",
-		slow:  []string{"SQS", "SNS"}, // the emulator gives messages to a receive call whose connection has ended
+		slow:  []string{"SQS", "SNS"}, // SQS may give messages to a receive call whose connection has ended
 		service: func(s *service) error {
 			bus.Handle(s.Bus(), readings, "billing", func(ctx context.Context, e meterRead) error {
 				tx, err := pgxinbox.Tx(ctx)
@@ -117,6 +116,9 @@ func TestDeletedPartIsNamedRestoredAndRepaired(t *testing.T) {
 					p.wait()                                  // it fails if it cannot store its position in a deleted topic
 				}
 				w.mustCommand("inbox", "resume", "--group", "billing", "--by", "ada", "--why", "repair")
+				if w.scheme == "sqs" { // SQS reserves the name of a deleted queue
+					await.Work(awsDelay)
+				}
 				says(0, "create", d.restored, "seambus verify --repair", runbook)
 				w.mustCommand("verify", "--repair", "--by", "ada", "--why", "the broker lost its data")
 				a, b = w.start("a"), w.start("b")
@@ -174,15 +176,8 @@ func deleteOnRabbitMQ(path string) func(*world) {
 	return func(w *world) { w.manage(http.MethodDelete, strings.ReplaceAll(path, "PREFIX", w.prefix), "") }
 }
 
-func emulatorOf(w *world) aws.Config {
-	login := func(context.Context) (aws.Credentials, error) {
-		return aws.Credentials{AccessKeyID: "test", SecretAccessKey: "test"}, nil
-	}
-	return aws.Config{Region: "us-east-1", BaseEndpoint: &w.url, Credentials: aws.CredentialsProviderFunc(login)}
-}
-
 func deleteSQSQueue(w *world) {
-	client := sqs.NewFromConfig(emulatorOf(w))
+	client := sqs.NewFromConfig(awsConfig(w))
 	queue, err := client.GetQueueUrl(w.t.Context(), &sqs.GetQueueUrlInput{QueueName: new(w.prefix + "readings_billing.fifo")})
 	must(w.t, err)
 	_, err = client.DeleteQueue(w.t.Context(), &sqs.DeleteQueueInput{QueueUrl: queue.QueueUrl})
@@ -190,7 +185,7 @@ func deleteSQSQueue(w *world) {
 }
 
 func snsTopicOf(w *world) (client *sns.Client, arn *string) {
-	return sns.NewFromConfig(emulatorOf(w)), new(fmt.Sprintf("arn:aws:sns:us-east-1:000000000000:%sreadings.fifo", w.prefix))
+	return sns.NewFromConfig(awsConfig(w)), snsTopicARN(w, "readings")
 }
 
 func deleteSubscription(w *world) {

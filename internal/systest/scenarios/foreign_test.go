@@ -9,8 +9,6 @@ import (
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill/message"
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/credentials"
 	awssns "github.com/aws/aws-sdk-go-v2/service/sns"
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 	natsgo "github.com/nats-io/nats.go"
@@ -191,13 +189,12 @@ func foreignClient(t *testing.T, w *world) (publish func(body []byte) error, pro
 func awsClient(t *testing.T, w *world) func(body []byte) error {
 	t.Helper()
 	ctx := t.Context()
-	cfg := aws.Config{Region: "us-east-1", BaseEndpoint: &w.url, Credentials: credentials.NewStaticCredentialsProvider("test", "test", "")}
+	cfg := awsConfig(w)
 	if w.broker == "SNS" {
 		client := awssns.NewFromConfig(cfg)
-		arn := "arn:aws:sns:us-east-1:000000000000:" + w.prefix + "scans.fifo"
 		return func(body []byte) error {
 			_, err := client.Publish(ctx, &awssns.PublishInput{
-				TopicArn: &arn, Message: new(string(body)), MessageGroupId: new(scanner), MessageDeduplicationId: new(event.NewID()),
+				TopicArn: snsTopicARN(w, "scans"), Message: new(string(body)), MessageGroupId: new(scanner), MessageDeduplicationId: new(event.NewID()),
 			})
 			return err
 		}

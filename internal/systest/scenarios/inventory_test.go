@@ -77,7 +77,7 @@ func listOnRabbitMQ(w *world) (names []string) {
 }
 
 func listOnSQS(w *world) []string {
-	queues, err := sqs.NewFromConfig(emulatorOf(w)).ListQueues(w.t.Context(), &sqs.ListQueuesInput{QueueNamePrefix: &w.prefix})
+	queues, err := sqs.NewFromConfig(awsConfig(w)).ListQueues(w.t.Context(), &sqs.ListQueuesInput{QueueNamePrefix: &w.prefix})
 	must(w.t, err)
 	return w.own(queues.QueueUrls)
 }

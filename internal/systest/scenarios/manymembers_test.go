@@ -54,9 +54,6 @@ func TestThirtyMembersStartRollOutAndStop(t *testing.T) {
 		},
 		test: func(t *testing.T, w *world) {
 			maps.Copy(w.transport, partitionForEach[w.broker])
-			if w.broker == "SQS" || w.broker == "SNS" {
-				w.transport["endpoint"] = w.proxiedURL(keepLongPolls(w))
-			}
 			for _, database := range w.file["databases"].(settings) {
 				database.(settings)["max_open"] = 8 // so that the pools fit into the server
 			}

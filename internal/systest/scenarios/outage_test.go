@@ -29,7 +29,7 @@ func TestEventsWaitWhileTheBrokerIsUnreachable(t *testing.T) {
 	scenario{
 		title: "The broker is unreachable: events wait in the outbox, and then take effect once.",
 		yaml:  "subscriptions: {parcels/tracking: {}}",
-		slow:  []string{"SQS", "SNS"}, // the emulator gives messages to a receive call whose connection has ended
+		slow:  []string{"SQS", "SNS"}, // SQS may give messages to a receive call whose connection has ended
 		service: func(s *service) error {
 			bus.Subscribe(s.Bus(), parcels, "tracking",
 				bus.On(func(ctx context.Context, e parcelSent) error {
