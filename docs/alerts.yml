@@ -51,7 +51,7 @@ groups:
           description: "seambus status names its process and its event."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-call-hangs"
       - alert: SeambusGroupLate
-        expr: max by (service_name, topic, group) (seambus_status_problem{problem=~"behind|retrying|backlog"})
+        expr: max by (service_name, topic, group) (seambus_status_problem{problem=~"behind|retrying|backlog",group!=""})
         for: 15m
         labels:
           severity: warning
@@ -78,7 +78,7 @@ groups:
           description: "Run seambus metrics with the --config of each service. seambus status says what is unknown."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
       - alert: SeambusOutboxStalled
-        expr: seambus_outbox_oldest_unpublished_seconds > 60
+        expr: seambus_outbox_oldest_unpublished_seconds > 60 unless on (service_name, outbox) seambus_status_problem{problem="backlog"}
         for: 5m
         labels:
           severity: critical

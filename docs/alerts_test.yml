@@ -147,6 +147,10 @@ tests:
     input_series:
       - series: seambus_outbox_oldest_unpublished_seconds{outbox="seambus"}
         values: 0x5 61+60x10
+      - series: seambus_outbox_oldest_unpublished_seconds{service_name="shop",outbox="imports"}
+        values: 61+60x15
+      - series: seambus_status_problem{service_name="shop",outbox="imports",problem="backlog"}
+        values: 1x15
       - series: seambus_outbox_failed{outbox="seambus"}
         values: 0x15
     alert_rule_test:

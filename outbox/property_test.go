@@ -57,7 +57,8 @@ func TestNothingIsLostOrOvertaken(t *testing.T) {
 
 const (
 	chaosKeys   = 12
-	chaosEvents = 40 // per key
+	chaosEvents = 40  // per key
+	chaosImport = 300 // events of one more key, recorded in a few transactions
 )
 
 func chaos(t *testing.T, seed uint64) {
@@ -94,6 +95,9 @@ func chaos(t *testing.T, seed uint64) {
 			key := fmt.Sprint("k", k)
 			record(t, box, note{Key: key, N: n + 1, ID: fmt.Sprintf("%s-%d", key, n+1)})
 		}
+		if part := chaosImport / 4; n%10 == 0 {
+			record(t, box, keyed("import", chaosImport)[n/10*part:][:part]...)
+		}
 		await.Work(time.Duration(d.n(400)) * time.Millisecond)
 	}
 	calm.Store(true)
@@ -105,8 +109,9 @@ func chaos(t *testing.T, seed uint64) {
 		key := fmt.Sprint("k", k)
 		wantOrder(t, keys[key], key, chaosEvents)
 	}
-	if n := count(t, db, "state = 3"); n != chaosKeys*chaosEvents {
-		t.Errorf("%d rows are marked, want %d", n, chaosKeys*chaosEvents)
+	wantOrder(t, keys["import"], "import", chaosImport)
+	if n, want := count(t, db, "state = 3"), chaosKeys*chaosEvents+chaosImport; n != want {
+		t.Errorf("%d rows are marked, want %d", n, want)
 	}
 }
 
@@ -115,7 +120,7 @@ func chaos(t *testing.T, seed uint64) {
 func mortal(t *testing.T, ctx context.Context, i int, d *dice, f *fake, calm *atomic.Bool, db *sql.DB) {
 	for ctx.Err() == nil {
 		box, err := outbox.New(db, f, outbox.WithBatch(1+d.n(40)), outbox.WithWorkers(1+d.n(4)), outbox.WithLeaseTTL(2*time.Second),
-			outbox.WithPoll(200*time.Millisecond), outbox.WithBackoff(50*time.Millisecond, 3*time.Second))
+			outbox.WithPoll(200*time.Millisecond), outbox.WithBackoff(50*time.Millisecond, 3*time.Second), outbox.WithInFlight(1<<d.n(12)))
 		if err != nil {
 			t.Errorf("relay %d: %v", i, err)
 			return

@@ -20,6 +20,9 @@ type Status struct {
 	// Oldest is the time since the oldest pending or held row was recorded or replayed. It is zero
 	// if no row waits.
 	Oldest time.Duration
+	// Backlog is true if Oldest is more than a minute only because a key has many rows, which the relay
+	// publishes one after the other. It is always false if published rows are deleted at once.
+	Backlog bool
 }
 
 // Status reads the status from the database. Failed rows do not count for Oldest.
@@ -39,6 +42,11 @@ func (op *Operator) StatusUpTo(ctx context.Context, most int) (Status, error) {
 	s := Status{Depth: Depth(d)}
 	if !t.IsZero() {
 		s.Oldest = max(time.Since(t), 0)
+	}
+	if s.Oldest > time.Minute && s.Held == 0 {
+		if s.Backlog, err = op.store.OnlyBacklogs(ctx, time.Minute); err != nil {
+			return Status{}, fmt.Errorf("outbox: status: %w", err)
+		}
 	}
 	return s, nil
 }
@@ -78,7 +86,7 @@ func (f *Filter) chooses() bool {
 const (
 	StateScheduled = "scheduled" // recorded with RecordAt, and not due yet
 	StatePending   = "pending"   // to be published next
-	StateHeld      = "held"      // waits for its next attempt, or behind an earlier row of its key
+	StateHeld      = "held"      // waits for its next attempt, or behind earlier rows of its key, which have failed or are many
 	StateFailed    = "failed"    // refused permanently
 	StatePublished = "published" // done
 	StateDiscarded = "discarded" // given up by an operator

@@ -80,6 +80,9 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 	switch {
 	case f.Err != nil:
 		o.Add(unread{o.Place, partOutbox, f.Err}.problem())
+	case f.Backlog:
+		o.Add(Problem{o.Place, Warning, "backlog", "Events wait behind many earlier ones of their key, which are published one after the other. " +
+			"Other keys go on."})
 	case f.Oldest > outboxLimit:
 		o.Add(Problem{o.Place, Critical, "unpublished", "Events are not published. Check that a relay runs, and see its log: the broker may be down, " +
 			"or the program's own requests may fill its pool (max_open). With relay: false, another process must relay the outbox."})

@@ -73,6 +73,7 @@ func TestOnlyWhatWasSeenToWorkIsFine(t *testing.T) {
 		{"critical unreachable unknown {-1 -1ns 1}", func() { f.Inbox, f.InboxErr = nil, broken }},
 		{"critical unreachable {5 1s 1}", func() { f.Outboxes[0].Err = broken }},
 		{"critical unpublished refused {5 1s 1}", func() { f.Outboxes[0].Oldest, f.Outboxes[0].Failed = long, 1 }},
+		{"warning backlog {5 1s 1}", func() { f.Outboxes[0].Oldest, f.Outboxes[0].Backlog = long, true }},
 		{"unknown unknown {5 1s 1}", func() { f.Outboxes[0].Untimed = true }},
 		{"unknown unknown", func() { g.Members, f.Retired = 0, []transport.Subscription{mail} }},
 	} {

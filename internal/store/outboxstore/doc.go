@@ -27,6 +27,7 @@
 //	routes.go             stores the plans for changes of broker, together with the leases
 //	due.go                moves due events to seambus_outbox
 //	read.go               reads the rows to publish
+//	backlog.go            finds the rows behind a backlog, and tells a backlog from a failure
 //	floor.go              lets a relay leave out published rows, on PostgreSQL
 //	duefloor.go           the same for scheduled events that have gone
 //	settle.go             marks rows as published, held or failed

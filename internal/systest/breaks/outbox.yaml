@@ -46,3 +46,17 @@
   new: r.pollAt = earliest(r.pollAt, now.Add(longestIdlePoll))
   package: outbox
   test: TestIdleRelayPollsOftenOnceItIsNotAlone
+
+- promise: A key with a backlog does not stop the other keys of its outbox.
+  file: outbox/internal/relay/run.go
+  old: r.makeRoom(ctx, now)
+  new: r.backlogs.search.wanted = false
+  package: outbox
+  test: TestOtherKeysPassABacklog
+
+- promise: A key with a backlog keeps its order.
+  file: outbox/internal/relay/read.go
+  old: b != nil && (b.backlog || k.key != "" && row.Seq > b.first)
+  new: b != nil && !b.backlog && k.key != "" && row.Seq > b.first
+  package: outbox
+  test: TestABacklogKeepsItsOrderThroughRestartsAndFailures

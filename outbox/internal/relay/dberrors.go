@@ -122,7 +122,9 @@ func (r *runner) restartAfterFailover(ctx context.Context) error {
 	if err := r.leave(ctx); err != nil {
 		return err
 	}
-	clear(r.inFlight)
+	for _, it := range r.inFlight {
+		r.drop(it)
+	}
 	r.outcomes.marks = nil
 	r.cursor = cursor{looking: r.cursor.looking}
 	return nil
