@@ -47,6 +47,7 @@ func Check(h *History) []Violation {
 	c.inOrder()
 	c.workEnds()
 	c.shutdowns()
+	c.isolations()
 	c.noHarm()
 	c.decisionsStand()
 	c.erasures()

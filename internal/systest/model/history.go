@@ -25,6 +25,7 @@ type History struct {
 	Erasures     []Erasure
 	Disturbances []Disturbance
 	Cuts         []Cut
+	Isolations   []Isolation
 	Shutdowns    []Shutdown
 	Comparisons  []Comparison
 	Traces       []Trace
@@ -43,6 +44,8 @@ type History struct {
 	Sagas  []Saga
 	// MaxParkedSagaEvents is the highest number of a group's events in the inbox after the plan's last step.
 	MaxParkedSagaEvents int
+	// HeldRows is the highest number of held rows that was seen in the outbox. No rule needs it.
+	HeldRows int
 	// Recurring is zero if the producers have no schedule.
 	Recurring Recurring
 	// FollowUps is the number of equal events that each call of a handler records. It may be zero.

@@ -84,6 +84,17 @@ func RepairOfAnEventThatADueOneHasPassed() *Plan {
 	return arranged(single, nil, lossBehindDueEvent{})
 }
 
+// OneProcessLosesItsDatabase returns a plan for a server. The process loses it while its handlers run.
+func OneProcessLosesItsDatabase(broker memory.Mode) *Plan {
+	var running writes
+	for k := range 8 {
+		running.List = append(running.List, write{topic: "orders", key: fmt.Sprint("k", k), records: true, advance: 1, script: script{Work: time.Second}})
+	}
+	p := arranged(single, []string{"lost-database"}, running, wait{300 * time.Millisecond}, loseDatabase{})
+	p.broker, p.services[0].Members, p.services[0].Queues, p.services[0].DurableAttempts = broker, 3, [2]bool{}, true
+	return p
+}
+
 func onLog(partitions int, p *Plan) *Plan {
 	p.features, p.broker = append(p.features, "sql"), memory.Kafka
 	p.log = logSettings{Partitions: partitions, Lease: 3 * time.Second, Commit: 20 * time.Millisecond, Poll: 100 * time.Millisecond}

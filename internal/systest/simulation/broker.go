@@ -168,6 +168,7 @@ func (c client) publishTo(b *broker, topic string, msgs []*message.Message) erro
 	if err := c.p.reachBroker(); err != nil {
 		return err
 	}
+	w.takeMessages(msgs)
 	send := func(msg *message.Message) error { return b.send(w.asProduced(msg)) }
 	if w.topics[topic] == nil { // the history has no Sends of a saga or a reader
 		send = func(msg *message.Message) error {

@@ -11,6 +11,9 @@ import (
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
+// later has the features that came after most seeds of this file were chosen.
+const later = "sql,calls,watchers,run-now," + uneven
+
 // The fixed seeds of TestRandomHistoriesKeepThePromises seldom have these combinations.
 func TestRareCombinationsKeepThePromises(t *testing.T) {
 	t.Parallel()
@@ -38,13 +41,13 @@ func TestRareCombinationsKeepThePromises(t *testing.T) {
 	} {
 		t.Run(c.features, func(t *testing.T) {
 			n := c.seed
-			for !simulation.Plans("sql", "calls", "watchers", "run-now").Example(n).HasAll(strings.Split(c.features, ",")...) {
+			for !simulation.Plans(strings.Split(later, ",")...).Example(n).HasAll(strings.Split(c.features, ",")...) {
 				n++
 			}
-			plan := simulation.Plans("sql", "calls", "watchers", "run-now").Example(n)
+			plan := simulation.Plans(strings.Split(later, ",")...).Example(n)
 			h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 			if found := model.Check(h); len(found) > 0 {
-				t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=sql,calls,watchers,run-now", report(h, found), plan, n)
+				t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=%s", report(h, found), plan, n, later)
 			}
 			if !c.happened(h) {
 				t.Errorf("the steps of these features had no effect in seed %d: choose another seed", n)
@@ -78,7 +81,7 @@ func TestArrangedHistoriesKeepThePromises(t *testing.T) {
 // The plan has no other feature that cancels a handler.
 func TestHandlersOnThePoolOfPgxAreCancelledInStatements(t *testing.T) {
 	t.Parallel()
-	const others = "sql,run-now,watchers,calls,crashes,lost-leases,shutdowns,late-start,consumer-restore,producer-restore,swap,serializable,slow-renewals"
+	const others = uneven + ",sql,run-now,watchers,calls,crashes,lost-leases,shutdowns,late-start,consumer-restore,producer-restore,swap,serializable,slow-renewals"
 	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
 	for !plans.Example(n).HasAll("pgxpool", "cancelled-statements", "batches", "two-services") {
 		n++
@@ -95,7 +98,7 @@ func TestHandlersOnThePoolOfPgxAreCancelledInStatements(t *testing.T) {
 
 func TestALateCommitBesideIdleRelaysKeepsThePromises(t *testing.T) {
 	t.Parallel()
-	const others = "sql,watchers,calls,rollbacks,serializable,sagas,swap,outages,slow-renewals,late-start,long-delays,rate-limit,schedules"
+	const others = uneven + ",sql,watchers,calls,rollbacks,serializable,sagas,swap,outages,slow-renewals,late-start,long-delays,rate-limit,schedules"
 	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
 	for !plans.Example(n).HasAll("late-commits") {
 		n++
@@ -111,7 +114,7 @@ func TestALateCommitBesideIdleRelaysKeepsThePromises(t *testing.T) {
 
 func TestARepairOnAnOpaqueBrokerKeepsThePromises(t *testing.T) {
 	t.Parallel()
-	const others, n = "sql,watchers,calls,sagas,swap,producer-restore,inbox-retention,outbox-retention,decoders,outages", 13
+	const others, n = uneven + ",sql,watchers,calls,sagas,swap,producer-restore,inbox-retention,outbox-retention,decoders,outages", 13
 	plan := simulation.Plans(strings.Split(others, ",")...).Example(n)
 	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
@@ -126,10 +129,10 @@ func TestARepairOnAnOpaqueBrokerKeepsThePromises(t *testing.T) {
 func TestARepairOvertakesEventsFromBeforeTheGroupOnlyOnRequest(t *testing.T) {
 	t.Parallel()
 	const n = 787470061
-	plan := simulation.Plans("sql").Example(n)
+	plan := simulation.Plans(strings.Split("sql,"+uneven, ",")...).Example(n)
 	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
-		t.Fatalf("%s%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=sql", found[0].Rule, report(h, found), plan, n)
+		t.Fatalf("%s%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=sql,%s", found[0].Rule, report(h, found), plan, n, uneven)
 	}
 	if len(h.Forced) == 0 {
 		t.Errorf("seed %d has no repair out of order: choose another seed", n)
@@ -151,10 +154,10 @@ func TestTheRunbookRepairsAnEventThatADueOneHasPassed(t *testing.T) {
 func TestDeadlinesOnAnOpaqueBrokerKeepThePromises(t *testing.T) {
 	t.Parallel()
 	const n = 257262396
-	plan := simulation.Plans("sql", "calls", "watchers", "run-now").Example(n)
+	plan := simulation.Plans(strings.Split(later, ",")...).Example(n)
 	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
-		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=sql,calls,watchers,run-now", report(h, found), plan, n)
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=%s", report(h, found), plan, n, later)
 	}
 	if !plan.HasAll("opaque-broker", "sagas") || len(h.Sagas) == 0 {
 		t.Errorf("seed %d has no saga on an opaque broker: choose another seed", n)
@@ -165,10 +168,10 @@ func TestDeadlinesOnAnOpaqueBrokerKeepThePromises(t *testing.T) {
 func TestAHistoryWaitsForFollowUpEventsThatAreParked(t *testing.T) {
 	t.Parallel()
 	const n = 610248593
-	plan := simulation.Plans("sql", "calls", "watchers", "run-now").Example(n)
+	plan := simulation.Plans(strings.Split(later, ",")...).Example(n)
 	h := simulation.Run(t, dialecttest.SQLite(t), plan, *patience)
 	if found := model.Check(h); len(found) > 0 {
-		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=sql,calls,watchers,run-now", report(h, found), plan, n)
+		t.Errorf("%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=%s", report(h, found), plan, n, later)
 	}
 	if !plan.HasAll("follow-ups", "outages", "long-delays") || len(h.End.FollowUps) == 0 {
 		t.Errorf("seed %d has no follow-up events in an outage: choose another seed", n)
@@ -194,7 +197,7 @@ func TestAHistoryWaitsForDeadlinesThatAreParked(t *testing.T) {
 
 func TestHandlersWithTwoStepsKeepThePromises(t *testing.T) {
 	t.Parallel()
-	const others = "sql,watchers,sagas,swap,schedules,inbox-retention,consumer-restore,producer-restore,rate-limit"
+	const others = uneven + ",sql,watchers,sagas,swap,schedules,inbox-retention,consumer-restore,producer-restore,rate-limit"
 	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
 	for !plans.Example(n).HasAll("calls", "broken-connections", "late-copies", "outages", "error", "permanent", "crashes") {
 		n++
@@ -212,7 +215,7 @@ func TestHandlersWithTwoStepsKeepThePromises(t *testing.T) {
 func TestWatchersKeepThePromises(t *testing.T) {
 	t.Parallel()
 	// These features are slow, start all processes again, or are further causes for OnMissed.
-	const others = "sql,calls,sagas,swap,schedules,follow-ups,consumer-restore,producer-restore,outages,rate-limit,missing-key,decoders,validate-panic"
+	const others = uneven + ",sql,calls,sagas,swap,schedules,follow-ups,consumer-restore,producer-restore,outages,rate-limit,missing-key,decoders,validate-panic"
 	for name, c := range map[string]struct {
 		with, without string
 		cause         string // of OnMissed, as the plan's steps show it

@@ -119,7 +119,7 @@ type logPublisher struct {
 // if the answer is an error.
 func (l logPublisher) Publish(topic string, msgs ...*message.Message) error {
 	w := l.p.world
-	if l.p.dead.Load() {
+	if w.takeMessages(msgs); l.p.dead.Load() {
 		return errDead
 	}
 	if w.topics[topic] == nil {

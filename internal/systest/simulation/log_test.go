@@ -13,7 +13,7 @@ import (
 
 func TestSeedsOnTheLogKeepThePromises(t *testing.T) {
 	t.Parallel()
-	const slow = "outages,rate-limit,schedules,slow-renewals,missing-key,unavailable,unavailable-for"
+	const slow = uneven + ",outages,rate-limit,schedules,slow-renewals,missing-key,unavailable,unavailable-for"
 	plans := simulation.Plans(strings.Split(slow, ",")...)
 	for _, with := range []string{"crashes,lost-leases,calls,watchers", "sagas,erase,verify,shutdowns"} {
 		t.Run(with, func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -19,7 +20,7 @@ import (
 const serverNotices = 8 * time.Second
 
 // network carries the connections of one process to its database server, over loopback. It can lose or
-// silence a single one. A nil network has no connections.
+// silence a single one, or refuse all. A nil network has no connections.
 type network struct {
 	p        *process
 	listener net.Listener
@@ -30,6 +31,7 @@ type network struct {
 	armed  *cut
 	cuts   int // so far
 	closed bool
+	broken bool // it refuses new connections
 }
 
 // wire is one connection.
@@ -82,6 +84,11 @@ func (n *network) dial(ctx context.Context, protocol, address string) (net.Conn,
 	if n.closed {
 		x.close()
 		return nil, errors.Join(errDead, near.Close())
+	}
+	if n.broken {
+		x.close()
+		_ = near.Close() // the refusal is the error
+		return nil, &net.OpError{Op: "dial", Net: protocol, Err: syscall.ECONNREFUSED}
 	}
 	n.wires = append(n.wires, x)
 	n.p.world.wires.Go(func() { x.carry(x.client, x.server, func(data []byte) { n.sends(x, data) }) })
@@ -166,6 +173,18 @@ func (n *network) arm(c *cut) {
 	listener := slices.IndexFunc(n.wires, func(x *wire) bool { return x.listens.Load() && !x.failed.Load() })
 	if c != nil && c.Target == theListener && listener >= 0 { // it seldom sends
 		n.fail(n.wires[listener], c)
+	}
+}
+
+// refuse ends all connections and refuses new ones, or accepts them again.
+func (n *network) refuse(all bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.broken = all; !all {
+		return
+	}
+	for _, x := range n.wires {
+		n.fail(x, &cut{Target: "all"})
 	}
 }
 

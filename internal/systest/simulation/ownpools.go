@@ -21,18 +21,18 @@ import (
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
-// With the feature sql on a server, each process has its own pool, which its transport, its inbox and its
-// relays share. Producers and operators keep the pool of the world: the model must know the result of each of
+// With the feature sql or lost-database on a server, each process has its own pool, which its inbox, its
+// relays and the transport sql share. Producers and operators keep the pool of the world: the model must know the result of each of
 // their transactions, so their connections never fail.
 
 // ownPoolSize is small, so that handlers sometimes use all connections that they may.
 const ownPoolSize = 8
 
-// open gives a process its pool and its transport sql, if the plan has that feature. It returns a function
-// that closes them.
+// open gives a process its pool and its transport sql, if the plan needs them. It returns a function that
+// closes them.
 func (p *process) open() (closeAll func()) {
 	w := p.world
-	if p.db = w.db; !w.plan.has("sql") {
+	if p.db = w.db; !w.plan.has("sql") && (w.virtual || !w.plan.has("lost-database")) {
 		return func() {}
 	}
 	var db *sql.DB
@@ -50,11 +50,15 @@ func (p *process) open() (closeAll func()) {
 			hint.TurnOff(db)
 		}
 	}
-	var err error
-	p.log, err = sqllog.New(w.ctx, db, w.plan.log.options()...)
-	w.must(err)
+	if w.plan.has("sql") {
+		var err error
+		p.log, err = sqllog.New(w.ctx, db, w.plan.log.options()...)
+		w.must(err)
+	}
 	return func() {
-		w.ok("close the transport of "+p.name, p.log.Close())
+		if p.log != nil {
+			w.ok("close the transport of "+p.name, p.log.Close())
+		}
 		_ = closeDB() // reports connections that a fault has broken
 		p.network.close()
 	}

@@ -13,7 +13,7 @@ import (
 func TestQueuedStatementsKeepThePromises(t *testing.T) {
 	t.Parallel()
 	// These features are slow, or excuse a repeated call.
-	const others = "sql,watchers,sagas,swap,schedules,inbox-retention,consumer-restore,producer-restore,rate-limit,outages,late-commits,slow-renewals," +
+	const others = uneven + ",sql,watchers,sagas,swap,schedules,inbox-retention,consumer-restore,producer-restore,rate-limit,outages,late-commits,slow-renewals," +
 		"late-start,long-delays,pause,serializable,verify"
 	for name, n := range map[string]int{"held_keys": 1996, "rollbacks": 1268, "large_batches": 2478} {
 		t.Run(name, func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 func TestScheduleThatIsRunNowKeepsThePromises(t *testing.T) {
 	t.Parallel()
-	const without = "sql,calls,watchers,sagas,swap,follow-ups,outages,rate-limit"
+	const without = uneven + ",sql,calls,watchers,sagas,swap,follow-ups,outages,rate-limit"
 	for _, with := range []string{"run-now,crashes", "run-now,producer-restore"} {
 		t.Run(with, func(t *testing.T) {
 			n, plans := 1, simulation.Plans(strings.Split(without, ",")...)

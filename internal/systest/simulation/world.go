@@ -15,7 +15,6 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/systest/model"
 	"github.com/seambus/seambus/internal/testkit/await"
@@ -69,6 +68,7 @@ type world struct {
 	gathered           atomic.Pointer[chan struct{}] // see [world.round]
 	firstSteps         atomic.Int64                  // how many have begun
 	brokerReturns      atomic.Int64                  // see [lateStart]
+	slowMessages       atomic.Int64                  // how many more the broker takes slowly
 	keyArrives         atomic.Int64                  // when consumers get the new key; zero before the rotation
 	calm               atomic.Bool                   // statements have no pauses
 	cancelled          sync.Map                      // see [world.loseLeaseInStatement]
@@ -202,14 +202,7 @@ func (w *world) restart() {
 
 func (w *world) stopFaults() {
 	w.calm.Store(true)
-	w.stopCuts()
-	for i, p := range *w.members.Load() {
-		p.crashAt.Store(crash.Point(""))
-		if w.plan.has("pause") {
-			pause{Member: i, Resume: true}.run(w)
-			pause{Member: i, Resume: true, Everywhere: true}.run(w)
-		}
-	}
+	w.disarm()
 	w.restart()
 	w.operators.Wait()
 	w.comparing.Wait()
