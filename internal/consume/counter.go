@@ -27,6 +27,7 @@ type Attempt struct {
 
 	began   time.Time
 	counter *Counter // nil if no store knows the event
+	peeked  bool     // Crashes comes from the store
 	begun   bool     // the store has counted this attempt
 	open    bool     // it is one of the open attempts of the counter
 }
@@ -50,6 +51,7 @@ func (c *Counter) Peek(ctx context.Context, a *Attempt) (err error) {
 		return Uncounted(fmt.Errorf("give back attempt: %w", err))
 	}
 	a.Past, a.Crashes, err = c.store.interrupted(ctx, a.Key)
+	a.peeked = err == nil
 	if err != nil && !errors.Is(err, event.ErrContract) { // Begin reports a contract break
 		return Uncounted(fmt.Errorf("look for crashes: %w", err))
 	}
@@ -101,11 +103,15 @@ func (c *Counter) begin(ctx context.Context, p *Policy, a *Attempt) error {
 }
 
 // count first gives back the event's latest attempt, if that has failed before.
-func (c *Counter) count(ctx context.Context, k Key) (int, error) {
-	if err := c.debts.pay(ctx, k); err != nil {
+func (c *Counter) count(ctx context.Context, a *Attempt) (int, error) {
+	if err := c.debts.pay(ctx, a.Key); err != nil {
 		return 0, err
 	}
-	return c.store.begin(ctx, k)
+	n, err := c.store.begin(ctx, a.Key)
+	if err != nil && a.peeked {
+		c.debts.add(a.Key, debt{doubtful: true, crashesBefore: a.Crashes})
+	}
+	return n, err
 }
 
 // readPast reads the earlier failures, unless Peek has. If the previous attempt has no result,
@@ -128,7 +134,7 @@ func (c *Counter) readPast(ctx context.Context, a *Attempt) {
 
 func (c *Counter) giveBack(ctx context.Context, k Key) {
 	if err := c.store.giveBack(context.WithoutCancel(ctx), k); err != nil {
-		c.debts.add(k)
+		c.debts.add(k, debt{})
 	}
 }
 

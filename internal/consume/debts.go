@@ -9,25 +9,32 @@ import (
 )
 
 // debts has the events whose latest attempt could not be given back, usually because the database was
-// unavailable. Until a debt is paid, another process takes that attempt for a crash.
+// unavailable. Until a debt is paid, the next delivery takes that attempt for a crash.
 type debts struct {
-	giveBack func(context.Context, Key) error
-	added    chan struct{} // has an element after a new debt
-	paying   chan struct{} // has an element during a payment, so that no debt is paid twice
+	store  *abilities
+	added  chan struct{} // has an element after a new debt
+	paying chan struct{} // has an element during a payment, so that no debt is paid twice
 
 	mu   sync.Mutex
-	owed map[Key]struct{}
+	owed map[Key]debt
 }
 
-func newDebts(giveBack func(context.Context, Key) error) *debts {
-	return &debts{giveBack: giveBack, added: make(chan struct{}, 1), paying: make(chan struct{}, 1), owed: make(map[Key]struct{})}
+// debt is one attempt. It is doubtful if its count has ended with an error: the database may have counted it
+// before the connection broke. Then it is owed only if the event has more crashes than before.
+type debt struct {
+	doubtful      bool
+	crashesBefore int
 }
 
-func (d *debts) add(k Key) {
+func newDebts(store *abilities) *debts {
+	return &debts{store: store, added: make(chan struct{}, 1), paying: make(chan struct{}, 1), owed: make(map[Key]debt)}
+}
+
+func (d *debts) add(k Key, owed debt) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.owed) < MaxCounted {
-		d.owed[k] = struct{}{}
+		d.owed[k] = owed
 	}
 	select {
 	case d.added <- struct{}{}:
@@ -35,16 +42,16 @@ func (d *debts) add(k Key) {
 	}
 }
 
-func (d *debts) has(k Key) bool {
+func (d *debts) find(k Key) (owed debt, found bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	_, owes := d.owed[k]
-	return owes
+	owed, found = d.owed[k]
+	return owed, found
 }
 
 // pay returns nil if the event has no debt any more.
 func (d *debts) pay(ctx context.Context, k Key) error {
-	if !d.has(k) {
+	if _, found := d.find(k); !found {
 		return nil
 	}
 	select {
@@ -53,16 +60,26 @@ func (d *debts) pay(ctx context.Context, k Key) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if !d.has(k) {
+	owed, found := d.find(k)
+	if !found {
 		return nil
 	}
-	if err := d.giveBack(ctx, k); err != nil {
+	if err := d.giveBack(ctx, k, owed); err != nil {
 		return err
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.owed, k)
 	return nil
+}
+
+func (d *debts) giveBack(ctx context.Context, k Key, owed debt) error {
+	if owed.doubtful {
+		if _, crashes, err := d.store.interrupted(ctx, k); err != nil || crashes <= owed.crashesBefore {
+			return err
+		}
+	}
+	return d.store.giveBack(ctx, k)
 }
 
 func (d *debts) payAll(ctx context.Context) error {

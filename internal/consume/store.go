@@ -56,7 +56,7 @@ func NewCounter[K ~struct{ Group, Source, ID, Topic string }](store Store[K]) *C
 	}
 	_, can.inMemory = store.(interface{ InMemory() })
 	return &Counter{
-		store: can, open: openAttempts{all: make(map[Key]openAttempt)}, debts: newDebts(can.giveBack),
+		store: can, open: openAttempts{all: make(map[Key]openAttempt)}, debts: newDebts(&can),
 		revisions: recent.New[Key, int](0, MaxCounted),
 	}
 }

@@ -89,10 +89,10 @@ func (c *Counter) forgetBeforeRedrive(ctx context.Context, k Key, p *Parked) {
 func (c *Counter) countOn(ctx context.Context, a *Attempt) (int, error) {
 	s := From(ctx)
 	if s == nil {
-		return c.count(ctx, a.Key)
+		return c.count(ctx, a)
 	}
 	c.forgetBeforeRedrive(ctx, a.Key, &s.Parked)
-	n, err := c.count(ctx, a.Key)
+	n, err := c.count(ctx, a)
 	w := s.Parked.Waiting
 	if err != nil || w == nil || n > w.Attempts {
 		return n, err
