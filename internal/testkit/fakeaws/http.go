@@ -51,7 +51,7 @@ func invoke[Options any](ctx context.Context, service any, op string, decode fun
 		return nil, Error("InvalidParameterValue", "%v", err)
 	}
 	results := method.Call([]reflect.Value{reflect.ValueOf(ctx), in})
-	err, _ := results[1].Interface().(error)
+	err, _ := reflect.TypeAssert[error](results[1])
 	return results[0].Interface(), err
 }
 
@@ -88,14 +88,14 @@ func answerJSON(w http.ResponseWriter, out any, err error) {
 		w.Header().Set("X-Amzn-Query-Error", code+";Sender")
 		w.WriteHeader(status)
 	}
-	if json.NewEncoder(w).Encode(out) != nil {
+	if err := json.NewEncoder(w).Encode(out); err != nil {
 		panic(http.ErrAbortHandler)
 	}
 }
 
 // readForm fills v from the parameters of SNS that begin with name. It reports whether there are any.
 func readForm(form url.Values, name string, v reflect.Value) (found bool) {
-	switch v.Kind() {
+	switch v.Kind() { //nolint:exhaustive // the types of SNS have no other kinds
 	case reflect.Pointer:
 		value := reflect.New(v.Type().Elem())
 		if found = readForm(form, name, value.Elem()); found {
@@ -178,7 +178,7 @@ func writeXML(text *bytes.Buffer, name string, v reflect.Value) {
 		return
 	}
 	text.WriteString("<" + name + ">")
-	switch v.Kind() {
+	switch v.Kind() { //nolint:exhaustive // the types of SNS have no other kinds
 	case reflect.Struct:
 		for field, value := range v.Fields() {
 			if field.IsExported() && field.Name != "ResultMetadata" {
