@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"net"
 	"slices"
@@ -112,7 +113,7 @@ func isDial(err error) bool {
 }
 
 func unavailable(err error) bool {
-	if _, isNet := errors.AsType[net.Error](err); isNet {
+	if _, isNet := errors.AsType[net.Error](err); isNet || errors.Is(err, io.EOF) { // a proxy without its broker closes each connection
 		return true
 	}
 	if ke, isKafka := errors.AsType[*kerr.Error](err); isKafka {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -252,6 +253,14 @@ func TestFrozenBrokerIsErrUnavailable(t *testing.T) {
 		}
 	}
 	if err := kafka.Classify(kgo.ErrRecordTimeout); !errors.Is(err, transport.ErrUnavailable) {
+		t.Errorf("%v is not ErrUnavailable", err)
+	}
+}
+
+// A relay would take any other error for an answer of the broker, and keep its keys.
+func TestClosedConnectionIsAnOutage(t *testing.T) {
+	t.Parallel()
+	if err := kafka.Classify(fmt.Errorf("broker closed the connection: %w", io.EOF)); !errors.Is(err, transport.ErrUnavailable) {
 		t.Errorf("%v is not ErrUnavailable", err)
 	}
 }
