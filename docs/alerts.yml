@@ -113,6 +113,15 @@ groups:
           summary: "Outbox {{ $labels.outbox }}: the broker refused {{ $value }} events permanently"
           description: "Retry or discard them: seambus outbox list --state failed."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#events-that-the-broker-refused"
+      - alert: SeambusOutboxLate
+        expr: max by (service_name, outbox) (seambus_status_problem{problem="backlog",outbox!=""})
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "Outbox {{ $labels.outbox }}: a key has had a backlog for an hour"
+          description: "Nothing has failed, and other keys go on. The key gets more events than the broker takes one after the other."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-does-not-empty"
       - alert: SeambusOutboxKeysHeld
         expr: seambus_outbox_held > 0
         for: 15m

@@ -150,7 +150,7 @@ tests:
       - series: seambus_outbox_oldest_unpublished_seconds{service_name="shop",outbox="imports"}
         values: 61+60x15
       - series: seambus_status_problem{service_name="shop",outbox="imports",problem="backlog"}
-        values: 1x15
+        values: 1x60
       - series: seambus_outbox_failed{outbox="seambus"}
         values: 0x15
     alert_rule_test:
@@ -171,6 +171,20 @@ tests:
       - eval_time: 11m
         alertname: SeambusOutboxFailed
         exp_alerts: []
+      - eval_time: 59m
+        alertname: SeambusOutboxLate
+        exp_alerts: []
+      - eval_time: 59m
+        alertname: SeambusGroupLate
+        exp_alerts: []
+      - eval_time: 60m
+        alertname: SeambusOutboxLate
+        exp_alerts:
+          - exp_labels: {severity: warning, service_name: shop, outbox: imports}
+            exp_annotations:
+              summary: "Outbox imports: a key has had a backlog for an hour"
+              description: "Nothing has failed, and other keys go on. The key gets more events than the broker takes one after the other."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-does-not-empty"
   - interval: 1m
     input_series: []
     alert_rule_test:

@@ -89,11 +89,6 @@ func wantEachOnceInOrder(t *testing.T, f *fake, events []event.Event, others int
 	}
 }
 
-func sqliteInBubble(t *testing.T, fn func(t *testing.T, db *sql.DB)) {
-	t.Helper()
-	synctest.Test(t, func(t *testing.T) { fn(t, openDB(t)) })
-}
-
 func TestOtherKeysPassABacklog(t *testing.T) {
 	t.Parallel()
 	const callOf64 = 64 * roundTrip
@@ -102,8 +97,7 @@ func TestOtherKeysPassABacklog(t *testing.T) {
 		options []outbox.Option
 		wait    time.Duration // the first other event may wait for one running call if it has all the room or all workers
 	}{
-		"one key":              {keyed("a", 1200), []outbox.Option{outbox.WithInFlight(300)}, time.Second},
-		"keys one after other": {slices.Concat(keyed("a", 400), keyed("b", 400), keyed("c", 400)), []outbox.Option{outbox.WithInFlight(300)}, time.Second},
+		"one key": {keyed("a", 1200), []outbox.Option{outbox.WithInFlight(300)}, time.Second},
 		"more keys than workers": {
 			inTurns(6, 250), []outbox.Option{outbox.WithInFlight(1000), outbox.WithBatch(100), outbox.WithWorkers(4)}, callOf64 + time.Second,
 		},
@@ -113,32 +107,38 @@ func TestOtherKeysPassABacklog(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			in := sqliteInBubble
-			if name == "keys one after other" {
-				in = eachDialectInBubble
-			}
-			in(t, func(t *testing.T, db *sql.DB) {
-				f := oneByOne()
-				box := newBox(t, db, f, append(c.options, outbox.WithLeaseTTL(longLease))...)
-				record(t, box, c.events...)
-				start(t, t.Context(), box)
-				await.Virtual(50 * time.Millisecond)
-				if wait := waitOfOther(t, box, f, notes, "first"); wait > c.wait {
-					t.Errorf("the first other key has waited for %v", wait)
-				}
-				if wait := waitOfOther(t, box, f, notes, "second"); wait > 200*time.Millisecond {
-					t.Errorf("the second other key has waited for %v", wait)
-				}
-				held := count(t, db, "state = 1")
-				if d, err := box.Depth(t.Context()); err != nil || held == 0 || d.Held != 0 || d.Pending < int64(held) {
-					t.Errorf("depth %+v, %v; want the %d held rows to count as pending", d, err, held)
-				}
-				wantEachOnceInOrder(t, f, c.events, 2)
-				if left := count(t, db, "state <> 3"); left > 0 {
-					t.Errorf("%d rows are not published", left)
-				}
-			})
+			synctest.Test(t, func(t *testing.T) { passBacklog(t, openDB(t), c.events, c.wait, c.options...) })
 		})
+	}
+}
+
+func TestOtherKeysPassSeveralBacklogsOnEachDatabase(t *testing.T) {
+	t.Parallel()
+	eachDialectInBubble(t, func(t *testing.T, db *sql.DB) {
+		passBacklog(t, db, slices.Concat(keyed("a", 400), keyed("b", 400), keyed("c", 400)), time.Second, outbox.WithInFlight(300))
+	})
+}
+
+func passBacklog(t *testing.T, db *sql.DB, events []event.Event, firstWait time.Duration, options ...outbox.Option) {
+	t.Helper()
+	f := oneByOne()
+	box := newBox(t, db, f, append(options, outbox.WithLeaseTTL(longLease))...)
+	record(t, box, events...)
+	start(t, t.Context(), box)
+	await.Virtual(50 * time.Millisecond)
+	if wait := waitOfOther(t, box, f, notes, "first"); wait > firstWait {
+		t.Errorf("the first other key has waited for %v", wait)
+	}
+	if wait := waitOfOther(t, box, f, notes, "second"); wait > 200*time.Millisecond {
+		t.Errorf("the second other key has waited for %v", wait)
+	}
+	held := count(t, db, "state = 1")
+	if d, err := box.Depth(t.Context()); err != nil || held == 0 || d.Held != 0 || d.Pending < int64(held) {
+		t.Errorf("depth %+v, %v; want the %d held rows to count as pending", d, err, held)
+	}
+	wantEachOnceInOrder(t, f, events, 2)
+	if left := count(t, db, "state <> 3"); left > 0 {
+		t.Errorf("%d rows are not published", left)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
@@ -31,6 +32,34 @@ SELECT concat('b', n), 't', 'x', '', n + CAST($1 AS {postgres bigint}{mysql sign
 			"the gauge of the age": func() error { _, err := o.Oldest(ctx); return err },
 		} {
 			d.WantFewReads(t, db, name, 30, task)
+		}
+	})
+}
+
+func TestTheStatusAndTheNextPageDoNotReadAWholeBacklog(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		const rows = 10_000
+		ctx := t.Context()
+		db, o := newOutbox(t, d)
+		db.SetMaxOpenConns(1)
+		d.Exec(t, db, `INSERT INTO seambus_outbox (event_id, topic, type, partition_key, payload, state{mysql , blocked_key})
+SELECT concat('a', n), 't', 'x', 'busy', '', 1{mysql , CONCAT('t', 0x00, 'busy')} FROM `+dialecttest.Numbers(rows))
+		d.Exec(t, db, `INSERT INTO seambus_outbox (event_id, topic, type, partition_key, payload, state, error_class{mysql , blocked_key})
+VALUES ('b', 't', 'x', 'failing', '', 1, 'transient'{mysql , CONCAT('t', 0x00, 'failing')})`)
+		d.Analyze(t, db)
+		for most, want := range map[int]outboxstore.Depth{0: {Pending: rows, Held: 1}, 100: {Pending: 100, Held: 1}} {
+			if got, err := o.Depth(ctx, most); err != nil || got != want {
+				t.Errorf("up to %d the depth is %+v, %v; want %+v", most, got, err, want)
+			}
+		}
+		first := func(*outboxstore.Row) bool { return false }
+		for name, task := range map[string]func() error{
+			"the bounded count": func() error { _, err := o.Depth(ctx, 100); return err },
+			"the age":           func() error { _, err := o.Oldest(ctx); return err },
+			"the next page":     func() error { return o.Waiting(ctx, "t", "busy", rows/2, true, first) },
+		} {
+			d.WantFewReads(t, db, name, rows/10, task)
 		}
 	})
 }
