@@ -53,10 +53,11 @@ func (s *Store) PendingExcept(ctx context.Context, ranges Mask, e Except, limit 
 // of each key. It gives up after surveyedKeys keys: a relay holds the backlogs of far fewer.
 const surveyedKeys = 1000
 
-// survey describes the held rows.
+// survey describes the held and the failed rows.
 type survey struct {
-	backlog  int64     // rows that wait behind no failure
-	failing  int64     // all others
+	backlog  int64 // held rows that wait behind no failure
+	failing  int64 // all other held rows
+	failed   int64
 	oldest   time.Time // see [Store.Oldest]
 	first    surveyed  // the held row with the lowest number
 	complete bool
@@ -93,6 +94,8 @@ ORDER BY {mysql blocked_key}{postgres topic, partition_key}{sqlite topic, partit
 			}
 			if last = row; row.held {
 				v.add(1, row.failing, row.since)
+			} else {
+				v.failed++
 			}
 			if row.held && (v.first.seq == 0 || row.seq < v.first.seq) {
 				v.first = row
@@ -101,14 +104,19 @@ ORDER BY {mysql blocked_key}{postgres topic, partition_key}{sqlite topic, partit
 		if v.complete = len(page) < readPage; v.complete {
 			break
 		}
-		var n int64
+		var n, held int64
 		var since sql.NullInt64
-		err = s.row(ctx, `SELECT count(*), {until min(t)} FROM (SELECT `+heldSince+` AS t`+blocked+` AND state = 1`+ofKey+`
-  AND seq > $3 ORDER BY seq LIMIT $4) AS later`, []any{last.Topic, last.Key.Key, last.seq, most}, &n, &since)
+		err = s.row(ctx, `SELECT count(*), count(CASE WHEN state = 1 THEN 1 END), {until min(CASE WHEN state = 1 THEN t END)}
+FROM (SELECT state, `+heldSince+` AS t`+blocked+ofKey+` AND seq > $3 ORDER BY seq LIMIT $4) AS later`,
+			[]any{last.Topic, last.Key.Key, last.seq, most}, &n, &held, &since)
 		if err != nil {
 			return v, err
 		}
-		v.add(n, last.failing, since)
+		v.add(held, last.failing, since)
+		v.failed += n - held
+		if held == 0 && n == int64(most) { // held rows may follow these failed ones
+			break
+		}
 	}
 	return v, nil
 }

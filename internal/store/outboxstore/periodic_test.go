@@ -59,7 +59,7 @@ VALUES ('b', 't', 'x', 'failing', '', 1, 'transient'{mysql , CONCAT('t', 0x00, '
 			"the age":           func() error { _, err := o.Oldest(ctx); return err },
 			"the next page":     func() error { return o.Waiting(ctx, "t", "busy", rows/2, true, first) },
 		} {
-			d.WantFewReads(t, db, name, rows/10, task)
+			d.WantFewReads(t, db, name, rows/5, task)
 		}
 	})
 }
