@@ -249,42 +249,44 @@ func TestOtherKeysPassAKeyWhoseGroupHangs(t *testing.T) {
 
 func TestStatusTellsABacklogFromARelayThatHasStopped(t *testing.T) {
 	t.Parallel()
-	for _, others := range []int{0, 1} { // with another key the rows are held
-		eachDialect(t, func(t *testing.T, db *sql.DB) {
-			box := newBox(t, db, newFake())
-			op, err := box.Operator()
-			check(t, err)
-			record(t, box, keyed("a", 300)...)
-			record(t, box, keyed("b", others)...)
-			d, err := dialect.For(db)
-			check(t, err)
-			change := func(set string, ago time.Duration) {
-				t.Helper()
-				s := d.Statement(`UPDATE seambus_outbox SET ` + set)
-				_, err := db.Exec(s.Text, s.Args(ago.Microseconds())...)
+	for name, others := range map[string]int{"pending": 0, "held": 1} {
+		t.Run(name, func(t *testing.T) {
+			eachDialect(t, func(t *testing.T, db *sql.DB) {
+				box := newBox(t, db, newFake())
+				op, err := box.Operator()
 				check(t, err)
-			}
-			want := func(when string, backlog bool, held int64) {
-				t.Helper()
-				if s, err := op.Status(t.Context()); err != nil || s.Backlog != backlog || s.Held != held || s.Oldest < time.Hour-time.Second {
-					t.Errorf("%s: %+v, %v", when, s, err)
+				record(t, box, keyed("a", 300)...)
+				record(t, box, keyed("b", others)...)
+				d, err := dialect.For(db)
+				check(t, err)
+				change := func(set string, ago time.Duration) {
+					t.Helper()
+					s := d.Statement(`UPDATE seambus_outbox SET ` + set)
+					_, err := db.Exec(s.Text, s.Args(ago.Microseconds())...)
+					check(t, err)
 				}
-			}
-			change(`created_at = {ago $1} WHERE partition_key = 'a'`, time.Hour)
-			want("before the first row", false, 0)
-			if others > 0 {
-				change(`state = 1, created_at = {ago $1}{mysql , blocked_key = CONCAT(topic, 0x00, partition_key)} WHERE partition_key = 'a'`, time.Hour)
-			}
-			const publish = `state = 3, published_at = {ago $1}{mysql , blocked_key = NULL} WHERE event_id = 'a-1'`
-			change(publish, 0)
-			want("while rows are published", true, 0)
-			change(publish, 61*time.Second)
-			want("after a stop", false, 0)
-			if others > 0 {
+				want := func(when string, backlog bool, held int64) {
+					t.Helper()
+					if s, err := op.Status(t.Context()); err != nil || s.Backlog != backlog || s.Held != held || s.Oldest < time.Hour-time.Second {
+						t.Errorf("%s: %+v, %v", when, s, err)
+					}
+				}
+				change(`created_at = {ago $1} WHERE partition_key = 'a'`, time.Hour)
+				want("before the first row", false, 0)
+				if others > 0 {
+					change(`state = 1, created_at = {ago $1}{mysql , blocked_key = CONCAT(topic, 0x00, partition_key)} WHERE partition_key = 'a'`, time.Hour)
+				}
+				const publish = `state = 3, published_at = {ago $1}{mysql , blocked_key = NULL} WHERE event_id = 'a-1'`
 				change(publish, 0)
-				change(`error_class = 'transient', last_attempt_at = {ago $1} WHERE event_id = 'a-2'`, 0)
-				want("after a failure", false, 299)
-			}
+				want("while rows are published", true, 0)
+				change(publish, 61*time.Second)
+				want("after a stop", false, 0)
+				if others > 0 {
+					change(publish, 0)
+					change(`error_class = 'transient', last_attempt_at = {ago $1} WHERE event_id = 'a-2'`, 0)
+					want("after a failure", false, 299)
+				}
+			})
 		})
 	}
 }
