@@ -30,9 +30,9 @@ func (e legAsked) PartitionKey() string { return e.Journey }
 
 var legs = event.NewTopic("legs", legAsked{})
 
-// partitionForEach gives each of thirty members a partition. RabbitMQ and SQS have no partitions.
-var partitionForEach = map[string]settings{
-	"sql": {"partitions": 32}, "Kafka": {"create": settings{"partitions": 32}}, "NATS": {"create": settings{"partitions": 32}},
+// withPartitions returns the settings for topics with n partitions, by broker. RabbitMQ and SQS have none.
+func withPartitions(n int) map[string]settings {
+	return map[string]settings{"sql": {"partitions": n}, "Kafka": {"create": settings{"partitions": n}}, "NATS": {"create": settings{"partitions": n}}}
 }
 
 func TestThirtyMembersStartRollOutAndStop(t *testing.T) {
@@ -53,7 +53,7 @@ func TestThirtyMembersStartRollOutAndStop(t *testing.T) {
 			return serveCarts(s)
 		},
 		test: func(t *testing.T, w *world) {
-			maps.Copy(w.transport, partitionForEach[w.broker])
+			maps.Copy(w.transport, withPartitions(32)[w.broker]) // one for each member
 			for _, database := range w.file["databases"].(settings) {
 				database.(settings)["max_open"] = 8 // so that the pools fit into the server
 			}

@@ -189,6 +189,14 @@ func (w *world) count(query string, args ...any) (n int) {
 	return n
 }
 
+// wantNoDeadLetter ends the test if the inbox has a dead letter.
+func (w *world) wantNoDeadLetter() {
+	w.t.Helper()
+	if w.count(`SELECT count(*) FROM seambus_parked WHERE state = 'dead'`) > 0 {
+		w.t.Fatalf("events are dead letters:\n%s", w.mustCommand("deadletter", "list"))
+	}
+}
+
 // await is like await.That. It fails at once if a process has ended by itself.
 func (w *world) await(what string, fact func() bool) {
 	w.t.Helper()
@@ -202,6 +210,11 @@ func (w *world) await(what string, fact func() bool) {
 	})
 }
 
+func (w *world) awaitLog(p *process, text string) {
+	w.t.Helper()
+	w.await("process "+p.name+" logs: "+text, func() bool { return strings.Contains(p.logs(), text) })
+}
+
 // process is one process of the service. If the test fails, it prints the log.
 type process struct {
 	t       *testing.T
@@ -211,6 +224,8 @@ type process struct {
 	proxies []*dialecttest.Proxy
 	ended   chan struct{}
 	watched bool // world.await fails if the process ends
+
+	database *dialecttest.Proxy // only after world.startWithOwnRoute
 }
 
 // start starts a process, and waits until /readyz has status 200.
@@ -218,6 +233,18 @@ func (w *world) start(name string) *process {
 	w.t.Helper()
 	p := w.launch(name)
 	w.awaitReady(p)
+	return p
+}
+
+// startWithOwnRoute is like start. The process reaches the database "main" through a proxy of its own.
+func (w *world) startWithOwnRoute(name string) *process {
+	w.t.Helper()
+	behind, proxy := dialecttest.Behind(w.t, w.database)
+	main := w.file["databases"].(settings)["main"].(settings)
+	defer func(shared any) { main["url"] = shared }(main["url"])
+	main["url"] = behind.DSN
+	p := w.start(name)
+	p.database = proxy
 	return p
 }
 
@@ -256,6 +283,11 @@ func (w *world) launch(name string) *process {
 
 // logs returns the output so far. Lines of the log have the format of slog.TextHandler.
 func (p *process) logs() string { return p.log.String() }
+
+// isNamedIn reports whether a command's output names the process, as host/pid.
+func (p *process) isNamedIn(out string) bool {
+	return regexp.MustCompile(fmt.Sprintf(`\w/%d\b`, p.cmd.Process.Pid)).MatchString(out)
+}
 
 var serving = regexp.MustCompile(`"serving HTTP".* address=(\S+)`)
 
