@@ -327,6 +327,7 @@ func TestABacklogKeepsItsOrderThroughRestartsAndFailures(t *testing.T) {
 		second, stop := relay()
 		othersPass(second, "after a restart", false)
 		record(t, second, events[1900:]...)
+		othersPass(second, "after new events of the key", false)
 		refusing.Store(true)
 		othersPass(second, "during a failure", true)
 		refusing.Store(false)
