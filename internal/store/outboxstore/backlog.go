@@ -92,14 +92,8 @@ ORDER BY {mysql blocked_key}{postgres topic, partition_key}{sqlite topic, partit
 			} else if row.Key.Key != "" {
 				row.failing = row.failing || last.failing
 			}
-			if last = row; row.held {
-				v.add(1, row.failing, row.since)
-			} else {
-				v.failed++
-			}
-			if row.held && (v.first.seq == 0 || row.seq < v.first.seq) {
-				v.first = row
-			}
+			v.addRow(row)
+			last = row
 		}
 		if v.complete = len(page) < readPage; v.complete {
 			break
@@ -127,6 +121,17 @@ func scanSurveyed(rows *sql.Rows) (r surveyed, err error) {
 	err = rows.Scan(&r.Topic, &r.Key.Key, &r.seq, &state, &failing, &r.since)
 	r.held, r.failing = state == Held, failing == 1
 	return r, err
+}
+
+func (v *survey) addRow(row surveyed) {
+	if !row.held {
+		v.failed++
+		return
+	}
+	v.add(1, row.failing, row.since)
+	if v.first.seq == 0 || row.seq < v.first.seq {
+		v.first = row
+	}
 }
 
 func (v *survey) add(n int64, failing bool, since sql.NullInt64) {
