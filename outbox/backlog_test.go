@@ -3,6 +3,7 @@ package outbox_test
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
@@ -337,5 +339,32 @@ func TestABacklogKeepsItsOrderThroughRestartsAndFailures(t *testing.T) {
 		check(t, stop())
 		othersPass(third, "after a change of leases", false)
 		wantEachOnceInOrder(t, f, events, others)
+	})
+}
+
+func TestRelayGoesOnIfRowsAreDeletedBetweenItsTwoReads(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		d := dialecttest.SQLite(t)
+		operator := d.Migrated(t, dialect.SetOutbox)
+		var deleted atomic.Bool
+		db := d.Hooked(t, dialecttest.Hooks{Before: func(ctx context.Context, text string, _ []driver.NamedValue) (err error) {
+			loadsByNumber := strings.HasPrefix(text, "SELECT") && strings.Contains(text, "state = 0 AND seq IN")
+			if loadsByNumber && !deleted.Swap(true) {
+				_, err = operator.ExecContext(ctx, `DELETE FROM seambus_outbox WHERE state = 0 AND topic <> 'urgent'`)
+			}
+			return err
+		}})
+		f := newFake()
+		f.onCall = func(context.Context, string, []*message.Message) error {
+			await.Work(500 * time.Millisecond)
+			return nil
+		}
+		box := newBox(t, db, f, outbox.WithInFlight(400), outbox.WithBatch(100))
+		record(t, box, inTurns(300, 10)...)
+		check(t, box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, urgent, note{Key: "early", ID: "early"}) }))
+		start(t, t.Context(), box)
+		await.That(t, "the rows are deleted", deleted.Load)
+		waitOfOther(t, box, f, urgent, "late")
 	})
 }
