@@ -95,7 +95,7 @@ func (d *debts) payAll(ctx context.Context) error {
 }
 
 // The pause after a failed payment doubles from the first value to the second.
-const firstRepayPause, maxRepayPause = 100 * time.Millisecond, time.Minute
+const firstRepayPause, maxRepayPause = 100 * time.Millisecond, 5 * time.Second
 
 // Repay gives attempts back as soon as the database allows it, until ctx ends. Without Repay, that happens
 // only when this process gets the event again.

@@ -18,7 +18,7 @@ const (
 	// time of a drain.
 	handOverGrace = 10 * time.Second
 	// rejoinDelay lets the member that was active come back first, because its process has the results of
-	// first steps. All processes notice the end of an outage within a second.
+	// first steps. Unless packets were dropped, all processes notice the end of an outage within a second.
 	rejoinDelay = 2 * time.Second
 	settleCheck = 20 * time.Millisecond
 )

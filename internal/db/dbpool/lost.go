@@ -40,6 +40,7 @@ func (p *Probe) Follow(ctx context.Context, after time.Duration, lost func(bool)
 		}
 		lost(true)
 		if awaitEnd(ctx); ctx.Err() == nil {
+			p.shared.recoverIn(longRecovery)
 			lost(false)
 		}
 	}
@@ -64,7 +65,8 @@ func (p *Probe) awaitTrouble(ctx context.Context) (since time.Time, awaitEnd fun
 	default: // the outage has just ended
 		return time.Time{}, nil
 	}
-	if p.silent(ctx) {
+	// A full pool explains a timeout, unless a connection outside it gets no answer either.
+	if explained := p.pool.conns.Full() && outsidePing(p.pool.db) == nil; !explained && p.silent(ctx) {
 		return a.since, p.awaitAnswer
 	}
 	pause(ctx, pingPause) // a lock can cause many timeouts
@@ -75,22 +77,44 @@ func (p *Probe) awaitAnswer(ctx context.Context) {
 	for p.silent(ctx) && ctx.Err() == nil {
 		pause(ctx, probePauseMost)
 	}
+	p.Await(ctx, nil) // an outage may have begun meanwhile
 }
 
-// silent pings the server, and reports whether it has failed to answer. A full pool explains a timeout, so
-// the ping then needs a connection outside the pool. If there is none, silent returns false.
+// silent pings the server, and reports whether it has failed to answer.
 func (p *Probe) silent(ctx context.Context) bool {
 	ping := p.pool.db.PingContext
-	if p.pool.conns.Full() {
-		if ping = outsidePing(p.pool.db); ping == nil {
-			return false
-		}
+	if outside := outsidePing(p.pool.db); outside != nil && p.pool.conns.Full() {
+		ping = outside
 	}
 	ctx, cancel := context.WithTimeout(ctx, loginPatience)
 	defer cancel()
 	err := ping(ctx)
-	trouble := dialect.TroubleOf(err)
-	return err != nil && trouble != dialect.Crowded && !trouble.RefusesLogin()
+	if trouble := dialect.TroubleOf(err); err == nil || trouble == dialect.Crowded || trouble.RefusesLogin() {
+		return false
+	}
+	p.shared.recoverIn(loginPatience + shortRecovery) // the next ping may take that long
+	return true
+}
+
+// How long other processes may need after an outage, and after a loss, until they have noticed its end and
+// caught up.
+const shortRecovery, longRecovery = 3 * probePauseMost, 30 * time.Second
+
+func (s *probeState) recoverIn(d time.Duration) {
+	at := time.Now().Add(d)
+	for old := s.recovered.Load(); (old == nil || old.Before(at)) && !s.recovered.CompareAndSwap(old, &at); {
+		old = s.recovered.Load()
+	}
+}
+
+// Recovering reports whether this process has just had trouble with the server, so that other processes may
+// still be catching up.
+func (p *Probe) Recovering() bool {
+	if p == nil {
+		return false
+	}
+	at := p.shared.recovered.Load()
+	return at != nil && time.Now().Before(*at)
 }
 
 func pause(ctx context.Context, d time.Duration) {

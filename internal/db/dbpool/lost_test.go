@@ -83,22 +83,25 @@ func TestFullPoolIsALossOnlyIfAnotherConnectionGetsNoAnswer(t *testing.T) {
 	})
 }
 
-func TestOtherProcessesGetThreeSecondsToRecover(t *testing.T) {
+func TestOtherProcessesGetTimeToRecover(t *testing.T) {
 	t.Parallel()
-	withProbed(t, func(t *testing.T, s *probed) {
-		p := s.probe()
-		if d := p.Recovering(); d != 0 {
-			t.Errorf("%v without an outage", d)
-		}
-		s.down.Store(true)
-		p.Explains(t.Context(), errRefused)
-		s.down.Store(false)
-		p.Await(t.Context(), nil)
-		for _, want := range []time.Duration{3 * time.Second, time.Second, 0} {
-			if d := p.Recovering(); d != want {
-				t.Errorf("got %v, want %v", d, want)
+	for outage, want := range map[time.Duration]time.Duration{time.Second: 3 * time.Second, time.Minute: 30 * time.Second} {
+		withProbed(t, func(t *testing.T, s *probed) {
+			p := s.probe()
+			if follow(t, s); p.Recovering() {
+				t.Error("recovering without an outage")
 			}
-			await.Virtual(2 * time.Second)
-		}
-	})
+			s.down.Store(true)
+			p.Explains(t.Context(), errRefused)
+			await.Virtual(outage)
+			s.down.Store(false)
+			p.Await(t.Context(), nil)
+			if await.Virtual(want - time.Millisecond); !p.Recovering() {
+				t.Errorf("after an outage of %v the recovery is shorter than %v", outage, want)
+			}
+			if await.Virtual(time.Millisecond); p.Recovering() {
+				t.Errorf("after an outage of %v the recovery is longer than %v", outage, want)
+			}
+		})
+	}
 }

@@ -39,11 +39,13 @@ type Probe struct {
 
 // probeState belongs to a pool.
 type probeState struct {
-	asking chan struct{}             // has an element while a caller sends a request, or waits to send it
-	outage atomic.Pointer[outage]    // nil while the server works
-	coming atomic.Pointer[answer]    // of the next request
-	asked  atomic.Pointer[time.Time] // the end of the latest request
-	alarm  atomic.Pointer[alarm]     // see lost.go
+	asking chan struct{}          // has an element while a caller sends a request, or waits to send it
+	outage atomic.Pointer[outage] // nil while the server works
+	coming atomic.Pointer[answer] // of the next request
+
+	// See lost.go.
+	alarm     atomic.Pointer[alarm]
+	recovered atomic.Pointer[time.Time]
 }
 
 // answer is the result of one request.
@@ -131,15 +133,6 @@ func (p *Probe) suspects(err error) bool {
 // Away reports whether an outage is known. It sends no request.
 func (p *Probe) Away() bool { return p != nil && p.shared.outage.Load() != nil }
 
-// Recovering returns how long other processes may still need to notice that the server works again, and
-// to catch up. It is zero unless this process has just had a reason to probe.
-func (p *Probe) Recovering() time.Duration {
-	if p == nil || p.shared.asked.Load() == nil {
-		return 0
-	}
-	return max(3*probePauseMost-time.Since(*p.shared.asked.Load()), 0)
-}
-
 // Await returns when no outage is known, or when ctx ends. It calls failed, unless that is nil, with
 // the error of each request.
 func (p *Probe) Await(ctx context.Context, failed func(error)) {
@@ -226,7 +219,7 @@ func (p *Probe) ask(ctx context.Context, suspicion error) {
 		}
 	}
 	err := p.request(ctx, o.write)
-	s.asked.Store(new(time.Now()))
+	s.recoverIn(shortRecovery)
 	switch {
 	case ctx.Err() != nil: // another caller asks again
 		return
