@@ -292,7 +292,7 @@ func readAlerts(t *testing.T) (all []alertRule) {
 }
 
 // selector finds the series that a rule needs from the status, and their least value.
-var selector = regexp.MustCompile(`(seambus_status_problem|seambus_group_failing_events)\{problem=~?"([a-z|]+)"\}\)?(?: >= (\d+))?`)
+var selector = regexp.MustCompile(`(seambus_status_problem|seambus_group_failing_events)\{problem=~?"([a-z|]+)"(?:,group!="")?\}\)?(?: >= (\d+))?`)
 
 // alertsOf returns the alerts that fire if r lasts, with their severities.
 func alertsOf(r *Report, rules []alertRule) string {
