@@ -12,9 +12,10 @@ import (
 // after the other. So a key with a backlog would fill the memory, and all later rows would wait.
 // Three rules prevent this:
 //
-//  1. If the relay has no room, and a few keys have most of it, it asks whether another key has a
+//  1. If the relay runs out of room, and a few keys have most of it, it asks whether another key has a
 //     pending row. If so, it blocks the busy keys. Their later rows are held, and return page by page
-//     like those behind a refused row. A busy key that is alone costs no write.
+//     like those behind a refused row. A busy key that is alone costs no write. While the relay
+//     holds the rows of a backlog, it reads those of the other keys ahead.
 //  2. If a slow topic with many keys has the room, the relay reads the rows of the other topics ahead.
 //     It holds nothing, because each held key would cost a query.
 //  3. The rows of a blocked key, and those of the slow topic, never get all the room or all workers.
@@ -40,6 +41,9 @@ type backlogs struct {
 	topic     string // the slow topic; empty if there is none
 	readAhead bool   // the next read leaves out that topic
 	aheadTo   int64  // like [runner.readTo], for the other topics
+
+	passed []store.Key // the keys that the next read ahead leaves out too
+	passAt time.Time   // no such read is before
 
 	search search
 	speed  speed
@@ -79,8 +83,11 @@ func (r *runner) makeRoom(ctx context.Context, now time.Time) {
 	b, s := &r.backlogs, &r.backlogs.search
 	if !r.unread {
 		b.speed = speed{}
+	} else if len(r.outcomes.holds) > 0 {
+		b.passKeys(now)
 	}
-	if !r.unread || r.hasRoom() || r.broker.delay > 0 {
+	fillsUp := !r.hasRoom() || r.lanes.rows-b.rows > max(r.cfg.InFlight/4, 2*r.cfg.Batch) // reading the rest would take time
+	if !r.unread || !fillsUp || r.broker.delay > 0 {
 		s.wanted = false
 	}
 	if !s.wanted || s.running || now.Before(s.at) || len(r.outcomes.holds) > 0 {
@@ -220,17 +227,30 @@ func (b *backlogs) passTopic(topic string, read bool) {
 	if topic != b.topic {
 		b.topic, b.aheadTo = topic, 0
 	}
-	b.readAhead = read
+	b.readAhead, b.passed = read, nil
 }
 
-// othersPending returns up to limit pending rows of other topics than the slow one, that are not in
-// flight. It begins at the lowest number, so it needs no cursor to keep the order of each key.
+// passKeys lets the next read leave out the keys with a backlog. It does nothing after a search that has
+// failed, because that read would take as long.
+func (b *backlogs) passKeys(now time.Time) {
+	if b.readAhead || now.Before(b.passAt) || b.awaited == math.MaxInt64 {
+		return
+	}
+	for k := range b.byKey {
+		b.passed = append(b.passed, store.Key{Topic: k.topic, Key: k.key})
+	}
+	b.readAhead = b.passed != nil
+}
+
+// othersPending returns up to limit pending rows that are not in flight, without those of the slow topic and
+// of the passed keys. It begins at the lowest number, so it needs no cursor to keep the order of each key.
 func (b *backlogs) othersPending(
 	ctx context.Context, s *store.Store, mask store.Mask, inFlight map[int64]*item, limit int,
 ) (rows []*store.Row, readTo int64, err error) {
-	b.readAhead = false
+	except, began := store.Except{Topic: b.topic, Keys: b.passed}, time.Now()
+	b.readAhead, b.passed = false, nil
 	readTo, bytes := math.MaxInt64, 0
-	err = s.PendingExcept(ctx, mask, store.Except{Topic: b.topic}, limit+len(inFlight), func(row *store.Row) bool {
+	err = s.PendingExcept(ctx, mask, except, limit+len(inFlight), func(row *store.Row) bool {
 		if inFlight[row.Seq] == nil {
 			rows, bytes = append(rows, row), bytes+len(row.Payload)
 		}
@@ -239,7 +259,11 @@ func (b *backlogs) othersPending(
 		}
 		return readTo == math.MaxInt64
 	})
-	return rows, readTo, err
+	if except.Keys == nil {
+		return rows, readTo, err
+	}
+	b.passAt = time.Now().Add(searchEvery + lookCostShare*time.Since(began))
+	return rows, b.aheadTo, err // it has not read all rows of any topic
 }
 
 // hasRead reports whether the relay has read ahead all pending rows of a topic up to a number.
