@@ -234,3 +234,27 @@ func TestLongWaitDoesNotUseUpTheLeaseOfAHandler(t *testing.T) {
 		}
 	})
 }
+
+// An outbox sends the events of a backlog key by key, and SQS offers the oldest key first. The last keys must
+// not begin so late that they leave most places idle at the end.
+func TestKeysOfABacklogTakeTurns(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const keys, each, call = 100, 60, 200 * time.Millisecond
+		b := fakeaws.New()
+		tr := open(t, b)
+		for k := range keys {
+			batch := make([]*message.Message, each)
+			for n := range batch {
+				batch[n] = keyed(fmt.Sprint(k), fmt.Sprintf("%d/%d", k, n))
+			}
+			publish(t, tr, batch...)
+		}
+		b.Inject(fakeaws.Faults{Latency: 20 * time.Millisecond})
+		handled := serve(t, b, 64, takes(call))
+		await.Virtual(keys * each * call / 64 * 100 / 85)
+		if n := handled.Load(); n != keys*each {
+			t.Errorf("%d of %d events are handled in the time that 85 %% of the places need", n, keys*each)
+		}
+	})
+}
