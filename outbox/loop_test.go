@@ -89,11 +89,20 @@ func TestBusyRelayDeletesOldRows(t *testing.T) {
 // both, until the first one reaches its broker again.
 func TestRelayWithoutABrokerLeavesItsKeysToAnother(t *testing.T) {
 	t.Parallel()
+	for _, failsAfter := range []time.Duration{0, time.Minute} { // slow probes overlap
+		t.Run(failsAfter.String(), func(t *testing.T) { leaveKeysToAnother(t, failsAfter) })
+	}
+}
+
+func leaveKeysToAnother(t *testing.T, failsAfter time.Duration) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		db, unreachable, reachable := openDB(t), newFake(), newFake()
 		var back atomic.Bool
+		var calls atomic.Int64
 		unreachable.onCall = func(context.Context, string, []*message.Message) error {
 			if !back.Load() {
+				await.Work(failsAfter / time.Duration(1+calls.Add(1)%4)) // at most failsAfter, and not all at once
 				return errors.New("connection refused")
 			}
 			return nil
@@ -111,7 +120,7 @@ func TestRelayWithoutABrokerLeavesItsKeysToAnother(t *testing.T) {
 		}
 		many(1)
 		many(2)
-		await.Virtual(time.Minute)
+		await.Virtual(time.Minute + 2*failsAfter)
 		if n := count(t, db, "state = 3"); n != 40 || len(reachable.all()) != 40 {
 			t.Errorf("%d rows are marked, %d were sent by the relay that can, want all 40", n, len(reachable.all()))
 		}
