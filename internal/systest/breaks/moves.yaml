@@ -101,7 +101,7 @@
 
 - promise: On sql, a partition whose call has outlasted a lost connection stays until its result is stored.
   file: transport/sqllog/group.go
-  old: '(m.stops.Load() || !o.awaitsCalls())'
+  old: '(m.marked || !o.awaitsCalls())'
   new: 'true'
   package: transport/sqllog
   test: TestCallThatHasOutlastedItsConnectionKeepsItsPartition/postgres
