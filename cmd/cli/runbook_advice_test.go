@@ -222,9 +222,10 @@ func (r *runbook) create(files string) {
 func TestEachRunbookIsFollowed(t *testing.T) {
 	t.Parallel()
 	without := map[string]string{
-		"Use the console":             "it redrives as the command does",
-		"Use your own migration tool": "internal/systest/migrationtools follows it",
-		"Practise failures":           "a drill has its own database and broker",
+		"Use the console":                 "it redrives as the command does",
+		"Use your own migration tool":     "internal/systest/migrationtools follows it",
+		"Practise failures":               "a drill has its own database and broker",
+		"A process has lost its database": "it needs a database server: the uneven scenario of internal/systest/scenarios follows it",
 	}
 	files, err := filepath.Glob("runbook_*_test.go")
 	succeeds(t, err)
