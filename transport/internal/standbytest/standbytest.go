@@ -108,6 +108,7 @@ type group struct {
 }
 
 func newGroup(t *testing.T, b Broker) *group {
+	t.Helper()
 	return &group{Broker: b, t: t, publisher: b.Open().Publisher(), handled: make(map[string]int)}
 }
 
