@@ -36,7 +36,7 @@ func metricsCommand(own ownDrivers) *cobra.Command {
 		Long: `Reads the database and prints gauges in Prometheus's text format, for node_exporter's textfile collector. With --listen it
 serves them on /metrics. /healthz answers while this process runs. /readyz answers 503 with the reason while the database cannot be read.
 While the database does not answer, seambus_outbox_reader_up and seambus_inbox_reader_up are 0 and all other metrics are absent.
-With --config it also asks the broker, and reports the judgement of seambus status. The output describes each metric in its HELP line.`,
+With --config it also asks the broker, and reports the result of seambus status. The output describes each metric in its HELP line.`,
 		Example: `  seambus metrics --config seambus.yaml --listen 127.0.0.1:9464
   SEAMBUS_DSN=postgres://shop@db/shop seambus metrics --prefix seambus_,mail_`,
 		RunE: f.run,

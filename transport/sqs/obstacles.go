@@ -26,7 +26,7 @@ func (t *Transport) obstacles(ctx context.Context, q *queue, arn, policyText str
 	case allows == no:
 		wrong = append(wrong, fmt.Errorf("the policy of queue %q does not let SNS deliver: allow sqs:SendMessage for the service sns.amazonaws.com if aws:SourceArn is %q", q.name, arn))
 	case allows == maybe || denies == maybe:
-		unknown = append(unknown, fmt.Sprintf("it is unknown whether the policy of queue %q lets SNS topic %q deliver, because Seambus cannot judge one of its statements: "+
+		unknown = append(unknown, fmt.Sprintf("it is unknown whether the policy of queue %q lets SNS topic %q deliver, because Seambus cannot evaluate one of its statements: "+
 			"publish an event and see that it arrives", q.name, arn))
 	}
 
