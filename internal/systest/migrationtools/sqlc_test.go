@@ -11,12 +11,23 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
-// The test builds the sqlc of examples/orm, unless PATH has one.
-func TestSQLCReadsTheDirectoryOfMigrations(t *testing.T) {
-	sqlc := []string{"go", "run", "github.com/sqlc-dev/sqlc/cmd/sqlc@v1.31.1"}
+// findSQLC builds the sqlc of examples/orm, unless PATH has one. With go run, each case would compile it at the same time.
+func findSQLC(t *testing.T) string {
+	t.Helper()
 	if path, err := exec.LookPath("sqlc"); err == nil {
-		sqlc = []string{path}
+		return path
 	}
+	dir := t.TempDir()
+	install := exec.CommandContext(t.Context(), "go", "install", "github.com/sqlc-dev/sqlc/cmd/sqlc@v1.31.1")
+	install.Env = append(install.Environ(), "GOBIN="+dir)
+	if out, err := install.CombinedOutput(); err != nil {
+		t.Fatalf("build sqlc: %v\n%s", err, out)
+	}
+	return filepath.Join(dir, "sqlc")
+}
+
+func TestSQLCReadsTheDirectoryOfMigrations(t *testing.T) {
+	sqlc := findSQLC(t)
 	eachTool(t, func(t *testing.T, s *service) {
 		s.print()
 		s.print("--from", "v0.1.0", "--breaking")
@@ -36,8 +47,8 @@ func TestSQLCReadsTheDirectoryOfMigrations(t *testing.T) {
 			} {
 				check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 			}
-			c := exec.CommandContext(t.Context(), sqlc[0], sqlc[1:]...)
-			c.Args, c.Dir = append(c.Args, "generate"), dir
+			c := exec.CommandContext(t.Context(), sqlc, "generate")
+			c.Dir = dir
 			if out, err := c.CombinedOutput(); err != nil {
 				t.Errorf("sqlc generate: %v\n%s", err, out)
 			}
