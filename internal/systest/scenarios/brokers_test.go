@@ -97,10 +97,14 @@ func onSNS(w *world) {
 }
 
 // awsConfig is for the test's own clients of SQS and SNS. They repeat calls that the fake refuses
-// for a short time.
+// for a short time. The SDK's random pauses may all fit into the second in which a new queue is unknown.
 func awsConfig(w *world) aws.Config {
 	return aws.Config{Region: fakeaws.Region, BaseEndpoint: &w.url, Credentials: aws.AnonymousCredentials{}, Retryer: func() aws.Retryer {
-		return retry.AddWithErrorCodes(retry.AddWithMaxAttempts(retry.NewStandard(), 6), "AWS.SimpleQueueService.NonExistentQueue")
+		patient := retry.NewStandard(func(o *retry.StandardOptions) {
+			o.MaxAttempts = 6
+			o.Backoff = retry.BackoffDelayerFunc(func(int, error) (time.Duration, error) { return time.Second, nil })
+		})
+		return retry.AddWithErrorCodes(patient, "AWS.SimpleQueueService.NonExistentQueue")
 	}}
 }
 

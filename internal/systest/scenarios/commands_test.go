@@ -298,8 +298,13 @@ func (d *depot) readConsole(p *process) {
 // prepareBridge creates the queue of another program, and returns the flags of a bridge from there.
 func (d *depot) prepareBridge(address string) []string {
 	queue := d.prefix + "foreign.fifo"
-	_, err := sqs.NewFromConfig(awsConfig(d.world)).CreateQueue(d.t.Context(), &sqs.CreateQueueInput{QueueName: &queue, Attributes: map[string]string{"FifoQueue": "true"}})
+	client := sqs.NewFromConfig(awsConfig(d.world))
+	_, err := client.CreateQueue(d.t.Context(), &sqs.CreateQueueInput{QueueName: &queue, Attributes: map[string]string{"FifoQueue": "true"}})
 	must(d.t, err)
+	d.await("SQS knows the new queue", func() bool {
+		_, err := client.GetQueueUrl(d.t.Context(), &sqs.GetQueueUrlInput{QueueName: &queue})
+		return err == nil
+	})
 	flags := []string{"--region", fakeaws.Region, "--endpoint", "http://" + address, "--queue", queue, "--topic", d.prefix + "shelf0"}
 	if d.broker == "SQS" {
 		flags = append(flags, "--group", "stock")
