@@ -44,13 +44,12 @@ func TestBehindMutualTLSOnlyAMissingBrokerIsAnOutage(t *testing.T) {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()
 			server, parameters := mutualTLS(t)
-			openAt := func(address, parameters string) error {
-				_, err := open(t, fmt.Sprintf("%stransport: %q\n", withRelay, scheme+"://"+address+parameters))
-				return err
+			fileFor := func(address, parameters string) string {
+				return fmt.Sprintf("%stransport: %q\n", withRelay, scheme+"://"+address+parameters)
 			}
 			withLogin := startCluster(t, kfake.TLS(server), kfake.EnableSASL(), kfake.Superuser("PLAIN", "app", "sesame"))
-			wantRefusal(t, openAt(withLogin, parameters), "")
-			wantRefusal(t, openAt(withLogin, ""), "")
+			wantRefusal(t, startError(t, fileFor(withLogin, parameters)), "")
+			wantRefusal(t, startError(t, fileFor(withLogin, "")), "")
 
 			// A proxy ends TLS, and hangs up because its broker is down.
 			proxy, err := tls.Listen("tcp", "127.0.0.1:0", server)
@@ -62,7 +61,8 @@ func TestBehindMutualTLSOnlyAMissingBrokerIsAnOutage(t *testing.T) {
 					_ = conn.Close()
 				}
 			}()
-			must(t, openAt(proxy.Addr().String(), parameters))
+			_, err = open(t, fileFor(proxy.Addr().String(), parameters))
+			must(t, err)
 		})
 	}
 }
