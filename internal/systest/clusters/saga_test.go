@@ -3,6 +3,10 @@ package clusters
 import (
 	"encoding/json"
 	"slices"
+	"strings"
+	"time"
+
+	"github.com/seambus/seambus/internal/systest/model"
 )
 
 const (
@@ -20,6 +24,19 @@ func addSaga(w *world) {
 }
 
 func (w *world) hasSaga() bool { return slices.Contains(w.groups, sagaGroup) }
+
+// deadlineWaitOnSQS is the manual's limit for a deadline behind a backlog. The later events of its instance wait with it.
+func deadlineWaitOnSQS(backlog time.Duration) time.Duration { return 2*backlog + time.Minute }
+
+// withoutDeadlines leaves out the effects of the instances to which the service gives deadlines.
+func withoutDeadlines(h model.History) *model.History {
+	hasDeadline := map[string]bool{}
+	for _, w := range h.Writes {
+		hasDeadline[w.Events[0].ID] = strings.HasSuffix(w.Key, "0")
+	}
+	h.End.Effects = slices.DeleteFunc(slices.Clone(h.End.Effects), func(e model.Effect) bool { return e.Group == sagaGroup && hasDeadline[e.ID] })
+	return &h
+}
 
 // keepDeadlinesOnBroker returns when a deadline that the backup lacks waits on the broker, as after a
 // crash at that moment. The restore takes the pause back.
