@@ -23,8 +23,6 @@ func TestErrorsOfTheCommandLineSayWhatToDo(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = taken.Close() })
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // if the program accepts the flags by mistake, it must end too
-	t.Cleanup(cancel)
 	for name, tc := range map[string]struct {
 		args string
 		says string
@@ -40,6 +38,8 @@ func TestErrorsOfTheCommandLineSayWhatToDo(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // if the program accepts the flags by mistake, it must end too
+			defer cancel()
 			var stderr bytes.Buffer
 			if status := run(ctx, strings.Fields(tc.args), &stderr, quiet()); status == exitDone || !strings.Contains(stderr.String(), tc.says) {
 				t.Errorf("status %d, %q; want %q", status, stderr.String(), tc.says)
