@@ -61,8 +61,9 @@ func TestBehindMutualTLSOnlyAMissingBrokerIsAnOutage(t *testing.T) {
 					_ = conn.Close()
 				}
 			}()
-			_, err = open(t, fileFor(proxy.Addr().String(), parameters))
-			must(t, err)
+			s := start(t, fileFor(proxy.Addr().String(), parameters), orders)
+			s.awaitReadiness(`"degraded"`, `"transport `+scheme+`"`)
+			s.stopCleanly()
 		})
 	}
 }
