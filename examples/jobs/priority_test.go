@@ -38,6 +38,30 @@ func TestUrgentMailDoesNotWaitForABacklogOfBulkMails(t *testing.T) {
 	}, bustest.WithOutbox(outbox.WithInFlight(20)))
 }
 
+// A relay lets other topics pass a slow one, but only while some of its rows leave.
+func TestUrgentMailDoesNotWaitWhileBulkMailsFillTheirRelay(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
+		s := newService(t, k, outbox.WithInFlight(2))
+		s.registerMailer(k.Bus(), func(_ context.Context, e MailDue) (string, error) {
+			if e.Batch != "" {
+				<-time.After(20 * time.Second)
+			}
+			return "", nil
+		})
+		inTx(k, func(ctx context.Context, tx *sql.Tx) error {
+			return s.SendNewsletter(ctx, tx, "1", []string{"ann", "bob", "cem"})
+		})
+		k.Start()
+		k.Run(s.Bulk.Run)
+		<-time.After(time.Second)
+		k.Record(UrgentMails, MailDue{To: "ann", Subject: "your password"})
+		<-time.After(time.Second)
+		k.Handled().Topic("urgent-mails").Want(1)
+		<-time.After(time.Minute)
+		k.Handled().Topic("bulk-mails").Want(3)
+	}, bustest.WithOutbox(outbox.WithInFlight(2)))
+}
+
 // URL.Query drops what it cannot parse, and all of a query with more than 10,000 values.
 func TestNewsletterIsRefusedIfReadersWouldBeLost(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {

@@ -38,7 +38,7 @@
   old: "s.Bulk.Record"
   new: "s.Outbox.Record"
   package: examples/jobs
-  test: TestUrgentMailDoesNotWaitForABacklogOfBulkMails
+  test: TestUrgentMailDoesNotWaitWhileBulkMailsFillTheirRelay
 
 - promise: A batch ends once.
   file: examples/jobs/fanin.go
