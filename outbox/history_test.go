@@ -200,3 +200,27 @@ func TestHistoryMayBeginWithEventsThatAreDeletedSoon(t *testing.T) {
 	check(t, err)
 	check(t, op.History("notes", time.Time{})(t.Context(), r.positions[0], r.add))
 }
+
+// The relay sends what has committed, and the history goes by the numbers. See [outbox.Outbox.RecordAt].
+func TestHistoryHasADueEventAndAConcurrentOneInTheOrderOfTheirNumbers(t *testing.T) {
+	t.Parallel()
+	eachServer(t, func(t *testing.T, db *sql.DB) {
+		ctx, f, r := t.Context(), newFake(), new(reader)
+		box := newBox(t, db, f)
+		start(t, ctx, box)
+		check(t, box.InTx(ctx, func(open *sql.Tx) error {
+			check(t, box.Record(ctx, open, notes, note{Key: "a", ID: "recorded"}))
+			check(t, box.InTx(ctx, func(tx *sql.Tx) error {
+				return box.RecordAt(ctx, tx, notes, time.Now(), note{Key: "a", ID: "due"})
+			}))
+			f.await(t, 1)
+			return nil
+		}))
+		f.await(t, 2)
+		check(t, newOperator(t, db).History("notes", time.Time{})(ctx, "", r.add))
+		published := f.all()
+		if diff := cmp.Diff([]sent{published[1], published[0]}, r.got, cmp.AllowUnexported(sent{})); diff != "" {
+			t.Errorf("want first the event that was published second: %s", diff)
+		}
+	})
+}

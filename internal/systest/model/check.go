@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -94,7 +95,7 @@ type story struct {
 	records []Record
 
 	erasures   []Erasure
-	past       bool // a backfill has read it for the group
+	past       int  // its first place in History.PastEvents, from 1; zero if no backfill has read it for the group
 	lostOrders int  // undone by a restore
 	reusedAt   Time // when another event was written with its id; the outbox had forgotten it, and sent both
 }
@@ -131,8 +132,8 @@ func newChecker(h *History) *checker {
 	for _, try := range h.Tries {
 		with(try.Group, try.ID, func(s *story) { s.tries = append(s.tries, try) })
 	}
-	for _, e := range h.PastEvents {
-		with(e.Group, e.ID, func(s *story) { s.past = true })
+	for i, e := range h.PastEvents {
+		with(e.Group, e.ID, func(s *story) { s.past = cmp.Or(s.past, i+1) })
 	}
 	for _, o := range h.Orders {
 		if c.lostByConsumer(&o) {

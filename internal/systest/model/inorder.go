@@ -48,12 +48,17 @@ func (c *checker) snapshotBefore(s, o *story) bool {
 
 // before reports whether s comes before o in their key. A scheduled event gets its place when it is
 // sent. A snapshot has only its version.
+//
+// A scheduled event and a concurrent one can commit against the order of their numbers. A relay goes by the
+// commits and a backfill by the numbers, so a group must keep the order of the one that gave it the events.
 func (s *story) before(o *story) bool {
 	switch {
 	case s.SnapshotFor != "" || o.SnapshotFor != "":
 		return false
 	case s.Due == 0 && s.place < o.place:
 		return true
+	case s.concurrentWith(o) && s.past+o.past != 0:
+		return s.past != 0 && (o.past == 0 || s.past < o.past)
 	}
 	return s.Due+o.Due != 0 && s.sent != nil && o.sent != nil && s.sent[0] < o.sent[0]
 }
@@ -72,8 +77,7 @@ func (s *story) mayFollow(o *story) bool {
 // what has committed, and the lower number may commit later.
 func (c *checker) repairedByNumber(s, o *story) bool {
 	first, second := c.End.Numbers[o.ID], c.End.Numbers[s.ID]
-	concurrent := s.movedDuring(o) || o.movedDuring(s)
-	if !concurrent || first == 0 || first >= second {
+	if !s.concurrentWith(o) || first == 0 || first >= second {
 		return false
 	}
 	applied := c.End.Effects[o.effects[0]].At
@@ -87,6 +91,8 @@ func (c *checker) forcedPast(s, o *story) bool {
 	forced := func(m *story) bool { return slices.Contains(c.Forced, Repaired{m.group.Name, m.ID}) }
 	return s.optional() && forced(o) && !forced(s)
 }
+
+func (s *story) concurrentWith(o *story) bool { return s.movedDuring(o) || o.movedDuring(s) }
 
 // movedDuring reports whether a relay may have moved the scheduled event s to the outbox while the
 // transaction that recorded o was open.

@@ -64,3 +64,30 @@ func TestARepairOutOfOrderMayOvertakeOnlyEventsFromBeforeTheGroup(t *testing.T) 
 		"repair of both events":   {all(older, forces("g", "a"), forces("g", "b")), overtaken},
 	})
 }
+
+func TestABackfillDecidesTheOrderOnlyOfConcurrentEvents(t *testing.T) {
+	t.Parallel()
+	const overtaken = "applied out of order"
+	// a is scheduled, and the transaction of b lasts from 20 to 21.
+	sends := func(due, a, b Time) change {
+		return func(h *History) { h.Writes[0].Events[0].Due, h.Sends = due, []Send{{a, "a"}, {b, "b"}} }
+	}
+	reads := func(group string, ids ...string) change {
+		return func(h *History) {
+			for _, id := range ids {
+				h.PastEvents = append(h.PastEvents, PastEvent{Group: group, ID: id})
+			}
+		}
+	}
+	checkCases(t, map[string]ruleCase{
+		"the relay commits late":    {all(sends(15, 50, 30), reads("g", "a", "b"), applies("a", "b")), ""},
+		"the producer commits late": {all(sends(15, 30, 50), reads("g", "b", "a"), applies("b", "a")), ""},
+		"past before live":          {all(sends(15, 30, 50), reads("g", "b"), applies("b", "a")), ""},
+		"live before past":          {all(sends(15, 30, 50), reads("g", "b"), applies("a", "b")), overtaken},
+		"against the backfill":      {all(sends(15, 30, 50), reads("g", "b", "a"), applies("a", "b")), overtaken},
+		"another group's backfill":  {all(sends(15, 30, 50), reads("x", "b", "a"), applies("b", "a")), overtaken},
+		"sent before the write":     {all(sends(15, 19, 50), reads("g", "b", "a"), applies("b", "a")), overtaken},
+		"due after the write":       {all(sends(25, 50, 30), reads("g", "a", "b"), applies("a", "b")), overtaken},
+		"neither is scheduled":      {all(sends(0, 30, 50), reads("g", "b", "a"), applies("b", "a")), overtaken},
+	})
+}

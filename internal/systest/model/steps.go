@@ -192,6 +192,6 @@ func (c *checker) holds(o, s *story, from, to Time) bool {
 	repaired := c.setBackBetween(o.write.Begin, to) || c.unplaced(o, to) || slices.Contains(c.Lost, o.ID) || slices.Contains(c.Lost, s.ID)
 	// If o is older than the history of a backfill, the group has it only as a live event. All past events of
 	// the key are in front of it, even if it is unreadable and becomes a dead letter before they are read.
-	behindPast := o.optional() && !o.past && s.past
+	behindPast := o.optional() && o.past == 0 && s.past != 0
 	return !applied && !removed && !stale && !lateCopy && !repaired && !behindPast
 }
