@@ -155,6 +155,36 @@ func TestCommandsLookUpTwentyDistantTopicsTogether(t *testing.T) {
 	})
 }
 
+// A comparison of services identifies each topic twice, and has 20 seconds for all.
+func TestIdentifyListsNoTopicThatItHasSeen(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b, needs := fakeaws.New(), needsOfTopics(20)
+		s := driver(b)().(*sqs.Settings)
+		s.Fanout = "sns"
+		if err := s.CreateMissing(t.Context(), needs); err != nil {
+			t.Fatal(err)
+		}
+		tr, err := s.Open(t.Context(), needsOfTopics(0))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer tr.Close()
+		before := b.Calls()["ListTopics"]
+		for _, sub := range needs.Subscriptions {
+			for _, group := range []string{sub.Group, ""} {
+				id, err := tr.(transport.Identifier).Identify(t.Context(), sub.Topic, group)
+				if err != nil || !strings.HasSuffix(id.Topic, ":"+sub.Topic+".fifo") {
+					t.Errorf("got %+v and %v, want the ARN of %s", id, err, sub.Topic)
+				}
+			}
+		}
+		if pages := b.Calls()["ListTopics"] - before; pages > 55 {
+			t.Errorf("got %d pages of topics, want at most 55, because each listing must reach a new page", pages)
+		}
+	})
+}
+
 func TestTwentySlowLookupsBeginInASecond(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

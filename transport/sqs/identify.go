@@ -1,6 +1,7 @@
 package sqs
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -42,7 +43,7 @@ func (t *Transport) identify(ctx context.Context, topic, group string) (id trans
 	if id.Topic = id.Group; !fansOut {
 		return id, nil
 	}
-	arn := t.knownARN(topic)
+	arn := cmp.Or(t.knownARN(topic), t.topics.seenARN(t.cfg.snsName(topic))) // a name always gets the same ARN
 	if arn == "" {
 		arn, err = t.findTopic(ctx, t.cfg.snsName(topic))
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -101,10 +102,18 @@ func (t *Transport) findTopic(ctx context.Context, name string) (string, error) 
 type topicList struct {
 	lock  chan struct{} // has room for one token
 	begun atomic.Int64  // the number of listings
+	seen  sync.Map      // the ARNs in all listings, by name
 
 	// The latest listing, which ends at the page with its caller's topic.
 	arns     map[string]string // by name
 	complete bool
+}
+
+// seenARN returns the ARN that any listing had for a name, or "". The topic may have been deleted since.
+func (l *topicList) seenARN(name string) string {
+	found, _ := l.seen.Load(name)
+	arn, _ := found.(string)
+	return arn
 }
 
 // find uses only a listing that has begun after the call, so its answer is never out of date.
@@ -129,7 +138,9 @@ func (l *topicList) find(ctx context.Context, client TopicClient, name string) (
 		}
 		for _, found := range out.Topics {
 			arn := aws.ToString(found.TopicArn)
-			l.arns[arn[strings.LastIndexByte(arn, ':')+1:]] = arn
+			listed := arn[strings.LastIndexByte(arn, ':')+1:]
+			l.arns[listed] = arn
+			l.seen.Store(listed, arn)
 		}
 	}
 	return l.arns[name], nil
