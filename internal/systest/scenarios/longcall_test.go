@@ -61,12 +61,14 @@ func TestCallOutlastsAllTimeouts(t *testing.T) {
 					w.wantHealthy(p)
 				}
 			}
-			// The partition may have moved to the second process, which interrupts the call once.
+			w.await("both events have an end", func() bool {
+				c.answer() // also a call that is repeated only now
+				return ends(w) >= 2
+			})
+			// On a busy machine a process may lose its short lease, which interrupts the call once.
 			if live, redriven := c.calls("live"), c.calls("redriven"); live > 2 || redriven != 1 {
 				t.Fatalf("the live event has %d calls and the redriven one %d, want at most 2 and 1", live, redriven)
 			}
-			c.answer()
-			w.await("both events have an end", func() bool { return ends(w) >= 2 })
 			for _, p := range processes {
 				p.kill() // so that the count is final
 			}

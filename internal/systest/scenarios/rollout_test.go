@@ -53,6 +53,12 @@ func TestRolloutDisturbsNeitherCallsNorWatchers(t *testing.T) {
 			c.start("fourth")
 			await.Work(callTakes + 10*time.Second)
 			c.writing.Lock()
+			if w.broker == pubSub {
+				// The relay sends a row again whose mark is lost. Without order, that copy does not wait for the running call.
+				w.await("the relay has marked its rows", func() bool {
+					return w.count(`SELECT count(*) FROM seambus_outbox WHERE published_at IS NULL`) == 0
+				})
+			}
 			database.Cut()
 			must(t, changeServer())
 			await.Work(3 * time.Second)

@@ -74,6 +74,7 @@ subscriptions: {entries/ledger: {concurrency: %d, timeout: 1h, retry: {max_attem
 			l.beginImport()
 			behind := l.passImport()
 
+			l.awaitRenewals(len(all))
 			sick := l.importer(all)
 			t.Logf("process %s loses its database", sick.name)
 			sick.database.Cut()
@@ -263,6 +264,16 @@ func (l *ledger) fillPlaces(healthy []*process) {
 		l.auditor.allow(account, l.recorded[account])
 	}
 	l.awaitBooked("all other keys are done", others)
+}
+
+// awaitRenewals waits until so many processes have reported since the latest start. The status names a process
+// that has not for only three minutes, because the new one may have replaced it.
+func (l *ledger) awaitRenewals(processes int) {
+	l.t.Helper()
+	l.await("each process renews its summary", func() bool {
+		return processes == l.count(`SELECT count(*) FROM seambus_rates, json_each(CAST(shares AS json))
+WHERE grp LIKE '%/failing' AND CAST(value->'renewal'->>'until' AS timestamptz) > now() + interval '1 hour'`)
+	})
 }
 
 // wantNamed waits until the status names the sick process. It must not name a healthy one.
