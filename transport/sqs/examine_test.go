@@ -156,7 +156,7 @@ func TestCommandsLookUpTwentyDistantTopicsTogether(t *testing.T) {
 }
 
 // A comparison of services identifies each topic twice, and has 20 seconds for all.
-func TestIdentifyListsNoTopicThatItHasSeen(t *testing.T) {
+func TestIdentifyUsesEarlierListingsOfTopics(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		b, needs := fakeaws.New(), needsOfTopics(20)

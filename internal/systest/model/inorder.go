@@ -55,13 +55,15 @@ func (s *story) before(o *story) bool {
 	switch {
 	case s.SnapshotFor != "" || o.SnapshotFor != "":
 		return false
-	case s.Due == 0 && s.place < o.place:
+	case s.recordedBefore(o):
 		return true
-	case s.concurrentWith(o) && s.past+o.past != 0:
+	case s.concurrentWith(o) && !o.recordedBefore(s) && s.past+o.past != 0:
 		return s.past != 0 && (o.past == 0 || s.past < o.past)
 	}
 	return s.Due+o.Due != 0 && s.sent != nil && o.sent != nil && s.sent[0] < o.sent[0]
 }
+
+func (s *story) recordedBefore(o *story) bool { return s.Due == 0 && s.place < o.place }
 
 // mayFollow reports whether a redrive allows s after the later event o. A plain redrive must be
 // refused if the group knows by then that o is newer.

@@ -79,7 +79,12 @@ func TestABackfillDecidesTheOrderOnlyOfConcurrentEvents(t *testing.T) {
 			}
 		}
 	}
+	scheduledLater := func(h *History) { // b is scheduled before the producer of a has the answer to its COMMIT
+		h.Writes[0].Committed, h.Writes[1].Events[0].Due, h.Sends = 25, 15, []Send{{30, "a"}, {50, "b"}}
+	}
 	checkCases(t, map[string]ruleCase{
+		"recorded first":            {all(scheduledLater, reads("g", "b"), applies("a", "b")), ""},
+		"recorded first, read last": {all(scheduledLater, reads("g", "b", "a"), applies("b", "a")), overtaken},
 		"the relay commits late":    {all(sends(15, 50, 30), reads("g", "a", "b"), applies("a", "b")), ""},
 		"the producer commits late": {all(sends(15, 30, 50), reads("g", "b", "a"), applies("b", "a")), ""},
 		"past before live":          {all(sends(15, 30, 50), reads("g", "b"), applies("b", "a")), ""},

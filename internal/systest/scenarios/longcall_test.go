@@ -65,12 +65,12 @@ func TestCallOutlastsAllTimeouts(t *testing.T) {
 				c.answer() // also a call that is repeated only now
 				return ends(w) >= 2
 			})
-			// On a busy machine a process may lose its short lease, which interrupts the call once.
+			for _, p := range processes {
+				p.kill() // so that the counts are final
+			}
+			// If the broker stalls for longer than the short lease, the process interrupts the call and gives its attempt back.
 			if live, redriven := c.calls("live"), c.calls("redriven"); live > 2 || redriven != 1 {
 				t.Fatalf("the live event has %d calls and the redriven one %d, want at most 2 and 1", live, redriven)
-			}
-			for _, p := range processes {
-				p.kill() // so that the count is final
 			}
 			wantLabels(w, 2)
 		},

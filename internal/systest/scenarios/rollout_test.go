@@ -27,7 +27,8 @@ const callTakes = 20 * time.Second
 func TestRolloutDisturbsNeitherCallsNorWatchers(t *testing.T) {
 	scenario{
 		title: "Three processes have a cache, and begin a call of 20 s for a new key each second. They go through a rollout, a scale-out to four, and a simulated " +
-			"restart of the database of 3 s: no call is repeated. The figures are the repeated calls, the longest wait of an event for its call, and the answers " +
+			"restart of the database of 3 s: no call is repeated. On Redis this needs an idle relay at the restart. " +
+			"The figures are the repeated calls, the longest wait of an event for its call, and the answers " +
 			"whose price was replaced more than 3 s before.",
 		yaml:    "drain_timeout: 2m\nwatch: [prices]\nsubscriptions: {labels/shipping: {concurrency: 500, timeout: 2m}}",
 		slow:    []string{"sql", "Kafka", "NATS", "RabbitMQ", "SQS", "SNS", pubSub},
@@ -54,7 +55,7 @@ func TestRolloutDisturbsNeitherCallsNorWatchers(t *testing.T) {
 			await.Work(callTakes + 10*time.Second)
 			c.writing.Lock()
 			if w.broker == pubSub {
-				// The relay sends a row again whose mark is lost. Without order, that copy does not wait for the running call.
+				// If a row's mark is lost, the relay sends it again. Without order, that copy does not wait for the running call.
 				w.await("the relay has marked its rows", func() bool {
 					return w.count(`SELECT count(*) FROM seambus_outbox WHERE published_at IS NULL`) == 0
 				})

@@ -266,8 +266,8 @@ func (l *ledger) fillPlaces(healthy []*process) {
 	l.awaitBooked("all other keys are done", others)
 }
 
-// awaitRenewals waits until so many processes have reported since the latest start. The status names a process
-// that has not for only three minutes, because the new one may have replaced it.
+// awaitRenewals waits until so many processes have reported since the latest start. A start shortens the time in
+// which the status names the others from a day to three minutes. Their next report restores the day.
 func (l *ledger) awaitRenewals(processes int) {
 	l.t.Helper()
 	l.await("each process renews its summary", func() bool {
