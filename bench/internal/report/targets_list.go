@@ -42,14 +42,15 @@ func headline() []target {
 
 // distantTargets returns the targets of Kafka and SQS at a distance of 20 ms.
 func distantTargets() []target {
+	const busy = "Seambus and the servers use up both cores, while Watermill waits for the broker. So slow cores lower the ratio"
 	return []target{
 		{text: "A backlog on SQS with 100 keys and calls of 200 ms: share of the rate that 64 calls allow", figure: figures["sqs.share"], least: 0.85},
 		{text: "Longest wait of another key behind 15,000 events of one key on SQS, ms", figure: figures["busy key.SQS"], most: 1000},
 		{text: "The same on Kafka", figure: figures["busy key.Kafka"], most: 1000},
-		{text: "Whole path through Kafka, relative to Watermill with eight forwarders", figure: figures["distant.Kafka/eight"], least: 2.9},
-		{text: "The same with one forwarder", figure: figures["distant.Kafka/watermill"], least: 15},
-		{text: "Whole path through SQS, relative to Watermill with eight forwarders", figure: figures["distant.SQS/eight"], least: 2.1},
-		{text: "The same with one forwarder", figure: figures["distant.SQS/watermill"], least: 13},
+		{text: "Whole path through Kafka, relative to Watermill with eight forwarders", figure: figures["distant.Kafka/eight"], least: 2.9, cause: busy},
+		{text: "The same with one forwarder", figure: figures["distant.Kafka/watermill"], least: 15, cause: busy},
+		{text: "Whole path through SQS, relative to Watermill with eight forwarders", figure: figures["distant.SQS/eight"], least: 2.1, cause: busy},
+		{text: "The same with one forwarder", figure: figures["distant.SQS/watermill"], least: 13, cause: busy},
 	}
 }
 
