@@ -55,6 +55,7 @@ tool*) for last; do :; done; command -v "$last" ;;
 *" test "*) echo "$OUTPUT"; echo "tested on <$SEAMBUS_TEST_POSTGRES_URL> with $*"; exit "${STATUS:-0}" ;;
 esac`,
 	"golangci-lint": "echo linted",
+	"getconf":       "echo ${PROCESSORS:-8}",
 }
 
 // onMacOS runs a copy of the scripts with fakePrograms and with only a few other programs.
@@ -127,6 +128,19 @@ func TestMakeTestLetsGoKeepResultsAndLeavesOutMostOfWhatIsNotTheProduct(t *testi
 		out = regexp.MustCompile(`-gcflags=\S+ -dwarf=false `).ReplaceAllString(out, "")
 		if err != nil || !strings.Contains(out, want) || strings.Contains(out, "-exec") {
 			t.Errorf("with %s: got %v, want %q and no -exec in:\n%s", setting, err, want, out)
+		}
+	}
+}
+
+func TestMakeTestCompilesLessAtOnceOnASmallMachine(t *testing.T) {
+	for settings, want := range map[string]string{
+		"PROCESSORS=2 FREE=400": `-p 4 .*-dwarf=false -c=1 example`,
+		"PROCESSORS=3 FREE=400": `-p 8 .*-dwarf=false example`,
+		"PROCESSORS=2 FREE=399": `-p 2 -parallel 3 -gcflags`,
+	} {
+		out, err := onMacOS(t, settings+" scripts/test quick", "SEAMBUS_TEST_POSTGRES_URL=postgres://own")
+		if err != nil || !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("with %s: got %v, want %q in:\n%s", settings, err, want, out)
 		}
 	}
 }
