@@ -6,7 +6,7 @@
 // out all stored retentions. It deletes in small transactions, so handlers do not wait long for it.
 //
 // Read the files in this order: sweep.go has the loop and the steps of one sweep; retention.go says
-// which retention applies to a subscription; ids.go deletes ids and counts of attempts; expire.go
-// removes parked events and versions; server.go warns after a failover; renamed.go warns of a group
-// that may be renamed.
+// which retention applies to a subscription; settings.go stores retentions and types, also at a stop;
+// ids.go deletes ids and counts of attempts; expire.go removes parked events and versions; server.go
+// warns after a failover; renamed.go warns of a group that may be renamed.
 package sweep

@@ -2,11 +2,11 @@ package sweep
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/seambus/seambus/internal/consume"
@@ -17,8 +17,9 @@ import (
 // Served is the set of subscriptions for which the program uses an inbox. Its zero value is empty
 // and ready to use. It is safe for concurrent use.
 type Served struct {
-	all   sync.Map // keys are inboxstore.Subscription
-	types sync.Map // consume.Types by inboxstore.Subscription
+	all   sync.Map     // keys are inboxstore.Subscription
+	types sync.Map     // consume.Types by inboxstore.Subscription
+	added atomic.Int64 // rises after each new key of all
 	once  sync.Once
 	grown chan struct{}
 }
@@ -30,6 +31,7 @@ func (s *Served) Add(group, topic string) {
 		return
 	}
 	s.all.Store(inboxstore.Subscription{Group: group, Topic: topic}, nil)
+	s.added.Add(1)
 	select {
 	case s.changed() <- struct{}{}:
 	default:
@@ -179,44 +181,4 @@ func longest(all []inboxstore.Retention) inboxstore.Retention {
 		l.ExpireVersions = l.ExpireVersions && r.ExpireVersions
 	}
 	return l
-}
-
-// storeTypes stores the types of the subscriptions that have a row among the retentions.
-func (s *Sweeper) storeTypes(ctx context.Context, r *retentions) (err error) {
-	if !r.stored {
-		return nil
-	}
-	asking, cancel := context.WithTimeout(ctx, sweepPatience)
-	defer cancel()
-	for sub, t := range s.cfg.Served.types.Range {
-		err = errors.Join(err, s.cfg.Store.UpdateTypes(ctx, sub.(inboxstore.Subscription), t.(consume.Types).Measured(asking).After))
-	}
-	return err
-}
-
-const (
-	// stopPatience limits how long confirmTypes delays a shutdown.
-	stopPatience = 2 * time.Second
-	// sweepPatience limits how long the broker delays a sweep. Without its answer, verify knows less.
-	sweepPatience = 10 * time.Second
-)
-
-// confirmTypes stores that this process has ignored its types until now. Otherwise, if the next release
-// handles such a type, the events since the last sweep would look like those that a restore has lost.
-func (s *Sweeper) confirmTypes(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopPatience)
-	defer cancel()
-	asking, stopAsking := context.WithTimeout(ctx, stopPatience/2)
-	defer stopAsking()
-	for sub, value := range s.cfg.Served.types.Range {
-		t := value.(consume.Types)
-		if !t.Ignores() {
-			continue
-		}
-		err := s.cfg.Store.UpdateTypes(ctx, sub.(inboxstore.Subscription), t.Measured(asking).Confirm)
-		if err != nil && dialect.TroubleOf(err) != dialect.Denied { // each sweep reports missing rights
-			s.cfg.Log.Get().WarnContext(ctx, "ignored types not stored at shutdown", slog.Any("error", err))
-			return
-		}
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
@@ -50,7 +51,10 @@ type Config struct {
 }
 
 // Sweeper deletes what is past its retention. It is safe for concurrent use.
-type Sweeper struct{ cfg Config }
+type Sweeper struct {
+	cfg     Config
+	covered atomic.Int64 // the value of Served.added for which the settings are stored
+}
 
 // New returns a sweeper. It sends no request.
 func New(cfg Config) *Sweeper { return &Sweeper{cfg: cfg} }
@@ -58,7 +62,7 @@ func New(cfg Config) *Sweeper { return &Sweeper{cfg: cfg} }
 // Run sweeps at once, at every interval, and after a subscription was added. It logs errors, and
 // returns when ctx ends.
 func (s *Sweeper) Run(ctx context.Context) {
-	defer s.confirmTypes(ctx)
+	defer s.storeAtStop(ctx)
 	if s.cfg.Store.Shared() {
 		var watcher sync.WaitGroup
 		defer watcher.Wait()
@@ -107,18 +111,17 @@ func (s *Sweeper) Run(ctx context.Context) {
 func (s *Sweeper) Sweep(ctx context.Context) (int64, error) { return s.sweep(ctx, false) }
 
 func (s *Sweeper) sweep(ctx context.Context, starting bool) (int64, error) {
-	r, err := s.retentions(ctx, starting)
-	if err != nil {
-		return 0, sweepError("store retentions", err)
+	r, settingsErr := s.storeSettings(ctx, starting, sweepPatience)
+	if r == nil {
+		return 0, settingsErr
 	}
 	if s.cfg.PastKeysDenied != nil {
 		s.cfg.Log.Get().WarnContext(ctx, "old events may follow a backfill: grant SELECT and DELETE on seambus_past_keys, SELECT on seambus_backfills, and restart",
 			slog.Any("error", s.cfg.PastKeysDenied))
 	}
-	typesErr := s.storeTypes(ctx, r)
 	ids, err := s.sweepIDs(ctx, r)
 	return ids, cmp.Or( // a step that fails does not stop the others
-		sweepError("store types", typesErr),
+		settingsErr,
 		sweepError("sweep ids", err),
 		sweepError("sweep attempts", s.sweepAttempts(ctx, r)),
 		sweepError("group dead letters", untilNone(func() (int64, error) { return s.cfg.Store.FindCauses(ctx, batchSize) })),

@@ -72,3 +72,17 @@
   package: bus/pgxbus
   test: TestRemedyOfTheLogPreventsDeadlocksOfCounters
   level: all
+
+- promise: A service that stops before its first sweep stores the settings of its groups.
+  file: inbox/internal/sweep/settings.go
+  old: 'if s.covered.Load() < s.cfg.Served.added.Load() {'
+  new: 'if false {'
+  package: inbox
+  test: TestAStopBeforeTheSweepStillStoresTheSettings
+
+- promise: A service that stops does not replace the settings of its next release.
+  file: inbox/internal/sweep/settings.go
+  old: s.covered.Store(added)
+  new: _ = added
+  package: inbox
+  test: TestAStopKeepsTheSettingsOfTheNextRelease

@@ -1,0 +1,81 @@
+package sweep
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+)
+
+const (
+	// stopPatience limits how long storeAtStop delays a shutdown.
+	stopPatience = 2 * time.Second
+	// sweepPatience limits how long the broker delays a sweep. Without its answer, verify knows less.
+	sweepPatience = 10 * time.Second
+)
+
+// storeSettings stores the retentions and the types of this inbox's subscriptions, and waits for the
+// broker for at most patience. It returns the retentions of all subscriptions, also if only the types fail.
+func (s *Sweeper) storeSettings(ctx context.Context, starting bool, patience time.Duration) (*retentions, error) {
+	added := s.cfg.Served.added.Load()
+	r, err := s.retentions(ctx, starting)
+	if err != nil {
+		return nil, sweepError("store retentions", err)
+	}
+	if r.stored {
+		if err := s.storeTypes(ctx, patience); err != nil {
+			return r, sweepError("store types", err)
+		}
+	}
+	s.covered.Store(added)
+	return r, nil
+}
+
+// storeTypes stores the types of the subscriptions that have a row among the retentions.
+func (s *Sweeper) storeTypes(ctx context.Context, patience time.Duration) (err error) {
+	asking, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	for sub, t := range s.cfg.Served.types.Range {
+		err = errors.Join(err, s.cfg.Store.UpdateTypes(ctx, sub.(inboxstore.Subscription), t.(consume.Types).Measured(asking).After))
+	}
+	return err
+}
+
+// storeAtStop stores the settings if no sweep has done so. Without them, the status and verify cannot judge
+// the group, and other services sweep its ids with their retention. It does not store them a second time,
+// because the next release may have replaced them.
+func (s *Sweeper) storeAtStop(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopPatience)
+	defer cancel()
+	var err error
+	if s.covered.Load() < s.cfg.Served.added.Load() {
+		_, err = s.storeSettings(ctx, false, stopPatience/2)
+	} else {
+		err = s.confirmTypes(ctx, stopPatience/2)
+	}
+	if err != nil {
+		s.cfg.Log.Get().WarnContext(ctx, "settings of groups not stored at shutdown", slog.Any("error", err))
+	}
+}
+
+// confirmTypes stores that this process has ignored its types until now. Otherwise, if the next release
+// handles such a type, the events since the last sweep would look like those that a restore has lost.
+func (s *Sweeper) confirmTypes(ctx context.Context, patience time.Duration) error {
+	asking, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	for sub, value := range s.cfg.Served.types.Range {
+		t := value.(consume.Types)
+		if !t.Ignores() {
+			continue
+		}
+		err := s.cfg.Store.UpdateTypes(ctx, sub.(inboxstore.Subscription), t.Measured(asking).Confirm)
+		if err != nil && dialect.TroubleOf(err) != dialect.Denied { // each sweep reports missing rights
+			return err
+		}
+	}
+	return nil
+}
