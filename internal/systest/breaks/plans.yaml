@@ -29,3 +29,11 @@
   package: internal/store/outboxstore
   test: TestFloorHidesNoScheduledEvent
   level: all
+
+- promise: A plan that was made for a few parked events does not read all of them later.
+  file: internal/store/inboxstore/parked.go
+  old: 'event_id = $3 {noscan seq}'
+  new: 'event_id = $3'
+  package: internal/store/inboxstore
+  test: TestParkingKeepsPlansThatSuitAGrowingTable
+  level: all

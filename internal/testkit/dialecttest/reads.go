@@ -86,9 +86,7 @@ func (d Database) CostOf(tb testing.TB, db *sql.DB, task func()) Cost {
 	d.vacuum(tb, db)
 	var reads, blocks [8]int64
 	for i := range reads {
-		before := d.blocksSoFar(tb, db)
-		reads[i] = d.Reads(tb, db, task)
-		blocks[i] = d.blocksSoFar(tb, db) - before
+		blocks[i] = d.Blocks(tb, db, func() { reads[i] = d.Reads(tb, db, task) })
 	}
 	ofBothPlans := func(calls [8]int64) int64 { return max(slices.Min(calls[:5]), slices.Min(calls[5:])) }
 	return Cost{ofBothPlans(reads), ofBothPlans(blocks)}
@@ -129,6 +127,15 @@ WHERE relnamespace = CAST(current_schema() AS regnamespace) AND relkind = 'r' AN
 		}
 		return !tables.Valid
 	})
+}
+
+// Blocks returns how many blocks PostgreSQL uses while fn runs, and zero on other databases. db must be
+// limited to one connection.
+func (d Database) Blocks(tb testing.TB, db *sql.DB, fn func()) int64 {
+	tb.Helper()
+	before := d.blocksSoFar(tb, db)
+	fn()
+	return d.blocksSoFar(tb, db) - before
 }
 
 func (d Database) blocksSoFar(tb testing.TB, db *sql.DB) (sum int64) {

@@ -1,0 +1,67 @@
+package inboxstore_test
+
+import (
+	"crypto/rand"
+	"database/sql"
+	"testing"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/db/dialect"
+	store "github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+)
+
+// The table of parked events is nearly empty until an incident or a repair fills it. A session of
+// PostgreSQL keeps the plans that it has made before.
+func TestParkingKeepsPlansThatSuitAGrowingTable(t *testing.T) {
+	t.Parallel()
+	const grow = `INSERT INTO seambus_parked (event_id, ` + copied + `)
+SELECT gen_random_uuid(), ` + copied + ` FROM (SELECT * FROM seambus_parked LIMIT 1) one, generate_series(1, 8000)`
+	for name, analyzed := range map[string]bool{"new": false, "analyzed": true} {
+		t.Run(name, func(t *testing.T) {
+			d := dialecttest.PostgresAlone(t, "plans")
+			db := d.Migrated(t, dialect.SetInbox)
+			db.SetMaxOpenConns(1)
+			d.Exec(t, db, `ALTER TABLE seambus_parked SET (autovacuum_enabled = off)`)
+			of, err := dialect.For(db)
+			check(t, err)
+			s, err := store.Open(t.Context(), db, of, sql.LevelDefault)
+			check(t, err)
+			park := func() { parkTwice(t, s, db) }
+			for range 3 {
+				park()
+			}
+			if analyzed {
+				d.Analyze(t, db)
+			}
+			dialecttest.WantKeptPlans(t, db, park)
+			small := d.Blocks(t, db, park)
+			d.Exec(t, db, grow)
+			// The indexes have become deeper, and one of the calls may split their pages.
+			if large := min(d.Blocks(t, db, park), d.Blocks(t, db, park), d.Blocks(t, db, park)); large > 3*small {
+				t.Errorf("%d blocks in the large table and %d in the small one, want at most three times as many", large, small)
+			}
+		})
+	}
+}
+
+// parkTwice parks a new event and its copy, looks for it, and makes it a dead letter.
+func parkTwice(t *testing.T, s *store.Store, db *sql.DB) {
+	t.Helper()
+	ctx := t.Context()
+	p := &store.Parked{Lane: "k", State: "held"}
+	p.DeadLetter = event.DeadLetter{Group: "search", Topic: "orders", ID: rand.Text(), Message: new(message.Message)}
+	tx, err := db.BeginTx(ctx, nil)
+	check(t, err)
+	defer func() { check(t, tx.Commit()) }()
+	check(t, s.Append(ctx, tx, p))
+	check(t, s.Append(ctx, tx, p))
+	_, err = s.Find(ctx, tx, p.Event())
+	check(t, err)
+	_, _, err = s.Died(ctx, tx, p.Event())
+	check(t, err)
+	p.State = "dead"
+	check(t, s.Put(ctx, tx, p))
+}
