@@ -18,13 +18,8 @@ const (
 func addSaga(w *world) {
 	separateBroker(w)
 	w.groups = append(w.groups, sagaGroup)
-	switch w.transport {
-	case plainSQS:
+	if w.transport == plainSQS {
 		w.groups = []string{sagaGroup}
-	case "SQS":
-		// The backup lacks two rounds of deadlines, which take a minute each. At the full rate the three
-		// groups would have 10,000 events to catch up, and their wait would measure the machine's speed.
-		w.variables = []string{"SERVICE_SPARSE=true"}
 	}
 }
 

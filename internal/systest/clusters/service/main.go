@@ -88,13 +88,9 @@ func run(name, file string) error {
 func produce(load context.Context, stack *config.Stack, name string) {
 	var writers sync.WaitGroup
 	for k := range keys {
-		key, period := fmt.Sprint(name, "-", k), keys*pace
-		if sparse && !hasDeadline(key) {
-			period *= 4
-		}
 		writers.Go(func() {
-			for ticks := time.Tick(period); load.Err() == nil; <-ticks {
-				if err := write(stack, key, k%2 == 0 && slices.Contains(groups, writesGroup)); err != nil {
+			for ticks := time.Tick(keys * pace); load.Err() == nil; <-ticks {
+				if err := write(stack, fmt.Sprint(name, "-", k), k%2 == 0 && slices.Contains(groups, writesGroup)); err != nil {
 					log.Info("service: write failed", "error", err)
 				}
 			}

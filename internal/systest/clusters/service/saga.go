@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/seambus/seambus/config"
@@ -15,7 +16,7 @@ func registerSaga(stack *config.Stack) error {
 	type instance = saga.Instance[struct{}]
 	return saga.Saga[struct{}]{Name: sagaGroup, Steps: []saga.Step[struct{}]{
 		saga.Start(orders, changed.PartitionKey, func(ctx context.Context, in *instance, e changed) error {
-			if hasDeadline(e.Key) {
+			if strings.HasSuffix(e.Key, "0") {
 				in.SetDeadline("remind", in.Time().Add(time.Second))
 			}
 			return insert(ctx, inbox.Tx(ctx), "effects", sagaGroup, e)

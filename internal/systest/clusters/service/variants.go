@@ -26,8 +26,6 @@ var (
 	delayedKeys = strings.Fields(os.Getenv("SERVICE_DELAYED_KEYS"))
 	// slow is true if each call in the single groups takes slowCall.
 	slow = os.Getenv("SERVICE_SLOW") != ""
-	// sparse is true if the keys without a deadline get a quarter of their events.
-	sparse = os.Getenv("SERVICE_SPARSE") != ""
 	// largeKey is a key whose events have more than 32 kB.
 	largeKey = os.Getenv("SERVICE_LARGE_KEY")
 	// hasVersions is true if the events are of the type counted.
@@ -35,8 +33,6 @@ var (
 	// countsIDs is true if their ids are built from their versions.
 	countsIDs = os.Getenv("SERVICE_COUNTED_IDS") != ""
 )
-
-func hasDeadline(key string) bool { return strings.HasSuffix(key, "0") }
 
 var orders = newTopic()
 
