@@ -2,11 +2,13 @@ package inbox_test
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -53,4 +55,16 @@ func TestAStopKeepsTheSettingsOfTheNextRelease(t *testing.T) {
 			t.Errorf("ids are kept for %d ns, want %v", got, inbox.DefaultRetention)
 		}
 	})
+}
+
+func TestASimulatedCrashStoresNoSettings(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, 1)
+	subscribeAsBus(t, b.in, "orders")
+	ctx, stop := context.WithCancel(crash.With(t.Context(), func(context.Context, crash.Point) error { return errors.New("crashed") }))
+	stop()
+	must(t, b.in.Run(ctx))
+	if got := one[int](t, b.db, `SELECT count(*) FROM seambus_retentions`); got != 0 {
+		t.Errorf("%d subscriptions have stored their settings, want none", got)
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 )
@@ -19,7 +20,8 @@ const (
 )
 
 // storeSettings stores the retentions and the types of this inbox's subscriptions, and waits for the
-// broker for at most patience. It returns the retentions of all subscriptions, also if only the types fail.
+// broker for at most patience. It returns the retentions of all subscriptions even if storing the types
+// fails, and nil after other errors.
 func (s *Sweeper) storeSettings(ctx context.Context, starting bool, patience time.Duration) (*retentions, error) {
 	added := s.cfg.Served.added.Load()
 	r, err := s.retentions(ctx, starting)
@@ -45,10 +47,13 @@ func (s *Sweeper) storeTypes(ctx context.Context, patience time.Duration) (err e
 	return err
 }
 
-// storeAtStop stores the settings if no sweep has done so. Without them, the status and verify cannot judge
-// the group, and other services sweep its ids with their retention. It does not store them a second time,
-// because the next release may have replaced them.
+// storeAtStop stores the settings in place of a sweep that was due for a new subscription. Without them, the
+// status and verify cannot judge the group, and other services do not know its retentions. If no such sweep
+// was due, it only confirms the types, because the next release may have replaced the settings.
 func (s *Sweeper) storeAtStop(ctx context.Context) {
+	if crash.At(ctx, crash.Stopping) != nil {
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopPatience)
 	defer cancel()
 	var err error

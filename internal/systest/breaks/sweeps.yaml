@@ -80,7 +80,7 @@
   package: inbox
   test: TestAStopBeforeTheSweepStillStoresTheSettings
 
-- promise: A service that stops does not replace the settings of its next release.
+- promise: A service that stops after its first sweep does not replace the settings of its next release.
   file: inbox/internal/sweep/settings.go
   old: s.covered.Store(added)
   new: _ = added
