@@ -55,8 +55,11 @@ func NewHealth(db *sql.DB, stop <-chan struct{}) *Health {
 // Begin is called before a check. Pass the check's error to explain. If the check has timed out in a
 // full pool, explain returns an error that wraps [ErrFull], unless the database is known not to
 // answer. It returns other errors unchanged, and does not block.
+//
+// Checks that run together share one explain, so that they agree even if the ping ends between them.
 func (h *Health) Begin() (explain func(err error, timedOut bool) error) {
 	full, waits := h.conns.Full(), h.conns.waits()
+	known := sync.OnceValue(func() error { return h.failure }) // called with the lock
 	return func(err error, timedOut bool) error {
 		// Under load a connection is free for a moment whenever it passes to the next caller.
 		queued := full || h.conns.Full() || h.conns.allOpen() && h.conns.waits() > waits
@@ -70,8 +73,8 @@ func (h *Health) Begin() (explain func(err error, timedOut bool) error) {
 			h.pinging = true
 			go h.ping()
 		}
-		if h.failure != nil {
-			return fmt.Errorf("the pool is full, and the database has failed: %w", h.failure)
+		if failure := known(); failure != nil {
+			return fmt.Errorf("the pool is full, and the database has failed: %w", failure)
 		}
 		return fmt.Errorf("%w: all %d connections are in use, so the check got none in time", ErrFull, h.conns.Size())
 	}

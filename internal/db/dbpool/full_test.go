@@ -111,3 +111,29 @@ func TestPingOfAPoolWithoutAConnectorWaitsInItsQueue(t *testing.T) {
 		}
 	})
 }
+
+func TestChecksThatBeginTogetherAgreeAboutAFullPool(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		server := new(freezing)
+		db, _ := poolOfOne(t, server)
+		dbpool.NoteConnector(db, server)
+		held, err := db.Conn(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer held.Close()
+		server.frozen.Store(true)
+		h := dbpool.NewHealth(db, t.Context().Done())
+		explain := h.Begin()
+		for _, part := range []string{"outbox", "inbox"} {
+			if err := explain(context.DeadlineExceeded, true); !errors.Is(err, dbpool.ErrFull) {
+				t.Errorf("%s: got %v, want only a full pool", part, err)
+			}
+			await.Virtual(time.Minute) // the ping fails
+		}
+		if err := h.Begin()(context.DeadlineExceeded, true); err == nil || errors.Is(err, dbpool.ErrFull) {
+			t.Errorf("the next check: got %v, want the failure of the ping", err)
+		}
+	})
+}
