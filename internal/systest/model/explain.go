@@ -22,6 +22,9 @@ func Explain(h *History, v Violation) string {
 	for _, e := range h.PastEvents {
 		x.addf(x.about(e.Group, e.ID), e.At, "the backfill of %s reads %s", e.Group, e.ID)
 	}
+	for _, r := range h.Repaired {
+		x.addf(x.about(r.Group, r.ID), r.Begin, "a repair gives %s to %s, number %d", r.ID, r.Group, h.End.Numbers[r.ID])
+	}
 	for _, c := range h.Calls {
 		x.addf(x.about(c.Group, c.ID), c.Begin, "%s has %s until %s (attempt %d, batch %t): %s",
 			cmp.Or(c.Process, c.Group), c.ID, seconds(c.End), c.Attempt, c.Batch, c.Result)

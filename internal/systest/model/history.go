@@ -41,10 +41,10 @@ type History struct {
 	OtherFailed []Try
 	// Lost has the ids of events that the broker has lost, and that an operator has then repaired.
 	Lost []string
-	// Forced has the events that groups have got from a repair with --out-of-order.
-	Forced []Repaired
-	Twins  []Twin
-	Sagas  []Saga
+	// Repaired has the events that repairs have given to groups. Not all of them were lost.
+	Repaired []Repaired
+	Twins    []Twin
+	Sagas    []Saga
 	// MaxParkedSagaEvents is the highest number of a group's events in the inbox after the plan's last step.
 	MaxParkedSagaEvents int
 	// HeldRows is the highest number of held rows that was seen in the outbox. No rule needs it.
@@ -68,7 +68,12 @@ type History struct {
 }
 
 // Repaired is an event that a repair has given to a group.
-type Repaired struct{ Group, ID string }
+type Repaired struct {
+	Begin     Time // of the repair
+	Group, ID string
+	// Forced is true if the repair needed --out-of-order to pass an event from before the group.
+	Forced bool
+}
 
 // Group has the settings of a group. Each group handles all topics.
 type Group struct {

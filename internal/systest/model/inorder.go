@@ -31,7 +31,7 @@ func (c *checker) overtaking(s, o *story) string {
 		return ""
 	case !s.applied() && s.is(Waiting) && (s.leftOutOfBackfill() || c.snapshotBefore(s, o)): // the broker's copy is dropped in its turn
 		return ""
-	case c.placeLost(s, o), c.repairedByNumber(s, o), c.forcedPast(s, o):
+	case c.placeLost(s, o), c.repairedByNumber(s, o, o.group.Name, c.End.Effects[o.effects[0]].At), c.forcedPast(s, o):
 		return ""
 	case s.applied() && !s.mayFollow(o):
 		return "applied out of order"
@@ -74,23 +74,23 @@ func (s *story) mayFollow(o *story) bool {
 	})
 }
 
-// repairedByNumber reports whether a repair has rightly given the group o before s, although s was sent
-// first. That is so only if the two were concurrent, and the outbox has numbered o first: a relay sends
-// what has committed, and the lower number may commit later.
-func (c *checker) repairedByNumber(s, o *story) bool {
+// repairedByNumber reports whether a repair has rightly given o to a group by some time, in front of s,
+// although s was sent first. That is so only if the two were concurrent, and the outbox has numbered o
+// first: a relay sends what has committed, and the lower number may commit later. A repair may also give
+// an event that is not lost, but still waits on the broker.
+func (c *checker) repairedByNumber(s, o *story, group string, by Time) bool {
 	first, second := c.End.Numbers[o.ID], c.End.Numbers[s.ID]
-	if !s.concurrentWith(o) || first == 0 || first >= second {
-		return false
-	}
-	applied := c.End.Effects[o.effects[0]].At
-	return slices.Contains(c.Lost, o.ID) || c.afterSetBack(o, Lacks.all, func(v *Comparison, _ *Row) bool { return v.Begin < applied })
+	given := func(r Repaired) bool { return r.Group == group && r.ID == o.ID && r.Begin < by }
+	return s.concurrentWith(o) && first != 0 && first < second && slices.ContainsFunc(c.Repaired, given)
 }
 
 // forcedPast reports whether an operator has let o overtake s, which is older than its group. No repair
 // gives the group such an event, and a broker such as SQS does not say whether it will still deliver it.
 // So a repair refuses the key, and with --out-of-order it does not promise the order.
 func (c *checker) forcedPast(s, o *story) bool {
-	forced := func(m *story) bool { return slices.Contains(c.Forced, Repaired{m.group.Name, m.ID}) }
+	forced := func(m *story) bool {
+		return slices.ContainsFunc(c.Repaired, func(r Repaired) bool { return r.Forced && r.Group == m.group.Name && r.ID == m.ID })
+	}
 	return s.optional() && forced(o) && !forced(s)
 }
 

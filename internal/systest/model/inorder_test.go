@@ -5,6 +5,11 @@ import (
 	"testing"
 )
 
+// gives adds a repair of one event.
+func gives(group, id string, begin Time) change {
+	return func(h *History) { h.Repaired = append(h.Repaired, Repaired{Begin: begin, Group: group, ID: id}) }
+}
+
 func TestNoEventMayWaitBehindARepair(t *testing.T) {
 	repaired := func(h *History) { h.Lost = []string{"c"} }
 	third := func(h *History) { h.write(30, Event{Name: "c", ID: "c", Version: 3}) }
@@ -51,14 +56,14 @@ func TestARepairOutOfOrderMayOvertakeOnlyEventsFromBeforeTheGroup(t *testing.T) 
 	t.Parallel()
 	const overtaken = "applied out of order"
 	forces := func(group, id string) change {
-		return func(h *History) { h.Forced = append(h.Forced, Repaired{group, id}) }
+		return func(h *History) { h.Repaired = append(h.Repaired, Repaired{Group: group, ID: id, Forced: true}) }
 	}
 	swapped := applies("b", "a")
 	older := all(swapped, func(h *History) { h.Groups[0].From = 15 })
 	checkCases(t, map[string]ruleCase{
 		"older than the group":    {all(older, forces("g", "b")), ""},
 		"not older":               {all(swapped, forces("g", "b")), overtaken},
-		"plain repair":            {all(older, func(h *History) { h.Lost = []string{"b"} }), overtaken},
+		"plain repair":            {all(older, gives("g", "b", 60)), overtaken},
 		"repair of another event": {all(older, forces("g", "x")), overtaken},
 		"repair of another group": {all(older, forces("x", "b")), overtaken},
 		"repair of both events":   {all(older, forces("g", "a"), forces("g", "b")), overtaken},

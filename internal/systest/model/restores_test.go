@@ -59,13 +59,18 @@ func TestARepairOrdersOnlyConcurrentEventsByTheirNumbers(t *testing.T) {
 		return func(h *History) { h.Writes[0].Events[0].Due, h.Sends = at, []Send{{sent, "a"}, {50, "b"}} }
 	}
 	numbers := func(a, b int64) change { return func(h *History) { h.End.Numbers = map[string]int64{"a": a, "b": b} } }
-	repaired := func(h *History) { h.Lost = ids("a b") }
+	repaired := gives("g", "b", 60)
+	swapped := all(applies("b", "a"), due(15, 30), numbers(2, 1))
 	commits := func(at Time) change { return func(h *History) { h.Writes[1].Committed = at } }
 	checkCases(t, map[string]ruleCase{
 		"due during the commit":    {all(applies("b", "a"), due(25, 30), numbers(2, 1), repaired, commits(28)), ""},
 		"due after the commit":     {all(applies("b", "a"), due(25, 30), numbers(2, 1), repaired, commits(23)), "applied out of order"},
-		"concurrent":               {all(applies("b", "a"), due(15, 30), numbers(2, 1), repaired), ""},
-		"no repair":                {all(applies("b", "a"), due(15, 30), numbers(2, 1)), "applied out of order"},
+		"concurrent":               {all(swapped, repaired), ""},
+		"no repair":                {swapped, "applied out of order"},
+		"lost, but not repaired":   {all(swapped, func(h *History) { h.Lost = ids("b") }), "applied out of order"},
+		"repair of the other one":  {all(swapped, gives("g", "a", 60)), "applied out of order"},
+		"repair of another group":  {all(swapped, gives("x", "b", 60)), "applied out of order"},
+		"repair after the effect":  {all(swapped, gives("g", "b", 101)), "applied out of order"},
 		"against the numbers":      {all(applies("b", "a"), due(15, 30), numbers(1, 2), repaired), "applied out of order"},
 		"sent before the write":    {all(applies("b", "a"), due(15, 19), numbers(2, 1), repaired), "applied out of order"},
 		"due only after the write": {all(applies("b", "a"), due(25, 30), numbers(2, 1), repaired), "applied out of order"},

@@ -144,8 +144,7 @@ func (c *checker) watchedInOrder(events *checker, w Watcher) {
 		}
 		for _, o := range events.byKey[s.key()] {
 			overtakes := first[o.ID] != 0 && (at == 0 || first[o.ID] < at) && w.expects(o) && s.before(o)
-			byNumber := slices.Contains(c.Lost, o.ID) && (s.movedDuring(o) || o.movedDuring(s)) // see repairedByNumber
-			if overtakes && !byNumber {
+			if overtakes && !c.repairedByNumber(s, o, w.Copier, first[o.ID]) {
 				c.blameWatcher(w, s, InOrder, "watched out of order", ", overtaken by "+o.ID)
 				break
 			}

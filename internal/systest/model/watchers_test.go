@@ -31,6 +31,9 @@ func TestEachRuleOfWatchersCanBeBroken(t *testing.T) {
 	erasedUncopied := func(h *History) {
 		h.Watching.Copies, h.Erasures = h.Watching.Copies[1:], []Erasure{{Begin: 35, End: 38, Erased: []string{"a"}, Complete: true}}
 	}
+	concurrent := func(a, b int64) change { // a is due during the transaction of b
+		return func(h *History) { h.Writes[0].Events[0].Due, h.End.Numbers = 15, map[string]int64{"a": a, "b": b} }
+	}
 	const lacks, causeless, order = "watcher lacks an event and was not told", "watcher told without a cause", "watched out of order"
 	for name, c := range map[string]struct {
 		rule   string
@@ -51,6 +54,9 @@ func TestEachRuleOfWatchersCanBeBroken(t *testing.T) {
 		"erased, and told":         {"", all(watches(5, "b"), erasedUncopied, told("p", "t", 36))},
 		"erased, and not told":     {lacks, all(watches(5, "b"), erasedUncopied)},
 		"out of order":             {order, watches(5, "b", "a")},
+		"repaired by the numbers":  {"", all(watches(5, "b", "a"), concurrent(2, 1), gives("w", "b", 35))},
+		"against the numbers":      {order, all(watches(5, "b", "a"), concurrent(1, 2), gives("w", "b", 35))},
+		"repair of the service":    {order, all(watches(5, "b", "a"), concurrent(2, 1), gives("g", "b", 35))},
 		"earlier event comes late": {"", watches(31, "b", "a")},
 		"missed event comes late":  {"", all(watches(5, "b", "a"), keyMissing, told("p", "t", 51))},
 		"rolled back":              {"watcher got an event that was not published", watches(5, "a", "b", "c")},

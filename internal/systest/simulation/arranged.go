@@ -84,6 +84,19 @@ func RepairOfAnEventThatADueOneHasPassed() *Plan {
 	return arranged(single, nil, lossBehindDueEvent{})
 }
 
+// RestoreWhileConcurrentEventsWait returns a plan for a server. A scheduled event is sent while a transaction
+// of its key is open. Both events still wait on the broker when the operator repairs the group.
+func RestoreWhileConcurrentEventsWait() *Plan {
+	return arranged(single, nil, sendAgainstNumbers{}, consumerRestore{})
+}
+
+// LossBehindConcurrentEvents is like [RestoreWhileConcurrentEventsWait], but the operator repairs the group
+// because the broker has lost the key's next event.
+func LossBehindConcurrentEvents() *Plan {
+	next := writes{List: []write{{topic: "orders", key: "k0", records: true}}}
+	return arranged(single, nil, sendAgainstNumbers{}, loss{next}, pause{Resume: true})
+}
+
 // OneProcessLosesItsDatabase returns a plan for a server. The process loses it while its handlers run.
 func OneProcessLosesItsDatabase(broker memory.Mode) *Plan {
 	var running writes
@@ -137,13 +150,26 @@ func (lossesAndCopy) run(w *world) {
 type lossBehindDueEvent struct{}
 
 func (lossBehindDueEvent) run(w *world) {
-	due := write{topic: "orders", key: "k0", records: true, delay: 20 * time.Millisecond}
-	late := write{topic: "orders", key: "k0", records: true, beforeCommit: func() {
-		writes{List: []write{due}}.run(w)
-		if !await.Until(func() bool { return w.count(`effects`) == 1 }) {
-			w.ok("wait for the scheduled event", errors.New("it has no effect"))
-		}
-	}}
 	await.Until(w.repairable)
-	loss{writes{List: []write{late}}}.run(w)
+	loss{w.passedByDueEvent(`effects`)}.run(w)
+}
+
+// sendAgainstNumbers pauses the group, so that two concurrent events wait on the broker.
+type sendAgainstNumbers struct{}
+
+func (sendAgainstNumbers) run(w *world) {
+	await.Until(w.repairable)
+	pause{}.run(w)
+	w.passedByDueEvent(`seambus_outbox WHERE published_at IS NOT NULL`).run(w)
+}
+
+// passedByDueEvent returns a transaction that stays open until a scheduled event of its key is among these rows.
+func (w *world) passedByDueEvent(rows string) writes {
+	due := write{topic: "orders", key: "k0", records: true, delay: 20 * time.Millisecond}
+	return writes{List: []write{{topic: "orders", key: "k0", records: true, beforeCommit: func() {
+		writes{List: []write{due}}.run(w)
+		if !await.Until(func() bool { return w.count(rows) == 1 }) {
+			w.ok("wait for the scheduled event", fmt.Errorf("it is not in %s", rows))
+		}
+	}}}}
 }

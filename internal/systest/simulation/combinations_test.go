@@ -138,10 +138,12 @@ func TestARepairOvertakesEventsFromBeforeTheGroupOnlyOnRequest(t *testing.T) {
 	if found := model.Check(h); len(found) > 0 {
 		t.Fatalf("%s%s\n%v\nrepeat: make simulate DATABASE=sqlite SEED=%d WITHOUT=sql,%s", found[0].Rule, report(h, found), plan, n, uneven)
 	}
-	if len(h.Forced) == 0 {
+	if !slices.ContainsFunc(h.Repaired, forced) {
 		t.Errorf("seed %d has no repair out of order: choose another seed", n)
 	}
 }
+
+func forced(r model.Repaired) bool { return r.Forced }
 
 func TestTheRunbookRepairsAnEventThatADueOneHasPassed(t *testing.T) {
 	t.Parallel()
@@ -150,8 +152,28 @@ func TestTheRunbookRepairsAnEventThatADueOneHasPassed(t *testing.T) {
 		t.Fatal(report(h, found))
 	}
 	refused := slices.ContainsFunc(h.Comparisons, func(c model.Comparison) bool { return c.Rows[0].Refused == 1 })
-	if !refused || len(h.Forced) > 0 {
-		t.Errorf("refused first: %t, exempt from the order: %v; want a refusal and no exemption", refused, h.Forced)
+	if !refused || slices.ContainsFunc(h.Repaired, forced) {
+		t.Errorf("refused first: %t, repaired: %+v; want a refusal, and no exemption from the order", refused, h.Repaired)
+	}
+}
+
+// The repair cannot tell the event of a late commit from the late copy of a lost event, so it goes by the numbers.
+func TestARepairGivesConcurrentEventsThatStillWaitByTheirNumbers(t *testing.T) {
+	t.Parallel()
+	for name, plan := range map[string]*simulation.Plan{
+		"restore": simulation.RestoreWhileConcurrentEventsWait(),
+		"loss":    simulation.LossBehindConcurrentEvents(),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := simulation.Run(t, dialecttest.Postgres(t), plan, *patience)
+			if found := model.Check(h); len(found) > 0 {
+				t.Fatal(report(h, found))
+			}
+			if sent, applied := h.Sends[0].Name, h.End.Effects[0].ID; sent != "e2" || applied != "e1" {
+				t.Errorf("%s was sent first, and %s applied first; want the scheduled e2, and the recorded e1", sent, applied)
+			}
+		})
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 // repair gives the groups what they lack. After a conflict it begins again, and some may then lack less.
 func (w *world) repair(lacks map[string]model.Lacks) {
 	var err error
+	begin, earlier := w.now(), w.auditedRepairs()
 	order := verify.Order{By: operatorName, Why: "simulation"}
 	await.Until(func() bool {
 		w.disturbf("a repair copies events that are on their way (out of order: %t)", order.OutOfOrder)
@@ -31,8 +32,10 @@ func (w *world) repair(lacks map[string]model.Lacks) {
 		order.OutOfOrder = order.Why != ""
 		return !order.OutOfOrder
 	})
-	if w.ok("repair", err) && order.OutOfOrder {
-		w.noteForced()
+	w.ok("repair", err)
+	for _, r := range w.auditedRepairs()[len(earlier):] { // at once, because a restore may remove the entries
+		r.Begin = begin
+		w.note(func(h *model.History) { h.Repaired = append(h.Repaired, r) })
 	}
 }
 
@@ -44,16 +47,16 @@ const (
 	concurrent = "refused for a concurrent event"
 )
 
-// noteForced notes the events that were repaired in spite of one from before the group. It reads the audit
-// at once, because a restore may remove the entries.
-func (w *world) noteForced() {
+// auditedRepairs returns the events that repairs have given to groups, the oldest first.
+func (w *world) auditedRepairs() (events []model.Repaired) {
 	audits, err := w.inbox.Audits(w.quiet, 0, all)
-	w.ok("read the audit", err)
+	w.must(err)
 	for i := range audits {
-		if a := &audits[i]; a.Why == beforeTheGroup {
-			w.note(func(h *model.History) { h.Forced = append(h.Forced, model.Repaired{Group: a.Group, ID: a.ID}) })
+		if a := &audits[i]; a.Action == "repair" {
+			events = append(events, model.Repaired{Group: a.Group, ID: a.ID, Forced: a.Why == beforeTheGroup})
 		}
 	}
+	return events
 }
 
 // reasonToRepeat returns nothing if a repair has refused no key, or has refused one for another reason.
