@@ -117,8 +117,8 @@ func TestRunPrintsItsSlowestPackages(t *testing.T) {
 }
 
 func TestMakeTestLetsGoKeepResultsAndLeavesOutMostOfWhatIsNotTheProduct(t *testing.T) {
-	const listed = "LISTED=bus examples/fulfillment examples/jobs internal/tools/breaks internal/systest/checks internal/systest/released"
-	const quick = "example.com/bus example.com/examples/fulfillment example.com/internal/systest/released\n"
+	const listed = "LISTED=bus bus/internal/dispatch examples/fulfillment examples/jobs internal/tools/breaks internal/systest/checks internal/systest/released"
+	const quick = "example.com/bus example.com/examples/fulfillment example.com/internal/systest/released example.com/bus/internal/dispatch\n"
 	for setting, want := range map[string]string{
 		"PACKAGES=":      "-parallel 6 " + quick,
 		"CI=true":        "-count=1 " + quick,
