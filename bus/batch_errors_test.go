@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -19,6 +20,7 @@ import (
 // This applies to the events that the BatchError names, in batches of any size, with and without an
 // inbox.
 func TestWhatSurroundsABatchErrorAppliesToItsEvents(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	down := errors.New("index is down")
 	for name, tc := range map[string]struct {

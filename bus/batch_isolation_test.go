@@ -72,6 +72,7 @@ func fromBadOn(first func(context.Context) error, later error) func(context.Cont
 }
 
 func TestOneEventOfABatchCostsNoOtherAnAttempt(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	type handler = func(context.Context, []fragile) error
 	handlers := map[string]handler{

@@ -81,7 +81,9 @@ type flow struct {
 
 func newFlow(t *testing.T) *flow {
 	t.Helper()
-	return newFlowOn(t, openDB(t))
+	db := dialecttest.SQLite(t).Migrated(t, dialect.SetOutbox, dialect.SetInbox)
+	db.SetMaxOpenConns(1)
+	return newFlowOn(t, db)
 }
 
 func newFlowOn(t *testing.T, db *sql.DB) *flow {
@@ -330,6 +332,7 @@ func dieAt(t *testing.T, point crash.Point) {
 
 // An idle relay must not slow virtual time down: a day of retries takes a moment of real time.
 func TestDayOfRetriesBesideAnIdleRelay(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFlow(t)

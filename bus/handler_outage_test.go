@@ -162,6 +162,7 @@ func TestARunOfBadEventsDelaysGoodOnesByAMinuteAtMost(t *testing.T) {
 // Runs of five failures come by chance here. They must neither keep the subscription slow nor keep the
 // bad events from becoming dead letters.
 func TestBadEventsAmongGoodOnesAreNotAnOutage(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := startCaller(t, newMemory(t), "single", failsIf(func(order int64) bool { return order < 2000 && order/10%2 == 0 }))
@@ -300,6 +301,7 @@ func TestASubscriptionFindsTheRateThatASystemAccepts(t *testing.T) {
 }
 
 func TestSettingsAndErrorsDecideWhetherAnOutageCostsAttempts(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	own, short := bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 3}), bus.WithOutageWait(time.Minute)
 	for name, tc := range map[string]struct {

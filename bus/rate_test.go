@@ -133,6 +133,7 @@ func TestEventsThatReachNoHandlerDoNotUseTheRate(t *testing.T) {
 }
 
 func TestRepeatedCallsUseTheRate(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	for name, failure := range map[string]error{"divided and retried": errNoStock, "replayed": bus.RetryAfter(errNoStock, time.Hour)} {
 		t.Run(name, func(t *testing.T) {

@@ -177,6 +177,7 @@ func TestWatcherIsToldOfAnotherServerAndCatchesUp(t *testing.T) {
 }
 
 func TestFrozenWatcherHoldsUpNoOtherProcessAndIsTold(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f, thaw := watchedFlow(t, openDB(t)), make(chan struct{})
@@ -454,6 +455,7 @@ func TestWatcherGetsEventsWhileTheHandlersDrain(t *testing.T) {
 // While the group is paused, one process runs and another one starts. The events were recorded a day before
 // they were published, as after an outage of the broker or with a schedule.
 func TestProcessSkipsOnlyWhatWasPublishedTenMinutesBeforeItsStart(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := watchedFlow(t, openDB(t))

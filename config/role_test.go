@@ -12,10 +12,12 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/configtest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
 )
 
 func TestProcessMustRunExactlyThePartOfTheFileThatItsRoleHas(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	const file = `
 version: 1

@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/configtest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // runOnLog runs a process until the test ends. Its own database and its log are files in dir.
@@ -51,6 +52,7 @@ func wantWarningsAfter(t *testing.T, log *await.Buffer, warning string, after ti
 }
 
 func TestProcessWarnsOnceOfMembersThatItsInboxDoesNotKnow(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		database, group string

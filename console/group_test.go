@@ -23,6 +23,7 @@ import (
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/consoletest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/verify"
 )
@@ -179,6 +180,7 @@ func TestButtonCountsOnlyTheLettersThatItRedrives(t *testing.T) {
 }
 
 func TestButtonSaysUpToIfNotAllLettersWereTried(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	s := newSite(t)
 	for n := range 201 {

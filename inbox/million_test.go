@@ -60,6 +60,7 @@ func TestManyParkedEvents(t *testing.T) {
 // Events that wait have the empty cause, which is also where a list of causes begins. PostgreSQL does not
 // count the entries that it skips in an index, so there only the benchmark shows a search among them.
 func TestListsOfCausesDoNotReadWaitingEvents(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Migrated(t, dialect.SetInbox)

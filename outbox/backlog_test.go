@@ -93,6 +93,7 @@ func wantEachOnceInOrder(t *testing.T, f *fake, events []event.Event, others int
 }
 
 func TestOtherKeysPassABacklog(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	const callOf64 = 64 * roundTrip
 	for name, c := range map[string]struct {
@@ -146,6 +147,7 @@ func passBacklog(t *testing.T, db *sql.DB, events []event.Event, firstWait time.
 }
 
 func TestABusyKeyKeepsItsRate(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	for _, others := range []int{0, 1} {
 		synctest.Test(t, func(t *testing.T) {
@@ -296,6 +298,7 @@ func TestStatusTellsABacklogFromARelayThatHasStopped(t *testing.T) {
 }
 
 func TestABacklogKeepsItsOrderThroughRestartsAndFailures(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		db, f, events := openDB(t), oneByOne(), keyed("a", 2000)

@@ -9,6 +9,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -75,6 +76,7 @@ func TestRecordAcceptsTransactionsOfOtherLibraries(t *testing.T) {
 }
 
 func TestRecordOfNoneAndOfVeryMany(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	const many = 10_000
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {

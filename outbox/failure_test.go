@@ -16,6 +16,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -188,6 +189,7 @@ func TestRowsWithoutAKeyFailAlone(t *testing.T) {
 }
 
 func TestOutagePausesAndCountsNoAttempts(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	for name, outage := range map[string]error{
 		"whole call":  errors.New("connection refused"),

@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -203,6 +204,7 @@ func TestRetryPublishesWaitingRowsAtOnce(t *testing.T) {
 }
 
 func TestReplayKeepsOrderWhileTheRelayRuns(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	eachDialect(t, func(t *testing.T, db *sql.DB) {
 		const keys, each, fresh = 5, 240, 60 // more than one batch of an operator

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -83,6 +84,7 @@ func TestRetentionLeavesOutboxesWithAnotherPrefixAlone(t *testing.T) {
 }
 
 func TestRelaysOfOneOutboxUseTheLongestRetention(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		db, f, log := openDB(t), newFake(), new(journal)

@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -97,6 +98,7 @@ func TestRenewalAndMarkNeedNoTransactionOnPostgres(t *testing.T) {
 
 // Each batch of the sweep takes 50 ms. With its usual pauses it would delete 100 rows a second.
 func TestSweepKeepsUpWithABusyRelay(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		plain, slow := openFailing(t)

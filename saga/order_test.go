@@ -60,6 +60,7 @@ func wantText(t *testing.T, got string, want ...string) {
 }
 
 func TestDeadlineAndLaterEventWaitForAnEarlierEvent(t *testing.T) {
+	testlevel.Long(t)
 	inKit(t, newSaga(), func(t *testing.T, k kit) {
 		k.send(starts, do("after x 1m"))
 		resume := k.pause(t, answers)
@@ -164,6 +165,7 @@ func TestEarlyEventsAreOrderedWithTheDeadlinesOfTheStart(t *testing.T) {
 }
 
 func TestEventInTheInboxDelaysOnlyItsOwnInstance(t *testing.T) {
+	testlevel.Long(t)
 	for name, failure := range map[string]error{
 		"retry":    event.RetryAfter(errors.New("not yet"), 5*time.Minute),
 		"held key": event.Permanent(errors.New("never")),

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // labels registers a handler with two steps, and returns the idempotency keys of its calls.
@@ -29,6 +30,7 @@ func labels(t *testing.T, k *bustest.Kit) (keys *[]string) {
 }
 
 func TestEveryCrashAlsoCrashesBetweenTheSteps(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	var repeated []string
 	bustest.EveryCrash(t, func(t *testing.T, k *bustest.Kit) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -43,6 +44,7 @@ func dayOfRetries(tb testing.TB, crashes ...bustest.Point) time.Duration {
 }
 
 func TestADayOfRetriesIsADayInTheBubble(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		if took := dayOfRetries(t); took < hours*time.Hour || took > hours*time.Hour+time.Minute {
@@ -54,6 +56,7 @@ func TestADayOfRetriesIsADayInTheBubble(t *testing.T) {
 // The process crashes after it has sent the event. The next process sends the event again, and also
 // waits a day for it.
 func TestADayOfRetriesAfterACrash(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		if took := dayOfRetries(t, bustest.Sent); took < hours*time.Hour {

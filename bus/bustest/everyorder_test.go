@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/saga"
 )
 
@@ -60,6 +61,7 @@ func wantOrders(t *testing.T, want string, scenario func(k *bustest.Kit, noting 
 }
 
 func TestEveryOrderKeepsOnlyTheOrderOfAKeyInATopic(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	wantOrders(t, "abcd abdc acbd acdb adbc adcb cabd cadb cdab dabc dacb dcab", func(k *bustest.Kit, noting func(string, handler) handler) {
 		bus.Handle(k.Bus(), payments, "shop", noting("", nil))

@@ -31,6 +31,7 @@ func ringing(t *testing.T, rule string, handle func(context.Context, rang) error
 }
 
 func TestAdvanceEndsWhileAHandlerCannotKeepUpWithItsSchedule(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	for name, trouble := range map[string]func() error{
 		"outage":       func() error { return bus.Unavailable(errors.New("the partner is down")) },
@@ -157,6 +158,7 @@ func (e invoiceDue) PartitionKey() string { return e.Month }
 func (e invoiceDue) EventID() string      { return e.Month }
 
 func TestOnlyAKitWithRealRetentionForgetsAnIDAfter14Days(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	invoices := event.NewTopic("invoices", invoiceDue{})
 	for want, option := range map[int]bustest.Option{1: nil, 2: bustest.WithRealRetention()} {

@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
@@ -129,6 +130,7 @@ func (s *shop) wantAll(group string) {
 
 // An operator's process is killed during a backfill, and the same command is started again.
 func TestBackfillContinuesAfterAKill(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	for name, on := range map[string]struct {
 		database func(testing.TB) dialecttest.Database

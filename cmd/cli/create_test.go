@@ -155,6 +155,7 @@ func TestCreateDoesNotCountChangesThatItCannotSee(t *testing.T) {
 
 // Each new file of the log is a broker that has lost everything.
 func TestCreateWarnsOfLostEventsOnlyForTopicsThatWereInUse(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		part string

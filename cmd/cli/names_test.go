@@ -23,6 +23,7 @@ import (
 const billingHasRun = `INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, stale, began_at) VALUES ('billing', 'orders', 1, 0, 0, 0, 0, 1)`
 
 func TestEachCommandSuggestsTheNameThatWasMeant(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	file := serviceAt(t, "shop", migratedURL(t, billingHasRun))
 	for name, c := range leafCommands() {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 const renameMail = "inbox rename --group mail --to letters --by ada --why test"
@@ -54,6 +55,7 @@ func TestAGroupThatTheCommandHasRenamedAppliesNothingAgain(t *testing.T) {
 }
 
 func TestRenameChangesNothingUnlessItIsSafe(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	const (
 		beat       = `INSERT INTO seambus_members VALUES ('mail', 'orders', 'm', {later 3600000000}, -1, -1)`

@@ -151,6 +151,7 @@ func (l *landscape) consolePage() string {
 }
 
 func TestAllToolsFindAGroupWithTwoInboxes(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	l := newLandscape(t)
 	l.start(l.write("mail", "mail", "log", onLog+consumer("notify")), "notify")

@@ -76,6 +76,7 @@ func TestReportIsTheSameOnEveryBroker(t *testing.T) {
 }
 
 func TestChaosChangesNothingOnAnyBroker(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	args := []string{"--orders", testlevel.Size("30", "30", "60"), "--seed", "5", "--json"}
 	status, want, _, stderr := command(t, append(args, "--chaos=false")...)

@@ -253,6 +253,7 @@ func killer(t *testing.T) func(t *testing.T, flags string) {
 
 // After the first interrupt the program finishes the recorded events and prints the report.
 func TestInterruptDrainsAndReports(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	keep := t.TempDir()
 	cmd := program(t, "--orders 200000 --chaos=false --json --keep "+keep)

@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 )
@@ -322,6 +323,7 @@ func (c *cluster) shrinkable(t *testing.T, topic string) *atomic.Bool {
 }
 
 func TestUnreachableBrokerIsAStallOfPublishingAndReading(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	c, gate := newFake(t), new(kafka.Gate)
 	topic, tr := c.mustTopic(t, 1), c.watchful(t, kafka.WithGate(gate), kafka.WithDeliveryTimeout(time.Hour))

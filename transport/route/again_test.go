@@ -22,6 +22,7 @@ func (s *scene) passForgetfully() {
 }
 
 func TestASecondTrySkipsTheCopiesOfTheFirst(t *testing.T) {
+	testlevel.Long(t)
 	for name, back := range map[string]func(*scene) transport.Transport{
 		"back with a router":    func(s *scene) transport.Transport { return s.routed(onA) },
 		"back without a router": func(s *scene) transport.Transport { return s.a },
@@ -89,6 +90,7 @@ func TestAGroupThatDropsTheOldBrokerTooEarlyInASecondTryWaits(t *testing.T) {
 }
 
 func TestAGroupThatHasDroppedTheOldBrokerMayBeDownForLongerThanItsRetention(t *testing.T) {
+	testlevel.Long(t)
 	for name, before := range map[string][]route.Topic{
 		"it stops before its last step": nil,
 		"it stops after its last step":  {onB},

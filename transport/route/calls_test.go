@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/route"
@@ -69,6 +70,7 @@ func (s *scene) drained(calls int) {
 }
 
 func TestOnlyOneBrokerCausesACall(t *testing.T) {
+	testlevel.Long(t)
 	inBubble(t, func(s *scene) {
 		s.split()
 		s.publish("shop", "fails")
@@ -99,6 +101,7 @@ func (losing) Publish(string, ...*message.Message) error { return nil }
 func (losing) Close() error                              { return nil }
 
 func TestSpareIsHandledIfItsSourceHasLostTheEvent(t *testing.T) {
+	testlevel.Long(t)
 	for name, c := range map[string]struct {
 		last       bool
 		loses, has string
@@ -120,6 +123,7 @@ func TestSpareIsHandledIfItsSourceHasLostTheEvent(t *testing.T) {
 }
 
 func TestSpareIsHandledAfterItsSourceIsDropped(t *testing.T) {
+	testlevel.Long(t)
 	inBubble(t, func(s *scene) {
 		s.split()
 		s.stop("x")

@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/route"
 )
@@ -76,6 +77,7 @@ func TestTheNewBrokerWaitsForEarlierEventsOnTheOldOne(t *testing.T) {
 }
 
 func TestAGroupThatSkipsAStepWaits(t *testing.T) {
+	testlevel.Long(t)
 	for name, early := range map[string]func(*scene) transport.Transport{
 		"it replaces its only transport": func(s *scene) transport.Transport { return s.b },
 		"it never reads both":            func(s *scene) transport.Transport { return s.routed(onB) },
@@ -101,6 +103,7 @@ func TestAGroupThatSkipsAStepWaits(t *testing.T) {
 }
 
 func TestAGroupThatSkipsAStepOnAQuietTopicWaits(t *testing.T) {
+	testlevel.Long(t)
 	for _, swept := range []string{"shop_outbox", "seambus_inbox"} {
 		for name, early := range map[string]func(*scene) transport.Transport{
 			"it replaces its only transport": func(s *scene) transport.Transport { return s.b },
@@ -207,6 +210,7 @@ func TestTheChangeBeginsWhenTheLastEarlierRelayHasStopped(t *testing.T) {
 }
 
 func TestAGapOnTheNewBrokerClosesTheGateAgain(t *testing.T) {
+	testlevel.Long(t)
 	for name, back := range map[string]func(*scene) transport.Transport{
 		"the producer goes back":      func(s *scene) transport.Transport { return s.routed(onA) },
 		"a relay without routes runs": func(s *scene) transport.Transport { return s.a },
@@ -313,6 +317,7 @@ func (failing) Peek(context.Context, string, string, func(*message.Message)) err
 }
 
 func TestUnknownDoesNotOpenTheGate(t *testing.T) {
+	testlevel.Long(t)
 	for reason, old := range map[string]func(*scene) transport.Transport{
 		"cannot tell": func(s *scene) transport.Transport { return blind{stuck{s.a}} },
 		"not allowed": func(s *scene) transport.Transport { return failing{stuck{s.a}} },

@@ -40,6 +40,7 @@ func TestMovesLetCallsFinish(t *testing.T) {
 }
 
 func TestMoveCancelsAHandlerAfterItsGrace(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		query, drain string

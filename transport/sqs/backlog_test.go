@@ -15,6 +15,7 @@ import (
 
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
 )
@@ -238,6 +239,7 @@ func TestLongWaitDoesNotUseUpTheLeaseOfAHandler(t *testing.T) {
 // An outbox sends the events of a backlog key by key, and SQS offers the oldest key first. The last keys must
 // not begin so late that they leave most places idle at the end.
 func TestKeysOfABacklogTakeTurns(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const keys, each, call = 100, 60, 200 * time.Millisecond

@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
@@ -141,6 +142,7 @@ func (s *swapping) await(failure string, fact func() bool) {
 // the time. No event may be lost or handled twice, and the changes of each order must be applied in
 // order.
 func TestBrokersAreSwappedWithoutLossOrReorder(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	for name, swap := range map[string]func(k, s transport.Transport) (from, to transport.Transport){
 		"from Kafka to SQS": func(k, s transport.Transport) (from, to transport.Transport) { return k, s },

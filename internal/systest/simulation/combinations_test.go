@@ -178,6 +178,7 @@ func TestARepairGivesConcurrentEventsThatStillWaitByTheirNumbers(t *testing.T) {
 }
 
 func TestDeadlinesOnAnOpaqueBrokerKeepThePromises(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	const n = 257262396
 	plan := simulation.Plans(strings.Split(later, ",")...).Example(n)
@@ -224,6 +225,7 @@ func TestAHistoryWaitsForDeadlinesThatAreParked(t *testing.T) {
 }
 
 func TestHandlersWithTwoStepsKeepThePromises(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	const others = uneven + ",sql,watchers,sagas,swap,schedules,inbox-retention,consumer-restore,producer-restore,rate-limit"
 	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)

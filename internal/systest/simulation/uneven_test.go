@@ -16,6 +16,7 @@ import (
 const uneven = "backlogs,lost-database"
 
 func TestBacklogsKeepThePromises(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	const others = "sql,calls,watchers,sagas,swap,schedules,follow-ups,outages,rate-limit,late-start"
 	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)

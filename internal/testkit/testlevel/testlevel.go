@@ -29,7 +29,7 @@ func All(tb testing.TB) {
 	}
 }
 
-// Long marks a test that needs about a second of a processor, or more. Only make test skips it, and
+// Long marks a test that needs half a second of a processor, or more. Only make test skips it, and
 // only if it runs all packages.
 func Long(tb testing.TB) {
 	tb.Helper()
