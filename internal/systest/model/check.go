@@ -136,7 +136,7 @@ func newChecker(h *History) *checker {
 		with(e.Group, e.ID, func(s *story) { s.past = cmp.Or(s.past, i+1) })
 	}
 	for _, o := range h.Orders {
-		if c.lostByConsumer(&o) {
+		if c.lostByConsumer(o.Begin) {
 			with(o.Group, o.ID, func(s *story) { s.lostOrders++ })
 		} else {
 			with(o.Group, o.ID, func(s *story) { s.orders = append(s.orders, o) })

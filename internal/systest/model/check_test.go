@@ -261,8 +261,9 @@ func TestExplainShowsOnlyTheKeyOfTheViolation(t *testing.T) {
 	h := good()
 	h.write(time.Second, Event{Name: "c", ID: "c"}).Key = "other"
 	h.applies("b", "a", "c")
+	all(gives("g", "b", 60), gives("g", "c", 60))(h)
 	text := Explain(h, Check(h)[0])
-	if !strings.Contains(text, "g APPLIES b\n   0.000s g APPLIES a\n") || strings.Contains(text, "APPLIES c") {
+	if !strings.Contains(text, "gives b to g, number 0\n   0.000s g APPLIES b\n   0.000s g APPLIES a\n") || strings.Contains(text, "APPLIES c") {
 		t.Errorf("explanation:\n%s", text)
 	}
 }

@@ -74,14 +74,21 @@ func (s *story) mayFollow(o *story) bool {
 	})
 }
 
-// repairedByNumber reports whether a repair has rightly given o to a group by some time, in front of s,
-// although s was sent first. That is so only if the two were concurrent, and the outbox has numbered o
-// first: a relay sends what has committed, and the lower number may commit later. A repair may also give
-// an event that is not lost, but still waits on the broker.
-func (c *checker) repairedByNumber(s, o *story, group string, by Time) bool {
+// repairedByNumber reports whether a repair explains that the group got o first, at the time got, although
+// s was sent first. The two must be concurrent, and o must have the lower number: a relay sends what has
+// committed, and the lower number may commit later.
+//
+// The repair must have given o to the group, which it may also do while o still waits on the broker. Or it
+// has relied on a late copy of o, because the broker had the copies in the order of their numbers.
+func (c *checker) repairedByNumber(s, o *story, group string, got Time) bool {
 	first, second := c.End.Numbers[o.ID], c.End.Numbers[s.ID]
-	given := func(r Repaired) bool { return r.Group == group && r.ID == o.ID && r.Begin < by }
-	return s.concurrentWith(o) && first != 0 && first < second && slices.ContainsFunc(c.Repaired, given)
+	if !s.concurrentWith(o) || first == 0 || first >= second {
+		return false
+	}
+	given := slices.ContainsFunc(c.Repaired, func(r Repaired) bool {
+		return r.Group == group && r.ID == o.ID && r.Begin < got && !c.lostByConsumer(r.Begin)
+	})
+	return given || c.afterSetBack(o, Lacks.copied, func(v *Comparison, _ *Row) bool { return v.Begin < got })
 }
 
 // forcedPast reports whether an operator has let o overtake s, which is older than its group. No repair

@@ -14,9 +14,9 @@ type Restore struct {
 
 func (r Restore) undoes(at Time) bool { return r.Backup < at && at < r.At }
 
-// lostByConsumer reports whether a restore has undone an order.
-func (c *checker) lostByConsumer(o *Order) bool {
-	return slices.ContainsFunc(c.Restores, func(r Restore) bool { return !r.Producer && r.undoes(o.Begin) })
+// lostByConsumer reports whether a restore has undone an order or a repair that began at some time.
+func (c *checker) lostByConsumer(began Time) bool {
+	return slices.ContainsFunc(c.Restores, func(r Restore) bool { return !r.Producer && r.undoes(began) })
 }
 
 // setBackBetween reports whether a restore has undone what the inboxes stored at some time in a period.
@@ -78,8 +78,9 @@ func (c *checker) waitsBehindRescheduled(o *story, repair Time) bool {
 	})
 }
 
-func (l Lacks) gone() []string { return l.Gone }
-func (l Lacks) all() []string  { return slices.Concat(l.Gone, l.Copied) }
+func (l Lacks) gone() []string   { return l.Gone }
+func (l Lacks) copied() []string { return l.Copied }
+func (l Lacks) all() []string    { return slices.Concat(l.Gone, l.Copied) }
 
 // afterSetBack reports whether a consumer's restore has removed the record of s, so that s is among these
 // ids, and the repair that followed fits.

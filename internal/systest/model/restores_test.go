@@ -61,6 +61,10 @@ func TestARepairOrdersOnlyConcurrentEventsByTheirNumbers(t *testing.T) {
 	numbers := func(a, b int64) change { return func(h *History) { h.End.Numbers = map[string]int64{"a": a, "b": b} } }
 	repaired := gives("g", "b", 60)
 	swapped := all(applies("b", "a"), due(15, 30), numbers(2, 1))
+	restored := func(h *History) { h.Restores = []Restore{{Backup: 55, At: 70}} }
+	leaves := func(copied string) change {
+		return alsoReports(80, false, Row{Verdict: IsWaiting, Lacks: Lacks{Copied: ids(copied)}})
+	}
 	commits := func(at Time) change { return func(h *History) { h.Writes[1].Committed = at } }
 	checkCases(t, map[string]ruleCase{
 		"due during the commit":    {all(applies("b", "a"), due(25, 30), numbers(2, 1), repaired, commits(28)), ""},
@@ -70,6 +74,9 @@ func TestARepairOrdersOnlyConcurrentEventsByTheirNumbers(t *testing.T) {
 		"lost, but not repaired":   {all(swapped, func(h *History) { h.Lost = ids("b") }), "applied out of order"},
 		"repair of the other one":  {all(swapped, gives("g", "a", 60)), "applied out of order"},
 		"repair of another group":  {all(swapped, gives("x", "b", 60)), "applied out of order"},
+		"undone repair":            {all(swapped, repaired, restored), "applied out of order"},
+		"late copies":              {all(swapped, restored, leaves("a b")), ""},
+		"copy of the other one":    {all(swapped, restored, leaves("a")), "applied out of order"},
 		"repair after the effect":  {all(swapped, gives("g", "b", 101)), "applied out of order"},
 		"against the numbers":      {all(applies("b", "a"), due(15, 30), numbers(1, 2), repaired), "applied out of order"},
 		"sent before the write":    {all(applies("b", "a"), due(15, 19), numbers(2, 1), repaired), "applied out of order"},

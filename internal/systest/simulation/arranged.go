@@ -151,7 +151,7 @@ type lossBehindDueEvent struct{}
 
 func (lossBehindDueEvent) run(w *world) {
 	await.Until(w.repairable)
-	loss{w.passedByDueEvent(`effects`)}.run(w)
+	loss{w.writeBesideDueEvent(`effects`)}.run(w)
 }
 
 // sendAgainstNumbers pauses the group, so that two concurrent events wait on the broker.
@@ -160,11 +160,12 @@ type sendAgainstNumbers struct{}
 func (sendAgainstNumbers) run(w *world) {
 	await.Until(w.repairable)
 	pause{}.run(w)
-	w.passedByDueEvent(`seambus_outbox WHERE published_at IS NOT NULL`).run(w)
+	w.writeBesideDueEvent(`seambus_outbox WHERE published_at IS NOT NULL`).run(w)
 }
 
-// passedByDueEvent returns a transaction that stays open until a scheduled event of its key is among these rows.
-func (w *world) passedByDueEvent(rows string) writes {
+// writeBesideDueEvent returns a transaction that stays open while an event of its key is scheduled and becomes
+// due. It commits when [world.count] finds one of the rows.
+func (w *world) writeBesideDueEvent(rows string) writes {
 	due := write{topic: "orders", key: "k0", records: true, delay: 20 * time.Millisecond}
 	return writes{List: []write{{topic: "orders", key: "k0", records: true, beforeCommit: func() {
 		writes{List: []write{due}}.run(w)
