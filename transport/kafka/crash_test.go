@@ -140,7 +140,6 @@ func (m *mortal) record(t *testing.T, e numberedEvent) {
 // another one continues. No event may be lost, each key must keep its order, and each effect must
 // happen once.
 func TestCrashAtEveryPointLosesNothing(t *testing.T) {
-	testlevel.Long(t)
 	t.Parallel()
 	c := newCluster(t)
 	for _, point := range crash.Points() {
