@@ -20,7 +20,7 @@ import (
 	"github.com/seambus/seambus/transport/sqs"
 )
 
-// Providers has all that the constructors of a service can ask for.
+// Providers gives a service's constructors the app, its parts and its database.
 var Providers = wire.NewSet(wireset.App, wireset.DBOf)
 
 // Injector builds a service: it registers the handlers of events, and returns the HTTP routes.
