@@ -22,9 +22,6 @@ func Explain(h *History, v Violation) string {
 	for _, e := range h.PastEvents {
 		x.addf(x.about(e.Group, e.ID), e.At, "the backfill of %s reads %s", e.Group, e.ID)
 	}
-	for _, r := range h.Repaired {
-		x.addf(x.about(r.Group, r.ID), r.Begin, "a repair gives %s to %s, number %d", r.ID, r.Group, h.End.Numbers[r.ID])
-	}
 	for _, c := range h.Calls {
 		x.addf(x.about(c.Group, c.ID), c.Begin, "%s has %s until %s (attempt %d, batch %t): %s",
 			cmp.Or(c.Process, c.Group), c.ID, seconds(c.End), c.Attempt, c.Batch, c.Result)
@@ -51,6 +48,7 @@ func Explain(h *History, v Violation) string {
 		x.addf(e.Key == "" || x.Key == "" || e.Key == x.Key, e.Begin, "operator until %s: erases %v, keeps %v", seconds(e.End), e.Erased, e.Kept)
 	}
 	x.comparisons(h.Comparisons)
+	x.repairs(h)
 	for _, r := range h.Restores {
 		x.addf(true, r.Backup, "backup")
 	}
@@ -139,5 +137,11 @@ func (x *explanation) comparisons(all []Comparison) {
 			x.addf(slices.ContainsFunc(lacks, func(id string) bool { return x.about(r.Group, id) }), v.Begin,
 				"verify until %s: %s of %s misses %v, and really lacks %+v", seconds(v.End), r.Group, r.Topic, r.Missing, r.Lacks)
 		}
+	}
+}
+
+func (x *explanation) repairs(h *History) {
+	for _, r := range h.Repaired {
+		x.addf(x.about(r.Group, r.ID), r.Begin, "a repair gives %s to %s, number %d", r.ID, r.Group, h.End.Numbers[r.ID])
 	}
 }
