@@ -35,6 +35,7 @@ func serve(t *testing.T) (*live.Hub, string) {
 		t.Fatal(err)
 	}
 	done := make(chan error, 1)
+	ln = smallBuffers{ln}
 	go func() { done <- web.Serve(ctx, ln, hub.Stream(snapshot), slog.New(slog.DiscardHandler), hub.Close) }()
 	t.Cleanup(func() {
 		cancel()
@@ -43,6 +44,20 @@ func serve(t *testing.T) (*live.Hub, string) {
 		}
 	})
 	return hub, ln.Addr().String()
+}
+
+// socketBuffer is so small that a few hundred events fill a connection. By default that takes megabytes.
+const socketBuffer = 64 << 10
+
+// smallBuffers limits what the system keeps for a client that does not read.
+type smallBuffers struct{ net.Listener }
+
+func (l smallBuffers) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return conn, conn.(*net.TCPConn).SetWriteBuffer(socketBuffer)
 }
 
 // message is one event of the stream.
@@ -63,7 +78,7 @@ func connect(t *testing.T, addr, last string) *reader {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	if err := conn.SetDeadline(time.Now().Add(30 * time.Second)); err != nil {
+	if err := errors.Join(conn.SetDeadline(time.Now().Add(30*time.Second)), conn.(*net.TCPConn).SetReadBuffer(socketBuffer)); err != nil {
 		t.Fatal(err)
 	}
 	// HTTP/1.0 has no chunked encoding.
@@ -180,10 +195,9 @@ func TestClientThatNeverReadsIsDisconnected(t *testing.T) {
 	stalled, lively := connect(t, addr, ""), connect(t, addr, "")
 	stalled.want(message{"snapshot", "E-0"})
 	lively.want(message{"snapshot", "E-0"})
-	seq := int64(0)
-	for deadline := time.Now().Add(20 * time.Second); hub.Stats().Clients > 1; {
-		if time.Now().After(deadline) {
-			t.Fatal("it is still there after 20 s")
+	for seq := int64(0); hub.Stats().Clients > 1; {
+		if seq > 3000 {
+			t.Fatalf("it is still there after %d events", seq)
 		}
 		hub.Publish(changes(seq+1, seq+20))
 		for range 20 { // the other client reads
