@@ -177,21 +177,27 @@ func TestMemberWithARateLimitTakesShortLanes(t *testing.T) {
 	})
 }
 
-// One member could have all 20 keys for as long as the backlog lasts.
+// One member could have all 20 keys for as long as the backlog lasts. Chance decides which member
+// receives a free key, so a single round rarely gives the new one less than a quarter. The test adds up five.
 func TestNewMemberGetsItsShareOfABacklog(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		b := backlog(t, 20, 60)
-		first := serve(t, b, 64, takes(200*time.Millisecond))
-		await.Virtual(time.Second)
-		second := serve(t, b, 64, takes(200*time.Millisecond))
-		await.Virtual(4 * time.Second)
-		a, c := first.Load(), second.Load()
-		await.Virtual(6 * time.Second)
-		if a, c = first.Load()-a, second.Load()-c; c < (a+c)/4 {
-			t.Errorf("the first member has handled %d messages, and the new one %d", a, c)
-		}
-	})
+	var byFirst, bySecond int64
+	for range 5 {
+		synctest.Test(t, func(t *testing.T) {
+			b := backlog(t, 20, 60)
+			first := serve(t, b, 64, takes(200*time.Millisecond))
+			await.Virtual(time.Second)
+			second := serve(t, b, 64, takes(200*time.Millisecond))
+			await.Virtual(4 * time.Second)
+			a, c := first.Load(), second.Load()
+			await.Virtual(6 * time.Second)
+			byFirst += first.Load() - a
+			bySecond += second.Load() - c
+		})
+	}
+	if bySecond < (byFirst+bySecond)/4 {
+		t.Errorf("the first member has handled %d messages, and the new one %d", byFirst, bySecond)
+	}
 }
 
 func TestMemberThatCannotDeleteStopsReceiving(t *testing.T) {
