@@ -138,15 +138,19 @@ func TestSilentConnectionIsClosed(t *testing.T) {
 		start(t, t.Context(), box)
 		record(t, box, keyed("a", 5)...)
 		f.await(t, 5)
-		if p.Silence() == 0 {
-			t.Fatal("there was no connection")
-		}
-		record(t, newBox(t, watch, newFake()), keyed("b", 5)...)
-		f.await(t, 10)
-		await.That(t, "all are marked", func() bool { return count(t, watch, "state = 3") == 10 })
-		if !j.has("WARN", "trying again") {
-			t.Error("the log does not speak of it")
-		}
+		// If the relay is late, the guard of its leases may take the silent connection. The relay then gets
+		// a new one, and has no error to log. So the test goes on until the relay itself has met one.
+		recorded, other := 5, newBox(t, watch, newFake())
+		await.That(t, "the log speaks of a silent connection", func() bool {
+			if p.Silence() == 0 {
+				t.Fatal("there was no connection")
+			}
+			record(t, other, keyed(fmt.Sprint("b", recorded), 5)...)
+			recorded += 5
+			f.await(t, recorded)
+			await.That(t, "all are marked", func() bool { return count(t, watch, "state = 3") == recorded })
+			return j.has("WARN", "trying again")
+		})
 	})
 }
 
