@@ -81,6 +81,7 @@
   new: '_ = unused'
   package: .
   test: TestAppRunsInABubbleOfANewProcess
+  accept: hang # the process crashes in two goroutines at once, and then sometimes never ends
 
 - promise: Publish refuses an event that a stopping service would lose.
   file: bus/bus.go
