@@ -54,7 +54,9 @@ func sameReport(t *testing.T, args ...string) (want report.Report) {
 	onBrokers(t, func(t *testing.T, file string) {
 		status, r, _, stderr := command(t, append(args, "--config", file)...)
 		r.Delivered -= r.Duplicates // a broker may always deliver an event twice
-		r.Duplicates = 0
+		// A stalled process loses its lease. Each interrupted call is one more delivery, unless it had committed.
+		r.Delivered -= min(r.Interrupted, max(r.Delivered-want.Delivered, 0))
+		r.Duplicates, r.Interrupted = 0, 0
 		if diff := cmp.Diff(want, r, same); status != exitHeld || diff != "" {
 			t.Errorf("status %d, the report differs (-want +got):\n%s\n%s", status, diff, stderr)
 		}

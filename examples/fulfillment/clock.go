@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,7 +18,8 @@ const maxSamples = 1 << 16
 
 // clock measures the time between the monolith's commit and the service's commit.
 type clock struct {
-	delivered atomic.Int64
+	delivered   atomic.Int64
+	interrupted atomic.Int64 // deliveries that failed after their context was cancelled
 
 	mu        sync.Mutex
 	committed map[string]time.Time
@@ -39,9 +42,12 @@ func (c *clock) commits(id string) {
 func (c *clock) watch(next message.HandlerFunc) message.HandlerFunc {
 	return func(msg *message.Message) ([]*message.Message, error) {
 		c.delivered.Add(1)
+		ctx := msg.Context() // next may replace it
 		out, err := next(msg)
 		if err == nil {
 			c.applied(msg.UUID)
+		} else if errors.Is(ctx.Err(), context.Canceled) {
+			c.interrupted.Add(1)
 		}
 		return out, err
 	}

@@ -61,7 +61,7 @@ func (a *app) run(ctx, stop context.Context, src source, show *progress) (*repor
 func (a *app) report(ctx context.Context, took time.Duration) (*report.Report, error) {
 	in := a.service.Inbox().Stats()
 	r := &report.Report{
-		Delivered: a.clock.delivered.Load(), Duplicates: in.Duplicates, Stale: in.Stale,
+		Delivered: a.clock.delivered.Load(), Interrupted: a.clock.interrupted.Load(), Duplicates: in.Duplicates, Stale: in.Stale,
 		Chaos: map[chaos.Kind]int{}, CommitToApplied: a.clock.latency(),
 		AllRefused: a.refused.Load() > 0 && a.valid.Load() == 0,
 	}

@@ -24,6 +24,7 @@ type Report struct {
 	Recorded        int64              `json:"recorded"`
 	Published       int64              `json:"published"`
 	Delivered       int64              `json:"delivered"`
+	Interrupted     int64              `json:"interrupted"`
 	Applied         int64              `json:"applied"`
 	Duplicates      int64              `json:"duplicates"`
 	Stale           int64              `json:"stale"`
