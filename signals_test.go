@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"regexp"
 	"runtime"
 	"strings"
 	"syscall"
@@ -114,7 +115,16 @@ func TestSignalLeavesTheDatabaseOpenForTheRequestsOfTheCaller(t *testing.T) {
 func TestAppRunsInABubbleOfANewProcess(t *testing.T) {
 	t.Parallel()
 	test := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestDrainTimeoutOfTheProgramAppliesToHandlers$", "-test.v")
-	if output, err := test.CombinedOutput(); err != nil || !strings.Contains(string(output), "--- PASS") {
+	output := new(await.Buffer)
+	test.Stdout, test.Stderr = output, output
+	must(t, test.Start())
+	// A process that crashes in two goroutines at once may never end, so its output decides first.
+	results, result := regexp.MustCompile(`--- PASS|--- FAIL|panic:|fatal error:`), ""
+	await.Until(func() bool { result = results.FindString(output.String()); return result != "" })
+	if result != "--- PASS" {
+		_ = test.Process.Kill() // it may have ended
+	}
+	if err := test.Wait(); err != nil || result != "--- PASS" {
 		t.Errorf("%v:\n%.1000s", err, output)
 	}
 }

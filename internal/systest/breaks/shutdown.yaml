@@ -81,7 +81,6 @@
   new: '_ = unused'
   package: .
   test: TestAppRunsInABubbleOfANewProcess
-  accept: hang # the process crashes in two goroutines at once, and then sometimes never ends
 
 - promise: Publish refuses an event that a stopping service would lose.
   file: bus/bus.go
