@@ -48,14 +48,15 @@ func sameReport(t *testing.T, args ...string) (want report.Report) {
 	t.Helper()
 	args = slices.Clip(append(args, "--chaos=false", "--json")) // parallel subtests append to it
 	status, want, _, stderr := command(t, args...)
-	if status != exitHeld || want.Applied == 0 {
+	if status != exitHeld || want.Applied == 0 || want.Interrupted != 0 {
 		t.Fatalf("status %d, %+v\n%s", status, want, stderr)
 	}
 	onBrokers(t, func(t *testing.T, file string) {
 		status, r, _, stderr := command(t, append(args, "--config", file)...)
 		r.Delivered -= r.Duplicates // a broker may always deliver an event twice
-		// A stalled process loses its lease. Each interrupted call is one more delivery, unless it had committed.
-		r.Delivered -= min(r.Interrupted, max(r.Delivered-want.Delivered, 0))
+		// A stalled process loses its lease. Each call that this interrupts explains one more delivery.
+		extra := max(r.Delivered-want.Delivered, 0)
+		r.Delivered -= min(extra, r.Interrupted)
 		r.Duplicates, r.Interrupted = 0, 0
 		if diff := cmp.Diff(want, r, same); status != exitHeld || diff != "" {
 			t.Errorf("status %d, the report differs (-want +got):\n%s\n%s", status, diff, stderr)

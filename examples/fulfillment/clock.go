@@ -10,6 +10,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/examples/fulfillment/report"
+	"github.com/seambus/seambus/transport"
 )
 
 // maxSamples limits the memory for latencies. When it is reached, the clock drops every second
@@ -19,7 +20,7 @@ const maxSamples = 1 << 16
 // clock measures the time between the monolith's commit and the service's commit.
 type clock struct {
 	delivered   atomic.Int64
-	interrupted atomic.Int64 // deliveries that failed after their context was cancelled
+	interrupted atomic.Int64 // deliveries that failed after their lease was lost
 
 	mu        sync.Mutex
 	committed map[string]time.Time
@@ -46,7 +47,7 @@ func (c *clock) watch(next message.HandlerFunc) message.HandlerFunc {
 		out, err := next(msg)
 		if err == nil {
 			c.applied(msg.UUID)
-		} else if errors.Is(ctx.Err(), context.Canceled) {
+		} else if errors.Is(context.Cause(ctx), transport.ErrLeaseLost) {
 			c.interrupted.Add(1)
 		}
 		return out, err

@@ -6,30 +6,27 @@ import (
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/transport"
 )
 
-func TestOnlyACancelledDeliveryThatFailsIsInterrupted(t *testing.T) {
+func TestOnlyAFailureAfterALostLeaseCountsAsInterrupted(t *testing.T) {
 	t.Parallel()
-	cancelled, cancel := context.WithCancel(t.Context())
-	cancel()
 	failure := errors.New("failure")
 	for name, tc := range map[string]struct {
-		cancelled bool
-		err       error
-		want      int64
+		cause, err error
+		want       int64
 	}{
-		"failed":                {err: failure},
-		"cancelled and handled": {cancelled: true},
-		"cancelled and failed":  {cancelled: true, err: failure, want: 1},
+		"lease lost and failed":  {cause: transport.ErrLeaseLost, err: failure, want: 1},
+		"lease lost and handled": {cause: transport.ErrLeaseLost},
+		"cancelled":              {cause: context.Canceled, err: failure},
+		"timed out":              {cause: context.DeadlineExceeded, err: failure},
 	} {
 		c, msg := newClock(), message.NewMessage("1", nil)
-		if tc.cancelled {
-			msg.SetContext(cancelled)
-		}
-		_, err := c.watch(func(msg *message.Message) ([]*message.Message, error) {
-			msg.SetContext(cancelled) // an inner context does not count
-			return nil, tc.err
-		})(msg)
+		ctx, cancel := context.WithCancelCause(t.Context())
+		cancel(tc.cause)
+		msg.SetContext(ctx)
+		_, err := c.watch(func(*message.Message) ([]*message.Message, error) { return nil, tc.err })(msg)
 		if got := c.interrupted.Load(); got != tc.want || !errors.Is(err, tc.err) {
 			t.Errorf("%s: %d interrupted, want %d; error %v", name, got, tc.want, err)
 		}
