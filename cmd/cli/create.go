@@ -35,7 +35,7 @@ func createCommand(own ownDrivers) *cobra.Command {
 	c := &cobra.Command{
 		Use: "create", Short: "Create the missing topics, queues and subscriptions of configurations", Args: usage(cobra.NoArgs),
 		Long: `Creates on each broker what the files name and the broker lacks, and prints what it has done. The files need no key create, so the
-services can run without the right to create. Run the command with credentials that have this right. It receives no event and moves no
+services can run without permission to create. Run the command with credentials that have this permission. It receives no event and moves no
 group's position, and a second run changes nothing.
 
 The command knows only what the files name: subscriptions, their topics for dead letters, the keys of topics, required_topics on Kafka, and

@@ -44,11 +44,11 @@ func drillCommand(own ownDrivers) *cobra.Command {
   handler-outage  a system that the handler calls is down for longer than its retries last
 
 By default the drill uses a temporary SQLite file. On a server it creates a schema (PostgreSQL) or a database (MySQL,
-MariaDB) named seambus_drill_ and a number, and drops it at the end. It needs the right to do so, and changes nothing else
+MariaDB) named seambus_drill_ and a number, and drops it at the end. It needs permission to do so, and changes nothing else
 on the server. With --dialect sqlite it also uses a temporary file, not the file of the data source.
 
 By default the broker is in this process. With --config the drill uses the transport of that file, with the topic
-seambus-drill and the group drill. They must exist, or the drill must have the right to create them. On this transport the
+seambus-drill and the group drill. They must exist, or the drill must have permission to create them. On this transport the
 outage is simulated between relay and broker, and a killed consumer is simulated by a missing acknowledgement.
 
 The exit code is 5 if a guarantee was broken.`,
