@@ -118,13 +118,15 @@ func TestAppRunsInABubbleOfANewProcess(t *testing.T) {
 	output := new(await.Buffer)
 	test.Stdout, test.Stderr = output, output
 	must(t, test.Start())
-	// A process that crashes in two goroutines at once may never end, so its output decides first.
-	results, result := regexp.MustCompile(`--- PASS|--- FAIL|panic:|fatal error:`), ""
-	await.Until(func() bool { result = results.FindString(output.String()); return result != "" })
-	if result != "--- PASS" {
-		_ = test.Process.Kill() // it may have ended
+	ended := make(chan error, 1)
+	go func() { ended <- test.Wait() }()
+	// A process that crashes in two goroutines at once may never end.
+	crash := regexp.MustCompile(`panic:|fatal error:`)
+	await.That(t, "the process ends or crashes", func() bool { return len(ended) > 0 || crash.MatchString(output.String()) })
+	if len(ended) == 0 {
+		_ = test.Process.Kill() // it may have ended meanwhile
 	}
-	if err := test.Wait(); err != nil || result != "--- PASS" {
+	if err := <-ended; err != nil || !strings.Contains(output.String(), "--- PASS") {
 		t.Errorf("%v:\n%.1000s", err, output)
 	}
 }
