@@ -84,6 +84,38 @@ func TestListsOfCausesDoNotReadWaitingEvents(t *testing.T) {
 	})
 }
 
+// A planner that knows a key as frequent expects its events near the beginning of the table.
+func TestListsOfABusyKeyDoNotReadOtherKeys(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	const rows, ofKey, page = 20_000, 1000, 10
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		m := newMany(t, d, rows, inbox.StateDead)
+		m.db.SetMaxOpenConns(1)
+		d.Exec(t, m.db, `UPDATE seambus_parked SET partition_key = 'busy' WHERE parked_at >= $1`, m.at(rows-ofKey).UnixMicro())
+		d.Analyze(t, m.db)
+		for name, c := range map[string]struct {
+			f    inbox.Filter
+			most int64
+		}{
+			"key":             {inbox.Filter{}, 3 * ofKey},
+			"group":           {inbox.Filter{Group: group}, 3 * ofKey},
+			"topic":           {inbox.Filter{Topic: "orders"}, 3 * ofKey},
+			"time":            {inbox.Filter{Since: parkedSince}, 3 * ofKey},
+			"group and topic": {inbox.Filter{Group: group, Topic: "orders"}, 10 * page},
+		} {
+			c.f.Key, c.f.Limit = "busy", page
+			d.WantFewReads(t, m.db, name, c.most, func() error {
+				found, err := m.in.Parked(t.Context(), c.f)
+				if err == nil && (len(found) != page || found[page-1].ID != strconv.Itoa(rows-ofKey+page-1)) {
+					t.Errorf("%s: got %+v, want the key's first %d events", name, found, page)
+				}
+				return err
+			})
+		}
+	})
+}
+
 // In make soak a read of an operator fails if it costs more among a million parked events than among 100,000.
 func BenchmarkManyParkedEvents(b *testing.B) {
 	for name, database := range map[string]func(testing.TB) dialecttest.Database{

@@ -37,3 +37,11 @@
   package: internal/store/inboxstore
   test: TestParkingKeepsPlansThatSuitAGrowingTable
   level: all
+
+- promise: A list of a busy key's parked events does not read the other keys.
+  file: internal/store/inboxstore/list.go
+  old: 'partition_key = ANY (ARRAY[?])'
+  new: 'partition_key = ?'
+  package: inbox
+  test: TestListsOfABusyKeyDoNotReadOtherKeys/postgres
+  level: all
