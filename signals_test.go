@@ -122,7 +122,7 @@ func TestAppRunsInABubbleOfANewProcess(t *testing.T) {
 	go func() { ended <- test.Wait() }()
 	// A process that crashes in two goroutines at once may never end.
 	crash := regexp.MustCompile(`panic:|fatal error:`)
-	await.That(t, "the process ends or crashes", func() bool { return len(ended) > 0 || crash.MatchString(output.String()) })
+	await.Until(func() bool { return len(ended) > 0 || crash.MatchString(output.String()) })
 	if len(ended) == 0 {
 		_ = test.Process.Kill() // it may have ended meanwhile
 	}
