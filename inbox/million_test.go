@@ -84,7 +84,7 @@ func TestListsOfCausesDoNotReadWaitingEvents(t *testing.T) {
 	})
 }
 
-// A planner that knows a key as frequent expects its events near the beginning of the table.
+// If the statistics show that a key is frequent, a planner expects its events early in the table.
 func TestListsOfABusyKeyDoNotReadOtherKeys(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
@@ -103,6 +103,7 @@ func TestListsOfABusyKeyDoNotReadOtherKeys(t *testing.T) {
 			"topic":           {inbox.Filter{Topic: "orders"}, 3 * ofKey},
 			"time":            {inbox.Filter{Since: parkedSince}, 3 * ofKey},
 			"group and topic": {inbox.Filter{Group: group, Topic: "orders"}, 10 * page},
+			"a later page":    {inbox.Filter{Group: group, Topic: "orders", After: rows / 2}, 10 * page},
 		} {
 			c.f.Key, c.f.Limit = "busy", page
 			d.WantFewReads(t, m.db, name, c.most, func() error {
