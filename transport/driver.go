@@ -53,7 +53,7 @@ type Needs struct {
 	// them.
 	DeadLetters []string
 	// ReadOnly is true if the program only looks at the broker, like `seambus status`. Then Open must
-	// not create or change anything, and must not require the right to do so.
+	// not create or change anything, and must not require permission to do so.
 	ReadOnly bool
 	// Logger is never nil.
 	Logger *slog.Logger

@@ -80,7 +80,7 @@ func WithTransport(opts ...memory.Option) Option {
 // yourself. Default: SQLite in memory.
 //
 // Each database of the kit is a new, empty schema (on MySQL a database) whose name begins with
-// "bustest_". The user needs the right to create it. The kit drops it at the end of the test. Connect
+// "bustest_". The user needs permission to create it. The kit drops it at the end of the test. Connect
 // directly: a pooler would not keep the session's schema.
 //
 // The server has its own clock, so the kit then runs in real time, and not in a synctest bubble.

@@ -54,7 +54,7 @@ func sameReport(t *testing.T, args ...string) (want report.Report) {
 	onBrokers(t, func(t *testing.T, file string) {
 		status, r, _, stderr := command(t, append(args, "--config", file)...)
 		r.Delivered -= r.Duplicates // a broker may always deliver an event twice
-		// A stalled process loses its lease. Each call that this interrupts explains one more delivery.
+		// A stalled process loses its lease. Each interrupted call can explain one more delivery.
 		extra := max(r.Delivered-want.Delivered, 0)
 		r.Delivered -= min(extra, r.Interrupted)
 		r.Duplicates, r.Interrupted = 0, 0

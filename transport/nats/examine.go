@@ -13,7 +13,7 @@ import (
 )
 
 // Examine checks the login, the streams, the buckets and the limits of the account; see
-// [transport.Examiner]. NATS cannot be asked for the right to publish.
+// [transport.Examiner]. NATS cannot be asked for permission to publish.
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	t, err := s.connect(ctx, needs)
 	if err != nil {
