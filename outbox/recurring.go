@@ -24,47 +24,20 @@ const ScheduleOff = recurrence.Off
 //		return ReportDue{Day: due}
 //	})
 //
-// The rule has the fields minute, hour, day, month and weekday, perhaps after one for seconds. Or it is a
-// word such as "@daily", or an interval such as "@every 90m". The start logs the next three times. If cron
-// programs read the rule in different ways, the start warns or fails; see
-// docs/reference/handling.md#recurring-events.
-// A time that the zone's clock skips is due when the clock jumps, and a time that it shows twice is due
-// once. The database's clock decides.
+// The rule has the fields minute, hour, day, month and weekday, perhaps after one for seconds. Or it
+// is a word such as "@daily", or an interval such as "@every 90m". docs/tables/cron.md has all forms.
 //
-// The first start records nothing from the past. After downtime across several due times, only the latest
-// gets an event. Its id is derived from the source, the name, the due time, and the event's topic, type and
-// key. So the event must have no EventID, and a schedule on two outboxes needs a key for each;
-// otherwise the bus logs a warning.
-// fn gets the time in the zone. It must have no effects: each process may call it for one time, and the
-// start calls it to check its event. If an operator runs the schedule now, fn gets the time of that request.
+// The first start records nothing from the past. After downtime across several due times, only the
+// latest gets an event.
 //
-// Call Every before the bus or [Outbox.Run] starts. With a wrong name, rule, zone or event they do not
-// start. The name must match [a-z0-9][a-z0-9-]{0,29}. Schedules need a table of their own; see docs/guide/events.md.
+// fn gets the due time in the zone. It must have no effects, because each process may call it for
+// the same time, and the start calls it to check its event. The event must have no EventID: Seambus
+// derives the id from the schedule and the due time.
 //
-// Rules have these further forms:
-//
-//   - Sunday is SUN, 0 or 7.
-//   - As the day, L is the last day of the month, L-2 is two days earlier, LW is the last working
-//     day, and 15W is the working day nearest to the 15th.
-//   - As the weekday, MON#1 is the first Monday of the month, and FRIL is the last Friday.
-//   - "0 2 1,15 * MON" is due on the 1st, on the 15th, and on each Monday, as in crontab.
-//   - "0 2 * * * *" is due at minute 2 of each hour, as in Spring.
-//   - An interval is due at each of its multiples since 1970 in UTC, whatever the zone.
-//   - A rule with * as its hour keeps its usual intervals when the zone's clock jumps.
-//
-// If a deployment changes the rule, the new rule applies from the start of the first process that
-// has it. While old and new processes run together, each due time of either rule gets one event. If
-// no process was running at an earlier due time, the new process records its event only if that
-// time is due under both the old and the new rule.
-//
-// Any process that has declared the schedule may record the event, even one without a relay. A
-// schedule is identified by its name and the outbox's source. If you rename one of them, a new
-// schedule begins. After a restore of the database, the event of the latest due time is recorded
-// again with the same id.
-//
-// An operator's request to run the schedule now causes no second event if the latest request still
-// waits or is not a minute old, or if the same operator gave the same reason within the last hour.
-// It is refused if the schedule is off.
+// Call Every before the bus or [Outbox.Run] starts. With a wrong name, rule, zone or event they do
+// not start. The name must match [a-z0-9][a-z0-9-]{0,29}. Schedules need a table of their own; see
+// docs/guide/events.md#send-an-event-every-night. The rules for rollouts, renaming and restores are
+// in docs/reference/handling.md#recurring-events.
 func (o *Outbox) Every(name, rule string, zone *time.Location, topic *event.Topic, fn func(due time.Time) event.Event) {
 	o.mustExist()
 	s := &o.schedules
