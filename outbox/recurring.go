@@ -30,14 +30,14 @@ const ScheduleOff = recurrence.Off
 // The first start records nothing from the past. After downtime across several due times, only the
 // latest gets an event.
 //
-// fn gets the due time in the zone. It must have no effects, because each process may call it for
-// the same time, and the start calls it to check its event. The event must have no EventID: Seambus
-// derives the id from the schedule and the due time.
+// fn gets the due time in the zone, or the time of the request if an operator runs the schedule now.
+// It must have no effects, because each process may call it for the same time, and the start calls
+// it to check its event. The event must have no EventID, because Seambus derives its id.
 //
 // Call Every before the bus or [Outbox.Run] starts. With a wrong name, rule, zone or event they do
 // not start. The name must match [a-z0-9][a-z0-9-]{0,29}. Schedules need a table of their own; see
-// docs/guide/events.md#send-an-event-every-night. The rules for rollouts, renaming and restores are
-// in docs/reference/handling.md#recurring-events.
+// docs/guide/events.md#send-an-event-every-night. The rules for ids, rollouts, renaming and restores
+// are in docs/reference/handling.md#recurring-events.
 func (o *Outbox) Every(name, rule string, zone *time.Location, topic *event.Topic, fn func(due time.Time) event.Event) {
 	o.mustExist()
 	s := &o.schedules
