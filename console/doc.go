@@ -1,5 +1,5 @@
 // Package console serves web pages about the events in outboxes and inboxes: where an event is, why
-// events became dead letters, and which events wait. Users who have the right can redrive and
+// events became dead letters, and which events wait. Users who have the permission can redrive and
 // discard dead letters.
 //
 // Mount the handler in an admin service, behind its login:

@@ -94,7 +94,7 @@ func WithRetention(d time.Duration) Option { return option(func(c *config) { c.r
 
 // WithMigrate makes [New] create or upgrade the tables on PostgreSQL and MySQL. Processes that
 // start together take turns by a lock. By default New changes no tables there. Run `seambus migrate
-// up` instead; the program's database user then needs no right to change tables. On SQLite this
+// up` instead; the program's database user then needs no permission to change tables. On SQLite this
 // option has no effect, because New always creates the tables.
 func WithMigrate() Option { return option(func(c *config) { c.migrate = true }) }
 

@@ -51,8 +51,8 @@ type recurring struct {
 // RunSchedules records the events of [Outbox.Every] until ctx ends, and then returns nil. [Outbox.Run] calls
 // it, so it is for a process without a relay; see also bus.WithSchedules.
 //
-// RunSchedules returns an error at once if a schedule is wrong, or if its table or the rights on it are
-// missing. After other errors it tries again, and [Outbox.Failing] returns them meanwhile.
+// RunSchedules returns an error at once if a schedule is wrong, or if its table or the permissions on
+// it are missing. After other errors it tries again, and [Outbox.Failing] returns them meanwhile.
 func (o *Outbox) RunSchedules(ctx context.Context) error {
 	if o == nil {
 		return fmt.Errorf("outbox: run schedules: %w", nilcheck.ErrOutbox)

@@ -19,7 +19,7 @@ var (
 	ErrUnavailable = errors.New("broker unavailable")
 	// ErrUnreachable is the kind of [ErrUnavailable] that may end without a change of the settings:
 	// the broker does not answer, or says that it cannot work now. Wrong credentials, certificates or
-	// rights and missing topics must not match it. If [Settings] Open or Subscribe return it, a
+	// permissions and missing topics must not match it. If [Settings] Open or Subscribe return it, a
 	// service with an outbox starts all the same, and tries again.
 	ErrUnreachable = fmt.Errorf("%w: no answer", ErrUnavailable)
 	// ErrTopicUnavailable means that the broker answers, but the topic or the message's partition

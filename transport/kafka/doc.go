@@ -55,7 +55,7 @@
 //
 // If the brokers are unreachable or refuse the credentials, publishing fails after the delivery
 // timeout, and relays and subscriptions wait. A relay tries an unavailable partition again every
-// ten seconds. If one topic or a right on it is missing, the relay still publishes the events of
+// ten seconds. If one topic or a permission on it is missing, the relay still publishes the events of
 // other topics.
 //
 // Without DescribeConfigs, Seambus cannot read a topic's size limit, retention and compaction. Too

@@ -22,7 +22,7 @@ import (
 // Connect returns clients of SQS and SNS with the standard configuration of the AWS SDK:
 // credentials, region and endpoint come from the environment, shared files or the machine's role.
 // If region or endpoint is not empty, it overrides this configuration. Connect calls neither
-// service, so missing rights cause an error only at the first use.
+// service, so missing permissions cause an error only at the first use.
 //
 // If endpoint is a loopback address, credentials do not come from the metadata service of EC2,
 // unless the environment variable AWS_EC2_METADATA_DISABLED is false.

@@ -40,7 +40,7 @@
 // cannot judge other KMS keys, complex policies, or the policies of an AWS organization.
 //
 // To use an SNS topic of another account or region, name it in topic_arns. The topic's policy must
-// give your account the sns: rights of docs/reference/sqs.md, except ListTopics and CreateTopic.
+// give your account the sns: permissions of docs/reference/sqs.md, except ListTopics and CreateTopic.
 // Create the SNS subscription from the account that owns the queue.
 //
 // If an attribute contains a quote, a backslash or a control character, SNS does not deliver the
@@ -57,7 +57,7 @@
 //   - Queues that were created before August 2025 accept 256 KiB; alter raises this limit. To
 //     raise the limit of an existing SNS topic, first raise MaximumMessageSize of its queues, and
 //     then that of the topic.
-//   - A missing queue, right or KMS key stops only the events of that topic; the relay publishes
+//   - A missing queue, permission or KMS key stops only the events of that topic; the relay publishes
 //     the others. Throttling and wrong credentials pause the whole relay.
 //   - A service without subscriptions does not call AWS before it publishes its first event. So its
 //     start cannot find a wrong address.
