@@ -50,9 +50,10 @@ func (w *world) restore(r role) {
 	committed := d.primary.committed()
 	w.await("the replica has caught up", func() bool { return d.replica.committed() >= committed })
 	d.replica.exec(d.engine.detach...)
-	w.awaitFlow()
 	if w.hasSaga() {
-		w.keepDeadlinesOnBroker()
+		w.outdateBackupOfSaga()
+	} else {
+		w.awaitFlow()
 	}
 	w.stop(r)
 	before := d.primary.committed()

@@ -38,11 +38,16 @@ func withoutDeadlines(h model.History) *model.History {
 	return &h
 }
 
-// keepDeadlinesOnBroker returns when a deadline that the backup lacks waits on the broker, as after a
-// crash at that moment. The restore takes the pause back.
-func (w *world) keepDeadlinesOnBroker() {
+// outdateBackupOfSaga returns when the backup lacks effects of each key, and a deadline that it lacks waits
+// on the broker, as after a crash at that moment. The restore takes the pause back.
+//
+// It does not wait for new events, because on SQS they follow their deadlines a minute late. The backup would
+// then lack thousands of events, and the limit of recovery would measure the machine's speed.
+func (w *world) outdateBackupOfSaga() {
+	anyTime := time.Unix(0, 0)
+	w.awaitEffects(anyTime)
 	run(w.t, w.seambus("inbox", "pause", "--config", w.file(consumer), "--group", sagaGroup, "--topic", deadlines, "--by", operator, "--why", w.name))
-	w.awaitFlow()
+	w.awaitEffects(anyTime)
 	last := w.db.primary.count(`SELECT max(seq) FROM seambus_outbox`)
 	w.await("a later deadline is published", func() bool {
 		return w.db.primary.count(`SELECT count(published_at) FROM seambus_outbox WHERE seq > $1`, last) > 0
