@@ -253,3 +253,18 @@ func TestDeadlineAllowsForACountThatIs15SecondsOld(t *testing.T) {
 		})
 	}
 }
+
+// SQS may need a minute to count an event, and does not tell how many members a group has.
+func TestDeadlineOnABusyTopicOfSQSWaitsAboutTwoMinutes(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r, _ := member(t, newInbox(t), busy{silent: silent{lagDelay: time.Minute}, lag: 1, members: -1})
+		serve(t, r, r, time.Now().Add(time.Hour), 3*time.Minute)
+		deadline := time.Now().Add(-time.Millisecond)
+		waits(t, r, deadline)
+		serve(t, r, r, deadline, 3*time.Minute)
+		if waited := time.Since(deadline); waited < 2*time.Minute || waited > 2*time.Minute+15*time.Second {
+			t.Errorf("the deadline has waited for %v, want 2m to 2m15s", waited)
+		}
+	})
+}
