@@ -26,7 +26,7 @@ func addSaga(w *world) {
 func (w *world) hasSaga() bool { return slices.Contains(w.groups, sagaGroup) }
 
 // deadlineWaitOnSQS is the limit for a deadline behind a backlog. The later events of its instance wait with it.
-// The manual allows more for a queue that is never empty, as it is on a full machine.
+// The manual allows more if the queue is never empty. On an idle machine, the queue of these cases is often empty.
 func deadlineWaitOnSQS(backlog time.Duration) time.Duration { return 2*backlog + time.Minute }
 
 // withoutDeadlines leaves out the effects of the instances to which the service gives deadlines.
