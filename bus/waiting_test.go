@@ -154,9 +154,9 @@ func TestHigherVersionsDoNotPassAFailingEventOnATransportWithoutOrder(t *testing
 		w.publish(placedEvent(1, 3), placedEvent(1, 4), placedEvent(1, 2))
 		w.await("e-1.3:ready:1 e-1.4:held:0 e-1.2:held:0")
 		w.order(w.in.TryNow, "e-1.3")
-		w.await("e-1.3:ready:2 e-1.4:held:0 e-1.2:ready:0")
+		w.await("e-1.3:ready:2 e-1.4:held:0 e-1.2:ready:1")
 		w.publish(placedEvent(1, 1))
-		w.await("e-1.3:ready:2 e-1.4:held:0 e-1.2:ready:0 e-1.1:held:0")
+		w.await("e-1.3:ready:2 e-1.4:held:0 e-1.2:ready:1 e-1.1:held:0")
 		next.Store(1)
 		w.order(w.in.TryNow, "e-1.2")
 		w.order(w.in.TryNow, "e-1.3")
@@ -164,6 +164,31 @@ func TestHigherVersionsDoNotPassAFailingEventOnATransportWithoutOrder(t *testing
 		if next.Load() != 5 {
 			t.Errorf("version %d was not handled", next.Load())
 		}
+	})
+}
+
+func TestOldestVersionOfAKeyGoesFirstAfterAnOutageOnATransportWithoutOrder(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := &waitingRoom{flow: newFlow(t), t: t}
+		defer w.stop()
+		var away atomic.Bool
+		b := newBus(t, withoutOrder{w.tr}, bus.WithInbox(w.in), bus.WithAnyOrder())
+		bus.Handle(b, w.topic, "g", func(ctx context.Context, e placed) error {
+			if away.Load() {
+				return bus.Unavailable(errNoStock)
+			}
+			return insertEffect(ctx, e)
+		}, bus.Ignore[delivered]())
+		w.now = start(t, b)
+		for _, n := range []uint64{0, 3} {
+			away.Store(true)
+			w.publish(placedEvent(1, n+3), placedEvent(1, n+1), placedEvent(1, n+2))
+			await.Virtual(time.Minute)
+			away.Store(false)
+			await.Virtual(time.Minute)
+		}
+		wantEffects(t, w.flow, "1.1 1.2 1.3 1.4 1.5 1.6")
 	})
 }
 

@@ -30,8 +30,14 @@ type Waiting struct {
 	Handler string `json:"handler,omitempty"`
 	Holds   bool   `json:"holds,omitempty"`
 	// Unordered is true if the transport keeps no order, so other events of the key may pass this one.
-	// v0.8.0 also wrote the names yields and final.
+	// v0.8.0 also wrote the name yields.
 	Unordered bool `json:"unordered,omitempty"`
+	// Final is true if the event has failed as the oldest of its key, and has only one attempt left.
+	Final bool `json:"final,omitempty"`
+	// Passes is how often the event has failed to pass the oldest one. Spent is true if it may not try that
+	// again, because it needs its other attempts for its own turn.
+	Passes int  `json:"passes,omitempty"`
+	Spent  bool `json:"spent,omitempty"`
 	// Hurried is not zero if an operator has asked for an attempt. Each request has its own number.
 	Hurried int64 `json:"hurried,omitempty"`
 }
@@ -57,6 +63,20 @@ func (a *Attempt) Waiting(ctx context.Context, v Verdict) *Waiting {
 	}
 	w.Began, w.Failures = a.history(ctx)
 	return w
+}
+
+// WithoutOrder adds what the inbox needs on a transport without order. p is zero for an event from the broker.
+func (w *Waiting) WithoutOrder(p *Parked, v Verdict, maxAttempts int) {
+	w.Unordered = true
+	if !p.Turn.Passing {
+		w.Final = v.Counts && w.Attempts == maxAttempts-1
+		w.Spent = w.Final
+		return
+	}
+	w.Passes, w.Spent = 1, w.Attempts >= maxAttempts/2
+	if p.Waiting != nil {
+		w.Passes += p.Waiting.Passes
+	}
 }
 
 // parkedAttempts returns the attempts that the inbox has stored with the event of a replay.

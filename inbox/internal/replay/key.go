@@ -52,11 +52,9 @@ func (r *replay) step(lease inboxstore.Lease, renew <-chan time.Time) (more bool
 		// The key was due for an earlier event.
 		return false, r.wait(lease, &head, nil, head.Waiting.Due.Sub(head.Read))
 	case head.Waiting != nil && head.Waiting.Unordered:
-		if err := r.replayBehind(lease, &head, renew); err != nil {
-			return false, err
-		}
+		return r.stepUnordered(lease, &head, renew)
 	}
-	acked, failed, delay := r.deliver(lease, &head, false, renew)
+	acked, failed, delay := r.deliver(lease, &head, consume.Turn{}, renew)
 	if acked == nil {
 		return false, r.wait(lease, &head, failed, delay)
 	}
@@ -79,8 +77,8 @@ func (r *replay) remove(p *inboxstore.Parked, acked *consume.Parked) error {
 }
 
 // deliver sends one event to the handler and waits until it is acked or nacked. Meanwhile it renews
-// the lease of the key. acked is nil unless the event was acked. For passing, see [consume.Parked].
-func (r *replay) deliver(lease inboxstore.Lease, p *inboxstore.Parked, passing bool, renew <-chan time.Time) (acked *consume.Parked, failed *consume.Waiting, delay time.Duration) {
+// the lease of the key. acked is nil unless the event was acked.
+func (r *replay) deliver(lease inboxstore.Lease, p *inboxstore.Parked, turn consume.Turn, renew <-chan time.Time) (acked *consume.Parked, failed *consume.Waiting, delay time.Duration) {
 	d := &transport.Delivery{Topic: r.topic, Group: r.group, Key: p.Key, Partition: -1, Deliveries: max(p.Attempts, 1)}
 	ctx, cancel := context.WithCancelCause(r.live)
 	defer cancel(context.Canceled)
@@ -91,7 +89,7 @@ func (r *replay) deliver(lease inboxstore.Lease, p *inboxstore.Parked, passing b
 	state := consume.Of(msg)
 	state.Parked = consume.Parked{
 		Sequence: p.Sequence, Revision: p.Revision, Source: p.Source, ID: p.ID,
-		Applying: p.State == string(inboxstore.StateApplying), Passing: passing, Waiting: p.Waiting,
+		Applying: p.State == string(inboxstore.StateApplying), Turn: turn, Waiting: p.Waiting,
 	}
 	out := r.out
 	taking := r.taking.Done()

@@ -11,21 +11,101 @@ import (
 	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
-// replayBehind tries the due events behind head, the oldest first. On a transport without order, head may
-// fail until another event of its key is handled. A higher version waits, because it would make head stale.
-func (r *replay) replayBehind(lease inboxstore.Lease, head *inboxstore.Parked, renew <-chan time.Time) error {
-	all, err := lease.Behind(r.taking, r.Store, head)
+// On a transport without order, an event may fail until another event of its key is handled. So the
+// events of a key take turns in rounds, one round for each attempt of its oldest event:
+//
+//  1. The oldest event goes first, so an outage changes no order.
+//  2. If it has failed, the other events try to pass it. They also do before its last attempt.
+//  3. An event that fails to pass uses an attempt, and pauses. It keeps half of its attempts for its own
+//     turn; see [consume.Waiting.Spent].
+
+// The pause after a failed pass grows by a factor of four, from minPassPause to maxPassPause.
+const (
+	minPassPause = 5 * time.Second
+	maxPassPause = 5 * time.Minute
+)
+
+// stepUnordered is [replay.step] on a transport without order: it makes one round. head is the event that
+// was stored first. It is due.
+func (r *replay) stepUnordered(lease inboxstore.Lease, head *inboxstore.Parked, renew <-chan time.Time) (more bool, err error) {
+	behind, err := lease.Behind(r.taking, r.Store, head)
 	if err != nil {
-		return err
+		return false, err
 	}
-	all = slices.DeleteFunc(all, func(p inboxstore.Parked) bool { return !isDue(&p) || compareVersions(&p, head) > 0 })
-	slices.SortStableFunc(all, func(a, b inboxstore.Parked) int { return compareAge(&a, &b) })
-	for i := range all {
-		switch acked, failed, _ := r.deliver(lease, &all[i], true, renew); {
+	first, others := lineUp(head, behind)
+	if !isDue(first) {
+		return false, r.wait(lease, head, nil, first.Waiting.Due.Sub(first.Read))
+	}
+	if first.Waiting != nil && first.Waiting.Final {
+		if err := r.pass(lease, others, false, renew); err != nil {
+			return false, err
+		}
+		others = nil
+	}
+	others = slices.DeleteFunc(others, pauses)
+	slices.SortStableFunc(others, func(a, b *inboxstore.Parked) int { return cmp.Compare(passes(a), passes(b)) })
+	acked, failed, delay := r.deliver(lease, first, consume.Turn{Leads: len(others) > 0 && passes(others[0]) == 0}, renew)
+	if acked != nil {
+		return true, r.remove(first, acked)
+	}
+	due := time.Now().Add(delay)
+	if failed != nil {
+		err = r.pass(lease, others, true, renew)
+	}
+	if failed != nil && first != head {
+		failed, err = nil, cmp.Or(r.noteFailure(first, failed), err)
+	}
+	return false, cmp.Or(r.wait(lease, head, failed, max(time.Until(due), 0)), err)
+}
+
+// lineUp returns the oldest event, and the events that may pass it, from old to new.
+func lineUp(head *inboxstore.Parked, behind []inboxstore.Parked) (first *inboxstore.Parked, others []*inboxstore.Parked) {
+	all := []*inboxstore.Parked{head}
+	for i := range behind {
+		if isDue(&behind[i]) || head.Waiting.Hurry() == 0 { // an operator's request waits for no other event
+			all = append(all, &behind[i])
+		}
+	}
+	slices.SortStableFunc(all, compareAge)
+	first = all[0]
+	others = slices.DeleteFunc(all[1:], func(p *inboxstore.Parked) bool {
+		if p.Waiting.Hurry() != 0 { // an operator has asked for this attempt
+			return false
+		}
+		// A higher version would make first stale.
+		return !isDue(p) || compareVersions(p, first) > 0 || p.Waiting != nil && p.Waiting.Spent
+	})
+	return first, others
+}
+
+// passes returns how often p has failed to pass.
+func passes(p *inboxstore.Parked) int {
+	if p.Waiting == nil {
+		return 0
+	}
+	return p.Waiting.Passes
+}
+
+// pauses reports whether it is too early for p to try to pass again.
+func pauses(p *inboxstore.Parked) bool {
+	n := passes(p)
+	return n > 0 && p.Read.Sub(p.Waiting.Due) < min(minPassPause<<(2*min(n-1, 4)), maxPassPause)
+}
+
+// pass tries events ahead of their key's oldest one. afterFailure is true if that event has just failed,
+// which may repeat for hours. Then pass ends when an event fails again, so that the calls in a round do not
+// grow with the waiting events.
+func (r *replay) pass(lease inboxstore.Lease, all []*inboxstore.Parked, afterFailure bool, renew <-chan time.Time) (err error) {
+	for i, p := range all {
+		switch acked, failed, _ := r.deliver(lease, p, consume.Turn{Passing: true, Follows: afterFailure && i == 0}, renew); {
 		case acked != nil:
-			err = r.remove(&all[i], acked)
-		case failed != nil:
-			err = r.noteFailure(&all[i], failed)
+			err = r.remove(p, acked)
+		case failed == nil: // the handler was not asked, for example during an outage
+			return nil
+		case afterFailure && passes(p) > 0:
+			return r.noteFailure(p, failed)
+		default:
+			err = r.noteFailure(p, failed)
 		}
 		if err := cmp.Or(err, r.taking.Err()); err != nil {
 			return err

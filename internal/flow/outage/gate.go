@@ -5,9 +5,10 @@
 // and lets only single events pass (stop.go). After a success it speeds up gradually (pace.go). The
 // package never waits, and its caller tells it the time.
 //
-// A stopped gate lets at most 480 events an hour pass. Each success lets all waiting events be
-// tried once. After a stop of five seconds or more, failures cost no attempts for another minute.
-// If calls still fail at one a second, the gate blames the events, and opens fully.
+// A stopped gate lets at most 480 events an hour pass. Without order, one other event of its key may
+// follow each of them. Each success lets all waiting events be tried once. After a stop of five
+// seconds or more, failures cost no attempts for another minute. If calls still fail at one a second,
+// the gate blames the events, and opens fully.
 //
 // The gate cannot tell bad events from a system that is down, which has two costs. If more than
 // one event in nine is bad, the subscription may slow down for some tens of seconds every ten
@@ -51,6 +52,8 @@ type Event struct {
 	Movable bool
 	// Blocks is true if newer events may not arrive while it is on the broker, and an inbox can take it.
 	Blocks bool
+	// Without order, other events of a key may pass its oldest one. These are the fields of consume.Turn.
+	Leads, Passing, Follows bool
 }
 
 type eventID struct{ source, id string }
@@ -128,6 +131,14 @@ func (g *Gate) Ask(now time.Time, e Event) Answer {
 	if g.waitedOut(now, m) || m.successes != g.successes && g.pace.useless(now) {
 		return Answer{Ticket: Ticket{Alone: true}}
 	}
+	// An event that passes is never a probe, and does not wait: if the outage ended meanwhile, it would
+	// overtake the oldest event of its key. Instead one such event may follow each failed probe.
+	if e.Passing && e.Follows {
+		return Answer{Ticket: Ticket{Alone: true}}
+	}
+	if e.Passing {
+		return Answer{Return: returnFor}
+	}
 	// An event that blocks newer ones moves only after a failure, so the probes limit what the inbox gets.
 	blocks := e.Blocks && now.Sub(g.stop.since) >= fewKeysAfter
 	hidesOthers := g.stop.hasFewKeys(now, e) && e.Movable || blocks && m.failed
@@ -138,7 +149,7 @@ func (g *Gate) Ask(now time.Time, e Event) Answer {
 	if m.polls > 0 && m.polls <= pollsMost && now.Sub(g.stop.since) < pollsFor {
 		return Answer{Ticket: Ticket{Alone: true}}
 	}
-	answer := g.stop.ask(now, e, m.failed)
+	answer := g.stop.ask(now, e, m.failed && !e.Leads)
 	answer.Ticket.Move = blocks
 	return answer
 }

@@ -47,9 +47,17 @@
   package: event
   test: TestVersionWithAnObjectWhoseFieldsCannotBeSeenIsHandledWithAWarning
 
-- promise: Without order, an event uses no attempt while the first one of its key waits.
-  file: inbox/internal/replay/overtaken.go
-  old: "&all[i], true, renew)"
-  new: "&all[i], false, renew)"
+- promise: Without order, an event is not given up while the first one of its key waits.
+  file: internal/consume/result.go
+  old: s.keepsLastAttempt() ||
+  new: ""
   package: transport/pubsub
-  test: TestEventThatNeedsTheFirstOfItsKeyUsesNoAttemptWhileThatWaits
+  test: TestEventThatPassesWithItsOnlyAttemptIsNotGivenUp
+
+- promise: Without order, the calls in an outage do not grow with the waiting events.
+  file: internal/flow/outage/gate.go
+  old: if e.Passing && e.Follows {
+  new: if e.Passing {
+  package: transport/pubsub
+  test: TestCallsInAnOutageDoNotGrowWithTheEventsInTheInbox
+  level: all

@@ -1,0 +1,338 @@
+package pubsub_test
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
+	"github.com/seambus/seambus/middleware"
+	"github.com/seambus/seambus/transport/internal/wmtest"
+)
+
+// printer is the system that a kitchen without order calls. It counts its calls.
+type printer struct {
+	*kitchen
+
+	bus *bus.Bus
+
+	mu      sync.Mutex
+	answer  func(dish) error // it may call printed
+	calls   map[dish]int
+	tickets map[int][]int // the dishes of each table, as they were printed
+}
+
+// withPrinter runs test with the longest delays of the default retry policy, unless opts set another one.
+func withPrinter(t *testing.T, test func(t *testing.T, p *printer), opts ...bus.Option) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		k := &kitchen{t: t, db: dialecttest.SQLite(t).Migrated(t, dialect.SetInbox), subscribers: 16}
+		_, err := k.db.Exec(`CREATE TABLE effects (tab INTEGER, n INTEGER)`)
+		wmtest.Must(t, err)
+		p := &printer{kitchen: k, calls: map[dish]int{}, tickets: map[int][]int{}}
+		longest := bus.WithRetry(middleware.RetryPolicy{Jitter: func() float64 { return 1 }})
+		p.bus = k.start(t.Context(), p.call, append([]bus.Option{longest, bus.WithOutageWait(4 * time.Hour)}, opts...)...)
+		test(t, p)
+	})
+}
+
+func (p *printer) call(e dish) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.calls[e]++
+	err := p.answer(e)
+	if err == nil {
+		p.tickets[e.Table] = append(p.tickets[e.Table], e.N)
+	}
+	return err
+}
+
+func (p *printer) printed(table, n int) bool { return slices.Contains(p.tickets[table], n) }
+
+// answers sets the answer to all further calls, and forgets the earlier ones.
+func (p *printer) answers(answer func(dish) error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.answer = answer
+	clear(p.calls)
+	clear(p.tickets)
+}
+
+// failsFor lets all calls fail for some time.
+func (p *printer) failsFor(d time.Duration, err error) {
+	end := time.Now().Add(d)
+	p.answers(func(dish) error {
+		if time.Now().Before(end) {
+			return err
+		}
+		return nil
+	})
+}
+
+// order publishes the dishes from first to last for each of so many tables.
+func (p *printer) order(tables, first, last int) {
+	for n := first; n <= last; n++ {
+		for table := range tables {
+			wmtest.Must(p.t, p.bus.Publish(p.t.Context(), dishes, dish{Table: table, N: n}))
+		}
+		await.Virtual(10 * time.Millisecond)
+	}
+}
+
+// counted returns the calls of all events, and those of the event that has the most.
+func (p *printer) counted() (all, most int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for n := range maps.Values(p.calls) {
+		all, most = all+n, max(most, n)
+	}
+	return all, most
+}
+
+func (p *printer) wantTickets(table int, want ...int) {
+	p.t.Helper()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if got := p.tickets[table]; !slices.Equal(got, want) {
+		p.t.Errorf("table %d has got the dishes %v, want %v", table, got, want)
+	}
+}
+
+var failures = map[string]error{
+	"an error": errPrinter, "unavailable": bus.Unavailable(errPrinter), "a delay": bus.RetryAfter(errPrinter, 5*time.Second),
+}
+
+func TestOutageChangesNoOrderOnAPubSubWithoutOrder(t *testing.T) {
+	for name, err := range failures {
+		t.Run(name, func(t *testing.T) {
+			withPrinter(t, func(_ *testing.T, p *printer) {
+				for _, n := range []int{1, 6} {
+					p.failsFor(10*time.Second, err)
+					p.order(2, n, n+4)
+					await.Virtual(30 * time.Second)
+					for table := range 2 {
+						p.wantTickets(table, n, n+1, n+2, n+3, n+4)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestCallsInAnOutageDoNotGrowWithTheEventsInTheInbox(t *testing.T) {
+	testlevel.Long(t)
+	for name, err := range failures {
+		t.Run(name, func(t *testing.T) {
+			withPrinter(t, func(t *testing.T, p *printer) {
+				const tables, each = 6, 10
+				p.failsFor(10*time.Minute, err)
+				p.order(tables, 1, each)
+				await.Virtual(6 * time.Minute)
+				p.want(tables*each, "seambus_parked")
+				before, _ := p.counted()
+				await.Virtual(3 * time.Minute)
+				// Two kinds of probes, each twice a minute, and one event that follows each probe.
+				if all, _ := p.counted(); all == before || all-before > 3*2*2*2 {
+					t.Errorf("%d calls in three minutes", all-before)
+				}
+				await.Virtual(3 * time.Minute)
+				for table := range tables {
+					p.wantTickets(table, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10)
+				}
+			})
+		})
+	}
+}
+
+func TestEventsOfAKeyThatAlwaysFailsGetMaxAttemptsCalls(t *testing.T) {
+	for _, attempts := range []int{2, 3, 6} {
+		t.Run(fmt.Sprint(attempts), func(t *testing.T) {
+			withPrinter(t, func(t *testing.T, p *printer) {
+				p.failsFor(time.Hour, errPrinter)
+				p.order(2, 1, 4)
+				await.Virtual(4 * time.Minute)
+				p.want(8, "seambus_parked WHERE state = 'dead' AND attempts = ?", attempts)
+				if all, most := p.counted(); all != 8*attempts || most != attempts {
+					t.Errorf("%d calls, %d of them for one event", all, most)
+				}
+			}, everyTenSeconds(attempts))
+		})
+	}
+}
+
+func TestEventBehindAWaitingOneIsTriedAFewTimes(t *testing.T) {
+	for name, c := range map[string]struct {
+		err   error
+		calls int
+	}{
+		"it pauses for 5, 20, 80 and 300 seconds": {bus.Unavailable(errPrinter), 5},
+		"it keeps half of its attempts":           {errPrinter, 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withPrinter(t, func(t *testing.T, p *printer) {
+				p.answers(func(e dish) error {
+					if e.N == 1 {
+						return bus.Unavailable(errPrinter)
+					}
+					return c.err
+				})
+				p.order(1, 1, 3)
+				await.Virtual(10 * time.Minute)
+				p.mu.Lock()
+				defer p.mu.Unlock()
+				if second, third := p.calls[dish{N: 2}], p.calls[dish{N: 3}]; second != c.calls || third != c.calls {
+					t.Errorf("%d and %d calls, want %d", second, third, c.calls)
+				}
+			}, everyTenSeconds(6))
+		})
+	}
+}
+
+func TestFirstEventGetsTheNewerOneThatItNeeds(t *testing.T) {
+	const needed = 12 // the events before it fail until the first one is handled
+	for name, err := range failures {
+		t.Run(name, func(t *testing.T) {
+			withPrinter(t, func(_ *testing.T, p *printer) {
+				recovers := time.Now().Add(30 * time.Second)
+				p.answers(func(e dish) error {
+					switch {
+					case e.N == 1 && !p.printed(e.Table, needed):
+						return err
+					case e.N == needed && time.Now().Before(recovers), e.N > 1 && e.N < needed && !p.printed(e.Table, 1):
+						return errPrinter
+					}
+					return nil
+				})
+				p.order(2, 1, needed)
+				await.Virtual(5 * time.Minute)
+				p.want(2*needed, "effects")
+			})
+		})
+	}
+}
+
+// To the circuit breaker, many keys that wait look like an outage.
+func TestNewerEventEndsTheWaitOfOneKeyAmongMany(t *testing.T) {
+	testlevel.Long(t)
+	withPrinter(t, func(t *testing.T, p *printer) {
+		p.answers(func(e dish) error {
+			if e.N == 1 && !p.printed(e.Table, 2) {
+				return bus.Unavailable(errPrinter)
+			}
+			return nil
+		})
+		p.order(19, 1, 1)
+		for table := range 2 {
+			await.Virtual(3 * time.Minute)
+			wmtest.Must(t, p.bus.Publish(t.Context(), dishes, dish{Table: table, N: 2}))
+			await.Virtual(2 * time.Minute)
+			p.wantTickets(table, 2, 1)
+		}
+	})
+}
+
+func TestEventThatPassesWithAPermanentErrorIsGivenUpAtOnce(t *testing.T) {
+	withPrinter(t, func(_ *testing.T, p *printer) {
+		p.answers(func(e dish) error {
+			if e.N == 1 {
+				return bus.Unavailable(errPrinter)
+			}
+			return bus.Permanent(errPrinter)
+		})
+		p.order(2, 1, 3)
+		await.Virtual(time.Minute)
+		p.want(4, "seambus_parked WHERE state = 'dead' AND attempts = 1")
+	})
+}
+
+func TestEventThatPassesWithItsOnlyAttemptIsNotGivenUp(t *testing.T) {
+	withPrinter(t, func(_ *testing.T, p *printer) {
+		recovers := time.Now().Add(time.Minute)
+		p.answers(func(e dish) error {
+			switch {
+			case e.N == 1 && time.Now().Before(recovers):
+				return bus.Unavailable(errPrinter)
+			case e.N == 2 && !p.printed(e.Table, 1):
+				return errPrinter
+			}
+			return nil
+		})
+		p.order(1, 1, 2)
+		await.Virtual(2 * time.Minute)
+		p.wantTickets(0, 1, 2)
+	}, everyTenSeconds(1))
+}
+
+func TestEventMayFailUntilANewerOneIsHandledWithoutOrder(t *testing.T) {
+	for name, c := range map[string]struct {
+		attempts int
+		err      error
+	}{
+		"many attempts":    {1000, errPrinter},
+		"the last attempt": {2, errPrinter},
+		"a short delay":    {1000, bus.RetryAfter(errPrinter, 3*time.Second)},
+		"a long delay":     {2, bus.RetryAfter(errPrinter, 5*time.Second)},
+		"unavailable":      {1000, bus.Unavailable(errPrinter)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inKitchens(t, func(t *testing.T, k *kitchen) {
+				var newer atomic.Bool
+				b := k.start(t.Context(), func(e dish) error {
+					if e.N == 0 && !newer.Load() {
+						return c.err
+					}
+					newer.Store(true)
+					return nil
+				}, everyTenSeconds(c.attempts))
+				for n := range 2 {
+					wmtest.Must(t, b.Publish(t.Context(), dishes, dish{N: n}))
+					await.Virtual(time.Second)
+				}
+				if await.Virtual(30 * time.Second); k.ordered {
+					k.want(0, "effects WHERE n = 0")
+				} else {
+					k.want(2, "effects")
+				}
+			})
+		})
+	}
+}
+
+func TestEventThatNeedsTheFirstOfItsKeyIsNotGivenUpWhileThatWaits(t *testing.T) {
+	for name, wait := range map[string]error{"unavailable": bus.Unavailable(errPrinter), "a long delay": bus.RetryAfter(errPrinter, 10*time.Minute)} {
+		t.Run(name, func(t *testing.T) {
+			inKitchens(t, func(t *testing.T, k *kitchen) {
+				var online, first atomic.Bool
+				b := k.start(t.Context(), func(e dish) error {
+					switch {
+					case e.N == 0 && !online.Load():
+						return wait
+					case e.N == 1 && !first.Load(), e.N == 2:
+						return errors.New("the table is unknown")
+					}
+					first.Store(true)
+					return nil
+				}, everyTenSeconds(3))
+				for n := range 3 {
+					wmtest.Must(t, b.Publish(t.Context(), dishes, dish{N: n}))
+					await.Virtual(time.Minute)
+				}
+				k.want(0, "seambus_parked WHERE state = 'dead'")
+				online.Store(true)
+				await.Virtual(9 * time.Minute)
+				k.want(2, "effects")
+				k.want(1, "seambus_parked WHERE state = 'dead' AND attempts = 3")
+			})
+		})
+	}
+}
