@@ -159,6 +159,7 @@ var released = map[string]map[dialect.Name]struct{ outbox, inbox, log, recurring
 	"v0.6.0": {dialect.Postgres: {7, 20, 2, 1, 1}, dialect.MySQL: {6, 19, 2, 1, 1}, dialect.SQLite: {7, 19, 2, 1, 1}},
 	"v0.7.0": {dialect.Postgres: {7, 20, 2, 1, 1}, dialect.MySQL: {6, 19, 2, 1, 1}, dialect.SQLite: {7, 19, 2, 1, 1}},
 	"v0.8.0": {dialect.Postgres: {7, 20, 2, 1, 1}, dialect.MySQL: {6, 19, 2, 1, 1}, dialect.SQLite: {7, 19, 2, 1, 1}},
+	"v0.9.0": {dialect.Postgres: {7, 20, 2, 1, 1}, dialect.MySQL: {6, 19, 2, 1, 1}, dialect.SQLite: {7, 19, 2, 1, 1}},
 }
 
 // Releases returns the names that [Schema.VersionIn] knows.

@@ -40,8 +40,8 @@ func TestNamesOfEarlyReleasesAreFound(t *testing.T) {
 	}
 }
 
-// earlyRelease matches v0.1.0 to v0.8.0, and not the version v0.51.2 of a library.
-var earlyRelease = regexp.MustCompile(`\bv0\.[1-8x]\b`)
+// earlyRelease matches v0.1.0 to v0.9.0, and not the version v0.51.2 of a library.
+var earlyRelease = regexp.MustCompile(`\bv0\.[1-9x]\b`)
 
 // mayNameEarlyReleases has the pages about upgrades, and what only contributors read.
 var mayNameEarlyReleases = []string{

@@ -32,7 +32,8 @@ const (
 	fifthRelease   = "122ab57f" // v0.5.0
 	sixthRelease   = "6c605724" // v0.6.0
 	seventhRelease = "c7204862" // v0.7.0
-	lastRelease    = "28191394" // v0.8.0
+	eighthRelease  = "28191394" // v0.8.0
+	lastRelease    = "b2197559" // v0.9.0
 )
 
 // orderPlacedV1 is the event of the first release. orderPlaced is its new version. It keeps the old

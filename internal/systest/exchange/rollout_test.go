@@ -32,7 +32,8 @@ func TestReleasedProgramRunsBesideThisVersion(t *testing.T) {
 		{"v0.5.0", fifthRelease, 0, true},
 		{"v0.6.0", sixthRelease, 0, true},
 		{"v0.7.0", seventhRelease, 0, true},
-		{"v0.8.0", lastRelease, 0, true},
+		{"v0.8.0", eighthRelease, 0, true},
+		{"v0.9.0", lastRelease, 0, true},
 	} {
 		t.Run(release.name, func(t *testing.T) {
 			t.Parallel()

@@ -76,6 +76,9 @@ func TestReleasedEndOfAChangeOfBrokerIsRemembered(t *testing.T) {
 		if err != nil || len(p.Ended) != 1 || p.Ended[0].Since != p.Entered || !slices.Contains(p.Open, p.Ended[0].Change) {
 			t.Errorf("progress: %+v, %v, want the end of the change", p, err)
 		}
+		if want := has(t, db, `seambus_routes WHERE grp = 'mail' AND progress LIKE '%"left":true%'`); p.Left != want { // since v0.9.0
+			t.Errorf("the group has left the old broker: got %t, want %t", p.Left, want)
+		}
 		audits, err := s.in.Audits(t.Context(), 0, 10)
 		if err != nil || len(audits) != 1 || audits[0].Action != inboxstore.ActionSkipCopy || audits[0].ID != "old-1" {
 			t.Errorf("audit: %+v, %v, want the skipped copy", audits, err)

@@ -9,7 +9,9 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/ops/status"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/watchstore"
 	"github.com/seambus/seambus/internal/systest/released/write/notes"
 	"github.com/seambus/seambus/internal/testkit/await"
@@ -60,4 +62,38 @@ func TestReleasedSummariesOfFailingEventsAreRead(t *testing.T) {
 			t.Errorf("the failing events are %+v, want two with the release's cause", f)
 		}
 	})
+}
+
+func TestReleasedSummariesNameASilentProcessAndItsSchemaWarning(t *testing.T) {
+	t.Parallel()
+	eachDatabase(t, "failing", func(t *testing.T, db *sql.DB) {
+		var want []string
+		if has(t, db, `seambus_rates WHERE shares LIKE '%"renewal"%'`) { // since v0.9.0
+			want = []string{"host/1 is silent", "c-1: a field is missing"}
+		}
+		d, err := dialect.For(db)
+		check(t, err)
+		billing := inboxstore.Subscription{Group: "billing", Topic: notes.Plain.Name()}
+		reported, err := inboxstore.NewSummaries(db, d).Reported(t.Context(), []inboxstore.Subscription{billing})
+		check(t, err)
+		var got []string
+		for _, process := range reported[billing].Silent {
+			got = append(got, process.Host+" is silent")
+		}
+		for _, m := range reported[billing].Members {
+			if m.Schema != nil {
+				got = append(got, m.Schema.Example.ID+": "+m.Schema.Example.Error)
+			}
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("the warnings, -want +got:\n%s", diff)
+		}
+	})
+}
+
+func has(t *testing.T, db *sql.DB, rows string) bool {
+	t.Helper()
+	var n int
+	check(t, db.QueryRowContext(t.Context(), `SELECT count(*) FROM `+rows).Scan(&n))
+	return n > 0
 }

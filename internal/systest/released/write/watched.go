@@ -31,6 +31,7 @@ func (s *service) runWatcher(ctx context.Context) error {
 }
 
 // fillFailing writes the summary of a process of group billing, in which two events fail with one cause.
+// The process also warns of the schema version of c-1, and has been silent for long.
 // A process would remove its summary when it stops, so this function writes one that expires much later.
 var fillFailing = withService(func(s *service, ctx context.Context) error {
 	b, err := bus.New(s.log, bus.WithInbox(s.in))
@@ -42,7 +43,10 @@ var fillFailing = withService(func(s *service, ctx context.Context) error {
 	if err := errors.Join(err, s.consume(ctx, b, "billing", notes.Plain)); err != nil {
 		return err
 	}
-	var state consume.Snapshot
+	state := consume.Snapshot{Renewed: true, Member: consume.Member{
+		Host:   "host/1",
+		Schema: &consume.Trouble{Since: notes.Past, Last: notes.Past, Example: consume.Example{ID: "c-1", Error: "a field is missing"}},
+	}}
 	for _, id := range []string{"a-1", "b-1"} {
 		state.Failing = append(state.Failing, consume.Failing{
 			Example: consume.Example{ID: id, Error: "the bank is closed"},
@@ -51,7 +55,7 @@ var fillFailing = withService(func(s *service, ctx context.Context) error {
 	}
 	_, err = inboxstore.NewSummaries(s.db, kind).Report(ctx, inboxstore.Subscription{Group: "billing", Topic: notes.Plain.Name()}, "process", &state, false)
 	if err == nil {
-		_, err = s.db.ExecContext(ctx, `UPDATE seambus_rates SET shares = replace(shares, '"until":"2', '"until":"3')`)
+		_, err = s.db.ExecContext(ctx, `UPDATE seambus_rates SET shares = replace(replace(shares, '"until":"2', '"until":"3'), '"at":"2', '"at":"1')`)
 	}
 	return err
 })
