@@ -2,6 +2,8 @@ package swap_test
 
 import (
 	"context"
+	"encoding/json"
+	"strings"
 	"testing"
 
 	"github.com/seambus/seambus/internal/swap"
@@ -34,6 +36,71 @@ func TestAGroupThatHasSkippedAStepMayLackEvents(t *testing.T) {
 		err = swap.NewInbox(onOldBroker{}).Lacks(t.Context(), r, transport.Subscription{Topic: "orders", Group: "checkout"})
 		if (err != nil) != lacks {
 			t.Errorf("%#v: got %v", route, err)
+		}
+	}
+}
+
+// storedProgress is the table of a group with this progress.
+type storedProgress struct {
+	swap.ProgressTable
+
+	progress swap.Progress
+}
+
+func (s storedProgress) Progress(context.Context, transport.Subscription) (text string, revision int64, err error) {
+	data, err := json.Marshal(s.progress)
+	return string(data), 1, err
+}
+
+// postgresError is an error of PostgreSQL.
+type postgresError string
+
+func (s postgresError) Error() string    { return string(s) }
+func (s postgresError) SQLState() string { return string(s) }
+
+func TestAGroupMayLackEventsThatAnOutboxHasPublishedElsewhere(t *testing.T) {
+	t.Parallel()
+	onOld, onBoth, onNew := swap.Route{Transport: "old"}, swap.Route{Transport: "new", From: "old"}, swap.Route{Transport: "new"}
+	passed := swap.Change{From: "old", To: "new", Began: 10, Follows: true}
+	secondTry := swap.Change{From: "old", To: "new", Began: 30, Follows: true}
+	moved := swap.Progress{Route: onBoth, Since: 1, Passed: 20, Open: []swap.Change{passed}}
+	for name, c := range map[string]struct {
+		reads   swap.Route
+		plan    swap.Plan
+		readErr error
+		lacks   bool
+	}{
+		"the outbox has no plan":             {reads: onOld},
+		"the outbox is at step 1":            {reads: onOld, plan: swap.Plan{Route: onBoth, Change: passed}},
+		"both have gone back before step 4":  {reads: onOld, plan: swap.Plan{Route: onOld}},
+		"the outbox is at step 4":            {reads: onBoth, plan: swap.Plan{Route: onNew, Change: passed}},
+		"the group is at step 4":             {reads: onNew, plan: swap.Plan{Route: onBoth, Change: passed}},
+		"both are at step 4":                 {reads: onNew, plan: swap.Plan{Route: onNew, Change: passed}},
+		"the old broker is given up":         {reads: swap.Route{Transport: "new", Force: true}, plan: swap.Plan{Route: onOld}},
+		"the outbox never had the topic":     {reads: onNew, plan: swap.Plan{Route: onNew, Change: swap.Change{From: "old", To: "new", Began: 30}}},
+		"the right on the plans is missing":  {reads: onNew, readErr: postgresError("42501")},
+		"the plans cannot be read":           {reads: onNew, readErr: context.DeadlineExceeded, lacks: true},
+		"the group goes back after step 4":   {reads: onOld, plan: swap.Plan{Route: onNew, Change: passed}, lacks: true},
+		"only the outbox has gone back":      {reads: onNew, plan: swap.Plan{Route: onOld}, lacks: true},
+		"the second try has not been passed": {reads: onNew, plan: swap.Plan{Route: onBoth, Change: secondTry}, lacks: true},
+	} {
+		brokers := map[string]transport.Transport{"old": durableBroker{}, "new": durableBroker{}}
+		r, err := swap.NewRouter(brokers, "old", map[string]swap.Route{"orders": c.reads})
+		if err != nil {
+			t.Fatal(err)
+		}
+		other := func(context.Context) (map[string]swap.Plan, error) {
+			return map[string]swap.Plan{"returns": {Route: swap.Route{Transport: "third"}}}, nil
+		}
+		own := func(context.Context) (map[string]swap.Plan, error) {
+			return map[string]swap.Plan{"orders": c.plan}, c.readErr
+		}
+		err = swap.NewInbox(storedProgress{progress: moved}).Lacks(t.Context(), r, transport.Subscription{Topic: "orders", Group: "checkout"}, other, own, other)
+		if (err != nil) != c.lacks {
+			t.Errorf("%s: got %v", name, err)
+		}
+		if err != nil && c.readErr == nil && !strings.Contains(err.Error(), "transport: new, from: old") {
+			t.Errorf("%s: %q has the wrong remedy", name, err)
 		}
 	}
 }

@@ -65,7 +65,27 @@ func (p Plan) strayedTo(want Route) string {
 	return ""
 }
 
+// bypasses says why a group that reads only this transport may not get all that the outbox has
+// published, or returns nil. The group's progress alone does not show it: that learns from messages,
+// and the group does not read those of the other transport.
+func (p Plan) bypasses(group *Progress, name string) error {
+	switch {
+	case p.Transport != "" && !p.Uses(name):
+		from, to := name, p.Transport
+		if group.From == to { // the outbox has not taken the group's change, or has taken it back
+			from, to = to, from
+		}
+		return fmt.Errorf("an outbox has published the topic to %s: %s", p.Route, remedy(from, to))
+	case p.Change.To == name && p.Change.Follows:
+		return group.Misses(p.Change)
+	}
+	return nil
+}
+
 const maxEarlier = 20
+
+// ReadPlans returns the stored plans of an outbox by topic.
+type ReadPlans func(ctx context.Context) (map[string]Plan, error)
 
 // PlanTable is where an outbox keeps its plans. Package outboxstore implements it.
 type PlanTable interface {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/observe/sharedlog"
+	"github.com/seambus/seambus/internal/swap"
 )
 
 // Link has the private parts of one outbox. outbox.New fills it in.
@@ -30,6 +31,8 @@ type Link struct {
 	RecordDue func(ctx context.Context, ahead time.Duration) error
 	// Schedules returns the schedules that are on. It leaves out wrong ones, which their run reports.
 	Schedules func() []Schedule
+	// Plans says where the relays publish each topic that has a named transport.
+	Plans swap.ReadPlans
 	// WarnInHandler must be called before a transaction begins for the caller of an InTx.
 	WarnInHandler func(ctx context.Context)
 }

@@ -38,6 +38,11 @@ func (r Routes) Plans(ctx context.Context) (map[string]swap.Plan, error) {
 	return plans, err
 }
 
+// Plans is [Routes.Plans] outside a transaction.
+func (s *Store) Plans(ctx context.Context) (map[string]swap.Plan, error) {
+	return Routes{SQL: s.bounded, In: s.db}.Plans(ctx)
+}
+
 // Has reports whether any row has an event of the topic. It may read the whole table.
 func (r Routes) Has(ctx context.Context, topic string) (bool, error) {
 	found, err := dbpool.Collect(ctx, r.SQL, r.In, dbpool.Column[int], `SELECT 1 FROM seambus_outbox WHERE topic = $1 LIMIT 1`, topic)

@@ -147,3 +147,11 @@
   new: 'admin.ListCommittedOffsets('
   package: transport/kafka
   test: TestEventsBehindAnOpenTransactionAreLag
+
+- promise: A deadline waits while an outbox of its saga publishes to a broker that the saga does not read.
+  file: saga/internal/backlog/reader.go
+  old: ", r.plans...)"
+  new: ")"
+  package: saga
+  test: TestDeadlinesWaitInAChangeOfBrokerOnlyIfAStepIsSkipped
+  level: all

@@ -3,9 +3,11 @@ package simulation
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/systest/model"
 	"github.com/seambus/seambus/internal/testkit/await"
 )
 
@@ -75,4 +77,18 @@ func (w *world) forgetInstance(n int) {
 		w.erasedFollowUps[id] = w.count(fmt.Sprintf(`%soutbox WHERE topic = '%s' AND partition_key = '%s'`, sagaPrefix, sagaFollowUps.Name(), id))
 		return w.erasedFollowUps[id] >= 0
 	})
+}
+
+// CancellationOnTheNewBroker returns a plan for SQLite in which a saga goes back after its relay has dropped the
+// old broker. The event that cancels a deadline stays on the new one, because its topic has not passed the change.
+// A later event is parked, and can run the deadline.
+func CancellationOnTheNewBroker() *Plan {
+	settled := wait{5 * time.Second}
+	startEvent := sagaStep{Events: map[int]sagaEvent{0: {}}}
+	withDeadline := sagaStep{Events: map[int]sagaEvent{0: {Delay: time.Second}}}
+	cancellation := sagaStep{Events: map[int]sagaEvent{2: {SagaEvent: model.SagaEvent{Cancels: true}}}}
+	return arranged(single, []string{"sagas", "swap"}, settled,
+		deployment{-1, onBoth}, settled, startEvent, settled,
+		deployment{-1, onSecond}, settled, withDeadline, cancellation, settled, startEvent, settled,
+		deployment{-1, onFirst}, wait{time.Minute})
 }

@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"
@@ -62,6 +63,7 @@ type Config struct {
 type Reader struct {
 	cfg    Config
 	topics map[string]*topic
+	plans  []swap.ReadPlans // of the outboxes
 	outage outage
 
 	id             string        // of this member in the inbox
@@ -79,6 +81,9 @@ func New(cfg Config) *Reader {
 	r := &Reader{cfg: cfg, topics: make(map[string]*topic), id: rand.Text(), received: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
 	for _, name := range cfg.Topics {
 		r.topics[name] = &topic{name: name, deliveries: deliveries{open: make(map[identity]delivery)}}
+	}
+	for _, box := range cfg.Outboxes {
+		r.plans = append(r.plans, outboxlink.Of(box).Plans)
 	}
 	return r
 }
@@ -176,7 +181,7 @@ func (r *Reader) read(ctx context.Context) *View {
 			readOutbox(ctx, v, box, name)
 		}
 		r.topics[name].noteOutboxes(v.Began, v.anyInstance[first:])
-		if err := r.cfg.Routes.Lacks(ctx, r.cfg.Transport, transport.Subscription{Topic: name, Group: r.cfg.Group}); err != nil {
+		if err := r.cfg.Routes.Lacks(ctx, r.cfg.Transport, transport.Subscription{Topic: name, Group: r.cfg.Group}, r.plans...); err != nil {
 			v.blockAllf("another broker may have earlier events of topic %q: %v", name, err)
 		}
 		r.readBroker(ctx, v, r.topics[name])
