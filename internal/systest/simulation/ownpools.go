@@ -44,6 +44,7 @@ func (p *process) open() (closeAll func()) {
 		closeDB = db.Close
 	} else {
 		p.network = newNetwork(p)
+		w.networks = append(w.networks, p.network)
 		db, closeDB = p.openPool()
 		p.db = db
 		if w.plan.has("hints-off") && w.started%2 == 0 {

@@ -82,6 +82,7 @@ type world struct {
 	// Only the goroutine of the steps uses these.
 	route            route.Topic // of the next process
 	written, started int
+	networks         []*network
 	sagas            sagaService
 	unreadable       []string
 	erasedFollowUps  map[string]int // by the id of a saga's instance
@@ -191,13 +192,13 @@ func (w *world) process(member int) *process {
 
 // restart replaces the processes that have ended.
 func (w *world) restart() {
-	members := slices.Clone(*w.members.Load())
-	for i, p := range members {
+	for i, p := range *w.members.Load() {
 		if p.dead.Load() || p.stopped.Load() {
+			members := slices.Clone(*w.members.Load())
 			members[i] = w.startProcess(p.service)
+			w.members.Store(&members) // at once: if the next start fails, close must stop this process
 		}
 	}
-	w.members.Store(&members)
 }
 
 func (w *world) stopFaults() {
@@ -245,6 +246,9 @@ func (w *world) close() {
 	w.stopSagas()
 	close(w.over)
 	w.running.Wait()
+	for _, n := range w.networks { // a process that has failed to start still has its connections
+		n.close()
+	}
 	w.wires.Wait()
 	w.must(w.broker.close())
 	w.must(w.second.close())
