@@ -48,7 +48,7 @@ func (f *follower) moving(p *Progress) bool {
 }
 
 // follow enters the member's route, and then reads the progress and reports why the group waits.
-// Outside a change it runs no statements.
+// Outside a change it runs no statements; see [Progress.keepSource].
 func (f *follower) follow(ctx context.Context) {
 	defer f.reason.Store(nil)
 	var refusal error
@@ -60,6 +60,7 @@ func (f *follower) follow(ctx context.Context) {
 			if !entered {
 				p.enter(f.route)
 			}
+			p.keepSource(f.route, f.Retention)
 		})
 		if ctx.Err() != nil {
 			return
@@ -70,8 +71,13 @@ func (f *follower) follow(ctx context.Context) {
 		}
 		f.report(err)
 		if err == nil && f.route.From == "" {
+			var renew <-chan time.Time
+			if p.hasLeft(f.route) && p.LeftUntil != 0 {
+				renew = time.After(renewEvery)
+			}
 			select {
 			case refusal = <-f.refusals:
+			case <-renew:
 			case <-ctx.Done():
 			}
 			continue

@@ -22,8 +22,10 @@ type Progress struct {
 	// Resumed is when a member last subscribed to both transports again. Until then the group may have
 	// read only the old one. It is [math.MaxInt64] if the member that started last does so.
 	Resumed int64 `json:"resumed,omitempty"`
-	// Left is true if the member that started last reads only the new transport.
-	Left bool `json:"left,omitempty"`
+	// Left is true if a member reads only the new transport, and LeftUntil is when its lease ends; see
+	// source.go. Members of v0.9.0 store no lease, and set Left only when they start.
+	Left      bool  `json:"left,omitempty"`
+	LeftUntil int64 `json:"left_until,omitempty"`
 	// Passed is when the gate of a producer last opened in this change.
 	Passed int64 `json:"passed,omitempty"`
 	// OldOnly is the source of an event that came after that, and only on the old transport.
@@ -45,16 +47,16 @@ const maxGates = 500
 // enter applies the configuration of a member that has subscribed.
 func (p *Progress) enter(want Route) {
 	now := time.Now().UnixMicro()
-	p.Left = p.From != "" && want == Route{Transport: p.Transport}
 	switch {
 	case want.Force:
 		*p = Progress{Route: Route{Transport: want.Transport}, Since: now}
 	case want == Route{Transport: p.From}:
-		p.Resumed = math.MaxInt64
+		p.Resumed, p.Left, p.LeftUntil = math.MaxInt64, false, 0
 	case want.From == "":
 		p.Resumed = min(p.Resumed, now)
 	case want == p.Route: // a producer may have taken both steps while the group was down
 		p.Open, p.Resumed = without(p.Open, Change{}), now
+		p.Left = p.Left && (p.LeftUntil != 0 || p.dropped()) // otherwise nothing shows that such a member still runs
 	case p.Lacks(want.From) == nil, p.Route == Route{Transport: want.Transport}: // or it has begun on the new one by mistake
 		if want.From == p.Transport {
 			p.Arrived = max(p.Arrived, p.Passed)

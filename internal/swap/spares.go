@@ -31,14 +31,6 @@ const (
 	askAfter = 10 * time.Second
 )
 
-// source returns the transport that delivers the event of a message with a copy.
-func (p *Progress) source(m mark) string {
-	if p.Left && p.Waits() == nil && slices.Contains(p.Open, m.Change) {
-		return p.Transport
-	}
-	return p.From
-}
-
 // isSpare reports whether the other copy of a message is on the event's source. For aged copies,
 // leftover.go has the rule.
 func (f *follower) isSpare(p *Progress, on string, m mark) bool {

@@ -3,6 +3,7 @@ package route_test
 import (
 	"context"
 	"errors"
+	"strconv"
 	"testing"
 	"time"
 
@@ -86,11 +87,87 @@ func TestOnlyOneBrokerCausesACall(t *testing.T) {
 		s.has(append(calls, "3@b")...)
 
 		s.replica("y", aToB, "b") // and is taken back
-		await.Virtual(time.Second)
+		await.Virtual(31 * time.Second)
 		s.publish("shop", "4")
 		s.drained(1)
 		s.has(append(calls, "3@b", "4@a")...)
 	})
+}
+
+func TestARestartBesideACanaryRepeatsNoCall(t *testing.T) {
+	testlevel.Long(t)
+	inBubble(t, func(s *scene) {
+		s.split()
+		calls := []string{"0", "1"}
+		call := func(on string) {
+			t.Helper()
+			text := strconv.Itoa(len(calls))
+			s.publish("shop", text)
+			s.drained(1)
+			calls = append(calls, text+"@"+on)
+			s.has(calls...)
+		}
+		for range 2 {
+			s.replica("y", onB, "b")
+			await.Virtual(2 * time.Minute)
+			s.replica("x", aToB, "a")
+			await.Virtual(time.Second)
+			call("b")
+
+			s.replica("y", aToB, "b") // the group turns back during the next call
+			await.Virtual(20 * time.Second)
+			call("b")
+			call("a")
+		}
+	})
+}
+
+func TestARollbackLeavesANewBrokerThatDeliversNothing(t *testing.T) {
+	testlevel.Long(t)
+	inBubble(t, func(s *scene) {
+		s.pass()
+		s.brokers["b"] = stuck{s.b}
+		s.consume(s.routed(onB))
+		await.Virtual(time.Second)
+		s.publish("shop", "2")
+		s.consume(s.routed(aToB))
+		await.Virtual(time.Minute)
+		s.stays("0", "1")
+		await.Virtual(20 * time.Second)
+		s.hasNow("0", "1", "2")
+	})
+}
+
+func TestTheRenewalsEndWithTheChange(t *testing.T) {
+	testlevel.Long(t)
+	for name, end := range map[string]func(*scene){
+		"a producer drops the old broker": func(s *scene) {
+			s.produce("shop", s.routed(onB))
+			s.publish("shop", "2")
+		},
+		"the topic is quiet for the retention": func(*scene) { await.Virtual(2 * time.Minute) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(s *scene) {
+				s.inboxOptions = []inbox.Option{inbox.WithRetention(2 * time.Minute)}
+				writes := func() int {
+					var before, after int
+					await.Virtual(10 * time.Second)
+					check(s.t, s.own.QueryRow(`SELECT revision FROM seambus_routes`).Scan(&before))
+					await.Virtual(20 * time.Second)
+					check(s.t, s.own.QueryRow(`SELECT revision FROM seambus_routes`).Scan(&after))
+					return after - before
+				}
+				s.pass()
+				s.consume(s.routed(onB))
+				during := writes()
+				end(s)
+				if after := writes(); during < 3 || during > 5 || after != 0 {
+					s.t.Errorf("%d writes in 20 seconds during the change, and %d after it", during, after)
+				}
+			})
+		})
+	}
 }
 
 // losing is a broker that accepts messages, and drops them.

@@ -3,6 +3,7 @@ package route_test
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -53,6 +54,7 @@ type scene struct {
 	a, b         *sqllog.Transport
 	brokers      map[string]transport.Transport // as the next deployment sees them
 	inboxOptions []inbox.Option
+	options      []bus.SubscribeOption
 	stops        map[string]func()
 	boxes        map[string]*outbox.Outbox
 	bus          *bus.Bus
@@ -60,6 +62,7 @@ type scene struct {
 
 	mu      sync.Mutex
 	handled []string
+	fixed   bool // the events "bad..." no longer fail
 }
 
 // inBubble runs a test in virtual time, so that it can show that something does not happen.
@@ -140,8 +143,11 @@ func (s *scene) consume(t transport.Transport) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.handled = append(s.handled, e.Text)
+		if strings.HasPrefix(e.Text, "bad") && !s.fixed {
+			return errors.New("no such product")
+		}
 		return nil
-	})
+	}, s.options...)
 	s.replace("group", s.bus.Run)
 	<-s.bus.Ready()
 }
@@ -172,6 +178,16 @@ func (s *scene) has(want ...string) {
 		}
 		return nil
 	})
+}
+
+// hasNow is like has, but does not wait.
+func (s *scene) hasNow(want ...string) {
+	s.t.Helper()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !slices.Equal(s.handled, want) {
+		s.t.Fatalf("handled %v, want %v\n%s", s.handled, want, s.log.String())
+	}
 }
 
 // stays checks that the group handles no further event.

@@ -41,9 +41,9 @@
   test: TestOnlyOneBrokerCausesACall
 
 - promise: In the last rollout of a change of broker, the whole group turns to the new broker.
-  file: internal/swap/spares.go
-  old: "if p.Left && p.Waits() == nil"
-  new: "if p.Dropped && p.Waits() == nil"
+  file: internal/swap/source.go
+  old: "if left && p.Waits() == nil"
+  new: "if left && p.Dropped && p.Waits() == nil"
   package: transport/route
   test: TestOnlyOneBrokerCausesACall
 
