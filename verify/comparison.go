@@ -312,7 +312,10 @@ func (c *comparison) records(ctx context.Context, rows []outboxstore.Entry) (map
 	if err != nil {
 		return nil, err
 	}
-	return records, c.inbox.AddUnreadable(ctx, events, records)
+	if err := c.inbox.AddUnreadable(ctx, events, records); err != nil {
+		return nil, err
+	}
+	return records, c.inbox.AddEnded(ctx, events, records)
 }
 
 func (c *comparison) suspects() (n int) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/store/scan"
@@ -109,7 +110,7 @@ func (c *comparison) walkKeys(ctx context.Context, s *side, whole bool, keys []u
 }
 
 func (s *side) note(key uint64, row *outboxstore.Entry, r inboxstore.Receipt) {
-	if r.State == inbox.StateStale || r.State == inbox.StateDiscarded { // no effect
+	if r.State == inbox.StateStale || r.State == inbox.StateDiscarded || r.State == fate.RecordEnded { // no effect
 		return
 	}
 	l := s.latest[key]

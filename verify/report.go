@@ -55,7 +55,7 @@ type Group struct {
 	Held      int64 `json:"held"`      // in the inbox, behind another event of the key
 	Stale     int64 `json:"stale"`     // came after a later version, or a snapshot contains it
 	Discarded int64 `json:"discarded"` // by an operator, in the outbox or the inbox
-	Ignored   int64 `json:"ignored"`   // the group does not handle the type
+	Ignored   int64 `json:"ignored"`   // the group does not handle the type, or has noted its end in a change of broker
 	// BeforeGroup counts the events that the group has left out, because it began with new ones.
 	BeforeGroup int64 `json:"before_group,omitempty"`
 	Missing     int64 `json:"missing"`

@@ -154,10 +154,13 @@ func (f *follower) admit(ctx context.Context, on string, msg *message.Message, m
 	}
 }
 
-// keepSpare begins the wait of a spare. It ends at once if the event reaches no handler.
+// keepSpare begins the wait of a spare. It ends at once if the spare can have no effect.
 func (f *follower) keepSpare(msg *message.Message, m mark) *spare {
 	producer, id, handled := f.Identify(msg)
-	one := &spare{producer: producer, id: id, uuid: msg.UUID, source: m.other(), since: time.Now(), released: make(chan struct{})}
+	one := &spare{records: []record{{producer, id}}, uuid: msg.UUID, source: m.other(), sent: m.sent, since: time.Now(), released: make(chan struct{})}
+	if note, possible := f.noteAbout(msg); possible {
+		one.records = append(one.records, note)
+	}
 	if handled {
 		f.spares.add(one)
 	} else {

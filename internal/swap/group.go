@@ -22,8 +22,10 @@ type Group struct {
 	Retention time.Duration // of the inbox
 	Log       *slog.Logger
 	// Identify returns the names under which the inbox stores the event of a message. handled is false if
-	// no handler gets the event.
+	// a second copy has no effect.
 	Identify func(*message.Message) (source, id string, handled bool)
+	// MayEnd is true if the group can end an event without its id; see ended.go.
+	MayEnd bool
 
 	routed bool // a [Subscriber] checks the messages
 	reason atomic.Pointer[string]

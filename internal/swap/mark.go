@@ -64,6 +64,16 @@ func (m mark) gate() Change {
 	return m.Change
 }
 
+// ofOtherCopy returns the mark of the event's other copy, which must exist.
+func (m mark) ofOtherCopy() mark {
+	if m.kind == oldCopy {
+		m.kind = newCopy
+	} else {
+		m.kind = oldCopy
+	}
+	return m
+}
+
 // other returns the transport of the event's other copy, or nothing.
 func (m mark) other() string {
 	switch m.kind {

@@ -14,11 +14,7 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// If both transports have an event, one of them is its source, and the other copy is a spare. Members
-// need no lock, because they agree on the source:
-//
-//   - It is the old transport, which the members from before the change read too.
-//   - It is the new one after a member has started that reads only there; see [Progress.Left].
+// The copy of an event that is not on its source is a spare.
 //
 // A spare stays on its broker until the inbox knows the event, and is then passed on as a duplicate. It is
 // also passed on if the source no longer has the event. So no timeout causes a second call, and the
@@ -39,11 +35,12 @@ func (f *follower) isSpare(p *Progress, on string, m mark) bool {
 
 // spare is a message that waits.
 type spare struct {
-	producer, id string // the event's names in the inbox
-	uuid         string
-	source       string
-	since        time.Time
-	released     chan struct{}
+	records  []record // each of them shows that the group has the event
+	uuid     string
+	source   string
+	sent     time.Time // by the relay's clock
+	since    time.Time
+	released chan struct{}
 }
 
 // spares are those of one member. Its transports limit their number.
@@ -52,15 +49,32 @@ type spares struct {
 
 	mu      sync.Mutex
 	waiting map[*spare]struct{}
+	stocks  map[string]stock // by source; only after a loss there
+}
+
+// stock is all that a source had for the group at one time. A broker shows a member one spare of a key at a
+// time, so without a stock each lost event would wait for its own answer. Only a stock compares the clocks
+// of relay and member, so a wrong clock repeats no call unless an event was lost.
+type stock struct {
+	barrier
+	complete time.Time // each event that was sent before it had reached the source, unless it is lost
+}
+
+func (s stock) lacks(one *spare) bool {
+	return one.sent.Before(s.complete) && !s.left[maphash.String(s.seed, one.uuid)]
 }
 
 func newSpares() *spares {
-	return &spares{arrived: make(chan struct{}, 1), waiting: make(map[*spare]struct{})}
+	return &spares{arrived: make(chan struct{}, 1), waiting: make(map[*spare]struct{}), stocks: make(map[string]stock)}
 }
 
 func (s *spares) add(one *spare) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.stocks[one.source].lacks(one) {
+		close(one.released)
+		return
+	}
 	s.waiting[one] = struct{}{}
 	select {
 	case s.arrived <- struct{}{}:
@@ -75,6 +89,18 @@ func (s *spares) release(one *spare) {
 	if _, waits := s.waiting[one]; waits {
 		delete(s.waiting, one)
 		close(one.released)
+	}
+}
+
+// setStock releases the spares that the source lacks, now and when they arrive.
+func (s *spares) setStock(source string, has stock) {
+	s.mu.Lock()
+	s.stocks[source] = has
+	s.mu.Unlock()
+	for _, one := range s.list() {
+		if one.source == source && has.lacks(one) {
+			s.release(one)
+		}
 	}
 }
 
@@ -105,7 +131,9 @@ func (f *follower) watchInbox(ctx context.Context) {
 func (f *follower) releaseKnown(ctx context.Context, all []*spare) error {
 	ids := make(map[string][]string)
 	for _, one := range all {
-		ids[one.producer] = append(ids[one.producer], one.id)
+		for _, r := range one.records {
+			ids[r.source] = append(ids[r.source], r.id)
+		}
 	}
 	for producer := range ids {
 		known, err := f.Inbox.table.Known(ctx, f.Subscription, producer, ids[producer])
@@ -113,7 +141,7 @@ func (f *follower) releaseKnown(ctx context.Context, all []*spare) error {
 			return err
 		}
 		for _, one := range all {
-			if one.producer == producer && known[one.id] {
+			if slices.ContainsFunc(one.records, func(r record) bool { return r.source == producer && known[r.id] }) {
 				f.spares.release(one)
 			}
 		}
@@ -122,7 +150,7 @@ func (f *follower) releaseKnown(ctx context.Context, all []*spare) error {
 }
 
 // watchSources releases the spares that their source no longer has, until ctx ends. The broker may have
-// lost the event, or the group has finished it without a record in the inbox.
+// lost the event, or a member of an earlier release has ended it without a note.
 func (f *follower) watchSources(ctx context.Context) {
 	for pause := askAfter; ctx.Err() == nil; {
 		sleep(ctx, pause)
@@ -148,9 +176,18 @@ func (f *follower) releaseGone(ctx context.Context, source string) {
 		b.left[maphash.String(b.seed, one.uuid)] = true
 	}
 	passed, _ := b.passed(ctx, t) // without an answer, b.left stays as it is
+	waiting, lost := f.spares.list(), false
 	for _, one := range due {
 		if passed || !b.left[maphash.String(b.seed, one.uuid)] {
+			lost = lost || slices.Contains(waiting, one) // otherwise the group has finished it meanwhile
 			f.spares.release(one)
 		}
+	}
+	if !lost {
+		return
+	}
+	has := stock{barrier{Subscription: f.Subscription, seed: b.seed}, time.Now().Add(-wait - askAfter)}
+	if _, err := has.passed(ctx, t); err == nil {
+		f.spares.setStock(source, has)
 	}
 }

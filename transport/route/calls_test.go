@@ -3,6 +3,7 @@ package route_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -197,6 +198,45 @@ func TestSpareIsHandledIfItsSourceHasLostTheEvent(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestManyLostEventsWaitAtMostAMinute(t *testing.T) {
+	testlevel.Long(t)
+	inBubble(t, func(s *scene) {
+		s.pass()
+		s.brokers["a"] = losing{s.a}
+		s.produce("shop", s.routed(aToB))
+		want := []string{"0", "1"}
+		for range 2 {
+			before := slices.Clone(want)
+			for range 30 {
+				want = append(want, strconv.Itoa(len(want)))
+				s.record("shop", want[len(want)-1])
+			}
+			await.Virtual(9 * time.Second)
+			s.hasNow(before...)
+			await.Virtual(51 * time.Second)
+			s.hasNow(want...)
+		}
+	})
+}
+
+func TestALossDoesNotReleaseTheSparesOfOtherEvents(t *testing.T) {
+	testlevel.Long(t)
+	inBubble(t, func(s *scene) {
+		s.pass()
+		s.brokers["a"] = losing{s.a}
+		s.produce("shop", s.routed(aToB))
+		s.brokers["a"] = stuck{s.a}
+		s.stop("group")
+		s.publish("shop", "lost")
+		s.produce("shop", s.routed(aToB))
+		s.publish("shop", "waits on a")
+		await.Virtual(time.Minute)
+		s.consume(s.routed(aToB))
+		await.Virtual(time.Minute)
+		s.hasNow("0", "1", "lost")
+	})
 }
 
 func TestSpareIsHandledAfterItsSourceIsDropped(t *testing.T) {

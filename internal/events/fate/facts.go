@@ -30,6 +30,7 @@ const (
 	RecordApplied = "applied"
 	RecordDropped = "dropped" // the group has only the id of a stale or discarded event
 	RecordTrying  = "trying"  // the group has counted attempts
+	RecordEnded   = "ended"   // by a middleware, or as a dead letter outside the inbox; noted in a change of broker
 	RecordErased  = "erased"  // before it was handled
 )
 

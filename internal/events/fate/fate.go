@@ -50,6 +50,7 @@ var (
 	byRecord = map[string]Answer{
 		RecordApplied: {State: Applied},
 		RecordDropped: {State: Discarded, Reason: "it came after a later version of its key"},
+		RecordEnded:   {State: Ignored, Reason: "a middleware has dropped it, or it is a dead letter outside the inbox"},
 		RecordErased:  {State: Erased},
 		"discarded":   {State: Discarded},
 		"stale":       {State: Stored, Reason: "it came after a later version of its key"},

@@ -151,7 +151,7 @@ func (f *facts) read(ctx context.Context, producers []producer) error {
 	if err != nil {
 		return err
 	}
-	if err := f.compare(ctx, until); err != nil {
+	if f.groups, f.doubts, err = f.compare(ctx, f.options.Since, until); err != nil {
 		return err
 	}
 	// Each outbox may publish a quiet topic. Only a saga's own service publishes its deadlines.
@@ -162,10 +162,45 @@ func (f *facts) read(ctx context.Context, producers []producer) error {
 		}
 	}
 	for _, g := range f.groups {
-		if err := f.readProgress(ctx, g, until); err != nil {
+		err := f.readProgress(ctx, g, until)
+		if err == nil {
+			err = f.trustGates(ctx, g, until)
+		}
+		if err != nil {
 			return fmt.Errorf("the inbox of %s cannot be used: %w", g.Service, err)
 		}
 	}
+	return nil
+}
+
+// trustGates compares only the events after its open gates, if a group ends events without their ids. Before
+// the change it has noted no such end, but it has seen that the old broker has none of these events any more.
+func (f *facts) trustGates(ctx context.Context, g *group, until time.Time) error {
+	target := f.target()
+	inChange := target.From != "" && g.progress != nil && g.progress.Route == target
+	gatesOpen := inChange && f.closed(g.progress, target.Transport) == nil
+	if g.finished() || !gatesOpen {
+		return nil
+	}
+	in, err := inboxstore.OpenSettings(ctx, g.service.Inbox)
+	if err != nil {
+		return err
+	}
+	passed := time.UnixMicro(g.progress.Passed)
+	if without, err := in.Of(g.Topic, g.Group.Group).LeavesNoIDs(ctx); err != nil || !without || !passed.After(f.options.Since) {
+		return err
+	}
+	later := verify.Group{Service: g.Service, Topic: g.Topic, Group: g.Group.Group, Status: verify.Complete}
+	if passed.Before(until) {
+		groups, _, err := f.compare(ctx, passed, until, g.Group.Group)
+		at := slices.IndexFunc(groups, func(other *group) bool { return other.service == g.service })
+		if at < 0 {
+			return err
+		}
+		later = groups[at].Group
+	}
+	later.KeptFrom, later.Orphans = passed, g.Orphans
+	g.Group = later
 	return nil
 }
 
@@ -235,7 +270,8 @@ func enteredAt(ctx context.Context, db *sql.DB, topic string) (latest int64, _ e
 // catchUp is how long the comparison waits for the events that were on their way when it began.
 var catchUp = []time.Duration{0, 500 * time.Millisecond, 2 * time.Second}
 
-func (f *facts) compare(ctx context.Context, until time.Time) error {
+// compare compares the groups with these names, or all.
+func (f *facts) compare(ctx context.Context, since, until time.Time, names ...string) (groups []*group, doubts []string, _ error) {
 	var services []verify.Service
 	for i := range f.services {
 		s := f.services[i].Service
@@ -247,20 +283,20 @@ func (f *facts) compare(ctx context.Context, until time.Time) error {
 		case <-time.After(wait):
 		case <-ctx.Done():
 		}
-		r, err := verify.Compare(ctx, services, verify.Options{Since: f.options.Since, Until: until, Topics: []string{f.topic}, Retired: f.options.Retired, MaxIDs: 1})
+		r, err := verify.Compare(ctx, services, verify.Options{Since: since, Until: until, Topics: []string{f.topic}, Groups: names, Retired: f.options.Retired, MaxIDs: 1})
 		if err != nil {
-			return err
+			return nil, nil, err
 		}
-		f.groups, f.doubts = nil, r.Doubts
+		groups, doubts = nil, r.Doubts
 		for i := range r.Groups {
 			at := slices.IndexFunc(services, func(s verify.Service) bool { return s.Name == r.Groups[i].Service })
-			f.groups = append(f.groups, &group{Group: r.Groups[i], service: &f.services[at]})
+			groups = append(groups, &group{Group: r.Groups[i], service: &f.services[at]})
 		}
-		if !slices.ContainsFunc(f.groups, func(g *group) bool { return g.expected() > 0 }) {
+		if !slices.ContainsFunc(groups, func(g *group) bool { return g.expected() > 0 }) {
 			break
 		}
 	}
-	return nil
+	return groups, doubts, nil
 }
 
 // emptyBroker makes the comparison count each event that the group has not finished as missing.

@@ -54,6 +54,27 @@
   package: transport/route
   test: TestSpareIsHandledIfItsSourceHasLostTheEvent
 
+- promise: A process that restarts beside a canary of the last rollout repeats no call.
+  file: internal/swap/follower.go
+  old: renew = time.After(renewEvery)
+  new: renew = time.After(time.Hour)
+  package: transport/route
+  test: TestARestartBesideACanaryRepeatsNoCall
+
+- promise: The copies of many lost events wait no longer than the copy of one.
+  file: internal/swap/spares.go
+  old: f.spares.setStock(source, has)
+  new: _ = has
+  package: transport/route
+  test: TestManyLostEventsWaitAtMostAMinute
+
+- promise: During a change of broker, an event that ends without its id is not tried again from the other broker.
+  file: bus/internal/dispatch/deliver.go
+  old: c.move.NoteEnded(msg)
+  new: _ = msg
+  package: transport/route
+  test: TestEventsWithoutAnIDAreEndedOnceAndDelayNoOther
+
 - promise: With a late --since, swap status still finds a group that is stuck.
   file: internal/ops/swapstatus/read.go
   old: latest == 0 || onlyLater ||
