@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Promise is one of the five promises.
+// Promise is one of the six promises.
 type Promise int
 
 // The promises have the numbers that docs/reference/guarantees.md gives them.
@@ -17,6 +17,7 @@ const (
 	WorkEnds
 	NoHarm
 	DecisionsStand
+	Costs
 )
 
 // Violation is a broken promise. Rule is a constant text. Group and Key are empty if the violation
@@ -54,6 +55,7 @@ func Check(h *History) []Violation {
 	c.erasures()
 	c.sagas()
 	c.relayAttempts()
+	c.costs()
 	return c.found
 }
 
@@ -93,6 +95,7 @@ type story struct {
 	tries   []Try
 	orders  []Order
 	records []Record
+	exits   []Exit
 
 	erasures   []Erasure
 	past       int  // its first place in History.PastEvents, from 1; zero if no backfill has read it for the group
@@ -144,6 +147,9 @@ func newChecker(h *History) *checker {
 	}
 	for _, r := range h.End.Records {
 		with(r.Group, r.ID, func(s *story) { s.records = append(s.records, r) })
+	}
+	for _, e := range h.Exits {
+		with(e.Group, e.ID, func(s *story) { s.exits = append(s.exits, e) })
 	}
 	return c
 }
@@ -199,7 +205,8 @@ func (s *story) outlived(retention time.Duration, at Time) bool {
 }
 
 func (s *story) is(of ...Status) bool {
-	return slices.ContainsFunc(s.records, func(r Record) bool { return slices.Contains(of, r.Status) })
+	return slices.ContainsFunc(s.records, func(r Record) bool { return slices.Contains(of, r.Status) }) ||
+		slices.ContainsFunc(s.exits, func(e Exit) bool { return slices.Contains(of, e.Status) })
 }
 
 func (s *story) ordered(of ...Action) int {

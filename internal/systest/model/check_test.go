@@ -61,6 +61,13 @@ func order(a Action, applied ...string) change {
 	}
 }
 
+// publishedAt sends the letter of a to a topic.
+func publishedAt(at Time) change {
+	return func(h *History) {
+		h.Exits = append(h.Exits, Exit{At: at, Group: "g", ID: "a", Status: Published})
+	}
+}
+
 func call(id string, attempt int, r Result) change {
 	return func(h *History) {
 		h.Calls = append(h.Calls, Call{Begin: 30, End: 60, Group: "g", ID: id, Attempt: attempt, Result: r})
@@ -126,7 +133,7 @@ func callsEach(gap Time) change {
 	return func(h *History) {
 		h.Virtual, h.Groups[0].Rate, h.Calls = true, 1, nil
 		for i := range Time(20) {
-			h.Calls = append(h.Calls, Call{Begin: i * gap, Group: "g", ID: "a", Result: Fine})
+			h.Calls = append(h.Calls, Call{Begin: i * gap, Group: "g", Result: Fine})
 		}
 	}
 }
@@ -225,6 +232,7 @@ var cases = []struct {
 	{DecisionsStand, "discarded event came back", all(deadA, order(Discard)), nil},
 	{DecisionsStand, "discarded event came back", all(staleA, order(Discard)), discardedA},
 	{DecisionsStand, "stale event not applied on order", all(staleA, order(Apply)), applies("b", "a")},
+	{DecisionsStand, "stale event not applied on order", all(staleA, publishedAt(40), order(Apply)), publishedAt(60)},
 	{DecisionsStand, "event went on after it was given up", order(GiveUp), deadA},
 	{DecisionsStand, "event went on after it was given up", order(GiveUp), order(Redrive)},
 	{DecisionsStand, "erased content is stored", all(discardedA, order(Erase), func(h *History) { h.record("a", Noted).Content = true }), discardedA},

@@ -9,7 +9,7 @@ import (
 // event. It ends only when the group's retentions have deleted both the id and the letter.
 func (c *checker) decisionsStand() {
 	for _, s := range c.stories {
-		if s.ordered(Apply) > 0 && !s.applied() && !s.is(Dead, Waiting) && !s.discarded() && !unhandledIn(s.erasures) {
+		if s.ordered(Apply) > 0 && !s.applied() && !s.is(Dead, Waiting) && !s.publishedAfter(Apply) && !s.discarded() && !unhandledIn(s.erasures) {
 			c.blame(s, DecisionsStand, "stale event not applied on order")
 		}
 		if s.group.KeepsIDs > 0 && s.group.KeepsDiscarded > 0 {
@@ -25,6 +25,11 @@ func (c *checker) decisionsStand() {
 			c.blame(s, DecisionsStand, "erased content is stored", "in the record ", s.records[i].Status)
 		}
 	}
+}
+
+// publishedAfter reports whether the event has failed after such an order, and its letter went to a topic.
+func (s *story) publishedAfter(a Action) bool {
+	return slices.ContainsFunc(s.exits, func(e Exit) bool { return e.Status == Published && s.orderedBetween(0, e.At, a) })
 }
 
 // undone reports whether o has discarded the event, and the event went on nevertheless.

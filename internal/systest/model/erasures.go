@@ -51,10 +51,11 @@ func (c *checker) erasureReport(e *Erasure) {
 	// A late copy is new to a group that has deleted its id, and a backfill may have read the event before.
 	forgets := slices.ContainsFunc(c.Groups, func(g Group) bool { return g.KeepsIDs > 0 })
 	backfills := slices.ContainsFunc(c.Groups, func(g Group) bool { return g.From != 0 && !slices.Contains(e.Groups, g.Name) })
+	outside := slices.ContainsFunc(c.Groups, func(g Group) bool { return g.LetterTopic }) // the command cannot erase these letters
 	forbid(e.Unhandled && len(e.Kept) > 0, "erasure kept events against the order", e.Kept)
 	forbid(e.Complete && len(e.Kept) > 0, "complete erasure has kept events", e.Kept)
 	forbid(e.Complete && len(e.Left) > 0 && !forgets, "complete erasure has left content", e.Left)
-	forbid(!e.Complete && len(e.Kept) == 0 && !backfills && !c.mayAwaitRelay(e), "erasure is not complete without a reason", e.Doubts)
+	forbid(!e.Complete && len(e.Kept) == 0 && !backfills && !outside && !c.mayAwaitRelay(e), "erasure is not complete without a reason", e.Doubts)
 	for _, p := range e.Partly {
 		earlier := slices.ContainsFunc(c.erasuresOf(p.ID), func(o Erasure) bool { return o.End < e.Begin })
 		forbid(!earlier && !c.mayReopen(p.ID, e), "event is partly erased without a reason", p)

@@ -36,6 +36,7 @@ func Explain(h *History, v Violation) string {
 		matters := t.Steps != nil || t.Result != Fine // an unreadable event fails without a step
 		x.addf(x.about(t.Group, t.ID) && matters, t.At, "%s ends the attempt of %s from %s: %s", t.Process, t.ID, seconds(t.Begin), t.Result)
 	}
+	x.exits(h.Exits)
 	x.watchers(&h.Watching)
 	for _, e := range h.End.Effects {
 		x.addf(x.about(e.Group, e.ID), e.At, "%s APPLIES %s", e.Group, e.ID)
@@ -143,5 +144,11 @@ func (x *explanation) comparisons(all []Comparison) {
 func (x *explanation) repairs(h *History) {
 	for _, r := range h.Repaired {
 		x.addf(x.about(r.Group, r.ID), r.Begin, "a repair gives %s to %s, number %d", r.ID, r.Group, h.End.Numbers[r.ID])
+	}
+}
+
+func (x *explanation) exits(all []Exit) {
+	for _, e := range all {
+		x.addf(x.about(e.Group, e.ID), e.At, "%s is %s in %s", e.ID, e.Status, e.Group)
 	}
 }

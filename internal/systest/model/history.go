@@ -35,6 +35,13 @@ type History struct {
 	SecondTries  []SecondTry
 	LastRollouts []LastRollout
 	PastEvents   []PastEvent
+	Exits        []Exit
+	// Unordered is true if the transport keeps no order.
+	Unordered bool
+	// Recovered is when the last fault has ended. If it is zero, no rule limits the time of the remaining work.
+	Recovered Time
+	// Pulses has the times at which an observer in real time has finished a pause of [Pulse] and some statements.
+	Pulses []Time
 	// Spares has the name of each Send that was the new broker's copy of a message on the old broker.
 	Spares []string
 	// OtherFailed has the failed attempts of groups that are not in Groups, such as a saga.
@@ -86,10 +93,14 @@ type Group struct {
 	DurableAttempts bool
 	// Concurrency limits the calls of single handlers for each process and topic. Zero means no limit.
 	Concurrency int
+	// BatchSize limits the events of a batch.
+	BatchSize int
 	// OutageWait is how long an outage costs no attempts. If it is zero, only Unavailable is free.
 	OutageWait time.Duration
 	// Rate limits the calls of all processes in a second. Zero means no limit.
 	Rate float64
+	// LetterTopic is true if dead letters go to a topic instead of the inbox.
+	LetterTopic bool
 	// DropsStale is true if stale events are not kept.
 	DropsStale bool
 	// From is set for a group that was added later. It may miss events that were written before.
@@ -167,6 +178,8 @@ type Call struct {
 	Result  Result
 	// Delay is the time after which the handler has asked for the next attempt.
 	Delay time.Duration
+	// Outage is true if the called system was down for all events.
+	Outage bool
 }
 
 // Try is the result of a whole attempt, as a middleware sees it: after the commit, and after all
@@ -283,6 +296,8 @@ const (
 	Stale        Status = "stale"             // kept for an operator
 	StaleExpired Status = "stale and expired" // the audit says that a retention has deleted it
 	Skipped      Status = "skipped"           // the audit says that a message was taken for a copy of a discarded one
+	Filtered     Status = "filtered"          // a middleware has dropped it; see [Exit]
+	Published    Status = "dead in a topic"   // see [Exit]
 	Noted        Status = "noted"             // any other trace, such as an operator's entry in the audit
 )
 

@@ -25,6 +25,8 @@ func (c *checker) overtaking(s, o *story) string {
 		return ""
 	case s.applied() && o.Due == 0 && o.outdates(s):
 		return "older version applied after a newer one"
+	case c.Unordered, s.is(Published): // a copy of a letter in a topic is new to the group; promise 6 counts these
+		return ""
 	case !s.before(o), s.discarded(), s.erasedAndForgotten(): // promise 5 is about discarded events
 		return ""
 	case s.optional() && (!s.applied() || len(s.sent) > 1): // the group may skip it, or have only a late copy

@@ -55,7 +55,7 @@ func (c *checker) attempts(s *story) {
 }
 
 func (s *story) wasDead() bool {
-	return s.is(Dead, Expired) || slices.ContainsFunc(s.orders, func(o Order) bool { return o.Of == "" || o.Of == Dead })
+	return s.is(Dead, Expired, Published) || slices.ContainsFunc(s.orders, func(o Order) bool { return o.Of == "" || o.Of == Dead })
 }
 
 func (c *checker) retentions(s *story) {

@@ -51,7 +51,7 @@ func (c *checker) hasReason(s *story) {
 	switch {
 	case s.is(Handled):
 		c.blame(s, OneState, "recorded as handled without an effect")
-	case s.is(Dead, Waiting), s.discarded(), s.optional(), s.erasedForGood():
+	case s.is(Dead, Waiting, Filtered, Published), s.discarded(), s.optional(), s.erasedForGood():
 	case inSnapshot && c.setBackBetween(s.write.Begin, math.MaxInt64): // a repair leaves it out, because its change is applied
 	case stale && (s.is(Dropped) || s.group.KeepsIDs > 0):
 		if !inSnapshot && !s.group.DropsStale && !s.is(Stale, StaleExpired) && len(s.erasures) == 0 {

@@ -118,8 +118,8 @@ func arranged(s style, features []string, steps ...step) *Plan {
 	return &Plan{
 		features: features,
 		services: []service{{
-			Group: model.Group{Name: "billing", Attempts: 4}, Members: 1,
-			Handlers: [2]style{s, s}, Queues: [2]bool{true, true}, BatchSize: 2, BatchWait: 5 * time.Millisecond,
+			Group: model.Group{Name: "billing", Attempts: 4, BatchSize: 2}, Members: 1,
+			Handlers: [2]style{s, s}, Queues: [2]bool{true, true}, BatchWait: 5 * time.Millisecond,
 		}},
 		steps: append([]step{wait{time.Second}}, steps...), // meanwhile the process becomes ready
 	}

@@ -21,7 +21,7 @@ const longestDelay = 80 * time.Millisecond
 type broker struct {
 	backlog
 
-	queues  *queues // the backlog, unless that is a [sharedLog]
+	queues  *queues // the backlog, unless that is a [sharedLog] or a [pubSub]
 	journal *journal
 	sending sync.Mutex // the queues get the messages in the order of the history
 	mu      sync.Mutex
@@ -126,6 +126,10 @@ func (s loseLeases) run(w *world) {
 		log.loseLeases(group)
 		return
 	}
+	if ps, ok := w.broker.backlog.(*pubSub); ok {
+		ps.loseLeases(group, func(id string) { w.disturbf("%s loses the lease of %s", group, id) })
+		return
+	}
 	for _, msg := range w.broker.messages() {
 		if w.broker.queues.of(group).ExpireLease(bodyIn(msg).Topic, group, msg.UUID) {
 			w.disturbf("%s loses the lease of %s", group, msg.UUID)
@@ -141,7 +145,7 @@ func (client) Close() error                   { return nil }
 
 func (c client) Capabilities() transport.Capabilities {
 	caps := c.p.world.second.queues.caps // both brokers have the same, unless the first is the log
-	caps.Durable = true
+	caps.Durable, caps.Unordered = true, c.p.world.plan.has("unordered")
 	caps.LongestRedelivery = 0 // allows a short retention of ids
 	return c.p.world.limitDelays(caps)
 }

@@ -113,7 +113,7 @@ func (p *process) firstStep(ctx context.Context, b body, s style) (r receipt, er
 	if failsHere {
 		err = p.fail(ctx, b, &call)
 	} else if err = w.callSystem(); err != nil {
-		call.Result = resultOf(err)
+		call.Result, call.Outage = resultOf(err), true
 	}
 	return receipt{call.Begin}, err
 }

@@ -25,6 +25,8 @@ type script struct {
 	Failure string
 	Times   int
 	Work    time.Duration
+	// Filtered makes a middleware drop the event.
+	Filtered bool `json:",omitempty"`
 
 	// These two leave nothing to chance in a handler with two steps; see sharedbatches.go.
 	FailsInCall     bool `json:",omitempty"`

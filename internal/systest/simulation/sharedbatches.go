@@ -22,8 +22,8 @@ func ArrangedBatches() *Plan {
 	return &Plan{
 		features: []string{"pgxpool", "calls", "pgxbus"},
 		services: []service{{
-			Group:   model.Group{Name: "billing", Attempts: 4, Concurrency: 1},
-			Members: 1, Queues: [2]bool{true, true}, BatchSize: roundSize, BatchWait: 50 * time.Millisecond,
+			Group:   model.Group{Name: "billing", Attempts: 4, Concurrency: 1, BatchSize: roundSize},
+			Members: 1, Queues: [2]bool{true, true}, BatchWait: 50 * time.Millisecond,
 		}},
 		steps: []step{failingCalls{}, lostConnection{}},
 	}

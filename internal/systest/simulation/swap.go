@@ -160,6 +160,8 @@ func (w *world) endSwap() {
 // connect returns the transport of a process.
 func (p *process) connect(r route.Topic) transport.Transport {
 	switch w := p.world; {
+	case w.plan.has("unordered"):
+		return p.openPubSub(w.broker.backlog.(*pubSub))
 	case p.log != nil:
 		return p.withSecond(logClient{p.log, p}, r)
 	case w.plan.has("swap"):

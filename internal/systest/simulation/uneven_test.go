@@ -13,12 +13,12 @@ import (
 )
 
 // uneven has the features that the tests with chosen seeds leave out.
-const uneven = "backlogs,lost-database"
+const uneven = "backlogs,lost-database," + costly
 
 func TestBacklogsKeepThePromises(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
-	const others = "sql,calls,watchers,sagas,swap,schedules,follow-ups,outages,rate-limit,late-start"
+	const others = costly + ",sql,calls,watchers,sagas,swap,schedules,follow-ups,outages,rate-limit,late-start"
 	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
 	for !plans.Example(n).HasAll("backlogs", "crashes", "shutdowns", "schedule") {
 		n++

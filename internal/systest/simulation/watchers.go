@@ -62,8 +62,8 @@ func ErasureBeforeCopy() *Plan {
 	return &Plan{
 		features: []string{"watchers"},
 		services: []service{{
-			Group:   model.Group{Name: "billing", Attempts: 2},
-			Members: 1, Handlers: [2]style{single, single}, BatchSize: 2, BatchWait: 5 * time.Millisecond,
+			Group:   model.Group{Name: "billing", Attempts: 2, BatchSize: 2},
+			Members: 1, Handlers: [2]style{single, single}, BatchWait: 5 * time.Millisecond,
 		}},
 		// During the wait the watcher becomes ready.
 		steps: []step{wait{time.Second}, pauseCopiers{Writes: writes{List: []write{only}}, Erases: true}},

@@ -103,6 +103,9 @@ func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 	if plan.has("sql") {
 		w.broker = &broker{backlog: w.openSharedLog(), journal: &w.journal}
 	}
+	if w.history.Unordered = plan.has("unordered"); w.history.Unordered {
+		w.broker = &broker{backlog: newPubSub(plan.pauses), journal: &w.journal}
+	}
 	if w.history.Slack = 2 * time.Minute; w.virtual {
 		w.history.Slack, w.history.Virtual = 200*time.Millisecond, true
 	}
@@ -149,6 +152,7 @@ func (w *world) run(patience time.Duration) *model.History {
 	close(last)
 	w.endSwap()
 	w.stopFaults()
+	defer w.noteRecovery()()
 	w.settleSagas(patience)
 	end := w.settle(patience)
 	for _, p := range *w.members.Load() {
