@@ -203,10 +203,13 @@ func (g *Group) judgeSchema() {
 
 // judgeSilent names the processes that no longer reach the inbox's database.
 func (g *Group) judgeSilent(all []inboxstore.Silent) {
-	const mostNamed = 5
-	if len(all) == 0 {
-		return
+	if g.silent = all; len(all) > 0 {
+		g.note(Warning, "silent", silentText(all))
 	}
+}
+
+func silentText(all []inboxstore.Silent) string {
+	const mostNamed = 5
 	var names []string
 	for _, p := range all[:min(len(all), mostNamed)] {
 		names = append(names, p.Host+" since "+p.Since.UTC().Format(time.RFC3339))
@@ -216,7 +219,7 @@ func (g *Group) judgeSilent(all []inboxstore.Silent) {
 		text = fmt.Sprintf("%d processes have lost their database, or were killed, among them %s. If they still run, see their /readyz and their logs.",
 			len(all), strings.Join(names, ", "))
 	}
-	g.note(Warning, "silent", text)
+	return text
 }
 
 func (g *Group) noteTrouble(t *consume.Trouble, events int, what, remedy string) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/recurrence"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/transport"
@@ -166,6 +167,11 @@ func (g *Group) judgeBroker(broker *GroupFacts) {
 	}
 }
 
+// lacksDatabase reports whether the inbox cannot be read for a reason that may also stop the service's processes.
+func (f *Facts) lacksDatabase() bool {
+	return f.InboxErr != nil && !dialect.TroubleOf(f.InboxErr).HidesTable()
+}
+
 // isNew reports whether the service's file lists the group, and its inbox has no record of it.
 func (g *Group) isNew() bool {
 	return g.declared && g.Inbox == nil && g.seenBy.HasInbox && g.seenBy.InboxErr == nil
@@ -215,6 +221,8 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 	switch {
 	case in.Pause != nil:
 		g.note(Warning, "paused", "An operator has paused it.")
+	case g.Members == 0 && g.seenBy.lacksDatabase():
+		g.note(Unknown, "unknown", "It is unknown whether a process of the group runs, because a process without its database may leave the broker.")
 	case g.Members == 0 && !g.owned():
 		g.note(Critical, "stopped", "No process of the group runs on this service's broker. The group may belong to another service. "+
 			"Add that service's file, which shows whether the group is paused or retired. Otherwise start the service. "+

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"errors"
 	"net"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
 // JSON and metrics have a problem for each place, because alerts select them by their labels. People need the
@@ -57,8 +59,8 @@ func (r *Report) cannotRead(service string) bool {
 	return slices.ContainsFunc(r.unread, func(u unread) bool { return u.Service == service })
 }
 
-// Lines returns the problems for people, worst first. Parts that cannot be read for one reason share a line, and
-// problems that only follow from another one are left out.
+// Lines returns the problems for people, worst first. Parts that cannot be read for one reason share a line, and so
+// do the silent processes of a service. Problems that only follow from another one are left out.
 func (r *Report) Lines() (lines []Problem) {
 	told := map[Problem]bool{noGroups: len(r.unread) > 0}
 	byCause := make(map[any][]unread)
@@ -79,7 +81,37 @@ func (r *Report) Lines() (lines []Problem) {
 			told[p] = told[p] || g.follows(p)
 		}
 	}
-	return append(lines, slices.DeleteFunc(slices.Clone(r.Problems), func(p Problem) bool { return told[p] })...)
+	for _, p := range r.Problems {
+		if p.Kind == "silent" {
+			p = r.silentLine(p)
+		}
+		if !told[p] {
+			lines = append(lines, p)
+		}
+		told[p] = told[p] || p.Kind == "silent"
+	}
+	return lines
+}
+
+// silentLine returns one line for the silent processes of all groups of p's service.
+func (r *Report) silentLine(p Problem) Problem {
+	var all []inboxstore.Silent
+	for _, g := range r.Groups {
+		if g.Service != p.Service {
+			continue
+		}
+		for _, process := range g.silent {
+			if !slices.Contains(all, process) {
+				all = append(all, process)
+			}
+		}
+		if len(g.silent) > 0 && g.Place != p.Place {
+			p.Place = Place{Service: p.Service}
+		}
+	}
+	slices.SortFunc(all, func(a, b inboxstore.Silent) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Host, b.Host)) })
+	p.Text = silentText(all)
+	return p
 }
 
 // follows reports whether another line has the cause of a problem of g.

@@ -10,8 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/ops/system"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -48,5 +51,53 @@ func TestOneCauseGivesOneLine(t *testing.T) {
 		if !slices.Equal(got, c.want) || len(r.Figures().Problems) != 8 {
 			t.Errorf("%s: got %q, want %q; the metrics have %v", name, got, c.want, r.Figures().Problems)
 		}
+	}
+}
+
+func TestGroupIsNotCalledStoppedWhileItsDatabaseIsUnavailable(t *testing.T) {
+	t.Parallel()
+	sub := transport.Subscription{Topic: "orders", Group: "mail"}
+	for want, err := range map[string]error{
+		"unreachable":         &net.OpError{Op: "dial", Err: errors.New("refused")},
+		"unreachable stopped": &pgconn.PgError{Code: "42501"}, // only the command lacks a right
+	} {
+		f := Facts{Service: "shop", Declared: []transport.Subscription{sub}, HasInbox: true, InboxErr: err}
+		f.Broker.Groups = map[transport.Subscription]GroupFacts{sub: {}}
+		r := Judge([]Facts{f}, time.Now())
+		var kinds []string
+		for _, p := range r.Lines() {
+			kinds = append(kinds, p.Kind)
+		}
+		if g := r.Groups[0]; strings.Join(kinds, " ") != want || g.Level < Unknown || g.has("stopped") != strings.Contains(want, "stopped") {
+			t.Errorf("the lines are %q, want %q; the group has %v", kinds, want, g.Problems)
+		}
+	}
+}
+
+func TestSilentProcessesOfAServiceShareALine(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	a, b := inboxstore.Silent{Host: "a/1", Since: now}, inboxstore.Silent{Host: "b/1", Since: now}
+	service := func(name string, groups ...[]inboxstore.Silent) Facts {
+		f := Facts{Service: name, Failing: make(map[transport.Subscription]FailingFacts)}
+		for i, silent := range groups {
+			sub := transport.Subscription{Topic: fmt.Sprint("t", i), Group: name}
+			f.Declared, f.Failing[sub] = append(f.Declared, sub), FailingFacts{Silent: silent}
+		}
+		return f
+	}
+	r := Judge([]Facts{
+		service("mail", []inboxstore.Silent{a}, nil),
+		service("post", []inboxstore.Silent{a}, []inboxstore.Silent{a}),
+		service("shop", []inboxstore.Silent{b}, []inboxstore.Silent{a, b}),
+	}, now)
+	var got []string
+	for _, p := range r.Lines() {
+		if p.Kind == "silent" {
+			got = append(got, fmt.Sprint(p.Where(), ": ", strings.Count(p.Text, " since ")))
+		}
+	}
+	if want := []string{"mail, group mail on t0: 1", "post: 1", "shop: 2"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -115,5 +116,6 @@ type Group struct {
 	unread    []unread      // its broker, if that has failed for this group
 	uncounted bool          // the lag comes from outboxes and inbox, so other events may wait
 	declared  bool
+	silent    []inboxstore.Silent
 	seenBy    *Facts
 }
