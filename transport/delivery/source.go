@@ -101,6 +101,11 @@ func (s *Subscription) AwaitOthers(ctx context.Context, othersWork func(context.
 	return s.core.AwaitOthers(ctx, othersWork)
 }
 
+// AwaitCalls is for the function of [Subscription.OnStandby], if the member cannot see whether others work. Call
+// it before a handover that would cancel a first step of bus.Call. It returns true when no such step runs, or
+// after ten minutes. It returns false when ctx ends.
+func (s *Subscription) AwaitCalls(ctx context.Context) bool { return s.core.AwaitCalls(ctx) }
+
 // source and claim fill in the parts of the inner interfaces that only brokers like SQS need.
 type source struct{ Source }
 

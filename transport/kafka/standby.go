@@ -16,7 +16,7 @@ import (
 // A member on standby stays in its group, and keeps committing, so Kafka forgets no offset. It marks the
 // metadata of its commits, because that is the only way to tell the other members without a rebalance. It
 // hands its partitions over if another member of the topic has no mark. A member without partitions cannot
-// commit, so it counts as working until it has got some.
+// commit, so it leaves its topics at once instead. That rebalance moves no partition.
 
 // standbyWord begins the mark. The member's id and the stamp follow. Earlier releases take a commit with this
 // mark for one without a stamp.
@@ -41,14 +41,22 @@ func (st *stream) standBy(ctx context.Context, sub *delivery.Subscription) {
 	marking, cancel := context.WithTimeout(ctx, commitTimeout)
 	st.renew(marking, time.Now()) // after an error the regular commits set the mark
 	cancel()
+	if len(st.member.assignments(nil)) == 0 {
+		st.withdraw(ctx, sub)
+	}
 	for sub.AwaitOthers(ctx, st.othersWork) {
 		st.member.log(slog.LevelWarn, "partitions handed over to other members", slog.String("topic", st.topic))
-		st.setHandedOver(true)
-		// If the other members stop, only this one can keep the offsets from expiring.
-		sub.AwaitOthers(ctx, st.unsubscribed)
-		if sub.Receives() {
-			st.setHandedOver(false)
-		}
+		st.withdraw(ctx, sub)
+	}
+}
+
+// withdraw asks for no partitions until ctx ends, or until no other member reads the topic. Then only this
+// member can keep the offsets from expiring.
+func (st *stream) withdraw(ctx context.Context, sub *delivery.Subscription) {
+	st.setHandedOver(true)
+	sub.AwaitOthers(ctx, st.unsubscribed)
+	if sub.Receives() {
+		st.setHandedOver(false)
 	}
 }
 

@@ -23,18 +23,19 @@ type standbyGroup struct {
 	prefix      string
 	name, topic string // on the broker
 	static      bool
+	partitions  int32
 	processes   []*kafka.Transport // the first one only publishes
 }
 
 func newStandbyGroup(t *testing.T, static bool) *standbyGroup {
 	t.Helper()
 	prefix := unique("s") + "-"
-	return &standbyGroup{cluster: newCluster(t), t: t, prefix: prefix, name: prefix + standbytest.Group, topic: prefix + "orders", static: static}
+	return &standbyGroup{cluster: newCluster(t), t: t, prefix: prefix, name: prefix + standbytest.Group, topic: prefix + "orders", static: static, partitions: 4}
 }
 
 func (g *standbyGroup) start(id string) *kafka.Transport {
 	opts := []kafka.Option{
-		kafka.WithPrefix(g.prefix), kafka.WithTopicCreation(kafka.TopicConfig{Partitions: 4, Replication: 1}), kafka.WithSessionTimeout(2 * patience),
+		kafka.WithPrefix(g.prefix), kafka.WithTopicCreation(kafka.TopicConfig{Partitions: g.partitions, Replication: 1}), kafka.WithSessionTimeout(2 * patience),
 	}
 	if g.static {
 		opts = append(opts, kafka.WithInstanceID(id))
@@ -81,6 +82,46 @@ func TestStaticMembersCauseNoRebalanceIfAllAreOnStandby(t *testing.T) {
 	if after := g.processes[1].Generation(g.name); after != before {
 		t.Errorf("the generation has changed from %d to %d", before, after)
 	}
+}
+
+func TestMemberWithoutPartitionsGetsNoneWhileItIsOnStandby(t *testing.T) {
+	t.Parallel()
+	const handOverAfter = 200 * time.Millisecond
+	g := newStandbyGroup(t, false)
+	g.partitions = 1
+	owner, idle := g.start("owner"), g.start("idle")
+	ofOwner, ofIdle := standby.NewSignal(handOverAfter), standby.NewSignal(handOverAfter)
+	_, msgs := joinWith(standby.With(context.Background(), ofOwner), t, owner, "orders", standbytest.Group, 4)
+	publish(t, owner, "orders", keyed("k", unique("m")))
+	held := next(t, msgs)
+	joinWith(standby.With(context.Background(), ofIdle), t, idle, "orders", standbytest.Group, 4)
+	for range 2 {
+		await.That(t, "both members read the topic", func() bool { return g.readers() == 2 })
+		ofIdle.Set(true)
+		await.That(t, "the idle member has left the topic", func() bool { return g.readers() == 1 })
+		ofOwner.Set(true)
+		await.That(t, "the broker shows the standby", g.marked)
+		if await.Work(10 * handOverAfter); held.Context().Err() != nil || owner.Started(g.name, g.topic) != 1 {
+			t.Fatal("the partition has moved, although no member works")
+		}
+		ofOwner.Set(false)
+		ofIdle.Set(false)
+	}
+	held.Ack()
+}
+
+// readers returns how many members have joined with the topic, or -1 during a rebalance.
+func (g *standbyGroup) readers() (n int) {
+	described, err := g.admin.DescribeGroups(g.t.Context(), g.name)
+	if err != nil || described[g.name].State != "Stable" {
+		return -1
+	}
+	for _, m := range described[g.name].Members {
+		if joined, ok := m.Join.AsConsumer(); ok && len(joined.Topics) > 0 {
+			n++
+		}
+	}
+	return n
 }
 
 // handedOver returns two processes. The first one has given all its partitions to the second one.

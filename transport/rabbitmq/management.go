@@ -142,7 +142,7 @@ func (t *Transport) whyNoCount(ctx context.Context, name string) error {
 }
 
 // Inspect returns the lag and the members; see [transport.Inspector]. RabbitMQ 3.10 and 4.2 do not count
-// the members that stand by. The age of the oldest message is unknown. Without the setting management,
+// the members that wait. The age of the oldest message is unknown. Without the setting management,
 // the lag is unknown too.
 func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
 	state := transport.GroupState{Lag: -1, Oldest: -1, Members: -1}

@@ -64,12 +64,12 @@ type session struct {
 	replaced chan struct{} // closed when the source has its next session
 
 	// See standby.go.
-	wasActive  bool            // it has got a message; only run uses it
-	handlers   atomic.Int64    // claims between Begin and their result
-	withoutID  atomic.Int64    // unfinished messages with a random id
-	leaving    atomic.Bool     // no handler begins
-	handedOver chan struct{}   // closed when until is set
-	until      <-chan struct{} // closed at the end of the standby
+	handlers     atomic.Int64    // claims between Begin and their result
+	withoutID    atomic.Int64    // unfinished messages with a random id
+	leaving      atomic.Bool     // no handler begins
+	handedOver   chan struct{}   // closed when until is set
+	until        <-chan struct{} // closed at the end of the standby
+	heldMessages bool            // at the handover; set with until
 }
 
 // item is a message in the lanes of a session.
@@ -184,7 +184,6 @@ func (n *session) receive(ctx context.Context) error {
 			if !open {
 				return n.whyEnded()
 			}
-			n.wasActive = true
 			it := decode(&d)
 			if it.randomID {
 				n.withoutID.Add(1)
@@ -213,7 +212,7 @@ func (n *session) leave(queue string) error {
 	defer time.AfterFunc(leaveTimeout, n.conn.cut).Stop()
 	// While the queue is busy, the broker's channel holds acks back, and a close discards them. The
 	// queue answers a new consumer only after the earlier acks, and then the channel sends the rest.
-	// This consumer stands by, and ends with the channel.
+	// This consumer waits for its turn, and ends with the channel.
 	_, err := n.ch.Consume(queue, "", false, false, false, false, nil)
 	if err = errors.Join(err, n.ch.Close()); err != nil {
 		return fmt.Errorf("the latest acks may not have reached the broker: %w", err)

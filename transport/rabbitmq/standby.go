@@ -10,21 +10,23 @@ import (
 
 // A quorum queue does not count the consumers that wait for their turn, so a member cannot see whether another
 // one works. And a consumer that leaves adds one to the delivery count of each message that it holds. So on
-// standby, a member without messages leaves at once, and the one with messages leaves later. If all processes
-// lose their database, no consumer is left by then, and each message is returned once.
+// standby, a member without messages leaves at once, and the one with messages leaves later, when its first
+// steps of bus.Call have returned. Its process keeps their results. If all processes lose their database, no
+// consumer is left by then, and each message is returned once. That member rejoins first, so no call is
+// repeated.
 
 const (
-	// handOverGrace is how long running handlers may delay a handover. A first step of bus.Call gets the
-	// time of a drain.
+	// handOverGrace is how long running handlers may delay a handover.
 	handOverGrace = 10 * time.Second
-	// rejoinDelay lets the member that was active come back first, because its process has the results of
-	// first steps. Unless packets were dropped, all processes notice the end of an outage within a second.
-	rejoinDelay = 2 * time.Second
-	settleCheck = 20 * time.Millisecond
+	settleCheck   = 20 * time.Millisecond
+	// headStart is how long a member waits after a standby for one that has left the queue later. Processes
+	// notice the end of an outage at different times, for example because of caches of DNS.
+	headStart     = 15 * time.Second
+	consumerCheck = time.Second
 )
 
 func (s *source) standBy(ctx context.Context) {
-	if s.session.Load().lanes.Len() > 0 && !s.sub.AwaitOthers(ctx, s.mayReturn()) {
+	if s.session.Load().lanes.Len() > 0 && (!s.sub.AwaitCalls(ctx) || !s.sub.AwaitOthers(ctx, s.mayReturn())) {
 		return
 	}
 	s.t.log.Warn("queue handed over to other members", "topic", s.sub.Topic, "group", s.sub.Group)
@@ -64,23 +66,32 @@ func (s *source) handOver(n *session, until <-chan struct{}) {
 		time.Sleep(settleCheck)
 	}
 	n.until = until
+	n.heldMessages = n.lanes.Len() > 0
 	close(n.handedOver)
 }
 
-// stayAway gives the messages of n back, and waits for the end of the standby.
+// stayAway gives the messages of n back. It returns when the standby has ended, and it is this member's turn to rejoin.
 func (s *source) stayAway(ctx context.Context, n *session) {
 	if err := n.leave(s.queue.name); err != nil {
 		s.t.log.Warn("handover not confirmed, some events may be delivered again", "topic", s.sub.Topic, "group", s.sub.Group, "error", err)
 	}
+	rejoins := n.heldMessages || !s.hasConsumer(ctx)
 	select {
 	case <-n.until:
 	case <-ctx.Done():
 	}
-	if n.wasActive {
-		return
+	for began := time.Now(); !rejoins && ctx.Err() == nil && time.Since(began) < headStart; {
+		rejoins = s.hasConsumer(ctx)
 	}
+}
+
+// hasConsumer reports whether another member reads the queue. It pauses first, because the queue may still
+// count a consumer that has just left. It returns false after an error.
+func (s *source) hasConsumer(ctx context.Context) bool {
 	select {
-	case <-time.After(rejoinDelay):
+	case <-time.After(consumerCheck):
 	case <-ctx.Done():
 	}
+	q, err := s.t.findQueue(ctx, s.queue.name)
+	return err == nil && q.Consumers > 0
 }

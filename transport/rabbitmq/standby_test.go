@@ -4,9 +4,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/flow/standby"
+	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/standbytest"
@@ -50,19 +53,96 @@ func TestMemberOnStandbyKeepsAMessageWithoutAnID(t *testing.T) {
 	await.That(t, "the member leaves", n.ended.Load)
 }
 
-// The process of the active member has the results of first steps.
-func TestMemberThatWasNotActiveComesBackLater(t *testing.T) {
-	t.Parallel()
-	tr, signal := open(t, settings(t)), standby.NewSignal(time.Hour)
+// standbyMember is a member of the group g, whose standby a test sets.
+type standbyMember struct {
+	*standby.Signal
+	source *source
+	msgs   <-chan *message.Message
+}
+
+func joinWithSignal(t *testing.T, tr *Transport) standbyMember {
+	t.Helper()
+	signal := standby.NewSignal(100 * time.Millisecond)
 	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "g"})
 	must(t, err)
-	_, err = sub.Subscribe(standby.With(t.Context(), signal), "orders")
+	msgs, err := sub.Subscribe(standby.With(t.Context(), signal), "orders")
 	must(t, err)
-	n := sourcesOf(tr, "_g")[0].session.Load()
-	signal.Set(true)
-	await.That(t, "the member leaves", n.ended.Load)
-	cured := time.Now()
-	signal.Set(false)
-	await.Receive(t, "the member comes back", n.replaced)
-	await.NotEarly(t, "the return", cured, time.Now(), 2*time.Second)
+	return standbyMember{signal, sourcesOf(tr, "_g")[0], msgs}
+}
+
+// leave begins a standby, and returns the session when it has ended. It nacks what the member receives.
+func (m standbyMember) leave(t *testing.T) *session {
+	t.Helper()
+	n := m.source.session.Load()
+	m.Set(true)
+	await.That(t, "the member leaves", func() bool {
+		select {
+		case msg := <-m.msgs:
+			msg.Nack()
+		default:
+		}
+		return n.ended.Load()
+	})
+	return n
+}
+
+// The process of the member with messages has the results of first steps.
+func TestMemberThatHeldMessagesRejoinsFirst(t *testing.T) {
+	t.Parallel()
+	s := settings(t)
+	tr := open(t, s)
+	active, idle := joinWithSignal(t, tr), joinWithSignal(t, open(t, s))
+	for range 2 {
+		must(t, tr.Publisher().Publish("orders", message.NewMessage(event.NewID(), nil)))
+		await.Receive(t, "the message", active.msgs).Nack()
+		second := idle.leave(t)
+		await.Work(3 * consumerCheck)
+		first := active.leave(t)
+
+		cured := time.Now()
+		idle.Set(false)
+		await.Work(3 * consumerCheck)
+		if idle.source.session.Load() != second {
+			await.NotEarly(t, "the return of the idle member", cured, time.Now(), 15*time.Second)
+			t.Skip("the machine is too slow")
+		}
+		active.Set(false)
+		await.Receive(t, "the active member rejoins", first.replaced)
+		await.Receive(t, "the idle member rejoins", second.replaced)
+		await.Receive(t, "the message again", active.msgs).Ack()
+	}
+}
+
+func TestMemberRejoinsIfTheOneWithMessagesStaysAway(t *testing.T) {
+	t.Parallel()
+	s := settings(t)
+	tr := open(t, s)
+	active, idle := joinWithSignal(t, tr), joinWithSignal(t, open(t, s))
+	must(t, tr.Publisher().Publish("orders", message.NewMessage(event.NewID(), nil)))
+	await.Receive(t, "the message", active.msgs).Nack()
+	idle.leave(t)
+	await.Work(3 * consumerCheck)
+	active.leave(t)
+	idle.Set(false)
+	await.Receive(t, "the message again", idle.msgs).Ack()
+}
+
+func TestMemberOnStandbyKeepsItsQueueWhileACallRuns(t *testing.T) {
+	t.Parallel()
+	tr := open(t, settings(t))
+	m := joinWithSignal(t, tr)
+	must(t, tr.Publisher().Publish("orders", message.NewMessage(event.NewID(), nil)))
+	msg, n := await.Receive(t, "the message", m.msgs), m.source.session.Load()
+	stopping.NoteFirstStep(msg.Context(), stopping.Calling)
+	for range 2 {
+		m.Set(true)
+		await.Work(time.Second)
+		if m.Set(false); n.leaving.Load() {
+			t.Fatal("the member has begun its handover")
+		}
+	}
+	m.Set(true)
+	stopping.NoteFirstStep(msg.Context(), stopping.Called)
+	await.That(t, "the member begins its handover", n.leaving.Load)
+	msg.Nack()
 }

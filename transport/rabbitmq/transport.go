@@ -1,7 +1,7 @@
 // Package rabbitmq is the transport for RabbitMQ 3.10 and newer. It uses only the public API of Seambus.
 //
 // A topic is a fanout exchange. A group is one quorum queue with a single active consumer: that
-// process handles keys in parallel, and the others stand by. Messages have the format of
+// process handles keys in parallel, and the others wait. Messages have the format of
 // watermill-amqp. See docs/reference/rabbitmq.md.
 //
 // # Existing exchanges and queues

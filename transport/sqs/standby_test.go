@@ -20,6 +20,11 @@ func TestMessagesAreReturnedOnceIfAllMembersAreOnStandby(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { standbytest.NothingMoves(t, standbyBroker(t)) })
 }
 
+func TestMemberOnStandbyKeepsItsCallsForTenMinutes(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) { standbytest.CallsStay(t, standbyBroker(t)) })
+}
+
 func standbyBroker(t *testing.T) standbytest.Broker {
 	t.Helper()
 	b := fakeaws.New()

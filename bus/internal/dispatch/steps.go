@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/internal/recent"
 )
 
@@ -48,9 +49,9 @@ func (c *consumer) takeSteps(msg *message.Message) (err error) {
 	}()
 	if c.Handlers[typeOf(msg)].shares() {
 		if g := c.batcher.gathererOf(msg); g != nil {
-			return g.add(msg)
+			return c.storeResult(msg, g.add)
 		}
-		return c.transact(msg)
+		return c.storeResult(msg, c.transact)
 	}
 	if state.Called == nil && c.Settings.Inbox != nil {
 		if err := c.Attached.Handle(ctx, msgs, true, nil); !errors.Is(err, consume.ErrNew) {
@@ -69,10 +70,19 @@ func (c *consumer) takeSteps(msg *message.Message) (err error) {
 			return err
 		}
 	}
+	return c.storeResult(msg, c.transact)
+}
+
+// storeResult calls transact again after each outage of the database, if the first step has succeeded.
+func (c *consumer) storeResult(msg *message.Message, transact func(*message.Message) error) error {
+	ctx, state := msg.Context(), consume.Of(msg)
 	for {
-		state.Called.Refused = false
-		err := c.transact(msg)
-		if !consume.IsUncounted(err) || ctx.Err() != nil || c.Database == nil || !c.Database.Explains(ctx, err) || c.awaitWithResult(msg) != nil {
+		if state.Called != nil {
+			state.Called.Refused = false
+		}
+		err := transact(msg)
+		mayWait := state.Called != nil && consume.IsUncounted(err) && ctx.Err() == nil && c.Database != nil
+		if !mayWait || !c.Database.Explains(ctx, err) || c.awaitWithResult(msg) != nil {
 			return err
 		}
 	}
@@ -82,6 +92,9 @@ func (c *consumer) takeSteps(msg *message.Message) (err error) {
 // process, which would call again. Only a handover ends the wait.
 func (c *consumer) awaitWithResult(msg *message.Message) error {
 	e := entrantOf(msg)
+	if c.Handlers[typeOf(msg)].shares() { // each transaction begins this handler again, so a stop does not wait for it
+		c.admission.wait(e)
+	}
 	c.admission.yieldOn(e, c.standby)
 	defer c.admission.yieldOn(e, nil)
 	return c.awaitDatabase(msg.Context())
@@ -91,8 +104,14 @@ func (c *consumer) awaitWithResult(msg *message.Message) error {
 // second step.
 func (c *consumer) callFirst(ctx context.Context, msg *message.Message) error {
 	state, eventType, began := consume.Of(msg), typeOf(msg), time.Now()
+	stopping.NoteFirstStep(ctx, stopping.Calling)
 	defer func() {
-		if c.meters != nil && state.Called == nil {
+		if state.Called != nil {
+			stopping.NoteFirstStep(ctx, stopping.Called)
+			return
+		}
+		stopping.NoteFirstStep(ctx, stopping.NotCalled)
+		if c.meters != nil {
 			c.meters.Called(ctx, eventType, time.Since(began), false)
 		}
 	}()
@@ -178,6 +197,12 @@ func (r *results) keep(k resultKey, called *consume.Called) {
 	defer r.mu.Unlock()
 	called.Kept = true
 	r.kept.Put(k, called)
+}
+
+func (r *results) has(k resultKey) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.kept.Get(k) != nil
 }
 
 // take removes and returns the result of an event, or returns nil.

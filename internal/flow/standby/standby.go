@@ -1,5 +1,5 @@
 // Package standby tells a transport that its process cannot handle events, because the inbox's database
-// is unavailable. The process cannot know whether other processes reach the database, so there are three
+// is unavailable. The process cannot know whether other processes reach the database, so there are four
 // rules:
 //
 //  1. After [After] without the database, the process goes on standby. Its members say so on the broker,
@@ -7,7 +7,9 @@
 //  2. A member hands its share over when another member has worked for [HandOverAfter]. So nothing moves
 //     if all processes lose the database, even if they notice this at different times. The members of a
 //     queue cannot see each other. They stop receiving first, so that a message is returned only once.
-//  3. When the database answers, the standby ends at once.
+//  3. A member that cannot know whether another one works waits rather than repeats a first step of
+//     bus.Call, for up to [KeepCallsFor].
+//  4. When the database answers, the standby ends at once.
 //
 // Read in this order: dbpool's lost.go notices the loss, the inbox's report.go sets the [Signal], the
 // delivery engine's standby.go follows it, and each transport's standby.go acts on its broker.
@@ -24,6 +26,8 @@ const (
 	After = 15 * time.Second
 	// HandOverAfter is longer than the ten seconds in which an idle process notices an outage.
 	HandOverAfter = 15 * time.Second
+	// KeepCallsFor is well above the two minutes that the failover of a managed database may need.
+	KeepCallsFor = 10 * time.Minute
 )
 
 // Signal says whether the process of a subscription is on standby. It is safe for concurrent use.

@@ -13,6 +13,7 @@ type Recall struct {
 	mu       sync.Mutex
 	raised   bool
 	receiver Receiver
+	step     FirstStep
 }
 
 // Receiver is the holder of a delivered message.
@@ -55,6 +56,33 @@ func (s *Recall) Raise() Call {
 		return Call{}
 	}
 	return s.receiver.Recall()
+}
+
+// FirstStep is what another process would repeat if it got a message whose handler has two steps.
+type FirstStep int
+
+// The states of a first step. One that has failed is NotCalled again.
+const (
+	NotCalled FirstStep = iota
+	Calling
+	Called // the process has the result
+)
+
+// NoteFirstStep sets the state of the delivery that ctx belongs to. It does nothing if the transport
+// recalls no messages.
+func NoteFirstStep(ctx context.Context, step FirstStep) {
+	if s, ok := ctx.Value(RecallKey{}).(*Recall); ok {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.step = step
+	}
+}
+
+// FirstStep returns the state of [NoteFirstStep]. It does not recall the message.
+func (s *Recall) FirstStep() FirstStep {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.step
 }
 
 type graceKey struct{}

@@ -62,3 +62,34 @@
   new: 'var err error'
   package: internal/consume
   test: TestAttemptIsGivenBackOnceWhenTheDatabaseReturns
+
+- promise: A member of Kafka without partitions does not count as working while it is on standby.
+  file: transport/kafka/standby.go
+  old: 'if len(st.member.assignments(nil)) == 0 {'
+  new: 'if false {'
+  package: transport/kafka
+  test: TestMemberWithoutPartitionsGetsNoneWhileItIsOnStandby
+  accept: hang
+
+- promise: A process on standby keeps the calls that have succeeded on SQS.
+  file: transport/internal/delivery/standby.go
+  old: 'FirstStep() == stopping.NotCalled'
+  new: 'FirstStep() != stopping.Calling'
+  package: transport/sqs
+  test: TestMemberOnStandbyKeepsItsCallsForTenMinutes
+
+- promise: A standby on RabbitMQ cancels no running call.
+  file: transport/rabbitmq/standby.go
+  old: '!s.sub.AwaitCalls(ctx) || '
+  new: ''
+  package: transport/rabbitmq
+  test: TestMemberOnStandbyKeepsItsQueueWhileACallRuns
+  level: all
+
+- promise: After a standby on RabbitMQ the member with the results rejoins first.
+  file: transport/rabbitmq/standby.go
+  old: 'time.Since(began) < headStart'
+  new: 'time.Since(began) < headStart/15'
+  package: transport/rabbitmq
+  test: TestMemberThatHeldMessagesRejoinsFirst
+  level: all

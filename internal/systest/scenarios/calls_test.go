@@ -115,7 +115,11 @@ const carrierVariable = "TEST_CARRIER"
 
 // buyLabel is a first step. It waits until the test lets the carrier answer.
 func buyLabel(ctx context.Context, e labelAsked) (string, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, os.Getenv(carrierVariable)+"/"+e.Parcel, http.NoBody)
+	return buyLabelAt(ctx, os.Getenv(carrierVariable), e)
+}
+
+func buyLabelAt(ctx context.Context, address string, e labelAsked) (string, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address+"/"+e.Parcel, http.NoBody)
 	if err != nil {
 		return "", err
 	}

@@ -21,6 +21,9 @@ import (
 // onStandby is what a process logs after 15 seconds without its database.
 const onStandby = "process on standby"
 
+// A process on standby hands its events over when another one has worked for this time.
+const handOverAfter = 15 * time.Second
+
 // The subscription to stickers counts its attempts in the database, and that to labels in memory.
 var (
 	stickers       = event.NewTopic("stickers", labelAsked{})
@@ -30,8 +33,6 @@ var (
 func TestOutageOfTheDatabaseForAllProcessesCostsNothing(t *testing.T) {
 	const (
 		parcels = 24 // in each topic and outage; most of them wait for a place
-		// A process on standby hands its events over when another one has worked for this time.
-		handOverAfter = 15 * time.Second
 		// Each of two processes may return an event to a queue once. A process that returned it again and
 		// again would reach any limit in a longer outage.
 		deliveries = 3
@@ -49,15 +50,9 @@ subscriptions: {labels/shipping: {}, stickers/shipping: {durable_attempts: true}
 			maps.Copy(w.transport, withPartitions(2)[w.broker])
 			w.create()
 			limited := limitDeliveries(w, deliveries, "labels_shipping", "stickers_shipping")
-			w.exec(`CREATE TABLE shippers (process text, topic text)`)
-			s := &shipping{world: w, carrier: newCarrier(w)}
+			s := newShipping(w, shippingTopics)
 			all := []*process{w.startWithOwnRoute("a"), w.startWithOwnRoute("b")}
-			if withPartitions(2)[w.broker] != nil { // the call of a partition that moves may be repeated
-				w.await("each process has a partition of each topic", func() bool {
-					s.finish(s.order(4))
-					return w.count(`SELECT count(DISTINCT (process, topic)) FROM shippers`) == 4
-				})
-			}
+			s.awaitShares()
 
 			// outage lasts until each process has logged the line, and then for some more time.
 			outage := func(line string, more time.Duration) (repeatedCalls int) {
@@ -87,7 +82,7 @@ subscriptions: {labels/shipping: {}, stickers/shipping: {durable_attempts: true}
 				more *= 4
 			}
 			repeated := outage(onStandby, more)
-			if repeated > 0 && !limited { // the members of a queue cannot see that all are on standby, and return their events
+			if repeated > 0 {
 				t.Errorf("a long outage has repeated %d calls", repeated)
 			}
 
@@ -103,31 +98,57 @@ subscriptions: {labels/shipping: {}, stickers/shipping: {durable_attempts: true}
 
 func serveShipping(s *service) error {
 	for _, topic := range shippingTopics {
-		bus.Subscribe(s.Bus(), topic, "shipping", bus.Call(buyLabel, func(ctx context.Context, e labelAsked, label string) error {
-			tx, err := pgxinbox.Tx(ctx)
-			if err != nil {
-				return err
-			}
-			if _, err := tx.Exec(ctx, `INSERT INTO shippers VALUES ($1, $2)`, s.name, topic.Name()); err != nil {
-				return err
-			}
-			return storeLabel(ctx, e, label)
-		}))
+		bus.Subscribe(s.Bus(), topic, "shipping", bus.Call(buyLabel, s.storeWithShipper(topic)))
 	}
 	return nil
 }
 
-// shipping orders labels and stickers.
+// storeWithShipper returns a second step that also notes which process has handled the event.
+func (s *service) storeWithShipper(topic *event.Topic) func(context.Context, labelAsked, string) error {
+	return func(ctx context.Context, e labelAsked, label string) error {
+		tx, err := pgxinbox.Tx(ctx)
+		if err != nil {
+			return err
+		}
+		if _, err := tx.Exec(ctx, `INSERT INTO shippers VALUES ($1, $2)`, s.name, topic.Name()); err != nil {
+			return err
+		}
+		return storeLabel(ctx, e, label)
+	}
+}
+
+// shipping orders parcels in several topics.
 type shipping struct {
 	*world
+	topics  []*event.Topic
 	carrier *carrier
 	ordered int
+}
+
+func newShipping(w *world, topics []*event.Topic) *shipping {
+	w.t.Helper()
+	w.exec(`CREATE TABLE shippers (process text, topic text)`)
+	return &shipping{world: w, topics: topics, carrier: newCarrier(w)}
+}
+
+// awaitShares waits until the two partitions of each topic are in two processes. The call of a partition
+// that moves may be repeated.
+func (s *shipping) awaitShares() {
+	s.t.Helper()
+	if withPartitions(2)[s.broker] == nil {
+		return
+	}
+	s.await("two processes share each topic", func() bool {
+		s.exec(`DELETE FROM shippers`)
+		s.finish(s.order(8))
+		return s.count(`SELECT count(DISTINCT (process, topic)) FROM shippers`) == 2*len(s.topics)
+	})
 }
 
 // order records n events in each topic, and returns their parcels.
 func (s *shipping) order(n int) (parcels []string) {
 	s.t.Helper()
-	for _, topic := range shippingTopics {
+	for _, topic := range s.topics {
 		var events []event.Event
 		for range n {
 			parcel := fmt.Sprint(s.ordered)

@@ -27,9 +27,13 @@ type Grace struct {
 //
 // Move reports whether a handler may take longer than g.Time, or has a context that goes on.
 func (sub *Subscription) Move(of func(Claim) bool, g Grace) (slow bool) {
+	return sub.move(func(d *inFlight) bool { return of(d.claim) }, g)
+}
+
+func (sub *Subscription) move(of func(*inFlight) bool, g Grace) (slow bool) {
 	stopped := !sub.Receives()
 	sub.each(func(d *inFlight) {
-		if !of(d.claim) {
+		if !of(d) {
 			return
 		}
 		call, limit := d.recall.Raise(), g.Time

@@ -4,6 +4,9 @@ import (
 	"context"
 	"math"
 	"time"
+
+	"github.com/seambus/seambus/internal/flow/standby"
+	"github.com/seambus/seambus/internal/flow/stopping"
 )
 
 // OnStandby sets a function that is called when the process cannot handle messages; see package standby.
@@ -17,23 +20,44 @@ func (sub *Subscription) AwaitOthers(ctx context.Context, othersWork func(contex
 	return sub.standby.AwaitOthers(ctx, othersWork)
 }
 
-// recallEvery is how often ReturnWaiting looks for messages that have arrived late.
-const recallEvery = time.Second
-
 // ReturnWaiting is the handover for a queue whose members have no share and cannot see each other. The
 // source must have stopped receiving. After the time of a handover, ReturnWaiting calls release and recalls
-// all messages in flight, until ctx ends. Running handlers go on, because only their own keys wait for them.
+// the messages in flight, until ctx ends. Those whose first step has begun stay for [standby.KeepCallsFor],
+// and running handlers go on. Only their own keys wait for them.
 func (sub *Subscription) ReturnWaiting(ctx context.Context, release func()) {
+	began := time.Now()
+	returns := func(d *inFlight) bool {
+		return d.recall.FirstStep() == stopping.NotCalled || time.Since(began) >= standby.KeepCallsFor
+	}
 	if !sub.AwaitOthers(ctx, func(context.Context) (bool, error) { return true, nil }) {
 		return
 	}
 	for ctx.Err() == nil {
 		release()
-		sub.Move(func(Claim) bool { return true }, Grace{Time: math.MaxInt64})
-		select {
-		case <-time.After(recallEvery):
-		case <-ctx.Done():
-		}
+		sub.move(returns, Grace{Time: math.MaxInt64})
+		pause(ctx)
+	}
+}
+
+// AwaitCalls is for a queue that can only take all messages back together. It returns true when no first
+// step runs, or after [standby.KeepCallsFor], and false when ctx ends.
+func (sub *Subscription) AwaitCalls(ctx context.Context) bool {
+	for began := time.Now(); ctx.Err() == nil && sub.calls() && time.Since(began) < standby.KeepCallsFor; {
+		pause(ctx)
+	}
+	return ctx.Err() == nil
+}
+
+func (sub *Subscription) calls() (found bool) {
+	sub.each(func(d *inFlight) { found = found || d.recall.FirstStep() == stopping.Calling })
+	return found
+}
+
+// pause waits until it is time to look at the messages in flight again.
+func pause(ctx context.Context) {
+	select {
+	case <-time.After(time.Second):
+	case <-ctx.Done():
 	}
 }
 

@@ -95,6 +95,51 @@ func NothingMoves(t *testing.T, b Broker) {
 	}
 }
 
+// CallsStay checks that a member of a queue keeps a message whose first step has begun for ten minutes, and
+// returns the others. It needs virtual time.
+func CallsStay(t *testing.T, b Broker) {
+	t.Helper()
+	tr, signal := b.Open(), standby.NewSignal(standby.HandOverAfter)
+	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: Group, Concurrency: 4})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer sub.Close() //nolint:errcheck // the test has checked the messages
+	msgs, err := sub.Subscribe(standby.With(context.Background(), signal), b.Topic)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var recalled []context.Context
+	for _, step := range []stopping.FirstStep{stopping.NotCalled, stopping.Calling, stopping.Called} {
+		if err := tr.Publisher().Publish(b.Topic, message.NewMessage(event.NewID(), []byte("1"))); err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithCancel(await.Receive(t, "a message", msgs).Context())
+		defer cancel()
+		stopping.OnRecall(ctx, recall{cancel})
+		stopping.NoteFirstStep(ctx, step)
+		recalled = append(recalled, ctx)
+	}
+	want := func(after time.Duration, n int) {
+		t.Helper()
+		await.Virtual(after)
+		for step, ctx := range recalled {
+			if got := ctx.Err() != nil; got != (step < n) {
+				t.Errorf("after %v more, the message in step %d is recalled: %t", after, step, got)
+			}
+		}
+	}
+	for range 2 {
+		signal.Set(true)
+		want(17*time.Second, 1)
+		want(9*time.Minute+40*time.Second, 1)
+		signal.Set(false)
+		want(time.Minute, 1)
+	}
+	signal.Set(true)
+	want(10*time.Minute+2*time.Second, 3)
+}
+
 // group publishes numbered messages, and checks the order in which its members handle them.
 type group struct {
 	Broker
