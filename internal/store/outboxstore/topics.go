@@ -29,6 +29,14 @@ FROM (SELECT topic, state, {micros created_at} AS recorded FROM seambus_outbox O
 GROUP BY topic ORDER BY topic`, topicRows)
 }
 
+func (s *Store) latestNames(ctx context.Context) (names []string, _ error) {
+	topics, err := s.LatestTopics(ctx)
+	for _, t := range topics {
+		names = append(names, t.Name)
+	}
+	return names, err
+}
+
 // HasPublished reports whether the outbox still has a published row of a topic. It may scan the table.
 func (s *Store) HasPublished(ctx context.Context, topic string) (bool, error) {
 	found, err := collect(ctx, s, func(rows *sql.Rows) (one int, err error) {
