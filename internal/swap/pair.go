@@ -60,19 +60,36 @@ func (p pair) Peek(ctx context.Context, topic, group string, see func(*message.M
 
 // Inspect returns the larger values, because the group must finish the copies on both transports.
 func (p pair) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
-	a, errA := Inspect(ctx, p.old, topic, group)
-	b, errB := Inspect(ctx, p.Transport, topic, group)
-	both := transport.GroupState{Lag: worse(a.Lag, b.Lag), Oldest: worse(a.Oldest, b.Oldest), Members: max(a.Members, b.Members), Local: a.Local || b.Local}
+	states, err := InspectEach(ctx, p, topic, group)
+	return Larger(states[0], states[1]), err
+}
+
+// InspectEach returns what each transport of a topic in t tells about a group, the old one first.
+func InspectEach(ctx context.Context, t transport.Transport, topic, group string) ([]transport.GroupState, error) {
+	t = TransportFor(t, topic)
+	p, changing := t.(pair)
+	if !changing {
+		state, err := Inspect(ctx, t, topic, group)
+		return []transport.GroupState{state}, err
+	}
+	onOld, errOld := Inspect(ctx, p.old, topic, group)
+	onNew, errNew := Inspect(ctx, p.Transport, topic, group)
+	return []transport.GroupState{onOld, onNew}, pairError(errOld, errNew)
+}
+
+// Larger returns the larger of each value of a group on two transports.
+func Larger(a, b transport.GroupState) transport.GroupState {
+	both := transport.GroupState{Lag: worse(a.Lag, b.Lag), Oldest: worse(a.Oldest, b.Oldest), Members: worse(a.Members, b.Members), Local: a.Local || b.Local}
 	for _, one := range []transport.GroupState{a, b} {
 		if one.Lag > 0 && one.Oldest < 0 { // its messages may be older than those of the other transport
 			both.Oldest = one.Oldest
 		}
 	}
-	return both, pairError(errA, errB)
+	return both
 }
 
 // worse returns the larger value. Zero on one transport does not hide that the other is unknown.
-func worse[T ~int64](a, b T) T {
+func worse[T ~int | ~int64](a, b T) T {
 	if max(a, b) == 0 {
 		return min(a, b)
 	}

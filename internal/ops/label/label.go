@@ -33,7 +33,7 @@ var (
 		"divided":     "shares its events with another service",
 		"unfed":       "cut off from its producer",
 		"connections": "too many connections",
-		"leftover":    "left on its old broker",
+		"leftover":    "left on another broker",
 	}
 	answers = map[fate.State]string{
 		fate.Applied:   "handled",

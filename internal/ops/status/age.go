@@ -42,13 +42,14 @@ const (
 
 // Why an age is unknown.
 const (
-	noInbox    = "The broker does not tell it, and the group has no inbox that shows what it has handled."
-	noOutbox   = "The broker does not tell it, and no outbox is given. Add the configuration of each producer."
-	noProducer = "The broker does not tell it, and the group gets events that no given outbox has. Add the configuration of each producer; on Kafka, allow reading the topic."
-	uncounted  = "The broker does not tell it, and counts messages that the given outboxes do not explain. Add the configuration of each producer, if one is missing. Otherwise ask again: the count may be out of date, or include copies of events that the group has."
-	shortLived = "The broker does not tell it, and an outbox deletes published events too soon. Raise its retention."
-	tooMany    = "The outboxes have too many rows for one reading. seambus metrics and the console continue with their next reading."
-	tooSlow    = "The search in outboxes and inbox has not ended in time. A database may be busy, or an outbox large. seambus metrics and the console continue with their next reading."
+	noInbox     = "The broker does not tell it, and the group has no inbox that shows what it has handled."
+	noOutbox    = "The broker does not tell it, and no outbox is given. Add the configuration of each producer."
+	noProducer  = "The broker does not tell it, and the group gets events that no given outbox has. Add the configuration of each producer; on Kafka, allow reading the topic."
+	uncounted   = "The broker does not tell it, and counts messages that the given outboxes do not explain. Add the configuration of each producer, if one is missing. Otherwise ask again: the count may be out of date, or include copies of events that the group has."
+	mayBeCopies = "Messages may wait on a broker of its change that it does not read, and only its inbox shows whether they are copies. Add a file of its service that has both brokers."
+	shortLived  = "The broker does not tell it, and an outbox deletes published events too soon. Raise its retention."
+	tooMany     = "The outboxes have too many rows for one reading. seambus metrics and the console continue with their next reading."
+	tooSlow     = "The search in outboxes and inbox has not ended in time. A database may be busy, or an outbox large. seambus metrics and the console continue with their next reading."
 )
 
 // Age is what outboxes and inbox say about the published events that a group lacks.
@@ -114,8 +115,8 @@ func (w *Watcher) readAges(ctx context.Context, facts []Facts) {
 			switch {
 			case s.Broker == nil && a != nil && a.Reported != nil && *a.Reported == transport.GroupState{}:
 				f.Broker.Groups[sub] = GroupFacts{GroupState: unpublished(ctx, s, sub.Topic)}
-			case !asked || g.Err != nil, g.Lag < 0 && a != nil && a.Reported != nil && a.Reported.Lag >= 0:
-			case g.Lag != 0 && g.Oldest < 0:
+			case !asked || g.Err != nil || g.MovedTo != "", g.Lag < 0 && a != nil && a.Reported != nil && a.Reported.Lag >= 0:
+			case g.Lag != 0 && g.Oldest < 0, g.Copies != noCopies:
 				waiting = append(waiting, q)
 			case g.Lag == 0 && s.opaque(sub.Topic):
 				empty = append(empty, q)
@@ -146,13 +147,11 @@ func (w *Watcher) answerWaiting(ctx context.Context, open []question) {
 
 // recount asks the broker again. After an error it keeps the previous answer, and returns false.
 func (q question) recount(ctx context.Context) bool {
-	before, asked := q.groups[q.Subscription], time.Now()
-	state, err := q.service.Broker.Inspect(ctx, q.Topic, q.Group)
-	if err != nil {
+	g := q.groups[q.Subscription]
+	if g.count(ctx, q.service, q.Subscription, g); g.Err != nil {
 		return false
 	}
-	g := GroupFacts{GroupState: state, Missing: before.Missing, Unprepared: before.Unprepared, Skipped: before.Skipped, Asked: asked, At: time.Now()}
-	g.follow(&before)
+	g.Age = nil
 	q.groups[q.Subscription] = g
 	return true
 }
@@ -160,8 +159,12 @@ func (q question) recount(ctx context.Context) bool {
 // answer sets the age of a group. It returns false if another count may give a better one.
 func (w *Watcher) answer(ctx context.Context, q question) (final bool) {
 	g := q.groups[q.Subscription]
-	age := w.ageOf(ctx, q, &g)
-	if g.Lag != 0 {
+	counted := g
+	if g.Copies != noCopies { // no count says how many events the group lacks
+		counted.Lag = -1
+	}
+	age := w.ageOf(ctx, q, &counted)
+	if counted.Lag != 0 {
 		g.Age = age
 	} else {
 		// The doubts are about messages that may wait, and none does. But the group may lack lost events.
@@ -243,7 +246,11 @@ func (q question) compare(ctx context.Context, s *search) (doubt string, _ error
 		return "", nil
 	}
 	if s.broker.Lag < 0 && !hasTopic {
-		return q.doubtQuiet(producers), nil
+		doubt = q.doubtQuiet(producers)
+		if doubt == "" && s.broker.Copies > maybeUnread { // the topic is not quiet
+			doubt = noProducer
+		}
+		return doubt, nil
 	}
 	if kept <= groupLimit { // a late event would be deleted before it counts as late
 		return shortLived, nil

@@ -95,6 +95,10 @@ type GroupFacts struct {
 	Unprepared bool
 	// Skipped says why events may wait on a broker that the file no longer has for the topic.
 	Skipped error
+	// MovedTo names the transport that the group reads, if the file does not have it for the topic.
+	MovedTo string
+	// Copies says whether the GroupState leaves out messages; see change.go.
+	Copies Copies
 	// MissingErr says why the search for such a part has failed.
 	MissingErr error
 	// Age is nil unless events may wait, and the broker does not say for how long.
@@ -104,6 +108,8 @@ type GroupFacts struct {
 	// At is the time of the answer. Events have been waiting in each answer since Since. Advanced is when
 	// the lag last fell or the oldest event changed.
 	At, Since, Advanced time.Time
+
+	beforeChange bool // the group has not entered the change of broker that the file has
 }
 
 var unknownState = transport.GroupState{Lag: -1, Oldest: -1, Members: -1}

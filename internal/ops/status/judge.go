@@ -114,7 +114,7 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	g.seenBy, g.Parked = f, f.Parked[sub]
 	in := cmp.Or(g.Inbox, new(inbox.Activity))
 	broker, asked := f.Broker.Groups[sub]
-	if !asked || broker.Err != nil {
+	if !asked || broker.Err != nil || broker.MovedTo != "" {
 		broker.GroupState = unknownState
 	}
 	g.judgeBroker(&broker)
@@ -139,6 +139,7 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	if g.Level < Unknown {
 		g.judgeGaps(in)
 	}
+	g.judgeCopies(broker.Copies)
 	g.judgeSilent(failing.Silent)
 	g.judgeSchema()
 	// This is only a warning, because the user of a healthy service may lack the right for the search.
@@ -152,6 +153,8 @@ func (g *Group) judgeBroker(broker *GroupFacts) {
 	// Nothing shows that such a group has ever run, and judgeFlow says that it is stopped.
 	mayBeNew := g.Inbox == nil && broker.Members == 0
 	switch {
+	case broker.MovedTo != "":
+		g.note(Unknown, "unknown", "It has moved to the transport "+broker.MovedTo+", which this file does not have for the topic. Use the current file of its service.")
 	case broker.Unprepared:
 		g.note(Unknown, "unknown", "Its new broker lacks "+broker.Missing+". Run seambus create with the files of all services before you deploy them.")
 	case broker.Missing != "" && g.isNew() && broker.Members <= 0:
@@ -180,20 +183,24 @@ func (g *Group) isNew() bool {
 // measure takes each figure from the best source: the broker, heartbeats, or outboxes and inbox.
 func (g *Group) measure(broker *GroupFacts, in *inbox.Activity) {
 	g.GroupState = broker.GroupState
-	if r := in.Reported; r != nil && g.Members < 0 {
+	if r := in.Reported; r != nil && g.Members < 0 && broker.MovedTo == "" {
 		if g.Members = r.Members; g.Lag < 0 && r.Members > 0 {
 			g.GroupState = *r
 		}
 	}
-	if g.waited = g.Oldest; g.Oldest >= 0 {
+	g.waited = g.Oldest
+	if broker.Copies != noCopies { // the messages that were left out may be more than copies
+		g.Lag, g.Oldest, g.ageDoubt = cmp.Or(g.Lag, -1), -1, mayBeCopies
+	}
+	if g.Oldest >= 0 {
 		return
 	}
 	if age := broker.Age; age != nil {
-		g.waited = age.Oldest
+		g.waited = max(g.waited, age.Oldest)
 		g.repaired = age.Repaired
 		g.ageDoubt = age.Doubt
 		if g.Estimated = age.Doubt == ""; g.Estimated {
-			g.Oldest = max(age.Oldest, age.Repaired)
+			g.Oldest = max(g.waited, age.Repaired)
 			if g.uncounted = g.Lag < 0; g.uncounted {
 				g.Lag = age.Lacking
 			}
@@ -305,7 +312,7 @@ func (g *Group) repeats(other *Group) bool {
 	}
 	if g.Inbox == nil { // only the broker names it, and a broker knows neither pauses nor long calls
 		works := g.Members > 0 && other.work.events > 0
-		return g.Level == Fine || other.Level != Fine || works
+		return g.Level == Fine || other.Level != Fine || works || g.Level < Critical && g.inChangeOf(other)
 	}
 	return slices.EqualFunc(g.Problems, other.Problems, func(a, b Problem) bool { return a.Kind == b.Kind })
 }

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"
@@ -117,16 +115,12 @@ func askBroker(ctx context.Context, s *Service, f *Facts) BrokerFacts {
 			continue
 		}
 		wg.Go(func() {
-			asked := time.Now()
-			state, err := broker.Inspect(ctx, sub.Topic, sub.Group)
-			if err != nil {
-				state = unknownState
-			}
-			g, before := GroupFacts{GroupState: state, Err: err, Asked: asked, At: time.Now()}, f.Broker.Groups[sub]
-			g.follow(&before)
+			g := GroupFacts{beforeChange: f.beforeChange(ctx, s, sub)}
+			g.count(ctx, s, sub, f.Broker.Groups[sub])
 			g.Missing, g.MissingErr = findMissing(ctx, broker, sub)
-			g.Unprepared = g.Missing != "" && f.beforeChange(ctx, s, sub)
+			g.Unprepared = g.Missing != "" && f.changes(sub.Topic) && (g.beforeChange || f.InboxErr == nil && f.activity(sub) == nil)
 			g.Skipped = f.skippedStep(ctx, s, sub)
+			g.MovedTo = f.movedTo(ctx, s, sub, &g)
 			mu.Lock()
 			defer mu.Unlock()
 			b.Groups[sub] = g
@@ -134,6 +128,21 @@ func askBroker(ctx context.Context, s *Service, f *Facts) BrokerFacts {
 	}
 	wg.Wait()
 	return b
+}
+
+// count asks the broker for the group's state. before is its previous answer.
+func (g *GroupFacts) count(ctx context.Context, s *Service, sub transport.Subscription, before GroupFacts) {
+	g.Asked = time.Now()
+	switch each, err := s.inspectEach(ctx, sub); {
+	case err != nil:
+		g.GroupState, g.Err = unknownState, err
+	case len(each) == 1:
+		g.GroupState, g.Copies = each[0], noCopies
+	default:
+		g.GroupState, g.Copies = withoutCopies(each[0], each[1], g.beforeChange)
+	}
+	g.At = time.Now()
+	g.follow(&before)
 }
 
 func findMissing(ctx context.Context, broker transport.Inspector, sub transport.Subscription) (string, error) {
@@ -144,51 +153,4 @@ func findMissing(ctx context.Context, broker transport.Inspector, sub transport.
 		return swap.FindMissing(ctx, b, sub.Topic, sub.Group)
 	}
 	return "", nil
-}
-
-// beforeChange reports whether the service's file has a change of broker that the group is not known to have
-// entered. It returns false after an error.
-func (f *Facts) beforeChange(ctx context.Context, s *Service, sub transport.Subscription) bool {
-	if f.Transports == nil || f.InboxErr != nil {
-		return false
-	}
-	names := f.Transports(sub.Topic)
-	if changes := len(names) > 1; !changes || f.activity(sub) == nil {
-		return changes
-	}
-	in, err := s.progress(ctx)
-	if err != nil {
-		return false
-	}
-	stored, err := in.Read(ctx, sub)
-	route := swap.Route{From: names[0], Transport: names[1]}
-	return err == nil && !route.HasUsed(route.Transport, stored.Route, "")
-}
-
-// skippedStep runs a statement only for a topic that has left the default transport.
-func (f *Facts) skippedStep(ctx context.Context, s *Service, sub transport.Subscription) error {
-	r, routes := s.Broker.(Router)
-	if !routes || f.activity(sub) == nil || slices.Equal(r.Transports(sub.Topic), r.Transports("")) {
-		return nil
-	}
-	in, err := s.progress(ctx)
-	if err == nil {
-		err = r.Skipped(ctx, in, sub)
-	}
-	if dialect.TroubleOf(err).HidesTable() { // a user with the rights of an earlier release
-		return nil
-	}
-	return err
-}
-
-func (s *Service) progress(ctx context.Context) (*swap.Inbox, error) {
-	in, err := s.Inbox(ctx)
-	if err != nil {
-		return nil, err
-	}
-	kind, err := dialect.For(in.DB())
-	if err != nil {
-		return nil, err
-	}
-	return swap.NewInbox(inboxstore.NewRoutes(in.DB(), kind)), nil
 }

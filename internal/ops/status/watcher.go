@@ -41,14 +41,6 @@ type Connector interface {
 	Connect(ctx context.Context) ([]transport.Subscription, error)
 }
 
-// Router may be implemented by a service's broker.
-type Router interface {
-	// Transports returns the names of the transports that the service uses for a topic.
-	Transports(topic string) []string
-	// Skipped returns the result of [swap.Inbox.Lacks] for the broker's transport.
-	Skipped(ctx context.Context, in *swap.Inbox, sub transport.Subscription) error
-}
-
 // Named may be implemented by a service's broker.
 type Named interface {
 	// Name tells the broker from those of other services, as in package verify. It may be empty.
@@ -136,7 +128,7 @@ func NewWatcher(services []Service) *Watcher {
 			Service: s.Name, Declared: s.Declared, Retired: s.Retired, Outboxes: make([]OutboxFacts, len(s.Outboxes)), Broker: BrokerFacts{Pending: s.Broker != nil},
 			HasInbox: s.Inbox != nil,
 		})
-		if r, ok := s.Broker.(Router); ok {
+		if r := s.router(); r != nil {
 			w.facts[i].Transports = r.Transports
 		}
 	}

@@ -1,0 +1,179 @@
+package status
+
+import (
+	"context"
+	"slices"
+
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/transport"
+)
+
+// During a change of broker the given file may be a step ahead of the group's processes, or behind them.
+// So a group is judged on the brokers that it reads. Messages on the other broker may be copies of events
+// that it has handled, and only outboxes and inbox can tell.
+
+// Router may be implemented by a service's broker.
+type Router interface {
+	// Transports returns the names of the transports that the service uses for a topic.
+	Transports(topic string) []string
+	// InspectEach returns the result of [swap.InspectEach] for the broker's transport.
+	InspectEach(ctx context.Context, sub transport.Subscription) ([]transport.GroupState, error)
+	// Skipped returns the result of [swap.Inbox.Lacks] for the broker's transport.
+	Skipped(ctx context.Context, in *swap.Inbox, sub transport.Subscription) error
+}
+
+// router returns nil if the service's broker tells nothing about routes.
+func (s *Service) router() Router {
+	if r, ok := s.Broker.(*swap.Router); ok {
+		return ownRouter{r}
+	}
+	r, _ := s.Broker.(Router)
+	return r
+}
+
+// ownRouter is the transport that a program has given to its console.
+type ownRouter struct{ router *swap.Router }
+
+func (r ownRouter) Transports(topic string) []string { return r.router.Route(topic).Names() }
+
+func (r ownRouter) InspectEach(ctx context.Context, sub transport.Subscription) ([]transport.GroupState, error) {
+	return swap.InspectEach(ctx, r.router, sub.Topic, sub.Group)
+}
+
+func (r ownRouter) Skipped(ctx context.Context, in *swap.Inbox, sub transport.Subscription) error {
+	return in.Lacks(ctx, r.router, sub)
+}
+
+func (s *Service) inspectEach(ctx context.Context, sub transport.Subscription) ([]transport.GroupState, error) {
+	if r := s.router(); r != nil {
+		return r.InspectEach(ctx, sub)
+	}
+	state, err := s.Broker.Inspect(ctx, sub.Topic, sub.Group)
+	return []transport.GroupState{state}, err
+}
+
+// Copies says whether the state of a group leaves out the messages on one broker of a change.
+type Copies int
+
+const (
+	noCopies    Copies = iota
+	maybeUnread        // the group is not known to read that broker
+	unreadOnOld
+	unreadOnNew
+)
+
+// withoutCopies returns the state of a group on the brokers of a change that it reads.
+func withoutCopies(onOld, onNew transport.GroupState, beforeChange bool) (_ transport.GroupState, copies Copies) {
+	if beforeChange && onNew.Members < 0 {
+		onNew.Members = 0
+	}
+	leaveOut := func(on *transport.GroupState, unread Copies) {
+		switch {
+		case on.Lag > 0 && on.Members == 0:
+			copies = unread
+		case on.Lag != 0:
+			copies = max(copies, maybeUnread)
+		}
+		on.Lag, on.Oldest = 0, 0
+	}
+	reads := func(one, other transport.GroupState) bool { return one.Members > 0 || other.Members == 0 }
+	// If the old broker cannot count, the messages of the new one wait for `seambus swap status --record`.
+	awaitsRecord := onOld.Lag < 0 && onOld.Members != 0
+	if !reads(onOld, onNew) {
+		leaveOut(&onOld, unreadOnOld)
+	}
+	if !reads(onNew, onOld) || awaitsRecord {
+		leaveOut(&onNew, unreadOnNew)
+	}
+	return swap.Larger(onOld, onNew), copies
+}
+
+// judgeCopies warns of messages that no process reads. They may come from a producer that is not given.
+func (g *Group) judgeCopies(copies Copies) {
+	if which := map[Copies]string{unreadOnOld: "old", unreadOnNew: "new"}[copies]; which != "" && g.Members != 0 && g.owned() {
+		g.note(Warning, "leftover", "Messages wait on its "+which+" broker, which it does not read. "+
+			"During a change of broker these are copies. See seambus swap status for the next step.")
+	}
+}
+
+// inChangeOf reports whether the files of both lines have the same change of broker. Then the owner's line
+// covers both brokers, and only its inbox can tell which messages are copies.
+func (g *Group) inChangeOf(owner *Group) bool {
+	here, there := g.seenBy, owner.seenBy
+	return owner.owned() && here.changes(g.Topic) && there.changes(g.Topic) && slices.Equal(here.Transports(g.Topic), there.Transports(g.Topic))
+}
+
+// changes reports whether the service's file has a change of broker for the topic.
+func (f *Facts) changes(topic string) bool {
+	return f.Transports != nil && len(f.Transports(topic)) > 1
+}
+
+// beforeChange reports whether the service's file has a change of broker, and its inbox shows that the group
+// has not entered it. It returns false after an error.
+func (f *Facts) beforeChange(ctx context.Context, s *Service, sub transport.Subscription) bool {
+	if !f.changes(sub.Topic) || f.InboxErr != nil {
+		return false
+	}
+	if f.activity(sub) == nil {
+		return f.HasInbox && slices.Contains(f.Declared, sub)
+	}
+	stored, err := s.progressOf(ctx, sub)
+	names := f.Transports(sub.Topic)
+	route := swap.Route{From: names[0], Transport: names[1]}
+	return err == nil && !route.HasUsed(route.Transport, stored.Route, "")
+}
+
+// movedTo returns the transport to which a running group has moved, if the service's file lacks it. It
+// runs no statement if the file's broker shows that all is well.
+func (f *Facts) movedTo(ctx context.Context, s *Service, sub transport.Subscription, g *GroupFacts) string {
+	a := f.activity(sub)
+	beats := a != nil && a.Reported != nil && a.Reported.Members > 0
+	deserted := g.Members == 0 || g.Members < 0 && (g.Lag != 0 || g.Missing != "" || !beats)
+	runs := len(f.Failing[sub].Members) > len(f.Failing[sub].Silent)
+	if f.Transports == nil || !deserted || !runs {
+		return ""
+	}
+	stored, err := s.progressOf(ctx, sub)
+	if err != nil || !stored.Left || slices.Contains(f.Transports(sub.Topic), stored.Transport) {
+		return ""
+	}
+	return stored.Transport
+}
+
+// skippedStep runs a statement only for a topic that has left the default transport.
+func (f *Facts) skippedStep(ctx context.Context, s *Service, sub transport.Subscription) error {
+	r := s.router()
+	if r == nil || f.activity(sub) == nil || slices.Equal(r.Transports(sub.Topic), r.Transports("")) {
+		return nil
+	}
+	in, err := s.progress(ctx)
+	if err == nil {
+		err = r.Skipped(ctx, in, sub)
+	}
+	if dialect.TroubleOf(err).HidesTable() { // a user with the rights of an earlier release
+		return nil
+	}
+	return err
+}
+
+func (s *Service) progressOf(ctx context.Context, sub transport.Subscription) (*swap.Progress, error) {
+	in, err := s.progress(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return in.Read(ctx, sub)
+}
+
+func (s *Service) progress(ctx context.Context) (*swap.Inbox, error) {
+	in, err := s.Inbox(ctx)
+	if err != nil {
+		return nil, err
+	}
+	kind, err := dialect.For(in.DB())
+	if err != nil {
+		return nil, err
+	}
+	return swap.NewInbox(inboxstore.NewRoutes(in.DB(), kind)), nil
+}
