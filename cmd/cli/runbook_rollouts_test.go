@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
@@ -157,6 +159,35 @@ func TestMessagesOnTheBrokerThatAGroupDoesNotReadAreNotAlwaysCopies(t *testing.T
 		r.run("status"+shopAndBilling, exitOK)
 		await.Virtual(20 * time.Second)
 		r.run("status"+shopAndBilling, exitWrong, "no progress was seen", "Messages wait on its new broker")
+	})
+}
+
+func TestEventsThatAMiddlewareDropsRaiseNoAlarmInAChangeOfBroker(t *testing.T) {
+	testlevel.Long(t)
+	inRollout(t, func(r *rollout) {
+		r.middleware = append(r.middleware, func(next message.HandlerFunc) message.HandlerFunc {
+			return func(msg *message.Message) ([]*message.Message, error) {
+				if strings.Contains(string(msg.Payload), `"x`) {
+					return nil, nil
+				}
+				return next(msg)
+			}
+		})
+		r.atStep("billing", 0)
+		r.deploy("billing")
+		r.publish("x1") // it leaves no note
+		r.flows()
+		for i, rollout := range []struct {
+			service string
+			step    int
+		}{{"shop", 1}, {"billing", 1}, {"billing", 4}} {
+			r.atStep(rollout.service, rollout.step)
+			r.deploy(rollout.service)
+			r.publish(fmt.Sprint("x", i+2))
+			r.flows()
+			r.atStep("billing", 1)
+			r.run("status"+shopAndBilling, exitOK)
+		}
 	})
 }
 

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
@@ -58,6 +60,8 @@ type runbook struct {
 
 	calls   sync.Map // by key, what billing does before the effect: a func(context.Context) error
 	endCall func()   // ends the long call
+
+	middleware []message.HandlerMiddleware // of the groups that start later
 }
 
 type runbookProcess struct {
@@ -181,7 +185,7 @@ func (r *runbook) subscribe(b *bus.Bus, group string) {
 		_, err := inbox.Tx(ctx).ExecContext(ctx, `INSERT INTO effects SELECT ? WHERE ? <> 'mail'`, e.Name, group)
 		return err
 	}
-	bus.Subscribe(b, bookings, group, bus.Call(first, store), bus.On(func(context.Context, reminded) error { return nil }))
+	bus.Subscribe(b, bookings, group, bus.Call(first, store), bus.On(func(context.Context, reminded) error { return nil }), bus.WithMiddleware(r.middleware...))
 }
 
 // answer makes billing return err for the events of these keys. It may be nil.

@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
@@ -88,6 +89,19 @@ func withoutCopies(onOld, onNew transport.GroupState, beforeChange bool) (_ tran
 		leaveOut(&onNew, unreadOnNew)
 	}
 	return swap.Larger(onOld, onNew), copies
+}
+
+// copiesSince returns when an outbox began its change of broker, if the search is only about the messages that
+// were left out. Earlier events have no copies, and a middleware may have dropped them without a note.
+func (s *search) copiesSince(ctx context.Context, p producer) (time.Time, error) {
+	if s.broker.Copies == noCopies || s.broker.Oldest < 0 {
+		return time.Time{}, nil
+	}
+	plans, err := p.Plans(ctx)
+	if dialect.TroubleOf(err).HidesTable() { // only a relay needs the right to read the plans
+		return time.Time{}, nil
+	}
+	return time.UnixMicro(plans[s.inbox.Topic].Change.Began), err
 }
 
 // judgeCopies warns of messages that no process reads. They may come from a producer that is not given.

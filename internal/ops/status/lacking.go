@@ -61,7 +61,8 @@ type search struct {
 	broker *GroupFacts
 	inbox  *inboxstore.GroupReader
 	group  fate.Group
-	left   int64 // rows that it may still read
+	left   int64     // rows that it may still read
+	since  time.Time // the broker answers for the earlier events of the outbox that is being read
 
 	// The broker's count may include each event whose handler began after countedFrom. For a broker
 	// with a LagDelay this is well before the question.
@@ -115,6 +116,9 @@ func (s *search) begin(ctx context.Context, in *inboxstore.GroupReader, broker s
 // follow reads the unfinished pages of an outbox again, and then the rows behind its mark.
 func (s *search) follow(ctx context.Context, p producer) error {
 	m, err := s.markIn(ctx, p)
+	if err == nil {
+		s.since, err = s.copiesSince(ctx, p)
+	}
 	if err != nil {
 		return err
 	}
@@ -218,7 +222,9 @@ func (s *search) read(ctx context.Context, p producer, m *mark, at *page) error 
 		facts := fate.Facts{Event: events[i], Group: &s.group, Record: r.State, InSnapshot: inSnapshot, Now: time.Now()}
 		facts.Broker.Lacks = s.broker.Lag == 0
 		a := fate.Of(&facts)
-		s.note(row, a)
+		if !row.Published.Before(s.since) {
+			s.note(row, a)
+		}
 		repaired := awaitsHandler(r) && repair.First <= r.Place && r.Place <= repair.Last
 		if repaired {
 			s.noteRepaired(row)
@@ -255,6 +261,9 @@ func (s *search) records(ctx context.Context, rows []outboxstore.Entry) (map[sca
 	records, err := s.inbox.Receipts(ctx, events)
 	if err == nil {
 		err = s.inbox.AddUnreadable(ctx, events, records)
+	}
+	if err == nil {
+		err = s.inbox.AddEnded(ctx, events, records)
 	}
 	if err != nil {
 		return nil, nil, err

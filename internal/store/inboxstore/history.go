@@ -53,7 +53,7 @@ func (s *Store) HandledByID(ctx context.Context, ids []string) (all []Handled, e
 // index on these, so LatestHandled reads all rows between the two numbers.
 func (s *Store) LatestHandled(ctx context.Context, key, topic string, after, upTo int64, limit int) ([]Handled, error) {
 	q := new(dialect.Query)
-	q.Add(handledColumns+` WHERE seq > ? AND seq <= ?`, after, upTo)
+	q.Add(handledColumns+` WHERE seq > ? AND seq <= ? AND source <> ?`, after, upTo, endedSource)
 	if key != "" {
 		q.Add(` AND partition_key = ?`, key)
 	}

@@ -27,7 +27,7 @@ func Follow(ctx context.Context, of interface{ lent() *Store }) (*Reader, error)
 	if err != nil {
 		return nil, err
 	}
-	o := &Reader{tables: tables}
+	o := &Reader{tables: tables, Plans: s.Plans}
 	return o, o.ReadRetention(ctx)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/scan"
+	"github.com/seambus/seambus/internal/swap"
 )
 
 // Reader reads one outbox for package verify. It writes nothing. All times in its results are by
@@ -14,6 +15,8 @@ import (
 type Reader struct {
 	tables *scan.Reader
 
+	// Plans returns the plans for changes of broker. Only [Follow] sets it.
+	Plans swap.ReadPlans
 	// Spans has all topics, each with its rows that were not published before the time given to [OpenReader].
 	Spans map[string]scan.Span
 	// Sources has the sources of each topic.

@@ -81,3 +81,17 @@
   new: latest == 0 || onlyLater && false ||
   package: internal/ops/swapstatus
   test: TestComparisonEndsSoonAfterTheChangeHasBegun
+
+- promise: In a change of broker, the status does not call a group stalled because of events that it has dropped earlier.
+  file: internal/ops/status/lacking.go
+  old: if !row.Published.Before(s.since) {
+  new: if true {
+  package: cmd/cli
+  test: TestEventsThatAMiddlewareDropsRaiseNoAlarmInAChangeOfBroker
+
+- promise: In a rollout of a change of broker, no relay advises to stop the other one.
+  file: outbox/internal/relay/lease.go
+  old: "case refused && other.Rollout:"
+  new: "case refused && other.Rollout && false:"
+  package: cmd/cli
+  test: TestGoingBackFromAChangeOfBrokerRaisesNoAlarm
