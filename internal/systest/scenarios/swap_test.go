@@ -33,6 +33,7 @@ func TestATopicWithFilteredEventsLeavesItsBroker(t *testing.T) {
 	scenario{
 		title:   "A topic moves to another broker, and its group has a filter and its own store for dead letters: no event is tried twice, and `swap status` and `verify` exit with 0.",
 		yaml:    "subscriptions: {carts/packing: {}}",
+		slow:    []string{"SQS", "SNS"},
 		needs:   "order",
 		options: []config.Option{partner[os.Getenv(brokerVariable) == "sql"]},
 		service: func(s *service) error {
@@ -45,6 +46,9 @@ func TestATopicWithFilteredEventsLeavesItsBroker(t *testing.T) {
 			return nil
 		},
 		test: func(t *testing.T, w *world) {
+			if w.broker == "SQS" { // in step 4 no subscription names a queue there, and the driver asks for one
+				w.transport["sole_group"] = "packing"
+			}
 			first, second := settings{w.scheme: w.transport}, settings{"sql": settings{"database": "main"}}
 			if w.broker == "sql" {
 				onNATS(w)
