@@ -149,6 +149,8 @@ func (a *Attempt) End(ctx context.Context, v Verdict) {
 		defer a.counter.open.leave(a.Key)
 	}
 	switch c := a.counter; {
+	case v.Action == Ack && a.Number > 1 && isHeld(ctx): // the inbox replays it, and its earlier attempts still count
+		c.giveBack(ctx, a.Key)
 	case v.Action == Ack:
 		a.forget(ctx)
 	case !v.Counts:
@@ -158,6 +160,12 @@ func (a *Attempt) End(ctx context.Context, v Verdict) {
 		a.Past = AppendFailure(slices.Clone(a.Past), f)
 		_ = c.store.failed(context.WithoutCancel(ctx), a.Key, f) // only the dead letter needs it
 	}
+}
+
+// isHeld reports whether the delivery has parked its event behind another one of its key.
+func isHeld(ctx context.Context) bool {
+	s := From(ctx)
+	return s != nil && s.Outcome == Held
 }
 
 var errNoReturn = errors.New("the handler did not return")

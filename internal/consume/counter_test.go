@@ -44,6 +44,26 @@ func TestACopyDoesNotChangeTheAttemptsOfAParkedEvent(t *testing.T) {
 	}
 }
 
+func TestAnEventKeepsItsAttemptsWhenItIsParkedBehindAnother(t *testing.T) {
+	t.Parallel()
+	c := consume.NewCounter[middleware.Key](middleware.NewMemoryAttempts())
+	end := func(outcome string) {
+		msg := message.NewMessage("41", nil)
+		consume.Of(msg).Outcome = outcome
+		begin(t, c, nil).End(msg.Context(), consume.Verdict{Action: consume.Ack})
+	}
+	for range 2 {
+		for n := 1; n <= 3; n++ {
+			a := begin(t, c, nil)
+			if a.End(t.Context(), failedOnce); a.Number != n {
+				t.Errorf("attempt %d has the number %d", n, a.Number)
+			}
+			end(consume.Held)
+		}
+		end(consume.Handled)
+	}
+}
+
 func TestACountWithoutItsFailuresDoesNotStopAnEvent(t *testing.T) {
 	t.Parallel()
 	c := consume.NewCounter[middleware.Key](middleware.NewMemoryAttempts())
