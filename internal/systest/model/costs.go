@@ -88,13 +88,21 @@ func (c *checker) callsOfEvent(s *story) {
 	free := count(s.calls, func(call Call) bool { return c.mayBeFree(g, call) })
 	attempts += min(free, (processes+faults+copies)*freeCalls(to-from)+s.ordered(TryNow)+c.ahead(0, rounds))
 	if c.Unordered {
-		// An event keeps its last attempt if it fails to pass the first one of its key. It tries that
-		// only on an order, or after a call that has cost no attempt.
-		attempts += s.ordered(TryNow) + min(free, 1)
+		// An event keeps its last attempt if it fails to pass the first one of its key. It tries that on
+		// an order, and once if it was stored with no other attempt left.
+		attempts += s.ordered(TryNow)
+		if c.keyHas(s, func(o *story) bool { return o.failedBefore(to) }) {
+			attempts++
+		}
 	}
 	if allowed := attempts*g.callsPerAttempt(s) + c.failuresBeside(s); len(s.calls) > allowed {
 		c.blame(s, Costs, "more calls than attempts and excuses", fmt.Sprintf("%d calls, %d allowed with %d attempts", len(s.calls), allowed, g.Attempts))
 	}
+}
+
+// failedBefore reports whether an attempt of the event has failed before that time.
+func (s *story) failedBefore(at Time) bool {
+	return slices.ContainsFunc(s.tries, func(t Try) bool { return t.Result != Fine && t.Begin < at })
 }
 
 // span returns when the calls began and ended, and how many processes have made them.

@@ -50,6 +50,7 @@ func TestEachExcuseAllowsACountOfCalls(t *testing.T) {
 	}
 	twoSends := func(h *History) { h.Sends = []Send{{21, "a"}, {22, "a"}} }
 	spare := all(twoSends, func(h *History) { h.Spares = []string{"a"} })
+	otherFails := func(h *History) { h.failsAt(time.Second, "p", "b", Failed) }
 	twoProcesses := func(h *History) { h.Calls[0].Process = "q" }
 	lostLease := func(h *History) { h.Tries[0].Interrupted = true }
 	inBatch := func(h *History) { h.Groups[0].BatchSize, h.Calls[0].Batch = 4, true }
@@ -67,6 +68,8 @@ func TestEachExcuseAllowsACountOfCalls(t *testing.T) {
 		"a redrive":                {Failed, order(Redrive), 4},
 		"try now":                  {Failed, order(TryNow), 2},
 		"try now without order":    {Failed, all(order(TryNow), unordered), 3},
+		"a failure in the key":     {Failed, otherFails, 2},
+		"a pass without order":     {Failed, all(otherFails, unordered), 3},
 		"a restore":                {Failed, func(h *History) { h.Restores = []Restore{{Backup: 1, At: time.Hour}} }, 4},
 		"two processes":            {Failed, twoProcesses, 4},
 		"durable attempts":         {Failed, all(twoProcesses, func(h *History) { h.Groups[0].DurableAttempts = true }), 2},
@@ -80,7 +83,7 @@ func TestEachExcuseAllowsACountOfCalls(t *testing.T) {
 		"a failure in the batch":   {Fine, all(inBatch, func(h *History) { h.failsAt(time.Minute, "p", "b", Failed).Batch = true }), 11},
 		// Delays of 0.1, 0.2, 0.3 and 0.4 seconds lie between five calls.
 		"Unavailable":               {Unavailable, nothing, 2 + 5},
-		"Unavailable without order": {Unavailable, unordered, 2 + 5 + 3 + 1},
+		"Unavailable without order": {Unavailable, unordered, 2 + 5 + 3},
 		"an outage":                 {Down, all(outageWait(time.Hour), othersFail(4)), 2 + 5},
 		"an outage of four keys":    {Down, all(outageWait(time.Hour), othersFail(3)), 2},
 		"an outage that counts":     {Down, othersFail(4), 2},
