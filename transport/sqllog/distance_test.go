@@ -89,7 +89,7 @@ func TestOthersJoinBetweenAnyTwoStatementsOfASlowMember(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		admin := d.Migrated(t, dialect.SetLog)
-		for i, waitsAt := range []string{"COMMIT", "SELECT o.part, o.position", "SELECT member FROM"} {
+		for i, waitsAt := range []string{"COMMIT", "SELECT o.part, o.position", "SELECT member, "} {
 			topic, fast := topicNumber(i), openQuiet(t, admin)
 			_, err := fast.BeginWithNew(t.Context(), topic, "billing")
 			check(t, err)

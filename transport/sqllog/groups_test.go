@@ -10,6 +10,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -231,5 +232,39 @@ func TestIdleMemberKeepsItsLease(t *testing.T) {
 			}
 			return err
 		})
+	})
+}
+
+func TestLeaseThatEndsTooLateIsShortenedToItsLength(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetLog)
+		join := func(lease time.Duration) *sqllog.Transport {
+			tr, err := sqllog.New(t.Context(), db, sqllog.WithLease(lease), sqllog.WithPartitions(2), sqllog.WithLogger(logger()))
+			check(t, err)
+			t.Cleanup(func() { check(t, tr.Close()) })
+			subscribe(t, tr, "orders", "billing")
+			return tr
+		}
+		of, err := dialect.For(db)
+		check(t, err)
+		run := dbpool.NewRunner(db, of, "")
+		endingAfter := func(d time.Duration) (n int) {
+			check(t, run.Row(t.Context(), db, `SELECT count(*) FROM seambus_log_members WHERE expires_at > {later $1}`, d.Microseconds()).Scan(&n))
+			return n
+		}
+		dead := join(time.Hour)
+		await.That(t, "the first member has joined", func() bool { return endingAfter(time.Minute) == 1 })
+		dead.Kill("billing")
+		for _, c := range []struct{ ends, want time.Duration }{{110 * time.Minute, 100 * time.Minute}, {5 * time.Hour, 50 * time.Minute}, {3 * time.Hour, 50 * time.Minute}} {
+			_, err = run.Exec(t.Context(), db, `UPDATE seambus_log_members SET expires_at = {later $1}`, c.ends.Microseconds()) // the clock goes back
+			check(t, err)
+			next := join(time.Minute)
+			await.That(t, "the next member has joined, and no lease ends too late", func() bool { return endingAfter(0) == 2 && endingAfter(c.want+20*time.Minute) == 0 })
+			if n := endingAfter(c.want); n != 1 {
+				t.Errorf("a lease that ended after %v now ends before %v", c.ends, c.want)
+			}
+			check(t, next.Close())
+		}
 	})
 }

@@ -3,10 +3,11 @@ package sqllog
 import (
 	"context"
 	"database/sql"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
-
-	"github.com/seambus/seambus/internal/db/dbpool"
+	"time"
 )
 
 // stopMark follows the name of a member that waits for its last handlers, or is on standby. Such a member
@@ -21,13 +22,39 @@ const onRoll = `(expires_at > {now} OR member LIKE '%` + stopMark + `')`
 // in order.
 type roll []string
 
+// rollOf reads the roll. After the clock was set back, the lease of a dead member ends too late. So if a
+// lease ends more than twice its length from now, rollOf shortens it to its length. A living member has never
+// counted on more. The factor of two tolerates small corrections of the clock.
 func (s *store) rollOf(ctx context.Context, topic, group string) (names roll, err error) {
+	var late []string
 	err = s.rows(ctx, func(r *sql.Rows) error {
-		name, err := dbpool.Column[string](r)
-		names = append(names, name)
+		var name string
+		var left int64
+		err := r.Scan(&name, &left)
+		if names = append(names, name); leaseIn(name) > 0 && left > 2*leaseIn(name).Microseconds() {
+			late = append(late, name)
+		}
 		return err
-	}, `SELECT member FROM seambus_log_members WHERE topic = $1 AND grp = $2 AND `+onRoll+` ORDER BY member`, topic, group)
+	}, `SELECT member, {until expires_at} FROM seambus_log_members WHERE topic = $1 AND grp = $2 AND `+onRoll+` ORDER BY member`, topic, group)
+	for _, name := range late {
+		if err == nil {
+			_, err = s.exec(ctx, renewLease, topic, group, name, leaseIn(name).Microseconds())
+		}
+	}
 	return names, err
+}
+
+// nameWithLease returns a member's name. It has the length of the lease, because the members of a group may
+// have different ones, and the table has no column for it.
+func nameWithLease(id string, lease time.Duration) string {
+	return fmt.Sprint(id, "~", lease.Milliseconds()+1) // rounded up
+}
+
+// leaseIn returns the lease in a name, or zero for a mark and for a member of an earlier release.
+func leaseIn(name string) time.Duration {
+	_, text, _ := strings.Cut(name, "~")
+	ms, _ := strconv.ParseInt(text, 10, 64)
+	return time.Duration(ms) * time.Millisecond
 }
 
 func (r roll) has(member string) bool { return slices.Contains(r, member) }
