@@ -72,6 +72,7 @@ func (db Database) currentSource(ctx context.Context) (string, error) {
 	link := db.URL
 	if link.reload != nil {
 		link = link.reload()
+		link.toDisk = db.URL.toDisk
 	}
 	link, err := db.withCertificates(link)
 	if err == nil && db.Auth == rdsIAM {

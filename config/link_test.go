@@ -2,6 +2,7 @@ package config_test
 
 import (
 	"database/sql"
+	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
@@ -20,6 +21,8 @@ import (
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/memory"
 )
 
 // awkward has every character that means something to one of the drivers.
@@ -109,6 +112,41 @@ func TestDefaultsOfSQLiteGiveWayToEverySpelling(t *testing.T) {
 		got := pragmas(databaseAt(t, "sqlite://"+filepath.Join(t.TempDir(), "x.db")+query).Open(t.Context()))
 		if want := pragmas(sql.Open("sqlite", filepath.Join(t.TempDir(), "x.db")+query)); got != want {
 			t.Errorf("%s: got %v, want %v", query, got, want)
+		}
+	}
+}
+
+// remoteBroker stands for each transport on another machine.
+type remoteBroker struct{ memory.Settings }
+
+func (*remoteBroker) Scheme() string { return "remote" }
+
+func TestSQLiteWaitsForTheDiskIfAnotherSystemLearnsOfItsCommits(t *testing.T) {
+	t.Parallel()
+	const normal, full = 1, 2
+	for _, c := range []struct {
+		transports, query string
+		want              int
+	}{
+		{"transport: memory", "", normal},
+		{"transport: sql://main", "", normal},
+		{"transport: sql://same", "", normal},
+		{"transport: sql://other", "", full},
+		{"transport: remote", "", full},
+		{"transport: remote", "?_pragma=synchronous(NORMAL)", normal},
+		{"transport: old\ntransports: {old: \"sql://main\", new: \"remote\"}", "", full},
+	} {
+		url := "sqlite://" + filepath.Join(t.TempDir(), "x.db") + c.query
+		text := fmt.Sprintf("version: 1\nservice: shop\n%s\ndatabases: {main: {url: %q}, same: {url: %[2]q}, other: {url: %q}}\n"+
+			"outboxes: {default: {database: main}}\n", c.transports, url, "sqlite://"+filepath.Join(t.TempDir(), "log.db"))
+		cfg, err := configtest.Parse(t, text, config.WithDrivers(func() transport.Settings { return &remoteBroker{*memory.Driver().(*memory.Settings)} }))
+		noError(t, err)
+		db, err := cfg.Databases["main"].Open(t.Context())
+		noError(t, err)
+		var got int
+		noError(t, errors.Join(db.QueryRow("PRAGMA synchronous").Scan(&got), db.Close()))
+		if got != c.want {
+			t.Errorf("%s%s: synchronous is %d, want %d", c.transports, c.query, got, c.want)
 		}
 	}
 }

@@ -71,11 +71,12 @@
 //
 // Open the database with modernc.org/sqlite as
 //
-//	file:x.db?_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=busy_timeout(10000)&_txlock=immediate
+//	file:x.db?_pragma=journal_mode(WAL)&_pragma=synchronous(FULL)&_pragma=busy_timeout(10000)&_txlock=immediate
 //
 // WAL lets the relay read while others write. With _txlock=immediate a transaction waits for other
 // writers when it begins; otherwise it could fail in the middle. A pool of one connection
-// (SetMaxOpenConns(1)) is the fastest.
+// (SetMaxOpenConns(1)) is the fastest. synchronous(NORMAL) is faster, but a power cut can then undo
+// commits: use it only with the transport memory, or with sql in the same file.
 //
 // # Operators
 //
