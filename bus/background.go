@@ -49,7 +49,9 @@ func (b *Bus) startBackground(ctx context.Context, hold func(topic string) error
 		start("relay "+box.Name(), func(ctx context.Context) error { return link.Run(ctx, hold) })
 	}
 	for _, box := range b.config.unrelayed {
-		outboxlink.Of(box).Log.Lend(b.config.logger)
+		link := outboxlink.Of(box)
+		link.Log.Lend(b.config.logger)
+		bg.wg.Go(func() { link.WatchDatabase(ctx) })
 		start("outbox "+box.Name(), box.RunSchedules)
 	}
 	b.compareSchedules()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"math"
@@ -68,14 +69,16 @@ func (db Database) limits() (size int, lifetime, idleTime time.Duration) {
 	return *cmp.Or(db.MaxOpen, &size), *cmp.Or(db.MaxLifetime, &lifetime), idleTime
 }
 
-// limit applies the settings to a pool of database/sql.
-func (db Database) limit(pool *sql.DB) {
+// newPool returns a pool of database/sql with the settings.
+func (db Database) newPool(connector driver.Connector) *sql.DB {
+	pool := sql.OpenDB(connector)
 	size, lifetime, idleTime := db.limits()
 	pool.SetMaxOpenConns(size)
 	pool.SetMaxIdleConns(*cmp.Or(db.MaxIdle, &size)) // a new connection costs more than a transaction
 	pool.SetConnMaxIdleTime(idleTime)
 	pool.SetConnMaxLifetime(lifetime)
-	dbpool.NoteLifetime(pool, lifetime)
+	dbpool.Describe(pool, dbpool.Settings{Connector: connector, Lifetime: lifetime, IdleTime: idleTime})
+	return pool
 }
 
 // poolSource returns the data source name for a pgxpool, with all its settings.

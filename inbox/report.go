@@ -79,13 +79,19 @@ func (in *Inbox) answerRollCalls(ctx context.Context, table *store.Summaries, pr
 			continue
 		}
 		missing, err := table.Missing(ctx, subs, process) // after an error the next round asks again
-		if dialect.TroubleOf(err).HidesTable() {
+		if in.lacksRight(ctx, err) {
 			return
 		}
 		for _, sub := range missing {
 			reports[sub].writeAgain()
 		}
 	}
+}
+
+// lacksRight reports whether the user may not use the table of summaries. It is false during an outage,
+// in which the user may have lost all rights for a time.
+func (in *Inbox) lacksRight(ctx context.Context, err error) bool {
+	return !in.probe.Explains(ctx, err) && dialect.TroubleOf(err).HidesTable()
 }
 
 // sleep returns false if ctx ends before d has passed.
@@ -182,7 +188,7 @@ func (r *report) write(ctx context.Context) (healthy bool) {
 		r.Erased(e)
 	}
 	r.joined = r.joined || err == nil
-	r.denied.Store(dialect.TroubleOf(err).HidesTable())
+	r.denied.Store(r.in.lacksRight(ctx, err))
 	r.outdated.Store(!state.Healthy() || err != nil && !r.denied.Load())
 	if !state.Healthy() { // a healthy process does not need the right
 		r.warn(ctx, err)

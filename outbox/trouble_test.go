@@ -261,7 +261,7 @@ func TestReadOnlyDatabase(t *testing.T) {
 		if err == nil || !strings.Contains(strings.ToUpper(err.Error()), "READ") || dialect.TroubleOf(err) != dialect.ReadOnly {
 			t.Errorf("recording gave %v, want an error that says read-only", err)
 		}
-		await.That(t, "the log says so", func() bool { return j.has("WARN", "trying again", `why="the database is read-only"`) })
+		await.That(t, "the log says so", func() bool { return j.has("WARN", "database unavailable", `why="the database is read-only"`) })
 		record(t, newBox(t, watch, newFake()), keyed("b", 5)...) // this connection can write
 		readOnly(false)                                          // for new connections
 		f.await(t, 5)

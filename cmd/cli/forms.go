@@ -21,6 +21,13 @@ var readers = []string{
 	"deadletter list", "deadletter show", "deadletter audit", "outbox status", "outbox list", "outbox show", "outbox audit",
 }
 
+// changesNothing reports whether c only reads, with the flags that it has got.
+func changesNothing(c *cobra.Command) bool {
+	set := func(flag string) bool { return c.Flag(flag) != nil && c.Flag(flag).Value.String() == "true" }
+	path := pathOf(c)
+	return slices.Contains(readers, path) || slices.Contains([]string{"metrics", "swap status"}, path) || path == "verify" && !set("repair") || set("dry-run")
+}
+
 // pathOf returns the words of a command after "seambus".
 func pathOf(c *cobra.Command) string { return strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ") }
 

@@ -63,7 +63,7 @@ func (n names) sorted(kind string) []string { return slices.Sorted(maps.Keys(n[k
 // nothing, which looks like good news.
 func withKnownNames(run runFunc, own ownDrivers) runFunc {
 	return func(c *cobra.Command, args []string) error {
-		l := &lookup{services: services{own: own}, wanted: newNames(), known: newNames()}
+		l := &lookup{services: services{own: own, inspects: true}, wanted: newNames(), known: newNames()}
 		for _, kind := range nameKinds {
 			for _, name := range valuesOf(c, kind) {
 				l.wanted[kind][name] = true

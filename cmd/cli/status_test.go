@@ -87,6 +87,37 @@ func TestStatusSeesAStoppedConsumerOnEachTransport(t *testing.T) {
 	}
 }
 
+func TestCommandsThatChangeNothingRepairNoSequence(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	db := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox)
+	_, err := db.Exec(`INSERT INTO seambus_outbox (seq, event_id, topic, type) VALUES (7, '1', 'orders', 'order.placed');
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at) VALUES (7, 'mail', 'shop', '1', 'orders', '', now())`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, other := configOf(t, d, "shop"), configOf(t, d, "billing")
+	repaired := func(args ...string) (n int, out string) {
+		_, out, errOut := call(t, append(args, "--config", file)...)
+		if err := db.QueryRow(`SELECT count(*) FROM pg_sequences WHERE schemaname = current_schema() AND last_value = 7`).Scan(&n); err != nil {
+			t.Fatal(err)
+		}
+		return n, out + errOut
+	}
+	for _, command := range []string{"status", "verify", "metrics", "check"} {
+		n, out := repaired(command, "--config", other)
+		if n > 0 {
+			t.Fatalf("%s has repaired %d sequences:\n%s", command, n, out)
+		}
+		if command == "check" {
+			wantText(t, out, "the sequences of seambus_outbox are behind", "the sequences of seambus_inbox are behind")
+		}
+	}
+	if n, out := repaired("verify", "--repair", "--by", "kim", "--why", "restore"); n != 2 {
+		t.Errorf("a repair has repaired %d sequences, want 2:\n%s", n, out)
+	}
+}
+
 func TestStatusOfWhatCannotBeReachedIsUnknown(t *testing.T) {
 	t.Parallel()
 	c, err := kfake.NewCluster(kfake.NumBrokers(1))

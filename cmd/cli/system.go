@@ -95,6 +95,7 @@ func (s *loadedService) database(ctx context.Context, name string) (system.Datab
 	if err != nil {
 		return system.Database{}, err
 	}
+	dbpool.OnlyInspect(db)
 	return system.Database{DB: db, PoolSize: dbpool.ConnectionsOf(db).Size(), Close: db.Close}, nil
 }
 

@@ -40,7 +40,7 @@ func WithPools(adjust ...func(*pgxpool.Config)) config.Option {
 
 // Pool returns the pool behind a database that [WithPools] has opened. It returns nil for other
 // databases, and after the stack has closed. Do not close the pool.
-func Pool(db *sql.DB) *pgxpool.Pool { return dbpool.PgxPool(db) }
+func Pool(db *sql.DB) *pgxpool.Pool { return dbpool.SettingsOf(db).Pgx }
 
 // opener is an option that package config recognises as a pool.Opener. The embedded option
 // changes nothing.
@@ -71,10 +71,9 @@ func (o opener) OpenPool(source string, current func(context.Context) (string, e
 	}
 	db := sql.OpenDB(pgxpipe.Wrap(stdlib.GetPoolConnector(p), settings.ConnConfig))
 	db.SetMaxIdleConns(0) // idle connections belong to the pool
-	dbpool.NoteLifetime(db, settings.MaxConnLifetime)
-	forget := dbpool.SetPgxPool(db, p)
+	dbpool.Describe(db, dbpool.Settings{Pgx: p, Lifetime: settings.MaxConnLifetime})
 	return db, func() {
-		forget()
+		dbpool.Describe(db, dbpool.Settings{})
 		release(p)
 	}, nil
 }

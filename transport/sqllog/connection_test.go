@@ -387,7 +387,7 @@ func TestMessagesAreReadAgainIfTheNextConnectionFollowsACrash(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Migrated(t, dialect.SetLog)
-		dbpool.NoteLifetime(db, time.Second)
+		dbpool.Describe(db, dbpool.Settings{Lifetime: time.Second})
 		tr, err := sqllog.New(t.Context(), db, sqllog.WithLease(time.Hour), sqllog.WithCommitInterval(time.Hour), sqllog.WithLogger(logger()))
 		check(t, err)
 		defer func() {

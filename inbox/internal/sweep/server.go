@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/db/failover"
 )
 
@@ -15,9 +17,15 @@ const serverInterval = 10 * time.Second
 func (s *Sweeper) watchServer(ctx context.Context) {
 	ticker := time.NewTicker(min(serverInterval, s.cfg.Interval))
 	defer ticker.Stop()
+	defer s.cfg.Probe.Serve(func(ctx context.Context) error {
+		return dbschema.Of(s.cfg.Store.Dialect).RepairSequences(ctx, s.cfg.DB, dialect.SetInbox, dialect.DefaultPrefix)
+	})()
 	watch := failover.NewWatch(s.cfg.DB, s.cfg.Store.Runner)
 	for ctx.Err() == nil {
 		change, err := watch.Look(ctx)
+		if err == nil {
+			s.cfg.Probe.Saw(ctx, watch.Server())
+		}
 		switch {
 		case s.cfg.Probe.WaitOut(ctx, err, nil): // handlers and Check report other errors
 			continue

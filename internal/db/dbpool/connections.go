@@ -25,32 +25,18 @@ type Connections struct {
 	db      *sql.DB
 	pgx     *pgxpool.Pool // nil if database/sql has the connections
 	pgxSize int           // does not change
-}
-
-// pgxPools has the pool of each open handle of package pgxdb. database/sql does not give a connector back.
-var pgxPools sync.Map
-
-// SetPgxPool records that db takes its connections from pool, until forget is called.
-func SetPgxPool(db *sql.DB, pool *pgxpool.Pool) (forget func()) {
-	pgxPools.Store(db, pool)
-	return func() { pgxPools.Delete(db) }
-}
-
-// PgxPool returns the pool of [SetPgxPool], or nil.
-func PgxPool(db *sql.DB) *pgxpool.Pool {
-	found, _ := pgxPools.Load(db)
-	pool, _ := found.(*pgxpool.Pool)
-	return pool
+	shared  *database     // by all handles of the pool
 }
 
 // ConnectionsOf returns the connections of db. It sends no request.
 func ConnectionsOf(db *sql.DB) Connections {
-	c := Connections{db: db, pgx: PgxPool(db)}
+	c := Connections{db: db, shared: databaseOf(db)}
+	c.pgx = c.shared.settings.Load().Pgx
 	if c.pgx == nil { // stdlib.OpenDBFromPool has no public way to its pool
 		c.pgx, _ = find[*pgxpool.Pool, driver.Connector](db, wrappersMost)
 	}
 	if c.pgx != nil {
-		c.pgxSize = int(c.pgx.Stat().MaxConns())
+		c.pgxSize, c.shared = int(c.pgx.Stat().MaxConns()), databaseOf(c.pgx)
 	}
 	return c
 }
@@ -131,35 +117,36 @@ func (c Connections) idle() int {
 	return idle
 }
 
-// kept counts the connections of each pool that are occupied all the time, for example by a listener.
-// The inbox lets fewer handlers run at once because of them. Otherwise slow handlers could occupy all
-// other connections, and publishers and relays would wait.
-var (
-	keptMu sync.Mutex
-	kept   = make(map[any]int) // by Connections.ID
-)
-
-// Keep counts one connection as occupied until release is called. Later calls of release have no effect.
-func (c Connections) Keep() (release func()) {
-	c.addKept(1)
-	return sync.OnceFunc(func() { c.addKept(-1) })
+// open returns how many connections are open, or are being opened.
+func (c Connections) open() int {
+	if c.pgx != nil {
+		return int(c.pgx.Stat().TotalConns())
+	}
+	return c.db.Stats().OpenConnections
 }
 
-func (c Connections) addKept(n int) {
-	keptMu.Lock()
-	defer keptMu.Unlock()
-	kept[c.ID()] += n
-	if kept[c.ID()] == 0 {
-		delete(kept, c.ID()) // so that the pool can be garbage collected
+// watchUse returns a function that reports whether the pool has certainly lent a connection since this call.
+// database/sql does not count that. But it would have closed its connections, if it has an idle time.
+func (c Connections) watchUse() (used func() bool) {
+	if c.pgx != nil {
+		before := c.pgx.Stat().AcquireCount()
+		return func() bool { return c.pgx.Stat().AcquireCount() > before }
 	}
+	const cleaning = 2 * time.Second // database/sql closes connections once a second
+	began, idleTime := time.Now(), SettingsOf(c.db).IdleTime
+	return func() bool { return idleTime > 0 && time.Since(began) > idleTime+cleaning && c.open() > c.Kept() }
+}
+
+// Keep counts one connection as occupied all the time, for example by a listener, until release is called.
+// Later calls of release have no effect. The inbox lets fewer handlers run at once because of such
+// connections. Otherwise slow handlers could occupy all others, and publishers and relays would wait.
+func (c Connections) Keep() (release func()) {
+	c.shared.kept.Add(1)
+	return sync.OnceFunc(func() { c.shared.kept.Add(-1) })
 }
 
 // Kept returns how many connections are occupied all the time.
-func (c Connections) Kept() int {
-	keptMu.Lock()
-	defer keptMu.Unlock()
-	return kept[c.ID()]
-}
+func (c Connections) Kept() int { return int(c.shared.kept.Load()) }
 
 // handlersLeast is how many handlers may run even if the pool is too small.
 const handlersLeast = 2

@@ -3,13 +3,10 @@ package dbpool
 import (
 	"context"
 	"database/sql"
-	"database/sql/driver"
 	"errors"
 	"fmt"
-	"runtime"
 	"sync"
 	"time"
-	"weak"
 
 	"github.com/jackc/pgx/v5"
 
@@ -25,16 +22,6 @@ var ErrFull = errors.New("the pool is full")
 
 // loginPatience is how long a new connection and its ping may take.
 const loginPatience = 5 * time.Second
-
-// connectors has the connectors of [NoteConnector] by weak pointers to handles. database/sql does not
-// give a connector back.
-var connectors sync.Map
-
-// NoteConnector records how to connect to the database of db outside its pool.
-func NoteConnector(db *sql.DB, c driver.Connector) {
-	connectors.Store(weak.Make(db), c)
-	runtime.AddCleanup(db, connectors.Delete, any(weak.Make(db)))
-}
 
 // Health follows the health checks of one database. It is safe for concurrent use.
 type Health struct {
@@ -91,13 +78,7 @@ func (c Connections) waits() int64 {
 }
 
 // allOpen reports whether the pool may open no further connection.
-func (c Connections) allOpen() bool {
-	open := c.db.Stats().OpenConnections
-	if c.pgx != nil {
-		open = int(c.pgx.Stat().TotalConns())
-	}
-	return c.Size() > 0 && open >= c.Size()
-}
+func (c Connections) allOpen() bool { return c.Size() > 0 && c.open() >= c.Size() }
 
 // ping asks the database once, and stores the result.
 func (h *Health) ping() {
@@ -112,10 +93,10 @@ func (h *Health) ping() {
 		}
 	}()
 	err := ask(ctx)
-	switch trouble := dialect.TroubleOf(err); {
+	switch {
 	case err != nil && ctx.Err() != nil:
 		err = fmt.Errorf("%w within %v: %w", dialect.ErrNoAnswer, patience, err)
-	case trouble == dialect.Crowded, trouble.RefusesLogin(): // the server answers, and the pool has its connections
+	case refusesLogin(err): // the server answers, and the pool has its connections
 		err = nil
 	}
 	h.mu.Lock()
@@ -137,12 +118,12 @@ func outsidePing(db *sql.DB) func(context.Context) error {
 	if conns := ConnectionsOf(db); conns.pgx != nil {
 		return conns.pingWithPgx
 	}
-	c, known := connectors.Load(weak.Make(db))
-	if !known {
+	c := SettingsOf(db).Connector
+	if c == nil {
 		return nil
 	}
 	return func(ctx context.Context) error {
-		outside := sql.OpenDB(c.(driver.Connector))
+		outside := sql.OpenDB(c)
 		defer func() { _ = outside.Close() }() // nothing was written
 		return outside.PingContext(ctx)
 	}

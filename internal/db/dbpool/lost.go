@@ -3,8 +3,6 @@ package dbpool
 import (
 	"context"
 	"time"
-
-	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // A process has lost its database if the probe knows an outage, or if the route drops packets. In the
@@ -16,7 +14,7 @@ type alarm struct {
 	since  time.Time     // when the failed call began
 }
 
-func (s *probeState) raise(since time.Time) {
+func (s *judge) raise(since time.Time) {
 	a := s.alarm.Swap(&alarm{raised: make(chan struct{})})
 	a.since = since
 	close(a.raised)
@@ -88,8 +86,7 @@ func (p *Probe) silent(ctx context.Context) bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, loginPatience)
 	defer cancel()
-	err := ping(ctx)
-	if trouble := dialect.TroubleOf(err); err == nil || trouble == dialect.Crowded || trouble.RefusesLogin() {
+	if err := ping(ctx); err == nil || refusesLogin(err) {
 		return false
 	}
 	p.shared.recoverIn(loginPatience + shortRecovery) // the next ping may take that long
@@ -100,7 +97,7 @@ func (p *Probe) silent(ctx context.Context) bool {
 // caught up.
 const shortRecovery, longRecovery = 3 * probePauseMost, 30 * time.Second
 
-func (s *probeState) recoverIn(d time.Duration) {
+func (s *judge) recoverIn(d time.Duration) {
 	at := time.Now().Add(d)
 	for old := s.recovered.Load(); (old == nil || old.Before(at)) && !s.recovered.CompareAndSwap(old, &at); {
 		old = s.recovered.Load()

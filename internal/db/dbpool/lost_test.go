@@ -76,7 +76,7 @@ func TestFullPoolIsALossOnlyIfAnotherConnectionGetsNoAnswer(t *testing.T) {
 			after(6*time.Second, wantLost)
 		}
 		timeOut(false)
-		dbpool.NoteConnector(s.db, s)
+		dbpool.Describe(s.db, dbpool.Settings{Connector: s})
 		timeOut(false)
 		s.silent.Store(true)
 		timeOut(true)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"log/slog"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,22 +22,25 @@ const (
 	remindMost      = 15 * time.Minute
 )
 
-// Probe decides whether a database server is away, and logs it. All probes of one pool share their
-// state, so a process sends one request at a time, however many events and loops wait.
+// Probe is how one part of a process asks the judge of its pool whether the database is away. The judge
+// logs an outage, and sends one request at a time, however many events and loops wait.
 //
-// An error alone begins no outage, because an event may end its own connection. The probe's request
-// must fail too. A Probe has no goroutine: one of the callers that wait sends the request.
+// An error alone begins no outage, because an event may end its own connection. The judge's request
+// must fail too. A judge has no goroutine: one of the callers that wait sends the request.
 //
 // A nil Probe knows no outage. Probe is safe for concurrent use.
 type Probe struct {
 	pool   *Pool
 	log    func() *slog.Logger
-	write  string
-	shared *probeState
+	work   Work
+	used   atomic.Bool // see Used
+	shared *judge
 }
 
-// probeState belongs to a pool.
-type probeState struct {
+// judge is the opinion of a process about one pool.
+type judge struct {
+	servers // see server.go
+
 	asking chan struct{}          // has an element while a caller sends a request, or waits to send it
 	outage atomic.Pointer[outage] // nil while the server works
 	coming atomic.Pointer[answer] // of the next request
@@ -57,7 +59,7 @@ type answer struct {
 // outage lasts from a failed request to the next successful one.
 type outage struct {
 	since time.Time
-	write string // not empty if the server was read-only
+	test  test // that each request runs
 
 	mu       sync.Mutex
 	err      error
@@ -67,38 +69,22 @@ type outage struct {
 	remindAt time.Time
 }
 
-// probeStates has the state of each pool. An entry is deleted when its probes are garbage collected.
-var (
-	probeStatesMu sync.Mutex
-	probeStates   = make(map[any]weak.Pointer[probeState]) // by Connections.ID
-)
-
-// NewProbe returns a probe for db, or nil on SQLite. write is a statement that changes no row, and
-// that a read-only server refuses. If it is empty, this probe does not notice such a server.
-func NewProbe(db *sql.DB, d dialect.Dialect, log func() *slog.Logger, write string) *Probe {
+// NewProbe returns a probe for db, or nil on SQLite.
+func NewProbe(db *sql.DB, d dialect.Dialect, log func() *slog.Logger, work Work) *Probe {
 	if !d.Shared() {
 		return nil
 	}
-	p := &Probe{pool: NewPool(db, d, Patience), log: log, write: write}
-	id := p.pool.conns.ID()
-	probeStatesMu.Lock()
-	defer probeStatesMu.Unlock()
-	if p.shared = probeStates[id].Value(); p.shared == nil {
-		p.shared = &probeState{asking: make(chan struct{}, 1)}
+	p := &Probe{pool: NewPool(db, d, Patience), log: log, work: work}
+	of := p.pool.conns.shared
+	of.mu.Lock()
+	defer of.mu.Unlock()
+	if p.shared = of.judge.Value(); p.shared == nil {
+		p.shared = &judge{asking: make(chan struct{}, 1), servers: servers{turn: make(chan struct{}, 1)}}
 		p.shared.coming.Store(&answer{came: make(chan struct{})})
 		p.shared.alarm.Store(&alarm{raised: make(chan struct{})})
-		probeStates[id] = weak.Make(p.shared)
-		runtime.AddCleanup(p.shared, forgetProbeState, id)
+		of.judge = weak.Make(p.shared)
 	}
 	return p
-}
-
-func forgetProbeState(id any) {
-	probeStatesMu.Lock()
-	defer probeStatesMu.Unlock()
-	if probeStates[id].Value() == nil { // otherwise a new probe has replaced the entry
-		delete(probeStates, id)
-	}
 }
 
 // Explains reports whether an outage explains err, the error of a call to the database. The caller
@@ -124,10 +110,7 @@ func (p *Probe) Explains(ctx context.Context, err error) bool {
 // a lock explains most of them, and calls that wait for a timeout cannot flood the server.
 func (p *Probe) suspects(err error) bool {
 	trouble := dialect.TroubleOf(err)
-	if trouble == dialect.ReadOnly {
-		return p.write != ""
-	}
-	return trouble == dialect.Unreachable || trouble == dialect.NotYet || trouble.RefusesLogin() || trouble == dialect.Crowded
+	return trouble == dialect.Unreachable || trouble == dialect.NotYet || refusesLogin(err) || p.work.testFor(trouble).text != ""
 }
 
 // Away reports whether an outage is known. It sends no request.
@@ -213,12 +196,9 @@ func (p *Probe) ask(ctx context.Context, suspicion error) {
 	o := s.outage.Load()
 	begins := o == nil
 	if begins {
-		o = &outage{since: time.Now()}
-		if dialect.TroubleOf(suspicion) == dialect.ReadOnly {
-			o.write = p.write
-		}
+		o = &outage{since: time.Now(), test: p.work.testFor(dialect.TroubleOf(suspicion))}
 	}
-	err := p.request(ctx, o.write)
+	err := p.request(ctx, o.test, begins)
 	s.recoverIn(shortRecovery)
 	switch {
 	case ctx.Err() != nil: // another caller asks again
@@ -234,31 +214,6 @@ func (p *Probe) ask(ctx context.Context, suspicion error) {
 	done := s.coming.Swap(&answer{came: make(chan struct{})})
 	done.err = err
 	close(done.came)
-}
-
-// request returns an error only if the server is away.
-func (p *Probe) request(ctx context.Context, write string) error {
-	err := p.pool.Do(ctx, p.pool.db.PingContext)
-	trouble := dialect.TroubleOf(err)
-	refusesLogin := trouble == dialect.Crowded || trouble.RefusesLogin()
-	switch {
-	case trouble == dialect.Unanswered && p.pool.conns.Full(): // the request has waited for the pool
-		return nil
-	case refusesLogin && p.pool.db.Stats().InUse > p.pool.conns.Kept(): // work continues on the open connections
-		return nil
-	case trouble != dialect.NoTrouble:
-		return err
-	case write == "":
-		return nil
-	}
-	err = p.pool.Conn(ctx, func(ctx context.Context, c *sql.Conn) error {
-		_, err := c.ExecContext(ctx, write)
-		return err
-	})
-	if dialect.TroubleOf(err) != dialect.ReadOnly { // the callers report other errors themselves
-		return nil
-	}
-	return err
 }
 
 func (o *outage) untilDue() time.Duration {

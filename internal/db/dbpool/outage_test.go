@@ -22,23 +22,28 @@ var (
 	errRefused  = errors.New("connection refused")
 	errReadOnly = errors.New("Error 1290: read-only") // the text of MySQL's driver
 	errCrowded  = errors.New("Error 1040: Too many connections")
+	errDenied   = errors.New("Error 1142: command denied")
 )
+
+const refusalTakes = 30 * time.Millisecond
 
 // probed is a server that counts the requests of probes. It is its own connector and connection.
 type probed struct {
 	driver.Conn
 
-	down, readOnly atomic.Bool
-	crowded        atomic.Bool // it refuses new connections
-	silent         atomic.Bool // pings get no answer
-	pings          atomic.Int64
-	log            await.Buffer
-	db             *sql.DB
-	dialect        dialect.Dialect
+	down, readOnly    atomic.Bool
+	crowded           atomic.Bool // it refuses new connections
+	silent            atomic.Bool // pings get no answer
+	revoked           atomic.Bool // the user has no right
+	pings, statements atomic.Int64
+	log               await.Buffer
+	db                *sql.DB
+	dialect           dialect.Dialect
 }
 
 func (s *probed) Connect(context.Context) (driver.Conn, error) {
 	if s.crowded.Load() {
+		await.Work(refusalTakes)
 		return nil, errCrowded
 	}
 	return s, nil
@@ -46,6 +51,10 @@ func (s *probed) Connect(context.Context) (driver.Conn, error) {
 
 func (*probed) Driver() driver.Driver { return nil }
 func (*probed) Close() error          { return nil }
+
+func (s *probed) Begin() (driver.Tx, error) { return s, nil }
+func (*probed) Commit() error               { return nil }
+func (*probed) Rollback() error             { return nil }
 
 func (s *probed) Ping(ctx context.Context) error {
 	if s.silent.Load() {
@@ -59,15 +68,18 @@ func (s *probed) Ping(ctx context.Context) error {
 }
 
 func (s *probed) ExecContext(context.Context, string, []driver.NamedValue) (driver.Result, error) {
-	if s.readOnly.Load() {
+	switch s.statements.Add(1); {
+	case s.readOnly.Load():
 		return nil, errReadOnly
+	case s.revoked.Load():
+		return nil, errDenied
 	}
 	return driver.ResultNoRows, nil
 }
 
 // probe returns the probe of one more part of the process.
 func (s *probed) probe() *dbpool.Probe {
-	return dbpool.NewProbe(s.db, s.dialect, func() *slog.Logger { return slog.New(slog.NewTextHandler(&s.log, nil)) }, "DELETE")
+	return dbpool.NewProbe(s.db, s.dialect, func() *slog.Logger { return slog.New(slog.NewTextHandler(&s.log, nil)) }, dbpool.NewRunner(s.db, s.dialect, "").Work("DELETE"))
 }
 
 func withProbed(t *testing.T, test func(t *testing.T, s *probed)) {
@@ -123,24 +135,6 @@ func TestALostConnectionAloneIsNotAnOutage(t *testing.T) {
 	withProbed(t, func(t *testing.T, s *probed) {
 		if p := s.probe(); p.Explains(t.Context(), driver.ErrBadConn) || p.Away() || s.log.String() != "" {
 			t.Errorf("a server that answers is away: %s", &s.log)
-		}
-	})
-}
-
-func TestTooManyConnectionsIsAnOutageOnlyWithoutAnOpenOne(t *testing.T) {
-	t.Parallel()
-	withProbed(t, func(t *testing.T, s *probed) {
-		s.db.SetMaxIdleConns(0)
-		working, err := s.db.Conn(t.Context())
-		wantErr(t, err, nil)
-		s.crowded.Store(true)
-		p := s.probe()
-		if p.Explains(t.Context(), errCrowded) {
-			t.Errorf("work waits although a connection is open: %s", &s.log)
-		}
-		wantErr(t, working.Close(), nil)
-		if !p.Explains(t.Context(), errCrowded) {
-			t.Error("work does not wait although no connection is open")
 		}
 	})
 }

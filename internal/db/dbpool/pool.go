@@ -2,9 +2,12 @@
 // deadline, closes bad connections, and commits without a cancel request.
 //
 // In reading order: pool.go has the deadlines, runner.go runs statements, tx.go and commit.go run a
-// transaction that a handler gets, and shorttx.go and steps.go one of the library alone. outage.go
-// decides whether the server is away, full.go tells a busy pool from a server that hangs, and lost.go
-// says when one of the two has lasted.
+// transaction that a handler gets, and shorttx.go and steps.go one of the library alone.
+//
+// database.go has what all parts of a process know about a pool. Each pool has one judge: outage.go keeps
+// its verdict, work.go and server.go have its two questions, full.go tells a busy pool from a server that
+// hangs, and lost.go says when an outage or a silence has lasted.
+//
 // connections.go divides a pool's connections, and idle.go ends transactions of frozen processes.
 package dbpool
 

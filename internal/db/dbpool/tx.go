@@ -125,7 +125,9 @@ func (t *Tx) begin(options *sql.TxOptions) error {
 	} else if err == nil && t.discard { // the answer came just too late
 		err = NoAnswer(t.pool.patience, context.DeadlineExceeded)
 	}
-	t.done = t.SQL == nil
+	if t.done = t.SQL == nil; !t.done {
+		t.pool.conns.shared.transactions.Add(1)
+	}
 	if t.done && t.pgx.Conn != nil && !t.closable.Swap(false) {
 		t.discard = true
 	}
@@ -452,6 +454,9 @@ func (t *Tx) End(cause error) {
 	}
 	t.ended = true
 	defer t.cancel()
+	if t.SQL != nil {
+		t.pool.conns.shared.transactions.Add(-1)
+	}
 	if t.stop != nil {
 		t.stop()
 	}

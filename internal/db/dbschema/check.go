@@ -22,7 +22,8 @@ const grantRights = "grant the rights that `seambus check` prints"
 
 // Check returns an error if this release cannot work with the tables of a set in db. The error
 // wraps [ErrSchema] if the tables are missing or too old, and [ErrNewer] if a later release has
-// changed them. Check inserts rows that a restore may have left out.
+// changed them. Check repairs the rows and sequences that a restore may have left out, unless db only
+// inspects; see [dbpool.OnlyInspect].
 func (d Schema) Check(ctx context.Context, db *sql.DB, set, prefix string) error {
 	steps, err := d.Migrations(set, prefix)
 	if err != nil {
@@ -68,10 +69,13 @@ func (d Schema) Check(ctx context.Context, db *sql.DB, set, prefix string) error
 			return err
 		}
 	}
+	if dbpool.OnlyInspects(db) {
+		return nil
+	}
 	// A process that only records may have no right to insert leases. A relay reports this error
 	// when it runs.
 	if err := d.repairSeeds(ctx, db, set, prefix); err != nil && dialect.TroubleOf(err) != dialect.Denied {
 		return err
 	}
-	return d.repairSequences(ctx, db, set, prefix)
+	return d.RepairSequences(ctx, db, set, prefix)
 }

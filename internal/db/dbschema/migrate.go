@@ -178,7 +178,7 @@ func (d Schema) apply(ctx context.Context, db *sql.DB, steps []Migration, set, p
 	if err := d.repairSeeds(ctx, db, set, prefix); err != nil {
 		return err
 	}
-	return d.repairSequences(ctx, db, set, prefix)
+	return d.RepairSequences(ctx, db, set, prefix)
 }
 
 // errEmptied explains an error that occurs when a test suite empties all tables of a database

@@ -22,31 +22,42 @@ var numbered = map[string][]string{
 const (
 	sequenceBehind = ` FROM (SELECT max(seq) AS last, CAST(pg_get_serial_sequence('{table}', 'seq') AS regclass) AS numbers FROM {table}) AS t
 WHERE last > CASE WHEN has_sequence_privilege(numbers, 'SELECT') THEN coalesce(pg_sequence_last_value(numbers), 0) ELSE last END`
-	sequenceIsBehind = `SELECT count(*)` + sequenceBehind
+	sequenceIsBehind = `SELECT count(*), count(*) FILTER (WHERE has_sequence_privilege(numbers, 'UPDATE'))` + sequenceBehind
 	sequenceRepair   = `SELECT setval(numbers, last)` + sequenceBehind
 )
 
-// repairSequences makes sure that new rows of each table get numbers that are free. It ignores
+// RepairSequences makes sure that new rows of each table get numbers that are free.
+func (d Schema) RepairSequences(ctx context.Context, db *sql.DB, set, prefix string) error {
+	behind, err := d.SequencesBehind(ctx, db, set, prefix)
+	for _, table := range behind {
+		if err := d.repairSequence(ctx, db, prefix, table); err != nil {
+			return fmt.Errorf("the numbers of new rows in %s are taken: %w: %w", table, ErrSchema, err)
+		}
+	}
+	return err
+}
+
+// SequencesBehind returns the tables whose next numbers may be taken. It changes nothing. It ignores
 // tables that the user may not read: a service needs no right to the audit, and a process that only
 // records needs only the right to insert.
-func (d Schema) repairSequences(ctx context.Context, db *sql.DB, set, prefix string) error {
+func (d Schema) SequencesBehind(ctx context.Context, db *sql.DB, set, prefix string) (tables []string, _ error) {
 	if d.Name() != dialect.Postgres {
-		return nil // the other databases derive the next number from the rows
+		return nil, nil // the other databases derive the next number from the rows
 	}
 	for _, table := range numbered[set] {
-		var behind bool
-		err := dbpool.NewRunner(db, d.Dialect, prefix).Row(ctx, db, strings.ReplaceAll(sequenceIsBehind, "{table}", table)).Scan(&behind)
+		var behind, mayRepair bool
+		err := dbpool.NewRunner(db, d.Dialect, prefix).Row(ctx, db, strings.ReplaceAll(sequenceIsBehind, "{table}", table)).Scan(&behind, &mayRepair)
 		switch table = dialect.Prefixed(table, prefix); {
 		case dialect.TroubleOf(err).HidesTable(): // a later migration creates the table
 		case err != nil:
-			return fmt.Errorf("read the numbers of the rows in %s: %w", table, err)
+			return nil, fmt.Errorf("read the numbers of the rows in %s: %w", table, err)
+		case behind && !mayRepair:
+			return nil, fmt.Errorf("the numbers of new rows in %s are taken, and the user may not update its sequence: %w: %s", table, ErrSchema, grantRights)
 		case behind:
-			if err := d.repairSequence(ctx, db, prefix, table); err != nil {
-				return fmt.Errorf("the numbers of new rows in %s are taken: %w: %w", table, ErrSchema, err)
-			}
+			tables = append(tables, table)
 		}
 	}
-	return nil
+	return tables, nil
 }
 
 // repairSequence runs in one process at a time. Otherwise a second process could set the sequence

@@ -61,6 +61,9 @@ func (w *Watch) Look(ctx context.Context) (Change, error) {
 	}
 }
 
+// Server returns the [dialect.ServerID] of the latest look without an error.
+func (w *Watch) Server() int64 { return w.last.server }
+
 func (w *Watch) see(ctx context.Context) (s sighting, err error) {
 	if w.runner.Name() == dialect.Postgres {
 		err = w.runner.Row(ctx, w.db, askTimes).Scan(&s.server, &s.at, &s.statsReset)

@@ -158,7 +158,7 @@ func (s *session) run(ctx context.Context) {
 				report(slog.LevelInfo)
 			}
 			sleep(ctx, absence)
-		case dbpool.NewProbe(m.db, m.dialect, m.log, "").WaitOut(ctx, err, nil): // it logs an outage
+		case dbpool.NewProbe(m.db, m.dialect, m.log, dbpool.Work{}).WaitOut(ctx, err, nil): // it logs an outage
 		default:
 			if ctx.Err() == nil && failures.fail() {
 				report(slog.LevelWarn)

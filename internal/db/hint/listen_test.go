@@ -77,7 +77,7 @@ func TestListenersReadAllAfterLostConnectionsAndWarnOnce(t *testing.T) {
 func TestListenerReplacesAnOldConnection(t *testing.T) {
 	t.Parallel()
 	db := dialecttest.Postgres(t).Open(t)
-	dbpool.NoteLifetime(db, 1)
+	dbpool.Describe(db, dbpool.Settings{Lifetime: 1})
 	if log := listening(t, db).want(t, everything).want(t, everything).logged.String(); log != "" {
 		t.Errorf("the log has %s", log)
 	}

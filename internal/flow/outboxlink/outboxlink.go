@@ -17,6 +17,10 @@ type Link struct {
 	// Run is Outbox.Run for a bus. While hold returns an error for a topic, its rows wait. The bus wakes
 	// the relay when that has ended.
 	Run func(ctx context.Context, hold func(topic string) error) error
+	// WatchDatabase and CheckDatabase do for a bus without the relay what a relay's statements do: they notice
+	// a database that refuses the outbox. WatchDatabase returns when ctx ends, or earlier.
+	WatchDatabase func(ctx context.Context)
+	CheckDatabase func(ctx context.Context) error
 	// Wake wakes the relay of this process.
 	Wake func()
 	// Began and Ended report a transaction, so that its commit wakes only the relays of its events. tx is

@@ -1,9 +1,61 @@
 - promise: The error "too many connections" does not stop work on open connections.
-  file: internal/db/dbpool/outage.go
-  old: case refusesLogin &&
-  new: case false && refusesLogin &&
+  file: internal/db/dbpool/work.go
+  old: conns.shared.transactions.Load() > 0
+  new: 'false'
   package: internal/db/dbpool
-  test: TestTooManyConnectionsIsAnOutageOnlyWithoutAnOpenOne
+  test: TestRefusedLoginIsNotAnOutageWhileWorkGoesOn
+
+- promise: A login that is under way does not count as work.
+  file: internal/db/dbpool/work.go
+  old: conns.shared.transactions.Load() > 0
+  new: conns.InUse() > 0
+  package: internal/db/dbpool
+  test: TestLoginsThatAreUnderWayAreNotWork
+
+- promise: A user without any right has lost its database.
+  file: internal/db/dbpool/work.go
+  old: return w.read
+  new: return test{}
+  package: internal/db/dbpool
+  test: TestMissingRightIsAnOutageOnlyIfAllAreGone
+
+- promise: An idle process without a relay sends no statement.
+  file: internal/db/dbpool/connections.go
+  old: ' && c.open() > c.Kept()'
+  new: ''
+  package: internal/db/dbpool
+  test: TestWatchTriesTheWorkOnlyWhileThePoolIsUsed
+
+- promise: A process without a relay leaves a former primary.
+  file: bus/background.go
+  old: link.WatchDatabase(ctx)
+  new: ''
+  package: bus
+  test: TestProcessWithoutARelayNoticesTheTroubleOfItsDatabase/postgres
+  level: all
+
+- promise: A running service repairs the sequences of each new server.
+  file: internal/db/dbpool/server.go
+  old: s.server == 0 || s.server == server
+  new: 'true'
+  package: bus
+  test: TestRunningServiceRepairsTheSequencesOfAnotherServer
+  level: all
+
+- promise: A command that changes nothing repairs no sequence.
+  file: internal/db/dbschema/check.go
+  old: dbpool.OnlyInspects(db)
+  new: 'false'
+  package: cmd/cli
+  test: TestCommandsThatChangeNothingRepairNoSequence
+  level: all
+
+- promise: On sql, a lease that ends too late is not believed.
+  file: transport/sqllog/roll.go
+  old: left > 2*leaseIn
+  new: left > 9*leaseIn
+  package: transport/sqllog
+  test: TestLeaseThatEndsTooLateIsShortenedToItsLength/sqlite
 
 - promise: While the database of the inbox is full, no attempt is used up.
   file: inbox/failure.go

@@ -1,0 +1,153 @@
+package dbpool
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"time"
+
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/observe/stall"
+	"github.com/seambus/seambus/internal/safetext/errtext"
+)
+
+// The judge's first question is whether Seambus's own work succeeds. A ping alone does not show it: a
+// server answers pings while it is read-only, and in the open sessions of a user who has lost all rights.
+
+// Work has the smallest statements of an outbox or inbox. They change no row. With the zero value, a probe
+// only notices a server that gives no connection.
+type Work struct{ write, read test }
+
+// test is a statement, and the errors with which it proves an outage.
+type test struct {
+	text   string
+	proves func(dialect.Trouble) bool
+}
+
+// Work returns the work on the tables of r. A read-only server must refuse write. The user may lack the
+// right to it, because servers check that later.
+func (r *Runner) Work(write string) Work {
+	return Work{
+		write: test{r.Once(write).Text, func(t dialect.Trouble) bool { return t == dialect.ReadOnly }},
+		// Each start needs this right. Another missing right or table does not stop all work.
+		read: test{r.Once(`SELECT 1 FROM seambus_migrations WHERE 1 = 0`).Text, dialect.Trouble.HidesTable},
+	}
+}
+
+// testFor returns the test of a trouble. Its text is empty if a ping is enough.
+func (w Work) testFor(trouble dialect.Trouble) test {
+	switch {
+	case trouble == dialect.ReadOnly:
+		return w.write
+	case trouble.HidesTable():
+		return w.read
+	}
+	return test{}
+}
+
+// request returns an error only if the process cannot work. begins is true if no outage is known.
+func (p *Probe) request(ctx context.Context, t test, begins bool) error {
+	err := p.ping(ctx)
+	if begins && p.worksWithoutLogins(ctx, err) {
+		return nil
+	}
+	switch trouble := dialect.TroubleOf(err); {
+	case trouble == dialect.Unanswered && p.pool.conns.Full(): // the request has waited for the pool
+		return nil
+	case trouble != dialect.NoTrouble:
+		return err
+	}
+	if t.text != "" {
+		if err := p.run(ctx, t); t.proves(dialect.TroubleOf(err)) { // the callers report other errors themselves
+			return err
+		}
+	}
+	p.lookAtServer(ctx)
+	return nil
+}
+
+func (p *Probe) ping(ctx context.Context) error { return p.pool.Do(ctx, p.pool.db.PingContext) }
+
+func (p *Probe) run(ctx context.Context, t test) error {
+	return p.pool.Conn(ctx, func(ctx context.Context, c *sql.Conn) error {
+		_, err := c.ExecContext(ctx, t.text)
+		return err
+	})
+}
+
+// worksWithoutLogins reports whether err is a refused login, and work goes on over the open connections:
+// Seambus has a transaction open, or a ping soon gets a connection that the program has given back. The
+// pool's statistics cannot show this, because they count each login that is under way as a connection.
+func (p *Probe) worksWithoutLogins(ctx context.Context, err error) bool {
+	conns := p.pool.conns
+	for wait := probePauseFirst; refusesLogin(err); wait *= 2 {
+		if conns.shared.transactions.Load() > 0 {
+			return true
+		}
+		if wait > probePauseMost || conns.open() <= conns.Kept() {
+			return false
+		}
+		pause(ctx, wait)
+		if err = p.ping(ctx); err == nil {
+			return true
+		}
+	}
+	return false
+}
+
+func refusesLogin(err error) bool {
+	trouble := dialect.TroubleOf(err)
+	return trouble == dialect.Crowded || trouble.RefusesLogin()
+}
+
+// Check is the health check of an outbox or inbox whose database has just answered a ping. It returns an
+// error while the user has lost its rights, and one that wraps [stall.ErrStalled] when the server has been
+// read-only for some time.
+func (p *Probe) Check(ctx context.Context) error {
+	if p == nil {
+		return nil
+	}
+	if !p.shared.hasRoles() {
+		p.Used()
+	}
+	err, o := p.Poll(ctx), p.shared.outage.Load()
+	switch trouble := dialect.TroubleOf(err); {
+	case trouble.HidesTable():
+		return dialect.Explain(err)
+	case trouble == dialect.ReadOnly && o != nil && time.Since(o.since) >= stall.After:
+		return fmt.Errorf("%w for %v: %w", stall.ErrStalled, time.Since(o.since).Round(time.Second), dialect.Explain(err))
+	}
+	return nil
+}
+
+// watchEvery is how often [Probe.Watch] tries the work.
+const watchEvery = 5 * time.Second
+
+// Watch is for an outbox without a relay. Its statements run in the program's transactions, so Seambus does
+// not see them fail. Watch tries the work itself, but only while the program uses the pool. It returns when
+// ctx ends, or at once if p is nil.
+func (p *Probe) Watch(ctx context.Context) {
+	if p == nil {
+		return
+	}
+	for usedSince, failing := p.pool.conns.watchUse(), false; ctx.Err() == nil; {
+		pause(ctx, watchEvery)
+		if used := p.used.Swap(false) || !p.shared.hasRoles() && usedSince(); !used || ctx.Err() != nil {
+			continue
+		}
+		err := p.run(ctx, p.work.write) // it closes connections that are silent or read-only
+		trouble := dialect.TroubleOf(err)
+		bad := !p.WaitOut(ctx, err, nil) && (trouble == dialect.ReadOnly || trouble == dialect.Unanswered && p.silent(ctx))
+		if bad && !failing && ctx.Err() == nil {
+			p.log().WarnContext(ctx, "database refuses the outbox, bad connections closed", "why", string(trouble), "error", errtext.Clean(err))
+		}
+		usedSince, failing = p.pool.conns.watchUse(), bad
+	}
+}
+
+// Used tells [Probe.Watch] that the program has used the database.
+func (p *Probe) Used() {
+	if p != nil && !p.used.Load() { // the usual case writes no shared memory
+		p.used.Store(true)
+	}
+}
