@@ -26,9 +26,10 @@ type Engine struct {
 	board       *incident.Board
 }
 
-// New returns an engine whose errors begin with name. It logs incidents to log, which may be nil.
+// New returns an engine whose errors begin with name. It logs incidents and a failed Flush to log, which
+// may be nil.
 func New(name string, open Open, log *slog.Logger) *Engine {
-	return &Engine{open: open, subscribers: core.NewSubscribers(name), board: incident.NewBoard(cmp.Or(log, slog.New(slog.DiscardHandler)))}
+	return &Engine{open: open, subscribers: core.NewSubscribers(name, log), board: incident.NewBoard(cmp.Or(log, slog.New(slog.DiscardHandler)))}
 }
 
 // Subscriber implements that method of [transport.Transport].

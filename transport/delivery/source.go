@@ -18,8 +18,8 @@ type Source interface {
 	// and only then: an error ends the worker.
 	Next(ctx context.Context) (Claim, error)
 	// Flush tells the broker all outstanding acks and nacks. Drain calls it after the workers have
-	// ended. ctx is the drain's context and may have ended. Flush must return at most five seconds after
-	// its end.
+	// ended, and only logs its error. ctx is the drain's context and may have ended. Flush must return at
+	// most five seconds after its end.
 	Flush(ctx context.Context) error
 	// Leave gives unfinished messages back and leaves the group. It is called once, after the
 	// workers have ended, with or without an earlier Flush. Close waits for Leave at most until five

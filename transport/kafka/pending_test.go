@@ -110,8 +110,8 @@ func TestShutdownDoesNotWaitForOtherMembers(t *testing.T) {
 		results <- sub.Drain(ctx)
 		results <- sub.Close()
 	}()
-	if await.Receive(t, "Drain returns", results) == nil {
-		t.Error("Drain returned no error, although nothing could be committed")
+	if err := await.Receive(t, "Drain returns", results); err != nil {
+		t.Errorf("no handler was running, but Drain has returned %v", err)
 	}
 	if err := await.Receive(t, "Close returns", results); err != nil {
 		t.Error(err)

@@ -98,10 +98,7 @@ func (s *source) Flush(ctx context.Context) error {
 	if s.member.stops(s.topic) {
 		commit = s.member.commitBetweenRebalances
 	}
-	if err := commit(late); err != nil {
-		return errors.Join(err, ctx.Err())
-	}
-	return nil
+	return commit(late)
 }
 
 // Leave ends the subscription. After the last one of a topic, the member stops consuming the topic;

@@ -221,13 +221,10 @@ func TestConflictsDoNotFailAStop(t *testing.T) {
 	subscribe(t, tr).next("a2")
 }
 
-func TestLeaveThatTimesOutIsNotADeadlineOfTheDrain(t *testing.T) {
+func TestLeaveThatTimesOutDoesNotFailTheDrain(t *testing.T) {
 	t.Parallel()
 	s, proxy := distant(t, newServer(t, "").settings(), 0)
 	b := subscribe(t, open(t, s))
 	proxy.Silence()
-	err := b.Drain(t.Context())
-	if says(t, err, "leave the group within 5s", "delivered again"); errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("%v matches the error of a context that has not ended", err)
-	}
+	must(t, b.Drain(t.Context()))
 }

@@ -367,8 +367,7 @@ func (m *member) leave(ctx context.Context) error {
 	case err != nil && m.posted != nil: // the broker has the positions, and the next writer applies them
 		m.t.log.Warn("leave not confirmed, partitions may wait for their lease", "topic", m.sub.Topic, "group", m.sub.Group, "error", err)
 	case err != nil:
-		// The cause is not wrapped: this timeout must not look like the deadline of the caller's drain.
-		return fmt.Errorf("cannot leave the group within %v, so some events may be delivered again: %s", leaveTimeout, err.Error())
+		return fmt.Errorf("cannot leave the group within %v: %w", leaveTimeout, err)
 	case m.hasPosted:
 		m.entry.mailbox().discard(context.WithoutCancel(ctx), m.id)
 	}

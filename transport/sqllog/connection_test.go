@@ -177,6 +177,45 @@ func TestDrainThatFindsACrashStoresNoPosition(t *testing.T) {
 	})
 }
 
+// Under serializable, the statements of a group's members conflict with each other.
+func TestStopTriesAgainAfterAConflict(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		if d.Name != dialect.Postgres {
+			return
+		}
+		db := d.Migrated(t, dialect.SetLog)
+		for _, text := range []string{
+			`CREATE SEQUENCE tries`,
+			`CREATE FUNCTION conflict() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+IF nextval('tries') % 3 <> 0 THEN RAISE serialization_failure; END IF; RETURN NULL; END $$`,
+			`CREATE TRIGGER conflict AFTER UPDATE OF position ON seambus_log_positions FOR EACH ROW EXECUTE FUNCTION conflict()`,
+			`CREATE TRIGGER conflict AFTER DELETE ON seambus_log_members FOR EACH ROW EXECUTE FUNCTION conflict()`,
+		} {
+			_, err := db.Exec(text)
+			check(t, err)
+		}
+		tr := openQuiet(t, db, sqllog.WithLease(time.Hour), sqllog.WithCommitInterval(time.Hour), sqllog.WithPartitions(1))
+		for _, id := range []string{"1", "2"} {
+			sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing"})
+			check(t, err)
+			out, err := sub.Subscribe(t.Context(), "orders")
+			check(t, err)
+			check(t, tr.Publisher().Publish("orders", newMessage("a", id)))
+			tr.Look("orders")
+			receive(t, out, id)
+			check(t, sub.Drain(t.Context()))
+			if lag, err := tr.Lag(t.Context(), "orders", "billing"); lag != 0 || err != nil {
+				t.Errorf("after Drain %d messages are left, %v", lag, err)
+			}
+			check(t, sub.Close())
+			if state, err := tr.Inspect(t.Context(), "orders", "billing"); state.Members != 0 || err != nil {
+				t.Fatalf("after Close the group has %d members, %v", state.Members, err)
+			}
+		}
+	})
+}
+
 // movingAddress opens connections to the data source name that it has at this moment.
 type movingAddress struct {
 	driver driver.Driver

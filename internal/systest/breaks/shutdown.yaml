@@ -102,3 +102,18 @@
   new: 'err == nil && left < 0'
   package: .
   test: TestStopReportsTheEventsThatItLeavesInMemory
+
+- promise: A stop that has cancelled no work succeeds, also if its last commit fails.
+  file: transport/internal/delivery/subscription.go
+  old: '// this costs only duplicates, so the stop has not failed'
+  new: 'left++'
+  package: transport/internal/delivery
+  test: TestFailedLastCommitIsOnlyLogged
+
+- promise: On sql a stop stores its positions in spite of a conflict.
+  file: transport/sqllog/member.go
+  old: 'return dialect.RetryDeadlocks(ctx, func() error { return m.store(ctx) })'
+  new: 'return m.store(ctx)'
+  package: transport/sqllog
+  test: TestStopTriesAgainAfterAConflict/postgres
+  level: all

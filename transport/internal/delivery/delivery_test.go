@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -111,6 +112,7 @@ type stand struct {
 	member *delivery.Subscriber
 	sub    *delivery.Subscription
 	out    <-chan *message.Message
+	log    strings.Builder
 }
 
 // run runs a test in a synctest bubble. The test fails if a goroutine does not end.
@@ -129,7 +131,7 @@ func open(t *testing.T, ctx context.Context) *stand {
 	s := &stand{broker: &broker{messages: make(chan *claim, 100)}}
 	cfg := transport.SubscriberConfig{Group: "g", Concurrency: 2}
 	var err error
-	s.member, err = delivery.NewSubscribers("fake").New(cfg, func(_ context.Context, sub *delivery.Subscription) (delivery.Source, error) {
+	s.member, err = delivery.NewSubscribers("fake", slog.New(slog.NewTextHandler(&s.log, nil))).New(cfg, func(_ context.Context, sub *delivery.Subscription) (delivery.Source, error) {
 		s.sub = sub
 		return s.broker, nil
 	})
@@ -304,6 +306,19 @@ func TestDrainWaitsForHandlersAndReturnsOtherMessages(t *testing.T) {
 	})
 }
 
+func TestFailedLastCommitIsOnlyLogged(t *testing.T) {
+	run(t, func(t *testing.T, s *stand) {
+		s.flushErr = errors.New("broker is away")
+		s.send("a")
+		s.receive(t, "a").Ack()
+		err := s.member.Drain(t.Context())
+		const want = `WARN msg="last commit failed, some events may be delivered again" topic=orders group=g error="broker is away"`
+		if err != nil || !strings.Contains(s.log.String(), want) {
+			t.Errorf("Drain = %v, and the log has %q", err, &s.log)
+		}
+	})
+}
+
 func TestDrainAfterItsDeadlineReturnsTheRestAndAnError(t *testing.T) {
 	run(t, func(t *testing.T, s *stand) {
 		s.flushErr = errors.New("broker is away")
@@ -313,7 +328,7 @@ func TestDrainAfterItsDeadlineReturnsTheRestAndAnError(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		err := s.member.Drain(ctx)
-		if !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, s.flushErr) ||
+		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(s.log.String(), "broker is away") ||
 			!strings.Contains(err.Error(), `fake: drain "orders" as "g": 2 left in flight`) {
 			t.Errorf("Drain = %v", err)
 		}
@@ -395,7 +410,7 @@ func TestCrashedMemberCallsTheBrokerNoMore(t *testing.T) {
 func TestCloseEndsASubscribeThatIsStillOpening(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		members := delivery.NewSubscribers("fake")
+		members := delivery.NewSubscribers("fake", nil)
 		never := func(ctx context.Context, _ *delivery.Subscription) (delivery.Source, error) {
 			<-ctx.Done()
 			return nil, ctx.Err()

@@ -24,9 +24,9 @@ type Source interface {
 	// Release returns messages that were fetched but not yet taken by a worker. It is called when
 	// the subscription stops taking messages, and again by each worker that ends.
 	Release()
-	// Flush tells the broker all outstanding acks and nacks. It returns an error if this was not
-	// possible. Drain calls it after the workers have ended. ctx is the drain's context and may
-	// have ended. Flush must return at most stopping.Grace after its end.
+	// Flush tells the broker all outstanding acks and nacks. Drain calls it after the workers have
+	// ended, and only logs its error. ctx is the drain's context and may have ended. Flush must return
+	// at most stopping.Grace after its end.
 	Flush(ctx context.Context) error
 	// Leave ends the membership in the group. It is called once, after the workers have ended. It
 	// may be called without an earlier call of Flush. It must return when ctx ends, which is

@@ -1,9 +1,11 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"sync"
@@ -16,6 +18,7 @@ import (
 // Subscribers holds the open subscribers of one transport.
 type Subscribers struct {
 	name string // name of the transport
+	log  *slog.Logger
 
 	mu     sync.Mutex
 	all    map[*Subscriber]struct{}
@@ -23,8 +26,9 @@ type Subscribers struct {
 }
 
 // NewSubscribers returns an empty set for the transport called name. All errors begin with name.
-func NewSubscribers(name string) *Subscribers {
-	return &Subscribers{name: name, all: make(map[*Subscriber]struct{})}
+// log may be nil.
+func NewSubscribers(name string, log *slog.Logger) *Subscribers {
+	return &Subscribers{name: name, log: cmp.Or(log, slog.New(slog.DiscardHandler)), all: make(map[*Subscriber]struct{})}
 }
 
 // New returns a new member of a group. Its subscriptions call open to create their sources. The

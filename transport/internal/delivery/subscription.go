@@ -2,7 +2,6 @@ package delivery
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -149,12 +148,12 @@ func (sub *Subscription) drain(ctx context.Context) error {
 		left = sub.interrupt(transport.ErrShutdown)
 		<-sub.stopped
 	}
-	err := sub.source.Flush(ctx)
-	if left > 0 {
-		err = errors.Join(fmt.Errorf("%d left in flight: %w", left, ctx.Err()), err)
+	among := sub.subscriber.among
+	if err := sub.source.Flush(ctx); err != nil { // this costs only duplicates, so the stop has not failed
+		among.log.Warn("last commit failed, some events may be delivered again", "topic", sub.topic, "group", sub.Group(), "error", err)
 	}
-	if err != nil {
-		return fmt.Errorf("%s: drain %q as %q: %w", sub.subscriber.among.name, sub.topic, sub.Group(), err)
+	if left > 0 {
+		return fmt.Errorf("%s: drain %q as %q: %d left in flight: %w", among.name, sub.topic, sub.Group(), left, ctx.Err())
 	}
 	return nil
 }
