@@ -51,7 +51,9 @@ subscriptions: {labels/labels: {}, stickers/stickers: {}, tags/tags: {}}`,
 				long := fmt.Sprint("long-", round)
 				w.record(labels, labelAsked{long})
 				ordered := s.order(parcels)
-				w.await("the calls run", func() bool { return slow.open() == 1 && s.carrier.open() > 2*parcels })
+				w.await("the broker has the events, and calls run", func() bool {
+					return w.count(`SELECT count(*) FROM seambus_outbox WHERE published_at IS NULL`) == 0 && slow.open() == 1 && s.carrier.open() > 2*parcels
+				})
 				for _, p := range all {
 					p.database.Cut()
 				}

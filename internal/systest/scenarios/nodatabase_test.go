@@ -170,7 +170,10 @@ func (s *shipping) finish(parcels []string) (repeatedCalls int) {
 	})
 	s.wantNoDeadLetter()
 	for _, parcel := range parcels {
-		repeatedCalls += s.carrier.calls(parcel) - 1
+		if calls := s.carrier.calls(parcel); calls > 1 {
+			s.t.Logf("parcel %s had %d calls", parcel, calls)
+			repeatedCalls += calls - 1
+		}
 	}
 	return repeatedCalls
 }
