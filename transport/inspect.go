@@ -28,6 +28,9 @@ type GroupState struct {
 	Lag int64
 	// Oldest is the time since the oldest of them was published. It is zero if there are none.
 	Oldest time.Duration
+	// InTransaction is the part of Oldest that is caused by another producer's open transaction, as on Kafka.
+	// The rest is the age of the oldest message that the group can read.
+	InTransaction time.Duration `json:"-"`
 	// Members is the number of live members. A killed member counts until the broker notices it.
 	Members int
 	// Local is true if Lag rests on the messages that this process holds. The broker may then still

@@ -85,6 +85,8 @@ func Larger(a, b transport.GroupState) transport.GroupState {
 			both.Oldest = one.Oldest
 		}
 	}
+	readable := max(a.Oldest-a.InTransaction, b.Oldest-b.InTransaction)
+	both.InTransaction = max(both.Oldest-readable, 0)
 	return both
 }
 

@@ -126,10 +126,16 @@ func (b *beginning) ranSince(ctx context.Context, c *commits) (time.Time, error)
 		}
 		last[number] = kgo.NewOffset().At(offset - 1)
 	}
-	since, err := b.transport.earliestAt(ctx, b.topic, last)
+	times, err := b.transport.timesAt(ctx, b.topic, last)
 	if err != nil {
 		return time.Time{}, fmt.Errorf("partitions %v have no commit, and it is unknown since when the group runs; "+
 			"set their offsets with kafka-consumer-groups.sh: %w", c.missing, err)
+	}
+	var since time.Time
+	for _, at := range times {
+		if since.IsZero() || at.Before(since) {
+			since = at
+		}
 	}
 	return since, nil
 }

@@ -49,12 +49,28 @@ func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport
 		return state, fmt.Errorf("kafka: inspect group %q of topic %q: %w", group, topic, classify(err))
 	}
 	if lag > 0 {
-		state.Oldest = -1
-		if at, err := t.earliestAt(ctx, t.cfg.names().Topic(topic), next); err == nil {
-			state.Oldest = max(time.Since(at), 0)
-		}
+		state.Oldest, state.InTransaction = t.ages(ctx, t.cfg.names().Topic(topic), next)
 	}
 	return state, nil
+}
+
+// ages returns Oldest and InTransaction for a group whose unfinished records begin at next.
+func (t *Transport) ages(ctx context.Context, topic string, next map[int32]kgo.Offset) (oldest, inTransaction time.Duration) {
+	times, err := t.timesAt(ctx, topic, maps.Clone(next))
+	if err != nil {
+		return -1, 0
+	}
+	// A group reads only up to the last stable offset. If that is unknown, the records count as readable.
+	stableEnds, _ := listed(kadm.NewClient(t.client).ListCommittedOffsets(ctx, topic))
+	var readable time.Duration
+	for number, at := range times {
+		age := time.Since(at)
+		oldest = max(oldest, age)
+		if end, known := stableEnds.Lookup(topic, number); !known || next[number].EpochOffset().Offset < end.Offset {
+			readable = max(readable, age)
+		}
+	}
+	return oldest, oldest - readable
 }
 
 func (t *Transport) countMembers(ctx context.Context, topic, group string) (n int, err error) {
@@ -80,34 +96,33 @@ func (t *Transport) describeMembers(ctx context.Context, group string) (kadm.Des
 
 var errNoTime = errors.New("the producer of a record has set no time")
 
-// earliestAt returns the time of the oldest of the records at these offsets.
-func (t *Transport) earliestAt(ctx context.Context, topic string, next map[int32]kgo.Offset) (earliest time.Time, err error) {
+// timesAt returns the times of the records at these offsets. It empties next.
+func (t *Transport) timesAt(ctx context.Context, topic string, next map[int32]kgo.Offset) (map[int32]time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	client, err := kgo.NewClient(append(t.cfg.common(), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: maps.Clone(next)}),
 		kgo.KeepControlRecords(), kgo.FetchMaxPartitionBytes(64<<10), kgo.FetchMaxWait(fetchWait), kgo.DisableFetchSessions())...)
 	if err != nil {
-		return time.Time{}, err
+		return nil, err
 	}
 	defer client.Close()
+	times := make(map[int32]time.Time)
 	for len(next) > 0 {
 		fetches := client.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
-			return time.Time{}, err
+			return nil, err
 		}
 		for rec := range fetches.RecordsAll() {
 			if _, first := next[rec.Partition]; !first {
 				continue
 			}
 			if rec.Timestamp.Unix() <= 0 {
-				return time.Time{}, errNoTime
+				return nil, errNoTime
 			}
-			if earliest.IsZero() || rec.Timestamp.Before(earliest) {
-				earliest = rec.Timestamp
-			}
+			times[rec.Partition] = rec.Timestamp
 			delete(next, rec.Partition)
 			client.PauseFetchPartitions(map[string][]int32{topic: {rec.Partition}})
 		}
 	}
-	return earliest, nil
+	return times, nil
 }

@@ -152,7 +152,7 @@ func TestEventsBehindAnOpenTransactionAreLag(t *testing.T) {
 	lag, lagErr := tr.Lag(t.Context(), topic, group)
 	state, inspectErr := tr.Inspect(t.Context(), topic, group)
 	peekErr := tr.Peek(t.Context(), topic, group, func(*message.Message) { seen++ })
-	if err := errors.Join(lagErr, inspectErr, peekErr); err != nil || lag != 3 || state.Lag != 3 || seen != 3 || state.Oldest < time.Minute {
+	if err := errors.Join(lagErr, inspectErr, peekErr); err != nil || lag != 3 || state.Lag != 3 || seen != 3 || state.Oldest < time.Minute || state.InTransaction != state.Oldest {
 		t.Errorf("Lag and Peek find %d and %d messages, and Inspect %+v; want 3, a minute old; errors: %v", lag, seen, state, err)
 	}
 
@@ -164,6 +164,18 @@ func TestEventsBehindAnOpenTransactionAreLag(t *testing.T) {
 		n, err := tr.Lag(t.Context(), topic, group)
 		return err == nil && n == 0
 	})
+}
+
+func TestOpenTransactionExplainsNoEventBeforeIt(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	topic, tr := c.mustTopic(t, 1), c.open(t)
+	publish(t, tr, topic, keyed("a", "a1"))
+	end := kafkatest.Transaction(t, c.brokers, topic, "theirs", time.Now().Add(-time.Minute))
+	defer end(kgo.TryAbort)
+	if state, err := tr.Inspect(t.Context(), topic, unique("g")); err != nil || state.Lag != 2 || state.Oldest < 0 || state.InTransaction != 0 {
+		t.Errorf("Inspect = %+v, %v", state, err)
+	}
 }
 
 // A member of this group begins at the oldest record.

@@ -64,7 +64,15 @@ func (c *cluster) state(ctx context.Context, topic, group string, search func(st
 	}
 	state.Oldest = -1
 	if oldest := slices.MinFunc(firsts, func(a, b waiting) int { return a.since.Compare(b.since) }); oldest.since.Unix() > 0 {
-		state.Oldest = max(time.Since(oldest.since), 0)
+		now := time.Now()
+		state.Oldest = max(now.Sub(oldest.since), 0)
+		var readable time.Duration
+		for _, w := range firsts {
+			if !w.inTransaction {
+				readable = max(readable, now.Sub(w.since))
+			}
+		}
+		state.InTransaction = state.Oldest - readable
 	}
 	return state, nil
 }
@@ -116,6 +124,8 @@ func (c *cluster) backlogs(topic, group string) (all []backlog, err error) {
 type waiting struct {
 	found bool      // also true if the search has failed
 	since time.Time // zero if unknown
+
+	inTransaction bool // an open transaction hides it from the group
 }
 
 // The search for a message reads at most searchFetches times searchBytes of a partition.
@@ -139,12 +149,13 @@ func (c *cluster) firstMessage(topic string, b backlog) waiting {
 			next = after
 			continue
 		}
-		if len(block.RecordsSet) == 0 { // an open transaction begins here
+		inTransaction := len(block.RecordsSet) == 0
+		if inTransaction {
 			if block, err = c.fetch(topic, b.partition, next, sarama.ReadUncommitted); err != nil {
 				break
 			}
 		}
-		return waiting{found: true, since: timeAt(block, next)}
+		return waiting{found: true, since: timeAt(block, next), inTransaction: inTransaction}
 	}
 	return waiting{found: next < end}
 }

@@ -67,9 +67,18 @@ func TestLagCountsWhatWaitsBehindATransactionButNoMarkers(t *testing.T) {
 	end := kafkatest.Transaction(t, s.Brokers, topic, "kept", time.Now().Add(-time.Hour))
 	wmtest.Must(t, tr.Publisher().Publish(wmtest.Topic, wmtest.Event("a2")))
 	becomes("two messages wait", 2, 4, time.Hour)
+	inTransaction := func(want time.Duration) {
+		t.Helper()
+		state, err := tr.(transport.Inspector).Inspect(t.Context(), wmtest.Topic, wmtest.Group)
+		if err != nil || state.InTransaction.Truncate(time.Hour) != want {
+			t.Errorf("got %+v and %v, want %v in a transaction", state, err, want)
+		}
+	}
+	inTransaction(time.Hour)
 	end(kgo.TryCommit)
 	kept := wmtest.Next(t, messages, "kept")
 	becomes("a committed transaction is lag", 2, 5, time.Hour)
+	inTransaction(0)
 	kept.Ack()
 	wmtest.Next(t, messages, "a2").Ack()
 	becomes("a marker is no lag", 0, 0, 0)

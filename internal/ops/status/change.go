@@ -77,7 +77,7 @@ func withoutCopies(onOld, onNew transport.GroupState, beforeChange bool) (_ tran
 		case on.Lag != 0:
 			copies = max(copies, maybeUnread)
 		}
-		on.Lag, on.Oldest = 0, 0
+		on.Lag, on.Oldest, on.InTransaction = 0, 0, 0
 	}
 	reads := func(one, other transport.GroupState) bool { return one.Members > 0 || other.Members == 0 }
 	// If the old broker cannot count, the messages of the new one wait for `seambus swap status --record`.

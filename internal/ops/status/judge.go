@@ -139,6 +139,7 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	if g.Level < Unknown {
 		g.judgeGaps(in)
 	}
+	g.judgeTransaction(broker.GroupState)
 	g.judgeCopies(broker.Copies)
 	g.judgeSilent(failing.Silent)
 	g.judgeSchema()
@@ -188,7 +189,7 @@ func (g *Group) measure(broker *GroupFacts, in *inbox.Activity) {
 			g.GroupState = *r
 		}
 	}
-	g.waited = g.Oldest
+	g.waited = g.Oldest - g.InTransaction
 	if broker.Copies != noCopies { // the messages that were left out may be more than copies
 		g.Lag, g.Oldest, g.ageDoubt = cmp.Or(g.Lag, -1), -1, mayBeCopies
 	}
@@ -260,6 +261,14 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 		g.note(Warning, "retrying", "Events have waited in the inbox for more than 3 minutes: for a retry, a delay or a backfill.")
 	case g.repaired > groupLimit && in.Dead == 0:
 		g.note(Warning, "retrying", "Events that a repair has stored were published more than 3 minutes ago, and are not handled yet. See seambus waiting list.")
+	}
+}
+
+// judgeTransaction is about events that the group cannot read. The other rules leave their age out.
+func (g *Group) judgeTransaction(broker transport.GroupState) {
+	if broker.InTransaction > 0 && broker.Oldest > groupLimit {
+		g.note(Warning, "behind", "Another program's open transaction holds events back, and some are older than 3 minutes. "+
+			"The group gets them when that transaction ends. Check the programs that write to the topic in transactions.")
 	}
 }
 

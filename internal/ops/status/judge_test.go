@@ -49,6 +49,12 @@ func TestOnlyWhatWasSeenToWorkIsFine(t *testing.T) {
 		{"critical stalled {5 4m0s 1}", func() { g.Oldest, g.Advanced = long, now }}, // retries have lowered the lag
 		{"warning behind {5 4m0s 1}", func() { g.Oldest, a.LastHandled = long, now }},
 		{"warning behind {5 4m0s 1}", func() { g.Oldest, g.Advanced, f.Inbox = long, now, nil }},
+		{"warning behind {5 4m0s 1}", func() { g.Oldest, g.InTransaction = long, long }},
+		{"critical stalled behind {5 8m0s 1}", func() { g.Oldest, g.InTransaction = 2*long, long }}, // another partition stands still
+		{"fine {5 3m0s 1}", func() {
+			g.Oldest, g.InTransaction = groupLimit, groupLimit
+			f.Failing = map[transport.Subscription]FailingFacts{mail: {Members: []consume.Member{{Timeout: time.Second}}}}
+		}},
 		{"warning paused {5 4m0s 1}", func() { g.Oldest, a.Pause = long, new(inbox.Pause) }},
 		{"warning retrying {7 4m0s 1}", func() { a.Waiting, a.Oldest = 2, long }},
 		{"critical dead stale {5 1s 1}", func() { a.Dead, a.Stale = 1, 1 }},

@@ -110,7 +110,7 @@ type Group struct {
 	Processes []consume.Member
 
 	work      work
-	waited    time.Duration // an event has waited on the broker at least this long, also if the age is unknown
+	waited    time.Duration // an event that the group can read has waited at least this long, also if the age is unknown
 	repaired  time.Duration // see Age.Repaired
 	ageDoubt  string        // why the age is unknown
 	unread    []unread      // its broker, if that has failed for this group

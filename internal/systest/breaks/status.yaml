@@ -18,3 +18,10 @@
   new: if false {
   package: internal/ops/status
   test: TestOnlyWhatWasSeenToWorkIsFine
+
+- promise: The status does not blame a group for another program's open transaction.
+  file: internal/ops/status/judge.go
+  old: 'g.waited = g.Oldest - g.InTransaction'
+  new: 'g.waited = g.Oldest'
+  package: internal/ops/status
+  test: TestOnlyWhatWasSeenToWorkIsFine
