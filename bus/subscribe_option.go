@@ -263,7 +263,7 @@ func more(list *[]message.HandlerMiddleware, m []message.HandlerMiddleware) erro
 // different messages may be equal.
 //
 //   - Kafka and NATS use the message's position and time.
-//   - SQS uses the deduplication id if it has a unique id such as a UUID, and otherwise the message id.
+//   - SQS uses the deduplication id if it is unique (see deduplication_ids), and otherwise the message id.
 //   - RabbitMQ uses the property message_id, or else a random id. A decoder that uses the random id
 //     must keep it in the event's id, because the inbox does not recognise a digest of it.
 //   - On sql and memory the message has no id, so it becomes a dead letter.

@@ -14,7 +14,7 @@ import (
 
 type bridgeFlags struct {
 	queue, topic, group, toQueue string
-	region, endpoint             string
+	region, endpoint, ids        string
 	nativeRedrive, create        bool
 	lease                        time.Duration
 }
@@ -24,8 +24,8 @@ func bridgeCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "bridge", Short: "Move messages from an SQS queue to a topic, so that several groups can receive them", Args: usage(cobra.NoArgs),
 		Long: `Moves messages from another program's SQS FIFO queue to a topic. On SIGINT or SIGTERM it receives no more messages, moves
-those that it already has, and ends. Body, attributes, MessageGroupId and MessageDeduplicationId stay the same, and each message
-group keeps its order. The bridge neither creates nor changes the queue. Several bridges can share one queue.
+those that it already has, and ends. Body, attributes, MessageGroupId and a unique MessageDeduplicationId stay the same, and each
+message group keeps its order. The bridge neither creates nor changes the queue. Several bridges can share one queue.
 
 The topic is the SNS FIFO topic <topic>.fifo, which sends each message to the queues of all groups. Subscribe the groups first:
 SNS keeps no messages for a group that subscribes later. With --group the bridge sends directly to the queue of that one group.
@@ -44,6 +44,7 @@ read the attributes of the queue, to receive and delete its messages and change 
 	c.Flags().StringVar(&f.region, "region", "", "AWS region; by default from the AWS SDK's standard chain")
 	c.Flags().StringVar(&f.endpoint, "endpoint", "", "URL of SQS and SNS, for emulators and private endpoints; by default the region's")
 	c.Flags().DurationVar(&f.lease, "lease", sqs.DefaultLease, "how long the messages of a killed bridge stay invisible to other readers")
+	c.Flags().StringVar(&f.ids, "deduplication-ids", "", "unique if the producers give each event its own deduplication id, or reused to replace it with the message id; by default the bridge guesses and warns")
 	c.Flags().BoolVar(&f.create, "create", false, "create the topic, or with --group its queue, if it does not exist")
 	c.Flags().BoolVar(&f.nativeRedrive, "allow-native-redrive", false, "accept a queue with a redrive policy of fewer than 1000 receives, although SQS may then break the order")
 	return c
@@ -60,6 +61,9 @@ func (f *bridgeFlags) check() error {
 	}
 	if f.toQueue != "" && f.group == "" {
 		errs = append(errs, errors.New("--to-queue needs --group: name the group that reads this queue"))
+	}
+	if f.ids != "" && f.ids != "unique" && f.ids != "reused" {
+		errs = append(errs, fmt.Errorf("--deduplication-ids is %.40q, want unique or reused", f.ids))
 	}
 	if f.group != "" {
 		if err := event.CheckName("--group", f.group); err != nil {
@@ -99,7 +103,7 @@ func (f *bridgeFlags) run(c *cobra.Command, _ []string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, t.Close()) }()
-	done, err := t.Bridge(c.Context(), sqs.Queue{Name: f.queue, AllowNativeRedrive: f.nativeRedrive}, f.topic)
+	done, err := t.Bridge(c.Context(), sqs.Queue{Name: f.queue, AllowNativeRedrive: f.nativeRedrive, DeduplicationIDs: f.ids}, f.topic)
 	sayf(c.OutOrStdout(), "moved %d messages from %s to %s, refused %d times\n", done.Moved, f.queue, f.topic, done.Refused)
 	return err
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
-	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/delivery"
@@ -42,10 +41,11 @@ type Bridged struct {
 // Bridge moves messages from a queue that others own to a topic. Use it if a queue has only one
 // consumer and more groups need its messages: configure the topic with [WithFanout], and make the
 // old consumer a group of the topic. Body, attributes, MessageGroupId and MessageDeduplicationId
-// are copied unchanged. If the deduplication id is a digest of the body, Bridge uses the broker's
-// message id instead, because different events may have equal bodies. If another deduplication id is
-// not known to be unique, Bridge adds the message id as the attribute seambus_message_id. If the
-// message has no room for that, the message id replaces the deduplication id.
+// are copied unchanged, with one exception: the broker's message id replaces a deduplication id that
+// is reused, because the topic would drop its second use. By default this is assumed only of a digest
+// of the body; see [Queue.DeduplicationIDs]. Bridge passes the event's id on in the attribute
+// seambus_message_id, if a group could choose another one. If the message has no room for that, the
+// event's id replaces the deduplication id.
 //
 // Bridge runs until ctx ends. Then it receives nothing more, finishes the messages that it has, and
 // returns nil. An error means that it could not start, or names the messages that it could not
@@ -116,7 +116,7 @@ func (t *Transport) bridge(ctx context.Context, from Queue, topic string) (Bridg
 func (t *Transport) span(ctx context.Context, from Queue, topic string) (*queue, *batcher, error) {
 	from.External = true
 	name, err := fifoName(from.Name)
-	if err != nil {
+	if err := errors.Join(err, checkIDs(from.DeduplicationIDs)); err != nil {
 		return nil, nil, err
 	}
 	ctx, unlock, err := t.resolve(ctx, topic)
@@ -165,27 +165,31 @@ func (t *Transport) noCircle(ctx context.Context, q *queue, r route) error {
 // verbatim returns a received message in the form in which a bridge sends it on. If the bridge sends it
 // twice, the copies get different message ids from SQS. So it must carry its first one, unless it has an
 // id of its own.
-func verbatim(m *sqstypes.Message) *packed {
+func verbatim(m *sqstypes.Message, ids string) *packed {
 	p := &packed{
 		body: aws.ToString(m.Body), attrs: m.MessageAttributes,
 		group: system(m, sqstypes.MessageSystemAttributeNameMessageGroupId),
 		dedup: system(m, sqstypes.MessageSystemAttributeNameMessageDeduplicationId),
 	}
-	id := foreignID(m)
+	id, _ := foreignID(m, ids)
 	switch {
-	case id == p.dedup:
-	case p.dedup == "" || isDigest(p.dedup, p.body):
+	case ids != "":
 		p.dedup = id
-	case attribute(m, attrUUID) == "" && attribute(m, event.MetaID) == "":
-		marked := *p // the deduplication id stays, because a decoder may read it
-		marked.attrs = make(attributes)
-		maps.Copy(marked.attrs, p.attrs)
-		marked.attrs.addText(attrMessageID, id)
-		if len(marked.attrs) <= maxAttributes && marked.size() <= FanoutMessageBytes {
-			return &marked
-		}
+	case id == p.dedup || p.dedup == "" || isDigest(p.dedup, p.body):
 		p.dedup = id
+		return p
 	}
+	if hasOwnID(m) {
+		return p
+	}
+	marked := *p // by default the deduplication id stays, because a decoder may read it
+	marked.attrs = make(attributes)
+	maps.Copy(marked.attrs, p.attrs)
+	marked.attrs.addText(attrMessageID, id)
+	if len(marked.attrs) <= maxAttributes && marked.size() <= FanoutMessageBytes {
+		return &marked
+	}
+	p.dedup = id
 	return p
 }
 

@@ -12,8 +12,7 @@
 // of type Binary, and unpacks them when it receives the message.
 //
 // Another producer's message has no such UUID. It gets its deduplication id if that is its ce_id, or
-// has a UUID, ULID, KSUID or xid, and is not a digest of the body. Otherwise it gets the id that SQS has
-// given to the message.
+// is unique; see [Queue.DeduplicationIDs]. Otherwise it gets the id that SQS has given to the message.
 //
 // SQS charges for each call. So sends, deletes and changes of visibility of all goroutines share
 // calls with up to ten entries. Message groups are handled in parallel, and each one in order. The

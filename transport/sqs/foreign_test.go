@@ -1,11 +1,14 @@
 package sqs_test
 
 import (
+	"context"
 	"crypto/md5"
 	"crypto/sha1"
 	"encoding/base64"
 	"fmt"
+	"log/slog"
 	"strconv"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -106,4 +109,100 @@ func TestRepeatedDeduplicationIDIsANewEventButARedeliveryIsNot(t *testing.T) {
 			await.Virtual(3 * time.Minute)
 		}
 	})
+}
+
+func logInto(log *strings.Builder) sqs.Option {
+	return sqs.WithLogger(slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn})))
+}
+
+// An id of each form that the default tells apart.
+const (
+	namedID = "order-41-paid"
+	uuidID  = "9b1deb4d-3b7d-4bad-9bdd-2b0d7b3dcb6d-updated"
+)
+
+func TestQueueSaysWhetherDeduplicationIDsAreUnique(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		ids, dedup       string
+		events, warnings int
+	}{
+		{"", namedID, 2, 1}, {"", uuidID, 1, 1},
+		{"unique", namedID, 1, 0}, {"unique", uuidID, 1, 0}, {"unique", sqs.Hash("{}"), 1, 0},
+		{"reused", namedID, 2, 0}, {"reused", uuidID, 2, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var log strings.Builder
+			b := fakeaws.New()
+			tr := open(t, b, logInto(&log), sqs.WithQueue(topic, group, sqs.Queue{DeduplicationIDs: c.ids}))
+			_, msgs := join(t, tr, 1)
+			publish(t, tr, keyed("41", "own-1"))
+			expect(t, msgs, "own-1").Ack()
+			if log.Len() > 0 {
+				t.Errorf("an event with its own id causes %s", &log)
+			}
+			events := make(map[string]bool)
+			for range 2 {
+				foreign(t, b, "41", c.dedup, "{}")
+				msg := await.Receive(t, "a message comes", msgs)
+				events[msg.UUID] = true
+				msg.Nack()
+				expect(t, msgs, msg.UUID).Ack()
+				await.Virtual(6 * time.Minute)
+			}
+			if len(events) != c.events || strings.Count(log.String(), "deduplication_ids") != c.warnings {
+				t.Errorf("%+v: got the events %v, and the log %q", c, events, &log)
+			}
+		})
+	}
+}
+
+// The group has no setting. The bridge finds both messages in a backlog, so the topic gets them at once.
+func TestBridgePassesItsChoiceOfIDsOn(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		ids, dedup       string
+		events, warnings int
+	}{
+		{"", namedID, 1, 1},
+		{"unique", namedID, 1, 0}, {"unique", uuidID, 1, 0},
+		{"reused", namedID, 2, 0}, {"reused", uuidID, 2, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var log strings.Builder
+			b := fakeaws.New()
+			url := phpOwns(t, b, 0, 0)
+			for range 2 {
+				phpSend(t, b, url, "41", c.dedup, "{}")
+				await.Virtual(6 * time.Minute)
+			}
+			tr := fanned(t, b, logInto(&log))
+			msgs := joinAs(t, tr, topic, group)
+			ctx, stop := context.WithCancel(t.Context())
+			ended := make(chan error)
+			go func() {
+				_, err := tr.Bridge(ctx, sqs.Queue{Name: phpQueue, DeduplicationIDs: c.ids}, topic)
+				ended <- err
+			}()
+			events := make(map[string]bool)
+			for msg := receive(msgs, time.Minute); msg != nil; msg = receive(msgs, time.Minute) {
+				events[msg.UUID] = true
+				msg.Ack()
+			}
+			stop()
+			err := <-ended
+			if err != nil || len(events) != c.events || events[c.dedup] != (c.ids == "unique") || strings.Count(log.String(), "ids are unique") != c.warnings {
+				t.Errorf("%+v: got the events %v, the log %q, and %v", c, events, &log, err)
+			}
+		})
+	}
+}
+
+func TestUnknownKindOfDeduplicationIDsIsRefused(t *testing.T) {
+	t.Parallel()
+	b, wrong := fakeaws.New(), sqs.Queue{Name: phpQueue, DeduplicationIDs: "yes"}
+	_, err := sqs.New(b, sqs.WithQueue(topic, group, wrong))
+	wantError(t, err, `"yes", want unique or reused`)
+	_, err = open(t, b).Bridge(t.Context(), wrong, topic)
+	wantError(t, err, `"yes", want unique or reused`)
 }

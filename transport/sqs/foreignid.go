@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,32 +19,65 @@ import (
 	"github.com/seambus/seambus/event"
 )
 
-// attrMessageID is the attribute in which a bridge passes on the id that SQS gave a message in its first
-// queue.
+// attrMessageID is the attribute in which a bridge passes on the id that it has chosen for a message.
 const attrMessageID = "seambus_message_id"
 
-// foreignID returns the id of another producer's message.
+// The values of [Queue.DeduplicationIDs].
+const (
+	uniqueIDs = "unique"
+	reusedIDs = "reused"
+)
+
+func checkIDs(ids string) error {
+	if ids != "" && ids != uniqueIDs && ids != reusedIDs {
+		return fmt.Errorf("deduplication ids are %.40q, want %s or %s", ids, uniqueIDs, reusedIDs)
+	}
+	return nil
+}
+
+// foreignID returns the id of another producer's message. ids is the queue's [Queue.DeduplicationIDs].
 //
 // SQS remembers a deduplication id for five minutes, and perhaps only within one message group. So a
 // producer may use it again for a new event, which an inbox would drop. It is the event's id only if it
 // is known to be unique. Otherwise the id is that of the message, which is the same at each delivery.
-func foreignID(m *sqstypes.Message) string {
-	if dedup := system(m, sqstypes.MessageSystemAttributeNameMessageDeduplicationId); isEventID(dedup, m) {
-		return dedup
+func foreignID(m *sqstypes.Message, ids string) (id string, guessed bool) {
+	dedup := system(m, sqstypes.MessageSystemAttributeNameMessageDeduplicationId)
+	bridged := attribute(m, attrMessageID)
+	switch {
+	case dedup != "" && (ids == uniqueIDs || dedup == attribute(m, event.MetaID)):
+		return dedup, false
+	case dedup == "" || ids == reusedIDs || bridged != "":
+		return cmp.Or(bridged, aws.ToString(m.MessageId)), false
+	case hasUniqueID(dedup) && !isDigest(dedup, aws.ToString(m.Body)):
+		return dedup, true
 	}
-	return cmp.Or(attribute(m, attrMessageID), aws.ToString(m.MessageId))
+	return aws.ToString(m.MessageId), true
 }
 
 func attribute(m *sqstypes.Message, name string) string {
 	return aws.ToString(m.MessageAttributes[name].StringValue)
 }
 
-// isEventID reports whether the producer uses a deduplication id for only one event.
-func isEventID(dedup string, m *sqstypes.Message) bool {
-	if dedup != "" && dedup == attribute(m, event.MetaID) {
-		return true
+// hasOwnID reports whether an attribute has the event's id.
+func hasOwnID(m *sqstypes.Message) bool {
+	return attribute(m, attrUUID) != "" || attribute(m, event.MetaID) != ""
+}
+
+// warnOfGuess logs the first message whose id depends on the form of its deduplication id.
+func (s *source) warnOfGuess(m *sqstypes.Message) {
+	if s.warnedOfGuess || hasOwnID(m) {
+		return
 	}
-	return hasUniqueID(dedup) && !isDigest(dedup, aws.ToString(m.Body))
+	if _, guessed := foreignID(m, s.queue.ids); !guessed {
+		return
+	}
+	s.warnedOfGuess = true
+	key := "deduplication_ids in the settings of the queue"
+	if s.queue.verbatim {
+		key = "--deduplication-ids"
+	}
+	s.log.Warn("unknown whether another program's deduplication ids are unique, events may be repeated or dropped",
+		"remedy", "set "+key+" to unique or reused; see docs/reference/sqs.md#ids-of-other-programs")
 }
 
 // uniqueID finds the well-known forms of unique ids, also after a prefix such as evt_. It leaves out

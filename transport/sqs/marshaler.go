@@ -21,4 +21,4 @@ func (Marshaler) Marshal(msg *message.Message) (*sqstypes.Message, error) {
 
 // Unmarshal is the reverse of Marshal. It also reads messages of other producers. The error is
 // always nil.
-func (Marshaler) Unmarshal(m *sqstypes.Message) (*message.Message, error) { return read(m), nil }
+func (Marshaler) Unmarshal(m *sqstypes.Message) (*message.Message, error) { return read(m, ""), nil }

@@ -114,7 +114,21 @@
 
 - promise: A message on SQS that repeats a deduplication id is a new event.
   file: transport/sqs/foreignid.go
-  old: 'return hasUniqueID(dedup) && '
-  new: 'return '
+  old: 'case hasUniqueID(dedup) && '
+  new: 'case '
   package: transport/sqs
   test: TestRepeatedDeduplicationIDIsANewEventButARedeliveryIsNot
+
+- promise: On SQS the inbox drops a message that is sent again, if the queue's ids are unique.
+  file: transport/sqs/foreignid.go
+  old: '(ids == uniqueIDs || '
+  new: '('
+  package: transport/sqs
+  test: TestQueueSaysWhetherDeduplicationIDsAreUnique
+
+- promise: A bridge loses no message whose deduplication id is reused.
+  file: transport/sqs/bridge.go
+  old: 'case ids != "":'
+  new: 'case ids == uniqueIDs:'
+  package: transport/sqs
+  test: TestBridgePassesItsChoiceOfIDsOn
