@@ -27,6 +27,11 @@ func (x *examination) waitingTopics(ctx context.Context, db *sql.DB, box store) 
 	if err != nil {
 		return err
 	}
+	x.mu.Lock()
+	for _, t := range latest {
+		x.recorded = append(x.recorded, t.Name)
+	}
+	x.mu.Unlock()
 	for _, waiting := range slices.DeleteFunc(latest, func(t outboxstore.Topic) bool { return !t.Waits }) {
 		topic := waiting.Name
 		for _, b := range brokers {
@@ -39,4 +44,10 @@ func (x *examination) waitingTopics(ctx context.Context, db *sql.DB, box store) 
 		}
 	}
 	return nil
+}
+
+// recordedFor returns the topics that waitingTopics has found, and that use b.
+func (x *examination) recordedFor(b broker) []string {
+	x.databases.Wait()
+	return slices.DeleteFunc(slices.Clone(x.recorded), func(topic string) bool { return !swap.Route(x.config.Route(topic)).Uses(b.name) })
 }

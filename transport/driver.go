@@ -49,6 +49,9 @@ type Needs struct {
 	Publishes []string
 	// Relays is true if an outbox publishes. It may publish to any topic.
 	Relays bool
+	// Recorded returns the topics of the latest rows in the outboxes that publish. It waits until their
+	// databases are examined. It is for settings that are an [Examiner] and a [NeedsChecker], and may be nil.
+	Recorded func() []string
 	// DeadLetters are the topics for dead letters of Subscriptions. It is empty if an inbox stores
 	// them.
 	DeadLetters []string

@@ -17,8 +17,8 @@ var _ transport.Examiner = (*Settings)(nil)
 
 // Examine checks that the queues, SNS topics and subscriptions of needs exist and have the right
 // attributes, and that SNS may deliver to the queues. It warns of attributes and filters that can drop
-// events, and of what it cannot judge. What the transport would create is not an error. See
-// [transport.Examiner].
+// events, of SNS topics without a subscription, and of what it cannot judge.
+// What the transport would create is not an error. See [transport.Examiner].
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	look := *s
 	look.Create = false
@@ -70,6 +70,9 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 		for _, r := range together.Each(others, publish) {
 			note(r, false)
 		}
+	}
+	if len(errs) == 0 { // otherwise the same cause would fail these calls
+		t.examineSubscriptions(ctx, needs, unready)
 	}
 	warnings.Report(warn)
 	s.warnOfProducer(needs, warn)

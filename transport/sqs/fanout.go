@@ -167,7 +167,7 @@ func (t *Transport) attach(ctx context.Context, q *queue, arn string, types []st
 	if err != nil {
 		return err
 	}
-	if found == "PendingConfirmation" {
+	if found == pendingConfirmation {
 		return fmt.Errorf("the subscription of queue %q to %q is not confirmed, so SNS drops its events: confirm it, or subscribe from the queue's account", q.name, arn)
 	}
 	if found != "" {
@@ -189,6 +189,9 @@ func (t *Transport) attach(ctx context.Context, q *queue, arn string, types []st
 	t.cfg.reportChangef("subscribed queue %s to %s; it gets only events that are published from now on", q.name, arn)
 	return nil
 }
+
+// pendingConfirmation is what SNS lists in place of the ARN of a subscription that is not confirmed.
+const pendingConfirmation = "PendingConfirmation"
 
 // Attributes of a subscription.
 const (

@@ -82,6 +82,9 @@ type BrokerFacts struct {
 	Pending bool // there is no recent answer
 	Err     error
 	Groups  map[transport.Subscription]GroupFacts
+	// Unsubscribed has the topics of the outboxes whose events the broker drops. An entry is an error if
+	// that could not be checked.
+	Unsubscribed map[string]error
 }
 
 // GroupFacts are what is known about a group's events before they reach the inbox.

@@ -68,6 +68,7 @@ func (r *Report) judgeService(f *Facts) {
 	}
 	for i := range f.Outboxes {
 		box := judgeOutbox(f.Service, &f.Outboxes[i])
+		box.judgeTopics(f.Broker.Unsubscribed)
 		r.Outboxes = append(r.Outboxes, box)
 		r.Add(box.Problems...)
 		if box.Err != nil {
@@ -107,6 +108,26 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 			s.Name, time.Unix(s.Done, 0).UTC().Format(time.RFC3339), recurrence.AheadRemedy(f.Prefix, s.Source, s.Name))})
 	}
 	return o
+}
+
+// judgeTopics only warns, because a topic may have no consumer on purpose.
+func (o *Outbox) judgeTopics(unsubscribed map[string]error) {
+	var dropped []string
+	var unchecked error
+	for _, topic := range o.Topics {
+		if err, found := unsubscribed[topic]; err != nil {
+			unchecked = err
+		} else if found {
+			dropped = append(dropped, topic)
+		}
+	}
+	if len(dropped) > 0 {
+		o.Add(Problem{o.Place, Warning, "unsubscribed", "No queue is subscribed to " + strings.Join(dropped, ", ") + ", so the broker drops these events. " +
+			"Run seambus create with the files of the consumers, and backfill the events that they have missed."})
+	}
+	if unchecked != nil {
+		o.Add(Problem{o.Place, Warning, "unchecked", "It was not checked whether a queue is subscribed to each topic: " + errtext.Clean(unchecked)})
+	}
 }
 
 func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {

@@ -122,3 +122,24 @@
   new: g.note(Unknown, "unchecked",
   package: internal/ops/status
   test: TestAFailedSearchForDeletedPartsIsAWarning
+
+- promise: A producer warns if no queue is subscribed to its SNS topic.
+  file: transport/sqs/transport.go
+  old: 'if err == nil && publishes {'
+  new: 'if err == nil && !publishes {'
+  package: transport/sqs
+  test: TestPublisherWarnsOnceOfATopicWithoutASubscription
+
+- promise: Check finds an SNS topic without a subscription through the outbox.
+  file: transport/sqs/unsubscribed.go
+  old: 'if needs.Recorded != nil {'
+  new: 'if false {'
+  package: transport/sqs
+  test: TestCheckWarnsOfATopicWithoutASubscription
+
+- promise: The status warns of an outbox's topic without a subscription.
+  file: internal/ops/status/read.go
+  old: 'none || err != nil {'
+  new: 'none && err != nil {'
+  package: internal/ops/status
+  test: TestATopicWithoutASubscriptionIsAWarning
