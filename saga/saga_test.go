@@ -12,6 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
@@ -55,6 +58,27 @@ func TestDeadlinesAreSetMovedAndCancelled(t *testing.T) {
 		}
 		must(t, hasLog(k.DB(), "set x 1m+set y 2m, set x 3m, due y, due x, set x 1m, cancel x, set y 1m, finish"))
 	})
+}
+
+func TestSagaWorksInsideMiddlewareThatDropsTheContext(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(*message.Message) *message.Message{
+		"copy":        (*message.Message).Copy,
+		"new context": func(msg *message.Message) *message.Message { msg.SetContext(context.Background()); return msg },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			k := kit{bustest.New(t, bustest.WithBus(bus.WithMiddleware(func(next message.HandlerFunc) message.HandlerFunc {
+				return func(msg *message.Message) ([]*message.Message, error) { return next(change(msg)) }
+			})))}
+			must(t, newSaga().Register(k.Bus(), k.Outbox()))
+			k.Start()
+			k.send(starts, command{ID: "a", Do: "set x 1m", Version: 2}, command{ID: "a", Do: "set y 2m", Version: 1})
+			k.wait(3 * time.Minute)
+			if err := hasLog(k.DB(), "set x 1m, set y 2m, due x, due y"); err != nil {
+				t.Errorf("%s: %v", name, err)
+			}
+		})
+	}
 }
 
 func TestDeadlineOfADeletedInstanceCreatesNoRow(t *testing.T) {
