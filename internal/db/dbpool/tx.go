@@ -238,6 +238,9 @@ func (t *Tx) closePgx() {
 	}
 }
 
+// RunsOn reports whether conn is the transaction's connection of pgx.
+func (t *Tx) RunsOn(conn any) bool { return conn == t.pgx.Conn }
+
 // Ended reports whether [Tx.End] was called.
 func (t *Tx) Ended() bool {
 	t.mu.Lock()

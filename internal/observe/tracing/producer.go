@@ -39,13 +39,20 @@ func (p *Producer) SendBaggage() { p.baggage.Store(true) }
 
 // Create starts the span for recording an event, as a child of ctx's span. It writes the new span's
 // context into md. Without a tracer it writes the context of ctx's span and returns nil.
-func (p *Producer) Create(ctx context.Context, topic string, env *event.Envelope, md map[string]string) trace.Span {
+//
+// An event that repeats a job begins a new trace, with a link to ctx's span. Otherwise the trace would never end.
+func (p *Producer) Create(ctx context.Context, topic string, env *event.Envelope, md map[string]string, repeats bool) trace.Span {
 	baggage := p.baggage.Load() || passesOn(ctx)
+	var links []trace.Link
+	if repeats {
+		links = []trace.Link{trace.LinkFromContext(ctx)}
+		ctx = trace.ContextWithSpanContext(ctx, trace.SpanContext{})
+	}
 	if p.tracer == nil {
 		Inject(ctx, md, baggage)
 		return nil
 	}
-	ctx, span := p.tracer.Start(ctx, "create "+topic, trace.WithSpanKind(trace.SpanKindProducer), trace.WithAttributes(
+	ctx, span := p.tracer.Start(ctx, "create "+topic, trace.WithSpanKind(trace.SpanKindProducer), trace.WithLinks(links...), trace.WithAttributes(
 		p.system, semconv.MessagingOperationTypeCreate, semconv.MessagingOperationName("create"),
 		semconv.MessagingDestinationName(topic), semconv.MessagingMessageID(env.ID), KeyType.String(env.Type)))
 	Inject(ctx, md, baggage)
