@@ -1,6 +1,7 @@
 package event
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"regexp"
@@ -14,6 +15,17 @@ import (
 // This file has the rule for an event whose schema version is neither that of its Go type nor that of an
 // upgrade. [Topic.Decode] states it.
 
+// WithStrictVersions returns a copy of t that refuses each event whose schema version is unknown and higher
+// than that of its Go type, or cannot be compared with it. Such an event waits among the dead letters until a
+// program that knows the version is deployed. So deploy consumers before producers.
+//
+// Without it, a handler may get zero values for the fields that a new version has replaced; see [Topic.Decode].
+func (t *Topic) WithStrictVersions() *Topic {
+	u := *t
+	u.strict = true
+	return &u
+}
+
 // mismatch is such an event.
 type mismatch struct {
 	sent, own string       // the schema versions of the event and of rt
@@ -22,23 +34,31 @@ type mismatch struct {
 	data      []byte
 }
 
-// refusal returns an error if a newer version lacks required fields.
-func (m mismatch) refusal() error {
-	if !m.showsFields() || !isNewer(m.sent, m.own) {
+const deployConsumer = "deploy a consumer that knows the version"
+
+// refusal returns an error if the event must not be handled.
+func (m mismatch) refusal(strict bool) error {
+	order := compareVersions(m.sent, m.own)
+	if strict && order.mayBeHigher() {
+		return Disclose(fmt.Errorf("%v: %s, and redrive the event", m, deployConsumer))
+	}
+	if order != breaking {
 		return nil
 	}
-	missing := m.missing()
-	if missing == "" {
-		return nil
+	if missing := m.missing(); missing != "" {
+		return Disclose(fmt.Errorf("%v, and the event lacks the required fields %s: %s, and redrive the event", m, missing, deployConsumer))
 	}
-	return Disclose(fmt.Errorf("%v, and the event lacks the required fields %s: deploy a program that knows the version, and redrive the event", m, missing))
+	return nil
 }
 
 // VersionWarning returns a text if e may have wrong values, and otherwise "". e is what [Topic.Decode] has
 // returned for env, and env is not encrypted. A bus logs the text, and reports it to seambus status.
 //
-// There is a warning only if env has another schema version than e, and Decode cannot tell whether that
-// does harm: the version is not known to be newer and lacks a required field, or the fields cannot be seen.
+// There is a warning only if env and e write their schema versions differently, and one of these holds:
+//
+//   - The version of env is higher, or the two cannot be compared.
+//   - The event lacks a required field.
+//   - The version of env is lower, and its fields cannot be seen, as in Protobuf.
 func (t *Topic) VersionWarning(env *Envelope, e Event) string {
 	if t == nil || env == nil || e == nil || env.SchemaVersion == versionOf(e) {
 		return ""
@@ -49,14 +69,19 @@ func (t *Topic) VersionWarning(env *Envelope, e Event) string {
 		return ""
 	}
 	m.codec, _ = t.codec(env.ContentType, m.rt) // Decode has found it
-	if !m.showsFields() || jsonfields.HidesFields(m.rt, trimMark(m.data)) {
-		return fmt.Sprintf("%s: %v, and its fields cannot be compared: add an upgrade, or let both sides name the same version", wire, m)
+	order := compareVersions(m.sent, m.own)
+	if order == breaking { // Decode has found all fields
+		return fmt.Sprintf("%s: %v: %s", wire, m, deployConsumer)
 	}
-	if isNewer(m.sent, m.own) { // Decode has found all fields
-		return ""
-	}
-	if missing := m.missing(); missing != "" {
-		return fmt.Sprintf("%s: %v, and the event lacks the required fields %s: add an upgrade, or add omitempty if the fields are new", wire, m, missing)
+	switch missing := m.missing(); {
+	case missing != "" && order.mayBeHigher():
+		return fmt.Sprintf("%s: %v, and the event lacks the required fields %s: %s", wire, m, missing, deployConsumer)
+	case missing != "":
+		return fmt.Sprintf("%s: %v, and the event lacks the required fields %s: %s, or add omitempty if they are optional", wire, m, missing, deployConsumer)
+	case order.mayBeHigher():
+		return fmt.Sprintf("%s: %v: %s", wire, m, deployConsumer)
+	case order == lower && (!m.showsFields() || jsonfields.HidesFields(m.rt, trimMark(m.data))):
+		return fmt.Sprintf("%s: %v, and its fields cannot be compared: %s through an upgrade", wire, m, deployConsumer)
 	}
 	return ""
 }
@@ -79,30 +104,61 @@ func (m mismatch) showsFields() bool {
 	return standard && !jsonfields.OwnsForm(m.rt)
 }
 
-// missing lists the required fields that the payload lacks.
+// missing lists the required fields that the payload is seen to lack. A field that can be nil is not required.
 func (m mismatch) missing() string {
-	paths, _ := jsonfields.Missing(m.rt, trimMark(m.data)) // only an empty payload fails, and then no field is required
-	return strings.Join(paths, ", ")
-}
-
-// numbered matches versions such as "2", "v1.10" and "2026-03-01".
-var numbered = regexp.MustCompile(`^[vV]?\d{1,18}([._-]\d{1,18})*$`)
-
-// isNewer reports whether the schema version a is known to come after b. No version comes before all others.
-func isNewer(a, b string) bool {
-	if a == "" || b == "" {
-		return a != ""
+	if !m.showsFields() {
+		return ""
 	}
-	return numbered.MatchString(a) && numbered.MatchString(b) && slices.Compare(numbersOf(a), numbersOf(b)) > 0
+	return strings.Join(jsonfields.MissingValues(m.rt, trimMark(m.data)), ", ")
 }
 
-// numbersOf leaves out zeros at the end, so that "2.0" is equal to "2".
+// versionOrder is how the schema version of an event stands to that of a Go type.
+type versionOrder int
+
+const (
+	lower versionOrder = iota
+	equal
+	incomparable
+	higher   // with the same first number
+	breaking // a higher first number, or a later date
+)
+
+func (o versionOrder) mayBeHigher() bool { return o > equal }
+
+var (
+	numbered = regexp.MustCompile(`^[vV]?\d{1,18}([._-]\d{1,18})*$`) // such as "2", "v1.10" and "2026-03-01"
+	dated    = regexp.MustCompile(`^[vV]?(19|20)\d\d([._-]|\d{4}$)`)
+)
+
+// compareVersions compares by numbers. No version is version 1. A program with dates cannot tell whether a
+// plain number is from before or after them.
+func compareVersions(sent, own string) versionOrder {
+	a, b := cmp.Or(sent, "1"), cmp.Or(own, "1")
+	if !numbered.MatchString(a) || !numbered.MatchString(b) || dated.MatchString(b) && !dated.MatchString(a) {
+		if sent == "" { // it is from before the first version
+			return lower
+		}
+		return incomparable
+	}
+	x, y := numbersOf(a), numbersOf(b)
+	switch c := slices.Compare(x, y); {
+	case c < 0, c > 0 && sent == "": // also before "0.1"
+		return lower
+	case c == 0:
+		return equal
+	case x[0] == y[0] && !dated.MatchString(a):
+		return higher
+	}
+	return breaking
+}
+
+// numbersOf leaves out zeros at the end, so that "2.0" is equal to "2". The result is never empty.
 func numbersOf(version string) (all []uint64) {
 	for part := range strings.FieldsFuncSeq(version, func(r rune) bool { return r < '0' || r > '9' }) {
 		n, _ := strconv.ParseUint(part, 10, 64) // it has at most 18 digits
 		all = append(all, n)
 	}
-	for len(all) > 0 && all[len(all)-1] == 0 {
+	for len(all) > 1 && all[len(all)-1] == 0 {
 		all = all[:len(all)-1]
 	}
 	return all

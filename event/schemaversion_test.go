@@ -70,15 +70,15 @@ func TestNewerVersionThatLacksARequiredFieldIsRefused(t *testing.T) {
 	for name, topic := range topics {
 		for _, c := range []struct{ own, sent, fields, want, names string }{
 			{"", "2", `"amount":50`, "refused", `schema version "2", this program has no schema version, and the event lacks the required fields cents:`},
-			{"", "beta", `"amount":50`, "refused", "cents"},
+			{"", "beta", `"amount":50`, "warned", "cents"},
 			{"2", "3", `"cents":null`, "refused", `schema version "3", this program has schema version "2"`},
 			{"9", "10", `"cents":1,"lines":[{"article":"a"}]`, "refused", "lines[].sku"},
-			{"v1.9", "v1.10", `"amount":50`, "refused", "cents"},
+			{"v1.9", "v1.10", `"amount":50`, "warned", "cents"},
 			{"2026-03-01", "2026-11-01", `"amount":50`, "refused", "cents"},
-			{"2", "3", `"cents":0,"currency":"EUR"`, "handled", ""},
+			{"2", "3", `"cents":0,"currency":"EUR"`, "warned", "deploy"},
 			{"2", "1", `"cents":50`, "handled", ""},
 			{"2", "2", `"amount":50`, "handled", ""},
-			{"red", "blue", `"cents":50`, "handled", ""},
+			{"red", "blue", `"cents":50`, "warned", "deploy"},
 			{"2", "", `"amount":50`, "warned", `receipt.due: the event has no schema version, this program has schema version "2"`},
 			{"10", "9", `"amount":50`, "warned", "cents"},
 			{"2", "2.0", `"amount":50`, "warned", "cents"},
@@ -106,11 +106,11 @@ func TestVersionWhoseFieldsCannotBeSeenIsHandledWithAWarning(t *testing.T) {
 	}
 }
 
-func TestVersionWithAnObjectWhoseFieldsCannotBeSeenIsHandledWithAWarning(t *testing.T) {
+func TestOlderVersionWithAnObjectWhoseFieldsCannotBeSeenIsHandledWithAWarning(t *testing.T) {
 	t.Parallel()
 	topic := event.NewTopic("receipts", nestedReceipt{})
 	for data, want := range map[string]string{`{"Total":{"renamed":50}}`: "warned", `{"Total":null}`: "handled"} {
-		if got, text := verdictOf(topic, "receipt.due", "2", data); got != want {
+		if got, text := verdictOf(topic, "receipt.due", "0", data); got != want {
 			t.Errorf("%s is %s (%s), want %s", data, got, text, want)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/seambus/seambus/outbox"
 )
 
-var Batches = event.NewTopic("batches", BatchDeadline{}, BatchEnded{})
+var Batches = event.NewTopic("batches", BatchDeadline{}, BatchEnded{}).WithStrictVersions()
 
 // BatchDeadline ends a batch that still waits for parts.
 type BatchDeadline struct{ Batch string }

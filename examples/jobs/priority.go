@@ -12,8 +12,8 @@ import (
 )
 
 var (
-	UrgentMails = event.NewTopic("urgent-mails", MailDue{})
-	BulkMails   = event.NewTopic("bulk-mails", MailDue{})
+	UrgentMails = event.NewTopic("urgent-mails", MailDue{}).WithStrictVersions()
+	BulkMails   = event.NewTopic("bulk-mails", MailDue{}).WithStrictVersions()
 )
 
 // MailDue asks for one mail. Only a bulk mail has a Batch.

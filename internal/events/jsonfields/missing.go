@@ -29,19 +29,27 @@ var ownsForm = cached(func(rt reflect.Type) bool { return WritesItself(rt) || re
 // missing unless the Go type can be nil. Missing does not look into types with their own marshal
 // methods. The paths contain nothing from data, so they can be logged.
 func Missing(rt reflect.Type, data []byte) ([]string, error) {
-	m, err := findMissing(rt, data)
+	m, err := findMissing(rt, data, false)
 	slices.Sort(m.found)
 	return m.found, err
+}
+
+// MissingValues is [Missing] without the fields that can be nil. Invalid JSON lacks nothing.
+func MissingValues(rt reflect.Type, data []byte) []string {
+	m, _ := findMissing(rt, data, true)
+	slices.Sort(m.found)
+	return m.found
 }
 
 // HidesFields reports whether data has an object into which [Missing] does not look, because its struct
 // has marshal methods.
 func HidesFields(rt reflect.Type, data []byte) bool {
-	m, _ := findMissing(rt, data) // invalid JSON has no objects
+	m, _ := findMissing(rt, data, false) // invalid JSON has no objects
 	return m.hidden
 }
 
-func findMissing(rt reflect.Type, data []byte) (m missing, _ error) {
+func findMissing(rt reflect.Type, data []byte, onlyValues bool) (m missing, _ error) {
+	m.onlyValues = onlyValues
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.UseNumber() // a float64 cannot hold every number
 	var value any
@@ -55,6 +63,7 @@ func findMissing(rt reflect.Type, data []byte) (m missing, _ error) {
 type missing struct {
 	path, found []string
 	hidden      bool
+	onlyValues  bool // a field that can be nil is not required
 }
 
 func (m *missing) add(last string) {
@@ -76,12 +85,12 @@ func (m *missing) enter(part string, rt reflect.Type, value any) {
 	m.path = m.path[:len(m.path)-1]
 }
 
+func canBeNil(rt reflect.Type) bool {
+	return slices.Contains([]reflect.Kind{reflect.Pointer, reflect.Slice, reflect.Map, reflect.Interface}, rt.Kind())
+}
+
 func allowsNull(rt reflect.Type) bool {
-	switch rt.Kind() { //nolint:exhaustive // the others cannot be nil
-	case reflect.Pointer, reflect.Slice, reflect.Map, reflect.Interface:
-		return true
-	}
-	return rt != reflect.TypeFor[time.Time]() && (WritesJSON(rt) || readsJSON(rt))
+	return canBeNil(rt) || rt != reflect.TypeFor[time.Time]() && (WritesJSON(rt) || readsJSON(rt))
 }
 
 func (m *missing) value(rt reflect.Type, value any) {
@@ -119,7 +128,7 @@ func (m *missing) object(fields []*Field, object map[string]any) {
 		}
 	}
 	for i, f := range fields {
-		if !present[i] && f.Required() {
+		if !present[i] && f.Required() && (!m.onlyValues || !canBeNil(f.Type)) {
 			m.add("." + f.JSON)
 		}
 	}

@@ -7,8 +7,8 @@
 
 - promise: An older event that lacks a new field is handled.
   file: event/schemaversion.go
-  old: "if !m.showsFields() || !isNewer(m.sent, m.own) {"
-  new: "if !m.showsFields() {"
+  old: "if order != breaking {"
+  new: "if order == equal {"
   package: event
   test: TestNewerVersionThatLacksARequiredFieldIsRefused
 
@@ -45,7 +45,7 @@
   old: " || jsonfields.HidesFields(m.rt, trimMark(m.data))"
   new: ""
   package: event
-  test: TestVersionWithAnObjectWhoseFieldsCannotBeSeenIsHandledWithAWarning
+  test: TestOlderVersionWithAnObjectWhoseFieldsCannotBeSeenIsHandledWithAWarning
 
 - promise: Without order, an event is not given up while the first one of its key waits.
   file: internal/consume/result.go
@@ -61,3 +61,24 @@
   package: transport/pubsub
   test: TestCallsInAnOutageDoNotGrowWithTheEventsInTheInbox
   level: all
+
+- promise: With strict versions, no handler gets an unknown, higher version.
+  file: event/topic.go
+  old: m.refusal(t.strict)
+  new: m.refusal(false)
+  package: event
+  test: TestUnknownVersionsWithAndWithoutStrictVersions
+
+- promise: A key keeps its order if a middleware passes on a copy.
+  file: bus/internal/dispatch/middleware.go
+  old: if len(found) == 0 {
+  new: if len(found) <= 1 {
+  package: bus
+  test: TestKeyKeepsItsOrderIfAMiddlewarePassesOnACopyWithoutAContext
+
+- promise: The next run of a job begins a new trace.
+  file: outbox/record.go
+  old: 'repeats := scheduled &&'
+  new: 'repeats := false && scheduled &&'
+  package: bus
+  test: TestOnlyTheRepeatOfAJobBeginsANewTrace
