@@ -114,7 +114,7 @@ func TestDeletedPartIsNamedRestoredAndRepaired(t *testing.T) {
 
 				for _, p := range []*process{a, b} {
 					_ = p.cmd.Process.Signal(syscall.SIGTERM) // on sql it has ended
-					p.wait()                                  // it fails if it cannot store its position in a deleted topic
+					p.wait()                                  // it may not be able to store its position in a deleted topic
 				}
 				w.mustCommand("inbox", "resume", "--group", "billing", "--by", "ada", "--why", "repair")
 				if w.scheme == "sqs" { // SQS reserves the name of a deleted queue
