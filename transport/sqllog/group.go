@@ -79,8 +79,14 @@ func appendPosition(all *[]position) func(*sql.Rows) error {
 func (m *member) divide(ctx context.Context) error {
 	stops, onStandby := m.stops.Load(), m.standby.on.Load()
 	keepsAll := onStandby && !stops && !m.standby.handedOver.Load()
+	joined := !m.aloneAt.IsZero()
+	m.returns = m.returns || joined && m.log.Shared() && m.leaseOver()
 	if err := m.renew(ctx, stops || onStandby); err != nil {
 		return err
+	}
+	if m.returns {
+		m.returns = false
+		m.graceEnds.Store(new(time.Now().Add(m.transport.cfg.Lease)))
 	}
 	s := m.log
 	var all []position
@@ -98,8 +104,11 @@ func (m *member) divide(ctx context.Context) error {
 	if !members.has(m.name) {
 		return errors.New("the lease ended before it could be used: is it shorter than the database's response time?")
 	}
-	share := members.share(m.name, len(all))
 	m.standby.othersWork.Store(m.marked && len(members.staying()) > 0)
+	if end := m.graceEnds.Load(); end != nil && time.Now().Before(*end) {
+		members = members.withOwners(all)
+	}
+	share := members.share(m.name, len(all))
 	keep := share
 	if keepsAll {
 		keep = len(all)

@@ -268,3 +268,36 @@ func TestLeaseThatEndsTooLateIsShortenedToItsLength(t *testing.T) {
 		}
 	})
 }
+
+func TestFirstMemberAfterAnOutageLeavesTheOthersTheirPartitionsForALease(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetLog)
+		first := openQuiet(t, db, sqllog.WithPartitions(2))
+		subscribe(t, first, "orders", "billing")
+		divide := func() (owned int) {
+			for range 2 { // the second round begins after the end of the first
+				first.Renew()
+				await.That(t, "the member begins a round", first.Renewing)
+			}
+			return first.Owned()
+		}
+		for range 2 {
+			late := openQuiet(t, db, sqllog.WithPartitions(2))
+			subscribe(t, late, "orders", "billing")
+			await.That(t, "each member has a partition", func() bool { return divide() == 1 && late.Owned() == 1 })
+			endLeases := late.Kill("billing")
+			await.That(t, "the member has returned after the end of its lease", func() bool {
+				first.Age(2 * time.Hour) // a round that is under way may still renew the lease
+				divide()
+				return first.InGrace()
+			})
+			check(t, endLeases(t.Context()))
+			if n := divide(); n != 1 {
+				t.Fatalf("the first member has %d partitions just after the outage, want its own", n)
+			}
+			first.EndGrace()
+			await.That(t, "the member takes over from one that has not returned", func() bool { return divide() == 2 })
+		}
+	})
+}

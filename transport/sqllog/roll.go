@@ -59,6 +59,20 @@ func leaseIn(name string) time.Duration {
 
 func (r roll) has(member string) bool { return slices.Contains(r, member) }
 
+// withOwners adds the owners of partitions whose leases have ended. A member that returns from an outage
+// counts them for one more lease: they have probably lost the database too, and have results of calls that
+// another member would repeat.
+func (r roll) withOwners(all []position) roll {
+	r = slices.Clone(r)
+	for _, p := range all {
+		if p.owner != "" && !r.has(p.owner) {
+			r = append(r, p.owner)
+		}
+	}
+	slices.Sort(r)
+	return r
+}
+
 // staying returns the members that do not stop.
 func (r roll) staying() []string {
 	return slices.DeleteFunc(slices.Clone(r), func(name string) bool { return strings.HasSuffix(name, stopMark) || r.has(name+stopMark) })

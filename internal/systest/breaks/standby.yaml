@@ -93,3 +93,11 @@
   package: transport/rabbitmq
   test: TestMemberThatHeldMessagesRejoinsFirst
   level: all
+
+- promise: On sql, the first member after an outage takes no partition of the others.
+  file: transport/sqllog/group.go
+  old: members = members.withOwners(all)
+  new: ''
+  package: transport/sqllog
+  test: TestFirstMemberAfterAnOutageLeavesTheOthersTheirPartitionsForALease/postgres
+  level: all
