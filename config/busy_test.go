@@ -125,3 +125,30 @@ func TestCheckWarnsIfTheServerEndsTransactionsBeforeAHandlersTimeout(t *testing.
 		}
 	})
 }
+
+func TestProcessWithAFullPoolStillReportsToTheStatus(t *testing.T) {
+	testlevel.All(t) // a process reports every 20 seconds
+	t.Parallel()
+	for name, pools := range map[string]config.Option{"database/sql": nil, "pgx": pgxdb.WithPools()} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d := dialecttest.Postgres(t)
+			admin := d.Migrated(t, dialect.SetInbox)
+			s := configtest.Open(t, fmt.Sprintf("version: 1\nservice: shop\ntransport: memory\ninbox: {}\ndatabases: {main: {url: %q, max_open: 2, hints: false}}", d.DSN), pools)
+			bus.Handle(s.Bus(), configtest.Orders(), "billing", func(context.Context, configtest.Placed) error { return nil })
+			go func() { _ = s.Run(t.Context()) }()
+			version := func() (xmin string) {
+				noError(t, admin.QueryRow(`SELECT coalesce(max(xmin::text), '') FROM seambus_rates`).Scan(&xmin))
+				return xmin
+			}
+			await.That(t, "the process has reported", func() bool { return version() != "" })
+			for range 2 {
+				c, err := s.DB("main").Conn(t.Context())
+				noError(t, err)
+				defer c.Close()
+			}
+			before := version()
+			await.That(t, "the process reports again", func() bool { return version() != before })
+		})
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/flow/quiet"
 	"github.com/seambus/seambus/internal/flow/standby"
@@ -174,7 +175,7 @@ func (r *report) write(ctx context.Context) (healthy bool) {
 	if state.Healthy() && !r.outdated.Load() || r.in.probe.Away() {
 		return state.Healthy()
 	}
-	leave, ok := r.turn.await(ctx)
+	table, leave, ok := r.connect(ctx)
 	if !ok {
 		return true
 	}
@@ -183,17 +184,29 @@ func (r *report) write(ctx context.Context) (healthy bool) {
 		return true
 	}
 	state.Renewed = r.renews
-	erased, err := r.table.Report(ctx, r.sub, r.process, &state, !r.joined)
+	erased, err := table.Report(ctx, r.sub, r.process, &state, !r.joined)
 	for _, e := range erased {
 		r.Erased(e)
 	}
 	r.joined = r.joined || err == nil
-	r.denied.Store(r.in.lacksRight(ctx, err))
+	r.denied.Store(table == r.table && r.in.lacksRight(ctx, err))
 	r.outdated.Store(!state.Healthy() || err != nil && !r.denied.Load())
 	if !state.Healthy() { // a healthy process does not need the right
 		r.warn(ctx, err)
 	}
 	return state.Healthy()
+}
+
+// connect waits for the report's turn. A full pool is no loss of the database, so the report that shows the
+// process to the status then takes a connection outside the pool.
+func (r *report) connect(ctx context.Context) (_ *store.Summaries, leave func(), ok bool) {
+	if r.renews {
+		if outside := dbpool.Outside(ctx, r.in.db); outside != nil {
+			return store.NewSummaries(outside, r.in.store.Dialect), func() { _ = outside.Close() }, true // the write has ended
+		}
+	}
+	leave, ok = r.turn.await(ctx)
+	return r.table, leave, ok
 }
 
 // warn logs the first of several errors in a row.

@@ -71,7 +71,11 @@ func (o opener) OpenPool(source string, current func(context.Context) (string, e
 	}
 	db := sql.OpenDB(pgxpipe.Wrap(stdlib.GetPoolConnector(p), settings.ConnConfig))
 	db.SetMaxIdleConns(0) // idle connections belong to the pool
-	dbpool.Describe(db, dbpool.Settings{Pgx: p, Lifetime: settings.MaxConnLifetime})
+	outside := []stdlib.OptionOpenDB{stdlib.OptionBeforeConnect(settings.BeforeConnect)}
+	if settings.AfterConnect != nil {
+		outside = append(outside, stdlib.OptionAfterConnect(settings.AfterConnect))
+	}
+	dbpool.Describe(db, dbpool.Settings{Pgx: p, Connector: stdlib.GetConnector(*settings.ConnConfig, outside...), Lifetime: settings.MaxConnLifetime})
 	return db, func() {
 		dbpool.Describe(db, dbpool.Settings{})
 		release(p)

@@ -113,6 +113,23 @@ func (h *Health) way() (ask func(context.Context) error, patience time.Duration)
 	return h.db.PingContext, Patience
 }
 
+// Outside returns a handle with one connection outside the pool of db if that pool is full, and otherwise
+// nil. It also returns nil if it gets no such connection. The caller closes the handle.
+func Outside(ctx context.Context, db *sql.DB) *sql.DB {
+	c := SettingsOf(db).Connector
+	if c == nil || !ConnectionsOf(db).Full() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, loginPatience)
+	defer cancel()
+	outside := sql.OpenDB(c)
+	if outside.PingContext(ctx) != nil {
+		_ = outside.Close() // it has no connection
+		return nil
+	}
+	return outside
+}
+
 // outsidePing returns a ping on a connection outside the pool of db, or nil if it cannot open one.
 func outsidePing(db *sql.DB) func(context.Context) error {
 	if conns := ConnectionsOf(db); conns.pgx != nil {
