@@ -1,6 +1,7 @@
 package exchange_test
 
 import (
+	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -8,6 +9,17 @@ import (
 )
 
 const root = "../../.."
+
+var older = flag.Bool("older", false, "also try rollouts beside the releases before the last two")
+
+// needRecent skips a rollout beside an older release, except in the weekly stage. Package released still
+// compiles the programs and opens the data of all releases.
+func needRecent(t *testing.T, commit string) {
+	t.Helper()
+	if commit != lastRelease && commit != eighthRelease && !*older {
+		t.Skip(".ci/run older-releases runs this test")
+	}
+}
 
 // buildRelease builds the program in a directory of testdata with a release's source.
 func buildRelease(t *testing.T, commit, directory string) string {

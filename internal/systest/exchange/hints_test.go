@@ -23,6 +23,7 @@ func TestHintsPassBetweenTheLastReleaseAndThisVersion(t *testing.T) {
 	current := build(t, ".", "hints")
 	for _, commit := range []string{seventhRelease, lastRelease} { // the hints of v0.7.0 have another format
 		t.Run(commit, func(t *testing.T) {
+			needRecent(t, commit)
 			d, released := ownDatabase(t), buildRelease(t, commit, "hints")
 			t.Run("old_relay", func(t *testing.T) { wakeEachOther(t, d, current, released) })
 			t.Run("new_relay", func(t *testing.T) { wakeEachOther(t, d, released, current) })

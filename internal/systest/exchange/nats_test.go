@@ -30,7 +30,10 @@ func TestReleasedMembersShareAGroupOnNATS(t *testing.T) {
 	server := testlevel.Server(t, "SEAMBUS_NATS_SERVERS")
 	current := build(t, ".", "members")
 	for _, commit := range []string{seventhRelease, lastRelease} {
-		t.Run(commit, func(t *testing.T) { shareGroup(t, server, buildRelease(t, commit, "members"), current) })
+		t.Run(commit, func(t *testing.T) {
+			needRecent(t, commit)
+			shareGroup(t, server, buildRelease(t, commit, "members"), current)
+		})
 	}
 }
 

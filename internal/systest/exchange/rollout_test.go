@@ -36,6 +36,7 @@ func TestReleasedProgramRunsBesideThisVersion(t *testing.T) {
 		{"v0.9.0", lastRelease, 0, true},
 	} {
 		t.Run(release.name, func(t *testing.T) {
+			needRecent(t, release.commit)
 			t.Parallel()
 			released := buildRelease(t, release.commit, "rollout")
 			dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
