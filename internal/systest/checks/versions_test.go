@@ -16,7 +16,7 @@ import (
 func TestTextsForUsersNameNoReleaseBeforeTheFirstStableOne(t *testing.T) {
 	t.Parallel()
 	for _, place := range earlyReleasesIn(t, os.DirFS(root)) {
-		t.Errorf("%s: describe today's product, and put what an upgrade needs into docs/upgrade.md", place)
+		t.Errorf("%s: describe today's product, and put what an upgrade needs into docs/untagged.md", place)
 	}
 }
 
@@ -29,7 +29,7 @@ func TestNamesOfEarlyReleasesAreFound(t *testing.T) {
 		"bus/internal/b.go":       "// As v0.5.0 does.\nconst text = \"unless it is of v0.4\"\nconst key = \"v0.3.0\"",
 		"console/page.html":       "<p>v0.6.0</p>",
 		"guide/a.md":              "River v0.51.2\nSince v0.x.",
-		"docs/upgrade.md":         "From v0.5.0",
+		"docs/untagged.md":         "From v0.5.0",
 		"internal/systest/a/a.go": `const text = "rollout of v0.5.0"`,
 	} {
 		files[name] = &fstest.MapFile{Data: []byte(text)}
@@ -43,9 +43,9 @@ func TestNamesOfEarlyReleasesAreFound(t *testing.T) {
 // earlyRelease matches v0.1.0 to v0.9.0, and not the version v0.51.2 of a library.
 var earlyRelease = regexp.MustCompile(`\bv0\.[1-9x]\b`)
 
-// mayNameEarlyReleases has the pages about upgrades, and what only contributors read.
+// mayNameEarlyReleases has the page about their upgrades, and what only contributors read.
 var mayNameEarlyReleases = []string{
-	"CHANGELOG.md", "docs/upgrade.md", "docs/contributing", "bench", "internal/systest", "internal/testkit", "internal/tools",
+	"docs/untagged.md", "docs/contributing", "bench", "internal/systest", "internal/testkit", "internal/tools",
 }
 
 func earlyReleasesIn(t *testing.T, files fs.FS) (places []string) {
