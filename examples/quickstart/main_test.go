@@ -49,6 +49,9 @@ func TestQuickstart(t *testing.T) {
 func TestReadmeShowsLinesOfThisProgram(t *testing.T) {
 	t.Parallel()
 	doctest.Same(t, 3, "../../README.md", "main.go")
+	if file := doctest.Read(t, "seambus.yaml"); !strings.Contains(doctest.Read(t, "../../README.md"), "```yaml\n"+file+"```") {
+		t.Errorf("the README does not show this file:\n%s", file)
+	}
 }
 
 func TestReadmeBeginsWithTheDemoAndTheTests(t *testing.T) {

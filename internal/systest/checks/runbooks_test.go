@@ -37,3 +37,16 @@ func TestEachAlertLinksToItsRunbook(t *testing.T) {
 		}
 	}
 }
+
+func TestOnCallHasARowForEachProblemOfTheStatus(t *testing.T) {
+	t.Parallel()
+	names := func(row, page string) []string {
+		all := captures("`(\\w+)`", strings.Join(captures(row, readFile(t, page)), " "))
+		slices.Sort(all)
+		return slices.Compact(all)
+	}
+	listed := names(`^\| (?:critical|warning|unknown)[a-z ]* \| ([^|]+)`, "docs/tables/problems.md")
+	if onCall := names(`^\| [^|]+ \|([^|]*)\|[^|]*\|[^|]+\|$`, "docs/operations/on-call.md"); !slices.Equal(onCall, listed) || len(listed) < 20 {
+		t.Errorf("on-call.md has rows for %q, and problems.md lists %q", onCall, listed)
+	}
+}

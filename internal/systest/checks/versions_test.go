@@ -29,7 +29,7 @@ func TestNamesOfEarlyReleasesAreFound(t *testing.T) {
 		"bus/internal/b.go":       "// As v0.5.0 does.\nconst text = \"unless it is of v0.4\"\nconst key = \"v0.3.0\"",
 		"console/page.html":       "<p>v0.6.0</p>",
 		"guide/a.md":              "River v0.51.2\nSince v0.x.",
-		"docs/untagged.md":         "From v0.5.0",
+		"docs/untagged.md":        "From v0.5.0",
 		"internal/systest/a/a.go": `const text = "rollout of v0.5.0"`,
 	} {
 		files[name] = &fstest.MapFile{Data: []byte(text)}
