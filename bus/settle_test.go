@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	wmiddleware "github.com/ThreeDotsLabs/watermill/message/router/middleware"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
@@ -313,5 +314,26 @@ func TestDeadLettersOfTwoProgramsDoNotLoopForever(t *testing.T) {
 			}
 		}
 		got.want(t, slices.Repeat([]int{1}, 11)...)
+	})
+}
+
+// The test kit always adds an outer middleware, so this case needs a plain bus.
+func TestAckOfAnInnerMiddlewareAloneLosesNoEvent(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := &waitingRoom{flow: newFlow(t), t: t}
+		defer w.stop()
+		b, calls := newBus(t, w.tr, bus.WithInbox(w.in)), 0
+		bus.Handle(b, w.topic, "g", func(ctx context.Context, e placed) error {
+			await.Work(10 * time.Millisecond)
+			if calls++; calls == 1 {
+				return errNoStock
+			}
+			return insertEffect(ctx, e)
+		}, bus.Ignore[delivered](), bus.WithInnerMiddleware(wmiddleware.InstantAck))
+		w.now = start(t, b)
+		w.publish(placedEvent(1, 1))
+		await.Virtual(10 * time.Minute)
+		wantEffects(t, w.flow, "1.1")
 	})
 }

@@ -164,3 +164,19 @@ func TestEveryCrashSkipsNoPointOnAServer(t *testing.T) {
 		}
 	})
 }
+
+// A request without an EventID is recorded twice after a crash. A schedule on the same topic must not hide that.
+func TestEveryCrashFindsADoubledEffectBesideASchedule(t *testing.T) {
+	t.Parallel()
+	testlevel.Long(t)
+	service := func(_ *testing.T, k *bustest.Kit) {
+		k.Outbox().Every("audit", "@yearly", time.UTC, orders, func(time.Time) event.Event { return placed{OrderID: 9} })
+		bus.Handle(k.Bus(), orders, "audit", func(context.Context, shipped) error { return nil }, bus.Ignore[placed]())
+		k.Start()
+		k.Do(func(ctx context.Context) error {
+			return k.Outbox().InTx(ctx, func(tx *sql.Tx) error { return k.Outbox().Record(ctx, tx, orders, shipped{OrderID: 1}) })
+		})
+		k.Settle()
+	}
+	wantSaid(t, failure(t, func() { bustest.EveryCrash(t, service) }), "without a crash")
+}

@@ -105,3 +105,30 @@ func TestEventsWithoutAProtobufMessageAreRefused(t *testing.T) {
 		t.Error("bytes that are not protobuf are decoded")
 	}
 }
+
+type dueInJSON struct {
+	Order string `json:"order"`
+}
+
+func (dueInJSON) EventType() string      { return "due" }
+func (e dueInJSON) PartitionKey() string { return e.Order }
+
+type dueInProtobuf struct{ *wrapperspb.StringValue }
+
+func (dueInProtobuf) EventType() string      { return "due" }
+func (dueInProtobuf) SchemaVersion() string  { return "2" }
+func (e dueInProtobuf) PartitionKey() string { return e.GetValue() }
+
+// The first deployment of a move to Protobuf still records the old type, in JSON.
+func TestOldTypeOfAnUpgradeKeepsItsCodec(t *testing.T) {
+	t.Parallel()
+	topic := event.NewTopic("dues", dueInProtobuf{}).WithCodec(protoevent.Codec{}).WithUpgrades(
+		event.Upgrade(func(old dueInJSON) dueInProtobuf { return dueInProtobuf{wrapperspb.String(old.Order)} }))
+	env, err := topic.Encode(t.Context(), dueInJSON{"41"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := topic.Decode(env); err != nil || env.ContentType != "application/json" || got.PartitionKey() != "41" {
+		t.Errorf("got %v and %v from %q", got, err, env.ContentType)
+	}
+}

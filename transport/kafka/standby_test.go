@@ -159,3 +159,25 @@ func TestStaticMemberThatHasHandedOverGetsPartitionsAfterItsRestart(t *testing.T
 	join(t, restarted, "orders", standbytest.Group, 4)
 	await.That(t, "both members have their share", func() bool { return g.divided(restarted, healthy.Transport) })
 }
+
+// A member that was on standby once counts as working afterwards. So the next sick member hands over to it.
+func TestMemberThatHasRecoveredTakesOverFromTheNextOne(t *testing.T) {
+	t.Parallel()
+	g := newStandbyGroup(t, false)
+	first, second := standby.NewSignal(time.Hour), standby.NewSignal(200*time.Millisecond)
+	a, b := g.start("a"), g.start("b")
+	_, msgs := joinWith(standby.With(context.Background(), first), t, a, "orders", standbytest.Group, 4)
+	for p := range 4 {
+		publish(t, a, "orders", keyed(kafka.KeyOn(p, 4), unique("m")))
+		next(t, msgs).Ack()
+	}
+	joinWith(standby.With(context.Background(), second), t, b, "orders", standbytest.Group, 4)
+	await.That(t, "both members have their share", func() bool { return g.divided(a, b) })
+
+	first.Set(true)
+	await.That(t, "the broker shows the standby", g.marked)
+	first.Set(false)
+
+	second.Set(true)
+	await.That(t, "the member that works has all partitions", func() bool { return a.Started(g.name, g.topic) == 4 })
+}

@@ -266,3 +266,31 @@ func TestKeysOfABacklogTakeTurns(t *testing.T) {
 		}
 	})
 }
+
+type countedReceives struct {
+	*metered
+
+	calls atomic.Int64
+}
+
+func (c *countedReceives) ReceiveMessage(ctx context.Context, in *awssqs.ReceiveMessageInput, opts ...func(*awssqs.Options)) (*awssqs.ReceiveMessageOutput, error) {
+	c.calls.Add(1)
+	return c.metered.ReceiveMessage(ctx, in, opts...)
+}
+
+// A member keeps asking for full answers after more bytes have passed than it may hold at once.
+func TestReceivesStayFullAfterManyBytes(t *testing.T) {
+	t.Parallel()
+	testlevel.Long(t)
+	synctest.Test(t, func(t *testing.T) {
+		const events = 3000
+		b := &countedReceives{metered: &metered{Broker: backlog(t, 100, events/100), body: new(strings.Repeat("x", 16<<10))}}
+		handled := serve(t, b, 16, takes(10*time.Millisecond))
+		for handled.Load() < events {
+			await.Virtual(100 * time.Millisecond)
+		}
+		if b.calls.Load() > events/4 {
+			t.Errorf("%d receives for %d events", b.calls.Load(), events)
+		}
+	})
+}

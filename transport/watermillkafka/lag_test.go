@@ -83,3 +83,22 @@ func TestLagCountsWhatWaitsBehindATransactionButNoMarkers(t *testing.T) {
 	wmtest.Next(t, messages, "a2").Ack()
 	becomes("a marker is no lag", 0, 0, 0)
 }
+
+// A saga's deadline waits by this age, so it must be that of the oldest partition.
+func TestAgeIsThatOfTheOldestPartition(t *testing.T) {
+	t.Parallel()
+	s := settings(t)
+	tr, topic := wmtest.Open(t, s, transport.Needs{}), s.Prefix+wmtest.Topic
+	wmtest.Must(t, tr.Publisher().Publish(wmtest.Topic, wmtest.Event("a1")))
+	client, err := kgo.NewClient(kgo.SeedBrokers(s.Brokers...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	wmtest.Must(t, err)
+	defer client.Close()
+	for p := range int32(4) {
+		at := time.Now().Add(-time.Duration(p) * time.Hour)
+		wmtest.Must(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Partition: p, Value: []byte("x"), Timestamp: at}).FirstErr())
+	}
+	state, err := tr.(transport.Inspector).Inspect(t.Context(), wmtest.Topic, wmtest.Group)
+	if err != nil || state.Oldest < 2*time.Hour {
+		t.Errorf("got %+v and %v, want an age of two hours or more", state, err)
+	}
+}

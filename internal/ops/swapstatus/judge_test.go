@@ -6,8 +6,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/verify"
 )
 
@@ -72,5 +75,32 @@ func TestOnlyWhatWasSeenToBeFinishedIsReady(t *testing.T) {
 		if got := f.judge(); got.State != c.state || !strings.Contains(got.Parts[1].Text, c.text) {
 			t.Errorf("%s: got %+v, want %s and %q", name, got, c.state, c.text)
 		}
+	}
+}
+
+// The consumer is deployed an hour after the producer. On a broker that cannot count, only --record ends its wait.
+func TestRecordOpensTheGateOfAGroupThatWasDeployedLater(t *testing.T) {
+	t.Parallel()
+	f, db := passed(), dialecttest.SQLite(t).Migrated(t, dialect.SetInbox)
+	f.services[0].Inbox, f.options.Record = db, true
+	f.plans[0].Change.Began = time.Now().Add(-2 * time.Hour).UnixMicro()
+	g := f.groups[0]
+	g.Topic, g.Group.Group = "orders", "billing"
+	d, err := dialect.For(db)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = swap.NewInbox(inboxstore.NewRoutes(db, d)).Update(t.Context(), g.subscription(), func(p *swap.Progress) {
+		p.Route, p.Entered = g.progress.Route, time.Now().Add(-time.Hour).UnixMicro()
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	until, err := f.horizon(t.Context())
+	if err == nil {
+		err = f.readProgress(t.Context(), g, until)
+	}
+	if got := f.judge(); err != nil || got.State != Ready {
+		t.Errorf("got %+v and %v, want ready", got, err)
 	}
 }
