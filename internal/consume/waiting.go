@@ -34,10 +34,11 @@ type Waiting struct {
 	Unordered bool `json:"unordered,omitempty"`
 	// Final is true if the event has failed as the oldest of its key, and has only one attempt left.
 	Final bool `json:"final,omitempty"`
-	// Passes is how often the event has failed to pass the oldest one. Spent is true if it may not try that
-	// again, because it needs its other attempts for its own turn.
+	// Passes is how often the event has failed to pass the oldest one. Spent is true if it has used half of
+	// its attempts, and Empty if it has only one left.
 	Passes int  `json:"passes,omitempty"`
 	Spent  bool `json:"spent,omitempty"`
+	Empty  bool `json:"empty,omitempty"`
 	// Hurried is not zero if an operator has asked for an attempt. Each request has its own number.
 	Hurried int64 `json:"hurried,omitempty"`
 }
@@ -70,10 +71,10 @@ func (w *Waiting) WithoutOrder(p *Parked, v Verdict, maxAttempts int) {
 	w.Unordered = true
 	if !p.Turn.Passing {
 		w.Final = v.Counts && w.Attempts == maxAttempts-1
-		w.Spent = w.Final
+		w.Spent, w.Empty = v.Counts && w.Attempts >= maxAttempts/2, w.Final
 		return
 	}
-	w.Passes, w.Spent = 1, w.Attempts >= maxAttempts/2
+	w.Passes, w.Spent, w.Empty = 1, w.Attempts >= maxAttempts/2, w.Attempts >= maxAttempts-1
 	if p.Waiting != nil {
 		w.Passes += p.Waiting.Passes
 	}

@@ -176,7 +176,7 @@ func TestEventBehindAWaitingOneIsTriedAFewTimes(t *testing.T) {
 		calls int
 	}{
 		"it pauses for 5, 20, 80 and 300 seconds": {bus.Unavailable(errPrinter), 5},
-		"it keeps half of its attempts":           {errPrinter, 3},
+		"it keeps its last attempt":               {errPrinter, 5},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withPrinter(t, func(t *testing.T, p *printer) {
@@ -219,6 +219,39 @@ func TestFirstEventGetsTheNewerOneThatItNeeds(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestFirstEventThatUsesNoAttemptsGetsANewerOneThatHasUsedHalfOfItsOwn(t *testing.T) {
+	withPrinter(t, func(_ *testing.T, p *printer) {
+		recovers := time.Now().Add(10 * time.Minute)
+		p.answers(func(e dish) error {
+			switch {
+			case e.N == 1 && !p.printed(e.Table, 2):
+				return bus.Unavailable(errPrinter)
+			case e.N == 2 && time.Now().Before(recovers):
+				return errPrinter
+			}
+			return nil
+		})
+		p.order(2, 1, 2)
+		await.Virtual(20 * time.Minute)
+		p.want(4, "effects")
+	})
+}
+
+func TestEventsThatEachNeedTheNextOneAreAllHandled(t *testing.T) {
+	withPrinter(t, func(_ *testing.T, p *printer) {
+		const last = 6
+		p.answers(func(e dish) error {
+			if e.N < last && !p.printed(e.Table, e.N+1) {
+				return errPrinter
+			}
+			return nil
+		})
+		p.order(2, 1, last)
+		await.Virtual(30 * time.Minute)
+		p.want(2*last, "effects")
+	})
 }
 
 // To the circuit breaker, many keys that wait look like an outage.

@@ -17,7 +17,8 @@ import (
 //  1. The oldest event goes first, so an outage changes no order.
 //  2. If it has failed, the other events try to pass it. They also do before its last attempt.
 //  3. An event that fails to pass uses an attempt, and pauses. It keeps half of its attempts for its own
-//     turn; see [consume.Waiting.Spent].
+//     turn. It keeps only one if the oldest event would otherwise be given up, or uses no attempts and so
+//     might wait for hours.
 
 // The pause after a failed pass grows by a factor of four, from minPassPause to maxPassPause.
 const (
@@ -37,12 +38,19 @@ func (r *replay) stepUnordered(lease inboxstore.Lease, head *inboxstore.Parked, 
 		return false, r.wait(lease, head, nil, first.Waiting.Due.Sub(first.Read))
 	}
 	if first.Waiting != nil && first.Waiting.Final {
-		if err := r.pass(lease, others, false, renew); err != nil {
+		left, err := r.pass(lease, others, false, renew)
+		if err == nil && len(left) < len(others) { // each of them may have needed a newer one
+			slices.Reverse(left)
+			_, err = r.pass(lease, slices.DeleteFunc(left, isEmpty), false, renew)
+		}
+		if err != nil {
 			return false, err
 		}
 		others = nil
 	}
-	others = slices.DeleteFunc(others, pauses)
+	if !isSpent(first) { // otherwise few rounds are left
+		others = slices.DeleteFunc(others, pauses)
+	}
 	slices.SortStableFunc(others, func(a, b *inboxstore.Parked) int { return cmp.Compare(passes(a), passes(b)) })
 	acked, failed, delay := r.deliver(lease, first, consume.Turn{Leads: len(others) > 0 && passes(others[0]) == 0}, renew)
 	if acked != nil {
@@ -50,7 +58,10 @@ func (r *replay) stepUnordered(lease inboxstore.Lease, head *inboxstore.Parked, 
 	}
 	due := time.Now().Add(delay)
 	if failed != nil {
-		err = r.pass(lease, others, true, renew)
+		if first.Waiting == nil || failed.Attempts > first.Waiting.Attempts {
+			others = slices.DeleteFunc(others, isSpent)
+		}
+		_, err = r.pass(lease, others, true, renew)
 	}
 	if failed != nil && first != head {
 		failed, err = nil, cmp.Or(r.noteFailure(first, failed), err)
@@ -73,7 +84,7 @@ func lineUp(head *inboxstore.Parked, behind []inboxstore.Parked) (first *inboxst
 			return false
 		}
 		// A higher version would make first stale.
-		return !isDue(p) || compareVersions(p, first) > 0 || p.Waiting != nil && p.Waiting.Spent
+		return !isDue(p) || compareVersions(p, first) > 0 || isEmpty(p)
 	})
 	return first, others
 }
@@ -86,6 +97,13 @@ func passes(p *inboxstore.Parked) int {
 	return p.Waiting.Passes
 }
 
+func isEmpty(p *inboxstore.Parked) bool { return p.Waiting != nil && p.Waiting.Empty }
+
+// isSpent is false if an operator has asked for an attempt.
+func isSpent(p *inboxstore.Parked) bool {
+	return p.Waiting != nil && p.Waiting.Spent && p.Waiting.Hurry() == 0
+}
+
 // pauses reports whether it is too early for p to try to pass again.
 func pauses(p *inboxstore.Parked) bool {
 	n := passes(p)
@@ -94,24 +112,26 @@ func pauses(p *inboxstore.Parked) bool {
 
 // pass tries events ahead of their key's oldest one. afterFailure is true if that event has just failed,
 // which may repeat for hours. Then pass ends when an event fails again, so that the calls in a round do not
-// grow with the waiting events.
-func (r *replay) pass(lease inboxstore.Lease, all []*inboxstore.Parked, afterFailure bool, renew <-chan time.Time) (err error) {
+// grow with the waiting events. If it has tried all events, it returns those that have failed.
+func (r *replay) pass(lease inboxstore.Lease, all []*inboxstore.Parked, afterFailure bool, renew <-chan time.Time) (left []*inboxstore.Parked, err error) {
 	for i, p := range all {
 		switch acked, failed, _ := r.deliver(lease, p, consume.Turn{Passing: true, Follows: afterFailure && i == 0}, renew); {
 		case acked != nil:
 			err = r.remove(p, acked)
 		case failed == nil: // the handler was not asked, for example during an outage
-			return nil
+			return nil, nil
 		case afterFailure && passes(p) > 0:
-			return r.noteFailure(p, failed)
+			return nil, r.noteFailure(p, failed)
 		default:
 			err = r.noteFailure(p, failed)
+			p.Waiting, p.Message = failed, p.Message.Copy() // a message can be nacked only once
+			left = append(left, p)
 		}
 		if err := cmp.Or(err, r.taking.Err()); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return left, nil
 }
 
 // compareAge is negative if a is older than b, and zero if their order is unknown.
