@@ -36,13 +36,17 @@ func (g *Group) NoteEnded(msg *message.Message) {
 	}
 }
 
-// HasEnded reports whether the group has ended the other copy of msg. g may be nil.
+// HasEnded reports whether the group has ended the other copy of msg. It then deletes the note, so that
+// the group handles msg if it reads its broker again, for example without its filter. g may be nil.
 func (g *Group) HasEnded(msg *message.Message) bool {
 	note, possible := g.noteAbout(msg)
 	if !possible {
 		return false
 	}
 	known, _ := g.Inbox.table.Known(msg.Context(), g.Subscription, note.source, []string{note.id})
+	if known[note.id] {
+		_ = g.Inbox.table.ForgetEnded(msg.Context(), g.Subscription, note.id) // otherwise it expires with the ids
+	}
 	return known[note.id]
 }
 

@@ -44,6 +44,12 @@ func (r *Routes) NoteEnded(ctx context.Context, s transport.Subscription, msg *m
 	return err
 }
 
+// ForgetEnded deletes the note with this id.
+func (r *Routes) ForgetEnded(ctx context.Context, s transport.Subscription, id string) error {
+	_, err := r.run.Exec(ctx, r.db, `DELETE FROM seambus_inbox WHERE `+isEvent, s.Group, endedSource, id, s.Topic)
+	return err
+}
+
 // EndedName returns the names under which [Routes.Known] finds the note about the copy of msg with this mark.
 func (*Routes) EndedName(s transport.Subscription, msg *message.Message, mark string) (source, id string) {
 	return endedSource, endedID(identityIn(msg), s.Topic, mark)
