@@ -77,6 +77,7 @@ func TestRecordInASecondTransactionOfAHandlerIsLoggedOnce(t *testing.T) {
 	}{
 		"the inbox's":          {func(ctx context.Context) outbox.Execer { return inbox.Tx(ctx) }, 0},
 		"the inbox's, wrapped": {func(ctx context.Context) outbox.Execer { return &ormTx{inbox.Tx(ctx)} }, 0},
+		"wrapped twice":        {func(ctx context.Context) outbox.Execer { return &struct{ *ormTx }{&ormTx{inbox.Tx(ctx)}} }, 0},
 		"a client on it":       {func(ctx context.Context) outbox.Execer { return ormClient{inbox.Tx(ctx)} }, 0},
 		"the inbox's, in pgx":  {func(ctx context.Context) outbox.Execer { return pgxoutbox.Tx(ofInbox(ctx)) }, 0},
 		"a savepoint in it": {func(ctx context.Context) outbox.Execer {
