@@ -38,6 +38,11 @@ func TestKeyKeepsItsOrderIfAMiddlewarePassesOnACopyWithoutAContext(t *testing.T)
 		msg.Payload = append(bytes.Clone(msg.Payload), ' ')
 		return msg
 	})
+	appends := passingOn(func(msg *message.Message) *message.Message { // the second pass of an event would change it again
+		other := msg.Copy()
+		other.Metadata.Set("region", msg.Metadata["region"]+"eu")
+		return other
+	})
 	for name, c := range map[string]struct {
 		with   bus.Option
 		region string
@@ -45,6 +50,7 @@ func TestKeyKeepsItsOrderIfAMiddlewarePassesOnACopyWithoutAContext(t *testing.T)
 		"outer":             {bus.WithMiddleware(copies), ""},
 		"inner":             {bus.WithInnerMiddleware(copies), ""},
 		"with another UUID": {bus.WithMiddleware(renames), ""},
+		"changed":           {bus.WithMiddleware(appends), "eu"},
 		"changed later":     {bus.WithMiddleware(copies, rewrites, copies), "eu"},
 	} {
 		synctest.Test(t, func(t *testing.T) {

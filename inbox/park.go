@@ -236,7 +236,7 @@ func limited(ctx context.Context) (context.Context, context.CancelFunc) {
 // parked returns the event as a parked event that is not a dead letter.
 func (h *handling) parked(c store.Change) *store.Parked {
 	e := h.event
-	p := toPark(&event.DeadLetter{Message: h.msg, Topic: e.Topic, Group: e.Group, ID: e.ID, Source: e.Source, Key: e.Key}, string(c.To()), false)
+	p := toPark(&event.DeadLetter{Message: consume.AsDelivered(h.msg), Topic: e.Topic, Group: e.Group, ID: e.ID, Source: e.Source, Key: e.Key}, string(c.To()), false)
 	p.Type = h.env.Type // the type may come from a decoder and not from the message
 	return p
 }

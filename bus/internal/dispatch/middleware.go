@@ -2,7 +2,6 @@ package dispatch
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 
@@ -13,39 +12,35 @@ import (
 )
 
 // A middleware may replace the context of a message, or pass on a copy. The steps inside it still need the
-// delivery's state, its envelope and its transaction. So the chain restores them after each middleware.
+// delivery's state, its envelope and its transaction. So the chain restores them at its end.
 
-// inside puts the user's middleware around fn. The first one is the outermost. Without middleware it
-// returns nil.
-func inside(around []message.HandlerMiddleware, decode event.Decoder, fn message.NoPublishHandlerFunc) message.HandlerFunc {
+// inside puts the user's middleware around fn. The first one is the outermost. If eachNeedsState is true, the
+// chain also restores the delivery before each middleware. Without middleware inside returns nil.
+func inside(around []message.HandlerMiddleware, decode event.Decoder, eachNeedsState bool, fn message.NoPublishHandlerFunc) message.HandlerFunc {
 	if len(around) == 0 {
 		return nil
 	}
 	c := &chain{decode: decode}
 	h := func(msg *message.Message) ([]*message.Message, error) { return nil, fn(msg) } //nolint:unparam // Watermill's signature
-	for _, m := range slices.Backward(around) {
-		h = m(c.restoreBefore(h))
+	for i, m := range slices.Backward(around) {
+		if eachNeedsState || i == len(around)-1 {
+			h = c.restoreBefore(h)
+		}
+		h = m(h)
 	}
 	return honourNack(c.remember(h))
 }
 
 // chain knows the messages that are inside the middleware of one subscription.
 type chain struct {
-	decode  event.Decoder
-	entered sync.Map // an *entry for each message
-}
-
-// entry is a message as it has entered the chain.
-type entry struct {
-	ctx     context.Context
-	uuid    string
-	payload []byte
+	decode   event.Decoder
+	contexts sync.Map // with which each message has entered
 }
 
 func (c *chain) remember(h message.HandlerFunc) message.HandlerFunc {
 	return func(msg *message.Message) ([]*message.Message, error) {
-		c.entered.Store(msg, &entry{msg.Context(), msg.UUID, msg.Payload})
-		defer c.entered.Delete(msg)
+		c.contexts.Store(msg, msg.Context())
+		defer c.contexts.Delete(msg)
 		return h(msg)
 	}
 }
@@ -53,54 +48,47 @@ func (c *chain) remember(h message.HandlerFunc) message.HandlerFunc {
 func (c *chain) restoreBefore(h message.HandlerFunc) message.HandlerFunc {
 	return func(msg *message.Message) ([]*message.Message, error) {
 		if consume.From(msg.Context()) == nil {
-			if err := c.restoreValues(msg); err != nil {
-				return nil, err
-			}
+			c.restoreValues(msg)
 		}
-		c.adopt(msg)
+		adopt(msg)
 		return h(msg)
 	}
 }
 
-var errAmbiguous = event.Disclose(errors.New("bus: a middleware has passed on a message without its context, and several running deliveries " +
-	"have its UUID: use msg.CopyWithContext instead of msg.Copy"))
-
-// restoreValues adds the delivery's values to a replaced context. Its deadline and cancellation stay. A message
-// with another UUID and another payload is a new one, and gets none.
-func (c *chain) restoreValues(msg *message.Message) error {
-	ctx := msg.Context()
-	original, ok := c.entered.Load(msg)
-	if !ok {
-		found := c.originalsOf(msg)
-		if len(found) == 0 {
-			return nil
-		} else if len(found) > 1 {
-			return consume.Uncounted(errAmbiguous)
-		}
-		env, _ := event.FromContext(found[0].ctx)
-		original, ctx = found[0], context.WithValue(ctx, copiedKey{}, &copied{env})
+// restoreValues adds the delivery's values to a replaced context. Its deadline and cancellation stay.
+//
+// A copy has no context at all. It belongs to the delivery of the event that it names, and the handler gets its
+// own headers and payload. A message that names another event is a new one, and gets no values.
+func (c *chain) restoreValues(msg *message.Message) {
+	if original, ok := c.contexts.Load(msg); ok {
+		msg.SetContext(fallbackContext{msg.Context(), context.WithoutCancel(original.(context.Context))})
+		return
 	}
-	msg.SetContext(fallbackContext{ctx, context.WithoutCancel(original.(*entry).ctx)})
-	return nil
+	ctx := msg.Context()
+	env, err := event.Of(msg)
+	if err != nil { // it may still have the form that the decoder knows
+		event.Attach(msg, c.decode)
+		env, err = event.Of(msg)
+		msg.SetContext(ctx)
+	}
+	if err != nil {
+		return
+	}
+	if original := c.deliveryOf(env); original != nil {
+		msg.SetContext(fallbackContext{ctx, context.WithoutCancel(original)})
+		attach(msg, env)
+	}
 }
 
-// originalsOf returns the entries that are most like a copy. Watermill's Copy keeps the UUID, and shares the
-// memory of the payload. A middleware may then change one of them.
-func (c *chain) originalsOf(msg *message.Message) (found []*entry) {
-	most := 1
-	for _, value := range c.entered.Range {
-		e, likeness := value.(*entry), 0
-		if e.uuid == msg.UUID {
-			likeness += 2
-		}
-		if len(e.payload) > 0 && len(e.payload) == len(msg.Payload) && &e.payload[0] == &msg.Payload[0] {
-			likeness++
-		}
-		if likeness > most {
-			most, found = likeness, nil
-		}
-		if likeness == most {
-			found = append(found, e)
+// deliveryOf returns the context of the delivery of an event, or nil unless there is exactly one.
+func (c *chain) deliveryOf(of *event.Envelope) (found context.Context) {
+	for _, value := range c.contexts.Range {
+		ctx := value.(context.Context)
+		if env, ok := event.FromContext(ctx); ok && env.ID == of.ID && env.Source == of.Source && env.PartitionKey == of.PartitionKey {
+			if found != nil {
+				return nil
+			}
+			found = ctx //nolint:fatcontext // it is not derived
 		}
 	}
 	return found
@@ -119,27 +107,17 @@ func (c fallbackContext) Value(key any) any {
 	return c.fallback.Value(key)
 }
 
-// copied is in the context of a copy that had none. env is the latest envelope that the chain has given it.
-type copied struct{ env *event.Envelope }
-
-type copiedKey struct{}
-
-// adopt makes a copy with another UUID part of its delivery. It is still the same event. But a copy that had
-// no context had no envelope either, so its own headers and payload count, unless a middleware attaches one.
-func (c *chain) adopt(msg *message.Message) {
-	ctx := msg.Context()
-	state, ours := consume.From(ctx), consume.Find(msg) != nil
-	if state == nil {
-		return
-	}
-	if !ours {
+// adopt follows the user's middleware, which may pass on a copy of the message with another UUID. The
+// copy is still the same delivery of the same event.
+func adopt(msg *message.Message) {
+	if state := consume.From(msg.Context()); state != nil && consume.Find(msg) == nil {
 		state.Adopt(msg)
+		if env, ok := event.FromContext(msg.Context()); ok {
+			attach(msg, env)
+		}
 	}
-	env, valid := event.FromContext(ctx)
-	if own, _ := ctx.Value(copiedKey{}).(*copied); own != nil && own.env == env {
-		event.Attach(msg, c.decode)
-		own.env, _ = event.FromContext(msg.Context())
-	} else if valid && !ours {
-		event.Attach(msg, func(*message.Message) (*event.Envelope, error) { return env, nil })
-	}
+}
+
+func attach(msg *message.Message, env *event.Envelope) {
+	event.Attach(msg, func(*message.Message) (*event.Envelope, error) { return env, nil })
 }

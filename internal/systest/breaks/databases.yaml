@@ -32,6 +32,7 @@
   new: ''
   package: bus
   test: TestProcessWithoutARelayNoticesTheTroubleOfItsDatabase/postgres
+  accept: hang
   level: all
 
 - promise: A running service repairs the sequences of each new server.
@@ -40,6 +41,7 @@
   new: 'true'
   package: bus
   test: TestRunningServiceRepairsTheSequencesOfAnotherServer
+  accept: hang
   level: all
 
 - promise: A command that changes nothing repairs no sequence.
@@ -56,6 +58,7 @@
   new: left > 9*leaseIn
   package: transport/sqllog
   test: TestLeaseThatEndsTooLateIsShortenedToItsLength/sqlite
+  accept: hang
 
 - promise: While the database of the inbox is full, no attempt is used up.
   file: inbox/failure.go

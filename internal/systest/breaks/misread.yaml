@@ -55,9 +55,9 @@
   test: TestEventThatPassesWithItsOnlyAttemptIsNotGivenUp
 
 - promise: Without order, the calls in an outage do not grow with the waiting events.
-  file: internal/flow/outage/gate.go
-  old: if e.Passing && e.Follows {
-  new: if e.Passing {
+  file: inbox/internal/replay/overtaken.go
+  old: 'case afterFailure && passes(p) > 0:'
+  new: 'case false:'
   package: transport/pubsub
   test: TestCallsInAnOutageDoNotGrowWithTheEventsInTheInbox
   level: all
@@ -71,14 +71,14 @@
 
 - promise: A key keeps its order if a middleware passes on a copy.
   file: bus/internal/dispatch/middleware.go
-  old: if len(found) == 0 {
-  new: if len(found) <= 1 {
+  old: 'c.deliveryOf(env); original != nil'
+  new: 'c.deliveryOf(env); false'
   package: bus
   test: TestKeyKeepsItsOrderIfAMiddlewarePassesOnACopyWithoutAContext
 
 - promise: The next run of a job begins a new trace.
   file: outbox/record.go
-  old: 'repeats := scheduled &&'
-  new: 'repeats := false && scheduled &&'
+  old: scheduled && repeats(
+  new: false && repeats(
   package: bus
   test: TestOnlyTheRepeatOfAJobBeginsANewTrace
