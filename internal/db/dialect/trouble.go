@@ -170,6 +170,12 @@ func Reach(ctx context.Context, db *sql.DB) error {
 	return db.PingContext(ctx)
 }
 
+// IsReadOnly reports whether a server says that it takes no writes, as a replica does. It is false after an error.
+func IsReadOnly(ctx context.Context, db *sql.DB, name Name) (is bool) {
+	query := map[Name]string{Postgres: `SELECT CAST(current_setting('transaction_read_only') AS boolean)`, MySQL: `SELECT @@read_only + 0 > 0`}[name]
+	return query != "" && db.QueryRowContext(ctx, query).Scan(&is) == nil && is
+}
+
 // deadlocksMost is how often [RetryDeadlocks] runs a transaction.
 const deadlocksMost = 20
 

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
 func TestTroubleOf(t *testing.T) {
@@ -77,5 +78,17 @@ func TestRefusedLoginHidesNoTable(t *testing.T) {
 		if got := dialect.TroubleOf(err); got.HidesTable() || got == dialect.NoTrouble {
 			t.Errorf("%v: %q", err, got)
 		}
+	}
+}
+
+func TestReadOnlySessionOfPostgreSQLIsRecognised(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	db := d.Open(t)
+	for _, want := range []bool{false, true} {
+		if got := dialect.IsReadOnly(t.Context(), db, d.Name); got != want {
+			t.Errorf("got %t, want %t", got, want)
+		}
+		dialecttest.OnConnections(t, db, 1, d.ReadOnly())
 	}
 }

@@ -56,6 +56,7 @@ type Facts struct {
 	Busiest           map[transport.Subscription]BusiestKey
 	HasInbox          bool
 	InboxErr          error
+	InboxReadOnly     bool
 	Broker            BrokerFacts
 	Transports        func(topic string) []string // see Router; may be nil
 }

@@ -192,9 +192,10 @@ func (g *Group) judgeBroker(broker *GroupFacts) {
 	}
 }
 
-// lacksDatabase reports whether the inbox cannot be read for a reason that may also stop the service's processes.
-func (f *Facts) lacksDatabase() bool {
-	return f.InboxErr != nil && !dialect.TroubleOf(f.InboxErr).HidesTable()
+// lacksDatabase reports whether the inbox has a problem that may also stop the service's processes. The command
+// may read a replica on purpose, so a read-only server counts only for a group whose processes have not signed off.
+func (f *Facts) lacksDatabase(sub transport.Subscription) bool {
+	return f.InboxErr != nil && !dialect.TroubleOf(f.InboxErr).HidesTable() || f.InboxReadOnly && len(f.Failing[sub].Members) > 0
 }
 
 // isNew reports whether the service's file lists the group, and its inbox has no record of it.
@@ -250,7 +251,7 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 	switch {
 	case in.Pause != nil:
 		g.note(Warning, "paused", "An operator has paused it.")
-	case g.Members == 0 && g.seenBy.lacksDatabase():
+	case g.Members == 0 && g.seenBy.lacksDatabase(transport.Subscription{Topic: g.Topic, Group: g.Group}):
 		g.note(Unknown, "unknown", "It is unknown whether a process of the group runs, because a process without its database may leave the broker.")
 	case g.Members == 0 && !g.owned():
 		g.note(Critical, "stopped", "No process of the group runs on this service's broker. The group may belong to another service. "+

@@ -12,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/ops/system"
 	"github.com/seambus/seambus/internal/store/inboxstore"
@@ -70,6 +71,22 @@ func TestGroupIsNotCalledStoppedWhileItsDatabaseIsUnavailable(t *testing.T) {
 		}
 		if g := r.Groups[0]; strings.Join(kinds, " ") != want || g.Level < Unknown || g.has("stopped") != strings.Contains(want, "stopped") {
 			t.Errorf("the lines are %q, want %q; the group has %v", kinds, want, g.Problems)
+		}
+	}
+}
+
+func TestGroupIsNotCalledStoppedWhileItsDatabaseIsReadOnly(t *testing.T) {
+	t.Parallel()
+	sub := transport.Subscription{Topic: "orders", Group: "mail"}
+	for _, c := range []struct {
+		readOnly, stopped bool
+		reporting         int
+	}{{true, false, 1}, {true, true, 0}, {false, true, 1}} {
+		f := Facts{Service: "shop", Declared: []transport.Subscription{sub}, HasInbox: true, InboxReadOnly: c.readOnly}
+		f.Failing = map[transport.Subscription]FailingFacts{sub: {Members: make([]consume.Member, c.reporting)}}
+		f.Broker.Groups = map[transport.Subscription]GroupFacts{sub: {}}
+		if g := Judge([]Facts{f}, time.Now()).Groups[0]; g.Level < Unknown || g.has("stopped") != c.stopped {
+			t.Errorf("%+v: the group has %v", c, g.Problems)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"
@@ -58,6 +59,7 @@ func (f *Facts) readInbox(ctx context.Context, s *Service) error {
 	if err == nil {
 		err = f.readFailing(ctx, in)
 	}
+	f.InboxReadOnly = err == nil && dialect.IsReadOnly(ctx, in.DB(), dialect.Name(in.Dialect()))
 	return err
 }
 
