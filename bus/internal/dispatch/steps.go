@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"database/sql/driver"
 	"errors"
@@ -82,7 +83,12 @@ func (c *consumer) storeResult(msg *message.Message, transact func(*message.Mess
 		}
 		err := transact(msg)
 		mayWait := state.Called != nil && consume.IsUncounted(err) && ctx.Err() == nil && c.Database != nil
-		if !mayWait || !c.Database.Explains(ctx, err) || c.awaitWithResult(msg) != nil {
+		if !mayWait {
+			return err
+		}
+		explained := c.Database.Explains(ctx, err)
+		silent := !explained && dialect.TroubleOf(err) == dialect.Unanswered && c.Database.Silent(ctx)
+		if !explained && !silent || c.awaitWithResult(msg, silent) != nil {
 			return err
 		}
 	}
@@ -90,14 +96,22 @@ func (c *consumer) storeResult(msg *message.Message, transact func(*message.Mess
 
 // awaitWithResult keeps the event here during an outage, because the broker might give it to another
 // process, which would call again. Only a handover ends the wait.
-func (c *consumer) awaitWithResult(msg *message.Message) error {
+func (c *consumer) awaitWithResult(msg *message.Message, silent bool) error {
 	e := entrantOf(msg)
 	if c.Handlers[typeOf(msg)].shares() { // each transaction begins this handler again, so a stop does not wait for it
 		c.admission.wait(e)
 	}
 	c.admission.yieldOn(e, c.standby)
 	defer c.admission.yieldOn(e, nil)
-	return c.awaitDatabase(msg.Context())
+	ctx := msg.Context()
+	for silent && ctx.Err() == nil { // a route that drops packets begins no outage
+		select {
+		case <-time.After(time.Second):
+			silent = c.Database.Silent(ctx)
+		case <-ctx.Done():
+		}
+	}
+	return cmp.Or(context.Cause(ctx), c.awaitDatabase(ctx))
 }
 
 // callFirst is [consumer.call] for a first step. If it succeeds, its time is measured with that of the

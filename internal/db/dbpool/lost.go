@@ -63,8 +63,7 @@ func (p *Probe) awaitTrouble(ctx context.Context) (since time.Time, awaitEnd fun
 	default: // the outage has just ended
 		return time.Time{}, nil
 	}
-	// A full pool explains a timeout, unless a connection outside it gets no answer either.
-	if explained := p.pool.conns.Full() && outsidePing(p.pool.db) == nil; !explained && p.silent(ctx) {
+	if p.Silent(ctx) {
 		return a.since, p.awaitAnswer
 	}
 	pause(ctx, pingPause) // a lock can cause many timeouts
@@ -76,6 +75,12 @@ func (p *Probe) awaitAnswer(ctx context.Context) {
 		pause(ctx, probePauseMost)
 	}
 	p.Await(ctx, nil) // an outage may have begun meanwhile
+}
+
+// Silent reports whether the server gives no answer, after a call has timed out. A full pool explains a
+// timeout, unless a connection outside it gets no answer either.
+func (p *Probe) Silent(ctx context.Context) bool {
+	return p != nil && (!p.pool.conns.Full() || outsidePing(p.pool.db) != nil) && p.silent(ctx)
 }
 
 // silent pings the server, and reports whether it has failed to answer.
