@@ -44,13 +44,13 @@ func TestProcessWithoutARelayNoticesTheTroubleOfItsDatabase(t *testing.T) {
 			return box.Record(t.Context(), tx, orders(), placedEvent(1, 1))
 		}
 		for range 2 {
+			dialecttest.OnConnections(t, db, 2, d.ReadOnly())
+			await.Success(t, "the sessions on the former primary are closed", order)
+
 			proxy.Cut()
 			awaitReadiness(t, b, false)
 			proxy.Restore()
 			awaitReadiness(t, b, true)
-
-			dialecttest.OnConnections(t, db, 2, d.ReadOnly())
-			await.Success(t, "the sessions on the former primary are closed", order)
 		}
 		await.That(t, "the log has the cause", func() bool { return strings.Contains(log.String(), string(dialect.ReadOnly)) })
 	})

@@ -110,7 +110,7 @@ INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, han
 			t.Fatalf("%s has repaired %d sequences:\n%s", command, n, out)
 		}
 		if command == "check" {
-			wantText(t, out, "the sequences of seambus_outbox are behind", "the sequences of seambus_inbox are behind")
+			wantText(t, out, "the sequence of seambus_outbox is behind", "the sequence of seambus_inbox is behind")
 		}
 	}
 	if n, out := repaired("verify", "--repair", "--by", "kim", "--why", "restore"); n != 2 {

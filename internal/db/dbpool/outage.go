@@ -33,7 +33,6 @@ type Probe struct {
 	pool   *Pool
 	log    func() *slog.Logger
 	work   Work
-	used   atomic.Bool // see Used
 	shared *judge
 }
 
@@ -44,6 +43,10 @@ type judge struct {
 	asking chan struct{}          // has an element while a caller sends a request, or waits to send it
 	outage atomic.Pointer[outage] // nil while the server works
 	coming atomic.Pointer[answer] // of the next request
+
+	// See [Probe.Watch].
+	watching         chan struct{} // has an element while it runs
+	used, unanswered atomic.Bool
 
 	// See lost.go.
 	alarm     atomic.Pointer[alarm]
@@ -79,7 +82,7 @@ func NewProbe(db *sql.DB, d dialect.Dialect, log func() *slog.Logger, work Work)
 	of.mu.Lock()
 	defer of.mu.Unlock()
 	if p.shared = of.judge.Value(); p.shared == nil {
-		p.shared = &judge{asking: make(chan struct{}, 1), servers: servers{turn: make(chan struct{}, 1)}}
+		p.shared = &judge{asking: make(chan struct{}, 1), watching: make(chan struct{}, 1), servers: servers{turn: make(chan struct{}, 1)}}
 		p.shared.coming.Store(&answer{came: make(chan struct{})})
 		p.shared.alarm.Store(&alarm{raised: make(chan struct{})})
 		of.judge = weak.Make(p.shared)

@@ -67,8 +67,11 @@ func (s *probed) Ping(ctx context.Context) error {
 	return nil
 }
 
-func (s *probed) ExecContext(context.Context, string, []driver.NamedValue) (driver.Result, error) {
+func (s *probed) ExecContext(ctx context.Context, _ string, _ []driver.NamedValue) (driver.Result, error) {
 	switch s.statements.Add(1); {
+	case s.silent.Load():
+		<-ctx.Done()
+		return nil, ctx.Err()
 	case s.readOnly.Load():
 		return nil, errReadOnly
 	case s.revoked.Load():

@@ -127,6 +127,9 @@ func (p *Pool) clean(ctx context.Context, err error) {
 		if p.cleaning.TryLock() {
 			defer p.cleaning.Unlock()
 			p.closeIdle(ctx, true)
+			if p.conns.pgx != nil {
+				p.conns.pgx.Reset() // it also closes the busy ones when they return
+			}
 		}
 	case errors.Is(err, dialect.ErrNoAnswer):
 		if p.cleaning.TryLock() {

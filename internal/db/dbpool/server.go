@@ -3,6 +3,7 @@ package dbpool
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/safetext/errtext"
@@ -23,7 +24,11 @@ type servers struct {
 
 	turn             chan struct{} // has an element while a caller uses the fields below
 	server, unusable int64         // the latest one that was repaired, and the latest one that could not be
+	retryAt          time.Time     // on unusable
 }
+
+// Work waits for a repair, and a lock on one table may stop it. So it gets little time, and few tries.
+const repairPatience, repairPause = 2 * time.Second, 30 * time.Second
 
 // Serve has repair called whenever a probe of the pool finds another server, until leave is called. The
 // caller runs statements regularly, and reports their errors and their server to p.
@@ -58,7 +63,7 @@ func (p *Probe) lookAtServer(ctx context.Context) {
 }
 
 // Saw reports the [dialect.ServerID] that a statement has read. For another server than before, it returns
-// after the repairs. If they fail, the next call repeats them. The caller must not have a connection of the pool.
+// after the repairs. If they fail, a later call repeats them. The caller must not have a connection of the pool.
 func (p *Probe) Saw(ctx context.Context, server int64) {
 	if p == nil || server == 0 || p.pool.dialect.Name() != dialect.Postgres {
 		return
@@ -75,12 +80,19 @@ func (p *Probe) Saw(ctx context.Context, server int64) {
 		return
 	}
 	repaired, logged := true, s.unusable == server
+	if logged && time.Now().Before(s.retryAt) {
+		return
+	}
 	for _, r := range s.list() {
-		err := p.pool.Do(ctx, r.repair)
-		if err == nil {
+		short, cancel := context.WithTimeout(ctx, repairPatience)
+		err := r.repair(short)
+		if cancel(); err == nil {
 			continue
 		}
-		repaired, s.unusable = false, server
+		repaired = false
+		if ctx.Err() == nil { // otherwise the next caller tries at once
+			s.unusable, s.retryAt = server, time.Now().Add(repairPause)
+		}
 		if !logged && ctx.Err() == nil {
 			r.probe.log().WarnContext(ctx, "sequences of the new database server not repaired, trying again", "error", errtext.Clean(err))
 		}

@@ -107,9 +107,6 @@ func (p *Probe) Check(ctx context.Context) error {
 	if p == nil {
 		return nil
 	}
-	if !p.shared.hasRoles() {
-		p.Used()
-	}
 	err, o := p.Poll(ctx), p.shared.outage.Load()
 	switch trouble := dialect.TroubleOf(err); {
 	case trouble.HidesTable():
@@ -118,6 +115,23 @@ func (p *Probe) Check(ctx context.Context) error {
 		return fmt.Errorf("%w for %v: %w", stall.ErrStalled, time.Since(o.since).Round(time.Second), dialect.Explain(err))
 	}
 	return nil
+}
+
+// CheckWithoutWork is the health check of an outbox without a relay. lost is true only by the judge's verdict:
+// a ping also fails on a server that is slow or takes no more logins, while the program's transactions go on.
+func (p *Probe) CheckWithoutWork(ctx context.Context) (lost bool, err error) {
+	if p == nil {
+		return false, nil
+	}
+	if !p.shared.hasRoles() {
+		p.Used()
+	}
+	if err = p.ping(ctx); err == nil {
+		err = p.Check(ctx)
+		return err != nil, err
+	}
+	p.Used()
+	return p.Explains(ctx, err) || p.shared.unanswered.Load(), err
 }
 
 // watchEvery is how often [Probe.Watch] tries the work.
@@ -130,16 +144,22 @@ func (p *Probe) Watch(ctx context.Context) {
 	if p == nil {
 		return
 	}
+	s := p.shared
+	select {
+	case s.watching <- struct{}{}: // a second watch would take the statements of this one for use
+		defer func() { <-s.watching }()
+	case <-ctx.Done():
+	}
 	for usedSince, failing := p.pool.conns.watchUse(), false; ctx.Err() == nil; {
 		pause(ctx, watchEvery)
-		if used := p.used.Swap(false) || !p.shared.hasRoles() && usedSince(); !used || ctx.Err() != nil {
+		if used := s.used.Swap(false) || !s.hasRoles() && usedSince(); !used || ctx.Err() != nil {
 			continue
 		}
 		err := p.run(ctx, p.work.write) // it closes connections that are silent or read-only
-		trouble := dialect.TroubleOf(err)
-		bad := !p.WaitOut(ctx, err, nil) && (trouble == dialect.ReadOnly || trouble == dialect.Unanswered && p.silent(ctx))
+		s.unanswered.Store(dialect.TroubleOf(err) == dialect.Unanswered && p.Silent(ctx))
+		bad := !p.WaitOut(ctx, err, nil) && (dialect.TroubleOf(err) == dialect.ReadOnly || s.unanswered.Load())
 		if bad && !failing && ctx.Err() == nil {
-			p.log().WarnContext(ctx, "database refuses the outbox, bad connections closed", "why", string(trouble), "error", errtext.Clean(err))
+			p.log().WarnContext(ctx, "database refuses the outbox, bad connections closed", "why", string(dialect.TroubleOf(err)), "error", errtext.Clean(err))
 		}
 		usedSince, failing = p.pool.conns.watchUse(), bad
 	}
@@ -147,7 +167,7 @@ func (p *Probe) Watch(ctx context.Context) {
 
 // Used tells [Probe.Watch] that the program has used the database.
 func (p *Probe) Used() {
-	if p != nil && !p.used.Load() { // the usual case writes no shared memory
-		p.used.Store(true)
+	if p != nil && !p.shared.used.Load() { // the usual case writes no shared memory
+		p.shared.used.Store(true)
 	}
 }

@@ -126,7 +126,7 @@ func TestWatchTriesTheWorkOnlyWhileThePoolIsUsed(t *testing.T) {
 	const idleTime = 30 * time.Second
 	for name, use := range map[string]func(context.Context, *probed, *dbpool.Probe){
 		"records":      func(_ context.Context, _ *probed, p *dbpool.Probe) { p.Used() },
-		"health check": func(ctx context.Context, _ *probed, p *dbpool.Probe) { _ = p.Check(ctx) },
+		"health check": func(ctx context.Context, _ *probed, p *dbpool.Probe) { _, _ = p.CheckWithoutWork(ctx) },
 		"own requests": func(ctx context.Context, s *probed, _ *dbpool.Probe) { _ = s.db.PingContext(ctx) },
 	} {
 		withProbed(t, func(t *testing.T, s *probed) {
@@ -134,6 +134,7 @@ func TestWatchTriesTheWorkOnlyWhileThePoolIsUsed(t *testing.T) {
 			dbpool.Describe(s.db, dbpool.Settings{IdleTime: idleTime})
 			p := s.probe()
 			go p.Watch(t.Context())
+			go s.probe().Watch(t.Context())
 			for cycle := 1; cycle <= 2; cycle++ {
 				await.Virtual(2 * idleTime)
 				before := s.statements.Load() + s.pings.Load()
@@ -150,4 +151,31 @@ func TestWatchTriesTheWorkOnlyWhileThePoolIsUsed(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestFailedPingAloneIsNoLossForAProcessWithoutARelay(t *testing.T) {
+	t.Parallel()
+	withProbed(t, func(t *testing.T, s *probed) {
+		p := s.probe()
+		go p.Watch(t.Context())
+		lost := func() bool {
+			short, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			lost, _ := p.CheckWithoutWork(short)
+			return lost
+		}
+		for range 2 {
+			s.silent.Store(true)
+			if lost() {
+				t.Error("one slow ping is a loss")
+			}
+			if await.Virtual(time.Minute); !lost() {
+				t.Error("a server that stays silent is no loss")
+			}
+			s.silent.Store(false)
+			if await.Virtual(time.Minute); lost() {
+				t.Error("the loss has not ended")
+			}
+		}
+	})
 }

@@ -28,21 +28,20 @@ WHERE last > CASE WHEN has_sequence_privilege(numbers, 'SELECT') THEN coalesce(p
 
 // RepairSequences makes sure that new rows of each table get numbers that are free.
 func (d Schema) RepairSequences(ctx context.Context, db *sql.DB, set, prefix string) error {
-	behind, err := d.SequencesBehind(ctx, db, set, prefix)
-	for _, table := range behind {
+	return d.EachSequenceBehind(ctx, db, set, prefix, func(table string) error {
 		if err := d.repairSequence(ctx, db, prefix, table); err != nil {
 			return fmt.Errorf("the numbers of new rows in %s are taken: %w: %w", table, ErrSchema, err)
 		}
-	}
-	return err
+		return nil
+	})
 }
 
-// SequencesBehind returns the tables whose next numbers may be taken. It changes nothing. It ignores
-// tables that the user may not read: a service needs no right to the audit, and a process that only
+// EachSequenceBehind calls fn for each table whose next numbers may be taken, the most important one first.
+// It ignores tables that the user may not read: a service needs no right to the audit, and a process that only
 // records needs only the right to insert.
-func (d Schema) SequencesBehind(ctx context.Context, db *sql.DB, set, prefix string) (tables []string, _ error) {
+func (d Schema) EachSequenceBehind(ctx context.Context, db *sql.DB, set, prefix string, fn func(table string) error) error {
 	if d.Name() != dialect.Postgres {
-		return nil, nil // the other databases derive the next number from the rows
+		return nil // the other databases derive the next number from the rows
 	}
 	for _, table := range numbered[set] {
 		var behind, mayRepair bool
@@ -50,14 +49,16 @@ func (d Schema) SequencesBehind(ctx context.Context, db *sql.DB, set, prefix str
 		switch table = dialect.Prefixed(table, prefix); {
 		case dialect.TroubleOf(err).HidesTable(): // a later migration creates the table
 		case err != nil:
-			return nil, fmt.Errorf("read the numbers of the rows in %s: %w", table, err)
+			return fmt.Errorf("read the numbers of the rows in %s: %w", table, err)
 		case behind && !mayRepair:
-			return nil, fmt.Errorf("the numbers of new rows in %s are taken, and the user may not update its sequence: %w: %s", table, ErrSchema, grantRights)
+			return fmt.Errorf("the numbers of new rows in %s are taken, and the user may not update its sequence: %w: %s", table, ErrSchema, grantRights)
 		case behind:
-			tables = append(tables, table)
+			if err := fn(table); err != nil {
+				return err
+			}
 		}
 	}
-	return tables, nil
+	return nil
 }
 
 // repairSequence runs in one process at a time. Otherwise a second process could set the sequence

@@ -20,7 +20,7 @@ type Link struct {
 	// WatchDatabase and CheckDatabase do for a bus without the relay what a relay's statements do: they notice
 	// a database that refuses the outbox. WatchDatabase returns when ctx ends, or earlier.
 	WatchDatabase func(ctx context.Context)
-	CheckDatabase func(ctx context.Context) error
+	CheckDatabase func(ctx context.Context) (lost bool, err error)
 	// Wake wakes the relay of this process.
 	Wake func()
 	// Began and Ended report a transaction, so that its commit wakes only the relays of its events. tx is
