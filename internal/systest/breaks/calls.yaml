@@ -42,8 +42,8 @@
 
 - promise: During an outage of the database, an event stays with the result of its call.
   file: bus/internal/dispatch/steps.go
-  old: if !consume.IsUncounted(err) || ctx.Err() != nil ||
-  new: if true ||
+  old: if !mayWait {
+  new: if !mayWait || true {
   package: bus
   test: TestResultWaitsInItsDeliveryForTheDatabase/postgres
   level: all

@@ -57,8 +57,8 @@
 
 - promise: On a real broker, a first step is not repeated after the database was cut.
   file: bus/internal/dispatch/steps.go
-  old: err := c.transact(msg)
-  new: err := c.transact(msg); if err != nil { state.Called = nil; return err }
+  old: err := transact(msg)
+  new: err := transact(msg); if err != nil { state.Called = nil; return err }
   package: internal/systest/scenarios
   test: TestCallsHoldNoConnection/NATS
   level: all

@@ -1,7 +1,7 @@
 - promise: The simulation finds a call of Writes for an event that is not new.
   file: bus/internal/dispatch/steps.go
-  old: "return g.add(msg)"
-  new: "_ = c.callAll(consume.WithTransaction(ctx, new(consume.Transaction)), msgs, 1, func(int) {}); return g.add(msg)"
+  old: "return c.storeResult(msg, g.add)"
+  new: "_ = c.callAll(consume.WithTransaction(ctx, new(consume.Transaction)), msgs, 1, func(int) {}); return c.storeResult(msg, g.add)"
   package: internal/systest/simulation
   test: TestArrangedHistoriesKeepThePromises/writes
   level: all
