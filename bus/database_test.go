@@ -46,13 +46,13 @@ func TestProcessWithoutARelayNoticesTheTroubleOfItsDatabase(t *testing.T) {
 		for range 2 {
 			dialecttest.OnConnections(t, db, 2, d.ReadOnly())
 			await.Success(t, "the sessions on the former primary are closed", order)
+			await.That(t, "the log has the cause", func() bool { return strings.Contains(log.String(), string(dialect.ReadOnly)) })
 
 			proxy.Cut()
 			awaitReadiness(t, b, false)
 			proxy.Restore()
 			awaitReadiness(t, b, true)
 		}
-		await.That(t, "the log has the cause", func() bool { return strings.Contains(log.String(), string(dialect.ReadOnly)) })
 	})
 }
 

@@ -224,6 +224,8 @@ func TestEachRunbookIsFollowed(t *testing.T) {
 	without := map[string]string{
 		"Use the console":                 "it redrives as the command does",
 		"Use your own migration tool":     "internal/systest/migrationtools follows it",
+		"Upgrade the database's server":   "it needs two servers: package bus tests the repair of sequences on another one",
+		"An unknown schema version":       "its steps are a pause, a deployment and a redrive, which have their own runbooks",
 		"Practise failures":               "a drill has its own database and broker",
 		"A process has lost its database": "it needs a database server: the uneven scenario of internal/systest/scenarios follows it",
 	}

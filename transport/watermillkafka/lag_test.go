@@ -90,6 +90,8 @@ func TestAgeIsThatOfTheOldestPartition(t *testing.T) {
 	s := settings(t)
 	tr, topic := wmtest.Open(t, s, transport.Needs{}), s.Prefix+wmtest.Topic
 	wmtest.Must(t, tr.Publisher().Publish(wmtest.Topic, wmtest.Event("a1")))
+	_, messages := wmtest.Join(t, tr)
+	wmtest.Next(t, messages, "a1").Ack()
 	client, err := kgo.NewClient(kgo.SeedBrokers(s.Brokers...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	wmtest.Must(t, err)
 	defer client.Close()
