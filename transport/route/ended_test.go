@@ -241,12 +241,12 @@ func TestEndsAreNotedOnlyDuringAChange(t *testing.T) {
 		notes(0)
 		s.consume(s.routed(aToB))
 		s.produce("shop", s.routed(aToB))
-		notes(2)
+		notes(1) // the other copy has used its note up
 		s.produce("shop", s.routed(onB))
 		await.Virtual(45 * time.Second)
-		notes(3)
+		notes(2)
 		await.Virtual(10 * time.Second)
-		notes(3)
+		notes(2)
 	})
 }
 
