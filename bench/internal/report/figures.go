@@ -58,39 +58,27 @@ const (
 
 // figures has the names by which the templates in pages, the targets and the chart ask for a figure.
 var figures = withDistance(withReplicas(withRiver(map[string]figure{
-	"delay":           delay(ours, frame.P50),
-	"delay.river":     delay(river, frame.P50),
-	"delay.p99":       delay(ours, frame.P99),
-	"delay.p99.river": delay(river, frame.P99),
+	"delay":       delay(ours, frame.P50),
+	"delay.river": delay(river, frame.P50),
+	"delay.p99":   delay(ours, frame.P99),
 
 	"beside 7":  rate("ordinary-neighbours", "beside 7").over("alone"),
 	"beside 99": rate("ordinary-neighbours", "beside 99").over("alone"),
 
-	"idle.connections":  {experiment: "ordinary-idle", side: ours, metric: "connections, empty"},
-	"idle.transactions": {experiment: "ordinary-idle", side: ours, metric: "transactions/s, full"},
-	"idle.blocks":       {experiment: "ordinary-idle", side: ours, metric: "blocks, full by empty"},
+	"idle.connections": {experiment: "ordinary-idle", side: ours, metric: "connections, empty"},
+	"idle.blocks":      {experiment: "ordinary-idle", side: ours, metric: "blocks, full by empty"},
 
-	"disk.outbox": {experiment: "wholepath", side: ours, metric: "outbox B/event"},
-	"disk.log":    {experiment: "wholepath", side: ours, metric: "log B/event"},
-	"disk.inbox":  {experiment: "wholepath", side: ours, metric: "inbox B/event"},
-	"disk":        {experiment: "wholepath", side: ours, metric: "GB at 10 events/s"},
+	"disk": {experiment: "wholepath", side: ours, metric: "GB at 10 events/s"},
 
 	"mariadb.handle": rate("wholepath-mariadb", ours),
 	"mariadb.each":   rate("wholepath-mariadb", oursEach),
 
-	"kafka.handle":           rate("wholepath-kafka", ours),
-	"kafka.writes":           rate("wholepath-kafka", oursWrites),
 	"kafka.handle/watermill": rate("wholepath-kafka", ours).over("watermill"),
 	"kafka.writes/watermill": rate("wholepath-kafka", oursWrites).over("watermill"),
 
-	"calls.call":        rate("wholepath-calls", oursCall),
-	"calls.handle":      rate("wholepath-calls", ours),
-	"calls.river":       rate("wholepath-calls", river),
 	"calls.call/handle": rate("wholepath-calls", oursCall).over(ours),
 	"calls.call/river":  rate("wholepath-calls", oursCall).over(river),
 	"calls.cpu.call":    {experiment: "wholepath-calls", side: oursCall, metric: frame.SessionCPU},
-	"calls.cpu.handle":  {experiment: "wholepath-calls", side: ours, metric: frame.SessionCPU},
-	"calls.cpu.river":   {experiment: "wholepath-calls", side: river, metric: frame.SessionCPU},
 
 	"writes/river SQL": rate("wholepath", oursWrites).over(riverSQL),
 	"river SQL/writes": rate("wholepath", riverSQL).over(oursWrites),
@@ -100,33 +88,16 @@ var figures = withDistance(withReplicas(withRiver(map[string]figure{
 	"trips.river":     {experiment: "wholepath", side: river, metric: frame.Trips},
 	"trips.river SQL": {experiment: "wholepath", side: riverSQL, metric: frame.Trips},
 
-	"far.delay.writes":   {experiment: "wholepath-far", side: oursWrites, metric: frame.Delay},
-	"far.delay.river":    {experiment: "wholepath-far", side: river, metric: frame.Delay},
-	"backlog.each/river": rate("backlog", oursEach).over(river),
-
-	"wal":           {experiment: "wholepath", side: ours, metric: "WAL B/event"},
-	"kafka.wal":     {experiment: "wholepath-kafka", side: ours, metric: "WAL B/event"},
 	"mariadb.trips": {experiment: "roundtrips", side: ours, metric: "round trips"},
 
 	"snapshot.old/none": {experiment: "snapshot", side: "old snapshot", by: "no snapshot", metric: "blocks/s"},
-	"snapshot.none":     {experiment: "snapshot", side: "no snapshot", metric: "blocks/s"},
 
 	"quiet.writes/handle": quiet(oursWrites, frame.P50).over("seambus, Send and Handle"),
-	"quiet.writes":        quiet(oursWrites, frame.P50),
-	"quiet.handle":        quiet(ours, frame.P50),
-	"quiet.river":         quiet(riverQuiet, frame.P50),
-	"quiet.trips.writes":  quiet(oursWrites, frame.Trips),
 	"quiet.trips.handle":  quiet(ours, frame.Trips),
-	"quiet.trips.river":   quiet(riverQuiet, frame.Trips),
-	"quiet.cpu.writes":    quiet(oursWrites, frame.SessionCPU),
 	"quiet.cpu.handle":    quiet(ours, frame.SessionCPU),
-	"quiet.cpu.river":     quiet(riverQuiet, frame.SessionCPU),
 
-	"watch.watcher":         {experiment: "watch-latency", side: "watcher", metric: frame.P50},
-	"watch.handler":         {experiment: "watch-latency", side: "handler", metric: frame.P50},
 	"watch.watcher/handler": {experiment: "watch-latency", side: "watcher", by: "handler", metric: frame.P50},
 	"watch.added":           {experiment: "watch-idle", side: ours, metric: "added round trips/s"},
-	"watch.alone":           {experiment: "watch-idle", side: ours, metric: "round trips/s with only a watcher"},
 })))
 
 // withDistance adds the figures of the experiments with a distant broker, such as "distant.SQS/watermill".

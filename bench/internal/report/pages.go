@@ -79,8 +79,6 @@ func (r *Report) fill(name string) (text string, shown []figure, err error) {
 		"whole":  show(func(v frame.Spread) string { return fmt.Sprintf("%.0f", v.Median) }),
 		"tenths": show(func(v frame.Spread) string { return fmt.Sprintf("%.1f", v.Median) }),
 		"speed":  show(speed),
-		"added":  show(added),
-		"times":  show(times),
 	}).ParseFS(templates, "pages/"+name)
 	if err != nil {
 		return "", nil, err
@@ -88,22 +86,6 @@ func (r *Report) fill(name string) (text string, shown []figure, err error) {
 	var out bytes.Buffer
 	err = t.Execute(&out, r)
 	return out.String(), shown, err
-}
-
-// added says a number of further round trips a second in words.
-func added(trips frame.Spread) string {
-	if trips.Median < 0.05 {
-		return "no round trips"
-	}
-	return fmt.Sprintf("%.1f round trips a second", trips.Median)
-}
-
-// times says a ratio of two counts in words.
-func times(ratio frame.Spread) string {
-	if text := fmt.Sprintf("%.1f", ratio.Median); text != "1.0" {
-		return text + " times as many"
-	}
-	return "the same number"
 }
 
 // speed says a ratio of two rates in words. Two runs of the same code can differ by a tenth.

@@ -67,15 +67,22 @@ func TestReadmeSaysInWordsWhichSideIsFaster(t *testing.T) {
 	}
 }
 
-func TestAPageUsesEachExperiment(t *testing.T) {
+func allTargets() []target {
+	return slices.Concat(ordinaryTargets(), headline(), distantTargets(), otherTargets())
+}
+
+func TestAPageOrTheReportsSummaryUsesEachExperiment(t *testing.T) {
 	t.Parallel()
 	var shown []figure
+	for _, target := range allTargets() {
+		shown = append(shown, target.figure)
+	}
 	for page := range pages {
 		shown = append(shown, shownBy(t, page)...)
 	}
 	for _, e := range experiments.All() {
 		if !slices.ContainsFunc(shown, func(f figure) bool { return f.experiment == e.Name }) {
-			t.Errorf("no page shows a figure of %s: use it or remove it", e.Name)
+			t.Errorf("no page or target shows a figure of %s: add a row to targets_list.go, or remove the experiment", e.Name)
 		}
 	}
 }
@@ -103,7 +110,7 @@ func TestFiguresNameExistingSides(t *testing.T) {
 	for name, f := range figures {
 		check(name, f)
 	}
-	for _, target := range slices.Concat(ordinaryTargets(), headline(), distantTargets(), otherTargets()) {
+	for _, target := range allTargets() {
 		check(target.text, target.figure)
 	}
 }
