@@ -33,7 +33,14 @@ import (
 // [Inbox.Run] stores whether a plain router replays. If it does not, redrives, repairs and backfills
 // refuse its group. Without Run they only warn.
 //
-// In a plain router, each handler of a topic needs a Replay for its own group.
+// In a plain router, each handler of a topic needs a Replay for its own group, and a second handler
+// that reads from it. That handler must not return messages; record them in an outbox instead.
+//
+//	replay, err := in.Replay(transport.SubscriberConfig{Group: "kitchen"})
+//	router.AddMiddleware(in.Middleware("kitchen"))
+//	router.AddConsumerHandler("serve", "orders", subscriber, serve)
+//	router.AddConsumerHandler("serve-stored", "orders", replay, serve)
+//	go in.Run(ctx)
 func (in *Inbox) Replay(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
 	if in == nil {
 		return nil, fmt.Errorf("inbox: replay: %w", nilcheck.ErrInbox)
