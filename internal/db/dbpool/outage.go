@@ -47,6 +47,7 @@ type judge struct {
 	// See [Probe.Watch].
 	watching         chan struct{} // has an element while it runs
 	used, unanswered atomic.Bool
+	refusal          atomic.Pointer[error] // see [Probe.Failed]
 
 	// See lost.go.
 	alarm     atomic.Pointer[alarm]

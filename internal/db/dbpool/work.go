@@ -156,6 +156,10 @@ func (p *Probe) Watch(ctx context.Context) {
 			continue
 		}
 		err := p.run(ctx, p.work.write) // it closes connections that are silent or read-only
+		if refusal := s.refusal.Swap(nil); refusal != nil && err == nil { // the statement may have got a new connection
+			err = *refusal
+			p.pool.clean(ctx, err)
+		}
 		s.unanswered.Store(dialect.TroubleOf(err) == dialect.Unanswered && p.Silent(ctx))
 		bad := !p.WaitOut(ctx, err, nil) && (dialect.TroubleOf(err) == dialect.ReadOnly || s.unanswered.Load())
 		if bad && !failing && ctx.Err() == nil {
@@ -169,5 +173,14 @@ func (p *Probe) Watch(ctx context.Context) {
 func (p *Probe) Used() {
 	if p != nil && !p.shared.used.Load() { // the usual case writes no shared memory
 		p.shared.used.Store(true)
+	}
+}
+
+// Failed gives [Probe.Watch] the error of a statement in the program's transaction. That connection is busy
+// when the idle ones are closed, so it may be the only one left on a former primary.
+func (p *Probe) Failed(err error) {
+	if p != nil && dialect.TroubleOf(err) == dialect.ReadOnly {
+		p.shared.refusal.Store(&err)
+		p.Used()
 	}
 }

@@ -153,6 +153,26 @@ func TestWatchTriesTheWorkOnlyWhileThePoolIsUsed(t *testing.T) {
 	}
 }
 
+func TestWatchReportsAReadOnlySessionThatOnlyTheProgramGets(t *testing.T) {
+	t.Parallel()
+	withProbed(t, func(t *testing.T, s *probed) {
+		p := s.probe()
+		go p.Watch(t.Context())
+		for cycle := 1; cycle <= 2; cycle++ {
+			p.Failed(errDenied)
+			p.Used()
+			await.Virtual(10 * time.Second)
+			s.wantLines(t, "bad connections closed", cycle-1)
+			for range 3 {
+				p.Failed(errReadOnly)
+				await.Virtual(10 * time.Second)
+			}
+			s.wantLines(t, "bad connections closed", cycle)
+		}
+		s.wantLines(t, "database unavailable", 0)
+	})
+}
+
 func TestFailedPingAloneIsNoLossForAProcessWithoutARelay(t *testing.T) {
 	t.Parallel()
 	withProbed(t, func(t *testing.T, s *probed) {
