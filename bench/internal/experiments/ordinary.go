@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/pgxdb"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
@@ -36,9 +37,11 @@ type service struct {
 	program string // that the replicas run; default: this one
 }
 
+const transportSQL = "{sql: {migrate: true}}"
+
 const serviceFile = `version: 1
 service: shop
-transport: {sql: {migrate: true}}
+transport: %s
 databases: {main: {url: %q}}
 outboxes: {default: {migrate: true}}
 inbox: {migrate: true}
@@ -48,7 +51,7 @@ func (v service) start(ctx context.Context, s *shop) (path, error) {
 	if v.River {
 		return viaRiver{once: idWithBegin, defaults: true}.start(ctx, s)
 	}
-	app, err := openApp(ctx, s.d)
+	app, err := openApp(ctx, s.d, transportSQL)
 	if err != nil {
 		return path{}, err
 	}
@@ -70,18 +73,32 @@ func (v service) start(ctx context.Context, s *shop) (path, error) {
 }
 
 // openApp opens Seambus as the guide recommends.
-func openApp(ctx context.Context, d *stand.Database) (*seambus.App, error) {
+func openApp(ctx context.Context, d *stand.Database, transport string, opts ...config.Option) (*seambus.App, error) {
 	file, err := os.CreateTemp("", "seambus-*.yaml")
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = os.Remove(file.Name()) }()
-	_, err = fmt.Fprintf(file, serviceFile, d.DSN)
+	_, err = fmt.Fprintf(file, serviceFile, transport, d.DSN)
 	if err := errors.Join(err, file.Close()); err != nil {
 		return nil, err
 	}
 	pools := pgxdb.WithPools(func(c *pgxpool.Config) { d.UseLink(c.ConnConfig) })
-	return seambus.Open(ctx, file.Name(), config.WithDrivers(sqllog.Driver), pools, config.WithEnvironment(nil))
+	opts = append(opts, config.WithDrivers(sqllog.Driver, kafka.Driver), pools, config.WithEnvironment(nil))
+	return seambus.Open(ctx, file.Name(), opts...)
+}
+
+// publishWith runs a service without handlers while publish runs.
+func publishWith(ctx context.Context, d *stand.Database, transport string, publish func(*seambus.App) error) error {
+	app, err := openApp(ctx, d, transport, config.WithoutHandlers())
+	if err != nil {
+		return err
+	}
+	running := stand.Start(ctx, app.Run)
+	if err := running.Await(app.Bus().Ready()); err != nil {
+		return err
+	}
+	return errors.Join(publish(app), running.Stop())
 }
 
 // install creates all tables of the service, and sends one event through them. It leaves no order.

@@ -63,10 +63,11 @@ func (r role) start(ctx context.Context, d *stand.Database, called func(placed))
 	}
 }
 
-// replicaPlan describes a process. If Service is set, Role has no effect.
+// replicaPlan describes a process. If Service or Reader is set, Role has no effect.
 type replicaPlan struct {
 	Role    role     `json:"role"`
 	Service *service `json:"service"`
+	Reader  *reader  `json:"reader"`
 	DSN     string   `json:"dsn"`
 
 	program string // default: this one
@@ -74,6 +75,9 @@ type replicaPlan struct {
 
 func (p replicaPlan) start(ctx context.Context, link *stand.Link, called func(n int)) (path, error) {
 	d := &stand.Database{Service: frame.Postgres, DSN: p.DSN, Link: link}
+	if p.Reader != nil {
+		return p.Reader.start(ctx, d, called)
+	}
 	if p.Service == nil {
 		_, stop, err := p.Role.start(ctx, d, func(e placed) { called(e.N) })
 		return path{stop: stop}, err
@@ -97,9 +101,10 @@ type usage struct {
 
 // journal is what a process has done.
 type journal struct {
-	Calls   []call `json:"calls"`
-	Commits []call `json:"commits"`
-	Used    usage  `json:"used"`
+	Calls   []call  `json:"calls"`
+	Commits []call  `json:"commits"`
+	Used    usage   `json:"used"`
+	PeakMiB float64 `json:"peak"` // of resident memory
 }
 
 // Replica runs one process of a service until its input ends. Each list of orders in the input starts
@@ -144,6 +149,7 @@ func Replica(ctx context.Context, text string) error {
 		} else if err = placing.Wait(); err == nil {
 			mu.Lock()
 			done.Used = usage{link.Trips(), frame.ProcessCPU()}
+			done.PeakMiB, _ = frame.PeakMiB()
 			err = json.NewEncoder(os.Stdout).Encode(done)
 			done = journal{}
 			mu.Unlock()
@@ -196,7 +202,7 @@ func (all replicas) update() error {
 		if err != nil {
 			return fmt.Errorf("process %d: %w", i, err)
 		}
-		r.done = journal{append(r.done.Calls, news.Calls...), append(r.done.Commits, news.Commits...), news.Used}
+		r.done = journal{append(r.done.Calls, news.Calls...), append(r.done.Commits, news.Commits...), news.Used, news.PeakMiB}
 	}
 	return nil
 }

@@ -111,24 +111,32 @@ func execWith(ctx context.Context, tx pgx.Tx) txExec {
 	}
 }
 
-func (v viaRiver) start(ctx context.Context, s *shop) (path, error) {
+// open creates the tables and the client, and starts no worker. The caller closes the pool.
+func (v viaRiver) open(ctx context.Context, s *shop) (*jobQueue, error) {
 	pool, err := stand.RiverPool(ctx, s.d, s.poolSize())
 	if err != nil {
-		return path{}, err
+		return nil, err
 	}
 	workers := river.NewWorkers()
 	river.AddWorker(workers, river.WorkFunc(func(ctx context.Context, job *river.Job[placed]) error { return v.once(ctx, pool, s, job) }))
 	client, clientErr := river.NewClient(riverpgxv5.New(pool), v.config(workers))
 	_, err = pool.Exec(ctx, `CREATE TABLE IF NOT EXISTS handled (id bigint PRIMARY KEY)`)
-	err = errors.Join(clientErr, err)
-	if err == nil {
-		err = client.Start(ctx)
-	}
-	if err != nil {
+	if err := errors.Join(clientErr, err); err != nil {
 		pool.Close()
+		return nil, err
+	}
+	return &jobQueue{shop: s, pool: pool, client: client, stop: func() error { return client.Stop(ctx) }}, nil
+}
+
+func (v viaRiver) start(ctx context.Context, s *shop) (path, error) {
+	q, err := v.open(ctx, s)
+	if err != nil {
 		return path{}, err
 	}
-	q := &jobQueue{shop: s, pool: pool, client: client, stop: func() error { return client.Stop(ctx) }}
+	if err := q.resume(ctx); err != nil {
+		q.pool.Close()
+		return path{}, err
+	}
 	place := q.place
 	if v.bySQL {
 		place = q.placeBySQL
@@ -136,7 +144,7 @@ func (v viaRiver) start(ctx context.Context, s *shop) (path, error) {
 	return path{
 		halves: q,
 		place:  func(e placed) error { return place(ctx, e) },
-		stop:   func() error { defer pool.Close(); return q.pause() },
+		stop:   func() error { defer q.pool.Close(); return q.pause() },
 	}, nil
 }
 

@@ -45,7 +45,7 @@ func (m *Meter) Stop(n int) Sample {
 		CPU:    float64(cpu.Nanoseconds()) / 1e3 / events,
 		Allocs: float64(after.Mallocs-m.memory.Mallocs) / events,
 	}
-	if rss, ok := memoryMiB("VmHWM:"); ok {
+	if rss, ok := PeakMiB(); ok {
 		s[RSS] = rss
 	}
 	return s
@@ -66,8 +66,8 @@ func ProcessCPU() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// memoryMiB returns a field of this process's status.
-func memoryMiB(field string) (float64, bool) {
+// PeakMiB returns the largest resident size that this process has had (Linux).
+func PeakMiB() (float64, bool) {
 	f, err := os.Open("/proc/self/status")
 	if err != nil {
 		return 0, false
@@ -75,7 +75,7 @@ func memoryMiB(field string) (float64, bool) {
 	defer func() { _ = f.Close() }()
 	lines := bufio.NewScanner(f)
 	for lines.Scan() {
-		if rest, ok := strings.CutPrefix(lines.Text(), field); ok {
+		if rest, ok := strings.CutPrefix(lines.Text(), "VmHWM:"); ok {
 			kib, err := strconv.ParseFloat(strings.TrimSuffix(strings.TrimSpace(rest), " kB"), 64)
 			return kib / 1024, err == nil
 		}

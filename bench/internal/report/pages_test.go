@@ -68,7 +68,7 @@ func TestReadmeSaysInWordsWhichSideIsFaster(t *testing.T) {
 }
 
 func allTargets() []target {
-	return slices.Concat(ordinaryTargets(), headline(), distantTargets(), otherTargets())
+	return slices.Concat(ordinaryTargets(), headline(), distantTargets(), backlogTargets(), otherTargets())
 }
 
 func TestAPageOrTheReportsSummaryUsesEachExperiment(t *testing.T) {

@@ -88,6 +88,7 @@ func (r *Report) markdown() []byte {
 	verdictTable(&md, "An ordinary service", r.judge(ordinaryTargets()))
 	verdictTable(&md, "One process beside River", r.judge(headline()))
 	verdictTable(&md, "A broker that is 20 ms away", r.judge(distantTargets()))
+	verdictTable(&md, "Behind a backlog", r.judge(backlogTargets()))
 	verdictTable(&md, "Other brokers, databases and workloads", r.judge(otherTargets()))
 	r.machine(&md)
 	for _, e := range r.Experiments {

@@ -1,5 +1,7 @@
 package report
 
+import "github.com/seambus/seambus/bench/internal/frame"
+
 // ordinaryTargets returns the targets of a service with replicas, many subscriptions and full tables.
 func ordinaryTargets() []target {
 	return []target{
@@ -66,5 +68,22 @@ func otherTargets() []target {
 		{text: "Processor time with these calls, `Call` relative to River", figure: figures["calls.cpu.call"].over(river)},
 		{text: "Median delay of a watcher in ten processes at 25 events/s, relative to a handler", figure: figures["watch.watcher/handler"], most: 2},
 		{text: "Round trips a second that an idle watcher and its group add to a process with a handler", figure: figures["watch.added"], most: 1},
+	}
+}
+
+// backlogTargets returns the targets of a consumer behind a backlog.
+func backlogTargets() []target {
+	peak := func(side string) figure { return figure{experiment: "backlog-memory", side: side, metric: frame.RSS} }
+	return []target{
+		{text: "Peak memory behind 20,000 events of 20 kB on `sql`, MiB", figure: peak("seambus, sql, large"), most: 160},
+		{text: "The same relative to River", figure: peak("seambus, sql, large").over("river, large")},
+		{text: "The same on Kafka, MiB", figure: peak("seambus, Kafka, large"), most: 160},
+		{text: "The same relative to Watermill", figure: peak("seambus, Kafka, large").over("watermill, large")},
+		{text: "Peak memory of eight groups behind 32,000 events of 500 bytes on `sql`, MiB", figure: peak("seambus, sql, small"), most: 160},
+		{text: "The same relative to River", figure: peak("seambus, sql, small").over("river, small")},
+		{text: "The same on Kafka, MiB", figure: peak("seambus, Kafka, small"), most: 160},
+		{text: "The same relative to Watermill", figure: peak("seambus, Kafka, small").over("watermill, small")},
+		{text: "A saga's rate on a backlog, relative to `Handle`", figure: rate("backlog-saga", "saga").over("Handle"), least: 0.75},
+		{text: "The same with a deadline for each instance", figure: rate("backlog-saga", "saga with deadlines").over("Handle"), least: 0.5},
 	}
 }
