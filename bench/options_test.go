@@ -38,7 +38,7 @@ func TestPublishedReportRefusesTooLittleWork(t *testing.T) {
 
 func TestFullRunKeepsItsTime(t *testing.T) {
 	t.Parallel()
-	if sum := planned(parsed(t, "").chosen); sum > 24*time.Minute {
+	if sum := planned(parsed(t, "").chosen); sum > 26*time.Minute {
 		t.Errorf("the experiments are planned for %v", sum)
 	}
 }

@@ -33,8 +33,8 @@ func All() []frame.Experiment {
 		plan(wholePathMariaDB(), 3, 25),
 		plan(roundTrips(), 1, 1),
 		plan(watchLatency(), 3, 25),
-		plan(backlogSaga(), 5, 70),
-		plan(backlogMemory(), 1, 140),
+		plan(backlogSaga(), 5, 50),
+		plan(backlogMemory(), 1, 100),
 		plan(ordinaryIdle(), 1, 195), // after all rates, because the server writes its large table for a long time
 		plan(watchIdle(), 1, 18),
 		plan(oldSnapshot(), 1, 18),

@@ -31,14 +31,14 @@ func backlogMemory() frame.Experiment {
 		Name:     "backlog-memory",
 		Question: "How much memory does a consumer need that starts behind a backlog?",
 		How: "\"Large\" is 20,000 events of 20 kB for one group, and \"small\" is 32,000 events of 500 bytes for each of eight groups. They have " +
-			"1,024 keys. A new process works on the backlog for 10 seconds after its first call, with handlers that sleep for 20 ms. The figure is the " +
+			"1,024 keys. A new process works on the backlog for 6 seconds after its first call, with handlers that sleep for 20 ms. The figure is the " +
 			"peak resident size of this process, which links all sides. Seambus is opened as in \"ordinary-delay\". River has its defaults, one " +
 			"queue with 100 workers, and a job for each group. The topic on Kafka has 12 partitions. Watermill handles one event of a partition " +
 			"at a time, and has no database. A side need not finish the backlog, so the check is only that no event comes twice.",
 		Needs:  []string{frame.Postgres},
 		Metric: frame.RSS,
 		Cases: func(size frame.Size) []frame.Case {
-			length := frame.Of(size, 0, 5*time.Second, 10*time.Second, time.Minute)
+			length := frame.Of(size, 0, 3*time.Second, 6*time.Second, time.Minute)
 			var cases []frame.Case
 			for _, w := range []waiting{
 				{name: "large", events: frame.Of(size, 20, 20_000, 20_000), bytes: 20_000, groups: 1, length: length},
@@ -179,7 +179,8 @@ func (r reader) start(ctx context.Context, d *stand.Database, called func(n int)
 	switch {
 	case r.River:
 		work := func(_ context.Context, _ *pgxpool.Pool, _ *shop, job *river.Job[placed]) error {
-			return handle(job.Args)
+			handle(job.Args)
+			return nil
 		}
 		return viaRiver{once: work, defaults: true}.start(ctx, &shop{load: load{pool: defaultPool}, d: d})
 	case r.Watermill != nil:
@@ -190,13 +191,16 @@ func (r reader) start(ctx context.Context, d *stand.Database, called func(n int)
 		return path{}, err
 	}
 	for g := range r.Groups {
-		bus.Handle(app.Bus(), ordersTopic, fmt.Sprint("billing", g, r.Group), func(_ context.Context, e placed) error { return handle(e.of(g)) })
+		bus.Handle(app.Bus(), ordersTopic, fmt.Sprint("billing", g, r.Group), func(_ context.Context, e placed) error {
+			handle(e.of(g))
+			return nil
+		})
 	}
 	running := stand.Start(ctx, app.Run)
 	return path{stop: running.Stop}, running.Await(app.Bus().Ready())
 }
 
-func (r reader) withWatermill(ctx context.Context, handle func(placed) error) (path, error) {
+func (r reader) withWatermill(ctx context.Context, handle func(placed)) (path, error) {
 	router, err := message.NewRouter(message.RouterConfig{}, watermill.NopLogger{})
 	if err != nil {
 		return path{}, err
@@ -211,7 +215,8 @@ func (r reader) withWatermill(ctx context.Context, handle func(placed) error) (p
 			if err := json.Unmarshal(m.Payload, &e); err != nil { //nolint:musttag // the other sides use these names too
 				return err
 			}
-			return handle(e.of(g))
+			handle(e.of(g))
+			return nil
 		})
 	}
 	return path{stop: runRouter(ctx, router)}, nil

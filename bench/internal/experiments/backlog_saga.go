@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/seambus/seambus"
@@ -40,7 +41,7 @@ func backlogSaga() frame.Experiment {
 type step struct{ Order int }
 
 // PartitionKey returns the order.
-func (s step) PartitionKey() string { return fmt.Sprint(s.Order) }
+func (s step) PartitionKey() string { return strconv.Itoa(s.Order) }
 
 type (
 	opened struct{ step }
