@@ -155,7 +155,7 @@ func (p *Probe) Watch(ctx context.Context) {
 		if used := s.used.Swap(false) || !s.hasRoles() && usedSince(); !used || ctx.Err() != nil {
 			continue
 		}
-		err := p.run(ctx, p.work.write) // it closes connections that are silent or read-only
+		err := p.run(ctx, p.work.write)                                   // it closes connections that are silent or read-only
 		if refusal := s.refusal.Swap(nil); refusal != nil && err == nil { // the statement may have got a new connection
 			err = *refusal
 			p.pool.clean(ctx, err)
