@@ -37,7 +37,7 @@ func (c *Config) checkCertificates(d *decoder, name string) {
 		return
 	}
 	bad := func(text, remedy string) { c.wrong(d, text, remedy, "databases", name, "url") }
-	if db.logins.registerTLS == nil {
+	if db.logins.registerTLS == nil && c.in().kit == nil {
 		bad("names certificate files, which this program cannot give to the driver", "pass config.WithMySQLCertificates(mysql.RegisterTLSConfig) to config.Load")
 	}
 	if (files[1] == "") != (files[2] == "") {

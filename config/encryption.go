@@ -18,8 +18,12 @@ type Encryption struct {
 // encrypted returns an option for each encrypted topic.
 func encrypted[O any](c *Config, with func(topic string, keys event.Keys) O) (opts []O) {
 	for topic, e := range c.Encryption {
+		keys := event.KeyFiles(e.Keys)
+		if kit := c.in().kit; kit != nil {
+			keys = kit.Keys
+		}
 		if event.CheckName("topic", topic) == nil { // checkEncryption reports the others
-			opts = append(opts, with(topic, event.KeyFiles(e.Keys)))
+			opts = append(opts, with(topic, keys))
 		}
 	}
 	return opts

@@ -35,7 +35,7 @@ func (c *Config) checkIAM(d *decoder, name string) {
 		bad("auth", "is rds_iam, but the database is SQLite", "leave it out")
 		return
 	}
-	if db.logins.token == nil {
+	if db.logins.token == nil && c.in().kit == nil {
 		bad("auth", "is rds_iam, which this program does not include", "pass config.WithRDSIAM(rdsiam.Tokens(nil)) to config.Load")
 	}
 	if l.user == "" || l.Host == "" || strings.Contains(l.Host, ",") || l.has("host", "port", "user") {

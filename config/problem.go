@@ -32,6 +32,7 @@ type Problem struct {
 
 	cause      error
 	unresolved bool // a reference has no value
+	absent     bool // that reference is well formed, so another machine may have its value
 }
 
 func (p Problem) String() string {

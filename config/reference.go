@@ -47,6 +47,8 @@ func onlyReferences(text string) bool {
 	return text != "" && !strings.Contains(text, "$${") && reference.ReplaceAllString(text, "") == ""
 }
 
+var errUnknownSource = errors.New("which is neither env nor file: write ${env:NAME} or ${file:/path}")
+
 func (r *resolver) follow(ref string) (string, error) {
 	from, name, ok := strings.Cut(strings.TrimSuffix(strings.TrimPrefix(ref, "${"), "}"), ":")
 	if !ok || name == "" || !strings.HasSuffix(ref, "}") {
@@ -65,7 +67,7 @@ func (r *resolver) follow(ref string) (string, error) {
 		r.files = true
 		return readSecret(name)
 	default:
-		return "", fmt.Errorf("%w %s, which is neither env nor file: write ${env:NAME} or ${file:/path}", input.ErrReference, shown(from))
+		return "", fmt.Errorf("%w %s, %w", input.ErrReference, shown(from), errUnknownSource)
 	}
 }
 

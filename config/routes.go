@@ -132,7 +132,7 @@ func (c *Config) checkRoutes(d *decoder) {
 			d.warnings = append(d.warnings, c.problem("turns off the checks of a change of broker", "remove it after one deployment", "topics", topic, "force"))
 		}
 		for _, e := range swap.Route(t).Check(caps) {
-			if c.in().root.lookup([]string{"topics", topic, e.Key}) != nil { // otherwise it is reported as missing
+			if c.in().root.lookup([]string{"topics", topic, e.Key}) != nil && !c.hidesDefaultName() { // a missing key is reported elsewhere
 				c.wrong(d, d.scrub(e.Problem), e.Remedy, "topics", topic, e.Key)
 			}
 		}

@@ -3,6 +3,8 @@ package config
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/seambus/seambus/bus"
@@ -50,10 +52,10 @@ func (s *Stack) checkStart() error {
 // subscriptions that it still handles.
 func (s *Stack) checkRegistered() error {
 	problems := s.checkRole()
-	for name := range s.config.Subscriptions {
+	for _, name := range slices.Sorted(maps.Keys(s.config.Subscriptions)) {
 		topic, group, _ := strings.Cut(name, "/")
 		switch {
-		case s.bus.Handles(topic, group), !s.config.in().role.runs(s.config.Service, group):
+		case s.bus.Handles(topic, group), !s.config.in().role.runs(s.config.Service, group), s.leftOutOfTest(name):
 		case s.config.watches(topic, group):
 			problems = append(problems, s.config.problem(shown(topic)+" is not watched by this program",
 				"call bus.Watch for it, or remove it from the list; if only other processes watch, pass config.WithoutWatchers", "watch"))

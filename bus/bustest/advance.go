@@ -21,7 +21,7 @@ import (
 //
 // Elsewhere Advance moves the stored times back, and time.Now stays real. A schedule's function then gets a
 // time in the future, so an event that is scheduled relative to that time comes too late. Retries,
-// retentions and leases do not move, and schedules must be those of [Kit.Outbox].
+// retentions and leases do not move, and schedules must be those of [Kit.Outbox] or [Kit.Stack].
 //
 // In a bubble, Advance also waits for retries, so more time than d may pass. While more than a day
 // of an Advance is left, the inbox deletes expired ids and sagas once a day, and not each hour.
@@ -38,8 +38,10 @@ func (k *Kit) Advance(d time.Duration) {
 		return
 	}
 	for end := k.now().Add(d); ; {
-		if err := outboxlink.Of(k.box).RecordDue(k.ctx, time.Duration(k.ahead.Load())); err != nil {
-			k.tb.Fatalf("bustest: advance: %v", err)
+		for _, box := range k.boxes {
+			if err := outboxlink.Of(box).RecordDue(k.ctx, time.Duration(k.ahead.Load())); err != nil {
+				k.tb.Fatalf("bustest: advance: %v", err)
+			}
 		}
 		k.Settle()
 		next, err := k.nextDue(k.ctx, end)
@@ -67,7 +69,7 @@ func (k *Kit) nextDue(ctx context.Context, end time.Time) (time.Time, error) {
 		}
 	}
 	for _, d := range k.watched() {
-		box, err := outboxstore.Open(ctx, d.db, dialect.DefaultPrefix, outboxstore.Patience)
+		box, err := outboxstore.Open(ctx, d.db, d.prefix, outboxstore.Patience)
 		if err != nil {
 			return time.Time{}, err
 		}
@@ -98,13 +100,13 @@ func (k *Kit) nextDue(ctx context.Context, end time.Time) (time.Time, error) {
 func (k *Kit) hasten(ctx context.Context, d time.Duration) error {
 	for _, w := range k.watched() {
 		sagas, err := sagastore.For(w.db)
-		if err == nil {
+		if err == nil && w.prefix == dialect.DefaultPrefix { // once for each database
 			err = sagas.Hasten(ctx, d)
 		}
 		if err != nil && dialect.TroubleOf(err) != dialect.NoTables { // a watched database may have only an outbox
 			return err
 		}
-		box, err := outboxstore.Open(ctx, w.db, dialect.DefaultPrefix, outboxstore.Patience)
+		box, err := outboxstore.Open(ctx, w.db, w.prefix, outboxstore.Patience)
 		if err == nil {
 			err = box.Hasten(ctx, d)
 		}
@@ -113,6 +115,8 @@ func (k *Kit) hasten(ctx context.Context, d time.Duration) error {
 		}
 	}
 	k.ahead.Add(int64(d))
-	k.box.Committed()
+	for _, box := range k.boxes {
+		box.Committed()
+	}
 	return nil
 }

@@ -4,7 +4,7 @@
 //
 //	func TestBilling(t *testing.T) {
 //		synctest.Test(t, func(t *testing.T) {
-//			k := bustest.New(t)
+//			k := bustest.New(t, bustest.WithConfig("seambus.yaml"))
 //			bus.Handle(k.Bus(), Orders, "billing", charge)
 //			k.Start()
 //			k.Record(Orders, OrderPlaced{OrderID: 7})
@@ -13,7 +13,9 @@
 //		})
 //	}
 //
-// Inside a testing/synctest bubble, hours of backoff pass in milliseconds. Outside of one,
+// [WithConfig] gives the test the rules of the service's file, without its broker and databases.
+//
+// Inside a testing/synctest bubble, hours of backoff pass in seconds. Outside of one,
 // everything runs in real time. [EveryCrash] runs a scenario once for each step at which a process
 // may crash. [EveryOrder] runs it once for each order in which its events may arrive. [WithDatabase]
 // puts the kit on your own PostgreSQL or MariaDB, where transactions can also overlap.

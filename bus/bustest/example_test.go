@@ -33,6 +33,7 @@ type exampleTB struct {
 }
 
 func (*exampleTB) Helper()                           {}
+func (*exampleTB) Logf(string, ...any)               {}
 func (e *exampleTB) Cleanup(fn func())               { e.cleanups = append(e.cleanups, fn) }
 func (*exampleTB) Errorf(format string, args ...any) { fmt.Printf(format+"\n", args...) }
 
@@ -97,4 +98,19 @@ func ExampleEvents_Want() {
 	// dead-lettered with key 7: 1, want 0
 	//   dead-lettered in all:
 	//     orders order.placed key=7 group=billing id=e-1 attempt=1 error="declined"
+}
+
+// The file names Kafka and a database server, and gives the group billing three attempts.
+func ExampleWithConfig() {
+	t := new(exampleTB)
+	defer t.end()
+	k := bustest.New(t, bustest.WithConfig("testdata/seambus.yaml"))
+	bus.Handle(k.Bus(), Orders, "billing", func(context.Context, OrderPlaced) error { return errors.New("no stock") })
+	k.Start()
+	k.Record(Orders, OrderPlaced{OrderID: 7, Version: 1})
+	k.Settle()
+	for _, e := range k.DeadLettered().All() {
+		fmt.Printf("%s %s, after %d attempts: %v\n", e.Type, e.Key, e.Attempt, e.Err)
+	}
+	// Output: order.placed 7, after 3 attempts: no stock
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/crash"
@@ -28,14 +29,15 @@ import (
 // handler's transaction has the only connection.
 type Kit struct {
 	tb     testing.TB
-	cfg    config
+	cfg    settings
 	bubble bool
 	broker *memory.Transport
 	outer  *wire
 	server *server // nil for SQLite in memory
 	order  *order  // nil outside EveryOrder
 	db     *sql.DB
-	box    *outbox.Outbox
+	boxes  []*outbox.Outbox // the first is that of Kit.Outbox
+	stack  *config.Stack    // nil without WithConfig
 	in     *inbox.Inbox
 	ctx    context.Context // for the test's own calls: a crash makes the call fail, and kills no process
 
@@ -61,15 +63,16 @@ type Kit struct {
 	stopping  bool
 }
 
-// database is a database whose outbox the kit watches.
+// database is an outbox that the kit watches. Several may share db.
 type database struct {
-	db    *sql.DB
-	store *outbox.Operator
+	db     *sql.DB
+	prefix string
+	store  *outbox.Operator
 }
 
 // New returns a kit for the test: a bus, a transport in memory, and by default a SQLite database
 // with outbox and inbox. Register handlers on [Kit.Bus], call [Kit.Start], record events, and wait
-// with [Kit.Settle]. Nothing runs before Start.
+// with [Kit.Settle]. Nothing runs before Start. Pass [WithConfig] to test with the service's rules.
 //
 // New fails the test if an option is invalid. Inside a testing/synctest bubble, call it from the
 // test's goroutine.
@@ -119,10 +122,7 @@ func inBubble() (in bool) {
 }
 
 func (k *Kit) open() (err error) {
-	k.box, err = outbox.New(k.db, k.outer, append([]outbox.Option{outbox.WithRetention(retention)}, k.cfg.outbox...)...)
-	if err != nil {
-		return err
-	}
+	k.tb.Helper()
 	if k.in, err = inbox.New(k.db); err != nil {
 		return err
 	}
@@ -130,7 +130,17 @@ func (k *Kit) open() (err error) {
 	if k.bubble {
 		drain = k.cfg.patience / 2 // a handler that sleeps may finish
 	}
-	opts := append(k.BusOptions(), bus.WithOutbox(k.box), bus.WithDrainTimeout(drain))
+	opts := append(k.BusOptions(), bus.WithDrainTimeout(drain))
+	boxOpts := append([]outbox.Option{outbox.WithRetention(retention)}, k.cfg.outbox...)
+	if k.cfg.file != nil {
+		return k.openFile(append(opts, k.cfg.bus...), boxOpts)
+	}
+	box, err := outbox.New(k.db, k.outer, boxOpts...)
+	if err != nil {
+		return err
+	}
+	k.boxes = []*outbox.Outbox{box}
+	opts = append(opts, bus.WithOutbox(box))
 	if !k.cfg.noInbox {
 		opts = append(opts, bus.WithInbox(k.in))
 	}
@@ -169,23 +179,36 @@ func migrate(db *sql.DB) error {
 		return err
 	}
 	ctx := context.Background()
-	if !d.CreatesTables() { // on SQLite the first schedule or watcher creates them
-		err = errors.Join(dbschema.Of(d).Migrate(ctx, db, dialect.SetRecurring), dbschema.Of(d).Migrate(ctx, db, dialect.SetWatch))
+	if !d.CreatesTables() { // on SQLite the first watcher creates them
+		err = errors.Join(migrateSchedules(db, dialect.DefaultPrefix), dbschema.Of(d).Migrate(ctx, db, dialect.SetWatch))
 	}
 	return errors.Join(err, dbschema.Of(d).Migrate(ctx, db, dialect.SetOutbox), dbschema.Of(d).Migrate(ctx, db, dialect.SetInbox))
+}
+
+func migrateSchedules(db *sql.DB, prefix string) error {
+	d, err := dialect.For(db)
+	if err != nil || d.CreatesTables() { // on SQLite the first schedule creates the table
+		return err
+	}
+	return dbschema.Of(d).MigrateAs(context.Background(), db, dialect.SetRecurring, prefix)
 }
 
 // Watch adds the outbox in db to those that [Kit.Settle] waits for and [Kit.Recorded] lists. db is
 // a database of the test that already has the outbox's tables.
 func (k *Kit) Watch(db *sql.DB) {
 	k.tb.Helper()
-	store, err := outbox.NewOperator(db)
+	k.watch(db, dialect.DefaultPrefix)
+}
+
+func (k *Kit) watch(db *sql.DB, prefix string) {
+	k.tb.Helper()
+	store, err := outbox.NewOperator(db, outbox.WithTablePrefix(prefix))
 	if err != nil {
 		k.tb.Fatalf("bustest: watch a database: %v", err)
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.databases = append(k.databases, database{db, store})
+	k.databases = append(k.databases, database{db, prefix, store})
 }
 
 // Bus returns the kit's bus. Register handlers on it before [Kit.Start].
@@ -206,10 +229,14 @@ func (k *Kit) Transport() transport.Transport { return k.outer }
 
 // DB returns the kit's database. It contains the kit's outbox and inbox, and the test may create
 // tables in it. On SQLite it has one connection, so a handler must use its transaction.
+// With [WithConfig] it is the database of the file's inbox, or else that of [Kit.Outbox].
 func (k *Kit) DB() *sql.DB { return k.db }
 
 // Outbox returns the outbox in [Kit.DB]. The kit's bus runs its relay.
-func (k *Kit) Outbox() *outbox.Outbox { return k.box }
+//
+// With [WithConfig] it is the file's outbox "default", or else the first by name; [Kit.Stack] has the
+// others. If the file has none, the kit adds one for [Kit.Record].
+func (k *Kit) Outbox() *outbox.Outbox { return k.boxes[0] }
 
 // Inbox returns the inbox in [Kit.DB].
 func (k *Kit) Inbox() *inbox.Inbox { return k.in }
@@ -219,10 +246,10 @@ func (k *Kit) Inbox() *inbox.Inbox { return k.in }
 // repeats it.
 func (k *Kit) Record(topic *event.Topic, events ...event.Event) {
 	k.tb.Helper()
-	record := func(tx *sql.Tx) error { return k.box.Record(k.ctx, tx, topic, events...) }
-	err := k.box.InTx(k.ctx, record)
+	record := func(tx *sql.Tx) error { return k.Outbox().Record(k.ctx, tx, topic, events...) }
+	err := k.Outbox().InTx(k.ctx, record)
 	if errors.Is(err, errRecorded) {
-		err = k.box.InTx(k.ctx, record)
+		err = k.Outbox().InTx(k.ctx, record)
 	}
 	if err != nil && !errors.Is(err, errDied) {
 		k.tb.Fatalf("bustest: %v", err)

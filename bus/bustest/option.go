@@ -10,22 +10,23 @@ import (
 )
 
 // Option configures a [Kit].
-type Option interface{ apply(*config) }
+type Option interface{ apply(*settings) }
 
-type option func(*config)
+type option func(*settings)
 
-func (o option) apply(c *config) { o(c) }
+func (o option) apply(c *settings) { o(c) }
 
-type config struct {
+type settings struct {
 	bus       []bus.Option
 	outbox    []outbox.Option
 	transport []memory.Option
 	noInbox   bool
 	patience  time.Duration
-	server    *address // nil for SQLite in memory
+	server    *address     // nil for SQLite in memory
+	file      *serviceFile // nil without WithConfig
 }
 
-func configure(opts []Option) (c config) {
+func configure(opts []Option) (c settings) {
 	for _, o := range opts {
 		if o != nil {
 			o.apply(&c)
@@ -51,14 +52,15 @@ const (
 
 // WithBus sets options of the kit's bus, for example its retry policy. The kit already sets an
 // outbox, an inbox and a drain timeout: one second, or in a synctest bubble half of [WithPatience].
+// The file of [WithConfig] overrides these options.
 func WithBus(opts ...bus.Option) Option {
-	return option(func(c *config) { c.bus = append(c.bus, opts...) })
+	return option(func(c *settings) { c.bus = append(c.bus, opts...) })
 }
 
 // WithOutbox sets options of the kit's outbox. Outside a bubble its lease is one second. Do not
-// change the table prefix.
+// change the table prefix. With [WithConfig] the options apply to each outbox, and the file overrides them.
 func WithOutbox(opts ...outbox.Option) Option {
-	return option(func(c *config) { c.outbox = append(c.outbox, opts...) })
+	return option(func(c *settings) { c.outbox = append(c.outbox, opts...) })
 }
 
 // WithRealRetention makes the kit forget events as a service does by default: the outbox after 7 days,
@@ -72,7 +74,7 @@ func WithRealRetention() Option {
 
 // WithTransport sets options of the memory transport. Outside a bubble its lease is one second.
 func WithTransport(opts ...memory.Option) Option {
-	return option(func(c *config) { c.transport = append(c.transport, opts...) })
+	return option(func(c *settings) { c.transport = append(c.transport, opts...) })
 }
 
 // WithDatabase puts the kit's databases on your PostgreSQL, MariaDB or MySQL server, so that handlers
@@ -85,13 +87,13 @@ func WithTransport(opts ...memory.Option) Option {
 //
 // The server has its own clock, so the kit then runs in real time, and not in a synctest bubble.
 func WithDatabase(driver, dsn string) Option {
-	return option(func(c *config) { c.server = &address{driver, dsn} })
+	return option(func(c *settings) { c.server = &address{driver, dsn} })
 }
 
 // WithoutInbox runs the kit's bus without an inbox. Handled ids are kept in memory, and dead
-// letters are published.
-func WithoutInbox() Option { return option(func(c *config) { c.noInbox = true }) }
+// letters are published. With [WithConfig] the file decides, and it must not have an inbox.
+func WithoutInbox() Option { return option(func(c *settings) { c.noInbox = true }) }
 
 // WithPatience sets how long [Kit.Settle] waits before it fails the test. The default is 30 days in
 // a synctest bubble and 10 seconds outside. Zero or less means the default.
-func WithPatience(d time.Duration) Option { return option(func(c *config) { c.patience = d }) }
+func WithPatience(d time.Duration) Option { return option(func(c *settings) { c.patience = d }) }

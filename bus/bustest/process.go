@@ -101,6 +101,7 @@ func (k *Kit) hook(l *life) crash.HookFunc {
 // fails the test if the bus cannot start.
 func (k *Kit) Start() {
 	k.tb.Helper()
+	k.checkHandlers()
 	up := make(chan error, 1)
 	var once sync.Once
 	ready := func(err error) { once.Do(func() { up <- err }) }

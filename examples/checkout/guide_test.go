@@ -40,5 +40,5 @@ func TestSoldOutOrderIsRefunded(t *testing.T) {
 		k.Record(Stock, SoldOut{"7"})
 		k.Settle()
 		k.Recorded().Topic("decisions").Want(2) // cancel and refund
-	})
+	}, bustest.WithConfig("testdata/seambus.yaml"))
 }

@@ -23,7 +23,7 @@ func TestEachJobHasItsEffectsFor45Days(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		sleepUntil(october(1, 12, 0))
-		k := bustest.New(t, bustest.WithRealRetention())
+		k := bustest.New(t, bustest.WithConfig("seambus.yaml"), bustest.WithRealRetention())
 		a := newApplication(t, k)
 
 		a.startWeb() // before the worker's first start
@@ -85,7 +85,7 @@ func newApplication(t *testing.T, k *bustest.Kit) *application {
 	// Fewer sweeps and goroutines save processor time. Each start still sweeps.
 	in, err := inbox.New(k.DB(), inbox.WithSweepInterval(48*time.Hour))
 	must(t, err)
-	a := &application{world: newWorld(t), k: k, service: newService(t, k), common: []bus.Option{bus.WithInbox(in), bus.WithConcurrency(4)}}
+	a := &application{world: newWorld(t), k: k, service: newService(k), common: []bus.Option{bus.WithInbox(in), bus.WithConcurrency(4)}}
 	a.worker, err = bus.New(k.Transport(), append(slices.Concat(a.common, k.BusOptions()), bus.WithOutbox(k.Outbox()))...)
 	must(t, err)
 	a.service.Worker(a.worker, Remote{Client: &http.Client{Transport: a.world}, URL: "http://remote.test"})

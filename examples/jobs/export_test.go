@@ -48,7 +48,7 @@ func TestLongWorkRepeatsAtMostOneStepAfterACrash(t *testing.T) {
 		}
 		must(t, cancelExport(k)) // too late
 		wantExport(t, x, Export{"complete", 5, "a.csv"})
-	})
+	}, bustest.WithConfig("seambus.yaml"))
 }
 
 func TestCancelledWorkEndsAfterItsCurrentStep(t *testing.T) {

@@ -82,7 +82,7 @@ func TestWebProcessRecordsAJobAndOnlyTheWorkerHandlesIt(t *testing.T) {
 func inVirtualTime(t *testing.T, test func(t *testing.T, k *bustest.Kit), opts ...bustest.Option) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		k := bustest.New(t, opts...)
+		k := bustest.New(t, append(opts, bustest.WithConfig("seambus.yaml"))...)
 		execute(t, k, tables)
 		test(t, k)
 	})

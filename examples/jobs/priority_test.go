@@ -16,7 +16,7 @@ import (
 // A relay reads only 20 rows ahead here, so that 200 mails are a backlog in their outbox too.
 func TestUrgentMailDoesNotWaitForABacklogOfBulkMails(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
-		s := newService(t, k, outbox.WithInFlight(20))
+		s := newService(k)
 		s.registerMailer(k.Bus(), func(context.Context, MailDue) (string, error) {
 			<-time.After(time.Second)
 			return "", nil
@@ -27,7 +27,6 @@ func TestUrgentMailDoesNotWaitForABacklogOfBulkMails(t *testing.T) {
 		}
 		inTx(k, func(ctx context.Context, tx *sql.Tx) error { return s.SendNewsletter(ctx, tx, "1", readers) })
 		k.Start()
-		k.Run(s.Bulk.Run)
 		<-time.After(10 * time.Second)
 		k.Record(UrgentMails, MailDue{To: "199", Subject: "your password"}) // this key has a bulk mail too
 		<-time.After(1500 * time.Millisecond)
@@ -41,7 +40,7 @@ func TestUrgentMailDoesNotWaitForABacklogOfBulkMails(t *testing.T) {
 // A relay lets other topics pass a slow one, but only while some of its rows leave.
 func TestUrgentMailDoesNotWaitWhileBulkMailsFillTheirRelay(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
-		s := newService(t, k, outbox.WithInFlight(2))
+		s := newService(k)
 		s.registerMailer(k.Bus(), func(_ context.Context, e MailDue) (string, error) {
 			if e.Batch != "" {
 				<-time.After(20 * time.Second)
@@ -52,7 +51,6 @@ func TestUrgentMailDoesNotWaitWhileBulkMailsFillTheirRelay(t *testing.T) {
 			return s.SendNewsletter(ctx, tx, "1", []string{"ann", "bob", "cem"})
 		})
 		k.Start()
-		k.Run(s.Bulk.Run)
 		<-time.After(time.Second)
 		k.Record(UrgentMails, MailDue{To: "ann", Subject: "your password"})
 		<-time.After(time.Second)
@@ -66,16 +64,13 @@ func TestUrgentMailDoesNotWaitWhileBulkMailsFillTheirRelay(t *testing.T) {
 func TestNewsletterIsRefusedIfReadersWouldBeLost(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
 		res := httptest.NewRecorder()
-		newService(t, k).Web(k.Bus()).ServeHTTP(res, httptest.NewRequest(http.MethodPost, "/newsletters/1?to=ann&to=bob;cem", nil))
+		newService(k).Web(k.Bus()).ServeHTTP(res, httptest.NewRequest(http.MethodPost, "/newsletters/1?to=ann&to=bob;cem", nil))
 		if res.Code != http.StatusBadRequest {
 			t.Errorf("status %d, want 400", res.Code)
 		}
 	})
 }
 
-// newService adds the outbox for bulk work to the kit's database. The caller runs its relay.
-func newService(t *testing.T, k *bustest.Kit, opts ...outbox.Option) Service {
-	bulk, err := outbox.New(k.DB(), k.Transport(), append(opts, outbox.WithTablePrefix("bulk_"))...)
-	must(t, err)
-	return Service{DB: k.DB(), Outbox: k.Outbox(), Bulk: bulk}
+func newService(k *bustest.Kit) Service {
+	return Service{DB: k.DB(), Outbox: k.Outbox(), Bulk: k.Stack().Outbox("bulk")}
 }

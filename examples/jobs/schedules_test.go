@@ -114,7 +114,7 @@ func TestScheduleSurvivesEveryCrash(t *testing.T) {
 		setRule(k, "0 * * * *", time.Now())
 		k.Advance(150 * time.Minute)
 		wantReports(t, k, "01:00 02:00")
-	})
+	}, bustest.WithConfig("seambus.yaml"))
 }
 
 func TestScheduleFollowsAChangeOfItsZoneAndRefusesBadInput(t *testing.T) {

@@ -12,14 +12,17 @@ import (
 func TestNightlyInvoicesStayOutOfTheOutboxOfUrgentMails(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
 		execute(t, k, `INSERT INTO customers VALUES ('acme', 0), ('bolt', 0)`)
-		s := newService(t, k)
+		s := newService(k)
 		s.Worker(k.Bus(), Remote{})
 		k.Start()
-		k.Run(s.Bulk.Run)
 		k.Record(Invoices, BillingDue{"2000-01"})
 		<-time.After(time.Minute)
 		k.Handled().Type("invoice.due").Want(2)
-		k.Recorded().Type("invoice.due").Want(0)
+		var urgent int
+		must(t, k.DB().QueryRow(`SELECT count(*) FROM seambus_outbox WHERE type = 'invoice.due'`).Scan(&urgent))
+		if urgent != 0 {
+			t.Errorf("the outbox default has %d invoices, want 0", urgent)
+		}
 	})
 }
 
@@ -27,7 +30,7 @@ func TestNightlyInvoicesStayOutOfTheOutboxOfUrgentMails(t *testing.T) {
 func TestMonthHasOnlyOneSpelling(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, k *bustest.Kit) {
 		res := httptest.NewRecorder()
-		newService(t, k).Web(k.Bus()).ServeHTTP(res, httptest.NewRequest(http.MethodPut, "/invoices/acme/2026-1", nil))
+		newService(k).Web(k.Bus()).ServeHTTP(res, httptest.NewRequest(http.MethodPut, "/invoices/acme/2026-1", nil))
 		if res.Code != http.StatusBadRequest {
 			t.Errorf("status %d, want 400", res.Code)
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 func TestGORMInMemory(t *testing.T) {
-	k := bustest.New(t)
+	k := bustest.New(t, bustest.WithConfig("testdata/seambus.yaml"))
 	db, err := gorm.Open(sqlite.New(sqlite.Config{Conn: k.DB()}))
 	check(t, err)
 	check(t, db.AutoMigrate(&orm.Order{}))

@@ -19,7 +19,7 @@ func TestOrderGetsOneInvoice(t *testing.T) {
 	if url == "" {
 		t.Skip("set SEAMBUS_TEST_POSTGRES_URL to a database in which the test may create a schema")
 	}
-	k := bustest.New(t, bustest.WithDatabase("pgx", url), bustest.WithPatience(2*time.Minute))
+	k := bustest.New(t, bustest.WithConfig("seambus.yaml"), bustest.WithDatabase("pgx", url), bustest.WithPatience(2*time.Minute))
 	if _, err := k.Pool().Exec(t.Context(), schema); err != nil {
 		t.Fatal(err)
 	}

@@ -24,7 +24,7 @@ type cached struct {
 func withCache(t *testing.T, test func(c *cached)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c := &cached{Kit: bustest.New(t), t: t}
+		c := &cached{Kit: bustest.New(t, bustest.WithConfig("testdata/seambus.yaml")), t: t}
 		c.exec(pricesTable)
 		c.prices = watchers.NewCache(c.Bus(), Prices, PriceChanged.PartitionKey, c.load)
 		bus.Handle(c.Bus(), Offers, "catalog", Catalog{c.Outbox()}.OnOffer)

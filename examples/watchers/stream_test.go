@@ -71,7 +71,7 @@ type streamed struct {
 func withStream(t *testing.T, test func(s *streamed)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := &streamed{Kit: bustest.New(t), t: t, stopping: make(chan struct{})}
+		s := &streamed{Kit: bustest.New(t, bustest.WithConfig("testdata/seambus.yaml")), t: t, stopping: make(chan struct{})}
 		s.stream = watchers.NewStream[PriceChanged](s.Bus(), Prices, s.stopping)
 		test(s)
 	})

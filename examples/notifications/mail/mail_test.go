@@ -33,5 +33,5 @@ func TestReadyOrderGetsOneMailAfterEveryCrash(t *testing.T) {
 		if err := k.DB().QueryRow(`SELECT count(*) FROM mails`).Scan(&stored); err != nil || stored != 1 || len(sent) != 1 {
 			t.Errorf("%d mails sent and %d stored, %v; want 1 of each", len(sent), stored, err)
 		}
-	})
+	}, bustest.WithConfig("../kafka.yaml"))
 }

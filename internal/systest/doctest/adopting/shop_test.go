@@ -11,7 +11,7 @@ import (
 
 func TestOrderGetsOneInvoice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := bustest.New(t)
+		k := bustest.New(t, bustest.WithConfig("seambus.yaml"))
 		if _, err := k.DB().Exec(tables); err != nil {
 			t.Fatal(err)
 		}

@@ -56,8 +56,8 @@ func (b *Billing) OnPlaced(ctx context.Context, e OrderPlaced) error {
 const chargesTable = `CREATE TABLE charges (order_id INTEGER, cents INTEGER)`
 
 // start gives a kit the table and the handler, and starts it.
-func start(t *testing.T, opts ...bustest.Option) *bustest.Kit {
-	k := bustest.New(t, opts...)
+func start(t *testing.T) *bustest.Kit {
+	k := bustest.New(t, bustest.WithConfig("seambus.yaml"))
 	if _, err := k.DB().Exec(chargesTable); err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +104,7 @@ func TestFailedAttemptLeavesNothing(t *testing.T) {
 func TestRetriesUntilTheBankOpens(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opens := time.Now().Add(9 * time.Hour)
-		k := bustest.New(t, bustest.WithBus(bus.WithRetry(middleware.RetryPolicy{
+		k := bustest.New(t, bustest.WithConfig("seambus.yaml"), bustest.WithBus(bus.WithRetry(middleware.RetryPolicy{
 			MaxAttempts: 30, InitialDelay: time.Minute, MaxDelay: 2 * time.Hour,
 		})))
 		bus.Handle(k.Bus(), Orders, "billing", func(context.Context, OrderPlaced) error {
@@ -123,7 +123,7 @@ func TestRetriesUntilTheBankOpens(t *testing.T) {
 
 func TestOneOrderWaitsAndTheOthersGoOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := bustest.New(t)
+		k := bustest.New(t, bustest.WithConfig("seambus.yaml"))
 		bus.Handle(k.Bus(), Orders, "billing", func(ctx context.Context, e OrderPlaced) error {
 			if e.OrderID == 7 && middleware.Attempt(ctx) == 1 {
 				return bus.RetryAfter(errors.New("no stock"), time.Hour)
@@ -190,14 +190,15 @@ func TestEventsOfOneOrderKeepTheirSequence(t *testing.T) {
 
 func TestDeclinedCardGoesToTheDeadLetters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := bustest.New(t)
+		k := bustest.New(t, bustest.WithConfig("seambus.yaml"))
 		bus.Handle(k.Bus(), Orders, "billing", func(context.Context, OrderPlaced) error {
 			return bus.Permanent(errors.New("card declined"))
 		})
 		k.Start()
-		k.Record(Orders, OrderPlaced{OrderID: 7, Version: 1})
+		k.Record(Orders, OrderPlaced{OrderID: 7, Version: 1}, OrderPlaced{OrderID: 7, Version: 2})
 		k.Settle()
 		k.Retried().Want(0)
+		k.Skipped().Want(1) // the file has on_dead: hold, so the second event waits
 		for _, letter := range k.DeadLettered().Key("7").Want(1).All() {
 			if letter.Err.Error() != "card declined" || letter.Attempt != 1 {
 				t.Error(letter)
@@ -218,7 +219,7 @@ func TestBrokerRefusesOnce(t *testing.T) {
 
 func TestLeaseRunsOutInTheHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := bustest.New(t)
+		k := bustest.New(t, bustest.WithConfig("seambus.yaml"))
 		first := true
 		bus.Handle(k.Bus(), Orders, "billing", func(ctx context.Context, e OrderPlaced) error {
 			if !first {
@@ -266,7 +267,7 @@ func TestBillingSurvivesEveryCrash(t *testing.T) {
 		if n := charges(t, k.DB()); n != 6 {
 			t.Errorf("%d charges, want 6", n)
 		}
-	})
+	}, bustest.WithConfig("seambus.yaml"))
 }
 
 func TestServiceThatWiresItself(t *testing.T) {
@@ -303,7 +304,7 @@ func TestServiceThatWiresItself(t *testing.T) {
 
 func TestBatchHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := bustest.New(t)
+		k := bustest.New(t, bustest.WithConfig("seambus.yaml"))
 		bus.HandleBatch(k.Bus(), Orders, "search", func(context.Context, []OrderPlaced) error { return nil })
 		k.FailAttempt(2, nil)
 		k.Start()

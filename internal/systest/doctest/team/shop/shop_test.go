@@ -13,7 +13,7 @@ import (
 
 func TestOrderGetsOneParcel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := bustest.New(t, bustest.WithBus(platform.BusOptions()...))
+		k := bustest.New(t, bustest.WithConfig("seambus.yaml"), bustest.WithBus(platform.BusOptions()...))
 		s, err := newShop(t.Context(), k.DB(), k.Outbox())
 		if err != nil {
 			t.Fatal(err)

@@ -1,0 +1,140 @@
+package config
+
+import (
+	"database/sql"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/seambus/seambus/internal/flow/kitlink"
+)
+
+// The test kit reads and opens a file as a service does. This file has what differs: the kit passes its
+// own broker, databases and keys, and learns which settings do not apply to them.
+
+// kitPort gives package bustest the private parts of a stack.
+type kitPort = kitlink.Port
+
+// addUnlistedDatabases gives the kit the databases that the inbox and the outboxes name, if the file
+// has none. The service then passes them with [WithDatabase].
+func (c *Config) addUnlistedDatabases() {
+	if c.in().kit == nil || len(c.databaseNames()) > 0 {
+		return
+	}
+	var names []string
+	if c.Inbox != nil {
+		names = append(names, c.Inbox.Database)
+	}
+	for _, box := range c.Outboxes {
+		names = append(names, box.Database)
+	}
+	c.in().databases = make(map[string]*sql.DB) // each reading has its own
+	for _, name := range names {
+		if name != "" {
+			c.in().databases[name] = nil // replaceConnections gets the database
+		}
+	}
+}
+
+// forgiveAbsent removes the problems of references to variables and files that only production has.
+// Their keys keep the default.
+func (d *decoder) forgiveAbsent() {
+	var absent, others []Problem
+	for _, p := range d.problems {
+		if p.absent {
+			absent = append(absent, p)
+		}
+	}
+	for _, p := range d.problems {
+		if !slices.ContainsFunc(absent, func(a Problem) bool { return a.Key == p.Key }) {
+			others = append(others, p)
+		}
+	}
+	for _, p := range absent {
+		if top, _, _ := strings.Cut(p.Key, "."); slices.Contains([]string{"transport", "transports", "databases", "encryption"}, top) {
+			continue
+		}
+		p.Remedy = "the kit uses the default; pass the value with config.WithEnvironment or config.WithSet"
+		d.warnings = append(d.warnings, p)
+		if len(others) > 0 { // the missing value may have caused them
+			others = append(others, p)
+		}
+	}
+	d.problems = others
+}
+
+// hidesDefaultName reports whether the kit cannot know by which name the key topics refers to the
+// default transport. That name is in an absent variable, or only the driver of RabbitMQ knows it.
+func (c *Config) hidesDefaultName() bool {
+	return c.in().kit != nil && c.in().fallback == "" && slices.Contains([]string{"", "amqp", "amqps"}, c.Transport.Name)
+}
+
+// replaceConnections takes the place of openDatabases and openTransports.
+func (s *Stack) replaceConnections(kit *kitlink.Replacements) {
+	c := s.config
+	for _, name := range c.databaseNames() {
+		s.databases[name] = kit.Database(name)
+	}
+	s.transport = kit.Transport
+	s.kitPort = kitlink.NewPort(&kitlink.Link{Check: s.checkRegistered, Close: s.closeParts})
+	for _, p := range slices.Concat(c.in().warnings, c.notInKit()) {
+		kit.Note(p.String())
+	}
+}
+
+// notInKit returns the settings that do not apply as in production.
+func (c *Config) notInKit() (notes []Problem) {
+	note := func(applies bool, text, remedy string, path ...string) {
+		if applies {
+			notes = append(notes, c.problem(text, remedy, path...))
+		}
+	}
+	for _, b := range c.brokers() {
+		remedy := ""
+		if b.Settings == nil {
+			remedy = "to check the settings, pass config.WithDrivers and the variables that they need"
+		}
+		note(true, "is replaced by a broker in memory, without these settings and limits", remedy, b.path...)
+	}
+	note(len(c.Topics) > 0, "has no effect, because all topics use the kit's broker", "", "topics")
+	note(c.RequireBroker, "has no effect, because the kit's broker always answers", "", "require_broker")
+	for _, name := range c.databaseNames() {
+		db := c.in().root.lookup([]string{"databases", name})
+		note(db == nil, "is not in the file, so the service must pass it to config.WithDatabase", "", "databases", name)
+		for _, f := range fields(reflect.TypeFor[Database]()) {
+			note(f.name != "url" && db.child(f.name) != nil, "has no effect on the kit's database", "", "databases", name, f.name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Outboxes)) {
+		note(!c.Outboxes[name].relays(), "the kit runs the relay, in place of the other program", "", "outboxes", name, "relay")
+	}
+	if c.Inbox != nil && c.in().kit.SQLite {
+		const text, remedy = "SQLite runs one transaction at a time", "for transactions that overlap, pass bustest.WithDatabase"
+		note(c.Inbox.Isolation != "", text, remedy, "inbox", "isolation")
+		note(c.Defaults.overlaps(), text, remedy, "defaults", "concurrency")
+		for _, name := range slices.Sorted(maps.Keys(c.Subscriptions)) {
+			note(c.Subscriptions[name].overlaps(), text, remedy, "subscriptions", name, "concurrency")
+		}
+	}
+	return notes
+}
+
+func (h Handling) overlaps() bool { return h.Concurrency != nil && *h.Concurrency > 1 }
+
+// leftOutOfTest reports whether a subscription without handlers is outside a test of the kit, and notes
+// that. It is a mistake if the test handles a subscription that the file lacks, with almost this name.
+func (s *Stack) leftOutOfTest(name string) bool {
+	kit := s.config.in().kit
+	if kit == nil {
+		return false
+	}
+	for _, sub := range s.bus.Describe().Subscriptions {
+		handled := sub.Topic + "/" + sub.Group
+		if _, listed := s.config.Subscriptions[handled]; !listed && slip("/"+name+"/", "/"+handled+"/") {
+			return false
+		}
+	}
+	kit.Note(s.config.problem("is not handled by this test", "the service must handle it, or it does not start", "subscriptions", name).String())
+	return true
+}

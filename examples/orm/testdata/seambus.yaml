@@ -1,0 +1,8 @@
+version: 1
+service: shop
+transport: sql://main
+databases:
+  main: {url: "${env:DATABASE_URL}"}
+outboxes:
+  default: {database: main, require_tx: true}
+inbox: {database: main}

@@ -1,0 +1,10 @@
+version: 1
+service: billing
+transport: kafka://k1:9092
+databases:
+  main: {url: "${env:DATABASE_URL}"}
+outboxes:
+  default: {database: main, require_tx: true}
+inbox: {database: main}
+subscriptions:
+  orders/billing: {on_dead: hold, timeout: 10s}
