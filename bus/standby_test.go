@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
@@ -43,8 +44,11 @@ func TestHealthyProcessTakesOverFromOneWithoutItsDatabase(t *testing.T) {
 		}
 		return nil
 	}}
-	first := sick.serve(t, &flow{db: routed, in: own, tr: f.tr, topic: f.topic}, oneAttempt, bus.WithDrainTimeout(time.Hour),
-		bus.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	b := newBus(t, f.tr, bus.WithInbox(own), oneAttempt, bus.WithDrainTimeout(time.Hour), bus.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	// The standby must also reach a subscription that is not the first.
+	bus.Handle(b, event.NewTopic("archive", placed{}), "audit", func(context.Context, placed) error { return nil })
+	bus.Subscribe(b, f.topic, "labels", bus.Call(sick.buy, sick.store), bus.Ignore[delivered]())
+	first := start(t, b)
 	began := time.Now()
 	first.send(t, f, placedEvent(1, 1), placedEvent(1, 2))
 	await.That(t, "the process is on standby", func() bool { return strings.Contains(log.String(), "process on standby") })

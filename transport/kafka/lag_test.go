@@ -25,20 +25,21 @@ func TestLagOfAGroupWithoutCommits(t *testing.T) {
 	full := c.mustTopic(t, 2)
 	prefix, topic := full[:2], full[2:]
 	tr := c.open(t, kafka.WithPrefix(prefix))
-	publish(t, tr, topic, keyed("a", "a1"), keyed("a", "a2"), keyed("a", "a3"))
+	a, b := kafka.KeyOn(0, 2), kafka.KeyOn(1, 2)
+	publish(t, tr, topic, keyed(a, "a1"), keyed(a, "a2"), keyed(a, "a3"), keyed(b, "b1"))
 	lag := func(want int64) {
 		t.Helper()
 		if n, err := tr.Lag(t.Context(), topic, "new"); err != nil || n != want {
 			t.Errorf("the lag is %d (%v), want %d", n, err, want)
 		}
 	}
-	lag(3)
+	lag(4)
 	gone := make(kadm.Offsets)
-	gone.AddOffset(full, c.records(t, full, 3)[0].Partition, 2, -1)
+	gone.AddOffset(full, 0, 2, -1)
 	if resp, err := c.admin.DeleteRecords(t.Context(), gone); err != nil || resp.Error() != nil {
 		t.Fatal(err, resp.Error())
 	}
-	lag(1)
+	lag(2)
 	if _, err := tr.Lag(t.Context(), topic+"-missing", "new"); !errors.Is(err, kerr.UnknownTopicOrPartition) {
 		t.Errorf("got %v for a topic that is not there", err)
 	}
@@ -143,9 +144,10 @@ func TestTransactionsLeaveNoLag(t *testing.T) {
 func TestEventsBehindAnOpenTransactionAreLag(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	topic, group, tr := c.mustTopic(t, 1), unique("g"), c.open(t)
-	end := kafkatest.Transaction(t, c.brokers, topic, "theirs", time.Now().Add(-time.Minute))
-	publish(t, tr, topic, keyed("a", "a1"), keyed("a", "a2"))
+	topic, group, tr := c.mustTopic(t, 2), unique("g"), c.open(t)
+	end := kafkatest.Transaction(t, c.brokers, topic, 1, "theirs", time.Now().Add(-time.Minute))
+	free, held := kafka.KeyOn(0, 2), kafka.KeyOn(1, 2)
+	publish(t, tr, topic, keyed(free, "skipped"), keyed(held, "a1"), keyed(held, "a2"))
 	beginWithNew(t, tr, topic, group) // it must not skip a record that is not committed yet
 
 	seen := 0
@@ -171,7 +173,7 @@ func TestOpenTransactionExplainsNoEventBeforeIt(t *testing.T) {
 	c := newCluster(t)
 	topic, tr := c.mustTopic(t, 1), c.open(t)
 	publish(t, tr, topic, keyed("a", "a1"))
-	end := kafkatest.Transaction(t, c.brokers, topic, "theirs", time.Now().Add(-time.Minute))
+	end := kafkatest.Transaction(t, c.brokers, topic, 0, "theirs", time.Now().Add(-time.Minute))
 	defer end(kgo.TryAbort)
 	if state, err := tr.Inspect(t.Context(), topic, unique("g")); err != nil || state.Lag != 2 || state.Oldest < 0 || state.InTransaction != 0 {
 		t.Errorf("Inspect = %+v, %v", state, err)

@@ -60,7 +60,7 @@ func (g *standbyGroup) broker() standbytest.Broker {
 	return standbytest.Broker{
 		Topic: "orders", Marked: g.marked,
 		Open:    func() transport.Transport { return g.start(unique("p")) },
-		Divided: func() bool { return g.divided(g.processes[1], g.processes[2]) },
+		Divided: func() bool { return g.divided(g.processes[1], g.processes[len(g.processes)-1]) },
 	}
 }
 

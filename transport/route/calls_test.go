@@ -128,14 +128,18 @@ func TestARollbackLeavesANewBrokerThatDeliversNothing(t *testing.T) {
 	inBubble(t, func(s *scene) {
 		s.pass()
 		s.brokers["b"] = stuck{s.b}
-		s.consume(s.routed(onB))
-		await.Virtual(time.Second)
-		s.publish("shop", "2")
-		s.consume(s.routed(aToB))
-		await.Virtual(time.Minute)
-		s.stays("0", "1")
-		await.Virtual(20 * time.Second)
-		s.hasNow("0", "1", "2")
+		want := []string{"0", "1"}
+		for _, text := range []string{"2", "3"} {
+			s.consume(s.routed(onB))
+			await.Virtual(time.Second)
+			s.publish("shop", text)
+			s.consume(s.routed(aToB))
+			await.Virtual(time.Minute)
+			s.stays(want...)
+			await.Virtual(20 * time.Second)
+			want = append(want, text)
+			s.hasNow(want...)
+		}
 	})
 }
 

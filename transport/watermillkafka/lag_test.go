@@ -62,9 +62,9 @@ func TestLagCountsWhatWaitsBehindATransactionButNoMarkers(t *testing.T) {
 	_, messages := wmtest.Join(t, tr)
 	wmtest.Next(t, messages, "a1").Ack()
 
-	kafkatest.Transaction(t, s.Brokers, topic, "dropped", time.Now())(kgo.TryAbort)
+	kafkatest.Transaction(t, s.Brokers, topic, 0, "dropped", time.Now())(kgo.TryAbort)
 	becomes("an aborted transaction is no lag", 0, 0, 0)
-	end := kafkatest.Transaction(t, s.Brokers, topic, "kept", time.Now().Add(-time.Hour))
+	end := kafkatest.Transaction(t, s.Brokers, topic, 0, "kept", time.Now().Add(-time.Hour))
 	wmtest.Must(t, tr.Publisher().Publish(wmtest.Topic, wmtest.Event("a2")))
 	becomes("two messages wait", 2, 4, time.Hour)
 	inTransaction := func(want time.Duration) {

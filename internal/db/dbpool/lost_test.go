@@ -50,15 +50,17 @@ func TestDatabaseIsLostWhenItsRouteDropsPackets(t *testing.T) {
 	t.Parallel()
 	withProbed(t, func(t *testing.T, s *probed) {
 		after := follow(t, s)
-		s.probe().Explains(t.Context(), context.DeadlineExceeded) // a lock
-		after(time.Minute, false)
+		for range 2 {
+			s.probe().Explains(t.Context(), context.DeadlineExceeded) // a lock
+			after(time.Minute, false)
 
-		s.silent.Store(true)
-		s.probe().Explains(t.Context(), context.DeadlineExceeded)
-		after(14*time.Second, false)
-		after(2*time.Second, true)
-		s.silent.Store(false)
-		after(6*time.Second, false)
+			s.silent.Store(true)
+			s.probe().Explains(t.Context(), context.DeadlineExceeded)
+			after(14*time.Second, false)
+			after(2*time.Second, true)
+			s.silent.Store(false)
+			after(6*time.Second, false)
+		}
 	})
 }
 
@@ -85,23 +87,24 @@ func TestFullPoolIsALossOnlyIfAnotherConnectionGetsNoAnswer(t *testing.T) {
 
 func TestOtherProcessesGetTimeToRecover(t *testing.T) {
 	t.Parallel()
-	for outage, want := range map[time.Duration]time.Duration{time.Second: 3 * time.Second, time.Minute: 30 * time.Second} {
-		withProbed(t, func(t *testing.T, s *probed) {
-			p := s.probe()
-			if follow(t, s); p.Recovering() {
-				t.Error("recovering without an outage")
-			}
+	withProbed(t, func(t *testing.T, s *probed) {
+		p := s.probe()
+		if follow(t, s); p.Recovering() {
+			t.Error("recovering without an outage")
+		}
+		want := map[time.Duration]time.Duration{time.Second: 3 * time.Second, time.Minute: 30 * time.Second}
+		for _, outage := range []time.Duration{time.Second, time.Minute, time.Second, time.Minute} {
 			s.down.Store(true)
 			p.Explains(t.Context(), errRefused)
 			await.Virtual(outage)
 			s.down.Store(false)
 			p.Await(t.Context(), nil)
-			if await.Virtual(want - time.Millisecond); !p.Recovering() {
-				t.Errorf("after an outage of %v the recovery is shorter than %v", outage, want)
+			if await.Virtual(want[outage] - time.Millisecond); !p.Recovering() {
+				t.Errorf("after an outage of %v the recovery is shorter than %v", outage, want[outage])
 			}
 			if await.Virtual(time.Millisecond); p.Recovering() {
-				t.Errorf("after an outage of %v the recovery is longer than %v", outage, want)
+				t.Errorf("after an outage of %v the recovery is longer than %v", outage, want[outage])
 			}
-		})
-	}
+		}
+	})
 }

@@ -59,20 +59,25 @@ func withShop(t *testing.T, before int, fn func(s *shop)) {
 			s.publish(seq+1, "order.placed")
 		}
 		await.Virtual(time.Hour)
-		b, err := bus.New(s.tr, bus.WithInbox(s.in), bus.WithHeartbeat())
-		must(t, err)
-		bus.Handle(b, event.NewTopic("orders", placed{}), "mail", func(context.Context, placed) error {
-			if s.fails.Load() {
-				return bus.RetryAfter(errors.New("down"), time.Hour)
-			}
-			return nil
-		}, bus.WithIgnoreUnknown())
-		go b.Run(t.Context())
-		defer b.Shutdown(t.Context())
-		<-b.Ready()
-		await.Virtual(time.Second)
+		defer s.serve("mail")()
 		fn(s)
 	})
+}
+
+// serve starts a group, and takes a second.
+func (s *shop) serve(group string) (stop func()) {
+	b, err := bus.New(s.tr, bus.WithInbox(s.in), bus.WithHeartbeat())
+	must(s.t, err)
+	bus.Handle(b, event.NewTopic("orders", placed{}), group, func(context.Context, placed) error {
+		if s.fails.Load() {
+			return bus.RetryAfter(errors.New("down"), time.Hour)
+		}
+		return nil
+	}, bus.WithIgnoreUnknown())
+	go b.Run(s.t.Context())
+	<-b.Ready()
+	await.Virtual(time.Second)
+	return func() { must(s.t, b.Shutdown(s.t.Context())) }
 }
 
 func (s *shop) exec(text string, args ...any) {
@@ -330,17 +335,18 @@ func TestRowsBehindTheMarkCountIfTheyArePublishedLater(t *testing.T) {
 
 func TestAReadingAtItsLimitSaysUnknownAndTheNextOneContinues(t *testing.T) {
 	withShop(t, 0, func(s *shop) {
+		defer s.serve("stock")() // each group continues at its own place
 		s.watcher.mostRows = 2 * scan.Page
 		s.otherTopic(1, 3*scan.Page)
 		s.publish(3*scan.Page+1, "order.placed")
 		await.Virtual(time.Second)
-		s.want(1, "unknown unknown {1 -1ns 1}", "too many rows")
-		s.want(1, "fine {1 1s 1}", "")
+		s.want(1, "unknown unknown unknown {1 -1ns 1} {1 -1ns 1}", "too many rows")
+		s.want(1, "fine {1 1s 1} {1 1s 1}", "")
 
 		// Behind a late event the search ends, however many rows follow.
 		await.Virtual(4 * time.Minute)
 		s.otherTopic(3*scan.Page+2, 9*scan.Page)
-		s.want(1, "critical stalled {1 4m1s 1}", "")
+		s.want(1, "critical stalled stalled {1 4m1s 1} {1 4m1s 1}", "")
 	})
 }
 

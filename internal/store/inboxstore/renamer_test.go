@@ -20,7 +20,7 @@ import (
 )
 
 // renameFixture has all tables of Seambus in one database. Each table with a group's name has a row of the
-// group mail and one of the group other.
+// group mail and one of the group other. If it has topics, mail has a second row with another topic.
 type renameFixture struct {
 	*testing.T
 	d      dialecttest.Database
@@ -46,9 +46,19 @@ func newRenameFixture(t *testing.T, d dialecttest.Database) *renameFixture {
 			f.tables = append(f.tables, table)
 			f.insert(table, "mail", 11)
 			f.insert(table, "other", 12)
+			if f.rowsOfMail(table) == 2 {
+				f.insert(table, "mail", 13)
+			}
 		}
 	}
 	return f
+}
+
+func (f *renameFixture) rowsOfMail(table string) int {
+	if slices.ContainsFunc(f.columns(table), func(c *sql.ColumnType) bool { return c.Name() == "topic" }) {
+		return 2
+	}
+	return 1
 }
 
 func (f *renameFixture) must(err error) {
@@ -123,10 +133,11 @@ func TestRenameLeavesOutNoTableWithTheNameOfAGroup(t *testing.T) {
 		f.must(err)
 		f.must(f.rename(f.db))
 		for _, table := range f.tables {
-			want := [...]int{1, 0, 1, 1}
+			n := f.rowsOfMail(table)
+			want := [...]int{n, 0, n, 1}
 			switch table {
 			case "seambus_log_groups", "seambus_log_positions", "seambus_log_members": // they are the broker
-				want = [...]int{0, 1, 0, 1}
+				want = [...]int{0, n, 0, 1}
 			case "seambus_audit":
 				want[2]++
 			}
@@ -163,7 +174,7 @@ func TestRenameThatFailsOrIsRefusedChangesNothing(t *testing.T) {
 		}
 		overtaken := d.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, text string, _ []driver.NamedValue) error {
 			if strings.HasPrefix(text, "UPDATE seambus_audit") {
-				f.insert("seambus_inbox", "mail", 13)
+				f.insert("seambus_inbox", "mail", 14)
 			}
 			return nil
 		}})
@@ -181,23 +192,27 @@ func TestRenameKeepsNotesAndDeletesSummaries(t *testing.T) {
 		f, ctx := newRenameFixture(t, d), t.Context()
 		s, err := Open(ctx, f.db, f.of, sql.LevelDefault)
 		f.must(err)
-		d.Exec(t, f.db, `UPDATE seambus_parked SET state = 'dead', cause = NULL WHERE seq = 11`)
+		d.Exec(t, f.db, `UPDATE seambus_parked SET state = 'dead', cause = NULL WHERE grp = 'mail'`)
 		_, err = s.FindCauses(ctx, 10)
 		f.must(err)
-		f.must(s.NoteCause(ctx, causeOf("mail", "11", "11", "11", "11"), CauseNote{Text: "ticket 7"}))
-		f.must(s.NoteCause(ctx, causeOf("letters", "11", "11", "11", "11"), CauseNote{Text: "of an earlier group"}))
-		sub := Subscription{Group: "mail", Topic: "11"}
-		_, err = NewSummaries(f.db, f.of).Report(ctx, sub, "process", &consume.Snapshot{}, true)
-		f.must(err)
+		topics := []string{"11", "13"}
+		for _, n := range topics {
+			f.must(s.NoteCause(ctx, causeOf("mail", n, n, n, n), CauseNote{Text: "ticket " + n}))
+			f.must(s.NoteCause(ctx, causeOf("letters", n, n, n, n), CauseNote{Text: "of an earlier group"}))
+			_, err = NewSummaries(f.db, f.of).Report(ctx, Subscription{Group: "mail", Topic: n}, "process", &consume.Snapshot{}, true)
+			f.must(err)
+		}
 
 		f.must(f.rename(f.db))
 		_, err = s.FindCauses(ctx, 10)
 		f.must(err)
-		if f.count(`seambus_notes n JOIN seambus_parked p ON p.cause = n.cause`, `p.grp = 'letters' AND n.note = 'ticket 7'`) != 1 {
-			t.Error("the dead letter has lost its note")
-		}
-		if f.count("seambus_rates", `grp = '`+summaryKey(sub)+`'`) > 0 {
-			t.Error("the summaries of the old name are left")
+		for _, n := range topics {
+			if f.count(`seambus_notes n JOIN seambus_parked p ON p.cause = n.cause`, `p.grp = 'letters' AND n.note = 'ticket `+n+`'`) != 1 {
+				t.Errorf("the dead letter of topic %s has lost its note", n)
+			}
+			if f.count("seambus_rates", `grp = '`+summaryKey(Subscription{Group: "mail", Topic: n})+`'`) > 0 {
+				t.Errorf("the summaries of the old name are left for topic %s", n)
+			}
 		}
 	})
 }

@@ -77,14 +77,15 @@ func endSessions(ctx context.Context, client *kgo.Client, group, clientID string
 
 // Transaction sends a record with an id and a time in a transaction, as another program would. The
 // transaction stays open until end is called.
-func Transaction(tb testing.TB, brokers []string, topic, id string, at time.Time) (end func(kgo.TransactionEndTry)) {
+func Transaction(tb testing.TB, brokers []string, topic string, partition int32, id string, at time.Time) (end func(kgo.TransactionEndTry)) {
 	tb.Helper()
-	client, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.TransactionalID(topic+id), kgo.TransactionTimeout(10*time.Minute))
+	client, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.TransactionalID(topic+id), kgo.TransactionTimeout(10*time.Minute),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(client.Close)
-	rec := &kgo.Record{Topic: topic, Value: []byte(id), Timestamp: at, Headers: []kgo.RecordHeader{{Key: "_watermill_message_uuid", Value: []byte(id)}}}
+	rec := &kgo.Record{Topic: topic, Partition: partition, Value: []byte(id), Timestamp: at, Headers: []kgo.RecordHeader{{Key: "_watermill_message_uuid", Value: []byte(id)}}}
 	if err := errors.Join(client.BeginTransaction(), client.ProduceSync(tb.Context(), rec).FirstErr()); err != nil {
 		tb.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -39,30 +40,35 @@ type Broker struct {
 }
 
 // OthersTakeOver checks that a member on standby gives its messages to one that works, and later works again.
+// The member is sick twice.
 func OthersTakeOver(t *testing.T, b Broker) {
 	t.Helper()
 	g := newGroup(t, b)
-	sick, healthy := g.join(handOverAfter), g.join(handOverAfter)
-	g.awaitShares()
-	healthy.cure()
-	g.publishUntil("the sick member has a message", func() bool { return sick.count().held > 0 })
+	sick := g.join(handOverAfter)
+	for range 2 {
+		healthy := g.join(handOverAfter)
+		g.awaitShares()
+		healthy.cure()
+		sick.fallSick()
+		g.publishUntil("the sick member has a message", func() bool { return sick.count().held > 0 })
 
-	began := time.Now()
-	sick.signal.Set(true)
-	g.publish()
-	g.awaitAll()
-	await.NotEarly(t, "the handover", began, sick.count().recalledAt, handOverAfter)
-	if got := sick.count(); got.handled > 0 {
-		t.Errorf("the sick member has handled %d messages", got.handled)
-	}
+		began := time.Now()
+		sick.signal.Set(true)
+		g.publish()
+		g.awaitAll()
+		await.NotEarly(t, "the handover", began, sick.count().recalledAt, handOverAfter)
+		if got := sick.count(); got.handled > 0 {
+			t.Errorf("the sick member has handled %d messages", got.handled)
+		}
 
-	sick.cure()
-	if err := healthy.sub.Drain(t.Context()); err != nil {
-		t.Fatal(err)
+		sick.cure()
+		if err := healthy.sub.Drain(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		_ = healthy.sub.Close() // the drain has reported the errors
+		g.publishUntil("the cured member handles a message", func() bool { return sick.count().handled > 0 })
+		g.awaitAll()
 	}
-	_ = healthy.sub.Close() // the drain has reported the errors
-	g.publishUntil("the cured member handles a message", func() bool { return sick.count().handled > 0 })
-	g.awaitAll()
 }
 
 // NothingMoves checks that a member keeps its messages if all others are on standby too. On a queue whose
@@ -217,9 +223,14 @@ func (g *group) handle(msg *message.Message) {
 
 // member holds each message until it is cured or the message is recalled, as a bus does without its database.
 type member struct {
-	sub    transport.Subscriber
-	signal *standby.Signal
-	cured  chan struct{}
+	sub     transport.Subscriber
+	signal  *standby.Signal
+	illness atomic.Pointer[illness] // the latest one
+}
+
+// illness has the counts of the messages that have arrived since it began.
+type illness struct {
+	cured chan struct{}
 
 	mu     sync.Mutex
 	counts counts
@@ -237,7 +248,8 @@ func (g *group) join(handOverAfter time.Duration) *member {
 	if err != nil {
 		g.t.Fatal(err)
 	}
-	m := &member{sub: sub, signal: standby.NewSignal(handOverAfter), cured: make(chan struct{})}
+	m := &member{sub: sub, signal: standby.NewSignal(handOverAfter)}
+	m.fallSick()
 	msgs, err := sub.Subscribe(standby.With(context.Background(), m.signal), g.Topic)
 	if err != nil {
 		g.t.Fatal(err)
@@ -267,14 +279,15 @@ func (m *member) deliver(g *group, msg *message.Message) {
 	defer cancel()
 	stopping.OnRecall(ctx, recall{cancel})
 	d, _ := transport.FromContext(ctx)
-	m.note(func(c *counts) { c.held, c.deliveries = c.held+1, max(c.deliveries, d.Deliveries) })
+	ill := m.illness.Load()
+	ill.note(func(c *counts) { c.held, c.deliveries = c.held+1, max(c.deliveries, d.Deliveries) })
 	select {
-	case <-m.cured:
+	case <-ill.cured:
 		g.handle(msg)
-		m.note(func(c *counts) { c.handled++ })
+		ill.note(func(c *counts) { c.handled++ })
 		msg.Ack()
 	case <-ctx.Done():
-		m.note(func(c *counts) {
+		ill.note(func(c *counts) {
 			if c.recalledAt.IsZero() && m.signal.On() {
 				c.recalledAt = time.Now()
 			}
@@ -283,19 +296,21 @@ func (m *member) deliver(g *group, msg *message.Message) {
 	}
 }
 
+// fallSick must not be called while the member holds a message.
+func (m *member) fallSick() { m.illness.Store(&illness{cured: make(chan struct{})}) }
+
 func (m *member) cure() {
-	close(m.cured)
+	close(m.illness.Load().cured)
 	m.signal.Set(false)
 }
 
-func (m *member) note(change func(*counts)) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	change(&m.counts)
+func (m *member) count() (now counts) {
+	m.illness.Load().note(func(c *counts) { now = *c })
+	return now
 }
 
-func (m *member) count() counts {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.counts
+func (i *illness) note(change func(*counts)) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	change(&i.counts)
 }
