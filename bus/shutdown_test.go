@@ -187,6 +187,9 @@ func TestSubscribingAfterRunIsReported(t *testing.T) {
 		bus.Subscribe(b, topic, "g", bus.Ignore[placed](), bus.Ignore[delivered]())
 		r := start(t, b)
 		bus.Handle(b, topic, "late", func(context.Context, placed) error { return nil })
+		if got := b.Health(t.Context()); len(got) != 1 || got[0].Blocks || !errors.Is(got[0].Err, bus.ErrStarted) {
+			t.Errorf("Health = %v, want ErrStarted, which does not block", got)
+		}
 		if err := r.stop(); !errors.Is(err, bus.ErrStarted) || !strings.Contains(err.Error(), "orders/late") {
 			t.Errorf("Run = %v, want ErrStarted naming the subscription", err)
 		}

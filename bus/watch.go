@@ -55,7 +55,7 @@ func Watch[E event.Event](b *Bus, topic *event.Topic, fn func(context.Context, E
 		case fn == nil:
 			s.errs = append(s.errs, fmt.Errorf("watcher of %s is nil", rt))
 		case !known && rt.Kind() != reflect.Interface:
-			s.errs = append(s.errs, s.unknownType(rt))
+			s.errs = append(s.errs, consume.UnknownType(s.Topic, rt))
 		}
 		s.checkForWatchers(opts)
 		s.watchers = append(slices.Clip(s.watchers), watch.Watcher{Type: wire, Call: func(ctx context.Context, e event.Event) {

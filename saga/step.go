@@ -8,6 +8,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
 )
 
 // Step is a function of a saga, and says when it is called. [Start], [On], [AfterEnd],
@@ -94,7 +95,7 @@ func eventStep[S any, E event.Event](kind string, topic *event.Topic, fn func(co
 	wire, listed := topic.TypeName(reflect.TypeFor[E]())
 	s := Step[S]{trigger: trigger{kind, topic.Name(), wire}, topic: topic}
 	if !listed {
-		s.err = fmt.Errorf("%s: %w: topic %q has %v", reflect.TypeFor[E](), event.ErrUnknownType, topic.Name(), topic.Types())
+		s.err = consume.UnknownType(topic, reflect.TypeFor[E]())
 	}
 	if fn == nil {
 		s.err = errors.Join(s.err, errNilFunc)
