@@ -105,6 +105,16 @@ func merged(problems []Problem) (lines []Problem) {
 	return lines
 }
 
+// nearestKey is like nearest for the keys of a block. It prefers that very name in an inner block.
+func nearestKey(name string, all []field) string {
+	for _, f := range all {
+		if inner := base(f.typ); block(inner) && slices.Contains(names(fields(inner)), name) {
+			return fmt.Sprintf("did you mean %q?", f.name+"."+name)
+		}
+	}
+	return nearest(name, names(all))
+}
+
 // nearest returns a remedy with the most similar name or, if none is similar, with all names.
 func nearest(name string, names []string) string {
 	switch best := spelling.Nearest(name, names); {
@@ -168,7 +178,7 @@ func (l Link) unreached(err error) error {
 		return errtext.Reworded(fmt.Sprintf("%s does not answer: %s: check the address, and that the server runs", l, text), err)
 	}
 	if dialect.TroubleOf(err).RefusesLogin() {
-		return errtext.Reworded(fmt.Sprintf("%s refuses the login: %s: check the user, its password and its rights", l, cause), err)
+		return errtext.Reworded(fmt.Sprintf("%s refuses the login: %s: check the user, its password and its permissions", l, cause), err)
 	}
 	return errtext.Reworded(fmt.Sprintf("%s does not answer: %s", l, cause), err)
 }

@@ -121,12 +121,12 @@ func TestErrorsAboutTheUserSayEachThingOnce(t *testing.T) {
 			dialect.MySQL:    "Error 1142 (42000): SELECT command denied to user …",
 		}
 		wantText(t, failedStart(t, limited, anOutbox),
-			"config: seambus.yaml:3: outboxes.default: "+denied[d.Name]+": grant the rights that `seambus check` prints")
+			"config: seambus.yaml:3: outboxes.default: "+denied[d.Name]+": grant the permissions that `seambus check` prints")
 
 		limited.User = url.UserPassword("limited_"+d.Schema()[len(d.Schema())-12:], "mistyped") // on PostgreSQL it may not log in
 		refused := map[dialect.Name]string{dialect.Postgres: "FATAL: … (SQLSTATE 28…)", dialect.MySQL: "Error 1045 (28000): Access denied for user …"}
 		err := failedStart(t, limited, anOutbox)
-		wantText(t, err, "config: seambus.yaml:2: databases.main.url: … refuses the login: "+refused[d.Name]+": check the user, its password and its rights")
+		wantText(t, err, "config: seambus.yaml:2: databases.main.url: … refuses the login: "+refused[d.Name]+": check the user, its password and its permissions")
 		if !fromDriver(err) {
 			t.Errorf("%v has lost the driver's error", err)
 		}

@@ -114,15 +114,19 @@ func (d *decoder) driverRemedy(key, name string) string {
 		known = append(known, d.declared...)
 	}
 	remedy := "pass its driver to config.WithDrivers"
+	pkg, ours := driverPackages[name]
 	if d.inCommand() {
 		remedy = "pass its driver to cli.Main, see docs/reference/watermill.md#commands"
-	} else if pkg, ours := driverPackages[name]; ours {
+	} else if ours {
 		remedy = fmt.Sprintf("import %q, and pass %s.Driver to config.WithDrivers", "github.com/seambus/seambus/transport/"+pkg, pkg)
 	}
 	if len(known) == 0 {
 		return remedy
 	}
 	guess := nearest(name, known)
+	if ours { // "sql" is not a misspelling of "sqs"
+		guess = "use one of " + strings.Join(known, ", ")
+	}
 	if !strings.HasSuffix(guess, "?") {
 		guess += "."
 	}

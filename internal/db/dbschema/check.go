@@ -18,7 +18,7 @@ var errFoundRows = errors.New("the connection counts found rows as changed rows:
 // countsChanges reports whether the statements of a set depend on the number of changed rows.
 func countsChanges(set string) bool { return set == dialect.SetInbox || set == dialect.SetLog }
 
-const grantRights = "grant the rights that `seambus check` prints"
+const grantRights = "grant the permissions that `seambus check` prints"
 
 // Check returns an error if this release cannot work with the tables of a set in db. The error
 // wraps [ErrSchema] if the tables are missing or too old, and [ErrNewer] if a later release has

@@ -97,7 +97,7 @@ func (n need) probe(ctx context.Context, db *sql.DB, prefix string) error {
 		case trouble == dialect.ReadOnly:
 			return fmt.Errorf("%w: %w", errReadOnly, err)
 		default:
-			return fmt.Errorf("test the rights on %s: %w", dialect.Prefixed(n.table, prefix), err)
+			return fmt.Errorf("test the permissions on %s: %w", dialect.Prefixed(n.table, prefix), err)
 		}
 	}
 	if refused == nil {

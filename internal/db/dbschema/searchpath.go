@@ -38,7 +38,7 @@ func (d Schema) Shadowed(ctx context.Context, db *sql.DB, set, prefix string) er
 	}
 	return fmt.Errorf("tables in an earlier schema of search_path hide %s, so the program does not see their rows: "+
 		"move the rows that you need into one set of tables, and drop the other; "+
-		"if they belong to another service, remove their schema from search_path or revoke this user's rights on them", hidden)
+		"if they belong to another service, remove their schema from search_path or revoke this user's permissions on them", hidden)
 }
 
 // refuseShadowing returns the part of a block that fails if the set has tables outside the schema in

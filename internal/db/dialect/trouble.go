@@ -25,7 +25,7 @@ const (
 	DiskFull    Trouble = "the database's disk is full"
 	Deadlock    Trouble = "two transactions waited for each other" // or a serialization failure
 	NoTables    Trouble = "tables are missing: run `seambus migrate up`"
-	Denied      Trouble = "the database refuses the user or its rights"
+	Denied      Trouble = "the database refuses the user or its permissions"
 	NoLogin     Trouble = "the database refuses the login"
 	Crowded     Trouble = "the database takes no more connections"
 	Locked      Trouble = "another transaction holds a lock for too long"
