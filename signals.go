@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"sync"
 	"syscall"
+
+	"github.com/seambus/seambus/internal/flow/shutdown"
 )
 
 // startSignals makes the first call of signal.Notify in the process. That call creates goroutines and
@@ -32,10 +34,7 @@ func (a App) notify(first func()) (release func()) {
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	var waiting sync.WaitGroup
 	waiting.Go(func() {
-		if _, ok := <-signals; ok {
-			first()
-		}
-		if second, ok := (<-signals).(syscall.Signal); ok {
+		if second, ok := shutdown.AwaitSignals(signals, first).(syscall.Signal); ok {
 			a.Logger().Warn("second signal, process ends at once", "signal", second.String())
 			os.Exit(128 + int(second)) // the code with which a shell reports the signal
 		}

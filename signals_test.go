@@ -147,7 +147,10 @@ func TestFirstSignalLetsTheHandlerFinishAndTheSecondEndsTheProcess(t *testing.T)
 				must(t, service.Process.Signal(syscall.SIGTERM))
 				await.That(t, "the stop begins", func() bool { return strings.Contains(output.String(), "service is stopping") })
 				if signals == 2 {
-					must(t, service.Process.Signal(syscall.SIGTERM))
+					await.That(t, "a later signal counts as the second", func() bool {
+						_ = service.Process.Signal(syscall.SIGTERM) // the process may have ended
+						return strings.Contains(output.String(), "second signal")
+					})
 				} else {
 					must(t, input.Close())
 				}

@@ -34,7 +34,8 @@ func (a App) Run(ctx context.Context) error { return a.RunWith(ctx, nil) }
 //  4. When serve has returned, the watchers end, and the broker and the databases close. Close does not
 //     wait for serve.
 //
-// A second signal ends the process at once, also if the program handles signals itself.
+// A second signal ends the process at once, also if the program handles signals itself. Signals within
+// half a second count as one.
 //
 // After a signal, the program may still have work that needs the databases. So step 4 is put off
 // until you cancel ctx or call Close, even if RunWith has returned. Meanwhile watchers get only the

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 	_ "time/tzdata" // Windows has no zone files, and some systems lack older names such as US/Eastern
 
 	_ "github.com/go-sql-driver/mysql" // registers the driver mysql
@@ -25,6 +26,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/shutdown"
 	"github.com/seambus/seambus/internal/safetext/password"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
@@ -68,7 +70,7 @@ func Main(drivers ...transport.Driver) {
 // process at once.
 func signals() (context.Context, context.CancelFunc) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop)
+	context.AfterFunc(ctx, func() { time.AfterFunc(shutdown.SameSignal, stop) })
 	return ctx, stop
 }
 

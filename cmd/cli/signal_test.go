@@ -2,11 +2,13 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/seambus/seambus/internal/testkit/await"
 )
@@ -36,10 +38,12 @@ func TestASecondSignalEndsTheCommandAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	said := bufio.NewScanner(out)
+	var first time.Time
 	for _, want := range []string{"ready", "told"} {
 		if !said.Scan() || said.Text() != want {
 			t.Fatalf("it said %q, want %q", said.Text(), want)
 		}
+		first = cmp.Or(first, time.Now())
 		if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
 			t.Fatal(err)
 		}
@@ -47,9 +51,10 @@ func TestASecondSignalEndsTheCommandAtOnce(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
 	await.That(t, "a second signal ends the command", func() bool {
-		_ = cmd.Process.Signal(syscall.SIGTERM) // a signal that arrives before the first one is handled counts as the same signal
+		_ = cmd.Process.Signal(syscall.SIGTERM) // it may count as the first signal
 		return len(ended) > 0
 	})
+	await.NotEarly(t, "the command has ended", first, time.Now(), 500*time.Millisecond)
 	if err := <-ended; err == nil || err.Error() != "signal: terminated" {
 		t.Errorf("ended with %v", err)
 	}
