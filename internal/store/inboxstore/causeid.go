@@ -21,9 +21,45 @@ var varying = regexp.MustCompile(strings.Join([]string{
 	`[\pL\pN_-]*\pN[\pL\pN_-]*`,  // a word with a digit: a number, an id, or a part of one
 }, "|"))
 
+var (
+	// fromDatabase matches a reason with an error of PostgreSQL or MySQL.
+	fromDatabase = regexp.MustCompile(`\(SQLSTATE \w{5}\)|\bError \d{4} \(\w{5}\): `)
+	// schemaName matches the name of a table, column or constraint in such an error. It is quoted like a value.
+	schemaName = regexp.MustCompile(`(?i)(?:\b(?:constraint|relation|table|column)|' for key) ["'` + "`" + `][\w.]+["'` + "`]")
+)
+
+// masked replaces the parts of reason that differ between the letters of one cause.
+func masked(reason, mask string) string {
+	if !fromDatabase.MatchString(reason) {
+		return varying.ReplaceAllString(reason, mask)
+	}
+	nameEnds := make(map[int]bool)
+	for _, at := range schemaName.FindAllStringIndex(reason, -1) {
+		nameEnds[at[1]] = true
+	}
+	var b strings.Builder
+	done := 0
+	for _, at := range varying.FindAllStringIndex(reason, -1) {
+		if !nameEnds[at[1]] {
+			b.WriteString(reason[done:at[0]] + mask)
+			done = at[1]
+		}
+	}
+	return b.String() + reason[done:]
+}
+
 // causeOf returns the id of a cause.
 func causeOf(group, topic, kind, class, reason string) string {
-	sum := sha256.Sum256([]byte(strings.Join([]string{group, topic, kind, class, varying.ReplaceAllString(reason, "#")}, "\x00")))
+	return causeID(group, topic, kind, class, masked(reason, "#"))
+}
+
+// formerCauseOf returns the id that earlier releases have stored. They also masked the names of a schema.
+func formerCauseOf(group, topic, kind, class, reason string) string {
+	return causeID(group, topic, kind, class, varying.ReplaceAllString(reason, "#"))
+}
+
+func causeID(parts ...string) string {
+	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return hex.EncodeToString(sum[:8])
 }
 
@@ -37,7 +73,7 @@ const titleHalf = 50
 // that differ between them are left out. A long text keeps its end, which names the root of a wrapped
 // error.
 func CauseTitle(reason string) string {
-	line, _, _ := strings.Cut(strings.TrimSpace(varying.ReplaceAllString(reason, "…")), "\n")
+	line, _, _ := strings.Cut(strings.TrimSpace(masked(reason, "…")), "\n")
 	title := []rune(gaps.ReplaceAllString(strings.Join(strings.Fields(line), " "), "…"))
 	if len(title) > 2*titleHalf {
 		head, tail := string(title[:titleHalf]), string(title[len(title)-titleHalf:])
