@@ -219,6 +219,9 @@ func (all *flow) outOfReach(r reader) (_ Finding, found bool) {
 	f.Text = fmt.Sprintf("it is unknown who publishes to %s of %s: it reads %s, and events of %s cannot get there",
 		r.name(), r.service.File, namesOf(r.Ends), strings.Join(files, " and "))
 	f.Remedy = "add the file of its producer; if that is among these, " + remedyFor(to, r)
+	if reaches(r.service.Sends[r.Topic], r) != no && len(r.service.Outboxes) > 0 {
+		f.Remedy = "if the service records these events itself, such as the deadlines of a saga, nothing is wrong; otherwise " + f.Remedy
+	}
 	return f, r.active() && r.Starved && len(files) > 0
 }
 

@@ -195,3 +195,16 @@ func TestSecondGroupOnSQSNeedsSNS(t *testing.T) {
 		}
 	}
 }
+
+func TestServiceWithAnOutboxMayBeItsOwnProducer(t *testing.T) {
+	t.Parallel()
+	shop := service("shop", publishes("a"), emptyOutbox)
+	for want, saga := range map[string]Service{
+		"if the service records these events itself": service("saga", reads("checkout", "b"), starved, publishes("b"), emptyOutbox),
+		"add the file of its producer":               service("saga", reads("checkout", "b"), starved),
+	} {
+		if found := unfedSubscriptions([]Service{shop, saga}); len(found) != 1 || !strings.HasPrefix(found[0].Remedy, want) {
+			t.Errorf("found %+v, want the remedy %q", found, want)
+		}
+	}
+}
