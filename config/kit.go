@@ -93,9 +93,9 @@ func (c *Config) notInKit() (notes []Problem) {
 	for _, b := range c.brokers() {
 		remedy := ""
 		if b.Settings == nil {
-			remedy = "to check the settings, pass config.WithDrivers and the variables that they need"
+			remedy = "to check them, pass config.WithDrivers and their variables"
 		}
-		note(true, "is replaced by a broker in memory, without these settings and limits", remedy, b.path...)
+		note(true, "is replaced by the kit's broker, so its settings and limits have no effect", remedy, b.path...)
 	}
 	note(len(c.Topics) > 0, "has no effect, because all topics use the kit's broker", "", "topics")
 	note(c.RequireBroker, "has no effect, because the kit's broker always answers", "", "require_broker")

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"os"
@@ -130,6 +131,47 @@ func TestFileRequiresATransaction(t *testing.T) {
 				t.Errorf("%s: Record returns %v, want %v", text, err, want)
 			}
 		})
+	}
+}
+
+// formattingTx puts the arguments into the text, as bun.Tx does.
+type formattingTx struct{ *sql.Tx }
+
+func (tx formattingTx) ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error) {
+	for _, arg := range args {
+		value, err := driver.DefaultParameterConverter.ConvertValue(arg)
+		if err != nil {
+			return nil, err
+		}
+		literal := fmt.Sprint(value)
+		switch value.(type) {
+		case nil:
+			literal = "NULL"
+		case string, []byte:
+			literal = fmt.Sprintf("CAST(x'%x' AS TEXT)", value)
+		}
+		query = strings.Replace(query, "?", literal, 1)
+	}
+	return tx.Tx.ExecContext(ctx, query)
+}
+
+func TestKitWithAFileRefusesATransactionThatFailsOnPostgreSQL(t *testing.T) {
+	t.Parallel()
+	for _, file := range []bustest.Option{nil, bustest.WithConfig(saved(t, stores))} {
+		box := bustest.New(t, file).Outbox()
+		for _, record := range []func(*sql.Tx) error{
+			func(tx *sql.Tx) error { return box.Record(t.Context(), formattingTx{tx}, orders, placed{}) },
+			func(tx *sql.Tx) error {
+				return box.RecordAt(t.Context(), formattingTx{tx}, orders, time.Now().Add(time.Hour), placed{})
+			},
+		} {
+			err := box.InTx(t.Context(), record)
+			if file != nil {
+				wantSaid(t, fmt.Sprint(err), "pass the *sql.Tx inside it")
+			} else if err != nil {
+				t.Errorf("without a file: %v", err)
+			}
+		}
 	}
 }
 
