@@ -7,6 +7,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/flow/readahead"
 	"github.com/seambus/seambus/transport"
 	core "github.com/seambus/seambus/transport/internal/delivery"
 )
@@ -105,6 +106,35 @@ func (s *Subscription) AwaitOthers(ctx context.Context, othersWork func(context.
 // it before a handover that would cancel a first step of bus.Call. It returns true when no such step runs, or
 // after ten minutes. It returns false when ctx ends.
 func (s *Subscription) AwaitCalls(ctx context.Context) bool { return s.core.AwaitCalls(ctx) }
+
+// ReadAhead counts the unfinished messages of one partition against the memory that the process has for
+// them; see bus.WithReadAhead. It is safe for concurrent use.
+type ReadAhead struct{ partition *readahead.Partition }
+
+// ReadAhead begins to count for a partition that the member has got. maxMessages is the source's own limit
+// for it. The source must call [ReadAhead.Close] when it stops reading the partition.
+func (s *Subscription) ReadAhead(maxMessages int) *ReadAhead {
+	return &ReadAhead{s.core.Account().Partition(maxMessages, false)}
+}
+
+// Room returns how many messages the source should fetch at a time. Zero means that it must wait. It
+// should then ask again after each call of Done, and about once a second.
+func (r *ReadAhead) Room() int {
+	if r.partition.Full() {
+		return 0
+	}
+	messages, _ := r.partition.Step()
+	return messages
+}
+
+// Add counts a message that was read. bytes is the size of its payload and metadata.
+func (r *ReadAhead) Add(bytes int) { r.partition.Add(1, readahead.Overhead+bytes) }
+
+// Done gives back a finished message, with the size that Add got.
+func (r *ReadAhead) Done(bytes int) { r.partition.Done(readahead.Overhead + bytes) }
+
+// Close gives back all messages. Later calls of Add and Done have no effect.
+func (r *ReadAhead) Close() { r.partition.Close() }
 
 // source and claim fill in the parts of the inner interfaces that only brokers like SQS need.
 type source struct{ Source }

@@ -26,9 +26,6 @@ const (
 	// fetchWait limits how long a broker waits for new records. A resumed partition may have to
 	// wait for the same time.
 	fetchWait = 500 * time.Millisecond
-	// fetchBytes limits the fetched data of all partitions of a broker that is not yet processed.
-	fetchBytes          = 8 << 20
-	fetchPartitionBytes = 1 << 20
 )
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)

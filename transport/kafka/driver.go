@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/seambus/seambus/internal/flow/readahead"
 	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/transport"
 )
@@ -33,7 +34,7 @@ type Settings struct {
 	CommitInterval  time.Duration     `config:"commit_interval" min:"1ms" max:"1h" doc:"How often offsets are committed. After a crash, messages that were finished after the last commit are delivered again."`
 	RevokeGrace     time.Duration     `config:"revoke_grace" min:"0s" max:"1h" doc:"How long the handlers of a revoked partition may take to finish. If it is not set, first steps of bus.Call get drain_timeout."`
 	DeliveryTimeout time.Duration     `config:"delivery_timeout" min:"1s" max:"1h" doc:"How long a message may wait for the broker's acknowledgement."`
-	MaxWaiting      int               `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number the process stops reading the partition until some are finished."`
+	MaxWaiting      int               `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number the process stops reading the partition until some are finished. If this key is not set, read_ahead may stop it earlier."`
 	MaxGap          int               `config:"max_gap" min:"1" doc:"How many messages beyond the oldest unfinished one the process may read in a partition. After a crash they may be delivered again."`
 	Compression     string            `config:"compression" enum:"none|gzip|snappy|lz4|zstd" doc:"Compression of published batches. Azure Event Hubs refuses snappy."`
 	Client          *ClientSettings   `config:"client" doc:"Options of the client library franz-go."`
@@ -90,6 +91,7 @@ func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 	}
 	cfg := s.config(WithLogger(needs.Logger), WithRequiredTopics(needs.Publishes...), WithRequiredTopics(needs.DeadLetters...))
 	cfg.graceIsSet = stopping.GraceIsSet(ctx)
+	cfg.waitingIsSet = readahead.MaxWaitingIsSet(ctx)
 	cfg.found = needs.Found
 	cfg.changed = needs.Changed
 	if needs.ReadOnly {

@@ -75,6 +75,6 @@ func (m *member) drop(st *stream) {
 	m.mu.Lock()
 	delete(m.streams, st.topic)
 	m.mu.Unlock()
-	st.lanes.Close()
+	st.close()
 	m.client.PurgeTopicsFromConsuming(st.topic)
 }

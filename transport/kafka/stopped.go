@@ -15,6 +15,8 @@ func (a *assignment) stopped() (incident.Stop, bool) {
 	case !a.full.Load() || a.leaving.Load():
 	case a.mark.Gap() >= cfg.MaxGap:
 		s.MaxGap = cfg.MaxGap
+	case a.held.Load() <= a.half() && a.memory.Full():
+		s.ReadAhead = a.stream.account.BudgetBytes()
 	default:
 		s.MaxWaiting = cfg.MaxWaiting
 	}

@@ -135,7 +135,7 @@ func (c claim) Begin() bool {
 }
 
 func (c claim) Ack() delivery.Claim {
-	c.Item.assigned.finish(c.Item.Offset)
+	c.Item.assigned.finish(c.Item.Record)
 	c.Done()
 	c.Item.assigned.left()
 	return nil

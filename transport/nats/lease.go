@@ -12,8 +12,11 @@ import (
 	"github.com/seambus/seambus/transport/delivery"
 )
 
-// maxWaitingBytes limits the unfinished messages of a partition in memory.
-const maxWaitingBytes = 8 << 20
+const (
+	defaultMaxWaiting = 2000
+	// maxWaitingBytes limits a partition in place of the process's budget, if the user has chosen max_waiting.
+	maxWaitingBytes = 8 << 20
+)
 
 // lease is a member's time as the owner of one partition. Once it has stopped, no handler begins
 // under it again: a later message could otherwise pass one that was dropped.
@@ -31,6 +34,7 @@ type lease struct {
 	cancel    context.CancelFunc
 	room      chan struct{}
 	expiry    *time.Timer
+	memory    *delivery.ReadAhead // nil if the user has chosen max_waiting
 
 	mu         sync.Mutex
 	until      time.Time
@@ -47,6 +51,9 @@ func (m *member) startLease(s *stream, p int, at slot, until time.Time) *lease {
 		m: m, partition: p, subject: s.subjects[p], token: at.Token, start: at.position, checked: at.first(), read: at.first(),
 		reported: at.first(), until: until, room: make(chan struct{}, 1), unfinished: make(map[uint64]struct{}),
 	}
+	if m.t.settings.MaxWaiting == defaultMaxWaiting {
+		l.memory = m.sub.ReadAhead(defaultMaxWaiting)
+	}
 	l.active, l.cancel = context.WithCancel(m.life)
 	l.expiry = time.AfterFunc(time.Until(until), l.revoke)
 	c := s.cursor(s.subjects[p:p+1], at.first(), pullMessages, m.interval)
@@ -57,11 +64,14 @@ func (m *member) startLease(s *stream, p int, at slot, until time.Time) *lease {
 // fill reads the partition into the member's lanes.
 func (l *lease) fill(c *cursor) {
 	defer c.close()
+	if l.memory != nil {
+		defer l.memory.Close()
+	}
 	m := l.m
 	// Each lease has its own lanes, so that it does not wait for the delays of an earlier one.
 	lanes, what := fmt.Sprintf("%d/%d/", l.partition, l.token), fmt.Sprint("read partition ", l.partition)
 	var newest sighting
-	for failed := false; l.awaitRoom(); {
+	for failed := false; l.awaitRoom(c); {
 		msg, err := c.next(l.active, l.known.Load())
 		var r *record
 		if msg != nil {
@@ -88,25 +98,35 @@ func (l *lease) fill(c *cursor) {
 	}
 }
 
-// awaitRoom returns false when the lease has stopped.
-func (l *lease) awaitRoom() bool {
+// awaitRoom sets the size of the cursor's next pull. It returns false when the lease has stopped.
+func (l *lease) awaitRoom(c *cursor) bool {
 	for l.active.Err() == nil {
 		l.mu.Lock()
-		full := l.full()
+		c.batch = l.pullSize()
 		l.mu.Unlock()
-		if !full {
+		if c.batch > 0 {
 			return true
 		}
 		select {
 		case <-l.room:
+		case <-time.After(l.m.interval): // other partitions may have given memory back
 		case <-l.active.Done():
 		}
 	}
 	return false
 }
 
-func (l *lease) full() bool {
-	return len(l.unfinished) >= l.m.t.settings.MaxWaiting || l.bytes >= maxWaitingBytes
+// pullSize returns how many messages to fetch at a time, or zero if the partition is full.
+func (l *lease) pullSize() int {
+	switch {
+	case len(l.unfinished) >= l.m.t.settings.MaxWaiting:
+		return 0
+	case l.memory != nil:
+		return min(l.memory.Room(), pullMessages)
+	case l.bytes >= maxWaitingBytes:
+		return 0
+	}
+	return pullMessages
 }
 
 // advance reports whether r must be handled. r may be nil.
@@ -119,6 +139,9 @@ func (l *lease) advance(read uint64, r *record) bool {
 	}
 	l.unfinished[r.seq] = struct{}{}
 	l.bytes += r.bytes
+	if l.memory != nil {
+		l.memory.Add(r.bytes)
+	}
 	return true
 }
 
@@ -143,6 +166,9 @@ func (l *lease) settle(r *record, finished bool) {
 	if l.failing = !finished; finished {
 		delete(l.unfinished, r.seq)
 		l.bytes -= r.bytes
+		if l.memory != nil {
+			l.memory.Done(r.bytes)
+		}
 		l.acked = max(l.acked, r.seq)
 		signal(l.room)
 	}
@@ -163,7 +189,8 @@ type progress struct {
 
 func (l *lease) progress() progress {
 	l.mu.Lock()
-	p := progress{read: l.read, ended: l.ended(), full: l.full(), blocked: l.failing && l.full(), unchecked: l.unchecked.Load()}
+	full := l.pullSize() == 0
+	p := progress{read: l.read, ended: l.ended(), full: full, blocked: l.failing && full, unchecked: l.unchecked.Load()}
 	open, untouched := slices.Collect(maps.Keys(l.unfinished)), max(l.acked+1, l.start.Next)
 	l.mu.Unlock()
 	slices.Sort(open)

@@ -284,7 +284,7 @@ func (m *member) report(r *request, reset bool) {
 		unread = min(unread, l.checked)
 		l.checked = max(reports[p].read, s.State.FirstSeq)
 		if reports[p].blocked {
-			blocked = fmt.Errorf("partition %d is full of messages behind failing ones, from sequence number %d: fix their handler, or raise max_waiting", p, reports[p].first())
+			blocked = fmt.Errorf("partition %d is full of messages behind failing ones, from sequence number %d: fix their handler, or raise read_ahead or max_waiting", p, reports[p].first())
 		}
 	}
 	m.t.engine.Try(m.sub.Topic, m.sub.Group, "read further")(blocked)

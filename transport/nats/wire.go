@@ -63,6 +63,9 @@ type record struct {
 	bytes     int
 }
 
+// pairBytes is the size of an element of a record's metadata.
+const pairBytes = 32
+
 // decode accepts any message. It changes raw's header.
 func decode(raw *jetstream.RawStreamMsg) *record {
 	header := raw.Header
@@ -85,7 +88,7 @@ func decode(raw *jetstream.RawStreamMsg) *record {
 	for name, values := range header {
 		if name != uuidHeader {
 			r.metadata = append(r.metadata, [2]string{name, values[0]})
-			r.bytes += len(name) + len(values[0])
+			r.bytes += pairBytes + len(name) + len(values[0])
 		}
 	}
 	return r

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/readahead"
 	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/transport"
 )
@@ -23,7 +24,7 @@ type Settings struct {
 	CommitInterval time.Duration `config:"commit_interval" min:"1ms" max:"1h" doc:"How often the position in each partition is stored. After a crash, messages that were finished after the position was last stored are delivered again."`
 	RevokeGrace    time.Duration `config:"revoke_grace" min:"0s" max:"1h" doc:"How long handlers may take to finish before their partition goes to another process. If it is not set, first steps of bus.Call get drain_timeout."`
 	Retention      time.Duration `config:"retention" min:"0s" doc:"A message is deleted when all groups of its topic have handled it and it is older than this. A topic has the longest value of the services that subscribe to it."`
-	MaxWaiting     int           `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number the process stops reading the partition until some are finished."`
+	MaxWaiting     int           `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number the process stops reading the partition until some are finished. If this key is not set, read_ahead may stop it earlier."`
 	MaxGap         int           `config:"max_gap" min:"1" doc:"How many messages beyond the oldest unfinished one the process may read in a partition. After a crash they may be delivered again."`
 }
 
@@ -71,6 +72,9 @@ func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 	opts := []Option{WithLogger(needs.Logger)}
 	if stopping.GraceIsSet(ctx) {
 		opts = append(opts, WithRevokeGrace(s.RevokeGrace))
+	}
+	if readahead.MaxWaitingIsSet(ctx) {
+		opts = append(opts, WithMaxWaiting(s.MaxWaiting))
 	}
 	return open(ctx, db, s, opts...)
 }

@@ -292,6 +292,7 @@ func (m *member) change(ctx context.Context, text string, rows []position) error
 
 // own begins an ownership. It takes the place of an earlier one that has ended.
 func (m *member) own(o *ownership) {
+	o.memory = m.sub.Account().Partition(m.transport.cfg.MaxWaiting, m.transport.cfg.waitingOverridesBudget())
 	before := m.owned[o.part]
 	if before != nil {
 		o.earlier = before.runningCalls()

@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/db/failover"
 	"github.com/seambus/seambus/internal/events/metadata"
+	"github.com/seambus/seambus/internal/flow/readahead"
 	"github.com/seambus/seambus/partition"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/delivery"
@@ -27,11 +28,14 @@ type ownership struct {
 	lane   string          // prefix of its lane names: messages must not wait behind those of an earlier ownership
 	mark   partition.Watermark
 	watch  incident.Watch
+	memory *readahead.Partition // set when the member owns it
 	// earlier has the calls that earlier ownerships have left running. It does not change.
 	earlier map[order]*entry
 
 	next     atomic.Int64 // position to read from
 	more     atomic.Bool  // there may be messages from next on
+	filling  atomic.Bool  // the budget has shortened the last read, so the next one need not wait for half of max_waiting
+	noMemory atomic.Bool  // the budget has refused the last read
 	held     atomic.Int64 // messages that were read and are not finished
 	inFlight atomic.Int64 // messages that workers are handling
 	leaving  atomic.Bool  // nothing more is delivered
@@ -70,13 +74,22 @@ type entry struct {
 	followers []claim     // of later ownerships, which wait until it has ended; guarded by the member's lock
 }
 
-// room returns how many messages may be read now.
-func (o *ownership) room() int {
+// cost returns the memory that e needs while it waits. The name of its lane repeats the key.
+func (e *entry) cost() int {
+	return readahead.Overhead + len(e.id) + 2*len(e.key) + len(e.metadata) + cap(e.payload)
+}
+
+// room returns how many messages may be read now, and what they are expected to cost.
+func (o *ownership) room() (messages, bytes int) {
 	cfg, held := o.member.transport.cfg, int(o.held.Load())
-	if !o.more.Load() || o.leaving.Load() || held > cfg.MaxWaiting/2 || o.mark.Gap() >= cfg.MaxGap {
-		return 0
+	full := held >= cfg.MaxWaiting || held > cfg.MaxWaiting/2 && !o.filling.Load()
+	if !o.more.Load() || o.leaving.Load() || full || o.mark.Gap() >= cfg.MaxGap {
+		o.noMemory.Store(false)
+		return 0, 0
 	}
-	return cfg.MaxWaiting - held
+	messages, bytes = o.memory.Room()
+	o.noMemory.Store(messages == 0)
+	return min(messages, cfg.MaxWaiting-held), bytes
 }
 
 // missingFor is how long a member waits for a missing message.
@@ -86,7 +99,7 @@ const missingFor = time.Second
 // false. If the message is still missing after missingFor, it was deleted, and add reports and skips it.
 func (o *ownership) add(msgs []*entry) (complete bool) {
 	batch := make([]partition.Keyed[*entry], 0, len(msgs))
-	erased := 0
+	erased, cost := 0, 0
 	for _, e := range msgs {
 		if e.position != o.next.Load() {
 			if o.missing.IsZero() {
@@ -111,7 +124,9 @@ func (o *ownership) add(msgs []*entry) (complete bool) {
 			lane = o.lane + e.key
 		}
 		batch = append(batch, partition.Keyed[*entry]{Key: lane, Item: e})
+		cost += e.cost()
 	}
+	o.memory.Add(len(batch), cost)
 	o.held.Add(int64(len(batch)))
 	_, _ = o.member.lanes.TryAddAll(batch) // closed lanes: the subscription is ending
 	return len(batch)+erased == len(msgs)
@@ -190,7 +205,8 @@ func (c claim) Ack() delivery.Claim {
 	if !o.gone.Load() {
 		o.mark.Done(c.Item.position)
 		o.watch.Acked()
-		if left := int(o.held.Add(-1)); left == o.member.transport.cfg.MaxWaiting/2 && o.more.Load() {
+		atHalf := int(o.held.Add(-1)) == o.member.transport.cfg.MaxWaiting/2
+		if hasRoom := o.memory.Done(c.Item.cost()); (hasRoom || atHalf) && o.more.Load() {
 			signal(o.member.awake)
 		}
 	}

@@ -32,15 +32,16 @@ const (
 // one it lets other members take their turns between its queries.
 //
 // A publisher's batch usually brings a few messages to each of many partitions. On a server these
-// partitions share a query. A partition with a backlog has a query of its own.
+// partitions share a query. A partition with a backlog has a query of its own, if it has room for many rows.
 func (m *member) read(ctx context.Context) (more bool, err error) {
 	var queries [][]*ownership
 	var several []*ownership
 	for _, o := range m.owned {
-		switch room := o.room(); {
-		case room >= severalRows && !o.backlog && m.log.Shared():
+		switch room, _ := o.room(); {
+		case room == 0:
+		case m.log.Shared() && (!o.backlog || room <= severalRows):
 			several = append(several, o)
-		case room > 0:
+		default:
 			queries = append(queries, []*ownership{o})
 		}
 	}
@@ -86,61 +87,87 @@ func (m *member) runQueries(ctx context.Context, queries [][]*ownership) (more b
 	return more, err
 }
 
-// page is what one query has read of a partition.
+// page is the part of a query for one partition.
 type page struct {
-	msgs   []*entry
-	before sql.NullString // id of the message before them
+	of    *ownership
+	limit int // rows to ask for
+	bytes int // what further rows may cost
+
+	msgs    []*entry
+	before  sql.NullString // id of the message before them
+	highest int64          // position in msgs
+	cutAt   int64          // lowest position that was not kept, or zero
+}
+
+// newPages returns the pages of the next query. In a shared one, each has at most severalRows.
+func newPages(parts []*ownership, shared bool) []page {
+	pages := make([]page, len(parts))
+	for i, o := range parts {
+		free := o.member.transport.cfg.MaxWaiting - int(o.held.Load())
+		limit, bytes := o.room()
+		o.filling.Store(limit < free)
+		if shared {
+			limit = min(limit, severalRows)
+		}
+		pages[i] = page{of: o, limit: max(1, limit), bytes: 2 * bytes} // sizes vary, and a cut row is read twice
+		o.more.Store(false)
+	}
+	return pages
+}
+
+// add keeps a row, unless the rows are much larger than expected. A later query then reads it again.
+// Rows may come in any order, and the lowest one is always kept.
+func (p *page) add(e *entry, before sql.NullString) {
+	if p.bytes <= 0 && len(p.msgs) > 0 && e.position > p.highest {
+		p.cutAt = min(cmp.Or(p.cutAt, e.position), e.position)
+		return
+	}
+	e.of = p.of
+	p.bytes -= e.cost()
+	p.msgs, p.before, p.highest = append(p.msgs, e), before, max(p.highest, e.position)
 }
 
 // readPartitions reads partitions with one query.
 func (m *member) readPartitions(ctx context.Context, c *sql.Conn, parts []*ownership) (more bool, err error) {
-	limit := severalRows
-	if len(parts) == 1 && (parts[0].backlog || !m.log.Shared() || parts[0].room() < limit) {
-		limit = parts[0].room()
-	}
-	for _, o := range parts {
-		o.more.Store(false)
-	}
-	pages := make([]page, len(parts))
-	if m.log.Name() == dialect.Postgres && limit == severalRows {
-		err = m.log.readFor(ctx, c, &reader{topic: m.topic.name, parts: parts, pages: pages})
-		return m.acceptAll(parts, pages, limit, err)
+	pages := newPages(parts, len(parts) > 1 || m.log.Shared() && !parts[0].backlog)
+	if m.log.Name() == dialect.Postgres && pages[0].limit <= severalRows {
+		err = m.log.readFor(ctx, c, &reader{topic: m.topic.name, pages: pages})
+		return m.acceptAll(parts, pages, err)
 	}
 	var part int
 	var before sql.NullString
-	text, args := m.readQuery(parts, limit)
+	text, args := m.readQuery(pages)
 	err = m.log.Rows(ctx, c, func(r *sql.Rows) error {
 		e := new(entry)
 		if err := r.Scan(&part, &e.position, &e.id, &e.key, &e.metadata, &e.payload, &e.published, &before); err != nil {
 			return err
 		}
-		i := slices.IndexFunc(parts, func(o *ownership) bool { return o.part == part })
-		e.of, pages[i] = parts[i], page{append(pages[i].msgs, e), before}
+		pages[slices.IndexFunc(parts, func(o *ownership) bool { return o.part == part })].add(e, before)
 		return nil
 	}, text, args...)
-	return m.acceptAll(parts, pages, limit, err)
+	return m.acceptAll(parts, pages, err)
 }
 
 // acceptAll takes the result of a query, and reports whether to read again at once.
-func (m *member) acceptAll(parts []*ownership, pages []page, limit int, err error) (more bool, _ error) {
+func (m *member) acceptAll(parts []*ownership, pages []page, err error) (more bool, _ error) {
 	for i, o := range parts {
 		if err != nil {
 			o.more.Store(true)
-		} else if m.accept(o, pages[i], limit) {
+		} else if m.accept(o, pages[i]) {
 			more = true
 		}
 	}
 	return more, err
 }
 
-// readQuery returns the query for up to limit messages of each partition.
-func (m *member) readQuery(parts []*ownership, limit int) (text string, args []any) {
+// readQuery returns the query that fills the pages.
+func (m *member) readQuery(pages []page) (text string, args []any) {
 	args = []any{m.topic.name}
-	for _, o := range parts {
-		next := o.next.Load()
-		args = append(args, o.part, next, limit, next-1)
+	for _, p := range pages {
+		next := p.of.next.Load()
+		args = append(args, p.of.part, next, p.limit, next-1)
 	}
-	return unions[len(parts)-1], args
+	return unions[len(pages)-1], args
 }
 
 // unions has readMessages for one partition, for two, and so on. Each has four parameters of its own.
@@ -158,18 +185,22 @@ var unions = func() []string {
 }()
 
 // accept puts the messages of a partition into the lanes, and reports whether to read again at once.
-func (m *member) accept(o *ownership, p page, limit int) (again bool) {
+func (m *member) accept(o *ownership, p page) (again bool) {
 	if o.last != "" && p.before.Valid && p.before.String != o.last {
 		o.readAgain()
 		return true
 	}
 	// Only the subqueries have an order.
 	slices.SortFunc(p.msgs, func(a, b *entry) int { return cmp.Compare(a.position, b.position) })
+	if p.cutAt > 0 {
+		p.msgs = slices.DeleteFunc(p.msgs, func(e *entry) bool { return e.position > p.cutAt })
+	}
 	complete := o.add(p.msgs)
-	o.backlog = len(p.msgs) >= min(limit, severalRows)
-	if len(p.msgs) < limit && complete {
+	o.backlog = len(p.msgs) >= min(p.limit, severalRows)
+	if len(p.msgs) < p.limit && p.cutAt == 0 && complete {
 		return false
 	}
 	o.more.Store(true)
-	return complete && o.room() > 0
+	room, _ := o.room()
+	return complete && room > 0
 }

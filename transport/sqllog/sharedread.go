@@ -17,12 +17,13 @@ import (
 // shareFor is the longest time that a member waits for a shared query.
 const shareFor = time.Second
 
-// readTopics reads partitions of one or several topics. w.n counts them from 1.
-const readTopics = `SELECT w.n, l.* FROM unnest({array $1 AS text}, {array $2 AS integer}, {array $3 AS bigint})
-  WITH ORDINALITY AS w (topic, part, next, n), LATERAL (
+// readTopics reads partitions of one or several topics. w.n counts them from 1. The inner limit is
+// a constant, so that the planner knows that few rows are read.
+const readTopics = `SELECT w.n, l.* FROM unnest({array $1 AS text}, {array $2 AS integer}, {array $3 AS bigint}, {array $4 AS integer})
+  WITH ORDINALITY AS w (topic, part, next, most, n), LATERAL (SELECT * FROM (
   SELECT position, message_uuid, partition_key, metadata, payload, {micros published_at},
     (SELECT b.message_uuid FROM seambus_log b WHERE b.topic = w.topic AND b.part = w.part AND b.position = w.next - 1 {noscan b.position})
-  FROM seambus_log WHERE topic = w.topic AND part = w.part AND position >= w.next {noscan position} ORDER BY position LIMIT 100) AS l
+  FROM seambus_log WHERE topic = w.topic AND part = w.part AND position >= w.next {noscan position} ORDER BY position LIMIT 100) AS h LIMIT w.most) AS l
 WHERE ` + keepPlan
 
 // keepPlan is always true, and does no work. PostgreSQL keeps a plan only if it seems cheaper than the
@@ -40,7 +41,6 @@ type readers struct {
 // reader is one member's part of a shared query.
 type reader struct {
 	topic string
-	parts []*ownership
 	pages []page // belong to the query until done has a result
 	done  chan error
 }
@@ -51,10 +51,7 @@ func (m *member) sharesRead(parts []*ownership) bool {
 
 // readWithOthers is readPartitions with a shared query. It returns [errAlone] if that is too slow.
 func (m *member) readWithOthers(ctx context.Context, parts []*ownership) (more bool, err error) {
-	for _, o := range parts {
-		o.more.Store(false)
-	}
-	own, t := &reader{m.topic.name, parts, make([]page, len(parts)), make(chan error, 1)}, m.transport
+	own, t := &reader{m.topic.name, newPages(parts, true), make(chan error, 1)}, m.transport
 	r := &t.readers
 	r.mu.Lock()
 	if r.reading = r.reading || t.start(t.readForAll); r.reading {
@@ -71,15 +68,15 @@ func (m *member) readWithOthers(ctx context.Context, parts []*ownership) (more b
 		err = ctx.Err()
 	}
 	m.joinEpoch() // the query may have run in a later one
-	return m.acceptAll(parts, own.pages, severalRows, err)
+	return m.acceptAll(parts, own.pages, err)
 }
 
 // take returns the readers of the next query. After nil, the next reader must start readForAll.
 func (r *readers) take() (next []*reader) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for parts := 0; len(r.waiting) > 0 && parts+len(r.waiting[0].parts) <= severalParts; r.waiting = r.waiting[1:] {
-		parts += len(r.waiting[0].parts)
+	for parts := 0; len(r.waiting) > 0 && parts+len(r.waiting[0].pages) <= severalParts; r.waiting = r.waiting[1:] {
+		parts += len(r.waiting[0].pages)
 		next = append(next, r.waiting[0])
 		r.waiting[0] = nil
 	}
@@ -106,14 +103,13 @@ func (t *Transport) readForAll() {
 // readFor fills the pages of the readers.
 func (s *store) readFor(ctx context.Context, c *sql.Conn, readers ...*reader) error {
 	var topics []string
-	var numbers []int32
+	var numbers, limits []int32
 	var nexts []int64
-	var parts []*ownership
 	var pages []*page
 	for _, r := range readers {
-		for i, o := range r.parts {
-			topics, numbers, nexts = append(topics, r.topic), append(numbers, int32(o.part)), append(nexts, o.next.Load())
-			parts, pages = append(parts, o), append(pages, &r.pages[i])
+		for i, p := range r.pages {
+			topics, numbers, nexts = append(topics, r.topic), append(numbers, int32(p.of.part)), append(nexts, p.of.next.Load())
+			limits, pages = append(limits, int32(p.limit)), append(pages, &r.pages[i])
 		}
 	}
 	var n int
@@ -123,8 +119,7 @@ func (s *store) readFor(ctx context.Context, c *sql.Conn, readers ...*reader) er
 		if err := r.Scan(&n, &e.position, &e.id, &e.key, &e.metadata, &e.payload, &e.published, &before); err != nil {
 			return err
 		}
-		e.of = parts[n-1]
-		*pages[n-1] = page{append(pages[n-1].msgs, e), before}
+		pages[n-1].add(e, before)
 		return nil
-	}, readTopics, topics, numbers, nexts)
+	}, readTopics, topics, numbers, nexts, limits)
 }

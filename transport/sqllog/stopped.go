@@ -17,6 +17,8 @@ func (o *ownership) stopped() (incident.Stop, bool) {
 	case !o.more.Load() || o.leaving.Load():
 	case o.mark.Gap() >= cfg.MaxGap:
 		s.MaxGap = cfg.MaxGap
+	case o.noMemory.Load():
+		s.ReadAhead = o.member.sub.Account().BudgetBytes()
 	case int(o.held.Load()) > cfg.MaxWaiting/2: // as in room
 		s.MaxWaiting = cfg.MaxWaiting
 	}

@@ -47,7 +47,8 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/seambus, readOnly: true}
           resources:
-            requests: {cpu: 100m, memory: 128Mi}
+            requests: {cpu: 100m, memory: 160Mi}
+            limits: {memory: 256Mi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

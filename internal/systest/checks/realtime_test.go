@@ -20,7 +20,7 @@ var mayUseRealTime = []string{
 // testKits are the packages whose ordinary files are tests.
 var testKits = []string{
 	"internal/testkit/dialecttest", "internal/testkit/consoletest", "internal/testkit/outagetest", "internal/testkit/tracetest",
-	"internal/testkit/configtest", "internal/testkit/verifytest", "internal/testkit/movetest",
+	"internal/testkit/configtest", "internal/testkit/verifytest", "internal/testkit/movetest", "internal/testkit/backlogtest",
 	"transport/internal/kafkatest", "transport/internal/wmtest", "transport/transporttest",
 }
 

@@ -12,13 +12,15 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/flow/readahead"
 	"github.com/seambus/seambus/transport"
 )
 
 // Subscribers holds the open subscribers of one transport.
 type Subscribers struct {
-	name string // name of the transport
-	log  *slog.Logger
+	name   string // name of the transport
+	log    *slog.Logger
+	budget *readahead.Budget // for subscriptions without a bus
 
 	mu     sync.Mutex
 	all    map[*Subscriber]struct{}
@@ -28,7 +30,10 @@ type Subscribers struct {
 // NewSubscribers returns an empty set for the transport called name. All errors begin with name.
 // log may be nil.
 func NewSubscribers(name string, log *slog.Logger) *Subscribers {
-	return &Subscribers{name: name, log: cmp.Or(log, slog.New(slog.DiscardHandler)), all: make(map[*Subscriber]struct{})}
+	return &Subscribers{
+		name: name, log: cmp.Or(log, slog.New(slog.DiscardHandler)), budget: readahead.New(readahead.DefaultBytes),
+		all: make(map[*Subscriber]struct{}),
+	}
 }
 
 // New returns a new member of a group. Its subscriptions call open to create their sources. The
@@ -120,6 +125,7 @@ func (s *Subscriber) subscribe(ctx context.Context, topic string) (*Subscription
 	sub := newSubscription(ctx, s, topic)
 	source, err := s.open(opening, sub)
 	if err != nil {
+		sub.account.Close(sub.Workers())
 		if s.life.Err() != nil {
 			err = errors.Join(transport.ErrClosed, err)
 		}

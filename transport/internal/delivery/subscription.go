@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -9,6 +10,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/flow/readahead"
 	"github.com/seambus/seambus/internal/flow/standby"
 	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/transport"
@@ -20,6 +22,7 @@ type Subscription struct {
 	subscriber *Subscriber
 	topic      string
 	source     Source
+	account    *readahead.Account
 	out        chan *message.Message
 	values     context.Context // Subscribe's context without its cancellation
 	hook       crash.HookFunc
@@ -46,6 +49,7 @@ func newSubscription(ctx context.Context, s *Subscriber, topic string) *Subscrip
 		subscriber: s, topic: topic, out: make(chan *message.Message), hook: crash.Hook(ctx), standby: standby.From(ctx),
 		values: context.WithoutCancel(ctx), workers: make([]worker, n), stopped: make(chan struct{}), ended: make(chan struct{}),
 	}
+	sub.account = cmp.Or(readahead.From(ctx), s.among.budget).Open(topic, s.cfg.Group, n)
 	sub.taking, sub.stopTaking = context.WithCancelCause(sub.values)
 	return sub
 }
@@ -61,6 +65,9 @@ func (sub *Subscription) Group() string { return sub.subscriber.cfg.Group }
 
 // Source returns the source of the subscription.
 func (sub *Subscription) Source() Source { return sub.source }
+
+// Account returns the subscription's part of the memory for messages that are read ahead.
+func (sub *Subscription) Account() *readahead.Account { return sub.account }
 
 // Workers returns the number of messages that may be in flight.
 func (sub *Subscription) Workers() int { return len(sub.workers) }
@@ -177,6 +184,7 @@ func (sub *Subscription) end() {
 	ctx, cancel := sub.deadline.Context()
 	defer cancel()
 	sub.source.Leave(ctx)
+	sub.account.Close(sub.Workers())
 	close(sub.out)
 	close(sub.ended)
 }

@@ -21,7 +21,7 @@ const (
 type State struct {
 	Oldest int64 // position of the oldest unfinished message
 	// These are the limits that keep the partition from reading. Zero means that a limit does not.
-	MaxGap, MaxWaiting int
+	MaxGap, MaxWaiting, ReadAhead int
 }
 
 // Stop says why a partition has stopped.
@@ -66,8 +66,8 @@ func (w *Watch) Nacked() { w.failing.CompareAndSwap(nil, new(time.Now())) }
 
 // Check reports whether the partition has stopped. Call it regularly.
 //
-// At max_gap only the oldest message makes room, and at max_waiting any message does. There a nack is
-// also required, because the messages may only wait for workers that are busy with other partitions.
+// At max_gap only the oldest message makes room, and at max_waiting or read_ahead any message does. There a
+// nack is also required, because the messages may only wait for workers that are busy with other partitions.
 func (w *Watch) Check(s State) (stop Stop, stopped bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -79,8 +79,12 @@ func (w *Watch) Check(s State) (stop Stop, stopped bool) {
 	case time.Since(w.since) >= after:
 		return Stop{s.Oldest, "max_gap", s.MaxGap}, true
 	}
-	if since := w.failing.Load(); s.MaxWaiting > 0 && since != nil && time.Since(*since) >= after {
+	switch since := w.failing.Load(); {
+	case since == nil || time.Since(*since) < after:
+	case s.MaxWaiting > 0:
 		return Stop{s.Oldest, "max_waiting", s.MaxWaiting}, true
+	case s.ReadAhead > 0:
+		return Stop{s.Oldest, "read_ahead", s.ReadAhead}, true
 	}
 	return Stop{}, false
 }

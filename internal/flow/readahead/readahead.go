@@ -1,0 +1,137 @@
+// Package readahead limits the memory of the messages that consumers have read and not finished.
+//
+// A bus has one [Budget]. Its groups have equal shares of it, and a share has three parts:
+//
+//   - a quarter is for the buffers of the broker's client;
+//   - three eighths are reserved for the group's partitions, in equal parts for each subscription;
+//   - three eighths are a pool, from which a partition borrows while its messages pile up.
+//
+// No partition waits for another one, because it can always use its reserve. It may also always
+// hold two messages for each of its workers, whatever their size. So handlers stay busy, batches
+// fill, and a message that is larger than the budget is delivered.
+package readahead
+
+import (
+	"context"
+	"sync"
+)
+
+// DefaultBytes is the default size of a budget.
+const DefaultBytes = 32 << 20
+
+// Overhead is what a waiting message costs besides its content: its structs in the transport, in
+// the lanes and in the watermark. It has no goroutine and no context until a worker takes it.
+const Overhead = 400
+
+// Budget is the memory that the consumers of a process share. It and its parts are safe for
+// concurrent use.
+type Budget struct {
+	bytes int
+
+	mu     sync.Mutex // also guards groups, accounts and partitions
+	groups map[string]*group
+}
+
+// New returns a budget of the given size.
+func New(bytes int) *Budget { return &Budget{bytes: bytes, groups: make(map[string]*group)} }
+
+type contextKey struct{}
+
+// With returns a context for Subscribe that makes the subscription use b.
+func With(ctx context.Context, b *Budget) context.Context {
+	return context.WithValue(ctx, contextKey{}, b)
+}
+
+// From returns the budget of ctx, or nil.
+func From(ctx context.Context) *Budget {
+	b, _ := ctx.Value(contextKey{}).(*Budget)
+	return b
+}
+
+type countKey struct{}
+
+// WithMaxWaitingSet tells a transport's Open that the file sets max_waiting. The settings cannot show
+// this if it has the default value.
+func WithMaxWaitingSet(ctx context.Context) context.Context {
+	return context.WithValue(ctx, countKey{}, true)
+}
+
+// MaxWaitingIsSet reports whether ctx comes from [WithMaxWaitingSet].
+func MaxWaitingIsSet(ctx context.Context) bool { return ctx.Value(countKey{}) != nil }
+
+type group struct {
+	name     string
+	accounts map[string]*Account // by topic
+	lent     int                 // sum of the loans of its partitions
+}
+
+// Account is the part of a budget for one topic and group.
+type Account struct {
+	budget *Budget
+	group  *group
+	topic  string
+
+	users      int // calls of Open without Close
+	workers    int
+	partitions int
+	messages   int
+	cost       int // of a recent message; zero before the first one
+}
+
+// Open returns the account of a topic and a group, and adds workers to it. The caller must call
+// [Account.Close] with the same number.
+func (b *Budget) Open(topic, groupName string, workers int) *Account {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	g := b.groups[groupName]
+	if g == nil {
+		g = &group{name: groupName, accounts: make(map[string]*Account)}
+		b.groups[groupName] = g
+	}
+	a := g.accounts[topic]
+	if a == nil {
+		a = &Account{budget: b, group: g, topic: topic}
+		g.accounts[topic] = a
+	}
+	a.users++
+	a.workers += workers
+	return a
+}
+
+// Reopen is [Budget.Open] without workers, for a part of a transport that outlives a subscription.
+func (a *Account) Reopen() *Account { return a.budget.Open(a.topic, a.group.name, 0) }
+
+// Close undoes one call of Open. After the last one, the others get the account's part.
+func (a *Account) Close(workers int) {
+	a.budget.mu.Lock()
+	defer a.budget.mu.Unlock()
+	a.workers -= workers
+	if a.users--; a.users == 0 {
+		delete(a.group.accounts, a.topic)
+	}
+	if a.users == 0 && len(a.group.accounts) == 0 {
+		delete(a.budget.groups, a.group.name)
+	}
+}
+
+// BudgetBytes returns the size of the whole budget.
+func (a *Account) BudgetBytes() int { return a.budget.bytes }
+
+// Bytes returns the account's part of its group's share, for a broker without partitions.
+func (a *Account) Bytes() int {
+	a.budget.mu.Lock()
+	defer a.budget.mu.Unlock()
+	return a.bytes()
+}
+
+// ClientBytes returns how much the broker's client may buffer for the account. That is at least one
+// message for each worker.
+func (a *Account) ClientBytes() int {
+	a.budget.mu.Lock()
+	defer a.budget.mu.Unlock()
+	return max(a.bytes()/4, a.workers*a.cost)
+}
+
+func (a *Account) share() int { return a.budget.bytes / max(1, len(a.budget.groups)) }
+
+func (a *Account) bytes() int { return a.share() / max(1, len(a.group.accounts)) }

@@ -1,0 +1,81 @@
+package sqllog_test
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/backlogtest"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/sqllog"
+)
+
+func TestBacklogKeepsToTheBudget(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		backlogtest.Run(t, func(t *testing.T, partitions, maxWaiting int) (string, transport.Transport) {
+			opts := []sqllog.Option{sqllog.WithPartitions(partitions), sqllog.WithLease(longLease), sqllog.WithLogger(logger())}
+			if maxWaiting > 0 {
+				opts = append(opts, sqllog.WithMaxWaiting(maxWaiting))
+			}
+			db := d.Another(t).Migrated(t, dialect.SetLog)
+			tr, err := sqllog.New(t.Context(), db, opts...)
+			check(t, err)
+			t.Cleanup(func() { check(t, tr.Close()) })
+			return "documents", tr
+		})
+	})
+}
+
+func TestFileChoosesTheLimitOfAPartition(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	for name, c := range map[string]struct {
+		file   string
+		passes bool
+	}{
+		"the default budget":                 {"transport: sql://main?partitions=1", true},
+		"a small budget":                     {"transport: sql://main?partitions=1\nread_ahead: 1MiB", false},
+		"max_waiting with its default value": {"transport: sql://main?partitions=1&max_waiting=2000\nread_ahead: 1MiB", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				db := dialecttest.SQLite(t).Open(t)
+				db.SetMaxOpenConns(1)
+				file := "version: 1\ndefaults: {timeout: 1h, concurrency: 2}\n" + c.file
+				stack, err := config.Open(t.Context(), parse(t, file, db))
+				check(t, err)
+				t.Cleanup(func() { check(t, stack.Close()) })
+				var passed atomic.Bool
+				release := make(chan struct{})
+				defer close(release)
+				bus.Handle(stack.Bus(), orders, "billing", func(_ context.Context, e placed) error {
+					if e.ID == "other" {
+						passed.Store(true)
+					} else {
+						<-release
+					}
+					return nil
+				})
+				runUntilEnd(t.Context(), t, stack.Bus().Run)
+				events := slices.Repeat([]event.Event{placed{strings.Repeat("x", 200)}}, 1000)
+				check(t, stack.Bus().Publish(t.Context(), orders, append(events, placed{"other"})...))
+				await.Virtual(time.Minute)
+				if passed.Load() != c.passes {
+					t.Errorf("another key has passed the slow one: %v", passed.Load())
+				}
+			})
+		})
+	}
+}
