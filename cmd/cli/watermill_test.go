@@ -38,7 +38,7 @@ func TestCommandsWorkOnWatermillsPubSubs(t *testing.T) {
 			if broker == "kafka" { // its cluster has the topic
 				verdict = "watermill-kafka is ready"
 			}
-			wantText(t, out+errOut, verdict, "rights and size limits on the broker are unknown")
+			wantText(t, out+errOut, verdict, "permissions and size limits on the broker are unknown")
 
 			open := func() *config.Stack {
 				cfg, err := (&configFlags{file: file}).load()

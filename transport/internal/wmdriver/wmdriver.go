@@ -80,7 +80,7 @@ func Examine(ctx context.Context, needs transport.Needs, create bool, describe f
 		}
 	}
 	if needs.Warn != nil {
-		needs.Warn("rights and size limits on the broker are unknown: this transport does not check them")
+		needs.Warn("permissions and size limits on the broker are unknown: this transport does not check them")
 	}
 	return errors.Join(errs...)
 }
