@@ -58,89 +58,70 @@ type survey struct {
 	backlog  int64 // held rows that wait behind no failure
 	failing  int64 // all other held rows
 	failed   int64
-	oldest   time.Time // see [Store.Oldest]
-	first    surveyed  // the held row with the lowest number
+	first    waiting // the held row with the lowest number
 	complete bool
 }
 
-// surveyed is a held or failed row.
-type surveyed struct {
+// waiting is a pending or held row.
+type waiting struct {
 	Key
 
-	seq     int64
-	held    bool
-	failing bool // it has failed, or waits for its start time
-	since   sql.NullInt64
+	seq   int64
+	since sql.NullInt64
+	held  bool
 }
 
-const heldSince = `coalesce(replayed_at, created_at)`
+// surveyedKey describes the first rows of a key. A row is failing if it has failed, or waits for its start time.
+type surveyedKey struct {
+	keyRows
+
+	first             waiting // of the held rows
+	held, failingHeld int64
+	last, lastFailing int64 // numbers of rows
+}
 
 // survey counts at most about most rows of each key.
 func (s *Store) survey(ctx context.Context, most int) (v survey, err error) {
-	var last surveyed
-	for keys := 0; keys <= surveyedKeys; {
-		page, err := collect(ctx, s, scanSurveyed, `SELECT topic, partition_key, seq, state,
-  CASE WHEN state = 2 OR error_class <> '' OR available_at > {now} THEN 1 ELSE 0 END, {until `+heldSince+`}`+blocked+`
-AND {mysql blocked_key > CONCAT($1, 0x00, $2)}{postgres (topic, partition_key) > ($1, $2)}{sqlite (topic, partition_key) > ($1, $2)}
-ORDER BY {mysql blocked_key}{postgres topic, partition_key}{sqlite topic, partition_key}, seq LIMIT $3`, last.Topic, last.Key.Key, readPage)
-		if err != nil {
+	var keys []surveyedKey
+	var k surveyedKey
+	err = s.eachKey(ctx, keyQuery{
+		failed: true,
+		columns: `seq, state, ` + heldSince + ` AS t,
+  CASE WHEN state = 2 OR error_class <> '' OR available_at > {now} THEN 1 ELSE 0 END AS failing`,
+		sums: `coalesce(min(CASE WHEN state = 1 THEN seq END), 0), {until min(CASE WHEN state = 1 THEN t END)},
+  count(CASE WHEN state = 1 THEN 1 END), count(CASE WHEN state = 1 AND failing = 1 THEN 1 END), max(seq), max(seq * failing)`,
+		into: []any{&k.first.seq, &k.first.since, &k.held, &k.failingHeld, &k.last, &k.lastFailing},
+	}, func(read keyRows) bool {
+		k.keyRows, k.first.Key, k.first.held = read, read.Key, true
+		keys = append(keys, k)
+		return len(keys) <= surveyedKeys
+	})
+	if err != nil || len(keys) > surveyedKeys {
+		return v, err
+	}
+	for _, k := range keys {
+		var later, laterHeld int64
+		if k.cut {
+			err = s.row(ctx, `SELECT count(*), count(CASE WHEN state = 1 THEN 1 END) FROM (SELECT state`+blocked+ofKey+` AND seq > $3`+onePage+`) AS later`,
+				[]any{k.Topic, k.Key.Key, k.last, most}, &later, &laterHeld)
+		}
+		if err != nil || laterHeld == 0 && later == int64(most) { // held rows may follow these failed ones
 			return v, err
 		}
-		for _, row := range page {
-			if row.Key != last.Key {
-				keys++
-			} else if row.Key.Key != "" {
-				row.failing = row.failing || last.failing
-			}
-			v.addRow(row)
-			last = row
+		held, failing := k.held+laterHeld, k.failingHeld
+		switch {
+		case k.Key.Key != "" && k.lastFailing > 0:
+			failing = held
+		case k.lastFailing == k.last: // rows without a key fail one by one, and the later ones are like the last
+			failing += laterHeld
 		}
-		if v.complete = len(page) < readPage; v.complete {
-			break
-		}
-		var n, held int64
-		var since sql.NullInt64
-		err = s.row(ctx, `SELECT count(*), count(CASE WHEN state = 1 THEN 1 END), {until min(CASE WHEN state = 1 THEN t END)}
-FROM (SELECT state, `+heldSince+` AS t`+blocked+ofKey+` AND seq > $3 ORDER BY seq LIMIT $4) AS later`,
-			[]any{last.Topic, last.Key.Key, last.seq, most}, &n, &held, &since)
-		if err != nil {
-			return v, err
-		}
-		v.add(held, last.failing, since)
-		v.failed += n - held
-		if held == 0 && n == int64(most) { // held rows may follow these failed ones
-			break
+		v.backlog, v.failing, v.failed = v.backlog+held-failing, v.failing+failing, v.failed+k.rows+later-held
+		if k.held > 0 && (v.first.seq == 0 || k.first.seq < v.first.seq) {
+			v.first = k.first
 		}
 	}
+	v.complete = true
 	return v, nil
-}
-
-func scanSurveyed(rows *sql.Rows) (r surveyed, err error) {
-	var state State
-	var failing int
-	err = rows.Scan(&r.Topic, &r.Key.Key, &r.seq, &state, &failing, &r.since)
-	r.held, r.failing = state == Held, failing == 1
-	return r, err
-}
-
-func (v *survey) addRow(row surveyed) {
-	if !row.held {
-		v.failed++
-		return
-	}
-	v.add(1, row.failing, row.since)
-	if v.first.seq == 0 || row.seq < v.first.seq {
-		v.first = row
-	}
-}
-
-func (v *survey) add(n int64, failing bool, since sql.NullInt64) {
-	if failing {
-		v.failing += n
-	} else {
-		v.backlog += n
-	}
-	v.oldest = older(v.oldest, inIf(since))
 }
 
 // A key is busy if it has busyRows of the busySpan rows from its first waiting one. The row before that one
@@ -163,7 +144,10 @@ func (s *Store) OnlyBacklogs(ctx context.Context, d time.Duration) (bool, error)
 	if err != nil || !v.complete || v.failing > 0 {
 		return false, err
 	}
-	firsts, err := collect(ctx, s, scanSurveyed, `SELECT topic, partition_key, seq, state, 0, {until `+heldSince+`}`+fromFirst+` ORDER BY seq LIMIT 1`)
+	firsts, err := collect(ctx, s, func(rows *sql.Rows) (w waiting, err error) {
+		err = rows.Scan(&w.Topic, &w.Key.Key, &w.seq, &w.since)
+		return w, err
+	}, `SELECT topic, partition_key, seq, {until `+heldSince+`}`+fromFirst+` ORDER BY seq LIMIT 1`)
 	if err != nil {
 		return false, err
 	}
@@ -184,12 +168,4 @@ func (s *Store) OnlyBacklogs(ctx context.Context, d time.Duration) (bool, error)
 		found = true
 	}
 	return found, nil
-}
-
-// older returns the earlier time. It ignores a time that is zero.
-func older(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
 }

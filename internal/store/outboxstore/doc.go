@@ -27,6 +27,7 @@
 //	routes.go             stores the plans for changes of broker, together with the leases
 //	due.go                moves due events to seambus_outbox
 //	read.go               reads the rows to publish
+//	heldkeys.go           finds the keys with held rows, and the oldest row
 //	backlog.go            finds the rows behind a backlog, and tells a backlog from a failure
 //	floor.go              lets a relay leave out published rows, on PostgreSQL
 //	duefloor.go           the same for scheduled events that have gone

@@ -2,7 +2,9 @@ package relay
 
 import (
 	"context"
+	"maps"
 	"math"
+	"slices"
 	"time"
 
 	store "github.com/seambus/seambus/internal/store/outboxstore"
@@ -22,11 +24,11 @@ import (
 //
 // The rows without a key of one topic count as one key.
 const (
-	mostShares    = 64                     // more keys with a backlog take turns, because tiny pages would be slow
-	busyShare     = 32                     // a busy key has at least one in so many of the rows in flight
-	frequentShare = 128                    // a key with a larger part is not another key, so that equal keys never block each other
-	slowPublish   = 200 * time.Microsecond // for each row; a faster transport is about as fast as holding rows
-	searchEvery   = 100 * time.Millisecond
+	mostShares  = 64                     // more keys with a backlog take turns, because tiny pages would be slow
+	busyShare   = 32                     // a busy key has at least one in so many of the rows in flight
+	mostNamed   = 128                    // keys in one statement
+	slowPublish = 200 * time.Microsecond // for each row; a faster transport is about as fast as holding rows
+	searchEvery = 100 * time.Millisecond
 )
 
 // backlogs is what the relay knows of the keys and the topic that have taken its room.
@@ -154,7 +156,7 @@ func (r *runner) crowd() (c crowd) {
 		if n >= least {
 			c.busy, ofBusy = append(c.busy, k), ofBusy+n
 		}
-		if 4*n >= least && n*frequentShare >= total {
+		if 4*n >= least && n*mostNamed >= total { // a frequent key is not another key, so equal keys never block each other
 			c.Keys = append(c.Keys, store.Key{Topic: k.topic, Key: k.key})
 		}
 	}
@@ -230,13 +232,15 @@ func (b *backlogs) passTopic(topic string, read bool) {
 	b.readAhead, b.passed = read, nil
 }
 
-// passKeys lets the next read leave out the keys with a backlog. It does nothing after a search that has
-// failed, because that read would take as long.
+// passKeys lets the next read leave out the keys with the largest backlogs in flight. It does nothing after
+// a search that has failed, because that read would take as long.
 func (b *backlogs) passKeys(now time.Time) {
 	if b.readAhead || now.Before(b.passAt) || b.awaited == math.MaxInt64 {
 		return
 	}
-	for k := range b.byKey {
+	// After an outage thousands of keys have had held rows. Any of them may be left in the read, which then holds its rows.
+	keys := slices.SortedFunc(maps.Keys(b.byKey), func(x, y laneKey) int { return b.byKey[y] - b.byKey[x] })
+	for _, k := range keys[:min(len(keys), mostNamed)] {
 		b.passed = append(b.passed, store.Key{Topic: k.topic, Key: k.key})
 	}
 	b.readAhead = b.passed != nil

@@ -18,6 +18,7 @@
 //     backoff or fails permanently; an unavailable broker opens a circuit breaker.
 //   - mark.go: writes the outcome of each row: published, held or failed.
 //   - blocked.go: holds the later rows of a key behind a refused one, and resumes them in order.
+//   - keyless.go: reads the held rows without a key, which do not wait for each other.
 //   - backlog.go: keeps a busy key or a slow topic from taking the room and the workers of the others.
 //
 // The other files can be read in any order:
