@@ -46,7 +46,7 @@ func startIdleRelay(t *testing.T, opts ...outbox.Option) *idleRelay {
 		switch {
 		case strings.Contains(text, "pg_locks"):
 			r.lockReads++
-		case strings.Contains(text, glanceText), strings.Contains(text, "seq >= (SELECT seq FROM"):
+		case strings.Contains(text, glanceText), strings.HasPrefix(text, "SELECT seq, event_id") && strings.HasSuffix(text, "ORDER BY seq LIMIT $3"):
 			if strings.Contains(text, glanceText) && len(args) > 0 {
 				r.floorPolls++
 			}

@@ -20,7 +20,7 @@ type Except struct {
 
 func (e Except) query(columns string, ranges Mask) *dialect.Query {
 	q := &dialect.Query{Args: []any{int64(ranges)}}
-	q.Add(`SELECT ` + columns + fromFirst + ` AND ` + inRanges)
+	q.Add(`SELECT ` + columns + inOrder + ` AND ` + inRanges)
 	if e.Topic != "" {
 		q.Add(` AND topic <> ?`, e.Topic)
 	}
@@ -147,7 +147,7 @@ func (s *Store) OnlyBacklogs(ctx context.Context, d time.Duration) (bool, error)
 	firsts, err := collect(ctx, s, func(rows *sql.Rows) (w waiting, err error) {
 		err = rows.Scan(&w.Topic, &w.Key.Key, &w.seq, &w.since)
 		return w, err
-	}, `SELECT topic, partition_key, seq, {until `+heldSince+`}`+fromFirst+` ORDER BY seq LIMIT 1`)
+	}, `SELECT topic, partition_key, seq, {until `+heldSince+`}`+inOrder+` ORDER BY seq LIMIT 1`)
 	if err != nil {
 		return false, err
 	}

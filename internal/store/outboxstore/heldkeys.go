@@ -151,8 +151,8 @@ func (s *Store) Oldest(ctx context.Context) (time.Time, error) {
 	var since sql.NullInt64
 	var anyBlocked int
 	err := s.row(ctx, `SELECT {until min(t)}, (SELECT count(*) FROM (SELECT 1 AS one`+blocked+` LIMIT 1) AS held) FROM (
-  SELECT min(t) AS t FROM (SELECT nullif(created_at, {none}) AS t`+fromFirst+` AND replayed_at IS NULL ORDER BY seq LIMIT 100) AS new
-  UNION ALL SELECT min(t) FROM (SELECT replayed_at AS t`+fromFirst+` ORDER BY seq LIMIT 100) AS again) AS waiting`, nil, &since, &anyBlocked)
+  SELECT min(t) AS t FROM (SELECT nullif(created_at, {none}) AS t`+inOrder+` AND replayed_at IS NULL ORDER BY seq LIMIT 100) AS new
+  UNION ALL SELECT min(t) FROM (SELECT replayed_at AS t`+inOrder+` ORDER BY seq LIMIT 100) AS again) AS waiting`, nil, &since, &anyBlocked)
 	oldest := inIf(since)
 	if err == nil && anyBlocked > 0 {
 		q := keyQuery{columns: heldSince + ` AS t`, sums: `{until min(t)}`, into: []any{&since}}
@@ -168,7 +168,7 @@ func (s *Store) OldestOf(ctx context.Context, topic string) (time.Time, error) {
 	var created sql.NullInt64
 	var anyBlocked int
 	err := s.row(ctx, `SELECT {micros min(t)}, (SELECT count(*) FROM (SELECT 1 AS one`+blocked+` LIMIT 1) AS held)
-FROM (SELECT nullif(created_at, {none}) AS t`+fromFirst+` AND topic = $1 ORDER BY seq LIMIT 100) AS pending`, []any{topic}, &created, &anyBlocked)
+FROM (SELECT nullif(created_at, {none}) AS t`+inOrder+` AND topic = $1 ORDER BY seq LIMIT 100) AS pending`, []any{topic}, &created, &anyBlocked)
 	oldest := dialect.Time(created.Int64)
 	if err == nil && anyBlocked > 0 && topic != "" {
 		q := keyQuery{topic: topic, columns: `nullif(created_at, {none}) AS t`, sums: `{micros min(t)}`, into: []any{&created}}

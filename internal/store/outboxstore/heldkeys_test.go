@@ -53,6 +53,53 @@ func TestQuestionsAboutHeldRowsReadNoMoreOfALargerBacklog(t *testing.T) {
 	})
 }
 
+func TestAReadOfHeldRowsDoesNotPassThoseOfAnotherKey(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		const rows = 5000
+		ctx := t.Context()
+		db, o := newOutbox(t, d)
+		db.SetMaxOpenConns(1)
+		for _, key := range []string{"b", "", "a"} {
+			addRows(t, d, db, store.Key{Topic: "t", Key: key}, 1, rows, store.Held, 0)
+		}
+		d.Analyze(t, db)
+		first := func(*store.Row) bool { return false }
+		d.WantFewReads(t, db, "a key", rows/2, func() error { return o.Waiting(ctx, "t", "a", 0, true, first) })
+		d.WantFewReads(t, db, "no key", rows/2, func() error { return o.Keyless(ctx, "t", 0, -1, first) })
+	})
+}
+
+// A busy key's first rows are pending, and so are the newest rows of other keys.
+func TestAReadOfPendingRowsDoesNotPassTheHeldOnesBetween(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		const first, held = 3000, 10_000
+		ctx := t.Context()
+		db, o := newOutbox(t, d)
+		db.SetMaxOpenConns(1)
+		pending := func(key string, n int) {
+			d.Exec(t, db, `INSERT INTO seambus_outbox (event_id, topic, type, partition_key, payload, shard)
+SELECT concat('`+key+`', n), '`+key+`', 'x', '`+key+`', '', 1 FROM `+dialecttest.Numbers(n))
+		}
+		pending("a", first)
+		addRows(t, d, db, store.Key{Topic: "a", Key: "a"}, 1, held, store.Held, 0)
+		pending("b", 1)
+		d.Analyze(t, db)
+		all := func(*store.Row) bool { return true }
+		for name, task := range map[string]func() error{
+			"the rows":           func() error { return o.Pending(ctx, store.Floor{}, first-10, -1, 100, all) },
+			"the numbers":        func() error { _, err := o.PendingNumbers(ctx, store.Floor{}, first-10, 1<<40, -1, 100); return err },
+			"a read ahead":       func() error { return o.PendingExcept(ctx, -1, store.Except{Topic: "a"}, 100, all) },
+			"the age of a topic": func() error { _, err := o.OldestOf(ctx, "b"); return err },
+		} {
+			d.WantFewReads(t, db, name, held-1, task)
+		}
+	})
+}
+
 // The sizes let keys end before, at and after the end of a page. The names are neighbours in each collation.
 func TestBlockedFindsTheFirstRowOfEachKey(t *testing.T) {
 	t.Parallel()
