@@ -24,8 +24,9 @@ import (
 const (
 	// After is how long the database must be unavailable before a process goes on standby.
 	After = 15 * time.Second
-	// HandOverAfter is longer than the ten seconds in which an idle process notices an outage.
-	HandOverAfter = 15 * time.Second
+	// HandOverAfter is longer than an idle process needs to notice an outage. It finds a read-only server
+	// only with its next write, and it writes every 20 seconds.
+	HandOverAfter = 25 * time.Second
 	// KeepCallsFor is well above the two minutes that the failover of a managed database may need.
 	KeepCallsFor = 10 * time.Minute
 )

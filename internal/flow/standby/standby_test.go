@@ -12,7 +12,7 @@ import (
 	"github.com/seambus/seambus/internal/testkit/await"
 )
 
-func TestHandoverNeedsFifteenSecondsInWhichAnotherMemberWorks(t *testing.T) {
+func TestHandoverWaitsForAMemberThatNoticesTheOutageLate(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
@@ -23,13 +23,13 @@ func TestHandoverNeedsFifteenSecondsInWhichAnotherMemberWorks(t *testing.T) {
 				if 65 < second && second < 70 {
 					return false, errors.New("the group rebalances")
 				}
-				return second < 14 || second >= 60, nil // the others notice the outage late, and return after a minute
+				return second < 23 || second >= 60, nil // the others notice the outage late, and return after a minute
 			}))
 		}()
-		if await.Virtual(74 * time.Second); handedOver.Load() {
+		if await.Virtual(84 * time.Second); handedOver.Load() {
 			t.Error("the handover came too early")
 		}
-		if await.Virtual(2 * time.Second); !handedOver.Load() {
+		if await.Virtual(4 * time.Second); !handedOver.Load() {
 			t.Error("the handover came too late")
 		}
 	})

@@ -17,7 +17,7 @@
   old: 'case !work:'
   new: 'case !work && since.IsZero():'
   package: internal/flow/standby
-  test: TestHandoverNeedsFifteenSecondsInWhichAnotherMemberWorks
+  test: TestHandoverWaitsForAMemberThatNoticesTheOutageLate
 
 - promise: A process on standby receives nothing from SQS.
   file: transport/sqs/receive.go

@@ -22,7 +22,7 @@ import (
 const onStandby = "process on standby"
 
 // A process on standby hands its events over when another one has worked for this time.
-const handOverAfter = 15 * time.Second
+const handOverAfter = 25 * time.Second
 
 // The subscription to stickers counts its attempts in the database, and that to labels in memory.
 var (

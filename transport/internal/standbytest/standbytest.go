@@ -137,8 +137,8 @@ func CallsStay(t *testing.T, b Broker) {
 	}
 	for range 2 {
 		signal.Set(true)
-		want(17*time.Second, 1)
-		want(9*time.Minute+40*time.Second, 1)
+		want(28*time.Second, 1)
+		want(9*time.Minute+29*time.Second, 1)
 		signal.Set(false)
 		want(time.Minute, 1)
 	}
