@@ -156,7 +156,7 @@ func (s *Store) Oldest(ctx context.Context) (time.Time, error) {
 	oldest := inIf(since)
 	if err == nil && anyBlocked > 0 {
 		q := keyQuery{columns: heldSince + ` AS t`, sums: `{until min(t)}`, into: []any{&since}}
-		err = s.eachKey(ctx, q, func(keyRows) bool { oldest = older(oldest, inIf(since)); return true })
+		err = s.earliest(ctx, q, func() { oldest = older(oldest, inIf(since)) })
 	}
 	_, due, dueErr := s.overdue(ctx)
 	return older(oldest, due), errors.Join(err, dueErr)
@@ -172,9 +172,27 @@ FROM (SELECT nullif(created_at, {none}) AS t`+inOrder+` AND topic = $1 ORDER BY 
 	oldest := dialect.Time(created.Int64)
 	if err == nil && anyBlocked > 0 && topic != "" {
 		q := keyQuery{topic: topic, columns: `nullif(created_at, {none}) AS t`, sums: `{micros min(t)}`, into: []any{&created}}
-		err = s.eachKey(ctx, q, func(keyRows) bool { oldest = older(oldest, dialect.Time(created.Int64)); return true })
+		err = s.earliest(ctx, q, func() { oldest = older(oldest, dialect.Time(created.Int64)) })
 	}
 	return oldest, err
+}
+
+// earliest calls found for the earliest time of each key. After a topic's outage each order may have a held
+// key. One statement for all rows is then several times faster than an answer for each key.
+func (s *Store) earliest(ctx context.Context, q keyQuery, found func()) error {
+	keys := 0
+	err := s.eachKey(ctx, q, func(keyRows) bool { found(); keys++; return keys <= surveyedKeys })
+	if err != nil || keys <= surveyedKeys {
+		return err
+	}
+	rows, args := `SELECT `+q.columns+blocked+` AND state = 1`, []any(nil)
+	if q.topic != "" {
+		rows, args = rows+` AND topic = $1`, []any{q.topic}
+	}
+	if err = s.row(ctx, `SELECT `+q.sums+` FROM (`+rows+`) AS held`, args, q.into...); err == nil {
+		found()
+	}
+	return err
 }
 
 // older returns the earlier time. It ignores a time that is zero.

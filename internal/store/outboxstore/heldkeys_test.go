@@ -2,8 +2,10 @@ package outboxstore_test
 
 import (
 	"database/sql"
+	"database/sql/driver"
 	"fmt"
 	"maps"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -49,6 +51,33 @@ func TestQuestionsAboutHeldRowsReadNoMoreOfALargerBacklog(t *testing.T) {
 		grow(9000)
 		for name, task := range tasks {
 			d.WantFewReads(t, db, name, 2*small[name]+50, task)
+		}
+	})
+}
+
+// Each probe of the health asks for the age, and a topic's outage leaves a held key for each order.
+func TestTheAgeFetchesNoRowForEachOfManyHeldKeys(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		const keys = 5000
+		db, _ := newOutbox(t, d)
+		d.Exec(t, db, `INSERT INTO seambus_outbox (event_id, topic, type, partition_key, payload, shard, state, created_at{mysql , blocked_key})
+SELECT concat('e', n), 't', 'x', concat('k', n), '', 1, 1, {ago $1}{mysql , CONCAT('t', 0x00, 'k', n)} FROM `+dialecttest.Numbers(keys), 0)
+		addRows(t, d, db, store.Key{Topic: "t", Key: "last"}, 1, 1, store.Held, time.Hour)
+		addRows(t, d, db, store.Key{Topic: "u", Key: "last"}, 1, 1, store.Held, 3*time.Hour)
+		var fetched atomic.Int64
+		o := open(t, d.Hooked(t, dialecttest.Hooks{Row: func([]driver.Value) { fetched.Add(1) }}))
+		for want, oldest := range map[time.Duration]func() (time.Time, error){
+			3 * time.Hour: func() (time.Time, error) { return o.Oldest(t.Context()) },
+			time.Hour:     func() (time.Time, error) { return o.OldestOf(t.Context(), "t") },
+		} {
+			fetched.Store(0)
+			at, err := oldest()
+			check(t, err)
+			if age := time.Since(at).Round(time.Hour); age != want || fetched.Load() > keys/2 {
+				t.Errorf("the age is %v after %d fetched rows, want %v after far fewer than %d", age, fetched.Load(), want, keys)
+			}
 		}
 	})
 }
