@@ -25,7 +25,8 @@ var (
 	// fromDatabase matches a reason with an error of PostgreSQL or MySQL.
 	fromDatabase = regexp.MustCompile(`\(SQLSTATE \w{5}\)|\bError \d{4} \(\w{5}\): `)
 	// schemaName matches the name of a table, column or constraint in such an error. It is quoted like a value.
-	schemaName = regexp.MustCompile(`(?i)(?:\b(?:constraint|relation|table|column)|' for key) ["'` + "`" + `][\w.]+["'` + "`]")
+	// PostgreSQL, which uses double quotes, also names partitions. So there a name with a digit varies.
+	schemaName = regexp.MustCompile(`(?i)(?:\b(?:constraint|relation|table|column)|' for key) (?:"[a-z_.]+"|['\x60][\w.]+['\x60])`)
 )
 
 // masked replaces the parts of reason that differ between the letters of one cause.
