@@ -283,7 +283,7 @@ topics: {orders: {transport: new, from: kafka}}
 require_broker: true
 databases:
   main: {url: "postgres://shop@db.invalid/shop", max_open: 3, auth: rds_iam}
-outboxes: {default: {relay: false}}
+outboxes: {default: {relay: false, retention: 0s}}
 inbox: {isolation: serializable}
 defaults: {timeout: "${env:TIMEOUT}"}
 encryption: {orders: {keys: "${env:KEYS}"}}
@@ -304,7 +304,7 @@ subscriptions:
 		}
 		want := []string{
 			":2: transport: ", ":3: transports.new: ", ":4: topics: ", ":5: require_broker: ", ":7: databases.main.max_open: ", ":7: databases.main.auth: ",
-			":8: outboxes.default.relay: ",
+			":8: outboxes.default.relay: ", ":8: outboxes.default.retention: ",
 			":9: inbox.isolation: ", ":10: defaults.timeout: ", ":13: subscriptions.orders/billing.concurrency: ", ":14: subscriptions.orders/mail: ",
 		}
 		wantSaid(t, tb.log.String(), want...)
