@@ -16,7 +16,9 @@ func (a *assignment) stopped() (incident.Stop, bool) {
 	case a.mark.Gap() >= cfg.MaxGap:
 		s.MaxGap = cfg.MaxGap
 	case a.held.Load() <= a.half() && a.memory.Full():
-		s.ReadAhead = a.stream.account.BudgetBytes()
+		if !a.stream.saturated(true) { // otherwise more records would only wait for a worker
+			s.ReadAhead = a.stream.account.BudgetBytes()
+		}
 	default:
 		s.MaxWaiting = cfg.MaxWaiting
 	}

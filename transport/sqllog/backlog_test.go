@@ -2,6 +2,7 @@ package sqllog_test
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/readahead"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/backlogtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -78,4 +80,34 @@ func TestFileChoosesTheLimitOfAPartition(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestFullBudgetIsAStopOnlyIfAWorkerIsIdle(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		db := dialecttest.SQLite(t).Migrated(t, dialect.SetLog)
+		db.SetMaxOpenConns(1)
+		tr, err := sqllog.New(t.Context(), db, sqllog.WithPartitions(1))
+		check(t, err)
+		defer func() { check(t, tr.Close()) }()
+		sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing", Concurrency: 2})
+		check(t, err)
+		out, err := sub.Subscribe(readahead.With(t.Context(), readahead.New(1)), "orders")
+		check(t, err)
+		for round, keys := range []string{"abcdefgh", "aaaaaaaa", "abcdefgh", "aaaaaaaa"} {
+			for i, key := range keys {
+				check(t, tr.Publisher().Publish("orders", newMessage(string(key), fmt.Sprint(round, "-", i))))
+			}
+			(<-out).Nack()
+			await.Virtual(5 * time.Second)
+			err := tr.Ping(t.Context())
+			if idle := keys == "aaaaaaaa"; strings.Contains(fmt.Sprint(err), "raise read_ahead") != idle {
+				t.Errorf("keys %s: got %v", keys, err)
+			}
+			for range keys {
+				(<-out).Ack()
+			}
+			synctest.Wait() // a late ack would count as progress in the next round
+		}
+	})
 }
