@@ -113,8 +113,11 @@ type ReadAhead struct{ partition *readahead.Partition }
 
 // ReadAhead begins to count for a partition that the member has got. maxMessages is the source's own limit
 // for it. The source must call [ReadAhead.Close] when it stops reading the partition.
-func (s *Subscription) ReadAhead(maxMessages int) *ReadAhead {
-	return &ReadAhead{s.core.Account().Partition(maxMessages, false)}
+//
+// opened is the context that the transport's Open got, and may have ended. It shows whether the file sets
+// the transport's max_waiting. Then only that limits the partition, and Room always returns maxMessages.
+func (s *Subscription) ReadAhead(opened context.Context, maxMessages int) *ReadAhead {
+	return &ReadAhead{s.core.Account().Partition(maxMessages, readahead.MaxWaitingIsSet(opened))}
 }
 
 // Room returns how many messages the source should fetch at a time. Zero means that it must wait. It

@@ -36,7 +36,7 @@ func (s *Settings) connect(ctx context.Context, needs transport.Needs) (*Transpo
 	if err != nil {
 		return nil, err
 	}
-	t := &Transport{settings: *s, changed: needs.Changed, log: cmp.Or(needs.Logger, slog.New(slog.DiscardHandler))}
+	t := &Transport{settings: *s, opened: ctx, changed: needs.Changed, log: cmp.Or(needs.Logger, slog.New(slog.DiscardHandler))}
 	if needs.ReadOnly {
 		t.settings.Create = nil
 	}

@@ -26,7 +26,7 @@ type Settings struct {
 	Prefix          string           `config:"prefix" doc:"Prefix of topic names on the server, for example staging-. Several environments can then share one account."`
 	Lease           time.Duration    `config:"lease" min:"1s" max:"1h" doc:"How long the partitions of a killed member wait for another one. Also limits the time to finish handlers when a partition moves."`
 	MaxMessageBytes int              `config:"max_message_bytes,size" min:"1000B" max:"64MiB" doc:"Largest message, payload and headers together. At most the server's max_payload."`
-	MaxWaiting      int              `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number the process stops reading the partition until some are finished. With the default, read_ahead may stop it earlier. With another number, 8 MiB in the partition stop it."`
+	MaxWaiting      int              `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number, or at 8 MiB, the process stops reading the partition until some are finished. If this key is not set, read_ahead may stop it earlier."`
 
 	// ClientOptions are applied after the options that the other settings imply.
 	ClientOptions []natsgo.Option

@@ -14,7 +14,7 @@ import (
 
 const (
 	defaultMaxWaiting = 2000
-	// maxWaitingBytes limits a partition in place of the process's budget, if the user has chosen max_waiting.
+	// maxWaitingBytes limits a partition even if max_waiting or the process's budget allows more.
 	maxWaitingBytes = 8 << 20
 )
 
@@ -34,7 +34,7 @@ type lease struct {
 	cancel    context.CancelFunc
 	room      chan struct{}
 	expiry    *time.Timer
-	memory    *delivery.ReadAhead // nil if the user has chosen max_waiting
+	memory    *delivery.ReadAhead // nil if max_waiting does not have its default value
 
 	mu         sync.Mutex
 	until      time.Time
@@ -52,7 +52,7 @@ func (m *member) startLease(s *stream, p int, at slot, until time.Time) *lease {
 		reported: at.first(), until: until, room: make(chan struct{}, 1), unfinished: make(map[uint64]struct{}),
 	}
 	if m.t.settings.MaxWaiting == defaultMaxWaiting {
-		l.memory = m.sub.ReadAhead(defaultMaxWaiting)
+		l.memory = m.sub.ReadAhead(m.t.opened, defaultMaxWaiting)
 	}
 	l.active, l.cancel = context.WithCancel(m.life)
 	l.expiry = time.AfterFunc(time.Until(until), l.revoke)
@@ -119,12 +119,10 @@ func (l *lease) awaitRoom(c *cursor) bool {
 // pullSize returns how many messages to fetch at a time, or zero if the partition is full.
 func (l *lease) pullSize() int {
 	switch {
-	case len(l.unfinished) >= l.m.t.settings.MaxWaiting:
+	case len(l.unfinished) >= l.m.t.settings.MaxWaiting, l.bytes >= maxWaitingBytes:
 		return 0
 	case l.memory != nil:
 		return min(l.memory.Room(), pullMessages)
-	case l.bytes >= maxWaitingBytes:
-		return 0
 	}
 	return pullMessages
 }

@@ -66,6 +66,7 @@ import (
 // Transport is a connection to NATS. [Settings.Open] returns it.
 type Transport struct {
 	settings Settings
+	opened   context.Context // of Open, only for its values
 	log      *slog.Logger
 	changed  func(text string) // see transport.Needs; may be nil
 	conn     *natsgo.Conn
