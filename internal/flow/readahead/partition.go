@@ -73,7 +73,7 @@ func (p *Partition) Close() {
 	}
 	a.partitions--
 	a.messages -= p.messages
-	a.group.lent -= p.loan
+	a.lend(-p.loan)
 	p.messages, p.bytes, p.loan, p.closed = 0, 0, 0, true
 }
 
@@ -149,9 +149,8 @@ func (p *Partition) limit() int {
 		return reserve
 	}
 	wanted := min(max(reserve+p.loan, 2*p.bytes), 4*p.bytes, p.need())
-	free := a.share()/8*3 - a.group.lent // negative after a read that was too large
-	loan := max(0, min(wanted-reserve, p.loan+free), p.bytes-reserve)
-	a.group.lent += loan - p.loan
+	loan := max(0, min(wanted-reserve, p.loan+a.credit()), p.bytes-reserve)
+	a.lend(loan - p.loan)
 	p.loan = loan
 	return reserve + loan
 }

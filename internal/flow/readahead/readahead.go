@@ -4,7 +4,8 @@
 //
 //   - a quarter is for the buffers of the broker's client;
 //   - three eighths are reserved for the group's partitions, in equal parts for each subscription;
-//   - three eighths are a pool, from which a partition borrows while its messages pile up.
+//   - three eighths are a pool, from which a partition borrows while its messages pile up. If the
+//     group has several subscriptions, each may borrow three quarters of it.
 //
 // No partition waits for another one, because it can always use its reserve. It may also always
 // hold two messages for each of its workers, whatever their size. So handlers stay busy, batches
@@ -62,7 +63,7 @@ func MaxWaitingIsSet(ctx context.Context) bool { return ctx.Value(countKey{}) !=
 type group struct {
 	name     string
 	accounts map[string]*Account // by topic
-	lent     int                 // sum of the loans of its partitions
+	lent     int                 // sum of fromPool of its accounts
 }
 
 // Account is the part of a budget for one topic and group.
@@ -75,6 +76,8 @@ type Account struct {
 	workers    int
 	partitions int
 	messages   int
+	lent       int // sum of the loans of its partitions
+	fromPool   int // lent, but at most maxLent
 	cost       int // of a recent message; zero before the first one
 }
 
@@ -135,3 +138,24 @@ func (a *Account) ClientBytes() int {
 func (a *Account) share() int { return a.budget.bytes / max(1, len(a.budget.groups)) }
 
 func (a *Account) bytes() int { return a.share() / max(1, len(a.group.accounts)) }
+
+func (a *Account) pool() int { return a.share() / 8 * 3 }
+
+// maxLent returns how much of the pool the account may borrow.
+func (a *Account) maxLent() int {
+	if len(a.group.accounts) == 1 {
+		return a.pool()
+	}
+	return a.pool() / 4 * 3
+}
+
+// credit returns how much more the account may borrow. It is negative after a read that was too large.
+func (a *Account) credit() int { return min(a.pool()-a.group.lent, a.maxLent()-a.lent) }
+
+// lend changes the account's loans. Reads that exceed maxLent do not take from the other accounts.
+func (a *Account) lend(bytes int) {
+	a.lent += bytes
+	fromPool := min(a.lent, a.maxLent())
+	a.group.lent += fromPool - a.fromPool
+	a.fromPool = fromPool
+}

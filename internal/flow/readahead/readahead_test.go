@@ -162,3 +162,21 @@ func TestEachPartitionExpectsItsOwnSize(t *testing.T) {
 		}
 	}
 }
+
+func TestStuckTopicLeavesPartOfThePoolToItsGroup(t *testing.T) {
+	t.Parallel()
+	b := readahead.New(budget)
+	stuck, healthy := partitions(b.Open("payments", "a", workers), 16, 1500), partitions(b.Open("orders", "a", workers), 16, 1500)[0]
+	for range 2 {
+		fill(stuck...)
+		for _, r := range stuck { // a last fetch may exceed the room
+			r.Add(200, 200*r.cost)
+			r.held += 200
+		}
+		if got := fill(healthy); got != maxMessages {
+			t.Errorf("the partition holds %d messages beside a stuck topic, want %d", got, maxMessages)
+		}
+		drain(healthy)
+		drain(stuck...)
+	}
+}
