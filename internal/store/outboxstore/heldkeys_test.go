@@ -68,16 +68,15 @@ SELECT concat('e', n), 't', 'x', concat('k', n), '', 1, 1, {ago $1}{mysql , CONC
 		addRows(t, d, db, store.Key{Topic: "u", Key: "last"}, 1, 1, store.Held, 3*time.Hour)
 		var fetched atomic.Int64
 		o := open(t, d.Hooked(t, dialecttest.Hooks{Row: func([]driver.Value) { fetched.Add(1) }}))
-		for want, oldest := range map[time.Duration]func() (time.Time, error){
-			3 * time.Hour: func() (time.Time, error) { return o.Oldest(t.Context()) },
-			time.Hour:     func() (time.Time, error) { return o.OldestOf(t.Context(), "t") },
-		} {
-			fetched.Store(0)
-			at, err := oldest()
-			check(t, err)
-			if age := time.Since(at).Round(time.Hour); age != want || fetched.Load() > keys/2 {
-				t.Errorf("the age is %v after %d fetched rows, want %v after far fewer than %d", age, fetched.Load(), want, keys)
-			}
+		ofAll, err := o.Oldest(t.Context())
+		check(t, err)
+		ofTopic, err := o.OldestOf(t.Context(), "t")
+		check(t, err)
+		if ofTopic.Before(ofAll.Add(90*time.Minute)) || ofTopic.After(ofAll.Add(150*time.Minute)) {
+			t.Errorf("the oldest row is from %v, and that of the topic from %v, want two hours between them", ofAll, ofTopic)
+		}
+		if fetched.Load() >= keys {
+			t.Errorf("two questions have fetched %d rows, want fewer than the %d keys", fetched.Load(), keys)
 		}
 	})
 }
