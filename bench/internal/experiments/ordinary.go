@@ -73,7 +73,7 @@ func (v service) start(ctx context.Context, s *shop) (path, error) {
 }
 
 // openApp opens Seambus as the guide recommends.
-func openApp(ctx context.Context, d *stand.Database, transport string, opts ...config.Option) (*seambus.App, error) {
+func openApp(ctx context.Context, d *stand.Database, transport string) (*seambus.App, error) {
 	file, err := os.CreateTemp("", "seambus-*.yaml")
 	if err != nil {
 		return nil, err
@@ -84,13 +84,12 @@ func openApp(ctx context.Context, d *stand.Database, transport string, opts ...c
 		return nil, err
 	}
 	pools := pgxdb.WithPools(func(c *pgxpool.Config) { d.UseLink(c.ConnConfig) })
-	opts = append(opts, config.WithDrivers(sqllog.Driver, kafka.Driver), pools, config.WithEnvironment(nil))
-	return seambus.Open(ctx, file.Name(), opts...)
+	return seambus.Open(ctx, file.Name(), config.WithDrivers(sqllog.Driver, kafka.Driver), pools, config.WithEnvironment(nil))
 }
 
 // publishWith runs a service without handlers while publish runs.
 func publishWith(ctx context.Context, d *stand.Database, transport string, publish func(*seambus.App) error) error {
-	app, err := openApp(ctx, d, transport, config.WithoutHandlers())
+	app, err := openApp(ctx, d, transport)
 	if err != nil {
 		return err
 	}
