@@ -88,12 +88,13 @@ func (r *Report) fill(name string) (text string, shown []figure, err error) {
 	return out.String(), shown, err
 }
 
-// speed says a ratio of two rates in words. Two runs of the same code can differ by a tenth.
+// speed says a ratio of two rates in words. Two runs of the same code can differ by a tenth, and
+// rounds with different winners show no difference.
 func speed(ratio frame.Spread) string {
 	switch {
-	case ratio.Median > 1.1:
+	case ratio.Median > 1.1 && ratio.Min > 1:
 		return "faster than"
-	case ratio.Median < 0.9:
+	case ratio.Median < 0.9 && ratio.Max < 1:
 		return "slower than"
 	default:
 		return "about as fast as"
