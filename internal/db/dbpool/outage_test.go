@@ -35,6 +35,7 @@ type probed struct {
 	crowded           atomic.Bool // it refuses new connections
 	silent            atomic.Bool // pings get no answer
 	revoked           atomic.Bool // the user has no right
+	strict            atomic.Bool // it finds fault with each statement, although it works
 	pings, statements atomic.Int64
 	log               await.Buffer
 	db                *sql.DB
@@ -76,6 +77,8 @@ func (s *probed) ExecContext(ctx context.Context, _ string, _ []driver.NamedValu
 		return nil, errReadOnly
 	case s.revoked.Load():
 		return nil, errDenied
+	case s.strict.Load():
+		return nil, errors.New("a column has no default value")
 	}
 	return driver.ResultNoRows, nil
 }

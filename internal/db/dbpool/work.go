@@ -155,8 +155,9 @@ func (p *Probe) Watch(ctx context.Context) {
 		if used := s.used.Swap(false) || !s.hasRoles() && usedSince(); !used || ctx.Err() != nil {
 			continue
 		}
-		err := p.run(ctx, p.work.write)                                   // it closes connections that are silent or read-only
-		if refusal := s.refusal.Swap(nil); refusal != nil && err == nil { // the statement may have got a new connection
+		err := p.run(ctx, p.work.write) // it closes connections that are silent or read-only
+		// The statement may have got a new connection. There it can fail harmlessly, as it does on MariaDB.
+		if refusal := s.refusal.Swap(nil); refusal != nil && dialect.TroubleOf(err) != dialect.Unanswered {
 			err = *refusal
 			p.pool.clean(ctx, err)
 		}

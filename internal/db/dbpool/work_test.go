@@ -159,6 +159,7 @@ func TestWatchReportsAReadOnlySessionThatOnlyTheProgramGets(t *testing.T) {
 		p := s.probe()
 		go p.Watch(t.Context())
 		for cycle := 1; cycle <= 2; cycle++ {
+			s.strict.Store(cycle == 2)
 			p.Failed(errDenied)
 			p.Used()
 			await.Virtual(10 * time.Second)
