@@ -4,16 +4,21 @@ import (
 	"context"
 	"log/slog"
 	"strings"
+	"sync"
 	"testing"
 	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/standby"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/middleware"
+	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
 )
 
@@ -66,4 +71,45 @@ func TestHealthyProcessTakesOverFromOneWithoutItsDatabase(t *testing.T) {
 	first.mustStop(t)
 	sick.want(t, "1.1 1.3")
 	wantEffects(t, f, "1.1 1.2 1.3")
+}
+
+// stickySpy notes the groups that subscribe as sticky.
+type stickySpy struct {
+	transport.Transport
+	groups *sync.Map
+}
+
+type stickySubscriber struct {
+	transport.Subscriber
+	note func(sticky bool)
+}
+
+func (s stickySpy) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
+	sub, err := s.Transport.Subscriber(cfg)
+	return stickySubscriber{sub, func(sticky bool) { s.groups.Store(cfg.Group, sticky) }}, err
+}
+
+func (s stickySubscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
+	s.note(standby.IsSticky(ctx))
+	return s.Subscriber.Subscribe(ctx, topic)
+}
+
+// After an outage, a transport waits for the former process of an event only if its subscription is sticky.
+func TestFirstStepsAndDurableAttemptsMakeASubscriptionSticky(t *testing.T) {
+	t.Parallel()
+	in, err := inbox.New(dialecttest.SQLite(t).Migrated(t, dialect.SetInbox))
+	if err != nil {
+		t.Fatal(err)
+	}
+	spy, c, topic := stickySpy{newMemory(t), new(sync.Map)}, new(carrier), event.NewTopic("orders", placed{})
+	b, plain := newBus(t, spy, bus.WithInbox(in)), func(context.Context, placed) error { return nil }
+	bus.Handle(b, topic, "plain", plain)
+	bus.Handle(b, topic, "durable", plain, bus.WithDurableAttempts())
+	bus.Subscribe(b, topic, "calls", bus.Call(c.buy, c.store))
+	start(t, b).mustStop(t)
+	for group, want := range map[string]bool{"plain": false, "durable": true, "calls": true} {
+		if got, _ := spy.groups.Load(group); got != want {
+			t.Errorf("group %s: sticky is %v, want %v", group, got, want)
+		}
+	}
 }

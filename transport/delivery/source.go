@@ -95,7 +95,7 @@ func (s *Subscription) OnSlowStop(fn func()) { s.core.OnSlowStop(fn) }
 func (s *Subscription) OnStandby(fn func(context.Context)) { s.core.OnStandby(fn) }
 
 // AwaitOthers is for the function of [Subscription.OnStandby]. It regularly calls othersWork, which reports
-// whether the group may have a member that is not on standby. When that has been so for 15 seconds, AwaitOthers
+// whether the group may have a member that is not on standby. When that has been so for 25 seconds, AwaitOthers
 // returns true, and the source should hand its share over; see [Subscription.Move]. It skips answers with
 // an error, and returns false when ctx ends.
 func (s *Subscription) AwaitOthers(ctx context.Context, othersWork func(context.Context) (bool, error)) bool {
@@ -106,6 +106,11 @@ func (s *Subscription) AwaitOthers(ctx context.Context, othersWork func(context.
 // it before a handover that would cancel a first step of bus.Call. It returns true when no such step runs, or
 // after ten minutes. It returns false when ctx ends.
 func (s *Subscription) AwaitCalls(ctx context.Context) bool { return s.core.AwaitCalls(ctx) }
+
+// Sticky reports whether an event should return to the same process after an outage of the database. That is
+// so if the subscription has first steps of bus.Call, which another process would repeat, or durable
+// attempts, which another process would count as crashes.
+func (s *Subscription) Sticky() bool { return s.core.Sticky() }
 
 // ReadAhead counts the unfinished messages of one partition against the memory that the process has for
 // them; see bus.WithReadAhead. It is safe for concurrent use.

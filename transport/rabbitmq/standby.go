@@ -19,10 +19,13 @@ const (
 	// handOverGrace is how long running handlers may delay a handover.
 	handOverGrace = 10 * time.Second
 	settleCheck   = 20 * time.Millisecond
-	// headStart is how long a member waits after a standby for one that has left the queue later. Processes
-	// notice the end of an outage at different times, for example because of caches of DNS.
-	headStart     = 15 * time.Second
-	consumerCheck = time.Second
+	// headStart is how long a member of a sticky subscription waits after a standby for one that has left the
+	// queue later. Processes notice the end of an outage at different times, for example because of caches of DNS.
+	headStart = 15 * time.Second
+	// shortHeadStart is for other subscriptions, where only counts of attempts and delays are in memory. Most
+	// processes notice the end of an outage within a second.
+	shortHeadStart = 2 * time.Second
+	consumerCheck  = time.Second
 )
 
 func (s *source) standBy(ctx context.Context) {
@@ -80,8 +83,19 @@ func (s *source) stayAway(ctx context.Context, n *session) {
 	case <-n.until:
 	case <-ctx.Done():
 	}
-	for began := time.Now(); !rejoins && ctx.Err() == nil && time.Since(began) < headStart; {
-		rejoins = s.hasConsumer(ctx)
+	if !rejoins {
+		s.awaitConsumer(ctx)
+	}
+}
+
+// awaitConsumer returns when another member reads the queue, or its head start is over.
+func (s *source) awaitConsumer(ctx context.Context) {
+	limit := shortHeadStart
+	if s.sub.Sticky() {
+		limit = headStart
+	}
+	for began, found := time.Now(), false; !found && ctx.Err() == nil && time.Since(began) < limit; {
+		found = s.hasConsumer(ctx)
 	}
 }
 

@@ -1,7 +1,9 @@
 package rabbitmq
 
 import (
+	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -53,7 +55,7 @@ func TestMemberOnStandbyKeepsAMessageWithoutAnID(t *testing.T) {
 	await.That(t, "the member leaves", n.ended.Load)
 }
 
-// standbyMember is a member of the group g, whose standby a test sets.
+// standbyMember is a member of the group g, whose standby a test sets. Its subscription is sticky.
 type standbyMember struct {
 	*standby.Signal
 	source *source
@@ -65,7 +67,7 @@ func joinWithSignal(t *testing.T, tr *Transport) standbyMember {
 	signal := standby.NewSignal(100 * time.Millisecond)
 	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "g"})
 	must(t, err)
-	msgs, err := sub.Subscribe(standby.With(t.Context(), signal), "orders")
+	msgs, err := sub.Subscribe(standby.With(standby.WithSticky(t.Context()), signal), "orders")
 	must(t, err)
 	return standbyMember{signal, sourcesOf(tr, "_g")[0], msgs}
 }
@@ -125,6 +127,28 @@ func TestMemberRejoinsIfTheOneWithMessagesStaysAway(t *testing.T) {
 	active.leave(t)
 	idle.Set(false)
 	await.Receive(t, "the message again", idle.msgs).Ack()
+}
+
+func TestOnlyAStickySubscriptionWaitsLongForAMemberThatHasDied(t *testing.T) {
+	t.Parallel()
+	for want, ctx := range map[time.Duration]context.Context{2 * time.Second: t.Context(), 15 * time.Second: standby.WithSticky(t.Context())} {
+		tr := open(t, settings(t))
+		sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "g"})
+		must(t, err)
+		_, err = sub.Subscribe(ctx, "orders")
+		must(t, err)
+		member := sourcesOf(tr, "_g")[0]
+		must(t, tr.Close()) // so that it finds no consumer, without a connection
+		synctest.Test(t, func(t *testing.T) {
+			for range 2 {
+				began := time.Now()
+				member.awaitConsumer(t.Context())
+				if got := time.Since(began); got != want {
+					t.Errorf("the member has waited for %v, want %v", got, want)
+				}
+			}
+		})
+	}
 }
 
 func TestMemberOnStandbyKeepsItsQueueWhileACallRuns(t *testing.T) {

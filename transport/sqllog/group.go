@@ -84,10 +84,10 @@ func (m *member) divide(ctx context.Context) error {
 	if err := m.renew(ctx, stops || onStandby); err != nil {
 		return err
 	}
-	if m.returns {
-		m.returns = false
+	if m.returns && m.sub.Sticky() {
 		m.graceEnds.Store(new(time.Now().Add(m.transport.cfg.Lease)))
 	}
+	m.returns = false
 	s := m.log
 	var all []position
 	if err := s.rows(ctx, appendPosition(&all), groupPositions, m.topic.name, m.group); err != nil {

@@ -1,6 +1,7 @@
 package sqllog_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/standby"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/transport"
@@ -24,9 +26,14 @@ func newMessage(key, id string) *message.Message {
 
 func subscribe(t *testing.T, tr *sqllog.Transport, topic, group string) <-chan *message.Message {
 	t.Helper()
+	return subscribeWith(t.Context(), t, tr, topic, group)
+}
+
+func subscribeWith(ctx context.Context, t *testing.T, tr *sqllog.Transport, topic, group string) <-chan *message.Message {
+	t.Helper()
 	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: group, Concurrency: 4})
 	check(t, err)
-	out, err := sub.Subscribe(t.Context(), topic)
+	out, err := sub.Subscribe(ctx, topic)
 	check(t, err)
 	return out
 }
@@ -274,14 +281,8 @@ func TestFirstMemberAfterAnOutageLeavesTheOthersTheirPartitionsForALease(t *test
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Migrated(t, dialect.SetLog)
 		first := openQuiet(t, db, sqllog.WithPartitions(2))
-		subscribe(t, first, "orders", "billing")
-		divide := func() (owned int) {
-			for range 2 { // the second round begins after the end of the first
-				first.Renew()
-				await.That(t, "the member begins a round", first.Renewing)
-			}
-			return first.Owned()
-		}
+		subscribeWith(standby.WithSticky(t.Context()), t, first, "orders", "billing")
+		divide := func() int { return ownedAfterARound(t, first) }
 		for range 2 {
 			late := openQuiet(t, db, sqllog.WithPartitions(2))
 			subscribe(t, late, "orders", "billing")
@@ -300,4 +301,37 @@ func TestFirstMemberAfterAnOutageLeavesTheOthersTheirPartitionsForALease(t *test
 			await.That(t, "the member takes over from one that has not returned", func() bool { return divide() == 2 })
 		}
 	})
+}
+
+func TestFirstMemberAfterAnOutageTakesOverAtOnceIfItIsNotSticky(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetLog)
+		first := openQuiet(t, db, sqllog.WithPartitions(2))
+		subscribe(t, first, "orders", "billing")
+		for range 2 {
+			late := openQuiet(t, db, sqllog.WithPartitions(2))
+			subscribe(t, late, "orders", "billing")
+			await.That(t, "each member has a partition", func() bool { return ownedAfterARound(t, first) == 1 && late.Owned() == 1 })
+			endLeases := late.Kill("billing")
+			for range 3 { // a round that is under way may still renew the lease
+				first.Age(2 * time.Hour)
+				ownedAfterARound(t, first)
+			}
+			check(t, endLeases(t.Context()))
+			await.That(t, "the member takes over", func() bool { return ownedAfterARound(t, first) == 2 || first.InGrace() })
+			if first.InGrace() {
+				t.Fatal("the member waits for one that has not returned")
+			}
+		}
+	})
+}
+
+func ownedAfterARound(t *testing.T, tr *sqllog.Transport) int {
+	t.Helper()
+	for range 2 { // the second round begins after the end of the first
+		tr.Renew()
+		await.That(t, "the member begins a round", tr.Renewing)
+	}
+	return tr.Owned()
 }

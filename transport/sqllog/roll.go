@@ -59,9 +59,9 @@ func leaseIn(name string) time.Duration {
 
 func (r roll) has(member string) bool { return slices.Contains(r, member) }
 
-// withOwners adds the owners of partitions whose leases have ended. A member that returns from an outage
-// counts them for one more lease: they have probably lost the database too, and have results of calls that
-// another member would repeat.
+// withOwners adds the owners of partitions whose leases have ended. A member of a sticky subscription that
+// returns from an outage counts them for one more lease: they have probably lost the database too, and have
+// results of calls that another member would repeat.
 func (r roll) withOwners(all []position) roll {
 	r = slices.Clone(r)
 	for _, p := range all {

@@ -129,3 +129,15 @@ func From(ctx context.Context) *Signal {
 	s, _ := ctx.Value(signalKey{}).(*Signal)
 	return s
 }
+
+type stickyKey struct{}
+
+// WithSticky returns a context for Subscribe. It says that the process may keep something for an unfinished
+// event that other processes lack: the result of a first step, or a durable attempt that it must give back.
+// Only then is it worth waiting for this process after an outage.
+func WithSticky(ctx context.Context) context.Context {
+	return context.WithValue(ctx, stickyKey{}, true)
+}
+
+// IsSticky reports whether ctx comes from [WithSticky].
+func IsSticky(ctx context.Context) bool { return ctx.Value(stickyKey{}) != nil }

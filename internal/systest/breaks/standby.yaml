@@ -88,8 +88,8 @@
 
 - promise: After a standby on RabbitMQ the member with the results rejoins first.
   file: transport/rabbitmq/standby.go
-  old: 'time.Since(began) < headStart'
-  new: 'time.Since(began) < headStart/15'
+  old: 'limit = headStart'
+  new: 'limit = headStart/15'
   package: transport/rabbitmq
   test: TestMemberThatHeldMessagesRejoinsFirst
   level: all
@@ -101,3 +101,26 @@
   package: transport/sqllog
   test: TestFirstMemberAfterAnOutageLeavesTheOthersTheirPartitionsForALease/postgres
   level: all
+
+- promise: On RabbitMQ, plain handlers do not wait long for a member that has died during an outage.
+  file: transport/rabbitmq/standby.go
+  old: 'if s.sub.Sticky() {'
+  new: 'if true {'
+  package: transport/rabbitmq
+  test: TestOnlyAStickySubscriptionWaitsLongForAMemberThatHasDied
+  level: all
+
+- promise: On sql, plain handlers do not wait for a member that has died during an outage.
+  file: transport/sqllog/group.go
+  old: ' && m.sub.Sticky() {'
+  new: ' {'
+  package: transport/sqllog
+  test: TestFirstMemberAfterAnOutageTakesOverAtOnceIfItIsNotSticky/postgres
+  level: all
+
+- promise: After an outage, an event waits for the process that must give its durable attempt back.
+  file: bus/run.go
+  old: 'm.HasTwoSteps() || m.Settings.Durable'
+  new: 'm.HasTwoSteps()'
+  package: bus
+  test: TestFirstStepsAndDurableAttemptsMakeASubscriptionSticky

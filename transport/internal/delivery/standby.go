@@ -53,6 +53,9 @@ func (sub *Subscription) calls() (found bool) {
 	return found
 }
 
+// Sticky reports whether an event should return to the same process after an outage; see [standby.WithSticky].
+func (sub *Subscription) Sticky() bool { return standby.IsSticky(sub.values) }
+
 // pause waits until it is time to look at the messages in flight again.
 func pause(ctx context.Context) {
 	select {
