@@ -39,7 +39,7 @@ func ResultOf(ctx context.Context, err error) Result {
 	}
 	r := Result{Err: err, Interrupted: errors.Is(ctx.Err(), context.Canceled)}
 	s := From(ctx)
-	excused := s != nil && (s.keepsLastAttempt() || s.Patient && errors.Is(err, event.ErrUnavailable))
+	excused := s != nil && (s.Parked.Turn.Free || s.keepsLastAttempt() || s.Patient && errors.Is(err, event.ErrUnavailable))
 	if IsUncounted(err) || excused && !isFinal(err) {
 		r.Uncounted = 1
 	}

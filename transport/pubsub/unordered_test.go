@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -28,6 +29,7 @@ type printer struct {
 
 	mu      sync.Mutex
 	answer  func(dish) error // it may call printed
+	hangs   time.Duration    // how long a call takes to fail
 	calls   map[dish]int
 	tickets map[int][]int // the dishes of each table, as they were printed
 }
@@ -47,14 +49,20 @@ func withPrinter(t *testing.T, test func(t *testing.T, p *printer), opts ...bus.
 }
 
 func (p *printer) call(e dish) error {
+	takes, err := p.begin(e)
+	<-time.After(takes)
+	return err
+}
+
+func (p *printer) begin(e dish) (takes time.Duration, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.calls[e]++
-	err := p.answer(e)
-	if err == nil {
-		p.tickets[e.Table] = append(p.tickets[e.Table], e.N)
+	if err := p.answer(e); err != nil {
+		return p.hangs, err
 	}
-	return err
+	p.tickets[e.Table] = append(p.tickets[e.Table], e.N)
+	return 0, nil
 }
 
 func (p *printer) printed(table, n int) bool { return slices.Contains(p.tickets[table], n) }
@@ -129,6 +137,40 @@ func TestOutageChangesNoOrderOnAPubSubWithoutOrder(t *testing.T) {
 	}
 }
 
+func TestOutageWithCallsThatHangChangesNoOrder(t *testing.T) {
+	for _, hangs := range []time.Duration{time.Second, 5 * time.Second} {
+		t.Run(hangs.String(), func(t *testing.T) {
+			withPrinter(t, func(_ *testing.T, p *printer) {
+				p.hangs = hangs
+				for calls := range 12 {
+					n := 1 + 3*calls
+					p.failsFor(time.Duration(2+calls)*hangs, bus.Unavailable(errPrinter))
+					p.order(1, n, n+2)
+					await.Virtual(20 * hangs)
+					p.wantTickets(0, n, n+1, n+2)
+				}
+			})
+		})
+	}
+}
+
+func TestFirstEventWhoseCallsHangGetsTheNewerOneThatItNeeds(t *testing.T) {
+	withPrinter(t, func(_ *testing.T, p *printer) {
+		p.hangs = time.Second
+		for _, n := range []int{1, 4} {
+			p.answers(func(e dish) error {
+				if e.N < n+2 && !p.printed(0, n+2) {
+					return bus.Unavailable(errPrinter)
+				}
+				return nil
+			})
+			p.order(1, n, n+2)
+			await.Virtual(time.Minute)
+			p.want(n+2, "effects")
+		}
+	})
+}
+
 func TestCallsInAnOutageDoNotGrowWithTheEventsInTheInbox(t *testing.T) {
 	testlevel.Long(t)
 	for name, err := range failures {
@@ -176,7 +218,7 @@ func TestEventBehindAWaitingOneIsTriedAFewTimes(t *testing.T) {
 		calls int
 	}{
 		"it pauses for 5, 20, 80 and 300 seconds": {bus.Unavailable(errPrinter), 5},
-		"it keeps its last attempt":               {errPrinter, 5},
+		"it pauses after an ordinary error too":   {errPrinter, 5},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withPrinter(t, func(t *testing.T, p *printer) {
@@ -196,6 +238,33 @@ func TestEventBehindAWaitingOneIsTriedAFewTimes(t *testing.T) {
 			}, everyTenSeconds(6))
 		})
 	}
+}
+
+func TestEventBehindAnUnavailableOneKeepsAllItsAttempts(t *testing.T) {
+	const attempts = 3
+	withPrinter(t, func(_ *testing.T, p *printer) {
+		for _, first := range []int{1, 4} {
+			recovers, own := time.Now().Add(3*time.Minute), map[dish]int{}
+			p.answers(func(e dish) error {
+				switch {
+				case e.N == first && time.Now().Before(recovers):
+					return bus.Unavailable(errPrinter)
+				case e.N == first:
+					return nil
+				case p.printed(e.Table, first):
+					own[e]++
+				}
+				if own[e] < attempts {
+					return errPrinter
+				}
+				return nil
+			})
+			p.order(2, first, first+2)
+			await.Virtual(6 * time.Minute)
+			p.want(0, "seambus_parked")
+			p.want(2*(first+2), "effects")
+		}
+	}, everyTenSeconds(attempts))
 }
 
 func TestFirstEventGetsTheNewerOneThatItNeeds(t *testing.T) {
@@ -221,7 +290,7 @@ func TestFirstEventGetsTheNewerOneThatItNeeds(t *testing.T) {
 	}
 }
 
-func TestFirstEventThatUsesNoAttemptsGetsANewerOneThatHasUsedHalfOfItsOwn(t *testing.T) {
+func TestFirstEventGetsANewerOneThatFailsForTenMinutes(t *testing.T) {
 	withPrinter(t, func(_ *testing.T, p *printer) {
 		recovers := time.Now().Add(10 * time.Minute)
 		p.answers(func(e dish) error {
@@ -304,6 +373,32 @@ func TestEventThatPassesWithItsOnlyAttemptIsNotGivenUp(t *testing.T) {
 		await.Virtual(2 * time.Minute)
 		p.wantTickets(0, 1, 2)
 	}, everyTenSeconds(1))
+}
+
+func TestEventThatAnOperatorLetsPassWithItsLastAttemptIsNotGivenUp(t *testing.T) {
+	withPrinter(t, func(t *testing.T, p *printer) {
+		p.answers(func(e dish) error {
+			switch {
+			case e.N == 1 && p.calls[e] == 1:
+				return errPrinter
+			case e.N == 2 && p.calls[e] == 1:
+				return bus.Unavailable(errPrinter)
+			case e.N == 2 && p.calls[e] == 2, e.N == 3 && !p.printed(0, 2):
+				return bus.RetryAfter(errPrinter, 10*time.Minute)
+			}
+			return nil
+		})
+		p.order(1, 1, 3)
+		await.Virtual(time.Minute) // now 2 and 3 have one attempt left
+		in, err := inbox.New(p.db)
+		wmtest.Must(t, err)
+		for _, id := range []string{"0.3", "0.2"} {
+			_, err = in.TryNow(t.Context(), inbox.Order{Filter: inbox.Filter{ID: id}, By: "anna", Why: "the printer has paper"})
+			wmtest.Must(t, err)
+		}
+		await.Virtual(12 * time.Minute)
+		p.wantTickets(0, 1, 2, 3)
+	}, everyTenSeconds(2))
 }
 
 func TestEventMayFailUntilANewerOneIsHandledWithoutOrder(t *testing.T) {

@@ -14,16 +14,19 @@ import (
 // On a transport without order, an event may fail until another event of its key is handled. So the
 // events of a key take turns in rounds, one round for each attempt of its oldest event:
 //
-//  1. The oldest event goes first, so an outage changes no order.
+//  1. The oldest event goes first, so it is not passed when an outage has ended between two rounds.
 //  2. If it has failed, the other events try to pass it. They also do before its last attempt.
-//  3. An event that fails to pass uses an attempt, and pauses. It keeps half of its attempts for its own
-//     turn. It keeps only one if the oldest event would otherwise be given up, or uses no attempts and so
-//     might wait for hours.
+//  3. An event that fails to pass pauses. It uses an attempt if the oldest event has used one, and keeps
+//     half of its attempts for its own turn. It keeps only one if the oldest event would otherwise be given up.
 
-// The pause after a failed pass grows by a factor of four, from minPassPause to maxPassPause.
 const (
+	// The pause after a failed pass grows by a factor of four, from minPassPause to maxPassPause.
 	minPassPause = 5 * time.Second
 	maxPassPause = 5 * time.Minute
+
+	// If an outage ends during a failing call, the next event passes without need. So while the oldest event
+	// can wait at no cost, the calls before a pass may take only one of passShare parts of the time.
+	passShare = 20
 )
 
 // stepUnordered is [replay.step] on a transport without order: it makes one round. head is the event that
@@ -38,10 +41,11 @@ func (r *replay) stepUnordered(lease inboxstore.Lease, head *inboxstore.Parked, 
 		return false, r.wait(lease, head, nil, first.Waiting.Due.Sub(first.Read))
 	}
 	if first.Waiting != nil && first.Waiting.Final {
-		left, err := r.pass(lease, others, false, renew)
+		others = slices.DeleteFunc(others, isEmpty)
+		left, err := r.pass(lease, others, nil, renew)
 		if err == nil && len(left) < len(others) { // each of them may have needed a newer one
 			slices.Reverse(left)
-			_, err = r.pass(lease, slices.DeleteFunc(left, isEmpty), false, renew)
+			_, err = r.pass(lease, slices.DeleteFunc(left, isEmpty), nil, renew)
 		}
 		if err != nil {
 			return false, err
@@ -52,16 +56,19 @@ func (r *replay) stepUnordered(lease inboxstore.Lease, head *inboxstore.Parked, 
 		others = slices.DeleteFunc(others, pauses)
 	}
 	slices.SortStableFunc(others, func(a, b *inboxstore.Parked) int { return cmp.Compare(passes(a), passes(b)) })
+	quiet := quietSince(first, slices.Concat(behind, []inboxstore.Parked{*head}))
 	acked, failed, delay := r.deliver(lease, first, consume.Turn{Leads: len(others) > 0 && passes(others[0]) == 0}, renew)
 	if acked != nil {
 		return true, r.remove(first, acked)
 	}
 	due := time.Now().Add(delay)
 	if failed != nil {
-		if first.Waiting == nil || failed.Attempts > first.Waiting.Attempts {
-			others = slices.DeleteFunc(others, isSpent)
+		after, waits := &failure{}, isSpent
+		if failed.Attempts <= attempts(first) {
+			began := time.Now().Add(-failed.Took)
+			after, waits = &failure{free: true, until: began.Add(max(began.Sub(quiet), 0) / passShare)}, pauses
 		}
-		_, err = r.pass(lease, others, true, renew)
+		_, err = r.pass(lease, slices.DeleteFunc(others, waits), after, renew)
 	}
 	if failed != nil && first != head {
 		failed, err = nil, cmp.Or(r.noteFailure(first, failed), err)
@@ -84,9 +91,17 @@ func lineUp(head *inboxstore.Parked, behind []inboxstore.Parked) (first *inboxst
 			return false
 		}
 		// A higher version would make first stale.
-		return !isDue(p) || compareVersions(p, first) > 0 || isEmpty(p)
+		return !isDue(p) || compareVersions(p, first) > 0
 	})
 	return first, others
+}
+
+// attempts returns how many attempts p has used.
+func attempts(p *inboxstore.Parked) int {
+	if p.Waiting == nil {
+		return 0
+	}
+	return p.Waiting.Attempts
 }
 
 // passes returns how often p has failed to pass.
@@ -97,9 +112,9 @@ func passes(p *inboxstore.Parked) int {
 	return p.Waiting.Passes
 }
 
-func isEmpty(p *inboxstore.Parked) bool { return p.Waiting != nil && p.Waiting.Empty }
+// isEmpty and isSpent are false if an operator has asked for an attempt.
+func isEmpty(p *inboxstore.Parked) bool { return isSpent(p) && p.Waiting.Empty }
 
-// isSpent is false if an operator has asked for an attempt.
 func isSpent(p *inboxstore.Parked) bool {
 	return p.Waiting != nil && p.Waiting.Spent && p.Waiting.Hurry() == 0
 }
@@ -110,12 +125,36 @@ func pauses(p *inboxstore.Parked) bool {
 	return n > 0 && p.Read.Sub(p.Waiting.Due) < min(minPassPause<<(2*min(n-1, 4)), maxPassPause)
 }
 
-// pass tries events ahead of their key's oldest one. afterFailure is true if that event has just failed,
+// quietSince returns when an event has last failed to pass, or else when first was stored.
+func quietSince(first *inboxstore.Parked, all []inboxstore.Parked) time.Time {
+	since := time.Now().Add(first.Time.Sub(first.Read))
+	for i := range all {
+		if p := &all[i]; passes(p) > 0 && p.Waiting.Last.Time.After(since) {
+			since = p.Waiting.Last.Time
+		}
+	}
+	return since
+}
+
+// failure is a failed call of the oldest event.
+type failure struct {
+	free  bool      // it has cost no attempt
+	until time.Time // if it is free: the end of the time in which events may pass
+}
+
+// pass tries events ahead of their key's oldest one. after is not nil if that event has just failed,
 // which may repeat for hours. Then pass ends when an event fails again, so that the calls in a round do not
 // grow with the waiting events. If it has tried all events, it returns those that have failed.
-func (r *replay) pass(lease inboxstore.Lease, all []*inboxstore.Parked, afterFailure bool, renew <-chan time.Time) (left []*inboxstore.Parked, err error) {
-	for i, p := range all {
-		switch acked, failed, _ := r.deliver(lease, p, consume.Turn{Passing: true, Follows: afterFailure && i == 0}, renew); {
+func (r *replay) pass(lease inboxstore.Lease, all []*inboxstore.Parked, after *failure, renew <-chan time.Time) (left []*inboxstore.Parked, err error) {
+	afterFailure := after != nil
+	turn := consume.Turn{Passing: true, Follows: afterFailure, Free: afterFailure && after.free}
+	for _, p := range all {
+		if turn.Free && time.Now().After(after.until) && p.Waiting.Hurry() == 0 {
+			continue
+		}
+		acked, failed, _ := r.deliver(lease, p, turn, renew)
+		turn.Follows = false
+		switch {
 		case acked != nil:
 			err = r.remove(p, acked)
 		case failed == nil: // the handler was not asked, for example during an outage

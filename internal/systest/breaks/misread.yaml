@@ -52,7 +52,21 @@
   old: s.keepsLastAttempt() ||
   new: ""
   package: transport/pubsub
-  test: TestEventThatPassesWithItsOnlyAttemptIsNotGivenUp
+  test: TestEventThatAnOperatorLetsPassWithItsLastAttemptIsNotGivenUp
+
+- promise: Without order, an event keeps its attempts while the first one of its key is unavailable.
+  file: internal/consume/result.go
+  old: s.Parked.Turn.Free ||
+  new: ""
+  package: transport/pubsub
+  test: TestEventBehindAnUnavailableOneKeepsAllItsAttempts
+
+- promise: Without order, calls that hang in an outage rarely change the order of a key.
+  file: inbox/internal/replay/overtaken.go
+  old: time.Now().After(after.until)
+  new: "false"
+  package: transport/pubsub
+  test: TestOutageWithCallsThatHangChangesNoOrder
 
 - promise: Without order, the calls in an outage do not grow with the waiting events.
   file: inbox/internal/replay/overtaken.go

@@ -94,6 +94,12 @@ func (c *checker) callsOfEvent(s *story) {
 		if c.keyHas(s, func(o *story) bool { return o.failedBefore(to) }) {
 			attempts++
 		}
+		// A failed pass is free if the failure of the first event was.
+		if c.keyHas(s, func(o *story) bool {
+			return slices.ContainsFunc(o.calls, func(call Call) bool { return call.Begin < to && c.mayBeFree(g, call) })
+		}) {
+			attempts += rounds * passesWithin(to-from)
+		}
 	}
 	if allowed := attempts*g.callsPerAttempt(s) + c.failuresBeside(s); len(s.calls) > allowed {
 		c.blame(s, Costs, "more calls than attempts and excuses", fmt.Sprintf("%d calls, %d allowed with %d attempts", len(s.calls), allowed, g.Attempts))
@@ -153,6 +159,15 @@ func (c *checker) mayBeFree(g *Group, call Call) bool {
 // freeCalls returns how many calls that cost no attempt fit into a time, one after the other.
 func freeCalls(within time.Duration) (n int) {
 	for ; within >= 0; within -= min(Time(n)*freeStep, freeMost) {
+		n++
+	}
+	return n
+}
+
+// passesWithin returns how many tries to pass fit into a time. Their pauses grow from five seconds to five minutes.
+func passesWithin(within time.Duration) (n int) {
+	for pause := 5 * time.Second; within >= 0; pause = min(4*pause, 5*time.Minute) {
+		within -= pause
 		n++
 	}
 	return n

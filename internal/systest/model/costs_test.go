@@ -51,6 +51,7 @@ func TestEachExcuseAllowsACountOfCalls(t *testing.T) {
 	twoSends := func(h *History) { h.Sends = []Send{{21, "a"}, {22, "a"}} }
 	spare := all(twoSends, func(h *History) { h.Spares = []string{"a"} })
 	otherFails := func(h *History) { h.failsAt(time.Second, "p", "b", Failed) }
+	otherWaits := func(h *History) { h.failsAt(time.Second, "p", "b", Unavailable) }
 	twoProcesses := func(h *History) { h.Calls[0].Process = "q" }
 	lostLease := func(h *History) { h.Tries[0].Interrupted = true }
 	inBatch := func(h *History) { h.Groups[0].BatchSize, h.Calls[0].Batch = 4, true }
@@ -70,6 +71,7 @@ func TestEachExcuseAllowsACountOfCalls(t *testing.T) {
 		"try now without order":    {Failed, all(order(TryNow), unordered), 3},
 		"a failure in the key":     {Failed, otherFails, 2},
 		"a pass without order":     {Failed, all(otherFails, unordered), 3},
+		"a free pass":              {Failed, all(otherWaits, unordered), 4},
 		"a restore":                {Failed, func(h *History) { h.Restores = []Restore{{Backup: 1, At: time.Hour}} }, 4},
 		"two processes":            {Failed, twoProcesses, 4},
 		"durable attempts":         {Failed, all(twoProcesses, func(h *History) { h.Groups[0].DurableAttempts = true }), 2},
