@@ -323,6 +323,29 @@ func TestEventsThatEachNeedTheNextOneAreAllHandled(t *testing.T) {
 	})
 }
 
+func TestEventKeepsItsDelayBeforeTheLastAttemptOfTheFirstOne(t *testing.T) {
+	withPrinter(t, func(t *testing.T, p *printer) {
+		for _, n := range []int{1, 4} {
+			p.answers(func(e dish) error {
+				switch {
+				case e.N == n && p.calls[e] < 3:
+					return errPrinter
+				case e.N == n+1 && p.calls[e] == 1:
+					return bus.RetryAfter(errPrinter, 5*time.Minute)
+				}
+				return nil
+			})
+			p.order(1, n, n)
+			await.Virtual(15 * time.Second)
+			p.order(1, n+1, n+2)
+			await.Virtual(time.Minute)
+			p.wantTickets(0, n+2, n)
+			await.Virtual(5 * time.Minute)
+			p.wantTickets(0, n+2, n, n+1)
+		}
+	}, everyTenSeconds(3))
+}
+
 // To the circuit breaker, many keys that wait look like an outage.
 func TestNewerEventEndsTheWaitOfOneKeyAmongMany(t *testing.T) {
 	testlevel.Long(t)

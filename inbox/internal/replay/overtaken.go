@@ -44,8 +44,9 @@ func (r *replay) stepUnordered(lease inboxstore.Lease, head *inboxstore.Parked, 
 		others = slices.DeleteFunc(others, isEmpty)
 		left, err := r.pass(lease, others, nil, renew)
 		if err == nil && len(left) < len(others) { // each of them may have needed a newer one
+			left = slices.DeleteFunc(left, func(p *inboxstore.Parked) bool { return isEmpty(p) || !p.Waiting.BySchedule })
 			slices.Reverse(left)
-			_, err = r.pass(lease, slices.DeleteFunc(left, isEmpty), nil, renew)
+			_, err = r.pass(lease, left, nil, renew)
 		}
 		if err != nil {
 			return false, err
