@@ -94,12 +94,7 @@ func (c *checker) callsOfEvent(s *story) {
 		if c.keyHas(s, func(o *story) bool { return o.failedBefore(to) }) {
 			attempts++
 		}
-		// A failed pass is free if the failure of the first event was.
-		if c.keyHas(s, func(o *story) bool {
-			return slices.ContainsFunc(o.calls, func(call Call) bool { return call.Begin < to && c.mayBeFree(g, call) })
-		}) {
-			attempts += rounds * passesWithin(to-from)
-		}
+		attempts += min(count(s.calls, func(call Call) bool { return c.mayPassForFree(s, call) }), rounds*passesWithin(to-from))
 	}
 	if allowed := attempts*g.callsPerAttempt(s) + c.failuresBeside(s); len(s.calls) > allowed {
 		c.blame(s, Costs, "more calls than attempts and excuses", fmt.Sprintf("%d calls, %d allowed with %d attempts", len(s.calls), allowed, g.Attempts))
@@ -162,6 +157,14 @@ func freeCalls(within time.Duration) (n int) {
 		n++
 	}
 	return n
+}
+
+// mayPassForFree reports whether a call may have been a try to pass an event whose latest failure cost no attempt.
+func (c *checker) mayPassForFree(s *story, call Call) bool {
+	return c.Unordered && c.keyHas(s, func(o *story) bool {
+		n := count(o.calls, func(earlier Call) bool { return earlier.Begin < call.Begin })
+		return n > 0 && o.calls[n-1].Process == call.Process && c.mayBeFree(s.group, o.calls[n-1])
+	})
 }
 
 // passesWithin returns how many tries to pass fit into a time. Their pauses grow from five seconds to five minutes.

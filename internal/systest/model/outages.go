@@ -82,7 +82,7 @@ func (c *checker) delays(s *story) {
 		default:
 			c.blame(s, NoHarm, "tried before the end of its delay", "at ", seconds(b.Begin))
 		}
-		if a.Result == Failed && b.Attempt <= a.Attempt {
+		if a.Result == Failed && b.Attempt <= a.Attempt && !c.mayPassForFree(s, a) {
 			c.blame(s, NoHarm, "attempts not carried over", "at ", seconds(b.Begin))
 		}
 	}
