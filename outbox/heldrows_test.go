@@ -121,6 +121,48 @@ func TestARowWithoutAKeyCostsNoMoreInALargerBacklog(t *testing.T) {
 	})
 }
 
+// Most rows wait for their retry. The due ones are between them and at the end.
+func TestAStartFetchesNoWaitingRowWithoutAKey(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	eachDatabaseInBubble(t, func(t *testing.T, d dialecttest.Database, db *sql.DB) {
+		const rows, due = 10_000, 20
+		var fetched, statements atomic.Int64
+		hooked := d.Hooked(t, dialecttest.Hooks{
+			Before: func(_ context.Context, text string, _ []driver.NamedValue) error {
+				if strings.Contains(text, "seambus_outbox_blocked") || strings.Contains(text, "state IN (1, 2)") {
+					statements.Add(1)
+				}
+				return nil
+			},
+			Row: func(values []driver.Value) {
+				if slices.ContainsFunc(values, func(v driver.Value) bool { return fmt.Sprintf("%s", v) == "notes" }) {
+					fetched.Add(1)
+				}
+			},
+		})
+		f := newFake()
+		box := newBox(t, hooked, f, outbox.WithLeaseTTL(longLease))
+		insertHeld(t, d, db, "", rows)
+		d.Exec(t, db, `UPDATE seambus_outbox SET available_at = {later $1}`, (24 * time.Hour).Microseconds())
+		for round := range 2 {
+			d.Exec(t, db, `UPDATE seambus_outbox SET available_at = {ago $1} WHERE seq % $2 = $3`, time.Hour.Microseconds(), rows/due, round)
+			fetched.Store(0)
+			statements.Store(0)
+			stop := start(t, t.Context(), box)
+			f.awaitVirtual(t, (round+1)*due)
+			await.Virtual(time.Second)
+			check(t, stop())
+			if sent := len(f.ids()); sent != (round+1)*due {
+				t.Errorf("%d rows were sent, want %d", sent, (round+1)*due)
+			}
+			if fetched.Load() > 2*due || statements.Load() > 50 {
+				t.Errorf("%d rows were fetched by %d statements, want about the %d due ones by at most 50", fetched.Load(), statements.Load(), due)
+			}
+		}
+	})
+}
+
 // After an outage each key of a topic has held rows, and new rows of a busy key arrive.
 func TestNoStatementNamesThousandsOfKeys(t *testing.T) {
 	testlevel.Long(t)
@@ -210,6 +252,9 @@ func TestEachRowWithoutAKeyLeavesItsBacklog(t *testing.T) {
 			b.refuseOnce(errors.New("not now"))
 			check(b.T, b.stop())
 			b.start()
+			if await.Virtual(1500 * time.Millisecond); !b.sent(5) || b.sent(rows-1) {
+				b.Errorf("the retry was sent: %t; the last row: %t", b.sent(5), b.sent(rows-1))
+			}
 			return 0
 		},
 		"an operator retries a failed row": func(b *keylessBacklog) int {

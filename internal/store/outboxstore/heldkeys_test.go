@@ -95,7 +95,8 @@ func TestAReadOfHeldRowsDoesNotPassThoseOfAnotherKey(t *testing.T) {
 		d.Analyze(t, db)
 		first := func(*store.Row) bool { return false }
 		d.WantFewReads(t, db, "a key", rows/2, func() error { return o.Waiting(ctx, "t", "a", 0, true, first) })
-		d.WantFewReads(t, db, "no key", rows/2, func() error { return o.Keyless(ctx, "t", 0, -1, first) })
+		d.WantFewReads(t, db, "no key", rows/2, func() error { return o.Keyless(ctx, "t", 0, 1<<40, time.Now(), -1, first) })
+		d.WantFewReads(t, db, "a span", rows/2, func() error { _, err := o.KeylessSpan(ctx, "t", 0, 200, time.Now(), -1); return err })
 	})
 }
 

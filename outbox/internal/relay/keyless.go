@@ -7,6 +7,9 @@ import (
 	store "github.com/seambus/seambus/internal/store/outboxstore"
 )
 
+// mostPassed is the number of rows that are not due after which other keys get their turn.
+const mostPassed = 10_000
+
 // keylessRows reads the held rows without a key of one topic. Each one has its own due time, and no index
 // has these times. So the relay passes each row once, in the order of their numbers, and remembers two things:
 //
@@ -37,26 +40,31 @@ func (k keylessRows) next(ctx context.Context, b *blockedKey, p *page, recheck b
 	return atEnd && !p.full(), err
 }
 
-// later reads the rows after b.taken. It passes at most one page of rows that are not due, so that other keys
-// do not wait. It moves b.taken only up to the first row in p, because p is dropped after an error.
+// later reads the due rows after b.taken. Like earlier, it first asks when the others are due. It asks
+// about one page, which is enough in a backlog, and about twice as many rows each time that p is not full.
+// It moves b.taken only past rows that are not in p, because p is dropped after an error.
 func (k keylessRows) later(ctx context.Context, b *blockedKey, p *page) (atEnd bool, err error) {
-	before, waiting, atEnd := len(p.found), 0, true
-	err = k.store.Keyless(ctx, k.topic, b.taken, k.ranges, func(row *store.Row) bool {
-		switch due := retryAt(row, k.now, k.latest); {
-		case k.inFlight[row.Seq] != nil:
-		case due.After(k.now):
-			b.retry = earliest(b.retry, due)
-			waiting++
-		default:
-			p.add(row)
+	before, after := len(p.found), b.taken
+	for limit, passed := p.rows, 0; passed < mostPassed; limit *= 2 {
+		span, err := k.store.KeylessSpan(ctx, k.topic, after, limit, k.latest, k.ranges)
+		if err == nil && span.Due > 0 {
+			err = k.addDue(ctx, after, span.Last, p)
 		}
+		if err != nil {
+			return false, err
+		}
+		if !span.Retry.IsZero() {
+			b.retry = earliest(b.retry, span.Retry)
+		}
+		after, passed = max(after, span.Last), passed+span.Rows
 		if len(p.found) == before {
-			b.taken = row.Seq
+			b.taken = after
 		}
-		atEnd = !p.full() && waiting < p.rows
-		return atEnd
-	})
-	return atEnd, err
+		if p.full() || span.Rows < limit {
+			return !p.full(), nil
+		}
+	}
+	return false, nil
 }
 
 // earlier reads the rows up to b.taken that are due. It first asks when the next one is due. Therefore it
@@ -70,12 +78,7 @@ func (k keylessRows) earlier(ctx context.Context, b *blockedKey, p *page) error 
 	if err != nil {
 		return err
 	}
-	err = k.store.Retrying(ctx, k.topic, b.taken, k.latest, k.ranges, func(row *store.Row) bool {
-		if k.inFlight[row.Seq] == nil {
-			p.add(row)
-		}
-		return !p.full()
-	})
+	err = k.addDue(ctx, 0, b.taken, p)
 	switch {
 	case err != nil, p.full() && !retry.IsZero():
 		b.retry = k.now
@@ -85,4 +88,14 @@ func (k keylessRows) earlier(ctx context.Context, b *blockedKey, p *page) error 
 		b.retry = retry
 	}
 	return err
+}
+
+// addDue fills p with the due rows after one number and up to another.
+func (k keylessRows) addDue(ctx context.Context, after, upTo int64, p *page) error {
+	return k.store.Keyless(ctx, k.topic, after, upTo, k.latest, k.ranges, func(row *store.Row) bool {
+		if k.inFlight[row.Seq] == nil {
+			p.add(row)
+		}
+		return !p.full()
+	})
 }
