@@ -11,7 +11,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
-// A key may have millions of held rows. So all questions about held rows begin with [Store.eachKey], which
+// A key may have millions of held rows. So all questions about held rows go through [Store.eachKey], which
 // reads the first rows of each key and then jumps to the next key.
 
 const (
@@ -20,9 +20,6 @@ const (
 	firstRows = readPage / 2
 	// longestPage keeps each statement far below its time limit.
 	longestPage = 50 * readPage
-	// rowsByKey is how many rows [Store.OldestOf] reads key by key. It is enough for ten keys of any size. Sagas ask
-	// often, and each further key would cost a statement, which takes as long as a sum over thousands of rows.
-	rowsByKey = 11 * readPage
 )
 
 // heldSince is the time since which a held row waits.
@@ -159,7 +156,7 @@ func (s *Store) Oldest(ctx context.Context) (time.Time, error) {
 	oldest := inIf(since)
 	if err == nil && anyBlocked > 0 {
 		q := keyQuery{columns: heldSince + ` AS t`, sums: `{until min(t)}`, into: []any{&since}}
-		err = s.earliest(ctx, q, math.MaxInt64, func() { oldest = older(oldest, inIf(since)) })
+		err = s.earliest(ctx, q, func() { oldest = older(oldest, inIf(since)) })
 	}
 	_, due, dueErr := s.overdue(ctx)
 	return older(oldest, due), errors.Join(err, dueErr)
@@ -175,23 +172,17 @@ FROM (SELECT nullif(created_at, {none}) AS t`+inOrder+` AND topic = $1 ORDER BY 
 	oldest := dialect.Time(created.Int64)
 	if err == nil && anyBlocked > 0 && topic != "" {
 		q := keyQuery{topic: topic, columns: `nullif(created_at, {none}) AS t`, sums: `{micros min(t)}`, into: []any{&created}}
-		err = s.earliest(ctx, q, rowsByKey, func() { oldest = older(oldest, dialect.Time(created.Int64)) })
+		err = s.earliest(ctx, q, func() { oldest = older(oldest, dialect.Time(created.Int64)) })
 	}
 	return oldest, err
 }
 
 // earliest calls found for the earliest time of each key. After a topic's outage each order may have a held
-// key. One statement for all rows is then several times faster than an answer for each key. So earliest
-// changes to that statement after surveyedKeys keys, or when it has read mostRows rows.
-func (s *Store) earliest(ctx context.Context, q keyQuery, mostRows int64, found func()) error {
-	keys, few := 0, true
-	err := s.eachKey(ctx, q, func(k keyRows) bool {
-		found()
-		keys, mostRows = keys+1, mostRows-k.rows
-		few = keys <= surveyedKeys && mostRows >= 0
-		return few
-	})
-	if err != nil || few {
+// key. One statement for all rows is then several times faster than an answer for each key.
+func (s *Store) earliest(ctx context.Context, q keyQuery, found func()) error {
+	keys := 0
+	err := s.eachKey(ctx, q, func(keyRows) bool { found(); keys++; return keys <= surveyedKeys })
+	if err != nil || keys <= surveyedKeys {
 		return err
 	}
 	rows, args := `SELECT `+q.columns+blocked+` AND state = 1`, []any(nil)

@@ -1,7 +1,6 @@
 package outboxstore_test
 
 import (
-	"context"
 	"database/sql"
 	"database/sql/driver"
 	"fmt"
@@ -78,33 +77,6 @@ SELECT concat('e', n), 't', 'x', concat('k', n), '', 1, 1, {ago $1}{mysql , CONC
 		}
 		if fetched.Load() >= keys {
 			t.Errorf("two questions have fetched %d rows, want fewer than the %d keys", fetched.Load(), keys)
-		}
-	})
-}
-
-// Sagas ask for the age of a topic again and again, and a statement costs as much as thousands of rows.
-func TestTheAgeOfATopicNeedsNoStatementForEachOfManyLongKeys(t *testing.T) {
-	testlevel.Long(t)
-	t.Parallel()
-	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
-		const keys, rows = 40, 250
-		db, _ := newOutbox(t, d)
-		for i := range keys {
-			addRows(t, d, db, store.Key{Topic: "t", Key: fmt.Sprint("k", i)}, 1, rows, store.Held, 0)
-		}
-		addRows(t, d, db, store.Key{Topic: "t", Key: "last"}, 1, 1, store.Held, time.Hour)
-		var want int64
-		var statements atomic.Int64
-		o := open(t, d.Hooked(t, dialecttest.Hooks{Before: func(context.Context, string, []driver.NamedValue) error {
-			statements.Add(1)
-			return nil
-		}}))
-		check(t, o.Row(t.Context(), db, `SELECT {micros min(created_at)} FROM seambus_outbox`).Scan(&want))
-		statements.Store(0)
-		since, err := o.OldestOf(t.Context(), "t")
-		check(t, err)
-		if since.UnixMicro() != want || statements.Load() > 15 {
-			t.Errorf("got %v after %d statements, want %v after at most 15", since, statements.Load(), time.UnixMicro(want))
 		}
 	})
 }
