@@ -2,6 +2,7 @@ package sqllog_test
 
 import (
 	"context"
+	"database/sql/driver"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
@@ -108,6 +111,49 @@ func TestFullBudgetIsAStopOnlyIfAWorkerIsIdle(t *testing.T) {
 				(<-out).Ack()
 			}
 			synctest.Wait() // a late ack would count as progress in the next round
+		}
+	})
+}
+
+// A read is sized for the small rows before the large ones.
+func TestLargeRowsBehindSmallOnesAreNotSentAgainAndAgain(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		const small, large, size = 500, 60, 50_000
+		// Only the second budget has room for so many rows that the partition gets its own query.
+		for _, budget := range []int{150_000, 1 << 20} {
+			d := d.Another(t)
+			d.Migrated(t, dialect.SetLog)
+			var sent atomic.Int64
+			tr := openQuiet(t, d.Hooked(t, dialecttest.Hooks{Row: func(row []driver.Value) {
+				if slices.ContainsFunc(row, func(v driver.Value) bool { b, _ := v.([]byte); return len(b) == size }) {
+					sent.Add(1)
+				}
+			}}))
+			sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing", Concurrency: 1})
+			check(t, err)
+			out, err := sub.Subscribe(readahead.With(t.Context(), readahead.New(budget)), "orders")
+			check(t, err)
+			for round := range 2 {
+				msgs := make([]*message.Message, small+large)
+				for i := range msgs {
+					if msgs[i] = newMessage("a", fmt.Sprint(round, "-", i)); i >= small {
+						msgs[i].Payload = make([]byte, size)
+					}
+				}
+				check(t, tr.Publisher().Publish("orders", msgs...))
+				for _, msg := range msgs {
+					receive(t, out, msg.UUID)
+				}
+			}
+			most := int64(2 * 2 * large)
+			if d.Name == dialect.Postgres {
+				most = 2 * large * 5 / 4 // it counts only payloads, so it sends a few more than a page keeps
+			}
+			if n := sent.Load(); n < 2*large || n > most {
+				t.Errorf("budget %d: the database has sent %d large rows for %d, want at most %d", budget, n, 2*large, most)
+			}
 		}
 	})
 }

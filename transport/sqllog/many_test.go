@@ -74,7 +74,7 @@ func TestHintMakesOthersReadOnlyItsPartition(t *testing.T) {
 	first, _ := subscribe(t, consumer, topicNumber(0), "billing"), subscribe(t, consumer, topicNumber(1), "billing")
 
 	await.That(t, "a message costs one read of one partition", func() bool { // the start has further statements
-		const look, read = "AS grp, p.part", "WITH ORDINALITY AS w (topic, part, next, most, n)"
+		const look, read = "AS grp, p.part", "WITH ORDINALITY AS w (topic, part, next, most, bytes, n)"
 		looks, before := len(sent.with(look)), len(sent.with(read))
 		check(t, producer.Publisher().Publish(topicNumber(0), newMessage("a", "1")))
 		next(t, first).Ack()
@@ -223,7 +223,7 @@ func TestMembersShareTheirQueries(t *testing.T) {
 				msg.Ack()
 			}
 		}
-		return round >= 10 && slices.ContainsFunc(sent.with("AS w (topic, part, next, most, n)"), func(args []any) bool {
+		return round >= 10 && slices.ContainsFunc(sent.with("AS w (topic, part, next, most, bytes, n)"), func(args []any) bool {
 			return len(slices.Compact(topicName.FindAllString(fmt.Sprint(args), -1))) > 1
 		})
 	})

@@ -21,6 +21,18 @@ const (
 FROM seambus_log WHERE topic = $1 AND part = $2 AND position >= $3 ORDER BY position LIMIT $4`
 )
 
+// PostgreSQL leaves out the rows that a page would not keep, so that they are not sent twice. It
+// knows the size of a payload without reading it, which MySQL does not.
+const (
+	// bytesAhead is the size of the payloads before a row.
+	bytesAhead = `coalesce(sum(octet_length(payload)) OVER (ORDER BY position ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING), 0)`
+	// pageColumns are the columns of a row after its partition.
+	pageColumns = `position, id, key, metadata, payload, published, before`
+
+	readWithinBytes = `SELECT part, ` + pageColumns + ` FROM (SELECT part, ` + pageColumns + `, ` + bytesAhead + ` AS ahead
+FROM (` + readMessages + `) AS h (part, ` + pageColumns + `)) AS l WHERE ahead <= $6`
+)
+
 // Limits of a query for several partitions.
 const (
 	severalParts = 16
@@ -97,6 +109,7 @@ type page struct {
 	before  sql.NullString // id of the message before them
 	highest int64          // position in msgs
 	cutAt   int64          // lowest position that was not kept, or zero
+	cutCost int            // of the largest row that was not kept
 }
 
 // newPages returns the pages of the next query. In a shared one, each has at most severalRows.
@@ -119,7 +132,7 @@ func newPages(parts []*ownership, shared bool) []page {
 // Rows may come in any order, and the lowest one is always kept.
 func (p *page) add(e *entry, before sql.NullString) {
 	if p.bytes <= 0 && len(p.msgs) > 0 && e.position > p.highest {
-		p.cutAt = min(cmp.Or(p.cutAt, e.position), e.position)
+		p.cutAt, p.cutCost = min(cmp.Or(p.cutAt, e.position), e.position), max(p.cutCost, e.cost())
 		return
 	}
 	e.of = p.of
@@ -167,6 +180,9 @@ func (m *member) readQuery(pages []page) (text string, args []any) {
 		next := p.of.next.Load()
 		args = append(args, p.of.part, next, p.limit, next-1)
 	}
+	if m.log.Name() == dialect.Postgres { // it reads several partitions with readTopics
+		return readWithinBytes, append(args, pages[0].bytes)
+	}
 	return unions[len(pages)-1], args
 }
 
@@ -196,8 +212,9 @@ func (m *member) accept(o *ownership, p page) (again bool) {
 		p.msgs = slices.DeleteFunc(p.msgs, func(e *entry) bool { return e.position > p.cutAt })
 	}
 	complete := o.add(p.msgs)
+	o.memory.Expect(p.cutCost)
 	o.backlog = len(p.msgs) >= min(p.limit, severalRows)
-	if len(p.msgs) < p.limit && p.cutAt == 0 && complete {
+	if len(p.msgs) < p.limit && p.bytes > 0 && complete {
 		return false
 	}
 	o.more.Store(true)

@@ -19,12 +19,14 @@ const shareFor = time.Second
 
 // readTopics reads partitions of one or several topics. w.n counts them from 1. The inner limit is
 // a constant, so that the planner knows that few rows are read.
-const readTopics = `SELECT w.n, l.* FROM unnest({array $1 AS text}, {array $2 AS integer}, {array $3 AS bigint}, {array $4 AS integer})
-  WITH ORDINALITY AS w (topic, part, next, most, n), LATERAL (SELECT * FROM (
+const readTopics = `SELECT w.n, ` + pageColumns + `
+FROM unnest({array $1 AS text}, {array $2 AS integer}, {array $3 AS bigint}, {array $4 AS integer}, {array $5 AS bigint})
+  WITH ORDINALITY AS w (topic, part, next, most, bytes, n), LATERAL (SELECT ` + pageColumns + `, ` + bytesAhead + ` AS ahead FROM (
   SELECT position, message_uuid, partition_key, metadata, payload, {micros published_at},
     (SELECT b.message_uuid FROM seambus_log b WHERE b.topic = w.topic AND b.part = w.part AND b.position = w.next - 1 {noscan b.position})
-  FROM seambus_log WHERE topic = w.topic AND part = w.part AND position >= w.next {noscan position} ORDER BY position LIMIT 100) AS h LIMIT w.most) AS l
-WHERE ` + keepPlan
+  FROM seambus_log WHERE topic = w.topic AND part = w.part AND position >= w.next {noscan position} ORDER BY position LIMIT 100)
+  AS h (` + pageColumns + `) LIMIT w.most) AS l
+WHERE l.ahead <= w.bytes AND ` + keepPlan
 
 // keepPlan is always true, and does no work. PostgreSQL keeps a plan only if it seems cheaper than the
 // average of the plans that the session has made for single calls. After the log has grown, that would take
@@ -104,12 +106,12 @@ func (t *Transport) readForAll() {
 func (s *store) readFor(ctx context.Context, c *sql.Conn, readers ...*reader) error {
 	var topics []string
 	var numbers, limits []int32
-	var nexts []int64
+	var nexts, bytes []int64
 	var pages []*page
 	for _, r := range readers {
 		for i, p := range r.pages {
 			topics, numbers, nexts = append(topics, r.topic), append(numbers, int32(p.of.part)), append(nexts, p.of.next.Load())
-			limits, pages = append(limits, int32(p.limit)), append(pages, &r.pages[i])
+			limits, bytes, pages = append(limits, int32(p.limit)), append(bytes, int64(p.bytes)), append(pages, &r.pages[i])
 		}
 	}
 	var n int
@@ -121,5 +123,5 @@ func (s *store) readFor(ctx context.Context, c *sql.Conn, readers ...*reader) er
 		}
 		pages[n-1].add(e, before)
 		return nil
-	}, readTopics, topics, numbers, nexts, limits)
+	}, readTopics, topics, numbers, nexts, limits, bytes)
 }

@@ -46,6 +46,13 @@ func (p *Partition) Add(messages, bytes int) {
 	p.limit()
 }
 
+// Expect sizes the next read for messages of at least this cost.
+func (p *Partition) Expect(cost int) {
+	p.account.budget.mu.Lock()
+	defer p.account.budget.mu.Unlock()
+	p.cost = max(p.cost, cost)
+}
+
 // Done gives back the cost of a finished message. It reports whether a full partition has room again.
 func (p *Partition) Done(bytes int) (hasRoom bool) {
 	a := p.account
