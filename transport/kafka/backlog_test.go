@@ -4,9 +4,13 @@ import (
 	"bytes"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -79,4 +83,55 @@ func TestDecodedFetchesFillTheirPartOfTheBudget(t *testing.T) {
 	if fetches.most < budget/8 || fetches.most > budget/3 {
 		t.Errorf("the largest fetch has %d bytes, want about a quarter of %d", fetches.most, budget)
 	}
+}
+
+// fetchedRecords counts the records that a broker has sent.
+type fetchedRecords struct{ atomic.Int64 }
+
+func (f *fetchedRecords) OnFetchBatchRead(_ kgo.BrokerMetadata, _ string, _ int32, batch kgo.FetchBatchMetrics) {
+	f.Add(int64(batch.NumRecords))
+}
+
+// If keys come in runs, full partitions leave workers idle. They are paused, and the client drops
+// the rest of their batches.
+func TestGroupBesideIdleOnesFetchesItsBacklogOnce(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const events, run, idleGroups = 6000, 50, 7
+		var network kfake.VirtualNetwork
+		fake, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ListenFn(network.Listen), kfake.Ports(9092), kfake.SeedTopics(16, "documents"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(fake.Close)
+		c, fetched := &cluster{brokers: fake.ListenAddrs()}, new(fetchedRecords)
+		tr := c.open(t, kafka.WithClientOptions(kgo.Dialer(network.DialContext), kgo.WithHooks(fetched)))
+		budget := readahead.New(readahead.DefaultBytes)
+		for i := range idleGroups {
+			budget.Open("other", strconv.Itoa(i), 1)
+		}
+		_, out := joinWith(readahead.With(t.Context(), budget), t, tr, "documents", "index", 64)
+		payload := bytes.Repeat([]byte("x"), 5000)
+		for range 2 {
+			msgs := make([]*message.Message, events)
+			for i := range msgs {
+				msgs[i] = keyed(strconv.Itoa(i/run), strconv.Itoa(i))
+				msgs[i].Payload = payload
+			}
+			publish(t, tr, "documents", msgs...)
+			var handlers sync.WaitGroup
+			for range events {
+				msg := <-out
+				handlers.Go(func() {
+					await.Work(5 * time.Millisecond)
+					msg.Ack()
+				})
+			}
+			handlers.Wait()
+			if n := fetched.Swap(0); n > events*3/2 {
+				t.Errorf("the broker has sent %d records for %d events", n, events)
+			}
+		}
+	})
 }

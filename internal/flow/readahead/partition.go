@@ -64,6 +64,7 @@ func (p *Partition) Done(bytes int) (hasRoom bool) {
 	a.messages--
 	p.messages--
 	p.bytes -= bytes
+	a.earned = min(a.earned+earnRate*bytes, a.budget.bytes)
 	if hasRoom = p.room() > 0 && p.full; hasRoom {
 		p.full = false
 	}

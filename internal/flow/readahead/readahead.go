@@ -7,6 +7,10 @@
 //   - three eighths are a pool, from which a partition borrows while its messages pile up. If the
 //     group has several subscriptions, each may borrow three quarters of it.
 //
+// A subscription that finishes messages may also borrow what other groups do not use. It earns this
+// credit, so one that is stuck gets none. The others can still use their whole shares. The process then
+// exceeds the budget until the loan is repaid, by less than three quarters.
+//
 // No partition waits for another one, because it can always use its reserve. It may also always
 // hold two messages for each of its workers, whatever their size. So handlers stay busy, batches
 // fill, and a message that is larger than the budget is delivered.
@@ -24,13 +28,18 @@ const DefaultBytes = 32 << 20
 // the lanes and in the watermark. It has no goroutine and no context until a worker takes it.
 const Overhead = 400
 
+// earnRate is the credit that a subscription earns with each byte that it finishes.
+const earnRate = 8
+
 // Budget is the memory that the consumers of a process share. It and its parts are safe for
 // concurrent use.
 type Budget struct {
 	bytes int
 
-	mu     sync.Mutex // also guards groups, accounts and partitions
-	groups map[string]*group
+	mu        sync.Mutex // also guards groups, accounts and partitions
+	groups    map[string]*group
+	borrowers int // groups that have a loan
+	lent      int // sum of all loans
 }
 
 // New returns a budget of the given size.
@@ -78,6 +87,7 @@ type Account struct {
 	messages   int
 	lent       int // sum of the loans of its partitions
 	fromPool   int // lent, but at most maxLent
+	earned     int // how much it may borrow from other groups; zero while it has no loan
 	cost       int // of a recent message; zero before the first one
 }
 
@@ -150,12 +160,32 @@ func (a *Account) maxLent() int {
 }
 
 // credit returns how much more the account may borrow. It is negative after a read that was too large.
-func (a *Account) credit() int { return min(a.pool()-a.group.lent, a.maxLent()-a.lent) }
+func (a *Account) credit() int {
+	own := min(a.pool()-a.group.lent, a.maxLent()-a.lent)
+	return max(own, min(own+a.earned, a.spare()))
+}
 
-// lend changes the account's loans. Reads that exceed maxLent do not take from the other accounts.
+// spare returns what the whole process can still lend: all pools, and the reserves of the groups
+// without a loan. A reserve is as large as a pool.
+func (a *Account) spare() int {
+	b := a.budget
+	return (2*len(b.groups)-max(1, b.borrowers))*a.pool() - b.lent
+}
+
+// lend changes the account's loans. Loans that exceed maxLent do not take from the other accounts.
 func (a *Account) lend(bytes int) {
 	a.lent += bytes
+	a.budget.lent += bytes
+	if a.lent == 0 {
+		a.earned = 0
+	}
+	if a.group.lent > 0 {
+		a.budget.borrowers--
+	}
 	fromPool := min(a.lent, a.maxLent())
 	a.group.lent += fromPool - a.fromPool
 	a.fromPool = fromPool
+	if a.group.lent > 0 {
+		a.budget.borrowers++
+	}
 }

@@ -180,3 +180,45 @@ func TestStuckTopicLeavesPartOfThePoolToItsGroup(t *testing.T) {
 		drain(stuck...)
 	}
 }
+
+// work finishes the given number of messages of each partition, and reads whenever there is room.
+func work(messages int, all ...*reader) (held int) {
+	for range messages {
+		fill(all...)
+		for _, r := range all {
+			r.Done(r.cost)
+			r.held--
+		}
+	}
+	return fill(all...)
+}
+
+func TestOnlyAWorkingGroupBorrowsFromIdleOnes(t *testing.T) {
+	t.Parallel()
+	const groups, cost = 8, 6000
+	const share = budget / groups / cost // in messages
+	b := readahead.New(budget)
+	busy := partitions(b.Open("orders", "busy", workers), 16, cost)
+	var others []*reader
+	for g := range groups - 1 {
+		others = append(others, partitions(b.Open("orders", string(rune('a'+g)), workers), 16, cost)...)
+	}
+	alone := fill(others...)
+	drain(others...)
+	for range 2 {
+		if held := fill(busy...); held > share {
+			t.Errorf("a stuck group holds %d messages, want at most %d", held, share)
+		}
+		if held := work(500, busy...); held < groups*share/3 || held > groups*share*3/4 {
+			t.Errorf("a working group holds %d messages, and the budget has room for %d", held, groups*share)
+		}
+		if held := fill(others...); held != alone {
+			t.Errorf("the other groups hold %d messages beside the borrower, and %d alone", held, alone)
+		}
+		if held := work(500, busy...); held > share {
+			t.Errorf("the group holds %d messages beside busy ones, want at most %d", held, share)
+		}
+		drain(busy...)
+		drain(others...)
+	}
+}
