@@ -18,8 +18,6 @@ type Waiting struct {
 	// Last is the latest failure. It may have cost no attempt.
 	Last event.Failure `json:"last,omitzero"`
 	Due  time.Time     `json:"due,omitzero"`
-	// Took is how long the latest call took. It is not stored.
-	Took time.Duration `json:"-"`
 	// BySchedule is true if the retry schedule has chosen Due, and not the handler.
 	BySchedule bool `json:"by_schedule,omitempty"`
 	// Unavailable is true if the handler has said that a system is unavailable.
@@ -63,9 +61,6 @@ func (a *Attempt) Waiting(ctx context.Context, v Verdict) *Waiting {
 	w.BySchedule, w.Unavailable = asked == 0, errors.Is(v.Cause, event.ErrUnavailable)
 	if !v.Counts {
 		w.Attempts--
-	}
-	if !a.began.IsZero() {
-		w.Took = time.Since(a.began)
 	}
 	w.Began, w.Failures = a.history(ctx)
 	return w

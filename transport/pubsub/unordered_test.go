@@ -137,23 +137,6 @@ func TestOutageChangesNoOrderOnAPubSubWithoutOrder(t *testing.T) {
 	}
 }
 
-func TestOutageWithCallsThatHangChangesNoOrder(t *testing.T) {
-	for _, hangs := range []time.Duration{time.Second, 5 * time.Second} {
-		t.Run(hangs.String(), func(t *testing.T) {
-			withPrinter(t, func(_ *testing.T, p *printer) {
-				p.hangs = hangs
-				for calls := range 12 {
-					n := 1 + 3*calls
-					p.failsFor(time.Duration(2+calls)*hangs, bus.Unavailable(errPrinter))
-					p.order(1, n, n+2)
-					await.Virtual(20 * hangs)
-					p.wantTickets(0, n, n+1, n+2)
-				}
-			})
-		})
-	}
-}
-
 func TestFirstEventWhoseCallsHangGetsTheNewerOneThatItNeeds(t *testing.T) {
 	withPrinter(t, func(_ *testing.T, p *printer) {
 		p.hangs = time.Second

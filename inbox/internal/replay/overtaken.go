@@ -19,14 +19,10 @@ import (
 //  3. An event that fails to pass pauses. It uses an attempt if the oldest event has used one, and keeps
 //     half of its attempts for its own turn. It keeps only one if the oldest event would otherwise be given up.
 
+// The pause after a failed pass grows by a factor of four, from minPassPause to maxPassPause.
 const (
-	// The pause after a failed pass grows by a factor of four, from minPassPause to maxPassPause.
 	minPassPause = 5 * time.Second
 	maxPassPause = 5 * time.Minute
-
-	// If an outage ends during a failing call, the next event passes without need. So while the oldest event
-	// can wait at no cost, the calls before a pass may take only one of passShare parts of the time.
-	passShare = 20
 )
 
 // stepUnordered is [replay.step] on a transport without order: it makes one round. head is the event that
@@ -42,11 +38,11 @@ func (r *replay) stepUnordered(lease inboxstore.Lease, head *inboxstore.Parked, 
 	}
 	if first.Waiting != nil && first.Waiting.Final {
 		others = slices.DeleteFunc(others, isEmpty)
-		left, err := r.pass(lease, others, nil, renew)
+		left, err := r.pass(lease, others, consume.Turn{}, renew)
 		if err == nil && len(left) < len(others) { // each of them may have needed a newer one
 			left = slices.DeleteFunc(left, func(p *inboxstore.Parked) bool { return isEmpty(p) || !p.Waiting.BySchedule })
 			slices.Reverse(left)
-			_, err = r.pass(lease, left, nil, renew)
+			_, err = r.pass(lease, left, consume.Turn{}, renew)
 		}
 		if err != nil {
 			return false, err
@@ -57,19 +53,17 @@ func (r *replay) stepUnordered(lease inboxstore.Lease, head *inboxstore.Parked, 
 		others = slices.DeleteFunc(others, pauses)
 	}
 	slices.SortStableFunc(others, func(a, b *inboxstore.Parked) int { return cmp.Compare(passes(a), passes(b)) })
-	quiet := quietSince(first, slices.Concat(behind, []inboxstore.Parked{*head}))
 	acked, failed, delay := r.deliver(lease, first, consume.Turn{Leads: len(others) > 0 && passes(others[0]) == 0}, renew)
 	if acked != nil {
 		return true, r.remove(first, acked)
 	}
 	due := time.Now().Add(delay)
 	if failed != nil {
-		after, waits := &failure{}, isSpent
+		turn, waits := consume.Turn{Follows: true}, isSpent
 		if failed.Attempts <= attempts(first) {
-			began := time.Now().Add(-failed.Took)
-			after, waits = &failure{free: true, until: began.Add(max(began.Sub(quiet), 0) / passShare)}, pauses
+			turn.Free, waits = true, pauses
 		}
-		_, err = r.pass(lease, slices.DeleteFunc(others, waits), after, renew)
+		_, err = r.pass(lease, slices.DeleteFunc(others, waits), turn, renew)
 	}
 	if failed != nil && first != head {
 		failed, err = nil, cmp.Or(r.noteFailure(first, failed), err)
@@ -126,36 +120,14 @@ func pauses(p *inboxstore.Parked) bool {
 	return n > 0 && p.Read.Sub(p.Waiting.Due) < min(minPassPause<<(2*min(n-1, 4)), maxPassPause)
 }
 
-// quietSince returns when an event has last failed to pass, or else when first was stored.
-func quietSince(first *inboxstore.Parked, all []inboxstore.Parked) time.Time {
-	since := time.Now().Add(first.Time.Sub(first.Read))
-	for i := range all {
-		if p := &all[i]; passes(p) > 0 && p.Waiting.Last.Time.After(since) {
-			since = p.Waiting.Last.Time
-		}
-	}
-	return since
-}
-
-// failure is a failed call of the oldest event.
-type failure struct {
-	free  bool      // it has cost no attempt
-	until time.Time // if it is free: the end of the time in which events may pass
-}
-
-// pass tries events ahead of their key's oldest one. after is not nil if that event has just failed,
+// pass tries events ahead of their key's oldest one. turn.Follows is true if that event has just failed,
 // which may repeat for hours. Then pass ends when an event fails again, so that the calls in a round do not
 // grow with the waiting events. If it has tried all events, it returns those that have failed.
-func (r *replay) pass(lease inboxstore.Lease, all []*inboxstore.Parked, after *failure, renew <-chan time.Time) (left []*inboxstore.Parked, err error) {
-	afterFailure := after != nil
-	turn := consume.Turn{Passing: true, Follows: afterFailure, Free: afterFailure && after.free}
-	for _, p := range all {
-		if turn.Free && time.Now().After(after.until) && p.Waiting.Hurry() == 0 {
-			continue
-		}
-		acked, failed, _ := r.deliver(lease, p, turn, renew)
-		turn.Follows = false
-		switch {
+func (r *replay) pass(lease inboxstore.Lease, all []*inboxstore.Parked, turn consume.Turn, renew <-chan time.Time) (left []*inboxstore.Parked, err error) {
+	afterFailure := turn.Follows
+	for i, p := range all {
+		turn.Passing, turn.Follows = true, afterFailure && i == 0
+		switch acked, failed, _ := r.deliver(lease, p, turn, renew); {
 		case acked != nil:
 			err = r.remove(p, acked)
 		case failed == nil: // the handler was not asked, for example during an outage

@@ -61,13 +61,6 @@
   package: transport/pubsub
   test: TestEventBehindAnUnavailableOneKeepsAllItsAttempts
 
-- promise: Without order, calls that hang in an outage rarely change the order of a key.
-  file: inbox/internal/replay/overtaken.go
-  old: time.Now().After(after.until)
-  new: "false"
-  package: transport/pubsub
-  test: TestOutageWithCallsThatHangChangesNoOrder
-
 - promise: Without order, the calls in an outage do not grow with the waiting events.
   file: inbox/internal/replay/overtaken.go
   old: 'case afterFailure && passes(p) > 0:'
