@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/jackc/pgx/v5"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/bus/pgxbus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -97,7 +99,7 @@ func (s stickySubscriber) Subscribe(ctx context.Context, topic string) (<-chan *
 // After an outage, a transport waits for the former process of an event only if its subscription is sticky.
 func TestFirstStepsAndDurableAttemptsMakeASubscriptionSticky(t *testing.T) {
 	t.Parallel()
-	in, err := inbox.New(dialecttest.SQLite(t).Migrated(t, dialect.SetInbox))
+	in, err := inbox.New(dialecttest.Postgres(t).Migrated(t, dialect.SetInbox))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,8 +108,9 @@ func TestFirstStepsAndDurableAttemptsMakeASubscriptionSticky(t *testing.T) {
 	bus.Handle(b, topic, "plain", plain)
 	bus.Handle(b, topic, "durable", plain, bus.WithDurableAttempts())
 	bus.Subscribe(b, topic, "calls", bus.Call(c.buy, c.store))
+	bus.Subscribe(b, topic, "writes", pgxbus.Writes(func(context.Context, placed, *pgx.Batch) error { return nil }))
 	start(t, b).mustStop(t)
-	for group, want := range map[string]bool{"plain": false, "durable": true, "calls": true} {
+	for group, want := range map[string]bool{"plain": false, "durable": true, "calls": true, "writes": false} {
 		if got, _ := spy.groups.Load(group); got != want {
 			t.Errorf("group %s: sticky is %v, want %v", group, got, want)
 		}

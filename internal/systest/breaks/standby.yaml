@@ -120,7 +120,7 @@
 
 - promise: After an outage, an event waits for the process that must give its durable attempt back.
   file: bus/run.go
-  old: 'm.HasTwoSteps() || m.Settings.Durable'
-  new: 'm.HasTwoSteps()'
+  old: 'm.HasCall() || m.Settings.Durable'
+  new: 'm.HasCall()'
   package: bus
   test: TestFirstStepsAndDurableAttemptsMakeASubscriptionSticky
