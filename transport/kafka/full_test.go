@@ -66,7 +66,7 @@ func (p *tight) ack(n int) {
 	synctest.Wait()
 }
 
-func TestFullBudgetIsAStopOnlyIfAWorkerIsIdle(t *testing.T) {
+func TestOneFailureAtAFullBudgetIsAStopOnlyIfAWorkerIsIdle(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newTight(t, nil)
@@ -100,6 +100,32 @@ func TestBacklogOfOneKeyIsPausedAtTheThirdCheck(t *testing.T) {
 			if checks := int(time.Since(began) / pauseCheck); checks != 3 {
 				t.Errorf("the member has paused the partition after %d checks, want 3", checks)
 			}
+			p.ack(6)
+		}
+	})
+}
+
+func TestKeyThatFailsAgainIsAStopAlthoughOtherPartitionsHaveAllWorkers(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p := newTight(t, nil)
+		other := &tight{assignment: p.member.assign("orders", 1), out: p.out}
+		for range 2 {
+			p.fetch("aaaaaa")
+			first := <-p.out
+			other.fetch("bcd")
+			b := <-p.out
+			first.Nack()
+			c := <-p.out
+			b.Ack()
+			d := <-p.out
+			c.Ack()
+			(<-p.out).Nack() // its third delivery and d have both workers
+			await.Virtual(time.Minute)
+			if err := p.checkStop(); !strings.Contains(fmt.Sprint(err), "raise read_ahead") {
+				t.Errorf("got %v", err)
+			}
+			d.Ack()
 			p.ack(6)
 		}
 	})

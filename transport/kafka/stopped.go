@@ -16,9 +16,7 @@ func (a *assignment) stopped() (incident.Stop, bool) {
 	case a.mark.Gap() >= cfg.MaxGap:
 		s.MaxGap = cfg.MaxGap
 	case a.held.Load() <= a.half() && a.memory.Full():
-		if !a.stream.saturated(true) { // otherwise more records would only wait for a worker
-			s.ReadAhead = a.stream.account.BudgetBytes()
-		}
+		s.ReadAhead, s.Busy = a.stream.account.BudgetBytes(), a.stream.saturated(true)
 	default:
 		s.MaxWaiting = cfg.MaxWaiting
 	}

@@ -85,18 +85,25 @@ func TestFileChoosesTheLimitOfAPartition(t *testing.T) {
 	}
 }
 
-func TestFullBudgetIsAStopOnlyIfAWorkerIsIdle(t *testing.T) {
+// subscribeTightly reads one partition, which a few messages fill.
+func subscribeTightly(t *testing.T, workers int) (*sqllog.Transport, <-chan *message.Message) {
+	t.Helper()
+	db := dialecttest.SQLite(t).Migrated(t, dialect.SetLog)
+	db.SetMaxOpenConns(1)
+	tr, err := sqllog.New(t.Context(), db, sqllog.WithPartitions(1))
+	check(t, err)
+	t.Cleanup(func() { check(t, tr.Close()) })
+	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing", Concurrency: workers})
+	check(t, err)
+	out, err := sub.Subscribe(readahead.With(t.Context(), readahead.New(1)), "orders")
+	check(t, err)
+	return tr, out
+}
+
+func TestOneFailureAtAFullBudgetIsAStopOnlyIfAWorkerIsIdle(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		db := dialecttest.SQLite(t).Migrated(t, dialect.SetLog)
-		db.SetMaxOpenConns(1)
-		tr, err := sqllog.New(t.Context(), db, sqllog.WithPartitions(1))
-		check(t, err)
-		defer func() { check(t, tr.Close()) }()
-		sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing", Concurrency: 2})
-		check(t, err)
-		out, err := sub.Subscribe(readahead.With(t.Context(), readahead.New(1)), "orders")
-		check(t, err)
+		tr, out := subscribeTightly(t, 2)
 		for round, keys := range []string{"abcdefgh", "aaaaaaaa", "abcdefgh", "aaaaaaaa"} {
 			for i, key := range keys {
 				check(t, tr.Publisher().Publish("orders", newMessage(string(key), fmt.Sprint(round, "-", i))))
@@ -154,6 +161,29 @@ func TestLargeRowsBehindSmallOnesAreNotSentAgainAndAgain(t *testing.T) {
 			if n := sent.Load(); n < 2*large || n > most {
 				t.Errorf("budget %d: the database has sent %d large rows for %d, want at most %d", budget, n, 2*large, most)
 			}
+		}
+	})
+}
+
+func TestKeyThatFailsAgainIsAStopAlthoughNoWorkerIsIdle(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		tr, out := subscribeTightly(t, 1)
+		for round := range 2 {
+			for i := range 8 {
+				check(t, tr.Publisher().Publish("orders", newMessage("a", fmt.Sprint(round, "-", i))))
+			}
+			for _, stopped := range []bool{false, true} {
+				(<-out).Nack() // its next delivery has the only worker
+				await.Virtual(5 * time.Second)
+				if err := tr.Ping(t.Context()); strings.Contains(fmt.Sprint(err), "raise read_ahead") != stopped {
+					t.Errorf("got %v, want a stop: %t", err, stopped)
+				}
+			}
+			for range 8 {
+				(<-out).Ack()
+			}
+			synctest.Wait()
 		}
 	})
 }

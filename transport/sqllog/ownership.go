@@ -216,7 +216,7 @@ func (c claim) Ack() delivery.Claim {
 }
 
 func (c claim) Nack(delay time.Duration) {
-	c.Item.of.watch.Nacked()
+	c.Item.of.watch.Nacked(c.Item.deliveries, c.Item.of.inFlight.Load())
 	c.Item.failed = c.Item.of.fence != nil && !c.Item.of.gone.Load()
 	c.left()
 	c.Retry(min(delay, maxDelay))

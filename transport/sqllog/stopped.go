@@ -18,9 +18,7 @@ func (o *ownership) stopped() (incident.Stop, bool) {
 	case o.mark.Gap() >= cfg.MaxGap:
 		s.MaxGap = cfg.MaxGap
 	case o.noMemory.Load():
-		if o.member.sub.Idle() > 0 { // otherwise more messages would only wait for a worker
-			s.ReadAhead = o.member.sub.Account().BudgetBytes()
-		}
+		s.ReadAhead, s.Busy = o.member.sub.Account().BudgetBytes(), o.member.sub.Idle() == 0
 	case int(o.held.Load()) > cfg.MaxWaiting/2: // as in room
 		s.MaxWaiting = cfg.MaxWaiting
 	}
