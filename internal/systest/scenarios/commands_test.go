@@ -121,7 +121,7 @@ var commandSteps = []commandStep{
 	{line: "deadletter audit", says: "discard"},
 	{line: "outbox sweep --retention 1ms" + signed, says: "done: [1-9]"},
 
-	{line: "bridge", says: "moved 1 messages", on: []string{"SQS", "SNS"}, during: (*depot).sendToBridge},
+	{line: "bridge --deduplication-ids unique", says: "moved 1 messages", on: []string{"SQS", "SNS"}, during: (*depot).sendToBridge},
 	{line: "swap status", says: `shelf0\s+all\s+done`, before: func(d *depot) { d.configure("topics: {shelf0: {transport: " + d.scheme + "}}") }},
 	{line: "drill consumer-crash --orders 20", says: "effect 20 · lost 0", before: func(d *depot) {
 		d.configure("subscriptions: {seambus-drill/drill: {}}\ntopics: null")

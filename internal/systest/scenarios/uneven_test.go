@@ -80,6 +80,9 @@ subscriptions: {entries/ledger: {concurrency: %d, timeout: 1h, retry: {max_attem
 			sick.database.Cut()
 			w.awaitLog(sick, onStandby)
 			w.figures = fmt.Sprintf("%d of %d keys waited", l.lacking(behind), len(behind))
+			if w.scheme == "sqs" { // there a call that succeeds now would keep its key for ten minutes
+				l.auditor.hangUp(sick)
+			}
 			l.auditor.allow(importAccount, importEntries-importTail)
 			l.awaitImport(importEntries - importTail)
 			l.fillPlaces(without(all, sick))
@@ -383,6 +386,7 @@ type check struct {
 	process, account string
 	number           int
 	answer           context.CancelFunc
+	fails            bool
 }
 
 func newAuditor(w *world) *auditor {
@@ -398,7 +402,7 @@ func (a *auditor) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	defer answer()
 	path := strings.Split(r.URL.Path, "/")
 	number, _ := strconv.Atoi(path[3])
-	c := &check{path[1], path[2], number, answer}
+	c := &check{path[1], path[2], number, answer, false}
 	a.mu.Lock()
 	if a.open[c] = true; number < a.allowed[c.account] {
 		answer()
@@ -408,6 +412,21 @@ func (a *auditor) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.open, c)
+	if c.fails {
+		panic(http.ErrAbortHandler)
+	}
+}
+
+// hangUp lets the open calls of a process fail.
+func (a *auditor) hangUp(p *process) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for c := range a.open {
+		if c.process == p.name {
+			c.fails = true
+			c.answer()
+		}
+	}
 }
 
 // allow answers the calls for the first n entries of an account, now and later.
