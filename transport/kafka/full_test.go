@@ -66,7 +66,7 @@ func (p *tight) ack(n int) {
 	synctest.Wait()
 }
 
-func TestOneFailureAtAFullBudgetIsAStopOnlyIfAWorkerIsIdle(t *testing.T) {
+func TestFullBudgetBeforeAShortBacklogIsAStopOnlyIfAWorkerIsIdle(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newTight(t, nil)
@@ -105,27 +105,18 @@ func TestBacklogOfOneKeyIsPausedAtTheThirdCheck(t *testing.T) {
 	})
 }
 
-func TestKeyThatFailsAgainIsAStopAlthoughOtherPartitionsHaveAllWorkers(t *testing.T) {
+func TestFullBudgetBeforeALongBacklogIsAStopAlthoughNoWorkerIsIdle(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newTight(t, nil)
-		other := &tight{assignment: p.member.assign("orders", 1), out: p.out}
-		for range 2 {
-			p.fetch("aaaaaa")
-			first := <-p.out
-			other.fetch("bcd")
-			b := <-p.out
-			first.Nack()
-			c := <-p.out
-			b.Ack()
-			d := <-p.out
-			c.Ack()
-			(<-p.out).Nack() // its third delivery and d have both workers
+		for _, backlog := range []int64{p.half() + 1, p.half(), p.half() + 1} {
+			p.endsAt(p.next + backlog)
+			p.fetch("abcdef")
+			(<-p.out).Nack()
 			await.Virtual(time.Minute)
-			if err := p.checkStop(); !strings.Contains(fmt.Sprint(err), "raise read_ahead") {
-				t.Errorf("got %v", err)
+			if err := p.checkStop(); strings.Contains(fmt.Sprint(err), "raise read_ahead") != (backlog > p.half()) {
+				t.Errorf("backlog %d: got %v", backlog, err)
 			}
-			d.Ack()
 			p.ack(6)
 		}
 	})

@@ -142,7 +142,7 @@ func (c claim) Ack() delivery.Claim {
 }
 
 func (c claim) Nack(delay time.Duration) {
-	c.Item.assigned.watch.Nacked(c.Item.deliveries, c.Item.assigned.inFlight.Load())
+	c.Item.assigned.watch.Nacked()
 	c.Retry(min(delay, brokers.KafkaDelay))
 	c.Item.assigned.left()
 }

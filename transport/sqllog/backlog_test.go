@@ -100,7 +100,7 @@ func subscribeTightly(t *testing.T, workers int) (*sqllog.Transport, <-chan *mes
 	return tr, out
 }
 
-func TestOneFailureAtAFullBudgetIsAStopOnlyIfAWorkerIsIdle(t *testing.T) {
+func TestFullBudgetBeforeAShortBacklogIsAStopOnlyIfAWorkerIsIdle(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		tr, out := subscribeTightly(t, 2)
@@ -165,22 +165,24 @@ func TestLargeRowsBehindSmallOnesAreNotSentAgainAndAgain(t *testing.T) {
 	})
 }
 
-func TestKeyThatFailsAgainIsAStopAlthoughNoWorkerIsIdle(t *testing.T) {
+func TestFullBudgetBeforeALongBacklogIsAStopAlthoughNoWorkerIsIdle(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
+		const half = 1000 // of max_waiting
 		tr, out := subscribeTightly(t, 1)
-		for round := range 2 {
-			for i := range 8 {
-				check(t, tr.Publisher().Publish("orders", newMessage("a", fmt.Sprint(round, "-", i))))
+		for round, backlog := range []int{half + 1, half, half + 1} {
+			msgs := make([]*message.Message, backlog)
+			for i := range msgs {
+				msgs[i] = newMessage("a", fmt.Sprint(round, "-", i))
 			}
-			for _, stopped := range []bool{false, true} {
-				(<-out).Nack() // its next delivery has the only worker
-				await.Virtual(5 * time.Second)
-				if err := tr.Ping(t.Context()); strings.Contains(fmt.Sprint(err), "raise read_ahead") != stopped {
-					t.Errorf("got %v, want a stop: %t", err, stopped)
-				}
+			check(t, tr.Publisher().Publish("orders", msgs...))
+			(<-out).Nack() // its next delivery has the only worker
+			await.Virtual(10 * time.Second)
+			if err := tr.Ping(t.Context()); strings.Contains(fmt.Sprint(err), "raise read_ahead") != (backlog > half) {
+				t.Errorf("backlog %d: got %v", backlog, err)
 			}
-			for range 8 {
+			for range backlog {
 				(<-out).Ack()
 			}
 			synctest.Wait()

@@ -182,6 +182,7 @@ func (m *member) acceptRenewal() {
 		case o.leaving.Load() || !o.matches(p):
 			return
 		default:
+			o.end.Store(p.end)
 			kept++
 		}
 	}

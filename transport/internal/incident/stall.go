@@ -22,8 +22,6 @@ type State struct {
 	Oldest int64 // position of the oldest unfinished message
 	// These are the limits that keep the partition from reading. Zero means that a limit does not.
 	MaxGap, MaxWaiting, ReadAhead int
-	// Busy is true if the subscription has no idle worker.
-	Busy bool
 }
 
 // Stop says why a partition has stopped.
@@ -49,7 +47,6 @@ func (s Stop) Reason(unit string) string {
 // The zero value is ready, and it is safe for concurrent use.
 type Watch struct {
 	failing atomic.Pointer[time.Time] // of the first nack since the last ack
-	alone   atomic.Bool               // since then a retry has failed while no other message of the partition ran
 
 	mu     sync.Mutex
 	oldest int64
@@ -61,25 +58,16 @@ type Watch struct {
 func (w *Watch) Acked() {
 	if w.failing.Load() != nil {
 		w.failing.Store(nil)
-		w.alone.Store(false)
 	}
 }
 
-// Nacked notes that a message must be delivered again. running counts the partition's messages that have a
-// worker, also this one.
-func (w *Watch) Nacked(deliveries int, running int64) {
-	w.failing.CompareAndSwap(nil, new(time.Now()))
-	if deliveries > 1 && running == 1 {
-		w.alone.Store(true)
-	}
-}
+// Nacked notes that a message must be delivered again.
+func (w *Watch) Nacked() { w.failing.CompareAndSwap(nil, new(time.Now())) }
 
 // Check reports whether the partition has stopped. Call it regularly.
 //
 // At max_gap only the oldest message makes room, and at max_waiting or read_ahead any message does. There a
 // nack is also required, because the messages may only wait for workers that are busy with other partitions.
-// read_ahead may leave a partition few messages, so slow handlers and one nack must not look like a stop. Either a
-// worker is idle, or a retry has failed alone: all other keys of the partition had their turn before that retry.
 func (w *Watch) Check(s State) (stop Stop, stopped bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -95,7 +83,7 @@ func (w *Watch) Check(s State) (stop Stop, stopped bool) {
 	case since == nil || time.Since(*since) < after:
 	case s.MaxWaiting > 0:
 		return Stop{s.Oldest, "max_waiting", s.MaxWaiting}, true
-	case s.ReadAhead > 0 && (!s.Busy || w.alone.Load()):
+	case s.ReadAhead > 0:
 		return Stop{s.Oldest, "read_ahead", s.ReadAhead}, true
 	}
 	return Stop{}, false

@@ -32,7 +32,7 @@ func TestOnlyAPartitionWithoutProgressHasStopped(t *testing.T) {
 					w.Acked()
 				}
 				if c.nacks {
-					w.Nacked(1, 1)
+					w.Nacked()
 				}
 				if c.moves {
 					c.state.Oldest++
