@@ -66,17 +66,18 @@ func (p *tight) ack(n int) {
 	synctest.Wait()
 }
 
-func TestFullBudgetBeforeAShortBacklogIsAStopOnlyIfAWorkerIsIdle(t *testing.T) {
+func TestFullBudgetIsAStopLaterIfNoWorkerIsIdle(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := newTight(t, nil)
 		for _, keys := range []string{"abcdef", "aaaaaa", "abcdef", "aaaaaa"} {
 			p.fetch(keys)
 			(<-p.out).Nack()
-			await.Virtual(time.Minute)
-			err := p.checkStop()
-			if idle := keys == "aaaaaa"; strings.Contains(fmt.Sprint(err), "raise read_ahead") != idle {
-				t.Errorf("keys %s: got %v", keys, err)
+			for _, stopped := range []bool{keys == "aaaaaa", true} {
+				await.Virtual(40 * time.Second)
+				if err := p.checkStop(); strings.Contains(fmt.Sprint(err), "raise read_ahead") != stopped {
+					t.Errorf("keys %s: got %v, want a stop: %t", keys, err, stopped)
+				}
 			}
 			p.ack(len(keys))
 		}
@@ -99,23 +100,6 @@ func TestBacklogOfOneKeyIsPausedAtTheThirdCheck(t *testing.T) {
 			p.member.waitForRoom()
 			if checks := int(time.Since(began) / pauseCheck); checks != 3 {
 				t.Errorf("the member has paused the partition after %d checks, want 3", checks)
-			}
-			p.ack(6)
-		}
-	})
-}
-
-func TestFullBudgetBeforeALongBacklogIsAStopAlthoughNoWorkerIsIdle(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		p := newTight(t, nil)
-		for _, backlog := range []int64{p.half() + 1, p.half(), p.half() + 1} {
-			p.endsAt(p.next + backlog)
-			p.fetch("abcdef")
-			(<-p.out).Nack()
-			await.Virtual(time.Minute)
-			if err := p.checkStop(); strings.Contains(fmt.Sprint(err), "raise read_ahead") != (backlog > p.half()) {
-				t.Errorf("backlog %d: got %v", backlog, err)
 			}
 			p.ack(6)
 		}

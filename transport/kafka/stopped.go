@@ -16,10 +16,7 @@ func (a *assignment) stopped() (incident.Stop, bool) {
 	case a.mark.Gap() >= cfg.MaxGap:
 		s.MaxGap = cfg.MaxGap
 	case a.held.Load() <= a.half() && a.memory.Full():
-		// Otherwise a few slow records and one failure would look like a stop.
-		if !a.stream.saturated(true) || a.backlog(s.Oldest) > a.half() {
-			s.ReadAhead = a.stream.account.BudgetBytes()
-		}
+		s.ReadAhead, s.Busy = a.stream.account.BudgetBytes(), a.stream.saturated(true)
 	default:
 		s.MaxWaiting = cfg.MaxWaiting
 	}

@@ -85,34 +85,28 @@ func TestFileChoosesTheLimitOfAPartition(t *testing.T) {
 	}
 }
 
-// subscribeTightly reads one partition, which a few messages fill.
-func subscribeTightly(t *testing.T, workers int) (*sqllog.Transport, <-chan *message.Message) {
-	t.Helper()
-	db := dialecttest.SQLite(t).Migrated(t, dialect.SetLog)
-	db.SetMaxOpenConns(1)
-	tr, err := sqllog.New(t.Context(), db, sqllog.WithPartitions(1))
-	check(t, err)
-	t.Cleanup(func() { check(t, tr.Close()) })
-	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing", Concurrency: workers})
-	check(t, err)
-	out, err := sub.Subscribe(readahead.With(t.Context(), readahead.New(1)), "orders")
-	check(t, err)
-	return tr, out
-}
-
-func TestFullBudgetBeforeAShortBacklogIsAStopOnlyIfAWorkerIsIdle(t *testing.T) {
+func TestFullBudgetIsAStopLaterIfNoWorkerIsIdle(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		tr, out := subscribeTightly(t, 2)
+		db := dialecttest.SQLite(t).Migrated(t, dialect.SetLog)
+		db.SetMaxOpenConns(1)
+		tr, err := sqllog.New(t.Context(), db, sqllog.WithPartitions(1))
+		check(t, err)
+		defer func() { check(t, tr.Close()) }()
+		sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing", Concurrency: 2})
+		check(t, err)
+		out, err := sub.Subscribe(readahead.With(t.Context(), readahead.New(1)), "orders")
+		check(t, err)
 		for round, keys := range []string{"abcdefgh", "aaaaaaaa", "abcdefgh", "aaaaaaaa"} {
 			for i, key := range keys {
 				check(t, tr.Publisher().Publish("orders", newMessage(string(key), fmt.Sprint(round, "-", i))))
 			}
 			(<-out).Nack()
-			await.Virtual(5 * time.Second)
-			err := tr.Ping(t.Context())
-			if idle := keys == "aaaaaaaa"; strings.Contains(fmt.Sprint(err), "raise read_ahead") != idle {
-				t.Errorf("keys %s: got %v", keys, err)
+			for _, stopped := range []bool{keys == "aaaaaaaa", true} {
+				await.Virtual(40 * time.Second)
+				if err := tr.Ping(t.Context()); strings.Contains(fmt.Sprint(err), "raise read_ahead") != stopped {
+					t.Errorf("keys %s: got %v, want a stop: %t", keys, err, stopped)
+				}
 			}
 			for range keys {
 				(<-out).Ack()
@@ -161,31 +155,6 @@ func TestLargeRowsBehindSmallOnesAreNotSentAgainAndAgain(t *testing.T) {
 			if n := sent.Load(); n < 2*large || n > most {
 				t.Errorf("budget %d: the database has sent %d large rows for %d, want at most %d", budget, n, 2*large, most)
 			}
-		}
-	})
-}
-
-func TestFullBudgetBeforeALongBacklogIsAStopAlthoughNoWorkerIsIdle(t *testing.T) {
-	testlevel.Long(t)
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		const half = 1000 // of max_waiting
-		tr, out := subscribeTightly(t, 1)
-		for round, backlog := range []int{half + 1, half, half + 1} {
-			msgs := make([]*message.Message, backlog)
-			for i := range msgs {
-				msgs[i] = newMessage("a", fmt.Sprint(round, "-", i))
-			}
-			check(t, tr.Publisher().Publish("orders", msgs...))
-			(<-out).Nack() // its next delivery has the only worker
-			await.Virtual(10 * time.Second)
-			if err := tr.Ping(t.Context()); strings.Contains(fmt.Sprint(err), "raise read_ahead") != (backlog > half) {
-				t.Errorf("backlog %d: got %v", backlog, err)
-			}
-			for range backlog {
-				(<-out).Ack()
-			}
-			synctest.Wait()
 		}
 	})
 }

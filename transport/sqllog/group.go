@@ -202,7 +202,6 @@ func (m *member) keepShare(all []position, share int) (kept int) {
 			o.leaving.Store(true)
 			m.sub.Move(o.has, m.transport.cfg.grace())
 		default:
-			o.end.Store(p.end)
 			kept++
 		}
 	}

@@ -33,7 +33,6 @@ type ownership struct {
 	earlier map[order]*entry
 
 	next     atomic.Int64 // position to read from
-	end      atomic.Int64 // of the partition, at the member's last look at its group
 	more     atomic.Bool  // there may be messages from next on
 	filling  atomic.Bool  // the budget has shortened the last read, so the next one need not wait for half of max_waiting
 	noMemory atomic.Bool  // the budget has refused the last read

@@ -182,7 +182,6 @@ func (m *member) acceptRenewal() {
 		case o.leaving.Load() || !o.matches(p):
 			return
 		default:
-			o.end.Store(p.end)
 			kept++
 		}
 	}

@@ -18,10 +18,7 @@ func (o *ownership) stopped() (incident.Stop, bool) {
 	case o.mark.Gap() >= cfg.MaxGap:
 		s.MaxGap = cfg.MaxGap
 	case o.noMemory.Load():
-		// Otherwise a few slow messages and one failure would look like a stop.
-		if o.member.sub.Idle() > 0 || o.end.Load()-s.Oldest > int64(cfg.MaxWaiting/2) {
-			s.ReadAhead = o.member.sub.Account().BudgetBytes()
-		}
+		s.ReadAhead, s.Busy = o.member.sub.Account().BudgetBytes(), o.member.sub.Idle() == 0
 	case int(o.held.Load()) > cfg.MaxWaiting/2: // as in room
 		s.MaxWaiting = cfg.MaxWaiting
 	}

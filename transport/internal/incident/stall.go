@@ -12,6 +12,9 @@ import (
 const (
 	// after is how long a partition may make no progress.
 	after = 3 * time.Second
+	// afterIfBusy replaces after at read_ahead, if no worker is idle. That limit may leave a partition so few
+	// messages that all of them wait for a worker for some time.
+	afterIfBusy = time.Minute
 	// logInterval is how often a partition may log that it has stopped. If several messages stay
 	// unfinished, it stops again after each of them.
 	logInterval = 10 * time.Minute
@@ -22,6 +25,8 @@ type State struct {
 	Oldest int64 // position of the oldest unfinished message
 	// These are the limits that keep the partition from reading. Zero means that a limit does not.
 	MaxGap, MaxWaiting, ReadAhead int
+	// Busy is true if the subscription has no idle worker.
+	Busy bool
 }
 
 // Stop says why a partition has stopped.
@@ -83,7 +88,7 @@ func (w *Watch) Check(s State) (stop Stop, stopped bool) {
 	case since == nil || time.Since(*since) < after:
 	case s.MaxWaiting > 0:
 		return Stop{s.Oldest, "max_waiting", s.MaxWaiting}, true
-	case s.ReadAhead > 0:
+	case s.ReadAhead > 0 && (!s.Busy || time.Since(*since) >= afterIfBusy):
 		return Stop{s.Oldest, "read_ahead", s.ReadAhead}, true
 	}
 	return Stop{}, false
