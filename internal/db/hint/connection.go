@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 )
@@ -104,7 +103,6 @@ func (m *member) checkSession(ctx context.Context, conn *pgx.Conn) error {
 // arrive, because for the server these do not end a session's idle time.
 func (s *session) follow(ctx context.Context, m *member, conn *pgx.Conn) error {
 	pool, keepTime := m.pool(m.source()), dbpool.KeepTime(m.source())
-	in := inbound{conn: conn}
 	var channels []string
 	for began := time.Now(); keepTime == 0 || time.Since(began) < keepTime; {
 		pause := min(m.patience, dbpool.Patience) / 2
@@ -124,7 +122,7 @@ func (s *session) follow(ctx context.Context, m *member, conn *pgx.Conn) error {
 		})
 		if err == nil {
 			s.setReady(channels)
-			err = in.passOn(waiting, s)
+			err = passOn(waiting, conn, s)
 		}
 		interrupt()
 		if err != nil || ctx.Err() != nil {
@@ -147,33 +145,18 @@ func forEach(ctx context.Context, conn *pgx.Conn, command string, channels []str
 	return err
 }
 
-// inbound reads the notifications of a connection. Those of one statement arrive in a row.
-type inbound struct {
-	conn   *pgx.Conn
-	echoes []pgconn.Notification // that follow the latest message
-}
-
 // passOn delivers hints. It returns nil when ctx ends.
-func (in *inbound) passOn(ctx context.Context, s *session) error {
+func passOn(ctx context.Context, conn *pgx.Conn, s *session) error {
 	for {
-		n, err := in.conn.WaitForNotification(ctx)
+		n, err := conn.WaitForNotification(ctx)
 		switch {
 		case n == nil && err == nil:
 			return errIntercepted
-		case n == nil && ctx.Err() != nil && !in.conn.IsClosed():
+		case n == nil && ctx.Err() != nil && !conn.IsClosed():
 			return nil
 		case n == nil:
 			return err
 		}
-		if i := slices.Index(in.echoes, *n); i >= 0 {
-			in.echoes = in.echoes[i+1:]
-			continue
-		}
-		msg := decode(n.Payload)
-		in.echoes = nil
-		for _, payload := range msg.echoes() {
-			in.echoes = append(in.echoes, pgconn.Notification{PID: n.PID, Channel: n.Channel, Payload: payload})
-		}
-		s.deliver(n.Channel, msg)
+		s.deliver(n.Channel, decode(n.Payload))
 	}
 }

@@ -11,7 +11,7 @@
 // The files, in reading order:
 //
 //	hint.go        a channel, and what the channels of a pool share
-//	payload.go     a hint as text, also for earlier releases
+//	payload.go     a hint as text
 //	send.go        collects hints, and sends them
 //	listen.go      decides when a pool listens, and passes hints on
 //	connection.go  the statements of a listening connection

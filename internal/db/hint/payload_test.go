@@ -12,16 +12,16 @@ func TestPayloadsKeepTheirFormat(t *testing.T) {
 	const all = "@5f:A:ffffffffffffffff "
 	for _, c := range []struct {
 		hints []Hint
-		want  []string
+		want  string
 	}{
-		{[]Hint{{"", Part(2)}}, []string{"@5f:A:4 "}},
-		{[]Hint{{"orders", Part(0) | Part(4)}, {"bills", Part(64)}}, []string{"@5f:A:11,2 orders bills"}},
-		{[]Hint{{"orders/shop-watch", Anything}}, []string{all + "orders/shop-watch", "orders/shop-watch"}},
-		{[]Hint{everything}, []string{all, ""}},
-		{[]Hint{{"two words", Part(1)}}, []string{all, ""}},
-		{[]Hint{{strings.Repeat("x", 8000), Part(1)}}, []string{all, ""}},
+		{[]Hint{{"", Part(2)}}, "@5f:A:4 "},
+		{[]Hint{{"orders", Part(0) | Part(4)}, {"bills", Part(64)}}, "@5f:A:11,2 orders bills"},
+		{[]Hint{{"orders/shop-watch", Anything}}, all + "orders/shop-watch"},
+		{[]Hint{everything}, all},
+		{[]Hint{{"two words", Part(1)}}, all},
+		{[]Hint{{strings.Repeat("x", 8000), Part(1)}}, all},
 	} {
-		if got := (message{"5f", "A", c.hints}).encode(); !slices.Equal(got, c.want) {
+		if got := (message{"5f", "A", c.hints}).encode(); got != c.want {
 			t.Errorf("got %.80q, want %q", got, c.want)
 		}
 	}
@@ -34,11 +34,8 @@ func TestEachPayloadMakesItsReceiversRead(t *testing.T) {
 		"@5f:A:4:later ":          {{"", 4}},
 		"@5f:A:1,2 orders":        {everything},
 		"@5f:A:x orders":          {everything},
-		// Earlier releases send these.
-		"":                    {everything},
-		"sender":              {{"", AllParts}},
-		"sender orders bills": {{"orders", Anything}, {"bills", Anything}},
-		"orders/shop-watch":   {{"orders/shop-watch", Anything}},
+		"":                        {everything},
+		"orders/shop-watch":       {everything},
 	} {
 		if got := decode(payload).hints; !slices.Equal(got, want) {
 			t.Errorf("%q gives %+v, want %+v", payload, got, want)

@@ -217,9 +217,7 @@ func notify(ctx context.Context, pool *dbpool.Pool, hints batch) error {
 		for subject, parts := range subjects {
 			m.hints = append(m.hints, Hint{subject, parts})
 		}
-		for _, payload := range m.encode() {
-			pairs = append(pairs, [2]string{c.name, payload})
-		}
+		pairs = append(pairs, [2]string{c.name, m.encode()})
 	}
 	text, err := json.Marshal(pairs)
 	if err != nil {
