@@ -2,8 +2,6 @@ package saga
 
 import (
 	"context"
-	"database/sql"
-	"errors"
 	"fmt"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
@@ -13,9 +11,6 @@ import (
 
 // checkDatabase returns an error if the outbox is certainly not in the inbox's database. Two pools may
 // lead to one database, so it asks both. If one does not answer, the service must still start, and warns.
-//
-// Earlier releases did not check this, and a saga that records nothing worked with any outbox. So a
-// saga that has instances already is not refused.
 func (r *runner[S]) checkDatabase() error {
 	parts := r.bus.Parts(r.Name+deadlineSuffix, r.Name)
 	own, other := parts.Inbox.DB(), r.box.DB()
@@ -33,16 +28,5 @@ func (r *runner[S]) checkDatabase() error {
 			return nil
 		}
 	}
-	err := fmt.Errorf("outbox %s is not in the inbox's database: pass an outbox of that database, because a step records in the inbox's transaction", r.box.Name())
-	for _, db := range []*sql.DB{own, other} {
-		store, openErr := sagastore.For(db)
-		if openErr != nil {
-			return errors.Join(err, openErr)
-		}
-		if store.Has(ctx, r.Name) {
-			parts.Logger.Error("outbox of the saga is in another database", "saga", r.Name, "error", err)
-			return nil
-		}
-	}
-	return err
+	return fmt.Errorf("outbox %s is not in the inbox's database: pass an outbox of that database, because a step records in the inbox's transaction", r.box.Name())
 }

@@ -27,8 +27,3 @@ func Differ(ctx context.Context, a, b *sql.DB) (bool, error) {
 	}
 	return found[0] != found[1], nil
 }
-
-// Has reports whether the saga is known to have an instance.
-func (s *Store) Has(ctx context.Context, saga string) bool {
-	return s.run.Row(ctx, s.db, `SELECT 1 FROM seambus_sagas WHERE saga = $1 LIMIT 1`, saga).Scan(new(int)) == nil
-}
