@@ -37,8 +37,7 @@ const (
 //
 // A healthy process does not renew all its summaries, so these cannot expire by themselves. Instead each process
 // that starts calls the roll: it lets the summaries of the others expire soon. Those that still run notice
-// this, and write again. The same cures a restore, and a write of v0.6.0, which drops the fields that it
-// does not know.
+// this, and write again. The same cures a restore.
 //
 // On a server each process renews one summary. If that ends, the process is silent: it has lost the database,
 // or was killed. The table cannot show which, so a roll call also ends the time in which it is named.
@@ -56,7 +55,7 @@ func NewSummaries(db *sql.DB, d dialect.Dialect) *Summaries {
 type summary struct {
 	Failing
 
-	// Member is nil if v0.6.0 has written the summary.
+	// Member is nil in a summary of the first format.
 	Member *consume.Member `json:"member,omitempty"`
 	Until  time.Time       `json:"until"`
 	// Renewal is set in the summary that the process renews.
@@ -246,7 +245,7 @@ func (s *Summaries) Missing(ctx context.Context, subs []Subscription, process st
 	has := make(map[Subscription]bool)
 	err := s.each(ctx, subs, func(sub Subscription, text string, now time.Time) {
 		own := liveParts[summary](text, now)[process]
-		has[sub] = own.Member != nil && own.lasting(now)
+		has[sub] = own.lasting(now)
 	})
 	if err != nil {
 		return nil, err
@@ -258,7 +257,7 @@ func (s *Summaries) Missing(ctx context.Context, subs []Subscription, process st
 type Reported struct {
 	Failing
 
-	// Members begin with the process that has started last. Those of v0.6.0 are missing.
+	// Members begin with the process that has started last. A summary of the first format names none.
 	Members []consume.Member
 	// Silent begins with the process that has been silent for longest.
 	Silent []Silent

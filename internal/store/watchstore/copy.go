@@ -28,7 +28,7 @@ type Event struct {
 	Type   string `json:"type"`
 }
 
-// header is the column header. v0.6.0 writes and reads only the first four fields.
+// header is the column header. The first format has only the first four fields.
 type header struct {
 	UUID      string            `json:"uuid"`
 	Key       string            `json:"key"`
@@ -64,11 +64,11 @@ func damaged(text []byte) bool {
 		bytes.Contains(text, escape) && bytes.Contains(bytes.ReplaceAll(text, []byte(`\\`), nil), escape)
 }
 
-// readHeader completes c, which has its payload. It returns false if v0.6.0 may have damaged the copy.
-func (c *Copy) readHeader(text []byte) (intact bool, err error) {
+// readHeader completes c, which has its payload.
+func (c *Copy) readHeader(text []byte) error {
 	var h header
 	if err := json.Unmarshal(text, &h); err != nil {
-		return false, err
+		return err
 	}
 	c.UUID, c.Key, c.Metadata, c.Event, c.Published = h.UUID, h.Key, h.Metadata, h.Event, dialect.Time(h.Published)
 	if h.NoPayload {
@@ -76,9 +76,8 @@ func (c *Copy) readHeader(text []byte) (intact bool, err error) {
 	} else if c.Payload == nil { // drivers differ
 		c.Payload = []byte{}
 	}
-	if h.Exact == nil {
-		return !damaged(text), nil
+	if h.Exact != nil {
+		c.UUID, c.Key, c.Metadata = string(h.Exact.UUID), string(h.Exact.Key), h.Exact.Metadata.Map()
 	}
-	c.UUID, c.Key, c.Metadata = string(h.Exact.UUID), string(h.Exact.Key), h.Exact.Metadata.Map()
-	return true, nil
+	return nil
 }

@@ -95,7 +95,7 @@ func (s *Store) EachEvent(ctx context.Context, fn func(t Topic, position int64, 
 				if err := r.Scan(&position, &header); err != nil {
 					return err
 				}
-				if _, err := c.readHeader(header); err != nil {
+				if err := c.readHeader(header); err != nil {
 					return err
 				}
 				read++

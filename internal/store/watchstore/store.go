@@ -246,7 +246,7 @@ func (s *Store) Read(ctx context.Context, t Topic, after Position) (Page, error)
 		page.Missed = page.Missed || at.Number != page.Next.Number+1
 		page.Next, size = at, size+len(header)+len(c.Payload)
 		read++
-		if intact, err := c.readHeader(header); err == nil && intact {
+		if err := c.readHeader(header); err == nil {
 			page.Copies = append(page.Copies, c)
 		} else {
 			page.Missed = true

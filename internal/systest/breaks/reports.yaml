@@ -61,13 +61,6 @@
   package: internal/ops/status
   test: TestOnlyProcessesThatAnswerTheRollCallStayInTheList
 
-- promise: A process writes its summary again after v0.6.0 has dropped a part of it.
-  file: internal/store/inboxstore/summaries.go
-  old: "own.Member != nil && own.lasting(now)"
-  new: "own.lasting(now)"
-  package: internal/ops/status
-  test: TestASummaryReturnsAfterTheLastReleaseHasRewrittenIt
-
 - promise: The status shows a watcher that does not return.
   file: bus/internal/watch/reader.go
   old: "defer f.begin(named).Returned()"

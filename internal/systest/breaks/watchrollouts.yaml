@@ -47,13 +47,6 @@
   package: bus
   test: TestWatcherAndHandlerGetTheSameMessagesOnEachDatabase/sqlite
 
-- promise: A watcher is told of a copy that v0.6.0 has damaged.
-  file: internal/store/watchstore/copy.go
-  old: "return !damaged(text), nil"
-  new: "return true, nil"
-  package: internal/store/watchstore
-  test: TestBinaryKeyDuringARolloutFromTheLastRelease
-
 - promise: Large copies for watchers fit into the packets of MariaDB.
   file: internal/store/watchstore/store.go
   old: " || rows.bytes+size > insertBytes"
@@ -112,10 +105,3 @@
   package: bus
   test: TestOnlyAStatementsOwnFaultRepeatsTheCallOnEachDatabase/mysql
   level: all
-
-- promise: Watchers notice a damaged key also in the form in which Go 1.27 writes it.
-  file: internal/store/watchstore/copy.go
-  old: bytes.ContainsRune(text, utf8.RuneError) ||
-  new: bytes.ContainsRune(nil, utf8.RuneError) ||
-  package: internal/store/watchstore
-  test: TestBinaryKeyDuringARolloutFromTheLastRelease
