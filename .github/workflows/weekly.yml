@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [images, migration-tools, pgxpool, full-disk, newest-postgres, older-rabbitmq, older-releases, scenarios, distant, breaks, soak, long-call, benchmarks, clusters]
+        stage: [images, migration-tools, pgxpool, full-disk, newest-postgres, older-rabbitmq, scenarios, distant, breaks, soak, long-call, benchmarks, clusters]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}

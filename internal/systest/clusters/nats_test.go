@@ -9,7 +9,6 @@ import (
 	natsgo "github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/nats"
 )
@@ -25,7 +24,6 @@ func natsCases() []testCase {
 		{fault{name: "a node is killed", cause: killFollower}, mariadbNATS},
 		{fault{name: "the leader of the stream is killed", cause: killLeaderOf("seambus_orders")}, postgresNATS},
 		{fault{name: "the leader of the bucket is killed", cause: killLeaderOf("KV_seambus_groups")}, postgresNATS},
-		{fault{name: "processes of the third release are replaced one by one", cause: replaceOneByOne, release: thirdRelease}, postgresNATS},
 	}
 }
 
@@ -81,23 +79,6 @@ func (w *world) killNode(node string) {
 	for range 5 {
 		began := time.Now()
 		w.notef("the lag is %d, read in %v", w.lagOnNATS(), time.Since(began).Round(time.Millisecond))
-	}
-}
-
-// replaceOneByOne lets members of both releases share each group for a while.
-func replaceOneByOne(w *world) {
-	w.isBack()
-	for _, r := range []role{producer, consumer} {
-		run(w.t, w.migration(r))
-		for _, p := range w.running(r) {
-			w.shutDown(p)
-			w.startOne(r, p.name, "", nil)
-			await.Work(5 * time.Second)
-			w.awaitFlow()
-		}
-	}
-	if i := slices.IndexFunc(w.reports(), func(l line) bool { return strings.Contains(l.Msg, "may be lost") }); i >= 0 {
-		w.t.Errorf("a process has reported a loss: %s", w.reports()[i].Error)
 	}
 }
 

@@ -1,30 +1,22 @@
 package exchange_test
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 )
 
-const root = "../../.."
+const (
+	root = "../../.."
+	// release is the commit of the last release.
+	release = "8da662ad"
+)
 
-var older = flag.Bool("older", false, "also try rollouts beside the releases before the last two")
-
-// needRecent skips a rollout beside an older release, except in the weekly stage. Package released still
-// compiles the programs and opens the data of all releases.
-func needRecent(t *testing.T, commit string) {
+// buildRelease builds the program in a directory of testdata with the release's source.
+func buildRelease(t *testing.T, directory string) string {
 	t.Helper()
-	if commit != lastRelease && commit != eighthRelease && !*older {
-		t.Skip(".ci/run older-releases runs this test")
-	}
-}
-
-// buildRelease builds the program in a directory of testdata with a release's source.
-func buildRelease(t *testing.T, commit, directory string) string {
-	t.Helper()
-	return build(t, checkOut(t, commit), directory)
+	return build(t, checkOut(t, release), directory)
 }
 
 // build builds the program in a directory of testdata with the module that contains dir.

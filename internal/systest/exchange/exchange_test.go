@@ -1,4 +1,4 @@
-// Package exchange tests that programs of earlier releases and of this version work together.
+// Package exchange tests that programs of the last release and of this version work together.
 package exchange_test
 
 import (
@@ -23,20 +23,7 @@ import (
 	"github.com/seambus/seambus/transport/sqs"
 )
 
-// The commits of the releases.
-const (
-	firstRelease   = "e4e6d5c"  // v0.1.0
-	secondRelease  = "38a0073"  // v0.2.0
-	thirdRelease   = "122ec07b" // v0.3.0
-	fourthRelease  = "5e838593" // v0.4.0
-	fifthRelease   = "122ab57f" // v0.5.0
-	sixthRelease   = "6c605724" // v0.6.0
-	seventhRelease = "c7204862" // v0.7.0
-	eighthRelease  = "28191394" // v0.8.0
-	lastRelease    = "b2197559" // v0.9.0
-)
-
-// orderPlacedV1 is the event of the first release. orderPlaced is its new version. It keeps the old
+// orderPlacedV1 is the event of the old program. orderPlaced is its new version. It keeps the old
 // field for consumers that are already deployed.
 type (
 	orderPlacedV1 struct {
@@ -60,10 +47,10 @@ var upgrade = event.Upgrade(func(old orderPlacedV1) orderPlaced { return orderPl
 
 // An event type gets a new schema version while an old and a new program are running. Each program
 // handles the events of both.
-func TestOldAndNewProgramsExchangeEvents(t *testing.T) {
+func TestReleasedProgramExchangesEventsWithThisVersion(t *testing.T) {
 	testlevel.All(t)
 	t.Parallel()
-	old := buildRelease(t, firstRelease, "release")
+	old := buildRelease(t, "release")
 	for name, line := range map[string]string{
 		"kafka": "kafka://${env:SEAMBUS_KAFKA_BROKERS}?create.partitions=2",
 		"sqs":   "sqs://eu-west-1?endpoint=${env:SEAMBUS_SQS_ENDPOINT}&fanout=sns&create=true&long_poll=1s",

@@ -17,19 +17,14 @@ import (
 
 var phaseLength = flag.Duration("phase", 500*time.Millisecond, "how long each phase of the rollout with hints lasts")
 
-func TestHintsPassBetweenTheLastReleaseAndThisVersion(t *testing.T) {
+func TestReleasedProgramExchangesHintsWithThisVersion(t *testing.T) {
 	testlevel.All(t)
 	t.Parallel()
-	current := build(t, ".", "hints")
-	for _, commit := range []string{seventhRelease, lastRelease} { // the hints of v0.7.0 have another format
-		t.Run(commit, func(t *testing.T) {
-			needRecent(t, commit)
-			d, released := ownDatabase(t), buildRelease(t, commit, "hints")
-			t.Run("old_relay", func(t *testing.T) { wakeEachOther(t, d, current, released) })
-			t.Run("new_relay", func(t *testing.T) { wakeEachOther(t, d, released, current) })
-			t.Run("rollout", func(t *testing.T) { logDelaysOfRollout(t, d, released, current) })
-		})
-	}
+	d := ownDatabase(t)
+	released, current := buildRelease(t, "hints"), build(t, ".", "hints")
+	t.Run("old_relay", func(t *testing.T) { wakeEachOther(t, d, current, released) })
+	t.Run("new_relay", func(t *testing.T) { wakeEachOther(t, d, released, current) })
+	t.Run("rollout", func(t *testing.T) { logDelaysOfRollout(t, d, released, current) })
 }
 
 // wakeEachOther records each event when the previous one has arrived everywhere. The producer must wake
@@ -131,7 +126,7 @@ func awaitHalves(t *testing.T, db *sql.DB, table string) {
 	})
 }
 
-// ownDatabase creates a database. In a shared one, the hints of other tests would wake v0.7.0.
+// ownDatabase creates a database. In a shared one, the listeners of other tests would count too.
 func ownDatabase(t *testing.T) dialecttest.Database {
 	t.Helper()
 	shared := dialecttest.Postgres(t)

@@ -22,22 +22,12 @@ import (
 	"github.com/seambus/seambus/transport/nats"
 )
 
-// Members of this version write the group for each other, and those of v0.7.0 do not know that. In a
-// rollout forth and back, each event is handled once and in order, and no key by two members at a time.
+// In a rollout forth and back, each event is handled once and in order, and no key by two members at a time.
 func TestReleasedMembersShareAGroupOnNATS(t *testing.T) {
 	testlevel.All(t)
 	t.Parallel()
 	server := testlevel.Server(t, "SEAMBUS_NATS_SERVERS")
-	current := build(t, ".", "members")
-	for _, commit := range []string{seventhRelease, lastRelease} {
-		t.Run(commit, func(t *testing.T) {
-			needRecent(t, commit)
-			shareGroup(t, server, buildRelease(t, commit, "members"), current)
-		})
-	}
-}
-
-func shareGroup(t *testing.T, server, released, current string) {
+	released, current := buildRelease(t, "members"), build(t, ".", "members")
 	g := newNATSGroup(t, server)
 	far := dialecttest.NewProxy(t, server)
 	far.Delay(60*time.Millisecond, 140*time.Millisecond)

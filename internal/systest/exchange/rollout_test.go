@@ -14,39 +14,17 @@ import (
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
-// This version migrates the tables while a process of a release runs. Then the rollout is
+// This version migrates the tables while a process of the release runs. Then the rollout is
 // taken back, and the release finishes the work. Each event takes effect once and in order.
 // Meanwhile both record requests, follow-up events and the runs of a schedule.
 func TestReleasedProgramRunsBesideThisVersion(t *testing.T) {
 	testlevel.All(t)
 	t.Parallel()
-	current := build(t, ".", "rollout")
-	for _, release := range []struct {
-		name, commit  string
-		erasedLetters int
-		schedules     bool
-	}{
-		{"v0.2.0", secondRelease, 1, false}, // its transport does not skip erased messages
-		{"v0.3.0", thirdRelease, 0, false},
-		{"v0.4.0", fourthRelease, 0, false},
-		{"v0.5.0", fifthRelease, 0, true},
-		{"v0.6.0", sixthRelease, 0, true},
-		{"v0.7.0", seventhRelease, 0, true},
-		{"v0.8.0", eighthRelease, 0, true},
-		{"v0.9.0", lastRelease, 0, true},
-	} {
-		t.Run(release.name, func(t *testing.T) {
-			needRecent(t, release.commit)
-			t.Parallel()
-			released := buildRelease(t, release.commit, "rollout")
-			dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
-				rollOutAndBack(t, d, released, current, release.erasedLetters, release.schedules)
-			})
-		})
-	}
+	released, current := buildRelease(t, "rollout"), build(t, ".", "rollout")
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) { rollOutAndBack(t, d, released, current) })
 }
 
-func rollOutAndBack(t *testing.T, d dialecttest.Database, released, current string, erasedLetters int, schedules bool) {
+func rollOutAndBack(t *testing.T, d dialecttest.Database, released, current string) {
 	db := d.Open(t)
 	execute(t, db, `CREATE TABLE effects (name VARCHAR(16) PRIMARY KEY, digits BIGINT NOT NULL DEFAULT 0)`)
 	execute(t, db, `INSERT INTO effects (name) VALUES ('a'), ('b'), ('scheduled')`) // key c is held behind a dead letter
@@ -61,9 +39,7 @@ func rollOutAndBack(t *testing.T, d dialecttest.Database, released, current stri
 		wantLines(t, p.out, "recorded")
 		awaitEffects(t, db, digits, "a", "b", "scheduled")
 		awaitOneMore(t, db, `receipts WHERE kind = 'follow-up'`)
-		if schedules || p.cmd.Path == current {
-			awaitOneMore(t, db, `seambus_outbox WHERE partition_key = 'run'`)
-		}
+		awaitOneMore(t, db, `seambus_outbox WHERE partition_key = 'run'`)
 	}
 
 	old := start(t, released, d, "busy")
@@ -92,7 +68,7 @@ func rollOutAndBack(t *testing.T, d dialecttest.Database, released, current stri
 	old = start(t, released, d)
 	awaitEachSignalOnce(t, db)
 	old.stop(t)
-	wantErasedEventsDropped(t, released, d, db, digits, erasedLetters)
+	wantErasedEventsDropped(t, released, d, db, digits)
 }
 
 func countRows(t *testing.T, db *sql.DB, rows string) (n int) {

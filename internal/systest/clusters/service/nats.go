@@ -5,5 +5,5 @@ import (
 	"github.com/seambus/seambus/transport/nats"
 )
 
-// natsDrivers is empty in releases before v0.3.0; see ../testdata/nats.go.
+// natsDrivers is empty in the programs that fill old tables; see ../testdata/nats.go.
 var natsDrivers = []transport.Driver{nats.Driver}

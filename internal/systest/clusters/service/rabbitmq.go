@@ -5,5 +5,5 @@ import (
 	"github.com/seambus/seambus/transport/rabbitmq"
 )
 
-// rabbitDrivers is empty in releases up to v0.4.0; see ../testdata/rabbitmq.go.
+// rabbitDrivers is empty in the programs that fill old tables; see ../testdata/rabbitmq.go.
 var rabbitDrivers = []transport.Driver{rabbitmq.Driver}

@@ -1,4 +1,4 @@
-// Command exchange is a program for the first release. A test builds it with that release's source
+// Command exchange is a program for the last release. A test builds it with that release's source
 // and lets it exchange events with the current version.
 //
 // `exchange CONFIGURATION TOPIC` prints "ready" and then each event that it handles. It publishes

@@ -1,10 +1,9 @@
 // Command rollout is a service with an outbox, an inbox and the transport sql in one database. A
-// test builds it with earlier releases and with the current version, and runs them
-// together.
+// test builds it with the last release and with this version, and runs them together.
 //
 // `rollout DRIVER DSN` migrates the tables and prints "ready". For each number on its standard
 // input it records one event of each key, and prints "recorded". It stops at the end of the input.
-// With a third argument it also records signals all the time, and has a schedule if its version can.
+// With a third argument it also records signals all the time, and has a schedule.
 package main
 
 import (
@@ -52,11 +51,6 @@ var (
 	signals = event.NewTopic("signals", signal{})
 )
 
-// scheduler is an outbox from v0.5.0 on.
-type scheduler interface {
-	Every(name, rule string, zone *time.Location, topic *event.Topic, fn func(time.Time) event.Event)
-}
-
 func main() {
 	const poll = 50 * time.Millisecond
 	ctx, stop := context.WithCancel(context.Background())
@@ -79,8 +73,8 @@ func main() {
 		return box.Record(ctx, inbox.Tx(ctx), signals, signal{"follow-up", s.Name, time.Now()})
 	})
 	busy := len(os.Args) > 3
-	if s, ok := any(box).(scheduler); ok && busy {
-		s.Every("report", "* * * * * *", time.UTC, signals, func(due time.Time) event.Event {
+	if busy {
+		box.Every("report", "* * * * * *", time.UTC, signals, func(due time.Time) event.Event {
 			return signal{"run", due.Format(time.RFC3339), time.Now()}
 		})
 	}
