@@ -23,7 +23,7 @@ func (oneKey) Key(context.Context, string) ([]byte, error) {
 }
 
 // The reason of an encrypted event has the Go types of its error, but not the types with which the
-// bus wraps errors. These texts are those of v0.3.0. They must not change when code moves to
+// bus wraps errors. Stored dead letters have these texts, so they must not change when code moves to
 // another package.
 func TestStoredReasonsOfEncryptedEventsStayTheSame(t *testing.T) {
 	t.Parallel()

@@ -17,8 +17,8 @@ type outboxRow struct {
 	event fate.Event
 }
 
-// readChecksums reads the checksums of two kinds of ids. That of an erased event is content: the erasure
-// of an earlier release leaves it. That of an id which may be used twice shows whether the group has
+// readChecksums reads the checksums of two kinds of ids. That of an erased event is content, which old
+// tables may still have. That of an id which may be used twice shows whether the group has
 // dropped another event as a copy.
 func (in *inboxTables) readChecksums(ctx context.Context) error {
 	wanted := make(map[subscription][]itemRecord)

@@ -24,7 +24,7 @@ func TestEachErasureRemovesTheChecksum(t *testing.T) {
 		}
 		order := erase.Order{Keys: []string{"a"}}
 		s.erase(order, "a1 a2", "")
-		s.did(s.billing.Exec(`UPDATE seambus_inbox SET checksum = 7 WHERE event_id = 'a2'`)) // as after an earlier release's erasure
+		s.did(s.billing.Exec(`UPDATE seambus_inbox SET checksum = 7 WHERE event_id = 'a2'`)) // as in old tables
 		s.erase(order, "a1 a2", "")
 		if left := checksums(s); left != 0 {
 			t.Errorf("%d checksums are left after the second erasure", left)

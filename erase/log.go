@@ -19,9 +19,8 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// The row of an erased message stays, because positions have no gaps. The transport skips it. A
-// release without erasure delivers it, and an inbox drops it by its id. For other groups of such a
-// release it has a type that no handler takes, and a payload that is neither JSON nor protobuf.
+// The row of an erased message stays, because positions have no gaps. The transport skips it. It
+// gets a type that no handler takes, and a payload that is neither JSON nor protobuf.
 const (
 	erasedType    = "seambus.erased"
 	erasedPayload = "\x00erased"

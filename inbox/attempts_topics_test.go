@@ -21,7 +21,7 @@ func TestAttemptsOfOneIDOnTwoTopicsAreCountedApart(t *testing.T) {
 	}
 }
 
-// The first release counted attempts without the topic. These counts are continued.
+// The first format counts attempts without the topic. These counts are continued.
 func TestAttemptsOfTheFirstReleaseCount(t *testing.T) {
 	t.Parallel()
 	in := newBundle(t, 1).in

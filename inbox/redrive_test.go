@@ -218,7 +218,7 @@ func TestHandledEventIsNotDelayed(t *testing.T) {
 	})
 }
 
-// An earlier release may have handled a copy of an event that is a dead letter. If the letter is
+// In old tables an event may be both handled and a dead letter. If the letter is
 // then discarded, earlier letters of the key must still count as overtaken.
 func TestDiscardedLetterOfAHandledEventCountsAsHandled(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {

@@ -133,7 +133,7 @@ func (p *process) give(deliveries string) {
 	}
 }
 
-// asReleased stores ids as the earlier releases did: under the named group, whatever the handler's name.
+// asReleased stores ids as old tables have them: under the named group, whatever the handler's name.
 func asReleased(in *inbox.Inbox) message.HandlerMiddleware { return in.MiddlewareAs("", "kitchen") }
 
 func TestEachHandlerOfATopicGetsEachMessageOnce(t *testing.T) {

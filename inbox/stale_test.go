@@ -150,8 +150,8 @@ func TestAppliedEventThatFailsCanBeRedriven(t *testing.T) {
 	})
 }
 
-// v0.2.0 finds nothing to replay and releases the key. Then it drops a copy as stale.
-func TestEarlierReleaseOnlyDelaysAnAppliedEvent(t *testing.T) {
+// In old tables the key may be released, and a copy may be dropped as stale.
+func TestSweepResumesAnAppliedEventWithoutALane(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
 		b.receive(t, ofK("newest", 9), ofK("a", 1))
 		b.redriveAll(t, allStale, 1, 0)

@@ -309,7 +309,7 @@ func TestLetterDoesNotHoldEarlierEventsOfItsKey(t *testing.T) {
 	})
 }
 
-func TestKeyThatAnEarlierReleaseLeftHeldIsReplayed(t *testing.T) {
+func TestKeyThatIsHeldWithoutADeadLetterIsReplayed(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
 		b.hold(t, keyed("e1", "k"))
 		b.redriveOne(t, "e1", false)

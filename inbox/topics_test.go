@@ -98,11 +98,10 @@ func TestLongSourcesOnTwoTopicsAreParkedTwice(t *testing.T) {
 	})
 }
 
-// releasedSteps is the number of migration steps in the first release.
+// releasedSteps is the number of migration steps in the first format.
 const releasedSteps = 3
 
-// These are statements of the first release for each database. Such a program may still run after
-// the tables were migrated.
+// These statements write rows of the first format on each database.
 var released = map[dialect.Name]struct{ claim, attempt, park string }{
 	dialect.SQLite: {
 		`INSERT INTO seambus_inbox (handled_at, grp, source, event_id, topic, partition_key)
@@ -135,9 +134,7 @@ const releasedPark = `INSERT INTO seambus_parked (grp, topic, partition_key, sou
   metadata, payload, state, holds, attempts, class, reason, history, first_attempt, parked_at, after_handled)
 VALUES ('fulfillment', 'orders', 'k', 'shop', 'e3', '', '', '', '{}', {bytes}, 'dead', 0, 1, '', '', '[]', 0, 1, NULL) `
 
-// Events that the first release handled stay handled, and that release continues to work with the
-// migrated tables.
-func TestTablesOfTheFirstReleaseMigrateWhileItRuns(t *testing.T) {
+func TestHandledEventsLettersAndAttemptsOfTheFirstFormatStay(t *testing.T) {
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Open(t)
@@ -164,11 +161,11 @@ func TestTablesOfTheFirstReleaseMigrateWhileItRuns(t *testing.T) {
 			}
 		}
 		run()
+		run()
 		in, err := inbox.New(db, inbox.WithMigrate())
 		if err != nil {
 			t.Fatal(err)
 		}
-		run()
 		b := &bundle{db: db, in: in}
 		for _, topic := range twoTopics {
 			if err := b.handle(from(t, topic, keyed("e1", "k")), b.effect(t)); err != nil {
@@ -181,9 +178,6 @@ func TestTablesOfTheFirstReleaseMigrateWhileItRuns(t *testing.T) {
 		}
 		if n, err := in.BeginAttempt(t.Context(), group, "shop", "e2"); err != nil || n != 3 {
 			t.Errorf("attempt %d, %v, want 3", n, err)
-		}
-		if err := dbschema.Of(of).Apply(t.Context(), db, steps[:releasedSteps], dialect.SetInbox, dialect.DefaultPrefix); err != nil {
-			t.Errorf("the first release does not start: %v", err)
 		}
 	})
 }

@@ -14,14 +14,14 @@ import (
 //   - The event's topic, type and key.
 //   - How often the instance has recorded an event with these three before.
 //
-// Some earlier releases counted payloads. Their counts stay in the row beside the new ones, and their
-// digests differ, so no id is used again if both versions run steps of one instance.
+// Old rows also have counts of payloads. They stay beside the new counts, and their digests differ, so
+// no id is used again.
 
 // maxCounted limits the digests that an instance counts. After that it continues with a new seed.
 const maxCounted = 100
 
-// newSeed returns a seed for the ids from the step with this cause on. An instance of an earlier release
-// has no seed, and such a release also drops it. A cause comes only once, so no id is used again.
+// newSeed returns a seed for the ids from the step with this cause on. An old row has no seed.
+// A cause comes only once, so no id is used again.
 //
 // A start event with the same cause counts as the same start, also after the Retention.
 func (in *Instance[S]) newSeed(cause string) *sagastore.Recorded {

@@ -81,7 +81,7 @@ func TestStartEventWithAReusedIDGivesOtherIDs(t *testing.T) {
 func TestEventThatIsRecordedAgainOnPurposeIsNeverDropped(t *testing.T) {
 	inKit(t, newSaga(), func(t *testing.T, k kit) {
 		k.send(starts, do("record"), do("record+record"))
-		execAll(t, k, `UPDATE seambus_sagas SET details = '{}'`) // as an earlier release writes it
+		execAll(t, k, `UPDATE seambus_sagas SET details = '{}'`) // as in an old row
 		k.send(starts, do("record"))
 		execAll(t, k, `DELETE FROM seambus_sagas`) // the retention has ended
 		k.send(starts, do("record"))

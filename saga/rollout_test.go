@@ -9,8 +9,8 @@ import (
 	"github.com/seambus/seambus/saga"
 )
 
-// v0.3.0 runs a deadline without the stored events that follow it.
-func TestStoredEventThatAnEarlierReleaseLeftRunsNextOrIsInTheAudit(t *testing.T) {
+// In old tables a finished instance can still have stored events.
+func TestStoredEventOfAFinishedInstanceRunsNextOrIsInTheAudit(t *testing.T) {
 	inKit(t, newSaga(saga.AfterEnd(answers, func(ctx context.Context, in *instance, c command) error {
 		return obey(ctx, in, do("ended "+c.Do))
 	})), func(t *testing.T, k kit) {

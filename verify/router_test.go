@@ -51,7 +51,7 @@ func TestNothingIsParkedForARouterThatDoesNotReplay(t *testing.T) {
 	})
 }
 
-// A bus of release v0.2.0 stores nothing either, nor does one without rights on the retentions.
+// A bus without rights on the retentions stores nothing either.
 func TestARouterThatReplaysAndStoresNothingIsRepairedAndRedriven(t *testing.T) {
 	bubble(t, func(s *verifytest.Scene) {
 		route(s, true)

@@ -72,7 +72,7 @@ func TestWhatCannotBeKnownIsUnknownAndNotRepaired(t *testing.T) {
 		s.Services[0].Broker = ""
 
 		s.Publish("d1 viewed")
-		s.Exec(`DELETE FROM seambus_retentions`) // as with v0.2.0
+		s.Exec(`DELETE FROM seambus_retentions`) // as in old tables
 		unknown("unknown Applied=1 Unknown=1", `type "viewed"`)
 
 		s.Stop()

@@ -29,7 +29,7 @@ func (*floor) UnmarshalText([]byte) error  { return nil }
 func (carried[T]) EventType() string       { return "carried" }
 func (carried[T]) PartitionKey() string    { return "" }
 
-// v0.2.0 wrote the file.
+// The file has the first format.
 func TestContractInTheFirstFormatShowsOnlyRealBreaks(t *testing.T) {
 	t.Parallel()
 	const recorded = "testdata/first-format"

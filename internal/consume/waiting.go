@@ -30,7 +30,7 @@ type Waiting struct {
 	Handler string `json:"handler,omitempty"`
 	Holds   bool   `json:"holds,omitempty"`
 	// Unordered is true if the transport keeps no order, so other events of the key may pass this one.
-	// v0.8.0 also wrote the name yields.
+	// Old rows may also have the name yields, so no new field may get it.
 	Unordered bool `json:"unordered,omitempty"`
 	// Final is true if the event has failed as the oldest of its key, and has only one attempt left.
 	Final bool `json:"final,omitempty"`

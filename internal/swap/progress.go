@@ -23,7 +23,7 @@ type Progress struct {
 	// read only the old one. It is [math.MaxInt64] if the member that started last does so.
 	Resumed int64 `json:"resumed,omitempty"`
 	// Left is true if a member reads only the new transport, and LeftUntil is when its lease ends; see
-	// source.go. Members of v0.9.0 store no lease, and set Left only when they start.
+	// source.go. Left without a lease lasts.
 	Left      bool  `json:"left,omitempty"`
 	LeftUntil int64 `json:"left_until,omitempty"`
 	// Passed is when the gate of a producer last opened in this change.

@@ -48,7 +48,7 @@ func (p *Progress) keepSource(want Route, retention time.Duration) {
 	switch {
 	case !p.hasLeft(want):
 		if p.LeftUntil != 0 && now.After(end) {
-			p.Left = false // for the members of v0.9.0
+			p.Left = false // the status reads Left without the lease
 		}
 	case p.dropped() || now.Sub(time.UnixMicro(max(p.Entered, p.Passed))) > retention:
 		p.Left, p.LeftUntil = true, 0

@@ -150,7 +150,7 @@ func (f *follower) releaseKnown(ctx context.Context, all []*spare) error {
 }
 
 // watchSources releases the spares that their source no longer has, until ctx ends. The broker may have
-// lost the event, or a member of an earlier release has ended it without a note.
+// lost the event.
 func (f *follower) watchSources(ctx context.Context) {
 	for pause := askAfter; ctx.Err() == nil; {
 		sleep(ctx, pause)

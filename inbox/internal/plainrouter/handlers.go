@@ -18,7 +18,7 @@ import (
 
 // A router gives a message to each handler of its topic, so these handlers must not share ids or
 // versions. One of them, the owner, uses the group that the program has named. So a topic with one
-// handler has the same rows as in earlier releases. Each other one gets a group of its own. The
+// handler needs no other group. Each other one gets a group of its own. The
 // database stores who is who, so all replicas agree.
 //
 // A new name may also be the owner's after a rename. A middleware learns the names of its handlers

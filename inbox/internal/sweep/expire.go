@@ -72,8 +72,8 @@ func (s *Sweeper) discardDead(ctx context.Context, sub inboxstore.Subscription, 
 	return s.cfg.Discard(ctx, sub, before, auditName, fmt.Sprintf("older than the retention of dead letters, %v", retention))
 }
 
-// resumeApplying makes keys due again that still have an event to apply. A process of v0.2.0
-// releases such keys, because it does not know the state "applying".
+// resumeApplying makes keys due again that still have an event to apply. Old tables can have
+// such an event without a lane.
 func (s *Sweeper) resumeApplying(ctx context.Context, group string) error {
 	lanes, err := s.cfg.Store.LanesLeftApplying(ctx, group)
 	for _, l := range lanes {

@@ -9,7 +9,7 @@ import (
 	"github.com/seambus/seambus/internal/events/eventid"
 )
 
-// The sagas of v0.4.0 give this id, and store this count.
+// Stored sagas have given this id, and have this count.
 func TestIDsStayThoseOfTheLastRelease(t *testing.T) {
 	t.Parallel()
 	cause := fmt.Sprintf(`"orders" "shop" "1" "placed" %x`, sha256.Sum256([]byte("{}")))

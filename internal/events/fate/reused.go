@@ -36,7 +36,7 @@ type Reuse struct {
 	// FollowUp is true if the event names a cause.
 	FollowUp bool
 	// Repaired has the keys of the further events that repairs have stored under the id, and Replaced
-	// those of the applied events whose record they have taken. Repairs of v0.5.0 have noted no Replaced.
+	// those of the applied events whose record they have taken. Old entries of the audit lack Replaced.
 	Repaired, Replaced []string
 	// Retention is how long the outbox keeps rows. After that time a repeated Record adds a new row.
 	Retention time.Duration
@@ -49,7 +49,7 @@ func (e *Event) MayReuse(record, key string, handled time.Time) bool {
 	return hasContent && (e.differsFrom(key) || record == RecordApplied && (e.Twin || e.Recorded.After(handled)))
 }
 
-// differsFrom reports whether a record with this key is of another event. Early releases have stored
+// differsFrom reports whether a record with this key is of another event. Old rows have
 // no keys, and an event without a key may be stored with that of its broker.
 func (e *Event) differsFrom(key string) bool { return e.Key != "" && key != "" && e.Key != key }
 

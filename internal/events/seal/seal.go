@@ -39,8 +39,8 @@ import (
 )
 
 const (
-	// ContentType is the media type of encrypted payloads. No codec has it, so earlier releases make
-	// such an event a dead letter.
+	// ContentType is the media type of encrypted payloads. No codec has it, so a ciphertext is
+	// never decoded as an event.
 	ContentType = "application/vnd.seambus.encrypted"
 	// KeyBytes is the length of a key.
 	KeyBytes = 32

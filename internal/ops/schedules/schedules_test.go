@@ -258,7 +258,7 @@ func TestLatestHasRegularAndRequestedEvents(t *testing.T) {
 		s.run(schedules.Order{By: "ann", Why: "prices"}, false)
 		s.pass(2 * time.Hour)
 		_, err := s.db.Exec(`UPDATE seambus_outbox SET event_id = ? WHERE partition_key = '2000-01-01T12:00:00Z'`,
-			event.DeriveID("schedule", "shop", "report", "2000-01-01T12:00:00Z")) // as v0.5.0 has recorded it
+			event.DeriveID("schedule", "shop", "report", "2000-01-01T12:00:00Z")) // the id that old rows have
 		s.must(err)
 		var got []string
 		for _, o := range s.latest().Occurrences {

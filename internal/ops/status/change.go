@@ -166,7 +166,7 @@ func (f *Facts) skippedStep(ctx context.Context, s *Service, sub transport.Subsc
 	if err == nil {
 		err = r.Skipped(ctx, in, sub)
 	}
-	if dialect.TroubleOf(err).HidesTable() { // a user with the rights of an earlier release
+	if dialect.TroubleOf(err).HidesTable() { // only named transports need the right to this table
 		return nil
 	}
 	return err

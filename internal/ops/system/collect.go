@@ -237,7 +237,7 @@ func (c *collector) readInbox(ctx context.Context) error {
 		sub := &c.Subscriptions[i]
 		a, stored := activities[sub.Subscription], inboxstore.Subscription{Topic: sub.Topic, Group: sub.Group}
 		reported, err := summaries.Reported(ctx, []inboxstore.Subscription{stored})
-		if err != nil && dialect.TroubleOf(err) != dialect.Denied { // a user with the rights of an earlier release
+		if err != nil && dialect.TroubleOf(err) != dialect.Denied { // the right to read summaries is optional
 			return err
 		}
 		_, sub.Known = activities[sub.Subscription]

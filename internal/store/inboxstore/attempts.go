@@ -43,9 +43,8 @@ func AttemptsSource(source, topic string) string {
 	return sourceFor(source, topic)
 }
 
-// AdoptAttempts adds the attempts that the first release counted to the first attempt that this
-// release counts. The first release used the plain source; this one uses successor, the result of
-// [AttemptsSource]. AdoptAttempts returns the new count.
+// AdoptAttempts adds the attempts that are stored under the plain source, as in the first format, to the
+// first attempt under successor, the result of [AttemptsSource]. It returns the new count.
 func (s *Store) AdoptAttempts(ctx context.Context, group, source, successor, id string) (n int, err error) {
 	var text string
 	err = s.Row(ctx, s.db, `SELECT attempts, history FROM seambus_attempts WHERE grp = $1 AND source = $2 AND event_id = $3`,

@@ -54,7 +54,7 @@ func causeOf(group, topic, kind, class, reason string) string {
 	return causeID(group, topic, kind, class, masked(reason, "#"))
 }
 
-// formerCauseOf returns the id that earlier releases have stored. They also masked the names of a schema.
+// formerCauseOf returns the id that old rows have. It also masks the names of a schema.
 func formerCauseOf(group, topic, kind, class, reason string) string {
 	return causeID(group, topic, kind, class, varying.ReplaceAllString(reason, "#"))
 }

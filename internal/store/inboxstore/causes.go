@@ -260,7 +260,7 @@ FROM seambus_parked {index seambus_parked_cause} WHERE state = 'dead' AND `, dia
 	}, q.String(), q.Args...)
 }
 
-// FindCauses sets the cause of events that an earlier release has parked, at most limit of them. It
+// FindCauses sets the cause of parked events that have none, at most limit of them. It
 // returns their number.
 func (s *Store) FindCauses(ctx context.Context, limit int) (int64, error) {
 	found, err := dbpool.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (p Parked, err error) {

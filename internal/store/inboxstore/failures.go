@@ -38,7 +38,7 @@ type Failure struct {
 	// Newest is the first failure of the event that was the last to begin failing.
 	Newest time.Time `json:"newest"`
 
-	// The summaries of v0.6.0 lack the following fields.
+	// Summaries of the first format lack the following fields.
 	Class string `json:"class,omitempty"`
 	// Unavailable is true if the handler has said that a system is unavailable.
 	Unavailable bool `json:"unavailable,omitempty"`

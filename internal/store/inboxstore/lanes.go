@@ -80,7 +80,7 @@ const (
 	inReplay = ` FROM seambus_held WHERE grp = $1 AND topic = $2 AND state = 'replay'`
 
 	// On PostgreSQL neither OR nor clock_timestamp() can use the index, so the query would read all
-	// lanes, also those that are due in an hour. Lanes of earlier releases have NULL there.
+	// lanes, also those that are due in an hour. Old rows have NULL there.
 	dueText = `{postgres (SELECT partition_key` + inReplay + ` AND not_before IS NULL LIMIT $3) UNION ALL (}SELECT partition_key` + inReplay + `
   AND {sqlite not_before <= $0}{postgres not_before <= (SELECT clock_timestamp())}{mysql (not_before IS NULL OR not_before <= UTC_TIMESTAMP(6))}
 ORDER BY not_before LIMIT $3{postgres ) LIMIT $3}`
@@ -215,8 +215,8 @@ func (s *Store) EndReplay(ctx context.Context, tx *sql.Tx, l Lease) error {
 	return s.settle(ctx, tx, l.Lane)
 }
 
-// ReplayStuck makes the lanes due that are held without a dead letter or a backfill. Earlier releases
-// could leave such lanes. A lane that gets a letter meanwhile is held again by its replay.
+// ReplayStuck makes the lanes due that are held without a dead letter or a backfill. Old tables
+// can have such lanes. A lane that gets a letter meanwhile is held again by its replay.
 func (s *Store) ReplayStuck(ctx context.Context, group, topic string) error {
 	keys, err := dbpool.Collect(ctx, s.Runner, s.db, dbpool.Column[string], `SELECT h.partition_key FROM seambus_held h
 WHERE h.grp = $1 AND h.topic = $2 AND h.state = 'held'

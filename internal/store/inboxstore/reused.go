@@ -30,7 +30,7 @@ func Checksum(msg *message.Message) int64 {
 }
 
 // ReasonReused is the reason of an event that [Store.KeepReused] has stored, and the detail of its
-// audit entry. [GroupReader.Reuse] finds the entries of earlier releases by this text.
+// audit entry. [GroupReader.Reuse] finds old entries by this text.
 const ReasonReused = "its id was used for an earlier event"
 
 // actionReuse is the audit entry that keeps the key of an applied event when another one takes its id.

@@ -57,7 +57,7 @@ func (s *Store) DeleteStale(ctx context.Context, q dialect.Querier, sequence int
 // claimApplied ends the claim of an event in [StateApplying]. It never lowers the key's version.
 // inserted says whether the claim has inserted the id.
 func (s *Store) claimApplied(ctx context.Context, tx *sql.Tx, e Event, inserted bool) (c Claim, err error) {
-	if !inserted { // an earlier release may have dropped a copy as stale
+	if !inserted { // old tables may have the id of a copy that was dropped as stale
 		dropped, err := s.change(ctx, tx, `UPDATE seambus_inbox SET stale = 0 WHERE `+isEvent+` AND stale = 1`, e.Group, e.Source, e.ID, e.Topic)
 		if err != nil || !dropped {
 			return Duplicate, err

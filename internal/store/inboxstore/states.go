@@ -16,7 +16,7 @@ type State string
 const (
 	StateNew     State = "new"     // the inbox has no record
 	StateHandled State = "handled" // the id is in seambus_inbox: the event was applied, or was stale and is not kept
-	// StateHandledAndDead is a dead letter whose event was also handled. Only earlier releases write it.
+	// StateHandledAndDead is a dead letter whose event was also handled. Only old tables have it.
 	StateHandledAndDead State = "handled and dead"
 	// StateStaleForgotten is a stale event whose id was forgotten. A copy counts as new, and replaces it.
 	StateStaleForgotten State = "stale and forgotten"
@@ -26,8 +26,7 @@ const (
 	StateDead      State = "dead"      // waits for an operator
 	StateDiscarded State = "discarded" // an operator has given it up
 	StateStale     State = "stale"     // came after a later version of its key, and is kept for an operator
-	// StateApplying waits for a replay that ignores its version. It is not StateReady, because v0.2.0
-	// would replay it and drop it.
+	// StateApplying waits for a replay that ignores its version.
 	StateApplying State = "applying"
 )
 
@@ -156,8 +155,8 @@ func (s *Store) Change(ctx context.Context, tx *sql.Tx, p *Parked, c Change, wri
 }
 
 // lockID waits for a transaction that handles e, and makes later ones wait. It inserts the id and
-// deletes it again; the lock stays. The row must not stay, because earlier releases would drop the
-// event as a duplicate after a redrive.
+// deletes it again; the lock stays. The row must not stay, because it would say that the event
+// is handled.
 func (s *Store) lockID(ctx context.Context, tx *sql.Tx, e Event, to State) error {
 	switch {
 	case !s.Shared(): // the lock on the lane locks the whole database

@@ -74,7 +74,7 @@ const storedTopics = `SELECT topic FROM seambus_retentions WHERE grp = $1`
 
 // Replays reports whether a process of a subscription is known to replay parked events. It returns
 // [ErrNoReplay] if the group is known to replay none. A group may replay without having stored
-// anything: it runs release v0.2.0, lacks the right, or does not call Inbox.Run.
+// anything: it lacks the right, or does not call Inbox.Run.
 func (s *Store) Replays(ctx context.Context, sub Subscription) (bool, error) {
 	topics, err := dbpool.Collect(ctx, s.Runner, s.db, dbpool.Column[string], storedTopics, sub.Group)
 	return replays(sub.Topic, topics, err)

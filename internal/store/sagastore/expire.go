@@ -16,8 +16,8 @@ const ShortestExpiry = 30 * 24 * time.Hour
 const hasEarly = `details LIKE '%"early":[%'`
 
 // expire deletes at most limit instances whose early events no step will get. The audit gets an entry
-// for each instance and event. Besides those that never started, this is a finished one whose deadline
-// an earlier release has run during a rollout.
+// for each instance and event. Besides those that never started, old tables can have finished ones with
+// early events.
 func (s *Store) expire(ctx context.Context, limit int) (n int64, _ error) {
 	var expired []Instance
 	for _, status := range []Status{Waiting, Finished} {

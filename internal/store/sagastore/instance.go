@@ -36,8 +36,7 @@ type Details struct {
 	Early     []Early             `json:"early,omitempty"`
 	Skipped   []Skipped           `json:"skipped,omitempty"`
 	Recorded  *Recorded           `json:"recorded,omitempty"`
-	// Expiry is how long a waiting instance stays after its last event. It is zero in a row of an
-	// earlier release, which stays forever.
+	// Expiry is how long a waiting instance stays after its last event. A row without it stays forever.
 	Expiry time.Duration `json:"expiry,omitempty"`
 }
 

@@ -46,7 +46,7 @@ func Check(t *testing.T, file string, lines []string) {
 		}
 	}
 	if t.Failed() {
-		t.Logf("Users depend on these lines of %s/%s. Keep the old form, mark it deprecated, and let it call the new one.", data, file)
+		t.Logf("Users depend on these lines of %s/%s. Restore them. If users gain by the break, remove the lines, and add an upgrade step to CHANGELOG.md.", data, file)
 	}
 }
 

@@ -213,7 +213,7 @@ func TestDeadlineFollowsAnswersWithoutATime(t *testing.T) {
 	}
 }
 
-// v0.5.0 consumes the topic at first, and reports nothing.
+// At first the consumer of the topic reports nothing.
 func TestReasonSaysThatNoProcessReportsProgress(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
