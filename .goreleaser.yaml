@@ -27,8 +27,6 @@ archives:
     files:
       - LICENSE
       - CHANGELOG.md
-      - docs/upgrade.md
-      - docs/untagged.md
       - {src: .release/completions, dst: completions}
       - {src: ".release/{{ .Os }}_{{ .Arch }}/licenses", dst: licenses}
       - {src: ".release/{{ .Os }}_{{ .Arch }}/modules.txt", strip_parent: true}
