@@ -14,7 +14,7 @@ import (
 // App is an opened configuration. Register handlers on its Bus, give its Outbox and DB to your own
 // code, and call [App.Serve]. A program without an HTTP server calls [App.Run] instead, and one
 // with another kind of server calls [App.RunWith]. All of them stop in the same way.
-type App struct { //nolint:recvcheck // Run and RunWith were released as methods of the value
+type App struct { //nolint:recvcheck // the documented Run and RunWith are methods of the value
 	*config.Stack
 
 	front *frontend

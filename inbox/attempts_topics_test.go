@@ -22,7 +22,7 @@ func TestAttemptsOfOneIDOnTwoTopicsAreCountedApart(t *testing.T) {
 }
 
 // The first format counts attempts without the topic. These counts are continued.
-func TestAttemptsOfTheFirstReleaseCount(t *testing.T) {
+func TestAttemptsOfTheFirstFormatCount(t *testing.T) {
 	t.Parallel()
 	in := newBundle(t, 1).in
 	for range 3 {

@@ -108,7 +108,7 @@ func causesOf(t *testing.T, in *inbox.Inbox) map[string]inbox.Cause {
 	}
 }
 
-func TestSweepFindsTheCausesOfAnEarlierReleasesLetters(t *testing.T) {
+func TestSweepFindsTheCausesOfLettersThatHaveNone(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
 		put(t, b.in, letter("e1", nil))
 		put(t, b.in, letter("e2", nil))

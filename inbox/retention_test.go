@@ -220,7 +220,7 @@ SELECT grp, source, concat(event_id, '%d'), topic, partition_key, handled_at FRO
 }
 
 // On PostgreSQL a refused statement would also end the handler's transaction.
-func TestInboxWorksWithTheRightsOfEarlierReleases(t *testing.T) {
+func TestInboxWorksWithoutTheOptionalRights(t *testing.T) {
 	t.Parallel()
 	d := dialecttest.Postgres(t)
 	d.NeedSuperuser(t)
