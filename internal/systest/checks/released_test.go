@@ -208,14 +208,7 @@ func short(o types.Object) string {
 }
 
 func (s *surface) describe(pkgs []*types.Package) {
-	var exported []types.Object
-	for _, p := range pkgs {
-		for _, name := range p.Scope().Names() {
-			if o := p.Scope().Lookup(name); o.Exported() {
-				exported = append(exported, o)
-			}
-		}
-	}
+	exported := exportedObjects(pkgs)
 	for _, o := range exported {
 		if of, ok := namedType(o); ok {
 			if now, named := s.names[of]; !named || !slices.Contains(s.released, now) {
