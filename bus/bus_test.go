@@ -15,6 +15,8 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
+	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
@@ -86,7 +88,7 @@ func TestRegistrationProblemsAreReportedAllAtOnce(t *testing.T) {
 	bus.Subscribe(b, nil, "g")
 	bus.Handle(b, topic, "retry", noop, bus.Ignore[delivered](), bus.WithRetry(middleware.RetryPolicy{Multiplier: 0.5}))
 	err := b.Run(t.Context())
-	if !errors.Is(err, bus.ErrConfig) || !errors.Is(err, event.ErrName) || !errors.Is(err, event.ErrUnknownType) {
+	if !errors.Is(err, bus.ErrConfig) || !errors.Is(err, topicnames.ErrInvalid) || !errors.Is(err, event.ErrUnknownType) {
 		t.Fatalf("Run = %v", err)
 	}
 	for _, want := range []string{
@@ -335,8 +337,8 @@ func TestDeadLettersGoToTheBrokerWithoutAnInbox(t *testing.T) {
 			t.Fatal(err)
 		}
 		md := msg.Metadata
-		if msg.UUID != "e-7" || md[event.MetaDeadReason] != "no such order" || md[event.MetaDeadAttempts] != "1" ||
-			md[event.MetaDeadGroup] != "fulfillment" || md[event.MetaPartitionKey] != "7" || md[event.MetaDeadTopic] != "orders" {
+		if msg.UUID != "e-7" || md[header.DeadReason] != "no such order" || md[header.DeadAttempts] != "1" ||
+			md[header.DeadGroup] != "fulfillment" || md[event.MetaPartitionKey] != "7" || md[event.MetaDeadTopic] != "orders" {
 			t.Errorf("dead letter %s %v", msg.UUID, md)
 		}
 	})

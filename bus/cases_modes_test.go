@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
@@ -114,7 +115,7 @@ func envelope(id, key string, headers int) *message.Message {
 	env := &event.Envelope{
 		ID: id, Source: "/shop", Type: "order.placed", PartitionKey: key, ContentType: "application/json",
 		Time: time.Date(2001, 2, 3, 4, 5, 6, 7, time.UTC), Data: []byte(`{"orderId":1}`),
-		Metadata: map[string]string{event.MetaTraceParent: caseTrace},
+		Metadata: map[string]string{header.TraceParent: caseTrace},
 	}
 	for h := range headers {
 		env.Metadata[fmt.Sprintf("header-%02d", h)] = []string{"plain", "", "zażółć", "two\nlines"}[h%4]
@@ -172,7 +173,7 @@ func TestDeadLetterWithManyHeadersIsSentOnEveryMode(t *testing.T) {
 			if string(letter.Payload) != string(m.Payload) {
 				t.Errorf("%s: the payload has changed", letter.UUID)
 			}
-			if reason := letter.Metadata[event.MetaDeadReason]; reason != "never" && (letter.UUID != "full" || limits.MessageBytes == 0) {
+			if reason := letter.Metadata[header.DeadReason]; reason != "never" && (letter.UUID != "full" || limits.MessageBytes == 0) {
 				t.Errorf("%s: reason %q", letter.UUID, reason)
 			}
 			letter.Ack()
@@ -191,7 +192,7 @@ func TestRetryDeadLetterAndRedriveKeepAttributesOnEveryMode(t *testing.T) {
 		letters := deadLetters(t, tr)
 		var seen []string
 		look := looking(func(msg *message.Message) {
-			seen = append(seen, fmt.Sprint(describe(msg), " delivery ", msg.Metadata[event.MetaGeneration]))
+			seen = append(seen, fmt.Sprint(describe(msg), " delivery ", msg.Metadata[header.Generation]))
 		})
 		b := newBus(t, tr, bus.WithMiddleware(look), bus.WithRetry(middleware.RetryPolicy{InitialDelay: time.Second}))
 		var calls atomic.Int32
@@ -219,7 +220,7 @@ func TestRetryDeadLetterAndRedriveKeepAttributesOnEveryMode(t *testing.T) {
 		letter.Ack()
 		if strict := tr.Capabilities().Name == "memory/sqs"; strict {
 			without := redriven.Copy()
-			delete(without.Metadata, event.MetaGeneration)
+			delete(without.Metadata, header.Generation)
 			if err := tr.Publisher().Publish("orders", without); err != nil {
 				t.Fatal(err)
 			}
@@ -228,7 +229,7 @@ func TestRetryDeadLetterAndRedriveKeepAttributesOnEveryMode(t *testing.T) {
 				t.Error("without its generation the redrive was not taken for a repetition: this test shows nothing")
 			}
 		}
-		generation := redriven.Metadata[event.MetaGeneration]
+		generation := redriven.Metadata[header.Generation]
 		if generation == "" {
 			t.Error("the letter has no separate generation")
 		}
@@ -248,7 +249,7 @@ func TestRetryDeadLetterAndRedriveKeepAttributesOnEveryMode(t *testing.T) {
 // describe returns the attributes of an event that must never change.
 func describe(msg *message.Message) string {
 	md := msg.Metadata
-	return fmt.Sprintf("%s %s of key %s, trace %s, at %s", msg.UUID, md[event.MetaID], transport.Key(msg), md[event.MetaTraceParent], md[event.MetaTime])
+	return fmt.Sprintf("%s %s of key %s, trace %s, at %s", msg.UUID, md[event.MetaID], transport.Key(msg), md[header.TraceParent], md[header.Time])
 }
 
 // looking calls a function with each message before the handler gets it.

@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -139,7 +140,7 @@ func TestAnInterruptedEventThatHangsDoesNotStopTheOthers(t *testing.T) {
 		bus.Handle(b, f.topic, "search-index", func(context.Context, placed) error { handled.Add(1); return nil }, bus.Ignore[delivered]())
 		r := start(t, b)
 		publishOrders(t, r, f.topic, events, 1)
-		await.Virtual(bus.DefaultTimeout + time.Minute)
+		await.Virtual(consume.DefaultTimeout + time.Minute)
 		if n := handled.Load(); n != events-1 {
 			t.Errorf("%d events were handled, want all %d except the one that hangs", n, events)
 		}

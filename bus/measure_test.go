@@ -15,6 +15,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/metricstest"
 	"github.com/seambus/seambus/middleware"
@@ -58,9 +59,9 @@ func TestBusIsMeasured(t *testing.T) {
 		publish(placedEvent(1, 1)) // older
 		publish(placedEvent(3, 2)) // behind a dead letter
 		broken := message.NewMessage("x", []byte("{"))
-		broken.Metadata = message.Metadata{event.MetaType: "order.placed", event.MetaID: "x"}
+		broken.Metadata = message.Metadata{header.Type: "order.placed", event.MetaID: "x"}
 		unknown := message.NewMessage("y", []byte("{}"))
-		unknown.Metadata = message.Metadata{event.MetaType: "order." + strings.Repeat("z", 40), event.MetaID: "y"}
+		unknown.Metadata = message.Metadata{header.Type: "order." + strings.Repeat("z", 40), event.MetaID: "y"}
 		if err := f.tr.Publisher().Publish("orders", broken, unknown); err != nil {
 			t.Fatal(err)
 		}

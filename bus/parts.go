@@ -12,8 +12,8 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Parts is what a subscription works with. It is for packages that build on a bus, such as saga.
-type Parts struct {
+// parts is what a subscription works with. It is for packages that build on a bus, such as saga.
+type parts struct {
 	Transport transport.Transport
 	// Inbox is nil if the subscription has none.
 	Inbox    *inbox.Inbox
@@ -25,12 +25,10 @@ type Parts struct {
 
 // Parts returns the parts of the subscription of group on topic. If there is no such subscription,
 // it returns those that a new one would have.
-//
-// Deprecated: only Seambus itself needs Parts. Keep the parts that you give to [New].
-func (b *Bus) Parts(topic, group string) Parts {
+func (internals) Parts(b *Bus, topic, group string) parts {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	p := Parts{Transport: b.transport, Inbox: b.config.shared.Inbox, Outboxes: slices.Clone(b.config.boxes), Logger: b.config.logger}
+	p := parts{Transport: b.transport, Inbox: b.config.shared.Inbox, Outboxes: slices.Clone(b.config.boxes), Logger: b.config.logger}
 	p.DrainTimeout = b.config.drain
 	subs, _ := b.overridden() // Run reports what is wrong
 	if i := indexOf(subs, topic, group); i >= 0 {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 )
 
@@ -47,7 +48,7 @@ func TestLogOfAnUndecodableEventHasNoPayload(t *testing.T) {
 				bus.Handle(b, event.NewTopic("seats", booked{}), "fulfillment", func(context.Context, booked) error { return nil })
 				r := start(t, b)
 				msg := message.NewMessage("e1", []byte(payload))
-				msg.Metadata = message.Metadata{event.MetaID: "e1", event.MetaType: "seat.booked"}
+				msg.Metadata = message.Metadata{event.MetaID: "e1", header.Type: "seat.booked"}
 				if err := tr.Publisher().Publish("seats", msg); err != nil {
 					t.Fatal(err)
 				}

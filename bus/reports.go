@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -58,7 +59,7 @@ func (b *Bus) startHeartbeats(ctx context.Context, bg *background) {
 			local, _ = b.transportOf(s).(transport.Inspector)
 		}
 		if in := s.Settings.Inbox; in != nil && b.config.heartbeat {
-			bg.wg.Go(func() { in.Heartbeat(ctx, s.Topic.Name(), s.Group, local) })
+			bg.wg.Go(func() { private.Of(in).Heartbeat(ctx, in, s.Topic.Name(), s.Group, local) })
 		}
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/observe/metrics"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/metricstest"
@@ -59,7 +60,7 @@ func (c *numbers) want(t *testing.T, want ...int) {
 func foreign(key string, n int, payload string) *message.Message {
 	msg := message.NewMessage(fmt.Sprint("m", n), []byte(payload))
 	msg.Metadata = message.Metadata{
-		event.MetaPartitionKey: key, event.MetaID: msg.UUID, event.MetaSource: "/shop", event.MetaType: "thing.changed",
+		event.MetaPartitionKey: key, event.MetaID: msg.UUID, header.Source: "/shop", header.Type: "thing.changed",
 	}
 	return msg
 }
@@ -119,7 +120,7 @@ func TestKeysOfTheBrokersMessageAreHeldAndHaveVersions(t *testing.T) {
 					await.Virtual(time.Minute)
 				}
 				newer, older := foreign(test.key, 8, `{"n":8}`), foreign(test.key, 7, `{"n":7}`)
-				newer.Metadata[event.MetaAggregateVersion], older.Metadata[event.MetaAggregateVersion] = "8", "7"
+				newer.Metadata[header.AggregateVersion], older.Metadata[header.AggregateVersion] = "8", "7"
 				publish(newer)
 				publish(older)
 				got.want(t, 8)
@@ -159,7 +160,7 @@ func TestEventsWithoutAReadableTypeAreNotIgnored(t *testing.T) {
 			{"application/cloudevents+json", `{"specversion":"1.0","id":"d","source":"/k","type":"thing.forgotten"}`}, // ignored
 		} {
 			msg := message.NewMessage(fmt.Sprint("m", i), []byte(m.payload))
-			msg.Metadata = message.Metadata{event.MetaContentType: m.contentType}
+			msg.Metadata = message.Metadata{header.ContentType: m.contentType}
 			if err := tr.Publisher().Publish("things", msg); err != nil {
 				t.Fatal(err)
 			}
@@ -201,7 +202,7 @@ func TestNothingIsAcknowledgedWithoutAReason(t *testing.T) {
 			t.Helper()
 			msg := message.NewMessage(id, []byte(`{"orderId":1}`))
 			msg.Metadata = message.Metadata{
-				event.MetaID: id, event.MetaType: eventType, event.MetaPartitionKey: "1", event.MetaAggregateVersion: version,
+				event.MetaID: id, header.Type: eventType, event.MetaPartitionKey: "1", header.AggregateVersion: version,
 			}
 			if len(more) > 0 {
 				msg.Metadata["tenant"] = more[0]

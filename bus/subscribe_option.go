@@ -108,15 +108,12 @@ func WithRetry(p middleware.RetryPolicy) SharedOption {
 	}}
 }
 
-// DefaultOutageWait is how long an outage costs no attempts; see [WithOutageWait].
-const DefaultOutageWait = outage.DefaultLimit
-
 // WithOutageWait lets a subscription wait for up to d while a system that its handlers need is down.
 // When events of five keys have failed and none has succeeded, the subscription stops, and tries single
 // events at growing intervals. After a success it speeds up gradually. The events stay on the broker
 // and use up no attempts. After d their attempts count again.
 //
-// The default is [DefaultOutageWait], or zero if [WithRetry] sets a policy. With zero, only errors of
+// The default is four hours, or zero if [WithRetry] sets a policy. With zero, only errors of
 // [Unavailable] stop the subscription. Each process notices an outage by itself.
 //
 // A transport reads only a limited number of events ahead in a partition, and failing keys can
@@ -133,13 +130,13 @@ func outageLimit(s *shared) time.Duration {
 	case s.OutageWait >= 0:
 		return s.OutageWait
 	case sameValue(s.Retry, middleware.RetryPolicy{}):
-		return DefaultOutageWait
+		return outage.DefaultLimit
 	default:
 		return 0
 	}
 }
 
-// WithTimeout bounds one handler call. The default is [DefaultTimeout]; zero means no limit. At the
+// WithTimeout bounds one handler call. The default is 30 seconds; zero means no limit. At the
 // timeout the handler's context ends. The handler's result still counts. A handler that ignores its
 // context is not stopped, and its events wait until it returns; the log and [Bus.Health] report it.
 // A database server rolls the inbox's transaction back if it is idle for 10 seconds longer than the

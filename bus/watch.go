@@ -117,7 +117,7 @@ func (s *subscription) becomeCopier(b *Bus) {
 	s.watched, s.Batches, s.beginning = new(atomic.Bool), true, BeginWithNew
 	s.Settings = shared{
 		Inbox: s.Settings.Inbox, Keys: s.Settings.Keys, AnyOrder: s.Settings.AnyOrder, Unversioned: true,
-		Timeout: copyTimeout, Concurrency: 1, BatchSize: DefaultBatchSize,
+		Timeout: copyTimeout, Concurrency: 1, BatchSize: defaultBatchSize,
 	}
 	if s.Settings.Inbox == nil {
 		s.beginning = BeginWithOldest // so that there is one error
@@ -162,7 +162,7 @@ func (b *Bus) openFeeds(ctx context.Context, members []*member) (feeds *watch.Fe
 		}
 		feed, err := feeds.Add(ctx, watch.Topic{
 			Topic: m.Topic, Group: m.Group, Decoder: m.Decoder, Keys: m.Keys(), Watchers: m.watchers, Missed: m.missed,
-			IgnoreUnknown: m.IgnoreUnknown, Resumed: m.watched.Swap(true), Monitor: m.Monitor(), Limit: DefaultTimeout + dispatch.CloseGrace,
+			IgnoreUnknown: m.IgnoreUnknown, Resumed: m.watched.Swap(true), Monitor: m.Monitor(), Limit: consume.DefaultTimeout + dispatch.CloseGrace,
 			Tracer: consume.NewTracer(b.config.tracer, b.transportOf(m.subscription).Capabilities().Name, b.config.baggage),
 		})
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/topicnames"
 )
 
 // Encryption configures the encrypted payloads of one topic; see [event.Topic.WithEncryption].
@@ -22,7 +23,7 @@ func encrypted[O any](c *Config, with func(topic string, keys event.Keys) O) (op
 		if kit := c.in().kit; kit != nil {
 			keys = kit.Keys
 		}
-		if event.CheckName("topic", topic) == nil { // checkEncryption reports the others
+		if topicnames.Check("topic", topic) == nil { // checkEncryption reports the others
 			opts = append(opts, with(topic, keys))
 		}
 	}
@@ -31,7 +32,7 @@ func encrypted[O any](c *Config, with func(topic string, keys event.Keys) O) (op
 
 func (c *Config) checkEncryption(d *decoder) {
 	for topic, e := range c.Encryption {
-		if event.CheckName("topic", topic) != nil {
+		if topicnames.Check("topic", topic) != nil {
 			c.wrong(d, "does not name a topic", "write up to 30 lower-case letters, digits and -"+otherNames, "encryption", topic)
 		}
 		path := []string{"encryption", topic, "keys"}

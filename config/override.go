@@ -11,8 +11,8 @@ import (
 	"github.com/seambus/seambus/internal/safetext/password"
 )
 
-// Prefix is the prefix of environment variables that override a configuration.
-const Prefix = "SEAMBUS_"
+// envPrefix is the prefix of environment variables that override a configuration.
+const envPrefix = "SEAMBUS_"
 
 // Set collects --set key=value flags. It implements flag.Value and pflag.Value. A key has dots
 // between its parts, for example outboxes.default.retention=24h. Secrets are refused, because other
@@ -45,13 +45,13 @@ func (d *decoder) apply(root *node, flags Set) {
 	var all []override
 	texts := append([]string{string(d.text)}, flags...)
 	for name, value := range d.env {
-		if strings.HasPrefix(name, Prefix) {
+		if strings.HasPrefix(name, envPrefix) {
 			texts = append(texts, value)
 		}
 	}
 	references, keys := strings.Join(texts, "\n"), d.keys(reflect.TypeFor[Config](), root, false, true)
 	for name, value := range d.env {
-		rest, ok := strings.CutPrefix(name, Prefix)
+		rest, ok := strings.CutPrefix(name, envPrefix)
 		if !ok || rest == "" || rest == "VERSION" || value == "" { // the environment cannot set the version of the file
 			continue
 		}
@@ -94,7 +94,7 @@ func (d *decoder) unfoldAbove(root *node, path []string) {
 	}
 }
 
-// variable returns the name of the environment variable for a key, without [Prefix].
+// variable returns the name of the environment variable for a key, without [envPrefix].
 func variable(key ...string) string {
 	return strings.Map(func(r rune) rune {
 		switch {

@@ -102,14 +102,12 @@ func (r *resolver) scrub(text string) string {
 // DatabaseReferences returns the references from which a database takes its server or its name, such
 // as ${env:DATABASE_URL}. A variable that overrides the URL has the same form. References to the
 // user, the password and parameters are left out. The result contains no values.
-//
-// Deprecated: only Seambus itself needs DatabaseReferences, for the command.
-func (c *Config) DatabaseReferences(name string) (references []string) {
+func (internals) DatabaseReferences(c *Config, name string) (references []string) {
 	n := c.in().root.lookup([]string{"databases", name, "url"})
 	if n == nil {
 		return nil
 	}
-	if n.at.trusted && strings.HasPrefix(n.at.where, Prefix) {
+	if n.at.trusted && strings.HasPrefix(n.at.where, envPrefix) {
 		references = append(references, "${env:"+n.at.where+"}")
 	}
 	address, _, _ := strings.Cut(n.text, "?")

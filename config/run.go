@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/flow/shutdown"
 )
@@ -31,7 +30,7 @@ func (s *Stack) RunWith(ctx context.Context, serve func(ctx context.Context) err
 type ownerPort = shutdown.Port[*shutdown.Owner]
 
 func (s *Stack) newOwner() *shutdown.Owner {
-	drain := bus.DefaultDrainTimeout
+	drain := shutdown.DefaultDrain
 	if s.config.DrainTimeout != nil {
 		drain = *s.config.DrainTimeout
 	}

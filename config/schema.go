@@ -42,10 +42,10 @@ const (
 
 // Schema returns the JSON Schema of a configuration with these transports. Editors use it to
 // complete and check the file. Its text is the same at each call.
-func Schema(drivers ...transport.Driver) ([]byte, error) {
+func (internals) Schema(drivers ...transport.Driver) ([]byte, error) {
 	s := object(reflect.ValueOf(Config{}), drivers)
 	s.Schema, s.Title = "https://json-schema.org/draft/2020-12/schema", "Seambus configuration"
-	s.Properties["version"] = &schema{Const: Version, Description: s.Properties["version"].Description}
+	s.Properties["version"] = &schema{Const: fileVersion, Description: s.Properties["version"].Description}
 	s.Properties["transports"].Others = &schema{Ref: "#/properties/transport"}
 	text, err := json.MarshalIndent(s, "", "  ")
 	return append(text, '\n'), err

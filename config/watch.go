@@ -3,7 +3,7 @@ package config
 import (
 	"slices"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/internal/store/watchstore"
 )
 
@@ -23,7 +23,7 @@ func (c *Config) addWatched(d *decoder) {
 		c.Subscriptions = make(map[string]Subscription)
 	}
 	for _, topic := range c.Watch {
-		if event.CheckName("topic", topic) != nil {
+		if topicnames.Check("topic", topic) != nil {
 			c.wrong(d, shown(topic)+" does not name a topic", "write up to 30 lower-case letters, digits and -"+otherNames, "watch")
 			continue
 		}

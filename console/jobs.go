@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
 // maxJobs is how many jobs the console remembers.
@@ -126,7 +127,7 @@ func (j *job) count(out inbox.Outcome, err error) error {
 
 func (p *progress) add(out inbox.Outcome) {
 	p.Done, p.Duplicates, p.Stale = p.Done+out.Done, p.Duplicates+out.Duplicates, p.Stale+out.Stale
-	if len(p.Refused) < inbox.MaxRefused {
+	if len(p.Refused) < inboxstore.MaxRefused {
 		p.Refused = append(p.Refused, out.Refused...) // one at most
 	} else {
 		p.RefusedMore += len(out.Refused)

@@ -11,7 +11,6 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/ops/label"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/store/inboxstore"
@@ -104,10 +103,10 @@ func count(n int64) string {
 	return number(int(n))
 }
 
-// bounded writes a count that ends at [inbox.MaxCause], as all counts of the console do.
+// bounded writes a count that ends at [inboxstore.MaxCause], as all counts of the console do.
 func bounded(n int) string {
-	if n >= inbox.MaxCause {
-		return number(inbox.MaxCause) + "+"
+	if n >= inboxstore.MaxCause {
+		return number(inboxstore.MaxCause) + "+"
 	}
 	return number(n)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -76,7 +77,7 @@ func (c testCase) Names() []string { return slices.Sorted(maps.Keys(c.Metadata))
 
 // Name returns a name for the test, made of the ASCII letters and digits of the event's type.
 func (c testCase) Name() string {
-	words := strings.FieldsFunc(c.Metadata[event.MetaType], func(r rune) bool {
+	words := strings.FieldsFunc(c.Metadata[header.Type], func(r rune) bool {
 		return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r)
 	})
 	for i, word := range words {
@@ -97,8 +98,8 @@ func literal(text string) string {
 func messageOf(r *outbox.Row) *message.Message {
 	env := event.Envelope{
 		ID: r.ID, Source: r.Source, Type: r.Type, Time: r.Recorded, ContentType: r.ContentType, SchemaVersion: r.SchemaVersion,
-		PartitionKey: r.Key, Version: r.Version, HasVersion: r.HasVersion, Subject: cmp.Or(r.Metadata[event.MetaSubject], r.Key),
-		CorrelationID: cmp.Or(r.Metadata[event.MetaCorrelationID], r.ID), CausationID: r.Metadata[event.MetaCausationID],
+		PartitionKey: r.Key, Version: r.Version, HasVersion: r.HasVersion, Subject: cmp.Or(r.Metadata[header.Subject], r.Key),
+		CorrelationID: cmp.Or(r.Metadata[header.CorrelationID], r.ID), CausationID: r.Metadata[header.CausationID],
 		Metadata: r.Metadata, Data: r.Payload,
 	}
 	return env.Message()

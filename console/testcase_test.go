@@ -16,6 +16,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
@@ -102,7 +103,7 @@ func TestTextOfEventsStaysTextInACopiedTest(t *testing.T) {
 		letter := &event.DeadLetter{
 			Message: message.NewMessage("id", []byte(evil)), Topic: "orders", Group: evil, ID: "id", Source: evil, Class: event.ClassPermanent, Reason: "r",
 		}
-		letter.Message.Metadata = message.Metadata{event.MetaType: evil, strings.ToValidUTF8(evil, ""): strings.ToValidUTF8(evil, "")}
+		letter.Message.Metadata = message.Metadata{header.Type: evil, strings.ToValidUTF8(evil, ""): strings.ToValidUTF8(evil, "")}
 		if err := s.Inbox.Put(t.Context(), letter); err != nil {
 			t.Fatal(err)
 		}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/ops/trail"
 )
 
@@ -25,7 +25,7 @@ func WithTraceURL(pattern string) Option {
 func (k kept) TraceID() string {
 	for _, h := range k.Headers {
 		// The header has a version, the trace's id, the span's id, and flags.
-		if fields := strings.Split(h.Value, "-"); h.Name == event.MetaTraceParent && len(fields) >= 4 {
+		if fields := strings.Split(h.Value, "-"); h.Name == header.TraceParent && len(fields) >= 4 {
 			return fields[1]
 		}
 	}

@@ -10,13 +10,14 @@ import (
 
 	"github.com/seambus/seambus/console"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 )
 
 func TestTraceIDIsALinkOnlyWithAPattern(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, console.WithTraceURL("https://traces.example/t/{trace_id}?q={trace_id}"))
 	msg := message.NewMessage("e1", nil)
-	msg.Metadata.Set(event.MetaTraceParent, "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
+	msg.Metadata.Set(header.TraceParent, "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
 	must(t, s.Inbox.Put(t.Context(), &event.DeadLetter{
 		Message: msg, Topic: "orders", Group: "billing", ID: "e1", Source: "shop", Class: event.ClassPermanent, Reason: "no", Attempts: 1, Time: time.Now(),
 		History: []event.Failure{{Attempt: 1, Time: time.Now(), Class: event.ClassPermanent, Reason: "no", TraceID: `a/b &"#`}},

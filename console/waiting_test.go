@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -18,7 +19,7 @@ func TestUsersWithTheRightMoveAWaitingEvent(t *testing.T) {
 	s := newSite(t)
 	s.has(s.get(http.StatusOK, "waiting"), "No event waits")
 	msg := message.NewMessage("a", nil)
-	msg.Metadata = message.Metadata{event.MetaID: "a", event.MetaType: "order.shipped", event.MetaSource: "shop"}
+	msg.Metadata = message.Metadata{event.MetaID: "a", header.Type: "order.shipped", header.Source: "shop"}
 	msg.SetContext(transport.WithDelivery(t.Context(), &transport.Delivery{Topic: "orders", Group: "shipping"}))
 	consume.Of(msg).Waiting = &consume.Waiting{Attempts: 3, Last: event.Failure{Class: event.ClassTransient, Reason: "<b>closed"}}
 	if _, err := s.Inbox.Delay(msg, 150*time.Minute); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/scan"
@@ -100,7 +101,7 @@ func (l *logTables) add(s *search, e *Item, at position, uuid, diedOn string, er
 		e.Type = ""
 	}
 	it := s.item(e)
-	kept := map[string]string{event.MetaID: e.ID, event.MetaSource: e.Source, event.MetaPartitionKey: e.Key, event.MetaType: erasedType}
+	kept := map[string]string{event.MetaID: e.ID, header.Source: e.Source, event.MetaPartitionKey: e.Key, header.Type: erasedType}
 	if diedOn != "" {
 		kept[event.MetaDeadTopic] = diedOn
 		it.letter = true

@@ -16,10 +16,10 @@ func (e *Envelope) check() error {
 		name, value        string
 		minBytes, maxBytes int
 	}{
-		{"id", e.ID, 1, MaxIDBytes},
-		{"type", e.Type, 0, MaxTypeBytes},
-		{"partition key", e.PartitionKey, 0, MaxKeyBytes},
-		{"schema version", e.SchemaVersion, 0, MaxIDBytes},
+		{"id", e.ID, 1, metadata.MaxIDBytes},
+		{"type", e.Type, 0, metadata.MaxTypeBytes},
+		{"partition key", e.PartitionKey, 0, metadata.MaxKeyBytes},
+		{"schema version", e.SchemaVersion, 0, metadata.MaxIDBytes},
 		{"source", e.Source, 0, noLimit},
 		{"subject", e.Subject, 0, noLimit},
 		{"correlation id", e.CorrelationID, 0, noLimit},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
 )
 
@@ -58,7 +59,7 @@ func (t *Topic) WithCQRS(marshaler interface {
 			panic(fmt.Errorf("event: topic %q: %s and %s have the same cqrs name %q: set the marshaler's GenerateName", t.name, t.types[other], rt, name))
 		case marshaler.NameFromMessage(probe) != name:
 			panic(fmt.Errorf("event: topic %q: %T does not read the header %q: let it read %s, and use a decoder for its messages",
-				t.name, marshaler, metadata.CQRSName, MetaType))
+				t.name, marshaler, metadata.CQRSName, header.Type))
 		}
 		u.cqrs.byWire[wire], u.cqrs.wires[name] = name, wire
 	}
@@ -79,9 +80,7 @@ func protoMessageOr(rt reflect.Type) reflect.Type {
 }
 
 // Decoder returns next, extended by the names of [Topic.WithCQRS]. A nil Decoder stands for [FromMessage].
-//
-// Deprecated: only Seambus itself needs Decoder. A bus applies it to each message.
-func (t *Topic) Decoder(next Decoder) Decoder {
+func (internals) Decoder(t *Topic, next Decoder) Decoder {
 	if t == nil || t.cqrs.wires == nil {
 		return next
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/jsonfields"
 	"github.com/seambus/seambus/internal/events/metadata"
 )
@@ -31,7 +32,7 @@ type Envelope struct {
 	Time          time.Time
 	ContentType   string
 	SchemaVersion string
-	// PartitionKey is printable text of at most [MaxKeyBytes], so every database can store it. If
+	// PartitionKey is printable text of at most 255 bytes, so every database can store it. If
 	// another producer's key is longer or not text, this is the beginning of that key and a digest
 	// of it.
 	PartitionKey  string
@@ -70,23 +71,23 @@ func (e *Envelope) writeTo(md message.Metadata) {
 		}
 		md[key] = value
 	}
-	set(MetaSource, e.Source)
-	set(MetaType, e.Type)
-	set(MetaSubject, e.Subject)
-	set(MetaContentType, e.ContentType)
-	set(MetaSchemaVersion, e.SchemaVersion)
+	set(header.Source, e.Source)
+	set(header.Type, e.Type)
+	set(header.Subject, e.Subject)
+	set(header.ContentType, e.ContentType)
+	set(header.SchemaVersion, e.SchemaVersion)
 	if metadata.KeyText(md[MetaPartitionKey]) != e.PartitionKey { // keep the original bytes of a key that PartitionKey stands for
 		set(MetaPartitionKey, e.PartitionKey)
 	}
-	set(MetaCorrelationID, e.CorrelationID)
-	set(MetaCausationID, e.CausationID)
-	set(MetaTime, formatTime(e.Time))
+	set(header.CorrelationID, e.CorrelationID)
+	set(header.CausationID, e.CausationID)
+	set(header.Time, formatTime(e.Time))
 	sequence := ""
 	if e.HasVersion {
-		sequence = FormatSequence(e.Version)
+		sequence = formatSequence(e.Version)
 	}
-	set(MetaAggregateVersion, sequence)
-	set(MetaSequence, sequence) // for consumers that read only this attribute
+	set(header.AggregateVersion, sequence)
+	set(header.Sequence, sequence) // for consumers that read only this attribute
 }
 
 // FromMessage reads the envelope of msg. The result shares payload and metadata with msg, unless
@@ -119,9 +120,9 @@ func (e *Envelope) read(msg *message.Message) error {
 		return Contract(fmt.Errorf("event: %s is %q, want %q", MetaSpecVersion, v, specVersion))
 	}
 	*e = Envelope{
-		ID: cmp.Or(md[MetaID], msg.UUID), Source: md[MetaSource], Type: md[MetaType], Subject: md[MetaSubject],
-		ContentType: md[MetaContentType], SchemaVersion: md[MetaSchemaVersion], PartitionKey: metadata.KeyText(md[MetaPartitionKey]),
-		CorrelationID: md[MetaCorrelationID], CausationID: md[MetaCausationID],
+		ID: cmp.Or(md[MetaID], msg.UUID), Source: md[header.Source], Type: md[header.Type], Subject: md[header.Subject],
+		ContentType: md[header.ContentType], SchemaVersion: md[header.SchemaVersion], PartitionKey: metadata.KeyText(md[MetaPartitionKey]),
+		CorrelationID: md[header.CorrelationID], CausationID: md[header.CausationID],
 		Metadata: md, Data: data,
 	}
 	if err := e.check(); err != nil {
@@ -136,19 +137,19 @@ func (e *Envelope) read(msg *message.Message) error {
 // parse reads the time and the version. It treats an empty attribute as absent, because Kafka
 // headers may be null.
 func (e *Envelope) parse(md message.Metadata) error {
-	if v := md[MetaTime]; v != "" {
+	if v := md[header.Time]; v != "" {
 		t, err := time.Parse(time.RFC3339Nano, strings.ToUpper(v)) // RFC 3339 allows t and z
 		t = t.UTC()                                                // in UTC the year may become 10000
 		if err != nil || t.Year() < 0 || t.Year() > 9999 {
-			return fmt.Errorf("%s is %.40q, want RFC 3339: %w", MetaTime, v, ErrInvalid)
+			return fmt.Errorf("%s is %.40q, want RFC 3339: %w", header.Time, v, ErrInvalid)
 		}
 		e.Time = t
 	}
-	if v := md[MetaAggregateVersion]; v != "" {
-		return e.parseVersion(MetaAggregateVersion, v)
+	if v := md[header.AggregateVersion]; v != "" {
+		return e.parseVersion(header.AggregateVersion, v)
 	}
-	if v := md[MetaSequence]; isFormatted(v) {
-		return e.parseVersion(MetaSequence, v)
+	if v := md[header.Sequence]; isFormatted(v) {
+		return e.parseVersion(header.Sequence, v)
 	}
 	return nil
 }
@@ -165,12 +166,12 @@ func (e *Envelope) parseVersion(name, value string) error {
 // sequenceDigits is the number of digits of the largest version.
 const sequenceDigits = 20
 
-// FormatSequence returns version as it is written on the wire: padded with zeros to 20 digits, so
+// formatSequence returns version as it is written on the wire: padded with zeros to 20 digits, so
 // that sorting the texts sorts the numbers.
-func FormatSequence(version uint64) string { return fmt.Sprintf("%0*d", sequenceDigits, version) }
+func formatSequence(version uint64) string { return fmt.Sprintf("%0*d", sequenceDigits, version) }
 
-// isFormatted reports whether [FormatSequence] wrote s. The first release wrote the aggregate
-// version only to [MetaSequence], in this form. Other producers write shorter sequences there,
+// isFormatted reports whether [formatSequence] wrote s. Stored messages may have the aggregate
+// version only in [header.Sequence], in this form. Other producers write shorter sequences there,
 // because CloudEvents sequences are 32-bit integers.
 func isFormatted(s string) bool {
 	if len(s) != sequenceDigits {
@@ -191,8 +192,8 @@ func WithSequence(msg *message.Message) (*Envelope, error) {
 	if err != nil || e.HasVersion {
 		return e, err
 	}
-	if v := e.Metadata[MetaSequence]; v != "" {
-		if err := e.parseVersion(MetaSequence, v); err != nil {
+	if v := e.Metadata[header.Sequence]; v != "" {
+		if err := e.parseVersion(header.Sequence, v); err != nil {
 			return nil, Contract(fmt.Errorf("event: read envelope: %w", err))
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
 )
 
@@ -26,7 +27,7 @@ func TestWireFormatIsStable(t *testing.T) {
 		ID: "0190a0a0-0000-7000-8000-000000000001", Source: "/monolith", Type: "order.placed", Subject: "41",
 		Time: time.Date(2026, 11, 30, 12, 0, 0, 123456000, time.UTC), ContentType: "application/json", SchemaVersion: "2",
 		PartitionKey: "41", CorrelationID: "c-1", CausationID: "c-0", Version: 7, HasVersion: true,
-		Metadata: map[string]string{event.MetaTraceParent: "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"},
+		Metadata: map[string]string{header.TraceParent: "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"},
 		Data:     []byte(`{"orderId":41}`),
 	}
 	msg := env.Message()
@@ -61,7 +62,7 @@ func TestPlainWatermillMessagesHaveAnEnvelope(t *testing.T) {
 func TestMalformedAttributesAreContractBreaks(t *testing.T) {
 	t.Parallel()
 	for key, value := range map[string]string{
-		event.MetaSpecVersion: "0.3", event.MetaTime: "yesterday", event.MetaAggregateVersion: "-1", event.MetaID: strings.Repeat("x", 256),
+		event.MetaSpecVersion: "0.3", header.Time: "yesterday", header.AggregateVersion: "-1", event.MetaID: strings.Repeat("x", 256),
 	} {
 		msg := message.NewMessage("u-1", nil)
 		msg.Metadata[key] = value
@@ -125,8 +126,8 @@ func FuzzEnvelope(f *testing.F) {
 func TestUnprintableAttributesAreContractBreaks(t *testing.T) {
 	t.Parallel()
 	for _, key := range []string{
-		event.MetaID, event.MetaType, event.MetaSource, event.MetaSubject,
-		event.MetaSchemaVersion, event.MetaCorrelationID, event.MetaCausationID,
+		event.MetaID, header.Type, header.Source, header.Subject,
+		header.SchemaVersion, header.CorrelationID, header.CausationID,
 	} {
 		for _, value := range []string{"a\x00", "a\xff", "a\nb", "a\x7f"} {
 			msg := message.NewMessage("u-1", nil)
@@ -157,7 +158,7 @@ func TestFieldsOfAnEnvelopeOverrideItsMetadata(t *testing.T) {
 	if !maps.Equal(bare.Metadata, want) {
 		t.Errorf("metadata is %v, want %v", bare.Metadata, want)
 	}
-	if read.Metadata[event.MetaSource] != "/a" {
+	if read.Metadata[header.Source] != "/a" {
 		t.Error("Message changed the metadata it was given")
 	}
 }
@@ -175,7 +176,7 @@ func TestPayloadsSurviveUnchanged(t *testing.T) {
 func TestYear10000InUTCIsAContractBreak(t *testing.T) {
 	t.Parallel()
 	msg := message.NewMessage("u-1", nil)
-	msg.Metadata[event.MetaTime] = "9999-12-31T23:59:59-01:00"
+	msg.Metadata[header.Time] = "9999-12-31T23:59:59-01:00"
 	if _, err := event.FromMessage(msg); !errors.Is(err, event.ErrContract) {
 		t.Errorf("the year 10000 gave %v", err)
 	}
@@ -188,19 +189,19 @@ func TestAnnotatedRemovesValuesOfAnEarlierDeadLetter(t *testing.T) {
 		Class: event.ClassPermanent, Reason: "gone", Attempts: 3, FirstAttempt: time.Unix(1, 0), Time: time.Unix(2, 0),
 	}
 	once := first.Annotated()
-	if once.Metadata[event.MetaDeadHandler] != "h" || once.Metadata[event.MetaPartitionKey] != "41" {
+	if once.Metadata[header.DeadHandler] != "h" || once.Metadata[event.MetaPartitionKey] != "41" {
 		t.Errorf("metadata is %v", once.Metadata)
 	}
 	if len(first.Message.Metadata) != 0 {
 		t.Errorf("the original was changed: %v", first.Message.Metadata)
 	}
 	second := (&event.DeadLetter{Message: once, Topic: "orders", Group: "b", Attempts: 1, Time: time.Unix(3, 0)}).Annotated()
-	for _, key := range []string{event.MetaDeadHandler, event.MetaDeadFirst, event.MetaDeadReason, event.MetaDeadClass} {
+	for _, key := range []string{header.DeadHandler, header.DeadFirst, header.DeadReason, header.DeadClass} {
 		if v, ok := second.Metadata[key]; ok {
 			t.Errorf("%s is still %q", key, v)
 		}
 	}
-	if second.Metadata[event.MetaDeadGroup] != "b" || second.Metadata[event.MetaPartitionKey] != "41" {
+	if second.Metadata[header.DeadGroup] != "b" || second.Metadata[event.MetaPartitionKey] != "41" {
 		t.Errorf("metadata is %v", second.Metadata)
 	}
 }
@@ -208,9 +209,9 @@ func TestAnnotatedRemovesValuesOfAnEarlierDeadLetter(t *testing.T) {
 // Each message is read or is a contract break. An envelope that was read is equal after it is sent
 // on.
 func FuzzFromMessage(f *testing.F) {
-	f.Add("u-1", event.MetaTime, "2026-11-30T12:00:00Z", event.MetaSequence, "7", []byte("data"))
+	f.Add("u-1", header.Time, "2026-11-30T12:00:00Z", header.Sequence, "7", []byte("data"))
 	f.Add("", event.MetaID, "\xff", event.MetaSpecVersion, "0.3", []byte(nil))
-	f.Add("u-1", event.MetaTime, "9999-12-31T23:59:59-01:00", event.MetaSequence, "00000000000000000000000000007", []byte{0})
+	f.Add("u-1", header.Time, "9999-12-31T23:59:59-01:00", header.Sequence, "00000000000000000000000000007", []byte{0})
 	f.Fuzz(func(t *testing.T, uuid, k1, v1, k2, v2 string, data []byte) {
 		msg := message.NewMessage(uuid, data)
 		msg.Metadata[k1], msg.Metadata[k2] = v1, v2

@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/internal/events/header"
 )
 
 // Prefixes that show how another producer's message carries its event.
@@ -47,7 +49,7 @@ func binaryMode(msg *message.Message) (message.Metadata, []byte, error) {
 // mayWrapEvent reports whether the payload may hold the event's attributes: the metadata names no
 // event type, and the payload contains text. This cheap check avoids parsing every payload.
 func mayWrapEvent(md message.Metadata, data []byte, text string) bool {
-	return md[MetaType] == "" && md[MetaSpecVersion] == "" && bytes.Contains(data, []byte(text))
+	return md[header.Type] == "" && md[MetaSpecVersion] == "" && bytes.Contains(data, []byte(text))
 }
 
 // notification is the JSON in which SNS wraps a message if the subscription has no raw message
@@ -103,7 +105,7 @@ func (n *notification) unwrap(outer message.Metadata) (message.Metadata, []byte,
 // If there is no content type or it is plain JSON, and the metadata has no event type, isStructured
 // looks at the data. This happens on SQS and SNS.
 func isStructured(md message.Metadata, data []byte) (bool, error) {
-	contentType := strings.ToLower(md[MetaContentType])
+	contentType := strings.ToLower(md[header.ContentType])
 	if !strings.HasPrefix(contentType, structuredMedia) {
 		if contentType != "" && !isJSON(contentType) || !mayWrapEvent(md, data, `"specversion"`) {
 			return false, nil
@@ -117,9 +119,9 @@ func isStructured(md message.Metadata, data []byte) (bool, error) {
 	}
 	switch media, _, err := mime.ParseMediaType(contentType); {
 	case err != nil:
-		return false, fmt.Errorf("%s is %.80q: %w", MetaContentType, contentType, err)
+		return false, fmt.Errorf("%s is %.80q: %w", header.ContentType, contentType, err)
 	case media != structuredMedia+"+json" && media != structuredMedia:
-		return false, fmt.Errorf("%s is %.80q, want %s+json", MetaContentType, media, structuredMedia)
+		return false, fmt.Errorf("%s is %.80q, want %s+json", header.ContentType, media, structuredMedia)
 	}
 	return true, nil
 }
@@ -132,7 +134,7 @@ func unwrapStructured(outer message.Metadata, text []byte) (message.Metadata, []
 		return nil, nil, err
 	}
 	md := maps.Clone(outer)
-	delete(md, MetaContentType)
+	delete(md, header.ContentType)
 	if md == nil {
 		md = make(message.Metadata)
 	}
@@ -145,12 +147,12 @@ func unwrapStructured(outer message.Metadata, text []byte) (message.Metadata, []
 			return nil, nil, fmt.Errorf("attribute %.80q: %w", name, err)
 		}
 		if name == "datacontenttype" {
-			md[MetaContentType] = s
+			md[header.ContentType] = s
 		} else {
 			md[attributePrefix+name] = s
 		}
 	}
-	data, err := dataOf(fields, md[MetaContentType])
+	data, err := dataOf(fields, md[header.ContentType])
 	return md, data, err
 }
 

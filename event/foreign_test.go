@@ -11,6 +11,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
+	"github.com/seambus/seambus/internal/events/metadata"
 )
 
 const structured = "application/cloudevents+json; charset=UTF-8"
@@ -35,7 +37,7 @@ func TestStructuredCloudEventsAreRead(t *testing.T) {
 		"no content type":   {"", head + `"data":1}`, `1`, ""},
 		"no data":           {structured, head + `"data":null}`, "null", ""},
 	} {
-		env, err := read(message.Metadata{event.MetaContentType: test.contentType, "other": "kept"}, test.payload)
+		env, err := read(message.Metadata{header.ContentType: test.contentType, "other": "kept"}, test.payload)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -49,7 +51,7 @@ func TestStructuredCloudEventsAreRead(t *testing.T) {
 
 func TestExtensionsOfStructuredCloudEventsAreAttributes(t *testing.T) {
 	t.Parallel()
-	env, err := read(message.Metadata{event.MetaContentType: structured, event.MetaPartitionKey: "the broker's"},
+	env, err := read(message.Metadata{header.ContentType: structured, event.MetaPartitionKey: "the broker's"},
 		`{"specversion":"1.0","id":"a","source":"/k","type":"t","time":"2026-12-21t10:15:00z","partitionkey":"42","aggregateversion":"7",
 		"retries":3,"urgent":true,"subject":null,"correlationid":"c"}`)
 	if err != nil {
@@ -74,7 +76,7 @@ func TestUnreadableStructuredCloudEventsAreContractBreaks(t *testing.T) {
 		"data twice":           {structured, `{"data":1,"data_base64":"AA=="}`, "data and data_base64"},
 		"not base64":           {structured, `{"data_base64":"?"}`, "not base64"},
 	} {
-		_, err := read(message.Metadata{event.MetaContentType: test.contentType}, test.payload)
+		_, err := read(message.Metadata{header.ContentType: test.contentType}, test.payload)
 		if !errors.Is(err, event.ErrContract) || !strings.Contains(err.Error(), test.says) {
 			t.Errorf("%s: got %v, want a contract break that says %q", name, err, test.says)
 		}
@@ -124,7 +126,7 @@ func TestNotificationsOfSNSAreUnwrapped(t *testing.T) {
 func TestPayloadsThatLookLikeEnvelopesAreNotUnwrapped(t *testing.T) {
 	t.Parallel()
 	for _, payload := range []string{notification(t, "x", nil), `{"specversion":"1.0","id":"b","type":"other"}`} {
-		env, err := read(message.Metadata{event.MetaType: "thing.changed", event.MetaContentType: "application/json"}, payload)
+		env, err := read(message.Metadata{header.Type: "thing.changed", header.ContentType: "application/json"}, payload)
 		if err != nil || env.ID != "m-1" || env.Type != "thing.changed" || string(env.Data) != payload {
 			t.Errorf("got %+v, %v", env, err)
 		}
@@ -134,13 +136,13 @@ func TestPayloadsThatLookLikeEnvelopesAreNotUnwrapped(t *testing.T) {
 func TestOddAttributesAreRead(t *testing.T) {
 	t.Parallel()
 	for name, value := range map[string]string{
-		event.MetaTime: "", event.MetaSequence: "", event.MetaAggregateVersion: "", event.MetaSpecVersion: "", event.MetaPartitionKey: "",
+		header.Time: "", header.Sequence: "", header.AggregateVersion: "", event.MetaSpecVersion: "", event.MetaPartitionKey: "",
 	} {
 		if _, err := read(message.Metadata{name: value}, ""); err != nil {
 			t.Errorf("an empty %s: %v", name, err)
 		}
 	}
-	env, err := read(message.Metadata{event.MetaTime: "2026-12-21t10:15:00.5z"}, "")
+	env, err := read(message.Metadata{header.Time: "2026-12-21t10:15:00.5z"}, "")
 	if err != nil || env.Time.Nanosecond() != 500_000_000 {
 		t.Errorf("a time in small letters: %v, %v", env, err)
 	}
@@ -160,7 +162,7 @@ func TestForeignSequencesAreNotVersions(t *testing.T) {
 		"2026-12-21T10:15:00Z/shard-1": {false, false},
 	} {
 		msg := message.NewMessage("m-1", nil)
-		msg.Metadata[event.MetaSequence] = sequence
+		msg.Metadata[header.Sequence] = sequence
 		env, err := event.FromMessage(msg)
 		if err != nil || env.HasVersion != test.usual {
 			t.Errorf("%q: got %+v, %v", sequence, env, err)
@@ -178,7 +180,7 @@ func TestBinaryKeysAreSentOnUnchanged(t *testing.T) {
 	t.Parallel()
 	for _, key := range []string{"\x00\x00\x00\x2a", strings.Repeat("k", 300)} {
 		env, err := read(message.Metadata{event.MetaPartitionKey: key}, "")
-		if err != nil || env.PartitionKey == "" || len(env.PartitionKey) > event.MaxKeyBytes {
+		if err != nil || env.PartitionKey == "" || len(env.PartitionKey) > metadata.MaxKeyBytes {
 			t.Errorf("%.20q: got %+v, %v", key, env, err)
 			continue
 		}

@@ -9,12 +9,13 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/topicnames"
 )
 
 func TestTryTopicReportsEveryProblemAtOnce(t *testing.T) {
 	t.Parallel()
 	_, err := event.TryTopic("Orders!", placed{}, placed{}, sameName{}, nameless{}, nil, &shipped{})
-	if !errors.Is(err, event.ErrName) {
+	if !errors.Is(err, topicnames.ErrInvalid) {
 		t.Errorf("error is %v, want ErrName", err)
 	}
 	for _, want := range []string{
@@ -41,7 +42,7 @@ func TestNames(t *testing.T) {
 		"orders": true, "a": true, "0-9": true, strings.Repeat("a", 30): true,
 		"": false, "-a": false, "Orders": false, "a_b": false, "a.b": false, "ä": false, "a\n": false, strings.Repeat("a", 31): false,
 	} {
-		if err := event.CheckName("topic", name); (err == nil) != ok {
+		if err := topicnames.Check("topic", name); (err == nil) != ok {
 			t.Errorf("CheckName(%q) = %v", name, err)
 		}
 	}

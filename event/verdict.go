@@ -8,8 +8,6 @@ import (
 
 // Errors to compare with errors.Is.
 var (
-	// ErrName means that the name of a topic or group does not match [a-z0-9][a-z0-9-]{0,29}.
-	ErrName = errors.New("name must match [a-z0-9][a-z0-9-]{0,29}")
 	// ErrUnknownType means that the topic does not list the event's type.
 	ErrUnknownType = errors.New("unknown event type")
 	// ErrInvalid means that an event's id, key, type or another attribute is too long or has
@@ -104,11 +102,6 @@ const (
 	ClassTimeout   = "timeout"
 	ClassTransient = "transient"
 )
-
-// Classes returns all classes that [Class] can return.
-func Classes() []string {
-	return []string{ClassContract, ClassPermanent, ClassPanic, ClassTimeout, ClassTransient}
-}
 
 // Class returns the class of a handler's error. It recognises a panic by a method Panicked() bool
 // of err or of an error that err wraps. The error of the recover middleware has this method.

@@ -50,12 +50,7 @@ func (in *Inbox) Replay(cfg transport.SubscriberConfig) (transport.Subscriber, e
 
 // Attach connects a subscription of a bus to the inbox. It also returns the table in which the group
 // follows changes of broker.
-//
-// Deprecated: only Seambus itself needs Attach. Use bus.WithInbox.
-func (in *Inbox) Attach(topic string, cfg transport.SubscriberConfig, t consume.Types) (consume.Attachment, *swap.Inbox, error) {
-	if in == nil {
-		return consume.Attachment{}, nil, fmt.Errorf("inbox: attach: %w", nilcheck.ErrInbox)
-	}
+func (internals) Attach(in *Inbox, topic string, cfg transport.SubscriberConfig, t consume.Types) (consume.Attachment, *swap.Inbox, error) {
 	r, err := in.replays.New(cfg)
 	if err != nil {
 		return consume.Attachment{}, nil, err
@@ -155,10 +150,7 @@ const (
 // Heartbeat stores every 30 seconds that this process is a member of a group, until ctx ends. A killed
 // member counts for up to 90 seconds. If local is not nil, it is a broker in this process, and each
 // heartbeat carries its lag and age. Errors are logged.
-//
-// Deprecated: only Seambus itself needs Heartbeat. Use bus.WithHeartbeat.
-func (in *Inbox) Heartbeat(ctx context.Context, topic, group string, local transport.Inspector) {
-	in.mustExist()
+func (internals) Heartbeat(ctx context.Context, in *Inbox, topic, group string, local transport.Inspector) {
 	sub, member := store.Subscription{Group: group, Topic: topic}, rand.Text()
 	beat := func(ctx context.Context, lasts time.Duration) (err error) {
 		state := transport.GroupState{Lag: -1, Oldest: -1}

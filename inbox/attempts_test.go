@@ -23,7 +23,7 @@ func TestAttemptsAreCountedPerEventAndOutliveTheProcess(t *testing.T) {
 	b := newBundle(t, 1)
 	begin := func(in *inbox.Inbox, id string, want int) {
 		t.Helper()
-		if n, err := in.BeginAttempt(t.Context(), group, "shop", id); n != want || err != nil {
+		if n, err := in.Attempts().Begin(t.Context(), middleware.Key{Group: group, Source: "shop", ID: id}); n != want || err != nil {
 			t.Errorf("attempt %d of %s, %v, want %d", n, id, err, want)
 		}
 	}
@@ -37,17 +37,17 @@ func TestAttemptsAreCountedPerEventAndOutliveTheProcess(t *testing.T) {
 	}
 	begin(later, "e1", 3)
 	for range 2 { // the second call finds no attempt left to subtract
-		if err := later.GiveBackAttempt(t.Context(), group, "shop", "e2"); err != nil {
+		if err := later.Attempts().GiveBack(t.Context(), middleware.Key{Group: group, Source: "shop", ID: "e2"}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	begin(later, "e2", 1)
-	if err := later.GiveBackAttempt(t.Context(), group, "shop", "e1"); err != nil {
+	if err := later.Attempts().GiveBack(t.Context(), middleware.Key{Group: group, Source: "shop", ID: "e1"}); err != nil {
 		t.Fatal(err)
 	}
 	begin(later, "e1", 3)
 	for range 2 {
-		if err := later.ForgetAttempts(t.Context(), group, "shop", "e1"); err != nil {
+		if err := later.Attempts().Forget(t.Context(), middleware.Key{Group: group, Source: "shop", ID: "e1"}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -60,11 +60,11 @@ func TestCountingAnAttemptInTheHandlersTransactionIsAnError(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, 1)
 	err := b.handle(deliver(event.Envelope{ID: "e1"}), func(msg *message.Message) ([]*message.Message, error) {
-		_, err := b.in.BeginAttempt(msg.Context(), group, "", "e1")
+		_, err := b.in.Attempts().Begin(msg.Context(), middleware.Key{Group: group, Source: "", ID: "e1"})
 		if !errors.Is(err, inbox.ErrNested) {
 			t.Errorf("begin: %v, want ErrNested", err)
 		}
-		return nil, b.in.ForgetAttempts(msg.Context(), group, "", "e1")
+		return nil, b.in.Attempts().Forget(msg.Context(), middleware.Key{Group: group, Source: "", ID: "e1"})
 	})
 	if !errors.Is(err, inbox.ErrNested) {
 		t.Errorf("forget: %v, want ErrNested", err)
@@ -76,20 +76,20 @@ func TestAttemptsRememberTheirFailures(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, 1)
 	ctx := t.Context()
-	if h, began, err := b.in.AttemptHistory(ctx, group, "shop", "e1"); err != nil || h != nil || !began.IsZero() {
+	if h, began, err := attemptHistory(ctx, b.in, middleware.Key{Group: group, Source: "shop", ID: "e1"}); err != nil || h != nil || !began.IsZero() {
 		t.Errorf("before any attempt: %v, %v, %v", h, began, err)
 	}
 	before := time.Now().Add(-time.Second)
 	for n := range 2 {
-		if _, err := b.in.BeginAttempt(ctx, group, "shop", "e1"); err != nil {
+		if _, err := b.in.Attempts().Begin(ctx, middleware.Key{Group: group, Source: "shop", ID: "e1"}); err != nil {
 			t.Fatal(err)
 		}
 		f := event.Failure{Attempt: n + 1, Time: time.Now().UTC(), Node: "host/1", Class: event.ClassTransient, Reason: "no <stock>"}
-		if err := b.in.NoteFailure(ctx, group, "shop", "e1", f); err != nil {
+		if err := b.in.Attempts().(middleware.AttemptLog).Failed(ctx, middleware.Key{Group: group, Source: "shop", ID: "e1"}, f); err != nil {
 			t.Fatal(err)
 		}
 	}
-	h, began, err := b.in.AttemptHistory(ctx, group, "shop", "e1")
+	h, began, err := attemptHistory(ctx, b.in, middleware.Key{Group: group, Source: "shop", ID: "e1"})
 	if err != nil || len(h) != 2 || h[1].Attempt != 2 || h[1].Reason != "no <stock>" || began.Before(before) || began.After(h[0].Time) {
 		t.Errorf("%+v, began %v, %v", h, began, err)
 	}
@@ -171,4 +171,15 @@ func TestInterruptedBeginCountsNoAttempt(t *testing.T) {
 			t.Errorf("the next attempt is number %d (%v), want 2", n, err)
 		}
 	})
+}
+
+// attemptHistory returns the failures of an event, and when its first attempt began.
+func attemptHistory(ctx context.Context, in *inbox.Inbox, k middleware.Key) ([]event.Failure, time.Time, error) {
+	store := in.Attempts().(interface {
+		middleware.AttemptLog
+		FirstAttempt(context.Context, middleware.Key) (time.Time, error)
+	})
+	failures, err := store.Failures(ctx, k)
+	began, beganErr := store.FirstAttempt(ctx, k)
+	return failures, began, errors.Join(err, beganErr)
 }

@@ -26,7 +26,7 @@ func TestAttemptsOfTheFirstFormatCount(t *testing.T) {
 	t.Parallel()
 	in := newBundle(t, 1).in
 	for range 3 {
-		if _, err := in.BeginAttempt(t.Context(), "g", "shop", "1"); err != nil {
+		if _, err := in.Attempts().Begin(t.Context(), middleware.Key{Group: "g", Source: "shop", ID: "1"}); err != nil {
 			t.Fatal(err)
 		}
 	}

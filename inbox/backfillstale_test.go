@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox"
@@ -91,7 +92,7 @@ func TestEventsFromBeforeTheHistoryDoNotFollowIt(t *testing.T) {
 					return nil
 				}))
 				foreign, replayed := aged("other-source", "k", old), aged("replayed", "k", old)
-				foreign.Source, replayed.Metadata = "app", map[string]string{event.MetaGeneration: "1"}
+				foreign.Source, replayed.Metadata = "app", map[string]string{header.Generation: "1"}
 				for _, e := range []event.Envelope{aged("slow-clock", "k", time.Minute), foreign, replayed} {
 					b.live(t, o, e)
 				}

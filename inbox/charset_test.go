@@ -9,6 +9,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
@@ -24,7 +25,7 @@ func TestDeadLetterWithTextThatTheConnectionCannotCarryIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	msg := message.NewMessage("e1", []byte("{}"))
-	msg.Metadata[event.MetaSubject] = "card 😀"
+	msg.Metadata[header.Subject] = "card 😀"
 	err = in.Put(t.Context(), &event.DeadLetter{
 		Message: msg, Topic: "orders", Group: "billing", ID: "e1", Class: event.ClassPermanent, Reason: "card refused: 😀",
 		History: []event.Failure{{Attempt: 1, Reason: "refused 😀"}},
@@ -37,7 +38,7 @@ func TestDeadLetterWithTextThatTheConnectionCannotCarryIsKept(t *testing.T) {
 		t.Fatalf("%d letters, %v", len(letters), err)
 	}
 	l := letters[0]
-	if l.Reason != `card refused: \U0001f600` || l.Message.Metadata[event.MetaSubject] != "card 😀" || l.History[0].Reason != "refused 😀" {
+	if l.Reason != `card refused: \U0001f600` || l.Message.Metadata[header.Subject] != "card 😀" || l.History[0].Reason != "refused 😀" {
 		t.Errorf("kept as %+v with %v", l, l.Message.Metadata)
 	}
 }

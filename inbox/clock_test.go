@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/transport"
@@ -37,7 +38,7 @@ func withClock(t *testing.T, d dialecttest.Database, ahead time.Duration, fn fun
 
 func clockMessage(ctx context.Context, id string) *message.Message {
 	msg := message.NewMessage(id, []byte(`{}`))
-	msg.Metadata = message.Metadata{event.MetaSpecVersion: "1.0", event.MetaID: id, event.MetaSource: "shop", event.MetaType: "order.placed"}
+	msg.Metadata = message.Metadata{event.MetaSpecVersion: "1.0", event.MetaID: id, header.Source: "shop", header.Type: "order.placed"}
 	msg.SetContext(transport.WithDelivery(ctx, &transport.Delivery{Topic: "orders", Group: "billing"}))
 	return msg
 }

@@ -16,9 +16,11 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
+	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -136,30 +138,30 @@ func TestAttemptsAndTheirFailuresAreKept(t *testing.T) {
 		ctx := t.Context()
 		start := time.Now()
 		for want := range 3 {
-			n, err := b.in.BeginAttempt(ctx, group, "shop", "e1")
+			n, err := b.in.Attempts().Begin(ctx, middleware.Key{Group: group, Source: "shop", ID: "e1"})
 			if err != nil || n != want+1 {
 				t.Fatalf("attempt %d, %v, want %d", n, err, want+1)
 			}
 			f := event.Failure{Attempt: n, Time: time.Now().UTC().Truncate(time.Microsecond), Class: event.ClassTransient, Reason: "nö"}
-			if err := b.in.NoteFailure(ctx, group, "shop", "e1", f); err != nil {
+			if err := b.in.Attempts().(middleware.AttemptLog).Failed(ctx, middleware.Key{Group: group, Source: "shop", ID: "e1"}, f); err != nil {
 				t.Fatal(err)
 			}
 		}
-		h, began, err := b.in.AttemptHistory(ctx, group, "shop", "e1")
+		h, began, err := attemptHistory(ctx, b.in, middleware.Key{Group: group, Source: "shop", ID: "e1"})
 		if err != nil || len(h) != 3 || h[2].Reason != "nö" {
 			t.Errorf("%+v, %v", h, err)
 		}
 		wantSince(t, "the first attempt", began, start)
-		if err := b.in.GiveBackAttempt(ctx, group, "shop", "e1"); err != nil {
+		if err := b.in.Attempts().GiveBack(ctx, middleware.Key{Group: group, Source: "shop", ID: "e1"}); err != nil {
 			t.Fatal(err)
 		}
-		if n, err := b.in.BeginAttempt(ctx, group, "shop", "e1"); err != nil || n != 3 {
+		if n, err := b.in.Attempts().Begin(ctx, middleware.Key{Group: group, Source: "shop", ID: "e1"}); err != nil || n != 3 {
 			t.Errorf("after giving back: %d, %v", n, err)
 		}
-		if err := b.in.ForgetAttempts(ctx, group, "shop", "e1"); err != nil {
+		if err := b.in.Attempts().Forget(ctx, middleware.Key{Group: group, Source: "shop", ID: "e1"}); err != nil {
 			t.Fatal(err)
 		}
-		if n, err := b.in.BeginAttempt(ctx, group, "shop", "e1"); err != nil || n != 1 {
+		if n, err := b.in.Attempts().Begin(ctx, middleware.Key{Group: group, Source: "shop", ID: "e1"}); err != nil || n != 1 {
 			t.Errorf("after forgetting: %d, %v", n, err)
 		}
 	})
@@ -243,7 +245,7 @@ func TestHeldKeyOpensInOrderOnEachDatabase(t *testing.T) {
 	onEach(t, func(t *testing.T, b *bundle) {
 		began := time.Now()
 		dead := letter("e1", nil)
-		dead.Message.Metadata = message.Metadata{event.MetaSource: "shop", event.MetaID: "e1", event.MetaType: "order.placed", event.MetaPartitionKey: "k"}
+		dead.Message.Metadata = message.Metadata{header.Source: "shop", event.MetaID: "e1", header.Type: "order.placed", event.MetaPartitionKey: "k"}
 		if err := b.in.Hold().Put(t.Context(), dead); err != nil {
 			t.Fatal(err)
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
@@ -101,7 +102,7 @@ func TestDescriptionsSendNoRequest(t *testing.T) {
 
 func TestPlannedInboxHasNoDialectAndNoTables(t *testing.T) {
 	t.Parallel()
-	in, err := inbox.Plan(inbox.WithRetention(time.Hour))
+	in, err := private.Of((*inbox.Inbox)(nil)).Plan(inbox.WithRetention(time.Hour))
 	must(t, err)
 	if in.Dialect() != "" || in.Tables() != nil || in.Retention() != time.Hour {
 		t.Errorf("dialect %q, tables %q, retention %v", in.Dialect(), in.Tables(), in.Retention())

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/metricstest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
@@ -56,7 +57,7 @@ func TestGaugesStopCountingAtMaxBacklog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	fillParked(t, dialect.SQLite, db, inbox.MaxBacklog+parkedKeys+parkedRare+1, inbox.StateHeld)
+	fillParked(t, dialect.SQLite, db, inboxstore.MaxBacklog+parkedKeys+parkedRare+1, inbox.StateHeld)
 	figures := metricstest.New(t)
 	stop, err := in.Observe(figures)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -61,13 +62,13 @@ func TestAttemptsOfOneGroupDoNotCountInAnother(t *testing.T) {
 		ctx := t.Context()
 		begin := func(group string, want int) {
 			t.Helper()
-			if n, err := b.in.BeginAttempt(ctx, group, "shop", "e1"); n != want || err != nil {
+			if n, err := b.in.Attempts().Begin(ctx, middleware.Key{Group: group, Source: "shop", ID: "e1"}); n != want || err != nil {
 				t.Errorf("attempt %d of group %s, %v, want %d", n, group, err, want)
 			}
 		}
 		failures := func(group string, want int) {
 			t.Helper()
-			if h, _, err := b.in.AttemptHistory(ctx, group, "shop", "e1"); len(h) != want || err != nil {
+			if h, err := b.in.Attempts().(middleware.AttemptLog).Failures(ctx, middleware.Key{Group: group, Source: "shop", ID: "e1"}); len(h) != want || err != nil {
 				t.Errorf("group %s remembers %d failures, %v, want %d", group, len(h), err, want)
 			}
 		}
@@ -75,16 +76,16 @@ func TestAttemptsOfOneGroupDoNotCountInAnother(t *testing.T) {
 		begin(group, 2)
 		begin(otherGroup, 1)
 		f := event.Failure{Attempt: 2, Time: time.Now().UTC(), Class: event.ClassTransient, Reason: "no stock"}
-		if err := b.in.NoteFailure(ctx, group, "shop", "e1", f); err != nil {
+		if err := b.in.Attempts().(middleware.AttemptLog).Failed(ctx, middleware.Key{Group: group, Source: "shop", ID: "e1"}, f); err != nil {
 			t.Fatal(err)
 		}
 		failures(group, 1)
 		failures(otherGroup, 0)
-		if err := b.in.GiveBackAttempt(ctx, otherGroup, "shop", "e1"); err != nil {
+		if err := b.in.Attempts().GiveBack(ctx, middleware.Key{Group: otherGroup, Source: "shop", ID: "e1"}); err != nil {
 			t.Fatal(err)
 		}
 		begin(group, 3)
-		if err := b.in.ForgetAttempts(ctx, otherGroup, "shop", "e1"); err != nil {
+		if err := b.in.Attempts().Forget(ctx, middleware.Key{Group: otherGroup, Source: "shop", ID: "e1"}); err != nil {
 			t.Fatal(err)
 		}
 		begin(group, 4)

@@ -81,7 +81,7 @@ func (h *handling) identify() (err error) {
 	topic, group := consume.Origin(h.ctx)
 	e.Topic, e.Group = cmp.Or(e.Topic, topic), cmp.Or(e.Group, group)
 	if e.Group == "" {
-		return fmt.Errorf("inbox: handle %.80q: group: %w", h.env.ID, ErrOrigin)
+		return fmt.Errorf("inbox: handle %.80q: group: %w", h.env.ID, errOrigin)
 	}
 	h.in.served.Add(e.Group, "")
 	return nil

@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -395,7 +396,7 @@ func TestContractBreakIsReturned(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, 1)
 	msg := deliver(event.Envelope{ID: "e1"})
-	msg.Metadata[event.MetaAggregateVersion] = "seven"
+	msg.Metadata[header.AggregateVersion] = "seven"
 	if err := b.handle(msg, apply); !errors.Is(err, event.ErrContract) {
 		t.Errorf("got %v, want a contract break", err)
 	}

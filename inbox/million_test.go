@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
@@ -249,7 +250,7 @@ func (m *many) causes(tb testing.TB) {
 	if err != nil || len(found) != page {
 		tb.Fatalf("%d causes, %v, want %d", len(found), err, page)
 	}
-	if found[0].Count != min(m.dead()/parkedCauses, inbox.MaxCause) || found[0].First.Reason != "r" {
+	if found[0].Count != min(m.dead()/parkedCauses, inboxstore.MaxCause) || found[0].First.Reason != "r" {
 		tb.Errorf("the first cause is %+v", found[0])
 	}
 }
@@ -260,7 +261,7 @@ func (m *many) backlog(tb testing.TB) {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	held := min(m.rows-m.dead(), inbox.MaxBacklog)
+	held := min(m.rows-m.dead(), inboxstore.MaxBacklog)
 	if b.Held != held || b.HeldKeys != parkedKeys || b.Dead[event.ClassPermanent] < parkedKeys {
 		tb.Errorf("%+v, want %d held events and %d held keys", b, held, parkedKeys)
 	}

@@ -10,20 +10,17 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/events/topickeys"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
-// DefaultRetention is how long handled ids are kept by default. No supported broker keeps a message
-// for longer.
-const DefaultRetention = 14 * 24 * time.Hour
+// defaultDiscardedRetention is how long discarded dead letters are kept by default.
+const defaultDiscardedRetention = 30 * 24 * time.Hour
 
-// DefaultDiscardedRetention is how long discarded dead letters are kept by default.
-const DefaultDiscardedRetention = 30 * 24 * time.Hour
+// defaultStaleRetention is how long stale events are kept by default.
+const defaultStaleRetention = 30 * 24 * time.Hour
 
-// DefaultStaleRetention is how long stale events are kept by default.
-const DefaultStaleRetention = 30 * 24 * time.Hour
-
-// DefaultSweepInterval is how often [Inbox.Run] deletes ids that are past their retention.
-const DefaultSweepInterval = time.Hour
+// defaultSweepInterval is how often [Inbox.Run] deletes ids that are past their retention.
+const defaultSweepInterval = time.Hour
 
 // Option configures [New].
 type Option interface{ apply(*config) }
@@ -48,8 +45,8 @@ type config struct {
 
 func newConfig(opts []Option) (config, error) {
 	c := config{
-		retention: DefaultRetention, interval: DefaultSweepInterval, logger: slog.New(slog.DiscardHandler), discardedRetention: DefaultDiscardedRetention,
-		staleRetention: DefaultStaleRetention,
+		retention: inboxstore.DefaultRetention, interval: defaultSweepInterval, logger: slog.New(slog.DiscardHandler), discardedRetention: defaultDiscardedRetention,
+		staleRetention: defaultStaleRetention,
 	}
 	for _, o := range opts {
 		if o != nil {
@@ -86,7 +83,7 @@ func (c *config) check() error {
 	return errors.Join(errs...)
 }
 
-// WithRetention sets how long handled ids are kept. The default is [DefaultRetention], the minimum
+// WithRetention sets how long handled ids are kept. The default is 14 days, the minimum
 // one second. An event that is delivered again after this time is handled again. So d must be
 // longer than the broker may redeliver, and longer than the age of events that operators replay.
 // Each id takes about 200 bytes.
@@ -99,7 +96,7 @@ func WithRetention(d time.Duration) Option { return option(func(c *config) { c.r
 func WithMigrate() Option { return option(func(c *config) { c.migrate = true }) }
 
 // WithSweepInterval sets how often [Inbox.Run] deletes expired ids. The default is
-// [DefaultSweepInterval], the minimum one second. With a longer interval each sweep takes longer,
+// an hour, the minimum one second. With a longer interval each sweep takes longer,
 // but its transactions stay short.
 func WithSweepInterval(d time.Duration) Option { return option(func(c *config) { c.interval = d }) }
 
@@ -130,13 +127,13 @@ func WithDeadLetterRetention(d time.Duration) Option {
 }
 
 // WithDiscardedRetention sets how long discarded dead letters are kept as a record. Then they are
-// deleted; the audit stays. The default is [DefaultDiscardedRetention]. Zero keeps them.
+// deleted; the audit stays. The default is 30 days. Zero keeps them.
 func WithDiscardedRetention(d time.Duration) Option {
 	return option(func(c *config) { c.discardedRetention = d })
 }
 
 // WithStaleRetention sets how long stale events ([StateStale]) are kept. Then they are deleted, and the
-// audit has an entry for each. The default is [DefaultStaleRetention]. Zero keeps them until an
+// audit has an entry for each. The default is 30 days. Zero keeps them until an
 // operator applies or discards them.
 func WithStaleRetention(d time.Duration) Option {
 	return option(func(c *config) { c.staleRetention = d })

@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/nilcheck"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	store "github.com/seambus/seambus/internal/store/inboxstore"
@@ -254,7 +255,7 @@ func toPark(letter *event.DeadLetter, state string, holds bool) *store.Parked {
 
 // typeOf returns the event's wire name. CloudEvents in structured mode have it in the payload.
 func typeOf(msg *message.Message) string {
-	if name := msg.Metadata[event.MetaType]; name != "" {
+	if name := msg.Metadata[header.Type]; name != "" {
 		return name
 	}
 	if env, err := event.FromMessage(msg); err == nil {
@@ -286,7 +287,7 @@ func checkSource(source string) error {
 	if len(source) <= longBytes {
 		return nil
 	}
-	return event.Contract(fmt.Errorf("%s has %d bytes, want at most %d", event.MetaSource, len(source), longBytes))
+	return event.Contract(fmt.Errorf("%s has %d bytes, want at most %d", header.Source, len(source), longBytes))
 }
 
 // column returns s if a column can store it. Otherwise it returns the readable part of s and a

@@ -44,7 +44,7 @@ SELECT concat('s', n), 'order', CASE n % 3 WHEN 0 THEN 'open' WHEN 1 THEN 'waiti
 		}
 		d.WantFewReads(t, db, "the sweep", pageOfIDs+3*few, func() error { _, err := in.Sweep(ctx); return err })
 		if d.Name != dialect.SQLite { // SQLite counts along an index that has the discarded letters too
-			d.WantFewReads(t, db, "the gauges", few, func() error { _, err := in.GroupBacklogs(ctx, inbox.MaxBacklog); return err })
+			d.WantFewReads(t, db, "the gauges", few, func() error { _, err := in.GroupBacklogs(ctx, inboxstore.MaxBacklog); return err })
 			d.WantFewReads(t, db, "the exact counts", few, func() error { _, err := in.Backlogs(ctx); return err })
 		}
 		d.WantFewReads(t, db, "a saga's look at its queue", few, func() error { _, err := inboxstore.NewQueueReader(db, of).Queued(ctx, "billing"); return err })

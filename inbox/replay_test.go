@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
@@ -55,7 +56,7 @@ func TestLettersWithAnyNamesAreStored(t *testing.T) {
 				"key":     func(l *event.DeadLetter) { l.Key = bad },
 				"id":      func(l *event.DeadLetter) { l.ID = bad },
 				"source":  func(l *event.DeadLetter) { l.Source = bad },
-				"type":    func(l *event.DeadLetter) { l.Message.Metadata[event.MetaType] = bad },
+				"type":    func(l *event.DeadLetter) { l.Message.Metadata[header.Type] = bad },
 				"uuid":    func(l *event.DeadLetter) { l.Message.UUID = bad },
 				"handler": func(l *event.DeadLetter) { l.Handler = bad },
 				"reason":  func(l *event.DeadLetter) { l.Reason = bad },

@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
@@ -297,7 +298,7 @@ func TestReplayUsesTheIDsOfItsHandler(t *testing.T) {
 	p := startProcess(t, b, kitchen, "cook", "bill", "replay")
 	p.give("cook:0 cook:1 bill:2")
 	for i, group := range []string{"bill", "kitchen-bill-6f5f79"} {
-		if err := event.CheckName("group", group); err != nil {
+		if err := topicnames.Check("group", group); err != nil {
 			t.Fatal(err)
 		}
 		p.calls = nil

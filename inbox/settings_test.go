@@ -9,13 +9,15 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/private"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )
 
 // subscribeAsBus does to an inbox what a bus does when a subscription opens.
 func subscribeAsBus(t *testing.T, in *inbox.Inbox, topic string) {
 	t.Helper()
-	attached, _, err := in.Attach(topic, transport.SubscriberConfig{Group: "billing"}, consume.Types{Ignored: map[string]bool{"": false}})
+	attached, _, err := private.Of(in).Attach(in, topic, transport.SubscriberConfig{Group: "billing"}, consume.Types{Ignored: map[string]bool{"": false}})
 	must(t, err)
 	_, err = attached.Replay.Subscribe(t.Context(), topic)
 	must(t, err)
@@ -51,8 +53,8 @@ func TestAStopKeepsTheSettingsOfTheNextRelease(t *testing.T) {
 		old := b.service(t, "billing", "orders", shortRetentions...)
 		b.service(t, "billing", "orders")
 		runAndStop(t, old)
-		if got := one[int64](t, b.db, `SELECT ids FROM seambus_retentions WHERE grp = 'billing'`); got != int64(inbox.DefaultRetention) {
-			t.Errorf("ids are kept for %d ns, want %v", got, inbox.DefaultRetention)
+		if got := one[int64](t, b.db, `SELECT ids FROM seambus_retentions WHERE grp = 'billing'`); got != int64(inboxstore.DefaultRetention) {
+			t.Errorf("ids are kept for %d ns, want %v", got, inboxstore.DefaultRetention)
 		}
 	})
 }

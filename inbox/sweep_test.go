@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/testkit/await"
 )
 
@@ -105,7 +106,7 @@ func TestRunOutlivesASweepThatFails(t *testing.T) {
 		await.Virtual(time.Minute)
 		mustExec(t, db, `ALTER TABLE elsewhere RENAME TO seambus_inbox`)
 		b := &bundle{db: db, in: in}
-		b.fill(t, 3, 2*inbox.DefaultRetention)
+		b.fill(t, 3, 2*inboxstore.DefaultRetention)
 		await.Virtual(inbox.DefaultSweepInterval)
 		if n := b.ids(t); n != 0 {
 			t.Errorf("%d ids are left", n)

@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -176,7 +177,7 @@ func TestHandledEventsLettersAndAttemptsOfTheFirstFormatStay(t *testing.T) {
 		if all := parked(t, in, inbox.Filter{}); len(all) != 1 || all[0].Revision != 1 {
 			t.Errorf("parked %+v, want one that was put twice", all)
 		}
-		if n, err := in.BeginAttempt(t.Context(), group, "shop", "e2"); err != nil || n != 3 {
+		if n, err := in.Attempts().Begin(t.Context(), middleware.Key{Group: group, Source: "shop", ID: "e2"}); err != nil || n != 3 {
 			t.Errorf("attempt %d, %v, want 3", n, err)
 		}
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
@@ -26,7 +27,7 @@ func TestBusLeavesAnEventWithUnpublishedMessagesToTheRouter(t *testing.T) {
 		defer broker.Close()
 		placedAs := func(id string) *message.Message {
 			msg := message.NewMessage(id, []byte(`{"order":"41"}`))
-			msg.Metadata = message.Metadata{event.MetaID: id, event.MetaType: "order.placed", event.MetaPartitionKey: id}
+			msg.Metadata = message.Metadata{event.MetaID: id, header.Type: "order.placed", event.MetaPartitionKey: id}
 			return msg
 		}
 		reject := bus.WithMiddleware(func(message.HandlerFunc) message.HandlerFunc {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/events/header"
 )
 
 // e1From returns an event with the id e1.
@@ -41,7 +42,7 @@ func (b *bundle) wantTraces(t *testing.T, want string) {
 	var all []string
 	for _, p := range parked(t, b.in, inbox.Filter{}) {
 		id := regexp.MustCompile(`#.{16}$`).ReplaceAllString(p.ID, "#")
-		all = append(all, p.State+" "+p.Message.Metadata[event.MetaSource]+"/"+id)
+		all = append(all, p.State+" "+p.Message.Metadata[header.Source]+"/"+id)
 	}
 	audits, err := b.in.Audits(t.Context(), 0, 100)
 	must(t, err)

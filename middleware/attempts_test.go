@@ -12,6 +12,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
@@ -92,7 +93,7 @@ func TestHandlerIsNotCalledAfterTheLastAttempt(t *testing.T) {
 	lasting := struct{ middleware.AttemptStore }{store} // a store that has survived the crashes
 	_, err := chain(failing(0, &calls), middleware.DeadLetter(dead), mustRetry(middleware.RetryPolicy{MaxAttempts: 3}),
 		middleware.Attempts(lasting))(msg)
-	if err != nil || calls != 0 || len(dead.all) != 1 || dead.all[0].Attempts != 3 || dead.all[0].Reason != middleware.ErrNoVerdict.Error() {
+	if err != nil || calls != 0 || len(dead.all) != 1 || dead.all[0].Attempts != 3 || dead.all[0].Reason != consume.ErrNoVerdict.Error() {
 		t.Errorf("%v, %d calls, letters %+v", err, calls, dead.all)
 	}
 }
@@ -129,7 +130,7 @@ func TestDeadLetterAfterACrashNamesTheLastKnownFailure(t *testing.T) {
 	for _, f := range letter.History {
 		history += fmt.Sprint(f.Attempt, " ", f.Class, ", ")
 	}
-	want := middleware.ErrNoVerdict.Error() + "; attempt 3 failed: panic at "
+	want := consume.ErrNoVerdict.Error() + "; attempt 3 failed: panic at "
 	if letter.Class != event.ClassPanic || !strings.HasPrefix(letter.Reason, want) || !strings.HasSuffix(letter.Reason, "no stock") {
 		t.Errorf("%s %q, want a panic and %q", letter.Class, letter.Reason, want)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
@@ -151,7 +152,7 @@ func TestDeadLetterIsWrittenForAnyErrorText(t *testing.T) {
 				t.Errorf("reason %.80q of %d bytes", r, len(r))
 			}
 			if got.Message == msg || string(got.Message.Payload) != "raw\x00\xff" || got.Message.Metadata["h"] != "v" ||
-				got.Message.Metadata[event.MetaDeadReason] != "" {
+				got.Message.Metadata[header.DeadReason] != "" {
 				t.Errorf("letter is about %+v", got.Message)
 			}
 		})
@@ -236,7 +237,7 @@ func ExampleDeadLetter() {
 		return nil, event.Permanent(errors.New("no such order"))
 	}, middleware.DeadLetter(store))
 	for _, m := range pub.sent["orders_print_dead"] {
-		fmt.Println(m.UUID, m.Metadata[event.MetaDeadReason], m.Metadata[event.MetaDeadHandler], m.Metadata[event.MetaPartitionKey])
+		fmt.Println(m.UUID, m.Metadata[header.DeadReason], m.Metadata[header.DeadHandler], m.Metadata[event.MetaPartitionKey])
 	}
 	// Output: e-1 no such order print 41
 }
@@ -342,7 +343,7 @@ func TestDeadLettersOfTwoGroupsAreDifferentMessages(t *testing.T) {
 	}
 	for _, want := range []string{"billing", "shipping", "billing"} {
 		letter := <-letters
-		if got := letter.Metadata[event.MetaDeadGroup]; got != want {
+		if got := letter.Metadata[header.DeadGroup]; got != want {
 			t.Errorf("a letter of %q, want %q", got, want)
 		}
 		if want == "billing" {

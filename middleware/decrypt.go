@@ -7,6 +7,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/events/header"
 )
 
 // Decrypt returns a handler for a plain Watermill router that calls h with a decrypted copy of each
@@ -21,7 +22,7 @@ func Decrypt(keys event.Keys, h message.NoPublishHandlerFunc) message.NoPublishH
 	}
 	recovered := Recover()(func(msg *message.Message) ([]*message.Message, error) { return nil, h(msg) })
 	return func(msg *message.Message) error {
-		if outer := (event.Envelope{ContentType: msg.Metadata[event.MetaContentType], Data: msg.Payload}); !outer.Encrypted() {
+		if outer := (event.Envelope{ContentType: msg.Metadata[header.ContentType], Data: msg.Payload}); !outer.Encrypted() {
 			return h(msg)
 		}
 		env, err := event.Of(msg)

@@ -33,7 +33,7 @@ type DedupStore interface {
 func Dedup(store DedupStore) message.HandlerMiddleware {
 	return func(next message.HandlerFunc) message.HandlerFunc {
 		return func(msg *message.Message) ([]*message.Message, error) {
-			k := KeyOf(msg)
+			k := Key(consume.KeyOf(msg))
 			if k.ID == "" {
 				return next(msg)
 			}

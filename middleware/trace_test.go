@@ -14,6 +14,7 @@ import (
 	"go.opentelemetry.io/otel/trace/noop"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -24,7 +25,7 @@ func TestTraceContinuesTheMessagesTrace(t *testing.T) {
 	spans := tracetest.NewSpanRecorder()
 	provider := sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(spans))
 	msg := newMessage("e-1")
-	msg.Metadata[event.MetaTraceParent] = traceParent
+	msg.Metadata[header.TraceParent] = traceParent
 	deliver(t.Context(), msg, 1)
 	outer := msg.Context()
 	h := chain(func(m *message.Message) ([]*message.Message, error) {
@@ -60,10 +61,10 @@ func TestTraceContinuesTheMessagesTrace(t *testing.T) {
 
 func TestTraceWithoutTraceContextBeginsOne(t *testing.T) {
 	t.Parallel()
-	for _, header := range []string{"", "garbage"} {
+	for _, parent := range []string{"", "garbage"} {
 		msg := newMessage("e-1")
-		if header != "" {
-			msg.Metadata[event.MetaTraceParent] = header
+		if parent != "" {
+			msg.Metadata[header.TraceParent] = parent
 		}
 		if _, err := chain(func(*message.Message) ([]*message.Message, error) { return nil, nil },
 			middleware.Trace(noop.NewTracerProvider()))(msg); err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
@@ -300,7 +301,7 @@ func TestRowThatFitsWithOneVersionHeaderIsSent(t *testing.T) {
 		env, err := topic.Encode(t.Context(), e)
 		check(t, err)
 		env.Source = topic.Name()
-		f.limits.MessageBytes = f.limits.Bytes(env.Message()) - len(event.MetaAggregateVersion)
+		f.limits.MessageBytes = f.limits.Bytes(env.Message()) - len(header.AggregateVersion)
 		f.onOne = f.limits.Check
 		start(t, t.Context(), newBox(t, db, f))
 		await.Virtual(time.Minute)

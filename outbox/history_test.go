@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seambus/seambus/internal/events/metadata"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
@@ -134,7 +135,7 @@ func TestHistoryReportsEventsThatWereDeletedBeforeTheyWereRead(t *testing.T) {
 		if err := read(op, 2); !errors.Is(err, errPause) {
 			t.Fatal(err)
 		}
-		if since, left, err := outbox.HistoryProgress(r.positions[1]); err != nil || !since.IsZero() || left != 5 {
+		if since, left, err := private.Of((*outbox.Outbox)(nil)).HistoryProgress(r.positions[1]); err != nil || !since.IsZero() || left != 5 {
 			t.Errorf("progress: since %v, %d left, %v", since, left, err)
 		}
 		released := r.positions[1][:strings.Index(r.positions[1], ", outbox")] // as earlier releases wrote it

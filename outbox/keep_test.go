@@ -15,7 +15,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
@@ -161,7 +161,7 @@ func TestLimitsCountTheTraceHeaders(t *testing.T) {
 	for name, value := range plain.Metadata {
 		bytes += len(name) + len(value)
 	}
-	if plain.Metadata[event.MetaTraceParent] != "" {
+	if plain.Metadata[header.TraceParent] != "" {
 		t.Fatal("an event without a trace has a trace header")
 	}
 	for name, limits := range map[string]transport.Limits{

@@ -13,6 +13,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
@@ -239,7 +240,7 @@ func TestReplayKeepsOrderWhileTheRelayRuns(t *testing.T) {
 
 		byGeneration := make(map[string][]string)
 		for _, s := range f.all() {
-			g := s.md.Get(event.MetaGeneration)
+			g := s.md.Get(header.Generation)
 			byGeneration[g+"/"+s.key] = append(byGeneration[g+"/"+s.key], s.id)
 		}
 		for k := range keys {

@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
@@ -97,8 +98,8 @@ func TestRecordKeepsTheEnvelope(t *testing.T) {
 	f.await(t, 1)
 	got := f.all()[0]
 	for key, want := range map[string]string{
-		event.MetaID: "x", event.MetaSource: "/shop", event.MetaType: "note.taken", event.MetaPartitionKey: "a",
-		event.MetaContentType: "application/json", event.MetaCorrelationID: "x", event.MetaSpecVersion: "1.0",
+		event.MetaID: "x", header.Source: "/shop", header.Type: "note.taken", event.MetaPartitionKey: "a",
+		header.ContentType: "application/json", header.CorrelationID: "x", event.MetaSpecVersion: "1.0",
 	} {
 		if got.md[key] != want {
 			t.Errorf("%s is %q, want %q", key, got.md[key], want)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
@@ -115,12 +116,12 @@ func TestForeignInsertIsDelivered(t *testing.T) {
 	if got.id != "php-1" || got.topic != "orders" || got.key != "7" || got.payload != `{"orderId":7}` {
 		t.Errorf("sent %+v", got)
 	}
-	for key, want := range map[string]string{event.MetaType: "order.placed", event.MetaSource: "orders", event.MetaSubject: "7"} {
+	for key, want := range map[string]string{header.Type: "order.placed", header.Source: "orders", header.Subject: "7"} {
 		if got.md[key] != want {
 			t.Errorf("%s is %q, want %q", key, got.md[key], want)
 		}
 	}
-	if got.md[event.MetaTime] == "" {
+	if got.md[header.Time] == "" {
 		t.Error("no time")
 	}
 	await.That(t, "the row is marked", func() bool { return count(t, db, "state = 3 AND shard >= 0 AND created_at > 0") == 1 })

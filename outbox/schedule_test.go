@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox"
 )
@@ -220,7 +221,7 @@ func TestScheduledEventsHaveNoVersion(t *testing.T) {
 		start(t, ctx, box)
 		f.await(t, 4)
 		for _, s := range f.all() {
-			if version := s.md[event.MetaAggregateVersion] + s.md[event.MetaSequence]; (version != "") != (s.id == "plain") {
+			if version := s.md[header.AggregateVersion] + s.md[header.Sequence]; (version != "") != (s.id == "plain") {
 				t.Errorf("%s has the version %q", s.id, version)
 			}
 		}

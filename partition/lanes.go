@@ -11,8 +11,8 @@ import (
 var (
 	// ErrClosed means that the lanes are closed.
 	ErrClosed = errors.New("partition: lanes are closed")
-	// ErrFull means that the lanes already hold MaxHeld items.
-	ErrFull = errors.New("partition: lanes are full")
+	// errFull means that the lanes already hold MaxHeld items.
+	errFull = errors.New("partition: lanes are full")
 )
 
 // LanesConfig limits [Lanes]. Default: no limits.
@@ -20,7 +20,7 @@ type LanesConfig struct {
 	// MaxInFlight limits the items that are taken but not yet settled. Zero means no limit.
 	MaxInFlight int
 	// MaxHeld limits all items: waiting, delayed and in flight. Zero means no limit. While the
-	// lanes are full, Add blocks and TryAdd returns [ErrFull].
+	// lanes are full, Add blocks and TryAdd returns an error.
 	MaxHeld int
 }
 
@@ -86,7 +86,7 @@ func (l *Lanes[T]) Add(ctx context.Context, key string, item T) error {
 	defer l.mu.Unlock()
 	for {
 		err := l.add(key, item)
-		if !errors.Is(err, ErrFull) {
+		if !errors.Is(err, errFull) {
 			if l.held < l.cfg.MaxHeld {
 				l.wake(l.adders) // there is room for the next caller too
 			}
@@ -98,7 +98,7 @@ func (l *Lanes[T]) Add(ctx context.Context, key string, item T) error {
 	}
 }
 
-// TryAdd is like Add but returns [ErrFull] instead of blocking.
+// TryAdd is like Add but returns an error instead of blocking.
 func (l *Lanes[T]) TryAdd(key string, item T) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -129,7 +129,7 @@ func (l *Lanes[T]) add(key string, item T) error {
 		return ErrClosed
 	}
 	if l.cfg.MaxHeld > 0 && l.held >= l.cfg.MaxHeld {
-		return ErrFull
+		return errFull
 	}
 	l.held++
 	l.seq++

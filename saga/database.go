@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/sagastore"
 )
@@ -12,7 +13,7 @@ import (
 // checkDatabase returns an error if the outbox is certainly not in the inbox's database. Two pools may
 // lead to one database, so it asks both. If one does not answer, the service must still start, and warns.
 func (r *runner[S]) checkDatabase() error {
-	parts := r.bus.Parts(r.Name+deadlineSuffix, r.Name)
+	parts := private.Of(r.bus).Parts(r.bus, r.Name+deadlineSuffix, r.Name)
 	own, other := parts.Inbox.DB(), r.box.DB()
 	if own == other {
 		return nil

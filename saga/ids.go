@@ -3,6 +3,7 @@ package saga
 import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/events/eventid"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/store/sagastore"
 )
 
@@ -31,7 +32,7 @@ func (in *Instance[S]) newSeed(cause string) *sagastore.Recorded {
 // causeOf leaves out the generation of a replay, which is the same event.
 func causeOf(topic string, env *event.Envelope) string {
 	cause := eventid.Cause(topic, env.Source, env.ID, env.Type, env.PartitionKey, env.Data)
-	if generation := env.Metadata[event.MetaGeneration]; eventid.IsReuse(generation) {
+	if generation := env.Metadata[header.Generation]; eventid.IsReuse(generation) {
 		cause += " " + generation
 	}
 	return cause

@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/events/eventid"
+	"github.com/seambus/seambus/internal/events/header"
 )
 
 func recordedIDs(t *testing.T, k *bustest.Kit) (ids []string) {
@@ -68,7 +69,7 @@ func TestStartEventWithAReusedIDGivesOtherIDs(t *testing.T) {
 		}{{"", 1}, {"1", 1}, {reuse, 2}, {reuse, 2}} { // "1" is a replay
 			execAll(t, k, `DELETE FROM seambus_sagas`, `DELETE FROM seambus_inbox`)
 			msg := start.Message()
-			msg.Metadata[event.MetaGeneration] = c.generation
+			msg.Metadata[header.Generation] = c.generation
 			must(t, k.Transport().Publisher().Publish("starts", msg))
 			k.wait(10 * time.Minute) // a broker may drop copies for a while
 			if ids := recordedIDs(t, k.Kit); len(ids) != c.events {

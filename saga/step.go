@@ -9,6 +9,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/events/topicnames"
 )
 
 // Step is a function of a saga, and says when it is called. [Start], [On], [AfterEnd],
@@ -110,7 +111,7 @@ func eventStep[S any, E event.Event](kind string, topic *event.Topic, fn func(co
 // If an event that was recorded after the deadline arrives first, fn runs in that event's transaction.
 // An error of fn then counts for that event too.
 func OnDeadline[S any](name string, fn func(context.Context, *Instance[S]) error) Step[S] {
-	s := Step[S]{trigger: trigger{kind: onDeadline, name: name}, err: event.CheckName("deadline", name)}
+	s := Step[S]{trigger: trigger{kind: onDeadline, name: name}, err: topicnames.Check("deadline", name)}
 	if fn == nil {
 		s.err = errors.Join(s.err, errNilFunc)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/saga/internal/backlog"
@@ -31,7 +32,7 @@ func (r *runner[S]) subscribe(d dialect.Dialect) {
 		handlers[step.topic] = append(handlers[step.topic], step.handler(r))
 		r.encrypted = r.encrypted || r.bus.Keys(step.topic) != nil
 	}
-	r.log = r.bus.Parts(r.deadlines.Name(), r.Name).Logger
+	r.log = private.Of(r.bus).Parts(r.bus, r.deadlines.Name(), r.Name).Logger
 	r.waiter = sync.OnceValue(func() *waiter { return r.newWaiter(d) })
 	timed := slices.ContainsFunc(r.Steps, func(s Step[S]) bool { return s.kind == onDeadline })
 	for _, topic := range topics {
@@ -102,7 +103,7 @@ func (r *runner[S]) waitsOn(topic *event.Topic) message.HandlerMiddleware {
 }
 
 func (r *runner[S]) newWaiter(d dialect.Dialect) *waiter {
-	parts := r.bus.Parts(r.deadlines.Name(), r.Name)
+	parts := private.Of(r.bus).Parts(r.bus, r.deadlines.Name(), r.Name)
 	cfg := backlog.Config{
 		Group: r.Name, Transport: parts.Transport, Outboxes: parts.Outboxes, Log: r.log, Limit: cmp.Or(r.DeadlineWait, defaultDeadlineWait),
 		Inbox: inboxstore.NewQueueReader(parts.Inbox.DB(), d), Ignores: r.ignores, InstanceOf: r.instanceOf,

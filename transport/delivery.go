@@ -49,7 +49,7 @@ func (d *Delivery) Delay() time.Duration { return time.Duration(d.delay.Load()) 
 //
 // This is the envelope's key. If the envelope has no key or cannot be read, it is the key by which
 // the broker orders the delivery. If that key is not printable or has more than
-// [event.MaxKeyBytes], the result is its beginning and a digest.
+// 255 bytes, the result is its beginning and a digest.
 func EventKey(msg *message.Message) string {
 	if env, err := event.Of(msg); err == nil && env.PartitionKey != "" {
 		return env.PartitionKey

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/verifytest"
 )
@@ -140,7 +141,7 @@ func wantAdvice(s *verifytest.Scene, command string, begin func(*verifytest.Scen
 	}
 	all, err := s.Inbox.UnfinishedBackfills(s.Context())
 	s.Must(err)
-	if _, remedy := all[0].Explain(); !strings.Contains(remedy, "repeat "+command) {
+	if _, remedy := private.Of((*inbox.Inbox)(nil)).Explain(all[0]); !strings.Contains(remedy, "repeat "+command) {
 		s.Fatalf("remedy: %s", remedy)
 	}
 	_, err = s.Inbox.EndBackfill(s.Context(), "billing", "orders")

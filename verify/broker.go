@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/scan"
@@ -93,7 +94,7 @@ func (c *comparison) peek(ctx context.Context, p transport.Peeker, ordered bool)
 		slices.SortFunc(s.suspects, func(a, b suspect) int { return cmp.Compare(a.hash, b.hash) })
 	}
 	err := p.Peek(ctx, c.Topic, c.Group, func(msg *message.Message) {
-		hash := maphash.Comparable(c.seed, scan.Identity{Source: msg.Metadata[event.MetaSource], ID: msg.Metadata[event.MetaID]})
+		hash := maphash.Comparable(c.seed, scan.Identity{Source: msg.Metadata[header.Source], ID: msg.Metadata[event.MetaID]})
 		for _, s := range c.sides {
 			i, found := slices.BinarySearchFunc(s.suspects, hash, func(a suspect, hash uint64) int { return cmp.Compare(a.hash, hash) })
 			if !found || s.suspects[i].seq == waits {

@@ -77,7 +77,7 @@ func (c *comparison) begin(ctx context.Context) error {
 		return err
 	}
 	c.known = c.inbox.Facts
-	c.known.Retention = cmp.Or(c.known.Retention, inbox.DefaultRetention)
+	c.known.Retention = cmp.Or(c.known.Retention, inboxstore.DefaultRetention)
 	c.known.Backfilled = past > 0
 	c.known.Broker = c.service.Broker
 	c.known.Seen = make(map[string]bool)

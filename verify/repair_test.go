@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/storetest"
@@ -171,7 +172,7 @@ func TestAnUnreadableEventIsNotMissing(t *testing.T) {
 		s.Start(handleViewed, bus.WithDecoder(func(msg *message.Message) (*event.Envelope, error) {
 			if msg.UUID == "b1" {
 				unreadable.Store(msg.Copy())
-				delete(msg.Metadata, event.MetaType)
+				delete(msg.Metadata, header.Type)
 				return nil, errors.New("unreadable")
 			}
 			return event.FromMessage(msg)

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/bus/bustest"
-	"github.com/seambus/seambus/contract"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/ops/contract"
 )
 
 type (

@@ -39,3 +39,7 @@ func (o Outcome) Repeat() {
 		o.effects[e]++
 	}
 }
+
+const UpdateContracts = updateContracts
+
+var Points = allPoints

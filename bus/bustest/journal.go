@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 )
@@ -287,7 +288,7 @@ func (j *journal) attempted(msg *message.Message, err error) {
 // entryOf describes a message. If the message has no event id, the entry has the message's UUID.
 func entryOf(topic string, msg *message.Message) Entry {
 	e := Entry{
-		Topic: topic, ID: msg.UUID, Type: msg.Metadata[event.MetaType], Key: transport.Key(msg), At: time.Now(),
+		Topic: topic, ID: msg.UUID, Type: msg.Metadata[header.Type], Key: transport.Key(msg), At: time.Now(),
 		Data: append([]byte(nil), msg.Payload...), metadata: msg.Metadata,
 	}
 	if id := msg.Metadata[event.MetaID]; id != "" {

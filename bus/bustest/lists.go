@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -113,8 +114,8 @@ func (k *Kit) deadLetters(ctx context.Context) (list []Entry, err error) {
 	}
 	for _, e := range k.sent(Entry.isDeadLetter) {
 		md := e.metadata
-		e.Topic, e.Group, e.Err = md[event.MetaDeadTopic], md[event.MetaDeadGroup], errors.New(md[event.MetaDeadReason])
-		if e.Attempt, err = strconv.Atoi(md[event.MetaDeadAttempts]); err != nil {
+		e.Topic, e.Group, e.Err = md[event.MetaDeadTopic], md[header.DeadGroup], errors.New(md[header.DeadReason])
+		if e.Attempt, err = strconv.Atoi(md[header.DeadAttempts]); err != nil {
 			return nil, fmt.Errorf("attempts of %s: %w", e.ID, err)
 		}
 		list = append(list, e)
@@ -124,7 +125,7 @@ func (k *Kit) deadLetters(ctx context.Context) (list []Entry, err error) {
 }
 
 // isDeadLetter reports whether a published message is a dead letter on its way to a topic.
-func (e Entry) isDeadLetter() bool { return e.metadata[event.MetaDeadReason] != "" }
+func (e Entry) isDeadLetter() bool { return e.metadata[header.DeadReason] != "" }
 
 func (k *Kit) watched() []database {
 	k.mu.Lock()

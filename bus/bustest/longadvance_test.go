@@ -14,7 +14,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
@@ -125,7 +125,7 @@ func TestLongAdvanceSweepsWhatExpiresInItsLastHours(t *testing.T) {
 		k := ringing(t, "@yearly", func(context.Context, rang) error { return nil })
 		k.Advance(330 * time.Minute) // so that no daily sweep follows the end of the retention
 		k.Record(bells, rang{"door"})
-		k.Advance(inbox.DefaultRetention + 2*time.Hour)
+		k.Advance(inboxstore.DefaultRetention + 2*time.Hour)
 		var ids int
 		if err := k.DB().QueryRowContext(t.Context(), `SELECT COUNT(*) FROM seambus_inbox`).Scan(&ids); err != nil || ids != 0 {
 			t.Errorf("the inbox has %d ids after their retention, with the error %v", ids, err)

@@ -28,11 +28,11 @@ const (
 )
 
 // Called is between the two steps of a handler of bus.Call: the first has returned nil, and the
-// inbox's transaction has not begun. Other handlers do not pass it, so it is not among [Points].
+// inbox's transaction has not begun. Other handlers do not pass it.
 const Called = Point(crash.Called)
 
-// Points returns the points that every event passes, in order.
-func Points() []Point {
+// allPoints returns the points that every event passes, in order.
+func allPoints() []Point {
 	var all []Point
 	for _, p := range crash.Points() {
 		all = append(all, Point(p))

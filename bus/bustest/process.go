@@ -269,10 +269,10 @@ func (k *Kit) Crash() {
 // CrashAt kills the next process that reaches p, once, and starts it again. Events that it had in
 // flight are delivered again when its leases have expired. If the test itself reaches p while it
 // records, only that call is interrupted: see [Kit.Record] and [Kit.Do]. CrashAt fails the test if
-// p is not one of [Points].
+// p is not one of the constants of [Point].
 func (k *Kit) CrashAt(p Point) {
 	k.tb.Helper()
-	if all := append(Points(), Called); !slices.Contains(all, p) {
+	if all := append(allPoints(), Called); !slices.Contains(all, p) {
 		k.tb.Errorf("bustest: crash at %q: the points are %q", p, all)
 		return
 	}

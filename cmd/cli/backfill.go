@@ -15,6 +15,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/events/metadata"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -119,7 +120,7 @@ func (f *backfillFlags) resume(c *cobra.Command, in *inbox.Inbox) error {
 	if err != nil || !found || !s.Finished.IsZero() || s.Position == "" || s.Position == metadata.RepairPosition { // Backfill refuses to continue a repair
 		return err
 	}
-	began, _, err := outbox.HistoryProgress(s.Position)
+	began, _, err := private.Of((*outbox.Outbox)(nil)).HistoryProgress(s.Position)
 	if err != nil {
 		return err
 	}
@@ -224,7 +225,7 @@ const backfillNews = 5 * time.Second
 
 // total returns " of about" and the number of past events, or nothing if it is unknown.
 func total(s inbox.BackfillStatus) string {
-	_, left, err := outbox.HistoryProgress(s.Position)
+	_, left, err := private.Of((*outbox.Outbox)(nil)).HistoryProgress(s.Position)
 	if err != nil || left == 0 {
 		return ""
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/transport/sqs"
 )
 
@@ -56,7 +56,7 @@ func (f *bridgeFlags) check() error {
 	if f.queue == "" {
 		errs = append(errs, errors.New("--queue is empty, want the name or URL of the queue to move from"))
 	}
-	if err := event.CheckName("--topic", f.topic); err != nil {
+	if err := topicnames.Check("--topic", f.topic); err != nil {
 		errs = append(errs, err)
 	}
 	if f.toQueue != "" && f.group == "" {
@@ -66,7 +66,7 @@ func (f *bridgeFlags) check() error {
 		errs = append(errs, fmt.Errorf("--deduplication-ids is %.40q, want unique or reused", f.ids))
 	}
 	if f.group != "" {
-		if err := event.CheckName("--group", f.group); err != nil {
+		if err := topicnames.Check("--group", f.group); err != nil {
 			errs = append(errs, err)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/internal/safetext/input"
 	"github.com/seambus/seambus/internal/store/watchstore"
 )
@@ -46,7 +46,7 @@ func completeNames(kind string) cobra.CompletionFunc {
 			known.addDeclared(file)
 		}
 		found := slices.DeleteFunc(known.sorted(kind), func(name string) bool {
-			return !strings.HasPrefix(name, typed) || event.CheckName(kind, name) != nil // other text may be a secret, or mean something to the shell
+			return !strings.HasPrefix(name, typed) || topicnames.Check(kind, name) != nil // other text may be a secret, or mean something to the shell
 		})
 		return found, cobra.ShellCompDirectiveNoFileComp
 	}

@@ -29,6 +29,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/db/hint"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/safetext/password"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/transport/sqllog"
@@ -154,7 +155,7 @@ func (f *connection) refuseFlags(c *cobra.Command, names ...string) error {
 func loadTables(load func(...config.Option) (*config.Config, error)) (*config.Config, error) {
 	cfg, err := load()
 	if err == nil && hasLog(cfg) {
-		cfg, err = load(config.WithDrivers(sqllog.Driver), config.WithMissingDrivers()) // this transport's settings name its tables
+		cfg, err = load(config.WithDrivers(sqllog.Driver), private.Of((*config.Stack)(nil)).WithMissingDrivers()) // this transport's settings name its tables
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errUsage, err)

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/bus/wiring"
-	"github.com/seambus/seambus/contract"
+	"github.com/seambus/seambus/internal/ops/contract"
 )
 
 type describeFlags struct {

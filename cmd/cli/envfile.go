@@ -211,7 +211,7 @@ func (all *dotenv) environment(configuration string) (pairs []string, err error)
 	configuration = strings.Join(texts, "\n")
 	for _, name := range slices.Sorted(maps.Keys(all.byName)) {
 		v := all.byName[name]
-		used := strings.HasPrefix(name, config.Prefix) || strings.Contains(configuration, "${env:"+name+"}")
+		used := strings.HasPrefix(name, "SEAMBUS_") || strings.Contains(configuration, "${env:"+name+"}")
 		if used && v.problem != "" {
 			err = errors.Join(err, fmt.Errorf("%s:%d: %s %s", all.file, v.line, name, v.problem))
 		}

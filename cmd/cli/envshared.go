@@ -6,6 +6,9 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/private"
 )
 
 // borrowed is a database whose address a configuration takes from a variable or a file.
@@ -48,7 +51,7 @@ func (s *loadedService) borrowedWith(own *dotenv) (all []borrowed) {
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		for _, from := range s.config.DatabaseReferences(name) {
+		for _, from := range private.Of((*config.Stack)(nil)).DatabaseReferences(s.config, name) {
 			if _, inFile := own.byName[strings.TrimSuffix(strings.TrimPrefix(from, "${env:"), "}")]; inFile {
 				from += " in " + own.file
 			}

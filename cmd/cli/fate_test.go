@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
@@ -176,7 +177,7 @@ inbox: {}
 		log, err := sqllog.New(r.Context(), db, sqllog.WithPartitions(1))
 		r.must(err)
 		msg := message.NewMessage("e", []byte("{}"))
-		msg.Metadata = message.Metadata{event.MetaID: "e", event.MetaSource: "shop", event.MetaType: "due", event.MetaPartitionKey: "k"}
+		msg.Metadata = message.Metadata{event.MetaID: "e", header.Source: "shop", header.Type: "due", event.MetaPartitionKey: "k"}
 		r.must(log.Publisher().Publish(topic, msg))
 		r.must(log.Close())
 	}

@@ -14,9 +14,11 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/observe/metrics"
 	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/sqllog"
 )
@@ -69,7 +71,7 @@ func (e *exposition) addInbox(p *sdkmetric.MeterProvider, db *sql.DB, at store, 
 		}
 		var groups map[string]inbox.Backlog
 		if err == nil {
-			groups, err = in.GroupBacklogs(ctx, inbox.MaxBacklog)
+			groups, err = in.GroupBacklogs(ctx, inboxstore.MaxBacklog)
 		}
 		return parked(groups), e.tell(s, err)
 	})
@@ -121,7 +123,7 @@ func absent(version int, err error) error {
 func parked(groups map[string]inbox.Backlog) map[string]metrics.Parked {
 	all := make(map[string]metrics.Parked, len(groups))
 	for group, b := range groups {
-		all[group] = metrics.NewParked(b.Dead, event.Classes(), event.ClassContract, b.Held, b.Ready, b.HeldKeys, b.Stale, b.Oldest)
+		all[group] = metrics.NewParked(b.Dead, consume.Classes(), event.ClassContract, b.Held, b.Ready, b.HeldKeys, b.Stale, b.Oldest)
 	}
 	return all
 }

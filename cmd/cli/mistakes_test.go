@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/memory"
@@ -240,7 +241,7 @@ func TestTextOfEventsIsPrintedWithoutControlCharacters(t *testing.T) {
 		t.Fatal(err)
 	}
 	msg := message.NewMessage("e1", []byte("{}"))
-	msg.Metadata = message.Metadata{event.MetaID: "e1", event.MetaType: hostile, "note": hostile, hostile: "x"}
+	msg.Metadata = message.Metadata{event.MetaID: "e1", header.Type: hostile, "note": hostile, hostile: "x"}
 	err = in.Put(t.Context(), &event.DeadLetter{
 		Message: msg, Topic: "orders", Group: "mail", ID: "e1", Source: hostile, Key: "k" + hostile, Class: event.ClassPermanent, Reason: hostile,
 		History: []event.Failure{{Attempt: 1, Class: event.ClassPermanent, Reason: hostile}}, Attempts: 1, Time: time.Now(),

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/swap"
@@ -106,7 +106,7 @@ func (f *renameFlags) check() (err error) {
 	case o.From == o.To:
 		err = errors.New("--group and --to are the same name")
 	default: // the old name may be any, because a plain router takes it from its handler
-		err = event.CheckName("new name", o.To)
+		err = topicnames.Check("new name", o.To)
 	}
 	if !f.dryRun && !dialect.Signed(f.order.By, f.order.Why) {
 		err = errors.Join(err, errAudit)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/event/protoevent"
+	"github.com/seambus/seambus/internal/events/header"
 )
 
 type (
@@ -74,7 +75,7 @@ func TestTombstoneIsNotAnEmptyEventOfTheDefaultType(t *testing.T) {
 	if env, err := event.Confluent("proto", nil)(msg); !errors.Is(err, event.ErrContract) || !strings.Contains(err.Error(), "tombstone") {
 		t.Errorf("got %+v, %v", env, err)
 	}
-	msg.Metadata.Set(event.MetaType, "proto")
+	msg.Metadata.Set(header.Type, "proto")
 	if _, err := event.Confluent("json", nil)(msg); err != nil {
 		t.Errorf("with a type: %v", err)
 	}
@@ -86,7 +87,7 @@ func FuzzConfluent(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		msg := message.NewMessage("1", bytes.Clone(data))
-		msg.Metadata[event.MetaType] = "proto"
+		msg.Metadata[header.Type] = "proto"
 		env, err := event.Confluent("json", nil)(msg)
 		if !bytes.Equal(msg.Payload, data) || len(msg.Metadata) != 1 {
 			t.Fatal("the decoder changed the message")

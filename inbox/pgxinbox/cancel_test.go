@@ -14,6 +14,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/inbox/pgxinbox"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -112,7 +113,7 @@ func TestCancelledHandlerReturnsFromAStatementOnItsConnection(t *testing.T) {
 		go func() {
 			result <- handle(ctx, in, "e1", func(ctx context.Context, _ pgx.Tx) (err error) {
 				for cancel(); !errors.Is(err, sql.ErrConnDone); { // a context that has not ended reaches the driver
-					_, err = inbox.Conn(ctx).ExecContext(t.Context(), `SELECT 1`)
+					_, err = consume.TransactionOf(ctx).Conn.ExecContext(t.Context(), `SELECT 1`)
 				}
 				return err
 			})

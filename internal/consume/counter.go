@@ -86,7 +86,7 @@ func (c *Counter) begin(ctx context.Context, p *Policy, a *Attempt) error {
 	}
 	a.Number, a.counter = n, c
 	c.readPast(ctx, a)
-	if c.store.inMemory && len(a.Past) < event.MaxHistory {
+	if c.store.inMemory && len(a.Past) < MaxHistory {
 		a.Number = min(n, max(len(a.Past), parkedAttempts(ctx))+1) // n also counts other deliveries of the event that are still open
 	}
 	// If no other attempt is open, waiting would never lower n.

@@ -13,6 +13,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
+	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/transport"
 )
@@ -76,7 +78,7 @@ func (w *LetterWriter) letter(ctx context.Context, msg *message.Message, a Attem
 		letter.ID = cmp.Or(Of(msg).Parked.ID, event.NewID())
 		return letter
 	}
-	vouched := letter.Source != "" && msg.Metadata[event.MetaSource] == "" // a decoder has set the source, so the id is unique within it
+	vouched := letter.Source != "" && msg.Metadata[header.Source] == "" // a decoder has set the source, so the id is unique within it
 	if letter.Class == event.ClassContract && msg.Metadata[event.MetaID] == "" && !vouched {
 		letter.ID = ForeignID(letter.ID, msg.Payload)
 	}
@@ -87,6 +89,6 @@ func (w *LetterWriter) letter(ctx context.Context, msg *message.Message, a Attem
 // part tells the message from others, such as its payload or source. So it always gets the same id.
 func ForeignID(id string, part []byte) string {
 	sum := sha256.Sum256(part)
-	const room = event.MaxIDBytes - 1 - 2*8
+	const room = metadata.MaxIDBytes - 1 - 2*8
 	return strings.ToValidUTF8(id[:min(len(id), room)], "") + "#" + hex.EncodeToString(sum[:8])
 }

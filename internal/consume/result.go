@@ -139,3 +139,6 @@ func exhausted(err error) *ExhaustedError {
 	e, _ := errors.AsType[*ExhaustedError](err)
 	return e
 }
+
+// DefaultTimeout bounds one handler call.
+const DefaultTimeout = 30 * time.Second

@@ -10,7 +10,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 )
 
 // pollEvery is how often a member reads its group's progress during a change.
@@ -190,7 +190,7 @@ func (f *follower) judge(ctx context.Context, v *view, on string, msg *message.M
 		if !f.moving(p) {
 			return p.learnAlone(on, m)
 		}
-		return p.learn(on, fmt.Sprintf("%.200s", cmp.Or(msg.Metadata[event.MetaSource], "a foreign producer")), m)
+		return p.learn(on, fmt.Sprintf("%.200s", cmp.Or(msg.Metadata[header.Source], "a foreign producer")), m)
 	}
 	if news(v.Progress) == nil {
 		return v.refuses(f.route, on, m)

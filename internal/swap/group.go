@@ -70,7 +70,7 @@ type verdict struct {
 // Admits reports whether a bus without a [Router] may handle msg. It refuses the messages of a change
 // that the group has not taken part in: its only transport was replaced. g may be nil.
 func (g *Group) Admits(msg *message.Message) bool {
-	if g == nil || g.routed || msg.Metadata[header] == "" {
+	if g == nil || g.routed || msg.Metadata[markHeader] == "" {
 		return true
 	}
 	c := markOf(msg).gate()

@@ -29,7 +29,7 @@ func newGroup(t *testing.T, db *sql.DB) *Group {
 
 func wantAdmitted(t *testing.T, g *Group) {
 	msg := message.NewMessage("1", nil)
-	msg.Metadata[header] = mark{Change: Change{"a", "b", 1, true}, kind: onlyCopy}.String()
+	msg.Metadata[markHeader] = mark{Change: Change{"a", "b", 1, true}, kind: onlyCopy}.String()
 	if !g.Admits(msg) {
 		t.Error(g.Waits())
 	}

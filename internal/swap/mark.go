@@ -20,8 +20,8 @@ type Change struct {
 	Follows bool `json:"follows,omitempty"`
 }
 
-// header has a message's mark, for example "sql kafka 1798203712000000 true new 1798203713000".
-const header = "seambus_swap"
+// markHeader has a message's mark, for example "sql kafka 1798203712000000 true new 1798203713000".
+const markHeader = "seambus_swap"
 
 // The kinds of copies.
 const (
@@ -44,7 +44,7 @@ func (m mark) String() string {
 
 // markOf returns the zero mark if msg has no valid one. Later releases may append fields.
 func markOf(msg *message.Message) mark {
-	f := strings.Fields(msg.Metadata[header])
+	f := strings.Fields(msg.Metadata[markHeader])
 	if len(f) < 6 || !ValidName(f[0]) || !ValidName(f[1]) {
 		return mark{}
 	}

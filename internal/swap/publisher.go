@@ -101,13 +101,13 @@ func (p *Publisher) both(topic string, plan Plan, msgs []*message.Message) error
 func (p *Publisher) send(name, topic string, m mark, msgs []*message.Message) error {
 	limits, copies := p.router.transports[name].Capabilities().Limits, slices.Clone(msgs)
 	for i, msg := range msgs {
-		if m.To == "" && msg.Metadata[header] == "" { // a dead letter may have the mark of its first topic
+		if m.To == "" && msg.Metadata[markHeader] == "" { // a dead letter may have the mark of its first topic
 			continue
 		}
 		c := msg.Copy()
 		c.SetContext(msg.Context())
-		if c.Metadata[header] = m.String(); m.To == "" || limits.Check(c) != nil {
-			delete(c.Metadata, header)
+		if c.Metadata[markHeader] = m.String(); m.To == "" || limits.Check(c) != nil {
+			delete(c.Metadata, markHeader)
 		}
 		copies[i] = c
 	}

@@ -42,7 +42,7 @@ func (m *manual) Close() error {
 // deliver sends the new transport's copy of an event.
 func (m *manual) deliver(ctx context.Context, id string) *message.Message {
 	msg := message.NewMessageWithContext(ctx, id, nil)
-	msg.Metadata[header] = mark{Change: Change{"a", "b", 1, true}, kind: newCopy, sent: time.Now()}.String()
+	msg.Metadata[markHeader] = mark{Change: Change{"a", "b", 1, true}, kind: newCopy, sent: time.Now()}.String()
 	m.messages <- msg
 	return msg
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/partition"
@@ -134,14 +135,14 @@ func TestDeadLettersAndRedrivesKeepAttributes(t *testing.T) {
 	env := &event.Envelope{
 		ID: "e-1", Source: "shop", Type: "order.placed", PartitionKey: "41", ContentType: "application/json",
 		Time: time.Date(2026, 5, 1, 12, 0, 0, 7, time.UTC), Data: []byte(`{"order":"41"}`),
-		Metadata: map[string]string{event.MetaTraceParent: "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"},
+		Metadata: map[string]string{header.TraceParent: "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"},
 	}
 	publish(t, tr, topic.Name(), env.Message())
 	_, letters := join(t, tr, dead, dead, 1)
 	letter := next(t, letters)
 	rec := c.records(t, dead, 1)[0]
 	if letter.UUID != "e-1" || string(rec.Key) != "41" || string(rec.Value) != string(env.Data) ||
-		!strings.Contains(letter.Metadata[event.MetaTraceParent], "0af7651916cd43dd8448eb211c80319c") {
+		!strings.Contains(letter.Metadata[header.TraceParent], "0af7651916cd43dd8448eb211c80319c") {
 		t.Errorf("the letter is %v, its record's key %q", letter, rec.Key)
 	}
 	mu.Lock()
@@ -181,7 +182,7 @@ func TestDeadLettersKeepAKeyOfBytes(t *testing.T) {
 	_, letters := join(t, tr, dead, dead, 1)
 	for range 2 {
 		letter := next(t, letters)
-		if class := letter.Metadata[event.MetaDeadClass]; class != event.ClassPermanent {
+		if class := letter.Metadata[header.DeadClass]; class != event.ClassPermanent {
 			t.Errorf("the letter is about a %s error", class)
 		}
 		if _, err := event.FromMessage(letter); err != nil || transport.EventKey(letter) == "" {

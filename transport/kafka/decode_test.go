@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/metadata"
 )
 
 // Each record must become a message with an id that fits into the inbox.
@@ -21,7 +22,7 @@ func FuzzDecode(f *testing.F) {
 		if msg.UUID == "" {
 			t.Error("no id")
 		}
-		if header != uuidHeader && header != event.MetaID && len(topic) <= 249 && len(msg.UUID) > event.MaxIDBytes {
+		if header != uuidHeader && header != event.MetaID && len(topic) <= 249 && len(msg.UUID) > metadata.MaxIDBytes {
 			t.Errorf("the id has %d bytes", len(msg.UUID))
 		}
 		if string(msg.Payload) != string(value) || (msg.Payload == nil) != (value == nil) {

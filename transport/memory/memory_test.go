@@ -13,7 +13,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
@@ -230,7 +230,7 @@ func TestDedupWindowDropsARepeatedIdForItsLengthOnly(t *testing.T) {
 			t.Fatalf("within the window: got %v, settled %d times", m, settled)
 		}
 		replay := keyed("a", "a1")
-		replay.Metadata[event.MetaGeneration] = "1"
+		replay.Metadata[header.Generation] = "1"
 		publish(t, b, "orders", replay)
 		expect(t, msgs, "a1").Ack()
 		await.Virtual(20 * time.Second)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -22,7 +22,7 @@ type unsettled struct {
 type identity struct{ topic, source, uuid string }
 
 func identify(topic string, msg *message.Message) identity {
-	return identity{topic, msg.Metadata[event.MetaSource], msg.UUID}
+	return identity{topic, msg.Metadata[header.Source], msg.UUID}
 }
 
 // awaited is a published message, and the groups that have not acknowledged it.

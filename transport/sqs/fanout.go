@@ -15,7 +15,7 @@ import (
 	awssns "github.com/aws/aws-sdk-go-v2/service/sns"
 	snstypes "github.com/aws/aws-sdk-go-v2/service/sns/types"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 )
 
 // sendToTopic returns the call that publishes to an SNS topic.
@@ -217,8 +217,8 @@ func mergeFilter(current string, types []string) (string, error) {
 		return "", err
 	}
 	if len(types) == 0 {
-		delete(conditions, event.MetaType)
-	} else if conditions[event.MetaType], err = addTypes(conditions[event.MetaType], types); err != nil {
+		delete(conditions, header.Type)
+	} else if conditions[header.Type], err = addTypes(conditions[header.Type], types); err != nil {
 		return "", err
 	}
 	merged, err := json.Marshal(conditions)
@@ -320,7 +320,7 @@ func (t *Transport) checkSubscription(ctx context.Context, q *queue, subscriptio
 			}
 		case name == rawDelivery:
 			errs = append(errs, fmt.Errorf("the subscription of queue %q has RawMessageDelivery %q, which wraps every message: set it to true, or use WithAlter", q.name, is))
-		case name == filterPolicy && strings.Contains(is, strconv.Quote(event.MetaType)):
+		case name == filterPolicy && strings.Contains(is, strconv.Quote(header.Type)):
 			errs = append(errs, fmt.Errorf("the subscription of queue %q has the filter %s, which keeps events from the group: set it to %s, or use WithAlter", q.name, is, want[name]))
 		default:
 			t.cfg.log.WarnContext(ctx, "subscription has a wrong attribute", "queue", q.name, "attribute", name, "is", is, "want", want[name])
@@ -333,7 +333,7 @@ func (t *Transport) checkSubscription(ctx context.Context, q *queue, subscriptio
 // filter on their type. The transport never removes another condition, because it may be wanted.
 func subscriptionHarms(attrs map[string]string) (all []string) {
 	conditions := objectKeys(attrs[filterPolicy])
-	others := slices.DeleteFunc(slices.Clone(conditions), func(name string) bool { return name == event.MetaType })
+	others := slices.DeleteFunc(slices.Clone(conditions), func(name string) bool { return name == header.Type })
 	switch {
 	case attrs[filterScope] == "MessageBody" && len(conditions) > 0:
 		all = append(all, fmt.Sprintf("has a filter on the fields %.80q of the body, so SNS drops each event that lacks them or has other values, "+

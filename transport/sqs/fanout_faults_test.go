@@ -16,7 +16,7 @@ import (
 	snstypes "github.com/aws/aws-sdk-go-v2/service/sns/types"
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
@@ -25,7 +25,7 @@ import (
 
 func typed(key, id, kind string) *message.Message {
 	m := keyed(key, id)
-	m.Metadata[event.MetaType] = kind
+	m.Metadata[header.Type] = kind
 	return m
 }
 
@@ -189,7 +189,7 @@ func TestFilterDropsNoMessageForItsCharacters(t *testing.T) {
 				m.Metadata["note"] = value
 				publish(t, tr, m)
 				got := expect(t, msgs, "a1")
-				if got.Metadata["note"] != value || transport.Key(got) != "key "+value || got.Metadata[event.MetaType] != "order.placed" {
+				if got.Metadata["note"] != value || transport.Key(got) != "key "+value || got.Metadata[header.Type] != "order.placed" {
 					t.Errorf("arrived with %q", got.Metadata)
 				}
 				got.Ack()

@@ -14,6 +14,7 @@ import (
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
@@ -105,7 +106,7 @@ func TestSubscriptionHasAFilterForTheTypesOfItsGroup(t *testing.T) {
 		tr := fanned(t, b, sqs.WithQueue(topic, group, sqs.Queue{Types: []string{"order.placed"}}))
 		msgs, all := joinAs(t, tr, topic, group), joinAs(t, tr, topic, "all")
 		other := keyed("a", "a1")
-		other.Metadata[event.MetaType] = "order.delivered"
+		other.Metadata[header.Type] = "order.delivered"
 		for i := range 30 { // with too many headers some are packed, but the type must stay an attribute
 			other.Metadata[strings.Repeat("h", i+1)] = "x"
 		}
@@ -256,7 +257,7 @@ func TestFilterOnEmulators(t *testing.T) {
 		defer tr.Close()
 		msgs := joinAs(t, tr, to, group)
 		other, foreign := keyed("a", "a1"), message.NewMessage("a3", []byte("of no type"))
-		other.Metadata[event.MetaType] = "order.delivered"
+		other.Metadata[header.Type] = "order.delivered"
 		foreign.Metadata[event.MetaPartitionKey] = "a"
 		if err := tr.Publisher().Publish(to, other, keyed("a", "a2"), foreign); err != nil {
 			t.Fatal(err)

@@ -15,7 +15,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/aws/smithy-go"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
@@ -288,7 +288,7 @@ func TestReplayIsNotDroppedAsADuplicate(t *testing.T) {
 		tr := open(t, b)
 		replay := func(generation string) *message.Message {
 			m := keyed("a", "a1")
-			m.Metadata[event.MetaGeneration] = generation
+			m.Metadata[header.Generation] = generation
 			return m
 		}
 		publish(t, tr, keyed("a", "a1"), keyed("a", "a1"), replay("1"), replay("1"), replay("2"))

@@ -10,6 +10,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
 )
@@ -87,7 +88,7 @@ func TestReserveIsEnoughForPacking(t *testing.T) {
 	t.Parallel()
 	limits := transport.Limits{MessageBytes: 50_000, Headers: 256}
 	for _, value := range []string{"", "v", "\x00"} {
-		msg := message.NewMessage(strings.Repeat("i", event.MaxIDBytes), nil)
+		msg := message.NewMessage(strings.Repeat("i", metadata.MaxIDBytes), nil)
 		for h := range limits.Headers {
 			msg.Metadata[fmt.Sprintf("header-%03d", h)] = value
 		}

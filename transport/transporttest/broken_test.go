@@ -14,7 +14,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	"go.uber.org/goleak"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
@@ -443,7 +443,7 @@ func dropsDead(b *memory.Transport) *faulty {
 	return &faulty{Transport: b, pub: func(p message.Publisher) message.Publisher {
 		return publishFunc(func(topic string, msgs ...*message.Message) error {
 			for _, m := range msgs {
-				delete(m.Metadata, event.MetaDeadClass)
+				delete(m.Metadata, header.DeadClass)
 			}
 			return p.Publish(topic, msgs...)
 		})

@@ -8,6 +8,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 )
@@ -31,7 +32,7 @@ func script(e *env) {
 	running.Go(func() {
 		consume(dead.messages, stop, func(msg *message.Message) ([]*message.Message, error) {
 			md := msg.Metadata
-			player.letter(md[event.MetaID], transport.Key(msg), md[event.MetaDeadClass], md[event.MetaDeadAttempts])
+			player.letter(md[event.MetaID], transport.Key(msg), md[header.DeadClass], md[header.DeadAttempts])
 			return nil, nil
 		})
 	})

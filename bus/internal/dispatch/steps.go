@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/internal/recent"
 )
@@ -198,7 +199,7 @@ type resultKey struct {
 }
 
 func resultKeyOf(msg *message.Message) resultKey {
-	return resultKey{consume.KeyOf(msg), msg.Metadata[event.MetaGeneration]}
+	return resultKey{consume.KeyOf(msg), msg.Metadata[header.Generation]}
 }
 
 // newResults has room for ten failures of all events that are in flight.

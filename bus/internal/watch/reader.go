@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/flow/quiet"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/watchstore"
 	"github.com/seambus/seambus/transport"
@@ -146,7 +147,7 @@ func (f *Feed) note(env *event.Envelope, err error) {
 func (f *Feed) deliver(ctx context.Context, c watchstore.Copy) {
 	msg := &message.Message{UUID: c.UUID, Metadata: c.Metadata, Payload: c.Payload}
 	msg.SetContext(transport.WithDelivery(ctx, &transport.Delivery{Topic: f.Name(), Group: f.Group, Key: c.Key, Partition: -1, Deliveries: 1, Published: c.Published}))
-	event.Attach(msg, f.Topic.Topic.Decoder(f.Decoder))
+	event.Attach(msg, private.Of(f.Topic.Topic).Decoder(f.Topic.Topic, f.Decoder))
 	named := &event.Envelope{Source: c.Event.Source, ID: c.Event.ID, Type: c.Event.Type, PartitionKey: c.Event.Key}
 	defer f.begin(named).Returned()
 	var env *event.Envelope

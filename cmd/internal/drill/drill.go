@@ -20,6 +20,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -388,7 +389,7 @@ func (p *path) settle(ctx context.Context) error {
 			return err
 		}
 		held := p.broker.held()
-		parked, err := p.in.GroupBacklogs(ctx, inbox.MaxBacklog) // a key that keeps failing moves into the inbox
+		parked, err := p.in.GroupBacklogs(ctx, inboxstore.MaxBacklog) // a key that keeps failing moves into the inbox
 		if err != nil {
 			return err
 		}

@@ -20,7 +20,7 @@ func (p *path) retryOptions() []bus.Option {
 	}
 	delay := max(p.cfg.For/time.Duration(p.cfg.Scale)/5, time.Millisecond)
 	policy := middleware.RetryPolicy{MaxAttempts: 4, InitialDelay: min(delay, time.Minute), Multiplier: 1, Jitter: func() float64 { return 1 }}
-	return []bus.Option{bus.WithRetry(policy), bus.WithOutageWait(bus.DefaultOutageWait + p.cfg.For)}
+	return []bus.Option{bus.WithRetry(policy), bus.WithOutageWait(outage.DefaultLimit + p.cfg.For)}
 }
 
 // callSystem stands for a system that the handler needs. It is down from the first call on.

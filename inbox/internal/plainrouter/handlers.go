@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
@@ -61,7 +61,7 @@ func (r reader) ownGroup() string {
 	sum := sha256.Sum256([]byte(r.Group + "\x00" + r.name))
 	digest := "-" + hex.EncodeToString(sum[:3])
 	text := notInName.ReplaceAllString(strings.ToLower(r.Group+"-"+r.name), "-")
-	text = strings.TrimRight(text[:min(len(text), event.MaxNameBytes-len(digest))], "-")
+	text = strings.TrimRight(text[:min(len(text), topicnames.MaxBytes-len(digest))], "-")
 	return strings.TrimLeft(text+digest, "-")
 }
 

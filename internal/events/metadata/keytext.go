@@ -37,3 +37,11 @@ func Printable(s string) bool {
 	}
 	return ascii || utf8.ValidString(s)
 }
+
+// Limits that apply on every transport, even if the broker accepts more.
+const (
+	// MaxIDBytes is the longest event id. It fits an indexed text column of every supported database.
+	MaxIDBytes = 255
+	// MaxTypeBytes is the longest wire name of an event.
+	MaxTypeBytes = 255
+)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/internal/nilcheck"
 )
 
@@ -26,7 +27,7 @@ func (k TopicKeys) With(topic string, keys event.Keys) TopicKeys {
 func (k TopicKeys) Check() error {
 	var errs []error
 	for _, topic := range slices.Sorted(maps.Keys(k)) {
-		errs = append(errs, event.CheckName("encrypted topic", topic))
+		errs = append(errs, topicnames.Check("encrypted topic", topic))
 		if nilcheck.IsNil(k[topic]) {
 			errs = append(errs, fmt.Errorf("the keys of topic %.80q are nil: pass event.KeyFiles or another event.Keys", topic))
 		}

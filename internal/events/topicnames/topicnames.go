@@ -1,5 +1,5 @@
-// Package topicnames knows the names of the topics that this program has created, and finds settings
-// that name none of them. It is used only for warnings.
+// Package topicnames checks the names of topics and groups. It also knows the names of the topics that
+// this program has created, and finds settings that name none of them.
 //
 // The names are global, because a topic is a package variable that belongs to no bus. An outbox
 // learns its topics only when it records, so it could not tell a wrong name from a later topic.

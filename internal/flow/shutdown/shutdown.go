@@ -261,3 +261,6 @@ func (o *Owner) ServerFailed() { o.stopServing() }
 
 // DrainTimeout returns the time for running requests.
 func (o *Owner) DrainTimeout() time.Duration { return o.parts.DrainTimeout }
+
+// DefaultDrain is how long handlers may continue after Run's context has ended.
+const DefaultDrain = 30 * time.Second

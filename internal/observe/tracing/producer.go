@@ -12,6 +12,7 @@ import (
 	"go.opentelemetry.io/otel/trace/noop"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
@@ -83,7 +84,7 @@ func (p *Producer) Send(ctx context.Context, topic string, msgs []*message.Messa
 	attrs := p.sending(topic, len(msgs))
 	options := []trace.SpanStartOption{trace.WithSpanKind(trace.SpanKindClient)}
 	if len(msgs) == 1 {
-		attrs = append(attrs, semconv.MessagingMessageID(msgs[0].UUID), KeyType.String(msgs[0].Metadata[event.MetaType]))
+		attrs = append(attrs, semconv.MessagingMessageID(msgs[0].UUID), KeyType.String(msgs[0].Metadata[header.Type]))
 		return p.tracer.Start(Extract(ctx, msgs[0].Metadata, false), "send "+topic, append(options, trace.WithAttributes(attrs...))...)
 	}
 	links := make([]trace.Link, 0, len(msgs))

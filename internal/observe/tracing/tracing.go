@@ -13,6 +13,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 )
 
 // Scope is the instrumentation scope of all spans of this module.
@@ -39,15 +40,15 @@ func Inject(ctx context.Context, md map[string]string, withBaggage bool) {
 
 // The trace context in CloudEvents' extension for distributed tracing.
 const (
-	attributeParent = "ce_" + event.MetaTraceParent
-	attributeState  = "ce_" + event.MetaTraceState
+	attributeParent = "ce_" + header.TraceParent
+	attributeState  = "ce_" + header.TraceState
 )
 
 // Carrier returns the metadata that has the trace context of a received message. In a CloudEvent in
 // structured mode and in a notification of SNS, it is part of the payload.
 func Carrier(msg *message.Message) map[string]string {
-	if msg.Metadata[event.MetaTraceParent] == "" {
-		if env, err := event.Of(msg); err == nil && (env.Metadata[attributeParent] != "" || env.Metadata[event.MetaTraceParent] != "") {
+	if msg.Metadata[header.TraceParent] == "" {
+		if env, err := event.Of(msg); err == nil && (env.Metadata[attributeParent] != "" || env.Metadata[header.TraceParent] != "") {
 			return env.Metadata
 		}
 	}
@@ -57,10 +58,10 @@ func Carrier(msg *message.Message) map[string]string {
 // Extract returns ctx with the remote span in md, if there is one. If withBaggage is true, it also adds
 // the baggage in md, and events that are recorded with the result carry its baggage on.
 func Extract(ctx context.Context, md map[string]string, withBaggage bool) context.Context {
-	if md[event.MetaTraceParent] != "" {
+	if md[header.TraceParent] != "" {
 		ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier(md))
 	} else if parent := md[attributeParent]; parent != "" {
-		ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{event.MetaTraceParent: parent, event.MetaTraceState: md[attributeState]})
+		ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{header.TraceParent: parent, header.TraceState: md[attributeState]})
 	}
 	if withBaggage {
 		ctx = propagation.Baggage{}.Extract(context.WithValue(ctx, passesOnKey{}, true), propagation.MapCarrier(md))

@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/store/scan"
 	"github.com/seambus/seambus/internal/testkit/await"
@@ -159,7 +160,7 @@ func TestALostEventIsLateAlthoughTheBrokerCountsNothing(t *testing.T) {
 		s.want(0, "fine {0 0s 1}", "")
 
 		s.exec(`DELETE FROM seambus_inbox`) // as the sweep does
-		s.exec(`UPDATE seambus_outbox SET created_at = created_at - ?1, published_at = published_at - ?1`, (2 * inbox.DefaultRetention).Microseconds())
+		s.exec(`UPDATE seambus_outbox SET created_at = created_at - ?1, published_at = published_at - ?1`, (2 * inboxstore.DefaultRetention).Microseconds())
 		s.watcher = NewWatcher([]Service{s.service})
 		s.want(0, "fine {0 0s 1}", "")
 		s.service.Outboxes = nil

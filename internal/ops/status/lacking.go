@@ -102,7 +102,7 @@ func (s *search) begin(ctx context.Context, in *inboxstore.GroupReader, broker s
 	}
 	s.inbox = in
 	s.group = in.Facts
-	s.group.Retention = cmp.Or(s.group.Retention, inbox.DefaultRetention)
+	s.group.Retention = cmp.Or(s.group.Retention, inboxstore.DefaultRetention)
 	s.group.Backfilled = past > 0
 	s.group.Broker = broker
 	s.group.Seen = s.seen

@@ -42,7 +42,7 @@ func (f *Facts) readParked(ctx context.Context, in *inbox.Inbox) error {
 		sub := inboxstore.Subscription{Group: a.Group, Topic: a.Topic}
 		var p ParkedFacts
 		if a.Dead > 0 {
-			p.Example, p.OfCause, p.CauseSince, err = inspector.LargestCause(ctx, sub, inbox.MaxCause)
+			p.Example, p.OfCause, p.CauseSince, err = inspector.LargestCause(ctx, sub, inboxstore.MaxCause)
 			p.Cause = inboxstore.CauseTitle(p.Example.Error)
 		}
 		seemsStuck := a.Oldest > groupLimit && time.Since(a.LastHandled) > groupLimit && a.Pause == nil

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"
@@ -19,7 +19,7 @@ func (f *OutboxFacts) read(ctx context.Context, source OutboxSource) error {
 	if err != nil {
 		return err
 	}
-	if f.Status, err = op.StatusUpTo(ctx, inbox.MaxCause); err != nil {
+	if f.Status, err = op.StatusUpTo(ctx, inboxstore.MaxCause); err != nil {
 		return err
 	}
 	if f.Recorded, f.Within, err = op.Rate(ctx); err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/transport"
@@ -136,7 +137,7 @@ func TestEventsThatWaitInTheInboxCountAsLag(t *testing.T) {
 		defer tr.Close()
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
-		go in.Heartbeat(ctx, "orders", "mail", tr)
+		go private.Of(in).Heartbeat(ctx, in, "orders", "mail", tr)
 		synctest.Wait()
 		msg := (&event.Envelope{ID: "1", Source: "shop", Type: "order.placed", PartitionKey: "41"}).Message()
 		msg.SetContext(transport.WithDelivery(ctx, &transport.Delivery{Topic: "orders", Group: "mail", Key: "41"}))

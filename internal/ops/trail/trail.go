@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
@@ -273,4 +274,4 @@ func sortEvents(all []*Event) {
 }
 
 // cause returns the id of the event whose handler recorded an event with this metadata.
-func cause(metadata map[string]string) string { return metadata[event.MetaCausationID] }
+func cause(metadata map[string]string) string { return metadata[header.CausationID] }

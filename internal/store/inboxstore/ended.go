@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/store/scan"
 	"github.com/seambus/seambus/transport"
 )
@@ -29,7 +30,7 @@ func endedID(e scan.Identity, topic, mark string) string {
 }
 
 func identityIn(msg *message.Message) scan.Identity {
-	return scan.Identity{Source: msg.Metadata[event.MetaSource], ID: cmp.Or(msg.Metadata[event.MetaID], msg.UUID)}
+	return scan.Identity{Source: msg.Metadata[header.Source], ID: cmp.Or(msg.Metadata[event.MetaID], msg.UUID)}
 }
 
 // NoteEnded notes that the group has ended the event of msg. otherCopy is the mark of the event's other

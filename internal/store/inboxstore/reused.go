@@ -9,6 +9,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/store/scan"
 )
 
@@ -21,11 +22,11 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Checksum returns a number for the type and the payload of a message. It returns zero, which means
 // unknown, for an encrypted message: two ciphertexts of one event differ.
 func Checksum(msg *message.Message) int64 {
-	env := event.Envelope{ContentType: msg.Metadata[event.MetaContentType], Data: msg.Payload}
+	env := event.Envelope{ContentType: msg.Metadata[header.ContentType], Data: msg.Payload}
 	if env.Encrypted() {
 		return 0
 	}
-	sum := crc32.Checksum([]byte(msg.Metadata[event.MetaType]), castagnoli)
+	sum := crc32.Checksum([]byte(msg.Metadata[header.Type]), castagnoli)
 	return 1<<32 | int64(crc32.Update(sum, castagnoli, msg.Payload))
 }
 
@@ -62,7 +63,7 @@ WHERE event_id = $1 AND coalesce(grp = $2 AND topic = $3 AND source = $4 AND (ac
 // AddMessage adds what the message of an event says to its facts.
 func AddMessage(facts *fate.Reuse, msg *message.Message) {
 	facts.Recorded = Checksum(msg)
-	facts.FollowUp = msg.Metadata[event.MetaCausationID] != ""
+	facts.FollowUp = msg.Metadata[header.CausationID] != ""
 }
 
 // KeepReused stores events as stale whose ids the group has applied for other events. It leaves out

@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/transport"
 )
@@ -93,7 +94,7 @@ const ActionSkipCopy = "skip copy"
 // event's id, the event itself, or such an entry.
 func (r *Routes) NoteSkipped(ctx context.Context, s transport.Subscription, msg *message.Message, why string) error {
 	// A header may have any bytes. KeyText makes it fit its column.
-	id, source := metadata.KeyText(cmp.Or(msg.Metadata[event.MetaID], msg.UUID)), metadata.KeyText(msg.Metadata[event.MetaSource])
+	id, source := metadata.KeyText(cmp.Or(msg.Metadata[event.MetaID], msg.UUID)), metadata.KeyText(msg.Metadata[header.Source])
 	var known bool
 	err := r.run.Row(ctx, r.db, `SELECT EXISTS (SELECT 1 FROM seambus_inbox WHERE `+isEvent+`)
   OR EXISTS (SELECT 1 FROM seambus_parked {index seambus_parked_id} WHERE `+isEvent+`)

@@ -6,9 +6,9 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/transport"
 )
@@ -29,7 +29,7 @@ func TestASkippedCopyIsNotedOnceUnlessTheGroupHasItsID(t *testing.T) {
 		must(err)
 		for _, id := range []string{"handled", "gone", "gone", strings.Repeat("\x00\xff", 300)} {
 			msg := message.NewMessage(id, nil)
-			msg.Metadata[event.MetaSource] = "shop"
+			msg.Metadata[header.Source] = "shop"
 			must(r.NoteSkipped(t.Context(), transport.Subscription{Topic: "orders", Group: "billing"}, msg, "test"))
 		}
 		ids, err := dbpool.Collect(t.Context(), r.run, db, dbpool.Column[string], `SELECT event_id FROM seambus_audit ORDER BY seq`)

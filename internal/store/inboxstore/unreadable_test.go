@@ -9,6 +9,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -32,7 +33,7 @@ func TestDiscardAndBackfillOfAMessageWithoutAKeyTakeTurns(t *testing.T) {
 			row := func(source, state string) *store.Parked {
 				p := &store.Parked{Lane: store.LaneOf("", source, id), State: state}
 				p.DeadLetter = event.DeadLetter{Group: "search", Topic: "orders", Source: source, ID: id, Message: message.NewMessage(id, []byte("{}"))}
-				p.Message.Metadata = message.Metadata{event.MetaID: id, event.MetaSource: "shop"}
+				p.Message.Metadata = message.Metadata{event.MetaID: id, header.Source: "shop"}
 				return p
 			}
 			letter, past := row("", "dead"), &store.Backfill{Group: "search", Topic: "orders", Next: int64(1000 * (i + 1))}

@@ -3,7 +3,7 @@ package inboxstore
 import (
 	"context"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/store/scan"
 )
@@ -44,5 +44,5 @@ func sourceIn(headers string) string {
 		return ""
 	}
 	md, _ := metadata.Decode(headers) // metadata that is not text has another form
-	return md[event.MetaSource]
+	return md[header.Source]
 }

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/scan"
@@ -156,10 +156,10 @@ func (o *Eraser) eraseRow(ctx context.Context, tx dialect.Querier, e *Erasure) (
 // onlyCause keeps the id of the event that has caused this one, for `seambus trace`.
 func onlyCause(headers string) string {
 	all, _ := metadata.Decode(headers) // headers that cannot be read are erased too
-	if all[event.MetaCausationID] == "" {
+	if all[header.CausationID] == "" {
 		return ""
 	}
-	text, _ := json.Marshal(map[string]string{event.MetaCausationID: all[event.MetaCausationID]}) //nolint:errchkjson // strings always encode
+	text, _ := json.Marshal(map[string]string{header.CausationID: all[header.CausationID]}) //nolint:errchkjson // strings always encode
 	return errtext.ASCIIJSON(text)
 }
 

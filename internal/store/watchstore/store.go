@@ -20,10 +20,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/topicnames"
 )
 
 // Retention is how long a copy is kept. A process that is further behind has missed events.
@@ -34,7 +34,7 @@ var notInName = regexp.MustCompile(`[^a-z0-9]+`)
 // Group returns the group that copies events for the watchers of a service. If the service's name does
 // not fit into that of a group, a digest keeps two services apart.
 func Group(service string) string {
-	if name := cmp.Or(service, "service") + "-watch"; event.CheckName("group", name) == nil {
+	if name := cmp.Or(service, "service") + "-watch"; topicnames.Check("group", name) == nil {
 		return name
 	}
 	start := strings.Trim(notInName.ReplaceAllString(strings.ToLower(service), "-"), "-")

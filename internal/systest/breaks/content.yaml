@@ -9,5 +9,5 @@
   file: event/payload.go
   old: return jsonfields.LossesIn[JSON](t.Codec(rt), rt)
   new: return nil
-  package: contract
+  package: internal/ops/contract
   test: TestTopicAndContractReportTheSameLosses

@@ -17,9 +17,9 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/console"
-	"github.com/seambus/seambus/contract"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/login/tlsfiles"
+	"github.com/seambus/seambus/internal/ops/contract"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/memory"

@@ -21,6 +21,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/middleware"
@@ -213,7 +214,7 @@ func TestMistakesInTheSettingsAreNamed(t *testing.T) {
 	}
 	_, ofBus := bus.New(nil, bus.WithEncryption("a", nil))
 	_, ofInbox := inbox.New(dialecttest.SQLite(t).Open(t), inbox.WithEncryption("a", nil))
-	for _, err := range []error{ofBus, ofInbox, outbox.CheckOptions(outbox.WithEncryption("a", nil))} {
+	for _, err := range []error{ofBus, ofInbox, private.Of((*outbox.Outbox)(nil)).CheckOptions(outbox.WithEncryption("a", nil))} {
 		if !strings.Contains(fmt.Sprint(err), `the keys of topic "a" are nil`) {
 			t.Error(err)
 		}

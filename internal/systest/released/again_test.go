@@ -10,6 +10,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/systest/released/write/notes"
 	"github.com/seambus/seambus/verify"
 )
@@ -24,7 +25,7 @@ func TestReleasedOrdersToHandleEventsAgainFinish(t *testing.T) {
 		if err != nil || len(unfinished) != 1 || unfinished[0].Group != "search" {
 			t.Fatalf("unfinished: %+v, %v, want the order for group search", unfinished, err)
 		}
-		if _, remedy := unfinished[0].Explain(); !strings.Contains(remedy, "--again") {
+		if _, remedy := private.Of((*inbox.Inbox)(nil)).Explain(unfinished[0]); !strings.Contains(remedy, "--again") {
 			t.Errorf("the remedy %q is that for another kind of backfill", remedy)
 		}
 		n, err := s.in.HandleAgain(t.Context(), "search", "plain", s.op.History("plain", time.Time{}), "dan", "the first try was interrupted")

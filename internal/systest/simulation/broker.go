@@ -8,7 +8,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/systest/model"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
@@ -161,8 +161,8 @@ func (w *world) limitDelays(caps transport.Capabilities) transport.Capabilities 
 func (w *world) asProduced(msg *message.Message) *message.Message {
 	msg = msg.Copy()
 	if w.plan.has("decoders") {
-		msg.Metadata[foreignType] = msg.Metadata[event.MetaType]
-		delete(msg.Metadata, event.MetaType)
+		msg.Metadata[foreignType] = msg.Metadata[header.Type]
+		delete(msg.Metadata, header.Type)
 	}
 	return msg
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 )
 
 // body is the content of each event. It tells handlers how to behave.
@@ -100,7 +101,7 @@ func decode(msg *message.Message) (*event.Envelope, error) {
 	}
 	msg = msg.Copy()
 	if kind := msg.Metadata[foreignType]; kind != "" {
-		msg.Metadata[event.MetaType] = kind
+		msg.Metadata[header.Type] = kind
 	}
 	return event.FromMessage(msg)
 }

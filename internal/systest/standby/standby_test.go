@@ -20,6 +20,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/db/pgxpipe"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
@@ -219,7 +220,7 @@ func delivery(ctx context.Context) context.Context {
 
 func newMessage(id string) *message.Message {
 	msg := message.NewMessage(id, []byte(`{}`))
-	msg.Metadata = message.Metadata{event.MetaID: id, event.MetaSource: "shop", event.MetaType: "order.placed", event.MetaSpecVersion: "1.0"}
+	msg.Metadata = message.Metadata{event.MetaID: id, header.Source: "shop", header.Type: "order.placed", event.MetaSpecVersion: "1.0"}
 	return msg
 }
 

@@ -19,7 +19,3 @@ type Parts struct {
 }
 
 func outboxOf(s *config.Stack) *outbox.Outbox { return s.Outbox("default") }
-
-func busOptions(box *outbox.Outbox, in *inbox.Inbox) []bus.Option {
-	return []bus.Option{bus.WithOutbox(box), bus.WithInbox(in)}
-}

@@ -11,8 +11,6 @@ import (
 	"github.com/seambus/seambus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/wireset"
-	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/outbox"
 )
 
 // FromApp takes the parts from an app.
@@ -24,12 +22,6 @@ func FromApp(app *seambus.App) (*Parts, error) {
 // FromFile creates the parts from a configuration.
 func FromFile(ctx context.Context, cfg *config.Config) (*Parts, func(), error) {
 	wire.Build(wireset.Stack, outboxOf, wire.Struct(new(Parts), "*"))
-	return nil, nil, nil
-}
-
-// FromParts creates the parts without a configuration, on the memory transport.
-func FromParts(db *sql.DB, o []outbox.Option, i []inbox.Option) (*Parts, func(), error) {
-	wire.Build(wireset.Memory, wireset.Outbox, wireset.Inbox, wireset.Bus, busOptions, wire.Struct(new(Parts), "*"))
 	return nil, nil, nil
 }
 

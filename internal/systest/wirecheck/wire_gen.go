@@ -10,11 +10,8 @@ import (
 	"context"
 	"database/sql"
 	"github.com/seambus/seambus"
-	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/config/wireset"
-	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/outbox"
 )
 
 // Injectors from wire.go:
@@ -53,36 +50,6 @@ func FromFile(ctx context.Context, cfg *config.Config) (*Parts, func(), error) {
 		Outbox:    outbox,
 		Inbox:     inbox,
 		Bus:       bus,
-	}
-	return parts, func() {
-		cleanup()
-	}, nil
-}
-
-// FromParts creates the parts without a configuration, on the memory transport.
-func FromParts(db *sql.DB, o []outbox.Option, i []inbox.Option) (*Parts, func(), error) {
-	transport, cleanup := wireset.OpenMemory()
-	outboxOutbox, err := outbox.New(db, transport, o...)
-	if err != nil {
-		cleanup()
-		return nil, nil, err
-	}
-	inboxInbox, err := inbox.New(db, i...)
-	if err != nil {
-		cleanup()
-		return nil, nil, err
-	}
-	v := busOptions(outboxOutbox, inboxInbox)
-	busBus, err := bus.New(transport, v...)
-	if err != nil {
-		cleanup()
-		return nil, nil, err
-	}
-	parts := &Parts{
-		Transport: transport,
-		Outbox:    outboxOutbox,
-		Inbox:     inboxInbox,
-		Bus:       busBus,
 	}
 	return parts, func() {
 		cleanup()

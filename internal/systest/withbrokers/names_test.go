@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/contract"
+	"github.com/seambus/seambus/internal/ops/contract"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/sqs"
 )

@@ -46,7 +46,7 @@ func TestNilOptionsAreIgnored(t *testing.T) {
 		t.Errorf("sqs.New = %v", err)
 	}
 	failing := func(*message.Message) ([]*message.Message, error) { return nil, errors.New("no") }
-	handler := middleware.Trace(nil, nil)(middleware.DeadLetter(nil, nil)(failing))
+	handler := middleware.Trace(nil)(middleware.DeadLetter(nil)(failing))
 	msg := message.NewMessage("1", nil)
 	msg.SetContext(transport.WithDelivery(t.Context(), &transport.Delivery{})) // so that the broker waits, not the middleware
 	if _, err := handler(msg); err == nil {

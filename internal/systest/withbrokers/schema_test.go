@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/transport/nats"
 	"github.com/seambus/seambus/transport/rabbitmq"
 	"github.com/seambus/seambus/transport/watermillkafka"
@@ -19,7 +20,7 @@ import (
 
 func TestSchemaIsTheCommittedOne(t *testing.T) {
 	t.Parallel()
-	got, err := config.Schema(append(drivers(), nats.Driver, rabbitmq.Driver, watermillkafka.Driver, watermillsqs.Driver, watermillsql.Driver)...)
+	got, err := private.Of((*config.Stack)(nil)).Schema(append(drivers(), nats.Driver, rabbitmq.Driver, watermillkafka.Driver, watermillsqs.Driver, watermillsql.Driver)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +78,7 @@ func TestSchemasPatternsAgreeWithLoad(t *testing.T) {
 
 func schema(t *testing.T) map[string]any {
 	t.Helper()
-	text, err := config.Schema(drivers()...)
+	text, err := private.Of((*config.Stack)(nil)).Schema(drivers()...)
 	if err != nil {
 		t.Fatal(err)
 	}

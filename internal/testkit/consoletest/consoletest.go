@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -142,7 +143,7 @@ func (s *Site) AwaitBroker() *Site {
 func (s *Site) Handle(id string) {
 	s.tb.Helper()
 	msg := message.NewMessage(id, nil)
-	msg.Metadata = message.Metadata{event.MetaID: id, event.MetaType: "order.shipped", event.MetaSource: "shop"}
+	msg.Metadata = message.Metadata{event.MetaID: id, header.Type: "order.shipped", header.Source: "shop"}
 	msg.SetContext(transport.WithDelivery(s.tb.Context(), &transport.Delivery{Topic: "orders", Group: "shipping"}))
 	_, err := s.Inbox.Middleware("")(func(*message.Message) ([]*message.Message, error) { return nil, nil })(msg)
 	must(s.tb, err)
@@ -152,7 +153,7 @@ func (s *Site) Handle(id string) {
 func (s *Site) Die(id, key, reason string) {
 	s.tb.Helper()
 	msg := message.NewMessage(id, []byte(`{"order":"`+key+`"}`))
-	msg.Metadata = message.Metadata{event.MetaID: id, event.MetaType: "order.shipped", event.MetaPartitionKey: key, "note": "<script>alert(1)</script>"}
+	msg.Metadata = message.Metadata{event.MetaID: id, header.Type: "order.shipped", event.MetaPartitionKey: key, "note": "<script>alert(1)</script>"}
 	must(s.tb, s.Inbox.Hold().Put(s.tb.Context(), &event.DeadLetter{
 		Message: msg, Topic: "orders", Group: "shipping", Handler: "ship", ID: id, Source: "shop", Key: key,
 		Class: event.ClassPermanent, Reason: reason, Attempts: 3, Time: time.Now(),
@@ -163,7 +164,7 @@ func (s *Site) Die(id, key, reason string) {
 func (s *Site) Fail(id, key, reason string) {
 	s.tb.Helper()
 	msg := message.NewMessage(id, nil)
-	msg.Metadata = message.Metadata{event.MetaID: id, event.MetaType: "order.paid", event.MetaSource: "shop", event.MetaPartitionKey: key}
+	msg.Metadata = message.Metadata{event.MetaID: id, header.Type: "order.paid", header.Source: "shop", event.MetaPartitionKey: key}
 	msg.SetContext(transport.WithDelivery(s.tb.Context(), &transport.Delivery{Topic: "orders", Group: "shipping"}))
 	last := event.Failure{Attempt: 3, Time: time.Now().Add(-time.Minute), Class: event.ClassTransient, Reason: reason}
 	consume.Of(msg).Waiting = &consume.Waiting{Attempts: 3, Last: last, BySchedule: true}

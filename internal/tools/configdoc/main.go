@@ -16,6 +16,7 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/observe/metrics"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/memory"
 	"github.com/seambus/seambus/transport/nats"
@@ -49,7 +50,7 @@ func main() {
 }
 
 func run(check bool) error {
-	text, err := config.Schema(memory.Driver, kafka.Driver, sqs.Driver, sqllog.Driver, nats.Driver, rabbitmq.Driver, watermillkafka.Driver, watermillsqs.Driver, watermillsql.Driver)
+	text, err := private.Of((*config.Stack)(nil)).Schema(memory.Driver, kafka.Driver, sqs.Driver, sqllog.Driver, nats.Driver, rabbitmq.Driver, watermillkafka.Driver, watermillsqs.Driver, watermillsql.Driver)
 	if err != nil {
 		return err
 	}

@@ -29,6 +29,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/flow/outboxlink"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"
@@ -196,7 +197,7 @@ func (r *Reader) read(ctx context.Context) *View {
 // readOutbox adds the rows that are not published. A row that the broker has refused for good does not
 // count, like a dead letter.
 func readOutbox(ctx context.Context, v *View, box *outbox.Outbox, topic string) {
-	switch since, err := box.Oldest(ctx, topic); {
+	switch since, err := private.Of(box).Oldest(ctx, box, topic); {
 	case lacksRight(err): // a process that only records may lack the right
 	case err != nil:
 		v.blockAllf("outbox %s cannot be read: %v", box.Name(), err)

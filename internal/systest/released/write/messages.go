@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/sqs"
@@ -31,15 +32,15 @@ func examples() []*event.Envelope {
 		ID: "a-7", Source: "/shop", Type: "order.step", Subject: "order a", Time: at, ContentType: "application/json", SchemaVersion: "2",
 		PartitionKey: "a", CorrelationID: "a-1", CausationID: "a-6", Version: 7, HasVersion: true, Data: []byte(`{"key":"a","n":7}`),
 		Metadata: map[string]string{
-			event.MetaTraceParent: "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", event.MetaTraceState: "shop=1", "tenant": "größte",
+			header.TraceParent: "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", header.TraceState: "shop=1", "tenant": "größte",
 		},
 	}
 	dead := full
 	dead.Metadata = maps.Clone(full.Metadata)
 	maps.Copy(dead.Metadata, map[string]string{
-		event.MetaDeadReason: "no such account", event.MetaDeadClass: event.ClassPermanent, event.MetaDeadAttempts: "3",
-		event.MetaDeadTopic: "orders", event.MetaDeadGroup: "billing", event.MetaDeadHandler: "order.step",
-		event.MetaDeadTime: "2026-02-03T05:05:06Z", event.MetaGeneration: "dead/billing",
+		header.DeadReason: "no such account", header.DeadClass: event.ClassPermanent, header.DeadAttempts: "3",
+		event.MetaDeadTopic: "orders", header.DeadGroup: "billing", header.DeadHandler: "order.step",
+		header.DeadTime: "2026-02-03T05:05:06Z", header.Generation: "dead/billing",
 	})
 	return []*event.Envelope{&full, {
 		ID: "b/ü", Source: "/shop", Type: "order.step", Time: at, ContentType: "application/octet-stream", PartitionKey: "b ü", Data: []byte{0, 255, 1},

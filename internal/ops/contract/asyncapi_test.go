@@ -10,7 +10,7 @@ import (
 	"github.com/google/jsonschema-go/jsonschema"
 
 	"github.com/seambus/seambus/bus/wiring"
-	"github.com/seambus/seambus/contract"
+	"github.com/seambus/seambus/internal/ops/contract"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/seambus/seambus/contract"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/ops/contract"
 )
 
 // base provides the methods of an event for types whose wire name and key do not matter.

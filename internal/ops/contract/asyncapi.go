@@ -13,6 +13,7 @@ import (
 
 	"github.com/seambus/seambus/bus/wiring"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 )
 
 // Service is the input of [AsyncAPI].
@@ -134,20 +135,20 @@ func onBroker(names map[string]string, topic, name string) string {
 func message(wire string, t Type, pointer string) object {
 	text := object{"type": "string"}
 	headers := object{
-		event.MetaSpecVersion: object{"type": "string", "const": "1.0"}, event.MetaID: text, event.MetaSource: text,
-		event.MetaType: object{"type": "string", "const": wire}, event.MetaTime: object{"type": "string", "format": "date-time"},
-		event.MetaCorrelationID: text, event.MetaCausationID: text,
+		event.MetaSpecVersion: object{"type": "string", "const": "1.0"}, event.MetaID: text, header.Source: text,
+		header.Type: object{"type": "string", "const": wire}, header.Time: object{"type": "string", "format": "date-time"},
+		header.CorrelationID: text, header.CausationID: text,
 	}
 	if t.Key != "" {
 		headers[event.MetaPartitionKey] = object{"type": "string", "description": "Events with the same key keep their order. Format: " + t.Key}
 	}
 	if t.SchemaVersion != "" {
-		headers[event.MetaSchemaVersion] = object{"type": "string", "const": t.SchemaVersion}
+		headers[header.SchemaVersion] = object{"type": "string", "const": t.SchemaVersion}
 	}
 	return object{
 		"name": wire, "contentType": mediaType(t), "payload": payload(t, pointer),
-		"headers":       object{"type": "object", "properties": headers, "required": []string{event.MetaID, event.MetaType}},
-		"correlationId": object{"location": "$message.header#/" + event.MetaCorrelationID},
+		"headers":       object{"type": "object", "properties": headers, "required": []string{event.MetaID, header.Type}},
+		"correlationId": object{"location": "$message.header#/" + header.CorrelationID},
 	}
 }
 

@@ -11,7 +11,8 @@ import (
 
 	"github.com/google/jsonschema-go/jsonschema"
 
-	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/metadata"
+	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/internal/safetext/input"
 )
 
@@ -78,8 +79,8 @@ func (c *Contract) check() error {
 	switch {
 	case c.Topic == "":
 		return errors.New(`contract: not a contract file: it has no "topic"`)
-	case len(c.Topic) > event.MaxTypeBytes:
-		return fmt.Errorf("contract: topic %.80q: %w", c.Topic, event.ErrName)
+	case len(c.Topic) > metadata.MaxTypeBytes:
+		return fmt.Errorf("contract: topic %.80q: %w", c.Topic, topicnames.ErrInvalid)
 	case c.Format > currentFormat:
 		return fmt.Errorf("contract: topic %q: format is %d, want at most %d: update Seambus", c.Topic, c.Format, currentFormat)
 	}
@@ -103,8 +104,8 @@ func (t Type) check(wire string) error {
 		longest, null = max(longest, len(version)), null || hasNull(s)
 	}
 	switch {
-	case longest > event.MaxTypeBytes:
-		return fmt.Errorf("its name or a schema version has %d bytes, want at most %d", longest, event.MaxTypeBytes)
+	case longest > metadata.MaxTypeBytes:
+		return fmt.Errorf("its name or a schema version has %d bytes, want at most %d", longest, metadata.MaxTypeBytes)
 	case null:
 		return errors.New("a schema is null: delete it together with its name")
 	}

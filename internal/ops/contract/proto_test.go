@@ -5,9 +5,9 @@ import (
 
 	"google.golang.org/protobuf/types/known/apipb"
 
-	"github.com/seambus/seambus/contract"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/event/protoevent"
+	"github.com/seambus/seambus/internal/ops/contract"
 )
 
 type (

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/seambus/seambus/contract"
+	"github.com/seambus/seambus/internal/ops/contract"
 )
 
 func fileWith(schema string) string { return `{"topic":"t","types":{"e":{"schema":` + schema + `}}}` }

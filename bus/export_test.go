@@ -1,0 +1,8 @@
+package bus
+
+const DefaultBatchSize = defaultBatchSize
+
+var (
+	ErrStarted             = errStarted
+	ErrUnknownSubscription = errUnknownSubscription
+)

@@ -1,0 +1,3 @@
+package pgxinbox
+
+var ErrNotYours = errNotYours

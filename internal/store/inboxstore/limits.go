@@ -1,0 +1,16 @@
+package inboxstore
+
+import "time"
+
+// DefaultRetention is how long handled ids are kept by default. No supported broker keeps a message
+// for longer.
+const DefaultRetention = 14 * 24 * time.Hour
+
+// MaxBacklog is the highest count that inbox.Operator.Backlog returns. It keeps the query fast.
+const MaxBacklog = 100_000
+
+// MaxCause is the highest count that a cause has. It keeps its query fast.
+const MaxCause = 1000
+
+// MaxRefused is the maximum number of refusals that the outcome of a redrive lists. It bounds memory.
+const MaxRefused = 1000

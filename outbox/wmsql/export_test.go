@@ -1,0 +1,3 @@
+package wmsql
+
+var ErrNoSubscriber = errNoSubscriber

@@ -1,0 +1,8 @@
+package partition
+
+const Shards = shards
+
+var (
+	Hash    = hashOf
+	ErrFull = errFull
+)
