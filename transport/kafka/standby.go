@@ -18,8 +18,7 @@ import (
 // hands its partitions over if another member of the topic has no mark. A member without partitions cannot
 // commit, so it leaves its topics at once instead. That rebalance moves no partition.
 
-// standbyWord begins the mark. The member's id and the stamp follow. Earlier releases take a commit with this
-// mark for one without a stamp.
+// standbyWord begins the mark. The member's id and the stamp follow.
 const standbyWord = stampWord + "standby "
 
 func withStandby(member, stamp string) string { return standbyWord + member + "\n" + stamp }

@@ -88,12 +88,10 @@ func (g *group) fits(s *stream) bool {
 	return g.Stream.Created.Equal(s.Created) || !renumbered && len(g.Partitions) == len(s.subjects)
 }
 
-// stopping ends the id of a member that waits for its last handlers, or is on standby. It is part of the
-// id, because members of earlier releases would drop a field of its own.
+// stopping ends the id of a member that waits for its last handlers, or is on standby.
 const stopping = "/stops"
 
-// rename gives a member the partitions that it had under its other id. If an earlier release applies the note
-// that ends a standby, the member loses its partitions instead, and they wait for the end of their lease.
+// rename gives a member the partitions that it had under its other id.
 func (g *group) rename(member string) {
 	before, marked := strings.CutSuffix(member, stopping)
 	if !marked {

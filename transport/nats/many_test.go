@@ -175,7 +175,7 @@ func TestManyNearMembersAndADistantOneStartWorkAndStopTogether(t *testing.T) {
 	}
 }
 
-// keepWriting writes the group like near members of an earlier release, which apply no notes.
+// keepWriting writes the group often and applies no notes, so each write of a distant member conflicts.
 func keepWriting(t *testing.T, tr *Transport) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var writing sync.WaitGroup

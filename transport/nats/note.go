@@ -20,10 +20,9 @@ import (
 // conflicts. Each member that writes the group applies all posted notes together with its own.
 //
 // A note is only a request. Owners, tokens and leases change in the group's entry alone, with
-// compare-and-set, so members of earlier releases need not know notes. A member acts only on an
-// entry that answers its note, and then as if it had written that entry itself. A note that is lost
-// or late therefore renews nothing. An older note is never applied after a newer one, because
-// Until rises.
+// compare-and-set. A member acts only on an entry that answers its note, and then as if it had
+// written that entry itself. A note that is lost or late therefore renews nothing. An older note is
+// never applied after a newer one, because Until rises.
 type note struct {
 	Member string `json:"member"`
 	// Until is the new end of the member's lease, by the server's clock. It also identifies the note.

@@ -14,7 +14,7 @@ type sighting struct {
 	At      time.Time `json:"at"`
 	Created time.Time `json:"created"`
 	LastSeq uint64    `json:"last_seq"`
-	// LastTime is the time of the message LastSeq. Members of an earlier release may leave it out.
+	// LastTime is the time of the message LastSeq. A stored entry may lack it.
 	LastTime time.Time `json:"last_time,omitzero"`
 }
 

@@ -57,9 +57,9 @@ func TestStreamThatLostItsEndAndWasFilledAgainIsReadAgain(t *testing.T) {
 		ids    []string
 		change func(*group)
 	}{
-		"to the same length":    {[]string{"a4", "a5"}, func(*group) {}},
-		"further":               {[]string{"a4", "a5", "a6"}, func(*group) {}},
-		"with an entry of v0.3": {[]string{"a4", "a5", "a6"}, func(g *group) { g.Stream.LastTime = time.Time{} }},
+		"to the same length": {[]string{"a4", "a5"}, func(*group) {}},
+		"further":            {[]string{"a4", "a5", "a6"}, func(*group) {}},
+		"without last_time":  {[]string{"a4", "a5", "a6"}, func(g *group) { g.Stream.LastTime = time.Time{} }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

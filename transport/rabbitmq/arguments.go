@@ -26,8 +26,8 @@ const (
 	singleConsumer = "x-single-active-consumer"
 )
 
-// queueArguments returns the arguments that a group's queue needs. Never change them: an earlier
-// release declares existing queues with them, and fails if the broker finds a difference.
+// queueArguments returns the arguments that a group's queue needs. Never change them: existing queues
+// have them, and the broker refuses a declaration that differs.
 func queueArguments() amqp.Table {
 	return amqp.Table{"x-queue-type": "quorum", singleConsumer: true, "x-delivery-limit": int32(deliveryLimit)}
 }
@@ -39,8 +39,8 @@ func (q queue) newArguments(version string) amqp.Table {
 	case q.dead: // a quorum queue with a single active consumer refuses basic.get, which the broker's tools use
 		delete(arguments, singleConsumer)
 	case before43(version):
-		// These versions do not compare this argument, so an earlier release of Seambus can use the
-		// queue. Later ones may compare it, and take the timeout from the consumer.
+		// These versions do not compare this argument, so a declaration without it still succeeds.
+		// Later ones may compare it, and take the timeout from the consumer.
 		arguments["x-consumer-timeout"] = int32(consumerTimeout)
 	}
 	return arguments
@@ -131,7 +131,7 @@ func (t *Transport) declareQueue(ctx context.Context, q queue, missing bool) err
 			break
 		}
 		name, value, complete := difference(err)
-		if name == singleConsumer && q.dead && !complete { // an earlier release has created it
+		if name == singleConsumer && q.dead && !complete { // an existing queue of dead letters may have this argument
 			value, complete = true, true
 		}
 		switch {

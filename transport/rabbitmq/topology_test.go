@@ -179,7 +179,7 @@ func TestQueueForDeadLettersOfTheLastReleaseIsAcceptedAndReported(t *testing.T) 
 	}
 }
 
-func TestNewQueueHasNoConsumerTimeoutAndTheLastReleaseCanDeclareIt(t *testing.T) {
+func TestNewQueueHasNoConsumerTimeoutAndCanBeDeclaredWithoutOne(t *testing.T) {
 	t.Parallel()
 	s := settings(t)
 	create(t, s)
@@ -191,7 +191,7 @@ func TestNewQueueHasNoConsumerTimeoutAndTheLastReleaseCanDeclareIt(t *testing.T)
 	}
 	declare(t, tr, name, amqp.Table{"x-queue-type": "quorum", "x-single-active-consumer": true, "x-delivery-limit": int32(1 << 30)})
 	if arguments := (queue{}).newArguments("4.3.0"); len(arguments) != len(queueArguments()) {
-		t.Errorf("on 4.3 the arguments are %v, want those of v0.5.0", arguments)
+		t.Errorf("on 4.3 the arguments are %v, want no timeout", arguments)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 
 // stopMark follows the name of a member that waits for its last handlers, or is on standby. Such a member
 // keeps its own row and its lease, and adds a row with this name. The lease of that row is always over, so
-// earlier releases ignore it.
+// it never counts as a member.
 const stopMark = "/stops"
 
 // onRoll selects the rows of a [roll].
@@ -50,7 +50,7 @@ func nameWithLease(id string, lease time.Duration) string {
 	return fmt.Sprint(id, "~", lease.Milliseconds()+1) // rounded up
 }
 
-// leaseIn returns the lease in a name, or zero for a mark and for a member of an earlier release.
+// leaseIn returns the lease in a name, or zero for a mark and for a stored name without a lease.
 func leaseIn(name string) time.Duration {
 	_, text, _ := strings.Cut(name, "~")
 	ms, _ := strconv.ParseInt(text, 10, 64)

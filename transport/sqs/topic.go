@@ -162,21 +162,10 @@ func (t *Transport) createTopic(ctx context.Context, name string) (string, error
 	return aws.ToString(out.TopicArn), nil
 }
 
-// topicReader is not part of TopicClient, because released programs implement that interface.
-type topicReader interface {
-	GetTopicAttributes(ctx context.Context, in *awssns.GetTopicAttributesInput, opts ...func(*awssns.Options)) (*awssns.GetTopicAttributesOutput, error)
-}
-
-var _ topicReader = (*awssns.Client)(nil)
-
 func (t *Transport) topicAttributes(ctx context.Context, arn string) (map[string]string, error) {
-	client, ok := t.cfg.TopicClient.(topicReader)
-	if !ok {
-		return nil, errors.New("the client has no method GetTopicAttributes")
-	}
 	ctx, cancel := context.WithTimeout(ctx, t.cfg.timeout)
 	defer cancel()
-	out, err := client.GetTopicAttributes(ctx, &awssns.GetTopicAttributesInput{TopicArn: &arn}, inRegionOf(arn))
+	out, err := t.cfg.TopicClient.GetTopicAttributes(ctx, &awssns.GetTopicAttributesInput{TopicArn: &arn}, inRegionOf(arn))
 	if err != nil {
 		return nil, err
 	}

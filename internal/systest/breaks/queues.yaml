@@ -35,7 +35,7 @@
   old: 'arguments["x-consumer-timeout"] = int32(consumerTimeout)'
   new: '_ = arguments'
   package: transport/rabbitmq
-  test: TestNewQueueHasNoConsumerTimeoutAndTheLastReleaseCanDeclareIt
+  test: TestNewQueueHasNoConsumerTimeoutAndCanBeDeclaredWithoutOne
   level: all
 
 - promise: v0.5.0 can declare a group's queue that this version has created.
@@ -43,7 +43,7 @@
   old: 'arguments["x-consumer-timeout"] = int32(consumerTimeout)'
   new: 'arguments["x-consumer-timeout"], arguments["x-overflow"] = int32(consumerTimeout), "reject-publish"'
   package: transport/rabbitmq
-  test: TestNewQueueHasNoConsumerTimeoutAndTheLastReleaseCanDeclareIt
+  test: TestNewQueueHasNoConsumerTimeoutAndCanBeDeclaredWithoutOne
   level: all
 
 - promise: A handler learns that RabbitMQ's consumer timeout has interrupted it.
