@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/brokers"
 )
 
 var _ transport.Beginner = (*Transport)(nil)
@@ -241,10 +241,6 @@ func (t *Transport) commits(ctx context.Context, topic, group string) (*commits,
 	return c, nil
 }
 
-// partialRemedy is the advice for a group with commits for only some partitions.
-const partialRemedy = "if the group began with the newest records, as watermill-kafka does by default, " +
-	"set begin_with: new before the first start; see docs/operations/groups.md"
-
 // uncommittedByOthers returns the partitions that another client has left without a commit, if it has
 // committed others. It returns nothing if the broker does not tell.
 func (t *Transport) uncommittedByOthers(ctx context.Context, topic, group string) []int32 {
@@ -257,8 +253,5 @@ func (t *Transport) uncommittedByOthers(ctx context.Context, topic, group string
 }
 
 func (t *Transport) warnOfPartialCommits(ctx context.Context, topic, group string) {
-	if missing := t.uncommittedByOthers(ctx, topic, group); missing != nil {
-		t.cfg.logger.WarnContext(ctx, "kafka: group has commits for only some partitions, the others begin at the oldest record",
-			slog.String("topic", topic), slog.String("group", group), slog.Any("partitions", missing), slog.String("remedy", partialRemedy))
-	}
+	brokers.LogPartialCommits(ctx, t.cfg.logger, "kafka", topic, group, t.uncommittedByOthers(ctx, topic, group))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/internal/flow/readahead"
 	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/brokers"
 )
 
 // Settings are the configuration of a Kafka cluster. See [transport.Settings]. Most correspond
@@ -76,8 +77,8 @@ func (s *Settings) Capabilities() transport.Capabilities {
 // mechanism, or if [New] would refuse the settings.
 func (s *Settings) Check() error {
 	var errs []error
-	if s.TLS != nil && (s.TLS.Cert == "") != (s.TLS.Key == "") {
-		errs = append(errs, &transport.SettingError{Key: "tls", Problem: "a certificate needs its key, and a key its certificate", Remedy: "set both cert and key"})
+	if s.TLS != nil {
+		errs = append(errs, brokers.CheckKafkaTLS(s.TLS.Cert, s.TLS.Key))
 	}
 	errs = append(errs, s.checkLogin()...)
 	return errors.Join(append(errs, s.config().validate())...)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/brokers"
 )
 
 var _ transport.Examiner = (*Settings)(nil)
@@ -85,8 +86,7 @@ func (t *Transport) warnOfSettings(ctx context.Context, needs transport.Needs) {
 		described.Settings = settings
 		warnings := described.Warnings()
 		if err != nil {
-			warnings = append(warnings, fmt.Sprintf("size limit, retention and compaction of topic %q are unknown (%v): "+
-				"give this user DescribeConfigs on the topic", name, err))
+			warnings = append(warnings, brokers.UnknownKafkaSettings(name, err))
 		}
 		return warnings
 	})
@@ -104,7 +104,7 @@ func (t *Transport) warnOfMissingCommits(ctx context.Context, needs transport.Ne
 			return nil
 		}
 		return []string{fmt.Sprintf("group %q has no commit for the partitions %v of topic %q, so by default they begin at the oldest record: %s",
-			group, partitions, topic, partialRemedy)}
+			group, partitions, topic, brokers.PartialCommitsRemedy)}
 	})
 }
 

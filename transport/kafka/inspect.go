@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/brokers"
 )
 
 var (
@@ -62,15 +63,12 @@ func (t *Transport) ages(ctx context.Context, topic string, next map[int32]kgo.O
 	}
 	// A group reads only up to the last stable offset. If that is unknown, the records count as readable.
 	stableEnds, _ := listed(kadm.NewClient(t.client).ListCommittedOffsets(ctx, topic))
-	var readable time.Duration
+	var firsts []brokers.KafkaWaiting
 	for number, at := range times {
-		age := time.Since(at)
-		oldest = max(oldest, age)
-		if end, known := stableEnds.Lookup(topic, number); !known || next[number].EpochOffset().Offset < end.Offset {
-			readable = max(readable, age)
-		}
+		end, known := stableEnds.Lookup(topic, number)
+		firsts = append(firsts, brokers.KafkaWaiting{Since: at, InTransaction: known && next[number].EpochOffset().Offset >= end.Offset})
 	}
-	return oldest, oldest - readable
+	return brokers.KafkaAges(firsts)
 }
 
 func (t *Transport) countMembers(ctx context.Context, topic, group string) (n int, err error) {
@@ -94,8 +92,6 @@ func (t *Transport) describeMembers(ctx context.Context, group string) (kadm.Des
 	return groups[group], nil
 }
 
-var errNoTime = errors.New("the producer of a record has set no time")
-
 // timesAt returns the times of the records at these offsets. It empties next.
 func (t *Transport) timesAt(ctx context.Context, topic string, next map[int32]kgo.Offset) (map[int32]time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -115,9 +111,6 @@ func (t *Transport) timesAt(ctx context.Context, topic string, next map[int32]kg
 		for rec := range fetches.RecordsAll() {
 			if _, first := next[rec.Partition]; !first {
 				continue
-			}
-			if rec.Timestamp.Unix() <= 0 {
-				return nil, errNoTime
 			}
 			times[rec.Partition] = rec.Timestamp
 			delete(next, rec.Partition)

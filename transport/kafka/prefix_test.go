@@ -30,5 +30,5 @@ func TestPrefixKeepsEnvironmentsApart(t *testing.T) {
 		await.That(t, "the group is the environment's own", func() bool { return c.committed(t, env+group, env+topic, 0) == 1 })
 	}
 	_, err := kafka.New(t.Context(), c.brokers, kafka.WithPrefix("no such/"))
-	wants(t, err, `prefix "no such/"`)
+	wants(t, err, `prefix: "no such/"`)
 }

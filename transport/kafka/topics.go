@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math"
 	"strconv"
 	"sync/atomic"
@@ -86,9 +85,8 @@ func (t *Transport) topic(ctx context.Context, name string) (*topicInfo, error) 
 		}
 		return nil, fmt.Errorf("topic %q: %w", name, classify(err))
 	}
-	if _, known := t.topics.LoadOrStore(name, info); !known && info.described.Compacted() {
-		t.cfg.logger.WarnContext(ctx, "kafka: topic is compacted, a group that is behind gets only the last event of each key",
-			slog.String("topic", name), slog.String("remedy", brokers.CompactionRemedy))
+	if _, known := t.topics.LoadOrStore(name, info); !known {
+		info.described.LogCompaction(ctx, t.cfg.logger, "kafka")
 	}
 	return t.knownTopic(name), nil
 }
@@ -130,9 +128,7 @@ func (t *Transport) describe(ctx context.Context, name string) (*topicInfo, erro
 		described: brokers.KafkaTopic{Name: name, Brokers: len(resp.Brokers)},
 	}
 	for i := range topic.Partitions {
-		if n := len(topic.Partitions[i].Replicas); i == 0 || n < info.described.Replicas {
-			info.described.Replicas = n
-		}
+		info.described.AddPartition(len(topic.Partitions[i].Replicas))
 	}
 	if resp.ClusterID != nil {
 		info.cluster = *resp.ClusterID

@@ -166,7 +166,7 @@ func TestDeadLetterWithoutAQueueNamesTheRemedy(t *testing.T) {
 }
 
 // The broker cuts its answer about a queue with a long name.
-func TestQueueForDeadLettersOfTheLastReleaseIsAcceptedAndReported(t *testing.T) {
+func TestQueueForDeadLettersWithASingleConsumerIsAcceptedAndReported(t *testing.T) {
 	t.Parallel()
 	for _, topic := range []string{"orders_billing_dead", strings.Repeat("o", 200)} {
 		s := settings(t)

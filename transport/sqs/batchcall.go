@@ -9,6 +9,7 @@ import (
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
 // callFunc sends items in one call. It returns the errors of failed items by their index, or the
@@ -38,7 +39,7 @@ func batchCall[Entry any](
 			return answer, nil
 		}
 		if err := call(ctx, entries, answer); err != nil {
-			return nil, ofCall(err)
+			return nil, sqsapi.OfCall(err)
 		}
 		return answer, nil
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
 // batcher combines entries of many goroutines into calls with up to ten entries. It keeps the order
@@ -211,7 +212,7 @@ func (b *batcher) throttle(err error, batch []*batchItem) {
 	}
 	b.failing.note(err)
 	severalLanes := slices.ContainsFunc(batch, func(it *batchItem) bool { return it.lane != batch[0].lane })
-	if !b.failsAtOnce(err) && (severalLanes || !isThrottled(err)) {
+	if !b.failsAtOnce(err) && (severalLanes || !sqsapi.Throttled(err)) {
 		b.pause = time.Now().Add(backoff(b.failing.times))
 	}
 }
@@ -242,7 +243,7 @@ func (b *batcher) sendAgain(it *batchItem, err error, whole, shared bool) bool {
 		return false
 	case errors.Is(err, transport.ErrUnavailable):
 		it.tries++
-		if isThrottled(err) {
+		if sqsapi.Throttled(err) {
 			// A quota is for one second, so the tries must outlast it. Without jitter the entries of a
 			// call stay together, and need no more calls than before.
 			it.after = it.sent.Add(longestBackoff(2 * it.tries))

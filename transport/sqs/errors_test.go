@@ -11,7 +11,7 @@ import (
 
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/transport/sqs"
+	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
 // documented lists the SDK's errors for the operations that the transport calls.
@@ -38,7 +38,7 @@ var documented = []smithy.APIError{
 func TestEveryDocumentedErrorCodeHasAMeaning(t *testing.T) {
 	t.Parallel()
 	for _, err := range documented {
-		if sqs.Meaning(err.ErrorCode()) == nil {
+		if sqsapi.Meaning(err.ErrorCode()) == nil {
 			t.Errorf("%T: the code %s is in no row of the table", err, err.ErrorCode())
 		}
 	}

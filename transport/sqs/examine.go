@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/brokers"
+	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
 var _ transport.Examiner = (*Settings)(nil)
@@ -130,7 +131,7 @@ func (s *Settings) examineDelivery(ctx context.Context, t *Transport, tg topicGr
 	}
 	if arn := t.knownARN(tg.topic); arn != "" {
 		switch attrs, err := t.topicAttributes(ctx, arn); {
-		case notFound(err) && s.TopicARNs[tg.topic] != "":
+		case sqsapi.NotFound(err) && s.TopicARNs[tg.topic] != "":
 			return fmt.Errorf("SNS topic %q does not exist; %w", arn, errExternal)
 		case err != nil:
 			t.cfg.warn(unknownLimit(arn, err))

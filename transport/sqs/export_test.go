@@ -1,8 +1,6 @@
 package sqs
 
 import (
-	"slices"
-
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/aws/aws-sdk-go-v2/aws"
 
@@ -61,13 +59,3 @@ func IDs(key, id, generation string) (group, dedup string) {
 
 // Hash returns the deduplication id that SQS gives to a body with content-based deduplication.
 func Hash(s string) string { return hash(s) }
-
-// Meaning returns the transport's error for an error code of AWS, and nil for an unknown code.
-func Meaning(code string) error {
-	for _, row := range errorCodes {
-		if slices.Contains(row.codes, code) {
-			return row.means
-		}
-	}
-	return nil
-}

@@ -16,6 +16,7 @@ import (
 	snstypes "github.com/aws/aws-sdk-go-v2/service/sns/types"
 
 	"github.com/seambus/seambus/internal/events/header"
+	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
 // sendToTopic returns the call that publishes to an SNS topic.
@@ -184,7 +185,7 @@ func (t *Transport) attach(ctx context.Context, q *queue, arn string, types []st
 		TopicArn: &arn, Protocol: aws.String("sqs"), Endpoint: &q.arn, Attributes: want, ReturnSubscriptionArn: true,
 	}, inRegionOf(arn))
 	if err != nil {
-		return fmt.Errorf("subscribe queue %q to %q: %w", q.name, arn, ofCall(err))
+		return fmt.Errorf("subscribe queue %q to %q: %w", q.name, arn, sqsapi.OfCall(err))
 	}
 	t.cfg.reportChangef("subscribed queue %s to %s; it gets only events that are published from now on", q.name, arn)
 	return nil
@@ -260,7 +261,7 @@ func (t *Transport) findSubscription(ctx context.Context, q *queue, arn string) 
 	for pages := awssns.NewListSubscriptionsByTopicPaginator(t.cfg.TopicClient, in); pages.HasMorePages(); {
 		out, err := pages.NextPage(ctx, inRegionOf(arn))
 		if err != nil {
-			return "", fmt.Errorf("list the subscriptions of %q: %w", arn, ofCall(err))
+			return "", fmt.Errorf("list the subscriptions of %q: %w", arn, sqsapi.OfCall(err))
 		}
 		for _, s := range out.Subscriptions {
 			if aws.ToString(s.Endpoint) == q.arn {
@@ -276,7 +277,7 @@ func (t *Transport) findSubscription(ctx context.Context, q *queue, arn string) 
 func (t *Transport) checkSubscription(ctx context.Context, q *queue, subscription string, types []string) error {
 	out, err := t.cfg.TopicClient.GetSubscriptionAttributes(ctx, &awssns.GetSubscriptionAttributesInput{SubscriptionArn: &subscription}, inRegionOf(subscription))
 	if err != nil {
-		return fmt.Errorf("read the subscription of queue %q: %w", q.name, ofCall(err))
+		return fmt.Errorf("read the subscription of queue %q: %w", q.name, sqsapi.OfCall(err))
 	}
 	want := map[string]string{rawDelivery: "true"}
 	if want[filterPolicy], err = mergeFilter(out.Attributes[filterPolicy], types); err != nil {
@@ -310,7 +311,7 @@ func (t *Transport) checkSubscription(ctx context.Context, q *queue, subscriptio
 				SubscriptionArn: &subscription, AttributeName: &name, AttributeValue: aws.String(want[name]),
 			}, inRegionOf(subscription))
 			if err != nil {
-				errs = append(errs, fmt.Errorf("alter the subscription of queue %q: %w", q.name, ofCall(err)))
+				errs = append(errs, fmt.Errorf("alter the subscription of queue %q: %w", q.name, sqsapi.OfCall(err)))
 				continue
 			}
 			t.cfg.reportChangef("set %s of the subscription of queue %s", name, q.name)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
 var _ transport.Identifier = (*Transport)(nil)
@@ -31,7 +32,7 @@ func (t *Transport) identify(ctx context.Context, topic, group string) (id trans
 	}
 	if group != "" {
 		switch q, err := t.look(ctx, topicGroup{topic, group}); {
-		case notFound(err):
+		case sqsapi.NotFound(err):
 			name, _ := t.cfg.queueName(topic, group) // look has checked it
 			id.Group, id.Address = "queue "+name, whereNamed
 		case err != nil:

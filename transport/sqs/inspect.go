@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
 var (
@@ -36,7 +37,7 @@ func (t *Transport) FindMissing(ctx context.Context, topic, group string) (strin
 
 func (t *Transport) findMissing(ctx context.Context, tg topicGroup) (string, error) {
 	q, err := t.look(ctx, tg)
-	if notFound(err) {
+	if sqsapi.NotFound(err) {
 		return t.Locate(tg.topic, tg.group), nil
 	}
 	if err != nil || !t.cfg.fansOut(tg.topic) {
@@ -53,7 +54,7 @@ func (t *Transport) findMissing(ctx context.Context, tg topicGroup) (string, err
 		subscription, err = t.findSubscription(ctx, q, arn)
 	}
 	switch {
-	case arn == "", notFound(err):
+	case arn == "", sqsapi.NotFound(err):
 		return "SNS topic " + cmp.Or(arn, t.cfg.snsName(tg.topic)), nil
 	case err != nil, subscription != "":
 		return "", err

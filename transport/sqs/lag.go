@@ -3,11 +3,9 @@ package sqs
 import (
 	"context"
 	"fmt"
-	"strconv"
-
-	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
 var _ transport.Lagger = (*Transport)(nil)
@@ -31,17 +29,5 @@ func (t *Transport) lag(ctx context.Context, tg topicGroup) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	sum := int64(0)
-	for _, part := range []sqstypes.QueueAttributeName{
-		sqstypes.QueueAttributeNameApproximateNumberOfMessages,
-		sqstypes.QueueAttributeNameApproximateNumberOfMessagesNotVisible,
-		sqstypes.QueueAttributeNameApproximateNumberOfMessagesDelayed,
-	} {
-		n, err := strconv.ParseInt(q.attrs[string(part)], 10, 64)
-		if err != nil {
-			return 0, fmt.Errorf("%s: %w", part, err)
-		}
-		sum += n
-	}
-	return sum, nil
+	return sqsapi.Lag(q.attrs)
 }

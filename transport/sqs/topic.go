@@ -18,6 +18,7 @@ import (
 	awssns "github.com/aws/aws-sdk-go-v2/service/sns"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
 // WithTopicARN names the SNS FIFO topic of a topic that has [WithFanout]. It may belong to another
@@ -92,7 +93,7 @@ func (t *Transport) knownARN(topic string) string {
 func (t *Transport) findTopic(ctx context.Context, name string) (string, error) {
 	arn, err := t.topics.find(ctx, t.cfg.TopicClient, name)
 	if err != nil {
-		return "", fmt.Errorf("look up SNS topic %q: %w", name, ofCall(err))
+		return "", fmt.Errorf("look up SNS topic %q: %w", name, sqsapi.OfCall(err))
 	}
 	return arn, nil
 }
@@ -156,7 +157,7 @@ func (t *Transport) createTopic(ctx context.Context, name string) (string, error
 	}
 	out, err := t.cfg.TopicClient.CreateTopic(ctx, &awssns.CreateTopicInput{Name: &name, Attributes: attrs})
 	if err != nil {
-		return "", fmt.Errorf("create SNS topic %q: %w", name, ofCall(err))
+		return "", fmt.Errorf("create SNS topic %q: %w", name, sqsapi.OfCall(err))
 	}
 	t.cfg.reportChangef("created SNS topic %s", name)
 	return aws.ToString(out.TopicArn), nil
@@ -200,10 +201,10 @@ func (t *Transport) routeToTopic(ctx context.Context, arn string) (route, error)
 		return r, nil
 	}
 	switch limit, err := t.topicBytes(ctx, arn); {
-	case notFound(err):
-		return r, fmt.Errorf("SNS topic %q does not exist; %w: %w", arn, errExternal, ofCall(err))
+	case sqsapi.NotFound(err):
+		return r, fmt.Errorf("SNS topic %q does not exist; %w: %w", arn, errExternal, sqsapi.OfCall(err))
 	case err != nil && t.cfg.messageBytes > FanoutMessageBytes:
-		return r, fmt.Errorf("read the size limit of SNS topic %q with sns:GetTopicAttributes: %w", arn, ofCall(err))
+		return r, fmt.Errorf("read the size limit of SNS topic %q with sns:GetTopicAttributes: %w", arn, sqsapi.OfCall(err))
 	case err != nil:
 		t.cfg.warn(unknownLimit(arn, err))
 	case limit < t.cfg.messageBytes:

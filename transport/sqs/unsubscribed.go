@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
 // SNS accepts a message for a topic without subscriptions, and drops it. That is right if the events have
@@ -33,7 +34,7 @@ func (t *Transport) Unsubscribed(ctx context.Context, topic string) (bool, error
 	in := &awssns.ListSubscriptionsByTopicInput{TopicArn: &arn}
 	for pages := awssns.NewListSubscriptionsByTopicPaginator(t.cfg.TopicClient, in); pages.HasMorePages(); {
 		switch out, err := pages.NextPage(ctx, inRegionOf(arn)); {
-		case notFound(err): // a publish fails, so nothing is dropped
+		case sqsapi.NotFound(err): // a publish fails, so nothing is dropped
 			return false, nil
 		case err != nil:
 			return false, fmt.Errorf("list the subscriptions of %q with sns:ListSubscriptionsByTopic: %w", arn, err)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -34,6 +33,14 @@ func (c *cluster) Ping(ctx context.Context) error {
 		topics = append(topics, topic.(string))
 	}
 	return within(ctx, func() error { return c.client.RefreshMetadata(topics...) })
+}
+
+func (c *cluster) FindTopic(ctx context.Context, topic string) error {
+	return within(ctx, func() error { return c.find(topic) })
+}
+
+func (c *cluster) CreateTopic(ctx context.Context, topic string) error {
+	return within(ctx, func() error { return c.create(topic) })
 }
 
 func (c *cluster) find(topic string) error {
@@ -65,7 +72,7 @@ func (c *cluster) prepare(topic string) error {
 func (c *cluster) create(topic string) error {
 	admin, err := sarama.NewClusterAdminFromClient(c.client) // its Close would close the client
 	if err == nil {
-		with := c.settings.Create
+		with := cmp.Or(c.settings.Create, new(TopicSettings))
 		err = admin.CreateTopic(topic, &sarama.TopicDetail{NumPartitions: cmp.Or(with.Partitions, -1), ReplicationFactor: cmp.Or(with.Replication, -1)}, false)
 	}
 	if err != nil && !errors.Is(err, sarama.ErrTopicAlreadyExists) {
@@ -103,11 +110,7 @@ func (c *cluster) warnOfPartialCommits(ctx context.Context, topic, group string)
 			missing = append(missing, b.partition)
 		}
 	}
-	if missing != nil {
-		c.log.WarnContext(ctx, scheme+": group has commits for only some partitions, the others begin at the oldest record",
-			slog.String("topic", topic), slog.String("group", group), slog.Any("partitions", missing),
-			slog.String("remedy", "if the group began with the newest records, use the transport kafka with begin_with: new; see docs/operations/groups.md"))
-	}
+	brokers.LogPartialCommits(ctx, c.log, scheme, topic, group, missing)
 }
 
 // describe returns what the cluster says about an existing topic. Its settings need the right
@@ -130,11 +133,9 @@ func (c *cluster) describe(ctx context.Context, topic string) (brokers.KafkaTopi
 			described.Settings[e.Name] = e.Value
 		}
 		partitions, err := c.client.Partitions(topic)
-		for i, p := range partitions {
+		for _, p := range partitions {
 			replicas, _ := c.client.Replicas(topic, p) // it also lists those that are not available
-			if i == 0 || len(replicas) < described.Replicas {
-				described.Replicas = len(replicas)
-			}
+			described.AddPartition(len(replicas))
 		}
 		return err
 	})
@@ -144,12 +145,10 @@ func (c *cluster) describe(ctx context.Context, topic string) (brokers.KafkaTopi
 	return described, nil
 }
 
-// warnings names the settings of an existing topic that can drop events.
-func (c *cluster) warnings(ctx context.Context, topic string) []string {
-	name := c.settings.topic(topic)
+func (c *cluster) TopicWarnings(ctx context.Context, name string) []string {
 	described, err := c.describe(ctx, name)
 	if err != nil {
-		return []string{fmt.Sprintf("retention and compaction of topic %q are unknown (%v): give this user DescribeConfigs on the topic", name, err)}
+		return []string{brokers.UnknownKafkaSettings(name, err)}
 	}
 	return described.Warnings()
 }
@@ -161,8 +160,7 @@ func (c *cluster) warnOfCompaction(ctx context.Context, topic string) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, warnPatience)
 	defer cancel()
-	if described, err := c.describe(ctx, topic); err == nil && described.Compacted() {
-		c.log.WarnContext(ctx, scheme+": topic is compacted, a group that is behind gets only the last event of each key",
-			slog.String("topic", topic), slog.String("remedy", brokers.CompactionRemedy))
+	if described, err := c.describe(ctx, topic); err == nil {
+		described.LogCompaction(ctx, c.log, scheme)
 	}
 }

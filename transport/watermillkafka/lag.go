@@ -12,15 +12,16 @@ import (
 
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/brokers"
 )
 
 // Lag returns the number of offsets after those that the group has committed. It includes what waits
 // behind another producer's open transaction. It is zero if no message is among these offsets.
 func (c *cluster) Lag(ctx context.Context, topic, group string) (int64, error) {
-	state, err := c.state(ctx, topic, group, func(topic string, all []backlog) []waiting {
+	state, err := c.state(ctx, topic, group, func(topic string, all []backlog) []brokers.KafkaWaiting {
 		for _, b := range all { // one message is enough
-			if first := c.firstMessage(topic, b); first.found {
-				return []waiting{first}
+			if first := c.firstMessage(topic, b); first != nil {
+				return first
 			}
 		}
 		return nil
@@ -31,15 +32,15 @@ func (c *cluster) Lag(ctx context.Context, topic, group string) (int64, error) {
 // Inspect knows the lag and the age. A saga needs the age: while a transaction stops one partition, the
 // deliveries from the others prove nothing.
 func (c *cluster) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
-	return c.state(ctx, topic, group, func(topic string, all []backlog) []waiting {
-		return together.Each(all, func(b backlog) waiting { return c.firstMessage(topic, b) })
+	return c.state(ctx, topic, group, func(topic string, all []backlog) []brokers.KafkaWaiting {
+		return slices.Concat(together.Each(all, func(b backlog) []brokers.KafkaWaiting { return c.firstMessage(topic, b) })...)
 	})
 }
 
 // state describes a group. search returns first messages of its partitions.
-func (c *cluster) state(ctx context.Context, topic, group string, search func(string, []backlog) []waiting) (transport.GroupState, error) {
+func (c *cluster) state(ctx context.Context, topic, group string, search func(string, []backlog) []brokers.KafkaWaiting) (transport.GroupState, error) {
 	var all []backlog
-	var firsts []waiting
+	var firsts []brokers.KafkaWaiting
 	err := within(ctx, func() (err error) {
 		all, err = c.backlogs(c.settings.topic(topic), c.settings.group(group))
 		firsts = search(c.settings.topic(topic), all)
@@ -55,25 +56,13 @@ func (c *cluster) state(ctx context.Context, topic, group string, search func(st
 	if err != nil {
 		return state, fmt.Errorf("%s: lag of group %q on topic %q: %w", scheme, group, topic, err)
 	}
-	firsts = slices.DeleteFunc(firsts, func(w waiting) bool { return !w.found })
 	if len(firsts) == 0 {
 		return state, nil
 	}
 	for _, b := range all {
 		state.Lag += b.lag
 	}
-	state.Oldest = -1
-	if oldest := slices.MinFunc(firsts, func(a, b waiting) int { return a.since.Compare(b.since) }); oldest.since.Unix() > 0 {
-		now := time.Now()
-		state.Oldest = max(now.Sub(oldest.since), 0)
-		var readable time.Duration
-		for _, w := range firsts {
-			if !w.inTransaction {
-				readable = max(readable, now.Sub(w.since))
-			}
-		}
-		state.InTransaction = state.Oldest - readable
-	}
+	state.Oldest, state.InTransaction = brokers.KafkaAges(firsts)
 	return state, nil
 }
 
@@ -120,24 +109,16 @@ func (c *cluster) backlogs(topic, group string) (all []backlog, err error) {
 	return all, nil
 }
 
-// waiting describes the first message of a backlog.
-type waiting struct {
-	found bool      // also true if the search has failed
-	since time.Time // zero if unknown
-
-	inTransaction bool // an open transaction hides it from the group
-}
-
 // The search for a message reads at most searchFetches times searchBytes of a partition.
 const (
 	searchBytes   = 64 << 10
 	searchFetches = 32
 )
 
-// firstMessage looks at what the offsets of a backlog hold. Sarama commits only the offsets of messages.
-// So if a partition ends with the marker of a transaction or with aborted records, a group never passes
-// them.
-func (c *cluster) firstMessage(topic string, b backlog) waiting {
+// firstMessage returns the first message of a backlog, or nothing. If the search fails, it assumes one of
+// unknown age. Sarama commits only the offsets of messages. So if a partition ends with the marker of a
+// transaction or with aborted records, a group never passes them.
+func (c *cluster) firstMessage(topic string, b backlog) []brokers.KafkaWaiting {
 	next, end := b.next, b.next+b.lag
 	for i := 0; i < searchFetches && next < end; i++ {
 		block, err := c.fetch(topic, b.partition, next, c.config.Consumer.IsolationLevel)
@@ -155,9 +136,12 @@ func (c *cluster) firstMessage(topic string, b backlog) waiting {
 				break
 			}
 		}
-		return waiting{found: true, since: timeAt(block, next), inTransaction: inTransaction}
+		return []brokers.KafkaWaiting{{Since: timeAt(block, next), InTransaction: inTransaction}}
 	}
-	return waiting{found: next < end}
+	if next < end {
+		return []brokers.KafkaWaiting{{}}
+	}
+	return nil
 }
 
 // fetch reads from an offset. It does not wait for records.

@@ -10,7 +10,6 @@ package watermillkafka
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -94,16 +93,11 @@ func (s *Settings) names() names.Map {
 func (s *Settings) topic(name string) string { return s.names().Topic(name) }
 func (s *Settings) group(name string) string { return s.names().Group(name) }
 
-var validPrefix = regexp.MustCompile(`^[A-Za-z0-9._-]{0,100}$`)
-
 // Check returns an error for each invalid name, and for a certificate without its key.
 func (s *Settings) Check() error {
-	errs := []error{
-		names.Check("prefix", s.Prefix, validPrefix),
-		s.names().CheckForKafka(),
-	}
-	if s.TLS != nil && (s.TLS.Cert == "") != (s.TLS.Key == "") {
-		errs = append(errs, &transport.SettingError{Key: "tls", Problem: "a certificate needs its key, and a key its certificate", Remedy: "set both cert and key"})
+	errs := []error{s.names().CheckForKafka()}
+	if s.TLS != nil {
+		errs = append(errs, brokers.CheckKafkaTLS(s.TLS.Cert, s.TLS.Key))
 	}
 	return errors.Join(errs...)
 }

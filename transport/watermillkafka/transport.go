@@ -1,11 +1,9 @@
 package watermillkafka
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net"
 	"sync"
@@ -33,44 +31,26 @@ type cluster struct {
 
 // Open connects to the cluster. Topics are looked for, or created, at their first use.
 func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
-	c, err := s.open(ctx, needs)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", scheme, err)
-	}
-	return c, nil
+	return s.driver().Open(ctx, needs)
 }
 
 // Examine checks that the cluster answers and has the topics. It warns of each setting of a topic
 // that can drop events. See [transport.Examiner].
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
-	c, err := s.open(ctx, needs)
-	if err != nil {
-		return fmt.Errorf("%s: %w", scheme, err)
-	}
-	return errors.Join(wmdriver.Examine(ctx, needs, s.Create != nil, s.describe, c.lookUp, c.warnings), c.Close())
+	return s.driver().Examine(ctx, needs)
 }
 
 // CreateMissing creates the topics of needs. If Create is nil, they get the broker's defaults. See
 // [transport.Creator].
 func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) error {
-	c, err := s.open(ctx, needs)
-	if err != nil {
-		return fmt.Errorf("%s: %w", scheme, err)
-	}
-	c.settings.Create = cmp.Or(s.Create, new(TopicSettings))
-	create := func(ctx context.Context, topic string) error {
-		return within(ctx, func() error { return c.create(s.topic(topic)) })
-	}
-	return errors.Join(wmdriver.Create(ctx, needs, s.describe, c.lookUp, create), c.Close())
+	return s.driver().CreateMissing(ctx, needs)
 }
 
-func (s *Settings) describe(topic string) string { return fmt.Sprintf("topic %q", s.topic(topic)) }
-
-func (c *cluster) lookUp(ctx context.Context, topic string) error {
-	return within(ctx, func() error { return c.find(c.settings.topic(topic)) })
+func (s *Settings) driver() wmdriver.Driver {
+	return wmdriver.Driver{Scheme: scheme, Connect: s.open, Topic: s.topic, What: "topic %q", Creates: s.Create != nil}
 }
 
-func (s *Settings) open(ctx context.Context, needs transport.Needs) (*cluster, error) {
+func (s *Settings) open(ctx context.Context, needs transport.Needs) (wmdriver.Broker, error) {
 	config, err := s.client()
 	if err := errors.Join(s.Check(), err); err != nil {
 		return nil, err

@@ -29,7 +29,7 @@ func (p publisher) Publish(topic string, msgs ...*message.Message) error {
 	d := p.database
 	ctx, cancel := context.WithTimeout(msgs[0].Context(), insertWithin)
 	defer cancel()
-	if err := d.create(ctx, topic); err != nil {
+	if err := d.prepare(ctx, topic); err != nil {
 		return classified(err)
 	}
 	for _, msg := range msgs {

@@ -28,14 +28,19 @@ func checkTopic(topic string) error {
 	return nil
 }
 
-// create checks the name of a topic, and creates its tables if the settings allow it.
-func (d *database) create(ctx context.Context, topic string) error {
+// prepare checks the name of a topic, and creates its tables if the settings allow it.
+func (d *database) prepare(ctx context.Context, topic string) error {
 	if _, done := d.created.Load(topic); done {
 		return nil
 	}
 	if err := checkTopic(topic); err != nil || !d.settings.Create {
 		return err
 	}
+	return d.CreateTopic(ctx, topic)
+}
+
+// CreateTopic creates the tables of a topic whose name has been checked.
+func (d *database) CreateTopic(ctx context.Context, topic string) error {
 	for _, q := range slices.Concat(d.settings.Schema.SchemaInitializingQueries(topic), d.settings.Offsets.SchemaInitializingQueries(topic)) {
 		_, err := d.db.ExecContext(ctx, q.Query, q.Args...)
 		if err != nil { // on PostgreSQL, IF NOT EXISTS fails while another connection creates the table
@@ -49,9 +54,9 @@ func (d *database) create(ctx context.Context, topic string) error {
 	return nil
 }
 
-// find checks that the subscriber's query can be prepared. This works with any adapters, and locks
-// no rows.
-func (d *database) find(ctx context.Context, topic string) error {
+// FindTopic checks that the subscriber's query can be prepared. This works with any adapters, and
+// locks no rows.
+func (d *database) FindTopic(ctx context.Context, topic string) error {
 	if err := checkTopic(topic); err != nil {
 		return err
 	}
@@ -69,6 +74,9 @@ func (d *database) find(ctx context.Context, topic string) error {
 	}
 	return statement.Close()
 }
+
+// TopicWarnings returns nothing, because a table has no setting that deletes messages.
+func (*database) TopicWarnings(context.Context, string) []string { return nil }
 
 // lagQuery returns the query that counts a group's messages, or "" if the columns are unknown.
 func (d *database) lagQuery(topic string) string {

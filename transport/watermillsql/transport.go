@@ -32,47 +32,26 @@ type database struct {
 // Open uses the database that needs.Database returns. Tables are looked for, or created, at the
 // first use of their topic.
 func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
-	d, err := s.open(ctx, needs)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", scheme, err)
-	}
-	if d.lagQuery("topic") == "" {
-		return d, nil
-	}
-	return counted{d}, nil
+	return s.driver().Open(ctx, needs)
 }
 
 // Examine checks that the database answers and has the tables; see [transport.Examiner].
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
-	d, err := s.open(ctx, needs)
-	if err != nil {
-		return fmt.Errorf("%s: %w", scheme, err)
-	}
-	return errors.Join(wmdriver.Examine(ctx, needs, s.Create, s.describe, d.lookUp, nil), d.Close())
+	return s.driver().Examine(ctx, needs)
 }
 
 // CreateMissing creates the tables of the topics of needs; see [transport.Creator].
 func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) error {
-	d, err := s.open(ctx, needs)
-	if err != nil {
-		return fmt.Errorf("%s: %w", scheme, err)
-	}
-	d.settings.Create = true
-	create := func(ctx context.Context, topic string) error { return d.create(ctx, s.topic(topic)) }
-	return errors.Join(wmdriver.Create(ctx, needs, s.describe, d.lookUp, create), d.Close())
+	return s.driver().CreateMissing(ctx, needs)
 }
 
-func (s *Settings) describe(topic string) string {
-	return fmt.Sprintf("the pair of tables of topic %q", s.topic(topic))
-}
-
-func (d *database) lookUp(ctx context.Context, topic string) error {
-	return d.find(ctx, d.settings.topic(topic))
+func (s *Settings) driver() wmdriver.Driver {
+	return wmdriver.Driver{Scheme: scheme, Connect: s.open, Topic: s.topic, What: "the pair of tables of topic %q", Creates: s.Create}
 }
 
 var errSQLite = errors.New("the database is SQLite: use PostgreSQL, MySQL or MariaDB, or the transport sql")
 
-func (s *Settings) open(ctx context.Context, needs transport.Needs) (*database, error) {
+func (s *Settings) open(ctx context.Context, needs transport.Needs) (wmdriver.Broker, error) {
 	if needs.Database == nil {
 		return nil, errors.New("no database: open the settings with package config, or set Database in the needs")
 	}
@@ -113,7 +92,10 @@ func (s *Settings) open(ctx context.Context, needs transport.Needs) (*database, 
 		Name: scheme, Publisher: publisher{d}, Subscriber: d.subscriber, Ordered: true, Atomic: true,
 		Limits: s.Capabilities().Limits, Topic: d.settings.topic, Logger: needs.Logger,
 	})
-	return d, err
+	if d.lagQuery("topic") == "" {
+		return d, err
+	}
+	return counted{d}, err
 }
 
 func (d *database) Capabilities() transport.Capabilities { return d.settings.Capabilities() }
@@ -136,10 +118,10 @@ func (d *database) subscriber(group string, log watermill.LoggerAdapter) (messag
 }
 
 func (s subscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
-	if err := s.database.create(ctx, topic); err != nil {
+	if err := s.database.prepare(ctx, topic); err != nil {
 		return nil, err
 	}
-	if err := s.database.find(ctx, topic); err != nil {
+	if err := s.database.FindTopic(ctx, topic); err != nil {
 		return nil, err
 	}
 	if s.database.kind == dialect.MySQL {

@@ -3,8 +3,6 @@ package watermillsqs
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strings"
 
 	wmsqs "github.com/ThreeDotsLabs/watermill-aws/sqs"
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -13,6 +11,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/sqsapi"
 	"github.com/seambus/seambus/transport/sqs"
 )
 
@@ -48,21 +47,19 @@ func sendInput(_ context.Context, url wmsqs.QueueURL, m *types.Message) (*awssqs
 	}, nil
 }
 
-// publisher tells an outbox what an error means. It tries others again, without stopping other keys.
+// publisher tells an outbox what an error means. After an error of one queue, the outbox tries again
+// without stopping other keys.
 type publisher struct{ *wmsqs.Publisher }
 
 func (p publisher) Publish(queue string, msgs ...*message.Message) error {
 	err := p.Publisher.Publish(queue, msgs...)
 	call, called := errors.AsType[*smithy.OperationError](err)
-	answer, answered := errors.AsType[smithy.APIError](err)
-	switch {
-	case !called:
-		return err
-	case !answered || answer.ErrorFault() == smithy.FaultServer || strings.Contains(answer.ErrorCode(), "Throttl"):
-		return fmt.Errorf("%w: %w", transport.ErrUnavailable, err)
-	case call.Operation() == "SendMessage" && (answer.ErrorCode() == "InvalidMessageContents" || answer.ErrorCode() == "InvalidParameterValue"):
-		return fmt.Errorf("%w: %w", transport.ErrRefused, err)
-	default:
+	if !called || sqsapi.OnlyThisTopic(err) {
 		return err
 	}
+	classified := sqsapi.OfCall(err)
+	if transport.Permanent(classified) && call.Operation() != "SendMessage" { // the queue is the cause, not the message
+		return err
+	}
+	return classified
 }

@@ -22,12 +22,12 @@
   test: TestFirstDeadLetterCreatesAQueueThatToolsCanRead
   level: all
 
-- promise: A queue for dead letters of v0.5.0 is accepted, also with a long name.
+- promise: A queue for dead letters with a single active consumer is accepted, also with a long name.
   file: transport/rabbitmq/arguments.go
   old: 'if name == singleConsumer && q.dead && !complete {'
   new: 'if false {'
   package: transport/rabbitmq
-  test: TestQueueForDeadLettersOfTheLastReleaseIsAcceptedAndReported
+  test: TestQueueForDeadLettersWithASingleConsumerIsAcceptedAndReported
   level: all
 
 - promise: A new queue on RabbitMQ has no consumer timeout.
@@ -38,7 +38,7 @@
   test: TestNewQueueHasNoConsumerTimeoutAndCanBeDeclaredWithoutOne
   level: all
 
-- promise: v0.5.0 can declare a group's queue that this version has created.
+- promise: A group's new queue can be declared with the arguments of an existing one.
   file: transport/rabbitmq/arguments.go
   old: 'arguments["x-consumer-timeout"] = int32(consumerTimeout)'
   new: 'arguments["x-consumer-timeout"], arguments["x-overflow"] = int32(consumerTimeout), "reject-publish"'

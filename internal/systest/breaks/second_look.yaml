@@ -35,9 +35,9 @@
   test: TestReceivesStayFullAfterManyBytes
 
 - promise: On watermill-kafka, the age of a group is that of its oldest partition.
-  file: transport/watermillkafka/lag.go
-  old: "slices.MinFunc(firsts"
-  new: "slices.MaxFunc(firsts"
+  file: transport/internal/brokers/kafka.go
+  old: "oldest = max(oldest, age)"
+  new: "oldest = min(oldest, age)"
   package: transport/watermillkafka
   test: TestAgeIsThatOfTheOldestPartition
   level: all

@@ -34,7 +34,7 @@ func TestEachSettingOfAKafkaTopicThatDropsEventsIsNamed(t *testing.T) {
 		{settings{"min.insync.replicas": "1"}, 1, 2, "only one replica"},
 		{settings{"unclean.leader.election.enable": "true"}, 3, 3, "unclean.leader.election.enable"},
 	} {
-		wantOnly(t, c, brokers.KafkaTopic{Settings: c.settings, Replicas: c.replicas, Brokers: c.brokers}.Warnings(), c.want)
+		wantOnly(t, c, (&brokers.KafkaTopic{Settings: c.settings, Replicas: c.replicas, Brokers: c.brokers}).Warnings(), c.want)
 	}
 }
 

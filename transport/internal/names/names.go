@@ -57,13 +57,15 @@ func Topics(listed map[string]string, pattern string) map[string]string {
 }
 
 var (
-	kafkaTopic = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
-	kafkaGroup = regexp.MustCompile(`^[[:print:]]{1,255}$`)
+	kafkaPrefix = regexp.MustCompile(`^[A-Za-z0-9._-]{0,100}$`)
+	kafkaTopic  = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
+	kafkaGroup  = regexp.MustCompile(`^[[:print:]]{1,255}$`)
 )
 
-// CheckForKafka returns an error for each listed name that Kafka refuses, or that is listed twice.
+// CheckForKafka returns an error for a prefix or a listed name that Kafka refuses, and for a name
+// that is listed twice.
 func (m Map) CheckForKafka() error {
-	return errors.Join(CheckList("topics", m.Topics, kafkaTopic), CheckList("groups", m.Groups, kafkaGroup))
+	return errors.Join(Check("prefix", m.Prefix, kafkaPrefix), CheckList("topics", m.Topics, kafkaTopic), CheckList("groups", m.Groups, kafkaGroup))
 }
 
 // CheckList checks the setting key, which maps names of the program to those on the broker.

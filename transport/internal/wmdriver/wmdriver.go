@@ -3,7 +3,6 @@ package wmdriver
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"time"
 
@@ -53,53 +52,4 @@ func State(lag int64, err error) (transport.GroupState, error) {
 		state.Oldest = -1
 	}
 	return state, err
-}
-
-// ErrMissing is the error for a topic, queue or table that the setting create would add.
-var ErrMissing = errors.New("does not exist: create it with `seambus create`, or set create")
-
-// Examine calls find for each topic of needs. If create is true, [ErrMissing] is not a problem, and
-// needs.Missing gets what describe returns. warnings judges the settings of an existing topic; it may
-// be nil.
-func Examine(ctx context.Context, needs transport.Needs, create bool, describe func(topic string) string,
-	find func(ctx context.Context, topic string) error, warnings func(ctx context.Context, topic string) []string,
-) error {
-	var errs []error
-	for _, topic := range needs.Topics() {
-		switch err := find(ctx, topic); {
-		case create && errors.Is(err, ErrMissing):
-			if needs.Missing != nil {
-				needs.Missing(describe(topic))
-			}
-		case err != nil:
-			errs = append(errs, err)
-		case warnings != nil && needs.Warn != nil:
-			for _, text := range warnings(ctx, topic) {
-				needs.Warn(text)
-			}
-		}
-	}
-	if needs.Warn != nil {
-		needs.Warn("permissions and size limits on the broker are unknown: this transport does not check them")
-	}
-	return errors.Join(errs...)
-}
-
-// Create calls create for each topic of needs for which find returns [ErrMissing]. describe returns
-// what the topic is on the broker.
-func Create(ctx context.Context, needs transport.Needs, describe func(topic string) string, find, create func(ctx context.Context, topic string) error) error {
-	var errs []error
-	for _, topic := range needs.Topics() {
-		err := find(ctx, topic)
-		if errors.Is(err, ErrMissing) {
-			if err = create(ctx, topic); err == nil {
-				needs.Changed("created " + describe(topic))
-			}
-		}
-		if err == nil {
-			needs.Found(describe(topic) + " exists")
-		}
-		errs = append(errs, err)
-	}
-	return errors.Join(errs...)
 }
