@@ -20,7 +20,6 @@ require (
 	github.com/pressly/goose/v3 v3.29.0
 	github.com/rabbitmq/amqp091-go v1.17.0
 	github.com/redis/go-redis/v9 v9.23.0
-	github.com/robfig/cron/v3 v3.0.1
 	github.com/seambus/seambus v0.0.0
 	github.com/seambus/seambus/examples/redis v0.0.0-00010101000000-000000000000
 	github.com/twmb/franz-go v1.22.3
