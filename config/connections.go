@@ -114,7 +114,7 @@ func (u *poolUsage) judge(c *Config, subs []transport.Subscription) (problems, w
 		d := u.demand(c, p, subs)
 		switch {
 		case p.size == 0:
-		case p.size == 1 && c.asksToListen(p) && !p.hidden && !p.inURL: // earlier releases started with such a pgxpool or URL
+		case p.size == 1 && c.asksToListen(p) && !p.hidden && !p.inURL: // the remedy names max_open; other sizes get the warning
 			problems = append(problems, c.problem("is 1, and that connection waits for new rows all the time",
 				"set it to 2 or more", "databases", p.database, "max_open"))
 		case p.size < d.Size():

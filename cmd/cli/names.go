@@ -213,7 +213,7 @@ func (l *lookup) readStore(ctx context.Context, s *store) error {
 }
 
 // readInbox begins with the retentions, which each group stores when it starts. The other tables know
-// groups that have not started, or only with an earlier release.
+// groups that have not started, or that have stored no retention.
 func (l *lookup) readInbox(ctx context.Context, s *store, db *sql.DB) error {
 	add := func(topic, group string) {
 		l.known.add(topic, group)

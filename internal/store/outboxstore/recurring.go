@@ -74,8 +74,8 @@ func (s *Store) RecurringIDs(ctx context.Context, r *Recurring, times []time.Tim
 	var digest []byte // most schedules always have the same, which saves the search
 	for i, due := range slices.Backward(times) {
 		at := due.UTC().Format(time.RFC3339)
-		released := event.DeriveID("schedule", r.Source, r.Name, at) // by v0.5.0
-		rows, err := s.ByID(ctx, Published, []string{r.EventID(due, digest), released})
+		withoutDigest := event.DeriveID("schedule", r.Source, r.Name, at) // a stored event may have this id
+		rows, err := s.ByID(ctx, Published, []string{r.EventID(due, digest), withoutDigest})
 		if err != nil {
 			return nil, err
 		}

@@ -18,7 +18,7 @@ import (
 //
 // The latest request of a schedule is a second row in the table of schedules. Its name ends in runSuffix,
 // which no schedule's name can. Its rule is the state, and done_at the time in microseconds. So it needs no
-// migration and no new right. v0.5.0 never changes the row. It lists it as a schedule that is never due.
+// migration and no new right.
 const (
 	runSuffix    = "/run"
 	runRequested = "requested"
