@@ -2,9 +2,7 @@ package outbox_test
 
 import (
 	"database/sql"
-	"errors"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -55,20 +53,15 @@ func TestRelaysInsertTheirLeasesAgain(t *testing.T) {
 	})
 }
 
-// On MariaDB the migrations can be applied again. The other databases refuse the first one.
-func TestEmptiedMigrationsAreNamed(t *testing.T) {
+func TestAMigrationListsTheStepsOfEmptiedMigrationsAgain(t *testing.T) {
 	t.Parallel()
 	eachDialect(t, func(t *testing.T, db *sql.DB) {
-		newBox(t, db, newFake()) // creates the tables on SQLite
+		record(t, newBox(t, db, newFake()), note{Key: "k", N: 1})
 		_, err := db.ExecContext(t.Context(), "DELETE FROM seambus_migrations")
 		check(t, err)
-		_, err = outbox.New(db, newFake(), outbox.WithMigrate())
-		if d, dialectErr := dialect.For(db); dialectErr != nil || d.Name() == dialect.MySQL {
-			check(t, errors.Join(dialectErr, err))
-			return
-		}
-		if err == nil || !strings.Contains(err.Error(), "was it emptied?") {
-			t.Errorf("the error is %v, want one that names the cause", err)
-		}
+		newBox(t, db, newFake(), outbox.WithMigrate())
+		f := newFake()
+		start(t, t.Context(), newBox(t, db, f))
+		f.await(t, 1)
 	})
 }

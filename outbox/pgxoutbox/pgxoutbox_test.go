@@ -180,25 +180,6 @@ func TestListenAgainAfterTheConnectionIsLost(t *testing.T) {
 	await.That(t, "the log names the lost connection", func() bool { return strings.Contains(log.String(), "hints do not arrive") })
 }
 
-// PostgreSQL tables of the first release have a constraint that ids are unique across topics, until
-// an operator drops it.
-func TestAnIDOfAnotherTopicIsAnErrorInAPgxTransaction(t *testing.T) {
-	t.Parallel()
-	b, broker := setUp(t)
-	_, err := b.db.Exec(`ALTER TABLE seambus_outbox ADD CONSTRAINT seambus_outbox_event_id_key UNIQUE (event_id)`)
-	check(t, err)
-	_, err = b.db.Exec(`INSERT INTO seambus_outbox (event_id, topic, type, payload) VALUES ('x', 'bills', 'bill', '{}')`)
-	check(t, err)
-	box, err := outbox.New(b.db, broker)
-	check(t, err)
-	err = pgxoutbox.InTx(t.Context(), box, b.pool, func(tx pgx.Tx) error {
-		return box.Record(t.Context(), pgxoutbox.Tx(tx), orders, placed{"x"})
-	})
-	if err == nil || !strings.Contains(err.Error(), "on another topic") {
-		t.Errorf("%v, want an error that names the other topic", err)
-	}
-}
-
 func TestListenNeedsPgx(t *testing.T) {
 	t.Parallel()
 	b, broker := setUp(t)

@@ -63,8 +63,8 @@ WHERE relname = CAST($1 AS text) AND relkind IN ('r', 'p') AND has_table_privile
 ORDER BY c.oid DESC`
 
 // Misplaced is for a set that has no listed steps. It returns an error that wraps [ErrSchema] if the
-// tables exist all the same, so that a migration is not the remedy: they are in another schema of
-// PostgreSQL, or their steps are not listed. It returns nil if it cannot tell.
+// tables exist all the same: they are in another schema of PostgreSQL, or their steps are not listed.
+// It returns nil if it cannot tell.
 func (d Schema) Misplaced(ctx context.Context, db *sql.DB, set, prefix string) error {
 	if d.Name() != dialect.Postgres {
 		return nil
@@ -83,7 +83,8 @@ func (d Schema) Misplaced(ctx context.Context, db *sql.DB, set, prefix string) e
 		return nil
 	}
 	if i := slices.IndexFunc(places, func(p place) bool { return p.inPath }); i >= 0 {
-		return errtext.Reworded(fmt.Sprintf("schema %s: %v", places[i].schema, errEmptied), ErrSchema)
+		return errtext.Reworded(fmt.Sprintf("schema %s: the tables exist, but the table of migrations does not list their steps (was it emptied?): %v",
+			places[i].schema, ErrSchema), ErrSchema)
 	}
 	const most = 10 // there may be a schema for each tenant
 	var names []string

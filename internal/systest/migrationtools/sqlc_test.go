@@ -30,7 +30,8 @@ func TestSQLCReadsTheDirectoryOfMigrations(t *testing.T) {
 	sqlc := findSQLC(t)
 	eachTool(t, func(t *testing.T, s *service) {
 		s.print()
-		s.print("--from", "v0.1.0", "--breaking")
+		s.print("--set", dialect.SetOutbox, "--from", "1")
+		s.print("--set", dialect.SetInbox, "--from", "3")
 		engine, schemas := "postgresql", []string{s.dir}
 		if s.Name == dialect.MySQL {
 			engine, schemas = "mysql", append(schemas, t.TempDir())

@@ -18,31 +18,34 @@ import (
 // unread events, an unfinished backfill, a pause and a note.
 func TestReleasedShopContinuesWhereItStopped(t *testing.T) {
 	t.Parallel()
-	eachDatabase(t, "shop", func(t *testing.T, db *sql.DB) {
-		s := newScene(t, db)
-		s.makeDue(t, "due")
-		s.cancelScheduled(t)
-		s.run(t, "ledger", bus.WithOutbox(s.box))
-		s.run(t, "mail", bus.WithInbox(s.in))
-		s.run(t, "search", bus.WithInbox(s.in))
-		s.record(t, orders, step{Key: "a", N: 4}, step{Key: "dead", N: 2})
+	eachDatabase(t, "shop", continueShop)
+}
 
-		// Group ledger has no inbox: only its positions prevent that it gets old events again.
-		unread := map[string][]int{"a": {3, 4}, "b": {2}, "dead": {2}, "due": {1, 2}}
-		want := arrived{"ledger": unread}
-		s.await(t, want)
+func continueShop(t *testing.T, db *sql.DB) {
+	t.Helper()
+	s := newScene(t, db)
+	s.makeDue(t, "due")
+	s.cancelScheduled(t)
+	s.run(t, "ledger", bus.WithOutbox(s.box))
+	s.run(t, "mail", bus.WithInbox(s.in))
+	s.run(t, "search", bus.WithInbox(s.in))
+	s.record(t, orders, step{Key: "a", N: 4}, step{Key: "dead", N: 2})
 
-		s.finishBackfill(t)
-		want["search"] = map[string][]int{"past": {3, 4, 5}, "a": {1, 2, 3, 4}, "b": {1, 2}, "dead": {1, 2}, "due": {1, 2}}
-		s.await(t, want)
+	// Group ledger has no inbox: only its positions prevent that it gets old events again.
+	unread := map[string][]int{"a": {3, 4}, "b": {2}, "dead": {2}, "due": {1, 2}}
+	want := arrived{"ledger": unread}
+	s.await(t, want)
 
-		s.resume(t)
-		want["mail"] = unread
-		s.await(t, want)
+	s.finishBackfill(t)
+	want["search"] = map[string][]int{"past": {3, 4, 5}, "a": {1, 2, 3, 4}, "b": {1, 2}, "dead": {1, 2}, "due": {1, 2}}
+	s.await(t, want)
 
-		s.readNote(t)
-		s.readRest(t)
-	})
+	s.resume(t)
+	want["mail"] = unread
+	s.await(t, want)
+
+	s.readNote(t)
+	s.readRest(t)
 }
 
 func (s *scene) cancelScheduled(t *testing.T) {
