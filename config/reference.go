@@ -71,16 +71,18 @@ func (r *resolver) follow(ref string) (string, error) {
 	}
 }
 
+const maxSecretBytes = 64 << 10
+
 // readSecret reads a file without the newline that editors add at the end.
 func readSecret(name string) (string, error) {
 	info, err := os.Stat(name)
 	switch {
 	case err != nil:
 		return "", fmt.Errorf("%w a file: %w", input.ErrReference, err)
-	case !info.Mode().IsRegular() || info.Size() > 64<<10:
+	case !info.Mode().IsRegular() || info.Size() > maxSecretBytes:
 		return "", fmt.Errorf("%w %s, which is not a regular file of up to 64 KiB", input.ErrReference, name)
 	}
-	text, err := os.ReadFile(name) //nolint:gosec // the configuration names the file
+	text, err := input.ReadFile(name, maxSecretBytes)
 	if err != nil {
 		return "", fmt.Errorf("%w a file: %w", input.ErrReference, err)
 	}

@@ -12,8 +12,6 @@ import (
 	"unicode"
 
 	"github.com/joho/godotenv"
-	textunicode "golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/safetext/input"
@@ -107,7 +105,7 @@ func readVariables(file string) (*dotenv, error) {
 	return all, nil
 }
 
-// readText reads UTF-8, or UTF-16 with a byte-order mark, as Windows PowerShell writes it.
+// readText reads a regular file that has no NUL.
 func readText(file string) (string, error) {
 	if file == "" {
 		return "", errors.New("its name is empty")
@@ -119,11 +117,10 @@ func readText(file string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	data, _, err = transform.Bytes(textunicode.BOMOverride(textunicode.UTF8.NewDecoder()), data)
 	if slices.Contains(data, 0) {
 		return "", fmt.Errorf("%s is not text in UTF-8: save it as UTF-8", file)
 	}
-	return string(data), err
+	return string(data), nil
 }
 
 var (

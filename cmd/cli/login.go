@@ -94,7 +94,7 @@ func readPasswords(file string, rights func(name string) console.User) (*passwor
 	}
 	p := &passwords{rights: rights, hashes: make(map[string][]byte), known: make(map[[sha256.Size]byte]string), salt: rand.Text()}
 	n := 0
-	for line := range strings.Lines(strings.TrimPrefix(string(text), "\ufeff")) { // some editors write a byte-order mark
+	for line := range strings.Lines(string(text)) {
 		n++
 		if line = strings.TrimSpace(line); line == "" || strings.HasPrefix(line, "#") {
 			continue

@@ -1,14 +1,13 @@
 package seal
 
 import (
-	"bytes"
 	"encoding/base64"
-	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"strings"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/seambus/seambus/internal/safetext/input"
 )
 
 var errNotAKey = errors.New("want 32 random bytes, as base64, hex or raw: create a key with openssl rand -base64 32")
@@ -38,23 +37,7 @@ func whole(key []byte) ([]byte, error) {
 	return key, nil
 }
 
-// Text returns the content of a file without what editors and shells add: a byte-order mark, white
-// space and quotes. It also reads UTF-16, which Windows PowerShell writes.
+// Text returns the text of a file without the white space and quotes that editors and shells add.
 func Text(content []byte) string {
-	text := string(content)
-	switch {
-	case bytes.HasPrefix(content, []byte{0xff, 0xfe}):
-		text = fromUTF16(content, binary.LittleEndian)
-	case bytes.HasPrefix(content, []byte{0xfe, 0xff}):
-		text = fromUTF16(content, binary.BigEndian)
-	}
-	return strings.Trim(strings.TrimSpace(strings.TrimPrefix(text, "\ufeff")), `"'`)
-}
-
-func fromUTF16(content []byte, order binary.ByteOrder) string {
-	units := make([]uint16, len(content)/2)
-	for i := range units {
-		units[i] = order.Uint16(content[2*i:])
-	}
-	return string(utf16.Decode(units))
+	return strings.Trim(strings.TrimSpace(string(input.Text(content))), `"'`)
 }

@@ -26,7 +26,8 @@ func TestReadNamesWhatIsWrong(t *testing.T) {
 		"line 1 has a Markdown code fence": "```json\n{}\n```",
 		"line 2 has a non-breaking space":  "{\n\u00a0\"topic\":\"t\"}",
 		"line 3: invalid character":        "{\n\"topic\":\"t\",\n}",
-		"UTF-16":                           "\xff\xfe{\x00}\x00",
+		`it has no "topic"`:                "\xff\xfe{\x00}\x00",
+		"line 1 is not UTF-8":              "{\x00}\x00",
 		"update Seambus":                   `{"topic":"t","format":3}`,
 	} {
 		if _, err := contract.Read(strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {

@@ -25,7 +25,7 @@ const (
 	maxWeight = 16 << 20
 )
 
-// Read reads a contract that [Contract.Write] wrote. It accepts a byte-order mark at the beginning.
+// Read reads a contract that [Contract.Write] wrote. After a byte-order mark it also reads UTF-16.
 // It returns an error if the topic's name or a schema is missing. Before it parses the text, it refuses
 // more than 4 MiB, 100 levels or 100,000 values, or more than 16 MiB for size times average depth.
 func Read(r io.Reader) (*Contract, error) {
@@ -36,7 +36,6 @@ func Read(r io.Reader) (*Contract, error) {
 	if err != nil {
 		return nil, fmt.Errorf("contract: %w", err)
 	}
-	data = bytes.TrimPrefix(data, []byte("\ufeff"))
 	c := new(Contract)
 	if err := json.Unmarshal(data, c); err != nil {
 		return nil, fmt.Errorf("contract: not a contract file: %w", explain(err, data))
@@ -65,9 +64,6 @@ func explain(err error, data []byte) error {
 	syntax, ok := errors.AsType[*json.SyntaxError](err)
 	if !ok {
 		return err
-	}
-	if input.IsUTF16(data) {
-		return fmt.Errorf("it is in UTF-16 (save the file as UTF-8): %w", err)
 	}
 	if causes := input.Pasted(data); len(causes) > 0 {
 		return fmt.Errorf("line %d %s (%s): %w", causes[0].Line, causes[0].Text, causes[0].Remedy, err)

@@ -1,5 +1,5 @@
-// Package input checks files and texts before they are parsed: their size, their nesting, and
-// characters that come from pasting.
+// Package input turns files into text, and checks texts before they are parsed: their size, their
+// nesting, and characters that come from pasting.
 package input
 
 import (
@@ -7,12 +7,22 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // ErrTooLarge means that an input has more bytes than its limit.
 var ErrTooLarge = errors.New("too large")
 
-// ReadFile is like [os.ReadFile] with the limit of [Read]. The file may be a pipe.
+// Text returns the content of a file as UTF-8, without a byte-order mark. It decodes UTF-16 that has
+// such a mark, as Windows PowerShell writes it. All other bytes stay, so that [Pasted] finds their line.
+func Text(content []byte) []byte {
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), content) // the decoder replaces what is invalid
+	return text
+}
+
+// ReadFile is [Read] for a file. The file may be a pipe.
 func ReadFile(path string, limit int) ([]byte, error) {
 	f, err := os.Open(path) //nolint:gosec // the caller names the file
 	if err != nil {
@@ -26,14 +36,14 @@ func ReadFile(path string, limit int) ([]byte, error) {
 	return data, err
 }
 
-// Read reads r to its end. After more than limit bytes it stops, and returns these bytes and
-// [ErrTooLarge].
+// Read reads r to its end, and returns the [Text]. After more than limit bytes it stops, and returns
+// these bytes and [ErrTooLarge].
 func Read(r io.Reader, limit int) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
 	if len(data) > limit {
-		err = fmt.Errorf("%w: at most %g MiB is read; check that this is the right file", ErrTooLarge, float64(limit)/(1<<20))
+		return data, fmt.Errorf("%w: at most %g MiB is read; check that this is the right file", ErrTooLarge, float64(limit)/(1<<20))
 	}
-	return data, err
+	return Text(data), err
 }
 
 // Extent describes how much work a JSON text causes.

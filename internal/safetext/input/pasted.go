@@ -19,14 +19,11 @@ const maxCauses = 10
 // freeText matches quoted strings and comments, in which every character is allowed.
 var freeText = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'[^']*'|(?:^|[ \t])#.*`)
 
-// Pasted finds what web pages, chats and word processors add to YAML or JSON. A parser reports such
-// a character as another mistake, often in another line.
+// Pasted finds what web pages, chats and word processors add to a [Text] in YAML or JSON. A parser
+// reports such a character as another mistake, often in another line.
 func Pasted(text []byte) (causes []Cause) {
-	if IsUTF16(text) {
-		return nil
-	}
 	n := 0
-	for line := range strings.Lines(strings.TrimPrefix(string(text), "\ufeff")) {
+	for line := range strings.Lines(string(text)) {
 		n++
 		if problem, remedy := pastedIn(line); problem != "" {
 			if causes = append(causes, Cause{n, problem, remedy}); len(causes) == maxCauses {
@@ -37,17 +34,11 @@ func Pasted(text []byte) (causes []Cause) {
 	return causes
 }
 
-// IsUTF16 reports whether text begins with a byte-order mark of UTF-16.
-func IsUTF16(text []byte) bool {
-	mark := string(text[:min(2, len(text))])
-	return mark == "\xff\xfe" || mark == "\xfe\xff"
-}
-
 func pastedIn(line string) (problem, remedy string) {
 	switch text := strings.TrimSpace(line); {
 	case strings.HasPrefix(text, "```"), strings.HasPrefix(text, "~~~"):
 		return "has a Markdown code fence", "delete the line"
-	case !utf8.ValidString(line):
+	case !utf8.ValidString(line), strings.Contains(line, "\x00"):
 		return "is not UTF-8", "save the file as UTF-8"
 	case utf8.RuneCountInString(line) == len(line):
 		return "", ""
