@@ -2,8 +2,7 @@
 package recent
 
 import (
-	"hash/maphash"
-	"slices"
+	"container/list"
 	"time"
 )
 
@@ -11,94 +10,57 @@ import (
 type Map[K comparable, V any] struct {
 	ttl     time.Duration
 	most    int
-	hash    func(K) uint64
-	entries map[uint64]*entry[K, V] // by the hash of their key: with the keys themselves, a large map would be slow
-	n       int
-	order   []*entry[K, V] // oldest first; may contain deleted entries
+	entries map[K]*list.Element
+	order   list.List // of *entry, oldest first
 }
 
 type entry[K comparable, V any] struct {
-	key     K
-	value   V
-	at      time.Time
-	deleted bool
-	next    *entry[K, V] // another entry with the same hash
+	key   K
+	value V
+	at    time.Time
 }
 
 // New returns a Map that keeps up to most entries, each for ttl. Zero means no limit.
 func New[K comparable, V any](ttl time.Duration, most int) *Map[K, V] {
-	seed := maphash.MakeSeed()
-	return &Map[K, V]{
-		ttl: ttl, most: most, entries: make(map[uint64]*entry[K, V]),
-		hash: func(k K) uint64 { return maphash.Comparable(seed, k) },
-	}
+	return &Map[K, V]{ttl: ttl, most: most, entries: make(map[K]*list.Element)}
 }
 
 // Get returns the value of k, or nil if the map does not have k or its time is over.
 func (m *Map[K, V]) Get(k K) *V {
-	if m.n == 0 {
-		return nil
-	}
-	for e := m.entries[m.hash(k)]; e != nil; e = e.next {
-		if e.key == k && !m.expired(e) {
-			return &e.value
-		}
+	if e := m.at(m.entries[k]); e != nil && !m.expired(e) {
+		return &e.value
 	}
 	return nil
 }
 
-func (m *Map[K, V]) expired(e *entry[K, V]) bool { return m.ttl > 0 && time.Since(e.at) >= m.ttl }
-
-// Put makes k the newest entry and returns its value.
+// Put makes k the newest entry and returns its value. It removes the oldest entries if there are too
+// many or their time is over.
 func (m *Map[K, V]) Put(k K, v V) *V {
-	h := m.hash(k)
-	e := &entry[K, V]{key: k, value: v}
-	if m.entries[h] != nil {
-		m.remove(h, k)
-		e.next = m.entries[h]
+	m.Delete(k)
+	for e := m.at(m.order.Front()); e != nil && (len(m.entries) == m.most || m.expired(e)); e = m.at(m.order.Front()) {
+		m.Delete(e.key)
 	}
+	e := &entry[K, V]{key: k, value: v}
 	if m.ttl > 0 {
 		e.at = time.Now()
 	}
-	m.entries[h] = e
-	m.n++
-	m.order = append(m.order, e)
-	m.forget()
+	m.entries[k] = m.order.PushBack(e)
 	return &e.value
 }
 
 // Delete removes k.
-func (m *Map[K, V]) Delete(k K) { m.remove(m.hash(k), k) }
-
-func (m *Map[K, V]) remove(h uint64, k K) {
-	first := m.entries[h]
-	for at := &first; *at != nil; at = &(*at).next {
-		e := *at
-		if e.key != k {
-			continue
-		}
-		*at, e.deleted = e.next, true
-		m.n--
-		if first == nil {
-			delete(m.entries, h)
-		} else {
-			m.entries[h] = first
-		}
-		return
+func (m *Map[K, V]) Delete(k K) {
+	if element := m.entries[k]; element != nil {
+		m.order.Remove(element)
+		delete(m.entries, k)
 	}
 }
 
-// forget removes the oldest entries if there are too many or their time is over. The newest one
-// always stays.
-func (m *Map[K, V]) forget() {
-	if len(m.order) > 2*m.n {
-		m.order = slices.DeleteFunc(m.order, func(e *entry[K, V]) bool { return e.deleted })
+func (m *Map[K, V]) at(element *list.Element) (e *entry[K, V]) {
+	if element != nil {
+		e, _ = element.Value.(*entry[K, V])
 	}
-	for m.most > 0 && m.n > m.most || m.expired(m.order[0]) {
-		if oldest := m.order[0]; !oldest.deleted {
-			m.Delete(oldest.key)
-		}
-		m.order[0] = nil
-		m.order = m.order[1:]
-	}
+	return e
 }
+
+func (m *Map[K, V]) expired(e *entry[K, V]) bool { return m.ttl > 0 && time.Since(e.at) >= m.ttl }

@@ -64,36 +64,27 @@ func TestMapKeepsNoMemoryForDeletedEntries(t *testing.T) {
 	}
 }
 
-// The test compares a Map with a slice of its keys, oldest first. With the second hash, many keys share one.
-func TestMapKeepsKeysWhoseHashesAreEqual(t *testing.T) {
+// The test compares a Map with a slice of its keys, oldest first.
+func TestMapKeepsTheNewestKeys(t *testing.T) {
 	t.Parallel()
-	for name, hash := range map[string]func(int) uint64{
-		"all equal":  func(int) uint64 { return 1 },
-		"many equal": func(k int) uint64 { return uint64(k % 3) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			const most = 5
-			m := recent.New[int, int](0, most)
-			m.SetHash(hash)
-			var want []int
-			random := rand.New(rand.NewPCG(1, 2))
-			for step := range 5000 {
-				k := random.IntN(10)
-				want = slices.DeleteFunc(want, func(old int) bool { return old == k })
-				if random.IntN(3) == 0 {
-					m.Delete(k)
-				} else {
-					m.Put(k, 100*k)
-					want = append(want, k)
-					want = want[max(0, len(want)-most):]
-				}
-				for k := range 10 {
-					if got := m.Get(k); (got != nil) != slices.Contains(want, k) || got != nil && *got != 100*k {
-						t.Fatalf("step %d: Get(%d) is %v, the map must have %v", step, k, got, want)
-					}
-				}
+	const most = 5
+	m := recent.New[int, int](0, most)
+	var want []int
+	random := rand.New(rand.NewPCG(1, 2))
+	for step := range 5000 {
+		k := random.IntN(10)
+		want = slices.DeleteFunc(want, func(old int) bool { return old == k })
+		if random.IntN(3) == 0 {
+			m.Delete(k)
+		} else {
+			m.Put(k, 100*k)
+			want = append(want, k)
+			want = want[max(0, len(want)-most):]
+		}
+		for k := range 10 {
+			if got := m.Get(k); (got != nil) != slices.Contains(want, k) || got != nil && *got != 100*k {
+				t.Fatalf("step %d: Get(%d) is %v, the map must have %v", step, k, got, want)
 			}
-		})
+		}
 	}
 }
