@@ -54,10 +54,10 @@
   package: internal/ops/schedules
   test: TestScheduleThatIsOffDoesNotRun
 
-- promise: The latest events of a schedule include those of v0.5.0.
+- promise: The latest events of a schedule include those whose id has no digest.
   file: internal/store/outboxstore/recurring.go
-  old: 'digest), released})'
-  new: 'digest), released + "x"})'
+  old: 'digest), withoutDigest})'
+  new: 'digest), withoutDigest + "x"})'
   package: internal/ops/schedules
   test: TestLatestHasRegularAndRequestedEvents
 
