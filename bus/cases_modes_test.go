@@ -19,11 +19,11 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/scripttest"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
-	"github.com/seambus/seambus/transport/transporttest"
 )
 
 // onEveryMode runs a test on each mode of the memory transport: default, strict SQS and strict
@@ -78,13 +78,13 @@ func TestFailingHandlerFollowsTheScheduleOnEveryMode(t *testing.T) {
 func TestFailureScriptProducesTheSameTraceOnEveryMode(t *testing.T) {
 	t.Parallel()
 	onEveryMode(t, func(t *testing.T, tr *memory.Transport) {
-		player := transporttest.NewPlayer(time.Second)
-		b := newBus(t, tr, bus.WithRetry(transporttest.ScriptRetry(time.Second)), bus.WithDeadLetters(player))
+		player := scripttest.NewPlayer(time.Second)
+		b := newBus(t, tr, bus.WithRetry(scripttest.Retry(time.Second)), bus.WithDeadLetters(player))
 		topic := event.NewTopic("scripted", scripted{})
 		bus.Handle(b, topic, "players", func(ctx context.Context, e scripted) error { return player.Handle(ctx, e.Name) })
 		r := start(t, b)
 		var events []event.Event
-		for _, s := range transporttest.Script() {
+		for _, s := range scripttest.Steps() {
 			events = append(events, scripted{Name: s.Event, Key: s.Key})
 		}
 		if err := b.Publish(t.Context(), topic, events...); err != nil {
@@ -95,7 +95,7 @@ func TestFailureScriptProducesTheSameTraceOnEveryMode(t *testing.T) {
 		if err := r.stop(); err != nil {
 			t.Fatal(err)
 		}
-		if got := player.Trace(); got != transporttest.ScriptTrace() {
+		if got := player.Trace(); got != scripttest.Trace() {
 			t.Errorf("the trace is\n%s", got)
 		}
 	})

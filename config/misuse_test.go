@@ -20,6 +20,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/configtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -111,7 +112,7 @@ func TestFunctionsExplainTheNilOfAGetter(t *testing.T) {
 		"add the key inbox": {errorOf(bus.New(s.Transport(), bus.WithInbox(noInbox))), noInbox.Hold().Put(ctx, new(event.DeadLetter))},
 		"under the key databases": {
 			errorOf(outbox.New(noDB, s.Transport())), errorOf(outbox.NewOperator(noDB)), errorOf(inbox.New(noDB)), readErr,
-			errorOf(sqllog.New(ctx, noDB)), errorOf(sqllog.Groups(ctx, noDB)), sqllog.RemoveTopic(ctx, noDB, "orders"),
+			errorOf(sqllog.New(ctx, noDB)), errorOf(private.Of((*sqllog.Transport)(nil)).Groups(ctx, noDB)), private.Of((*sqllog.Transport)(nil)).RemoveTopic(ctx, noDB, "orders"),
 			box.Record(ctx, noDB, topic, configtest.Placed{}), errorOf(box.Cancel(ctx, noDB, topic, "1")),
 		},
 		"pass pgxdb.WithPools()": {

@@ -8,10 +8,10 @@ import (
 	"slices"
 
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/store/loggroups"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
-	"github.com/seambus/seambus/transport/sqllog"
 )
 
 // transportsOf returns all transports of a configuration by name.
@@ -82,8 +82,8 @@ func groupsOn(ctx context.Context, t transport.Transport) (subs []transport.Subs
 			err = errors.Join(err, oneErr)
 		}
 	case listedLog:
-		var groups []sqllog.Group
-		groups, err = sqllog.Groups(ctx, t.db, t.prefix)
+		var groups []loggroups.Group
+		groups, err = logs.Groups(ctx, t.db, t.prefix)
 		for _, g := range groups {
 			subs = append(subs, transport.Subscription{Topic: g.Topic, Group: g.Name})
 		}

@@ -10,8 +10,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/private"
+	"github.com/seambus/seambus/internal/store/loggroups"
 	"github.com/seambus/seambus/transport/sqllog"
 )
+
+// logs lists and removes the groups and topics of the transport sql.
+var logs = private.Of((*sqllog.Transport)(nil))
 
 type logFlags struct {
 	connection
@@ -80,12 +85,12 @@ Check with the --config of all services: "seambus swap status" must say done, an
 Both see only events that an outbox still has, and not those of b.Publish or of other programs.`
 
 func (f *logFlags) remove(ctx context.Context, c *cobra.Command, db *sql.DB, prefix sqllog.Option) error {
-	lost, err := f.orDiscard(sqllog.RemoveFinishedGroup(ctx, db, f.topic, f.group, prefix), "start the group's service to handle them",
-		func() error { return sqllog.RemoveGroup(ctx, db, f.topic, f.group, prefix) })
-	if _, refused := errors.AsType[*sqllog.NotHandledError](err); refused {
+	lost, err := f.orDiscard(logs.RemoveFinishedGroup(ctx, db, f.topic, f.group, prefix), "start the group's service to handle them",
+		func() error { return logs.RemoveGroup(ctx, db, f.topic, f.group, prefix) })
+	if _, refused := errors.AsType[*loggroups.NotHandledError](err); refused {
 		return fmt.Errorf("%w\n%s", err, afterAMove)
 	}
-	if errors.Is(err, sqllog.ErrNoGroup) {
+	if errors.Is(err, loggroups.ErrNoGroup) {
 		return fmt.Errorf("%w: %w: seambus log groups lists them", errUsage, err)
 	}
 	if err == nil {
@@ -95,8 +100,8 @@ func (f *logFlags) remove(ctx context.Context, c *cobra.Command, db *sql.DB, pre
 }
 
 func (f *logFlags) removeTopic(ctx context.Context, c *cobra.Command, db *sql.DB, prefix sqllog.Option) error {
-	lost, err := f.orDiscard(sqllog.RemoveFinishedTopic(ctx, db, f.topic, prefix), "the first group that subscribes gets them",
-		func() error { return sqllog.RemoveTopic(ctx, db, f.topic, prefix) })
+	lost, err := f.orDiscard(logs.RemoveFinishedTopic(ctx, db, f.topic, prefix), "the first group that subscribes gets them",
+		func() error { return logs.RemoveTopic(ctx, db, f.topic, prefix) })
 	if err == nil {
 		c.Printf("deleted topic %s; events that no group had handled: %d\n", f.topic, lost)
 	}
@@ -106,7 +111,7 @@ func (f *logFlags) removeTopic(ctx context.Context, c *cobra.Command, db *sql.DB
 // orDiscard returns err. But if events are not handled and --discard is set, it calls discard and
 // returns how many these were.
 func (f *logFlags) orDiscard(err error, remedy string, discard func() error) (lost int64, _ error) {
-	left, found := errors.AsType[*sqllog.NotHandledError](err)
+	left, found := errors.AsType[*loggroups.NotHandledError](err)
 	switch {
 	case !found:
 		return 0, err
@@ -147,13 +152,13 @@ func (f *logFlags) tables(c *cobra.Command) (place, string, error) {
 }
 
 func (f *logFlags) list(ctx context.Context, c *cobra.Command, db *sql.DB, prefix sqllog.Option) error {
-	groups, err := sqllog.Groups(ctx, db, prefix)
+	groups, err := logs.Groups(ctx, db, prefix)
 	if err != nil {
 		return err
 	}
 	if f.asJSON {
 		type group struct {
-			sqllog.Group
+			loggroups.Group
 
 			IdleSeconds float64 `json:"idle_seconds"`
 		}

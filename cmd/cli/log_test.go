@@ -52,7 +52,7 @@ func TestGroupsOfTheLogAreListedAndRemoved(t *testing.T) {
 		t.Fatal(err)
 	}
 	await.That(t, "the group has a member", func() bool {
-		groups, err := sqllog.Groups(t.Context(), db)
+		groups, err := logs.Groups(t.Context(), db)
 		return err == nil && len(groups) == 1 && groups[0].Members == 1
 	})
 	const remove = "log remove --config seambus.yaml --topic orders --group billing"

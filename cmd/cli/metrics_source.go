@@ -19,6 +19,7 @@ import (
 	"github.com/seambus/seambus/internal/observe/metrics"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/loggroups"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/sqllog"
 )
@@ -86,10 +87,10 @@ func (e *exposition) addInbox(p *sdkmetric.MeterProvider, db *sql.DB, at store, 
 func (e *exposition) addLog(p *sdkmetric.MeterProvider, db *sql.DB, at store, every time.Duration) error {
 	s := &source{what: "tables of the transport sql"}
 	reader := metrics.NewReader(every, func(ctx context.Context) (map[metrics.GroupID]time.Duration, error) {
-		var groups []sqllog.Group
+		var groups []loggroups.Group
 		err := at.ping(ctx, db)
 		if err == nil {
-			groups, err = sqllog.Groups(ctx, db, sqllog.WithTablePrefix(at.prefix))
+			groups, err = logs.Groups(ctx, db, sqllog.WithTablePrefix(at.prefix))
 		}
 		idle := make(map[metrics.GroupID]time.Duration, len(groups))
 		for _, g := range groups {

@@ -205,7 +205,7 @@ func (l *lookup) readStore(ctx context.Context, s *store) error {
 	case dialect.SetOutbox:
 		return l.readOutbox(ctx, s, db)
 	}
-	groups, err := sqllog.Groups(ctx, db, sqllog.WithTablePrefix(s.prefix))
+	groups, err := logs.Groups(ctx, db, sqllog.WithTablePrefix(s.prefix))
 	for _, g := range groups {
 		l.known.add(g.Topic, g.Name)
 	}

@@ -59,7 +59,9 @@ transport: kafka://%s
 databases: {main: {url: "sqlite://%s"}}
 outboxes: {default: {lease: 500ms, poll: 5ms}}
 `, brokers[0], file))
-	tr, err := kafka.New(t.Context(), brokers)
+	settings := kafka.Driver().(*kafka.Settings)
+	settings.Brokers = brokers
+	tr, err := settings.Open(t.Context(), transport.Needs{})
 	if err != nil {
 		t.Fatal(err)
 	}

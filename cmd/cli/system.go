@@ -168,7 +168,7 @@ func (s *loadedService) describeLog(b *system.Broker) {
 		b.Where += " with the prefix " + prefix
 	}
 	b.Groups = func(ctx context.Context, db *sql.DB) (map[transport.Subscription]transport.GroupState, error) {
-		groups, err := sqllog.Groups(ctx, db, sqllog.WithTablePrefix(prefix))
+		groups, err := logs.Groups(ctx, db, sqllog.WithTablePrefix(prefix))
 		if err != nil {
 			return nil, err
 		}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/internal/consume/promises"
 	"github.com/seambus/seambus/internal/latestart"
 	"github.com/seambus/seambus/transport"
 )
@@ -156,7 +155,7 @@ func common(a, b transport.Capabilities) transport.Capabilities {
 		Name: a.Name + "+" + b.Name, Durable: a.Durable && b.Durable, InDatabase: a.InDatabase || b.InDatabase,
 		MaxDelay: lower(a.MaxDelay, b.MaxDelay), LongDelay: lower(a.LongDelay, b.LongDelay),
 		LongestRedelivery: max(a.LongestRedelivery, b.LongestRedelivery), Unordered: a.Unordered || b.Unordered,
-		BlocksOtherKeys: new(promises.BlocksOtherKeys(a) || promises.BlocksOtherKeys(b)), PlainPubSub: new(promises.PlainPubSub(a) || promises.PlainPubSub(b)),
+		BlocksOtherKeys: a.BlocksOtherKeys || b.BlocksOtherKeys, PlainPubSub: a.PlainPubSub || b.PlainPubSub,
 		LagDelay: max(a.LagDelay, b.LagDelay), Groups: lower(a.Groups, b.Groups), Limits: commonLimits(a.Limits, b.Limits),
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/seambus/seambus/transport/internal/brokers"
 )
 
-var _ transport.Beginner = (*Transport)(nil)
+var _ transport.Beginner = (*kafkaTransport)(nil)
 
 // BeginWithNew commits the end of each partition for a group without commits; see [transport.Beginner].
 // A member begins each partition without a commit at its oldest record, so it skips nothing in
@@ -28,7 +28,7 @@ var _ transport.Beginner = (*Transport)(nil)
 // that was handled last in a partition. The group then gets what was published while it was stopped.
 //
 // If the group has members for other topics, BeginWithNew joins it for a moment.
-func (t *Transport) BeginWithNew(ctx context.Context, topic, group string) (began time.Time, err error) {
+func (t *kafkaTransport) BeginWithNew(ctx context.Context, topic, group string) (began time.Time, err error) {
 	b := &beginning{transport: t, topic: t.cfg.names().Topic(topic), group: t.cfg.names().Group(group)}
 	err = t.reach(ctx, func() error {
 		return errors.Join(t.checkTopic(ctx, b.topic, rightRead), t.checkGroup(ctx, b.group))
@@ -47,7 +47,7 @@ func (t *Transport) BeginWithNew(ctx context.Context, topic, group string) (bega
 
 // beginning is one call of BeginWithNew. It has the names on the cluster.
 type beginning struct {
-	transport    *Transport
+	transport    *kafkaTransport
 	topic, group string
 	member       *kgo.Client        // nil until the broker has refused a commit from outside the group
 	abort        context.CancelFunc // cancels all calls of member
@@ -219,7 +219,7 @@ type commits struct {
 	own     bool    // this transport has made one of them
 }
 
-func (t *Transport) commits(ctx context.Context, topic, group string) (*commits, error) {
+func (t *kafkaTransport) commits(ctx context.Context, topic, group string) (*commits, error) {
 	starts, err := listed(kadm.NewClient(t.client).ListStartOffsets(ctx, topic))
 	if err != nil {
 		return nil, err
@@ -243,7 +243,7 @@ func (t *Transport) commits(ctx context.Context, topic, group string) (*commits,
 
 // uncommittedByOthers returns the partitions that another client has left without a commit, if it has
 // committed others. It returns nothing if the broker does not tell.
-func (t *Transport) uncommittedByOthers(ctx context.Context, topic, group string) []int32 {
+func (t *kafkaTransport) uncommittedByOthers(ctx context.Context, topic, group string) []int32 {
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 	defer cancel()
 	if c, err := t.commits(ctx, topic, group); err == nil && len(c.at) > 0 && !c.own {
@@ -252,6 +252,6 @@ func (t *Transport) uncommittedByOthers(ctx context.Context, topic, group string
 	return nil
 }
 
-func (t *Transport) warnOfPartialCommits(ctx context.Context, topic, group string) {
+func (t *kafkaTransport) warnOfPartialCommits(ctx context.Context, topic, group string) {
 	brokers.LogPartialCommits(ctx, t.cfg.logger, "kafka", topic, group, t.uncommittedByOthers(ctx, topic, group))
 }

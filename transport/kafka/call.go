@@ -17,7 +17,7 @@ import (
 
 // call is one call of Publish.
 type call struct {
-	transport *Transport
+	transport *kafkaTransport
 	topic     string
 	msgs      []*message.Message
 	done      chan struct{} // closed when all messages are settled
@@ -33,7 +33,7 @@ type call struct {
 	suspects []int           // messages of a batch that the broker refused; each is sent alone
 }
 
-func newCall(t *Transport, topic string, msgs []*message.Message) *call {
+func newCall(t *kafkaTransport, topic string, msgs []*message.Message) *call {
 	return &call{
 		transport: t, topic: t.cfg.names().Topic(topic), msgs: msgs, done: make(chan struct{}),
 		results: make([]result, len(msgs)), left: len(msgs),

@@ -50,8 +50,6 @@ func (c *config) common() []kgo.Opt {
 	switch {
 	case c.dialer != nil:
 		opts = append(opts, kgo.Dialer(c.dialer(&net.Dialer{Timeout: dialTimeout})))
-	case c.tls != nil:
-		opts = append(opts, kgo.DialTLSConfig(c.tls))
 	}
 	return append(opts, c.clientOptions()...)
 }
@@ -65,7 +63,7 @@ const lastFetchByName = 9
 // them up in a cache, from which each concurrent request for another topic removes entries, and then
 // reports UNKNOWN_TOPIC_ID. So this client asks by name. A member's client does not need that, because
 // it always asks for all its topics together.
-func (t *Transport) newAdmin() (*kgo.Client, error) {
+func (t *kafkaTransport) newAdmin() (*kgo.Client, error) {
 	producer, err := t.newProducer(nil) // so that New finds invalid options of producers
 	if err != nil {
 		return nil, err

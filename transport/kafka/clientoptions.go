@@ -20,19 +20,6 @@ type ClientSettings struct {
 	ProduceTimeout time.Duration `config:"produce_timeout" min:"100ms" max:"1h" doc:"How long a broker may take for one request that publishes. Default: that of franz-go."`
 }
 
-// WithCompression sets the compression of published batches: "none", "gzip", "snappy", "lz4" or
-// "zstd". The default is "snappy", which Azure Event Hubs refuses. Consumers read all of them.
-func WithCompression(name string) Option { return option(func(c *config) { c.Compression = name }) }
-
-// WithClientOptions passes options to each franz-go client of the transport, for example hooks, a
-// rack or a SASL mechanism. They override the transport's options for connections. They do not
-// override those for producing and consuming, such as acknowledgements, partitioner and isolation
-// level, because order and delivery depend on these. [New] refuses options of groups, and options
-// that choose topics, begin transactions, flush manually or turn idempotence off.
-func WithClientOptions(opts ...kgo.Opt) Option {
-	return option(func(c *config) { c.ClientOptions = slices.Concat(c.ClientOptions, opts) })
-}
-
 var codecs = map[string]kgo.CompressionCodec{
 	"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
 	"lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),

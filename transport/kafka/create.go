@@ -25,7 +25,7 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 	if err != nil {
 		return err
 	}
-	t, _ := opened.(*Transport) // Open always returns this type
+	t, _ := opened.(*kafkaTransport) // Open always returns this type
 	needs.Publishes = slices.Concat(needs.Publishes, s.RequiredTopics)
 	errs := together.Each(needs.Topics(), func(topic string) error {
 		name := s.names().Topic(topic)

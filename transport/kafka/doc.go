@@ -8,9 +8,9 @@
 // # Delivery
 //
 // A nacked message is delivered again after its delay, and before later messages of its key. It
-// stays in its partition, and other keys continue. A partition pauses while it has [WithMaxWaiting]
-// unfinished messages, or while its newest message is [WithMaxGap] beyond the oldest unfinished
-// one. This bounds memory. A partition that [WithMaxGap] stops is logged, and Ping returns an error.
+// stays in its partition, and other keys continue. A partition pauses while it has max_waiting
+// unfinished messages, or while its newest message is max_gap beyond the oldest unfinished
+// one. This bounds memory. A partition that max_gap stops is logged, and Ping returns an error.
 // A bus with an inbox keeps events with long delays there, so that they do not stop a partition.
 //
 // A member also commits the offsets of quiet partitions: several times a minute, and before it gives
@@ -20,7 +20,7 @@
 // producer's open transaction stops its partitions. The lag counts the records that wait there.
 //
 // When a partition is revoked, the contexts of its handlers end with transport.ErrLeaseLost as
-// their cause. Messages that are settled within [WithRevokeGrace] still count. Then the transport
+// their cause. Messages that are settled within revoke_grace still count. Then the transport
 // commits the watermark and releases the partition. It ignores later acks.
 //
 // First steps of bus.Call keep their contexts, and so do all handlers of a subscriber that drains. Only
@@ -68,6 +68,6 @@
 // the file lists.
 //
 // Seambus renews a token after half of its lifetime, and AWS credentials five minutes before they
-// expire. While it has no valid token, it treats the broker as unavailable. [WithClientOptions]
+// expire. While it has no valid token, it treats the broker as unavailable. [Settings].ClientOptions
 // sets other options of franz-go.
 package kafka

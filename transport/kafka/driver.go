@@ -15,8 +15,8 @@ import (
 	"github.com/seambus/seambus/transport/internal/brokers"
 )
 
-// Settings are the configuration of a Kafka cluster. See [transport.Settings]. Most correspond
-// to an option of [New]. For the others, set the fields in the result of [Driver] and call Open.
+// Settings are the configuration of a Kafka cluster. See [transport.Settings]. Without a file,
+// set the fields in the result of [Driver] and call Open.
 type Settings struct {
 	Brokers         []string          `config:"brokers,host,required" doc:"Addresses of one or more brokers, host:port each."`
 	TLS             *TLSSettings      `config:"tls" doc:"Connect with TLS. An empty block trusts the system's certificate authorities. Default: no TLS."`
@@ -30,9 +30,9 @@ type Settings struct {
 	Topics          map[string]string `config:"topics" doc:"Names on the cluster, by topic. Default: the prefix and the topic."`
 	Groups          map[string]string `config:"groups" doc:"Names on the cluster, by group. Default: the prefix and the group."`
 	Partitioner     string            `config:"partitioner" enum:"java|sarama" doc:"The client whose choice of a key's partition is followed. All publishers of a topic must agree. Services on watermill-kafka use sarama."`
-	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"256MiB" doc:"Largest message, payload and metadata together."`
-	SessionTimeout  time.Duration     `config:"session_timeout" min:"100ms" max:"1h" doc:"How long the group waits for a member that no longer responds."`
-	CommitInterval  time.Duration     `config:"commit_interval" min:"1ms" max:"1h" doc:"How often offsets are committed. After a crash, messages that were finished after the last commit are delivered again."`
+	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"256MiB" doc:"Largest message, payload and metadata together. A topic's max.message.bytes must be 48,588 bytes higher, or its lower limit applies."`
+	SessionTimeout  time.Duration     `config:"session_timeout" min:"100ms" max:"1h" doc:"How long the group waits for a member that no longer responds. The broker sets a minimum, by default 6s."`
+	CommitInterval  time.Duration     `config:"commit_interval" min:"1ms" max:"1h" doc:"How often offsets are committed. After a crash, messages that were finished after the last commit are delivered again. Keep it well below the broker's offsets.retention.minutes."`
 	RevokeGrace     time.Duration     `config:"revoke_grace" min:"0s" max:"1h" doc:"How long the handlers of a revoked partition may take to finish. If it is not set, first steps of bus.Call get drain_timeout."`
 	DeliveryTimeout time.Duration     `config:"delivery_timeout" min:"1s" max:"1h" doc:"How long a message may wait for the broker's acknowledgement."`
 	MaxWaiting      int               `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number the process stops reading the partition until some are finished. If this key is not set, read_ahead may stop it earlier."`
@@ -40,7 +40,9 @@ type Settings struct {
 	Compression     string            `config:"compression" enum:"none|gzip|snappy|lz4|zstd" doc:"Compression of published batches. Azure Event Hubs refuses snappy."`
 	Client          *ClientSettings   `config:"client" doc:"Options of the client library franz-go."`
 
-	// ClientOptions are those of [WithClientOptions]. A program can set them in a driver of its own.
+	// ClientOptions go to each franz-go client, for example hooks or a SASL mechanism. They override the
+	// options for connections, but not those on which order and delivery depend. Open refuses options of
+	// groups, and options that choose topics, begin transactions, flush manually or turn idempotence off.
 	ClientOptions []kgo.Opt
 	// IAMToken signs a token for the mechanism msk_iam. mskiam.Driver sets it.
 	IAMToken func(ctx context.Context, region string) (string, error)
@@ -59,9 +61,9 @@ func Driver() transport.Settings { return defaults() }
 
 func defaults() *Settings {
 	return &Settings{
-		ClientID: "seambus", MaxMessageBytes: DefaultMaxMessageBytes, SessionTimeout: DefaultSessionTimeout,
-		CommitInterval: DefaultCommitInterval, RevokeGrace: DefaultRevokeGrace, DeliveryTimeout: DefaultDeliveryTimeout,
-		MaxWaiting: DefaultMaxWaiting, MaxGap: DefaultMaxGap, Compression: "snappy", Partitioner: likeJava,
+		ClientID: "seambus", MaxMessageBytes: defaultMaxMessageBytes, SessionTimeout: defaultSessionTimeout,
+		CommitInterval: defaultCommitInterval, RevokeGrace: defaultRevokeGrace, DeliveryTimeout: defaultDeliveryTimeout,
+		MaxWaiting: defaultMaxWaiting, MaxGap: defaultMaxGap, Compression: "snappy", Partitioner: likeJava,
 	}
 }
 
@@ -70,11 +72,11 @@ func (*Settings) Scheme() string { return "kafka" }
 
 // Capabilities returns the capabilities of a transport with these settings.
 func (s *Settings) Capabilities() transport.Capabilities {
-	return (&Transport{cfg: &config{Settings: *s}}).Capabilities()
+	return (&kafkaTransport{cfg: &config{Settings: *s}}).Capabilities()
 }
 
 // Check returns an error if a certificate lacks its key, if the SASL settings do not fit their
-// mechanism, or if [New] would refuse the settings.
+// mechanism, or if Open would refuse the settings.
 func (s *Settings) Check() error {
 	var errs []error
 	if s.TLS != nil {
@@ -84,13 +86,13 @@ func (s *Settings) Check() error {
 	return errors.Join(append(errs, s.config().validate())...)
 }
 
-// Open connects like [New]. It returns an error if a topic that the program publishes to is missing
+// Open connects, for at most ten seconds. It returns an error if a topic that the program publishes to is missing
 // or not writable, dead-letter topics included.
 func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
 	if err := s.Check(); err != nil {
 		return nil, fmt.Errorf("kafka: %w", err)
 	}
-	cfg := s.config(WithLogger(needs.Logger), WithRequiredTopics(needs.Publishes...), WithRequiredTopics(needs.DeadLetters...))
+	cfg := s.config(withLogger(needs.Logger), withRequiredTopics(needs.Publishes...), withRequiredTopics(needs.DeadLetters...))
 	cfg.graceIsSet = stopping.GraceIsSet(ctx)
 	cfg.waitingIsSet = readahead.MaxWaitingIsSet(ctx)
 	cfg.found = needs.Found
@@ -113,11 +115,11 @@ func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 
 // config returns the configuration of a transport with these settings and options, without TLS and
 // SASL.
-func (s *Settings) config(opts ...Option) *config {
+func (s *Settings) config(opts ...option) *config {
 	c := &config{Settings: *s, logger: slog.New(slog.DiscardHandler)}
 	for _, o := range opts {
 		if o != nil {
-			o.apply(c)
+			o(c)
 		}
 	}
 	return c

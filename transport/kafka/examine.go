@@ -26,8 +26,8 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if err != nil {
 		return err
 	}
-	t, _ := opened.(*Transport) // Open always returns this type
-	var missing sync.Map        // names of the topics that the transport would create
+	t, _ := opened.(*kafkaTransport) // Open always returns this type
+	var missing sync.Map             // names of the topics that the transport would create
 	unlessCreated := func(name string, err error) error {
 		if s.Create != nil && errors.Is(err, kerr.UnknownTopicOrPartition) {
 			missing.Store(name, true)
@@ -74,7 +74,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 
 // warnOfSettings warns of the settings of each existing topic that can drop events, or that the broker
 // does not show them.
-func (t *Transport) warnOfSettings(ctx context.Context, needs transport.Needs) {
+func (t *kafkaTransport) warnOfSettings(ctx context.Context, needs transport.Needs) {
 	warnEach(needs, needs.Topics(), func(topic string) []string {
 		name := t.cfg.names().Topic(topic)
 		info := t.knownTopic(name)
@@ -93,7 +93,7 @@ func (t *Transport) warnOfSettings(ctx context.Context, needs transport.Needs) {
 }
 
 // warnOfMissingCommits warns of each group whose commits, made by another program, leave out partitions.
-func (t *Transport) warnOfMissingCommits(ctx context.Context, needs transport.Needs) {
+func (t *kafkaTransport) warnOfMissingCommits(ctx context.Context, needs transport.Needs) {
 	warnEach(needs, needs.Subscriptions, func(sub transport.Subscription) []string {
 		topic, group := t.cfg.names().Topic(sub.Topic), t.cfg.names().Group(sub.Group)
 		if t.knownTopic(topic) == nil {
@@ -119,7 +119,7 @@ func warnEach[T any](needs transport.Needs, items []T, check func(T) []string) {
 }
 
 // checkRoom returns an error if the topic refuses messages that Record accepts.
-func (t *Transport) checkRoom(ctx context.Context, name string) error {
+func (t *kafkaTransport) checkRoom(ctx context.Context, name string) error {
 	info, err := t.topic(ctx, name)
 	if err == nil && info.maxBytes < t.cfg.MaxMessageBytes {
 		err = fmt.Errorf("topic %q accepts batches of up to %d bytes, but messages of this transport may have %d: raise the topic's max.message.bytes, "+

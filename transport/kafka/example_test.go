@@ -13,14 +13,16 @@ import (
 )
 
 // Publish messages to Kafka and receive them. The example uses a cluster in this process. A program
-// passes the addresses of its brokers, and options such as WithTLS and WithSCRAM512.
-func ExampleNew() {
+// sets the addresses of its brokers, and fields such as TLS and SASL.
+func ExampleSettings_Open() {
 	cluster := kfake.MustCluster(kfake.NumBrokers(1))
 	defer cluster.Close()
 	ctx := context.Background()
 
-	broker, err := kafka.New(ctx, cluster.ListenAddrs(),
-		kafka.WithTopicCreation(kafka.TopicConfig{Partitions: 4, Replication: 1}))
+	settings := kafka.Driver().(*kafka.Settings)
+	settings.Brokers = cluster.ListenAddrs()
+	settings.Create = &kafka.TopicSettings{Partitions: 4, Replication: 1}
+	broker, err := settings.Open(ctx, transport.Needs{})
 	if err != nil {
 		fmt.Println(err)
 		return

@@ -72,7 +72,7 @@ func (g *Gate) Open() {
 
 // MemberID returns the id of this transport's member in the group, or an empty string without a
 // member.
-func (t *Transport) MemberID(group string) string {
+func (t *kafkaTransport) MemberID(group string) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	m := t.members[group]
@@ -84,11 +84,11 @@ func (t *Transport) MemberID(group string) string {
 }
 
 // Expel makes the broker remove the transport's member from the group, as after a session timeout.
-func (t *Transport) Expel(ctx context.Context, group string) error {
+func (t *kafkaTransport) Expel(ctx context.Context, group string) error {
 	return t.expel(ctx, group, t.MemberID(group))
 }
 
-func (t *Transport) find(group, topic string, number int32) *assignment {
+func (t *kafkaTransport) find(group, topic string, number int32) *assignment {
 	t.mu.Lock()
 	m := t.members[group]
 	t.mu.Unlock()
@@ -99,7 +99,7 @@ func (t *Transport) find(group, topic string, number int32) *assignment {
 }
 
 // Paused reports whether the partition is paused.
-func (t *Transport) Paused(group, topic string, number int32) bool {
+func (t *kafkaTransport) Paused(group, topic string, number int32) bool {
 	a := t.find(group, topic, number)
 	if a == nil {
 		return false
@@ -110,7 +110,7 @@ func (t *Transport) Paused(group, topic string, number int32) bool {
 }
 
 // Held returns the number of unfinished messages of the partition in memory.
-func (t *Transport) Held(group, topic string, number int32) int {
+func (t *kafkaTransport) Held(group, topic string, number int32) int {
 	a := t.find(group, topic, number)
 	if a == nil {
 		return 0
@@ -119,7 +119,7 @@ func (t *Transport) Held(group, topic string, number int32) int {
 }
 
 // Revoke takes the partitions of a topic from the transport, as a rebalance does.
-func (t *Transport) Revoke(group, topic string) {
+func (t *kafkaTransport) Revoke(group, topic string) {
 	t.mu.Lock()
 	m := t.members[group]
 	t.mu.Unlock()
@@ -137,7 +137,7 @@ func KeyOn(p, n int, not ...string) string {
 
 // Generation returns the generation of the group that its member knows. It grows with each
 // rebalance.
-func (t *Transport) Generation(group string) int32 {
+func (t *kafkaTransport) Generation(group string) int32 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	_, generation := t.members[group].client.GroupMetadata()
@@ -148,7 +148,7 @@ func (t *Transport) Generation(group string) int32 {
 var Classify = classify
 
 // SendWithoutTimer sends msgs as Publish does if its timer is late.
-func (t *Transport) SendWithoutTimer(topic string, msgs ...*message.Message) []transport.Failure {
+func (t *kafkaTransport) SendWithoutTimer(topic string, msgs ...*message.Message) []transport.Failure {
 	c := newCall(t, topic, msgs)
 	c.send(c.all(), false)
 	return c.failures()
@@ -163,10 +163,10 @@ func WithWatchInterval(d time.Duration) Option {
 func WithHeartbeat(d time.Duration) Option { return option(func(c *config) { c.heartbeat = d }) }
 
 // SetStallLimit sets the time after which calls count as stalled.
-func (t *Transport) SetStallLimit(d time.Duration) { t.board.SetLimit(d) }
+func (t *kafkaTransport) SetStallLimit(d time.Duration) { t.board.SetLimit(d) }
 
 // Draining returns how many partitions drain.
-func (t *Transport) Draining() (n int) {
+func (t *kafkaTransport) Draining() (n int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, m := range t.members {
@@ -179,9 +179,18 @@ func (t *Transport) Draining() (n int) {
 func WithRenewal(d time.Duration) Option { return option(func(c *config) { c.renewEvery = d }) }
 
 // Started returns the number of the member's partitions of a topic whose commits it has read.
-func (t *Transport) Started(group, topic string) int {
+func (t *kafkaTransport) Started(group, topic string) int {
 	t.mu.Lock()
 	st := t.members[group].subscribed(topic)
 	t.mu.Unlock()
 	return len(slices.DeleteFunc(st.assignments(), (*assignment).starting))
 }
+
+const DefaultMaxWaiting = defaultMaxWaiting
+
+var (
+	WithLogger         = withLogger
+	WithRequiredTopics = withRequiredTopics
+)
+
+type Transport = kafkaTransport

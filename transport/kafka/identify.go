@@ -10,10 +10,10 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-var _ transport.Identifier = (*Transport)(nil)
+var _ transport.Identifier = (*kafkaTransport)(nil)
 
 // Identify names a topic and a group by the id of the cluster; see [transport.Identifier].
-func (t *Transport) Identify(ctx context.Context, topic, group string) (transport.Identity, error) {
+func (t *kafkaTransport) Identify(ctx context.Context, topic, group string) (transport.Identity, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = []kmsg.MetadataRequestTopic{} // nil would ask for all topics
 	resp, err := req.RequestWith(ctx, t.client)

@@ -17,12 +17,12 @@ import (
 )
 
 var (
-	_ transport.Finder    = (*Transport)(nil)
-	_ transport.Inspector = (*Transport)(nil)
+	_ transport.Finder    = (*kafkaTransport)(nil)
+	_ transport.Inspector = (*kafkaTransport)(nil)
 )
 
 // FindMissing names the topic if it does not exist; see [transport.Finder].
-func (t *Transport) FindMissing(ctx context.Context, topic, _ string) (string, error) {
+func (t *kafkaTransport) FindMissing(ctx context.Context, topic, _ string) (string, error) {
 	name := t.cfg.names().Topic(topic)
 	resp, err := metadataRequest(name).RequestWith(ctx, t.client)
 	if err == nil && len(resp.Topics) == 1 {
@@ -40,7 +40,7 @@ func (t *Transport) FindMissing(ctx context.Context, topic, _ string) (string, e
 // Inspect describes a group by its commits; see [transport.Inspector]. For the age it reads the first
 // unfinished record of each partition. The age is unknown if this fails, for example without the
 // right to read the topic.
-func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
+func (t *kafkaTransport) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
 	lag, next, err := t.lag(ctx, t.cfg.names().Topic(topic), t.cfg.names().Group(group))
 	state := transport.GroupState{Lag: lag}
 	if err == nil {
@@ -56,7 +56,7 @@ func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport
 }
 
 // ages returns Oldest and InTransaction for a group whose unfinished records begin at next.
-func (t *Transport) ages(ctx context.Context, topic string, next map[int32]kgo.Offset) (oldest, inTransaction time.Duration) {
+func (t *kafkaTransport) ages(ctx context.Context, topic string, next map[int32]kgo.Offset) (oldest, inTransaction time.Duration) {
 	times, err := t.timesAt(ctx, topic, maps.Clone(next))
 	if err != nil {
 		return -1, 0
@@ -71,7 +71,7 @@ func (t *Transport) ages(ctx context.Context, topic string, next map[int32]kgo.O
 	return brokers.KafkaAges(firsts)
 }
 
-func (t *Transport) countMembers(ctx context.Context, topic, group string) (n int, err error) {
+func (t *kafkaTransport) countMembers(ctx context.Context, topic, group string) (n int, err error) {
 	described, err := t.describeMembers(ctx, group)
 	for _, m := range described.Members {
 		if joined, ok := m.Join.AsConsumer(); described.State != stable || !ok || slices.Contains(joined.Topics, topic) {
@@ -84,7 +84,7 @@ func (t *Transport) countMembers(ctx context.Context, topic, group string) (n in
 // stable is the state of a group between two rebalances. Only then does Kafka name the members' topics.
 const stable = "Stable"
 
-func (t *Transport) describeMembers(ctx context.Context, group string) (kadm.DescribedGroup, error) {
+func (t *kafkaTransport) describeMembers(ctx context.Context, group string) (kadm.DescribedGroup, error) {
 	groups, err := kadm.NewClient(t.client).DescribeGroups(ctx, group)
 	if err = errors.Join(err, groups[group].Err); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return kadm.DescribedGroup{}, err
@@ -93,7 +93,7 @@ func (t *Transport) describeMembers(ctx context.Context, group string) (kadm.Des
 }
 
 // timesAt returns the times of the records at these offsets. It empties next.
-func (t *Transport) timesAt(ctx context.Context, topic string, next map[int32]kgo.Offset) (map[int32]time.Time, error) {
+func (t *kafkaTransport) timesAt(ctx context.Context, topic string, next map[int32]kgo.Offset) (map[int32]time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	client, err := kgo.NewClient(append(t.cfg.common(), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: maps.Clone(next)}),

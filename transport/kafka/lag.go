@@ -12,13 +12,13 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-var _ transport.Lagger = (*Transport)(nil)
+var _ transport.Lagger = (*kafkaTransport)(nil)
 
 // Lag returns the number of offsets between the group's commits and the end of the topic, over all
 // partitions; see [transport.Lagger]. It includes the records of another producer's open transaction,
 // and all that wait behind them. Aborted records and the marker that ends a transaction count until a
 // member has passed them.
-func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error) {
+func (t *kafkaTransport) Lag(ctx context.Context, topic, group string) (int64, error) {
 	n, _, err := t.lag(ctx, t.cfg.names().Topic(topic), t.cfg.names().Group(group))
 	if errors.Is(err, kerr.GroupAuthorizationFailed) || errors.Is(err, kerr.TopicAuthorizationFailed) {
 		err = fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
@@ -30,7 +30,7 @@ func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error)
 }
 
 // lag also returns the next offset of each partition in which the group is behind.
-func (t *Transport) lag(ctx context.Context, topic, group string) (lag int64, next map[int32]kgo.Offset, err error) {
+func (t *kafkaTransport) lag(ctx context.Context, topic, group string) (lag int64, next map[int32]kgo.Offset, err error) {
 	next, ends, err := t.uncommitted(ctx, topic, group)
 	for number, from := range next {
 		lag += ends[number] - from.EpochOffset().Offset
@@ -39,7 +39,7 @@ func (t *Transport) lag(ctx context.Context, topic, group string) (lag int64, ne
 }
 
 // uncommitted returns the range of offsets of each partition in which the group is behind.
-func (t *Transport) uncommitted(ctx context.Context, topic, group string) (from map[int32]kgo.Offset, to map[int32]int64, err error) {
+func (t *kafkaTransport) uncommitted(ctx context.Context, topic, group string) (from map[int32]kgo.Offset, to map[int32]int64, err error) {
 	admin := kadm.NewClient(t.client)
 	committed, err := t.committed(ctx, topic, group)
 	if err != nil {
@@ -69,7 +69,7 @@ func (t *Transport) uncommitted(ctx context.Context, topic, group string) (from 
 }
 
 // committed returns a group's commits for one topic. Errors of the group's other topics do not count.
-func (t *Transport) committed(ctx context.Context, topic, group string) (map[int32]kadm.OffsetResponse, error) {
+func (t *kafkaTransport) committed(ctx context.Context, topic, group string) (map[int32]kadm.OffsetResponse, error) {
 	all, err := kadm.NewClient(t.client).FetchOffsets(ctx, group)
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) { // such a group has committed nothing
 		return nil, err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/base64"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -16,8 +15,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -25,7 +22,6 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
-	"github.com/seambus/seambus/transport/kafka/mskiam"
 )
 
 func parseTransport(text string) (*config.Config, error) {
@@ -191,23 +187,6 @@ func TestPublishingContinuesWhenTokensAreBack(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-}
-
-func TestMSKGetsASignedToken(t *testing.T) {
-	t.Parallel()
-	broker, logins := recordLogins(t)
-	tokens := mskiam.Tokens(&aws.Config{Region: "eu-west-1", Credentials: credentials.NewStaticCredentialsProvider("FAKEID", "fake", "")})
-	connectAgain(t, (&cluster{brokers: []string{broker}}).open(t, kafka.WithOAuthBearer(tokens, nil)))
-	_, token, _ := strings.Cut(logins(), "Bearer ")
-	token, _, _ = strings.Cut(token, "\x01")
-	signed, err := base64.RawURLEncoding.DecodeString(token)
-	if err != nil || !strings.Contains(string(signed), "FAKEID") || !strings.Contains(string(signed), "eu-west-1%2Fkafka-cluster") {
-		t.Errorf("token %s, %v", signed, err)
-	}
-	_, err = mskiam.Tokens(&aws.Config{})(t.Context())
-	wants(t, err, "no region")
-	_, err = mskiam.Tokens(&aws.Config{Region: "eu-west-1"})(t.Context())
-	wants(t, err, "no credentials")
 }
 
 func TestSettingsMustFitTheirMechanism(t *testing.T) {

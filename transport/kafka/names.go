@@ -6,14 +6,14 @@ import (
 )
 
 var (
-	_ transport.Namer = (*Transport)(nil)
+	_ transport.Namer = (*kafkaTransport)(nil)
 	_ transport.Namer = (*Settings)(nil)
 )
 
 // Names returns the names of topics and groups on the cluster. See [transport.Namer].
-func (t *Transport) Names() (topics, groups map[string]string) { return t.cfg.Names() }
+func (t *kafkaTransport) Names() (topics, groups map[string]string) { return t.cfg.Names() }
 
-// Names returns the same as [Transport.Names] and needs no transport.
+// Names returns the same as Names and needs no transport.
 func (s *Settings) Names() (topics, groups map[string]string) {
 	if s.Prefix == "" && len(s.Topics) == 0 && len(s.Groups) == 0 {
 		return nil, nil
@@ -26,5 +26,5 @@ func (s *Settings) names() names.Map {
 }
 
 // ownTopic and ownGroup return the program's name for a name on the cluster.
-func (t *Transport) ownTopic(name string) string { return t.cfg.names().OwnTopic(name) }
-func (t *Transport) ownGroup(name string) string { return t.cfg.names().OwnGroup(name) }
+func (t *kafkaTransport) ownTopic(name string) string { return t.cfg.names().OwnTopic(name) }
+func (t *kafkaTransport) ownGroup(name string) string { return t.cfg.names().OwnGroup(name) }

@@ -11,14 +11,14 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-var _ transport.Peeker = (*Transport)(nil)
+var _ transport.Peeker = (*kafkaTransport)(nil)
 
 // peekTimeout limits how long Peek waits for the next records.
 const peekTimeout = time.Minute
 
 // Peek reads the records between the group's commits and the end of the topic; see
 // [transport.Peeker]. It does not join the group.
-func (t *Transport) Peek(ctx context.Context, topic, group string, see func(*message.Message)) error {
+func (t *kafkaTransport) Peek(ctx context.Context, topic, group string, see func(*message.Message)) error {
 	from, to, err := t.uncommitted(ctx, t.cfg.names().Topic(topic), t.cfg.names().Group(group))
 	if err == nil && len(from) > 0 {
 		err = t.peekRanges(ctx, t.cfg.names().Topic(topic), from, to, see)
@@ -29,7 +29,7 @@ func (t *Transport) Peek(ctx context.Context, topic, group string, see func(*mes
 	return nil
 }
 
-func (t *Transport) peekRanges(ctx context.Context, topic string, from map[int32]kgo.Offset, to map[int32]int64, see func(*message.Message)) error {
+func (t *kafkaTransport) peekRanges(ctx context.Context, topic string, from map[int32]kgo.Offset, to map[int32]int64, see func(*message.Message)) error {
 	client, err := kgo.NewClient(append(t.cfg.common(),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: from}),
 		kgo.KeepControlRecords(), // a range may end with one

@@ -10,12 +10,12 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-var _ transport.Pinger = (*Transport)(nil)
+var _ transport.Pinger = (*kafkaTransport)(nil)
 
 // Ping sends a request to a broker; see [transport.Pinger]. It returns [transport.ErrUnavailable]
 // if no broker answers, and an error for each group that this process cannot join, each topic that
-// it may not read, and each partition that has stopped because of [WithMaxGap] or [WithMaxWaiting].
-func (t *Transport) Ping(ctx context.Context) error {
+// it may not read, and each partition that has stopped because of max_gap or max_waiting.
+func (t *kafkaTransport) Ping(ctx context.Context) error {
 	if t.isClosed() {
 		return fmt.Errorf("kafka: %w", transport.ErrClosed)
 	}

@@ -40,7 +40,7 @@ type sharedProducer struct {
 }
 
 // sharedProducer returns the shared producer. The caller must call Done of its calls.
-func (t *Transport) sharedProducer() (*sharedProducer, error) {
+func (t *kafkaTransport) sharedProducer() (*sharedProducer, error) {
 	p := &t.producers
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -62,7 +62,7 @@ func (t *Transport) sharedProducer() (*sharedProducer, error) {
 //
 // Purging a topic from a client is not safe. Its sequence numbers would begin again, and if it has
 // already written to the new topic, the broker would drop the next records as duplicates.
-func (t *Transport) renewProducers() {
+func (t *kafkaTransport) renewProducers() {
 	p := &t.producers
 	p.generation.Add(1)
 	p.mu.Lock()
@@ -82,7 +82,7 @@ func (t *Transport) renewProducers() {
 
 // newProducer returns a client for publishing. If unplaced is not nil, it is an exclusive producer,
 // which sends only during a flush.
-func (t *Transport) newProducer(unplaced *unplacedRecords) (*kgo.Client, error) {
+func (t *kafkaTransport) newProducer(unplaced *unplacedRecords) (*kgo.Client, error) {
 	opts := append(t.cfg.common(),
 		kgo.RequiredAcks(kgo.AllISRAcks()),
 		kgo.RecordPartitioner(kgo.StickyKeyPartitioner(t.cfg.place())),
@@ -105,7 +105,7 @@ func (t *Transport) newProducer(unplaced *unplacedRecords) (*kgo.Client, error) 
 
 // exclusiveProducer returns a producer for one call. It returns nil if done is closed before one is
 // free.
-func (t *Transport) exclusiveProducer(done <-chan struct{}) (*exclusiveProducer, error) {
+func (t *kafkaTransport) exclusiveProducer(done <-chan struct{}) (*exclusiveProducer, error) {
 	select {
 	case t.producers.slots <- struct{}{}:
 	case <-done:
@@ -132,7 +132,7 @@ func (t *Transport) exclusiveProducer(done <-chan struct{}) (*exclusiveProducer,
 // flush sends all records of the producer and waits for their results. It returns an error if this
 // takes longer than the delivery timeout plus backstop, if interrupted ends, or if the transport is
 // closed.
-func (t *Transport) flush(interrupted context.Context, client *exclusiveProducer) error {
+func (t *kafkaTransport) flush(interrupted context.Context, client *exclusiveProducer) error {
 	ctx, cancel := context.WithTimeout(t.producers.ctx, t.cfg.DeliveryTimeout+backstop)
 	defer cancel()
 	defer context.AfterFunc(interrupted, cancel)()
@@ -156,7 +156,7 @@ func (t *Transport) flush(interrupted context.Context, client *exclusiveProducer
 
 // returnProducer makes the producer available to other calls. If it has failed, it is closed, which
 // settles its remaining records.
-func (t *Transport) returnProducer(client *exclusiveProducer, failed error) {
+func (t *kafkaTransport) returnProducer(client *exclusiveProducer, failed error) {
 	if failed == nil {
 		t.producers.idle <- client // never blocks: the channel has room for all slots
 	} else {
@@ -166,7 +166,7 @@ func (t *Transport) returnProducer(client *exclusiveProducer, failed error) {
 }
 
 // closeProducers waits for the calls that are sending. The producers' context must have ended.
-func (t *Transport) closeProducers() {
+func (t *kafkaTransport) closeProducers() {
 	t.renewProducers()
 	t.producers.retiring.Wait()
 	for range maxExclusive { // when all slots are taken, no call uses a producer

@@ -10,7 +10,7 @@ import (
 )
 
 type publisher struct {
-	transport *Transport
+	transport *kafkaTransport
 	closed    atomic.Bool
 }
 

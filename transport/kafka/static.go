@@ -38,7 +38,7 @@ type formerMember struct {
 func memberKey(instanceID *string, memberID string) string { return *cmp.Or(instanceID, &memberID) }
 
 // findComeback returns nil unless the group expects this process back.
-func (t *Transport) findComeback(ctx context.Context, group string) (*comeback, error) {
+func (t *kafkaTransport) findComeback(ctx context.Context, group string) (*comeback, error) {
 	t.mu.Lock()
 	joined := t.members[group] != nil
 	t.mu.Unlock()

@@ -15,27 +15,27 @@ import (
 	"github.com/seambus/seambus/transport/internal/delivery"
 )
 
-// Subscriber receives messages for one group. All subscribers of a [Transport] in one group are one
+// groupSubscriber receives messages for one group. All subscribers of a transport in one group are one
 // member of this group.
-type Subscriber struct{ member *delivery.Subscriber }
+type groupSubscriber struct{ member *delivery.Subscriber }
 
-var _ transport.Subscriber = (*Subscriber)(nil)
+var _ transport.Subscriber = (*groupSubscriber)(nil)
 
 // Subscribe starts to receive messages of topic. It returns an error if the topic is missing and
 // may not be created, or if this user may not read the topic or join the group. The channel is
 // closed when ctx ends, or by Close of the subscriber or the transport.
-func (s *Subscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
+func (s *groupSubscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
 	return s.member.Subscribe(ctx, topic)
 }
 
 // Drain stops receiving, waits for the messages in flight until ctx ends, and commits what is
 // finished; see [transport.Subscriber].
-func (s *Subscriber) Drain(ctx context.Context) error { return s.member.Drain(ctx) }
+func (s *groupSubscriber) Drain(ctx context.Context) error { return s.member.Drain(ctx) }
 
 // Close cancels the contexts of messages in flight with [transport.ErrShutdown] and gives the
 // messages back. It commits what is finished and closes the channels. The last subscriber of a
 // group leaves it.
-func (s *Subscriber) Close() error {
+func (s *groupSubscriber) Close() error {
 	s.member.Close()
 	return nil
 }
@@ -48,7 +48,7 @@ type source struct {
 }
 
 // open checks that the topic exists and that this user may read it, and joins the group.
-func (t *Transport) open(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
+func (t *kafkaTransport) open(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
 	topic, group := t.cfg.names().Topic(sub.Topic()), t.cfg.names().Group(sub.Group())
 	var back *comeback
 	check := func() (err error) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"time"
 
@@ -16,17 +15,6 @@ import (
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/reach"
 )
-
-// WithOAuthBearer authenticates with SASL OAUTHBEARER. The transport calls token for each new
-// connection and before a session expires, with a context that ends after eight seconds. So token
-// must be safe for concurrent use, and should keep a token that is expensive to get. The SASL
-// extensions may be nil. The token is sent unencrypted unless [WithTLS] is given too.
-func WithOAuthBearer(token func(context.Context) (string, error), extensions map[string]string) Option {
-	if token == nil {
-		token = func(context.Context) (string, error) { return "", errors.New("the function of WithOAuthBearer is nil") }
-	}
-	return option(func(c *config) { c.sasl = bearer(token, maps.Clone(extensions)) })
-}
 
 // tokenTimeout is below requestTimeout, so that the error of a request names the token.
 const tokenTimeout = 8 * time.Second

@@ -60,7 +60,7 @@ func (i *topicInfo) allows(r right) bool { return i.rights == unknownSet || righ
 
 // topic returns information about a topic. It asks the broker at the first call. If the settings
 // allow it, a missing topic is created.
-func (t *Transport) topic(ctx context.Context, name string) (*topicInfo, error) {
+func (t *kafkaTransport) topic(ctx context.Context, name string) (*topicInfo, error) {
 	if info := t.knownTopic(name); info != nil {
 		return info, nil
 	}
@@ -81,7 +81,7 @@ func (t *Transport) topic(ctx context.Context, name string) (*topicInfo, error) 
 	}
 	if err != nil {
 		if errors.Is(err, kerr.UnknownTopicOrPartition) {
-			err = fmt.Errorf("%w; create it with `seambus create`, or let the transport create it with WithTopicCreation or the setting create", err)
+			err = fmt.Errorf("%w; create it with `seambus create`, or let the transport create it with the setting create", err)
 		}
 		return nil, fmt.Errorf("topic %q: %w", name, classify(err))
 	}
@@ -92,7 +92,7 @@ func (t *Transport) topic(ctx context.Context, name string) (*topicInfo, error) 
 }
 
 // knownTopic returns the stored information about a topic, or nil.
-func (t *Transport) knownTopic(name string) *topicInfo {
+func (t *kafkaTransport) knownTopic(name string) *topicInfo {
 	stored, _ := t.topics.Load(name)
 	info, _ := stored.(*topicInfo)
 	return info
@@ -108,7 +108,7 @@ func metadataRequest(names ...string) *kmsg.MetadataRequest {
 	return req
 }
 
-func (t *Transport) describe(ctx context.Context, name string) (*topicInfo, error) {
+func (t *kafkaTransport) describe(ctx context.Context, name string) (*topicInfo, error) {
 	req := metadataRequest(name)
 	req.IncludeTopicAuthorizedOperations = true
 	resp, err := req.RequestWith(ctx, t.client)
@@ -139,7 +139,7 @@ func (t *Transport) describe(ctx context.Context, name string) (*topicInfo, erro
 }
 
 // readLimits copies the topic's settings to info, if the broker tells them.
-func (t *Transport) readLimits(ctx context.Context, name string, info *topicInfo) {
+func (t *kafkaTransport) readLimits(ctx context.Context, name string, info *topicInfo) {
 	settings, err := t.topicSettings(ctx, name)
 	if err != nil {
 		return
@@ -152,7 +152,7 @@ func (t *Transport) readLimits(ctx context.Context, name string, info *topicInfo
 }
 
 // topicSettings asks the broker for the settings of a topic. This needs the right DescribeConfigs.
-func (t *Transport) topicSettings(ctx context.Context, name string) (map[string]string, error) {
+func (t *kafkaTransport) topicSettings(ctx context.Context, name string) (map[string]string, error) {
 	configs, err := kadm.NewClient(t.client).DescribeTopicConfigs(ctx, name)
 	if err != nil {
 		return nil, err
@@ -169,7 +169,7 @@ func (t *Transport) topicSettings(ctx context.Context, name string) (map[string]
 }
 
 // awaitTopicSettings is like topicSettings, but waits for a broker that does not know a new topic yet.
-func (t *Transport) awaitTopicSettings(ctx context.Context, name string) (settings map[string]string, err error) {
+func (t *kafkaTransport) awaitTopicSettings(ctx context.Context, name string) (settings map[string]string, err error) {
 	err = persist(ctx, unknownPatience, func() error {
 		settings, err = t.topicSettings(ctx, name)
 		return err
@@ -177,7 +177,7 @@ func (t *Transport) awaitTopicSettings(ctx context.Context, name string) (settin
 	return settings, err
 }
 
-func (t *Transport) createTopic(ctx context.Context, name string) error {
+func (t *kafkaTransport) createTopic(ctx context.Context, name string) error {
 	c := *t.cfg.Create
 	if c.Partitions == 0 {
 		c.Partitions = -1
@@ -223,7 +223,7 @@ func persist(ctx context.Context, patience time.Duration, fn func() error) error
 }
 
 // checkTopic returns an error unless the topic exists and this user has the right r.
-func (t *Transport) checkTopic(ctx context.Context, name string, r right) error {
+func (t *kafkaTransport) checkTopic(ctx context.Context, name string, r right) error {
 	info, err := t.topic(ctx, name)
 	if err == nil && !info.allows(r) {
 		err = fmt.Errorf("topic %q: this user may not %v it: %w", name, r, kerr.TopicAuthorizationFailed)
@@ -232,7 +232,7 @@ func (t *Transport) checkTopic(ctx context.Context, name string, r right) error 
 }
 
 // checkGroup returns an error unless this user may join the group.
-func (t *Transport) checkGroup(ctx context.Context, group string) error {
+func (t *kafkaTransport) checkGroup(ctx context.Context, group string) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	err := persist(ctx, 0, func() error { return t.describeGroup(ctx, group) })
@@ -242,7 +242,7 @@ func (t *Transport) checkGroup(ctx context.Context, group string) error {
 	return nil
 }
 
-func (t *Transport) describeGroup(ctx context.Context, group string) error {
+func (t *kafkaTransport) describeGroup(ctx context.Context, group string) error {
 	req := kmsg.NewPtrDescribeGroupsRequest()
 	req.Groups = []string{group}
 	req.IncludeAuthorizedOperations = true
@@ -265,7 +265,7 @@ func (t *Transport) describeGroup(ctx context.Context, group string) error {
 }
 
 // batchMax returns the largest batch for a topic.
-func (t *Transport) batchMax(topic string) int32 {
+func (t *kafkaTransport) batchMax(topic string) int32 {
 	if info, ok := t.topics.Load(topic); ok {
 		return int32(info.(*topicInfo).maxBytes)
 	}

@@ -26,16 +26,16 @@ const replayRemedy = "publish the events again with seambus outbox replay"
 
 var errCreatedAgain = errors.New("the topic was deleted and created again, and records that were not handled before are gone; " + replayRemedy)
 
-var _ transport.Reporter = (*Transport)(nil)
+var _ transport.Reporter = (*kafkaTransport)(nil)
 
 // Incidents implements [transport.Reporter]. A stall means that publishing, reading or committing
 // fails. A loss means that unread records were deleted, that a log was truncated, or that a topic
 // was created again. A disorder means that a topic got more partitions after this transport had
 // published to it.
-func (t *Transport) Incidents() []transport.Incident { return t.board.Incidents() }
+func (t *kafkaTransport) Incidents() []transport.Incident { return t.board.Incidents() }
 
 // regularly calls fn at each watch interval until ctx ends.
-func (t *Transport) regularly(ctx context.Context, fn func(context.Context)) {
+func (t *kafkaTransport) regularly(ctx context.Context, fn func(context.Context)) {
 	ticker := time.NewTicker(cmp.Or(t.cfg.watchInterval, watchInterval))
 	defer ticker.Stop()
 	for {
@@ -49,7 +49,7 @@ func (t *Transport) regularly(ctx context.Context, fn func(context.Context)) {
 }
 
 // watchTopics looks for changes that the client hides or does not recover from.
-func (t *Transport) watchTopics(ctx context.Context) {
+func (t *kafkaTransport) watchTopics(ctx context.Context) {
 	var names []string
 	for name := range t.topics.Range {
 		names = append(names, name.(string))
@@ -63,7 +63,7 @@ func (t *Transport) watchTopics(ctx context.Context) {
 }
 
 // refresh updates the information about known topics.
-func (t *Transport) refresh(ctx context.Context, names []string) {
+func (t *kafkaTransport) refresh(ctx context.Context, names []string) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	resp, err := metadataRequest(names...).RequestWith(ctx, t.client)
@@ -83,7 +83,7 @@ func (t *Transport) refresh(ctx context.Context, names []string) {
 }
 
 // updated returns a copy of old with the broker's answer, or nil if the answer says nothing new.
-func (t *Transport) updated(ctx context.Context, old *topicInfo, topic *kmsg.MetadataResponseTopic) *topicInfo {
+func (t *kafkaTransport) updated(ctx context.Context, old *topicInfo, topic *kmsg.MetadataResponseTopic) *topicInfo {
 	now := *old
 	now.faults, now.absent = make(map[int32]error), make(map[int32]time.Time)
 	// A new topic, or one on a broker that starts, is absent for a moment. Publishers wait for that.
@@ -126,7 +126,7 @@ func (t *Transport) updated(ctx context.Context, old *topicInfo, topic *kmsg.Met
 }
 
 // replace stores the new information about a topic, and acts on what has changed.
-func (t *Transport) replace(name string, old, now *topicInfo) {
+func (t *kafkaTransport) replace(name string, old, now *topicInfo) {
 	var fault error
 	for number, err := range now.faults {
 		if old.faults[number] == nil {

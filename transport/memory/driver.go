@@ -18,7 +18,7 @@ type Settings struct {
 
 // Driver adds this transport to package config: the URL memory:// and the block memory.
 func Driver() transport.Settings {
-	return &Settings{Partitions: DefaultPartitions, Lease: DefaultLease, Buffer: DefaultBuffer}
+	return &Settings{Partitions: defaultPartitions, Lease: defaultLease, Buffer: defaultBuffer}
 }
 
 // Scheme returns "memory".
@@ -40,7 +40,7 @@ func (*Settings) CreateMissing(_ context.Context, needs transport.Needs) error {
 }
 
 func (s *Settings) options() []Option {
-	opts := []Option{WithPartitions(s.Partitions), WithLease(s.Lease), WithBuffer(s.Buffer)}
+	opts := []Option{WithPartitions(s.Partitions), WithLease(s.Lease), withBuffer(s.Buffer)}
 	if s.DedupWindow != nil {
 		opts = append(opts, WithDedupWindow(*s.DedupWindow))
 	}

@@ -29,3 +29,7 @@ func (t *Transport) Committed(topic, group string) []int64 {
 	}
 	return offsets
 }
+
+var (
+	WithBuffer = withBuffer
+)

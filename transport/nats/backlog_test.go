@@ -30,7 +30,7 @@ func TestBacklogKeepsToTheBudget(t *testing.T) {
 func TestPartitionIsFullAtEightMiB(t *testing.T) {
 	t.Parallel()
 	const size = 1 << 20
-	l := &lease{m: &member{t: &Transport{settings: *Defaults()}}, unfinished: make(map[uint64]struct{}), active: t.Context()}
+	l := &lease{m: &member{t: &natsTransport{settings: *Defaults()}}, unfinished: make(map[uint64]struct{}), active: t.Context()}
 	engine := delivery.New("nats", func(_ context.Context, sub *delivery.Subscription) (delivery.Source, error) {
 		l.memory = sub.ReadAhead(t.Context(), defaultMaxWaiting)
 		return nil, errors.ErrUnsupported // the test needs only the memory

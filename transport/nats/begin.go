@@ -10,11 +10,11 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-var _ transport.Beginner = (*Transport)(nil)
+var _ transport.Beginner = (*natsTransport)(nil)
 
 // BeginWithNew stores an entry whose positions are at the end of the stream, unless the group has one.
 // See [transport.Beginner].
-func (t *Transport) BeginWithNew(ctx context.Context, topic, group string) (time.Time, error) {
+func (t *natsTransport) BeginWithNew(ctx context.Context, topic, group string) (time.Time, error) {
 	if err := errors.Join(checkName("topic", topic), checkName("group", group)); err != nil {
 		return time.Time{}, fmt.Errorf("nats: begin a group: %w", err)
 	}
@@ -32,7 +32,7 @@ func (t *Transport) BeginWithNew(ctx context.Context, topic, group string) (time
 }
 
 // storeEnd returns errConflict if another process has stored the entry meanwhile.
-func (t *Transport) storeEnd(ctx context.Context, e *entry, topic string) (time.Time, error) {
+func (t *natsTransport) storeEnd(ctx context.Context, e *entry, topic string) (time.Time, error) {
 	g, err := e.load(ctx, t.settings.Create)
 	if err != nil || len(g.Partitions) > 0 {
 		return time.Time{}, err

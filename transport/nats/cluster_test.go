@@ -138,7 +138,7 @@ func TestLargestMessageCrossesALeafNode(t *testing.T) {
 }
 
 // wantWaiting checks the unfinished messages of the group billing with Inspect and Peek.
-func wantWaiting(t *testing.T, tr *Transport, want ...string) {
+func wantWaiting(t *testing.T, tr *natsTransport, want ...string) {
 	t.Helper()
 	state, err := tr.Inspect(t.Context(), "orders", "billing")
 	must(t, err)

@@ -31,12 +31,12 @@ type TLSSettings struct {
 	ServerName string `config:"server_name" doc:"Name in the servers' certificates. Default: the server's host name."`
 }
 
-func (s *Settings) connect(ctx context.Context, needs transport.Needs) (*Transport, error) {
+func (s *Settings) connect(ctx context.Context, needs transport.Needs) (*natsTransport, error) {
 	err := errors.Join(s.Check(), ctx.Err())
 	if err != nil {
 		return nil, err
 	}
-	t := &Transport{settings: *s, opened: ctx, changed: needs.Changed, log: cmp.Or(needs.Logger, slog.New(slog.DiscardHandler))}
+	t := &natsTransport{settings: *s, opened: ctx, changed: needs.Changed, log: cmp.Or(needs.Logger, slog.New(slog.DiscardHandler))}
 	if needs.ReadOnly {
 		t.settings.Create = nil
 	}
@@ -124,7 +124,7 @@ func (s *Settings) options(log *slog.Logger, reload func() transport.Settings) [
 }
 
 // explain replaces the client's error for a lost connection, which speaks of a buffer.
-func (t *Transport) explain(err error) error {
+func (t *natsTransport) explain(err error) error {
 	if errors.Is(err, natsgo.ErrReconnectBufExceeded) {
 		return errors.Join(natsgo.ErrDisconnected, t.conn.LastError())
 	}
@@ -132,7 +132,7 @@ func (t *Transport) explain(err error) error {
 }
 
 // reach returns err. It matches [transport.ErrUnreachable] if the server is away or cannot work now.
-func (t *Transport) reach(err error) error {
+func (t *natsTransport) reach(err error) error {
 	if err == nil || t.refuses() || !unanswered(err) {
 		return err
 	}
@@ -141,7 +141,7 @@ func (t *Transport) reach(err error) error {
 
 // refuses reports whether the server has refused the login or a subject. The request itself then gets
 // no answer.
-func (t *Transport) refuses() bool {
+func (t *natsTransport) refuses() bool {
 	if t.conn == nil {
 		return false
 	}

@@ -47,7 +47,7 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 }
 
 // created reports a new stream or bucket, and returns err. err is the result of its creation.
-func (t *Transport) created(what string, err error) error {
+func (t *natsTransport) created(what string, err error) error {
 	if err == nil && t.changed != nil {
 		t.changed("created " + what)
 	}

@@ -102,7 +102,7 @@ func (s *Settings) Check() error {
 	return errors.Join(errs...)
 }
 
-// Open connects, and returns a *[Transport]. It returns an error if a topic that needs publishes to
+// Open connects, and returns a *transport. It returns an error if a topic that needs publishes to
 // has no usable stream. needs may be zero.
 func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
 	t, err := s.connect(ctx, needs)

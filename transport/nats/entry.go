@@ -41,7 +41,7 @@ var errConflict = errors.New("another member has changed the group")
 // A move can drop the latest writes to the overflow, and so can a restart of the server. That is safe:
 // older positions cause duplicates but no loss, and a member revokes the leases that it does not find.
 type entry struct {
-	t   *Transport
+	t   *natsTransport
 	key string
 
 	bucket, overflow jetstream.KeyValue // nil until needed, and after an error
@@ -55,7 +55,7 @@ type overflowed struct {
 	Base uint64 `json:"base"` // revision in the bucket
 }
 
-func (t *Transport) entry(topic, group string) *entry {
+func (t *natsTransport) entry(topic, group string) *entry {
 	return &entry{t: t, key: t.settings.groupKey(topic, group)}
 }
 
@@ -173,7 +173,7 @@ func writeKey(ctx context.Context, kv jetstream.KeyValue, key string, revision u
 }
 
 // bucket returns the bucket or the overflow. It creates a missing one if create is not nil.
-func (t *Transport) bucket(ctx context.Context, name string, create *StreamSettings) (jetstream.KeyValue, error) {
+func (t *natsTransport) bucket(ctx context.Context, name string, create *StreamSettings) (jetstream.KeyValue, error) {
 	find := func(ctx context.Context) (jetstream.KeyValue, error) {
 		kv, err := t.js.KeyValue(ctx, name)
 		if errors.Is(err, jetstream.ErrBucketNotFound) {

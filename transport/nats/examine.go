@@ -37,7 +37,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 // exam collects the findings of Examine. An error means that events do not arrive. A warning means
 // that they stop or come again after a fault, or when a limit is reached.
 type exam struct {
-	t       *Transport
+	t       *natsTransport
 	create  *StreamSettings
 	needs   transport.Needs
 	account *jetstream.AccountInfo

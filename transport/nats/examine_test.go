@@ -32,13 +32,13 @@ func TestCheckNamesEachLimit(t *testing.T) {
 		account, server string
 		stream          func(*stream)
 		bucket          *bucket
-		prepare         func(*testing.T, *Transport)
+		prepare         func(*testing.T, *natsTransport)
 		fails, warns    string
 	}{
 		{account: "max_consumers: 9, max_streams: 3, max_file: 1MB"},
 		{account: "max_consumers: 3", fails: "max_consumers of the account is 3"},
 		{account: "max_consumers: 8", warns: "raise it to 9"},
-		{account: "max_consumers: 9", warns: "raise it to 17", prepare: func(t *testing.T, tr *Transport) {
+		{account: "max_consumers: 9", warns: "raise it to 17", prepare: func(t *testing.T, tr *natsTransport) {
 			e := tr.entry("orders", "shipping")
 			g, err := e.load(t.Context(), tr.settings.Create)
 			must(t, err)
@@ -49,14 +49,14 @@ func TestCheckNamesEachLimit(t *testing.T) {
 		{account: "max_file: 0", fails: "max_file of the account is 0"},
 		{account: "max_file: 1MB, max_mem: 0", warns: "max_mem is 0"},
 		{account: "max_file: 1MB, max_streams: 2", warns: "max_streams is reached"},
-		{account: "max_file: 4KB", warns: "raise the account's max_file", prepare: func(_ *testing.T, tr *Transport) { fillStorage(tr) }},
+		{account: "max_file: 4KB", warns: "raise the account's max_file", prepare: func(_ *testing.T, tr *natsTransport) { fillStorage(tr) }},
 		{server: "max_payload: 20KB", warns: "max_payload is 20480"},
 		{stream: func(c *stream) { c.MaxConsumers = 3 }, fails: "max_consumers of the stream is 3"},
 		{stream: func(c *stream) { c.NoAck = true }, fails: "no_ack"},
 		{stream: func(c *stream) { c.MaxBytes = 500 }, warns: "never fits"},
 		{stream: func(c *stream) { c.PersistMode = jetstream.AsyncPersistMode }, warns: "persist_mode"},
 		{stream: func(c *stream) { c.MaxMsgs, c.Discard = 5, jetstream.DiscardOld }, warns: "discard old"},
-		{stream: func(c *stream) { c.MaxMsgs = 5 }, warns: "max_msgs of 5", prepare: func(_ *testing.T, tr *Transport) { fillStorage(tr) }},
+		{stream: func(c *stream) { c.MaxMsgs = 5 }, warns: "max_msgs of 5", prepare: func(_ *testing.T, tr *natsTransport) { fillStorage(tr) }},
 		{stream: func(c *stream) { c.MaxAge = 24 * time.Hour }},
 		{stream: func(c *stream) { c.MaxAge = 23 * time.Hour }, warns: "max_age 23h"},
 		{stream: func(c *stream) { c.AllowRollup = true }, warns: "allow_rollup_hdrs"},

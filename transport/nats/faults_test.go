@@ -59,7 +59,7 @@ func runMember(servers string) {
 // trial has members in processes of their own, which append to one file.
 type trial struct {
 	t       *testing.T
-	tr      *Transport
+	tr      *natsTransport
 	handled *os.File
 	sent    int
 }

@@ -11,11 +11,11 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-var _ transport.Identifier = (*Transport)(nil)
+var _ transport.Identifier = (*natsTransport)(nil)
 
 // Identify names a topic by the moment at which its stream was created; see [transport.Identifier]. The
 // name of a server or a cluster would not tell its accounts apart.
-func (t *Transport) Identify(ctx context.Context, topic, group string) (transport.Identity, error) {
+func (t *natsTransport) Identify(ctx context.Context, topic, group string) (transport.Identity, error) {
 	id := transport.Identity{Topic: "nats " + t.settings.streamName(topic)}
 	switch s, err := t.stream(ctx, topic); {
 	case errors.Is(err, jetstream.ErrStreamNotFound):

@@ -25,7 +25,7 @@ const maxCounters = 4
 // Inspect describes a group by its stored positions; see [transport.Inspector]. It uses a temporary
 // consumer for each set of partitions whose positions are near each other, and none for a group that
 // is at the end of the stream. It uses four at a time, or one if max_consumers is reached.
-func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
+func (t *natsTransport) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
 	var state transport.GroupState
 	g, s, err := t.look(ctx, topic, group)
 	if err == nil {
@@ -121,13 +121,13 @@ func (s *stream) countUnread(ctx context.Context, w window, state *transport.Gro
 }
 
 // Lag returns the number of messages that a group has not finished; see [transport.Lagger].
-func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error) {
+func (t *natsTransport) Lag(ctx context.Context, topic, group string) (int64, error) {
 	state, err := t.Inspect(ctx, topic, group)
 	return state.Lag, err
 }
 
 // Peek passes a group's unfinished messages to see; see [transport.Peeker].
-func (t *Transport) Peek(ctx context.Context, topic, group string, see func(*message.Message)) error {
+func (t *natsTransport) Peek(ctx context.Context, topic, group string, see func(*message.Message)) error {
 	g, s, err := t.look(ctx, topic, group)
 	if err == nil {
 		err = s.peek(ctx, g, see)
@@ -154,7 +154,7 @@ func (s *stream) peek(ctx context.Context, g *group, see func(*message.Message))
 }
 
 // look returns a group as a new member would find it.
-func (t *Transport) look(ctx context.Context, topic, name string) (*group, *stream, error) {
+func (t *natsTransport) look(ctx context.Context, topic, name string) (*group, *stream, error) {
 	if err := errors.Join(checkName("topic", topic), checkName("group", name)); err != nil {
 		return nil, nil, err
 	}
@@ -176,7 +176,7 @@ func (t *Transport) look(ctx context.Context, topic, name string) (*group, *stre
 
 // FindMissing names the topic's stream if it does not exist; see [transport.Finder]. A group's
 // consumers are temporary, and its members replace them.
-func (t *Transport) FindMissing(ctx context.Context, topic, _ string) (string, error) {
+func (t *natsTransport) FindMissing(ctx context.Context, topic, _ string) (string, error) {
 	switch _, err := t.stream(ctx, topic); {
 	case errors.Is(err, jetstream.ErrStreamNotFound):
 		return "stream " + t.settings.streamName(topic), nil
@@ -187,7 +187,7 @@ func (t *Transport) FindMissing(ctx context.Context, topic, _ string) (string, e
 }
 
 // Retention returns the max_age of a topic's stream; see [transport.Retainer].
-func (t *Transport) Retention(ctx context.Context, topic string) (time.Duration, error) {
+func (t *natsTransport) Retention(ctx context.Context, topic string) (time.Duration, error) {
 	s, err := t.stream(ctx, topic)
 	if err != nil {
 		return 0, fmt.Errorf("nats: %w", err)

@@ -32,7 +32,7 @@ func distant(t *testing.T, s *Settings, roundTrip time.Duration) (*Settings, *di
 // crowd is a group whose members each have a connection of their own.
 type crowd struct {
 	t       *testing.T
-	tr      *Transport
+	tr      *natsTransport
 	members []transport.Subscriber
 	running sync.WaitGroup
 	sent    int
@@ -176,7 +176,7 @@ func TestManyNearMembersAndADistantOneStartWorkAndStopTogether(t *testing.T) {
 }
 
 // keepWriting writes the group often and applies no notes, so each write of a distant member conflicts.
-func keepWriting(t *testing.T, tr *Transport) (stop func()) {
+func keepWriting(t *testing.T, tr *natsTransport) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var writing sync.WaitGroup
 	writing.Go(func() {

@@ -20,7 +20,7 @@ const leaveTimeout = 5 * time.Second
 // member is one subscription. In each round it stores its positions, renews its lease, and takes or
 // gives up partitions, all with one note.
 type member struct {
-	t        *Transport
+	t        *natsTransport
 	sub      *delivery.Subscription
 	id       string
 	interval time.Duration // between the beginnings of two rounds
@@ -43,7 +43,7 @@ type member struct {
 	skipped  time.Time // the latest start of skipIdle
 }
 
-func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
+func (t *natsTransport) join(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
 	if err := errors.Join(checkName("topic", sub.Topic), checkName("group", sub.Group)); err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (deliv
 	return m, nil
 }
 
-func (t *Transport) newMember(sub *delivery.Subscription) *member {
+func (t *natsTransport) newMember(sub *delivery.Subscription) *member {
 	m := &member{
 		t: t, sub: sub, id: event.NewID(), interval: min(t.settings.Lease/10, 500*time.Millisecond),
 		lanes: partition.NewLanes[*item](partition.LanesConfig{}), wake: make(chan struct{}, 1),

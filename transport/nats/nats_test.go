@@ -50,13 +50,13 @@ func TestFinishedMessagesBehindAnUnfinishedOneStayFinished(t *testing.T) {
 	b.next("b2")
 }
 
-func ordersStream(t *testing.T, tr *Transport) *stream {
+func ordersStream(t *testing.T, tr *natsTransport) *stream {
 	s, err := tr.ensureStream(t.Context(), "orders")
 	must(t, err)
 	return s
 }
 
-func awaitLoss(t *testing.T, tr *Transport, text string) {
+func awaitLoss(t *testing.T, tr *natsTransport, text string) {
 	t.Helper()
 	await.That(t, "a loss that says "+text, func() bool {
 		return slices.ContainsFunc(tr.Incidents(), func(i transport.Incident) bool { return i.Kind == transport.Loss && strings.Contains(i.Error(), text) })
@@ -197,7 +197,7 @@ func TestInvalidSettingsAreReportedTogether(t *testing.T) {
 func TestLargestGroupFitsIntoOneMessage(t *testing.T) {
 	t.Parallel()
 	const base = 1e13
-	l := &lease{m: &member{t: new(Transport)}, active: t.Context(), read: base + 3*maxOpen, acked: base + 2*maxOpen, unfinished: map[uint64]struct{}{}}
+	l := &lease{m: &member{t: new(natsTransport)}, active: t.Context(), read: base + 3*maxOpen, acked: base + 2*maxOpen, unfinished: map[uint64]struct{}{}}
 	for i := range uint64(2 * maxOpen) {
 		l.unfinished[base+i] = struct{}{}
 	}

@@ -83,7 +83,7 @@ func (g *group) record(n *note) {
 // mailbox is the place of a group's notes: the bucket, or the overflow while the storage is full. Its
 // methods are safe for concurrent use.
 type mailbox struct {
-	t           *Transport
+	t           *natsTransport
 	bucket, key string // of the group
 	kv          jetstream.KeyValue
 }

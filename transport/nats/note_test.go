@@ -195,7 +195,7 @@ func TestMembersBeginToWriteOneAfterAnother(t *testing.T) {
 		for i := range 50 {
 			authors = append(authors, fmt.Sprint(10+i))
 		}
-		m := (&Transport{settings: *Defaults()}).newMember(new(delivery.Subscription))
+		m := (&natsTransport{settings: *Defaults()}).newMember(new(delivery.Subscription))
 		m.posted = &request{postedAt: time.Now()}
 		for seconds, want := range []int{1, 2, 3, 5, 6, 50} { // all after a third of the lease
 			writers := 0

@@ -29,7 +29,7 @@ const (
 )
 
 type publisher struct {
-	t      *Transport
+	t      *natsTransport
 	closed atomic.Bool
 }
 
@@ -90,7 +90,7 @@ func byKey(msgs []*message.Message) (all [][]int) {
 }
 
 // publish tries again only while it is certain that no stream has received the message.
-func (t *Transport) publish(topic string, msg *message.Message) (err error) {
+func (t *natsTransport) publish(topic string, msg *message.Message) (err error) {
 	if _, taken := msg.Metadata[uuidHeader]; taken {
 		return fmt.Errorf("%w: metadata %q is reserved for the message's UUID", transport.ErrRefused, uuidHeader)
 	}
@@ -119,7 +119,7 @@ func (t *Transport) publish(topic string, msg *message.Message) (err error) {
 	return err
 }
 
-func (t *Transport) send(ctx context.Context, topic, key string, out *natsgo.Msg) error {
+func (t *natsTransport) send(ctx context.Context, topic, key string, out *natsgo.Msg) error {
 	known, _ := t.subjects.Load(topic)
 	subjects, ok := known.([]string)
 	if !ok {
@@ -139,7 +139,7 @@ func (t *Transport) send(ctx context.Context, topic, key string, out *natsgo.Msg
 }
 
 // classify adds the error of package transport that tells an outbox what to do.
-func (t *Transport) classify(ctx context.Context, subject string, err error) error {
+func (t *natsTransport) classify(ctx context.Context, subject string, err error) error {
 	if err == nil || transport.Permanent(err) || errors.Is(err, transport.ErrTopicUnavailable) {
 		return err
 	}

@@ -79,7 +79,7 @@ func TestReleasedGroupContinuesFromTheOverflow(t *testing.T) {
 }
 
 // openReleased starts a server with the streams of a file.
-func openReleased(t *testing.T, path string) (*Transport, releasedServer) {
+func openReleased(t *testing.T, path string) (*natsTransport, releasedServer) {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	must(t, err)

@@ -61,7 +61,7 @@ func TestLagIsExactForAnyPositions(t *testing.T) {
 
 // spread returns a server with 3072 messages in 16 partitions. The group billing has read none of
 // partition 0, and the others up to the message next.
-func spread(t *testing.T, next uint64) (*Settings, *Transport) {
+func spread(t *testing.T, next uint64) (*Settings, *natsTransport) {
 	s := newServer(t, "").settings()
 	s.Create.Partitions = 16
 	tr := open(t, s)

@@ -97,12 +97,12 @@ func (s *server) settings() *Settings {
 	return c
 }
 
-func open(t *testing.T, s *Settings) *Transport {
+func open(t *testing.T, s *Settings) *natsTransport {
 	t.Helper()
 	tr, err := s.Open(t.Context(), transport.Needs{})
 	must(t, err)
 	t.Cleanup(func() { tr.Close() })
-	return tr.(*Transport)
+	return tr.(*natsTransport)
 }
 
 func must(t *testing.T, err error) {
@@ -128,7 +128,7 @@ func keyed(key, id string) *message.Message {
 }
 
 // publish sends messages such as a1 and b2 to the topic orders. The letter is the key.
-func publish(t *testing.T, tr *Transport, ids ...string) {
+func publish(t *testing.T, tr *natsTransport, ids ...string) {
 	t.Helper()
 	for _, id := range ids {
 		must(t, tr.Publisher().Publish("orders", keyed(id[:1], id)))
@@ -142,7 +142,7 @@ type billing struct {
 	messages <-chan *message.Message
 }
 
-func subscribe(t *testing.T, tr *Transport) billing {
+func subscribe(t *testing.T, tr *natsTransport) billing {
 	t.Helper()
 	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing"})
 	must(t, err)

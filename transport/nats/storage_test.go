@@ -15,14 +15,14 @@ func limited(limits string) string {
 }
 
 // fillStorage publishes a0, a1 and so on until the server refuses one, and returns their number.
-func fillStorage(tr *Transport) (n int) {
+func fillStorage(tr *natsTransport) (n int) {
 	for tr.Publisher().Publish("orders", keyed("a", fmt.Sprint("a", n))) == nil {
 		n++
 	}
 	return n
 }
 
-func awaitLag(t *testing.T, tr *Transport, want int) {
+func awaitLag(t *testing.T, tr *natsTransport, want int) {
 	t.Helper()
 	await.Success(t, fmt.Sprint("a lag of ", want), func() error {
 		lag, err := tr.Lag(t.Context(), "orders", "billing")

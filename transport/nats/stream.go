@@ -55,11 +55,11 @@ type stream struct {
 }
 
 // stream returns the current state of a topic's stream.
-func (t *Transport) stream(ctx context.Context, topic string) (*stream, error) {
+func (t *natsTransport) stream(ctx context.Context, topic string) (*stream, error) {
 	return ask(ctx, func(ctx context.Context) (*stream, error) { return t.findStream(ctx, topic) })
 }
 
-func (t *Transport) findStream(ctx context.Context, topic string) (*stream, error) {
+func (t *natsTransport) findStream(ctx context.Context, topic string) (*stream, error) {
 	if err := checkName("topic", topic); err != nil {
 		return nil, fmt.Errorf("%w: %w", transport.ErrRefused, err)
 	}
@@ -101,7 +101,7 @@ func (s *stream) check(messageBytes int) error {
 }
 
 // ensureStream is like stream, but creates a missing one if the settings allow it.
-func (t *Transport) ensureStream(ctx context.Context, topic string) (*stream, error) {
+func (t *natsTransport) ensureStream(ctx context.Context, topic string) (*stream, error) {
 	if t.settings.Create == nil {
 		return t.stream(ctx, topic)
 	}

@@ -63,8 +63,8 @@ import (
 	"github.com/seambus/seambus/transport/delivery"
 )
 
-// Transport is a connection to NATS. [Settings.Open] returns it.
-type Transport struct {
+// natsTransport is a connection to NATS. [Settings.Open] returns it.
+type natsTransport struct {
 	settings Settings
 	opened   context.Context // of Open, only for its values
 	log      *slog.Logger
@@ -86,32 +86,32 @@ var _ interface {
 	transport.Pinger
 	transport.Reporter
 	transport.Retainer
-} = (*Transport)(nil)
+} = (*natsTransport)(nil)
 
 // Publisher returns a publisher. It sends different keys in parallel, and waits for the server's
 // acknowledgement between two messages of one key.
-func (t *Transport) Publisher() message.Publisher { return &publisher{t: t} }
+func (t *natsTransport) Publisher() message.Publisher { return &publisher{t: t} }
 
 // Subscriber returns a new member of a group. A new group begins with the oldest stored message,
-// unless [Transport.BeginWithNew] was called.
-func (t *Transport) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
+// unless BeginWithNew was called.
+func (t *natsTransport) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
 	return t.engine.Subscriber(cfg)
 }
 
 // Capabilities returns what the transport supports.
-func (t *Transport) Capabilities() transport.Capabilities { return t.settings.Capabilities() }
+func (t *natsTransport) Capabilities() transport.Capabilities { return t.settings.Capabilities() }
 
 // Locate returns the stream of a topic and the entry of a group.
-func (t *Transport) Locate(topic, group string) string { return t.settings.Locate(topic, group) }
+func (t *natsTransport) Locate(topic, group string) string { return t.settings.Locate(topic, group) }
 
 // Names returns the subjects of topics; see [transport.Namer].
-func (t *Transport) Names() (topics, groups map[string]string) { return t.settings.Names() }
+func (t *natsTransport) Names() (topics, groups map[string]string) { return t.settings.Names() }
 
 // Incidents returns stalls and losses; see [transport.Reporter].
-func (t *Transport) Incidents() []transport.Incident { return t.engine.Incidents() }
+func (t *natsTransport) Incidents() []transport.Incident { return t.engine.Incidents() }
 
 // Ping returns nil if JetStream answers for this account.
-func (t *Transport) Ping(ctx context.Context) error {
+func (t *natsTransport) Ping(ctx context.Context) error {
 	if _, err := t.js.AccountInfo(ctx); err != nil {
 		return fmt.Errorf("%w: %w", transport.ErrUnavailable, t.explain(err))
 	}
@@ -119,7 +119,7 @@ func (t *Transport) Ping(ctx context.Context) error {
 }
 
 // Close ends all subscriptions and disconnects.
-func (t *Transport) Close() error {
+func (t *natsTransport) Close() error {
 	t.engine.Close()
 	t.conn.Close()
 	return nil

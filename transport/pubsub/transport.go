@@ -138,7 +138,7 @@ func (t *Transport) Subscriber(cfg transport.SubscriberConfig) (transport.Subscr
 // Capabilities returns what the [Config] promises. The longest delay is five minutes.
 func (t *Transport) Capabilities() transport.Capabilities {
 	caps := wmdriver.Capabilities(t.cfg.Name, t.cfg.Limits)
-	caps.Durable, caps.Unordered, caps.PlainPubSub = !t.cfg.InProcess, !t.cfg.Ordered, new(true)
+	caps.Durable, caps.Unordered, caps.PlainPubSub = !t.cfg.InProcess, !t.cfg.Ordered, true
 	return caps
 }
 

@@ -74,7 +74,7 @@ var harmless = []string{
 }
 
 // problems says why q cannot keep the promises with these arguments on this version of RabbitMQ. They
-// come from the management API or from [Transport.declareQueue].
+// come from the management API or from declareQueue.
 func (q queue) problems(have map[string]any, version string, retention time.Duration) (all []string) {
 	if have["x-queue-type"] != "quorum" {
 		all = append(all, "is not a quorum queue, so it can lose events with its node")
@@ -112,7 +112,7 @@ var errUnfit = errors.New("has other properties than Seambus needs")
 // declareQueue creates q, or checks the arguments that it has. AMQP cannot ask for them, but the broker
 // refuses a declaration with the first one that differs. So declareQueue takes over that value, and
 // repeats until the broker agrees.
-func (t *Transport) declareQueue(ctx context.Context, q queue, missing bool) error {
+func (t *rabbitTransport) declareQueue(ctx context.Context, q queue, missing bool) error {
 	conn, err := t.requests.get(ctx)
 	if err != nil {
 		return err
@@ -201,7 +201,7 @@ func bindingKey(kind string) string {
 }
 
 // declareExchange creates a fanout exchange, or checks the existing one. It returns the type.
-func (t *Transport) declareExchange(ctx context.Context, name string) (string, error) {
+func (t *rabbitTransport) declareExchange(ctx context.Context, name string) (string, error) {
 	declare := func(kind string) error {
 		return t.request(ctx, func(ch *amqp.Channel) error { return ch.ExchangeDeclare(name, kind, true, false, false, false, nil) })
 	}

@@ -91,17 +91,17 @@ func settings(t *testing.T) *Settings {
 	return s
 }
 
-func open(t *testing.T, s *Settings) *Transport {
+func open(t *testing.T, s *Settings) *rabbitTransport {
 	t.Helper()
-	return wmtest.Open(t, s, transport.Needs{}).(*Transport)
+	return wmtest.Open(t, s, transport.Needs{}).(*rabbitTransport)
 }
 
-func isVersion3(tr *Transport) bool {
+func isVersion3(tr *rabbitTransport) bool {
 	return strings.HasPrefix(fmt.Sprint(tr.requests.current.Load().Properties["version"]), "3.")
 }
 
 // bindSink lets a topic take messages while it has no group. The sink keeps none.
-func bindSink(t *testing.T, tr *Transport, topic string) error {
+func bindSink(t *testing.T, tr *rabbitTransport, topic string) error {
 	if err := tr.ensureExchange(t.Context(), topic); err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func events(ids ...string) (msgs []*message.Message) {
 	return msgs
 }
 
-func publish(t *testing.T, tr *Transport, ids ...string) {
+func publish(t *testing.T, tr *rabbitTransport, ids ...string) {
 	t.Helper()
 	must(t, tr.Publisher().Publish("orders", events(ids...)...))
 }
@@ -133,7 +133,7 @@ type member struct {
 	messages <-chan *message.Message
 }
 
-func join(t *testing.T, tr *Transport) *member {
+func join(t *testing.T, tr *rabbitTransport) *member {
 	t.Helper()
 	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing"})
 	must(t, err)
@@ -153,7 +153,7 @@ func (m *member) next(id string) *message.Message {
 
 // sourcesOf returns the subscriptions of a transport whose queue has this suffix.
 func sourcesOf(tr transport.Transport, suffix string) (all []*source) {
-	for key := range tr.(*Transport).sources.Range {
+	for key := range tr.(*rabbitTransport).sources.Range {
 		if s := key.(*source); strings.HasSuffix(s.queue.name, suffix) {
 			all = append(all, s)
 		}

@@ -22,7 +22,7 @@ func TestConformance(t *testing.T) {
 	admin := open(t, direct)
 	s, p := behindProxy(t, direct, nil)
 	var topics atomic.Int64
-	var latest atomic.Pointer[Transport]
+	var latest atomic.Pointer[rabbitTransport]
 	transporttest.Run(t, transporttest.Harness{
 		Unit: 50 * time.Millisecond,
 		Declares: []transporttest.Feature{
@@ -67,7 +67,7 @@ func TestConformance(t *testing.T) {
 // initializing creates the group's queue when Watermill's suite asks for it.
 type initializing struct {
 	transport.Subscriber
-	tr    *Transport
+	tr    *rabbitTransport
 	group string
 }
 

@@ -309,7 +309,7 @@ func (l *link) close() {
 
 // request calls fn with a new channel, because each refusal of the broker closes its channel. If ctx
 // ends first, fn goes on until the broker answers or the connection ends.
-func (t *Transport) request(ctx context.Context, fn func(*amqp.Channel) error) error {
+func (t *rabbitTransport) request(ctx context.Context, fn func(*amqp.Channel) error) error {
 	c, err := t.requests.get(ctx)
 	if err != nil {
 		return err

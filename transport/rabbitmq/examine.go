@@ -26,7 +26,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	return errors.Join(t.examine(ctx, needs), t.Close())
 }
 
-func (t *Transport) examine(ctx context.Context, needs transport.Needs) error {
+func (t *rabbitTransport) examine(ctx context.Context, needs transport.Needs) error {
 	s := &t.settings
 	e := &exam{t: t, needs: needs, began: time.Now(), managed: s.Management != "", unreadable: new(atomic.Pointer[error])}
 	if !e.managed {
@@ -58,7 +58,7 @@ func (t *Transport) examine(ctx context.Context, needs transport.Needs) error {
 // exam collects the findings of Examine. An error means that events can be lost or reordered, or do not
 // arrive.
 type exam struct {
-	t       *Transport
+	t       *rabbitTransport
 	needs   transport.Needs
 	began   time.Time
 	managed bool // whether the management API can be asked
@@ -139,7 +139,7 @@ type binding struct {
 }
 
 // getsAll reports whether a queue with these bindings gets all messages of an exchange.
-func (t *Transport) getsAll(ctx context.Context, bindings []binding, exchange string) (bool, error) {
+func (t *rabbitTransport) getsAll(ctx context.Context, bindings []binding, exchange string) (bool, error) {
 	if !slices.ContainsFunc(bindings, func(b binding) bool { return b.Source == exchange }) {
 		return false, nil
 	}
@@ -238,12 +238,12 @@ const (
 
 // awaitsLostConsumers reports whether the server has version 4.3 or later, whose queues wait for a
 // consumer on a lost node.
-func (t *Transport) awaitsLostConsumers() bool {
+func (t *rabbitTransport) awaitsLostConsumers() bool {
 	return !before43(t.version())
 }
 
 // version returns the server's version, or "" without a connection.
-func (t *Transport) version() string {
+func (t *rabbitTransport) version() string {
 	if c := t.requests.current.Load(); c != nil {
 		return fmt.Sprint(c.Properties["version"])
 	}

@@ -111,7 +111,7 @@ func TestCheckAndReadOnlyUseCreateNothing(t *testing.T) {
 	tr, err := s.Open(t.Context(), transport.Needs{ReadOnly: true, Subscriptions: billing, DeadLetters: []string{"orders_billing_dead"}})
 	must(t, err)
 	defer tr.Close()
-	_, err = tr.(*Transport).Inspect(t.Context(), "orders", "billing")
+	_, err = tr.(*rabbitTransport).Inspect(t.Context(), "orders", "billing")
 	says(t, err, "no queue")
 	s.Create = false
 	finds(t, s, `error exchange "orders" does not exist`, `error queue "orders_billing" does not exist`)

@@ -8,11 +8,11 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-var _ transport.Identifier = (*Transport)(nil)
+var _ transport.Identifier = (*rabbitTransport)(nil)
 
 // Identify names an exchange and a queue by the name of the cluster; see [transport.Identifier]. Two clusters
 // may have the same name, and only an administrator may read their ids. So the result has an address.
-func (t *Transport) Identify(ctx context.Context, topic, group string) (transport.Identity, error) {
+func (t *rabbitTransport) Identify(ctx context.Context, topic, group string) (transport.Identity, error) {
 	c, err := t.requests.get(ctx)
 	if err != nil {
 		return transport.Identity{}, fmt.Errorf("rabbitmq: %w", err)

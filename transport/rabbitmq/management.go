@@ -57,7 +57,7 @@ func (t *table) UnmarshalJSON(text []byte) error {
 
 // get reads a resource of the virtual host from the management API. Errors leave out the body of the
 // answer, which may come from any proxy.
-func (t *Transport) get(ctx context.Context, into any, query url.Values, kind string, path ...string) error {
+func (t *rabbitTransport) get(ctx context.Context, into any, query url.Values, kind string, path ...string) error {
 	s := t.dialer.current()
 	secure, err := s.TLS.config()
 	if err != nil {
@@ -117,7 +117,7 @@ func lacksRight(body io.Reader) bool {
 //
 // Messages that wait in the queue or in this process count at once. Those that another process has
 // prefetched count after 15 seconds at most, as LagDelay of [transport.Capabilities] says.
-func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error) {
+func (t *rabbitTransport) Lag(ctx context.Context, topic, group string) (int64, error) {
 	if t.settings.Management == "" {
 		return 0, fmt.Errorf("rabbitmq: %w", errNoManagement)
 	}
@@ -130,7 +130,7 @@ func (t *Transport) Lag(ctx context.Context, topic, group string) (int64, error)
 
 // whyNoCount tells a count that is late from one that will never come. It asks twice, so that a new
 // queue counts as late: on RabbitMQ 4.2 the first answer has totals, and on 3.10 the second has no state.
-func (t *Transport) whyNoCount(ctx context.Context, name string) error {
+func (t *rabbitTransport) whyNoCount(ctx context.Context, name string) error {
 	totals := url.Values{"disable_stats": {"true"}, "enable_queue_totals": {"true"}}
 	for _, query := range []url.Values{totals, nil} {
 		var info report
@@ -144,7 +144,7 @@ func (t *Transport) whyNoCount(ctx context.Context, name string) error {
 // Inspect returns the lag and the members; see [transport.Inspector]. RabbitMQ 3.10 and 4.2 do not count
 // the members that wait. The age of the oldest message is unknown. Without the setting management,
 // the lag is unknown too.
-func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
+func (t *rabbitTransport) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
 	state := transport.GroupState{Lag: -1, Oldest: -1, Members: -1}
 	name := t.settings.queue(topic, group)
 	err := checkName("queue", name)
@@ -169,7 +169,7 @@ func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport
 
 // count sets the lag. AMQP's own count is never enough: it is zero while a member holds up to
 // [prefetch] unfinished messages.
-func (t *Transport) count(ctx context.Context, name string, live amqp.Queue, state *transport.GroupState) error {
+func (t *rabbitTransport) count(ctx context.Context, name string, live amqp.Queue, state *transport.GroupState) error {
 	if held := t.held(name); held > 0 && live.Consumers > 0 { // this process is the active consumer
 		state.Lag = int64(live.Messages + held)
 		state.Local = true
@@ -196,7 +196,7 @@ func (t *Transport) count(ctx context.Context, name string, live amqp.Queue, sta
 }
 
 // held returns the number of unfinished messages of a queue in this process.
-func (t *Transport) held(name string) (n int) {
+func (t *rabbitTransport) held(name string) (n int) {
 	for key := range t.sources.Range {
 		s := key.(*source)
 		if current := s.session.Load(); s.queue.name == name && !current.ended.Load() {
@@ -214,7 +214,7 @@ type sample struct {
 
 // frozen reports whether the management API has shown the same report for longer than [countDelay]. It
 // keeps showing the last one if the queue or the collector has stopped.
-func (t *Transport) frozen(name string, reductions int64) bool {
+func (t *rabbitTransport) frozen(name string, reductions int64) bool {
 	if last, ok := t.samples.Load(name); ok && last.(sample).reductions == reductions {
 		return time.Since(last.(sample).seen) > countDelay
 	}

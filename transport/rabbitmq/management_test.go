@@ -206,7 +206,7 @@ func TestErrorsOfTheManagementAPIShowNeitherItsAnswerNorThePassword(t *testing.T
 		}))
 		s := Defaults("localhost:5672")
 		s.User, s.Password, s.Management = "shop", transport.NewSecret("sesame"), api.URL
-		tr := &Transport{settings: *s, dialer: &dialer{settings: s}}
+		tr := &rabbitTransport{settings: *s, dialer: &dialer{settings: s}}
 		err := tr.get(t.Context(), new(report), nil, "queues", "q")
 		if err == nil || strings.Contains(err.Error(), "sesame") || strings.Contains(err.Error(), "\x1b") || errors.Is(err, transport.ErrUnavailable) != outage {
 			t.Errorf("status %d: got %q", status, err)
@@ -230,7 +230,7 @@ func TestOnlyARefusedRightRulesTheLagOut(t *testing.T) {
 		}))
 		s := Defaults("localhost:5672")
 		s.Management = api.URL
-		tr := &Transport{settings: *s, dialer: &dialer{settings: s}}
+		tr := &rabbitTransport{settings: *s, dialer: &dialer{settings: s}}
 		if err := tr.get(t.Context(), new(report), nil, "queues", "q"); err == nil || errors.Is(err, errors.ErrUnsupported) != ruledOut {
 			t.Errorf("%s: got %v, want that it rules the lag out: %t", reason, err, ruledOut)
 		}

@@ -53,7 +53,7 @@ func TestLifetimeIsAcceptedAsTheRetention(t *testing.T) {
 		{7 * day, table{}, false, "warn queue \"q\" keeps messages for longer"},
 	} {
 		var lines []string
-		e := &exam{t: &Transport{settings: Settings{Retention: c.retention}}, needs: transport.Needs{
+		e := &exam{t: &rabbitTransport{settings: Settings{Retention: c.retention}}, needs: transport.Needs{
 			Found: func(text string) { lines = append(lines, "ok "+text) },
 			Warn:  func(text string) { lines = append(lines, "warn "+text) },
 		}}
@@ -94,7 +94,7 @@ func TestArgumentsAreJudgedByVersionAndRetention(t *testing.T) {
 
 func TestRetentionIsTheSetting(t *testing.T) {
 	t.Parallel()
-	tr := new(Transport)
+	tr := new(rabbitTransport)
 	if _, err := tr.Retention(t.Context(), "orders"); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("without the setting: got %v, want ErrUnsupported", err)
 	}

@@ -34,7 +34,7 @@ var (
 )
 
 type publisher struct {
-	t      *Transport
+	t      *rabbitTransport
 	closed atomic.Bool
 }
 
@@ -94,7 +94,7 @@ func (p *publisher) Publish(topic string, msgs ...*message.Message) error {
 
 // publish sets the result of each message of a round. It returns an error that concerns all messages.
 // If an earlier round had such an outage, it sends nothing.
-func (t *Transport) publish(topic string, round []*outgoing, outage error) error {
+func (t *rabbitTransport) publish(topic string, round []*outgoing, outage error) error {
 	limits := t.Capabilities().Limits
 	for _, o := range round {
 		o.err = cmp.Or(checkMetadata(o.Message), limits.Check(o.Message), o.Context().Err(), outage)
@@ -137,7 +137,7 @@ func isUnrouted(results []error, err error) bool {
 
 // sendToNewQueue sends a dead letter that no queue has taken. [Settings.Open] knows only the groups of the
 // configuration, so a group that exists only in code gets its queue with its first letter.
-func (t *Transport) sendToNewQueue(ctx context.Context, end context.CancelCauseFunc, topic string, round []*outgoing) ([]error, error) {
+func (t *rabbitTransport) sendToNewQueue(ctx context.Context, end context.CancelCauseFunc, topic string, round []*outgoing) ([]error, error) {
 	q := t.settings.deadQueue(topic)
 	if !t.settings.Create {
 		return nil, fmt.Errorf("%w: no queue %q takes the dead letter: list the group under subscriptions and %s", transport.ErrTopicUnavailable, q.name, createRemedy)
@@ -150,7 +150,7 @@ func (t *Transport) sendToNewQueue(ctx context.Context, end context.CancelCauseF
 
 // send returns the broker's answer to each message, or an error after which none counts as published.
 // It calls end to end ctx.
-func (t *Transport) send(ctx context.Context, end context.CancelCauseFunc, topic string, round []*outgoing) ([]error, error) {
+func (t *rabbitTransport) send(ctx context.Context, end context.CancelCauseFunc, topic string, round []*outgoing) ([]error, error) {
 	if _, known := t.declared.Load(topic); !known {
 		if err := t.ensureExchange(ctx, topic); err != nil {
 			if _, down := t.requests.get(ctx); down == nil && ctx.Err() == nil && !unanswered(err) {
@@ -275,7 +275,7 @@ func (c *confirming) whyClosed(err error) error {
 }
 
 // classify adds the error of package transport that tells an outbox what to do.
-func (t *Transport) classify(err error) error {
+func (t *rabbitTransport) classify(err error) error {
 	switch {
 	case t.publishing.life.Err() != nil:
 		return transport.ErrClosed

@@ -13,7 +13,7 @@ import (
 )
 
 // wantResults publishes msgs, and compares the result of each.
-func wantResults(t *testing.T, tr *Transport, msgs []*message.Message, wants ...error) error {
+func wantResults(t *testing.T, tr *rabbitTransport, msgs []*message.Message, wants ...error) error {
 	t.Helper()
 	err := tr.Publisher().Publish("orders", msgs...)
 	failed := transport.Failed(err, len(msgs))

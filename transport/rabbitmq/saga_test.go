@@ -78,7 +78,7 @@ transport: {rabbitmq: {servers: [%q], user: %q, password: "${env:MQ}", vhost: %q
 	must(t, box.InTx(ctx, func(tx *sql.Tx) error { return box.Record(ctx, tx, orders, placed{"1"}, placed{"2"}) }))
 	other.next("")
 	await.That(t, "a deadline is tried", func() bool {
-		_, asked := stack.Transport().(*Transport).samples.Load(s.queue("orders", "billing"))
+		_, asked := stack.Transport().(*rabbitTransport).samples.Load(s.queue("orders", "billing"))
 		return asked || len(got) > 0
 	})
 	must(t, other.Close())

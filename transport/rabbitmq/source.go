@@ -41,7 +41,7 @@ var (
 
 // source is one member of a group. It has one session after the other.
 type source struct {
-	t       *Transport
+	t       *rabbitTransport
 	sub     *delivery.Subscription
 	queue   queue
 	session atomic.Pointer[session]
@@ -82,7 +82,7 @@ type item struct {
 	randomID, idChanged bool // see transport.Delivery
 }
 
-func (t *Transport) join(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
+func (t *rabbitTransport) join(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
 	s := &source{t: t, sub: sub, queue: queue{name: t.settings.queue(sub.Topic, sub.Group), topic: sub.Topic}, stopped: make(chan struct{})}
 	if _, err := t.ensureQueue(ctx, s.queue); err != nil {
 		return nil, err

@@ -17,7 +17,7 @@ import (
 )
 
 // fill publishes messages without waiting between those of one key.
-func fill(t *testing.T, tr *Transport, msgs []*message.Message) {
+func fill(t *testing.T, tr *rabbitTransport, msgs []*message.Message) {
 	t.Helper()
 	must(t, tr.request(t.Context(), func(ch *amqp.Channel) (err error) {
 		var last *amqp.DeferredConfirmation

@@ -62,7 +62,7 @@ type standbyMember struct {
 	msgs   <-chan *message.Message
 }
 
-func joinWithSignal(t *testing.T, tr *Transport) standbyMember {
+func joinWithSignal(t *testing.T, tr *rabbitTransport) standbyMember {
 	t.Helper()
 	signal := standby.NewSignal(100 * time.Millisecond)
 	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "g"})

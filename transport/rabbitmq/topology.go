@@ -48,7 +48,7 @@ func (s *Settings) deadQueue(topic string) queue {
 
 // isDeadLetter reports whether msg is a dead letter on its way to topic. A letter that fills a whole
 // message has no metadata, so the default topics of this process's groups count too.
-func (t *Transport) isDeadLetter(topic string, msg *message.Message) bool {
+func (t *rabbitTransport) isDeadLetter(topic string, msg *message.Message) bool {
 	for key := range t.sources.Range {
 		if sub := key.(*source).sub; topic == sub.Topic+"_"+sub.Group+"_dead" {
 			return true
@@ -63,13 +63,13 @@ func isMissing(err error) bool {
 	return answered(err, amqp.NotFound) && strings.Contains(err.Error(), "NOT_FOUND - no ")
 }
 
-func (t *Transport) findExchange(ctx context.Context, name string) error {
+func (t *rabbitTransport) findExchange(ctx context.Context, name string) error {
 	return t.request(ctx, func(ch *amqp.Channel) error {
 		return ch.ExchangeDeclarePassive(name, amqp.ExchangeFanout, true, false, false, false, nil)
 	})
 }
 
-func (t *Transport) findQueue(ctx context.Context, name string) (amqp.Queue, error) {
+func (t *rabbitTransport) findQueue(ctx context.Context, name string) (amqp.Queue, error) {
 	var found amqp.Queue
 	err := t.request(ctx, func(ch *amqp.Channel) (err error) {
 		found, err = ch.QueueDeclarePassive(name, true, false, false, false, nil)
@@ -83,7 +83,7 @@ func (t *Transport) findQueue(ctx context.Context, name string) (amqp.Queue, err
 
 // ensure checks or creates an exchange or a queue. found is the result of the search for it. An
 // existing one is declared too, so that the broker compares its type and arguments.
-func (t *Transport) ensure(what string, found error, declare func() error) (created bool, _ error) {
+func (t *rabbitTransport) ensure(what string, found error, declare func() error) (created bool, _ error) {
 	missing := isMissing(found)
 	switch {
 	case missing && !t.settings.Create:
@@ -105,14 +105,14 @@ func (t *Transport) ensure(what string, found error, declare func() error) (crea
 	return missing, nil
 }
 
-func (t *Transport) ensureExchange(ctx context.Context, topic string) error {
+func (t *rabbitTransport) ensureExchange(ctx context.Context, topic string) error {
 	_, _, err := t.ensureExchangeType(ctx, topic)
 	return err
 }
 
 // ensureExchangeType checks or creates an exchange, and returns its type. The type is empty if the user
 // has no right to compare it.
-func (t *Transport) ensureExchangeType(ctx context.Context, topic string) (kind string, created bool, err error) {
+func (t *rabbitTransport) ensureExchangeType(ctx context.Context, topic string) (kind string, created bool, err error) {
 	name := t.settings.exchange(topic)
 	if err := checkName("exchange", name); err != nil {
 		return "", false, err
@@ -126,7 +126,7 @@ func (t *Transport) ensureExchangeType(ctx context.Context, topic string) (kind 
 
 // ensureQueue checks or creates a queue, its exchange and the binding. AMQP cannot ask for a binding,
 // so it is made each time, and not checked without the setting create.
-func (t *Transport) ensureQueue(ctx context.Context, q queue) (created bool, err error) {
+func (t *rabbitTransport) ensureQueue(ctx context.Context, q queue) (created bool, err error) {
 	kind, _, err := t.ensureExchangeType(ctx, q.topic)
 	if err := errors.Join(checkName("queue", q.name), err); err != nil {
 		return false, err
@@ -150,7 +150,7 @@ func (t *Transport) ensureQueue(ctx context.Context, q queue) (created bool, err
 
 // BeginWithNew checks or creates the group's queue. The queue is the group's position: it has the
 // messages since it was bound, and BeginWithNew removes none. See [transport.Beginner].
-func (t *Transport) BeginWithNew(ctx context.Context, topic, group string) (time.Time, error) {
+func (t *rabbitTransport) BeginWithNew(ctx context.Context, topic, group string) (time.Time, error) {
 	created, err := t.ensureQueue(ctx, queue{name: t.settings.queue(topic, group), topic: topic})
 	if err != nil {
 		return time.Time{}, fmt.Errorf("rabbitmq: begin group %q of topic %q: %w", group, topic, err)
@@ -175,7 +175,7 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 }
 
 // restoreExchange is ensureExchange with a report.
-func (t *Transport) restoreExchange(ctx context.Context, needs transport.Needs, topic string) error {
+func (t *rabbitTransport) restoreExchange(ctx context.Context, needs transport.Needs, topic string) error {
 	_, created, err := t.ensureExchangeType(ctx, topic)
 	if created {
 		tellf(needs.Changed, "created exchange %q", t.settings.exchange(topic))
@@ -187,7 +187,7 @@ func (t *Transport) restoreExchange(ctx context.Context, needs transport.Needs, 
 }
 
 // restoreQueue is ensureQueue with a report, also of the binding of a queue that existed.
-func (t *Transport) restoreQueue(ctx context.Context, needs transport.Needs, q queue) error {
+func (t *rabbitTransport) restoreQueue(ctx context.Context, needs transport.Needs, q queue) error {
 	bound, unknown := t.isBound(ctx, q)
 	created, err := t.ensureQueue(ctx, q)
 	done := fmt.Sprintf("bound queue %q to exchange %q", q.name, t.settings.exchange(q.topic))
@@ -210,7 +210,7 @@ func (t *Transport) restoreQueue(ctx context.Context, needs transport.Needs, q q
 var errBindingsHidden = errors.New("AMQP does not show bindings: set management")
 
 // isBound asks the management API whether a queue gets all messages of its topic's exchange.
-func (t *Transport) isBound(ctx context.Context, q queue) (bool, error) {
+func (t *rabbitTransport) isBound(ctx context.Context, q queue) (bool, error) {
 	if t.settings.Management == "" {
 		return false, errBindingsHidden
 	}
@@ -223,7 +223,7 @@ func (t *Transport) isBound(ctx context.Context, q queue) (bool, error) {
 
 // FindMissing names the exchange, the queue or the binding of a group if that does not exist; see
 // [transport.Finder]. It needs the setting management for the binding.
-func (t *Transport) FindMissing(ctx context.Context, topic, group string) (string, error) {
+func (t *rabbitTransport) FindMissing(ctx context.Context, topic, group string) (string, error) {
 	q, exchange := queue{name: t.settings.queue(topic, group), topic: topic}, t.settings.exchange(topic)
 	if err := errors.Join(checkName("exchange", exchange), checkName("queue", q.name)); err != nil {
 		return "", fmt.Errorf("rabbitmq: %w", err)

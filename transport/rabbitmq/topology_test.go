@@ -18,7 +18,7 @@ import (
 )
 
 // declare declares a queue as another program does.
-func declare(t *testing.T, tr *Transport, name string, arguments amqp.Table) {
+func declare(t *testing.T, tr *rabbitTransport, name string, arguments amqp.Table) {
 	t.Helper()
 	must(t, tr.request(t.Context(), func(ch *amqp.Channel) error {
 		_, err := ch.QueueDeclare(name, true, false, false, false, arguments)
@@ -27,7 +27,7 @@ func declare(t *testing.T, tr *Transport, name string, arguments amqp.Table) {
 }
 
 // fetch returns the id of a queue's first message. The tools of RabbitMQ make the same call.
-func fetch(t *testing.T, tr *Transport, name string) (id any) {
+func fetch(t *testing.T, tr *rabbitTransport, name string) (id any) {
 	t.Helper()
 	must(t, tr.request(t.Context(), func(ch *amqp.Channel) error {
 		d, _, err := ch.Get(name, true)

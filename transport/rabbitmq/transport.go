@@ -105,8 +105,8 @@ import (
 	"github.com/seambus/seambus/transport/delivery"
 )
 
-// Transport is a client of RabbitMQ. [Settings.Open] returns it.
-type Transport struct {
+// rabbitTransport is a client of RabbitMQ. [Settings.Open] returns it.
+type rabbitTransport struct {
 	settings Settings
 	needs    transport.Needs
 	log      *slog.Logger
@@ -135,14 +135,14 @@ var _ interface {
 	transport.Pinger
 	transport.Reporter
 	transport.Retainer
-} = (*Transport)(nil)
+} = (*rabbitTransport)(nil)
 
 // connect returns a transport whose login the broker has accepted.
-func (s *Settings) connect(ctx context.Context, needs transport.Needs) (*Transport, error) {
+func (s *Settings) connect(ctx context.Context, needs transport.Needs) (*rabbitTransport, error) {
 	if err := s.Check(); err != nil {
 		return nil, err
 	}
-	t := &Transport{settings: *s, needs: needs, log: cmp.Or(needs.Logger, slog.New(slog.DiscardHandler))}
+	t := &rabbitTransport{settings: *s, needs: needs, log: cmp.Or(needs.Logger, slog.New(slog.DiscardHandler))}
 	t.settings.Create = s.Create && !needs.ReadOnly
 	t.dialer = &dialer{settings: &t.settings, reload: needs.Reload}
 	t.requests = newLink(t.dialer, "requests")
@@ -161,26 +161,26 @@ func (s *Settings) connect(ctx context.Context, needs transport.Needs) (*Transpo
 // Publisher returns a publisher. It sends different keys together, and waits for the broker's confirm
 // between two messages of one key. A message that no queue takes fails with
 // [transport.ErrTopicUnavailable].
-func (t *Transport) Publisher() message.Publisher { return &publisher{t: t} }
+func (t *rabbitTransport) Publisher() message.Publisher { return &publisher{t: t} }
 
 // Subscriber returns a new member of a group. A group gets the messages that were published after its
 // queue was created.
-func (t *Transport) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
+func (t *rabbitTransport) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
 	return t.engine.Subscriber(cfg)
 }
 
 // Capabilities returns what the transport supports.
-func (t *Transport) Capabilities() transport.Capabilities { return t.settings.Capabilities() }
+func (t *rabbitTransport) Capabilities() transport.Capabilities { return t.settings.Capabilities() }
 
 // Locate returns the queue of a group.
-func (t *Transport) Locate(topic, group string) string { return t.settings.Locate(topic, group) }
+func (t *rabbitTransport) Locate(topic, group string) string { return t.settings.Locate(topic, group) }
 
 // Names returns the names of exchanges and queues; see [transport.Namer].
-func (t *Transport) Names() (topics, groups map[string]string) { return t.settings.Names() }
+func (t *rabbitTransport) Names() (topics, groups map[string]string) { return t.settings.Names() }
 
 // Retention returns the setting retention; see [transport.Retainer]. If that is zero, the error matches
 // [errors.ErrUnsupported]: a queue then keeps a message until its group has handled it.
-func (t *Transport) Retention(context.Context, string) (time.Duration, error) {
+func (t *rabbitTransport) Retention(context.Context, string) (time.Duration, error) {
 	if t.settings.Retention == 0 {
 		return 0, fmt.Errorf("rabbitmq: retention is not set: %w", errors.ErrUnsupported)
 	}
@@ -188,10 +188,10 @@ func (t *Transport) Retention(context.Context, string) (time.Duration, error) {
 }
 
 // Incidents returns stalls and deleted queues; see [transport.Reporter].
-func (t *Transport) Incidents() []transport.Incident { return t.engine.Incidents() }
+func (t *rabbitTransport) Incidents() []transport.Incident { return t.engine.Incidents() }
 
 // Ping returns nil if the broker answers, and no alarm blocks this process's publisher.
-func (t *Transport) Ping(ctx context.Context) error {
+func (t *rabbitTransport) Ping(ctx context.Context) error {
 	err := t.request(ctx, func(*amqp.Channel) error { return nil })
 	if c := t.publishing.current.Load(); err == nil && c != nil && !c.IsClosed() {
 		err = context.Cause(c.unblocked())
@@ -203,7 +203,7 @@ func (t *Transport) Ping(ctx context.Context) error {
 }
 
 // Close ends all subscriptions and disconnects.
-func (t *Transport) Close() error {
+func (t *rabbitTransport) Close() error {
 	t.engine.Close()
 	var closing sync.WaitGroup
 	closing.Go(t.requests.close)

@@ -10,6 +10,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/flow/together"
+	"github.com/seambus/seambus/internal/store/loggroups"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -82,7 +83,7 @@ func (t *Transport) createGroups(ctx context.Context, needs transport.Needs) err
 	var changed, found together.Texts
 	errs := together.Each(needs.Subscriptions, func(sub transport.Subscription) error {
 		what := fmt.Sprintf("group %s of topic %s", sub.Group, sub.Topic)
-		if !slices.ContainsFunc(groups, func(g Group) bool { return g.Topic == sub.Topic && g.Name == sub.Group }) {
+		if !slices.ContainsFunc(groups, func(g loggroups.Group) bool { return g.Topic == sub.Topic && g.Name == sub.Group }) {
 			if err := t.enterGroup(ctx, sub.Topic, sub.Group); err != nil {
 				return fmt.Errorf("create %s: %w", what, err)
 			}

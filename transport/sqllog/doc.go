@@ -18,7 +18,7 @@
 // message that is not ready to be deleted.
 //
 // Before a partition moves to another member, the old member stops delivering from it and waits for its
-// handlers, at most for [WithRevokeGrace]. Then their contexts end with transport.ErrLeaseLost as their
+// handlers, at most for revoke_grace. Then their contexts end with transport.ErrLeaseLost as their
 // cause, and later acks are ignored. A member that stops gives each partition away as soon as it has no
 // running handler.
 //

@@ -34,9 +34,9 @@ func Driver() transport.Settings { return defaults() }
 
 func defaults() *Settings {
 	return &Settings{
-		Prefix: dialect.DefaultPrefix, Partitions: DefaultPartitions, Poll: DefaultPoll, Lease: DefaultLease,
-		CommitInterval: DefaultCommitInterval, RevokeGrace: DefaultRevokeGrace, Retention: DefaultRetention,
-		MaxWaiting: DefaultMaxWaiting, MaxGap: DefaultMaxGap,
+		Prefix: dialect.DefaultPrefix, Partitions: defaultPartitions, Poll: defaultPoll, Lease: defaultLease,
+		CommitInterval: defaultCommitInterval, RevokeGrace: defaultRevokeGrace, Retention: defaultRetention,
+		MaxWaiting: defaultMaxWaiting, MaxGap: defaultMaxGap,
 	}
 }
 
@@ -71,10 +71,10 @@ func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 	}
 	opts := []Option{WithLogger(needs.Logger)}
 	if stopping.GraceIsSet(ctx) {
-		opts = append(opts, WithRevokeGrace(s.RevokeGrace))
+		opts = append(opts, withRevokeGrace(s.RevokeGrace))
 	}
 	if readahead.MaxWaitingIsSet(ctx) {
-		opts = append(opts, WithMaxWaiting(s.MaxWaiting))
+		opts = append(opts, withMaxWaiting(s.MaxWaiting))
 	}
 	return open(ctx, db, s, opts...)
 }

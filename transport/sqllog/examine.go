@@ -92,7 +92,7 @@ func warnOfAbandoned(ctx context.Context, tables *store, needs transport.Needs) 
 
 func (s *Settings) describeTopic(topic string, partitions, groups int) string {
 	text := fmt.Sprintf("topic %s has %d partitions", topic, partitions)
-	if s.Partitions != partitions && s.Partitions != DefaultPartitions {
+	if s.Partitions != partitions && s.Partitions != defaultPartitions {
 		text += fmt.Sprintf("; partitions=%d applies only to new topics", s.Partitions)
 	}
 	if groups == 0 {

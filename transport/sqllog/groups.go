@@ -9,28 +9,8 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/loggroups"
 )
-
-// AbandonedAfter is how long a group may have no member before `seambus check` and the alerts report
-// it.
-const AbandonedAfter = 24 * time.Hour
-
-// Group is a group of a topic.
-type Group struct {
-	Topic string `json:"topic"`
-	Name  string `json:"group"`
-	// Members is how many members the group has now. A member whose process was killed counts until
-	// its lease is over.
-	Members int `json:"members"`
-	// Lag is how many messages the group has not handled.
-	Lag int64 `json:"lag"`
-	// Idle is how long ago the group last had a member. It is zero while it has one.
-	Idle time.Duration `json:"-"`
-}
-
-// Abandoned reports whether the group has had no member for more than [AbandonedAfter]. Its topic's
-// messages are kept for it.
-func (g Group) Abandoned() bool { return g.Members == 0 && g.Idle > AbandonedAfter }
 
 const allGroups = `SELECT g.topic, g.grp,
   (SELECT count(*) FROM seambus_log_members m WHERE m.topic = g.topic AND m.grp = g.grp AND m.expires_at > {now}),
@@ -41,9 +21,9 @@ FROM seambus_log_groups g ORDER BY g.topic, g.grp`
 
 // Groups returns the groups of all topics, in the order of their names. Of the options only
 // [WithTablePrefix] has an effect. It changes nothing.
-func Groups(ctx context.Context, db *sql.DB, opts ...Option) ([]Group, error) {
+func (internals) Groups(ctx context.Context, db *sql.DB, opts ...Option) ([]loggroups.Group, error) {
 	s, err := defaults().tables(db, opts...)
-	var groups []Group
+	var groups []loggroups.Group
 	if err == nil {
 		groups, err = s.groups(ctx)
 	}
@@ -62,9 +42,9 @@ func (s *Settings) tables(db *sql.DB, opts ...Option) (*store, error) {
 	return newStore(db, cfg.Prefix, cfg.patience)
 }
 
-func (s *store) groups(ctx context.Context) (groups []Group, err error) {
+func (s *store) groups(ctx context.Context) (groups []loggroups.Group, err error) {
 	err = s.rows(ctx, func(r *sql.Rows) error {
-		var g Group
+		var g loggroups.Group
 		var micros int64
 		err := r.Scan(&g.Topic, &g.Name, &g.Members, &g.Lag, &micros)
 		if g.Members == 0 {
@@ -78,53 +58,37 @@ func (s *store) groups(ctx context.Context) (groups []Group, err error) {
 
 // Errors of the functions that remove groups and topics.
 var (
-	// ErrNoTopic is returned if there is no such topic.
-	ErrNoTopic = errors.New("there is no such topic")
-	// ErrHasGroups is returned if the topic has groups.
-	ErrHasGroups = errors.New("the topic has groups: remove them first")
-	// ErrNoGroup is returned if the topic has no such group.
-	ErrNoGroup = errors.New("the topic has no such group")
-	// ErrInUse is returned if the group has members.
-	ErrInUse = errors.New("the group has members: stop its processes or, if they were killed, wait until their leases are over")
+	// errNoTopic is returned if there is no such topic.
+	errNoTopic = errors.New("there is no such topic")
+	// errHasGroups is returned if the topic has groups.
+	errHasGroups = errors.New("the topic has groups: remove them first")
+	// errInUse is returned if the group has members.
+	errInUse = errors.New("the group has members: stop its processes or, if they were killed, wait until their leases are over")
 )
 
-// NotHandledError is returned by [RemoveFinishedGroup] and [RemoveFinishedTopic] if messages are
-// not handled.
-type NotHandledError struct {
-	// Messages is how many messages are not handled. For a group this is its [Group] Lag.
-	Messages int64
-}
-
-func (e *NotHandledError) Error() string {
-	if e.Messages == 1 {
-		return "1 event is not handled"
-	}
-	return fmt.Sprintf("%d events are not handled", e.Messages)
-}
-
-// RemoveFinishedGroup is like [RemoveGroup], but if the group has not handled all messages, it
-// returns a [NotHandledError] and changes nothing.
-func RemoveFinishedGroup(ctx context.Context, db *sql.DB, topic, group string, opts ...Option) error {
+// RemoveFinishedGroup is like RemoveGroup, but if the group has not handled all messages, it
+// returns a [loggroups.NotHandledError] and changes nothing.
+func (internals) RemoveFinishedGroup(ctx context.Context, db *sql.DB, topic, group string, opts ...Option) error {
 	return removal(db, opts, fmt.Sprintf("group %q of topic %q", group, topic), func(s *store) error { return s.removeGroup(ctx, topic, group, false) })
 }
 
 // RemoveGroup deletes the positions of a group, so that no messages are kept for the group any
 // more. If the group subscribes again, it starts at the oldest message that is left. Of the options
 // only [WithTablePrefix] has an effect.
-func RemoveGroup(ctx context.Context, db *sql.DB, topic, group string, opts ...Option) error {
+func (internals) RemoveGroup(ctx context.Context, db *sql.DB, topic, group string, opts ...Option) error {
 	return removal(db, opts, fmt.Sprintf("group %q of topic %q", group, topic), func(s *store) error { return s.removeGroup(ctx, topic, group, true) })
 }
 
-// RemoveFinishedTopic is like [RemoveTopic], but if the topic has messages that were published
-// after its last group was removed, or if it never had a group, it returns a [NotHandledError] and
+// RemoveFinishedTopic is like RemoveTopic, but if the topic has messages that were published
+// after its last group was removed, or if it never had a group, it returns a [loggroups.NotHandledError] and
 // changes nothing. The first new group would receive these messages.
-func RemoveFinishedTopic(ctx context.Context, db *sql.DB, topic string, opts ...Option) error {
+func (internals) RemoveFinishedTopic(ctx context.Context, db *sql.DB, topic string, opts ...Option) error {
 	return removal(db, opts, fmt.Sprintf("topic %q", topic), func(s *store) error { return s.removeTopic(ctx, topic, false) })
 }
 
 // RemoveTopic deletes a topic that has no groups, with all its messages. If a program publishes to
 // the topic again, it is created again. Of the options only [WithTablePrefix] has an effect.
-func RemoveTopic(ctx context.Context, db *sql.DB, topic string, opts ...Option) error {
+func (internals) RemoveTopic(ctx context.Context, db *sql.DB, topic string, opts ...Option) error {
 	return removal(db, opts, fmt.Sprintf("topic %q", topic), func(s *store) error { return s.removeTopic(ctx, topic, true) })
 }
 
@@ -160,7 +124,7 @@ func (s *store) removeGroup(ctx context.Context, topic, group string, discard bo
 			return err
 		}
 		if members > 0 {
-			return fmt.Errorf("%w: %d, at most %v", ErrInUse, members, (time.Duration(micros) * time.Microsecond).Round(time.Second))
+			return fmt.Errorf("%w: %d, at most %v", errInUse, members, (time.Duration(micros) * time.Microsecond).Round(time.Second))
 		}
 		if !discard {
 			if err := s.nothingLeft(ctx, tx, groupLag, topic, group); err != nil {
@@ -178,7 +142,7 @@ func (s *store) nothingLeft(ctx context.Context, tx dialect.Querier, count strin
 		return err
 	}
 	if left > 0 {
-		return &NotHandledError{left}
+		return &loggroups.NotHandledError{left}
 	}
 	return nil
 }
@@ -193,7 +157,7 @@ func (s *store) deleteGroup(ctx context.Context, tx dialect.Querier, topic, grou
 		removed += n
 	}
 	if removed == 0 {
-		return ErrNoGroup
+		return loggroups.ErrNoGroup
 	}
 	if _, err := s.Exec(ctx, tx, `DELETE FROM seambus_log_members WHERE topic = $1 AND grp = $2`, topic, group); err != nil {
 		return err
@@ -218,9 +182,9 @@ func (s *store) removeTopic(ctx context.Context, topic string, discard bool) err
 		}
 		switch {
 		case groups > 0:
-			return fmt.Errorf("%w: %d", ErrHasGroups, groups)
+			return fmt.Errorf("%w: %d", errHasGroups, groups)
 		case partitions == 0:
-			return ErrNoTopic
+			return errNoTopic
 		}
 		if !discard {
 			if err := s.nothingLeft(ctx, tx, withoutGroup, topic); err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/flow/standby"
+	"github.com/seambus/seambus/internal/store/loggroups"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/transport"
@@ -114,7 +115,7 @@ func TestOldMessagesAreDeletedOnceAllGroupsHaveHandledThem(t *testing.T) {
 		}
 		check(t, sqllog.RemoveGroup(t.Context(), db, "orders", "mail"))
 		sweeps(sweeper, 2)
-		if err := sqllog.RemoveGroup(t.Context(), db, "orders", "mail"); !errors.Is(err, sqllog.ErrNoGroup) {
+		if err := sqllog.RemoveGroup(t.Context(), db, "orders", "mail"); !errors.Is(err, loggroups.ErrNoGroup) {
 			t.Errorf("removing it again = %v, want ErrNoGroup", err)
 		}
 
@@ -140,7 +141,7 @@ func TestOnlyFinishedGroupsAndTopicsAreRemovedWithoutLoss(t *testing.T) {
 		defer func() { check(t, tr.Close()) }()
 		refused := func(err error, want int64) {
 			t.Helper()
-			if left, ok := errors.AsType[*sqllog.NotHandledError](err); !ok || left.Messages != want {
+			if left, ok := errors.AsType[*loggroups.NotHandledError](err); !ok || left.Messages != want {
 				t.Errorf("the removal returns %v, want %d messages that are not handled", err, want)
 			}
 		}
@@ -161,7 +162,7 @@ func TestOnlyFinishedGroupsAndTopicsAreRemovedWithoutLoss(t *testing.T) {
 		refused(sqllog.RemoveFinishedGroup(t.Context(), db, "orders", "billing"), 1)
 		billing("2")
 		check(t, sqllog.RemoveFinishedGroup(t.Context(), db, "orders", "billing"))
-		if err := sqllog.RemoveFinishedGroup(t.Context(), db, "orders", "billing"); !errors.Is(err, sqllog.ErrNoGroup) {
+		if err := sqllog.RemoveFinishedGroup(t.Context(), db, "orders", "billing"); !errors.Is(err, loggroups.ErrNoGroup) {
 			t.Errorf("removing it again = %v, want ErrNoGroup", err)
 		}
 

@@ -14,7 +14,7 @@ func TestNoTimerRunsAfterAPublishWasGivenUp(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		b := newBatcher(batchConfig{
-			perLane: 1, parallel: 1, linger: DefaultLinger, timeout: time.Second,
+			perLane: 1, parallel: 1, linger: defaultLinger, timeout: time.Second,
 			call: func(context.Context, []*batchItem) (map[int]error, error) { return nil, nil },
 		})
 		defer b.close(t.Context())
@@ -26,7 +26,7 @@ func TestNoTimerRunsAfterAPublishWasGivenUp(t *testing.T) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		if b.timer.Stop() {
-			t.Errorf("an hour later the timer runs still, every %v", DefaultLinger)
+			t.Errorf("an hour later the timer runs still, every %v", defaultLinger)
 		}
 	})
 }

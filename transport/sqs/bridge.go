@@ -186,7 +186,7 @@ func verbatim(m *sqstypes.Message, ids string) *packed {
 	marked.attrs = make(attributes)
 	maps.Copy(marked.attrs, p.attrs)
 	marked.attrs.addText(attrMessageID, id)
-	if len(marked.attrs) <= maxAttributes && marked.size() <= FanoutMessageBytes {
+	if len(marked.attrs) <= maxAttributes && marked.size() <= fanoutMessageBytes {
 		return &marked
 	}
 	p.dedup = id

@@ -52,7 +52,7 @@ type QueueSettings struct {
 func Driver() transport.Settings { return defaults() }
 
 func defaults() *Settings {
-	return &Settings{Lease: DefaultLease, Linger: DefaultLinger, LongPoll: longPoll, Receivers: DefaultReceivers}
+	return &Settings{Lease: DefaultLease, Linger: defaultLinger, LongPoll: longPoll, Receivers: defaultReceivers}
 }
 
 // Scheme returns "sqs".
@@ -66,9 +66,9 @@ func (s *Settings) Capabilities() transport.Capabilities {
 
 func (s *Settings) defaultBytes() int {
 	if s.Fanout != "" {
-		return FanoutMessageBytes
+		return fanoutMessageBytes
 	}
-	return DefaultMessageBytes
+	return defaultMessageBytes
 }
 
 // Check returns an error for settings that [New] would refuse: invalid names or sizes, and two

@@ -59,3 +59,5 @@ func IDs(key, id, generation string) (group, dedup string) {
 
 // Hash returns the deduplication id that SQS gives to a body with content-based deduplication.
 func Hash(s string) string { return hash(s) }
+
+const FanoutMessageBytes = fanoutMessageBytes

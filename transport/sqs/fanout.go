@@ -320,9 +320,9 @@ func (t *Transport) checkSubscription(ctx context.Context, q *queue, subscriptio
 					"queue", q.name, "was", is, "filter", want[name])
 			}
 		case name == rawDelivery:
-			errs = append(errs, fmt.Errorf("the subscription of queue %q has RawMessageDelivery %q, which wraps every message: set it to true, or use WithAlter", q.name, is))
+			errs = append(errs, fmt.Errorf("the subscription of queue %q has RawMessageDelivery %q, which wraps every message: set it to true, or set the key alter", q.name, is))
 		case name == filterPolicy && strings.Contains(is, strconv.Quote(header.Type)):
-			errs = append(errs, fmt.Errorf("the subscription of queue %q has the filter %s, which keeps events from the group: set it to %s, or use WithAlter", q.name, is, want[name]))
+			errs = append(errs, fmt.Errorf("the subscription of queue %q has the filter %s, which keeps events from the group: set it to %s, or set the key alter", q.name, is, want[name]))
 		default:
 			t.cfg.log.WarnContext(ctx, "subscription has a wrong attribute", "queue", q.name, "attribute", name, "is", is, "want", want[name])
 		}

@@ -137,7 +137,7 @@ func TestSubscriptionWithoutRawDeliveryIsRefusedOrCorrected(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	wantError(t, subscribe(t, fanned(t, b), group), "RawMessageDelivery", "WithAlter")
+	wantError(t, subscribe(t, fanned(t, b), group), "RawMessageDelivery", "the key alter")
 	if err := subscribe(t, fanned(t, b, sqs.WithAlter()), group); err != nil {
 		t.Error(err)
 	}

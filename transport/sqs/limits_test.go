@@ -6,8 +6,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 
+	"github.com/seambus/seambus/transport/internal/limitstest"
 	"github.com/seambus/seambus/transport/memory"
-	"github.com/seambus/seambus/transport/transporttest"
 )
 
 func TestStrictMemoryAcceptsWhatSQSAccepts(t *testing.T) {
@@ -16,6 +16,6 @@ func TestStrictMemoryAcceptsWhatSQSAccepts(t *testing.T) {
 		if name != ministack {
 			fills = "x" // fauxqs counts binary attributes in base64, and refuses what AWS takes
 		}
-		transporttest.SameLimits(t, fresh(), fills, memory.New(memory.WithStrict(memory.SQS)), open(t, awssqs.NewFromConfig(cfg)))
+		limitstest.Same(t, fresh(), fills, memory.New(memory.WithStrict(memory.SQS)), open(t, awssqs.NewFromConfig(cfg)))
 	})
 }

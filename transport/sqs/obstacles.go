@@ -32,10 +32,10 @@ func (t *Transport) obstacles(ctx context.Context, q *queue, arn, policyText str
 
 	// checkQueue has made sure that the queue accepts this program's messages. Those of other
 	// publishers may be as large as the topic allows.
-	if accepts := max(q.messageBytes(), t.cfg.messageBytes); accepts < DefaultMessageBytes {
+	if accepts := max(q.messageBytes(), t.cfg.messageBytes); accepts < defaultMessageBytes {
 		if limit, err := t.topicBytes(ctx, arn); err != nil {
 			unknown = append(unknown, unknownLimit(arn, err))
-		} else if limit > accepts && limit > FanoutMessageBytes {
+		} else if limit > accepts && limit > fanoutMessageBytes {
 			wrong = append(wrong, fmt.Errorf("queue %q accepts messages of up to %d bytes, but SNS topic %q accepts %d: raise the queue's MaximumMessageSize", q.name, accepts, arn, limit))
 		}
 	}

@@ -221,7 +221,9 @@ func openKafka(t *testing.T) transport.Transport {
 		t.Fatal(err)
 	}
 	t.Cleanup(cluster.Close)
-	tr, err := kafka.New(t.Context(), cluster.ListenAddrs())
+	settings := kafka.Driver().(*kafka.Settings)
+	settings.Brokers = cluster.ListenAddrs()
+	tr, err := settings.Open(t.Context(), transport.Needs{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,18 +21,6 @@ import (
 	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
-// WithTopicARN names the SNS FIFO topic of a topic that has [WithFanout]. It may belong to another
-// account or region, and the transport never creates it. By default the transport looks for
-// <topic>.fifo in its own account.
-func WithTopicARN(topic, arn string) Option {
-	return option(func(c *config) {
-		if c.TopicARNs == nil {
-			c.TopicARNs = make(map[string]string)
-		}
-		c.TopicARNs[topic] = arn
-	})
-}
-
 var fifoTopicARN = regexp.MustCompile(`^arn:[a-z-]+:sns:[a-z0-9-]+:\d{12}:[A-Za-z0-9_-]{1,251}\.fifo$`)
 
 func (c *config) checkTopicARNs() (errs []error) {
@@ -152,7 +140,7 @@ func (t *Transport) createTopic(ctx context.Context, name string) (string, error
 		return "", missing("SNS topic %q", name)
 	}
 	attrs := map[string]string{"FifoTopic": "true", "FifoThroughputScope": "MessageGroup"}
-	if t.cfg.messageBytes > FanoutMessageBytes {
+	if t.cfg.messageBytes > fanoutMessageBytes {
 		attrs["MaximumMessageSize"] = strconv.Itoa(t.cfg.messageBytes)
 	}
 	out, err := t.cfg.TopicClient.CreateTopic(ctx, &awssns.CreateTopicInput{Name: &name, Attributes: attrs})
@@ -182,7 +170,7 @@ func (t *Transport) topicBytes(ctx context.Context, arn string) (int, error) {
 	if size := attrs["MaximumMessageSize"]; size != "" { // SNS returns it only if it was set
 		return strconv.Atoi(size)
 	}
-	return FanoutMessageBytes, nil
+	return fanoutMessageBytes, nil
 }
 
 func unknownLimit(arn string, err error) string {
@@ -191,19 +179,19 @@ func unknownLimit(arn string, err error) string {
 
 // errSmallTopic is the error for an SNS topic that refuses messages which the transport accepts. The
 // transport never raises the limit: SNS would drop large messages for the queues of other programs.
-var errSmallTopic = errors.New("raise MaximumMessageSize of all its queues and then of the topic, or lower message_bytes (WithMessageBytes)")
+var errSmallTopic = errors.New("raise MaximumMessageSize of all its queues and then of the topic, or lower message_bytes")
 
 // routeToTopic returns the route to an SNS topic. With the default size it does not read the topic's
 // limit, which needs a further right.
 func (t *Transport) routeToTopic(ctx context.Context, arn string) (route, error) {
-	r := route{call: sendToTopic(t.cfg.TopicClient, arn), bytes: FanoutMessageBytes, tries: sendTries, snsTopic: arn}
+	r := route{call: sendToTopic(t.cfg.TopicClient, arn), bytes: fanoutMessageBytes, tries: sendTries, snsTopic: arn}
 	if t.cfg.MessageBytes == nil && !t.cfg.dry {
 		return r, nil
 	}
 	switch limit, err := t.topicBytes(ctx, arn); {
 	case sqsapi.NotFound(err):
 		return r, fmt.Errorf("SNS topic %q does not exist; %w: %w", arn, errExternal, sqsapi.OfCall(err))
-	case err != nil && t.cfg.messageBytes > FanoutMessageBytes:
+	case err != nil && t.cfg.messageBytes > fanoutMessageBytes:
 		return r, fmt.Errorf("read the size limit of SNS topic %q with sns:GetTopicAttributes: %w", arn, sqsapi.OfCall(err))
 	case err != nil:
 		t.cfg.warn(unknownLimit(arn, err))

@@ -1,9 +1,9 @@
 package transporttest
 
 // Cases returns the suite. The "failure script" is a sequence of events and handler results in
-// testdata/script.txt.
-func Cases() []Case {
-	return []Case{
+// internal/testkit/scripttest.
+func (internals) Cases() []testCase {
+	return []testCase{
 		{Name: "the harness declares the capabilities of the transport", run: declared},
 		{Name: "bytes and headers arrive unchanged", Needs: Bytes, run: bytesUnchanged},
 		{Name: "the largest message arrives and a larger one is refused with an error that names the limit", Needs: Limits, run: limitsRefused},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/events/header"
+	"github.com/seambus/seambus/internal/testkit/scripttest"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 )
@@ -16,7 +17,7 @@ import (
 // script plays the failure script with the middleware of a bus. Dead letters go to a topic of the
 // transport.
 func script(e *env) {
-	player := NewPlayer(e.Unit)
+	player := scripttest.NewPlayer(e.Unit)
 	deadTopic, err := e.Topic(e.ctx)
 	e.must(err)
 	chain := scriptChain(player, deadTopic, e)
@@ -32,12 +33,12 @@ func script(e *env) {
 	running.Go(func() {
 		consume(dead.messages, stop, func(msg *message.Message) ([]*message.Message, error) {
 			md := msg.Metadata
-			player.letter(md[event.MetaID], transport.Key(msg), md[header.DeadClass], md[header.DeadAttempts])
+			player.Letter(md[event.MetaID], transport.Key(msg), md[header.DeadClass], md[header.DeadAttempts])
 			return nil, nil
 		})
 	})
 	var msgs []*message.Message
-	for _, s := range Script() {
+	for _, s := range scripttest.Steps() {
 		msgs = append(msgs, newMessage(s.Key, s.Event))
 	}
 	e.publish(msgs...)
@@ -47,7 +48,7 @@ func script(e *env) {
 		e.failf("the failure script did not end within %v; so far:\n%s", e.Patience, player.Trace())
 	}
 	e.pause() // a message that arrives now is one too many
-	e.must(sameTrace(player.Trace(), ScriptTrace()))
+	e.must(sameTrace(player.Trace(), scripttest.Trace()))
 	stopHandlers()
 	e.must(dead.Close()) // otherwise a broker may balance the two members by giving each one topic
 	e.publish(ids("z1")...)
@@ -56,8 +57,8 @@ func script(e *env) {
 
 // scriptChain returns the handler with the middleware of a bus: dead letter, retry, attempts,
 // recover.
-func scriptChain(player *Player, deadTopic string, e *env) message.HandlerFunc {
-	retry, err := middleware.Retry(ScriptRetry(e.Unit))
+func scriptChain(player *scripttest.Player, deadTopic string, e *env) message.HandlerFunc {
+	retry, err := middleware.Retry(scripttest.Retry(e.Unit))
 	e.must(err)
 	h := middleware.Recover()(func(msg *message.Message) ([]*message.Message, error) {
 		return nil, player.Handle(msg.Context(), msg.UUID)

@@ -6,10 +6,12 @@ import (
 )
 
 // Check runs the case called name once.
-func Check(ctx context.Context, h Harness, c Case) error { return h.withDefaults().check(ctx, c) }
+func Check(ctx context.Context, h Harness, c testCase) error { return h.withDefaults().check(ctx, c) }
 
 // OrderCases returns the cases about order.
-func OrderCases() []Case { return slices.DeleteFunc(Cases(), func(c Case) bool { return !c.order }) }
+func OrderCases() []testCase {
+	return slices.DeleteFunc(Cases(), func(c testCase) bool { return !c.order })
+}
 
 // Validate returns the mistakes in a harness.
 func Validate(h Harness) error { return h.withDefaults().validate() }
@@ -19,3 +21,7 @@ func PerPublisher() int { return perPublisher() }
 
 // Features returns all capabilities that a harness may declare.
 func Features() []Feature { return features() }
+
+type Case = testCase
+
+var Cases = internals{}.Cases

@@ -63,6 +63,8 @@ const (
 
 // Harness connects the suite to one transport.
 type Harness struct {
+	privateAPI
+
 	// Open returns a new connection to the broker. The suite closes it. All connections of a case
 	// must reach the same broker. first is the first connection of the case; it is nil in the first
 	// call. A transport that contains its own broker returns first.
@@ -131,12 +133,12 @@ func (h *Harness) validate() error {
 		}
 	}
 	for name := range h.Exceptions {
-		if !slices.ContainsFunc(Cases(), func(c Case) bool { return c.Name == name && !c.order }) {
+		if !slices.ContainsFunc((internals{}).Cases(), func(c testCase) bool { return c.Name == name && !c.order }) {
 			errs = append(errs, fmt.Errorf("harness: an exception is named for %q, but the suite has no such case, or it is about order", name))
 		}
 	}
 	for name := range h.Faults {
-		if !slices.ContainsFunc(Cases(), func(c Case) bool { return c.Name == name }) {
+		if !slices.ContainsFunc((internals{}).Cases(), func(c testCase) bool { return c.Name == name }) {
 			errs = append(errs, fmt.Errorf("harness: a fault is named for %q, but the suite has no such case", name))
 		}
 	}
@@ -170,8 +172,8 @@ func declared(e *env) {
 	e.must(errors.Join(errs...))
 }
 
-// Case is one requirement for a transport.
-type Case struct {
+// testCase is one requirement for a transport.
+type testCase struct {
 	// Name describes the correct behaviour.
 	Name string
 	// Needs is the capability that the case requires. It is empty if every transport must pass the
@@ -185,7 +187,7 @@ type Case struct {
 
 // lacks returns the reason if the transport itself declares that it lacks something that the case
 // needs. Otherwise the result is empty.
-func (c Case) lacks(caps transport.Capabilities) string {
+func (c testCase) lacks(caps transport.Capabilities) string {
 	switch {
 	case c.order && caps.Unordered:
 		return "the transport declares that it keeps no order"
@@ -208,7 +210,7 @@ func Run(t *testing.T, h Harness) {
 	if err := full.validate(); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range Cases() {
+	for _, c := range (internals{}).Cases() {
 		t.Run(c.Name, func(t *testing.T) {
 			if c.Needs != "" && !full.declares(c.Needs) {
 				t.Skipf("capability %q is not declared", c.Needs)
@@ -231,7 +233,7 @@ func Run(t *testing.T, h Harness) {
 	}
 }
 
-func (h *Harness) report(t *testing.T, c Case) {
+func (h *Harness) report(t *testing.T, c testCase) {
 	t.Helper()
 	err := h.check(t.Context(), c)
 	if lack, ok := errors.AsType[lackError](err); ok {
@@ -244,7 +246,7 @@ func (h *Harness) report(t *testing.T, c Case) {
 
 // check runs one case on new connections. If a call of the transport never returns, the case fails,
 // and its goroutine continues.
-func (h *Harness) check(ctx context.Context, c Case) error {
+func (h *Harness) check(ctx context.Context, c testCase) error {
 	most := 5*h.Patience + 500*h.Unit
 	ended := make(chan error, 2)
 	guard := time.AfterFunc(most, func() {
@@ -263,7 +265,7 @@ func (h *Harness) check(ctx context.Context, c Case) error {
 }
 
 // run runs one case. If the case fails, the error names the capability that the case needs.
-func (e *env) run(c Case) {
+func (e *env) run(c testCase) {
 	e.transport = e.open()
 	if lack := c.lacks(e.transport.Capabilities()); lack != "" {
 		e.must(lackError(lack))

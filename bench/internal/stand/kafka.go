@@ -86,11 +86,12 @@ func (c *Cluster) Group() string {
 
 // Transport returns the transport kafka with its defaults.
 func (c *Cluster) Transport(ctx context.Context) (transport.Transport, error) {
-	opts := []kafka.Option{kafka.WithPrefix(c.Prefix)}
+	settings := kafka.Driver().(*kafka.Settings)
+	settings.Brokers, settings.Prefix = c.Brokers, c.Prefix
 	if c.away > 0 {
-		opts = append(opts, kafka.WithClientOptions(kgo.Dialer(c.away.DialContext)))
+		settings.ClientOptions = []kgo.Opt{kgo.Dialer(c.away.DialContext)}
 	}
-	return kafka.New(ctx, c.Brokers, opts...)
+	return settings.Open(ctx, transport.Needs{})
 }
 
 // WatermillTopic returns c.Topic.

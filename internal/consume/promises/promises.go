@@ -3,11 +3,9 @@
 package promises
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/seambus/seambus/transport"
 )
@@ -27,16 +25,6 @@ type Finding struct{ Subject, Problem, Remedy string }
 
 func (f Finding) String() string { return f.Subject + ": " + f.Problem + ": " + f.Remedy }
 
-// BlocksOtherKeys returns that field of caps, or its default.
-func BlocksOtherKeys(caps transport.Capabilities) bool {
-	return *cmp.Or(caps.BlocksOtherKeys, new(caps.LongDelay > 0 && caps.LongDelay <= 3*time.Second))
-}
-
-// PlainPubSub returns that field of caps, or its default.
-func PlainPubSub(caps transport.Capabilities) bool {
-	return *cmp.Or(caps.PlainPubSub, new(BlocksOtherKeys(caps) && caps.LongestRedelivery == 0 && !caps.InDatabase))
-}
-
 // Lacking returns a finding about the transport, and then those about subs. It returns none for a
 // transport that keeps the order and knows its broker.
 func Lacking(caps transport.Capabilities, subs ...Subscription) []Finding {
@@ -44,7 +32,7 @@ func Lacking(caps transport.Capabilities, subs ...Subscription) []Finding {
 	if caps.Unordered {
 		lacks = append(lacks, "the events of a key may come in any order, and a late one with a version is stale")
 	}
-	if PlainPubSub(caps) {
+	if caps.PlainPubSub {
 		lacks = append(lacks, "a slow event may delay other keys", "the broker's lag and losses are unknown")
 		if !caps.Durable {
 			lacks = append(lacks, "events without an outbox are lost with the process")
@@ -77,7 +65,7 @@ func (s Subscription) findings(caps transport.Capabilities) (found []Finding) {
 		add(s.Saga, saga, "its steps may run in another order than their events", "use a transport with order, or let each step accept any order")
 		add(s.Watches, watchers, "an older event may come last", "read the current state in the watcher, or use a transport with order")
 	}
-	if PlainPubSub(caps) {
+	if caps.PlainPubSub {
 		add(s.Deadlines, saga, "a deadline may pass while an earlier event waits on the broker", "use a transport that knows its lag, or handle late events")
 		add(s.Watches, watchers, "bus.OnMissed is not called if the broker loses events", "let cached values expire")
 		add(!s.Inbox, name, "a failing event may stop all other keys until it is given up", "add an inbox")

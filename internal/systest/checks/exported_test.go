@@ -30,7 +30,7 @@ func TestOnlyPagesAndExamplesForUsersShowAName(t *testing.T) {
 	files := fstest.MapFS{}
 	for name, text := range map[string]string{
 		"README.md":                      "`bus.New` and `Bare`",
-		"docs/guide/a.md":                "event.NewTopic(name)",
+		"docs/guide/events.md":           "event.NewTopic(name)",
 		"docs/contributing/extending.md": "`transport.Driver`",
 		"examples/shop/main.go":          "outbox.New()",
 		"bus/example_test.go":            "bus.On()",

@@ -19,18 +19,14 @@ import (
 	"github.com/seambus/seambus/internal/testkit/released"
 )
 
-// withdrawn is the only released line that may be missing. No other module could use this method,
-// because its last argument has an internal type.
-const withdrawn = "method (*inbox.Inbox) ShareRate(context.Context, string, *internal/ratelimit.Limiter) (error)"
-
+// api.txt has the names that the manual or an example of the release shows.
 func TestReleasedGoAPIStays(t *testing.T) {
 	t.Parallel()
-	released.Check(t, "api.txt", append(goAPI(t), withdrawn))
+	released.Check(t, "api.txt", goAPI(t))
 }
 
 // withInternalTypes are the released declarations that name an internal type. The list is closed.
 var withInternalTypes = []string{
-	"method (*inbox.Inbox) Attach(string, transport.SubscriberConfig, internal/consume.Types) (internal/consume.Attachment, *internal/swap.Inbox, error)",
 	"method (*inbox.Inbox) Inspect(context.Context) (*internal/store/inboxstore.Reader, error)",
 	"method (*inbox.Operator) Inspect(context.Context) (*internal/store/inboxstore.Reader, error)",
 }

@@ -23,7 +23,9 @@ func TestReleasedRecordsAreRead(t *testing.T) {
 		defer producer.Close()
 		check(t, producer.ProduceSync(t.Context(), records...).FirstErr())
 
-		broker, err := kafka.New(t.Context(), cluster.ListenAddrs())
+		settings := kafka.Driver().(*kafka.Settings)
+		settings.Brokers = cluster.ListenAddrs()
+		broker, err := settings.Open(t.Context(), transport.Needs{})
 		check(t, err)
 		defer func() { check(t, broker.Close()) }()
 		sub, err := broker.Subscriber(transport.SubscriberConfig{Group: "billing"})

@@ -34,11 +34,12 @@ func drawLog(d dice, offer func(name string, percent int)) {
 	p := d.plan
 	p.features = append(p.features, "sql")
 	p.broker = memory.Kafka // partitions move when a member joins, and a new group gets past events
+	usual := sqllog.Driver().(*sqllog.Settings)
 	p.log = logSettings{
-		Partitions: oneOf(d, 1, 2, 4, 4, sqllog.DefaultPartitions),
-		Lease:      oneOf(d, 3*time.Second, 3*time.Second, 6*time.Second, sqllog.DefaultLease),
-		Commit:     oneOf(d, 20*time.Millisecond, 200*time.Millisecond, sqllog.DefaultCommitInterval),
-		Poll:       oneOf(d, sqllog.DefaultPoll, 400*time.Millisecond, 400*time.Millisecond), // polls take most of the processor's time
+		Partitions: oneOf(d, 1, 2, 4, 4, usual.Partitions),
+		Lease:      oneOf(d, 3*time.Second, 3*time.Second, 6*time.Second, usual.Lease),
+		Commit:     oneOf(d, 20*time.Millisecond, 200*time.Millisecond, usual.CommitInterval),
+		Poll:       oneOf(d, usual.Poll, 400*time.Millisecond, 400*time.Millisecond), // polls take most of the processor's time
 	}
 	drawCuts(d, offer)
 	offer("hints-off", 30) // in every second process

@@ -39,7 +39,11 @@ func TestEventThatOnlyKafkaHasIsFoundAndNeverStored(t *testing.T) {
 	db := dialecttest.SQLite(t).Migrated(t, dialect.SetInbox)
 	in, err := inbox.New(db)
 	must(t, err)
-	broker, err := kafka.New(ctx, strings.Split(brokers, ","), kafka.WithPrefix(rand.Text()+"-"), kafka.WithTopicCreation(kafka.TopicConfig{Partitions: 1}))
+	settings := kafka.Driver().(*kafka.Settings)
+	settings.Brokers = strings.Split(brokers, ",")
+	settings.Prefix = rand.Text() + "-"
+	settings.Create = &kafka.TopicSettings{Partitions: 1}
+	broker, err := settings.Open(ctx, transport.Needs{})
 	must(t, err)
 	t.Cleanup(func() { broker.Close() })
 	var log await.Buffer
@@ -47,7 +51,7 @@ func TestEventThatOnlyKafkaHasIsFoundAndNeverStored(t *testing.T) {
 	must(t, err)
 	must(t, b.Publish(ctx, customers, moved{"a1", address}))
 	await.Success(t, "a new broker has a coordinator for the group", func() error {
-		return broker.Peek(ctx, customers.Name(), "billing", func(*message.Message) {})
+		return broker.(transport.Peeker).Peek(ctx, customers.Name(), "billing", func(*message.Message) {})
 	})
 
 	billing := erase.Service{Name: "billing", Inbox: db, Transport: broker, Subscriptions: []transport.Subscription{{Topic: "customers", Group: "billing"}}}

@@ -58,7 +58,7 @@ func TestWholeFileIsRead(t *testing.T) {
 	}
 	want := []any{
 		"fulfillment", "kafka", []string{"h1:9092", "h2:9092"}, kafka.TLSSettings{}, "scram512", "hunter2-kafka", int32(12), 7 * 24 * time.Hour,
-		900_000, kafka.DefaultSessionTimeout, 7, time.Hour,
+		900_000, 45 * time.Second, 7, time.Hour,
 		24 * time.Hour, false, 15 * 24 * time.Hour, 10 * time.Second,
 		8, "hold", 3, 1.5, true, 90 * time.Second,
 	}

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill/message"
-	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
@@ -15,7 +14,6 @@ import (
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/memory"
 	"github.com/seambus/seambus/transport/sqs"
 )
@@ -23,22 +21,13 @@ import (
 // A program's list of options may contain nil. No constructor panics because of it.
 func TestNilOptionsAreIgnored(t *testing.T) {
 	t.Parallel()
-	cluster, err := kfake.NewCluster(kfake.NumBrokers(1))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(cluster.Close)
 	kit := bustest.New(t, nil)
-	k, err := kafka.New(t.Context(), cluster.ListenAddrs(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
 	m := memory.New(nil)
 	_, ofOutbox := outbox.New(kit.DB(), m, nil)
 	_, ofInbox := inbox.New(kit.DB(), nil)
 	_, ofBus := bus.New(m, nil, bus.WithSubscription("orders", "billing", nil))
 	_, ofConfig := config.Parse("seambus.yaml", []byte("version: 1\ntransport: memory\n"), nil, config.WithEnvironment(nil))
-	if err := errors.Join(ofOutbox, ofInbox, ofBus, ofConfig, k.Close(), m.Close()); err != nil {
+	if err := errors.Join(ofOutbox, ofInbox, ofBus, ofConfig, m.Close()); err != nil {
 		t.Error(err)
 	}
 	if _, err := sqs.New(nil, nil, sqs.WithFanout(nil)); err == nil || !strings.Contains(err.Error(), "client is nil") ||

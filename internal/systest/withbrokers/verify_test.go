@@ -21,8 +21,12 @@ import (
 )
 
 func onKafka(t *testing.T, _ *sql.DB) transport.Transport {
-	tr, err := kafka.New(t.Context(), strings.Split(testlevel.Server(t, "SEAMBUS_TEST_KAFKA_BROKERS"), ","), kafka.WithPrefix(rand.Text()+"-"),
-		kafka.WithTopicCreation(kafka.TopicConfig{Partitions: 2}), kafka.WithCommitInterval(10*time.Millisecond))
+	settings := kafka.Driver().(*kafka.Settings)
+	settings.Brokers = strings.Split(testlevel.Server(t, "SEAMBUS_TEST_KAFKA_BROKERS"), ",")
+	settings.Prefix = rand.Text() + "-"
+	settings.Create = &kafka.TopicSettings{Partitions: 2}
+	settings.CommitInterval = 10 * time.Millisecond
+	tr, err := settings.Open(t.Context(), transport.Needs{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,7 +23,7 @@ const (
 // Capabilities returns those of a durable Pub/Sub that keeps the order.
 func Capabilities(name string, limits transport.Limits) transport.Capabilities {
 	return transport.Capabilities{
-		Name: name, Durable: true, MaxDelay: MaxDelay, LongDelay: longDelay, BlocksOtherKeys: new(true), PlainPubSub: new(false), Limits: limits,
+		Name: name, Durable: true, MaxDelay: MaxDelay, LongDelay: longDelay, BlocksOtherKeys: true, Limits: limits,
 	}
 }
 

@@ -1,7 +1,5 @@
 // Package mskiam logs in at Amazon MSK with an IAM role. It is a package of its own, so that other
 // programs do not link the AWS SDK.
-//
-//	t, err := kafka.New(ctx, brokers, kafka.WithTLS(nil), kafka.WithOAuthBearer(mskiam.Tokens(nil), nil))
 package mskiam
 
 import (
@@ -21,14 +19,6 @@ func Driver() transport.Settings {
 	s := kafka.Driver().(*kafka.Settings)
 	s.IAMToken = signWith(nil)
 	return s
-}
-
-// Tokens returns a function for [kafka.WithOAuthBearer] that signs tokens with the region and the
-// credentials of cfg. If cfg is nil, the standard configuration of the AWS SDK is loaded for the
-// first token.
-func Tokens(cfg *aws.Config) func(context.Context) (string, error) {
-	sign := signWith(cfg)
-	return func(ctx context.Context) (string, error) { return sign(ctx, "") }
 }
 
 func signWith(cfg *aws.Config) func(context.Context, string) (string, error) {

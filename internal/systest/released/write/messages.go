@@ -76,7 +76,9 @@ func kafkaRecords(ctx context.Context) (all []record, err error) {
 		return nil, err
 	}
 	defer cluster.Close()
-	t, err := kafka.New(ctx, cluster.ListenAddrs())
+	settings := kafka.Driver().(*kafka.Settings)
+	settings.Brokers = cluster.ListenAddrs()
+	t, err := settings.Open(ctx, transport.Needs{})
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/memory"
@@ -94,7 +95,7 @@ func (s *service) readLog(ctx context.Context, group string, opts ...bus.Option)
 		return err
 	}
 	return during(ctx, b.Run, func() (bool, error) {
-		groups, err := sqllog.Groups(ctx, s.db)
+		groups, err := private.Of((*sqllog.Transport)(nil)).Groups(ctx, s.db)
 		for _, g := range groups {
 			if g.Name == group {
 				return g.Members > 0 && g.Lag == 0, nil

@@ -1,4 +1,5 @@
-package transporttest
+// Package limitstest compares the limits of a broker with those of its imitation in memory.
+package limitstest
 
 import (
 	"errors"
@@ -10,9 +11,9 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// SameLimits fails the test unless both transports accept the same messages. It tries sizes around
+// Same fails the test unless both transports accept the same messages. It tries sizes around
 // the limit that a declares, and payloads filled with each byte of fills.
-func SameLimits(t *testing.T, topic, fills string, a, b transport.Transport) {
+func Same(t *testing.T, topic, fills string, a, b transport.Transport) {
 	t.Helper()
 	limit := a.Capabilities().Limits.MessageBytes
 	for _, fill := range []byte(fills) {

@@ -1,4 +1,6 @@
-package transporttest
+// Package scripttest has the failure script: events, the results of their handler calls, and the trace
+// that each transport must give.
+package scripttest
 
 import (
 	"context"
@@ -39,10 +41,10 @@ const (
 	scriptAttempts = 4
 )
 
-// Script returns the failure script: events to publish in this order, with the handler's result for
-// each attempt. On every transport the trace must be [ScriptTrace]. The script is in
+// Steps returns the failure script: events to publish in this order, with the handler's result for
+// each attempt. On every transport the trace must be [Trace]. The script is in
 // testdata/script.txt.
-func Script() []Step {
+func Steps() []Step {
 	var steps []Step
 	for line := range strings.Lines(scriptText) {
 		if words := strings.Fields(line); len(words) > 1 && words[0] != "#" {
@@ -52,12 +54,12 @@ func Script() []Step {
 	return steps
 }
 
-// ScriptTrace returns the trace that the failure script must have on every transport: each key's
+// Trace returns the trace that the failure script must have on every transport: each key's
 // attempts in order, and the dead letters.
-func ScriptTrace() string { return scriptTrace }
+func Trace() string { return scriptTrace }
 
-// ScriptRetry returns the retry policy for the script. Its delays are one to four units.
-func ScriptRetry(unit time.Duration) middleware.RetryPolicy {
+// Retry returns the retry policy for the script. Its delays are one to four units.
+func Retry(unit time.Duration) middleware.RetryPolicy {
 	return middleware.RetryPolicy{
 		MaxAttempts: scriptAttempts, InitialDelay: unit, MaxDelay: 4 * unit, Multiplier: 2, Jitter: func() float64 { return 1 },
 	}
@@ -77,13 +79,13 @@ type Player struct {
 	finished chan struct{}
 }
 
-// NewPlayer returns a player of [Script] with this unit of time.
+// NewPlayer returns a player of [Steps] with this unit of time.
 func NewPlayer(unit time.Duration) *Player {
 	p := &Player{
 		unit: unit, steps: make(map[string]Step), keys: make(map[string][]string), notSoon: make(map[string]time.Time),
 		open: make(map[string]bool), finished: make(chan struct{}),
 	}
-	for _, s := range Script() {
+	for _, s := range Steps() {
 		p.steps[s.Event], p.open[s.Event] = s, true
 	}
 	return p
@@ -149,11 +151,12 @@ func (p *Player) verdict(ctx context.Context, verdict string) error {
 
 // Put records a dead letter.
 func (p *Player) Put(_ context.Context, letter *event.DeadLetter) error {
-	p.letter(letter.ID, letter.Key, letter.Class, fmt.Sprint(letter.Attempts))
+	p.Letter(letter.ID, letter.Key, letter.Class, fmt.Sprint(letter.Attempts))
 	return nil
 }
 
-func (p *Player) letter(id, key, class, attempts string) {
+// Letter notes a dead letter.
+func (p *Player) Letter(id, key, class, attempts string) {
 	p.mu.Lock()
 	p.dead = append(p.dead, fmt.Sprintf("%s of key %s: %s after attempt %s", id, key, class, attempts))
 	p.mu.Unlock()
@@ -174,7 +177,7 @@ func (p *Player) final(id string) {
 // Finished returns a channel that is closed when no event of the script is left to handle.
 func (p *Player) Finished() <-chan struct{} { return p.finished }
 
-// Trace returns what has happened so far. Compare it with [ScriptTrace].
+// Trace returns what has happened so far. Compare it with [Trace].
 func (p *Player) Trace() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()

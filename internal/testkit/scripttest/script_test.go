@@ -1,4 +1,4 @@
-package transporttest_test
+package scripttest_test
 
 import (
 	"context"
@@ -10,8 +10,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testkit/scripttest"
 	"github.com/seambus/seambus/middleware"
-	"github.com/seambus/seambus/transport/transporttest"
 )
 
 // If the first event of a key fails twice, the attempts of the key are 1, 2 and 3 of this event,
@@ -19,7 +19,7 @@ import (
 func TestScriptHasTheKeyWhoseFirstEventFailsTwice(t *testing.T) {
 	t.Parallel()
 	want := "key k\n  k1 attempt 1: fail\n  k1 attempt 2: fail\n  k1 attempt 3: ok\n  k2 attempt 1: ok\n  k3 attempt 1: ok\n"
-	if !strings.Contains(transporttest.ScriptTrace(), want) {
+	if !strings.Contains(scripttest.Trace(), want) {
 		t.Errorf("the trace lacks\n%s", want)
 	}
 }
@@ -27,9 +27,9 @@ func TestScriptHasTheKeyWhoseFirstEventFailsTwice(t *testing.T) {
 // Each verdict of the script must be in the trace exactly once.
 func TestTraceHasEveryResultOfTheScript(t *testing.T) {
 	t.Parallel()
-	trace := transporttest.ScriptTrace()
+	trace := scripttest.Trace()
 	keys := make(map[string]bool)
-	for _, s := range transporttest.Script() {
+	for _, s := range scripttest.Steps() {
 		keys[s.Key] = true
 		for i, verdict := range s.Verdicts {
 			if line := fmt.Sprintf("  %s attempt %d: %s\n", s.Event, i+1, verdict); strings.Count(trace, line) != 1 {
@@ -48,10 +48,10 @@ func TestTraceHasEveryResultOfTheScript(t *testing.T) {
 
 // The script can be used with any middleware and any transport. This example handles its events in
 // a loop.
-func ExampleScript() {
+func ExampleSteps() {
 	unit := time.Microsecond
-	player := transporttest.NewPlayer(unit)
-	retry, err := middleware.Retry(transporttest.ScriptRetry(unit))
+	player := scripttest.NewPlayer(unit)
+	retry, err := middleware.Retry(scripttest.Retry(unit))
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -60,7 +60,7 @@ func ExampleScript() {
 		middleware.Recover()(func(msg *message.Message) ([]*message.Message, error) {
 			return nil, player.Handle(msg.Context(), msg.UUID)
 		}))))
-	for _, step := range transporttest.Script() {
+	for _, step := range scripttest.Steps() {
 		env := event.Envelope{ID: step.Event, Type: "script.step", PartitionKey: step.Key}
 		msg := env.Message()
 		msg.SetContext(context.Background())
@@ -69,6 +69,6 @@ func ExampleScript() {
 		}
 	}
 	<-player.Finished()
-	fmt.Println("the same trace as everywhere:", player.Trace() == transporttest.ScriptTrace())
+	fmt.Println("the same trace as everywhere:", player.Trace() == scripttest.Trace())
 	// Output: the same trace as everywhere: true
 }
