@@ -43,7 +43,7 @@ read the attributes of the queue, to receive and delete its messages and change 
 	c.Flags().StringVar(&f.toQueue, "to-queue", "", "with --group: name or URL of the group's queue, if it is not <topic>_<group>.fifo")
 	c.Flags().StringVar(&f.region, "region", "", "AWS region; by default from the AWS SDK's standard chain")
 	c.Flags().StringVar(&f.endpoint, "endpoint", "", "URL of SQS and SNS, for emulators and private endpoints; by default the region's")
-	c.Flags().DurationVar(&f.lease, "lease", sqs.DefaultLease, "how long the messages of a killed bridge stay invisible to other readers")
+	c.Flags().DurationVar(&f.lease, "lease", sqs.Driver().(*sqs.Settings).Lease, "how long the messages of a killed bridge stay invisible to other readers")
 	c.Flags().StringVar(&f.ids, "deduplication-ids", "", "unique if the producers give each event its own deduplication id, or reused to replace it with the message id; by default the bridge guesses and warns")
 	c.Flags().BoolVar(&f.create, "create", false, "create the topic, or with --group its queue, if it does not exist")
 	c.Flags().BoolVar(&f.nativeRedrive, "allow-native-redrive", false, "accept a queue with a redrive policy of fewer than 1000 receives, although SQS may then break the order")

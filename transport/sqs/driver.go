@@ -52,7 +52,7 @@ type QueueSettings struct {
 func Driver() transport.Settings { return defaults() }
 
 func defaults() *Settings {
-	return &Settings{Lease: DefaultLease, Linger: defaultLinger, LongPoll: longPoll, Receivers: defaultReceivers}
+	return &Settings{Lease: defaultLease, Linger: defaultLinger, LongPoll: longPoll, Receivers: defaultReceivers}
 }
 
 // Scheme returns "sqs".

@@ -61,3 +61,5 @@ func IDs(key, id, generation string) (group, dedup string) {
 func Hash(s string) string { return hash(s) }
 
 const FanoutMessageBytes = fanoutMessageBytes
+
+const DefaultLease = defaultLease

@@ -7,8 +7,8 @@
 
 - promise: Completion prints only valid names, and so no secret.
   file: cmd/cli/completion.go
-  old: event.CheckName(kind, name) != nil
-  new: event.CheckName(kind, "a") != nil
+  old: topicnames.Check(kind, name) != nil
+  new: topicnames.Check(kind, "a") != nil
   package: cmd/cli
   test: TestShellsCompleteNamesWithoutServersOrVariables
 

@@ -169,14 +169,14 @@
   test: TestEveryWayOfCommittingWakesTheRelay/Committed
 
 - promise: A handler has 30 seconds.
-  file: bus/option.go
+  file: internal/consume/result.go
   old: 'DefaultTimeout = 30 * time.Second'
   new: 'DefaultTimeout = 29 * time.Second'
   package: .
   test: TestByDefault64HandlersRunAtOnceFor30Seconds
 
 - promise: A handler's context ends after 30 seconds.
-  file: bus/option.go
+  file: internal/consume/result.go
   old: 'DefaultTimeout = 30 * time.Second'
   new: 'DefaultTimeout = 31 * time.Second'
   package: .
@@ -197,16 +197,16 @@
   test: TestByDefault64HandlersRunAtOnceFor30Seconds
 
 - promise: In a stop, running handlers have 30 seconds.
-  file: bus/option.go
-  old: 'DefaultDrainTimeout = 30 * time.Second'
-  new: 'DefaultDrainTimeout = 29 * time.Second'
+  file: internal/flow/shutdown/shutdown.go
+  old: 'DefaultDrain = 30 * time.Second'
+  new: 'DefaultDrain = 29 * time.Second'
   package: .
   test: TestStopCancelsHandlersAfter35SecondsAndEndsAfter40
 
 - promise: A stop cancels handlers after their 30 seconds.
-  file: bus/option.go
-  old: 'DefaultDrainTimeout = 30 * time.Second'
-  new: 'DefaultDrainTimeout = 31 * time.Second'
+  file: internal/flow/shutdown/shutdown.go
+  old: 'DefaultDrain = 30 * time.Second'
+  new: 'DefaultDrain = 31 * time.Second'
   package: .
   test: TestStopCancelsHandlersAfter35SecondsAndEndsAfter40
 
@@ -260,14 +260,14 @@
   test: TestPublishedRowsStaySevenDays
 
 - promise: Handled ids stay 14 days.
-  file: inbox/option.go
+  file: internal/store/inboxstore/limits.go
   old: 'DefaultRetention = 14 *'
   new: 'DefaultRetention = 13 *'
   package: inbox
   test: TestIDsStay14DaysAndDiscardedAndStaleEvents30
 
 - promise: Handled ids are deleted after 14 days.
-  file: inbox/option.go
+  file: internal/store/inboxstore/limits.go
   old: 'DefaultRetention = 14 *'
   new: 'DefaultRetention = 15 *'
   package: inbox
@@ -275,15 +275,15 @@
 
 - promise: Stale events stay 30 days.
   file: inbox/option.go
-  old: 'DefaultStaleRetention = 30 *'
-  new: 'DefaultStaleRetention = 29 *'
+  old: 'defaultStaleRetention = 30 *'
+  new: 'defaultStaleRetention = 29 *'
   package: inbox
   test: TestIDsStay14DaysAndDiscardedAndStaleEvents30
 
 - promise: Discarded dead letters are deleted after 30 days.
   file: inbox/option.go
-  old: 'DefaultDiscardedRetention = 30 *'
-  new: 'DefaultDiscardedRetention = 31 *'
+  old: 'defaultDiscardedRetention = 30 *'
+  new: 'defaultDiscardedRetention = 31 *'
   package: inbox
   test: TestIDsStay14DaysAndDiscardedAndStaleEvents30
 
