@@ -47,8 +47,7 @@ func (c *config) common() []kgo.Opt {
 	if c.versions != nil {
 		opts = append(opts, kgo.MaxVersions(c.versions))
 	}
-	switch {
-	case c.dialer != nil:
+	if c.dialer != nil {
 		opts = append(opts, kgo.Dialer(c.dialer(&net.Dialer{Timeout: dialTimeout})))
 	}
 	return append(opts, c.clientOptions()...)

@@ -142,7 +142,7 @@ func (s *store) nothingLeft(ctx context.Context, tx dialect.Querier, count strin
 		return err
 	}
 	if left > 0 {
-		return &loggroups.NotHandledError{left}
+		return &loggroups.NotHandledError{Messages: left}
 	}
 	return nil
 }

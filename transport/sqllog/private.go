@@ -8,3 +8,5 @@ import (
 type internals struct{}
 
 type privateAPI = private.API[internals]
+
+var _ = new(Transport).privateAPI // the linter does not see its use in other packages

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -151,7 +152,7 @@ func (p *Player) verdict(ctx context.Context, verdict string) error {
 
 // Put records a dead letter.
 func (p *Player) Put(_ context.Context, letter *event.DeadLetter) error {
-	p.Letter(letter.ID, letter.Key, letter.Class, fmt.Sprint(letter.Attempts))
+	p.Letter(letter.ID, letter.Key, letter.Class, strconv.Itoa(letter.Attempts))
 	return nil
 }
 
