@@ -32,6 +32,9 @@ type Delivery struct {
 	// Published is when the broker got the message, by the clock of the broker or of Seambus's publisher.
 	// It is zero if that is unknown. It is not the time of the event, which may have waited in an outbox.
 	Published time.Time
+	// Full is true if the transport reads no newer messages of the partition until some are finished.
+	// During an outage a bus then moves waiting events into its inbox.
+	Full bool
 
 	delay atomic.Int64
 }

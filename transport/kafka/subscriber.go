@@ -120,7 +120,7 @@ type claim struct{ *partition.Taken[entry] }
 
 func (c claim) Message(d *transport.Delivery) *message.Message {
 	d.Key, d.Partition, d.Deliveries = c.Key[min(prefixBytes, len(c.Key)):], c.Item.Partition, c.Item.deliveries
-	d.Published = published(c.Item.Record)
+	d.Published, d.Full = published(c.Item.Record), c.Item.assigned.full.Load()
 	return decode(c.Item.Record)
 }
 

@@ -96,6 +96,7 @@ func (c directClaim) expire(sub *delivery.Subscription) {
 }
 
 func (c directClaim) Message(d *transport.Delivery) *message.Message {
+	d.Full = c.Item.queue.held() >= c.Item.queue.cfg.buffer
 	return c.Item.message(d, c.Item.deliveries, -1)
 }
 

@@ -28,7 +28,7 @@ type claim struct{ *partition.Taken[*item] }
 func (c claim) Message(d *transport.Delivery) *message.Message {
 	c.Item.deliveries++
 	d.Key, d.Partition, d.Deliveries = c.Item.key, int32(c.Item.lease.partition), c.Item.deliveries
-	d.Published = time.Unix(c.Item.published, 0)
+	d.Published, d.Full = time.Unix(c.Item.published, 0), c.Item.lease.full.Load()
 	return c.Item.message()
 }
 

@@ -30,6 +30,7 @@ type lease struct {
 	reported  uint64                   // read, in the previous round; only rounds use it
 	known     atomic.Uint64            // a message that the partition has
 	unchecked atomic.Pointer[sighting] // the last message of a consumer that has failed
+	full      atomic.Bool              // the cursor waits for room
 	active    context.Context
 	cancel    context.CancelFunc
 	room      chan struct{}
@@ -104,6 +105,7 @@ func (l *lease) awaitRoom(c *cursor) bool {
 		l.mu.Lock()
 		c.batch = l.pullSize()
 		l.mu.Unlock()
+		l.full.Store(c.batch == 0)
 		if c.batch > 0 {
 			return true
 		}

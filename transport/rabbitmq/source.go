@@ -293,6 +293,7 @@ func (c claim) Message(d *transport.Delivery) *message.Message {
 	c.Item.deliveries++
 	d.Key, d.Partition, d.Deliveries = c.Key, -1, c.Item.deliveries
 	d.RandomID, d.IDChanged, d.Published = c.Item.randomID, c.Item.idChanged, c.Item.published
+	d.Full = c.session.lanes.Len() >= prefetch
 	return clone(c.Item.msg)
 }
 

@@ -36,6 +36,7 @@ type ownership struct {
 	more     atomic.Bool  // there may be messages from next on
 	filling  atomic.Bool  // the budget has shortened the last read, so the next one need not wait for half of max_waiting
 	noMemory atomic.Bool  // the budget has refused the last read
+	full     atomic.Bool  // any limit has refused the last read
 	held     atomic.Int64 // messages that were read and are not finished
 	inFlight atomic.Int64 // messages that workers are handling
 	leaving  atomic.Bool  // nothing more is delivered
@@ -83,12 +84,14 @@ func (e *entry) cost() int {
 func (o *ownership) room() (messages, bytes int) {
 	cfg, held := o.member.transport.cfg, int(o.held.Load())
 	full := held >= cfg.MaxWaiting || held > cfg.MaxWaiting/2 && !o.filling.Load()
-	if !o.more.Load() || o.leaving.Load() || full || o.mark.Gap() >= cfg.MaxGap {
+	if wants := o.more.Load() && !o.leaving.Load(); !wants || full || o.mark.Gap() >= cfg.MaxGap {
 		o.noMemory.Store(false)
+		o.full.Store(wants)
 		return 0, 0
 	}
 	messages, bytes = o.memory.Room()
 	o.noMemory.Store(messages == 0)
+	o.full.Store(messages == 0)
 	return min(messages, cfg.MaxWaiting-held), bytes
 }
 
@@ -163,7 +166,7 @@ func (c claim) Message(d *transport.Delivery) *message.Message {
 	e := c.Item
 	e.deliveries++
 	d.Key, d.Partition, d.Deliveries = e.key, int32(e.of.part), e.deliveries
-	d.Published = dialect.Time(e.published)
+	d.Published, d.Full = dialect.Time(e.published), e.of.full.Load()
 	msg := message.NewMessage(e.id, append([]byte{}, e.payload...)) // a handler may change it
 	msg.Metadata, _ = metadata.Decode(e.metadata)                   // was written by encode
 	return msg

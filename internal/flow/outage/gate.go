@@ -10,6 +10,9 @@
 // seconds or more, failures cost no attempts for another minute. If calls still fail at one a second,
 // the gate blames the events, and opens fully.
 //
+// Waiting events must not hide the newer event that would end a stop. So they return to the broker, and
+// move into the inbox if they fill a partition.
+//
 // The gate cannot tell bad events from a system that is down, which has two costs. If more than
 // one event in nine is bad, the subscription may slow down for some tens of seconds every ten
 // minutes. And a good event between two long runs of bad ones may wait until a newer event
@@ -23,6 +26,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/time/rate"
 
 	"github.com/seambus/seambus/internal/recent"
 )
@@ -48,12 +53,21 @@ type Event struct {
 	Time       time.Time
 	// Batched is true if the event has a batch handler.
 	Batched bool
+	// Place is nil unless the event is on the broker, and an inbox can take it.
+	Place *Place
 	// Movable is true if the queue of its key can fill a partition, and an inbox can take it.
 	Movable bool
 	// Blocks is true if newer events may not arrive while it is on the broker, and an inbox can take it.
 	Blocks bool
 	// Without order, other events of a key may pass its oldest one. These are the fields of consume.Turn.
 	Leads, Passing, Follows bool
+}
+
+// Place is what an event occupies in the transport.
+type Place struct {
+	Partition int32
+	Full      bool // the transport reads no newer events of the partition
+	Bytes     int
 }
 
 type eventID struct{ source, id string }
@@ -73,6 +87,7 @@ type Gate struct {
 	limit   time.Duration
 	notices bool        // any error can stop the gate, not only one that says Unavailable
 	used    atomic.Bool // an event has failed; before that, no event takes the lock
+	moves   *rate.Limiter
 
 	mu        sync.Mutex
 	marks     *recent.Map[eventID, mark]
@@ -88,6 +103,7 @@ type Gate struct {
 func NewGate(limit time.Duration) *Gate {
 	return &Gate{
 		limit: cmp.Or(limit, DefaultLimit), notices: limit > 0, marks: recent.New[eventID, mark](0, maxMarks), failing: make(map[string]bool),
+		moves: rate.NewLimiter(movesASecond, movesAtOnce),
 	}
 }
 
@@ -97,6 +113,8 @@ type Answer struct {
 	Wait time.Duration
 	// Return is for how long it returns to the broker, so that newer events can arrive.
 	Return time.Duration
+	// Move is true if it spends that time in the inbox instead.
+	Move   bool
 	Ticket Ticket
 }
 
@@ -245,7 +263,7 @@ func (g *Gate) Failed(now time.Time, t Ticket, e Event, f Failure) Finding {
 	}
 	widespread := len(g.failing) == Keys
 	if g.stop == nil && waits && sign && widespread {
-		g.stop = newStop(now)
+		g.stop = newStop(now, g.moves)
 	}
 	if g.stop != nil {
 		g.stop.failed(now, t, e, f.Reason)

@@ -67,3 +67,59 @@ func TestFullSpeedReturnsAboutFiveSecondsAfterASuccess(t *testing.T) {
 		t.Errorf("full speed after %v", took)
 	}
 }
+
+// moved asks for up to 3,000 old events, and returns how many move into the inbox.
+func moved(g *outage.Gate, now time.Time, place *outage.Place) (n int) {
+	g.Ask(now, outage.Event{ID: "newest", Time: now})
+	for key := range 3000 {
+		e := ofKey(10 + key)
+		if e.Place = place; g.Ask(now, e).Move {
+			n++
+		}
+	}
+	return n
+}
+
+func TestEventsMoveIntoTheInboxOnlyFromAFullPartition(t *testing.T) {
+	t.Parallel()
+	began := time.Now()
+	full := &outage.Place{Partition: 1, Full: true}
+	for name, c := range map[string]struct {
+		age   time.Duration
+		place *outage.Place
+		want  int
+	}{
+		"a full partition":      {5 * time.Second, full, 2000},
+		"a short stop":          {5*time.Second - 1, full, 0},
+		"a partition with room": {time.Minute, &outage.Place{Partition: 1}, 0},
+		"no inbox":              {time.Minute, nil, 0},
+		"large events":          {time.Minute, &outage.Place{Full: true, Bytes: 64 << 10}, 1000},
+		"huge events":           {time.Minute, &outage.Place{Full: true, Bytes: 1 << 30}, 1},
+	} {
+		if got := moved(failedKeys(began, 5), began.Add(c.age), c.place); got != c.want {
+			t.Errorf("%s: %d events move, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestFiveEventsASecondMoveAfterTheFirst2000(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	g := failedKeys(now, 5)
+	check := func(what string, after time.Duration, place outage.Place, want int) {
+		t.Helper()
+		now = now.Add(after)
+		if got := moved(g, now, &place); got != want {
+			t.Errorf("%s: %d events move, want %d", what, got, want)
+		}
+	}
+	check("at first", time.Minute, outage.Place{Full: true}, 2000)
+	check("another partition", time.Second, outage.Place{Partition: 1}, 0)
+	check("just after the partition was full", 8*time.Second, outage.Place{}, 45)
+	check("later", time.Second, outage.Place{}, 0)
+	g.Succeeded(now)
+	for key := range 5 {
+		g.Failed(now, outage.Ticket{}, ofKey(5+key), outage.Failure{})
+	}
+	check("in the next stop", 9*time.Second, outage.Place{Full: true}, 50)
+}

@@ -42,6 +42,16 @@ const (
 	fewKeys      = 20
 	fewKeysAfter = 2 * returnAfter
 
+	// Returned events still count against the transport's limits. If they fill a partition, the event
+	// that would end the stop is never read. So they move into the inbox, without a call. A token bucket
+	// limits that, because in a real outage the inbox would store the whole topic. An event costs one
+	// token, and one more for each moveBytes.
+	movesAtOnce  = 2000
+	movesASecond = 5
+	moveBytes    = 64 << 10
+	// A partition is full only now and then while it is read, so it counts as full for fullFor.
+	fullFor = 10 * time.Second
+
 	// A handler that polls fails for each event at first. So early in a stop, such an event is tried
 	// when it has asked to be.
 	pollsMost = 5
@@ -57,11 +67,16 @@ type stop struct {
 	newestBack    bool  // it has been returned once, and no newer one has come meanwhile
 	newestTried   bool
 	returns       *rate.Limiter
-	keys          map[string]bool // that have come; at most one more than fewKeys
+	moves         *rate.Limiter       // of the gate, so that a new stop does not fill it again
+	fullUntil     map[int32]time.Time // by partition
+	keys          map[string]bool     // that have come; at most one more than fewKeys
 }
 
-func newStop(now time.Time) *stop {
-	return &stop{since: now, active: now, returns: rate.NewLimiter(returnsASecond, returnsAtOnce), keys: make(map[string]bool)}
+func newStop(now time.Time, moves *rate.Limiter) *stop {
+	return &stop{
+		since: now, active: now, returns: rate.NewLimiter(returnsASecond, returnsAtOnce), moves: moves,
+		fullUntil: make(map[int32]time.Time), keys: make(map[string]bool),
+	}
 }
 
 // hasFewKeys notes the key of e, and reports whether the stop concerns only a few keys.
@@ -80,7 +95,7 @@ func (s *stop) ask(now time.Time, e Event, failed bool) Answer {
 	} else if failed {
 		kind = retried
 	}
-	age := now.Sub(s.since)
+	age, fills := now.Sub(s.since), s.fillsPartition(now, e)
 	switch {
 	case !now.Before(s.due[kind]):
 		s.due[kind] = now.Add(intervalMost[kind]) // in case the probe hangs
@@ -88,14 +103,29 @@ func (s *stop) ask(now time.Time, e Event, failed bool) Answer {
 		return Answer{Ticket: Ticket{Alone: true, stop: s, kind: kind}}
 	case age < returnAfter, kind == newest && s.newestBack:
 		return Answer{Wait: min(s.due[kind].Sub(now), max(age, intervalLeast), askAgain)}
+	case kind != newest && fills && s.moves.AllowN(now, min(1+e.Place.Bytes/moveBytes, movesAtOnce)):
+		return Answer{Return: returnDelay(), Move: true}
 	case !s.returns.AllowN(now, 1):
 		return Answer{Wait: time.Second}
 	case kind == newest: // if it waited here, it could occupy the only place, and hide newer events
 		s.newestBack = true
 		return Answer{Return: time.Second}
 	default:
-		return Answer{Return: returnFor*3/4 + rand.N(returnFor/2)}
+		return Answer{Return: returnDelay()}
 	}
+}
+
+func returnDelay() time.Duration { return returnFor*3/4 + rand.N(returnFor/2) }
+
+// fillsPartition notes if the partition of e is full, and reports whether moving e would make room.
+func (s *stop) fillsPartition(now time.Time, e Event) bool {
+	if e.Place == nil {
+		return false
+	}
+	if e.Place.Full {
+		s.fullUntil[e.Place.Partition] = now.Add(fullFor)
+	}
+	return now.Before(s.fullUntil[e.Place.Partition])
 }
 
 // see notes e if it is the newest event so far. Events of one transaction may have the same time; the
