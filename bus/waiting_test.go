@@ -139,56 +139,52 @@ func (w withoutOrder) Capabilities() transport.Capabilities {
 	return caps
 }
 
-func TestHigherVersionsDoNotPassAFailingEventOnATransportWithoutOrder(t *testing.T) {
+// startWithoutOrder runs a bus whose handler fails for each event that broken reports.
+func (w *waitingRoom) startWithoutOrder(broken func(placed) bool) {
+	b := newBus(w.t, withoutOrder{w.tr}, bus.WithInbox(w.in), bus.WithAnyOrder())
+	bus.Handle(b, w.topic, "g", func(_ context.Context, e placed) error {
+		if broken(e) {
+			return errTomorrow
+		}
+		return nil
+	}, bus.Ignore[delivered]())
+	w.now = start(w.t, b)
+}
+
+func TestWaitingEventIsKeptAsStaleAfterAHigherVersionWithoutOrder(t *testing.T) {
 	t.Parallel()
 	inWaitingRoom(t, func(t *testing.T, w *waitingRoom) {
-		var next atomic.Uint64 // the only version that succeeds
-		b := newBus(t, withoutOrder{w.tr}, bus.WithInbox(w.in), bus.WithAnyOrder())
-		bus.Handle(b, w.topic, "g", func(_ context.Context, e placed) error {
-			if next.CompareAndSwap(e.N, e.N+1) {
-				return nil
-			}
-			return errTomorrow
-		}, bus.Ignore[delivered]())
-		w.now = start(t, b)
-		w.publish(placedEvent(1, 3), placedEvent(1, 4), placedEvent(1, 2))
-		w.await("e-1.3:ready:1 e-1.4:held:0 e-1.2:held:0")
-		w.order(w.in.TryNow, "e-1.3")
-		w.await("e-1.3:ready:2 e-1.4:held:0 e-1.2:ready:1")
-		w.publish(placedEvent(1, 1))
-		w.await("e-1.3:ready:2 e-1.4:held:0 e-1.2:ready:1 e-1.1:held:0")
-		next.Store(1)
-		w.order(w.in.TryNow, "e-1.2")
-		w.order(w.in.TryNow, "e-1.3")
-		w.await("")
-		if next.Load() != 5 {
-			t.Errorf("version %d was not handled", next.Load())
+		w.startWithoutOrder(func(e placed) bool { return e.N == 2 })
+		w.publish(placedEvent(1, 2), placedEvent(1, 3), placedEvent(1, 1))
+		stale := func(n int) func() bool {
+			return func() bool { return countRows(t, w.flow, "seambus_parked WHERE state = 'stale'") == n }
 		}
+		await.That(t, "version 1 is stale", stale(1))
+		w.order(w.in.TryNow, "e-1.2")
+		await.That(t, "version 2 is stale too", stale(2))
 	})
 }
 
-func TestOldestVersionOfAKeyGoesFirstAfterAnOutageOnATransportWithoutOrder(t *testing.T) {
+func TestOrdersReachEachWaitingEventOfAKeyWithoutOrder(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		w := &waitingRoom{flow: newFlow(t), t: t}
-		defer w.stop()
-		var away atomic.Bool
-		b := newBus(t, withoutOrder{w.tr}, bus.WithInbox(w.in), bus.WithAnyOrder())
-		bus.Handle(b, w.topic, "g", func(ctx context.Context, e placed) error {
-			if away.Load() {
-				return bus.Unavailable(errNoStock)
-			}
-			return insertEffect(ctx, e)
-		}, bus.Ignore[delivered]())
-		w.now = start(t, b)
-		for _, n := range []uint64{0, 3} {
-			away.Store(true)
-			w.publish(placedEvent(1, n+3), placedEvent(1, n+1), placedEvent(1, n+2))
-			await.Virtual(time.Minute)
-			away.Store(false)
-			await.Virtual(time.Minute)
+	inWaitingRoom(t, func(t *testing.T, w *waitingRoom) {
+		var fixed atomic.Bool
+		w.startWithoutOrder(func(placed) bool { return !fixed.Load() })
+		w.publish(placedEvent(1, 3), placedEvent(1, 2), placedEvent(1, 1))
+		key := w.await("e-1.3:ready:1 e-1.2:ready:1 e-1.1:ready:1")[2].Key
+		if out, err := w.in.TryNow(t.Context(), inbox.Order{Filter: inbox.Filter{Key: key}, By: "ada", Why: "test"}); err != nil || out.Done != 3 || key == "" {
+			t.Fatalf("order about the key %q: %+v, %v", key, out, err)
 		}
-		wantEffects(t, w.flow, "1.1 1.2 1.3 1.4 1.5 1.6")
+		w.await("e-1.3:ready:2 e-1.2:ready:2 e-1.1:ready:2")
+		fixed.Store(true)
+		w.order(w.in.GiveUp, "e-1.1")
+		await.That(t, "the key waits again", func() bool {
+			return countRows(t, w.flow, "seambus_held WHERE up_to = 0") == 1
+		})
+		w.order(w.in.Redrive, "e-1.1")
+		w.await("e-1.3:ready:2 e-1.2:ready:2")
+		w.order(w.in.TryNow, "e-1.2")
+		w.await("e-1.3:ready:2")
 	})
 }
 

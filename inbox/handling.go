@@ -36,6 +36,7 @@ type handling struct {
 	replayed    consume.Parked // set if this is a parked event
 	unconfirmed bool           // the claim still needs [store.Store.Confirm]
 	backfilled  bool           // an earlier transaction has found it stale; see dropBackfilled
+	unordered   bool           // the transport keeps no order
 	inRouter    bool           // the caller is a plain router; see refuseUnpublished
 }
 
@@ -65,7 +66,7 @@ func (h *handling) identify() (err error) {
 		s.Adopt(msg) // a middleware may have passed on a copy with another UUID
 	}
 	if s := consume.Find(msg); s != nil {
-		h.replayed = s.Parked
+		h.replayed, h.unordered = s.Parked, s.Unordered
 	}
 	e := &h.event
 	e.Source, e.ID, e.Key = h.env.Source, h.env.ID, transport.EventKey(msg)
@@ -130,9 +131,18 @@ func (h *handling) claimOrPark() (store.Claim, error) {
 	claim, err := h.claimNew()
 	h.unconfirmed = h.in.store.MustConfirm() && (claim == store.Claimed || claim == store.Stale)
 	if err == nil && claim == store.Held {
-		err = h.in.store.Append(h.ctx, h.tx, h.parked(store.Park))
+		err = h.park()
 	}
 	return claim, err
+}
+
+// park adds the event to the locked lane of its key. Without order, it is due at once.
+func (h *handling) park() error {
+	p := h.parked(store.Park)
+	if err := h.in.store.Append(h.ctx, h.tx, p); err != nil || !h.unordered {
+		return err
+	}
+	return h.in.store.Wake(h.ctx, h.tx, p.In())
 }
 
 var errUnpublished = errors.New("a Watermill router has handled the event, and may not have published the messages that its handler returned: " +
@@ -181,7 +191,7 @@ func (h *handling) waitForUnread() (held bool, err error) {
 		return false, err
 	}
 	h.event.Key = h.brokerKey
-	return true, h.in.store.Append(h.ctx, h.tx, h.parked(store.Park))
+	return true, h.park()
 }
 
 // explain adds the likely cause to the error of a handler that has used an ended transaction, or did
@@ -233,5 +243,8 @@ func (h *handling) count() {
 	case store.Held, store.Waiting:
 		h.in.held.Add(1)
 		consume.Note(h.msg, consume.Held)
+		if h.unordered {
+			h.in.replays.Wake()
+		}
 	}
 }

@@ -39,16 +39,11 @@ func ResultOf(ctx context.Context, err error) Result {
 	}
 	r := Result{Err: err, Interrupted: errors.Is(ctx.Err(), context.Canceled)}
 	s := From(ctx)
-	excused := s != nil && (s.Parked.Turn.Free || s.keepsLastAttempt() || s.Patient && errors.Is(err, event.ErrUnavailable))
+	excused := s != nil && s.Patient && errors.Is(err, event.ErrUnavailable)
 	if IsUncounted(err) || excused && !isFinal(err) {
 		r.Uncounted = 1
 	}
 	return r
-}
-
-// keepsLastAttempt reports whether a failure would give up an event that only tries to pass another one.
-func (s *State) keepsLastAttempt() bool {
-	return s.Parked.Turn.Passing && s.Policy != nil && s.Number() >= s.Policy.MaxAttempts
 }
 
 // Result is [ResultOf] for an attempt that a [Counter] has begun. It also finds out whether the attempt

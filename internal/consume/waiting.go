@@ -29,22 +29,18 @@ type Waiting struct {
 	// Handler and Holds are what a dead letter of the subscription would have.
 	Handler string `json:"handler,omitempty"`
 	Holds   bool   `json:"holds,omitempty"`
-	// Unordered is true if the transport keeps no order, so other events of the key may pass this one.
-	// Old rows may also have the name yields, so no new field may get it.
+	// Unordered is true if the transport keeps no order.
+	// Old rows may also have the names yields, final, passes, spent and empty, so no new field may get them.
 	Unordered bool `json:"unordered,omitempty"`
-	// Final is true if the event has failed as the oldest of its key, and has only one attempt left.
-	Final bool `json:"final,omitempty"`
-	// Passes is how often the event has failed to pass the oldest one. Spent is true if it has used half of
-	// its attempts, and Empty if it has only one left.
-	Passes int  `json:"passes,omitempty"`
-	Spent  bool `json:"spent,omitempty"`
-	Empty  bool `json:"empty,omitempty"`
 	// Hurried is not zero if an operator has asked for an attempt. Each request has its own number.
 	Hurried int64 `json:"hurried,omitempty"`
 }
 
 // Failed reports whether w describes a failure. w may be nil.
 func (w *Waiting) Failed() bool { return w != nil && w.Last.Class != "" }
+
+// Alone reports whether the other events of the key go on while this one waits. w may be nil.
+func (w *Waiting) Alone() bool { return w != nil && w.Unordered }
 
 // Hurry returns Hurried, or zero if w is nil.
 func (w *Waiting) Hurry() int64 {
@@ -64,20 +60,6 @@ func (a *Attempt) Waiting(ctx context.Context, v Verdict) *Waiting {
 	}
 	w.Began, w.Failures = a.history(ctx)
 	return w
-}
-
-// WithoutOrder adds what the inbox needs on a transport without order. p is zero for an event from the broker.
-func (w *Waiting) WithoutOrder(p *Parked, v Verdict, maxAttempts int) {
-	w.Unordered = true
-	if !p.Turn.Passing {
-		w.Final = v.Counts && w.Attempts == maxAttempts-1
-		w.Spent, w.Empty = v.Counts && w.Attempts >= maxAttempts/2, w.Final
-		return
-	}
-	w.Passes, w.Spent, w.Empty = 1, w.Attempts >= maxAttempts/2, w.Attempts >= maxAttempts-1
-	if p.Waiting != nil {
-		w.Passes += p.Waiting.Passes
-	}
 }
 
 // parkedAttempts returns the attempts that the inbox has stored with the event of a replay.

@@ -1,7 +1,6 @@
 package pubsub_test
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/bus"
-	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -120,18 +118,66 @@ var failures = map[string]error{
 	"an error": errPrinter, "unavailable": bus.Unavailable(errPrinter), "a delay": bus.RetryAfter(errPrinter, 5*time.Second),
 }
 
-func TestOutageChangesNoOrderOnAPubSubWithoutOrder(t *testing.T) {
-	for name, err := range failures {
-		t.Run(name, func(t *testing.T) {
-			withPrinter(t, func(_ *testing.T, p *printer) {
-				for _, n := range []int{1, 6} {
-					p.failsFor(10*time.Second, err)
-					p.order(2, n, n+4)
-					await.Virtual(30 * time.Second)
-					for table := range 2 {
-						p.wantTickets(table, n, n+1, n+2, n+3, n+4)
-					}
+func TestOtherEventsOfAKeyGoOnOneAtATimeWhileOneWaits(t *testing.T) {
+	withPrinter(t, func(t *testing.T, p *printer) {
+		p.hangs = time.Second
+		var busyUntil time.Time
+		for _, n := range []int{1, 6} {
+			p.answers(func(e dish) error {
+				if time.Now().Before(busyUntil) {
+					t.Errorf("dish %d is printed during another call", e.N)
 				}
+				if (e.N == n || e.N == n+2) && p.calls[e] == 1 {
+					busyUntil = time.Now().Add(p.hangs)
+					return bus.RetryAfter(errPrinter, time.Hour)
+				}
+				return nil
+			})
+			p.order(1, n, n+3)
+			await.Virtual(time.Minute)
+			p.order(1, n+4, n+4)
+			await.Virtual(time.Second)
+			p.wantTickets(0, n+1, n+3, n+4)
+			p.want(2, "seambus_parked WHERE partition_key = '0' AND state = 'ready'")
+			await.Virtual(time.Hour)
+			p.wantTickets(0, n+1, n+3, n+4, n, n+2)
+			p.want(0, "seambus_held")
+		}
+	})
+}
+
+// Old rows have fields that no longer exist, and events that are held behind the waiting ones.
+func TestOldRowsOfAKeyWithoutOrderAreHandled(t *testing.T) {
+	withPrinter(t, func(t *testing.T, p *printer) {
+		p.failsFor(time.Hour, bus.RetryAfter(errPrinter, 10*time.Minute))
+		p.order(1, 1, 3)
+		await.Virtual(time.Minute)
+		_, err := p.db.Exec(`UPDATE seambus_parked SET waiting = json_patch(waiting, '{"final":true,"passes":2,"spent":true,"empty":true}');
+UPDATE seambus_parked SET state = 'held', waiting = NULL WHERE event_id = '0.3'`)
+		wmtest.Must(t, err)
+		p.failsFor(0, nil)
+		await.Virtual(10 * time.Minute)
+		p.want(3, "effects")
+		p.want(0, "seambus_parked")
+	})
+}
+
+// These are the figures of docs/reference/guarantees.md.
+func TestCallsInAnHourOfOutageWithoutOrder(t *testing.T) {
+	testlevel.Long(t)
+	for events, limit := range map[int]int{1: 300, 4: 4 * 300, 5: 1000, 30: 1000} {
+		t.Run(fmt.Sprint(events), func(t *testing.T) {
+			withPrinter(t, func(t *testing.T, p *printer) {
+				p.failsFor(time.Hour, bus.Unavailable(errPrinter))
+				p.order(1, 1, events)
+				await.Virtual(time.Hour)
+				all, most := p.counted()
+				t.Logf("%d calls, %d of them for one event", all, most)
+				if all >= limit || most >= 300 {
+					t.Errorf("want fewer than %d, and fewer than 300 for one event", limit)
+				}
+				await.Virtual(2 * time.Minute)
+				p.want(events, "effects")
 			})
 		})
 	}
@@ -159,21 +205,19 @@ func TestCallsInAnOutageDoNotGrowWithTheEventsInTheInbox(t *testing.T) {
 	for name, err := range failures {
 		t.Run(name, func(t *testing.T) {
 			withPrinter(t, func(t *testing.T, p *printer) {
-				const tables, each = 6, 10
+				const tables, each = 2, 10 // so few events all move into the inbox
 				p.failsFor(10*time.Minute, err)
 				p.order(tables, 1, each)
 				await.Virtual(6 * time.Minute)
 				p.want(tables*each, "seambus_parked")
 				before, _ := p.counted()
 				await.Virtual(3 * time.Minute)
-				// Two kinds of probes, each twice a minute, and one event that follows each probe.
-				if all, _ := p.counted(); all == before || all-before > 3*2*2*2 {
+				// Two kinds of probes, each twice a minute.
+				if all, _ := p.counted(); all == before || all-before > 3*2*2 {
 					t.Errorf("%d calls in three minutes", all-before)
 				}
 				await.Virtual(3 * time.Minute)
-				for table := range tables {
-					p.wantTickets(table, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10)
-				}
+				p.want(tables*each, "effects")
 			})
 		})
 	}
@@ -184,70 +228,15 @@ func TestEventsOfAKeyThatAlwaysFailsGetMaxAttemptsCalls(t *testing.T) {
 		t.Run(fmt.Sprint(attempts), func(t *testing.T) {
 			withPrinter(t, func(t *testing.T, p *printer) {
 				p.failsFor(time.Hour, errPrinter)
-				p.order(2, 1, 4)
+				p.order(2, 1, 2) // a fifth failing event would look like an outage
 				await.Virtual(4 * time.Minute)
-				p.want(8, "seambus_parked WHERE state = 'dead' AND attempts = ?", attempts)
-				if all, most := p.counted(); all != 8*attempts || most != attempts {
+				p.want(4, "seambus_parked WHERE state = 'dead' AND attempts = ?", attempts)
+				if all, most := p.counted(); all != 4*attempts || most != attempts {
 					t.Errorf("%d calls, %d of them for one event", all, most)
 				}
 			}, everyTenSeconds(attempts))
 		})
 	}
-}
-
-func TestEventBehindAWaitingOneIsTriedAFewTimes(t *testing.T) {
-	for name, c := range map[string]struct {
-		err   error
-		calls int
-	}{
-		"it pauses for 5, 20, 80 and 300 seconds": {bus.Unavailable(errPrinter), 5},
-		"it pauses after an ordinary error too":   {errPrinter, 5},
-	} {
-		t.Run(name, func(t *testing.T) {
-			withPrinter(t, func(t *testing.T, p *printer) {
-				p.answers(func(e dish) error {
-					if e.N == 1 {
-						return bus.Unavailable(errPrinter)
-					}
-					return c.err
-				})
-				p.order(1, 1, 3)
-				await.Virtual(10 * time.Minute)
-				p.mu.Lock()
-				defer p.mu.Unlock()
-				if second, third := p.calls[dish{N: 2}], p.calls[dish{N: 3}]; second != c.calls || third != c.calls {
-					t.Errorf("%d and %d calls, want %d", second, third, c.calls)
-				}
-			}, everyTenSeconds(6))
-		})
-	}
-}
-
-func TestEventBehindAnUnavailableOneKeepsAllItsAttempts(t *testing.T) {
-	const attempts = 3
-	withPrinter(t, func(_ *testing.T, p *printer) {
-		for _, first := range []int{1, 4} {
-			recovers, own := time.Now().Add(3*time.Minute), map[dish]int{}
-			p.answers(func(e dish) error {
-				switch {
-				case e.N == first && time.Now().Before(recovers):
-					return bus.Unavailable(errPrinter)
-				case e.N == first:
-					return nil
-				case p.printed(e.Table, first):
-					own[e]++
-				}
-				if own[e] < attempts {
-					return errPrinter
-				}
-				return nil
-			})
-			p.order(2, first, first+2)
-			await.Virtual(6 * time.Minute)
-			p.want(0, "seambus_parked")
-			p.want(2*(first+2), "effects")
-		}
-	}, everyTenSeconds(attempts))
 }
 
 func TestFirstEventGetsTheNewerOneThatItNeeds(t *testing.T) {
@@ -266,29 +255,11 @@ func TestFirstEventGetsTheNewerOneThatItNeeds(t *testing.T) {
 					return nil
 				})
 				p.order(2, 1, needed)
-				await.Virtual(5 * time.Minute)
+				await.Virtual(20 * time.Minute) // this looks like an outage, and the probes take turns
 				p.want(2*needed, "effects")
 			})
 		})
 	}
-}
-
-func TestFirstEventGetsANewerOneThatFailsForTenMinutes(t *testing.T) {
-	withPrinter(t, func(_ *testing.T, p *printer) {
-		recovers := time.Now().Add(10 * time.Minute)
-		p.answers(func(e dish) error {
-			switch {
-			case e.N == 1 && !p.printed(e.Table, 2):
-				return bus.Unavailable(errPrinter)
-			case e.N == 2 && time.Now().Before(recovers):
-				return errPrinter
-			}
-			return nil
-		})
-		p.order(2, 1, 2)
-		await.Virtual(20 * time.Minute)
-		p.want(4, "effects")
-	})
 }
 
 func TestEventsThatEachNeedTheNextOneAreAllHandled(t *testing.T) {
@@ -304,29 +275,6 @@ func TestEventsThatEachNeedTheNextOneAreAllHandled(t *testing.T) {
 		await.Virtual(30 * time.Minute)
 		p.want(2*last, "effects")
 	})
-}
-
-func TestEventKeepsItsDelayBeforeTheLastAttemptOfTheFirstOne(t *testing.T) {
-	withPrinter(t, func(t *testing.T, p *printer) {
-		for _, n := range []int{1, 4} {
-			p.answers(func(e dish) error {
-				switch {
-				case e.N == n && p.calls[e] < 3:
-					return errPrinter
-				case e.N == n+1 && p.calls[e] == 1:
-					return bus.RetryAfter(errPrinter, 5*time.Minute)
-				}
-				return nil
-			})
-			p.order(1, n, n)
-			await.Virtual(15 * time.Second)
-			p.order(1, n+1, n+2)
-			await.Virtual(time.Minute)
-			p.wantTickets(0, n+2, n)
-			await.Virtual(5 * time.Minute)
-			p.wantTickets(0, n+2, n, n+1)
-		}
-	}, everyTenSeconds(3))
 }
 
 // To the circuit breaker, many keys that wait look like an outage.
@@ -349,7 +297,7 @@ func TestNewerEventEndsTheWaitOfOneKeyAmongMany(t *testing.T) {
 	})
 }
 
-func TestEventThatPassesWithAPermanentErrorIsGivenUpAtOnce(t *testing.T) {
+func TestEventWithAPermanentErrorIsGivenUpWhileAnotherOfItsKeyWaits(t *testing.T) {
 	withPrinter(t, func(_ *testing.T, p *printer) {
 		p.answers(func(e dish) error {
 			if e.N == 1 {
@@ -361,50 +309,6 @@ func TestEventThatPassesWithAPermanentErrorIsGivenUpAtOnce(t *testing.T) {
 		await.Virtual(time.Minute)
 		p.want(4, "seambus_parked WHERE state = 'dead' AND attempts = 1")
 	})
-}
-
-func TestEventThatPassesWithItsOnlyAttemptIsNotGivenUp(t *testing.T) {
-	withPrinter(t, func(_ *testing.T, p *printer) {
-		recovers := time.Now().Add(time.Minute)
-		p.answers(func(e dish) error {
-			switch {
-			case e.N == 1 && time.Now().Before(recovers):
-				return bus.Unavailable(errPrinter)
-			case e.N == 2 && !p.printed(e.Table, 1):
-				return errPrinter
-			}
-			return nil
-		})
-		p.order(1, 1, 2)
-		await.Virtual(2 * time.Minute)
-		p.wantTickets(0, 1, 2)
-	}, everyTenSeconds(1))
-}
-
-func TestEventThatAnOperatorLetsPassWithItsLastAttemptIsNotGivenUp(t *testing.T) {
-	withPrinter(t, func(t *testing.T, p *printer) {
-		p.answers(func(e dish) error {
-			switch {
-			case e.N == 1 && p.calls[e] == 1:
-				return errPrinter
-			case e.N == 2 && p.calls[e] == 1:
-				return bus.Unavailable(errPrinter)
-			case e.N == 2 && p.calls[e] == 2, e.N == 3 && !p.printed(0, 2):
-				return bus.RetryAfter(errPrinter, 10*time.Minute)
-			}
-			return nil
-		})
-		p.order(1, 1, 3)
-		await.Virtual(time.Minute) // now 2 and 3 have one attempt left
-		in, err := inbox.New(p.db)
-		wmtest.Must(t, err)
-		for _, id := range []string{"0.3", "0.2"} {
-			_, err = in.TryNow(t.Context(), inbox.Order{Filter: inbox.Filter{ID: id}, By: "anna", Why: "the printer has paper"})
-			wmtest.Must(t, err)
-		}
-		await.Virtual(12 * time.Minute)
-		p.wantTickets(0, 1, 2, 3)
-	}, everyTenSeconds(2))
 }
 
 func TestEventMayFailUntilANewerOneIsHandledWithoutOrder(t *testing.T) {
@@ -437,35 +341,6 @@ func TestEventMayFailUntilANewerOneIsHandledWithoutOrder(t *testing.T) {
 				} else {
 					k.want(2, "effects")
 				}
-			})
-		})
-	}
-}
-
-func TestEventThatNeedsTheFirstOfItsKeyIsNotGivenUpWhileThatWaits(t *testing.T) {
-	for name, wait := range map[string]error{"unavailable": bus.Unavailable(errPrinter), "a long delay": bus.RetryAfter(errPrinter, 10*time.Minute)} {
-		t.Run(name, func(t *testing.T) {
-			inKitchens(t, func(t *testing.T, k *kitchen) {
-				var online, first atomic.Bool
-				b := k.start(t.Context(), func(e dish) error {
-					switch {
-					case e.N == 0 && !online.Load():
-						return wait
-					case e.N == 1 && !first.Load(), e.N == 2:
-						return errors.New("the table is unknown")
-					}
-					first.Store(true)
-					return nil
-				}, everyTenSeconds(3))
-				for n := range 3 {
-					wmtest.Must(t, b.Publish(t.Context(), dishes, dish{N: n}))
-					await.Virtual(time.Minute)
-				}
-				k.want(0, "seambus_parked WHERE state = 'dead'")
-				online.Store(true)
-				await.Virtual(9 * time.Minute)
-				k.want(2, "effects")
-				k.want(1, "seambus_parked WHERE state = 'dead' AND attempts = 3")
 			})
 		})
 	}

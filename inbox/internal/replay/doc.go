@@ -8,6 +8,6 @@
 //
 // Read the files in this order: set.go has the replays of one inbox and wakes them; replay.go finds
 // and leases the due keys of one subscription; key.go delivers the events of one key and renews its
-// lease; overtaken.go lets other events pass a failing one if the transport keeps no order;
+// lease; alone.go lets the other events go on beside a failing one if the transport keeps no order;
 // survey.go lets the idle replays of a process share their polls.
 package replay

@@ -12,6 +12,9 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
+// dueWithin is how early an event counts as due, because databases round times.
+const dueWithin = time.Millisecond
+
 // run replays one key until the key is released, held again or postponed, or until the subscription
 // ends.
 func (r *replay) run(lease inboxstore.Lease) {
@@ -48,21 +51,20 @@ func (r *replay) step(lease inboxstore.Lease, renew <-chan time.Time) (more bool
 		return false, err
 	case !found || !inboxstore.Replay.AllowedIn(inboxstore.State(head.State)):
 		return false, r.Transact(r.taking, func(tx *sql.Tx) error { return r.Store.EndReplay(r.taking, tx, lease) })
-	case !isDue(&head):
+	case head.Waiting.Alone():
+		return r.stepUnordered(lease, renew)
+	case head.Waiting != nil && head.Waiting.Due.Sub(head.Read) > dueWithin:
 		// The key was due for an earlier event.
 		return false, r.wait(lease, &head, nil, head.Waiting.Due.Sub(head.Read))
-	case head.Waiting != nil && head.Waiting.Unordered:
-		return r.stepUnordered(lease, &head, renew)
 	}
-	acked, failed, delay := r.deliver(lease, &head, consume.Turn{}, renew)
+	acked, failed, delay := r.deliver(lease, &head, renew)
+	if failed.Alone() {
+		return true, r.noteFailure(lease, &head, failed)
+	}
 	if acked == nil {
 		return false, r.wait(lease, &head, failed, delay)
 	}
 	return true, r.remove(&head, acked)
-}
-
-func isDue(p *inboxstore.Parked) bool {
-	return p.Waiting == nil || p.Waiting.Due.Sub(p.Read) <= time.Millisecond // databases round times
 }
 
 // remove makes sure that an acknowledged event is no longer parked.
@@ -78,7 +80,7 @@ func (r *replay) remove(p *inboxstore.Parked, acked *consume.Parked) error {
 
 // deliver sends one event to the handler and waits until it is acked or nacked. Meanwhile it renews
 // the lease of the key. acked is nil unless the event was acked.
-func (r *replay) deliver(lease inboxstore.Lease, p *inboxstore.Parked, turn consume.Turn, renew <-chan time.Time) (acked *consume.Parked, failed *consume.Waiting, delay time.Duration) {
+func (r *replay) deliver(lease inboxstore.Lease, p *inboxstore.Parked, renew <-chan time.Time) (acked *consume.Parked, failed *consume.Waiting, delay time.Duration) {
 	d := &transport.Delivery{Topic: r.topic, Group: r.group, Key: p.Key, Partition: -1, Deliveries: max(p.Attempts, 1)}
 	ctx, cancel := context.WithCancelCause(r.live)
 	defer cancel(context.Canceled)
@@ -89,7 +91,7 @@ func (r *replay) deliver(lease inboxstore.Lease, p *inboxstore.Parked, turn cons
 	state := consume.Of(msg)
 	state.Parked = consume.Parked{
 		Sequence: p.Sequence, Revision: p.Revision, Source: p.Source, ID: p.ID,
-		Applying: p.State == string(inboxstore.StateApplying), Turn: turn, Waiting: p.Waiting,
+		Applying: p.State == string(inboxstore.StateApplying), Waiting: p.Waiting,
 	}
 	out := r.out
 	taking := r.taking.Done()

@@ -155,7 +155,8 @@ const (
   {postgres (partition_key, grp, topic) >= ($3, $1, $2) AND (partition_key, grp, topic) <= ($3, $1, $2)} AND (state IN ('held', 'ready', 'applying') OR holds = 1)`
 	firstInLane = ` ORDER BY partition_key, grp, topic, seq LIMIT 1`
 
-	inLeasedLane = `SELECT ` + parkedColumns + `, ` + dialect.ServerID + blocksLane + ` AND EXISTS (SELECT 1 FROM seambus_held WHERE ` + ofLease + `)
+	inLeasedLane = `SELECT ` + parkedColumns + `, ` + dialect.ServerID + ofLeasedLane
+	ofLeasedLane = blocksLane + ` AND EXISTS (SELECT 1 FROM seambus_held WHERE ` + ofLease + `)
   AND seq <= coalesce((SELECT up_to FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key = ''), 9223372036854775807)`
 )
 
@@ -169,15 +170,43 @@ func (s *Store) Head(ctx context.Context, q dialect.Querier, l Lease) (p Parked,
 	return p, err == nil, err
 }
 
-// Behind returns the next 100 events behind the head of the lane, by the rules of [Store.Head]. It
-// returns none behind a dead letter that holds the lane.
-func (l Lease) Behind(ctx context.Context, s *Store, head *Parked) ([]Parked, error) {
-	all, err := dbpool.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (Parked, error) { return scanWithServer(rows) },
-		inLeasedLane+` AND seq > $5 ORDER BY partition_key, grp, topic, seq LIMIT 100`, l.Group, l.Topic, l.Key, l.token, head.Sequence)
-	if i := slices.IndexFunc(all, func(p Parked) bool { return p.Holds }); i >= 0 {
+// Place is the place of an event in its lane.
+type Place struct {
+	First
+
+	// DueIn is the time until its next attempt, and negative if that is overdue. It is zero for an
+	// event that has not failed.
+	DueIn time.Duration
+}
+
+// Places returns the places of all events that [Store.Head] would return one after the other. They end
+// before a dead letter that holds the lane.
+func (s *Store) Places(ctx context.Context, q dialect.Querier, l Lease) ([]Place, error) {
+	all, err := dbpool.Collect(ctx, s.Runner, q, func(rows *sql.Rows) (p Place, err error) {
+		var text sql.NullString
+		var now int64
+		if err := rows.Scan(&p.Sequence, &p.Revision, &p.State, &text, &now); err != nil {
+			return p, err
+		}
+		w, err := decodeWaiting(text, p.Revision)
+		if w != nil {
+			p.Hurried, p.Alone, p.DueIn = w.Hurried, w.Alone(), w.Due.Sub(dialect.Time(now))
+		}
+		return p, err
+	}, `SELECT seq, revision, state, waiting, `+dialect.NowMicros+ofLeasedLane+` ORDER BY partition_key, grp, topic, seq`, l.Group, l.Topic, l.Key, l.token)
+	if i := slices.IndexFunc(all, func(p Place) bool { return !Replay.AllowedIn(p.State) }); i >= 0 {
 		all = all[:i]
 	}
 	return all, err
+}
+
+// At returns the event at a place. It returns false if the event has left it, or if the lease is lost.
+func (s *Store) At(ctx context.Context, l Lease, at Place) (p Parked, ok bool, err error) {
+	p, err = scanWithServer(s.Row(ctx, s.db, inLeasedLane+` AND seq = $5 AND revision = $6`, l.Group, l.Topic, l.Key, l.token, at.Sequence, at.Revision))
+	if errors.Is(err, sql.ErrNoRows) {
+		return p, false, nil
+	}
+	return p, err == nil, err
 }
 
 func scanWithServer(row interface{ Scan(dest ...any) error }) (Parked, error) {

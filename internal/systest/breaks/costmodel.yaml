@@ -1,7 +1,7 @@
 - promise: The simulation finds an event that gets more calls than its attempts.
-  file: internal/consume/result.go
-  old: s.Parked.Turn.Passing && s.Policy != nil && s.Number() >= s.Policy.MaxAttempts
-  new: s.Parked.Turn.Passing
+  file: bus/internal/dispatch/consumer.go
+  old: policy.ParkFailing = true
+  new: policy.ParkFailing, policy.MaxAttempts = true, policy.MaxAttempts+1
   package: internal/systest/simulation
   test: TestManyEventsWithOneFateCostFewCallsAndLittleTime/failing_key
 

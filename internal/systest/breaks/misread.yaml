@@ -47,24 +47,24 @@
   package: event
   test: TestOlderVersionWithAnObjectWhoseFieldsCannotBeSeenIsHandledWithAWarning
 
-- promise: Without order, an event is not given up while the first one of its key waits.
-  file: internal/consume/result.go
-  old: s.keepsLastAttempt() ||
-  new: ""
+- promise: Without order, a new event does not wait for a failing one of its key.
+  file: inbox/handling.go
+  old: err != nil || !h.unordered {
+  new: err != nil || true {
   package: transport/pubsub
-  test: TestEventThatAnOperatorLetsPassWithItsLastAttemptIsNotGivenUp
+  test: TestOtherEventsOfAKeyGoOnOneAtATimeWhileOneWaits
 
-- promise: Without order, an event keeps its attempts while the first one of its key is unavailable.
-  file: internal/consume/result.go
-  old: s.Parked.Turn.Free ||
-  new: ""
+- promise: Without order, the probes of an outage reach each waiting event of a key.
+  file: inbox/internal/replay/alone.go
+  old: cmp.Compare(a.DueIn, b.DueIn)
+  new: cmp.Compare(a.Sequence, b.Sequence)
   package: transport/pubsub
-  test: TestEventBehindAnUnavailableOneKeepsAllItsAttempts
+  test: TestFirstEventGetsTheNewerOneThatItNeeds
 
 - promise: Without order, the calls in an outage do not grow with the waiting events.
-  file: inbox/internal/replay/overtaken.go
-  old: 'case afterFailure && passes(p) > 0:'
-  new: 'case false:'
+  file: bus/internal/dispatch/outage.go
+  old: if c.unordered && key != "" {
+  new: if false {
   package: transport/pubsub
   test: TestCallsInAnOutageDoNotGrowWithTheEventsInTheInbox
   level: all

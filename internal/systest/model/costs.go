@@ -12,8 +12,6 @@ import (
 // least that a delay lasts. So a slow machine allows more calls, and causes no violation.
 
 const (
-	// callsAhead is how often an event may be tried ahead of the first one of its key, on a transport without order.
-	callsAhead = 3
 	// batchRetries is how often a batch that asks for a delay is delivered again before it is divided.
 	batchRetries = 2
 	// The delay after a call that costs no attempt grows by freeStep each time, up to freeMost.
@@ -51,7 +49,13 @@ func (c *checker) costs() {
 		c.probes(tries)
 	}
 	for _, stories := range c.byKey {
-		c.callsOfKey(stories)
+		if !c.Unordered {
+			c.callsOfKey(stories)
+			continue
+		}
+		for alone := range slices.Chunk(stories, 1) { // the rule for probes limits their sum
+			c.callsOfKey(alone)
+		}
 	}
 	for i := range c.Groups {
 		c.recovery(&c.Groups[i])
@@ -86,24 +90,10 @@ func (c *checker) callsOfEvent(s *story) {
 	}
 	attempts := rounds*g.Attempts + faults + copies
 	free := count(s.calls, func(call Call) bool { return c.mayBeFree(g, call) })
-	attempts += min(free, (processes+faults+copies)*freeCalls(to-from)+s.ordered(TryNow)+c.ahead(0, rounds))
-	if c.Unordered {
-		// An event keeps its last attempt if it fails to pass the first one of its key. It tries that on
-		// an order, and once if it was stored with no other attempt left.
-		attempts += s.ordered(TryNow)
-		if c.keyHas(s, func(o *story) bool { return o.failedBefore(to) }) {
-			attempts++
-		}
-		attempts += min(count(s.calls, func(call Call) bool { return c.mayPassForFree(s, call) }), rounds*passesWithin(to-from))
-	}
+	attempts += min(free, (processes+faults+copies)*freeCalls(to-from)+s.ordered(TryNow))
 	if allowed := attempts*g.callsPerAttempt(s) + c.failuresBeside(s); len(s.calls) > allowed {
 		c.blame(s, Costs, "more calls than attempts and excuses", fmt.Sprintf("%d calls, %d allowed with %d attempts", len(s.calls), allowed, g.Attempts))
 	}
-}
-
-// failedBefore reports whether an attempt of the event has failed before that time.
-func (s *story) failedBefore(at Time) bool {
-	return slices.ContainsFunc(s.tries, func(t Try) bool { return t.Result != Fine && t.Begin < at })
 }
 
 // span returns when the calls began and ended, and how many processes have made them.
@@ -127,13 +117,12 @@ func (c *checker) slowLeases(s *story) int {
 	return count(s.tries, func(t Try) bool { return t.Interrupted && !c.Virtual })
 }
 
-// ahead returns how often events may be tried ahead of the first one of their key, at no cost. That needs a transport
-// without order. One such call may follow each call of the first event, and each event has a few more.
-func (c *checker) ahead(ofFirst, events int) int {
-	if !c.Unordered {
-		return 0
+// atBreaker returns the key of an event for the circuit breaker. Without order, each event is a key of its own.
+func (c *checker) atBreaker(s *story) string {
+	if c.Unordered {
+		return s.write.Topic + "/" + s.ID
 	}
-	return ofFirst + events*callsAhead
+	return s.lane()
 }
 
 // mayBeFree reports whether a call may have cost no attempt. Once enough keys have failed, a subscription with an
@@ -145,7 +134,7 @@ func (c *checker) mayBeFree(g *Group, call Call) bool {
 	failing := map[string]bool{}
 	for _, t := range c.Tries {
 		if s := c.byID[groupID{t.Group, t.ID}]; s != nil && t.Result != Fine && t.Process == call.Process && t.Begin < call.End {
-			failing[s.lane()] = true
+			failing[c.atBreaker(s)] = true
 		}
 	}
 	return len(failing) >= outageKeys
@@ -154,23 +143,6 @@ func (c *checker) mayBeFree(g *Group, call Call) bool {
 // freeCalls returns how many calls that cost no attempt fit into a time, one after the other.
 func freeCalls(within time.Duration) (n int) {
 	for ; within >= 0; within -= min(Time(n)*freeStep, freeMost) {
-		n++
-	}
-	return n
-}
-
-// mayPassForFree reports whether a call may have been a try to pass an event whose latest failure cost no attempt.
-func (c *checker) mayPassForFree(s *story, call Call) bool {
-	return c.Unordered && c.keyHas(s, func(o *story) bool {
-		n := count(o.calls, func(earlier Call) bool { return earlier.Begin < call.Begin })
-		return n > 0 && o.calls[n-1].Process == call.Process && c.mayBeFree(s.group, o.calls[n-1])
-	})
-}
-
-// passesWithin returns how many tries to pass fit into a time. Their pauses grow from five seconds to five minutes.
-func passesWithin(within time.Duration) (n int) {
-	for pause := 5 * time.Second; within >= 0; pause = min(4*pause, 5*time.Minute) {
-		within -= pause
 		n++
 	}
 	return n
@@ -217,7 +189,6 @@ func (c *checker) callsOfKey(stories []*story) {
 		return slices.ContainsFunc(s.calls, func(call Call) bool { return !call.Outage && from < call.End && call.Begin < to })
 	})
 	allowed := restarts * freeCalls(to-from)
-	allowed += c.ahead(allowed, events)
 	if len(calls) > allowed {
 		c.blame(stories[0], Costs, "calls of a key in an outage grow with its events",
 			fmt.Sprintf("%d calls for %d events from %s to %s, %d allowed", len(calls), events, seconds(from), seconds(to), allowed))
@@ -268,7 +239,7 @@ func (p *stopCheck) failed(s *story, t Try) {
 		if p.failing == nil {
 			p.failing = map[string]bool{}
 		}
-		if p.failing[s.lane()] = true; len(p.failing) == outageKeys {
+		if p.failing[p.atBreaker(s)] = true; len(p.failing) == outageKeys {
 			p.stopped = t.At + instant
 		}
 	}
@@ -299,7 +270,6 @@ func (p *stopCheck) judge(end Time) {
 	// One event of a key may have passed the breaker before the stop.
 	places := max(cmp.Or(g.Concurrency, defaultConcurrency), 2*g.BatchSize)
 	allowed := probesWithin(end-p.stopped) + min(len(lanes), places) + min(len(lanes), fewKeys) + excused + p.faultsBetween(p.stopped, end)
-	allowed += p.ahead(probesWithin(end-p.stopped), 0)
 	if t := p.later[0]; calls > allowed {
 		p.found = append(p.found, Violation{Costs, "more calls in an outage than probes", g.Name, p.byID[groupID{t.Group, t.ID}].write.Key,
 			fmt.Sprintf("%d calls of %s for %s from %s to %s, %d allowed", calls, t.Process, t.Topic, seconds(p.stopped), seconds(end), allowed)})

@@ -68,10 +68,10 @@ func TestEachExcuseAllowsACountOfCalls(t *testing.T) {
 		"a stop":                   {Failed, func(h *History) { h.Shutdowns = []Shutdown{{Begin: time.Minute, End: time.Hour}} }, 3},
 		"a redrive":                {Failed, order(Redrive), 4},
 		"try now":                  {Failed, order(TryNow), 2},
-		"try now without order":    {Failed, all(order(TryNow), unordered), 3},
+		"try now without order":    {Failed, all(order(TryNow), unordered), 2},
 		"a failure in the key":     {Failed, otherFails, 2},
-		"a pass without order":     {Failed, all(otherFails, unordered), 3},
-		"a free pass":              {Failed, all(otherWaits, unordered), 4},
+		"a failure without order":  {Failed, all(otherFails, unordered), 2},
+		"a wait without order":     {Failed, all(otherWaits, unordered), 2},
 		"a restore":                {Failed, func(h *History) { h.Restores = []Restore{{Backup: 1, At: time.Hour}} }, 4},
 		"two processes":            {Failed, twoProcesses, 4},
 		"durable attempts":         {Failed, all(twoProcesses, func(h *History) { h.Groups[0].DurableAttempts = true }), 2},
@@ -85,7 +85,7 @@ func TestEachExcuseAllowsACountOfCalls(t *testing.T) {
 		"a failure in the batch":   {Fine, all(inBatch, func(h *History) { h.failsAt(time.Minute, "p", "b", Failed).Batch = true }), 11},
 		// Delays of 0.1, 0.2, 0.3 and 0.4 seconds lie between five calls.
 		"Unavailable":               {Unavailable, nothing, 2 + 5},
-		"Unavailable without order": {Unavailable, unordered, 2 + 5 + 3},
+		"Unavailable without order": {Unavailable, unordered, 2 + 5},
 		"an outage":                 {Down, all(outageWait(time.Hour), othersFail(4)), 2 + 5},
 		"an outage of four keys":    {Down, all(outageWait(time.Hour), othersFail(3)), 2},
 		"an outage that counts":     {Down, othersFail(4), 2},
@@ -120,7 +120,10 @@ func TestCallsOfAKeyInAnOutageDoNotGrowWithItsEvents(t *testing.T) {
 	for name, c := range map[string]struct {
 		cause change
 		most  int
-	}{"in order": {nothing, 2 * 5}, "without order": {unordered, 2*2*5 + 2*3}} {
+	}{
+		"in order":      {nothing, 2 * 5},
+		"without order": {unordered, 9 + 8}, // each event has its own delays; four calls fit into less than a second
+	} {
 		t.Run(name, func(t *testing.T) {
 			wantLimit(t, "calls of a key in an outage grow with its events", c.most, func(h *History, n int) {
 				for i := range n {
@@ -150,7 +153,7 @@ func TestOnlyProbesCallInAnOutage(t *testing.T) {
 	const rule = "more calls in an outage than probes"
 	wantLimit(t, rule, probes+2, outage)
 	wantLimit(t, rule, probes+2, func(h *History, n int) { outage(h, n); realTime(h) })
-	wantLimit(t, rule, 2*probes+2, func(h *History, n int) { outage(h, n); unordered(h) })
+	wantLimit(t, rule, probes+2, func(h *History, n int) { outage(h, n); unordered(h) })
 	for name, excuse := range map[string]change{
 		"four keys":                  func(h *History) { h.Tries = h.Tries[2:] },
 		"a success":                  func(h *History) { h.failsAt(time.Minute+time.Millisecond, "p", "a", Fine) },

@@ -47,7 +47,7 @@ func (c *checker) noticed(t Try) bool {
 	keys := map[string]bool{}
 	for _, o := range here {
 		if s := c.byID[groupID{o.Group, o.ID}]; s != nil && o.outage() && s.write.Begin > success && o.At < t.At-instant {
-			keys[s.lane()] = true
+			keys[c.atBreaker(s)] = true
 		}
 	}
 	return len(keys) >= outageKeys
@@ -82,7 +82,7 @@ func (c *checker) delays(s *story) {
 		default:
 			c.blame(s, NoHarm, "tried before the end of its delay", "at ", seconds(b.Begin))
 		}
-		if a.Result == Failed && b.Attempt <= a.Attempt && !c.mayPassForFree(s, a) {
+		if a.Result == Failed && b.Attempt <= a.Attempt {
 			c.blame(s, NoHarm, "attempts not carried over", "at ", seconds(b.Begin))
 		}
 	}
@@ -98,7 +98,7 @@ func (c *checker) moves(s *story, call Call) bool {
 	failing := map[string]bool{}
 	for _, t := range c.Tries {
 		if o := c.byID[groupID{t.Group, t.ID}]; o != nil && t.Process == call.Process && t.Result != Fine && t.At < call.End+instant {
-			failing[o.lane()] = true
+			failing[c.atBreaker(o)] = true
 		}
 	}
 	return len(failing) < outageKeys &&
