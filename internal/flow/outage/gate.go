@@ -5,10 +5,9 @@
 // and lets only single events pass (stop.go). After a success it speeds up gradually (pace.go). The
 // package never waits, and its caller tells it the time.
 //
-// A stopped gate lets at most 480 events an hour pass. Without order, one other event of its key may
-// follow each of them. Each success lets all waiting events be tried once. After a stop of five
-// seconds or more, failures cost no attempts for another minute. If calls still fail at one a second,
-// the gate blames the events, and opens fully.
+// A stopped gate lets at most 480 events an hour pass. Each success lets all waiting events be
+// tried once. After a stop of five seconds or more, failures cost no attempts for another minute.
+// If calls still fail at one a second, the gate blames the events, and opens fully.
 //
 // Waiting events must not hide the newer event that would end a stop. So they return to the broker, and
 // move into the inbox if they fill a partition.
@@ -59,8 +58,6 @@ type Event struct {
 	Movable bool
 	// Blocks is true if newer events may not arrive while it is on the broker, and an inbox can take it.
 	Blocks bool
-	// Without order, other events of a key may pass its oldest one. These are the fields of consume.Turn.
-	Leads, Passing, Follows bool
 }
 
 // Place is what an event occupies in the transport.
@@ -149,14 +146,6 @@ func (g *Gate) Ask(now time.Time, e Event) Answer {
 	if g.waitedOut(now, m) || m.successes != g.successes && g.pace.useless(now) {
 		return Answer{Ticket: Ticket{Alone: true}}
 	}
-	// An event that passes is never a probe, and does not wait: if the outage ended meanwhile, it would
-	// overtake the oldest event of its key. Instead one such event may follow each failed probe.
-	if e.Passing && e.Follows {
-		return Answer{Ticket: Ticket{Alone: true}}
-	}
-	if e.Passing {
-		return Answer{Return: returnFor}
-	}
 	// An event that blocks newer ones moves only after a failure, so the probes limit what the inbox gets.
 	blocks := e.Blocks && now.Sub(g.stop.since) >= fewKeysAfter
 	hidesOthers := g.stop.hasFewKeys(now, e) && e.Movable || blocks && m.failed
@@ -167,7 +156,7 @@ func (g *Gate) Ask(now time.Time, e Event) Answer {
 	if m.polls > 0 && m.polls <= pollsMost && now.Sub(g.stop.since) < pollsFor {
 		return Answer{Ticket: Ticket{Alone: true}}
 	}
-	answer := g.stop.ask(now, e, m.failed && !e.Leads)
+	answer := g.stop.ask(now, e, m.failed)
 	answer.Ticket.Move = blocks
 	return answer
 }
