@@ -195,6 +195,9 @@ func TestFailingKeyThatFillsThePrefetchIsReported(t *testing.T) {
 	if !n.full.Load() {
 		t.Error("the full prefetch was not reported")
 	}
+	if d, _ := transport.FromContext(again.Context()); !d.Full {
+		t.Error("the delivery does not say that the prefetch is full")
+	}
 	again.Ack()
 	if got := m.next("").UUID + m.next("").UUID; got != "a2b1" && got != "b1a2" {
 		t.Errorf("got %s, want a2 and b1", got)

@@ -41,6 +41,7 @@ func Run(t *testing.T, open Open) {
 		"max_waiting replaces the budget":             maxWaitingIsSet,
 		"batches fill":                                batchesFill,
 		"a failing key of large events goes to inbox": failingKey,
+		"a delivery says if its partition is full":    deliverySaysFull,
 		"a subscription that ends gives up its share": shareComesBack,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -293,6 +294,29 @@ func failingKey(t *testing.T, open Open) {
 	for range 2 {
 		s.publish(60, 20_000, otherKeys)
 		s.await("other keys", handled, s.all-s.hot)
+	}
+}
+
+func deliverySaysFull(t *testing.T, open Open) {
+	t.Helper()
+	retry := middleware.RetryPolicy{MaxAttempts: 1_000_000, InitialDelay: 20 * time.Millisecond, MaxDelay: 20 * time.Millisecond}
+	s := newScene(t, open, 2, 0, bus.WithReadAhead(100_000), bus.WithConcurrency(4), bus.WithRetry(retry))
+	g := &gate{fails: true}
+	var full atomic.Bool
+	handled := s.handle("index", func(ctx context.Context, e scanned) error {
+		if d, ok := transport.FromContext(ctx); ok && e.Key == hot {
+			full.Store(d.Full)
+		}
+		return g.handle(ctx, e)
+	})
+	s.run()
+	for range 2 {
+		s.publish(60, 20_000, 0)
+		await.That(t, "the partition is full", full.Load)
+		g.limit.Store(s.hot)
+		s.await("the backlog", handled, s.all)
+		s.publish(1, 1, 0)
+		await.That(t, "the partition has room", func() bool { return !full.Load() })
 	}
 }
 
