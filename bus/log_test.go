@@ -163,20 +163,20 @@ func counting(n *atomic.Int32) message.HandlerMiddleware {
 	}
 }
 
-type numbered struct{ placed }
+type protoLike struct{ placed }
 
-func (numbered) SchemaVersion() int { return 2 }
+func (protoLike) ProtoReflect() {}
 
-func TestLogWarnsOfIgnoredMethods(t *testing.T) {
+func TestLogWarnsOfAProtobufMessageWithoutItsCodec(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var out await.Buffer
 		b := newBus(t, newMemory(t), bus.WithLogger(slog.New(slog.NewTextHandler(&out, nil))))
-		bus.Handle(b, event.NewTopic("orders", numbered{}), "billing", func(context.Context, numbered) error { return nil })
+		bus.Handle(b, event.NewTopic("orders", protoLike{}), "billing", func(context.Context, protoLike) error { return nil })
 		if err := start(t, b).stop(); err != nil {
 			t.Fatal(err)
 		}
-		if !strings.Contains(out.String(), "SchemaVersion of bus_test.numbered is ignored") {
+		if !strings.Contains(out.String(), "bus_test.protoLike is a protobuf message") {
 			t.Errorf("the log does not warn:\n%s", out.String())
 		}
 	})

@@ -74,6 +74,8 @@ func Watch[E event.Event](b *Bus, topic *event.Topic, fn func(context.Context, E
 // does not know its type, after a failover of the database or a restart of PostgreSQL, if a restore removes copies
 // that it has read, if the transport reports a loss, and when a [Bus.Clone] continues. fn runs between the calls
 // of the watchers. Without this option there is only a warning in the log.
+//
+// While a decoder or a codec returns [Unavailable], the watchers wait for up to ten minutes, and miss nothing.
 func OnMissed(fn func(context.Context)) SubscribeOption {
 	return missedOption{subscribeOption{apply: func(s *subscription) {
 		if fn == nil || s.watchers == nil {

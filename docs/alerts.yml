@@ -59,14 +59,6 @@ groups:
           summary: "Group {{ $labels.group }} is late with {{ $labels.topic }}"
           description: "It is too slow, or events wait in the inbox. See seambus status and seambus waiting list."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-is-late"
-      - alert: SeambusUnknownVersion
-        expr: max by (service_name, topic, group) (seambus_status_problem{problem="schema"})
-        labels:
-          severity: warning
-        annotations:
-          summary: "Group {{ $labels.group }} handles a schema version of {{ $labels.topic }} that it does not know"
-          description: "Its handlers may get zeros. Deploy a consumer that knows the version; seambus status names it."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#an-unknown-schema-version"
       - alert: SeambusUnreachable
         expr: max by (service_name) (seambus_status_problem{problem="unreachable"})
         for: 2m

@@ -186,22 +186,6 @@ tests:
               description: "Nothing has failed, and other keys go on. The key gets more events than the broker takes one after the other."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-does-not-empty"
   - interval: 1m
-    input_series:
-      - series: seambus_status_problem{service_name="billing",topic="orders",group="billing",problem="schema"}
-        values: _ 1x9
-    alert_rule_test:
-      - eval_time: 0m
-        alertname: SeambusUnknownVersion
-        exp_alerts: []
-      - eval_time: 1m
-        alertname: SeambusUnknownVersion
-        exp_alerts:
-          - exp_labels: {severity: warning, service_name: billing, topic: orders, group: billing}
-            exp_annotations:
-              summary: "Group billing handles a schema version of orders that it does not know"
-              description: "Its handlers may get zeros. Deploy a consumer that knows the version; seambus status names it."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#an-unknown-schema-version"
-  - interval: 1m
     input_series: []
     alert_rule_test:
       - eval_time: 10m

@@ -207,6 +207,8 @@ func WithSequence(msg *message.Message) (*Envelope, error) {
 // An error is a contract break. So is an envelope without an id, because the inbox could not
 // recognise a second delivery of the event. The error's text is logged, without the data that wrapped
 // errors of encoding/json quote. Decode with [JSON.Unmarshal] to get errors that name the field.
+//
+// If a system that the decoder needs is down, return [Unavailable]. The message then waits where it is.
 type Decoder func(*message.Message) (*Envelope, error)
 
 type envelopeKey struct{}
@@ -242,7 +244,7 @@ func Attach(msg *message.Message, decode Decoder) {
 		p.checkDecoded()
 	}
 	if p.err != nil {
-		p.env, p.err = nil, Contract(jsonfields.Unquote(p.err, nil, nil))
+		p.env, p.err = nil, unreadable(jsonfields.Unquote(p.err, nil, nil))
 	}
 	msg.SetContext(p)
 }
@@ -277,7 +279,7 @@ func (p *parsed) checkDecoded() {
 
 // Of returns the envelope of msg. While a handler runs, this is the envelope that the bus read at
 // the delivery. Outside a bus, Of parses the message. So it does for another message that has the
-// handler's context. Its error is a contract break.
+// handler's context. Its error is a contract break, or the [Unavailable] of a [Decoder].
 func Of(msg *message.Message) (*Envelope, error) {
 	if msg == nil {
 		return FromMessage(nil)

@@ -10,7 +10,8 @@ import (
 )
 
 // WithRequiredFields returns a copy of t that refuses a JSON payload that lacks a required field. Such
-// an event is a contract break. By default the handler gets the field's zero value.
+// an event is a contract break. By default the handler gets the field's zero value, unless the payload
+// seems to have the field under another name; see [Topic.Decode].
 //
 // As in a contract, a field is required unless it has the option omitempty or omitzero, or belongs to
 // an embedded pointer. A null counts as missing unless the field can be nil. The check covers nested
@@ -45,6 +46,22 @@ func (t *Topic) checkRequired(codec Codec, data []byte, rt reflect.Type) error {
 	return jsonfields.Unquote(err, nil, nil)
 }
 
+// checkNames returns an error if data, from which e was decoded, seems to have other names than the type of
+// e. Another codec for JSON may have other rules for names.
+func checkNames(codec Codec, data []byte, e reflect.Value) error {
+	if _, standard := codec.(JSON); !standard {
+		return nil
+	}
+	switch lacking, foreign := jsonfields.Renamed(e, trimMark(data)); {
+	case len(lacking) > 0:
+		return Disclose(fmt.Errorf("the event has unknown fields, and lacks the required fields %s: "+
+			"use the producer's names, or add omitempty if the fields are optional; then redrive the event", strings.Join(lacking, ", ")))
+	case foreign:
+		return Disclose(fmt.Errorf("the event has only fields that %s does not know: use the producer's names, and redrive the event", e.Type()))
+	}
+	return nil
+}
+
 // usualMedia returns the name under which the codecs of this module know a media type.
 func usualMedia(media string) string {
 	switch {
@@ -56,9 +73,4 @@ func usualMedia(media string) string {
 		return "application/protobuf"
 	}
 	return media
-}
-
-// losses describes the fields of rt that do not arrive. It knows only the codecs of this module.
-func (t *Topic) losses(rt reflect.Type) []string {
-	return jsonfields.LossesIn[JSON](t.Codec(rt), rt)
 }

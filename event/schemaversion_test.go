@@ -37,14 +37,10 @@ func (r *ownReceipt) UnmarshalJSON(data []byte) error {
 	return err
 }
 
-// nestedReceipt has such a type in a field.
-type nestedReceipt struct{ Total *ownReceipt }
-
-func (nestedReceipt) EventType() string    { return "receipt.due" }
-func (nestedReceipt) PartitionKey() string { return "" }
-
 // otherJSON may have other rules for names than encoding/json.
 type otherJSON struct{ event.JSON }
+
+const handled, warned, refused = "handled", "warned", "refused"
 
 // verdictOf says what becomes of an event, and returns the text of its error or warning.
 func verdictOf(topic *event.Topic, wire, version, data string) (verdict, text string) {
@@ -52,16 +48,16 @@ func verdictOf(topic *event.Topic, wire, version, data string) (verdict, text st
 	e, err := topic.Decode(env)
 	switch warning := topic.VersionWarning(env, e); {
 	case errors.Is(err, event.ErrContract):
-		return "refused", err.Error()
+		return refused, err.Error()
 	case err != nil:
 		return "failed", err.Error()
 	case warning != "":
-		return "warned", warning
+		return warned, warning
 	}
-	return "handled", ""
+	return handled, ""
 }
 
-func TestNewerVersionThatLacksARequiredFieldIsRefused(t *testing.T) {
+func TestHigherFirstNumberIsRefusedAndOtherVersionsAreJudgedByTheirFields(t *testing.T) {
 	t.Parallel()
 	topics := map[string]*event.Topic{
 		"without upgrades":         event.NewTopic("receipts", receipt{}),
@@ -69,20 +65,20 @@ func TestNewerVersionThatLacksARequiredFieldIsRefused(t *testing.T) {
 	}
 	for name, topic := range topics {
 		for _, c := range []struct{ own, sent, fields, want, names string }{
-			{"", "2", `"amount":50`, "refused", `schema version "2", this program has no schema version, and the event lacks the required fields cents:`},
-			{"", "beta", `"amount":50`, "warned", "cents"},
-			{"2", "3", `"cents":null`, "refused", `schema version "3", this program has schema version "2"`},
-			{"9", "10", `"cents":1,"lines":[{"article":"a"}]`, "refused", "lines[].sku"},
-			{"v1.9", "v1.10", `"amount":50`, "warned", "cents"},
-			{"2026-03-01", "2026-11-01", `"amount":50`, "refused", "cents"},
-			{"2", "3", `"cents":0,"currency":"EUR"`, "warned", "deploy"},
-			{"2", "1", `"cents":50`, "handled", ""},
-			{"2", "2", `"amount":50`, "handled", ""},
-			{"red", "blue", `"cents":50`, "warned", "deploy"},
-			{"2", "", `"amount":50`, "warned", `receipt.due: the event has no schema version, this program has schema version "2"`},
-			{"10", "9", `"amount":50`, "warned", "cents"},
-			{"2", "2.0", `"amount":50`, "warned", "cents"},
-			{"red", "blue", `"amount":50`, "warned", "cents"},
+			{"", "2", `"cents":50`, refused, `schema version "2", this program has no schema version: deploy`},
+			{"", "beta", `"cents":50`, refused, "deploy"},
+			{"2", "3", `"cents":50`, refused, `schema version "3", this program has schema version "2"`},
+			{"9", "10", `"cents":50`, refused, "deploy"},
+			{"2026-03-01", "2026-11-01", `"cents":50`, refused, "deploy"},
+			{"red", "blue", `"cents":50`, refused, "deploy"},
+			{"v1.9", "v1.10", `"cents":0,"currency":"EUR"`, warned, `receipt.due: the event has schema version "v1.10"`},
+			{"v1.9", "v1.10", `"amount":50`, refused, "cents"},
+			{"2", "1", `"cents":50`, handled, ""},
+			{"2", "", `"cents":50`, handled, ""},
+			{"2", "v2.0", `"cents":50`, handled, ""},
+			{"red", "red", `"cents":50`, handled, ""},
+			{"2", "2", `"amount":50`, refused, "cents"},
+			{"10", "9", `"amount":50`, refused, "cents"},
 		} {
 			got, text := verdictOf(topic, "receipt.due", c.sent, fmt.Sprintf(`{"own":%q,%s}`, c.own, c.fields))
 			if got != c.want || !strings.Contains(text, c.names) {
@@ -92,26 +88,16 @@ func TestNewerVersionThatLacksARequiredFieldIsRefused(t *testing.T) {
 	}
 }
 
-func TestVersionWhoseFieldsCannotBeSeenIsHandledWithAWarning(t *testing.T) {
+func TestEventWhoseFieldsCannotBeSeenIsJudgedByItsVersion(t *testing.T) {
 	t.Parallel()
 	for name, topic := range map[string]*event.Topic{
 		"UnmarshalJSON": event.NewTopic("receipts", ownReceipt{}),
 		"another codec": event.NewTopic("receipts", receipt{}).WithCodec(otherJSON{}),
 	} {
-		for version, want := range map[string]string{"": "handled", "2": "warned"} {
+		for version, want := range map[string]string{"": handled, "1.1": warned, "2": refused} {
 			if got, text := verdictOf(topic, "receipt.due", version, `{"amount":50}`); got != want {
 				t.Errorf("%s: version %q is %s (%s), want %s", name, version, got, text, want)
 			}
-		}
-	}
-}
-
-func TestOlderVersionWithAnObjectWhoseFieldsCannotBeSeenIsHandledWithAWarning(t *testing.T) {
-	t.Parallel()
-	topic := event.NewTopic("receipts", nestedReceipt{})
-	for data, want := range map[string]string{`{"Total":{"renamed":50}}`: "warned", `{"Total":null}`: "handled"} {
-		if got, text := verdictOf(topic, "receipt.due", "0", data); got != want {
-			t.Errorf("%s is %s (%s), want %s", data, got, text, want)
 		}
 	}
 }
@@ -120,9 +106,10 @@ func TestTypeWithAnUpgradeRefusesEachUnknownVersion(t *testing.T) {
 	t.Parallel()
 	topic := event.NewTopic("prices", price{}).WithUpgrades(toCurrency)
 	for _, c := range []struct{ sent, data, want, names string }{
-		{"1", `{"cents":1}`, "handled", ""},
-		{"3", `{"cents":1,"currency":"EUR"}`, "refused", `"3" is unknown, this program has "2"`},
-		{"3", `{"cents":1}`, "refused", "required fields currency"},
+		{"1", `{"cents":1}`, handled, ""},
+		{"3", `{"cents":1,"currency":"EUR"}`, refused, `"3" is unknown, this program has "2"`},
+		{"2.1", `{"cents":1,"currency":"EUR"}`, refused, `"2.1" is unknown`},
+		{"1", `{"euros":1}`, refused, "required fields cents"},
 	} {
 		if got, text := verdictOf(topic, "price.changed", c.sent, c.data); got != c.want || !strings.Contains(text, c.names) {
 			t.Errorf("version %q with %s is %s (%s), want %s", c.sent, c.data, got, text, c.want)

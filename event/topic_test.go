@@ -204,10 +204,6 @@ type pointered struct{ shipped }
 
 func (*pointered) EventID() string { return "lost" }
 
-type numbered struct{ shipped }
-
-func (numbered) SchemaVersion() int { return 2 }
-
 type unprintable struct{ shipped }
 
 func (unprintable) EventType() string { return "order\x00" }
@@ -221,14 +217,6 @@ func TestTryTopicRefusesMethodsThatWouldBeIgnored(t *testing.T) {
 		if _, err := event.TryTopic("orders", example); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("TryTopic(%T) = %v, want an error that says %q", example, err, want)
 		}
-	}
-}
-
-func TestTopicWarnsOfMethodsWithAnotherSignature(t *testing.T) {
-	t.Parallel()
-	want := "SchemaVersion of event_test.numbered is ignored because it is a func() int: make it a func() string, or give it another name"
-	if got := event.NewTopic("orders", numbered{}).Warnings(); len(got) != 1 || got[0] != want {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -52,6 +52,15 @@ func Contract(err error) error {
 	return &verdictError{err: err, verdict: []error{ErrContract, ErrPermanent}}
 }
 
+// unreadable marks the error of a decoder, codec or validator as a contract break, unless the error says
+// that the event is not its cause.
+func unreadable(err error) error {
+	if errors.Is(err, ErrUnavailable) && !errors.Is(err, ErrPermanent) {
+		return err
+	}
+	return Contract(err)
+}
+
 // Unavailable says that the event is not the cause of err: a system that the handler needs is down, or
 // asks for fewer calls. The attempt does not count, until the event has waited for four hours (see
 // bus.WithOutageWait). To give a time, put [RetryAfter] around it. [Permanent] overrides it.

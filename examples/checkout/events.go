@@ -9,10 +9,10 @@ import (
 // Each service has its topic. There is no order between topics, so the checkout may get an answer
 // before the order itself.
 var (
-	Orders    = event.NewTopic("orders", Placed{}).WithStrictVersions()
-	Payments  = event.NewTopic("payments", Paid{}, Invoiced{}).WithStrictVersions()
-	Stock     = event.NewTopic("stock", Reserved{}, SoldOut{}).WithStrictVersions()
-	Decisions = event.NewTopic("decisions", Decided{}).WithStrictVersions()
+	Orders    = event.NewTopic("orders", Placed{})
+	Payments  = event.NewTopic("payments", Paid{}, Invoiced{})
+	Stock     = event.NewTopic("stock", Reserved{}, SoldOut{})
+	Decisions = event.NewTopic("decisions", Decided{})
 )
 
 // The events of these topics.

@@ -9,7 +9,7 @@ import (
 	"github.com/seambus/seambus/outbox"
 )
 
-var Indexing = event.NewTopic("indexing", IndexDue{}).WithStrictVersions()
+var Indexing = event.NewTopic("indexing", IndexDue{})
 
 // IndexDue is a debounced job. It has no EventID, because it must be able to run again.
 type IndexDue struct{ Document string }

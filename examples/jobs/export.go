@@ -11,7 +11,7 @@ import (
 	"github.com/seambus/seambus/outbox"
 )
 
-var Exports = event.NewTopic("exports", PageDue{}).WithStrictVersions()
+var Exports = event.NewTopic("exports", PageDue{})
 
 // PageDue asks for one page of an export.
 type PageDue struct {

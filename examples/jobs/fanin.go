@@ -11,7 +11,7 @@ import (
 	"github.com/seambus/seambus/outbox"
 )
 
-var Batches = event.NewTopic("batches", BatchDeadline{}, BatchEnded{}).WithStrictVersions()
+var Batches = event.NewTopic("batches", BatchDeadline{}, BatchEnded{})
 
 // BatchDeadline ends a batch that still waits for parts.
 type BatchDeadline struct{ Batch string }

@@ -11,7 +11,7 @@ import (
 	"github.com/seambus/seambus/outbox"
 )
 
-var Videos = event.NewTopic("videos", PollDue{}).WithStrictVersions()
+var Videos = event.NewTopic("videos", PollDue{})
 
 // PollDue asks whether a provider has converted a video. It has no EventID, because it is recorded again.
 type PollDue struct {

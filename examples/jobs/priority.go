@@ -12,8 +12,8 @@ import (
 )
 
 var (
-	UrgentMails = event.NewTopic("urgent-mails", MailDue{}).WithStrictVersions()
-	BulkMails   = event.NewTopic("bulk-mails", MailDue{}).WithStrictVersions()
+	UrgentMails = event.NewTopic("urgent-mails", MailDue{})
+	BulkMails   = event.NewTopic("bulk-mails", MailDue{})
 )
 
 // MailDue asks for one mail. Only a bulk mail has a Batch.

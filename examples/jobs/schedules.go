@@ -13,8 +13,8 @@ import (
 )
 
 var (
-	Ticks   = event.NewTopic("ticks", Tick{}).WithStrictVersions()
-	Reports = event.NewTopic("reports", ReportDue{}).WithStrictVersions()
+	Ticks   = event.NewTopic("ticks", Tick{})
+	Reports = event.NewTopic("reports", ReportDue{})
 )
 
 // Tick continues a schedule. Due is in Unix seconds.

@@ -13,7 +13,7 @@ import (
 	"github.com/seambus/seambus/outbox"
 )
 
-var Webhooks = event.NewTopic("webhooks", WebhookDue{}).WithStrictVersions()
+var Webhooks = event.NewTopic("webhooks", WebhookDue{})
 
 // WebhookDue tells a tenant's endpoint about an order.
 type WebhookDue struct{ Tenant, Order, State string }

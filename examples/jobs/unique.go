@@ -12,8 +12,8 @@ import (
 )
 
 var (
-	Invoices = event.NewTopic("invoices", InvoiceDue{}, BillingDue{}).WithStrictVersions()
-	Balances = event.NewTopic("balances", BalanceChanged{}).WithStrictVersions()
+	Invoices = event.NewTopic("invoices", InvoiceDue{}, BillingDue{})
+	Balances = event.NewTopic("balances", BalanceChanged{})
 )
 
 // InvoiceDue is a unique job: it takes effect once for a customer and a month.

@@ -30,7 +30,7 @@ func (OrderPlaced) EventType() string { return "order.placed" }
 func (e OrderPlaced) PartitionKey() string { return e.OrderID }
 
 // Orders is the topic of [OrderPlaced].
-var Orders = event.NewTopic("orders", OrderPlaced{}).WithStrictVersions()
+var Orders = event.NewTopic("orders", OrderPlaced{})
 
 // NewOutbox returns an outbox whose Record refuses a connection pool.
 func NewOutbox(db *sql.DB, broker transport.Transport) (*outbox.Outbox, error) {

@@ -29,7 +29,7 @@ type orderPlaced struct {
 func (orderPlaced) EventType() string      { return "order.placed" }
 func (e orderPlaced) PartitionKey() string { return e.OrderID }
 
-var orders = event.NewTopic("orders", orderPlaced{}).WithStrictVersions()
+var orders = event.NewTopic("orders", orderPlaced{})
 
 func main() {
 	if err := run(context.Background()); err != nil {

@@ -1,9 +1,6 @@
 package consume
 
 import (
-	"context"
-	"errors"
-	"log/slog"
 	"sync"
 	"time"
 
@@ -35,13 +32,11 @@ type Member struct {
 	Outage *Trouble `json:"outage,omitempty"`
 	// Watchers is set if the latest event has not reached a watcher, because of a panic or its payload.
 	Watchers *Trouble `json:"watchers,omitempty"`
-	// Schema is set if a recent event may have had wrong values, because of its schema version.
-	Schema *Trouble `json:"schema,omitempty"`
 }
 
 // Healthy reports whether m has nothing to tell but its settings.
 func (m *Member) Healthy() bool {
-	return m.Calls.Slow == 0 && m.Outage == nil && m.Watchers == nil && m.Schema == nil
+	return m.Calls.Slow == 0 && m.Outage == nil && m.Watchers == nil
 }
 
 // Trouble is a series of failures.
@@ -107,7 +102,6 @@ type Monitor struct {
 	latest   Trouble  // the latest failure of a delivery
 	watchers *Trouble // nil while they work
 	broker   *Trouble // nil while the subscriber can receive
-	schema   *Trouble // nil without a recent warning of a schema version; Last is that of the log
 }
 
 // NewMonitor returns a monitor that has seen nothing.
@@ -174,41 +168,12 @@ func (m *Monitor) WatchersWorked() {
 	m.watchers = nil
 }
 
-const (
-	schemaLogEvery = time.Minute
-	schemaShown    = 10 * time.Minute // after the last warning in the log
-)
-
-// CheckVersion logs and notes the result of [event.Topic.VersionWarning], at most once a minute.
-func (m *Monitor) CheckVersion(ctx context.Context, log *slog.Logger, topic *event.Topic, env *event.Envelope, e event.Event) {
-	warning := topic.VersionWarning(env, e)
-	if warning == "" || !m.noteVersion(ExampleOf(env, errors.New(warning))) {
-		return
-	}
-	log.WarnContext(ctx, "event of another schema version may have wrong values", "source", env.Source, "event_id", env.ID, "warning", warning)
-}
-
-// noteVersion returns false if it has noted another event a short time ago.
-func (m *Monitor) noteVersion(e Example) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	now := time.Now()
-	if m.schema == nil {
-		m.schema = &Trouble{Since: now}
-	} else if now.Sub(m.schema.Last) < schemaLogEvery {
-		return false
-	}
-	m.schema.Last, m.schema.Example = now, e
-	m.Wake()
-	return true
-}
-
 // Erased drops the errors of an event that an operator has erased.
 func (m *Monitor) Erased(e Example) {
 	m.Retrying.Forget(e.Source, e.ID)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, t := range []*Trouble{&m.latest, m.watchers, m.schema} {
+	for _, t := range []*Trouble{&m.latest, m.watchers} {
 		if t != nil && t.Example.Is(e) {
 			t.Example = Example{}
 		}
@@ -234,12 +199,6 @@ func (m *Monitor) Snapshot(member Member, outageSince time.Time, singles bool) S
 	}
 	if m.watchers != nil {
 		s.Member.Watchers = new(*m.watchers)
-	}
-	if m.schema != nil && time.Since(m.schema.Last) > schemaShown {
-		m.schema = nil
-	}
-	if m.schema != nil {
-		s.Member.Schema = new(*m.schema)
 	}
 	return s
 }

@@ -86,6 +86,8 @@ type Feed struct {
 	position watchstore.Position
 	missed   bool // the watchers must still be told
 	sawPlain bool // an event of an encrypted topic was not encrypted
+	// outageSince is zero unless the latest try to decode an event has returned event.Unavailable.
+	outageSince time.Time
 	// failed has the type of the latest event that has not reached all its watchers, or is nil.
 	failed *string
 }
@@ -180,7 +182,7 @@ func (f *Feed) signal() {
 	}
 }
 
-// retryPause follows an error of the database.
+// retryPause follows an error of the database, or an outage in decoding.
 const retryPause = time.Second
 
 // sleep waits for d. It returns false if ctx has ended.

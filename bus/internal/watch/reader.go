@@ -56,8 +56,8 @@ func (f *Feed) read(ctx context.Context) {
 		f.tell(ctx)
 		for _, c := range page.Copies {
 			old := !c.Published.IsZero() && c.Published.Before(f.oldest)
-			if ctx.Err() == nil && !old {
-				f.deliver(ctx, c)
+			for ctx.Err() == nil && !old && !f.deliver(ctx, c) {
+				sleep(ctx, retryPause)
 			}
 		}
 		if !page.More && !f.missed {
@@ -144,7 +144,8 @@ func (f *Feed) note(env *event.Envelope, err error) {
 }
 
 // deliver gives an event to its watchers. An event that this process cannot decode is a missed one.
-func (f *Feed) deliver(ctx context.Context, c watchstore.Copy) {
+// deliver returns false if the event must be tried again.
+func (f *Feed) deliver(ctx context.Context, c watchstore.Copy) (done bool) {
 	msg := &message.Message{UUID: c.UUID, Metadata: c.Metadata, Payload: c.Payload}
 	msg.SetContext(transport.WithDelivery(ctx, &transport.Delivery{Topic: f.Name(), Group: f.Group, Key: c.Key, Partition: -1, Deliveries: 1, Published: c.Published}))
 	event.Attach(msg, private.Of(f.Topic.Topic).Decoder(f.Topic.Topic, f.Decoder))
@@ -158,19 +159,22 @@ func (f *Feed) deliver(ctx context.Context, c watchstore.Copy) {
 		}
 		return err
 	})
+	if f.waitsForOutage(ctx, err, env) {
+		return false
+	}
 	if err != nil {
 		f.missed = true
 		f.log.ErrorContext(ctx, "watched event cannot be decoded", "message_id", c.UUID, "error", describe(err, env))
 		f.note(named, errors.New(describe(err, env)))
 	}
 	if err != nil || e == nil {
-		return
+		return true
 	}
 	span := f.Tracer.Start(msg)
 	defer span.End()
 	var panicked error
 	for _, w := range f.Watchers {
-		if !w.wants(env) {
+		if !w.Wants(env.Type) {
 			continue
 		}
 		if err := recovered(func() error { w.Call(msg.Context(), e); return nil }); err != nil {
@@ -180,6 +184,21 @@ func (f *Feed) deliver(ctx context.Context, c watchstore.Copy) {
 	}
 	span.Returned(panicked)
 	f.note(named, panicked)
+	return true
+}
+
+// waitsForOutage reports whether err is an outage of a system that the decoder or the codec needs. Watchers
+// wait only as long as copies are kept. Then they must learn that they miss events.
+func (f *Feed) waitsForOutage(ctx context.Context, err error, env *event.Envelope) bool {
+	if !errors.Is(err, event.ErrUnavailable) || errors.Is(err, event.ErrPermanent) {
+		f.outageSince = time.Time{}
+		return false
+	}
+	if f.outageSince.IsZero() {
+		f.outageSince = time.Now()
+		f.log.WarnContext(ctx, "watchers cannot decode events, trying again", "error", describe(err, env))
+	}
+	return time.Since(f.outageSince) < watchstore.Retention
 }
 
 // needs reports whether env must be decoded. A type that the topic does not list fails then, as for a
@@ -188,23 +207,23 @@ func (f *Feed) needs(env *event.Envelope) bool {
 	if _, known := f.GoType(env.Type); !known {
 		return !f.IgnoreUnknown || env.Type == ""
 	}
-	return slices.ContainsFunc(f.Watchers, func(w Watcher) bool { return w.wants(env) })
+	return slices.ContainsFunc(f.Watchers, func(w Watcher) bool { return w.Wants(env.Type) })
 }
 
-func (w Watcher) wants(env *event.Envelope) bool { return w.Type == "" || w.Type == env.Type }
+// Wants reports whether w gets the events with this wire name.
+func (w Watcher) Wants(wire string) bool { return w.Type == "" || w.Type == wire }
 
 func (f *Feed) open(ctx context.Context, env *event.Envelope) (_ event.Event, err error) {
 	if env.Encrypted() {
 		if env, err = env.Decrypt(ctx, f.Keys); err != nil {
-			return nil, event.Disclose(err) // it cannot quote a payload
+			// Watchers do not wait for a key. The error cannot quote a payload.
+			return nil, event.Permanent(event.Disclose(err))
 		}
 	} else if f.Keys != nil && !f.sawPlain { // it may be old, or its producer may lack the setting
 		f.sawPlain = true
 		f.log.WarnContext(ctx, "plain event on an encrypted topic", "source", env.Source, "event_id", env.ID, "recorded", env.Time)
 	}
-	e, err := f.Decode(env)
-	f.Monitor.CheckVersion(ctx, f.log, f.Topic.Topic, env, e)
-	return e, err
+	return f.Decode(env)
 }
 
 // describe returns the text of err, unless it may quote a decrypted payload. env may be nil.

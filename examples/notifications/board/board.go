@@ -35,7 +35,7 @@ type written struct {
 func (written) EventType() string      { return "board.written" }
 func (e written) PartitionKey() string { return strconv.FormatInt(e.Order, 10) }
 
-var topic = event.NewTopic("board", written{}).WithStrictVersions()
+var topic = event.NewTopic("board", written{})
 
 // Change is a line of the journal.
 type Change struct {

@@ -20,9 +20,10 @@ import (
 
 // Unmarshal is like [json.Unmarshal], but its error names the field and quotes nothing of data. If an
 // UnmarshalJSON or UnmarshalText method returned the error, its text is left out, because it may quote
-// the value anywhere. errors.As finds the original error.
+// the value anywhere. errors.As finds the original error. In an interface, a number that a float64
+// would change becomes a [json.Number].
 func Unmarshal(data []byte, v any) error {
-	err := json.Unmarshal(data, v)
+	err := unmarshalExactly(data, v)
 	if err == nil {
 		return nil
 	}

@@ -31,6 +31,7 @@ type Field struct {
 
 	anyCase bool  // the name may have another case in a payload
 	place   []int // in the stand-in of the outermost struct
+	index   []int // in the outermost struct itself
 }
 
 // Required reports whether each payload must have the field.
@@ -59,7 +60,7 @@ type layout struct {
 // itself cannot be used: its values may be impossible to set, and its methods may write anything.
 var layoutOf = cached(func(rt reflect.Type) *layout {
 	var c collector
-	sample := reflect.New(c.standIn(rt, nil, nil, nil))
+	sample := reflect.New(c.standIn(rt, nil, nil, nil, nil))
 	for i, f := range c.all {
 		sample.Elem().FieldByIndex(f.place).SetInt(int64(i + 1))
 	}
@@ -83,7 +84,7 @@ type collector struct {
 }
 
 // standIn returns a struct with the names, tags and embedded structs of rt. All other fields are integers.
-func (c *collector) standIn(rt reflect.Type, outer []reflect.Type, behind []reflect.StructField, place []int) reflect.Type {
+func (c *collector) standIn(rt reflect.Type, outer []reflect.Type, behind []reflect.StructField, place, index []int) reflect.Type {
 	// The first field keeps the stand-ins of two types apart, because encoding/json visits each type once.
 	fields := []reflect.StructField{{Name: "StandInFor_", Type: reflect.PointerTo(rt), Tag: `json:"-"`}}
 	outer = append(slices.Clone(outer), rt)
@@ -95,14 +96,14 @@ func (c *collector) standIn(rt reflect.Type, outer []reflect.Type, behind []refl
 			c.unexported = append(c.unexported, f)
 		case !isInlined(f):
 			field, standIn := describe(f)
-			field.Behind, field.place = behind, at
+			field.Behind, field.place, field.index = behind, at, slices.Concat(index, f.Index)
 			c.all, fields = append(c.all, field), append(fields, standIn)
 		case inner.Kind() == reflect.Struct && !slices.Contains(outer, inner): // an inlined map has no fixed names
 			pointers := behind
 			if inner != f.Type {
 				pointers = append(slices.Clone(behind), f)
 			}
-			fields = append(fields, retyped(f, c.standIn(inner, outer, pointers, at)))
+			fields = append(fields, retyped(f, c.standIn(inner, outer, pointers, at, slices.Concat(index, f.Index))))
 		}
 	}
 	return reflect.StructOf(fields)

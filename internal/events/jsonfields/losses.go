@@ -9,27 +9,40 @@ import (
 
 const orExclude = ", or exclude the field with the tag `json:\"-\"`"
 
+// Use says what a program does with a type. A program that only sends a type needs no methods that read it,
+// and one that only receives it needs none that write it.
+type Use int
+
+// The uses of a type.
+const (
+	Sends Use = 1 << iota
+	Receives
+)
+
 // LossesIn describes the parts of rt that do not arrive with a codec. It knows the codec of the type
 // JSON, which uses encoding/json, and that of package protoevent. For others it returns nothing.
-func LossesIn[JSON any](codec any, rt reflect.Type) []string {
+func LossesIn[JSON any](codec any, rt reflect.Type, use Use) []string {
 	switch codec.(type) {
 	case interface{ MessageName(rt reflect.Type) string }:
 		return besideMessage(rt)
 	case JSON:
-		return Losses(rt)
+		return losses(rt, use)
 	}
 	return nil
 }
 
 // Losses describes the parts of rt that do not arrive if encoding/json writes and reads it. Each text
 // has the field, the cause and a remedy. Losses may call the marshal methods of sample values.
-func Losses(rt reflect.Type) []string {
-	s := search{seen: make(map[visit]bool)}
+func Losses(rt reflect.Type) []string { return losses(rt, Sends|Receives) }
+
+func losses(rt reflect.Type, use Use) []string {
+	s := search{use: use, seen: make(map[visit]bool)}
 	s.value(visit{rt: rt}, "")
 	return s.found
 }
 
 type search struct {
+	use   Use
 	seen  map[visit]bool
 	found []string
 }
@@ -52,6 +65,12 @@ func (s *search) addf(path, format string, args ...any) {
 	}
 }
 
+// fits reports whether a type has the methods that the program needs: both kinds or none, or the only kind
+// that it uses.
+func (s *search) fits(writes, reads bool) bool {
+	return writes == reads || writes && s.use == Sends || reads && s.use == Receives
+}
+
 func (s *search) value(v visit, path string) {
 	rt := v.rt
 	if rt.Kind() == reflect.Interface {
@@ -61,7 +80,7 @@ func (s *search) value(v visit, path string) {
 		return
 	}
 	if rt.Kind() != reflect.Pointer {
-		if s.methods(v, path); WritesItself(rt) {
+		if s.methods(v, path); WritesItself(rt) || s.use == Receives && readsItself(rt) {
 			return
 		}
 		v.ownReader = v.ownReader || readsJSON(rt)
@@ -77,7 +96,7 @@ func (s *search) value(v visit, path string) {
 		s.value(v.of(rt.Elem()), path+"[]")
 	case reflect.Map:
 		s.key(v.of(rt.Key()), path)
-		if needsAddress(rt.Elem()) {
+		if s.use != Receives && needsAddress(rt.Elem()) {
 			s.addf(path, "encoding/json does not call marshal methods with pointer receivers in the values of a map: use *%s", rt.Elem())
 		}
 		s.value(v.of(rt.Elem()), path+"{}")
@@ -96,7 +115,7 @@ func (s *search) methods(v visit, path string) {
 		s.promoted(rt, path)
 	}
 	switch {
-	case v.ownReader || writes == reads || rt.Kind() == reflect.String:
+	case v.ownReader || s.fits(writes, reads) || rt.Kind() == reflect.String:
 	case reads && !readsJSON(rt):
 		s.addf(path, "%s is read as text, but not written as text: add a MarshalText method", rt)
 	case writes && !WritesJSON(rt):
@@ -140,11 +159,11 @@ func (s *search) key(v visit, path string) {
 		if writes && reads && !v.ownReader && changesAsKey(rt) {
 			s.addf(path, "encoding/json ignores MarshalText of the key %s, but calls its UnmarshalText: use string", rt)
 		}
-	case !writes && write(mapWith(reflect.Zero(rt))) == nil:
+	case !writes && (!reads || s.use != Receives) && write(mapWith(reflect.Zero(rt))) == nil:
 		s.addf(path, "encoding/json cannot encode the key %s: use strings or integers"+orExclude, rt)
-	case writes != reads && !v.ownReader:
+	case !s.fits(writes, reads) && !v.ownReader:
 		s.addf(path, "the key %s is not read as it is written: give it MarshalText with a value receiver, and UnmarshalText", rt)
-	case writes && !v.ownReader && failsAsKey(rt):
+	case writes && reads && !v.ownReader && failsAsKey(rt):
 		s.addf(path, "the key %s cannot read the text of its zero value: use another type", rt)
 	case rt.Kind() == reflect.Struct:
 		s.promoted(rt, path+"{key}")

@@ -1,8 +1,6 @@
 package jsonfields
 
 import (
-	"bytes"
-	"encoding/json"
 	"reflect"
 	"slices"
 	"strings"
@@ -20,50 +18,91 @@ func NeedsNoData(rt reflect.Type) bool {
 	return rt.Kind() == reflect.Struct && !ownsForm(rt) && !slices.ContainsFunc(Fields(rt), (*Field).Required)
 }
 
-// OwnsForm reports whether rt has marshal methods, so that its fields do not say what its JSON has.
-func OwnsForm(rt reflect.Type) bool { return ownsForm(rt) }
-
+// ownsForm reports whether rt has marshal methods, so that its fields do not say what its JSON has.
 var ownsForm = cached(func(rt reflect.Type) bool { return WritesItself(rt) || readsItself(rt) })
 
 // Missing returns the paths of the required fields of rt that the JSON in data lacks. A null counts as
 // missing unless the Go type can be nil. Missing does not look into types with their own marshal
 // methods. The paths contain nothing from data, so they can be logged.
 func Missing(rt reflect.Type, data []byte) ([]string, error) {
-	m, err := findMissing(rt, data, false)
-	slices.Sort(m.found)
+	var m missing
+	err := m.search(rt, data)
 	return m.found, err
 }
 
-// MissingValues is [Missing] without the fields that can be nil. Invalid JSON lacks nothing.
-func MissingValues(rt reflect.Type, data []byte) []string {
-	m, _ := findMissing(rt, data, true)
-	slices.Sort(m.found)
-	return m.found
-}
-
-// HidesFields reports whether data has an object into which [Missing] does not look, because its struct
-// has marshal methods.
-func HidesFields(rt reflect.Type, data []byte) bool {
-	m, _ := findMissing(rt, data, false) // invalid JSON has no objects
-	return m.hidden
-}
-
-func findMissing(rt reflect.Type, data []byte, onlyValues bool) (m missing, _ error) {
-	m.onlyValues = onlyValues
-	dec := json.NewDecoder(bytes.NewReader(data))
-	dec.UseNumber() // a float64 cannot hold every number
-	var value any
-	if err := dec.Decode(&value); err != nil {
-		return m, err
+// Renamed finds signs that the JSON in data, from which v was decoded, has other names than the type of v.
+// lacking has the paths of the absent fields in each object that also has an unknown member. Only required
+// fields that cannot be nil count, and a null counts as present. foreign is true if the outermost object has
+// members and its struct has fields, but they share no name.
+//
+// Renamed parses data only if v is zero, or has a zero in such a field.
+func Renamed(v reflect.Value, data []byte) (lacking []string, foreign bool) {
+	if !v.IsZero() && !hasZero(v) {
+		return nil, false
 	}
-	m.value(rt, value)
-	return m, nil
+	m := missing{onlyRenamed: true}
+	_ = m.search(v.Type(), data) // an event without data has no names
+	return m.found, m.foreign
+}
+
+// needsValue reports whether a zero in f may stand for a value that has not arrived.
+func (f *Field) needsValue() bool { return f.Required() && !canBeNil(f.Type) }
+
+// hasZero reports whether v has a zero in a field that needs a value, at any depth.
+func hasZero(v reflect.Value) bool {
+	if !mayHaveFields(v.Type()) {
+		return false
+	}
+	switch v.Kind() { //nolint:exhaustive // the others contain no fields
+	case reflect.Pointer:
+		return !v.IsNil() && hasZero(v.Elem())
+	case reflect.Slice, reflect.Array:
+		for i := range v.Len() { // Seq2 would allocate
+			if hasZero(v.Index(i)) {
+				return true
+			}
+		}
+	case reflect.Map:
+		for entry := v.MapRange(); entry.Next(); {
+			if hasZero(entry.Value()) {
+				return true
+			}
+		}
+	case reflect.Struct:
+		for _, f := range Fields(v.Type()) {
+			if field, err := v.FieldByIndexErr(f.index); err == nil && (f.needsValue() && field.IsZero() || hasZero(field)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// mayHaveFields is false for scalars, for lists and maps of scalars, and for types with marshal methods.
+func mayHaveFields(rt reflect.Type) bool {
+	return isComposite(rt) && (rt.Kind() == reflect.Struct || isComposite(rt.Elem())) && !ownsForm(rt)
+}
+
+func isComposite(rt reflect.Type) bool {
+	k := rt.Kind()
+	return k == reflect.Struct || k == reflect.Pointer || k == reflect.Slice || k == reflect.Array || k == reflect.Map
 }
 
 type missing struct {
+	onlyRenamed bool // see [Renamed]
+
 	path, found []string
-	hidden      bool
-	onlyValues  bool // a field that can be nil is not required
+	foreign     bool
+}
+
+func (m *missing) search(rt reflect.Type, data []byte) error {
+	var value any
+	if err := decodeNumbers(data, &value); err != nil { // a float64 cannot hold every number
+		return err
+	}
+	m.value(rt, value)
+	slices.Sort(m.found)
+	return nil
 }
 
 func (m *missing) add(last string) {
@@ -75,7 +114,7 @@ func (m *missing) add(last string) {
 
 func (m *missing) enter(part string, rt reflect.Type, value any) {
 	if value == nil {
-		if !allowsNull(rt) {
+		if !m.onlyRenamed && !allowsNull(rt) {
 			m.add(part)
 		}
 		return
@@ -100,7 +139,6 @@ func (m *missing) value(rt reflect.Type, value any) {
 		return
 	}
 	if rt.Kind() != reflect.Pointer && ownsForm(rt) {
-		m.hidden = m.hidden || object != nil && rt.Kind() == reflect.Struct
 		return
 	}
 	switch rt.Kind() { //nolint:exhaustive // the others contain no fields
@@ -120,15 +158,23 @@ func (m *missing) value(rt reflect.Type, value any) {
 }
 
 func (m *missing) object(fields []*Field, object map[string]any) {
-	present := make([]bool, len(fields))
+	present, hasUnknown := make([]bool, len(fields)), false
 	for name, v := range object {
-		if i := named(fields, name); i >= 0 && (v != nil || fields[i].Required()) {
-			present[i] = true
+		i := named(fields, name)
+		if i < 0 {
+			hasUnknown = true
+			continue
+		}
+		present[i] = true
+		if v != nil || fields[i].Required() {
 			m.enter("."+fields[i].JSON, fields[i].Type, v)
 		}
 	}
+	if len(m.path) == 0 {
+		m.foreign = hasUnknown && len(fields) > 0 && !slices.Contains(present, true)
+	}
 	for i, f := range fields {
-		if !present[i] && f.Required() && (!m.onlyValues || !canBeNil(f.Type)) {
+		if !present[i] && f.Required() && (!m.onlyRenamed || hasUnknown && f.needsValue()) {
 			m.add("." + f.JSON)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/events/topicnames"
+	"github.com/seambus/seambus/internal/private"
 )
 
 // Warner logs the warnings of topics, and of the settings that name topics. Its zero value is ready,
@@ -30,10 +31,10 @@ func (w *Warner) Once(ctx context.Context, log *slog.Logger, topic *event.Topic)
 	}
 }
 
-// Warn logs one line for each warning of topic.
+// Warn logs one line for each warning of topic that is not an error.
 func (w *Warner) Warn(log *slog.Logger, topic *event.Topic) {
 	w.logged.Store(topic.Name(), true)
-	for _, text := range topic.Warnings() {
+	for _, text := range private.Of(topic).Advice(topic) {
 		log.Warn("event type may have a mistake", "topic", topic.Name(), "mistake", text)
 	}
 }

@@ -19,7 +19,6 @@ var (
 		"dead":         "has dead letters",
 		"hung":         "a call hangs",
 		"silent":       "a process is silent",
-		"schema":       "another schema version",
 		"stale":        "has stale events",
 		"missing":      "events missing",
 		"refused":      "events refused",

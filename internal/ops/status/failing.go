@@ -1,7 +1,6 @@
 package status
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -189,15 +188,6 @@ func (g *Group) judgeTroubles(in *inbox.Activity, handled, now time.Time) {
 			remedy = advice("", true)
 		}
 		g.noteTrouble(t, int(max(g.Lag, 1)), "Each attempt in "+m.Host+" has failed", remedy)
-	}
-}
-
-// judgeSchema adds a warning if a process has handled an event whose schema version may not fit.
-func (g *Group) judgeSchema() {
-	if i := slices.IndexFunc(g.Processes, func(m consume.Member) bool { return m.Schema != nil }); i >= 0 {
-		t := g.Processes[i].Schema
-		g.note(Warning, "schema", fmt.Sprintf("Since %s it handles events that may have wrong values: %s.",
-			t.Since.UTC().Format(time.RFC3339), cmp.Or(t.Example.Error, "see the log of its service")))
 	}
 }
 

@@ -163,7 +163,6 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	g.judgeTransaction(broker.GroupState)
 	g.judgeCopies(broker.Copies)
 	g.judgeSilent(failing.Silent)
-	g.judgeSchema()
 	// This is only a warning, because the user of a healthy service may lack the right for the search.
 	if broker.MissingErr != nil && broker.Err == nil {
 		g.note(Warning, "unchecked", "It was not checked whether its topic, queue and binding exist: "+errtext.Clean(broker.MissingErr))

@@ -61,9 +61,6 @@ func TestOnlyWhatWasSeenToWorkIsFine(t *testing.T) {
 		{"warning silent {5 1s 1}", func() {
 			f.Failing = map[transport.Subscription]FailingFacts{mail: {Silent: []inboxstore.Silent{{Host: "web-2/7", Since: now}}}}
 		}},
-		{"warning schema {5 1s 1}", func() {
-			f.Failing = map[transport.Subscription]FailingFacts{mail: {Members: []consume.Member{{}, {Schema: &consume.Trouble{Since: now}}}}}
-		}},
 		{"unknown unknown {5 1s 1}", func() { a.Partial = true }},
 		{"unknown unknown {5 1s -1}", func() { g.Members = -1 }},
 		{"unknown unknown {5 -1ns 1}", func() { g.Oldest = -1 }},

@@ -188,13 +188,7 @@ type service struct {
 // startService runs processes that call fn at a place, until the test ends.
 func startService(t *testing.T, d dialecttest.Database, processes int, place string, timeout time.Duration, fn func(context.Context, placed) error) *service {
 	t.Helper()
-	return startServiceOn(t, event.NewTopic("orders", placed{}), d, processes, place, timeout, fn)
-}
-
-func startServiceOn(t *testing.T, topic *event.Topic, d dialecttest.Database, processes int, place string, timeout time.Duration,
-	fn func(context.Context, placed) error,
-) *service {
-	t.Helper()
+	topic := event.NewTopic("orders", placed{})
 	db, broker := d.Migrated(t, dialect.SetInbox, dialect.SetWatch), memory.New()
 	t.Cleanup(func() { broker.Close() })
 	if d.Name == dialect.SQLite { // its writers would wait for each other in real time

@@ -115,7 +115,7 @@ func (s summary) troubles() []*consume.Trouble {
 	if s.Member == nil {
 		return nil
 	}
-	return slices.DeleteFunc([]*consume.Trouble{s.Member.Outage, s.Member.Watchers, s.Member.Schema}, func(t *consume.Trouble) bool { return t == nil })
+	return slices.DeleteFunc([]*consume.Trouble{s.Member.Outage, s.Member.Watchers}, func(t *consume.Trouble) bool { return t == nil })
 }
 
 // errors returns the events whose errors s has.
@@ -285,7 +285,7 @@ func (s *Summaries) Reported(ctx context.Context, subs []Subscription) (map[Subs
 				continue
 			}
 			if m := part.Member; !part.Until.After(now) {
-				part.Failing, m.Calls, m.Outage, m.Watchers, m.Schema = Failing{}, consume.Calls{}, nil, nil, nil
+				part.Failing, m.Calls, m.Outage, m.Watchers = Failing{}, consume.Calls{}, nil, nil
 			}
 			part.shift(time.Since(now))
 			if sum.Add(part.Failing); part.Member != nil {

@@ -6,8 +6,8 @@
   test: TestDeadLetterKeepsAllThatIsNeededToDeliverItAgain
 
 - promise: Seambus reports a field that cannot be encoded.
-  file: event/payload.go
-  old: return jsonfields.LossesIn[JSON](t.Codec(rt), rt)
-  new: return nil
+  file: event/mistakes.go
+  old: jsonfields.LossesIn[JSON](t.Codec(rt), rt, use)
+  new: jsonfields.LossesIn[JSON](nil, rt, use)
   package: internal/ops/contract
   test: TestTopicAndContractReportTheSameLosses

@@ -1,23 +1,44 @@
-- promise: No handler gets a zero for a required field that a newer schema version has dropped.
-  file: event/topic.go
-  old: "if m.sent != m.own {"
-  new: "if m.sent == m.own {"
-  package: event
-  test: TestNewerVersionThatLacksARequiredFieldIsRefused
-
-- promise: An older event that lacks a new field is handled.
+- promise: No handler gets an event whose schema version has a higher first number.
   file: event/schemaversion.go
-  old: "if order != breaking {"
-  new: "if order == equal {"
+  old: 'order == unknown ||'
+  new: ''
   package: event
-  test: TestNewerVersionThatLacksARequiredFieldIsRefused
+  test: TestHigherFirstNumberIsRefusedAndOtherVersionsAreJudgedByTheirFields
 
-- promise: The status warns of an event that may have wrong values.
-  file: bus/internal/dispatch/encryption.go
-  old: "c.monitor.CheckVersion(ctx, c.namedLog, c.Topic, env, e)"
-  new: ""
-  package: internal/ops/status
-  test: TestEventThatMayHaveWrongValuesIsAWarningForTenMinutes
+- promise: No handler gets a zero for a required field that has another name.
+  file: event/payload.go
+  old: 'case len(lacking) > 0:'
+  new: 'case len(lacking) > 99:'
+  package: event
+  test: TestEventWithOtherNamesIsAContractBreak
+
+- promise: An event that only lacks a field is handled.
+  file: internal/events/jsonfields/missing.go
+  old: 'hasUnknown && f.needsValue()'
+  new: 'f.needsValue()'
+  package: event
+  test: TestEventWithOtherNamesIsAContractBreak
+
+- promise: A large number in an interface keeps its digits.
+  file: internal/events/jsonfields/numbers.go
+  old: 'digits > safeDigits'
+  new: 'digits > 99'
+  package: event
+  test: TestNumberInAnInterfaceKeepsItsDigits
+
+- promise: A bus does not start if it handles a type whose fields cannot arrive.
+  file: event/mistakes.go
+  old: 'return errors.Join(errs...)'
+  new: 'return errors.Join(errs[:0]...)'
+  package: bus
+  test: TestTypeWhoseFieldsCannotArriveIsRefusedOnlyWhereItIsUsed
+
+- promise: An outage of a codec or a decoder makes no dead letter.
+  file: event/verdict.go
+  old: 'if errors.Is(err, ErrUnavailable) &&'
+  new: 'if false &&'
+  package: bus
+  test: TestEventsWaitInOrderWhileACodecOrDecoderIsUnavailable
 
 - promise: A middleware cannot acknowledge an event before its handler has run.
   file: bus/internal/dispatch/host.go
@@ -39,13 +60,6 @@
   new: "if calm == nil {"
   package: bus/bustest
   test: TestEveryCrashAcceptsAScheduleThatIsDueDuringTheRecovery
-
-- promise: A version whose nested object hides its fields causes a warning.
-  file: event/schemaversion.go
-  old: " || jsonfields.HidesFields(m.rt, trimMark(m.data))"
-  new: ""
-  package: event
-  test: TestOlderVersionWithAnObjectWhoseFieldsCannotBeSeenIsHandledWithAWarning
 
 - promise: Without order, a new event does not wait for a failing one of its key.
   file: inbox/handling.go
@@ -70,9 +84,9 @@
   level: all
 
 - promise: With strict versions, no handler gets an unknown, higher version.
-  file: event/topic.go
-  old: m.refusal(t.strict)
-  new: m.refusal(false)
+  file: event/schemaversion.go
+  old: higherMinor && t.strict
+  new: higherMinor && false
   package: event
   test: TestUnknownVersionsWithAndWithoutStrictVersions
 

@@ -14,8 +14,8 @@
 
 - promise: The simulation finds watchers that are not told of an event that they cannot decode.
   file: bus/internal/watch/reader.go
-  old: e, err := f.Decode(env)
-  new: e, err := f.Decode(env); err = nil
+  old: return f.Decode(env)
+  new: e, _ := f.Decode(env); return e, nil
   package: internal/systest/simulation
   test: TestWatchersKeepThePromises/undecodable
 

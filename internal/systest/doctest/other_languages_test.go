@@ -5,10 +5,8 @@ import (
 	"database/sql"
 	"encoding/json"
 	"errors"
-	"log/slog"
 	"os"
 	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -126,27 +124,4 @@ func TestForeignMessagesPassTheOutboxWhole(t *testing.T) {
 			t.Errorf("binary metadata: %v", err)
 		}
 	})
-}
-
-type failed struct {
-	noted
-	Cause error
-}
-
-func TestProducersLogALossOnce(t *testing.T) {
-	t.Parallel()
-	var text await.Buffer
-	log, broker, topic := slog.New(slog.NewTextHandler(&text, nil)), memory.New(), event.NewTopic("notes", failed{})
-	defer broker.Close()
-	box, err := outbox.New(dialecttest.SQLite(t).Open(t), broker, outbox.WithLogger(log))
-	check(t, err)
-	b, err := bus.New(broker, bus.WithLogger(log))
-	check(t, err)
-	for range 3 {
-		check(t, b.Publish(t.Context(), topic, failed{}))
-		check(t, box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, topic, failed{}) }))
-	}
-	if strings.Count(text.String(), "does not arrive whole") != 2 {
-		t.Errorf("want one warning of the bus and one of the outbox:\n%s", text.String())
-	}
 }

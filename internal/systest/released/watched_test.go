@@ -64,12 +64,12 @@ func TestReleasedSummariesOfFailingEventsAreRead(t *testing.T) {
 	})
 }
 
-func TestReleasedSummariesNameASilentProcessAndItsSchemaWarning(t *testing.T) {
+func TestReleasedSummariesNameASilentProcess(t *testing.T) {
 	t.Parallel()
 	eachDatabase(t, "failing", func(t *testing.T, db *sql.DB) {
 		var want []string
 		if has(t, db, `seambus_rates WHERE shares LIKE '%"renewal"%'`) { // since v0.9.0
-			want = []string{"host/1 is silent", "c-1: a field is missing"}
+			want = []string{"host/1 is silent"}
 		}
 		d, err := dialect.For(db)
 		check(t, err)
@@ -79,11 +79,6 @@ func TestReleasedSummariesNameASilentProcessAndItsSchemaWarning(t *testing.T) {
 		var got []string
 		for _, process := range reported[billing].Silent {
 			got = append(got, process.Host+" is silent")
-		}
-		for _, m := range reported[billing].Members {
-			if m.Schema != nil {
-				got = append(got, m.Schema.Example.ID+": "+m.Schema.Example.Error)
-			}
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("the warnings, -want +got:\n%s", diff)

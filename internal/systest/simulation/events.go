@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"time"
@@ -38,10 +39,23 @@ func (b body) EventID() string      { return b.ID }
 func (b body) PartitionKey() string { return b.Key }
 func (b body) content() body        { return b }
 
+// An invalid event fails each time, so its script uses Times to say why. With other values Validate fails.
+const (
+	newerVersion = 2
+	renamedField = 4 // if decode can rename a field; Times is that field, and so arrives as zero
+)
+
+func (b body) SchemaVersion() string {
+	if b.original && b.Script.Failure == invalid && b.Script.Times == newerVersion {
+		return "2"
+	}
+	return ""
+}
+
 func (b body) Validate() error {
 	switch {
 	case b.original:
-	case b.Script.Failure == invalid:
+	case b.Script.Failure == invalid && b.Script.Times != newerVersion && b.Script.Times != 0:
 		return errScripted
 	case b.Script.Failure == validatePanic:
 		panic(errScripted)
@@ -71,6 +85,9 @@ type scripted interface {
 
 func (p *Plan) event(kind int, b body) event.Event {
 	b.original = true
+	if p.has("encryption") && b.Script.Failure == invalid { // decryptBody knows no schema versions
+		b.Script.Times = 1
+	}
 	if p.has("versions") {
 		return []event.Event{versionedPlaced{placed{b}}, versionedPaid{paid{b}}}[kind]
 	}
@@ -100,6 +117,9 @@ func decode(msg *message.Message) (*event.Envelope, error) {
 		panic(errScripted)
 	}
 	msg = msg.Copy()
+	if s := bodyOf(msg.Payload).Script; s.Failure == invalid && s.Times == renamedField {
+		msg.Payload = bytes.Replace(msg.Payload, []byte(`"Times"`), []byte(`"Count"`), 1)
+	}
 	if kind := msg.Metadata[foreignType]; kind != "" {
 		msg.Metadata[header.Type] = kind
 	}

@@ -26,7 +26,7 @@ func (OrderPlaced) EventType() string { return "order.placed" }
 func (e OrderPlaced) PartitionKey() string { return e.OrderID }
 
 // Orders is the topic. It lists every event type that may be on it.
-var Orders = event.NewTopic("orders", OrderPlaced{}).WithStrictVersions()
+var Orders = event.NewTopic("orders", OrderPlaced{})
 
 func placeOrder(ctx context.Context, box *outbox.Outbox, id string) error {
 	return box.InTx(ctx, func(tx *sql.Tx) error {

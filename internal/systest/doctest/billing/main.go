@@ -24,7 +24,7 @@ type OrderPlaced struct {
 func (OrderPlaced) EventType() string      { return "order.placed" }
 func (e OrderPlaced) PartitionKey() string { return e.OrderID }
 
-var Orders = event.NewTopic("orders", OrderPlaced{}).WithStrictVersions()
+var Orders = event.NewTopic("orders", OrderPlaced{})
 
 func writeInvoice(ctx context.Context, e OrderPlaced) error {
 	log.Print("write the invoice of order ", e.OrderID)

@@ -36,7 +36,7 @@ func (e OrderChanged) Validate() error {
 }
 
 // Orders is the monolith's queue.
-var Orders = event.NewTopic("orders", OrderChanged{}).WithStrictVersions()
+var Orders = event.NewTopic("orders", OrderChanged{})
 
 // fromMonolith adds the event attributes that the bare JSON body lacks. The monolith does not change.
 func fromMonolith(msg *message.Message) (*event.Envelope, error) {

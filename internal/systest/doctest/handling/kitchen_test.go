@@ -31,7 +31,7 @@ func (OrderChanged) EventType() string      { return "order.changed" }
 func (e OrderPlaced) PartitionKey() string  { return e.OrderID }
 func (e OrderChanged) PartitionKey() string { return e.OrderID }
 
-var Orders = event.NewTopic("orders", OrderPlaced{}, OrderChanged{}).WithStrictVersions()
+var Orders = event.NewTopic("orders", OrderPlaced{}, OrderChanged{})
 
 func (e OrderChanged) AggregateVersion() uint64 { return e.Version }
 
@@ -58,7 +58,7 @@ type PaymentDue struct {
 func (PaymentDue) EventType() string      { return "payment.due" }
 func (e PaymentDue) PartitionKey() string { return e.OrderID }
 
-var Reminders = event.NewTopic("reminders", PaymentDue{}).WithStrictVersions()
+var Reminders = event.NewTopic("reminders", PaymentDue{})
 
 func remindLater(ctx context.Context, box *outbox.Outbox, tx *sql.Tx, id string) error {
 	return box.RecordAt(ctx, tx, Reminders, time.Now().Add(72*time.Hour), PaymentDue{OrderID: id})

@@ -93,7 +93,7 @@ func TestJobChangesItsTypeThroughTwoDeploymentsAndBack(t *testing.T) {
 
 		run(0, 2) // two releases back
 		letters := k.DeadLettered().Want(1).All()
-		if want := `the event has schema version "2", this program has no schema version, and the event lacks the required fields euros`; len(letters) == 1 &&
+		if want := `the event has schema version "2", this program has no schema version: deploy a consumer`; len(letters) == 1 &&
 			!strings.Contains(letters[0].Err.Error(), want) {
 			t.Errorf("the dead letter says: %v", letters[0].Err)
 		}

@@ -15,7 +15,7 @@ type ReportDue struct{ Day string }
 func (ReportDue) EventType() string    { return "report.due" }
 func (ReportDue) PartitionKey() string { return "report" }
 
-var Reports = event.NewTopic("reports", ReportDue{}).WithStrictVersions()
+var Reports = event.NewTopic("reports", ReportDue{})
 
 func scheduleReports(box *outbox.Outbox, berlin *time.Location) {
 	box.Every("nightly-report", "30 2 * * *", berlin, Reports, func(due time.Time) event.Event {

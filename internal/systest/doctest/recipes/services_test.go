@@ -22,7 +22,7 @@ type OrderPlaced struct {
 func (OrderPlaced) EventType() string      { return "order.placed" }
 func (e OrderPlaced) PartitionKey() string { return e.OrderID }
 
-var Orders = event.NewTopic("orders", OrderPlaced{}).WithStrictVersions()
+var Orders = event.NewTopic("orders", OrderPlaced{})
 
 func TestTwoServicesShareOnlyTheTransport(t *testing.T) {
 	testlevel.Central(t)

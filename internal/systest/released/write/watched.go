@@ -43,10 +43,7 @@ var fillFailing = withService(func(s *service, ctx context.Context) error {
 	if err := errors.Join(err, s.consume(ctx, b, "billing", notes.Plain)); err != nil {
 		return err
 	}
-	state := consume.Snapshot{Renewed: true, Member: consume.Member{
-		Host:   "host/1",
-		Schema: &consume.Trouble{Since: notes.Past, Last: notes.Past, Example: consume.Example{ID: "c-1", Error: "a field is missing"}},
-	}}
+	state := consume.Snapshot{Renewed: true, Member: consume.Member{Host: "host/1"}}
 	for _, id := range []string{"a-1", "b-1"} {
 		state.Failing = append(state.Failing, consume.Failing{
 			Example: consume.Example{ID: id, Error: "the bank is closed"},

@@ -27,8 +27,8 @@ func (orderBilled) EventType() string      { return "order.billed" }
 func (e orderBilled) PartitionKey() string { return e.OrderID }
 
 var (
-	orders   = event.NewTopic("orders", orderPlaced{}).WithStrictVersions()
-	invoices = event.NewTopic("invoices", orderBilled{}).WithStrictVersions()
+	orders   = event.NewTopic("orders", orderPlaced{})
+	invoices = event.NewTopic("invoices", orderBilled{})
 )
 
 const tables = `
