@@ -29,7 +29,6 @@ import (
 // The test's log names each setting that does not apply as in the service. A test may register only some
 // of the file's subscriptions. [Kit.Start] fails if another one looks like a misspelling of a registered one.
 //
-// With a file, Record also refuses a transaction that works on SQLite but not on PostgreSQL, such as bun.Tx.
 // The file does not apply to a bus or an outbox that the test creates itself.
 func WithConfig(file string, opts ...config.Option) Option {
 	return option(func(c *settings) { c.file = &serviceFile{file, opts} })

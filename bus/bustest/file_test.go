@@ -86,7 +86,7 @@ func TestFileSetsRetriesAndHoldsKeysAlsoAfterARestart(t *testing.T) {
 
 func TestFileSetsTimeoutsBatchesAndConcurrency(t *testing.T) {
 	t.Parallel()
-	const rules = "subscriptions:\n  orders/billing: {timeout: 7s, concurrency: 2}\n  orders/search: {batch_size: 3, batch_wait: 1s}"
+	const rules = "inbox: none\nsubscriptions:\n  orders/billing: {timeout: 7s, concurrency: 2}\n  orders/search: {batch_size: 3, batch_wait: 1s}"
 	withFile(t, servers+rules, func(t *testing.T, k *bustest.Kit) {
 		var mu sync.Mutex
 		var running, most, largest int
@@ -155,7 +155,7 @@ func (tx formattingTx) ExecContext(ctx context.Context, query string, args ...an
 	return tx.Tx.ExecContext(ctx, query)
 }
 
-func TestKitWithAFileRefusesATransactionThatFailsOnPostgreSQL(t *testing.T) {
+func TestKitAcceptsATransactionThatPutsArgumentsIntoTheText(t *testing.T) {
 	t.Parallel()
 	for _, file := range []bustest.Option{nil, bustest.WithConfig(saved(t, stores))} {
 		box := bustest.New(t, file).Outbox()
@@ -165,11 +165,8 @@ func TestKitWithAFileRefusesATransactionThatFailsOnPostgreSQL(t *testing.T) {
 				return box.RecordAt(t.Context(), formattingTx{tx}, orders, time.Now().Add(time.Hour), placed{})
 			},
 		} {
-			err := box.InTx(t.Context(), record)
-			if file != nil {
-				wantSaid(t, fmt.Sprint(err), "pass the *sql.Tx inside it")
-			} else if err != nil {
-				t.Errorf("without a file: %v", err)
+			if err := box.InTx(t.Context(), record); err != nil {
+				t.Error(err)
 			}
 		}
 	}

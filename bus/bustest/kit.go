@@ -265,18 +265,42 @@ func (k *Kit) Publish(topic *event.Topic, events ...event.Event) {
 }
 
 // Do calls fn, which is code under test that records events. It fails the test if fn returns an
-// error. After an injected crash Do calls fn again, like a client that got no answer. The first
-// transaction may have been committed, so the events need ids of their own ([event.Identified]). fn
-// must use its context; the kit injects crashes through it.
+// error. After an injected crash Do calls fn again, like a client that got no answer, whatever fn has
+// returned. The first transaction may have been committed, so the events need ids of their own
+// ([event.Identified]). fn must use its context; the kit injects crashes through it. If fn commits
+// a transaction of its own, it reaches [Committed] when it returns.
 func (k *Kit) Do(fn func(ctx context.Context) error) {
 	k.tb.Helper()
-	err := fn(k.ctx)
-	if errors.Is(err, errDied) {
-		err = fn(k.ctx)
+	for {
+		crashed, err := k.request(fn)
+		if crashed {
+			continue // each injected crash happens once
+		}
+		if err != nil {
+			k.tb.Fatalf("bustest: %v", err)
+		}
+		return
 	}
-	if err != nil {
-		k.tb.Fatalf("bustest: %v", err)
+}
+
+// request calls fn once, and reports whether an injected crash has interrupted it.
+func (k *Kit) request(fn func(ctx context.Context) error) (crashed bool, err error) {
+	var died, committed atomic.Bool
+	hook := k.hook(nil)
+	ctx := crash.With(k.ctx, func(ctx context.Context, p crash.Point) error {
+		if p == crash.Committed {
+			committed.Store(true)
+		}
+		err := hook(ctx, p)
+		if err != nil {
+			died.Store(true)
+		}
+		return err
+	})
+	if err = fn(ctx); err == nil && !died.Load() && !committed.Load() {
+		err = crash.At(ctx, crash.Committed)
 	}
+	return died.Load(), err
 }
 
 // moved wakes Settle after something has happened.

@@ -4,8 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"database/sql/driver"
-	"errors"
-	"regexp"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,7 +18,7 @@ func (k *Kit) openSQLite(ctx context.Context) (db *sql.DB, remove func() error, 
 	if err != nil {
 		return nil, nil, err
 	}
-	c := &countingConnector{driver: keep.Driver(), name: name, needsArgs: k.cfg.file != nil}
+	c := &countingConnector{driver: keep.Driver(), name: name}
 	db = sql.OpenDB(c)
 	db.SetMaxOpenConns(1)
 	k.hints.connectors.Store(db, c)
@@ -28,11 +26,10 @@ func (k *Kit) openSQLite(ctx context.Context) (db *sql.DB, remove func() error, 
 }
 
 type countingConnector struct {
-	driver    driver.Driver
-	name      string
-	commits   atomic.Int64
-	counting  atomic.Bool // false if the driver does not report commits
-	needsArgs bool        // see argsConn
+	driver   driver.Driver
+	name     string
+	commits  atomic.Int64
+	counting atomic.Bool // false if the driver does not report commits
 }
 
 func (c *countingConnector) Driver() driver.Driver { return c.driver }
@@ -42,35 +39,7 @@ func (c *countingConnector) Connect(context.Context) (driver.Conn, error) {
 	if err == nil {
 		c.counting.Store(onCommit(conn, func() { c.commits.Add(1) }))
 	}
-	if full, ok := conn.(sqliteConn); ok && c.needsArgs {
-		return &argsConn{full}, err
-	}
 	return conn, err
-}
-
-// sqliteConn has the methods of modernc.org/sqlite that database/sql calls.
-type sqliteConn interface {
-	driver.Conn
-	driver.ConnBeginTx
-	driver.ConnPrepareContext
-	driver.ExecerContext
-	driver.QueryerContext
-	driver.Pinger
-	driver.SessionResetter
-	driver.Validator
-}
-
-// argsConn refuses a Record whose transaction has put the arguments into the statement's text. That
-// works with the placeholders of SQLite, but not with those of PostgreSQL.
-type argsConn struct{ sqliteConn }
-
-var recordStatement = regexp.MustCompile(`^INSERT INTO \w*outbox(_scheduled)? \([^)]*, created_at\)\s+VALUES`)
-
-func (c *argsConn) ExecContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Result, error) {
-	if len(args) == 0 && recordStatement.MatchString(query) {
-		return nil, errors.New("bustest: the transaction drops the statement's arguments, as bun.Tx does, which fails on PostgreSQL: pass the *sql.Tx inside it")
-	}
-	return c.sqliteConn.ExecContext(ctx, query, args)
 }
 
 // hints implements quiet.Hints.
