@@ -315,5 +315,5 @@ groups:
           severity: warning
         annotations:
           summary: "Group {{ $labels.group }}: {{ $value }} events came after a later version of their key, and were not handled"
-          description: "See seambus deadletter list --stale, then redrive or discard them. They are deleted after inbox.stale_retention."
+          description: "See seambus deadletter list --stale, then redrive or discard them."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#stale-events"

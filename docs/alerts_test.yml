@@ -335,7 +335,7 @@ tests:
           - exp_labels: { severity: warning, group: mail }
             exp_annotations:
               summary: "Group mail: 22 events came after a later version of their key, and were not handled"
-              description: "See seambus deadletter list --stale, then redrive or discard them. They are deleted after inbox.stale_retention."
+              description: "See seambus deadletter list --stale, then redrive or discard them."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#stale-events"
   - interval: 1m
     input_series: # a pause that was forgotten

@@ -26,8 +26,8 @@
 // time, one waits for the other in the database, and is then acknowledged as a duplicate.
 //
 // An event with a partition key and an aggregate version is stale if the group has handled a later
-// version of the key. The inbox acknowledges it without calling the handler, and keeps it for
-// [WithStaleRetention], so that an operator can apply it: see [Order]. Events with the same version are
+// version of the key. The inbox acknowledges it without calling the handler, and keeps it until
+// an operator applies or discards it: see [Order]. Events with the same version are
 // all handled, because one change may cause several events. The inbox checks for duplicates first,
 // then for stale versions.
 //

@@ -16,9 +16,6 @@ import (
 // defaultDiscardedRetention is how long discarded dead letters are kept by default.
 const defaultDiscardedRetention = 30 * 24 * time.Hour
 
-// defaultStaleRetention is how long stale events are kept by default.
-const defaultStaleRetention = 30 * 24 * time.Hour
-
 // defaultSweepInterval is how often [Inbox.Run] deletes ids that are past their retention.
 const defaultSweepInterval = time.Hour
 
@@ -46,7 +43,6 @@ type config struct {
 func newConfig(opts []Option) (config, error) {
 	c := config{
 		retention: inboxstore.DefaultRetention, interval: defaultSweepInterval, logger: slog.New(slog.DiscardHandler), discardedRetention: defaultDiscardedRetention,
-		staleRetention: defaultStaleRetention,
 	}
 	for _, o := range opts {
 		if o != nil {
@@ -133,7 +129,7 @@ func WithDiscardedRetention(d time.Duration) Option {
 }
 
 // WithStaleRetention sets how long stale events ([StateStale]) are kept. Then they are deleted, and the
-// audit has an entry for each. The default is 30 days. Zero keeps them until an
+// audit has an entry for each. By default, and if d is zero, they stay until an
 // operator applies or discards them.
 func WithStaleRetention(d time.Duration) Option {
 	return option(func(c *config) { c.staleRetention = d })

@@ -88,14 +88,15 @@ func (b *bundle) wantData(t *testing.T, group, topic, want string) {
 	}
 }
 
-func TestIDsStay14DaysAndDiscardedAndStaleEvents30(t *testing.T) {
+func TestIDsStay14DaysDiscardedLetters30AndStaleEventsForever(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
 	for age, want := range map[time.Duration]struct{ data, stale string }{
 		14*day - time.Minute: {allData, "stale"},
 		14*day + time.Minute: {"[dead discarded version]", "stale"},
 		30*day - time.Minute: {"[dead discarded version]", "stale"},
-		30*day + time.Minute: {"[dead version]", ""},
+		30*day + time.Minute: {"[dead version]", "stale"},
+		1000 * day:           {"[dead version]", "stale"},
 	} {
 		t.Run(age.String(), func(t *testing.T) {
 			t.Parallel()
@@ -110,6 +111,24 @@ func TestIDsStay14DaysAndDiscardedAndStaleEvents30(t *testing.T) {
 				b.wantData(t, "billing", "orders", want.data)
 				b.wantStale(t, want.stale)
 			})
+		})
+	}
+}
+
+func TestOnlyItsOwnServiceDeletesTheStaleEventsOfAGroupAfterThirtyDays(t *testing.T) {
+	t.Parallel()
+	const day = 24 * time.Hour
+	for retention, afterOthers := range map[time.Duration]string{30 * day: "stale", 29 * day: ""} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBundle(t, 1)
+			b.receive(t, ofK("newest", 2))
+			b.receive(t, ofK("stale", 1))
+			own := b.service(t, group, "", inbox.WithStaleRetention(retention))
+			await.Virtual(31 * day)
+			sweep(t, b.service(t, "mail", "orders"))
+			b.wantStale(t, afterOthers)
+			sweep(t, own)
+			b.wantStale(t, "")
 		})
 	}
 }

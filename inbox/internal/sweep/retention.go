@@ -80,6 +80,10 @@ type retentions struct {
 	stored bool                 // the database user may use the table of retentions
 }
 
+// unchosenStale is the column's default for stale events, so a row may have it although no user chose it.
+// Only the subscription's own service applies this value.
+const unchosenStale = 30 * 24 * time.Hour
+
 // retentions stores the retentions of this inbox's subscriptions, and returns those of all. If
 // starting is true, the program may not have added its handlers yet.
 func (s *Sweeper) retentions(ctx context.Context, starting bool) (*retentions, error) {
@@ -115,6 +119,12 @@ func (s *Sweeper) retentions(ctx context.Context, starting bool) (*retentions, e
 		}
 	case r.stored:
 		r.others = longest(append(services, own, s.cfg.Defaults))
+	}
+	for sub, stored := range known {
+		if stored.Stale == unchosenStale && !slices.Contains(subs, sub) {
+			stored.Stale = 0
+			known[sub] = stored
+		}
 	}
 	return r, nil
 }

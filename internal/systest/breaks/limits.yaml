@@ -264,28 +264,28 @@
   old: 'DefaultRetention = 14 *'
   new: 'DefaultRetention = 13 *'
   package: inbox
-  test: TestIDsStay14DaysAndDiscardedAndStaleEvents30
+  test: TestIDsStay14DaysDiscardedLetters30AndStaleEventsForever
 
 - promise: Handled ids are deleted after 14 days.
   file: internal/store/inboxstore/limits.go
   old: 'DefaultRetention = 14 *'
   new: 'DefaultRetention = 15 *'
   package: inbox
-  test: TestIDsStay14DaysAndDiscardedAndStaleEvents30
+  test: TestIDsStay14DaysDiscardedLetters30AndStaleEventsForever
 
-- promise: Stale events stay 30 days.
+- promise: Stale events wait for an operator.
   file: inbox/option.go
-  old: 'defaultStaleRetention = 30 *'
-  new: 'defaultStaleRetention = 29 *'
+  old: 'discardedRetention: defaultDiscardedRetention,'
+  new: 'discardedRetention: defaultDiscardedRetention, staleRetention: 900 * 24 * time.Hour,'
   package: inbox
-  test: TestIDsStay14DaysAndDiscardedAndStaleEvents30
+  test: TestIDsStay14DaysDiscardedLetters30AndStaleEventsForever
 
 - promise: Discarded dead letters are deleted after 30 days.
   file: inbox/option.go
   old: 'defaultDiscardedRetention = 30 *'
   new: 'defaultDiscardedRetention = 31 *'
   package: inbox
-  test: TestIDsStay14DaysAndDiscardedAndStaleEvents30
+  test: TestIDsStay14DaysDiscardedLetters30AndStaleEventsForever
 
 - promise: A stopping service accepts requests for 5 seconds.
   file: internal/flow/shutdown/shutdown.go
