@@ -304,6 +304,7 @@ func TestSettingsAndErrorsDecideWhetherAnOutageCostsAttempts(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	own, short := bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 3}), bus.WithOutageWait(time.Minute)
+	once := bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 1})
 	for name, tc := range map[string]struct {
 		events, dead int
 		err          error
@@ -318,8 +319,10 @@ func TestSettingsAndErrorsDecideWhetherAnOutageCostsAttempts(t *testing.T) {
 		"four keys":                {4, 4, errDown, nil},
 		"turned off":               {20, 20, errDown, []bus.Option{bus.WithOutageWait(0)}},
 		"longer than the wait":     {20, 20, errDown, []bus.Option{short}},
-		"own policy":               {20, 20, errDown, []bus.Option{own}},
-		"own policy, turned on":    {20, 0, errDown, []bus.Option{bus.WithOutageWait(time.Hour), own}},
+		"own policy":               {20, 0, errDown, []bus.Option{own}},
+		"own policy, turned off":   {20, 20, errDown, []bus.Option{bus.WithOutageWait(0), own}},
+		"one attempt":              {20, 20, errDown, []bus.Option{once}},
+		"one attempt, turned on":   {20, 4, errDown, []bus.Option{bus.WithOutageWait(time.Hour), once}},
 		"Unavailable, own policy":  {20, 0, bus.Unavailable(errDown), []bus.Option{own}},
 		"Unavailable, one key":     {1, 0, bus.Unavailable(errDown), []bus.Option{own}},
 		"Unavailable with a time":  {1, 0, bus.RetryAfter(bus.Unavailable(errDown), 2*time.Minute), []bus.Option{own}},

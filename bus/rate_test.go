@@ -143,7 +143,7 @@ func TestRepeatedCallsUseTheRate(t *testing.T) {
 				must(t, err)
 				api := newLimitedAPI(16)
 				b := newBus(t, newMemory(t, memory.WithStrict(memory.Kafka)), bus.WithInbox(in), bus.WithRateLimit(10),
-					bus.WithBatchSize(8), bus.WithBatchWait(time.Second), bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 2}))
+					bus.WithBatchSize(8), bus.WithBatchWait(time.Second), bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 2}), bus.WithOutageWait(0))
 				bus.HandleBatch(b, orders(), "fulfillment", func(ctx context.Context, all []placed) error {
 					for _, e := range all {
 						_ = api.call(ctx, e)

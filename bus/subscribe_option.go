@@ -99,8 +99,8 @@ func WithDurableAttempts() SharedOption {
 }
 
 // WithRetry sets the number of attempts, and the exponential backoff between them. Zero fields keep
-// their defaults: see [middleware.RetryPolicy]. With a policy of your own, attempts also count during
-// an outage, unless you add [WithOutageWait].
+// their defaults: see [middleware.RetryPolicy]. An outage costs no attempts, unless MaxAttempts is 1; see
+// [WithOutageWait].
 func WithRetry(p middleware.RetryPolicy) SharedOption {
 	return sharedOption{"bus.WithRetry", p, func(s *shared) error {
 		s.Retry = p
@@ -113,7 +113,7 @@ func WithRetry(p middleware.RetryPolicy) SharedOption {
 // events at growing intervals. After a success it speeds up gradually. The events stay on the broker
 // and use up no attempts. After d their attempts count again.
 //
-// The default is four hours, or zero if [WithRetry] sets a policy. With zero, only errors of
+// The default is four hours, or zero if [WithRetry] allows one attempt. With zero, only errors of
 // [Unavailable] stop the subscription. Each process notices an outage by itself.
 //
 // A transport reads only a limited number of events ahead in a partition, and failing keys can
@@ -129,10 +129,10 @@ func outageLimit(s *shared) time.Duration {
 	switch {
 	case s.OutageWait >= 0:
 		return s.OutageWait
-	case sameValue(s.Retry, middleware.RetryPolicy{}):
-		return outage.DefaultLimit
-	default:
+	case s.Retry.MaxAttempts == 1: // the call is meant to happen once
 		return 0
+	default:
+		return outage.DefaultLimit
 	}
 }
 

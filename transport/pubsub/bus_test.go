@@ -175,10 +175,10 @@ func TestOutageLeavesMostEventsOnThePubSub(t *testing.T) {
 	})
 }
 
-// A retry policy of the program turns off the circuit breaker, so attempts count.
+// Without the circuit breaker, attempts count.
 func TestUnnoticedOutageMakesFewDeadLetters(t *testing.T) {
 	inKitchens(t, func(t *testing.T, k *kitchen) {
-		b := k.start(t.Context(), func(dish) error { return errPrinter }, everyTenSeconds(3))
+		b := k.start(t.Context(), func(dish) error { return errPrinter }, everyTenSeconds(3), bus.WithOutageWait(0))
 		for table := range 40 {
 			wmtest.Must(t, b.Publish(t.Context(), dishes, dish{Table: table}))
 		}
@@ -202,7 +202,7 @@ func TestStatusAndHealthShowASubscriptionThatOnlyFails(t *testing.T) {
 	for cause, want := range map[error]string{errPrinter: "other keys may wait", bus.Unavailable(errPrinter): "outage since"} {
 		t.Run(want, func(t *testing.T) {
 			inKitchens(t, func(t *testing.T, k *kitchen) {
-				b := k.start(t.Context(), func(dish) error { return cause }, everyTenSeconds(1000))
+				b := k.start(t.Context(), func(dish) error { return cause }, everyTenSeconds(1000), bus.WithOutageWait(0))
 				for table := range 10 {
 					wmtest.Must(t, b.Publish(t.Context(), dishes, dish{Table: table}))
 				}
