@@ -267,7 +267,7 @@ func TestByDefault64HandlersRunAtOnceFor30Seconds(t *testing.T) {
 			return bus.Call(func(ctx context.Context, e placed) (struct{}, error) { return struct{}{}, h(ctx, e) }, nil)
 		},
 	} {
-		file := writeFile(t, "version: 1\ntransport: memory\n")
+		file := writeFile(t, "version: 1\ninbox: none\ntransport: memory\n")
 		synctest.Test(t, func(t *testing.T) {
 			app, took := openFile(t, file, io.Discard), make(chan time.Duration, 100)
 			var begun atomic.Int32

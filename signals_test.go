@@ -95,7 +95,7 @@ func runWithOwnOrder(file string) error {
 func TestSignalLeavesTheDatabaseOpenForTheRequestsOfTheCaller(t *testing.T) {
 	t.Parallel()
 	service, output := exec.CommandContext(t.Context(), os.Args[0]), new(await.Buffer)
-	file := writeFile(t, "version: 1\ntransport: memory\noutboxes: {default: {}}\ndrain_timeout: 10m\n"+sqliteIn(t))
+	file := writeFile(t, "version: 1\ninbox: none\ntransport: memory\noutboxes: {default: {}}\ndrain_timeout: 10m\n"+sqliteIn(t))
 	service.Env = append(os.Environ(), wayVariable+"=OwnOrder\n"+file)
 	service.Stderr = output
 	input, err := service.StdinPipe()
@@ -138,7 +138,7 @@ func TestFirstSignalLetsTheHandlerFinishAndTheSecondEndsTheProcess(t *testing.T)
 			t.Run(fmt.Sprint(way, " with ", signals), func(t *testing.T) {
 				t.Parallel()
 				service, output := exec.CommandContext(t.Context(), os.Args[0]), new(await.Buffer)
-				service.Env = append(os.Environ(), wayVariable+"="+way+"\n"+writeFile(t, "version: 1\ntransport: memory\ndrain_timeout: 1m\n"))
+				service.Env = append(os.Environ(), wayVariable+"="+way+"\n"+writeFile(t, "version: 1\ninbox: none\ntransport: memory\ndrain_timeout: 1m\n"))
 				service.Stderr = output
 				input, err := service.StdinPipe()
 				must(t, err)
@@ -166,7 +166,7 @@ func TestFirstSignalLetsTheHandlerFinishAndTheSecondEndsTheProcess(t *testing.T)
 
 func TestOwnServerHasProbesAndPublishesAfterTheHandlersHaveStopped(t *testing.T) {
 	t.Parallel()
-	file := writeFile(t, "version: 1\ntransport: sql://main\n"+sqliteIn(t))
+	file := writeFile(t, "version: 1\ninbox: none\ntransport: sql://main\n"+sqliteIn(t))
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
@@ -198,7 +198,7 @@ func TestOwnServerHasProbesAndPublishesAfterTheHandlersHaveStopped(t *testing.T)
 
 func TestDrainTimeoutOfTheProgramAppliesToHandlers(t *testing.T) {
 	t.Parallel()
-	file := writeFile(t, "version: 1\ntransport: memory\n")
+	file := writeFile(t, "version: 1\ninbox: none\ntransport: memory\n")
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()

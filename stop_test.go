@@ -44,7 +44,7 @@ func TestPublishDuringAStopFailsOnlyIfTheEventWouldBeLost(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			file := writeFile(t, "version: 1\n"+sqliteIn(t)+c.transports)
+			file := writeFile(t, "version: 1\ninbox: none\n"+sqliteIn(t)+c.transports)
 			synctest.Test(t, func(t *testing.T) {
 				app := openFile(t, file, io.Discard)
 				bus.Handle(app.Bus(), orders, "billing", func(context.Context, placed) error { return nil })
@@ -69,7 +69,7 @@ func TestPublishDuringAStopFailsOnlyIfTheEventWouldBeLost(t *testing.T) {
 // The handler of the first event publishes during the stop. The second event is recorded then.
 func TestEventsOfAnOutboxSurviveAStopOnMemory(t *testing.T) {
 	t.Parallel()
-	file := writeFile(t, "version: 1\ntransport: memory\noutboxes: {default: {}}\ndefaults: {retry: {max_attempts: 1}}\n"+sqliteIn(t))
+	file := writeFile(t, "version: 1\ninbox: none\ntransport: memory\noutboxes: {default: {}}\ndefaults: {retry: {max_attempts: 1}}\n"+sqliteIn(t))
 	synctest.Test(t, func(t *testing.T) {
 		mailed := make(chan string, 2)
 		start := func(beforePublish func()) *seambus.App {
@@ -100,7 +100,7 @@ func TestEventsOfAnOutboxSurviveAStopOnMemory(t *testing.T) {
 
 func TestStopReportsTheEventsThatItLeavesInMemory(t *testing.T) {
 	t.Parallel()
-	file := writeFile(t, "version: 1\ntransport: memory\n")
+	file := writeFile(t, "version: 1\ninbox: none\ntransport: memory\n")
 	synctest.Test(t, func(t *testing.T) {
 		log := new(await.Buffer)
 		app := openFile(t, file, log)
@@ -118,7 +118,7 @@ func TestStopReportsTheEventsThatItLeavesInMemory(t *testing.T) {
 // The handler does not return when it is cancelled. The guide's 45 seconds for Kubernetes rely on these times.
 func TestStopCancelsHandlersAfter35SecondsAndEndsAfter40(t *testing.T) {
 	t.Parallel()
-	file := writeFile(t, "version: 1\ntransport: memory\n")
+	file := writeFile(t, "version: 1\ninbox: none\ntransport: memory\n")
 	synctest.Test(t, func(t *testing.T) {
 		app, cancelled := openFile(t, file, io.Discard), make(chan time.Duration)
 		ctx, stop := context.WithCancel(t.Context())

@@ -10,3 +10,16 @@ type internals struct{}
 type privateAPI = private.API[internals]
 
 var _ = new(Bus).privateAPI // the linter does not see its use in other packages
+
+// WithoutInbox returns the registered subscriptions that have no inbox, each as topic/group.
+func (internals) WithoutInbox(b *Bus) (names []string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	subs, _ := b.overridden() // Run reports what is wrong
+	for _, s := range subs {
+		if s.Settings.Inbox == nil {
+			names = append(names, s.Name())
+		}
+	}
+	return names
+}

@@ -21,7 +21,7 @@ func TestFileAloneAllowsATransportWithoutOrder(t *testing.T) {
 		c := gochannel.NewGoChannel(gochannel.Config{}, nil)
 		return pubsub.Config{Publisher: c, Subscriber: func(string, watermill.LoggerAdapter) (message.Subscriber, error) { return c, nil }}, nil
 	}))
-	const file = "version: 1\ntransport: channel://here\n"
+	const file = "version: 1\ninbox: none\ntransport: channel://here\n"
 	for keys, refusal := range map[string]string{
 		"":                            "any_order: true",
 		"defaults: {any_order: true}": "",

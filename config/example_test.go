@@ -30,6 +30,7 @@ databases:
   main: {url: "sqlite://:memory:"}
 outboxes:
   default: {retention: 24h}
+inbox: {}
 subscriptions:
   orders/fulfillment: {concurrency: 8, timeout: 10s}
 `

@@ -30,6 +30,7 @@ transport: {sql: {migrate: true, lease: 1h}}
 databases: {main: {url: %q, max_lifetime: 1s}}
 outboxes: {default: {migrate: true, poll: 1h, lease: 1h}}
 defaults: {timeout: 1h}
+inbox: none
 `, d.DSN+"&application_name="+application), pools, config.WithListener(pgxoutbox.Listen))
 			topic, running, goOn := configtest.Orders(), make(chan context.Context, 10), make(chan struct{})
 			bus.Handle(s.Bus(), topic, "billing", func(ctx context.Context, _ configtest.Placed) error {

@@ -9,10 +9,12 @@ import (
 
 	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/flow/shutdown"
+	"github.com/seambus/seambus/internal/private"
 )
 
 // Run runs the bus until ctx ends, and then closes everything; see [bus.Bus.Run]. If the file has
-// settings for a subscription that is not registered, or retires one that is, Run returns an [Error] at once.
+// settings for a subscription that is not registered, retires one that is, or lacks the key inbox although
+// a handler has no inbox, Run returns an [Error] at once.
 // For a process that runs only a part of the file, see [WithoutHandlers] and [WithoutWatchers].
 func (s *Stack) Run(ctx context.Context) error {
 	return s.RunWith(ctx, nil)
@@ -47,10 +49,14 @@ func (s *Stack) checkStart() error {
 	return nil
 }
 
-// checkRegistered reports the settings that belong to nothing in this program, and retired
-// subscriptions that it still handles.
+// checkRegistered reports the settings that belong to nothing in this program, retired subscriptions
+// that it still handles, and a forgotten inbox.
 func (s *Stack) checkRegistered() error {
 	problems := s.checkRole()
+	if forgetful := private.Of(s.bus).WithoutInbox(s.bus); forgetful != nil && s.config.omitsInbox() {
+		text := "is missing, so " + strings.Join(forgetful, " and ") + " would handle events again after a restart"
+		problems = append(problems, s.config.problem(text, inboxRemedy, "inbox"))
+	}
 	for _, name := range slices.Sorted(maps.Keys(s.config.Subscriptions)) {
 		topic, group, _ := strings.Cut(name, "/")
 		switch {
@@ -74,6 +80,11 @@ func (s *Stack) checkRegistered() error {
 	}
 	return nil
 }
+
+const inboxRemedy = "add inbox: {}; if the handlers may get an event twice, write inbox: none"
+
+// omitsInbox reports whether the configuration neither has an inbox nor asks for none.
+func (c *Config) omitsInbox() bool { return c.in().root.lookup([]string{"inbox"}) == nil }
 
 // Close stops the bus if it runs, like [bus.Bus.Shutdown] with the drain timeout. Then it closes
 // the transport and the databases that [Open] has opened. It may be called several times.

@@ -70,6 +70,8 @@ func describe(v reflect.Value, f field, drivers []transport.Driver) *schema {
 	switch t := v.Type(); {
 	case t == transportType:
 		return describeTransport(drivers)
+	case f.is("none"):
+		return &schema{AnyOf: []*schema{{Const: "none"}, object(reflect.Zero(t.Elem()), drivers)}}
 	case t.Kind() == reflect.Pointer && block(t.Elem()):
 		return object(reflect.Zero(t.Elem()), drivers)
 	case t.Kind() == reflect.Pointer:

@@ -28,7 +28,7 @@ func TestEventOnMemoryThatNoGroupReadsIsLoggedOnce(t *testing.T) {
 		})
 		t.Run(how+" before the group has started", func(t *testing.T) {
 			t.Parallel()
-			s, log := loggedStack(t, "")
+			s, log := loggedStack(t, "inbox: none\n")
 			var handled atomic.Bool
 			bus.Handle(s.Bus(), patients, "ward", func(context.Context, configtest.Placed) error {
 				handled.Store(true)

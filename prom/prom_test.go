@@ -57,7 +57,7 @@ func TestHandlerShowsTheMetricsOfAnAppThatWasOpenedBefore(t *testing.T) {
 		return
 	}
 	file := filepath.Join(t.TempDir(), "seambus.yaml")
-	if err := os.WriteFile(file, []byte("version: 1\ntransport: memory\n"), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("version: 1\ninbox: none\ntransport: memory\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	app, err := seambus.Open(t.Context(), file, config.WithDrivers(memory.Driver), config.WithLogger(slog.New(slog.DiscardHandler)))

@@ -58,7 +58,7 @@ func TestFileChoosesTheLimitOfAPartition(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				db := dialecttest.SQLite(t).Open(t)
 				db.SetMaxOpenConns(1)
-				file := "version: 1\ndefaults: {timeout: 1h, concurrency: 2}\n" + c.file
+				file := "version: 1\ninbox: none\ndefaults: {timeout: 1h, concurrency: 2}\n" + c.file
 				stack, err := config.Open(t.Context(), parse(t, file, db))
 				check(t, err)
 				t.Cleanup(func() { check(t, stack.Close()) })

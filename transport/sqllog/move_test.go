@@ -58,7 +58,7 @@ func TestMoveCancelsAHandlerAfterItsGrace(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				db := dialecttest.SQLite(t).Open(t)
 				db.SetMaxOpenConns(1)
-				file := "version: 1\ntransport: sql://main?partitions=2" + c.query + "\ndrain_timeout: " + c.drain + "\ndefaults: {timeout: 1h}\n"
+				file := "version: 1\ninbox: none\ntransport: sql://main?partitions=2" + c.query + "\ndrain_timeout: " + c.drain + "\ndefaults: {timeout: 1h}\n"
 				stack, err := config.Open(t.Context(), parse(t, file, db))
 				check(t, err)
 				t.Cleanup(func() { check(t, stack.Close()) })

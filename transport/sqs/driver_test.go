@@ -117,7 +117,7 @@ func TestConfiguredDeadLettersAreKept(t *testing.T) {
 		{"sqs: {create: true, long_poll: 1s, fanout: sns}", "trouble", "trouble.fifo"},
 	} {
 		b := fakeaws.New()
-		text := "transport: {" + c.transport + "}\nsubscriptions: {orders/fulfillment: {retry: {max_attempts: 1}"
+		text := "inbox: none\ntransport: {" + c.transport + "}\nsubscriptions: {orders/fulfillment: {retry: {max_attempts: 1}"
 		if c.dead != "" {
 			text += ", dead_letter_topic: " + c.dead
 		}

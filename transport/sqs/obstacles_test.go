@@ -53,7 +53,7 @@ func provisioned(t *testing.T, ofTopic, ofQueue map[string]string) *fakeaws.Brok
 // checkSays examines a program behind SNS. verdict is fine, unknown or wrong.
 func checkSays(t *testing.T, b *fakeaws.Broker, parameters, verdict, text string) {
 	t.Helper()
-	cfg, err := config.Parse("seambus.yaml", []byte("version: 1\ntransport: sqs://?fanout=sns&"+parameters+"\nsubscriptions: {orders/fulfillment: {}}\n"),
+	cfg, err := config.Parse("seambus.yaml", []byte("version: 1\ninbox: none\ntransport: sqs://?fanout=sns&"+parameters+"\nsubscriptions: {orders/fulfillment: {}}\n"),
 		config.WithEnvironment(nil), config.WithDrivers(driver(b)), config.WithPublished(event.NewTopic(topic, examined{})))
 	if err != nil {
 		t.Fatal(err)

@@ -126,7 +126,7 @@ func exchange(t *testing.T, old, transport string) {
 // open runs a bus of this version until end is called.
 func open(t *testing.T, ctx context.Context, file string, register func(*bus.Bus)) (b *bus.Bus, end func()) {
 	t.Helper()
-	cfg, err := config.Load(file, config.WithDrivers(kafka.Driver, sqs.Driver))
+	cfg, err := config.Load(file, config.WithDrivers(kafka.Driver, sqs.Driver), config.WithSet(config.Set{"inbox=none"}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -178,7 +178,7 @@ func TestSizeLimitsCountTheCiphertext(t *testing.T) {
 
 func TestRelayNeedsNoKeysAndRecordDoes(t *testing.T) {
 	db, ctx := dialecttest.SQLite(t).Open(t), t.Context()
-	file := fmt.Sprintf("version: 1\ntransport: %s\noutboxes: {main: {require_tx: true}}\nencryption: {customers: {keys: %q}}", onSQL, filepath.Join(t.TempDir(), "missing"))
+	file := fmt.Sprintf("version: 1\ninbox: none\ntransport: %s\noutboxes: {main: {require_tx: true}}\nencryption: {customers: {keys: %q}}", onSQL, filepath.Join(t.TempDir(), "missing"))
 	cfg := must(config.Parse("seambus.yaml", []byte(file), config.WithDatabase("main", db), config.WithDrivers(sqllog.Driver)))
 	stack := must(config.Open(ctx, cfg))
 	t.Cleanup(func() { stack.Close() })

@@ -27,7 +27,7 @@ func TestDeadLetterOfAGroupInCodeStaysOnTheBroker(t *testing.T) {
 	carts := event.NewTopic("carts", productOrdered{})
 	scenario{
 		title: "A group that exists only in code, without an inbox and with `create`, gets a dead letter: its key goes on, and the broker's own tools can read the letter.",
-		yaml:  "inbox: null",
+		yaml:  "inbox: none",
 		service: func(s *service) error {
 			bus.Handle(s.Bus(), carts, "packing", func(ctx context.Context, e productOrdered) error {
 				if e.Product == "unicorn" {
