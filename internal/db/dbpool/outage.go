@@ -3,6 +3,7 @@ package dbpool
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -40,9 +41,10 @@ type Probe struct {
 type judge struct {
 	servers // see server.go
 
-	asking chan struct{}          // has an element while a caller sends a request, or waits to send it
-	outage atomic.Pointer[outage] // nil while the server works
-	coming atomic.Pointer[answer] // of the next request
+	asking chan struct{}             // has an element while a caller sends a request, or waits to send it
+	outage atomic.Pointer[outage]    // nil while the server works
+	coming atomic.Pointer[answer]    // of the next request
+	worked atomic.Pointer[time.Time] // when the latest request succeeded
 
 	// See [Probe.Watch].
 	watching         chan struct{} // has an element while it runs
@@ -110,11 +112,21 @@ func (p *Probe) Explains(ctx context.Context, err error) bool {
 	return o != nil
 }
 
-// suspects reports whether err may come from an outage. A timeout is left out, because a full pool or
-// a lock explains most of them, and calls that wait for a timeout cannot flood the server.
+// suspects reports whether err is worth a request. Any error may come from an outage, so its kind only
+// decides how soon: an error that does not look like one causes at most one request a second.
+//
+// A timeout is left out, because a full pool or a lock explains most of them. See lost.go.
 func (p *Probe) suspects(err error) bool {
+	if dialect.TroubleOf(err) == dialect.Unanswered || errors.Is(err, context.Canceled) {
+		return false
+	}
+	worked := p.shared.worked.Load()
+	return looksLikeOutage(err) || worked == nil || time.Since(*worked) >= probePauseMost
+}
+
+func looksLikeOutage(err error) bool {
 	trouble := dialect.TroubleOf(err)
-	return trouble == dialect.Unreachable || trouble == dialect.NotYet || refusesLogin(err) || p.work.testFor(trouble).text != ""
+	return isDown(err) || refusesLogin(err) || trouble == dialect.ReadOnly || trouble.HidesTable()
 }
 
 // Away reports whether an outage is known. It sends no request.
@@ -203,7 +215,12 @@ func (p *Probe) ask(ctx context.Context, suspicion error) {
 		o = &outage{since: time.Now(), test: p.work.testFor(dialect.TroubleOf(suspicion))}
 	}
 	err := p.request(ctx, o.test, begins)
-	s.recoverIn(shortRecovery)
+	if err != nil || !begins || looksLikeOutage(suspicion) {
+		s.recoverIn(shortRecovery)
+	}
+	if err == nil {
+		s.worked.Store(new(time.Now()))
+	}
 	switch {
 	case ctx.Err() != nil: // another caller asks again
 		return

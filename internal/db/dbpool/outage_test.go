@@ -23,6 +23,7 @@ var (
 	errReadOnly = errors.New("Error 1290: read-only") // the text of MySQL's driver
 	errCrowded  = errors.New("Error 1040: Too many connections")
 	errDenied   = errors.New("Error 1142: command denied")
+	errUnknown  = errors.New("no list has this error")
 )
 
 const refusalTakes = 30 * time.Millisecond
@@ -35,7 +36,9 @@ type probed struct {
 	crowded           atomic.Bool // it refuses new connections
 	silent            atomic.Bool // pings get no answer
 	revoked           atomic.Bool // the user has no right
-	strict            atomic.Bool // it finds fault with each statement, although it works
+	strict            atomic.Bool // it finds fault with each write, although it works
+	unknownLogin      atomic.Bool // it refuses new connections with errUnknown
+	unknownWork       atomic.Bool // it answers pings, and refuses statements with errUnknown
 	pings, statements atomic.Int64
 	log               await.Buffer
 	db                *sql.DB
@@ -46,6 +49,9 @@ func (s *probed) Connect(context.Context) (driver.Conn, error) {
 	if s.crowded.Load() {
 		await.Work(refusalTakes)
 		return nil, errCrowded
+	}
+	if s.unknownLogin.Load() {
+		return nil, errUnknown
 	}
 	return s, nil
 }
@@ -68,7 +74,7 @@ func (s *probed) Ping(ctx context.Context) error {
 	return nil
 }
 
-func (s *probed) ExecContext(ctx context.Context, _ string, _ []driver.NamedValue) (driver.Result, error) {
+func (s *probed) ExecContext(ctx context.Context, text string, _ []driver.NamedValue) (driver.Result, error) {
 	switch s.statements.Add(1); {
 	case s.silent.Load():
 		<-ctx.Done()
@@ -77,7 +83,9 @@ func (s *probed) ExecContext(ctx context.Context, _ string, _ []driver.NamedValu
 		return nil, errReadOnly
 	case s.revoked.Load():
 		return nil, errDenied
-	case s.strict.Load():
+	case s.unknownWork.Load():
+		return nil, errUnknown
+	case s.strict.Load() && text == "DELETE":
 		return nil, errors.New("a column has no default value")
 	}
 	return driver.ResultNoRows, nil

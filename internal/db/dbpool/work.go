@@ -16,7 +16,7 @@ import (
 
 // Work has the smallest statements of an outbox or inbox. They change no row. With the zero value, a probe
 // only notices a server that gives no connection.
-type Work struct{ write, read test }
+type Work struct{ write, read string }
 
 // test is a statement, and the errors with which it proves an outage.
 type test struct {
@@ -27,38 +27,35 @@ type test struct {
 // Work returns the work on the tables of r. A read-only server must refuse write. The user may lack the
 // right to it, because servers check that later.
 func (r *Runner) Work(write string) Work {
-	return Work{
-		write: test{r.Once(write).Text, func(t dialect.Trouble) bool { return t == dialect.ReadOnly }},
-		// Each start needs this right. Another missing right or table does not stop all work.
-		read: test{r.Once(`SELECT 1 FROM seambus_migrations WHERE 1 = 0`).Text, dialect.Trouble.HidesTable},
-	}
+	// Each start needs the right to read. Another missing right or table does not stop all work.
+	return Work{write: r.Once(write).Text, read: r.Once(`SELECT 1 FROM seambus_migrations WHERE 1 = 0`).Text}
 }
 
-// testFor returns the test of a trouble. Its text is empty if a ping is enough.
-func (w Work) testFor(trouble dialect.Trouble) test {
-	switch {
-	case trouble == dialect.ReadOnly:
-		return w.write
-	case trouble.HidesTable():
-		return w.read
+// testFor returns the test that follows the ping after an error with this trouble. A proxy may answer
+// pings without a server behind it, so even an unknown error of the read proves an outage.
+func (w Work) testFor(suspected dialect.Trouble) test {
+	if suspected == dialect.ReadOnly {
+		return test{w.write, func(t dialect.Trouble) bool { return t == dialect.ReadOnly }}
 	}
-	return test{}
+	return test{w.read, func(t dialect.Trouble) bool {
+		locked := t == dialect.Unanswered || t == dialect.Locked // for example, by a migration
+		return !locked && (suspected.HidesTable() || !t.HidesTable())
+	}}
 }
 
 // request returns an error only if the process cannot work. begins is true if no outage is known.
 func (p *Probe) request(ctx context.Context, t test, begins bool) error {
-	err := p.ping(ctx)
-	if begins && p.worksWithoutLogins(ctx, err) {
+	switch err := p.ping(ctx); {
+	case begins && p.worksWithoutLogins(ctx, err):
 		return nil
-	}
-	switch trouble := dialect.TroubleOf(err); {
-	case trouble == dialect.Unanswered && p.pool.conns.Full(): // the request has waited for the pool
+	case dialect.TroubleOf(err) == dialect.Unanswered && p.pool.conns.Full(): // the request has waited for the pool
 		return nil
-	case trouble != dialect.NoTrouble:
+	case err != nil:
 		return err
 	}
 	if t.text != "" {
-		if err := p.run(ctx, t); t.proves(dialect.TroubleOf(err)) { // the callers report other errors themselves
+		connected, err := p.run(ctx, t.text)
+		if connected && err != nil && t.proves(dialect.TroubleOf(err)) { // the callers report other errors themselves
 			return err
 		}
 	}
@@ -68,19 +65,22 @@ func (p *Probe) request(ctx context.Context, t test, begins bool) error {
 
 func (p *Probe) ping(ctx context.Context) error { return p.pool.Do(ctx, p.pool.db.PingContext) }
 
-func (p *Probe) run(ctx context.Context, t test) error {
-	return p.pool.Conn(ctx, func(ctx context.Context, c *sql.Conn) error {
-		_, err := c.ExecContext(ctx, t.text)
+// run runs a statement. connected is false if err is that of getting a connection.
+func (p *Probe) run(ctx context.Context, text string) (connected bool, err error) {
+	err = p.pool.Conn(ctx, func(ctx context.Context, c *sql.Conn) error {
+		connected = true
+		_, err := c.ExecContext(ctx, text)
 		return err
 	})
+	return connected, err
 }
 
-// worksWithoutLogins reports whether err is a refused login, and work goes on over the open connections:
+// worksWithoutLogins reports whether err may be a refused login, and work goes on over the open connections:
 // Seambus has a transaction open, or a ping soon gets a connection that the program has given back. The
 // pool's statistics cannot show this, because they count each login that is under way as a connection.
 func (p *Probe) worksWithoutLogins(ctx context.Context, err error) bool {
 	conns := p.pool.conns
-	for wait := probePauseFirst; refusesLogin(err); wait *= 2 {
+	for wait := probePauseFirst; err != nil && !isDown(err) && ctx.Err() == nil; wait *= 2 {
 		if conns.shared.transactions.Load() > 0 {
 			return true
 		}
@@ -93,6 +93,12 @@ func (p *Probe) worksWithoutLogins(ctx context.Context, err error) bool {
 		}
 	}
 	return false
+}
+
+// isDown reports whether err shows that open connections fail too.
+func isDown(err error) bool {
+	trouble := dialect.TroubleOf(err)
+	return trouble == dialect.Unreachable || trouble == dialect.NotYet || trouble == dialect.Unanswered
 }
 
 func refusesLogin(err error) bool {
@@ -155,7 +161,7 @@ func (p *Probe) Watch(ctx context.Context) {
 		if used := s.used.Swap(false) || !s.hasRoles() && usedSince(); !used || ctx.Err() != nil {
 			continue
 		}
-		err := p.run(ctx, p.work.write) // it closes connections that are silent or read-only
+		_, err := p.run(ctx, p.work.write) // it closes connections that are silent or read-only
 		// The statement may have got a new connection. There it can fail harmlessly, as it does on MariaDB.
 		if refusal := s.refusal.Swap(nil); refusal != nil && dialect.TroubleOf(err) != dialect.Unanswered {
 			err = *refusal

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -197,6 +198,53 @@ func TestFailedPingAloneIsNoLossForAProcessWithoutARelay(t *testing.T) {
 			if await.Virtual(time.Minute); lost() {
 				t.Error("the loss has not ended")
 			}
+		}
+	})
+}
+
+func TestUnknownErrorIsALossIfTheWorkFailsToo(t *testing.T) {
+	t.Parallel()
+	withProbed(t, func(t *testing.T, s *probed) {
+		s.db.SetMaxIdleConns(0)
+		after := follow(t, s)
+		for _, refuses := range []*atomic.Bool{&s.unknownLogin, &s.unknownWork, &s.unknownLogin, &s.unknownWork} {
+			refuses.Store(true)
+			if !s.probe().Explains(t.Context(), errUnknown) {
+				t.Error("work does not wait")
+			}
+			after(14*time.Second, false)
+			after(2*time.Second, true)
+			refuses.Store(false)
+			after(3*time.Second, false)
+		}
+	})
+}
+
+func TestUnknownErrorOfALoginIsNotAnOutageWhileWorkGoesOn(t *testing.T) {
+	t.Parallel()
+	withProbed(t, func(t *testing.T, s *probed) {
+		handler, err := dbpool.NewPool(s.db, s.dialect, 0).Begin(t.Context(), sql.LevelDefault)
+		wantErr(t, err, nil)
+		defer handler.End(nil)
+		s.unknownLogin.Store(true)
+		if s.probe().Explains(t.Context(), errUnknown) {
+			t.Error("work waits although a handler has a transaction")
+		}
+	})
+}
+
+func TestUnknownErrorsCauseOneRequestASecond(t *testing.T) {
+	t.Parallel()
+	withProbed(t, func(t *testing.T, s *probed) {
+		p := s.probe()
+		for range 1000 {
+			if p.Explains(t.Context(), errUnknown) || p.Recovering() {
+				t.Fatal("a server that works has an outage")
+			}
+			await.Virtual(10 * time.Millisecond)
+		}
+		if n := s.pings.Load(); n != 10 {
+			t.Errorf("%d requests in ten seconds, want 10", n)
 		}
 	})
 }
