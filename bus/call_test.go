@@ -219,6 +219,40 @@ func TestResultWaitsInItsDeliveryForTheDatabase(t *testing.T) {
 	})
 }
 
+// In a switchover the old connections end, and new ones work at once, so the probe finds no outage.
+func TestResultStaysInItsDeliveryAfterLostConnectionsOnEachServer(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetInbox)
+		withEffects(t, db)
+		in, err := inbox.New(db)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f := &flow{db: db, in: in, tr: newMemory(t, memory.WithLease(time.Hour)), topic: orders()}
+		var deliveries, calls, steps atomic.Int64
+		b := newBus(t, f.tr, bus.WithInbox(f.in), bus.WithMiddleware(func(next message.HandlerFunc) message.HandlerFunc {
+			return func(msg *message.Message) ([]*message.Message, error) { deliveries.Add(1); return next(msg) }
+		}))
+		bus.Subscribe(b, f.topic, "fulfillment", bus.Ignore[delivered](), bus.Call(
+			func(context.Context, placed) (int64, error) { return calls.Add(1), nil },
+			func(ctx context.Context, e placed, _ int64) error {
+				if steps.Add(1) <= 2 {
+					_, _ = inbox.Tx(ctx).ExecContext(ctx, failures[d.Name]["disconnect"])
+				}
+				return insertEffect(ctx, e)
+			}))
+		r := start(t, b)
+		r.send(t, f, placedEvent(1, 1))
+		settled(t, f)
+		r.mustStop(t)
+		wantEffects(t, f, "1.1")
+		if deliveries.Load() != 1 || calls.Load() != 1 {
+			t.Errorf("%d deliveries and %d calls, want one of each", deliveries.Load(), calls.Load())
+		}
+	})
+}
+
 func TestOnlyAnErrorOfTheSecondStepItselfRepeatsTheCall(t *testing.T) {
 	t.Parallel()
 	for what, tc := range map[string]struct {

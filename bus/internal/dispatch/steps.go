@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/db/failover"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/internal/recent"
@@ -75,29 +76,53 @@ func (c *consumer) takeSteps(msg *message.Message) (err error) {
 	return c.storeResult(msg, c.transact)
 }
 
-// storeResult calls transact again after each outage of the database, if the first step has succeeded.
+// After a switchover each old connection fails once, while the probe already gets a new one and finds no
+// outage. So a result waits in its delivery for unconfirmedFor even then, with growing pauses.
+const unconfirmedPause, unconfirmedFor = 25 * time.Millisecond, 5 * time.Second
+
+// storeResult calls transact again after each failure of the database, if the first step has succeeded.
+// The event stays here, because the broker might give it to another process, which would call again.
 func (c *consumer) storeResult(msg *message.Message, transact func(*message.Message) error) error {
 	ctx, state := msg.Context(), consume.Of(msg)
+	var unconfirmedSince time.Time
 	for {
 		if state.Called != nil {
 			state.Called.Refused = false
 		}
 		err := transact(msg)
-		mayWait := state.Called != nil && consume.IsUncounted(err) && ctx.Err() == nil && c.Database != nil
+		mayWait := state.Called != nil && blamesDatabase(err) && ctx.Err() == nil && c.Database != nil
 		if !mayWait {
 			return err
 		}
 		explained := c.Database.Explains(ctx, err)
 		silent := !explained && dialect.TroubleOf(err) == dialect.Unanswered && c.Database.Silent(ctx)
-		if !explained && !silent || c.awaitWithResult(msg, silent) != nil {
+		var pause time.Duration
+		switch {
+		case explained || silent:
+			unconfirmedSince = time.Time{}
+		case errors.Is(err, failover.ErrOtherServer): // the event must be read again
+			return err
+		case unconfirmedSince.IsZero():
+			unconfirmedSince = time.Now()
+		case time.Since(unconfirmedSince) >= unconfirmedFor:
+			return err
+		default:
+			pause = min(max(time.Since(unconfirmedSince), unconfirmedPause), time.Second)
+		}
+		if c.awaitWithResult(msg, pause, silent) != nil {
 			return err
 		}
 	}
 }
 
-// awaitWithResult keeps the event here during an outage, because the broker might give it to another
-// process, which would call again. Only a handover ends the wait.
-func (c *consumer) awaitWithResult(msg *message.Message, silent bool) error {
+// blamesDatabase reports whether err costs no attempt, and neither the handler nor a limit of the
+// subscription has asked for a later delivery.
+func blamesDatabase(err error) bool {
+	return !consume.Verdict{Cause: err}.FromHandler() && !errors.Is(err, errPostponed) && !errors.Is(err, errNoPermit)
+}
+
+// awaitWithResult waits for pause, and then for the end of an outage. Only a handover ends the wait earlier.
+func (c *consumer) awaitWithResult(msg *message.Message, pause time.Duration, silent bool) error {
 	e := entrantOf(msg)
 	if c.Handlers[typeOf(msg)].shares() { // each transaction begins this handler again, so a stop does not wait for it
 		c.admission.wait(e)
@@ -105,6 +130,10 @@ func (c *consumer) awaitWithResult(msg *message.Message, silent bool) error {
 	c.admission.yieldOn(e, c.standby)
 	defer c.admission.yieldOn(e, nil)
 	ctx := msg.Context()
+	select {
+	case <-time.After(pause):
+	case <-ctx.Done():
+	}
 	for silent && ctx.Err() == nil { // a route that drops packets begins no outage
 		select {
 		case <-time.After(time.Second):
