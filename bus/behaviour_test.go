@@ -12,6 +12,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill"
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
@@ -69,7 +70,7 @@ func hangs(times int) func(context.Context, int) error {
 
 func fullDisk(_ context.Context, n int) error {
 	if n <= 3 {
-		return errors.New("database or disk is full (13)")
+		return &pgconn.PgError{Code: "53100"}
 	}
 	return nil
 }

@@ -73,14 +73,18 @@
 //
 // # Problems of the database
 //
-// If the server is unreachable or read-only, Seambus tests the server with one request at a time
-// for each pool, at intervals that grow from 0.1 to 1 s. Subscriptions, relays and sweeps wait
-// until such a request succeeds. A plain Watermill router does not wait in this way; it retries
-// each event by itself.
+// If a statement of Seambus fails, Seambus tests the server with a ping and a small statement. If
+// that fails too, it repeats the request for each pool at intervals that grow from 0.1 to 1 s.
+// Subscriptions, relays and sweeps wait until it succeeds. A plain Watermill router does not wait
+// in this way; it retries each event by itself.
 //
 // If the server answers but fails each event, for example with a full disk, each event is tried
 // again with a growing delay. A lost connection costs an attempt only after the same event has lost
 // its connection five times, because the event may be the cause.
+//
+// If a handler's error speaks of a full disk, the inbox writes and deletes a row of 128 KiB, at most
+// every ten seconds. While the disk is too full for that, no attempt counts. Otherwise an error that
+// wraps a database driver's error counts after 300 failures of its event, and any other error at once.
 //
 // After a restart of PostgreSQL the inbox warns "effects may be lost", unless the server's
 // statistics and its latest checkpoint show a clean shutdown. Even a duplicate needs a commit

@@ -5,11 +5,12 @@ import (
 	"database/sql"
 	"errors"
 	"math/rand/v2"
-	"syscall"
+	"sync"
 	"time"
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/db/failover"
 	"github.com/seambus/seambus/internal/recent"
@@ -20,6 +21,9 @@ import (
 // a conflict with another transaction, and a failover. Otherwise a long outage would turn healthy
 // events into dead letters. This file decides only that. [dbpool.Probe] decides whether the database
 // is away, and the bus lets its events wait for it.
+//
+// Once the handler has run, an error may quote any other system, or the event may cause it. So it is
+// excused without a limit only if the database also fails the inbox's own work.
 
 // classify decides whether err costs an attempt. An outage of the database does not, and is marked
 // with [consume.Uncounted]; a failure that the event causes does. classify is called before the
@@ -38,11 +42,13 @@ func (b *batch) classify(err error) error {
 		return err
 	case trouble == dialect.NoTrouble && !b.called && dialect.NotStatementsFault(err): // only the inbox's own statements have run
 		return consume.Uncounted(err)
-	case trouble == dialect.NoTrouble && !b.disconnected(): // the database works, but refuses this event
+	case trouble == dialect.NoTrouble && !b.disconnected() && !b.databaseFails(err): // the database works, but refuses this event
 		return err
 	case divisible && (!b.handled || len(b.events) > 1): // a part of the batch may succeed, and is tried at once
 		return consume.Uncounted(err)
-	case b.handled && trouble != dialect.DiskFull && !b.in.excuse(b.events): // the handler may take longer than the connection lives
+	case b.handled && trouble == dialect.DiskFull && b.excusesFullDisk(err, b.events):
+		return b.all(consume.Uncounted(err))
+	case b.handled && !b.in.excuse(b.events, maxExcused): // the handler may take longer than the connection lives
 		return err
 	default:
 		return b.all(consume.Uncounted(err))
@@ -54,6 +60,13 @@ func (b *batch) classify(err error) error {
 func (b *batch) disconnected() bool {
 	err := b.open.Rollback()
 	return b.in.store.Shared() && err != nil && !errors.Is(err, sql.ErrTxDone)
+}
+
+// databaseFails ends the transaction, and reports whether the database also fails the probe's work.
+func (b *batch) databaseFails(err error) bool {
+	b.open.End(nil) // the probe may need the connection
+	// A plain router does not wait for the end of an outage, so Poll looks for it.
+	return b.in.probe.Explains(b.ctx, err) && b.in.probe.Poll(b.ctx) != nil
 }
 
 // readOnlyIn returns the error of an event that has found the database read-only, and otherwise err.
@@ -88,11 +101,11 @@ func (b *batch) classifyHandler(err error, disconnected bool, events ...*handlin
 	switch {
 	case errors.Is(err, event.ErrPermanent):
 		return err
-	case trouble == dialect.DiskFull && !errors.Is(err, syscall.ENOSPC): // ENOSPC is about a file of the handler
+	case trouble == dialect.DiskFull && b.excusesFullDisk(err, events):
 		return consume.Uncounted(err)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled): // drivers then close the connection
 		return err
-	case (disconnected || trouble == dialect.ReadOnly) && b.in.excuse(events):
+	case (disconnected || trouble == dialect.ReadOnly) && b.in.excuse(events, maxExcused):
 		return consume.Uncounted(err)
 	default:
 		return err
@@ -105,21 +118,52 @@ const (
 	// begins. But an event may cause the loss itself, for example by a statement that is too large for
 	// the server, or because its handler works for longer than the server keeps an idle connection.
 	maxExcused = 5
-	maxLosses  = 10_000    // maximum number of events in losses
-	keepLosses = time.Hour // after the latest loss of an event
+	// maxFullDisks is that limit for a driver that reports a full disk while the inbox can still write. Only
+	// the handler's table may be full, or its second database. The delays add up to more than an hour.
+	maxFullDisks = 300
+	maxLosses    = 10_000    // maximum number of events in losses
+	keepLosses   = time.Hour // after the latest loss of an event
 )
 
 func newLosses() *recent.Counter[store.Event] {
 	return recent.NewCounter[store.Event](keepLosses, maxLosses)
 }
 
-// excuse counts a lost connection for each event, and reports whether no event has lost too many.
-func (in *Inbox) excuse(events []*handling) bool {
+// excuse counts a failure for each event, and reports whether no event has more than limit.
+func (in *Inbox) excuse(events []*handling, limit int) bool {
 	ok := true
 	for _, h := range events {
-		ok = in.losses.Add(h.event) <= maxExcused && ok
+		ok = in.losses.Add(h.event) <= limit && ok
 	}
 	return ok
+}
+
+// excusesFullDisk reports whether err, which speaks of a full disk, costs no attempt. It ends the transaction.
+func (b *batch) excusesFullDisk(err error, events []*handling) bool {
+	b.open.End(nil) // the trial may need the connection
+	return b.in.disk.isFull(b.ctx, b.in.store) || dialect.FromDriver(err) && b.in.excuse(events, maxFullDisks)
+}
+
+// diskTrial finds out whether the database's disk is full. Its result is valid for trialEvery, so a
+// handler that keeps failing causes few writes.
+type diskTrial struct {
+	mu   sync.Mutex
+	at   time.Time
+	full bool
+}
+
+const trialEvery = 10 * time.Second
+
+func (d *diskTrial) isFull(ctx context.Context, s *store.Store) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if time.Since(d.at) >= trialEvery {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), dbpool.Patience) // other events share the result
+		defer cancel()
+		d.full = dialect.TroubleOf(s.TryWrite(ctx)) == dialect.DiskFull
+		d.at = time.Now()
+	}
+	return d.full
 }
 
 // A conflict is a deadlock or a serialization failure: the database ends one transaction so that

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/go-sql-driver/mysql"
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
@@ -98,6 +100,29 @@ func TestUnknownErrorOfTheServerInAClaimUsesUpNoAttempt(t *testing.T) {
 	})
 }
 
+// A proxy without a server behind it may answer with any error.
+func TestErrorOfEveryStatementUsesUpNoAttemptOnEachServer(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		d.Migrated(t, dialect.SetInbox)
+		var broken atomic.Bool
+		answer := errors.New("no list has this error")
+		in, err := inbox.New(d.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, text string, _ []driver.NamedValue) error {
+			if broken.Load() && strings.Contains(text, "seambus_") {
+				return answer
+			}
+			return nil
+		}}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		broken.Store(true)
+		if err := failWith(t, in, nil); !errors.Is(err, answer) || !consume.IsUncounted(err) {
+			t.Errorf("got %v, which counts: %t", err, !consume.IsUncounted(err))
+		}
+	})
+}
+
 // After a handler call the inbox may have to write although the message's context has ended. A database
 // that does not answer must not block the worker. Here the test has the only connection.
 func TestWritesAfterAHandlerCallHaveATimeout(t *testing.T) {
@@ -136,4 +161,91 @@ func TestWritesAfterAHandlerCallHaveATimeout(t *testing.T) {
 			})
 		})
 	}
+}
+
+// An error that speaks of a full disk may come from any system that the handler calls.
+func TestFullDiskIsExcusedWithoutLimitOnlyIfTheInboxCannotWrite(t *testing.T) {
+	t.Parallel()
+	const tries = 302
+	quoted := errors.New("the converter answers: No space left on device")
+	typed := fmt.Errorf("store: %w", &mysql.MySQLError{Number: 1114})
+	for name, tc := range map[string]struct {
+		err     error
+		full    bool
+		excused int
+	}{
+		"a text":                                 {quoted, false, 0},
+		"a text, and the disk is full":           {quoted, true, tries},
+		"a driver's error":                       {typed, false, 300},
+		"a driver's error, and the disk is full": {typed, true, tries},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				b := newBundle(t, 1)
+				if tc.full { // the claim still fits
+					var pages int
+					if err := b.db.QueryRow(`PRAGMA page_count`).Scan(&pages); err != nil {
+						t.Fatal(err)
+					}
+					if _, err := b.db.Exec(fmt.Sprint(`PRAGMA max_page_count = `, pages+4)); err != nil {
+						t.Fatal(err)
+					}
+				}
+				excused := 0
+				for range tries {
+					err := failWith(t, b.in, tc.err)
+					if !errors.Is(err, tc.err) {
+						t.Fatal(err)
+					}
+					if consume.IsUncounted(err) {
+						excused++
+					}
+				}
+				if excused != tc.excused {
+					t.Errorf("%d failures cost no attempt, want %d", excused, tc.excused)
+				}
+			})
+		})
+	}
+}
+
+func failWith(t *testing.T, in *inbox.Inbox, err error) error {
+	t.Helper()
+	msgs := []*message.Message{deliver(keyed("e1", "k"))}
+	return consume.Single(in.Batch(t.Context(), group, msgs, func(context.Context, []*message.Message) error { return err }))
+}
+
+func TestTrialOfTheDiskIsRareAndLeavesNoRow(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		db := d.Migrated(t, dialect.SetInbox)
+		var trials atomic.Int64
+		in, err := inbox.New(d.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, text string, _ []driver.NamedValue) error {
+			if strings.HasPrefix(text, "DELETE FROM seambus_parked WHERE grp = ''") { // the insert has succeeded
+				trials.Add(1)
+			}
+			return nil
+		}}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = failWith(t, in, errors.New("unsupported format"))
+		if n := trials.Load(); n != 0 {
+			t.Errorf("%d trials after an ordinary error", n)
+		}
+		began := time.Now()
+		for range 20 {
+			if err := failWith(t, in, errors.New("No space left on device")); consume.IsUncounted(err) {
+				t.Errorf("the attempt does not count: %v", err)
+			}
+		}
+		if n, most := trials.Load(), 1+int64(time.Since(began)/(10*time.Second)); n < 1 || n > most {
+			t.Errorf("%d trials, want 1 to %d", n, most)
+		}
+		var rows int
+		if err := db.QueryRow(`SELECT count(*) FROM seambus_parked`).Scan(&rows); err != nil || rows != 0 {
+			t.Errorf("%d rows are left, %v", rows, err)
+		}
+	})
 }

@@ -3,6 +3,7 @@ package dialect
 import (
 	"database/sql"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -56,6 +57,23 @@ func FromServer(err error) bool {
 	_, hasState := errors.AsType[stateError](err)
 	return hasState || err != nil && (postgresText.MatchString(err.Error()) || mysqlText.MatchString(err.Error()))
 }
+
+// FromDriver reports whether err wraps an error value of a database driver. It reads no text, so it is
+// false for the answer of another system that only quotes such an error.
+func FromDriver(err error) bool {
+	switch e := err.(type) { //nolint:errorlint // it visits each wrapped error
+	case nil:
+		return false
+	case stateError:
+		return true
+	case interface{ Unwrap() []error }:
+		return slices.ContainsFunc(e.Unwrap(), FromDriver)
+	}
+	return driverType.MatchString(fmt.Sprintf("%T", err)) || FromDriver(errors.Unwrap(err))
+}
+
+// driverType matches the error types for MySQL and SQLite, because this package imports no driver.
+var driverType = regexp.MustCompile(`^\*?(mysql\.MySQLError|sqlite3?\.Error)$`)
 
 type stateError interface {
 	error

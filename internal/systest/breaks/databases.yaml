@@ -14,8 +14,8 @@
 
 - promise: A user without any right has lost its database.
   file: internal/db/dbpool/work.go
-  old: return w.read
-  new: return test{}
+  old: (suspected.HidesTable() || !t.HidesTable())
+  new: '!t.HidesTable()'
   package: internal/db/dbpool
   test: TestMissingRightIsAnOutageOnlyIfAllAreGone
 
@@ -62,10 +62,32 @@
 
 - promise: While the database of the inbox is full, no attempt is used up.
   file: inbox/failure.go
-  old: case trouble == dialect.DiskFull && !errors.Is
-  new: case false && !errors.Is
+  old: case trouble == dialect.DiskFull && b.excusesFullDisk
+  new: case false && b.excusesFullDisk
   package: bus
   test: TestAFullDiskUsesUpNoAttemptOnEachDatabase/sqlite
+
+- promise: The text of a handler's error excuses no attempt.
+  file: inbox/failure.go
+  old: dialect.FromDriver(err) && b.in.excuse
+  new: b.in.excuse
+  package: inbox
+  test: TestFullDiskIsExcusedWithoutLimitOnlyIfTheInboxCannotWrite
+
+- promise: A process has lost its database if its work fails, whatever the error is.
+  file: internal/db/dbpool/outage.go
+  old: return looksLikeOutage(err) || worked == nil || time.Since(*worked) >= probePauseMost
+  new: return looksLikeOutage(err) || worked != nil && false
+  package: internal/db/dbpool
+  test: TestUnknownErrorIsALossIfTheWorkFailsToo
+
+- promise: A switchover of the database repeats no call.
+  file: bus/internal/dispatch/steps.go
+  old: time.Since(unconfirmedSince) >= unconfirmedFor
+  new: time.Since(unconfirmedSince) >= 0
+  package: bus
+  test: TestResultStaysInItsDeliveryAfterLostConnectionsOnEachServer/postgres
+  level: all
 
 - promise: While the database of the inbox is unreachable, no attempt is used up.
   file: inbox/batch.go
