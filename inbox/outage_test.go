@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/middleware"
 )
@@ -163,19 +164,20 @@ func TestWritesAfterAHandlerCallHaveATimeout(t *testing.T) {
 	}
 }
 
+var errQuotesFullDisk = errors.New("the converter answers: No space left on device")
+
 // An error that speaks of a full disk may come from any system that the handler calls.
 func TestFullDiskIsExcusedWithoutLimitOnlyIfTheInboxCannotWrite(t *testing.T) {
 	t.Parallel()
 	const tries = 302
-	quoted := errors.New("the converter answers: No space left on device")
 	typed := fmt.Errorf("store: %w", &mysql.MySQLError{Number: 1114})
 	for name, tc := range map[string]struct {
 		err     error
 		full    bool
 		excused int
 	}{
-		"a text":                                 {quoted, false, 0},
-		"a text, and the disk is full":           {quoted, true, tries},
+		"a text":                                 {errQuotesFullDisk, false, 0},
+		"a text, and the disk is full":           {errQuotesFullDisk, true, tries},
 		"a driver's error":                       {typed, false, 300},
 		"a driver's error, and the disk is full": {typed, true, tries},
 	} {
@@ -183,14 +185,8 @@ func TestFullDiskIsExcusedWithoutLimitOnlyIfTheInboxCannotWrite(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				b := newBundle(t, 1)
-				if tc.full { // the claim still fits
-					var pages int
-					if err := b.db.QueryRow(`PRAGMA page_count`).Scan(&pages); err != nil {
-						t.Fatal(err)
-					}
-					if _, err := b.db.Exec(fmt.Sprint(`PRAGMA max_page_count = `, pages+4)); err != nil {
-						t.Fatal(err)
-					}
+				if tc.full {
+					fillDisk(t, b)
 				}
 				excused := 0
 				for range tries {
@@ -210,13 +206,44 @@ func TestFullDiskIsExcusedWithoutLimitOnlyIfTheInboxCannotWrite(t *testing.T) {
 	}
 }
 
+func TestDiskIsTriedEveryTenSecondsAtMost(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := newBundle(t, 1)
+		excused := func() bool { return consume.IsUncounted(failWith(t, b.in, errQuotesFullDisk)) }
+		excused()
+		fillDisk(t, b)
+		if await.Virtual(10*time.Second - time.Millisecond); excused() {
+			t.Error("the disk was tried again too early")
+		}
+		if await.Virtual(time.Millisecond); !excused() {
+			t.Error("the disk was not tried again")
+		}
+	})
+}
+
+// fillDisk leaves room for a claim, but not for a large row.
+func fillDisk(t *testing.T, b *bundle) {
+	t.Helper()
+	if _, err := b.db.Exec(`VACUUM`); err != nil {
+		t.Fatal(err)
+	}
+	var pages int
+	if err := b.db.QueryRow(`PRAGMA page_count`).Scan(&pages); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := b.db.Exec(fmt.Sprint(`PRAGMA max_page_count = `, pages+4)); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func failWith(t *testing.T, in *inbox.Inbox, err error) error {
 	t.Helper()
 	msgs := []*message.Message{deliver(keyed("e1", "k"))}
 	return consume.Single(in.Batch(t.Context(), group, msgs, func(context.Context, []*message.Message) error { return err }))
 }
 
-func TestTrialOfTheDiskIsRareAndLeavesNoRow(t *testing.T) {
+func TestTrialOfTheDiskLeavesNoRowOnEachDatabase(t *testing.T) {
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Migrated(t, dialect.SetInbox)
@@ -234,14 +261,8 @@ func TestTrialOfTheDiskIsRareAndLeavesNoRow(t *testing.T) {
 		if n := trials.Load(); n != 0 {
 			t.Errorf("%d trials after an ordinary error", n)
 		}
-		began := time.Now()
-		for range 20 {
-			if err := failWith(t, in, errors.New("No space left on device")); consume.IsUncounted(err) {
-				t.Errorf("the attempt does not count: %v", err)
-			}
-		}
-		if n, most := trials.Load(), 1+int64(time.Since(began)/(10*time.Second)); n < 1 || n > most {
-			t.Errorf("%d trials, want 1 to %d", n, most)
+		if err := failWith(t, in, errQuotesFullDisk); consume.IsUncounted(err) || trials.Load() != 1 {
+			t.Errorf("got %v after %d trials, want a counted attempt after one", err, trials.Load())
 		}
 		var rows int
 		if err := db.QueryRow(`SELECT count(*) FROM seambus_parked`).Scan(&rows); err != nil || rows != 0 {
