@@ -3,4 +3,4 @@
   old: resultKey{consume.KeyOf(msg),
   new: resultKey{consume.Key{},
   package: internal/systest/simulation
-  test: TestArrangedHistoriesKeepThePromises/calls
+  test: TestHandlersWithTwoStepsKeepThePromises

@@ -228,7 +228,8 @@ func TestHandlersWithTwoStepsKeepThePromises(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	const others = uneven + ",sql,watchers,sagas,swap,schedules,inbox-retention,consumer-restore,producer-restore,rate-limit"
-	n, plans := 1, simulation.Plans(strings.Split(others, ",")...)
+	// Few seeds keep a result between two attempts, because a lost connection does not end the attempt.
+	n, plans := 804, simulation.Plans(strings.Split(others, ",")...)
 	for !plans.Example(n).HasAll("calls", "broken-connections", "late-copies", "outages", "error", "permanent", "crashes") {
 		n++
 	}
