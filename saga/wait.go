@@ -60,11 +60,18 @@ type clearanceKey struct{}
 // mayRun returns an error if d must not run yet. The waiter then finds d in the clearance.
 func mayRun(ctx context.Context, d deadline) error {
 	c, _ := ctx.Value(clearanceKey{}).(*clearance)
-	if c == nil || c.expired || c.view != nil && !d.at.After(c.upTo) && c.view.Blocks(d.id, d.at, c.parked) == "" {
+	if c == nil || c.clears(d) {
 		return nil
 	}
 	c.refused = &d
 	return errNotCleared
+}
+
+func (c *clearance) clears(d deadline) bool {
+	if c.expired {
+		return !c.view.Held(d.id, d.at, c.parked)
+	}
+	return c.view != nil && !d.at.After(c.upTo) && c.view.Blocks(d.id, d.at, c.parked) == ""
 }
 
 // deliver calls next, and again after it has cleared a deadline that next has met. Most events meet
@@ -102,14 +109,18 @@ func (w *waiter) deliver(msg *message.Message, topic string, next message.Handle
 		if reason != "" {
 			d := *c.refused
 			if problem := c.view.Problem(d.id, d.at, c.parked); problem != "" {
-				shown.add(d, w.why(d, problem))
+				shown.add(d, w.why(c, problem))
 			}
-			return w.postpone(msg, w.why(d, reason))
+			return w.postpone(msg, w.why(c, reason))
 		}
 	}
 }
 
-func (w *waiter) why(d deadline, reason string) error {
+func (w *waiter) why(c *clearance, reason string) error {
+	d := c.refused
+	if c.view.Held(d.id, d.at, c.parked) && c.view.Waited(c.parked) >= w.limit {
+		return fmt.Errorf("deadline %q of %s waits, for longer than %v, because events of its instance are held: %s", d.name, d.at.Format(time.RFC3339), w.limit, reason)
+	}
 	return fmt.Errorf("deadline %q of %s waits, for %v at most: %s", d.name, d.at.Format(time.RFC3339), w.limit, reason)
 }
 
@@ -133,7 +144,8 @@ func (w *waiter) await(ctx context.Context, c *clearance, patience time.Duration
 		}
 		reason = c.view.Blocks(d.id, d.at, c.parked)
 		// The time while the service was stopped does not count, because the backlog grew then.
-		if reason != "" && min(c.view.Waited(c.parked), time.Since(w.began())) >= w.limit {
+		tooLong := min(c.view.Waited(c.parked), time.Since(w.began())) >= w.limit
+		if reason != "" && tooLong && !c.view.Held(d.id, d.at, c.parked) {
 			w.log.WarnContext(ctx, "deadline has waited too long, and runs before earlier events",
 				"saga", w.saga, "id", d.id, "deadline", d.name, "limit", w.limit, "reason", reason)
 			c.expired = true

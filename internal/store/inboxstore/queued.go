@@ -28,20 +28,39 @@ type Queued struct {
 	Topic, Lane, ID string
 	// Waited is the time since the event was parked.
 	Waited time.Duration
+	// Held is true if the event was parked behind another one, and has had no attempt. Redriven is true
+	// if it was a dead letter.
+	Held, Redriven bool
+	// Tried is the time since the first attempt. It is very long if the event has had none.
+	Tried time.Duration
 }
 
 // Queued returns the events of a group that are held or wait for their replay, in their order.
 func (s *QueueReader) Queued(ctx context.Context, group string) ([]Queued, error) {
 	all, err := dbpool.Collect(ctx, s.run.Within(dbpool.LongPatience), s.db, func(rows *sql.Rows) (q Queued, err error) {
-		var micros int64
-		err = rows.Scan(&q.Sequence, &q.Topic, &q.Lane, &q.ID, &micros)
-		q.Waited = time.Duration(micros) * time.Microsecond
+		var state State
+		var revision int
+		var parked, first, now int64
+		err = rows.Scan(&q.Sequence, &q.Topic, &q.Lane, &q.ID, &state, &revision, &parked, &first, &now)
+		q.Waited, q.Tried = time.Duration(now-parked)*time.Microsecond, time.Duration(now-first)*time.Microsecond
+		q.Held, q.Redriven = state == StateHeld, revision > 0
 		return q, err
-	}, `SELECT seq, topic, partition_key, event_id, `+dialect.NowMicros+` - parked_at FROM seambus_parked {index seambus_parked_groups}
-WHERE grp = $1 AND `+Replay.allowed(), group)
+	}, `SELECT seq, topic, partition_key, event_id, state, revision, parked_at, coalesce(first_attempt, 0), `+dialect.NowMicros+`
+FROM seambus_parked {index seambus_parked_groups} WHERE grp = $1 AND `+Replay.allowed(), group)
 	// With ORDER BY the database might choose an index that also has the dead letters.
 	slices.SortFunc(all, func(a, b Queued) int { return cmp.Compare(a.Sequence, b.Sequence) })
 	return all, err
+}
+
+// HeldLanes returns the lanes of a group that wait for an operator, or for the end of a backfill.
+func (s *QueueReader) HeldLanes(ctx context.Context, group string) (held map[Lane]bool, _ error) {
+	held = make(map[Lane]bool)
+	return held, s.run.Within(dbpool.LongPatience).Rows(ctx, s.db, func(rows *sql.Rows) error {
+		l := Lane{Group: group}
+		err := rows.Scan(&l.Topic, &l.Key)
+		held[l] = true
+		return err
+	}, `SELECT topic, partition_key FROM seambus_held WHERE grp = $1 AND state = 'held'`, group)
 }
 
 // BySequences returns those of the parked events that still exist and can be read.

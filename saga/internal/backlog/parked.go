@@ -27,7 +27,8 @@ type parkedEvent struct {
 }
 
 // readParked adds the events that wait in the inbox: retries, held keys and repairs. They delay only
-// the deadlines of their own instances. Dead letters delay none.
+// the deadlines of their own instances. Dead letters delay none, and neither does an event behind one
+// if its instance is unknown.
 func (r *Reader) readParked(ctx context.Context, v *View) error {
 	for _, topic := range r.cfg.Topics {
 		if awaits, err := r.cfg.Inbox.AwaitsPast(ctx, r.cfg.Group, topic); err != nil {
@@ -47,6 +48,10 @@ func (r *Reader) readParked(ctx context.Context, v *View) error {
 	if err := r.decodeNew(ctx, queued); err != nil {
 		return err
 	}
+	stopped, err := r.stoppedLanes(ctx, queued)
+	if err != nil {
+		return err
+	}
 	reasons := make(map[string]string)
 	for _, topic := range r.cfg.Topics {
 		reasons[topic] = fmt.Sprintf("earlier events of topic %q wait in the inbox", topic)
@@ -54,6 +59,7 @@ func (r *Reader) readParked(ctx context.Context, v *View) error {
 	// An event cannot run before those ahead of it in its lane, so it counts with their time if that is
 	// later. Otherwise it would block the deadline for which one of them waits.
 	latest := make(map[lane]time.Time)
+	heads := make(map[lane]inboxstore.Queued)
 	for _, q := range queued {
 		e, exists := r.parked[parkedKey{q.Sequence, q.ID}]
 		if !exists {
@@ -63,13 +69,36 @@ func (r *Reader) readParked(ctx context.Context, v *View) error {
 		if e.recorded.After(latest[l]) {
 			latest[l] = e.recorded
 		}
-		if p := (pending{since: latest[l], reason: reasons[q.Topic], lane: l}); e.instance == "" {
-			v.anyInstance = append(v.anyInstance, p)
-		} else {
+		if _, known := heads[l]; !known {
+			heads[l] = q
+		}
+		p := pending{since: latest[l], reason: reasons[q.Topic], lane: l}
+		switch {
+		case e.instance != "":
+			p.held = r.outlastsLimit(heads[l])
 			v.byInstance[e.instance] = append(v.byInstance[e.instance], p)
+		case !stopped[inboxstore.Lane{Group: r.cfg.Group, Topic: q.Topic, Key: q.Lane}]:
+			v.anyInstance = append(v.anyInstance, p)
 		}
 	}
 	return nil
+}
+
+// stoppedLanes returns the lanes that wait for an operator. They matter only for events whose instance
+// is unknown, so usually it asks nothing.
+func (r *Reader) stoppedLanes(ctx context.Context, queued []inboxstore.Queued) (map[inboxstore.Lane]bool, error) {
+	unknown := func(q inboxstore.Queued) bool { return r.parked[parkedKey{q.Sequence, q.ID}].instance == "" }
+	if !slices.ContainsFunc(queued, unknown) {
+		return nil, nil
+	}
+	return r.cfg.Inbox.HeldLanes(ctx, r.cfg.Group)
+}
+
+// outlastsLimit reports whether a deadline waits for the lane with this first event, however long it has
+// waited. It does while a dead letter holds the lane, and also after the operator's decision: the
+// released events need time for their attempts.
+func (r *Reader) outlastsLimit(head inboxstore.Queued) bool {
+	return head.Held || head.Redriven || head.Tried < r.cfg.Limit
 }
 
 // decodeNew makes r.parked describe the queued events. It reads each payload only once.

@@ -52,7 +52,7 @@ type Config struct {
 	Routes    *swap.Inbox
 	Outboxes  []*outbox.Outbox
 	Log       *slog.Logger
-	// Limit is the longest wait of a deadline.
+	// Limit is the longest wait of a deadline, except for held events.
 	Limit time.Duration
 	// Ignores reports whether the saga calls no step for events of a type.
 	Ignores func(topic, eventType string) bool
@@ -105,12 +105,18 @@ type pending struct {
 	reason string
 	usual  time.Duration // how long a deadline may wait for them although nothing is wrong
 	lane   lane          // only of a parked event
+	held   bool          // the limit of a deadline's wait does not apply
 }
 
 // Blocks says why a deadline of an instance must wait, or returns an empty string. own is the number of
 // the parked event that asks, or zero. The events of its lane do not count, because they wait for it.
 func (v *View) Blocks(id string, deadline time.Time, own int64) string {
 	return v.reason(id, deadline, own, func(pending) bool { return true })
+}
+
+// Held reports whether a deadline must wait even after [Config.Limit], for a held event of its instance.
+func (v *View) Held(id string, deadline time.Time, own int64) bool {
+	return v.reason(id, deadline, own, func(p pending) bool { return p.held }) != ""
 }
 
 // Problem is like Blocks, but leaves out the waits that a healthy saga has too.
