@@ -174,7 +174,7 @@ groups:
           severity: warning
         annotations:
           summary: "Group {{ $labels.group }}: {{ $value }} events could not be handled"
-          description: "See seambus deadletter list, then redrive or discard them."
+          description: "{{ with printf `max(seambus_inbox_held_events{group=%q})` $labels.group | query }}{{ . | first | value }} later events wait behind dead letters or retries. {{ end }}See seambus deadletter list, then redrive or discard them."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - alert: SeambusContractBreaks
         expr: seambus_inbox_contract_breaks > 0

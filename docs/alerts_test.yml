@@ -210,6 +210,8 @@ tests:
         values: 0x5 1x10
       - series: seambus_inbox_held_keys{group="mail"}
         values: 3x20
+      - series: seambus_inbox_held_events{group="mail"}
+        values: 12x20
       - series: seambus_inbox_oldest_parked_seconds{group="mail"}
         values: 86401+60x20
       - series: seambus_bus_dead_letters_total{topic="orders",group="mail",event_type="order.placed",class="contract"}
@@ -238,7 +240,7 @@ tests:
           - exp_labels: {severity: warning, group: mail}
             exp_annotations:
               summary: "Group mail: 3 events could not be handled"
-              description: "See seambus deadletter list, then redrive or discard them."
+              description: "12 later events wait behind dead letters or retries. See seambus deadletter list, then redrive or discard them."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - eval_time: 8m
         alertname: SeambusContractBreaks

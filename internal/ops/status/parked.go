@@ -28,6 +28,8 @@ type ParkedFacts struct {
 	CauseSince time.Time
 	// Example is the latest of them.
 	Example Example
+	// Behind is the number of events that wait behind the dead letters.
+	Behind int
 }
 
 // readParked reads more only about subscriptions that have dead letters, or seem to stand still.
@@ -44,6 +46,9 @@ func (f *Facts) readParked(ctx context.Context, in *inbox.Inbox) error {
 		if a.Dead > 0 {
 			p.Example, p.OfCause, p.CauseSince, err = inspector.LargestCause(ctx, sub, inboxstore.MaxCause)
 			p.Cause = inboxstore.CauseTitle(p.Example.Error)
+		}
+		if err == nil && a.Dead > 0 {
+			p.Behind, err = inspector.BehindLetters(ctx, sub, inboxstore.MaxCause)
 		}
 		seemsStuck := a.Oldest > groupLimit && time.Since(a.LastHandled) > groupLimit && a.Pause == nil
 		if err == nil && seemsStuck {
@@ -121,6 +126,14 @@ func deadText(in *inbox.Activity, p ParkedFacts) string {
 	}
 	if !p.CauseSince.IsZero() {
 		text += " It began at " + p.CauseSince.UTC().Format(time.RFC3339) + "."
+	}
+	switch {
+	case p.Behind == 1:
+		text += " Behind the dead letters, 1 event waits."
+	case p.Behind > 1 && in.Partial:
+		text += fmt.Sprintf(" Behind the dead letters, %d or more events wait.", p.Behind)
+	case p.Behind > 1:
+		text += fmt.Sprintf(" Behind the dead letters, %d events wait.", p.Behind)
 	}
 	if p.OfCause >= severalEvents && in.Pause == nil {
 		text += " If their number grows, pause the group first, and correct the cause."

@@ -65,6 +65,16 @@ FROM (SELECT grp, topic, partition_key, since`+inReplay+` AND partition_key <> '
 JOIN seambus_parked p ON p.seq = (`+inPendingLane+`)`, sub.Group, sub.Topic, limit)
 }
 
+// BehindLetters counts the events of a subscription that wait behind its dead letters. It examines at
+// most limit held events of the group.
+func (in *Inspector) BehindLetters(ctx context.Context, sub Subscription, limit int) (n int, err error) {
+	err = in.run.Row(ctx, in.db, `SELECT count(*) FROM (SELECT topic, partition_key FROM seambus_parked {index seambus_parked_groups}
+  WHERE grp = $1 AND state = 'held' ORDER BY class, parked_at LIMIT $3) p
+WHERE p.topic = $2 AND EXISTS (SELECT 1 FROM seambus_held h WHERE h.grp = $1 AND h.topic = $2 AND h.partition_key = p.partition_key AND h.state = 'held')`,
+		sub.Group, sub.Topic, limit).Scan(&n)
+	return n, err
+}
+
 func agoOf(until int64) time.Duration { return -time.Duration(until) * time.Microsecond }
 
 // ago runs a statement that selects the time until a moment, or NULL. It returns false for NULL.
