@@ -51,7 +51,7 @@ func TestBusDescribesItself(t *testing.T) {
 		{
 			Topic: "stock", Group: "billing",
 			Middleware:  []string{"recover", "envelope", "trace", "long delays", "dead letter", "retry", "attempts", "inbox transaction", "recover"},
-			Concurrency: 64, Timeout: "0s", Attempts: 10, LongestDelay: "2m8s", DeadLetters: "the inbox", OnDead: "pass",
+			Concurrency: 64, Timeout: "0s", Attempts: 10, LongestDelay: "2m8s", DeadLetters: "the inbox", OnDead: "hold",
 		},
 	}
 	if diff := cmp.Diff(want, d.Subscriptions); diff != "" {

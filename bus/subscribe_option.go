@@ -56,14 +56,27 @@ const (
 )
 
 // WithOnDead sets what happens to the later events of a key after one of its events became a dead
-// letter. The default is [PassKey]. [HoldKey] needs [WithInbox], which then keeps the dead letters.
+// letter. [HoldKey] needs [WithInbox], which then keeps the dead letters.
+//
+// By default a letter holds its key as with HoldKey, with two exceptions. The event of a schedule holds
+// nothing. Outside sagas, a higher aggregate version passes a letter, because it replaces it. The
+// default is [PassKey] without an inbox, with [WithAnyOrder], and if the letters go to another store.
+//
 // All processes of a group must use the same setting.
 func WithOnDead(p OnDead) SharedOption {
 	return sharedOption{"bus.WithOnDead", p, func(s *shared) error {
 		if p != PassKey && p != HoldKey {
 			return fmt.Errorf("on dead is %d, want bus.PassKey or bus.HoldKey", p)
 		}
-		s.Holds = p == HoldKey
+		s.Holds, s.Passes = p == HoldKey, p == PassKey
+		return nil
+	}}
+}
+
+// AllVersions marks the subscriptions of a saga, in which no higher version passes a dead letter.
+func (internals) AllVersions() SubscribeOption {
+	return sharedOption{"saga", true, func(s *shared) error {
+		s.AllVersions = true
 		return nil
 	}}
 }

@@ -238,7 +238,7 @@ func TestGiveUpHoldsTheKeyIfTheSubscriptionDoes(t *testing.T) {
 		w.publish(placedEvent(1, 1), placedEvent(1, 2))
 		w.await("e-1.1:ready:1 e-1.2:held:0")
 		w.order(w.in.GiveUp, "e-1.1")
-		w.restart()
+		w.restart(bus.WithOnDead(bus.PassKey))
 		w.publish(placedEvent(2, 1), placedEvent(2, 2))
 		w.await("e-1.1:dead:1 e-1.2:held:0 e-2.1:ready:1 e-2.2:held:0")
 		w.order(w.in.GiveUp, "e-2.1")

@@ -10,7 +10,7 @@
 //	  default: {database: main, retention: 168h}
 //	inbox: {database: main}
 //	subscriptions:
-//	  orders/fulfillment: {concurrency: 64, timeout: 30s, on_dead: hold}
+//	  orders/fulfillment: {concurrency: 64, timeout: 30s, on_dead: pass}
 //
 //	cfg, err := config.Load("seambus.yaml")
 //	stack, err := config.Open(ctx, cfg, memory.Driver, sqllog.Driver, kafka.Driver, sqs.Driver)

@@ -79,7 +79,7 @@ func (o *Outbox) serveRequest(ctx context.Context, r *recurring, run *store.Run)
 	}
 	id := run.EventID()
 	won, err := o.store.Runs().Finish(ctx, run, func(ctx context.Context, tx dialect.Querier) error {
-		return o.Record(eventid.With(ctx, func([]byte) string { return id }), tx, r.topic, e)
+		return o.recordTick(eventid.With(ctx, func([]byte) string { return id }), tx, r, e)
 	})
 	if won {
 		o.Committed()

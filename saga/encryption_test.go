@@ -23,7 +23,7 @@ func (oneKey) Key(context.Context, string) ([]byte, error) {
 
 func TestEarlyEventStaysEncryptedButTheStateIsPlain(t *testing.T) {
 	t.Parallel()
-	s := serve(t, dialecttest.SQLite(t), newSaga(), sql.LevelDefault, bus.WithEncryption("answers", oneKey{}))
+	s := serve(t, dialecttest.SQLite(t), newSaga(), sql.LevelDefault, bus.WithEncryption("answers", oneKey{}), bus.WithOnDead(bus.PassKey))
 	s.send(answers, do("secret"))
 	if !rowOf(t, s.db, "a").Early[0].Envelope.Encrypted() {
 		t.Error("the early event is not encrypted")
@@ -39,7 +39,7 @@ func TestEarlyEventStaysEncryptedButTheStateIsPlain(t *testing.T) {
 func TestHiddenErrorNamesTheEarlyEventAndErasingItFreesTheStart(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		k := kit{bustest.New(t, bustest.WithBus(bus.WithEncryption("answers", oneKey{})))}
+		k := kit{bustest.New(t, bustest.WithBus(bus.WithEncryption("answers", oneKey{}), bus.WithOnDead(bus.PassKey)))}
 		must(t, newSaga().Register(k.Bus(), k.Outbox()))
 		k.Start()
 		k.Publish(answers, do("fail"))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -174,7 +175,7 @@ func TestEventInTheInboxDelaysOnlyItsOwnInstance(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				var fixed atomic.Bool
-				k := kit{bustest.New(t, bustest.WithBus(bus.WithOnDead(bus.HoldKey)))}
+				k := kit{bustest.New(t)}
 				must(t, newSaga(saga.On(results, command.PartitionKey, func(ctx context.Context, in *instance, c command) error {
 					if !fixed.Load() {
 						return failure
@@ -199,6 +200,60 @@ func TestEventInTheInboxDelaysOnlyItsOwnInstance(t *testing.T) {
 		})
 	}
 }
+
+func TestDeadlineDoesNotPassItsHeldAnswer(t *testing.T) {
+	for name, c := range map[string]struct {
+		decide func(*inbox.Operator, context.Context, inbox.Order) (inbox.Outcome, error)
+		want   string
+	}{
+		"redrive": {(*inbox.Operator).Redrive, "after x 1m, one, two, due x"},
+		"discard": {(*inbox.Operator).Discard, "after x 1m, two, due x"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var fixed atomic.Bool
+			var failed sync.Map
+			s := newSaga(saga.On(results, command.PartitionKey, func(ctx context.Context, in *instance, c command) error {
+				if !fixed.Load() {
+					return event.Permanent(errors.New("never"))
+				}
+				if _, before := failed.LoadOrStore(c.Do, true); !before {
+					return event.RetryAfter(errors.New("not yet"), 45*time.Second)
+				}
+				return obey(ctx, in, c)
+			}))
+			s.DeadlineWait = 2 * time.Minute
+			inKit(t, s, func(t *testing.T, k kit) {
+				k.send(starts, do("after x 1m"))
+				k.Record(results, do("one"), do("two"))
+				await.Virtual(5 * time.Minute)
+				must(t, hasLog(k.DB(), "after x 1m"))
+				wantText(t, waitOf(t, k.Bus()), "events of its instance are held")
+				fixed.Store(true)
+				_, err := c.decide(&k.Inbox().Operator, t.Context(), inbox.Order{Filter: inbox.Filter{Group: "test"}, By: "test", Why: "fixed"})
+				must(t, err)
+				k.wait(3 * time.Minute)
+				must(t, hasLog(k.DB(), c.want))
+			})
+		})
+	}
+}
+
+func TestHeldEventThatCannotBeReadDelaysNoDeadline(t *testing.T) {
+	inKit(t, newSaga(), func(t *testing.T, k kit) {
+		k.send(starts, do("after x 1m"))
+		k.Record(event.NewTopic(answers.Name(), unknownAnswer{}), unknownAnswer{}, unknownAnswer{})
+		await.Virtual(70 * time.Second)
+		if n, err := k.Inbox().CountParked(t.Context(), inbox.Filter{State: inbox.StateHeld}); err != nil || n != 1 {
+			t.Errorf("%d events are held (%v), want 1", n, err)
+		}
+		must(t, hasLog(k.DB(), "after x 1m, due x"))
+	})
+}
+
+type unknownAnswer struct{}
+
+func (unknownAnswer) EventType() string    { return "unknown" }
+func (unknownAnswer) PartitionKey() string { return "other" }
 
 func TestDeadlineWaitsForAnAnswerInTheOutboxOfItsService(t *testing.T) {
 	inKit(t, newSaga(), func(t *testing.T, k kit) {

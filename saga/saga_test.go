@@ -36,10 +36,10 @@ func (k kit) wait(d time.Duration) {
 	k.Settle()
 }
 
-func inKit[S any](t *testing.T, s saga.Saga[S], test func(*testing.T, kit)) {
+func inKit[S any](t *testing.T, s saga.Saga[S], test func(*testing.T, kit), opts ...bus.Option) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		k := bustest.New(t)
+		k := bustest.New(t, bustest.WithBus(opts...))
 		must(t, s.Register(k.Bus(), k.Outbox()))
 		k.Start()
 		test(t, kit{k})
@@ -139,7 +139,7 @@ func TestMistakesInAStepBecomeDeadLetters(t *testing.T) {
 		if n := count(t, k.DB(), "seambus_sagas"); n != 0 {
 			t.Errorf("%d instances", n)
 		}
-	})
+	}, bus.WithOnDead(bus.PassKey))
 }
 
 func TestLowerVersionsReachTheSaga(t *testing.T) {
@@ -158,7 +158,7 @@ func TestLowerVersionsReachTheSaga(t *testing.T) {
 		must(t, err)
 		k.Settle()
 		must(t, hasLog(k.DB(), "three, two, one"))
-	})
+	}, bus.WithOnDead(bus.PassKey))
 }
 
 func TestStatesOfOlderAndNewerProgramsOpen(t *testing.T) {

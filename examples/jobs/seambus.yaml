@@ -10,14 +10,14 @@ inbox: {database: main}
 schedules:
   billing: {outbox: default}
 watch: [balances]
-subscriptions:
-  invoices/billing: {}
-  indexing/search: {}
-  urgent-mails/mailer: {}
-  bulk-mails/mailer: {}
-  ticks/schedules: {}
-  reports/reports: {}
+subscriptions: # on_dead: pass, because a job that is given up must not stop later jobs of its key
+  invoices/billing: {on_dead: pass}
+  indexing/search: {on_dead: pass}
+  urgent-mails/mailer: {on_dead: pass}
+  bulk-mails/mailer: {on_dead: pass}
+  ticks/schedules: {on_dead: pass}
+  reports/reports: {on_dead: pass}
   batches/fan-in: {}
-  webhooks/sender: {}
-  videos/poller: {}
+  webhooks/sender: {on_dead: pass}
+  videos/poller: {on_dead: pass}
   exports/exporter: {}

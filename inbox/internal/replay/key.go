@@ -49,6 +49,8 @@ func (r *replay) step(lease inboxstore.Lease, renew <-chan time.Time) (more bool
 	switch {
 	case err != nil:
 		return false, err
+	case found && head.Holds && r.versionOf != nil:
+		return r.stepBehindLetter(lease, &head)
 	case !found || !inboxstore.Replay.AllowedIn(inboxstore.State(head.State)):
 		return false, r.Transact(r.taking, func(tx *sql.Tx) error { return r.Store.EndReplay(r.taking, tx, lease) })
 	case head.Waiting.Alone():

@@ -40,6 +40,9 @@ const (
 	TraceState  = "tracestate"
 	// Baggage holds W3C baggage, under W3C's own name. By default it is not sent.
 	Baggage = "baggage"
+	// Schedule holds the name of the schedule that has recorded the event. The dead letter of such an
+	// event does not hold its key.
+	Schedule = "seambus_schedule"
 	// Generation distinguishes deliberate repetitions of an event: a replay sets its number,
 	// a redriven dead letter gets a value for its group and handler, and an event that a group handles
 	// again gets a new value. A transport that removes duplicates by id also compares this value, so

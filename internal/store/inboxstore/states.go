@@ -151,6 +151,9 @@ func (s *Store) Change(ctx context.Context, tx *sql.Tx, p *Parked, c Change, wri
 			return err
 		}
 	}
+	if c == GiveUpNow { // no replay has seen this letter
+		return s.Reconsider(ctx, tx, lanes[0])
+	}
 	return nil
 }
 

@@ -315,7 +315,7 @@ func (c *checker) recovery(g *Group) {
 		}
 	}
 	for _, call := range c.Calls {
-		if call.Group == g.Name && call.Result != Fine && (call.Result != Permanent || g.Holds) {
+		if call.Group == g.Name && call.Result != Fine && (call.Result != Permanent || !g.Passes) {
 			from = max(from, call.End)
 		}
 	}

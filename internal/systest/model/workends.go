@@ -19,7 +19,7 @@ func (c *checker) workEnds() {
 	c.watchersEnd()
 	held, heldKeys := map[groupKey]bool{}, map[string]int{}
 	for _, s := range c.stories {
-		if s.group.Holds && s.is(Dead) && s.write.Key != "" && !held[s.key()] {
+		if !s.group.Passes && s.is(Dead) && s.write.Key != "" && !held[s.key()] {
 			held[s.key()] = true
 			heldKeys[s.group.Name]++
 		}
@@ -27,6 +27,9 @@ func (c *checker) workEnds() {
 	for _, s := range c.stories {
 		if s.is(Waiting) && !held[s.key()] {
 			c.blame(s, WorkEnds, "waits without a dead letter")
+		}
+		if s.is(Waiting) && held[s.key()] && c.mustPass(s) {
+			c.blame(s, WorkEnds, "higher version waits behind a dead letter")
 		}
 		if s.unswept() {
 			c.blame(s, WorkEnds, "retention of the inbox not carried out")
@@ -37,6 +40,16 @@ func (c *checker) workEnds() {
 			c.reportf(WorkEnds, "key held without a dead letter", "%s holds %d keys, %d have a letter", g.Name, n, heldKeys[g.Name])
 		}
 	}
+}
+
+// mustPass reports whether s replaces all dead letters of its key, and waits behind no event that lacks a
+// version. The group may not know the version of an unreadable event.
+func (c *checker) mustPass(s *story) bool {
+	stops := func(o *story) bool {
+		unversioned := o.Version == 0 || o.Due != 0 || o.results(Unreadable) > 0
+		return o.is(Dead, Waiting) && unversioned || o.is(Dead) && o.Version >= s.Version
+	}
+	return !s.group.HoldsAll && !c.keyHas(s, stops)
 }
 
 func (s *story) unswept() bool {

@@ -118,7 +118,7 @@ func arranged(s style, features []string, steps ...step) *Plan {
 	return &Plan{
 		features: features,
 		services: []service{{
-			Group: model.Group{Name: "billing", Attempts: 4, BatchSize: 2}, Members: 1,
+			Group: model.Group{Name: "billing", Passes: true, Attempts: 4, BatchSize: 2}, Members: 1,
 			Handlers: [2]style{s, s}, Queues: [2]bool{true, true}, BatchWait: 5 * time.Millisecond,
 		}},
 		steps: append([]step{wait{time.Second}}, steps...), // meanwhile the process becomes ready

@@ -22,7 +22,7 @@ func ArrangedBatches() *Plan {
 	return &Plan{
 		features: []string{"pgxpool", "calls", "pgxbus"},
 		services: []service{{
-			Group:   model.Group{Name: "billing", Attempts: 4, Concurrency: 1, BatchSize: roundSize},
+			Group:   model.Group{Name: "billing", Passes: true, Attempts: 4, Concurrency: 1, BatchSize: roundSize},
 			Members: 1, Queues: [2]bool{true, true}, BatchWait: 50 * time.Millisecond,
 		}},
 		steps: []step{failingCalls{}, lostConnection{}},

@@ -62,7 +62,7 @@ func ErasureBeforeCopy() *Plan {
 	return &Plan{
 		features: []string{"watchers"},
 		services: []service{{
-			Group:   model.Group{Name: "billing", Attempts: 2, BatchSize: 2},
+			Group:   model.Group{Name: "billing", Passes: true, Attempts: 2, BatchSize: 2},
 			Members: 1, Handlers: [2]style{single, single}, BatchWait: 5 * time.Millisecond,
 		}},
 		// During the wait the watcher becomes ready.

@@ -7,4 +7,4 @@ outboxes:
   default: {database: main, require_tx: true}
 inbox: {database: main}
 subscriptions:
-  orders/billing: {on_dead: hold, timeout: 10s}
+  orders/billing: {timeout: 10s}

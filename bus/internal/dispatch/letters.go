@@ -1,0 +1,65 @@
+package dispatch
+
+import (
+	"context"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/events/header"
+	"github.com/seambus/seambus/internal/private"
+	"github.com/seambus/seambus/middleware"
+)
+
+// This file says where dead letters go, and whether they hold their keys.
+
+// DeadLetterTopic returns the topic for a subscription's dead letters if the bus has no inbox.
+func DeadLetterTopic(topic, group string) string { return topic + "_" + group + "_dead" }
+
+func (h *Host) deadLetters(s *Subscription) event.DeadLetters {
+	switch {
+	case s.OwnLetters():
+		return s.Settings.DeadLetters
+	case s.Settings.Inbox != nil:
+		return inboxLetters{s}
+	default:
+		return middleware.PublishDeadLetters(h.config.Publisher, DeadLetterTopic(s.Topic.Name(), s.Group))
+	}
+}
+
+// inboxLetters stores the dead letters of a subscription in its inbox.
+type inboxLetters struct{ sub *Subscription }
+
+func (l inboxLetters) Put(ctx context.Context, letter *event.DeadLetter) error {
+	return l.sub.Attached.Letters(l.sub.holds(letter.Message)).Put(ctx, letter)
+}
+
+// HoldsKeys reports whether the dead letters of the subscription hold their keys.
+func (s *Subscription) HoldsKeys() bool {
+	o := &s.Settings
+	return o.Holds || !o.Passes && !o.AnyOrder && !o.Unversioned && o.Inbox != nil && !s.OwnLetters()
+}
+
+// holds reports whether the dead letter of msg holds its key. By default the tick of a schedule does not,
+// because one failed night would stop all later ones.
+func (s *Subscription) holds(msg *message.Message) bool {
+	return s.Settings.Holds || s.HoldsKeys() && msg.Metadata[header.Schedule] == ""
+}
+
+// Replacing returns the function with which the inbox compares a dead letter and the events behind it.
+// It returns nil if a higher version does not replace a letter.
+func (s *Subscription) Replacing() consume.VersionOf {
+	if !s.HoldsKeys() || s.Settings.Holds || s.Settings.AllVersions {
+		return nil
+	}
+	decode := private.Of(s.Topic).Decoder(s.Topic, s.Decoder)
+	return func(msg *message.Message) (uint64, bool) {
+		event.Attach(msg, decode)
+		env, err := event.Of(msg)
+		if err != nil {
+			return 0, false
+		}
+		return env.Version, env.HasVersion
+	}
+}
