@@ -15,10 +15,13 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/metricstest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/middleware"
+	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
 )
 
@@ -413,6 +416,104 @@ func TestAFewFailingKeysDoNotHideTheOthersOfTheirPartition(t *testing.T) {
 			must(t, c.Publish(t.Context(), orders(), placedEvent(bad+k, 1)))
 		}
 		await.That(t, "the other keys are handled", func() bool { return c.handled.Load() == good })
+	})
+}
+
+// withBuffer returns a broker with one partition, on which so many events may wait for a group.
+func withBuffer(t *testing.T, strict string, buffer int) *memory.Transport {
+	t.Helper()
+	settings := memory.Settings{Strict: strict, Partitions: 1, Lease: time.Minute, Buffer: buffer}
+	tr, err := settings.Open(t.Context(), transport.Needs{})
+	must(t, err)
+	t.Cleanup(func() { must(t, tr.Close()) })
+	return tr.(*memory.Transport)
+}
+
+// publishAside publishes in the background, because a full buffer makes the publisher wait.
+func publishAside(t *testing.T, r *running, events []event.Event) {
+	t.Helper()
+	done := make(chan error, 1)
+	go func() { done <- r.Publish(t.Context(), orders(), events...) }()
+	t.Cleanup(func() { must(t, <-done) })
+}
+
+func TestBadEventsThatFillAPartitionDoNotHideAGoodOne(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		bad    int64
+		strict string
+		buffer int
+	}{
+		"a full buffer":               {100, "", 30},
+		"a full buffer, strict SQS":   {100, "sqs", 30},
+		"a full buffer, strict Kafka": {100, "kafka", 30},
+		"a full partition":            {1100, "kafka", 10_000},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if c.bad > 1000 {
+				testlevel.Long(t)
+			}
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				isBad := failsIf(func(order int64) bool { return order < c.bad })
+				service := startCaller(t, withBuffer(t, c.strict, c.buffer), "single", isBad, bus.WithInbox(newFlow(t).in))
+				var events []event.Event
+				for order := range c.bad + 1 {
+					events = append(events, placedEvent(order, 1))
+				}
+				publishAside(t, service.running, events)
+				await.Virtual(time.Minute)
+				if service.handled.Load() != 1 {
+					t.Error("the good event was not handled within a minute")
+				}
+			})
+		})
+	}
+}
+
+func TestEventsThatMakeRoomInAnOutageKeepOrderAndAttempts(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const keys, each, heldKey = 40, 4, 0
+		f, down := newFlow(t), downFor(2*time.Minute, errDown)
+		var last [keys]atomic.Uint64
+		var failed atomic.Int64
+		b := newBus(t, withBuffer(t, "", 30), bus.WithInbox(f.in), bus.WithOnDead(bus.HoldKey), bus.WithConcurrency(4),
+			bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 3, InitialDelay: time.Second}), bus.WithOutageWait(time.Hour))
+		handlers["single"](b, orders(), func(ctx context.Context, e placed) error {
+			if e.OrderID == heldKey && e.N == 1 {
+				return bus.Permanent(errNoStock)
+			}
+			if err := down(ctx, e); err != nil {
+				failed.Add(1)
+				return err
+			}
+			if before := last[e.OrderID].Swap(e.N); before != e.N-1 {
+				t.Errorf("event %d of order %d follows event %d", e.N, e.OrderID, before)
+			}
+			return nil
+		})
+		r := start(t, b)
+		var events []event.Event
+		for n := range int64(keys * each) {
+			events = append(events, placedEvent(n%keys, uint64(n/keys+1)))
+		}
+		publishAside(t, r, events)
+		await.Virtual(time.Minute)
+		if n, err := f.in.CountParked(t.Context(), inbox.Filter{}); err != nil || n < keys*each-30 {
+			t.Errorf("the inbox has %d events, so the buffer is still full: %v", n, err)
+		}
+		await.Virtual(2 * time.Minute)
+		must(t, r.stop())
+		for order := 1; order < keys; order++ {
+			if n := last[order].Load(); n != each {
+				t.Errorf("order %d has %d of %d events", order, n, each)
+			}
+		}
+		wantParked(t, f, "e-0.1:dead e-0.2:held e-0.3:held e-0.4:held ")
+		if t.Log(failed.Load(), "calls during the outage"); failed.Load() > 100 {
+			t.Error("want at most 100")
+		}
 	})
 }
 
