@@ -102,10 +102,13 @@ func TestMiddlewareGetsTheHandlersOwnErrorAfterATimeout(t *testing.T) {
 	}
 }
 
-func TestIdempotencyKeyOfAWholeBatchIsLoggedOnce(t *testing.T) {
+func TestIdempotencyKeyOfAWholeBatchFailsTheCall(t *testing.T) {
 	t.Parallel()
-	wrong := func(ctx context.Context, _ []placed) error { bus.IdempotencyKey(ctx); return nil }
-	if log := warningsOf(t, bus.OnBatch(wrong)); strings.Count(log, "IdempotencyKey is empty") != 1 {
+	wrong := func(ctx context.Context, _ []placed) error {
+		t.Errorf("the handler has got the key %q", bus.IdempotencyKey(ctx))
+		return nil
+	}
+	if log := warningsOf(t, bus.OnBatch(wrong)); !strings.Contains(log, "from bus.Each or bus.Contexts") {
 		t.Errorf("the log is %q", log)
 	}
 	right := bus.Each(func(ctx context.Context, _ placed) error { bus.IdempotencyKey(ctx); return nil })

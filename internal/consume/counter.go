@@ -206,3 +206,33 @@ func (a *Attempt) history(ctx context.Context) (began time.Time, all []event.Fai
 	}
 	return began, all
 }
+
+// Runs stores the runs of one subscription. A run lasts from the start of a process to its stop.
+type Runs interface {
+	// Renew stores that a run lives for ttl more.
+	Renew(ctx context.Context, run string, ttl time.Duration) error
+	// Expired returns when each run has expired that was neither renewed nor forgotten.
+	Expired(ctx context.Context) (map[string]time.Time, error)
+	// Forget deletes a run.
+	Forget(ctx context.Context, run string) error
+}
+
+// Mark stores that a call begins, after [Counter.Peek]. Unless [Counter.Unmark] follows, Peek counts it
+// as a crash. Use it in place of Begin, if another counter has the attempts.
+func (c *Counter) Mark(ctx context.Context, a *Attempt) error {
+	if _, err := c.count(ctx, a); err != nil {
+		return Uncounted(fmt.Errorf("mark the call: %w", err))
+	}
+	return nil
+}
+
+// Unmark stores that a call was no crash. The event's earlier crashes remain.
+func (c *Counter) Unmark(ctx context.Context, k Key) { c.giveBack(ctx, k) }
+
+// Forget deletes all marks of an event that is done. Nothing reads them again, so an error is ignored.
+func (c *Counter) Forget(ctx context.Context, k Key) {
+	_ = c.store.forget(context.WithoutCancel(ctx), k)
+}
+
+// Peeked reports whether [Counter.Peek] has read the event's count. It has not if the store cannot count the event.
+func (a *Attempt) Peeked() bool { return a.peeked }

@@ -8,9 +8,13 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/flow/quiet"
 	"github.com/seambus/seambus/internal/observe/metrics"
 	"github.com/seambus/seambus/internal/observe/tracing"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -38,13 +42,14 @@ type Host struct {
 	live    context.Context // of all deliveries; ends after the drain
 	running context.Context // ends when the bus stops; see admission.go
 	turn    chan struct{}   // has an element while a suspect is handled; see crashes.go
+	crowd   *crowd
 	rates   groupRates
 }
 
 // NewHost returns a host without subscriptions. No handler begins after running has ended. live must
 // not end before the subscriptions have drained.
 func NewHost(live, running context.Context, config Config) *Host {
-	return &Host{config: config, live: live, running: running, turn: make(chan struct{}, 1), rates: make(groupRates)}
+	return &Host{config: config, live: live, running: running, turn: make(chan struct{}, 1), crowd: newCrowd(), rates: make(groupRates)}
 }
 
 // Start starts the workers of s. Pass each message of s to [Pool.Handle]. caps describes the
@@ -58,8 +63,18 @@ func (h *Host) Start(s *Subscription, caps transport.Capabilities, move *swap.Gr
 		deliver = c.deliverStandIn
 	}
 	p := newPool(deliver, c.admission, s.waitWhilePaused, s.InFlight())
-	if s.Settings.Durable && s.Database != nil {
+	switch in := s.Settings.Inbox; {
+	case s.Database == nil:
+	case s.Settings.Durable:
 		p.wg.Go(func() { c.counter.Repay(h.live, s.Database) })
+	case s.Any == nil: // otherwise it only copies messages, and runs no handler of the user
+		c.marks = consume.NewCounter[middleware.Key](in.Attempts())
+		c.runs = &runs{
+			store: private.Of(in).Runs(in, s.Topic.Name(), s.Group), log: c.namedLog, hints: quiet.NewWatch(h.live, in.DB()),
+			stored: make(chan struct{}),
+		}
+		p.wg.Go(func() { c.marks.Repay(h.live, s.Database) })
+		p.wg.Go(func() { c.runs.keep(h.running, h.live, s.Database) })
 	}
 	return p
 }

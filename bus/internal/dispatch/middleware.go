@@ -16,19 +16,23 @@ import (
 
 // inside puts the user's middleware around fn. The first one is the outermost. If eachNeedsState is true, the
 // chain also restores the delivery before each middleware. Without middleware inside returns nil.
-func inside(around []message.HandlerMiddleware, decode event.Decoder, eachNeedsState bool, fn message.NoPublishHandlerFunc) message.HandlerFunc {
+func (c *consumer) inside(around []message.HandlerMiddleware, decode event.Decoder, eachNeedsState bool, fn message.NoPublishHandlerFunc) message.HandlerFunc {
 	if len(around) == 0 {
 		return nil
 	}
-	c := &chain{decode: decode}
-	h := func(msg *message.Message) ([]*message.Message, error) { return nil, fn(msg) } //nolint:unparam // Watermill's signature
+	ch, guard := &chain{decode: decode}, newSkipGuard()
+	c.skips = append(c.skips, guard)
+	h := func(msg *message.Message) ([]*message.Message, error) { //nolint:unparam // Watermill's signature
+		guard.notePass(msg)
+		return nil, fn(msg)
+	}
 	for i, m := range slices.Backward(around) {
 		if eachNeedsState || i == len(around)-1 {
-			h = c.restoreBefore(h)
+			h = ch.restoreBefore(h)
 		}
 		h = m(h)
 	}
-	return honourNack(c.remember(h))
+	return guard.around(honourNack(ch.remember(h)))
 }
 
 // chain knows the messages that are inside the middleware of one subscription.

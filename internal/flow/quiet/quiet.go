@@ -63,3 +63,6 @@ func (w *Watch) SkipsSweep() bool {
 	w.sweptAt = time.Now()
 	return false
 }
+
+// SkipsRenewal reports whether a sign of life may be left out, because only other processes read it.
+func (w *Watch) SkipsRenewal() bool { return w.hints != nil }

@@ -107,3 +107,35 @@ func (s *Store) ForgetAttempts(ctx context.Context, group, source, id string) er
 	_, err := s.Exec(ctx, s.db, `DELETE FROM seambus_attempts WHERE grp = $1 AND source = $2 AND event_id = $3`, group, source, id)
 	return err
 }
+
+// runsSource returns the source of the rows that stand for runs of a subscription, and not for events. Their
+// count is zero, and updated_at is when they expire. They are in this table because each user of an inbox
+// may write to it; the rights for seambus_members are optional.
+func runsSource(topic string) string { return sourceFor("seambus:runs", topic) }
+
+// RenewRun stores that a run of a subscription lives for ttl more.
+func (s *Store) RenewRun(ctx context.Context, sub Subscription, run string, ttl time.Duration) error {
+	_, err := s.Exec(ctx, s.db, `INSERT INTO seambus_attempts (grp, source, event_id, attempts, began_at, updated_at)
+VALUES ($1, $2, $3, 0, {now}, {later $4}) ON CONFLICT (grp, source, event_id) DO UPDATE SET updated_at = excluded.updated_at`,
+		sub.Group, runsSource(sub.Topic), run, ttl.Microseconds())
+	return err
+}
+
+// ExpiredRuns returns when each run has expired that was neither renewed nor forgotten, by this process's clock.
+func (s *Store) ExpiredRuns(ctx context.Context, sub Subscription) (map[string]time.Time, error) {
+	expired := make(map[string]time.Time)
+	err := s.Rows(ctx, s.db, func(rows *sql.Rows) error {
+		var run string
+		var left int64
+		err := rows.Scan(&run, &left)
+		expired[run] = time.Now().Add(time.Duration(left) * time.Microsecond)
+		return err
+	}, `SELECT event_id, {until updated_at} FROM seambus_attempts WHERE grp = $1 AND source = $2 AND updated_at < {now}`,
+		sub.Group, runsSource(sub.Topic))
+	return expired, err
+}
+
+// ForgetRun deletes a run.
+func (s *Store) ForgetRun(ctx context.Context, sub Subscription, run string) error {
+	return s.ForgetAttempts(ctx, sub.Group, runsSource(sub.Topic), run)
+}

@@ -27,12 +27,12 @@
   package: bus
   test: TestCallThatMeetsItsTimeoutNamesTheSetting
 
-- promise: An empty idempotency key in a batch is logged.
+- promise: A batch handler never gets an empty idempotency key.
   file: bus/errors.go
-  old: 'WarnOfEmptyKey(ctx)'
-  new: 'WarnOfEmptyKey(context.TODO())'
+  old: 'dispatch.InBatch(ctx)'
+  new: 'dispatch.InBatch(context.TODO())'
   package: bus
-  test: TestIdempotencyKeyOfAWholeBatchIsLoggedOnce
+  test: TestIdempotencyKeyOfAWholeBatchFailsTheCall
 
 - promise: A handler of a pointer is told to take the value.
   file: bus/subscribe.go
