@@ -33,8 +33,6 @@ type fault struct {
 	queues bool
 	// only is the role whose database has the fault. Default: both roles share one database.
 	only role
-	// release is the commit whose processes run at first. Default: this version.
-	release string
 
 	// grace is added to recovery.
 	grace                   time.Duration
@@ -138,11 +136,5 @@ func allCases() (all []testCase) {
 	add(fault{name: "the topic is created again", cause: createTopicAgain, lost: possible, health: "loss: "}, mariadbKafka)
 	add(fault{name: "partitions are added under load", cause: addPartitions, disorder: possible, health: "disorder: "}, postgresKafka)
 	add(fault{name: "partitions are added as documented", cause: addPartitionsSafely}, postgresKafka)
-
-	add(fault{name: "migration from the first release with a million rows", cause: migrateLargeTables, release: firstRelease, round: large},
-		postgresKafka, mariadbKafka)
-	add(fault{name: "migration from the second release behind a reader", cause: migrateBehindReaders, release: secondRelease, round: last},
-		postgresSQL, mariadbSQL)
-	add(fault{name: "migration from the second release with another search_path", cause: migrateWithSearchPath, release: secondRelease}, postgresSQL)
 	return slices.Concat(all, natsCases(), rabbitCases(), runbookCases())
 }

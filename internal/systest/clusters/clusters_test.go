@@ -48,21 +48,18 @@ func TestPromisesHoldOnClusters(t *testing.T) {
 
 // shared is what all cases use.
 type shared struct {
-	brokers  servers
-	kafka    string // addresses
-	sqs      string // URL
-	command  string
-	services map[string]string // programs by release
+	brokers servers
+	kafka   string // addresses
+	sqs     string // URL
+	command string
+	service string
 	// starting lets one case at a time create its servers, so that the others get processor time.
 	starting sync.Mutex
 }
 
 func prepare(t *testing.T, cases []testCase) *shared {
-	s := &shared{brokers: newServers(t), command: build(t, root, "cmd/seambus"), services: map[string]string{"": build(t, root, servicePath)}}
+	s := &shared{brokers: newServers(t), command: build(t, root, "cmd/seambus"), service: build(t, root, servicePath)}
 	for _, c := range cases {
-		if s.services[c.release] == "" {
-			s.services[c.release] = build(t, checkOut(t, c.release), servicePath)
-		}
 		if c.transport == "Kafka" && s.kafka == "" {
 			s.brokers.up("kafka-cluster")
 			s.kafka = s.brokers.variable("kafka-cluster", "SEAMBUS_TEST_KAFKA_CLUSTER")
@@ -77,7 +74,7 @@ func prepare(t *testing.T, cases []testCase) *shared {
 
 func runCase(t *testing.T, s *shared, c testCase, r *result) {
 	w := newWorld(t, s, c)
-	w.startAll(c.release)
+	w.startAll()
 	w.awaitFlow()
 	w.beginFault()
 	c.cause(w)

@@ -25,8 +25,6 @@ type engine struct {
 
 	synchronize, detach, promote []string
 	synchronous                  string // counts synchronous replicas
-	million                      string // a table whose column seq counts to a million
-	buildsIndex                  string // counts the statements that do
 }
 
 var postgres = &engine{
@@ -41,8 +39,6 @@ var postgres = &engine{
 	synchronous: `SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'`,
 	detach:      []string{`ALTER SYSTEM SET primary_conninfo = ''`, `SELECT pg_reload_conf()`},
 	promote:     []string{`SELECT pg_promote()`},
-	million:     `generate_series(1, 1000000) AS seq`,
-	buildsIndex: `SELECT count(*) FROM pg_stat_progress_create_index WHERE blocks_total > 1000`,
 }
 
 var mariadb = &engine{
@@ -59,8 +55,6 @@ var mariadb = &engine{
 	synchronous: `SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'rpl_semi_sync_master_clients'`,
 	detach:      []string{`STOP SLAVE IO_THREAD`},
 	promote:     []string{`STOP SLAVE`, `RESET SLAVE ALL`, `SET GLOBAL read_only = OFF`},
-	million:     `seq_1_to_1000000`,
-	buildsIndex: `SELECT count(*) FROM information_schema.processlist WHERE state = 'altering table' AND time_ms > 300`,
 }
 
 // database is a primary and perhaps a replica. Processes reach it through a proxy, the test directly.

@@ -77,7 +77,7 @@ func renameGroup(w *world) {
 	w.groups = []string{"letters", "batch"}
 	w.configure(consumer)
 	w.isBack()
-	w.start(consumer, "")
+	w.start(consumer)
 	w.awaitFlow()
 	w.operate(`seambus log remove --config billing.yaml --topic orders --group mail --discard`, "--group=single")
 }

@@ -50,7 +50,7 @@ func expireUnread(w *world) {
 	w.await("Kafka deletes unread events", func() bool { return w.sum(admin.ListStartOffsets(w.t.Context(), w.topic())) > read+50 })
 	retain(time.Hour)
 	w.isBack()
-	w.start(consumer, "")
+	w.start(consumer)
 }
 
 func createTopicAgain(w *world) {
@@ -76,7 +76,7 @@ func addPartitions(w *world) {
 func addPartitionsSafely(w *world) {
 	admin := w.admin()
 	w.stop(producer)
-	w.start(producer, "", "SEAMBUS_OUTBOXES_DEFAULT_RELAY=false")
+	w.start(producer, "SEAMBUS_OUTBOXES_DEFAULT_RELAY=false")
 	w.await("no group has a lag", func() bool {
 		lags, err := admin.Lag(w.t.Context(), w.prefix()+groups[0], w.prefix()+groups[1])
 		check(w.t, errors.Join(err, lags.Error()))
@@ -85,7 +85,7 @@ func addPartitionsSafely(w *world) {
 	w.doublePartitions(admin)
 	w.stop(producer)
 	w.isBack()
-	w.start(producer, "")
+	w.start(producer)
 	w.awaitNewPartitions(admin)
 }
 

@@ -50,7 +50,7 @@ func startOnNewCluster(w *world) {
 	for _, r := range []role{consumer, producer} {
 		w.configure(r)
 		for n := range 2 {
-			started = append(started, w.launch(r, fmt.Sprint(r, n+1), "", nil))
+			started = append(started, w.launch(r, fmt.Sprint(r, n+1), nil))
 		}
 	}
 	for _, p := range started {

@@ -24,36 +24,29 @@ type process struct {
 }
 
 // startAll starts the consumers first, because SNS drops events of groups that it does not know.
-func (w *world) startAll(release string) {
-	var inbox, outbox []string
-	if release != "" { // a release creates its own tables
-		inbox, outbox = []string{"SEAMBUS_INBOX_MIGRATE=true"}, []string{"SEAMBUS_OUTBOXES_DEFAULT_MIGRATE=true"}
-		if w.transport == "sql" {
-			inbox = append(inbox, "SEAMBUS_TRANSPORT=sql://main?migrate=true")
-		}
-	}
-	w.start(consumer, release, inbox...)
-	w.start(producer, release, outbox...)
+func (w *world) startAll() {
+	w.start(consumer)
+	w.start(producer)
 }
 
 // start starts two processes and waits until they are ready.
-func (w *world) start(r role, release string, settings ...string) {
+func (w *world) start(r role, settings ...string) {
 	for n := range 2 {
-		w.startOne(r, fmt.Sprint(r, n+1), release, settings)
+		w.startOne(r, fmt.Sprint(r, n+1), settings)
 	}
 }
 
-func (w *world) startOne(r role, name, release string, settings []string) {
-	w.awaitLine(w.launch(r, name, release, settings), "service: ready")
+func (w *world) startOne(r role, name string, settings []string) {
+	w.awaitLine(w.launch(r, name, settings), "service: ready")
 }
 
 // launch starts a process and does not wait for it.
-func (w *world) launch(r role, name, release string, settings []string) *process {
+func (w *world) launch(r role, name string, settings []string) *process {
 	p := &process{role: r, name: name}
 	p.log = filepath.Join(w.dir, fmt.Sprintf("%s-%d.log", p.name, len(w.processes)))
 	log, err := os.Create(p.log)
 	check(w.t, err)
-	p.cmd = exec.CommandContext(w.t.Context(), w.services[release], p.name, w.file(r))
+	p.cmd = exec.CommandContext(w.t.Context(), w.service, p.name, w.file(r))
 	p.cmd.Env = slices.Concat(w.environment(p.name), w.variables, settings, []string{"SERVICE_GROUPS=" + strings.Join(w.groups, " ")})
 	p.cmd.Stdout = log
 	p.cmd.Stderr = log
@@ -71,7 +64,7 @@ func (w *world) deploy(r role, settings ...string) {
 	w.configure(r)
 	for _, p := range w.running(r) {
 		w.shutDown(p)
-		w.startOne(r, p.name, "", settings)
+		w.startOne(r, p.name, settings)
 	}
 	w.notef("the %ss are deployed", r)
 }
@@ -110,7 +103,6 @@ type line struct {
 	Time                    time.Time
 	Level, Msg, Part, Error string
 	ID                      string // of an event
-	Waited                  time.Duration
 }
 
 func (w *world) lines(since time.Time, processes ...*process) (all []line) {

@@ -95,7 +95,7 @@ func (w *world) queueLeader(online int) string {
 func killActiveConsumer(w *world) {
 	w.stop(consumer)
 	active := w.startSlowConsumer()
-	w.startOne(consumer, "consumer2", "", nil)
+	w.startOne(consumer, "consumer2", nil)
 	w.await("the active consumer has a backlog", func() bool { return w.waitingEvents() >= 4*keysOfAProducer })
 	w.kill(active)
 	w.isBack()
@@ -122,12 +122,12 @@ func restartDuringBacklog(w *world) {
 		w.t.Error("no event has waited through all restarts, so the fault has not happened")
 	}
 	w.isBack()
-	w.start(consumer, "")
+	w.start(consumer)
 }
 
 // startSlowConsumer returns when a handler has begun, so the process is the active consumer.
 func (w *world) startSlowConsumer() *process {
-	p := w.launch(consumer, "consumer1", "", []string{"SERVICE_SLOW=true"})
+	p := w.launch(consumer, "consumer1", []string{"SERVICE_SLOW=true"})
 	w.awaitLine(p, "service: slow handler begins")
 	return p
 }

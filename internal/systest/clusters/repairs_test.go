@@ -68,7 +68,7 @@ func restoreConsumer(w *world) {
 	w.try(`seambus verify --config shop.yaml --config billing.yaml --repair --dry-run`).exits(exitMissing)
 	w.operate(`seambus verify --config shop.yaml --config billing.yaml --repair --by ada --why 'billing was restored'`)
 	w.isBack()
-	w.start(consumer, "")
+	w.start(consumer)
 	if w.hasSaga() && w.onSQS() {
 		w.repairDroppedDeadlines()
 	}
@@ -89,7 +89,7 @@ func restoreProducer(w *world) {
 			w.t.Errorf("verify lists no orphan of %s", g.Group)
 		}
 	}
-	w.start(producer, "")
+	w.start(producer)
 	w.awaitFlow() // so the counters have passed their lost values
 	w.try(`seambus verify --config shop.yaml --config billing.yaml --repair --by ada --why 'shop was restored'`).exits(0, exitMissing)
 	w.operate(`seambus deadletter list --config billing.yaml --stale`).prints("stale")
@@ -131,7 +131,7 @@ func repairAfterBrokerLoss(w *world) {
 		w.t.Fatal("the repair has found nothing")
 	}
 	w.isBack()
-	w.start(consumer, "")
+	w.start(consumer)
 	w.operate(`seambus verify --config shop.yaml --config billing.yaml`)
 }
 

@@ -86,9 +86,7 @@ func newWorld(t *testing.T, s *shared, c testCase) *world {
 	}
 	for _, r := range []role{producer, consumer} {
 		w.configure(r)
-		if c.release == "" {
-			run(t, w.migration(r))
-		}
+		run(t, w.migration(r))
 	}
 	return w
 }

@@ -3,8 +3,6 @@
 // `service NAME FILE` runs the bus of a configuration file until its standard input ends. With an
 // outbox it records events until it reads a line. With an inbox it handles them in two groups. It
 // logs JSON to its standard output. variants.go has the variables that change what it does.
-//
-// The tests also build it with earlier releases. What they lack is in pools.go, saga.go, watch.go, writes.go and recent.go.
 package main
 
 import (
@@ -20,13 +18,18 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ThreeDotsLabs/watermill/message"
 	_ "github.com/go-sql-driver/mysql"
 	_ "github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/kafka"
+	"github.com/seambus/seambus/transport/nats"
+	"github.com/seambus/seambus/transport/rabbitmq"
+	"github.com/seambus/seambus/transport/sqllog"
+	"github.com/seambus/seambus/transport/sqs"
 )
 
 const (
@@ -102,7 +105,6 @@ func produce(load context.Context, stack *config.Stack, name string) {
 }
 
 func write(stack *config.Stack, key string, inBatch bool) error {
-	defer logWait(time.Now())
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	box, a, b := stack.Outbox("default"), newChanged(key), newChanged(key)
@@ -150,7 +152,7 @@ func consume[E order](b *bus.Bus) {
 				return bus.RetryAfter(errors.New("out of stock"), time.Hour)
 			}
 			return apply(ctx, group, e)
-		}, bus.WithMiddleware(timeHandler, cancellable(group)))
+		}, bus.WithMiddleware(cancellable(group)))
 	}
 	if slices.Contains(groups, "batch") {
 		handleBatches[E](b)
@@ -179,18 +181,12 @@ func insert[E order](ctx context.Context, tx outbox.Execer, table, owner string,
 	return err
 }
 
-// timeHandler measures the inbox's whole transaction.
-func timeHandler(next message.HandlerFunc) message.HandlerFunc {
-	return func(msg *message.Message) ([]*message.Message, error) {
-		defer logWait(time.Now())
-		return next(msg)
-	}
-}
+var drivers = []transport.Driver{kafka.Driver, sqs.Driver, sqllog.Driver, nats.Driver, rabbitmq.Driver}
 
-func logWait(began time.Time) {
-	if took := time.Since(began); took > 100*time.Millisecond {
-		log.Info("service: waited", "waited", took)
-	}
+func handleBatches[E order](b *bus.Bus) {
+	bus.HandleBatch(b, orders, "batch", func(ctx context.Context, events []E) error {
+		return apply(ctx, "batch", events...)
+	}, bus.WithMiddleware(cancellable("batch")))
 }
 
 func probe(ctx context.Context, b *bus.Bus) {

@@ -20,7 +20,7 @@ import (
 )
 
 // On PostgreSQL the service uses a pool of pgx, as the guide recommends. On MariaDB it uses
-// database/sql. Earlier releases always do: they have ../testdata/pools.go instead of this file.
+// database/sql.
 
 var pools = []config.Option{pgxdb.WithPools()}
 

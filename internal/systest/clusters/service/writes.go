@@ -31,5 +31,5 @@ func handleWrites[E order](b *bus.Bus) {
 	bus.Subscribe(b, orders, writesGroup, pgxbus.Writes(func(_ context.Context, e E, q *pgx.Batch) error {
 		queueInsert(q, "effects", writesGroup, e)
 		return nil
-	}), bus.WithMiddleware(timeHandler))
+	}))
 }
