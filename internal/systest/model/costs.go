@@ -68,6 +68,7 @@ func (c *checker) callsOfEvent(s *story) {
 	if len(s.calls) < 2 || s.results(Unreadable) > 0 {
 		return
 	}
+	c.killsOfEvent(s)
 	from, to, processes := span(s.calls)
 	copies := max(c.copies(s, s.write.Begin, to)-1, 0)
 	if g.From != 0 {
@@ -93,6 +94,16 @@ func (c *checker) callsOfEvent(s *story) {
 	attempts += min(free, (processes+faults+copies)*freeCalls(to-from)+s.ordered(TryNow))
 	if allowed := attempts*g.callsPerAttempt(s) + c.failuresBeside(s); len(s.calls) > allowed {
 		c.blame(s, Costs, "more calls than attempts and excuses", fmt.Sprintf("%d calls, %d allowed with %d attempts", len(s.calls), allowed, g.Attempts))
+	}
+}
+
+// killsOfEvent checks that an event kills at most four processes after its crashes can be noticed. The second
+// process dies young, so its run expires within seconds.
+func (c *checker) killsOfEvent(s *story) {
+	const noticedAfter, mostKills = 3 * time.Second, 4
+	kills := slices.DeleteFunc(slices.Clone(s.calls), func(call Call) bool { return !call.Kills })
+	if n := count(kills, func(call Call) bool { return len(kills) > 1 && call.Begin > kills[1].End+noticedAfter }); n > mostKills {
+		c.blame(s, Costs, "keeps killing processes", n, " crashes after the first ones were noticed")
 	}
 }
 

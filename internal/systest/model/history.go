@@ -181,6 +181,8 @@ type Call struct {
 	Delay time.Duration
 	// Outage is true if the called system was down for all events.
 	Outage bool
+	// Kills is true if the call has ended its process.
+	Kills bool
 }
 
 // Try is the result of a whole attempt, as a middleware sees it: after the commit, and after all

@@ -27,6 +27,7 @@ func (c *checker) attempts(s *story) {
 		return
 	}
 	spent := s.results(Failed, Permanent) + count(s.tries, func(t Try) bool { return c.mayCount(s.group, t) })
+	spent += s.kills() // a crash that another event or a fault has caused does not count
 	if s.group.DurableAttempts {
 		// Deliveries that overlap share the count. Each copy may overlap with a replay from the inbox.
 		spent += len(c.Disturbances) + s.results(Interrupted) + len(s.sent)
@@ -53,6 +54,8 @@ func (c *checker) attempts(s *story) {
 		c.blame(s, NoHarm, "permanent failure repeated", n, " calls for ", chances, " deliveries and redrives")
 	}
 }
+
+func (s *story) kills() int { return count(s.calls, func(call Call) bool { return call.Kills }) }
 
 func (s *story) wasDead() bool {
 	return s.is(Dead, Expired, Published) || slices.ContainsFunc(s.orders, func(o Order) bool { return o.Of == "" || o.Of == Dead })

@@ -57,6 +57,16 @@ func CrashBehindAnUnfinishedEvent() *Plan {
 	return onLog(1, arranged(calling, []string{"calls"}, slow, nextCall{}, e, e, wait{100 * time.Millisecond}, kill{}))
 }
 
+// EventThatKillsItsProcess returns a plan for SQLite in which one of several concurrent events ends each process.
+func EventThatKillsItsProcess() *Plan {
+	var events writes
+	for k := range 4 {
+		work := script{Work: 50 * time.Millisecond, Kills: k == 1}
+		events.List = append(events.List, write{topic: "orders", key: fmt.Sprint("k", k), records: true, advance: 1, script: work})
+	}
+	return arranged(calling, []string{"calls"}, events)
+}
+
 // CallsWhileTheKeptConnectionFails returns a plan for a server, on the transport sql. With a silence of zero
 // the connection is lost at once.
 func CallsWhileTheKeptConnectionFails(silence time.Duration) *Plan {

@@ -29,6 +29,8 @@ type script struct {
 	Work    time.Duration
 	// Filtered makes a middleware drop the event.
 	Filtered bool `json:",omitempty"`
+	// Kills makes each call end its process.
+	Kills bool `json:",omitempty"`
 
 	// These two leave nothing to chance in a handler with two steps; see sharedbatches.go.
 	FailsInCall     bool `json:",omitempty"`
