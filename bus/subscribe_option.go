@@ -92,12 +92,12 @@ func WithKeepStale(keep bool) SharedOption {
 	}}
 }
 
-// WithDurableAttempts counts attempts in the inbox's database before each handler call. An event
-// whose handler kills the process then becomes a dead letter after the usual number of attempts. It
-// needs [WithInbox] and costs two more commits and one more query per event. By default attempts are
-// counted in memory, and a crash resets them.
+// WithDurableAttempts counts attempts in the inbox's database before each handler call, so the
+// count survives a restart. It needs [WithInbox] and costs two more commits and one more query per
+// event. By default attempts are counted in memory, and the inbox counts only crashes: an event that
+// kills the process becomes a dead letter in both cases.
 //
-// A crash counts as an attempt for every event that the process was handling. If two attempts of an
+// With this option a crash counts as an attempt for every running event. If two attempts of an
 // event in a row end in a crash, the event is handled only while no other such event is, so that the
 // next crash costs only its cause an attempt. New events do not wait meanwhile. So other events can
 // cost an event two attempts: set at least three, and more if its handler may also fail.
@@ -221,6 +221,9 @@ func WithLargestEvent(n int) SharedOption {
 // and outside the inbox's transaction. An error that it returns counts as the handler's. Only the
 // result counts: a call of Ack on the message has no effect. See docs/guide/platform.md for an
 // example, and docs/reference/watermill.md for which of Watermill's middleware to keep.
+//
+// A middleware may skip an event by returning nil without a call of the handler. If an earlier attempt
+// has failed or had to wait, the skipped event becomes a dead letter.
 //
 // An event that follows a failing event of its key into the inbox passes the middleware twice:
 // when it is stored, and when it is handled.
