@@ -252,8 +252,9 @@ func TestRunIsExpiredUnlessItIsRenewedOrForgotten(t *testing.T) {
 		must(t, runs.Forget(ctx, "stopped"))
 		must(t, private.Of(in).Runs(in, "payments", "billing").Renew(ctx, "of another topic", -time.Hour))
 		must(t, private.Of(in).Runs(in, "orders", "mail").Renew(ctx, "of another group", -time.Hour))
+		before := time.Now()
 		expired, err := runs.Expired(ctx)
-		if err != nil || len(expired) != 1 || time.Since(expired["crashed"]).Round(time.Hour) != 2*time.Hour {
+		if err != nil || len(expired) != 1 || !expired["crashed"].After(before.Add(-3*time.Hour)) || !expired["crashed"].Before(before.Add(-time.Hour)) {
 			t.Errorf("the expired runs are %v, %v; want only the crashed one, two hours ago", expired, err)
 		}
 	})

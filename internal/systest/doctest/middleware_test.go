@@ -53,6 +53,9 @@ func failOnce(t *testing.T, with func() bus.SubscribeOption) (result string) {
 			t.Fatal(err)
 		}
 		result = fmt.Sprintf("%d calls, %d rows, warning %t", calls, rows, strings.Contains(log.String(), "outcome=skipped"))
+		if strings.Contains(log.String(), "a middleware has skipped an event") {
+			result += ", dead letter"
+		}
 	})
 	return result
 }
@@ -60,6 +63,7 @@ func failOnce(t *testing.T, with func() bus.SubscribeOption) (result string) {
 const (
 	retried = "2 calls, 1 rows, warning false"
 	dropped = "1 calls, 0 rows, warning true"
+	givenUp = "1 calls, 0 rows, warning false, dead letter"
 )
 
 // seenKeys is a repository for Watermill's Deduplicator. The default one has a goroutine that never ends.
@@ -106,7 +110,10 @@ func TestEachMiddlewareOfWatermillDoesWhatItsTableSays(t *testing.T) {
 				t.Fatal("the table has no row")
 			}
 			want := retried
-			if strings.Contains(row, "drop") {
+			switch {
+			case strings.Contains(row, "becomes a dead letter"):
+				want = givenUp
+			case strings.Contains(row, "drop"):
 				want = dropped
 			}
 			got := failOnce(t, func() bus.SubscribeOption {
