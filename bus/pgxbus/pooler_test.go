@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -30,7 +31,7 @@ func TestQueuedStatementsWorkBehindPgBouncer(t *testing.T) {
 				}
 				return s.box.Record(ctx, pgxoutbox.Batch(q), invoices, billed(e))
 			}
-			s.start()
+			s.start(bus.WithOnDead(bus.PassKey))
 			relay, stop := context.WithCancel(t.Context())
 			ended := make(chan error, 1)
 			go func() { ended <- s.box.Run(relay) }()
