@@ -24,8 +24,11 @@ import (
 
 func TestMain(m *testing.M) {
 	// The plain watermill-kafka service of the interoperability test uses a metrics library whose
-	// ticker never stops.
-	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/rcrowley/go-metrics.(*meterArbiter).tick"))
+	// ticker never stops. Watermill's test suite blocks in its multiplier if a rebalance repeats a
+	// message after the test has stopped reading.
+	const multiplier = "github.com/ThreeDotsLabs/watermill/internal/subscriber.(*multiplier).Subscribe"
+	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/rcrowley/go-metrics.(*meterArbiter).tick"),
+		goleak.IgnoreAnyFunction(multiplier+".func2"), goleak.IgnoreAnyFunction(multiplier+".func3"))
 }
 
 // cluster is the Kafka cluster of a test.
