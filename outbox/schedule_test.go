@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/crash"
-	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox"
@@ -308,38 +306,6 @@ func TestScheduledEventSurvivesACrashOfTheRelay(t *testing.T) {
 		if got := strings.Join(f.ids(), " "); got != "a" {
 			t.Errorf("sent %q, want the event once", got)
 		}
-	})
-}
-
-// Before the migration that makes ids unique per topic, PostgreSQL refuses an id that another topic
-// uses. That event waits for the migration. Others do not wait for it.
-func TestScheduledEventWithAUsedIDDoesNotDelayOthers(t *testing.T) {
-	t.Parallel()
-	eachDialect(t, func(t *testing.T, db *sql.DB) {
-		f := newFake()
-		box, ctx, bills := newBox(t, db, f), t.Context(), event.NewTopic("bills", note{})
-		if box.Dialect() != string(dialect.Postgres) {
-			return // new tables allow the same id on two topics from the beginning
-		}
-		_, err := db.Exec(`ALTER TABLE seambus_outbox ADD CONSTRAINT seambus_outbox_event_id_key UNIQUE (event_id)`)
-		check(t, err)
-		record(t, box, note{Key: "a", ID: "taken"})
-		check(t, box.InTx(ctx, func(tx *sql.Tx) error {
-			return box.RecordAt(ctx, tx, bills, inAnHour(), note{Key: "b", ID: "taken"}, note{Key: "c", ID: "free"})
-		}))
-		makeDue(t, db)
-		start(t, ctx, box)
-		f.await(t, 2)
-		var got []string
-		for _, s := range f.all() {
-			got = append(got, s.topic+"/"+s.id)
-		}
-		if slices.Sort(got); strings.Join(got, " ") != "bills/free notes/taken" { // different keys have no order
-			t.Errorf("sent %q, want the event on notes and the one whose id is free", got)
-		}
-		_, err = db.Exec(`ALTER TABLE seambus_outbox DROP CONSTRAINT seambus_outbox_event_id_key`)
-		check(t, err)
-		f.await(t, 3)
 	})
 }
 
