@@ -167,7 +167,7 @@ func TestCreateWarnsOfLostEventsOnlyForTopicsThatWereInUse(t *testing.T) {
 				return s.DB("main").QueryRow("SELECT topic FROM seambus_retentions").Scan(new(string))
 			})
 		}},
-		"outbox": {"outboxes: {default: {database: main}}", func(t *testing.T, s *config.Stack, record func(*sql.Tx) error) {
+		"outbox": {"outboxes: {default: {database: main}}\ninbox: none", func(t *testing.T, s *config.Stack, record func(*sql.Tx) error) {
 			t.Helper()
 			succeeds(t, s.Outbox("").InTx(t.Context(), record))
 			await.Success(t, "the event is published", func() error {

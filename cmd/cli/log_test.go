@@ -22,7 +22,7 @@ func logCommands(t *testing.T) (*sql.DB, func(line string, code int, text string
 	d := dialecttest.SQLite(t)
 	t.Chdir(t.TempDir())
 	file, _, _ := strings.Cut(strings.TrimPrefix(d.DSN, "file:"), "?")
-	text := "version: 1\ntransport: sql://main\ndatabases: {main: {url: 'sqlite://" + file + "'}}\nsubscriptions: {orders/billing: {}}\n"
+	text := "version: 1\ntransport: sql://main\ndatabases: {main: {url: 'sqlite://" + file + "'}}\ninbox: none\nsubscriptions: {orders/billing: {}}\n"
 	if err := os.WriteFile("seambus.yaml", []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -75,7 +75,7 @@ func TestDeliverySaysWhetherTheIDMayHaveChanged(t *testing.T) {
 		"redelivery":            {amqp.Delivery{Redelivered: true}, true, true},
 		"redelivery with an id": {amqp.Delivery{Redelivered: true, MessageId: "m1"}, false, false},
 	} {
-		c := claim{Taken: &partition.Taken[*item]{Item: decode(&test.received)}}
+		c := claim{Taken: &partition.Taken[*item]{Item: decode(&test.received)}, session: &session{lanes: partition.NewLanes[*item](partition.LanesConfig{})}}
 		for range 2 { // a retry in the process keeps the id
 			var d transport.Delivery
 			if c.Message(&d); d.RandomID != test.random || d.IDChanged != test.changed {
