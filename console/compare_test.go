@@ -45,7 +45,7 @@ func TestEmbeddedConsoleComparesServices(t *testing.T) {
 	} {
 		pages, err := console.Handler(t.Context(), []console.Service{
 			{Name: "mail", Inbox: mail, Broker: c.first, Subscriptions: notify}, {Name: "sms", Inbox: c.inbox, Broker: c.second, Subscriptions: notify},
-		})
+		}, console.WithOwnLogin())
 		must(t, err)
 		overview := func() string {
 			w := httptest.NewRecorder()

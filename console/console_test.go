@@ -447,3 +447,36 @@ func TestHandlerReportsInvalidServices(t *testing.T) {
 		}
 	}
 }
+
+func TestHandlerNeedsALogin(t *testing.T) {
+	t.Parallel()
+	_, err := console.Handler(t.Context(), []console.Service{{Inbox: newSite(t).Inbox}})
+	if err == nil || !strings.Contains(err.Error(), "pass console.WithUsers, or console.WithOwnLogin") {
+		t.Errorf("got %v, want both remedies", err)
+	}
+}
+
+func TestBehindTheProgramsLoginRequestsOnlyRead(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, console.WithOwnLogin())
+	s.Die("a", "41", "no warehouse")
+	s.has(s.get(http.StatusOK, "event?id=a&payload=1"), "no warehouse", "does not show payloads to you")
+	s.do(http.StatusForbidden, http.MethodPost, "act", url.Values{"action": {"discard"}})
+}
+
+func TestOnlyUsersWithTheRightSeePayloads(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.Die("a", "41", "no warehouse")
+	for user, want := range map[console.User]bool{
+		{Name: "ada", Reads: true}:                 false,
+		{Reads: true, Changes: true}:               false, // changes need a name
+		{Name: "ada", Reads: true, Payloads: true}: true,
+		{Name: "ada", Reads: true, Changes: true}:  true,
+	} {
+		s.User = user
+		if got := strings.Contains(s.get(http.StatusOK, "event?id=a&payload=1"), "&#34;order&#34;"); got != want {
+			t.Errorf("%+v sees the payload: %t, want %t", user, got, want)
+		}
+	}
+}

@@ -14,8 +14,8 @@
 // The command `seambus console` serves the same pages by itself.
 //
 // The pages work without JavaScript, and load nothing from other hosts. Every change is a POST
-// request; the handler refuses it if it comes from another site. A payload is shown only when the
-// user asks for it.
+// request; the handler refuses it if it comes from another site. A payload is shown only to a user
+// who has the right, and asks for it.
 //
 // The console shows at most 64 KiB of a payload. The indentation that it adds may take 256 KiB.
 //

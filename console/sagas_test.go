@@ -37,6 +37,8 @@ func TestSagaInstancesAreShownAndOverdueOnesListed(t *testing.T) {
 	if strings.Contains(s.get(http.StatusOK, "key?key=late")+private.get(http.StatusOK, "key?key=late&payload=1"), "Elm") {
 		t.Error("a page shows the state without being asked or allowed to")
 	}
+	s.User.Changes = false
+	s.has(s.get(http.StatusOK, "key?key=late&payload=1"), "does not show states to you")
 	if _, err := s.DB.Exec(`DROP TABLE seambus_sagas`); err != nil {
 		t.Fatal(err)
 	}

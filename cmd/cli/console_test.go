@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -60,27 +61,53 @@ func fetch(t *testing.T, address string, change func(*http.Request)) (status int
 	return resp.StatusCode, string(body)
 }
 
-func TestConsoleOnLoopbackUsesTheNameOfTheLocalUser(t *testing.T) {
+func TestOnlyThePrintedAddressOpensTheConsole(t *testing.T) {
 	t.Setenv("USER", "ann")
-	address := serveConsole(t)
-	if status, text := fetch(t, address, func(*http.Request) {}); status != http.StatusOK || !strings.Contains(text, `<p class="user">ann</p>`) {
-		t.Errorf("status %d: %s", status, text)
+	address, other := serveConsole(t), serveConsole(t)
+	root, secret := path.Split(strings.TrimSuffix(address, "/"))
+	for _, at := range []string{address, root + secret} {
+		status, text := fetch(t, at, func(r *http.Request) { r.Host = "tunnel.example" })
+		if status != http.StatusOK || !strings.Contains(text, `<p class="user">ann</p>`) {
+			t.Errorf("%s: status %d: %s", at, status, text)
+		}
 	}
-	if status, _ := fetch(t, address, func(r *http.Request) { r.Host = "rebound.example" }); status != http.StatusMisdirectedRequest {
-		t.Errorf("a foreign host's name: status %d", status)
+	for _, page := range []string{"", "dead", "act", "console.css", secret[1:] + "/", secret + "A/", "dead/" + secret + "/", path.Base(other) + "/"} {
+		for _, method := range []string{http.MethodGet, http.MethodPost} {
+			status, text := fetch(t, root+page, func(r *http.Request) { r.Method = method })
+			if status != http.StatusUnauthorized || strings.Contains(text, secret) {
+				t.Errorf("%s /%s: status %d: %s", method, page, status, text)
+			}
+		}
 	}
+}
+
+func TestFlagsSayWhoSeesPayloads(t *testing.T) {
+	for flags, want := range map[string]bool{
+		"": true, "--no-payloads": false, "--read-only": false, "--read-only --show-payloads": true,
+		"--user-header User": false, "--user-header User --changers ann": true, "--user-header User --show-payloads": true,
+	} {
+		address := serveConsole(t, strings.Fields(flags)...)
+		insertIntoConsole(t, `INSERT INTO seambus_outbox (event_id, topic, type, payload, created_at) VALUES ('e', 'orders', 'placed', 'a diet', 1)`)
+		status, text := fetch(t, address+"event?id=e&payload=1", func(r *http.Request) { r.Header.Set("User", "ann") })
+		if got := strings.Contains(text, "a diet"); status != http.StatusOK || got != want {
+			t.Errorf("with %q: status %d, shows the payload: %t, want %t", flags, status, got, want)
+		}
+	}
+}
+
+// insertIntoConsole writes to the database of the latest console.
+func insertIntoConsole(t *testing.T, statement string) {
+	t.Helper()
+	db, err := sql.Open("sqlite", os.Getenv(variable))
+	succeeds(t, err)
+	defer db.Close()
+	_, err = db.Exec(statement)
+	succeeds(t, err)
 }
 
 func TestConsoleLinksTraceIDs(t *testing.T) {
 	address := serveConsole(t, "--trace-url", "https://traces.example/{trace_id}")
-	db, err := sql.Open("sqlite", os.Getenv(variable))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer db.Close()
-	if _, err := db.Exec(`INSERT INTO seambus_outbox (event_id, topic, type, metadata, created_at) VALUES ('e', 'orders', 'placed', '{"traceparent":"00-abc-def-01"}', 1)`); err != nil {
-		t.Fatal(err)
-	}
+	insertIntoConsole(t, `INSERT INTO seambus_outbox (event_id, topic, type, metadata, created_at) VALUES ('e', 'orders', 'placed', '{"traceparent":"00-abc-def-01"}', 1)`)
 	if _, text := fetch(t, address+"event?id=e", func(*http.Request) {}); !strings.Contains(text, `href="https://traces.example/abc"`) {
 		t.Errorf("the page has no link to the trace: %s", text)
 	}
@@ -140,7 +167,8 @@ func TestConsoleRefusesAnAddressForAllWithoutALogin(t *testing.T) {
 		`--trace-url is "ftp://t/{trace_id}", want an http or https URL`:           {"--trace-url", "ftp://t/{trace_id}"},
 		"choose one of":                      {"--password-file", bad, "--user-header", "X"},
 		"line 1 is not name:hash":            {"--password-file", bad},
-		"--changers needs a login":           {"--changers", "ann"},
+		"--show-payloads and --no-payloads":  {"--show-payloads", "--no-payloads"},
+		"--changers needs users":             {"--changers", "ann"},
 		`--listen is "8085", want host:port`: {"--listen", "8085", "--user-header", "X"},
 	} {
 		if code, _, errOut := call(t, append([]string{"console"}, args...)...); code != exitUsage || !strings.Contains(errOut, want) || strings.Contains(errOut, "secret") {

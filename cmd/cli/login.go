@@ -2,13 +2,17 @@ package cli
 
 import (
 	"context"
+	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"net"
 	"net/http"
 	"strings"
 	"sync"
+	"time"
 
 	"golang.org/x/crypto/bcrypt"
 
@@ -38,16 +42,24 @@ func userOf(r *http.Request) console.User {
 	return u
 }
 
-// local treats every sender as the user who started the command. It refuses requests for other host
-// names, because a hostile web page could let its own name point to this machine.
-type local struct{ user console.User }
+// token lets in the user who started the command. The secret is the first part of each path. A cookie
+// would not do, because a browser sends it to all ports of a host, and so to other users' programs.
+type token struct {
+	secret string
+	user   console.User
+}
 
-func (l local) who(w http.ResponseWriter, r *http.Request) (console.User, bool) {
-	if !isLoopback(r.Host) {
-		http.Error(w, "This is not the host of the console. Use localhost or 127.0.0.1.", http.StatusMisdirectedRequest)
-		return console.User{}, false
+func (t token) who(w http.ResponseWriter, r *http.Request) (console.User, bool) {
+	first, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
+	switch {
+	case !hmac.Equal([]byte(first), []byte(t.secret)):
+		http.Error(w, "Open the address that seambus console has printed. It changes with each start.", http.StatusUnauthorized)
+	case r.URL.Path == "/"+t.secret: // the pages have relative links
+		http.Redirect(w, r, "/"+t.secret+"/", http.StatusSeeOther)
+	default:
+		return t.user, true
 	}
-	return l.user, true
+	return console.User{}, false
 }
 
 // isLoopback reports whether only this machine can reach an address, which may have a port. It
@@ -76,15 +88,26 @@ func (p proxied) who(w http.ResponseWriter, r *http.Request) (console.User, bool
 	return p.rights(names[0]), true
 }
 
-// passwords checks names and passwords against bcrypt hashes.
+const (
+	// wrongPasswordPause is the time after a wrong password in which no other one is checked for the
+	// same name and client address.
+	wrongPasswordPause = time.Second
+	// checkedCookie proves that the password of a request has been checked. It is no login by itself.
+	checkedCookie = "seambus_checked"
+)
+
+// passwords checks names and passwords against bcrypt hashes, and slows guesses down.
+//
+// A right password waits behind the wrong ones, because a quick answer would reveal it. A browser that
+// has logged in has a cookie and never waits, so guesses cannot shut its user out.
 type passwords struct {
 	rights func(name string) console.User
 	hashes map[string][]byte
 	none   []byte // unknown names are compared with this hash, so that they take as long as known ones
+	key    []byte // of sign
 
-	mu    sync.Mutex
-	known map[[sha256.Size]byte]string // accepted names by a digest of name and password, because bcrypt is slow on purpose
-	salt  string
+	turns   [1 << 12]chan struct{} // semaphores, by a hash of name and client address
+	hashing sync.Mutex             // guesses use at most one core
 }
 
 func readPasswords(file string, rights func(name string) console.User) (*passwords, error) {
@@ -92,7 +115,10 @@ func readPasswords(file string, rights func(name string) console.User) (*passwor
 	if err != nil {
 		return nil, fmt.Errorf("%w: --password-file: %w", errUsage, err)
 	}
-	p := &passwords{rights: rights, hashes: make(map[string][]byte), known: make(map[[sha256.Size]byte]string), salt: rand.Text()}
+	p := &passwords{rights: rights, hashes: make(map[string][]byte), key: []byte(rand.Text())}
+	for i := range p.turns {
+		p.turns[i] = make(chan struct{}, 1)
+	}
 	n := 0
 	for line := range strings.Lines(string(text)) {
 		n++
@@ -113,31 +139,50 @@ func readPasswords(file string, rights func(name string) console.User) (*passwor
 
 func (p *passwords) who(w http.ResponseWriter, r *http.Request) (console.User, bool) {
 	name, password, _ := r.BasicAuth()
-	if !p.accepts(name, password) {
+	proof := hex.EncodeToString(p.sign("password", name, password))
+	if c, err := r.Cookie(checkedCookie); err == nil && hmac.Equal([]byte(c.Value), []byte(proof)) {
+		return p.rights(name), true
+	}
+	if name == "" || !p.acceptsInTurn(r, name, password) {
 		w.Header().Set("WWW-Authenticate", `Basic realm="Seambus console", charset="UTF-8"`)
 		http.Error(w, "Log in to see the console.", http.StatusUnauthorized)
 		return console.User{}, false
 	}
+	//nolint:gosec // it cannot be Secure, because the command serves plain HTTP
+	http.SetCookie(w, &http.Cookie{Name: checkedCookie, Value: proof, HttpOnly: true, SameSite: http.SameSiteLaxMode})
 	return p.rights(name), true
 }
 
-func (p *passwords) accepts(name, password string) bool {
-	if name == "" {
+// sign returns a digest that only this process can compute.
+func (p *passwords) sign(parts ...string) []byte {
+	mac := hmac.New(sha256.New, p.key)
+	sayf(mac, "%q", parts)
+	return mac.Sum(nil)
+}
+
+// acceptsInTurn checks a password after the earlier ones for this name from the same address.
+func (p *passwords) acceptsInTurn(r *http.Request, name, password string) bool {
+	client, _, _ := net.SplitHostPort(r.RemoteAddr)
+	turn := p.turns[int(binary.BigEndian.Uint16(p.sign("turn", name, client)))%len(p.turns)]
+	select {
+	case turn <- struct{}{}:
+	case <-r.Context().Done():
 		return false
 	}
-	digest := sha256.Sum256([]byte(p.salt + name + "\x00" + password))
-	p.mu.Lock()
-	defer p.mu.Unlock() // one guess at a time, so that guessing cannot use up the machine
-	if p.known[digest] == name {
-		return true
+	if !p.accepts(name, password) {
+		time.AfterFunc(wrongPasswordPause, func() { <-turn })
+		return false
 	}
+	<-turn
+	return true
+}
+
+func (p *passwords) accepts(name, password string) bool {
 	hash, found := p.hashes[name]
 	if !found {
 		hash = p.none
 	}
-	if bcrypt.CompareHashAndPassword(hash, []byte(password)) != nil || !found {
-		return false
-	}
-	p.known[digest] = name
-	return true
+	p.hashing.Lock()
+	defer p.hashing.Unlock()
+	return bcrypt.CompareHashAndPassword(hash, []byte(password)) == nil && found
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -45,7 +46,7 @@ func (a *app) console(ctx, stop context.Context, tell io.Writer) error {
 		return fmt.Errorf("--console: %w", err)
 	}
 	if !web.Loopback(ln.Addr()) {
-		return errors.Join(errors.New("--console has no login in this example: choose an address on loopback"), ln.Close())
+		return errors.Join(errors.New("--console has no TLS in this example: choose an address on loopback"), ln.Close())
 	}
 	src, err := a.source()
 	if err != nil {
@@ -60,12 +61,16 @@ func (a *app) console(ctx, stop context.Context, tell io.Writer) error {
 	go func() {
 		produced <- a.produce(ctx, stop, slowly{src, stop}, &progress{out: io.Discard, printed: time.Now()})
 	}()
-	fmt.Fprintf(tell, `console: http://%s/
+	// The login is a random token in the address. A real service asks its own login in WithUsers.
+	token := "/" + rand.Text()
+	guarded := http.NewServeMux()
+	guarded.Handle(token+"/", http.StripPrefix(token, pages))
+	fmt.Fprintf(tell, `console: http://%s%s/
 Depot 7 does not answer, so orders that end in 7 fail. Find them under "Dead letters".
 Redrive one of them: then the depot answers again, and new orders succeed. Redrive the others too.
 Events without a type can never be handled: discard them. End with Ctrl-C.
-`, ln.Addr())
-	err = web.Serve(stop, ln, pages, slog.New(slog.NewTextHandler(tell, nil)), nil)
+`, ln.Addr(), token)
+	err = web.Serve(stop, ln, guarded, slog.New(slog.NewTextHandler(tell, nil)), nil)
 	return errors.Join(err, <-produced, src.Close(), sides.stop())
 }
 
@@ -82,7 +87,7 @@ func (a *app) pages(ctx context.Context) (http.Handler, error) {
 		{Name: "monolith", Outboxes: []*outbox.Operator{left}, Inbox: in, Broker: broker},
 		{Name: "fulfillment", Outboxes: []*outbox.Operator{right}, Inbox: a.service.Inbox(), Broker: broker},
 	}, console.WithUsers(func(*http.Request) console.User {
-		return console.User{Name: "you", Reads: true, Changes: true} // only this machine can reach it
+		return console.User{Name: "you", Reads: true, Changes: true} // the request has the token
 	}))
 }
 

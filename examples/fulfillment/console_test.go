@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"path"
 	"regexp"
 	"strconv"
 	"strings"
@@ -63,6 +64,10 @@ func TestConsoleShowsAnIncidentThatOperatorsCanEnd(t *testing.T) {
 			}))
 			return err // the page has an error if an earlier order has just redriven the last letter
 		})
+	}
+	root, _ := path.Split(strings.TrimSuffix(address, "/"))
+	if text, err := body(http.Get(root + "dead")); err != nil || !strings.Contains(text, "404") {
+		t.Errorf("without the token: %v: %s", err, text)
 	}
 	cause := ""
 	await.That(t, "the console shows dead letters", func() bool { cause = findCause(); return cause != "" })

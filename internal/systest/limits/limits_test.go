@@ -132,7 +132,8 @@ func TestPageOfANestedPayloadIsSmall(t *testing.T) {
 	check(t, err)
 	operator, err := box.Operator()
 	check(t, err)
-	pages, err := console.Handler(t.Context(), []console.Service{{Outboxes: []*outbox.Operator{operator}}})
+	pages, err := console.Handler(t.Context(), []console.Service{{Outboxes: []*outbox.Operator{operator}}},
+		console.WithUsers(func(*http.Request) console.User { return console.User{Reads: true, Payloads: true} }))
 	check(t, err)
 	within(t, 10, payload, func() (any, error) {
 		page := httptest.NewRecorder()

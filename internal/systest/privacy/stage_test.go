@@ -187,7 +187,8 @@ var link = regexp.MustCompile(`href="(cause\?[^"]*)"`)
 func (s *stage) pages() string {
 	ctx, cancel := context.WithCancel(s.t.Context())
 	defer cancel()
-	h := must(console.Handler(ctx, []console.Service{{Outboxes: []*outbox.Operator{must(outbox.NewOperator(s.db))}, Inbox: s.Inbox()}}))
+	h := must(console.Handler(ctx, []console.Service{{Outboxes: []*outbox.Operator{must(outbox.NewOperator(s.db))}, Inbox: s.Inbox()}},
+		console.WithUsers(func(*http.Request) console.User { return console.User{Reads: true, Payloads: true} })))
 	paths := []string{"", "dead", "audit", "stale", "waiting", "scheduled"}
 	for _, id := range []string{"fine", "scheduled", "error", "held", "stale", "waiting"} {
 		paths = append(paths, "event?payload=1&id="+id)
