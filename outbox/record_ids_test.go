@@ -47,66 +47,6 @@ func TestDerivedIDDependsOnEachArgument(t *testing.T) {
 	}
 }
 
-func TestIDOfAnotherEventIsRefused(t *testing.T) {
-	t.Parallel()
-	eachDialect(t, func(t *testing.T, db *sql.DB) {
-		box, past := newBox(t, db, newFake()), time.Now().Add(-time.Hour)
-		write := func(when time.Time, events ...event.Event) error {
-			return box.InTx(t.Context(), func(tx *sql.Tx) error {
-				if when.IsZero() {
-					return box.Record(t.Context(), tx, causes, events...)
-				}
-				return box.RecordAt(t.Context(), tx, causes, when, events...)
-			})
-		}
-		for name, when := range map[string][2]time.Time{"now": {}, "overdue": {past, past}, "later": {inAnHour(), inAnHour()}, "both": {inAnHour(), past}} {
-			first := note{Key: "a", ID: name}
-			for i, other := range []event.Event{note{Key: "A", ID: name}, remark{first}, remark{note{Key: "A", ID: name}}} {
-				if err := write(when[0], first, other); !errors.Is(err, event.ErrInvalid) {
-					t.Errorf("%s, %d: one call returns %v, want ErrInvalid", name, i, err)
-				}
-				check(t, write(when[0], first))
-				if other.EventType() == first.EventType() {
-					continue // a second call makes it a copy
-				}
-				if err := write(when[1], note{Key: "new", ID: "new"}, other); !errors.Is(err, event.ErrInvalid) || !strings.Contains(err.Error(), "event.DeriveID") {
-					t.Errorf("%s, %d: the second call returns %v, want ErrInvalid with a remedy", name, i, err)
-				}
-			}
-			check(t, write(when[1], note{Key: "a", ID: name, N: 2}, note{Key: "b"})) // a repeated request
-		}
-	})
-}
-
-func TestRepeatedRequestWithANewKeyIsACopy(t *testing.T) {
-	t.Parallel()
-	eachDialect(t, func(t *testing.T, db *sql.DB) {
-		var log await.Buffer
-		box, past := newBox(t, db, newFake(), outbox.WithLogger(slog.New(slog.NewTextHandler(&log, nil)))), time.Now().Add(-time.Hour)
-		stored := func(key string) (n int) {
-			const keys = `SELECT partition_key FROM seambus_outbox UNION ALL SELECT partition_key FROM seambus_outbox_scheduled`
-			check(t, db.QueryRowContext(t.Context(), `SELECT count(*) FROM (`+keys+`) AS e WHERE partition_key = '`+key+`'`).Scan(&n))
-			return n
-		}
-		for id, when := range map[string][2]time.Time{"now": {}, "overdue": {past, past}, "later": {inAnHour(), inAnHour()}, "both": {inAnHour(), past}} {
-			for i, key := range []string{id, id, "new"} {
-				check(t, box.InTx(t.Context(), func(tx *sql.Tx) error {
-					if when[0].IsZero() {
-						return box.Record(t.Context(), tx, notes, note{Key: key, ID: id, N: i})
-					}
-					return box.RecordAt(t.Context(), tx, notes, when[min(i, 1)], note{Key: key, ID: id, N: i})
-				}))
-			}
-			if warnings := strings.Count(log.String(), "event_id="+id); stored(id) != 1 || warnings != 1 {
-				t.Errorf("%s: %d events and %d warnings, want one of each:\n%s", id, stored(id), warnings, &log)
-			}
-		}
-		if n := stored("new"); n > 0 {
-			t.Errorf("%d copies were recorded", n)
-		}
-	})
-}
-
 // followers runs groups that record follow-up events, and the group "last", which handles those.
 func followers(t *testing.T, fn func(t *testing.T, k *bustest.Kit)) {
 	t.Parallel()

@@ -59,8 +59,8 @@ func TestSameIDTwiceIsOneEvent(t *testing.T) {
 	db := openDB(t)
 	f := newFake()
 	box := newBox(t, db, f)
-	record(t, box, note{Key: "a", N: 1, ID: "x"}, note{Key: "a", N: 2, ID: "x"})
-	record(t, box, note{Key: "a", N: 3, ID: "x"}, note{Key: "a", N: 4, ID: "y"})
+	record(t, box, note{Key: "a", N: 1, ID: "x"}, note{Key: "a", N: 1, ID: "x"})
+	record(t, box, note{Key: "a", N: 1, ID: "x"}, note{Key: "a", N: 4, ID: "y"})
 	if got := box.Stats().Recorded; got != 2 {
 		t.Errorf("recorded %d, want 2", got)
 	}

@@ -3,6 +3,7 @@ package consume
 import (
 	"context"
 	"database/sql"
+	"sync"
 	"time"
 )
 
@@ -18,6 +19,8 @@ type Transaction struct {
 	Began time.Time
 	// Claims knows the events that the transaction handles.
 	Claims Claims
+	// Recorded has the first row that the handler has recorded with each chosen id. Package outbox fills it.
+	Recorded sync.Map
 
 	after     []func()
 	followUps followUps

@@ -230,32 +230,42 @@ func TestScheduledEventsInAPgxTransaction(t *testing.T) {
 }
 
 // requested has the id of a request, and a key that the server makes.
-type requested struct{ Request, Order string }
+type requested struct{ Request, Order, Dish string }
 
 func (requested) EventType() string      { return "order.requested" }
 func (r requested) PartitionKey() string { return r.Order }
 func (r requested) EventID() string      { return r.Request }
 
-func TestIDWithANewKeyIsACopyAndWithAnotherTypeAnError(t *testing.T) {
+// oneKey encrypts with a key of zeros.
+type oneKey struct{}
+
+func (oneKey) Current(context.Context) (string, error)     { return "k", nil }
+func (oneKey) Key(context.Context, string) ([]byte, error) { return make([]byte, 32), nil }
+
+func TestEachWayToRecordSkipsACopyAndRefusesAnotherEvent(t *testing.T) {
 	t.Parallel()
 	b, broker := setUp(t)
-	var log await.Buffer
-	box, err := outbox.New(b.db, broker, outbox.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	box, err := outbox.New(b.db, broker)
 	check(t, err)
-	topic := event.NewTopic("requests", requested{}, placed{})
-	record := func(events ...event.Event) error {
-		return pgx.BeginFunc(t.Context(), b.pool, func(tx pgx.Tx) error { return box.Record(t.Context(), pgxoutbox.Tx(tx), topic, events...) })
-	}
-	check(t, record(requested{"1", "a"}))
-	check(t, record(requested{"1", "b"}))
-	for _, events := range [][]event.Event{{placed{"1"}}, {requested{"2", "a"}, requested{"2", "b"}}} {
-		if err := record(events...); !errors.Is(err, event.ErrInvalid) {
-			t.Errorf("%+v: got %v, want ErrInvalid", events, err)
+	ctx, plain := t.Context(), event.NewTopic("requests", requested{})
+	for way, record := range map[string]func(*event.Topic, event.Event) error{
+		"Tx": func(topic *event.Topic, e event.Event) error {
+			return pgx.BeginFunc(ctx, b.pool, func(tx pgx.Tx) error { return box.Record(ctx, pgxoutbox.Tx(tx), topic, e) })
+		},
+		"Batch": func(topic *event.Topic, e event.Event) error {
+			var q pgx.Batch
+			check(t, box.Record(ctx, pgxoutbox.Batch(&q), topic, e))
+			return pgxoutbox.Send(ctx, box, b.pool, &q)
+		},
+	} {
+		for id, topic := range map[string]*event.Topic{way + ", plain": plain, way + ", encrypted": plain.WithEncryption(oneKey{})} {
+			check(t, record(topic, requested{id, "a", "soup"}))
+			check(t, record(topic, requested{id, "a", "soup"}))
+			for _, other := range []requested{{id, "b", "soup"}, {id, "a", "rice"}} {
+				if err := record(topic, other); !errors.Is(err, outbox.ErrIDUsed) {
+					t.Errorf("%+v: got %v, want ErrIDUsed", other, err)
+				}
+			}
 		}
-	}
-	var keys string
-	check(t, b.db.QueryRowContext(t.Context(), `SELECT string_agg(partition_key, ' ') FROM seambus_outbox`).Scan(&keys))
-	if keys != "a" || strings.Count(log.String(), "skipped as a copy") != 1 {
-		t.Errorf("the outbox has the keys %q, want only the first, and one warning:\n%s", keys, &log)
 	}
 }

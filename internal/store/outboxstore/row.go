@@ -49,6 +49,7 @@ type Row struct {
 	Generation    int
 	Shard         int // -1 if another program wrote the row; the relay then sets it
 	Origin        IDOrigin
+	Cause         string // of a new row: the id of the handled event, whose handler may have recorded the row before
 	State         State
 }
 

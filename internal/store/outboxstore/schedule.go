@@ -58,13 +58,8 @@ func (s *Store) IsScheduled(ctx context.Context, x dialect.Execer, r *Row) (bool
 	return n > 0, err
 }
 
-// CompareScheduled is a [Comparison] with the scheduled events. Call it only for an id that is scheduled.
-func (s *Store) CompareScheduled(ctx context.Context, x dialect.Execer, r *Row) (Difference, error) {
-	return s.compare(ctx, x, `seambus_outbox_scheduled`, r)
-}
-
 // findText begins a statement that reports a found row as affected, and changes nothing. The caller's
-// transaction is only an Execer, which cannot return rows.
+// transaction may be only an Execer, which cannot return rows.
 func (s *Store) findText(table string) string {
 	if s.Name() == dialect.SQLite {
 		return `UPDATE ` + table + ` SET type = type`

@@ -19,33 +19,33 @@
   package: outbox
   test: TestScheduleOnTwoOutboxesGivesAnEventForEachTopicAndKey
 
-- promise: A repeated request whose event has a new key is a copy.
+- promise: Record refuses the id of an event with another payload.
   file: outbox/record_ids.go
-  old: if difference == store.OtherType {
-  new: if difference != store.NoDifference {
+  old: bytes.Equal(plain[0].Data, plain[1].Data)
+  new: bytes.Equal(nil, nil)
   package: outbox
-  test: TestRepeatedRequestWithANewKeyIsACopy
-
-- promise: A copy with another key is skipped with a warning.
-  file: outbox/record_ids.go
-  old: if difference == store.OtherKey {
-  new: if false {
-  package: outbox
-  test: TestRepeatedRequestWithANewKeyIsACopy
+  test: TestIDOfAnotherEventIsRefused
 
 - promise: Record refuses the id of an event with another type.
   file: outbox/record_ids.go
-  old: if difference == store.OtherType {
-  new: if false {
+  old: if rival.Type == r.Type && rival.Key == r.Key {
+  new: if rival.Key == r.Key {
   package: outbox
   test: TestIDOfAnotherEventIsRefused
 
-- promise: Record refuses one id with two keys in one call.
-  file: outbox/record_ids.go
-  old: "case before.Type != r.Type || before.Key != r.Key:"
-  new: "case before.Type != r.Type:"
+- promise: A handler that runs again may record other content with its chosen id.
+  file: outbox/record.go
+  old: 'Cause: env.CausationID,'
+  new: ''
   package: outbox
-  test: TestIDOfAnotherEventIsRefused
+  test: TestOnlyAHandlerThatRunsAgainMayChangeItsEvent
+
+- promise: One run of a handler cannot record two events with one id.
+  file: outbox/record_ids.go
+  old: r.Cause = ""
+  new: continue
+  package: outbox
+  test: TestOnlyAHandlerThatRunsAgainMayChangeItsEvent
 
 - promise: An event with a reused id has its own follow-up events.
   file: inbox/repair.go

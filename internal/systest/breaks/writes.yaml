@@ -63,12 +63,12 @@
   test: TestSendCommitsEventsOnlyWithTheOtherStatements
   level: all
 
-- promise: A batch that commits by itself is rolled back if an event of another type has the id.
-  file: internal/store/outboxstore/queue.go
-  old: "SELECT CASE WHEN type <> $3 THEN"
-  new: "SELECT CASE WHEN false THEN"
+- promise: A batch that commits by itself is rolled back if another event has the id.
+  file: internal/store/outboxstore/compare.go
+  old: "CASE WHEN type <> $3 OR partition_key <> $4 OR"
+  new: "CASE WHEN false AND"
   package: outbox/pgxoutbox
-  test: TestBatchSkipsACopyAndRefusesTheIDOfAnotherType
+  test: TestBatchSkipsACopyAndRefusesTheIDOfAnotherEvent
   level: all
 
 - promise: A handler cannot queue the end of the shared transaction.

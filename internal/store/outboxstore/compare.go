@@ -1,0 +1,135 @@
+package outboxstore
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"strings"
+
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/header"
+	"github.com/seambus/seambus/internal/events/seal"
+	"github.com/seambus/seambus/internal/safetext/errtext"
+)
+
+// Comparison looks in the caller's transaction for a rival of r: a stored row with its id and topic that
+// may be another event. It returns nil if there is none. Two ciphertexts always differ, so the caller
+// decides by the rival's type, key, content type and payload. If x cannot return rows, these are empty.
+type Comparison func(ctx context.Context, x dialect.Execer, r *Row) (rival *Row, err error)
+
+// CompareRecorded is a [Comparison] with the events that are not scheduled. Call it after [Store.Insert].
+func (s *Store) CompareRecorded(ctx context.Context, x dialect.Execer, r *Row) (*Row, error) {
+	return s.compare(ctx, x, `seambus_outbox`, isRival(notErased), r)
+}
+
+// CompareScheduled is a [Comparison] with the scheduled events. Call it only for an id that is scheduled.
+func (s *Store) CompareScheduled(ctx context.Context, x dialect.Execer, r *Row) (*Row, error) {
+	return s.compare(ctx, x, `seambus_outbox_scheduled`, isRival(""), r)
+}
+
+const (
+	rivalColumns = `type, partition_key, content_type, payload`
+	notErased    = ` AND NOT ` + isErased
+)
+
+// isRival returns the condition for [rivalArgs]. A row with the same cause is not a rival, because a handler
+// that runs again may record other content. Payloads of two schema versions cannot be compared.
+func isRival(hasPayload string) string {
+	return withID + ` AND (type <> $3 OR replace(metadata, $5, '') = metadata
+  AND (partition_key <> $4 OR schema_version = $6 AND payload <> $7` + hasPayload + `))`
+}
+
+func rivalArgs(r *Row) []any {
+	var cause string // as it stands in the column metadata
+	if r.Cause != "" {
+		text, _ := json.Marshal(map[string]string{header.CausationID: r.Cause}) //nolint:errchkjson // strings always encode
+		cause = strings.Trim(errtext.ASCIIJSON(text), "{}")
+	}
+	return []any{r.ID, r.Topic, r.Type, r.Key, cause, r.SchemaVersion, append([]byte{}, r.Payload...)}
+}
+
+// RowScanner is a transaction that can return a row, but is not one of database/sql.
+type RowScanner interface {
+	// ScanRow returns an error that matches [sql.ErrNoRows] if there is no row, and [errors.ErrUnsupported]
+	// if it cannot query.
+	ScanRow(ctx context.Context, query string, args []any, into ...any) error
+}
+
+// compare locks on MySQL, because the snapshot may not show the row. The transaction has that lock
+// already.
+func (s *Store) compare(ctx context.Context, x dialect.Execer, table, where string, r *Row) (*Row, error) {
+	if r.Origin != Chosen {
+		return nil, nil
+	}
+	where += ` {mysql FOR UPDATE}`
+	rival, args := *r, rivalArgs(r)
+	query := s.Once(`SELECT ` + rivalColumns + ` FROM ` + table + where)
+	err := s.Pool.Do(ctx, func(ctx context.Context) error {
+		return queryRow(ctx, x, query.Text, query.Args(args...), rival.compared()...)
+	})
+	switch {
+	case errors.Is(err, sql.ErrNoRows):
+		return nil, nil
+	case !errors.Is(err, errors.ErrUnsupported):
+		return &rival, err
+	}
+	if n, err := s.Exec(ctx, x, s.findText(table)+where, args...); n == 0 || err != nil {
+		return nil, err
+	}
+	return new(Row), nil
+}
+
+// compared returns the destinations of [rivalColumns].
+func (r *Row) compared() []any { return []any{&r.Type, &r.Key, &r.ContentType, &r.Payload} }
+
+func queryRow(ctx context.Context, x dialect.Execer, query string, args []any, into ...any) error {
+	if x, ok := x.(RowScanner); ok {
+		return x.ScanRow(ctx, query, args, into...)
+	}
+	q, ok := x.(interface { // the transactions of ent have no QueryRowContext
+		QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
+	})
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	rows, err := q.QueryContext(ctx, query, args...)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	if rows.Next() {
+		return rows.Scan(into...)
+	}
+	if err := rows.Err(); err != nil {
+		return err
+	}
+	return sql.ErrNoRows
+}
+
+const otherEvent = `seambus: another event has the id `
+
+// QueueCompare is [Store.CompareRecorded] for a queue, and calls judge only with a rival. A batch may commit
+// before its owner reads the results. So if the database can see that the rival is another event, the
+// statement itself fails, which ends the transaction. The rival's fields are then empty.
+func (s *Store) QueueCompare(to Queue, r *Row, judge func(rival *Row) error) {
+	if r.Origin != Chosen {
+		return
+	}
+	query := s.Once(`SELECT ` + rivalColumns + `,
+  CASE WHEN type <> $3 OR partition_key <> $4 OR content_type = $8 AND content_type <> '` + seal.ContentType + `'
+  THEN CAST('` + otherEvent + `' || event_id AS integer) END FROM seambus_outbox` + isRival(notErased))
+	to.QueueRow(query.Text, query.Args(append(rivalArgs(r), r.ContentType)...), func(scan func(into ...any) error) error {
+		rival := *r
+		switch err := scan(append(rival.compared(), nil)...); {
+		case err == nil:
+			return judge(&rival)
+		case errors.Is(err, sql.ErrNoRows):
+			return nil
+		case strings.Contains(err.Error(), otherEvent):
+			return judge(new(Row))
+		default:
+			return err
+		}
+	})
+}
