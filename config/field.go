@@ -19,6 +19,7 @@ type field struct {
 	min   string
 	max   string
 	enum  []string
+	off   string // the Go name of the field that the value false sets
 }
 
 func (f field) is(flag string) bool { return slices.Contains(f.flags, flag) }
@@ -49,7 +50,7 @@ func fields(t reflect.Type) []field {
 		parts := strings.Split(tag, ",")
 		f := field{
 			index: []int{i}, typ: sf.Type, name: parts[0], flags: parts[1:],
-			doc: sf.Tag.Get("doc"), min: sf.Tag.Get("min"), max: sf.Tag.Get("max"),
+			doc: sf.Tag.Get("doc"), min: sf.Tag.Get("min"), max: sf.Tag.Get("max"), off: sf.Tag.Get("off"),
 		}
 		if enum := sf.Tag.Get("enum"); enum != "" {
 			f.enum = strings.Split(enum, "|")

@@ -72,6 +72,10 @@ func describe(v reflect.Value, f field, drivers []transport.Driver) *schema {
 		return describeTransport(drivers)
 	case f.is("none"):
 		return &schema{AnyOf: []*schema{{Const: "none"}, object(reflect.Zero(t.Elem()), drivers)}}
+	case f.off != "":
+		s := object(reflect.Zero(t.Elem()), drivers)
+		s.Type = []string{"object", "boolean"}
+		return s
 	case t.Kind() == reflect.Pointer && block(t.Elem()):
 		return object(reflect.Zero(t.Elem()), drivers)
 	case t.Kind() == reflect.Pointer:

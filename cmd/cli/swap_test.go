@@ -218,7 +218,7 @@ func rabbitURL(t *testing.T) string {
 	password, _ := server.User.Password()
 	file := filepath.Join(t.TempDir(), "password")
 	succeeds(t, os.WriteFile(file, []byte(password), 0o600))
-	return fmt.Sprintf("rabbitmq://%s:${file:%s}@%s?management=%s", server.User.Username(), file, server.Host, os.Getenv("SEAMBUS_TEST_RABBITMQ_MANAGEMENT"))
+	return fmt.Sprintf("rabbitmq://%s:${file:%s}@%s?tls=false&management=%s", server.User.Username(), file, server.Host, os.Getenv("SEAMBUS_TEST_RABBITMQ_MANAGEMENT"))
 }
 
 func TestARunningSystemMovesBetweenTwoKafkaClusters(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 // set the fields in the result of [Driver] and call Open.
 type Settings struct {
 	Brokers         []string          `config:"brokers,host,required" doc:"Addresses of one or more brokers, host:port each."`
-	TLS             *TLSSettings      `config:"tls" doc:"Connect with TLS. An empty block trusts the system's certificate authorities. Default: no TLS."`
+	TLS             *TLSSettings      `config:"tls" off:"NoTLS" doc:"Connect with TLS. true trusts the system's certificate authorities. The SASL mechanisms plain and oauthbearer need this key; false lets them send the password or token in clear text. Default: no TLS."`
 	SASL            *SASLSettings     `config:"sasl" doc:"SASL authentication. Default: none."`
 	ProtocolVersion string            `config:"protocol_version" doc:"Newest Kafka release whose protocol is used, for example 2.8. Default: the newest that both sides support."`
 	ClientID        string            `config:"client_id" doc:"Names this process in the broker's logs and quotas."`
@@ -40,6 +40,8 @@ type Settings struct {
 	Compression     string            `config:"compression" enum:"none|gzip|snappy|lz4|zstd" doc:"Compression of published batches. Azure Event Hubs refuses snappy."`
 	Client          *ClientSettings   `config:"client" doc:"Options of the client library franz-go."`
 
+	// NoTLS allows a password or token without TLS. A file sets it with tls: false.
+	NoTLS bool
 	// ClientOptions go to each franz-go client, for example hooks or a SASL mechanism. They override the
 	// options for connections, but not those on which order and delivery depend. Open refuses options of
 	// groups, and options that choose topics, begin transactions, flush manually or turn idempotence off.
@@ -76,7 +78,7 @@ func (s *Settings) Capabilities() transport.Capabilities {
 }
 
 // Check returns an error if a certificate lacks its key, if the SASL settings do not fit their
-// mechanism, or if Open would refuse the settings.
+// mechanism or lack TLS, or if Open would refuse the settings.
 func (s *Settings) Check() error {
 	var errs []error
 	if s.TLS != nil {

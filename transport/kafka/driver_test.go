@@ -26,7 +26,7 @@ func TestDriverAuthenticates(t *testing.T) {
 	topic := c.mustTopic(t, 1)
 	for _, mechanism := range []string{"plain", "scram256", "scram512"} {
 		s := settings(c)
-		s.SASL = &kafka.SASLSettings{Mechanism: mechanism, User: "admin", Password: transport.NewSecret("secret")}
+		s.SASL, s.NoTLS = &kafka.SASLSettings{Mechanism: mechanism, User: "admin", Password: transport.NewSecret("secret")}, true
 		tr, err := s.Open(t.Context(), needs(topic))
 		if err != nil {
 			t.Errorf("%s: %v", mechanism, err)
@@ -40,7 +40,7 @@ func TestDriverAuthenticates(t *testing.T) {
 		}
 	}
 	s := settings(c)
-	s.SASL = &kafka.SASLSettings{Mechanism: "plain", User: "admin", Password: transport.NewSecret("wrong")}
+	s.SASL, s.NoTLS = &kafka.SASLSettings{Mechanism: "plain", User: "admin", Password: transport.NewSecret("wrong")}, true
 	_, err := s.Open(t.Context(), needs())
 	wants(t, err, "refuse the credentials")
 }

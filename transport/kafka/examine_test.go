@@ -23,7 +23,7 @@ func TestExamineNamesRightsRoomAndTopics(t *testing.T) {
 		c.allow(t, kadm.NewACLs().Topics(topic).Operations(kadm.OpDescribe))
 		s := kafka.Driver().(*kafka.Settings)
 		s.Brokers = c.guarded
-		s.SASL = &kafka.SASLSettings{Mechanism: "plain", User: "clerk", Password: transport.NewSecret("secret")}
+		s.SASL, s.NoTLS = &kafka.SASLSettings{Mechanism: "plain", User: "clerk", Password: transport.NewSecret("secret")}, true
 		needs := transport.Needs{
 			Subscriptions: []transport.Subscription{{Topic: topic, Group: group}}, Publishes: []string{topic}, Logger: slog.New(slog.DiscardHandler),
 		}

@@ -7,16 +7,18 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/brokers"
 )
 
 // SASLSettings configure SASL authentication.
 type SASLSettings struct {
-	Mechanism  string            `config:"mechanism" enum:"plain|scram256|scram512|oauthbearer|msk_iam" doc:"SASL mechanism. With plain and oauthbearer the password or token is sent unencrypted unless tls is set."`
+	Mechanism  string            `config:"mechanism" enum:"plain|scram256|scram512|oauthbearer|msk_iam" doc:"SASL mechanism."`
 	User       string            `config:"user,user" doc:"The user's name. With token_url, the client's id."`
 	Password   transport.Secret  `config:"password,password" doc:"The password. With token_url, the client's secret."`
 	Token      transport.Secret  `config:"token" doc:"For oauthbearer: the token, usually in a file that another program renews."`
@@ -59,7 +61,17 @@ func (s *Settings) checkLogin() (errs []error) {
 	default:
 		bad("sasl.mechanism", fmt.Sprintf("%.60q is unknown", a.Mechanism), known)
 	}
+	sendsSecret := a != nil && (a.Mechanism == "plain" || a.Mechanism == "oauthbearer") // SCRAM sends only a proof
+	if sendsSecret && s.TLS == nil && !s.NoTLS && !slices.ContainsFunc(s.ClientOptions, setsTLS) {
+		errs = append(errs, brokers.KafkaClearTextError())
+	}
 	return errs
+}
+
+// setsTLS reports whether o is kgo.DialTLS or kgo.DialTLSConfig. franz-go refuses them together with
+// a dialer; nothing else tells what an option sets.
+func setsTLS(o kgo.Opt) bool {
+	return o != nil && kgo.ValidateOpts(o) == nil && kgo.ValidateOpts(o, kgo.Dialer(new(net.Dialer).DialContext)) != nil
 }
 
 func (a *SASLSettings) checkKeys(required []string, optional ...string) (errs []error) {

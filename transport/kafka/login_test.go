@@ -79,9 +79,9 @@ func recordLogins(t *testing.T) (broker string, logins func() string) {
 func TestNewConnectionsUseRotatedCredentials(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ link, file, want string }{
-		"password":  {"kafka://app:${file:FILE}@BROKER?sasl.mechanism=plain", "%s", "app\x00second"},
-		"whole URL": {"${file:FILE}", "kafka://%s:%[1]s@BROKER?sasl.mechanism=plain", "second\x00second"},
-		"token":     {"kafka://BROKER?sasl.mechanism=oauthbearer&sasl.token=${file:FILE}&sasl.extensions.logicalCluster=c1", "%s", "auth=Bearer second\x01logicalCluster=c1"},
+		"password":  {"kafka://app:${file:FILE}@BROKER?tls=false&sasl.mechanism=plain", "%s", "app\x00second"},
+		"whole URL": {"${file:FILE}", "kafka://%s:%[1]s@BROKER?tls=false&sasl.mechanism=plain", "second\x00second"},
+		"token":     {"kafka://BROKER?tls=false&sasl.mechanism=oauthbearer&sasl.token=${file:FILE}&sasl.extensions.logicalCluster=c1", "%s", "auth=Bearer second\x01logicalCluster=c1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			broker, logins := recordLogins(t)
@@ -154,7 +154,7 @@ func TestTokenComesFromAnOAuthServer(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	broker, logins := recordLogins(t)
-	rest := ":${env:P}@" + broker + "?sasl.mechanism=oauthbearer&sasl.scopes=a,b&sasl.token_url=" + server.URL
+	rest := ":${env:P}@" + broker + "?tls=false&sasl.mechanism=oauthbearer&sasl.scopes=a,b&sasl.token_url=" + server.URL
 	connectAgain(t, fromFile(t, "kafka://app%s", rest))
 	if got := logins(); !strings.HasPrefix(got, "OAUTHBEARER") || strings.Count(got, "Bearer t1") < 2 || given.Load() != 1 {
 		t.Errorf("%d tokens for the logins %q, want one for all", given.Load(), got)

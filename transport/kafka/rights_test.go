@@ -35,7 +35,7 @@ func (s *sentRequests) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, 
 
 func asClerk(c *secured) *kafka.Settings {
 	s := settings(&cluster{brokers: c.guarded})
-	s.SASL = &kafka.SASLSettings{Mechanism: "plain", User: "clerk", Password: transport.NewSecret("secret")}
+	s.SASL, s.NoTLS = &kafka.SASLSettings{Mechanism: "plain", User: "clerk", Password: transport.NewSecret("secret")}, true
 	return s
 }
 

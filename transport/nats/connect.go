@@ -43,6 +43,9 @@ func (s *Settings) connect(ctx context.Context, needs transport.Needs) (*natsTra
 	t.engine = delivery.New("nats", t.join, t.log)
 	servers := strings.Join(s.Servers, ",")
 	if t.conn, err = dial(ctx, servers, t.settings.options(t.log, needs.Reload)); err != nil {
+		if s.TLS == nil && s.hasSecret() && errors.Is(err, natsgo.ErrSecureConnWanted) {
+			err = fmt.Errorf("%w, so the password or token was not sent: turn TLS on in the server, or set tls: false to send it in clear text", err)
+		}
 		return nil, fmt.Errorf("connect to %s: %w", servers, t.reach(err))
 	}
 	if t.js, err = jetstream.New(t.conn, jetstream.WithDefaultTimeout(callTimeout)); err == nil {
@@ -111,6 +114,9 @@ func (s *Settings) options(log *slog.Logger, reload func() transport.Settings) [
 	case s.Credentials != "":
 		opts = append(opts, natsgo.UserCredentials(s.Credentials))
 	}
+	if s.hasSecret() && !s.NoTLS {
+		opts = append(opts, natsgo.Secure())
+	}
 	if s.TLS != nil {
 		opts = append(opts, natsgo.Secure(&tls.Config{ServerName: s.TLS.ServerName, MinVersion: tls.VersionTLS12}))
 		if s.TLS.CA != "" {
@@ -122,6 +128,9 @@ func (s *Settings) options(log *slog.Logger, reload func() transport.Settings) [
 	}
 	return append(opts, s.ClientOptions...)
 }
+
+// hasSecret reports whether the login sends a password or token. A credentials file only signs a nonce.
+func (s *Settings) hasSecret() bool { return s.Password.Reveal() != "" || s.Token.Reveal() != "" }
 
 // explain replaces the client's error for a lost connection, which speaks of a buffer.
 func (t *natsTransport) explain(err error) error {

@@ -21,13 +21,15 @@ type Settings struct {
 	Password        transport.Secret `config:"password,password" doc:"The user's password."`
 	Token           transport.Secret `config:"token" doc:"Log in with this token."`
 	Credentials     string           `config:"credentials" doc:"Log in with this .creds file, which has a user's JWT and NKey seed."`
-	TLS             *TLSSettings     `config:"tls" doc:"Require TLS. An empty block trusts the system's certificate authorities. Default: TLS only if the server requires it."`
+	TLS             *TLSSettings     `config:"tls" off:"NoTLS" doc:"Require TLS. true trusts the system's certificate authorities. false uses TLS only if the server requires it, and otherwise sends a password or token in clear text. Default: true with a password or token, otherwise false."`
 	Create          *StreamSettings  `config:"create" doc:"Create missing streams and the bucket of the groups. Default: a missing one is an error."`
 	Prefix          string           `config:"prefix" doc:"Prefix of topic names on the server, for example staging-. Several environments can then share one account."`
 	Lease           time.Duration    `config:"lease" min:"1s" max:"1h" doc:"How long the partitions of a killed member wait for another one. Also limits the time to finish handlers when a partition moves."`
 	MaxMessageBytes int              `config:"max_message_bytes,size" min:"1000B" max:"64MiB" doc:"Largest message, payload and headers together. At most the server's max_payload."`
 	MaxWaiting      int              `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number, or at 8 MiB, the process stops reading the partition until some are finished. If this key is not set, read_ahead may stop it earlier."`
 
+	// NoTLS allows a password or token without TLS. A file sets it with tls: false.
+	NoTLS bool
 	// ClientOptions are applied after the options that the other settings imply.
 	ClientOptions []natsgo.Option
 }

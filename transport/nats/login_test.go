@@ -5,6 +5,7 @@ package nats
 import (
 	"crypto/ed25519"
 	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
@@ -17,6 +18,7 @@ import (
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	natsgo "github.com/nats-io/nats.go"
 	"github.com/nats-io/nkeys"
 
 	"github.com/seambus/seambus/internal/testkit/await"
@@ -28,7 +30,7 @@ func TestRotatedPasswordIsUsedForTheNextConnection(t *testing.T) {
 	srv := newServer(t, "authorization: {user: shop, password: first, timeout: 60}")
 	with := func(password string) *Settings {
 		s := srv.settings()
-		s.User, s.Password = "shop", transport.NewSecret(password)
+		s.User, s.Password, s.NoTLS = "shop", transport.NewSecret(password), true
 		return s
 	}
 	says(t, with("wrong").Examine(t.Context(), transport.Needs{}), "Authorization Violation")
@@ -50,13 +52,31 @@ func TestDocumentedRightsAreEnoughAndAMissingOneIsNamed(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, `authorization: {timeout: 60, users: [{user: shop, password: p, permissions: {
 		publish: ["seambus.orders.*", "$JS.API.>", "$KV.seambus_groups.>"], subscribe: "_INBOX.>"}}]}`).settings()
-	s.User, s.Password = "shop", transport.NewSecret("p")
+	s.User, s.Password, s.NoTLS = "shop", transport.NewSecret("p"), true
 	tr := open(t, s)
 	publish(t, tr, "a1")
 	subscribe(t, tr).next("a1")
 	err := tr.Publisher().Publish("payments", message.NewMessage("b1", nil))
 	if says(t, err, "Permissions Violation"); !errors.Is(err, transport.ErrTopicUnavailable) {
 		t.Errorf("got %v, want ErrTopicUnavailable", err)
+	}
+}
+
+func TestSecretGoesWithoutTLSOnlyIfAskedFor(t *testing.T) {
+	t.Parallel()
+	for authorization, login := range map[string]func(*Settings){
+		"user: shop, password: word": func(s *Settings) { s.User, s.Password = "shop", transport.NewSecret("word") },
+		"token: word":                func(s *Settings) { s.Token = transport.NewSecret("word") },
+	} {
+		s := newServer(t, "authorization: {timeout: 60, "+authorization+"}").settings()
+		login(s)
+		_, err := s.Open(t.Context(), transport.Needs{})
+		if says(t, err, "was not sent", "tls: false"); errors.Is(err, transport.ErrUnreachable) {
+			t.Errorf("a service would start and wait for the server: %v", err)
+		}
+		says(t, s.Examine(t.Context(), transport.Needs{}), "tls: false")
+		s.NoTLS = true
+		must(t, s.Examine(t.Context(), transport.Needs{}))
 	}
 }
 
@@ -84,6 +104,9 @@ func TestTLSChecksBothSides(t *testing.T) {
 			t.Errorf("%+v: got %v", settings, err)
 		}
 	}
+	s.TLS = nil // a server that requires TLS needs no key, if the client trusts it
+	s.ClientOptions = []natsgo.Option{natsgo.Secure(&tls.Config{ServerName: "nats.test"}), natsgo.RootCAs(cert), natsgo.ClientCert(cert, key)}
+	must(t, s.Examine(t.Context(), transport.Needs{}))
 	s = newServer(t, "").settings()
 	s.TLS = new(TLSSettings)
 	says(t, s.Examine(t.Context(), transport.Needs{}), "secure connection not available")

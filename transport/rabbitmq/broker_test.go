@@ -86,7 +86,7 @@ func settings(t *testing.T) *Settings {
 	must(t, makeVHost())
 	s := Defaults(server().Host)
 	password, _ := server().User.Password()
-	s.User, s.Password, s.VHost = server().User.Username(), transport.NewSecret(password), vhost
+	s.User, s.Password, s.VHost, s.NoTLS = server().User.Username(), transport.NewSecret(password), vhost, true
 	s.Prefix, s.Create, s.Management = wmtest.Prefix(), true, os.Getenv("SEAMBUS_TEST_RABBITMQ_MANAGEMENT")
 	return s
 }

@@ -19,7 +19,7 @@ type Settings struct {
 	User            string            `config:"user,user" doc:"Log in as this user, with password. Default: the name in tls.cert, or else guest."`
 	Password        transport.Secret  `config:"password,password" doc:"The user's password."`
 	VHost           string            `config:"vhost,path" doc:"The virtual host. In a URL it is the path."`
-	TLS             *TLSSettings      `config:"tls" doc:"Connect with TLS. An empty block trusts the system's certificate authorities. Default: no TLS."`
+	TLS             *TLSSettings      `config:"tls" off:"NoTLS" doc:"Connect with TLS. true trusts the system's certificate authorities. A password needs this key; false sends it in clear text, as amqp:// does. Default: no TLS."`
 	Prefix          string            `config:"prefix" doc:"Prefix of the names of exchanges and queues, for example staging-. Several environments can then share one virtual host. It is not added to the names in topics and groups."`
 	Topics          map[string]string `config:"topics" doc:"Names of exchanges, by topic. An existing one must have the type fanout or topic. Default: the prefix and the topic."`
 	Groups          map[string]string `config:"groups" doc:"Names of queues, by topic/group, or by group if that reads only one topic. Default: the prefix and <topic>_<group>."`
@@ -27,6 +27,9 @@ type Settings struct {
 	Management      string            `config:"management" doc:"URL of the management API, for example https://mq:15671. It is asked with the same user and tls. Default: the lag and the policies are unknown."`
 	Retention       time.Duration     `config:"retention" min:"0s" doc:"The message-ttl that a policy gives the queues, for example 14d. seambus check then accepts the policy, which deletes events that wait longer. Default: check refuses such a policy."`
 	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"512MiB" doc:"Largest message, payload and headers together. At most the broker's max_message_size."`
+
+	// NoTLS allows a password without TLS. A file sets it with tls: false.
+	NoTLS bool
 }
 
 // TLSSettings configure a TLS connection. The files are read again for each new connection.
@@ -49,9 +52,9 @@ var _ interface {
 // Driver adds RabbitMQ to package config: URLs of the form rabbitmq://host:port,host:port, the
 // standard URLs amqp:// and amqps://, and the block rabbitmq.
 //
-// amqp:// has the default port 5672. amqps:// uses TLS and the port 5671. The path is the virtual
-// host, also in rabbitmq://. An empty path, / and /%2F all mean the virtual host /. The keys topics
-// and groups have no environment variables. Add them to the URL, as in
+// amqp:// means tls: false, and has the default port 5672. amqps:// uses TLS and the port 5671.
+// The path is the virtual host, also in rabbitmq://. An empty path, / and /%2F all mean the virtual
+// host /. The keys topics and groups have no environment variables. Add them to the URL, as in
 // ?topics.orders=Shop.Events&groups.orders/billing=Invoices. The prefix is not added to these
 // names. If a group reads only one topic, its key may be just billing.
 //
@@ -105,6 +108,8 @@ func (s *Settings) Check() error {
 		check(host != "" && isNumber && !strings.ContainsAny(server, "@/, "), "servers", fmt.Sprintf("entry %d is not host:port", i+1), "write it like localhost:5672")
 	}
 	check((s.User == "") == (s.Password.Reveal() == ""), "password", "a user needs a password, and a password its user", "set both")
+	check(s.Password.Reveal() == "" || s.TLS != nil || s.NoTLS,
+		"tls", "is missing, so the password would not be encrypted", "set tls: true, or tls: false to send it in clear text")
 	check(s.VHost != "" && len(s.VHost) <= maxName, "vhost", fmt.Sprintf("has %d bytes", len(s.VHost)), "name a virtual host, such as /")
 	check(s.TLS == nil || (s.TLS.Cert == "") == (s.TLS.Key == ""), "tls", "a certificate needs its key, and a key its certificate", "set both cert and key")
 	check(s.Prefix == "" || validName(s.Prefix), "prefix", fmt.Sprintf("is %.80q", s.Prefix), nameRemedy)

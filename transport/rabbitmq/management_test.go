@@ -205,7 +205,7 @@ func TestErrorsOfTheManagementAPIShowNeitherItsAnswerNorThePassword(t *testing.T
 			fmt.Fprint(w, "\x1b[2J", password)
 		}))
 		s := Defaults("localhost:5672")
-		s.User, s.Password, s.Management = "shop", transport.NewSecret("sesame"), api.URL
+		s.User, s.Password, s.Management, s.NoTLS = "shop", transport.NewSecret("sesame"), api.URL, true
 		tr := &rabbitTransport{settings: *s, dialer: &dialer{settings: s}}
 		err := tr.get(t.Context(), new(report), nil, "queues", "q")
 		if err == nil || strings.Contains(err.Error(), "sesame") || strings.Contains(err.Error(), "\x1b") || errors.Is(err, transport.ErrUnavailable) != outage {

@@ -38,7 +38,7 @@ func TestSagasDeadlineWaitsForAnAnswerThatAnotherProcessHolds(t *testing.T) {
 	s := settings(t)
 	other := join(t, open(t, s))
 	text := fmt.Sprintf(`{version: 1, service: shop, databases: {main: {url: %q}}, inbox: {database: main}, outboxes: {default: {database: main}},
-transport: {rabbitmq: {servers: [%q], user: %q, password: "${env:MQ}", vhost: %q, prefix: %q, create: true, management: %q}}}`,
+transport: {rabbitmq: {servers: [%q], user: %q, password: "${env:MQ}", tls: false, vhost: %q, prefix: %q, create: true, management: %q}}}`,
 		"sqlite://"+filepath.Join(t.TempDir(), "shop.db"), s.Servers[0], s.User, s.VHost, s.Prefix, s.Management)
 	cfg, err := config.Parse("seambus.yaml", []byte(text), config.WithDrivers(Driver), config.WithEnvironment([]string{"MQ=" + s.Password.Reveal()}))
 	must(t, err)

@@ -73,6 +73,9 @@ func (*Settings) ReadURL(u *url.URL) (url.Values, error) {
 			keys[name] = append(keys[name], values...)
 		}
 	}
+	if !secure && !keys.Has("tls") {
+		keys.Set("tls", "false") // a key such as tls.ca replaces it
+	}
 	mechanism := "plain"
 	if keys.Has("tls.cert") && u.User == nil && !keys.Has("user") {
 		mechanism = "external"

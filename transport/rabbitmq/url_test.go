@@ -35,7 +35,10 @@ func TestStandardURLIsRead(t *testing.T) {
 		"amqps://shop:pw@mq/staging":                              "[mq:5671] shop:pw staging &{   }",
 		"amqps://a,b:1?verify=verify_peer&tls.ca=ca.pem":          "[a:5671 b:1] : / &{ca.pem   }",
 		"amqp://shop:pw@mq?auth_mechanism=PLAIN":                  "[mq:5672] shop:pw / <nil>",
-		"rabbitmq://shop:pw@mq:5672/staging":                      "[mq:5672] shop:pw staging <nil>",
+		"amqp://shop:pw@mq?tls=true":                              "[mq:5672] shop:pw / &{   }",
+		"amqp://shop:pw@mq?tls=false":                             "[mq:5672] shop:pw / <nil>",
+		"amqp://shop:pw@mq?tls.ca=ca.pem":                         "[mq:5672] shop:pw / &{ca.pem   }",
+		"rabbitmq://shop:pw@mq:5672/staging?tls=false":            "[mq:5672] shop:pw staging <nil>",
 		"amqps://mq?cacertfile=a&server_name_indication=name":     "[mq:5671] : / &{a   name}",
 		"amqps://mq?certfile=c&keyfile=k&auth_mechanism=external": "[mq:5671] : / &{ c k }",
 	} {

@@ -2,6 +2,7 @@ package watermillkafka
 
 import (
 	"context"
+	"crypto/tls"
 
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/sasl"
@@ -12,9 +13,31 @@ import (
 
 // SASLSettings configure SASL authentication. For other mechanisms use Sarama in [Settings].
 type SASLSettings struct {
-	Mechanism string           `config:"mechanism,required" enum:"plain|scram256|scram512" doc:"SASL mechanism. With plain the password is sent unencrypted unless tls is set."`
+	Mechanism string           `config:"mechanism,required" enum:"plain|scram256|scram512" doc:"SASL mechanism."`
 	User      string           `config:"user,user,required" doc:"The user's name."`
 	Password  transport.Secret `config:"password,password,required" doc:"The password."`
+}
+
+// sendsClearText reports whether a login would send its password or token without TLS, also after the
+// changes of Sarama.
+func (s *Settings) sendsClearText() bool {
+	c := sarama.NewConfig()
+	if s.TLS != nil {
+		c.Net.TLS.Enable, c.Net.TLS.Config = true, new(tls.Config) // Sarama may change its fields
+	}
+	s.applyLoginAndSarama(c)
+	login := &c.Net.SASL
+	sendsSecret := login.Mechanism == "" || login.Mechanism == sarama.SASLTypePlaintext || login.Mechanism == sarama.SASLTypeOAuth
+	return login.Enable && sendsSecret && !c.Net.TLS.Enable
+}
+
+func (s *Settings) applyLoginAndSarama(c *sarama.Config) {
+	if s.SASL != nil {
+		s.SASL.apply(c)
+	}
+	if s.Sarama != nil {
+		s.Sarama(c)
+	}
 }
 
 func (s *SASLSettings) apply(c *sarama.Config) {

@@ -28,7 +28,7 @@ const scheme = "watermill-kafka"
 // of [Driver]. A program sets the fields without a tag in a driver of its own.
 type Settings struct {
 	Brokers         []string          `config:"brokers,host,required" doc:"Addresses of one or more brokers, host:port each."`
-	TLS             *TLSSettings      `config:"tls" doc:"Connect with TLS. The files are read once, at the start. Default: no TLS."`
+	TLS             *TLSSettings      `config:"tls" off:"NoTLS" doc:"Connect with TLS. The files are read once, at the start. The SASL mechanism plain needs this key; false lets it send the password in clear text. Default: no TLS."`
 	SASL            *SASLSettings     `config:"sasl" doc:"SASL authentication. The password is read once, at the start. Default: none."`
 	Topics          map[string]string `config:"topics" doc:"Names on the cluster, by topic. Default: the prefix and the topic."`
 	Groups          map[string]string `config:"groups" doc:"Names on the cluster, by group. Default: the prefix and the group."`
@@ -37,11 +37,14 @@ type Settings struct {
 	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"64MiB" doc:"Largest message, payload and metadata together."`
 	RevokeGrace     time.Duration     `config:"revoke_grace" min:"0s" max:"50s" doc:"How long handlers may take to finish when the group rebalances."`
 
+	// NoTLS allows a password or token without TLS. A file sets it with tls: false.
+	NoTLS bool
 	// Marshaler converts messages. It must keep their metadata. If an event has a partition key,
 	// that replaces the record's key. A record that Marshaler cannot read becomes a dead letter.
 	// Default: Watermill's DefaultMarshaler.
 	Marshaler wmkafka.MarshalerUnmarshaler
-	// Sarama may change the client's configuration, after the other settings. Unlike in Watermill,
+	// Sarama may change the client's configuration, after the other settings. It may be called several
+	// times, each time for a new configuration. Unlike in Watermill,
 	// the producer waits for all replicas, and a new group reads committed records from the oldest
 	// one. Open refuses a producer that could lose records or divide a key.
 	Sarama func(*sarama.Config)
@@ -93,11 +96,15 @@ func (s *Settings) names() names.Map {
 func (s *Settings) topic(name string) string { return s.names().Topic(name) }
 func (s *Settings) group(name string) string { return s.names().Group(name) }
 
-// Check returns an error for each invalid name, and for a certificate without its key.
+// Check returns an error for each invalid name, for a certificate without its key, and for a password
+// or token without TLS.
 func (s *Settings) Check() error {
 	errs := []error{s.names().CheckForKafka()}
 	if s.TLS != nil {
 		errs = append(errs, brokers.CheckKafkaTLS(s.TLS.Cert, s.TLS.Key))
+	}
+	if !s.NoTLS && s.sendsClearText() {
+		errs = append(errs, brokers.KafkaClearTextError())
 	}
 	return errors.Join(errs...)
 }
@@ -120,12 +127,7 @@ func (s *Settings) client() (*sarama.Config, error) {
 		}
 		c.Net.TLS.Enable, c.Net.TLS.Config = true, files
 	}
-	if s.SASL != nil {
-		s.SASL.apply(c)
-	}
-	if s.Sarama != nil {
-		s.Sarama(c)
-	}
+	s.applyLoginAndSarama(c)
 	c.Producer.Return.Successes, c.Producer.Return.Errors, c.Consumer.Return.Errors = true, true, true
 	errs := []error{c.Validate()}
 	if c.Producer.RequiredAcks != sarama.WaitForAll {

@@ -140,3 +140,14 @@ func TestUnsafeSettingsAreRefusedTogether(t *testing.T) {
 	_, err := s.Open(t.Context(), transport.Needs{})
 	wmtest.Says(t, err, "topics.b", "topics.c", "WaitForAll", "hash partitioner")
 }
+
+func TestLoginOfSaramaNeedsTLSToo(t *testing.T) {
+	t.Parallel()
+	for _, secure := range []bool{true, false} {
+		s := watermillkafka.Driver().(*watermillkafka.Settings)
+		s.Sarama = func(c *sarama.Config) { c.Net.SASL.Enable, c.Net.TLS.Enable = true, secure }
+		if err := s.Check(); (err == nil) != secure {
+			t.Errorf("with TLS = %t: got %v", secure, err)
+		}
+	}
+}

@@ -38,23 +38,23 @@ type broker struct {
 var brokers = []broker{
 	{
 		scheme: "kafka", start: startKafka, says: "credentials",
-		good:  "kafka://app:${env:RIGHT}@%s?sasl.mechanism=plain&create.partitions=1",
-		wrong: "kafka://app:${env:WRONG}@%s?sasl.mechanism=plain",
+		good:  "kafka://app:${env:RIGHT}@%s?tls=false&sasl.mechanism=plain&create.partitions=1",
+		wrong: "kafka://app:${env:WRONG}@%s?tls=false&sasl.mechanism=plain",
 	},
 	{
 		scheme: "watermill-kafka", start: startKafka, says: "watermill-kafka",
-		good:  "watermill-kafka://app:${env:RIGHT}@%s?sasl.mechanism=plain&create.partitions=1",
-		wrong: "watermill-kafka://app:${env:WRONG}@%s?sasl.mechanism=plain",
+		good:  "watermill-kafka://app:${env:RIGHT}@%s?tls=false&sasl.mechanism=plain&create.partitions=1",
+		wrong: "watermill-kafka://app:${env:WRONG}@%s?tls=false&sasl.mechanism=plain",
 	},
 	{
 		scheme: "nats", start: startNATS, says: "Authorization Violation",
-		good:  "nats://app:${env:RIGHT}@%s?create.partitions=1",
-		wrong: "nats://app:${env:WRONG}@%s",
+		good:  "nats://app:${env:RIGHT}@%s?tls=false&create.partitions=1",
+		wrong: "nats://app:${env:WRONG}@%s?tls=false",
 	},
 	{
 		scheme: "rabbitmq", start: findRabbitMQ, says: "NOT_ALLOWED",
-		good:  "rabbitmq://" + rabbitUser + ":${env:RABBIT}@%s?prefix=PREFIX&create=true",
-		wrong: "rabbitmq://" + rabbitUser + ":${env:RABBIT}@%s?vhost=missing",
+		good:  "rabbitmq://" + rabbitUser + ":${env:RABBIT}@%s?tls=false&prefix=PREFIX&create=true",
+		wrong: "rabbitmq://" + rabbitUser + ":${env:RABBIT}@%s?tls=false&vhost=missing",
 	},
 	{
 		scheme: "sqs", start: findSQS, says: "does not exist", lazy: true,

@@ -261,7 +261,7 @@ func TestMistakesThatLookLikeAnOutageEndTheStart(t *testing.T) {
 		"no SASL with Watermill":             {startKafka, "watermill-kafka://%s"},
 		"no TLS with Watermill":              {secure, "watermill-kafka://%s"},
 		"unknown certificate with Watermill": {secure, "watermill-kafka://%s?tls.server_name=example.com"},
-		"no right on NATS":                   {denying, "nats://app:${env:RIGHT}@%s"},
+		"no right on NATS":                   {denying, "nats://app:${env:RIGHT}@%s?tls=false"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

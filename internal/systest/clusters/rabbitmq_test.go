@@ -49,7 +49,7 @@ func (c rabbitCluster) url() string {
 	if c.addresses == "" {
 		return ""
 	}
-	return "rabbitmq://seambus:${env:RABBITMQ_PASSWORD}@" + c.addresses + "?create=true&management=http://" + c.management[0]
+	return "rabbitmq://seambus:${env:RABBITMQ_PASSWORD}@" + c.addresses + "?tls=false&create=true&management=http://" + c.management[0]
 }
 
 func (c rabbitCluster) command(args ...string) {

@@ -101,8 +101,8 @@ func TestURLFormsOfTheTransport(t *testing.T) {
 		{"memory://?strict=kafka&partitions=8&dedup_window=0s", `{"Strict":"kafka","Partitions":8,"Lease":30000000000,"DedupWindow":0,"Buffer":10000}`},
 		{"kafka://h1:9092,h2:9092?tls=true&tls.ca=/etc/ca.pem&create.partitions=3&client_id=a%26b+c", `brokers=[h1:9092 h2:9092] tls=/etc/ca.pem create=3 id=a&b c user=`},
 		{"kafka://app:${env:P}@h?sasl.mechanism=plain&create=true", "bad"},
-		{"kafka://app:${env:P}@h:1?sasl.mechanism=plain&create=true", "brokers=[h:1] tls= create=0 id=seambus user=app/p@ss"},
-		{"kafka://app:${file:FILE}@h:1?sasl.mechanism=plain", "brokers=[h:1] tls= create=-1 id=seambus user=app/of a file"},
+		{"kafka://app:${env:P}@h:1?tls=false&sasl.mechanism=plain&create=true", "brokers=[h:1] tls= create=0 id=seambus user=app/p@ss"},
+		{"kafka://app:${file:FILE}@h:1?tls=false&sasl.mechanism=plain", "brokers=[h:1] tls= create=-1 id=seambus user=app/of a file"},
 		{"${env:BUS}", "brokers=[e:1] tls= create=-1 id=seambus user=u/literal"},
 		{"sqs://eu-west-1?fanout=sns&fanout_topics=orders,stock&queues.orders/a.external=true&long_poll=5s", "eu-west-1 sns [orders stock] true 5s"},
 		{"sqs://", "  [] false 20s"},
@@ -118,7 +118,7 @@ func TestURLFormsOfTheTransport(t *testing.T) {
 			t.Fatal(err)
 		}
 		text := "version: 1\ntransport: \"" + strings.ReplaceAll(c.url, "FILE", file) + "\"\n"
-		cfg, err := parse(t, text, config.WithEnvironment([]string{"P=p@ss", "BUS=kafka://u:literal@e:1?sasl.mechanism=plain"}))
+		cfg, err := parse(t, text, config.WithEnvironment([]string{"P=p@ss", "BUS=kafka://u:literal@e:1?tls=false&sasl.mechanism=plain"}))
 		got := "bad"
 		if err == nil {
 			got = told(t, cfg)

@@ -18,6 +18,14 @@ func CheckKafkaTLS(cert, key string) error {
 	return &transport.SettingError{Key: "tls", Problem: "a certificate needs its key, and a key its certificate", Remedy: "set both cert and key"}
 }
 
+// KafkaClearTextError returns the error for a SASL login that sends its password or token, in settings
+// that say nothing about TLS.
+func KafkaClearTextError() error {
+	return &transport.SettingError{
+		Key: "tls", Problem: "is missing, so the password or token would not be encrypted", Remedy: "set tls: true, or tls: false to send it in clear text",
+	}
+}
+
 // compactionRemedy is the advice for a compacted Kafka topic.
 const compactionRemedy = "set the topic's cleanup.policy to delete"
 

@@ -123,7 +123,7 @@ func (r rabbit) fill(ctx context.Context, events, letters []*event.Envelope) (er
 	settings := rabbitmq.Defaults(r.server.Host)
 	password, _ := r.server.User.Password()
 	settings.User, settings.Password = r.server.User.Username(), transport.NewSecret(password)
-	settings.VHost, settings.Prefix = scratch, "shop-"
+	settings.VHost, settings.Prefix, settings.NoTLS = scratch, "shop-", true
 	const kept, read = "orders_billing_dead", "orders_mail_dead"
 	needs := transport.Needs{
 		Subscriptions: []transport.Subscription{{Topic: "orders", Group: "billing"}, {Topic: "orders", Group: "mail"}, {Topic: read, Group: "ops"}},
