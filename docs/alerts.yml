@@ -9,7 +9,7 @@ groups:
         labels:
           severity: "{{ $labels.level }}"
         annotations:
-          summary: "Group {{ $labels.group }} fails on {{ $value }} events of {{ $labels.topic }}: {{ $labels.error }}"
+          summary: "Group {{ $labels.group }} fails on {{ $value }} events of {{ $labels.topic }}{{ with $labels.error }}: {{ . }}{{ end }}"
           description: "Since {{ with printf `seambus_group_failing_since_seconds{problem=\"failing\",topic=%q,group=%q}` $labels.topic $labels.group | query }}{{ . | first | value | humanizeTimestamp }}{{ end }}. seambus status lists the causes."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-fails"
       - alert: SeambusGroupGivesUp
@@ -23,7 +23,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Group {{ $labels.group }} has given up {{ $value }} events of {{ $labels.topic }}: {{ $labels.error }}"
+          summary: "Group {{ $labels.group }} has given up {{ $value }} events of {{ $labels.topic }}{{ with $labels.error }}: {{ . }}{{ end }}"
           description: "Since {{ with printf `seambus_group_failing_since_seconds{problem=\"dead\",topic=%q,group=%q}` $labels.topic $labels.group | query }}{{ . | first | value | humanizeTimestamp }}{{ end }}. See seambus deadletter list."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-fails"
   - name: seambus
@@ -138,7 +138,7 @@ groups:
           severity: critical
         annotations:
           summary: "Outbox {{ $labels.outbox }} cannot be read"
-          description: "The database does not answer, or its tables do not fit this release. Meanwhile no alert says whether events are published. See /readyz of seambus metrics."
+          description: "The database does not answer, or its tables do not fit this release. Meanwhile no alert says whether events are published. See the log of seambus metrics."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
       - alert: SeambusInboxReaderDown
         expr: seambus_inbox_reader_up == 0
@@ -147,7 +147,7 @@ groups:
           severity: critical
         annotations:
           summary: "The inbox cannot be read"
-          description: "The database does not answer, or its tables do not fit this release. Meanwhile no alert fires for dead letters. See /readyz of seambus metrics."
+          description: "The database does not answer, or its tables do not fit this release. Meanwhile no alert fires for dead letters. See the log of seambus metrics."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
       - alert: SeambusLogReaderDown
         expr: seambus_log_reader_up == 0
@@ -156,7 +156,7 @@ groups:
           severity: warning
         annotations:
           summary: "The tables of the transport sql cannot be read"
-          description: "The database does not answer, or the tables are missing. See /readyz of seambus metrics."
+          description: "The database does not answer, or the tables are missing. See the log of seambus metrics."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
       - alert: SeambusLogGroupAbandoned
         expr: seambus_log_group_idle_seconds > 86400

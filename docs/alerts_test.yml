@@ -226,7 +226,7 @@ tests:
           - exp_labels: {severity: critical, outbox: seambus}
             exp_annotations:
               summary: "Outbox seambus cannot be read"
-              description: "The database does not answer, or its tables do not fit this release. Meanwhile no alert says whether events are published. See /readyz of seambus metrics."
+              description: "The database does not answer, or its tables do not fit this release. Meanwhile no alert says whether events are published. See the log of seambus metrics."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
       - eval_time: 8m
         alertname: SeambusInboxReaderDown

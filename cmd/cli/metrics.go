@@ -26,6 +26,7 @@ type metricsFlags struct {
 	prefixes []string
 	listen   string
 	every    time.Duration
+	texts    bool
 }
 
 func metricsCommand(own ownDrivers) *cobra.Command {
@@ -34,7 +35,7 @@ func metricsCommand(own ownDrivers) *cobra.Command {
 	c := &cobra.Command{
 		Use: "metrics", Short: "Export metrics of outboxes and inbox for Prometheus; it needs no relay", Args: usage(cobra.NoArgs),
 		Long: `Reads the database and prints gauges in Prometheus's text format, for node_exporter's textfile collector. With --listen it
-serves them on /metrics. /healthz answers while this process runs. /readyz answers 503 with the reason while the database cannot be read.
+serves them on /metrics. /healthz answers while this process runs. /readyz answers 503 while the database cannot be read; the log says why.
 While the database does not answer, seambus_outbox_reader_up and seambus_inbox_reader_up are 0 and all other metrics are absent.
 With --config it also asks the broker, and reports the result of seambus status. The output describes each metric in its HELP line.`,
 		Example: `  seambus metrics --config seambus.yaml --listen 127.0.0.1:9464
@@ -49,6 +50,7 @@ With --config it also asks the broker, and reports the result of seambus status.
 		"without --config: prefixes of the outboxes' table names; write prefix=name if the outbox has a name (outbox.WithName)")
 	c.Flags().StringVar(&f.listen, "listen", "", "serve on this address instead of printing once, 127.0.0.1:9464 for example; without a host, on loopback only")
 	c.Flags().DurationVar(&f.every, "every", 5*time.Second, "shortest time between two reads of the database, however often Prometheus asks")
+	c.Flags().BoolVar(&f.texts, "show-errors", false, "put the text of a group's most frequent error into the label error; it may have personal data")
 	return c
 }
 
@@ -73,7 +75,7 @@ func (f *metricsFlags) run(c *cobra.Command, _ []string) (err error) {
 	if err != nil {
 		return err
 	}
-	e := &exposition{pool: w.pool, registry: prometheus.NewRegistry(), errOut: c.ErrOrStderr()}
+	e := &exposition{pool: w.pool, registry: prometheus.NewRegistry(), errOut: c.ErrOrStderr(), showsErrors: f.texts}
 	defer func() { err = errors.Join(err, e.close(), w.close()) }()
 	if err := f.addTables(c, e, w); err != nil {
 		return err
@@ -152,6 +154,8 @@ type exposition struct {
 	stores    []store
 	sources   []*source
 	errOut    io.Writer
+
+	showsErrors bool // in the label error
 }
 
 func (e *exposition) newProvider(labels prometheus.Labels) (*sdkmetric.MeterProvider, error) {

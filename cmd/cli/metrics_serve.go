@@ -5,8 +5,6 @@ import (
 	"net/http"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
-
-	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
 // serve answers until ctx ends.
@@ -29,8 +27,7 @@ func (e *exposition) handler() http.Handler {
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { sayf(w, "ok\n") })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
 		if err := e.refresh(context.WithoutCancel(r.Context())); err != nil {
-			w.WriteHeader(http.StatusServiceUnavailable)
-			sayf(w, "%s\n", errtext.Clean(err))
+			http.Error(w, "a database cannot be read; see the log", http.StatusServiceUnavailable)
 			return
 		}
 		sayf(w, "ok\n")

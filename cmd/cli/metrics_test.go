@@ -104,9 +104,10 @@ func TestMetricsAreServedBeforeTheDatabaseExists(t *testing.T) {
 	if strings.Contains(text, "unpublished") || !strings.Contains(text, "seambus_inbox_reader_up 0") {
 		t.Errorf("without a database:\n%s", text)
 	}
-	if code, body := e.ask("/readyz"); code != http.StatusServiceUnavailable || !strings.Contains(body, "outbox orders") {
+	if code, body := e.ask("/readyz"); code != http.StatusServiceUnavailable || body != "a database cannot be read; see the log\n" {
 		t.Errorf("/readyz says %d %s", code, body)
 	}
+	wantText(t, e.err.String(), "outbox orders cannot be read: ")
 	if code, body := e.ask("/healthz"); code != http.StatusOK || body != "ok\n" {
 		t.Errorf("/healthz says %d %s", code, body)
 	}

@@ -26,8 +26,10 @@ func TestTheTextHasEachCauseAndMetricsOnlyTheLargestOfAProblem(t *testing.T) {
 		t.Errorf("without a problem: %v", got)
 	}
 	g.Add(status.Problem{Place: g.Place, Level: status.Critical, Kind: "failing"})
-	got := r.Figures().Failing[metrics.Problem{Place: metrics.Place(g.Place), Kind: "failing"}]
-	if got != (metrics.Failing{Events: 5, Since: since, Level: "critical", Error: "no template"}) {
-		t.Errorf("got %+v", got)
+	for title, e := range map[string]*exposition{"": {}, "no template": {showsErrors: true}} {
+		got := e.figures(r).Failing[metrics.Problem{Place: metrics.Place(g.Place), Kind: "failing"}]
+		if got != (metrics.Failing{Events: 5, Since: since, Level: "critical", Error: title}) {
+			t.Errorf("got %+v, want the error %q", got, title)
+		}
 	}
 }

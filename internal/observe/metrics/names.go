@@ -109,7 +109,7 @@ func All() []Spec {
 		{GroupLag, events, "Events that wait for the group, on the broker and in the inbox.", group},
 		{GroupOldest, seconds, "Age of the oldest event that waits for the group.", group},
 		{GroupMembers, "{member}", "Live members of the group.", group},
-		{GroupFailing, events, "Events that fail or were given up, with the title of their largest cause.", append(group[:3:3], LabelProblem, LabelLevel, LabelError)},
+		{GroupFailing, events, "Events that fail or were given up. With --show-errors, error has the title of their largest cause.", append(group[:3:3], LabelProblem, LabelLevel, LabelError)},
 		{GroupFailingSince, seconds, "When these failures began, as a Unix time.", append(group[:3:3], LabelProblem)},
 
 		{OutboxOldest, seconds, "Age of the oldest row that is pending or held; 0 without such a row.", outbox},
