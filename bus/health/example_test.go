@@ -19,5 +19,5 @@ func ExampleHandler() {
 	w := httptest.NewRecorder()
 	health.Handler(b).ServeHTTP(w, httptest.NewRequest(http.MethodGet, health.ReadyPath, nil))
 	fmt.Print(w.Code, " ", w.Body)
-	// Output: 503 {"status":"failing","problems":[{"part":"bus","error":"not running yet","blocks":true}]}
+	// Output: 503 {"status":"failing","problems":[{"part":"bus","blocks":true}]}
 }

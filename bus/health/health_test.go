@@ -65,14 +65,18 @@ var late = regexp.MustCompile(`no answer in time|deadline exceeded`)
 
 // patient repeats a request as long as a component does not answer in time. On a busy test machine
 // this can happen although the component works.
-func patient(h http.Handler) http.Handler {
+func patient(b *bus.Bus) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		answer := httptest.NewRecorder()
-		for h.ServeHTTP(answer, r); late.MatchString(answer.Body.String()); h.ServeHTTP(answer, r) {
-			answer = httptest.NewRecorder()
+		for {
+			var log await.Buffer
+			answer := httptest.NewRecorder()
+			health.Public(b, slog.New(slog.NewTextHandler(&log, nil))).ServeHTTP(answer, r)
+			if !late.MatchString(log.String()) {
+				w.WriteHeader(answer.Code)
+				_, _ = w.Write(answer.Body.Bytes())
+				return
+			}
 		}
-		w.WriteHeader(answer.Code)
-		_, _ = w.Write(answer.Body.Bytes())
 	})
 }
 
@@ -95,7 +99,7 @@ func TestAnswersSayWhatIsWrong(t *testing.T) {
 		t.Fatal(err)
 	}
 	bus.Handle(b, topic, "billing", func(context.Context, placed) error { return nil })
-	h := patient(health.Handler(b))
+	h := patient(b)
 
 	ask(t, h, health.LivePath, http.StatusOK)
 	if _, parts := ask(t, h, health.ReadyPath, http.StatusServiceUnavailable); !slices.Equal(parts, []string{"bus"}) {
@@ -136,8 +140,8 @@ func TestAnswersSayWhatIsWrong(t *testing.T) {
 		t.Errorf("all broken: %v, want %v", parts, want)
 	}
 	for _, p := range a.Problems {
-		if blocks := p.Part != "transport memory"; p.Blocks != blocks || strings.TrimSpace(p.Error) == "" {
-			t.Errorf("%+v, want blocks = %v and a text", p, blocks)
+		if blocks := p.Part != "transport memory"; p.Blocks != blocks || p.Error != "" {
+			t.Errorf("%+v, want blocks = %v and no text", p, blocks)
 		}
 	}
 }
@@ -164,7 +168,10 @@ func TestReadinessIsAnsweredWithinASecond(t *testing.T) {
 			t.Fatal(err)
 		}
 		began := time.Now()
-		_, parts := ask(t, health.Handler(b), health.ReadyPath, http.StatusServiceUnavailable)
+		got, parts := ask(t, health.Handler(b), health.ReadyPath, http.StatusServiceUnavailable)
+		if text := fmt.Sprint(got); late.MatchString(text) {
+			t.Errorf("the answer has an error's text: %s", text)
+		}
 		if took := time.Since(began); took >= time.Second || !slices.Contains(parts, "transport memory") {
 			t.Errorf("answered after %v: %v", took, parts)
 		}
@@ -186,9 +193,10 @@ func TestPingThatWasCutOffSaysThatItWasLate(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, parts := ask(t, health.Handler(b), health.ReadyPath, http.StatusServiceUnavailable)
-		if i := slices.Index(parts, "transport memory"); i < 0 || !late.MatchString(got.Problems[i].Error) {
-			t.Errorf("got %+v", got)
+		var log await.Buffer
+		_, parts := ask(t, health.Public(b, slog.New(slog.NewTextHandler(&log, nil))), health.ReadyPath, http.StatusServiceUnavailable)
+		if !slices.Contains(parts, "transport memory") || !late.MatchString(log.String()) {
+			t.Errorf("got %q, and the log:\n%s", parts, log.String())
 		}
 	})
 }
@@ -219,7 +227,7 @@ func TestBrokerAwayIsDegraded(t *testing.T) {
 	box.Committed()
 	await.That(t, "the relay pauses", func() bool { return box.Stats().Paused })
 	await.That(t, "the row has an age", func() bool { age, _ := box.Age(ctx); return age > 0 }) // SQLite's clock is coarse
-	a, parts := ask(t, patient(health.Handler(b)), health.ReadyPath, http.StatusOK)
+	a, parts := ask(t, patient(b), health.ReadyPath, http.StatusOK)
 	if a.Status != "degraded" || !slices.Equal(parts, []string{"transport memory"}) {
 		t.Errorf("broker away: %+v", a)
 	}

@@ -11,17 +11,19 @@ import (
 	"github.com/seambus/seambus/bus"
 )
 
-// Public is like [Handler], for an address that untrusted clients can reach. Its answers name the
-// parts that have a problem, but contain no error texts. It logs the text instead, when a part
-// begins to have a problem. A probe before the start or after a clean stop is normal, so it is not
-// logged. Concurrent requests share one check. If log is nil, nothing is logged.
+// Public serves [LivePath] and [ReadyPath] for b as JSON, with the methods GET and HEAD. It opens no
+// port, and works before, while and after b runs.
+//
+// The answers name the parts that have a problem, but contain no error texts. Public logs the text
+// instead, when a part begins to have a problem. A probe before the start or after a clean stop is
+// normal, so it is not logged. Concurrent requests share one check. If log is nil, nothing is logged.
 func Public(b *bus.Bus, log *slog.Logger) http.Handler {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
 	p := &public{bus: b, log: log}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+LivePath, func(w http.ResponseWriter, _ *http.Request) { write(w, withoutTexts(live(b))) })
+	mux.HandleFunc("GET "+LivePath, func(w http.ResponseWriter, _ *http.Request) { write(w, live(b)) })
 	mux.HandleFunc("GET "+ReadyPath, func(w http.ResponseWriter, r *http.Request) {
 		shared, _, _ := p.checks.Do("", func() (any, error) { return p.check(r.Context()), nil })
 		write(w, shared.(answer))

@@ -7,6 +7,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -96,17 +97,18 @@ func (s *service) record(topic *event.Topic, e placed) error {
 	return box.InTx(ctx, func(tx *sql.Tx) error { return box.Record(ctx, tx, topic, e) })
 }
 
-// awaitReadiness waits until /readyz has status 200 and contains all texts.
+// awaitReadiness waits until /readyz has status 200 and it or its log contains all texts.
 func (s *service) awaitReadiness(texts ...string) {
 	s.t.Helper()
 	await.Success(s.t, "/readyz", func() error {
 		if ended, err := s.Bus().Ended(); ended {
 			s.t.Fatal("Run has ended:", err)
 		}
+		var log strings.Builder
 		w := httptest.NewRecorder()
-		health.Handler(s.Bus()).ServeHTTP(w, httptest.NewRequestWithContext(s.t.Context(), http.MethodGet, health.ReadyPath, nil))
+		health.Public(s.Bus(), slog.New(slog.NewTextHandler(&log, nil))).ServeHTTP(w, httptest.NewRequestWithContext(s.t.Context(), http.MethodGet, health.ReadyPath, nil))
 		for _, text := range texts {
-			if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), text) {
+			if w.Code != http.StatusOK || !strings.Contains(w.Body.String()+log.String(), text) {
 				return fmt.Errorf("got %d %s, want 200 with %s", w.Code, w.Body, text)
 			}
 		}
