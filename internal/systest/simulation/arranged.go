@@ -175,7 +175,12 @@ func (sendAgainstNumbers) run(w *world) {
 
 // writeBesideDueEvent returns a transaction that stays open while an event of its key is scheduled and becomes
 // due. It commits when [world.count] finds one of the rows.
+//
+// Its event keeps the lower number. That happens only if the two commits race, so the step turns off the
+// trigger of PostgreSQL.
 func (w *world) writeBesideDueEvent(rows string) writes {
+	_, err := w.plain.ExecContext(w.ctx, `ALTER TABLE seambus_outbox DISABLE TRIGGER seambus_outbox_renumber`)
+	w.ok("turn off the trigger", err)
 	due := write{topic: "orders", key: "k0", records: true, delay: 20 * time.Millisecond}
 	return writes{List: []write{{topic: "orders", key: "k0", records: true, beforeCommit: func() {
 		writes{List: []write{due}}.run(w)

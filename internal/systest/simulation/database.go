@@ -41,6 +41,10 @@ func (w *world) openDatabase(d dialecttest.Database) {
 	serial := map[dialect.Name]string{dialect.SQLite: "integer", dialect.Postgres: "serial", dialect.MySQL: "integer AUTO_INCREMENT"}[d.Name]
 	_, err := plain.ExecContext(w.ctx, `CREATE TABLE effects (n `+serial+` PRIMARY KEY, written bigint, grp text, id text)`)
 	w.must(err)
+	if d.Name != dialect.SQLite {
+		_, err = plain.ExecContext(w.ctx, `CREATE TABLE things AS SELECT 0 AS n`)
+		w.must(err)
+	}
 	if w.serializable = d.Name == dialect.Postgres && w.plan.has("serializable"); w.serializable {
 		d.DSN += "&default_transaction_isolation=serializable"
 		_, err = plain.ExecContext(w.ctx, `CREATE TABLE counters (grp text, n integer)`)

@@ -25,7 +25,7 @@ func drawLateCommit(d dice, offer func(name string, percent int)) {
 	offer("late-commits", 20)
 	s := lateCommit{drawWrites(d, drawRecord), drawWrites(d, drawRecord), drawWrites(d, drawRecord)}
 	s.Late.List = s.Late.List[:1]
-	s.Late.List[0].key = "late" // concurrent events of one key have no order
+	s.Late.List[0].key = "late" // the other writes do not lock its row
 	if p := d.plan; p.has("late-commits") {
 		p.steps = slices.Insert(p.steps, d.below(len(p.steps)+1), step(s))
 	}
@@ -38,6 +38,23 @@ func (s lateCommit) run(w *world) {
 	w.writeAfterGap(s.Before)
 	late := s.Late.List[0]
 	late.beforeCommit = func() { w.writeAfterGap(s.Meanwhile) }
+	writes{Member: s.Late.Member, List: []write{late}}.run(w)
+	if w.dialect == dialect.Postgres {
+		s.contend(w)
+	}
+}
+
+// contend lets writes of one key lock one row, before or after their Record. The first one is always
+// overtaken between its Record and its lock, and the others race. The history has the order of the commits.
+func (s lateCommit) contend(w *world) {
+	late := s.Late.List[0]
+	late.locks = locksAfterRecord
+	rivals := writes{Member: s.Meanwhile.Member, List: slices.Concat(s.Meanwhile.List, s.Before.List)}
+	for i := range rivals.List {
+		x := &rivals.List[i]
+		x.topic, x.key, x.locks = late.topic, late.key, locksBeforeRecord+lockTime(i%2)
+	}
+	late.beforeCommit = func() { rivals.run(w) }
 	writes{Member: s.Late.Member, List: []write{late}}.run(w)
 }
 

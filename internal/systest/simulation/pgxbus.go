@@ -51,7 +51,7 @@ func (p *process) styleOf(kind int) style {
 
 // inTxOf runs the transaction of x. If that is a batch, it sets end after the last statement.
 func (w *world) inTxOf(x write, box *outbox.Outbox, end *model.Time, fn func(tx outbox.Execer) error) error {
-	needsAnswers := x.cancelID || x.cancelKey || x.delay != 0 || x.beforeCommit != nil
+	needsAnswers := x.cancelID || x.cancelKey || x.delay != 0 || x.beforeCommit != nil || x.locks != locksNothing
 	if w.pool == nil || !w.plan.has("pgxbus") || needsAnswers {
 		return w.inTx(box, fn)
 	}
