@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"database/sql/driver"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -87,6 +88,43 @@ func TestALateCommitOfVeryManyRowsKeepsTheirOrder(t *testing.T) {
 		f.await(t, many+2)
 		wantOrder(t, perKey(f.all())["a"], "a", many+1)
 	})
+}
+
+// Each round leaves out more numbers than the relay lists. The open transaction is that of another
+// program, and its row keeps its number, as if the commit itself were slow.
+func TestALateCommitIsSentFirstAfterManyUnusedNumbers(t *testing.T) {
+	t.Parallel()
+	eachPosition(t, func(t *testing.T, db *sql.DB, f *fake, box *outbox.Outbox) {
+		const rounds = 6
+		_, _ = db.Exec(`ALTER TABLE seambus_outbox DISABLE TRIGGER seambus_outbox_renumber`) // only PostgreSQL has it
+		for i := range rounds {
+			late, undone := begin(t, db), begin(t, db)
+			_, err := late.Exec(fmt.Sprintf(foreignNote, "a", 2*i+1))
+			check(t, err)
+			for n := range 3 + 3*(i%2) { // more than 2,000, and more than 5,000
+				_, err = undone.Exec(`INSERT INTO seambus_outbox (event_id, topic, type, payload) VALUES ` + thousandRows(n))
+				check(t, err)
+			}
+			check(t, undone.Rollback())
+			for n := 2*i + 1; n <= 2*i+2; n++ { // the second read checks the numbers
+				record(t, box, note{Key: "b", N: n, ID: fmt.Sprint("b-", n)})
+				f.await(t, n+2*i)
+			}
+			_, err = late.Exec(fmt.Sprintf(foreignNote, "a", 2*i+2)) // above the cursor
+			check(t, errors.Join(err, late.Commit()))
+			box.Committed()
+			f.await(t, 4*i+4)
+		}
+		wantOrder(t, perKey(f.all())["a"], "a", 2*rounds)
+	})
+}
+
+func thousandRows(n int) string {
+	rows := make([]string, 1000)
+	for i := range rows {
+		rows[i] = fmt.Sprintf(`('undone-%d-%d', 'notes', 'note', '')`, n, i)
+	}
+	return strings.Join(rows, ", ")
 }
 
 // A relay that is busy from time to time looks only once for each missing number.

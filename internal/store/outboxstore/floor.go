@@ -2,6 +2,7 @@ package outboxstore
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,8 +12,8 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
-// These statements are for PostgreSQL only. They let a relay prove that no row up to some number is
-// pending, and notice when this proof no longer holds.
+// Except for FinalAbove, these statements are for PostgreSQL only. They let a relay prove that no row
+// up to some number is pending, and notice when this proof no longer holds.
 
 const (
 	// FloorPause is the time between two tries to raise a floor.
@@ -75,6 +76,23 @@ type Writers struct {
 // top of this call or of an earlier one with w. The number top must have been taken before the call.
 func (s *Store) Final(ctx context.Context, w *Writers, top int64, e Epoch) (int64, error) {
 	return s.final(ctx, `seambus_outbox`, w, top, e)
+}
+
+// FinalAbove is [Store.Final] for the numbers above after, on any server. MySQL shows its locks only to
+// privileged users. There a dirty read finds the lowest pending row, whether it is committed or not.
+func (s *Store) FinalAbove(ctx context.Context, w *Writers, after, top int64) (final int64, err error) {
+	if s.Name() == dialect.Postgres {
+		return s.Final(ctx, w, top, Epoch{})
+	}
+	tx, err := s.bounded.Pool.Begin(ctx, sql.LevelReadUncommitted)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { tx.End(err) }()
+	err = tx.Do(func(ctx context.Context) error {
+		return s.Row(ctx, tx.SQL, `SELECT coalesce(min(seq) - 1, $2)`+head+` AND seq > $1 AND seq <= $2`, after, top).Scan(&final)
+	})
+	return final, err
 }
 
 // final reads the locks of a table. An INSERT takes its lock before it takes a number, and keeps it
