@@ -36,7 +36,7 @@ const (
 // the events that it cannot handle. The test deletes rows there; the victim can then handle these
 // events.
 func victim(driver, dsn string) error {
-	db, err := sql.Open(driver, dsn)
+	db, err := dialecttest.Open(driver, dsn)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"github.com/seambus/seambus/internal/db/mysqlpipe"
 )
 
 // logins are functions of libraries that this package does not import, so that only programs that
@@ -30,7 +32,11 @@ func (db Database) Connector() (driver.Connector, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s cannot be opened: %w", db.URL, db.URL.doubt.Hide(err))
 	}
-	return &connector{db, unused.Driver()}, unused.Close()
+	var c driver.Connector = &connector{db, unused.Driver()}
+	if db.URL.Scheme == mysqlScheme {
+		c = mysqlpipe.Wrap(c)
+	}
+	return c, unused.Close()
 }
 
 type connector struct {

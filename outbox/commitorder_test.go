@@ -43,9 +43,6 @@ func numbered(key string, n int) note { return note{Key: key, N: n, ID: fmt.Spri
 func TestEventsOfAKeyArePublishedInTheOrderOfTheirCommits(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		if d.Name == dialect.MySQL {
-			t.Skip("PostgreSQL only")
-		}
 		db, box, f := withThing(t, d)
 		add := func(tx *sql.Tx, key string, numbers ...int) {
 			for _, n := range numbers {
@@ -108,9 +105,6 @@ func TestEventsOfAKeyArePublishedInTheOrderOfTheirCommits(t *testing.T) {
 func TestConcurrentWritersOfOneRowKeepTheOrderOfTheirCommits(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		if d.Name == dialect.MySQL {
-			t.Skip("PostgreSQL only")
-		}
 		const writers, each = 6, 20
 		_, box, f := withThing(t, d)
 		start(t, t.Context(), box)

@@ -26,10 +26,8 @@
 // so a crash between the two repeats events and loses none. The relay holds no transaction and no
 // lock during a broker call.
 //
-// The relay publishes the rows of one partition key in row order, and different keys in parallel.
-// The row order is the commit order if each transaction locks the thing that it changes before it
-// calls Record, for example by an UPDATE of its row. On SQLite the orders are always the same,
-// because only one transaction can write at a time. A key with a backlog does not delay the others.
+// The relay publishes the rows of one partition key in the order of their commits, and different
+// keys in parallel. A key with a backlog does not delay the others.
 //
 // If the broker refuses a row permanently, the row becomes failed. [WithFailurePolicy] decides whether
 // later rows of its key wait for an operator or continue. After a temporary error the relay tries

@@ -205,9 +205,6 @@ func TestHistoryMayBeginWithEventsThatAreDeletedSoon(t *testing.T) {
 func TestHistoryHasADueEventAndAConcurrentOneInThePublishedOrder(t *testing.T) {
 	t.Parallel()
 	eachServer(t, func(t *testing.T, db *sql.DB) {
-		if strings.HasSuffix(t.Name(), "mysql") {
-			t.Skip("PostgreSQL only")
-		}
 		ctx, f, r := t.Context(), newFake(), new(reader)
 		box := newBox(t, db, f)
 		start(t, ctx, box)

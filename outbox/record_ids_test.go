@@ -128,13 +128,19 @@ func TestChainWithIdempotencyKeysAsIDsHasAnyLength(t *testing.T) {
 // handleIn calls a handler for one event in the inbox of db. The inbox then forgets the event.
 func handleIn(t *testing.T, db *sql.DB, cause *event.Envelope, handler func(context.Context) error) {
 	t.Helper()
+	check(t, tryHandler(t, db, cause, handler))
+}
+
+// tryHandler is handleIn, and returns the error of the handler or its commit.
+func tryHandler(t *testing.T, db *sql.DB, cause *event.Envelope, handler func(context.Context) error) error {
+	t.Helper()
 	in, err := inbox.New(db)
 	check(t, err)
 	msg := cause.Message()
 	event.Attach(msg, nil)
 	_, err = in.MiddlewareAs("causes", "g")(func(msg *message.Message) ([]*message.Message, error) { return nil, handler(msg.Context()) })(msg)
-	check(t, err)
 	execute(t, db, "DELETE FROM seambus_inbox")
+	return err
 }
 
 func TestOnlyTheSameEventInTheInboxTransactionIsACopy(t *testing.T) {

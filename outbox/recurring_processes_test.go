@@ -3,7 +3,6 @@ package outbox_test
 import (
 	"bytes"
 	"context"
-	"database/sql"
 	"encoding/json"
 	"log/slog"
 	"os"
@@ -22,7 +21,7 @@ import (
 // runScheduleProcess runs until it is killed. In a bubble its clock begins in 2000, and then runs far too
 // fast, because each wait ends at once.
 func runScheduleProcess(t *testing.T) {
-	db, err := sql.Open(os.Getenv("SCHEDULE_DRIVER"), os.Getenv("SCHEDULE_DSN"))
+	db, err := dialecttest.Open(os.Getenv("SCHEDULE_DRIVER"), os.Getenv("SCHEDULE_DSN"))
 	noError(t, err)
 	log := slog.New(slog.NewJSONHandler(os.Stdout, nil))
 	box := newBox(t, db, memory.New(), outbox.WithLogger(log))

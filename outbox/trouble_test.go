@@ -299,7 +299,7 @@ func readOnlyMySQL(t *testing.T, d dialecttest.Database) (user *sql.DB, set func
 	check(t, err)
 	connector, err := mysql.NewConnector(cfg)
 	check(t, err)
-	c := &readOnlyConnector{Connector: connector}
+	c := &readOnlyConnector{Connector: outbox.WrapMySQL(connector)}
 	user = sql.OpenDB(c)
 	t.Cleanup(func() { _ = user.Close() })
 	return user, c.on.Store
@@ -370,6 +370,8 @@ func TestDeadlockInRecordReachesTheCaller(t *testing.T) {
 		first, second := begin(t, db), begin(t, db)
 		check(t, box.Record(t.Context(), first, notes, note{Key: "a", ID: "x"}))
 		check(t, box.Record(t.Context(), second, notes, note{Key: "a", ID: "y"}))
+		run(t, first, `/*! DO 1 */`) // MySQL runs this comment, so the rows are written before it
+		run(t, second, `/*! DO 1 */`)
 		results := make(chan error, 2)
 		finish := func(tx *sql.Tx, id string) {
 			err := box.Record(context.Background(), tx, notes, note{Key: "a", ID: id})

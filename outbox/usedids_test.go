@@ -105,14 +105,13 @@ func TestOnlyAHandlerThatRunsAgainMayChangeItsEvent(t *testing.T) {
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox)
 		box := newBox(t, db, newFake())
-		run := func(cause string, events ...note) (err error) {
-			handleIn(t, db, &event.Envelope{ID: cause, Source: "shop", Type: "t"}, func(ctx context.Context) error {
+		run := func(cause string, events ...note) error {
+			return tryHandler(t, db, &event.Envelope{ID: cause, Source: "shop", Type: "t"}, func(ctx context.Context) (err error) {
 				for _, e := range events {
 					err = errors.Join(err, box.Record(ctx, inbox.Tx(ctx), notes, e))
 				}
-				return nil
+				return err
 			})
-			return err
 		}
 		const cause = `<"é">1` // JSON escapes it
 		first, changed := note{Key: "a", ID: "x"}, note{Key: "b", ID: "x", N: 2}
@@ -126,8 +125,7 @@ func TestOnlyAHandlerThatRunsAgainMayChangeItsEvent(t *testing.T) {
 
 func TestUsedIDInAHandlerFailsOnlyItsEvent(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		k := bustest.New(t)
+	try := func(k *bustest.Kit) {
 		follow := func(group string) func(context.Context, note) error {
 			return func(ctx context.Context, n note) error {
 				return k.Outbox().Record(ctx, inbox.Tx(ctx), notes, note{ID: group + n.Key, N: n.N})
@@ -141,5 +139,9 @@ func TestUsedIDInAHandlerFailsOnlyItsEvent(t *testing.T) {
 		k.Settle()
 		k.DeadLettered().Want(2)
 		k.Handled().Group("last").Want(6)
+	}
+	synctest.Test(t, func(t *testing.T) { try(bustest.New(t)) })
+	t.Run("mysql", func(t *testing.T) { // the commit fails, and not Record
+		try(bustest.New(t, bustest.WithDatabase("mysql", dialecttest.MySQL(t).DSN)))
 	})
 }

@@ -42,9 +42,6 @@ func TestAScheduledEventCountsWhenItIsDue(t *testing.T) {
 func TestARepairGivesADueEventAndAConcurrentOneInThePublishedOrder(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		if d.Driver == "mysql" {
-			t.Skip("PostgreSQL only")
-		}
 		s := verifytest.NewScene(t, d, inMemory)
 		handle := bus.On(func(ctx context.Context, e verifytest.Viewed) error {
 			_, err := s.Runner.Exec(ctx, inbox.Tx(ctx), `INSERT INTO effects (id) VALUES ($1)`, e.ID)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/outbox"
 )
 
 const serverConnections = 12 // of each database
@@ -102,7 +103,11 @@ func (s *server) create(ctx context.Context) (db *sql.DB, remove func() error, e
 	if err := run(s.sql.create); err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", withName(s.sql.create, c.name), err)
 	}
-	db = sql.OpenDB(c)
+	var connects driver.Connector = c
+	if s.product == dialect.MySQL {
+		connects = outbox.WrapMySQL(c)
+	}
+	db = sql.OpenDB(connects)
 	db.SetMaxOpenConns(serverConnections)
 	db.SetMaxIdleConns(serverConnections)
 	return db, func() error { return run(s.sql.drop) }, nil

@@ -21,6 +21,7 @@ import (
 	"github.com/seambus/seambus/examples/fulfillment/report"
 	"github.com/seambus/seambus/examples/fulfillment/service"
 	"github.com/seambus/seambus/examples/internal/sqlitefile"
+	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/memory"
 )
 
@@ -155,7 +156,7 @@ func openMySQL(link, database string) (*sql.DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	return sql.OpenDB(connector), nil
+	return sql.OpenDB(outbox.WrapMySQL(connector)), nil
 }
 
 func (p places) open(name string) (*sql.DB, func(), error) {

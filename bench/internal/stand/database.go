@@ -18,6 +18,7 @@ import (
 	_ "modernc.org/sqlite" // registers the driver sqlite
 
 	"github.com/seambus/seambus/bench/internal/frame"
+	"github.com/seambus/seambus/outbox"
 )
 
 // SQLite is the embedded database. The others are the services frame.Postgres and frame.MariaDB.
@@ -144,6 +145,9 @@ func (d *Database) Open() (*sql.DB, error) {
 }
 
 func (d *Database) pool() (*sql.DB, error) {
+	if d.Driver == "mysql" {
+		return outbox.OpenMySQL(d.DSN)
+	}
 	if d.Link == nil || d.Service != frame.Postgres {
 		return sql.Open(d.Driver, d.DSN)
 	}

@@ -28,11 +28,18 @@ func build(t *testing.T, dir, directory string) string {
 	cmd := exec.CommandContext(t.Context(), "go", "-C", dir, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", program, source)
 	if dir != "." {
 		cmd.Env = append(os.Environ(), "GOWORK=off") // a workspace would replace the release with this version
+	} else if current := filepath.Join(filepath.Dir(source), "current.go"); isFile(current) {
+		cmd.Args = append(cmd.Args, current) // it uses names that the release lacks
 	}
 	if text, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %v\n%s", cmd, err, text)
 	}
 	return program
+}
+
+func isFile(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }
 
 // checkOut returns a directory with a commit from this repository's history. The directory stays
@@ -48,10 +55,7 @@ func checkOut(t *testing.T, commit string) string {
 		releases = t.TempDir()
 	}
 	dir := filepath.Join(releases, commit)
-	exists := func() bool {
-		_, err := os.Stat(filepath.Join(dir, "go.mod"))
-		return err == nil
-	}
+	exists := func() bool { return isFile(filepath.Join(dir, "go.mod")) }
 	if exists() {
 		return dir
 	}

@@ -158,7 +158,7 @@ func (c *connector) connect(ctx context.Context) (*conn, error) {
 	if c.process != nil {
 		return c.connectOver(ctx, c.process.network)
 	}
-	inner, err := c.driver.Open(c.dsn)
+	inner, err := dialecttest.Connect(ctx, c.driver, c.dsn)
 	if err != nil {
 		return nil, err
 	}

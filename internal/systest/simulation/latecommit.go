@@ -39,9 +39,7 @@ func (s lateCommit) run(w *world) {
 	late := s.Late.List[0]
 	late.beforeCommit = func() { w.writeAfterGap(s.Meanwhile) }
 	writes{Member: s.Late.Member, List: []write{late}}.run(w)
-	if w.dialect == dialect.Postgres {
-		s.contend(w)
-	}
+	s.contend(w)
 }
 
 // contend lets writes of one key lock one row, before or after their Record. The first one is always

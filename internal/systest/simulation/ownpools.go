@@ -114,7 +114,8 @@ func connectorOf(name dialect.Name, dsn string, dial func(context.Context, strin
 			return nil, err
 		}
 		cfg.DialFunc, cfg.Logger = dial, &mysql.NopLogger{}
-		return mysql.NewConnector(cfg)
+		server, err := mysql.NewConnector(cfg)
+		return outbox.WrapMySQL(server), err
 	}
 	cfg, err := pgx.ParseConfig(dsn)
 	if err != nil {

@@ -43,7 +43,7 @@ func (d Database) Schema() string { return d.schema }
 func (d Database) Open(tb testing.TB) *sql.DB {
 	tb.Helper()
 	var db *sql.DB
-	if wraps := d.Driver == "pgx" || d.Driver == "mysql"; wraps && (d.pipelined || os.Getenv(pipelinedVariable) != "") {
+	if d.Driver == "mysql" || d.Driver == "pgx" && (d.pipelined || os.Getenv(pipelinedVariable) != "") {
 		db = sql.OpenDB(d.Pipelined(tb))
 	} else {
 		var err error

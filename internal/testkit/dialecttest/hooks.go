@@ -42,8 +42,8 @@ type hooked struct {
 // Driver returns the real driver, because package dialect recognizes a database by it.
 func (h hooked) Driver() driver.Driver { return h.driver }
 
-func (h hooked) Connect(context.Context) (driver.Conn, error) {
-	inner, err := h.driver.Open(h.dsn)
+func (h hooked) Connect(ctx context.Context) (driver.Conn, error) {
+	inner, err := Connect(ctx, h.driver, h.dsn)
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package dialecttest
 
 import (
 	"context"
-	"database/sql"
 	"fmt"
 	"net/url"
 	"testing"
@@ -19,7 +18,7 @@ func (d Database) NeedSuperuser(tb testing.TB) {
 	if d.Name != dialect.Postgres {
 		return
 	}
-	db, err := sql.Open(d.Driver, d.DSN)
+	db, err := Open(d.Driver, d.DSN)
 	check(tb, err)
 	defer db.Close() //nolint:errcheck // the connection only reads
 	var is bool

@@ -1,6 +1,8 @@
 package dialecttest
 
 import (
+	"context"
+	"database/sql"
 	"database/sql/driver"
 	"testing"
 
@@ -12,7 +14,7 @@ import (
 	"github.com/seambus/seambus/internal/db/pgxpipe"
 )
 
-// pipelinedVariable makes [Database.Open] use [Database.Pipelined] on servers. make test-pgxpool sets it.
+// pipelinedVariable makes [Database.Open] use [Database.Pipelined] on PostgreSQL too. make test-pgxpool sets it.
 const pipelinedVariable = "SEAMBUS_TEST_PIPELINED"
 
 // Pipelined returns a connector for a server that saves round trips, as the pools of package pgxdb do on
@@ -33,4 +35,29 @@ func (d Database) Pipelined(tb testing.TB) driver.Connector {
 func (d Database) WithPipeline() Database {
 	d.pipelined = true
 	return d
+}
+
+// Open is [sql.Open] for a pool in which events can be recorded, also on MySQL.
+func Open(driverName, dsn string) (*sql.DB, error) {
+	if driverName != "mysql" {
+		return sql.Open(driverName, dsn)
+	}
+	connector, err := mysql.MySQLDriver{}.OpenConnector(dsn)
+	if err != nil {
+		return nil, err
+	}
+	return sql.OpenDB(mysqlpipe.Wrap(connector)), nil
+}
+
+// Connect is d.Open for a connection in which events can be recorded, also on MySQL.
+func Connect(ctx context.Context, d driver.Driver, dsn string) (driver.Conn, error) {
+	my, ok := d.(*mysql.MySQLDriver)
+	if !ok {
+		return d.Open(dsn)
+	}
+	connector, err := my.OpenConnector(dsn)
+	if err != nil {
+		return nil, err
+	}
+	return mysqlpipe.Wrap(connector).Connect(context.WithoutCancel(ctx))
 }

@@ -51,10 +51,13 @@ var (
 	signals = event.NewTopic("signals", signal{})
 )
 
+// open opens the pool. In a build of this version, current.go replaces it.
+var open = sql.Open
+
 func main() {
 	const poll = 50 * time.Millisecond
 	ctx, stop := context.WithCancel(context.Background())
-	db, err := sql.Open(os.Args[1], os.Args[2])
+	db, err := open(os.Args[1], os.Args[2])
 	check(err)
 	broker, err := sqllog.New(ctx, db, sqllog.WithMigrate(), sqllog.WithPoll(poll))
 	check(err)
