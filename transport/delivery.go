@@ -85,7 +85,8 @@ type settledKey struct{}
 
 // OnSettled returns a context for a message that is about to be published. A transport that is not
 // durable calls fn once after all groups have acknowledged the message. These are the groups that
-// were subscribed when it was published. If there were no groups, the transport calls fn at once.
+// were subscribed when it was published. If there are no groups, Publish fails with
+// [ErrTopicUnavailable]; for a topic in Unread of [Needs], the transport calls fn at once instead.
 // It never calls fn if it loses the message. fn must not block. Durable transports ignore fn.
 func OnSettled(ctx context.Context, fn func()) context.Context {
 	return context.WithValue(ctx, settledKey{}, fn)

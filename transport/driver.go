@@ -55,6 +55,9 @@ type Needs struct {
 	// DeadLetters are the topics for dead letters of Subscriptions. It is empty if an inbox stores
 	// them.
 	DeadLetters []string
+	// Unread are the topics that need no group; "*" stands for all. If the broker would drop a message
+	// of another topic because it has no group, Publish must fail with [ErrTopicUnavailable].
+	Unread []string
 	// ReadOnly is true if the program only looks at the broker, like `seambus status`. Then Open must
 	// not create or change anything, and must not require permission to do so.
 	ReadOnly bool

@@ -96,7 +96,7 @@ func New(tb testing.TB, opts ...Option) *Kit {
 		k.cfg.transport = append([]memory.Option{memory.WithLease(realLease)}, k.cfg.transport...)
 		k.cfg.outbox = append([]outbox.Option{outbox.WithLeaseTTL(realLease)}, k.cfg.outbox...)
 	}
-	k.broker = memory.New(k.cfg.transport...)
+	k.broker = memory.New(append(k.cfg.transport, memory.WithUnread("*"))...) // a test may have only the producer
 	k.outer = &wire{Transport: k.broker, kit: k}
 	tb.Cleanup(func() {
 		if err := k.broker.Close(); err != nil {

@@ -51,6 +51,7 @@ func openTransport(ctx context.Context, file string, cfg *config.Config, needs t
 		}
 		return err
 	}
+	needs.Unread = cfg.Unread
 	needs.Logger = slog.New(slog.DiscardHandler)
 	needs.Database = func(name string) (*sql.DB, error) {
 		db, err := openDatabase(ctx, file, cfg, name, needs.ReadOnly)

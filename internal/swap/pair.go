@@ -193,21 +193,3 @@ func each[T any](all []T, fn func(T) error) error {
 	wg.Wait()
 	return errors.Join(errs...)
 }
-
-// Dropper may be implemented by a transport whose broker drops the messages of a topic without subscriptions.
-type Dropper interface {
-	// Unsubscribed reports whether the topic is known to have none. It must not change anything.
-	Unsubscribed(ctx context.Context, topic string) (bool, error)
-}
-
-// Unsubscribed reports whether the topic's transport in t drops its messages; see [Dropper]. During a change
-// of broker it asks the new one, because the groups leave the old one.
-func Unsubscribed(ctx context.Context, t transport.Transport, topic string) (bool, error) {
-	switch t := TransportFor(t, topic).(type) {
-	case pair:
-		return Unsubscribed(ctx, t.Transport, topic)
-	case Dropper:
-		return t.Unsubscribed(ctx, topic)
-	}
-	return false, nil
-}

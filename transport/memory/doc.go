@@ -9,6 +9,6 @@
 // production.
 //
 // Messages are lost when the process ends, so the transport is not durable. An outbox therefore
-// marks a row only after every subscribed group has acknowledged it. If a topic has no group, the
-// outbox marks the row at once, and the logger of the bus or outbox gets one warning.
+// marks a row only after every subscribed group has acknowledged it. If a topic has no group, its
+// rows wait in the outbox; see [WithUnread].
 package memory

@@ -28,8 +28,8 @@ func (*Settings) Scheme() string { return "memory" }
 func (s *Settings) Capabilities() transport.Capabilities { return New(s.options()...).Capabilities() }
 
 // Open returns an empty broker.
-func (s *Settings) Open(context.Context, transport.Needs) (transport.Transport, error) {
-	return New(s.options()...), nil
+func (s *Settings) Open(_ context.Context, needs transport.Needs) (transport.Transport, error) {
+	return New(append(s.options(), WithUnread(needs.Unread...))...), nil
 }
 
 // CreateMissing creates nothing, because the broker exists only while its process runs. See

@@ -265,16 +265,19 @@ func TestRepeatedIdSettlesWithTheOriginal(t *testing.T) {
 func TestSettledWhenEverySubscribedGroupHasAcknowledged(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		b := broker(t)
+		b := broker(t, memory.WithUnread("orders"))
 		settled := make(map[string]int)
 		tracked := func(id string) *message.Message {
 			m := keyed("a", id)
 			m.SetContext(transport.OnSettled(t.Context(), func() { settled[id]++ }))
 			return m
 		}
+		if err := b.Publisher().Publish("fines", tracked("fine")); !errors.Is(err, transport.ErrTopicUnavailable) || settled["fine"] != 0 {
+			t.Errorf("without a group: got %v, and settled %d times", err, settled["fine"])
+		}
 		publish(t, b, "orders", tracked("before"))
 		if settled["before"] != 1 {
-			t.Error("without a group a message is settled at once")
+			t.Error("a message of an unread topic must be settled at once")
 		}
 		_, one := join(t, b, "orders", "g1", 1)
 		_, two := join(t, b, "orders", "g2", 1)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/seambus/seambus/transport"
 )
@@ -46,6 +47,7 @@ func (s *settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 	}
 	cfg.Name = cmp.Or(cfg.Name, s.scheme)
 	cfg.Logger = cmp.Or(cfg.Logger, needs.Logger)
+	cfg.Unread = slices.Concat(cfg.Unread, needs.Unread)
 	t, err := New(cfg)
 	if err != nil {
 		return nil, err

@@ -36,7 +36,7 @@ func newPublisher(t *Transport) *publisher {
 }
 
 func (p *publisher) Publish(topic string, msgs ...*message.Message) error {
-	if p.fitOneCall(msgs) {
+	if p.fitOneCall(topic, msgs) {
 		err := p.call(topic, msgs...)
 		if err == nil {
 			return nil
@@ -46,20 +46,20 @@ func (p *publisher) Publish(topic string, msgs ...*message.Message) error {
 		}
 	}
 	return perkey.Publish(topic, msgs, func(msg *message.Message) error {
-		if err := p.check(msg); err != nil {
+		if err := p.check(topic, msg); err != nil {
 			return err
 		}
 		return p.call(topic, msg)
 	})
 }
 
-func (p *publisher) fitOneCall(msgs []*message.Message) bool {
+func (p *publisher) fitOneCall(topic string, msgs []*message.Message) bool {
 	if !p.t.cfg.Atomic || len(msgs) < 2 || len(msgs) > batchMessages {
 		return false
 	}
 	size := 0
 	for _, msg := range msgs {
-		if p.check(msg) != nil {
+		if p.check(topic, msg) != nil {
 			return false
 		}
 		size += p.t.cfg.Limits.Bytes(msg)
@@ -67,8 +67,8 @@ func (p *publisher) fitOneCall(msgs []*message.Message) bool {
 	return size <= batchBytes
 }
 
-func (p *publisher) check(msg *message.Message) error {
-	return cmp.Or(msg.Context().Err(), p.t.cfg.Limits.Check(msg))
+func (p *publisher) check(topic string, msg *message.Message) error {
+	return cmp.Or(msg.Context().Err(), p.t.cfg.Limits.Check(msg), p.t.unsettled.check(topic, msg))
 }
 
 // call makes one call of the Pub/Sub. Most publishers ignore contexts, so it runs in a goroutine,

@@ -206,7 +206,20 @@ func TestGoChannelSettlesOnlyWhatWasAcknowledged(t *testing.T) {
 	})
 }
 
-// The outbox's transport would know no group, so each row would count as handled at once.
+func TestGoChannelRefusesAnOutboxEventThatNoGroupWouldGet(t *testing.T) {
+	t.Parallel()
+	for _, unread := range []string{"other", wmtest.Topic} {
+		tr := open(t, pubsub.Config{Publisher: gochannel.NewGoChannel(gochannel.Config{}, nil), Unread: []string{unread}})
+		msg, settled := wmtest.Event("a1"), false
+		msg.SetContext(transport.OnSettled(t.Context(), func() { settled = true }))
+		err := tr.Publisher().Publish(wmtest.Topic, msg)
+		if waits := unread != wmtest.Topic; errors.Is(err, transport.ErrTopicUnavailable) != waits || settled == waits {
+			t.Errorf("%s is unread: got %v, and settled is %t", unread, err, settled)
+		}
+	}
+}
+
+// The outbox's transport would know no group, so no row would be published.
 func TestBusRefusesAnOutboxOnAnotherPubSubOfThisProcess(t *testing.T) {
 	t.Parallel()
 	db := dialecttest.SQLite(t).Open(t)

@@ -62,6 +62,9 @@ type Config struct {
 	// InProcess says that messages are lost with this process. An outbox then marks a row as
 	// published only after all groups have acknowledged it. Default: true only for a GoChannel.
 	InProcess bool
+	// Unread names topics that need no group, like the key unread; "*" stands for all. It applies only
+	// with InProcess. Default: the rows of a topic without a group wait in the outbox.
+	Unread []string
 	// Limits describes the largest message. Default: no limits.
 	Limits transport.Limits
 	// Topic returns the Pub/Sub's name of a topic. Default: the same name.
@@ -92,8 +95,8 @@ var (
 //
 // If the Pub/Sub keeps the order of messages, set Ordered; otherwise the bus needs
 // bus.WithAnyOrder. Pass the same transport to outbox.New(db, t) and bus.New(t, bus.WithInbox(in)).
-// Start the relay only after <-b.Ready(), because a GoChannel drops events that have no subscriber
-// yet.
+// Start the relay only after <-b.Ready(), because a GoChannel gives a group no events from before its
+// subscription.
 //
 // The transport counts deliveries only in the memory of each process, and does not report when the
 // broker loses messages. `seambus verify` may say "unknown" for events that wait on the broker.
@@ -116,7 +119,7 @@ func New(cfg Config) (*Transport, error) {
 	}
 	t := &Transport{cfg: cfg, filter: reach.Unanswered}
 	if cfg.InProcess {
-		t.unsettled = newUnsettled()
+		t.unsettled = newUnsettled(cfg.Unread)
 	}
 	t.engine = delivery.New(cfg.Name, t.open, cfg.Logger)
 	t.publisher = newPublisher(t)

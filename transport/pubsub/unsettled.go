@@ -9,11 +9,14 @@ import (
 
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/unread"
 )
 
 // unsettled implements [transport.OnSettled] for a Pub/Sub in this process. A nil *unsettled does
 // nothing.
 type unsettled struct {
+	unread unread.Topics
+
 	mu       sync.Mutex
 	groups   map[string]map[string]bool // by topic
 	messages map[identity][]*awaited
@@ -32,8 +35,8 @@ type awaited struct {
 	settled func()
 }
 
-func newUnsettled() *unsettled {
-	return &unsettled{groups: make(map[string]map[string]bool), messages: make(map[identity][]*awaited)}
+func newUnsettled(topics unread.Topics) *unsettled {
+	return &unsettled{unread: topics, groups: make(map[string]map[string]bool), messages: make(map[identity][]*awaited)}
 }
 
 // join notes a group. It is still awaited after its subscriptions have ended, because the Pub/Sub
@@ -48,6 +51,21 @@ func (u *unsettled) join(topic, group string) {
 		u.groups[topic] = make(map[string]bool)
 	}
 	u.groups[topic][group] = true
+}
+
+var errNoGroup = unread.Error("no group reads the topic: handle it in this process")
+
+// check returns an error for a message that its publisher would keep, if no group would get it.
+func (u *unsettled) check(topic string, msg *message.Message) error {
+	if u == nil || u.unread.Has(topic) || transport.Settled(msg.Context()) == nil {
+		return nil
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if len(u.groups[topic]) == 0 {
+		return errNoGroup
+	}
+	return nil
 }
 
 // expect notes messages before they are published. The caller must pass the result to done.

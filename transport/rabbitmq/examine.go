@@ -35,7 +35,7 @@ func (t *rabbitTransport) examine(ctx context.Context, needs transport.Needs) er
 	queues := s.queues(needs)
 	e.add(reportInOrder(needs, needs.Topics(), func(needs transport.Needs, topic string) *exam {
 		part := e.part(needs)
-		part.exchange(ctx, s.exchange(topic), slices.ContainsFunc(queues, func(q queue) bool { return q.topic == topic }))
+		part.exchange(ctx, s.exchange(topic), part.t.needsNoGroup(topic) || slices.ContainsFunc(queues, func(q queue) bool { return q.topic == topic }))
 		return part
 	}))
 	e.add(reportInOrder(needs, queues, func(needs transport.Needs, q queue) *exam {
@@ -150,7 +150,7 @@ func (t *rabbitTransport) getsAll(ctx context.Context, bindings []binding, excha
 	return info.Type == amqp.ExchangeFanout || slices.Contains(bindings, binding{exchange, bindingKey(info.Type)}), err
 }
 
-// exchange checks an exchange. read is true if the program has a queue for it.
+// exchange checks an exchange. read is true if the program has a queue for it, or it needs none.
 func (e *exam) exchange(ctx context.Context, name string, read bool) {
 	what := fmt.Sprintf("exchange %q", name)
 	var info struct {

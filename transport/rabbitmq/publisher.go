@@ -15,6 +15,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/unread"
 )
 
 const (
@@ -30,7 +31,7 @@ const (
 var (
 	errNoConfirm = fmt.Errorf("%w: no confirm within %v; a queue may lack the majority of its nodes", transport.ErrTopicUnavailable, confirmTimeout)
 	errNacked    = fmt.Errorf("%w: a queue has rejected the message; it may be full or have no leader", transport.ErrTopicUnavailable)
-	errNoQueue   = fmt.Errorf("%w: no queue is bound to the exchange: start a consumer, or run `seambus create` with its configuration", transport.ErrTopicUnavailable)
+	errNoQueue   = unread.Error("no queue is bound to the exchange: start a consumer, or run `seambus create` with its configuration")
 )
 
 type publisher struct {
@@ -115,6 +116,11 @@ func (t *rabbitTransport) publish(topic string, round []*outgoing, outage error)
 	if len(round) == 1 && isUnrouted(results, err) && t.isDeadLetter(topic, round[0].Message) {
 		results, err = t.sendToNewQueue(ctx, end, topic, round)
 	}
+	for i := range results {
+		if errors.Is(results[i], errNoQueue) && t.needsNoGroup(topic) && !t.isDeadLetter(topic, round[i].Message) {
+			results[i] = nil
+		}
+	}
 	if err != nil {
 		t.declared.Delete(topic) // the exchange may be gone
 		outage = t.classify(err)
@@ -129,6 +135,10 @@ func (t *rabbitTransport) publish(topic string, round []*outgoing, outage error)
 	}
 	done(failed)
 	return outage
+}
+
+func (t *rabbitTransport) needsNoGroup(topic string) bool {
+	return unread.Topics(t.needs.Unread).Has(topic)
 }
 
 func isUnrouted(results []error, err error) bool {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/wmtest"
 )
 
 // wantResults publishes msgs, and compares the result of each.
@@ -33,6 +34,18 @@ func TestMessageThatNoQueueTakesIsNotPublished(t *testing.T) {
 	m := join(t, tr)
 	publish(t, tr, "a1")
 	m.next("a1")
+}
+
+func TestMessageOfAnUnreadTopicNeedsNoQueue(t *testing.T) {
+	t.Parallel()
+	tr := wmtest.Open(t, settings(t), transport.Needs{Unread: []string{"orders"}}).(*rabbitTransport)
+	publish(t, tr, "a1", "a2", "b1")
+	if err := tr.Publisher().Publish("fines", events("a1")...); !errors.Is(err, errNoQueue) {
+		t.Errorf("another topic: got %v, want %v", err, errNoQueue)
+	}
+	m := join(t, tr)
+	publish(t, tr, "a3")
+	m.next("a3")
 }
 
 func TestMissingExchangeStopsOnlyItsTopic(t *testing.T) {

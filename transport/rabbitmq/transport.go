@@ -160,7 +160,7 @@ func (s *Settings) connect(ctx context.Context, needs transport.Needs) (*rabbitT
 
 // Publisher returns a publisher. It sends different keys together, and waits for the broker's confirm
 // between two messages of one key. A message that no queue takes fails with
-// [transport.ErrTopicUnavailable].
+// [transport.ErrTopicUnavailable], unless its topic is in Unread of [transport.Needs].
 func (t *rabbitTransport) Publisher() message.Publisher { return &publisher{t: t} }
 
 // Subscriber returns a new member of a group. A group gets the messages that were published after its

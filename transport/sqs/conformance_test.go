@@ -55,7 +55,8 @@ func withoutSNS(newBroker func() *fakeaws.Broker) transporttest.Harness {
 
 func behindSNS(newBroker func() *fakeaws.Broker) transporttest.Harness {
 	h := harness(newBroker, func(b *fakeaws.Broker) (transport.Transport, error) {
-		return sqs.New(b, sqs.WithFanout(fakeaws.SNS{Broker: b}), sqs.WithCreate(), sqs.WithLease(10*time.Second))
+		// One case publishes before its group exists.
+		return sqs.New(b, sqs.WithFanout(fakeaws.SNS{Broker: b}), sqs.WithCreate(), sqs.WithLease(10*time.Second), sqs.WithUnread("*"))
 	})
 	h.Declares = append(h.Declares, transporttest.Beginning)
 	return h

@@ -32,7 +32,7 @@ func TestRightsAndKeysBelongToOneTopicAndCredentialsToAll(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			b := fakeaws.New()
-			for _, tr := range []*sqs.Transport{open(t, b), fanned(t, b)} {
+			for _, tr := range []*sqs.Transport{open(t, b), fanned(t, b, sqs.WithUnread(topic))} {
 				call := fakeaws.Faults{Call: func(string) error { return fakeaws.Error(code, "no") }}
 				for i, fault := range []fakeaws.Faults{call, call, {Entry: func(_, _, _ string) string { return code }}} {
 					b.Inject(fault)

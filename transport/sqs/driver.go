@@ -120,7 +120,7 @@ func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 	if err := s.connect(ctx); err != nil {
 		return nil, fmt.Errorf("sqs: %w", err)
 	}
-	return connect(s, WithLogger(needs.Logger), option(func(c *config) { c.route(needs) }))
+	return connect(s, WithLogger(needs.Logger), WithUnread(needs.Unread...), option(func(c *config) { c.route(needs) }))
 }
 
 // connect creates the clients that the program has not set.

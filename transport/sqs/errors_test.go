@@ -11,6 +11,7 @@ import (
 
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
@@ -69,7 +70,7 @@ func TestEventRefusedBySNSIsNotSentAgain(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					b := fakeaws.New()
 					b.Inject(fault)
-					err := fanned(t, b).Publisher().Publish(topic, keyed("a", "a1"))
+					err := fanned(t, b, sqs.WithUnread(topic)).Publisher().Publish(topic, keyed("a", "a1"))
 					if !errors.Is(err, transport.ErrRefused) || errors.Is(err, transport.ErrUnavailable) {
 						t.Errorf("got %v, want a refusal", err)
 					}

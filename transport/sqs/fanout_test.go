@@ -169,7 +169,7 @@ func TestTopicOnALaterPageIsFound(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := newTransport(t, b, sqs.WithFanout(fakeaws.SNS{Broker: b})).Publisher().Publish(topic, keyed("a", "a1")); err != nil {
+	if err := newTransport(t, b, sqs.WithFanout(fakeaws.SNS{Broker: b}), sqs.WithUnread(topic)).Publisher().Publish(topic, keyed("a", "a1")); err != nil {
 		t.Error(err)
 	}
 }
@@ -286,7 +286,7 @@ func TestEventInsideAnSNSNotificationIsRead(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		b := fakeaws.New()
-		sender := fanned(t, b)
+		sender := fanned(t, b, sqs.WithUnread(topic))
 		publish(t, sender, keyed("a", "early")) // creates the topic
 		topics, err := fakeaws.SNS{Broker: b}.ListTopics(t.Context(), &awssns.ListTopicsInput{})
 		if err != nil {

@@ -108,13 +108,19 @@ func TestCheckJudgesThePolicyOfAQueue(t *testing.T) {
 			checkSays(t, provisioned(t, nil, attrs), "", c.verdict, "")
 			checkSays(t, provisioned(t, nil, attrs), "create=true", c.withCreate, "")
 			synctest.Test(t, func(t *testing.T) {
-				var log strings.Builder
 				b := provisioned(t, nil, attrs)
-				joinAs(t, fanned(t, b, sqs.WithLogger(slog.New(slog.NewTextHandler(&log, nil)))), topic, group)
-				synctest.Wait()
-				if strings.Contains(log.String(), "SNS cannot deliver") != (c.withCreate == "wrong") {
-					t.Errorf("log at the start: %s", &log)
+				starts := func(tr *sqs.Transport, verdict string) {
+					t.Helper()
+					sub, err := tr.Subscriber(transport.SubscriberConfig{Group: group})
+					if err == nil {
+						_, err = sub.Subscribe(t.Context(), topic)
+					}
+					if refused := err != nil; refused != (verdict == "wrong") || refused && !strings.Contains(err.Error(), "the policy of queue") {
+						t.Errorf("the policy is %s, and the start gives %v", verdict, err)
+					}
 				}
+				starts(newTransport(t, b, sqs.WithFanout(fakeaws.SNS{Broker: b})), c.verdict)
+				starts(fanned(t, b), c.withCreate)
 				if got := b.Attributes(queue)["Policy"]; c.verdict == "fine" && got != c.policy {
 					t.Errorf("a correct policy was changed to %s", got)
 				}
@@ -206,7 +212,7 @@ func TestLargeMessagesPassThroughSNS(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		b := fakeaws.New()
-		publisher := fanned(t, b, sqs.WithMessageBytes(1<<20))
+		publisher := fanned(t, b, sqs.WithMessageBytes(1<<20), sqs.WithUnread(topic))
 		publish(t, publisher, keyed("a", "creates the topic"))
 		msgs := joinAs(t, fanned(t, b), topic, group) // this program does not know the size
 		m := keyed("a", "large")

@@ -32,7 +32,7 @@ func (s withoutOrders) PublishBatch(ctx context.Context, in *awssns.PublishBatch
 func TestDeletedSNSTopicStopsNoOtherTopic(t *testing.T) {
 	t.Parallel()
 	b := fakeaws.New()
-	tr := newTransport(t, b, sqs.WithFanout(withoutOrders{fakeaws.SNS{Broker: b}}), sqs.WithCreate())
+	tr := newTransport(t, b, sqs.WithFanout(withoutOrders{fakeaws.SNS{Broker: b}}), sqs.WithCreate(), sqs.WithUnread("*"))
 	db, err := sql.Open("sqlite", "file:"+filepath.Join(t.TempDir(), "x.db")+"?_pragma=journal_mode(WAL)&_pragma=busy_timeout(10000)&_txlock=immediate")
 	if err != nil {
 		t.Fatal(err)

@@ -13,19 +13,21 @@ import (
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/sqsapi"
+	"github.com/seambus/seambus/transport/internal/unread"
 )
 
-// SNS accepts a message for a topic without subscriptions, and drops it. That is right if the events have
-// no consumer yet, so the publisher, Examine and the status only warn.
+// SNS accepts a message for a topic without subscriptions, and drops it. So the transport sends nothing to a
+// topic until it has seen a subscription.
 
-const subscribeFirst = "run `seambus create` with the files of its consumers, and backfill the events that they have missed"
+const subscribeFirst = "start a consumer, or run `seambus create` with its configuration"
 
-// Unsubscribed reports whether the SNS topic of a topic exists and has no confirmed subscription. SNS then
-// drops all its messages. The result is false for a topic without [WithFanout]. `seambus status` calls it.
-func (t *Transport) Unsubscribed(ctx context.Context, topic string) (bool, error) {
-	if !t.cfg.fansOut(topic) {
-		return false, nil
-	}
+// needsSubscription reports whether a topic goes through SNS, and its messages must reach a queue.
+func (c *config) needsSubscription(topic string) bool {
+	return c.fansOut(topic) && !c.unread.Has(topic)
+}
+
+// unsubscribed reports whether the SNS topic of a topic exists and has no confirmed subscription.
+func (t *Transport) unsubscribed(ctx context.Context, topic string) (bool, error) {
 	arn, err := t.existingARN(ctx, topic)
 	if arn == "" {
 		return false, err
@@ -45,23 +47,46 @@ func (t *Transport) Unsubscribed(ctx context.Context, topic string) (bool, error
 	return true, nil
 }
 
-// listTimeout is how long the first message of a topic may wait for logUnsubscribed.
-const listTimeout = 3 * time.Second
+// askAgainAfter is how long requireSubscription repeats an error without asking SNS. A relay tries each
+// waiting key, and AWS allows an account only 30 calls a second that list subscriptions.
+const askAgainAfter = 5 * time.Second
 
-// logUnsubscribed is called before the first message of a topic is sent.
-func (t *Transport) logUnsubscribed(ctx context.Context, topic string) {
-	asking, cancel := context.WithTimeout(ctx, listTimeout)
-	defer cancel()
-	log := t.cfg.log.With("topic", topic, "sns_topic", t.knownARN(topic))
-	switch none, err := t.Unsubscribed(asking, topic); {
-	case err != nil:
-		log.WarnContext(ctx, "unknown whether the SNS topic has a subscription", "error", err)
-	case none:
-		log.WarnContext(ctx, "SNS topic has no subscription and drops events", "remedy", subscribeFirst)
-	}
+// refusal is an error of requireSubscription, with its time.
+type refusal struct {
+	err error
+	at  time.Time
 }
 
-// examineSubscriptions warns of the topics that drop what the program publishes. It leaves out those of
+// requireSubscription returns an error unless SNS would deliver the messages of a topic. The caller must
+// have the lock of resolve.
+func (t *Transport) requireSubscription(ctx context.Context, topic string) error {
+	asking, cancel := context.WithTimeout(ctx, t.cfg.timeout)
+	defer cancel()
+	none, err := t.unsubscribed(asking, topic)
+	switch {
+	case none:
+		err = unread.Error(t.cfg.destination(topic) + " has no subscription: " + subscribeFirst)
+	case sqsapi.Denied(err):
+		err = unread.Error(fmt.Sprintf("%v: allow this call", err))
+	case sqsapi.Throttled(err): // this call has its own limit, so other topics go on
+		err = fmt.Errorf("%w: %w", transport.ErrTopicUnavailable, err)
+	default:
+		return sqsapi.OfCall(err)
+	}
+	t.refusals.Store(topic, refusal{err, time.Now()})
+	return err
+}
+
+// recentRefusal returns the latest error of requireSubscription, or nil if it is time to ask again.
+func (t *Transport) recentRefusal(topic string) error {
+	stored, _ := t.refusals.Load(topic)
+	if r, found := stored.(refusal); found && time.Since(r.at) < askAgainAfter {
+		return r.err
+	}
+	return nil
+}
+
+// examineSubscriptions warns of the topics whose events would wait for a subscription. It leaves out those of
 // the program's own subscriptions, which Examine has checked.
 func (t *Transport) examineSubscriptions(ctx context.Context, needs transport.Needs, warn func(string)) {
 	if t.cfg.Fanout == "" || !needs.Relays && len(needs.Publishes) == 0 {
@@ -70,19 +95,19 @@ func (t *Transport) examineSubscriptions(ctx context.Context, needs transport.Ne
 	if needs.Recorded != nil {
 		needs.Publishes = slices.Concat(needs.Publishes, needs.Recorded())
 	}
-	topics := slices.DeleteFunc(t.cfg.otherTopics(needs), func(topic string) bool { return !t.cfg.fansOut(topic) })
+	topics := slices.DeleteFunc(t.cfg.otherTopics(needs), func(topic string) bool { return !t.cfg.needsSubscription(topic) })
 	var warnings together.Texts
 	together.Each(topics, func(topic string) bool {
 		turn, unlock, err := t.resolve(ctx, topic) // for the pause between calls
 		none := false
 		if err == nil {
 			defer unlock()
-			none, err = t.Unsubscribed(turn, topic)
+			none, err = t.unsubscribed(turn, topic)
 		}
 		if err != nil {
 			warnings.Add(fmt.Sprintf("it is unknown whether %s has a subscription: %v", t.cfg.destination(topic), err))
 		} else if none {
-			warnings.Add(t.cfg.destination(topic) + " has no subscription, so it drops all events: " + subscribeFirst)
+			warnings.Add(t.cfg.destination(topic) + " has no subscription, so its events wait in the outbox: " + subscribeFirst)
 		}
 		return none
 	})

@@ -3,6 +3,7 @@ package sqs_test
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -35,27 +36,66 @@ func (s unlisted) ListSubscriptionsByTopic(ctx context.Context, _ *awssns.ListSu
 	return nil, &smithy.GenericAPIError{Code: "AuthorizationError"}
 }
 
-func TestPublisherWarnsOnceOfATopicWithoutASubscription(t *testing.T) {
+// counted counts the listings of subscriptions.
+type counted struct {
+	fakeaws.SNS
+
+	calls *int
+}
+
+func (s counted) ListSubscriptionsByTopic(ctx context.Context, in *awssns.ListSubscriptionsByTopicInput, opts ...func(*awssns.Options)) (*awssns.ListSubscriptionsByTopicOutput, error) {
+	*s.calls++
+	return s.SNS.ListSubscriptionsByTopic(ctx, in, opts...)
+}
+
+func TestPublishFailsUntilTheSNSTopicHasASubscription(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		b, empty := fakeaws.SNS{Broker: provisioned(t, nil, nil)}, fakeaws.SNS{Broker: fakeaws.New()}
+		b, calls := fakeaws.New(), 0
+		producer := newTransport(t, b, sqs.WithFanout(counted{fakeaws.SNS{Broker: b}, &calls}), sqs.WithCreate())
+		waits := func(wantCalls int) {
+			t.Helper()
+			failed := transport.Failed(producer.Publisher().Publish(topic, keyed("a", "a1"), keyed("a", "a2")), 2)
+			if !errors.Is(failed[0], transport.ErrTopicUnavailable) || errors.Is(failed[0], transport.ErrUnavailable) ||
+				!errors.Is(failed[1], transport.ErrSkipped) || calls != wantCalls {
+				t.Fatalf("got %v after %d listings, want an unavailable topic after %d", failed, calls, wantCalls)
+			}
+			wantError(t, failed[0], "orders.fifo has no subscription", "seambus create", "unread")
+		}
+		waits(1)
+		time.Sleep(5 * time.Second)
+		waits(2)
+		attached(t, b)
+		time.Sleep(4 * time.Second)
+		waits(2)
+		time.Sleep(time.Second)
+		publish(t, producer, keyed("a", "a1"))
+		publish(t, producer, keyed("a", "a2"))
+		if calls != 3 {
+			t.Errorf("%d listings, want none after the first with a subscription", calls)
+		}
+	})
+}
+
+func TestPublishNeedsAKnownSubscriptionUnlessTheTopicIsUnread(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := fakeaws.SNS{Broker: provisioned(t, nil, nil)}
 		for i, c := range []struct {
 			client sqs.TopicClient
-			want   string
+			want   error
+			text   string
 		}{
-			{b, ""},
-			{empty, "has no subscription and drops events"},
-			{unconfirmed{b}, "has no subscription and drops events"},
-			{unlisted{SNS: b}, "sns:ListSubscriptionsByTopic"},
-			{unlisted{SNS: b, hangs: true}, "unknown whether"},
+			{fakeaws.SNS{Broker: fakeaws.New()}, transport.ErrTopicUnavailable, "has no subscription"},
+			{unconfirmed{b}, transport.ErrTopicUnavailable, "has no subscription"},
+			{unlisted{SNS: b}, transport.ErrTopicUnavailable, "sns:ListSubscriptionsByTopic"},
+			{unlisted{SNS: b, hangs: true}, transport.ErrUnavailable, "sns:ListSubscriptionsByTopic"},
 		} {
-			var log strings.Builder
-			tr, began := newTransport(t, b.Broker, sqs.WithFanout(c.client), sqs.WithCreate(), logInto(&log)), time.Now()
-			publish(t, tr, keyed("a", "1"))
-			publish(t, tr, keyed("a", "2"))
-			if strings.Count(log.String(), "\n") != min(len(c.want), 1) || !strings.Contains(log.String(), c.want) || time.Since(began) > 4*time.Second {
-				t.Errorf("case %d: after %v the log has %q, want %q", i, time.Since(began), &log, c.want)
+			tr := newTransport(t, b.Broker, sqs.WithFanout(c.client), sqs.WithCreate(), sqs.WithUnread("fines"))
+			if err := tr.Publisher().Publish(topic, keyed("a", "1")); !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.text) {
+				t.Errorf("case %d: got %v, want %v with %q", i, err, c.want, c.text)
 			}
+			publish(t, newTransport(t, b.Broker, sqs.WithFanout(c.client), sqs.WithCreate(), sqs.WithUnread(topic)), keyed("a", "1"))
 		}
 	})
 }
@@ -94,6 +134,10 @@ func TestCheckWarnsOfATopicWithoutASubscription(t *testing.T) {
 	topics := fakeaws.SNS{Broker: b}
 	warns(topics, "SNS topic orders.fifo has no subscription")
 	warns(unlisted{SNS: topics}, "sns:ListSubscriptionsByTopic")
+	plain := text
+	text += "unread: [orders]\n"
+	warns(topics, "")
+	text = plain
 	attached(t, b)
 	warns(topics, "")
 }

@@ -50,7 +50,7 @@ func (r idleRelay) run(ctx context.Context, d *stand.Database) (frame.Sample, er
 	if err != nil {
 		return nil, err
 	}
-	broker := memory.New()
+	broker := memory.New(memory.WithUnread("*"))
 	defer func() { _ = broker.Close() }()
 	box, err := outbox.New(db, broker, outbox.WithMigrate())
 	if err != nil {

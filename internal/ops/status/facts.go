@@ -70,6 +70,8 @@ type OutboxFacts struct {
 	Untimed  bool     // a pending row has no time
 	Recorded int      // in the time Within
 	Within   time.Duration
+	// Refusals has an error for each topic whose rows wait for another attempt. It is read only if rows are late.
+	Refusals map[string]string
 
 	Schedules    []outbox.Schedule
 	SchedulesErr error
@@ -83,9 +85,6 @@ type BrokerFacts struct {
 	Pending bool // there is no recent answer
 	Err     error
 	Groups  map[transport.Subscription]GroupFacts
-	// Unsubscribed has the topics of the outboxes whose events the broker drops. An entry is an error if
-	// that could not be checked.
-	Unsubscribed map[string]error
 }
 
 // GroupFacts are what is known about a group's events before they reach the inbox.

@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -68,7 +69,6 @@ func (r *Report) judgeService(f *Facts) {
 	}
 	for i := range f.Outboxes {
 		box := judgeOutbox(f.Service, &f.Outboxes[i])
-		box.judgeTopics(f.Broker.Unsubscribed)
 		r.Outboxes = append(r.Outboxes, box)
 		r.Add(box.Problems...)
 		if box.Err != nil {
@@ -85,6 +85,11 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 	case f.Backlog:
 		o.Add(Problem{o.Place, Warning, "backlog", "Events wait behind many earlier ones of their key, which are published one after the other. " +
 			"Other keys go on."})
+	case len(f.Refusals) > 0:
+		for _, topic := range slices.Sorted(maps.Keys(f.Refusals)) {
+			o.Add(Problem{o.Place, Critical, "unpublished", fmt.Sprintf("Events of topic %q are not published. Check that a relay runs. Its last attempt: %s",
+				topic, f.Refusals[topic])})
+		}
 	case f.Oldest > outboxLimit:
 		o.Add(Problem{o.Place, Critical, "unpublished", "Events are not published. Check that a relay runs, and see its log: the broker may be down, " +
 			"or its pool of connections may be full (max_open). With relay: false, another process must relay the outbox."})
@@ -108,26 +113,6 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 			s.Name, time.Unix(s.Done, 0).UTC().Format(time.RFC3339), recurrence.AheadRemedy(f.Prefix, s.Source, s.Name))})
 	}
 	return o
-}
-
-// judgeTopics only warns, because a topic may have no consumer on purpose.
-func (o *Outbox) judgeTopics(unsubscribed map[string]error) {
-	var dropped []string
-	var unchecked error
-	for _, topic := range o.Topics {
-		if err, found := unsubscribed[topic]; err != nil {
-			unchecked = err
-		} else if found {
-			dropped = append(dropped, topic)
-		}
-	}
-	if len(dropped) > 0 {
-		o.Add(Problem{o.Place, Warning, "unsubscribed", "No queue is subscribed to " + strings.Join(dropped, ", ") + ", so the broker drops these events. " +
-			"Run seambus create with the files of the consumers, and backfill the events that they have missed."})
-	}
-	if unchecked != nil {
-		o.Add(Problem{o.Place, Warning, "unchecked", "It was not checked whether a queue is subscribed to each topic: " + errtext.Clean(unchecked)})
-	}
 }
 
 func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {

@@ -25,6 +25,11 @@ func (f *OutboxFacts) read(ctx context.Context, source OutboxSource) error {
 	if f.Recorded, f.Within, err = op.Rate(ctx); err != nil {
 		return err
 	}
+	if f.Oldest > outboxLimit {
+		if f.Refusals, err = outboxstore.Lent(op).HeldTopics(ctx); err != nil {
+			return err
+		}
+	}
 	f.SchedulesErr = f.readSchedules(ctx, op)
 	topics, err := outboxstore.Lent(op).LatestTopics(ctx)
 	for _, t := range topics {
@@ -128,39 +133,8 @@ func askBroker(ctx context.Context, s *Service, f *Facts) BrokerFacts {
 			b.Groups[sub] = g
 		})
 	}
-	b.Unsubscribed = unsubscribedTopics(ctx, broker, f)
 	wg.Wait()
 	return b
-}
-
-// unsubscribedTopics leaves out the topics that the service reads itself, because findMissing checks those.
-func unsubscribedTopics(ctx context.Context, broker transport.Inspector, f *Facts) map[string]error {
-	found, checked := make(map[string]error), make(map[string]bool)
-	for sub := range f.subscriptions() {
-		checked[sub.Topic] = checked[sub.Topic] || !slices.Contains(f.Retired, sub)
-	}
-	for i := range f.Outboxes {
-		for _, topic := range f.Outboxes[i].Topics {
-			if checked[topic] {
-				continue
-			}
-			checked[topic] = true
-			if none, err := unsubscribed(ctx, broker, topic); none || err != nil {
-				found[topic] = err
-			}
-		}
-	}
-	return found
-}
-
-func unsubscribed(ctx context.Context, broker transport.Inspector, topic string) (bool, error) {
-	switch b := broker.(type) {
-	case transport.Transport:
-		return swap.Unsubscribed(ctx, b, topic)
-	case swap.Dropper:
-		return b.Unsubscribed(ctx, topic)
-	}
-	return false, nil
 }
 
 // count asks the broker for the group's state. before is its previous answer.

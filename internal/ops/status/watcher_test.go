@@ -75,37 +75,6 @@ func TestAFailedSearchForDeletedPartsIsAWarning(t *testing.T) {
 	}
 }
 
-// dropping is a broker on which only the topic orders has a subscription.
-type dropping struct{ unsearchable }
-
-func (b dropping) Unsubscribed(_ context.Context, topic string) (bool, error) {
-	return b.err == nil && topic != "orders", b.err
-}
-
-func TestATopicWithoutASubscriptionIsAWarning(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		topics     []string
-		err        error
-		kind, text string
-	}{
-		{[]string{"orders"}, nil, "", ""},
-		{[]string{"fines", "orders", "refunds"}, nil, "unsubscribed", "to fines, refunds, so"},
-		{[]string{"orders"}, errors.New("access denied"), "unchecked", "access denied"},
-	} {
-		f := Facts{Outboxes: []OutboxFacts{{Topics: c.topics}}}
-		f.Broker = askBroker(t.Context(), &Service{Broker: dropping{unsearchable{c.err}}}, &f)
-		box := Judge([]Facts{f}, time.Now()).Outboxes[0]
-		var got Problem
-		if box.Level == Warning {
-			got = box.Problems[0]
-		}
-		if box.Level > Warning || got.Kind != c.kind || !strings.Contains(got.Text, c.text) {
-			t.Errorf("%+v: got %+v", c, box.Verdict)
-		}
-	}
-}
-
 func TestALagThatNeverFallsIsCriticalWithinFourMinutes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -29,6 +29,19 @@ FROM (SELECT topic, state, {micros created_at} AS recorded FROM seambus_outbox O
 GROUP BY topic ORDER BY topic`, topicRows)
 }
 
+// HeldTopics returns the error of a held row for each topic. It may leave out topics if many rows are held.
+func (s *Store) HeldTopics(ctx context.Context) (map[string]string, error) {
+	held := make(map[string]string)
+	_, err := collect(ctx, s, func(rows *sql.Rows) (topic string, err error) {
+		var text string
+		err = rows.Scan(&topic, &text)
+		held[topic] = text
+		return topic, err
+	}, `SELECT topic, max(last_error) FROM (SELECT topic, last_error`+blocked+` AND state = 1 LIMIT $1) held
+WHERE last_error <> '' GROUP BY topic`, topicRows)
+	return held, err
+}
+
 func (s *Store) latestNames(ctx context.Context) (names []string, _ error) {
 	topics, err := s.LatestTopics(ctx)
 	for _, t := range topics {

@@ -7,8 +7,8 @@
 
 - promise: A stopped relay is reported as critical.
   file: internal/ops/status/judge.go
-  old: Critical, "unpublished"
-  new: Warning, "unpublished"
+  old: 'Critical, "unpublished", "Events are'
+  new: 'Warning, "unpublished", "Events are'
   package: internal/ops/status
   test: TestOnlyWhatWasSeenToWorkIsFine
 

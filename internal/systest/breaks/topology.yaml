@@ -123,12 +123,12 @@
   package: internal/ops/status
   test: TestAFailedSearchForDeletedPartsIsAWarning
 
-- promise: A producer warns if no queue is subscribed to its SNS topic.
+- promise: A producer sends nothing to an SNS topic without a subscription.
   file: transport/sqs/transport.go
-  old: 'if err == nil && publishes {'
-  new: 'if err == nil && !publishes {'
+  old: 'if err == nil && publishes &&'
+  new: 'if err == nil && !publishes &&'
   package: transport/sqs
-  test: TestPublisherWarnsOnceOfATopicWithoutASubscription
+  test: TestPublishFailsUntilTheSNSTopicHasASubscription
 
 - promise: Check finds an SNS topic without a subscription through the outbox.
   file: transport/sqs/unsubscribed.go
@@ -137,9 +137,9 @@
   package: transport/sqs
   test: TestCheckWarnsOfATopicWithoutASubscription
 
-- promise: The status warns of an outbox's topic without a subscription.
-  file: internal/ops/status/read.go
-  old: 'none || err != nil {'
-  new: 'none && err != nil {'
-  package: internal/ops/status
-  test: TestATopicWithoutASubscriptionIsAWarning
+- promise: On memory, the events of a topic without a group stay in the outbox.
+  file: transport/memory/topic.go
+  old: 'if fn != nil { // the publisher keeps'
+  new: 'if false { // the publisher keeps'
+  package: config
+  test: TestEventsOfATopicWithoutAGroupWaitForTheFirstOne
