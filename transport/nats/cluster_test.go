@@ -29,7 +29,6 @@ func newCluster(t *testing.T) (nodes []*server, conf func(node int) string, s *S
 	nodes = []*server{newServer(t, conf(0)), newServer(t, conf(1)), newServer(t, conf(2))}
 	s = nodes[0].settings()
 	s.Servers = []string{nodes[0].address, nodes[1].address, nodes[2].address}
-	s.Create.Replicas = 3
 	await.Success(t, "a working cluster", func() error {
 		tr, err := s.Open(t.Context(), transport.Needs{Publishes: []string{"ready"}})
 		if err != nil {
@@ -38,6 +37,23 @@ func newCluster(t *testing.T) (nodes []*server, conf func(node int) string, s *S
 		return tr.Close()
 	})
 	return nodes, conf, s
+}
+
+func TestClusterGetsThreeReplicasByDefault(t *testing.T) {
+	t.Parallel()
+	_, _, cluster := newCluster(t)
+	single, leaf := *cluster, newServer(t, fmt.Sprintf(`server_name: leaf, leafnodes: {remotes: [{url: "nats://%s"}]}`, freeAddress(t)))
+	single.Prefix, single.Create = "single-", &StreamSettings{Replicas: 1}
+	for s, want := range map[*Settings]int{cluster: 3, &single: 1, leaf.settings(): 1} {
+		tr, err := s.connect(t.Context(), transport.Needs{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer tr.Close()
+		if found, err := tr.ensureStream(t.Context(), "orders"); err != nil || found.Config.Replicas != want {
+			t.Errorf("%v: got %+v and %v, want %d replicas", s.Servers, found, err, want)
+		}
+	}
 }
 
 func TestProcessesStartTogetherOnANewCluster(t *testing.T) {

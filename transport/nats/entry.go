@@ -186,12 +186,15 @@ func (t *natsTransport) bucket(ctx context.Context, name string, create *StreamS
 	if create == nil {
 		return ask(ctx, find)
 	}
-	config := jetstream.KeyValueConfig{Bucket: name, Replicas: create.Replicas}
+	config := jetstream.KeyValueConfig{Bucket: name}
 	if name == overflowName {
 		config.Storage = jetstream.MemoryStorage
 	}
 	return ensure(ctx, "bucket "+name, find, func(ctx context.Context) error {
-		_, err := t.js.CreateKeyValue(ctx, config)
-		return t.created("bucket "+name, err)
+		return t.created("bucket "+name, t.replicated(create, func(replicas int) error {
+			config.Replicas = replicas
+			_, err := t.js.CreateKeyValue(ctx, config)
+			return err
+		}))
 	})
 }

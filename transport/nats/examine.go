@@ -1,7 +1,6 @@
 package nats
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,7 +22,11 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("read the limits of the account: %w", t.explain(err)), t.Close())
 	}
-	e := &exam{t: t, create: s.Create, needs: needs, account: account}
+	e := &exam{t: t, needs: needs, account: account}
+	if s.Create != nil {
+		e.create = new(*s.Create)
+		e.create.Replicas = t.replicas(s.Create)
+	}
 	for _, topic := range needs.Topics() {
 		e.topic(ctx, topic)
 	}
@@ -265,7 +268,7 @@ func (e *exam) creation() {
 	}
 	tier, ok := e.tier(e.create.Replicas)
 	if !ok {
-		e.failIf(true, "create.replicas is %d, but the account has no limits for this number: use one that it has", cmp.Or(e.create.Replicas, 1))
+		e.failIf(true, "create.replicas is %d, but the account has no limits for this number: use one that it has", e.create.Replicas)
 		return
 	}
 	limits := tier.Limits

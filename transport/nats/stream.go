@@ -108,9 +108,42 @@ func (t *natsTransport) ensureStream(ctx context.Context, topic string) (*stream
 	find := func(ctx context.Context) (*stream, error) { return t.findStream(ctx, topic) }
 	what := "stream " + t.settings.streamName(topic)
 	return ensure(ctx, what, find, func(ctx context.Context) error {
-		_, err := t.js.CreateStream(ctx, t.settings.streamConfig(topic, t.settings.Create))
-		return t.created(what, err)
+		config := t.settings.streamConfig(topic, t.settings.Create)
+		return t.created(what, t.replicated(t.settings.Create, func(replicas int) error {
+			config.Replicas = replicas
+			_, err := t.js.CreateStream(ctx, config)
+			return err
+		}))
 	})
+}
+
+// replicas returns the replicas of a new stream or bucket. A server confirms a message before it is on
+// disk, so only further replicas keep it in a power cut.
+func (t *natsTransport) replicas(c *StreamSettings) int {
+	if c.Replicas == 0 && t.conn.ConnectedClusterName() != "" {
+		return clusterReplicas
+	}
+	return max(c.Replicas, 1)
+}
+
+const (
+	clusterReplicas = 3
+	// notClustered is the server's answer to more than one replica outside a cluster.
+	notClustered jetstream.ErrorCode = 10074
+)
+
+// replicated calls create with the replicas of a new stream or bucket. If a cluster has no room for the
+// default, it fails: a node that is down must not leave a stream with one replica forever.
+func (t *natsTransport) replicated(c *StreamSettings, create func(replicas int) error) error {
+	replicas := t.replicas(c)
+	err := create(replicas)
+	switch refusal, refused := errors.AsType[*jetstream.APIError](err); {
+	case !refused || c.Replicas > 0 || replicas == 1:
+		return err
+	case refusal.ErrorCode == notClustered: // a single leaf node has a cluster name too
+		return create(1)
+	}
+	return fmt.Errorf("%w (a cluster gets %d replicas by default; for another number, set create.replicas)", err, replicas)
 }
 
 func (s *Settings) streamConfig(topic string, c *StreamSettings) jetstream.StreamConfig {
