@@ -315,7 +315,7 @@ subscriptions:
 // those read would have no effect in a test, and the log would not say so.
 func TestEachKeyOfTheFileAppliesInTheKitOrIsNamed(t *testing.T) {
 	t.Parallel()
-	applied := strings.Fields("version service outboxes schedules inbox defaults subscriptions watch retired encryption baggage drain_timeout read_ahead")
+	applied := strings.Fields("version service outboxes schedules inbox defaults subscriptions watch retired unread encryption baggage drain_timeout read_ahead")
 	named := strings.Fields("transport transports topics require_broker databases")
 	for field := range reflect.TypeFor[config.Config]().Fields() {
 		key, _, _ := strings.Cut(field.Tag.Get("config"), ",")
