@@ -72,9 +72,9 @@ func (t *Transport) feed(ctx context.Context, tg topicGroup, q *queue) error {
 		return err
 	}
 	if !t.cfg.dry { // Examine reports these itself
-		wrong, _ := t.obstacles(ctx, q, arn, q.attrs["Policy"])
-		for _, err := range wrong {
-			t.cfg.log.WarnContext(ctx, "SNS cannot deliver to the queue and drops events", "queue", q.name, "sns_topic", arn, "error", err)
+		// This comes before attach, because producers begin to publish when they see a subscription.
+		if wrong, _ := t.obstacles(ctx, q, arn, q.attrs["Policy"]); wrong != nil {
+			return errors.Join(wrong...)
 		}
 	}
 	return t.attach(ctx, q, arn, t.cfg.queues[tg].Types)

@@ -15,6 +15,7 @@ import (
 	awssns "github.com/aws/aws-sdk-go-v2/service/sns"
 	snstypes "github.com/aws/aws-sdk-go-v2/service/sns/types"
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
+	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
@@ -141,7 +142,8 @@ func (l *late) SetQueueAttributes(ctx context.Context, in *awssqs.SetQueueAttrib
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.old == nil {
-		now, err := l.Broker.GetQueueAttributes(ctx, &awssqs.GetQueueAttributesInput{QueueUrl: in.QueueUrl})
+		all := []sqstypes.QueueAttributeName{sqstypes.QueueAttributeNameAll}
+		now, err := l.Broker.GetQueueAttributes(ctx, &awssqs.GetQueueAttributesInput{QueueUrl: in.QueueUrl, AttributeNames: all})
 		if err != nil {
 			return nil, err
 		}

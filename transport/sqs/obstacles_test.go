@@ -266,6 +266,6 @@ func (s unconfirmed) ListSubscriptionsByTopic(ctx context.Context, in *awssns.Li
 
 func TestUnconfirmedSubscriptionIsRefused(t *testing.T) {
 	t.Parallel()
-	b := provisioned(t, nil, nil)
+	b := provisioned(t, nil, map[string]string{"Policy": goodPolicy})
 	wantError(t, subscribe(t, newTransport(t, b, sqs.WithFanout(unconfirmed{fakeaws.SNS{Broker: b}})), group), "is not confirmed")
 }
