@@ -239,6 +239,9 @@ func (c *call) known(ctx context.Context) (*topicInfo, error) {
 	info, err := c.transport.topic(ctx, c.topic)
 	if err == nil {
 		info.published.Store(true)
+		if err = c.transport.checkPartitioner(ctx, c.topic, info); err != nil {
+			info = nil
+		}
 	}
 	if ctx.Err() == nil {
 		c.info, c.infoErr = info, err

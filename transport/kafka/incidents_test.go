@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -215,44 +214,6 @@ func TestLateCommitForADeletedTopicSkipsNothingOfTheNewOne(t *testing.T) {
 	_, msgs = join(t, tr, topic, topic, 1)
 	expect(t, msgs, "k0").Ack()
 	awaitIncident(t, tr, transport.Loss, "created again")
-}
-
-// One publisher follows the procedure of the manual, and the other one keeps running.
-func TestAddedPartitionsAreReadAndRunningPublishersReportThem(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t)
-	topic, moving := c.mustTopic(t, 1), kafka.KeyOn(1, 2)
-	consumer, careful, running := c.watchful(t), c.watchful(t), c.watchful(t)
-	all := numbered(moving, 4)
-	_, msgs := join(t, consumer, topic, topic, 4)
-	handle := func(partition int32, want ...*message.Message) {
-		t.Helper()
-		for _, w := range want {
-			msg := expect(t, msgs, w.UUID)
-			if d, _ := transport.FromContext(msg.Context()); d.Partition != partition {
-				t.Errorf("%s is in partition %d, want %d", w.UUID, d.Partition, partition)
-			}
-			msg.Ack()
-		}
-	}
-	publish(t, running, topic, all[0])
-	publish(t, careful, topic, all[1])
-	careful.Close()
-	handle(0, all[:2]...)
-	await.That(t, "the lag is 0", func() bool {
-		lag, err := consumer.Lag(t.Context(), topic, topic)
-		return err == nil && lag == 0
-	})
-	if resp, err := c.admin.CreatePartitions(t.Context(), 1, topic); err != nil || resp.Error() != nil {
-		t.Fatal(err, resp)
-	}
-	awaitIncident(t, running, transport.Disorder, "from 1 to 2 partitions")
-	careful = c.watchful(t)
-	publish(t, careful, topic, all[2])
-	publish(t, running, topic, all[3])
-	handle(1, all[2:]...)
-	wantHarm(t, careful, 0)
-	wantHarm(t, consumer, 0)
 }
 
 // An outbox pauses all topics after ErrUnavailable, and its workers wait for calls that hang.

@@ -21,7 +21,7 @@ const peekTimeout = time.Minute
 func (t *kafkaTransport) Peek(ctx context.Context, topic, group string, see func(*message.Message)) error {
 	from, to, err := t.uncommitted(ctx, t.cfg.names().Topic(topic), t.cfg.names().Group(group))
 	if err == nil && len(from) > 0 {
-		err = t.peekRanges(ctx, t.cfg.names().Topic(topic), from, to, see)
+		err = t.peekRanges(ctx, t.cfg.names().Topic(topic), from, to, func(rec *kgo.Record) { see(decode(rec)) })
 	}
 	if err != nil {
 		return fmt.Errorf("kafka: peek at topic %q for group %q: %w", topic, group, classify(err))
@@ -29,7 +29,7 @@ func (t *kafkaTransport) Peek(ctx context.Context, topic, group string, see func
 	return nil
 }
 
-func (t *kafkaTransport) peekRanges(ctx context.Context, topic string, from map[int32]kgo.Offset, to map[int32]int64, see func(*message.Message)) error {
+func (t *kafkaTransport) peekRanges(ctx context.Context, topic string, from map[int32]kgo.Offset, to map[int32]int64, see func(*kgo.Record)) error {
 	client, err := kgo.NewClient(append(t.cfg.common(),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: from}),
 		kgo.KeepControlRecords(), // a range may end with one
@@ -50,7 +50,7 @@ func (t *kafkaTransport) peekRanges(ctx context.Context, topic string, from map[
 		}
 		fetches.EachRecord(func(rec *kgo.Record) {
 			if !rec.Attrs.IsControl() {
-				see(decode(rec))
+				see(rec)
 			}
 			if end, open := to[rec.Partition]; open && rec.Offset+1 >= end {
 				delete(to, rec.Partition)

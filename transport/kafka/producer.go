@@ -85,7 +85,7 @@ func (t *kafkaTransport) renewProducers() {
 func (t *kafkaTransport) newProducer(unplaced *unplacedRecords) (*kgo.Client, error) {
 	opts := append(t.cfg.common(),
 		kgo.RequiredAcks(kgo.AllISRAcks()),
-		kgo.RecordPartitioner(kgo.StickyKeyPartitioner(t.cfg.place())),
+		kgo.RecordPartitioner(partitioner{t}),
 		kgo.RecordDeliveryTimeout(t.cfg.DeliveryTimeout),
 		// Without this option, a record whose acknowledgement was lost would stay in the client
 		// until a broker is available, and could then overtake messages that were sent again in the

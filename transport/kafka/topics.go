@@ -42,7 +42,7 @@ var noID [16]byte
 type topicInfo struct {
 	cluster      string
 	id, formerID [16]byte
-	partitions   int
+	partitions   int // among which this transport places keys; see growth
 	rights       int32
 	maxBytes     int // largest batch
 	minInSync    int // zero if this user may not read the topic's settings
@@ -50,6 +50,9 @@ type topicInfo struct {
 
 	absent map[int32]time.Time // since when a partition has no leader, or the whole topic is unknown
 	faults map[int32]error     // why partitions take no records
+	growth growth
+
+	partitioner *partitionerCheck
 
 	published *atomic.Bool    // whether this transport is a publisher of the topic
 	calls     context.Context // ends at the next new fault
@@ -124,7 +127,7 @@ func (t *kafkaTransport) describe(ctx context.Context, name string) (*topicInfo,
 	topic := &resp.Topics[0]
 	info := &topicInfo{
 		id: topic.TopicID, partitions: len(topic.Partitions), rights: topic.AuthorizedOperations,
-		maxBytes: t.cfg.MaxMessageBytes + batchRoom, published: new(atomic.Bool),
+		maxBytes: t.cfg.MaxMessageBytes + batchRoom, published: new(atomic.Bool), partitioner: &partitionerCheck{turn: make(chan struct{}, 1)},
 		described: brokers.KafkaTopic{Name: name, Brokers: len(resp.Brokers)},
 	}
 	for i := range topic.Partitions {
@@ -192,6 +195,7 @@ func (t *kafkaTransport) createTopic(ctx context.Context, name string) error {
 	case c.Retention > 0:
 		settings["retention.ms"] = new(strconv.FormatInt(c.Retention.Milliseconds(), 10))
 	}
+	t.raiseCopies(ctx, name, &c, settings)
 	resp, err := kadm.NewClient(t.client).CreateTopic(ctx, c.Partitions, c.Replication, settings, name)
 	if err == nil {
 		err = resp.Err
@@ -203,6 +207,27 @@ func (t *kafkaTransport) createTopic(ctx context.Context, name string) error {
 		t.cfg.changed(fmt.Sprintf("created topic %q", name))
 	}
 	return nil
+}
+
+// raiseCopies gives a new topic three replicas, of which two must confirm a record, if the cluster has the
+// brokers and its defaults are lower. With Kafka's own defaults, one disk has the only copy of an event. It
+// changes nothing if the broker does not tell its defaults.
+func (t *kafkaTransport) raiseCopies(ctx context.Context, name string, c *TopicSettings, settings map[string]*string) {
+	const replicas, inSync = 3, 2
+	admin := kadm.NewClient(t.client)
+	cluster, err := admin.BrokerMetadata(ctx)
+	if err != nil || len(cluster.Brokers) < replicas {
+		return
+	}
+	tried, _ := admin.ValidateCreateTopics(ctx, c.Partitions, c.Replication, settings, name) // the creation reports errors
+	would := tried[name]
+	if c.Replication < 0 && would.ReplicationFactor == 1 {
+		c.Replication = replicas
+	}
+	least := would.Configs["min.insync.replicas"]
+	if n, _ := strconv.Atoi(least.MaybeValue()); n < inSync && would.ReplicationFactor > 0 && max(c.Replication, would.ReplicationFactor) >= replicas {
+		settings["min.insync.replicas"] = new(strconv.Itoa(inSync))
+	}
 }
 
 // persist calls fn until it succeeds or returns a permanent error. For the time of patience, an

@@ -31,7 +31,7 @@ var _ transport.Reporter = (*kafkaTransport)(nil)
 // Incidents implements [transport.Reporter]. A stall means that publishing, reading or committing
 // fails. A loss means that unread records were deleted, that a log was truncated, or that a topic
 // was created again. A disorder means that a topic got more partitions after this transport had
-// published to it.
+// published to it, and that the transport cannot see the topic's groups.
 func (t *kafkaTransport) Incidents() []transport.Incident { return t.board.Incidents() }
 
 // regularly calls fn at each watch interval until ctx ends.
@@ -100,11 +100,16 @@ func (t *kafkaTransport) updated(ctx context.Context, old *topicInfo, topic *kms
 	case err != nil:
 		return nil
 	case topic.TopicID == old.id || topic.TopicID == noID || old.id == noID:
-		now.partitions = max(old.partitions, len(topic.Partitions))
+		if n := len(topic.Partitions); n > old.partitions && old.published.Load() {
+			t.awaitGroups(ctx, *topic.Topic, &now, n)
+		} else {
+			now.partitions = max(old.partitions, n)
+		}
 	case topic.TopicID == old.formerID: // this broker is behind the others
 		return nil
 	default:
 		now.id, now.formerID, now.partitions = topic.TopicID, old.id, len(topic.Partitions)
+		now.growth = growth{}
 	}
 	degraded := slices.ContainsFunc(topic.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return len(p.ISR) < len(p.Replicas) })
 	if now.id != old.id || degraded && now.published.Load() {
@@ -137,16 +142,13 @@ func (t *kafkaTransport) replace(name string, old, now *topicInfo) {
 		now.calls, now.interrupt = context.WithCancelCause(context.Background())
 		defer old.interrupt(fault)
 	}
+	if now.published.Load() && now.partitions != old.partitions {
+		t.renewProducers() // first, because the old clients may not know the new partitions
+	}
 	t.topics.Store(name, now)
-	switch {
-	case !now.published.Load():
-	case now.id != old.id:
+	if now.published.Load() && now.id != old.id {
 		t.renewProducers()
 		t.board.Lost(t.ownTopic(name), "", errCreatedAgain)
-	case now.partitions != old.partitions:
-		t.renewProducers() // otherwise each client would move the keys at another time
-		t.board.Disordered(t.ownTopic(name), "", fmt.Errorf("the topic grew from %d to %d partitions while this process was a publisher, "+
-			"so events of one key may overtake each other; see seambus deadletter list --stale", old.partitions, now.partitions))
 	}
 }
 
@@ -154,6 +156,8 @@ func (t *kafkaTransport) replace(name string, old, now *topicInfo) {
 // without a key may go to any partition.
 func (i *topicInfo) fault(key []byte, place kgo.PartitionerHasher) error {
 	switch {
+	case len(key) > 0 && i.growth.err != nil:
+		return i.growth.err
 	case len(i.faults) == 0:
 		return nil
 	case len(key) == 0 || i.faults[wholeTopic] != nil:

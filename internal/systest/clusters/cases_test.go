@@ -134,7 +134,7 @@ func allCases() (all []testCase) {
 	add(fault{name: "the leader of a partition is killed", cause: killLeader, grace: sessionTimeout, round: last}, postgresKafka)
 	add(fault{name: "retention overtakes the groups", cause: expireUnread, lost: certain, health: "loss: "}, postgresKafka)
 	add(fault{name: "the topic is created again", cause: createTopicAgain, lost: possible, health: "loss: "}, mariadbKafka)
-	add(fault{name: "partitions are added under load", cause: addPartitions, disorder: possible, health: "disorder: "}, postgresKafka)
+	add(fault{name: "partitions are added under load", cause: addPartitions, grace: 30 * time.Second}, postgresKafka)
 	add(fault{name: "partitions are added as documented", cause: addPartitionsSafely}, postgresKafka)
 	return slices.Concat(all, natsCases(), rabbitCases(), runbookCases())
 }

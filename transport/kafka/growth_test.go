@@ -1,0 +1,194 @@
+package kafka_test
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/kafka"
+)
+
+func (c *cluster) addPartition(t *testing.T, topic string) {
+	t.Helper()
+	if resp, err := c.admin.CreatePartitions(t.Context(), 1, topic); err != nil || resp.Error() != nil {
+		t.Fatal(err, resp)
+	}
+}
+
+// awaitRefusal publishes a key that never moves, until the error has the text.
+func awaitRefusal(t *testing.T, tr transport.Transport, topic, text string) {
+	t.Helper()
+	await.That(t, "the publisher says "+text, func() bool {
+		err := tr.Publisher().Publish(topic, keyed(kafka.KeyOn(0, 6), "probe"))
+		return errors.Is(err, transport.ErrTopicUnavailable) && strings.Contains(err.Error(), text)
+	})
+}
+
+func TestKeysMoveToAddedPartitionsOnlyAfterEachGroupHasFinished(t *testing.T) {
+	t.Parallel()
+	c := newFake(t)
+	topic, other, tr := c.mustTopic(t, 1), c.mustTopic(t, 1), c.watchful(t)
+	finish := func(group string) {
+		ends, err := c.admin.ListEndOffsets(t.Context(), topic)
+		if err == nil {
+			err = c.admin.CommitAllOffsets(t.Context(), group, ends.Offsets())
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	publish(t, tr, other, keyed("a", "a1"))
+	c.commit(t, "audit", 0, other) // it is behind, but on another topic
+	finish("billing")
+	finish("mail")
+	for partitions := 2; partitions <= 3; partitions++ {
+		moving := kafka.KeyOn(partitions-1, partitions)
+		publish(t, tr, topic, keyed(moving, "before"))
+		c.addPartition(t, topic)
+		for _, group := range []string{"billing", "mail"} {
+			awaitRefusal(t, tr, topic, fmt.Sprintf("group %q is behind", group))
+			publish(t, tr, other, keyed(moving, "other topic"))
+			publish(t, tr, topic, keyed("", "no key"))
+			finish(group)
+		}
+		await.Success(t, "the keys go on", func() error { return tr.Publisher().Publish(topic, keyed(moving, "after")) })
+	}
+	wantHarm(t, tr, 0)
+}
+
+func TestPublisherThatSeesNoGroupReportsAddedPartitions(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	topic, moving := c.mustTopic(t, 1), kafka.KeyOn(1, 2)
+	running := c.watchful(t)
+	publish(t, running, topic, keyed(moving, "1"))
+	c.addPartition(t, topic)
+	awaitIncident(t, running, transport.Disorder, "from 1 to 2 partitions")
+	await.Success(t, "the keys go on", func() error { return running.Publisher().Publish(topic, keyed(moving, "2")) })
+	for _, rec := range c.records(t, topic, 2) {
+		if id := string(rec.Headers[0].Value); (id == "2") != (rec.Partition == 1) {
+			t.Errorf("%s is in partition %d", id, rec.Partition)
+		}
+	}
+}
+
+// The publisher follows the manual: it starts after the partitions were added.
+func TestAddedPartitionsAreRead(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	topic, moving, consumer := c.mustTopic(t, 1), kafka.KeyOn(1, 2), c.watchful(t)
+	_, msgs := join(t, consumer, topic, topic, 4)
+	for partition := range int32(2) {
+		tr := c.watchful(t)
+		publish(t, tr, topic, keyed(moving, "a"))
+		wantHarm(t, tr, 0)
+		tr.Close()
+		msg := expect(t, msgs, "a")
+		if d, _ := transport.FromContext(msg.Context()); d.Partition != partition {
+			t.Errorf("the message is in partition %d, want %d", d.Partition, partition)
+		}
+		msg.Ack()
+		if partition == 0 {
+			c.addPartition(t, topic)
+			await.That(t, "the broker lists the partition", func() bool {
+				topics, _ := c.admin.ListEndOffsets(t.Context(), topic)
+				return len(topics[topic]) == 2 && topics.Error() == nil
+			})
+		}
+	}
+	wantHarm(t, consumer, 0)
+}
+
+func (c *cluster) openWith(t *testing.T, change func(*kafka.Settings)) transport.Transport {
+	t.Helper()
+	s := kafka.Driver().(*kafka.Settings)
+	s.Brokers = c.brokers
+	change(s)
+	tr, err := s.Open(t.Context(), transport.Needs{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = tr.Close() })
+	return tr
+}
+
+func TestDefaultPartitionerRefusesATopicWhoseKeysSaramaHasPlaced(t *testing.T) {
+	t.Parallel()
+	c := newFake(t)
+	with := func(partitioner string) transport.Transport {
+		return c.openWith(t, func(s *kafka.Settings) {
+			if partitioner != "" {
+				s.Partitioner = partitioner
+			}
+		})
+	}
+	for _, tc := range []struct {
+		earlier, later string
+		keys           int
+		refused        bool
+	}{
+		{"sarama", "", 10, true},
+		{"sarama", "", 9, false},
+		{"sarama", "sarama", 10, false},
+		{"sarama", "java", 10, false},
+		{"java", "", 10, false},
+	} {
+		topic, earlier, later := c.mustTopic(t, 4), with(tc.earlier), with(tc.later)
+		for n := range tc.keys {
+			publish(t, earlier, topic, keyed(fmt.Sprint("order-", n), "earlier"))
+		}
+		for range 2 {
+			err := later.Publisher().Publish(topic, keyed("order-0", "later"))
+			refused := errors.Is(err, transport.ErrTopicUnavailable) && strings.Contains(err.Error(), "partitioner: sarama")
+			if refused != tc.refused || !refused && err != nil {
+				t.Errorf("%+v: got %v", tc, err)
+			}
+		}
+	}
+}
+
+func TestNewTopicHasTwoCopiesOfEachRecordIfTheClusterAllowsIt(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		brokers        int
+		byDefault, set int16  // replicas
+		want           string // in the request
+	}{
+		{3, 1, 0, "3 min.insync.replicas=2"},
+		{3, 3, 0, "-1 min.insync.replicas=2"},
+		{3, 2, 0, "-1"},
+		{3, 3, 1, "1"},
+		{2, 1, 0, "-1"},
+	} {
+		c, asked := newFake(t, kfake.NumBrokers(tc.brokers)), make(chan string, 1)
+		c.fake.ControlKey(int16(kmsg.CreateTopics), func(r kmsg.Request) (kmsg.Response, error, bool) {
+			c.fake.KeepControl()
+			req := r.(*kmsg.CreateTopicsRequest)
+			topic := req.Topics[0]
+			if req.ValidateOnly { // the fake has no setting for the default
+				resp := req.ResponseKind().(*kmsg.CreateTopicsResponse)
+				resp.Topics = []kmsg.CreateTopicsResponseTopic{{Topic: topic.Topic, ReplicationFactor: cmp.Or(tc.set, tc.byDefault)}}
+				return resp, nil, true
+			}
+			text := fmt.Sprint(topic.ReplicationFactor)
+			for _, config := range topic.Configs {
+				if config.Name == "min.insync.replicas" {
+					text += " " + config.Name + "=" + *config.Value
+				}
+			}
+			asked <- text
+			return nil, nil, false
+		})
+		publish(t, c.openWith(t, func(s *kafka.Settings) { s.Create = &kafka.TopicSettings{Replication: tc.set} }), "orders", keyed("a", "a1"))
+		if got := <-asked; got != tc.want {
+			t.Errorf("%+v: got %q", tc, got)
+		}
+	}
+}
