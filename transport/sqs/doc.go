@@ -3,8 +3,8 @@
 // A topic has one of two forms. With one group, it is a single queue ([WithSoleGroup],
 // [WithQueue]). With several groups, it is an SNS FIFO topic that sends to one queue per group
 // ([WithFanout]). Queues are named <topic>_<group>.fifo, and SNS topics <topic>.fifo. The message
-// group is the partition key or, without a key, the event's id. The deduplication id is the event's
-// id.
+// group is the partition key or, without a key, the event's id. The deduplication id is a hash of the
+// event's id and source. On an external queue it is the event's id.
 //
 // The message format is that of watermill-aws: metadata are attributes of type String, and the
 // message's UUID is the attribute _watermill_message_uuid. SQS cannot store more than ten

@@ -24,7 +24,7 @@ func sendToTopic(client TopicClient, arn string) callFunc {
 	entry := func(id *string, it *batchItem) (snstypes.PublishBatchRequestEntry, error) {
 		p, _ := it.value.(*packed)
 		return snstypes.PublishBatchRequestEntry{
-			Id: id, Message: &p.body, MessageGroupId: &p.group, MessageDeduplicationId: &p.dedup, MessageAttributes: snsAttributes(p.attrs),
+			Id: id, Message: &p.body, MessageGroupId: &p.group, MessageDeduplicationId: p.sourceDedup(), MessageAttributes: snsAttributes(p.attrs),
 		}, nil
 	}
 	return batchCall(entry, func(ctx context.Context, entries []snstypes.PublishBatchRequestEntry, answer batchAnswer) error {

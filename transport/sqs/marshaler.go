@@ -15,7 +15,7 @@ func (Marshaler) Marshal(msg *message.Message) (*sqstypes.Message, error) {
 	p := pack(msg, false)
 	return &sqstypes.Message{Body: &p.body, MessageAttributes: p.attrs, Attributes: map[string]string{
 		string(sqstypes.MessageSystemAttributeNameMessageGroupId):         p.group,
-		string(sqstypes.MessageSystemAttributeNameMessageDeduplicationId): p.dedup,
+		string(sqstypes.MessageSystemAttributeNameMessageDeduplicationId): *p.sourceDedup(),
 	}}, nil
 }
 

@@ -188,8 +188,12 @@ type route struct {
 func sendToQueue(client Client, q *queue) callFunc {
 	entry := func(id *string, it *batchItem) (sqstypes.SendMessageBatchRequestEntry, error) {
 		p, _ := it.value.(*packed)
+		dedup := &p.dedup // the owner of an external queue may read it as the event's id
+		if q.ours {
+			dedup = p.sourceDedup()
+		}
 		return sqstypes.SendMessageBatchRequestEntry{
-			Id: id, MessageBody: &p.body, MessageGroupId: &p.group, MessageDeduplicationId: &p.dedup, MessageAttributes: p.attrs,
+			Id: id, MessageBody: &p.body, MessageGroupId: &p.group, MessageDeduplicationId: dedup, MessageAttributes: p.attrs,
 		}, p.fits(p.dedup, q.messageBytes())
 	}
 	return batchCall(entry, func(ctx context.Context, entries []sqstypes.SendMessageBatchRequestEntry, answer batchAnswer) error {

@@ -280,6 +280,22 @@ func TestSendWhoseAnswerIsLostMakesNoDuplicate(t *testing.T) {
 	})
 }
 
+func TestEventsOfTwoSourcesMayHaveOneID(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := fakeaws.New()
+		from := func(source string) *message.Message {
+			m := keyed("a", "a1")
+			m.Metadata[header.Source] = source
+			return m
+		}
+		publish(t, open(t, b), from("shop"), from("shop"), from("billing"), from("billing"))
+		if got := b.Left(queue); len(got) != 2 {
+			t.Errorf("queue has %v, want one event of each source", got)
+		}
+	})
+}
+
 // A replayed event keeps its id. SQS must not drop it as a repeated send.
 func TestReplayIsNotDroppedAsADuplicate(t *testing.T) {
 	t.Parallel()
