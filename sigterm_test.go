@@ -2,7 +2,6 @@ package seambus_test
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"io"
@@ -48,7 +47,7 @@ func TestMain(m *testing.M) {
 
 // runShop logs each request that it accepts, reads its body, and then records an event.
 func runShop(file, driver, dsn string) error {
-	db, err := sql.Open(driver, dsn)
+	db, err := dialecttest.Open(driver, dsn)
 	if err != nil {
 		return err
 	}

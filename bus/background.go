@@ -39,7 +39,6 @@ func (b *Bus) startBackground(ctx context.Context, hold func(topic string) error
 			report(failed, nil)
 		})
 	}
-	bg.wg.Go(func() { b.compareRetentions(ctx) })
 	for name, standIn := range swap.StandIns(b.transport) {
 		start("transport "+name, standIn.Refusal)
 	}
@@ -54,7 +53,6 @@ func (b *Bus) startBackground(ctx context.Context, hold func(topic string) error
 		bg.wg.Go(func() { link.WatchDatabase(ctx) })
 		start("outbox "+box.Name(), box.RunSchedules)
 	}
-	b.compareSchedules()
 	for _, in := range b.inboxes() {
 		start("inbox sweep", in.Run)
 	}

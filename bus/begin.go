@@ -9,6 +9,7 @@ import (
 
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/roster"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
@@ -56,26 +57,46 @@ type beginner struct {
 	transport transport.Transport
 	inbox     consume.Attachment
 	log       *slog.Logger
+	move      *swap.Group
+	kept      []string // see keptGroups
+	label     string   // of the inbox; see package roster
+	first     bool     // the subscription had not run on this inbox before this start
 	past      consume.Past
 	read      bool // past was read; once, because the inbox stores settings while the broker is away
 }
 
-// begin sets the position of a group that begins with new events. It runs before each attempt to
-// subscribe. b may be nil.
+// prepare runs before each attempt to subscribe, and returns the context for it. b may be nil.
+func (b *beginner) prepare(ctx context.Context) (context.Context, error) {
+	if b == nil {
+		return ctx, nil
+	}
+	if err := b.admit(ctx); err != nil {
+		return ctx, err
+	}
+	return roster.With(ctx, b.label), b.begin(ctx)
+}
+
+func (b *beginner) readPast(ctx context.Context) (err error) {
+	if b.read {
+		return nil
+	}
+	if b.past, err = b.inbox.Past(ctx); err != nil {
+		return fmt.Errorf("read the group's beginning from seambus_retentions: %w", explainRetentions(err))
+	}
+	b.read, b.first = true, !b.past.Ran
+	b.Changeover.Merge(b.past.Encrypted)
+	return nil
+}
+
+// begin sets the position of a group that begins with new events.
 //
 // The broker is written before the inbox. After a crash in between, the next start finds the position.
-func (b *beginner) begin(ctx context.Context) (err error) {
-	if b == nil || b.beginning != BeginWithNew {
+func (b *beginner) begin(ctx context.Context) error {
+	if b.beginning != BeginWithNew {
 		return nil
 	}
-	if !b.read {
-		if b.past, err = b.inbox.Past(ctx); err != nil {
-			return fmt.Errorf("read the group's beginning from seambus_retentions: %w", explainRetentions(err))
-		}
-		b.read = true
-	}
-	if b.past.Ran {
-		return nil
+	if err := b.readPast(ctx); err != nil || b.past.Ran {
+		return err
 	}
 	began, err := swap.BeginWithNew(ctx, b.transport, b.Topic.Name(), b.Group)
 	switch unsupported := errors.Is(err, errors.ErrUnsupported); {
@@ -119,7 +140,7 @@ func (b *beginner) warnOfBacklog(ctx context.Context) {
 	defer cancel()
 	broker := swap.TransportFor(b.transport, b.Topic.Name())
 	switch lagger, counts := broker.(transport.Lagger); {
-	case !b.past.Beginning.IsZero():
+	case b.beginning == BeginWithNew && !b.past.Beginning.IsZero():
 		state, err := swap.Inspect(ctx, broker, b.Topic.Name(), b.Group)
 		if err == nil && state.Oldest > time.Since(b.past.Beginning)+clockSlack {
 			b.log.WarnContext(ctx, "group gets events from before its beginning", slog.Time("began", b.past.Beginning), slog.Int64("lag", state.Lag),

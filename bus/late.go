@@ -52,7 +52,7 @@ func (b *Bus) open(handlers, copiers *stage) (*opener, []*member, error) {
 	o := &opener{results: make(chan *opening, len(members))}
 	var open []*member
 	for i, m := range members {
-		mayBeLate := b.config.lateSubscriptions && b.hasOwnBroker(m.subscription)
+		mayBeLate := b.config.lateSubscriptions && swap.MayBeLate(b.transport, m.Topic.Name())
 		switch {
 		case !mayBeLate:
 			open = append(open, m)
@@ -74,16 +74,6 @@ func (b *Bus) open(handlers, copiers *stage) (*opener, []*member, error) {
 		errs = append(errs, err)
 	}
 	return o, open, errors.Join(errs...)
-}
-
-func (b *Bus) hasOwnBroker(s *subscription) bool {
-	used, _ := swap.All(b.transport, s.Topic.Name())
-	for _, t := range used {
-		if latestart.Applies(t.Capabilities()) {
-			return true
-		}
-	}
-	return false
 }
 
 func (o *opener) start(ctx context.Context, l *opening, log *slog.Logger) {

@@ -3,7 +3,7 @@ package bus
 import (
 	"context"
 	"errors"
-	"log/slog"
+	"fmt"
 	"slices"
 
 	"github.com/seambus/seambus/internal/flow/outboxlink"
@@ -11,30 +11,34 @@ import (
 
 // checkSchedules returns the errors with which the schedules would end the bus just after its start.
 func (b *Bus) checkSchedules(ctx context.Context) error {
-	var errs []error
+	errs := []error{b.refuseTwins()}
 	for _, box := range slices.Concat(b.config.boxes, b.config.unrelayed) {
 		errs = append(errs, outboxlink.Of(box).CheckSchedules(ctx))
 	}
 	return errors.Join(errs...)
 }
 
-// compareSchedules logs a warning for each schedule whose events get the same ids on two outboxes.
-// This is not an error, because equal events do no harm.
-func (b *Bus) compareSchedules() {
+// refuseTwins returns an error if two outboxes have a schedule whose events differ, and get the same ids.
+// Groups would handle only one of them. Equal events do no harm.
+func (b *Bus) refuseTwins() error {
 	boxes := slices.Concat(b.config.boxes, b.config.unrelayed)
 	if len(boxes) < 2 {
-		return
+		return nil
 	}
-	first := make(map[outboxlink.Schedule]int)
-	for i, box := range boxes {
+	type twin struct{ outbox, content string }
+	var errs []error
+	first := make(map[outboxlink.Schedule]twin)
+	for _, box := range boxes {
 		for _, s := range outboxlink.Of(box).Schedules() {
-			if j, found := first[s]; !found {
-				first[s] = i
-			} else if boxes[j] != box {
-				b.config.logger.Warn("two outboxes have a schedule with the same name, topic, type and key; groups handle only one event of each due time",
-					slog.String("schedule", s.Name), slog.String("outbox", boxes[j].Name()), slog.String("other_outbox", box.Name()),
-					slog.String("topic", s.Topic), slog.String("type", s.Type), slog.String("key", s.Key), slog.String("remedy", outboxlink.TwinRemedy))
+			own := twin{box.Name(), s.Content}
+			s.Content = ""
+			if other, found := first[s]; !found {
+				first[s] = own
+			} else if other.content != own.content {
+				errs = append(errs, fmt.Errorf("schedule %q gives the same ids on the outboxes %s and %s, so groups would handle only one event of each due time: %s",
+					s.Name, other.outbox, own.outbox, outboxlink.TwinRemedy))
 			}
 		}
 	}
+	return errors.Join(errs...)
 }

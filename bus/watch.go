@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"reflect"
 	"slices"
 	"sync/atomic"
@@ -29,7 +28,7 @@ import (
 // The watchers of a topic are called one after the other, with the events of a key in their order. There
 // is no transaction, retry or dead letter, and a panic is only reported. fn may also get a copy of an event,
 // a stale one, or one from before the start. The process skips events that were published more than ten minutes
-// before its start, if the transport knows [transport.Delivery.Published].
+// before its start, if the transport knows [transport.Delivery.Published], and then calls the function of [OnMissed].
 // If E is an interface, fn gets all events that implement it.
 // In a stop, watchers run until the handlers have drained, and in an app until its last request has ended.
 // Then their context ends.
@@ -38,7 +37,8 @@ import (
 // the log, [Bus.Health] and `seambus status` report it. A process catches up after an outage. If it may
 // have missed events, it calls the function of [OnMissed].
 //
-// Watch needs the service's name from [WithSource], and [WithInbox] with a database that all processes share.
+// Watch needs the service's name from [WithSource], and [WithInbox] with a database that all processes share;
+// for SQLite see [WithOneMachine].
 // One ordinary group, "<source>-watch", copies the topic into that database. The copies stay for ten minutes,
 // and their ids as long as all ids of the inbox. List the topic under the key watch of the configuration file,
 // so that `seambus migrate up` and `seambus create` prepare the two tables and the group. On PostgreSQL each
@@ -72,8 +72,8 @@ func Watch[E event.Event](b *Bus, topic *event.Topic, fn func(context.Context, E
 //
 // This happens if the process is more than ten minutes behind, if it cannot decode or decrypt an event or
 // does not know its type, after a failover of the database or a restart of PostgreSQL, if a restore removes copies
-// that it has read, if the transport reports a loss, and when a [Bus.Clone] continues. fn runs between the calls
-// of the watchers. Without this option there is only a warning in the log.
+// that it has read, if the transport reports a loss, if it skips an old event, and when a [Bus.Clone] continues.
+// fn runs between the calls of the watchers. Without this option there is only a warning in the log.
 //
 // While a decoder or a codec returns [Unavailable], the watchers wait for up to ten minutes, and miss nothing.
 func OnMissed(fn func(context.Context)) SubscribeOption {
@@ -137,14 +137,16 @@ func (b *Bus) brokerIsLocal() bool {
 	return ok && local.Broker() != nil
 }
 
-// warnOfOwnDatabase is for an inbox on SQLite. If each process has its own file, each gets only its share of the events.
-func (b *Bus) warnOfOwnDatabase(ctx context.Context) {
-	level := slog.LevelWarn
-	if b.transport.Capabilities().InDatabase { // probably in the same file
-		level = slog.LevelInfo
-	}
-	b.config.logger.Log(ctx, level, "watchers miss events unless all processes share the inbox's SQLite file",
-		"remedy", "if the service runs on several machines, put its inbox on a database server")
+// WithOneMachine says that all processes of the service run on one machine, and open the same SQLite file
+// as their inbox. With such an inbox and a broker such as Kafka or NATS, [Watch] needs this option: a
+// process with its own file would get only its share of the events. Default: [Bus.Run] fails.
+func WithOneMachine() Option { return busOption(func(c *config) { c.oneMachine = true }) }
+
+// mayHaveOwnFiles reports whether the broker of s can divide its events among processes that do not share
+// an SQLite file. A broker in a database is probably in the same file.
+func (b *Bus) mayHaveOwnFiles(s *subscription) bool {
+	caps := b.transportOf(s).Capabilities()
+	return caps.Durable && !caps.InDatabase && !b.config.oneMachine
 }
 
 // openFeeds takes the position of each watched topic, and gives its subscription the handler that copies.
@@ -158,12 +160,13 @@ func (b *Bus) openFeeds(ctx context.Context, members []*member) (feeds *watch.Fe
 			if feeds, err = watch.Open(ctx, m.Settings.Inbox.DB(), m.beginner.inbox.Migrates, b.config.logger, b.transportIncidents); err != nil {
 				return nil, err
 			}
-			if !feeds.OnServer() && !b.brokerIsLocal() {
-				b.warnOfOwnDatabase(ctx)
-			}
+		}
+		if !feeds.OnServer() && b.mayHaveOwnFiles(m.subscription) {
+			return nil, fmt.Errorf("%w: the watchers of topic %q miss events unless all processes share the inbox's SQLite file: "+
+				"put the inbox on a database server, or pass bus.WithOneMachine if they do share it", ErrConfig, m.Topic.Name())
 		}
 		feed, err := feeds.Add(ctx, watch.Topic{
-			Topic: m.Topic, Group: m.Group, Decoder: m.Decoder, Keys: m.Keys(), Watchers: m.watchers, Missed: m.missed,
+			Topic: m.Topic, Group: m.Group, Decoder: m.Decoder, Keys: m.Keys(), Changeover: m.Changeover, Watchers: m.watchers, Missed: m.missed,
 			IgnoreUnknown: m.IgnoreUnknown, Resumed: m.watched.Swap(true), Monitor: m.Monitor(), Limit: consume.DefaultTimeout + dispatch.CloseGrace,
 			Tracer: consume.NewTracer(b.config.tracer, b.transportOf(m.subscription).Capabilities().Name, b.config.baggage),
 		})

@@ -367,20 +367,6 @@ func TestLossIsToldBeforeTheNextEventAndBeforeAStop(t *testing.T) {
 	})
 }
 
-func TestWatchersOnSQLiteWarnIfTheBrokerIsShared(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		f := watchedFlow(t, openDB(t))
-		for tr, warns := range map[transport.Transport]bool{f.tr: false, lossy{f.tr}: true} {
-			var log await.Buffer
-			startReplica(t, f, tr, nil, bus.WithLogger(slog.New(slog.NewTextHandler(&log, nil)))).mustStop(t)
-			if strings.Contains(log.String(), `WARN msg="watchers miss events unless`) != warns {
-				t.Errorf("%T: a warning is wanted: %v\n%s", tr, warns, log.String())
-			}
-		}
-	})
-}
-
 func TestWatcherOfAnInterfaceGetsAllItsTypes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -484,7 +470,9 @@ func TestProcessSkipsOnlyWhatWasPublishedTenMinutesBeforeItsStart(t *testing.T) 
 		running.mustStop(t)
 		started.mustStop(t)
 		running.want(t, "1.1 1.2 1.3")
-		started.want(t, "1.2 1.3")
+		if got := strings.Join(started.notes(), " "); strings.Count(got, "missed") != 1 || strings.Join(strings.Fields(strings.Replace(got, "missed", "", 1)), " ") != "1.2 1.3" {
+			t.Errorf("the new process got %q, want 1.2 and 1.3, and one call for the skipped event", got)
+		}
 	})
 }
 

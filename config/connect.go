@@ -3,7 +3,6 @@ package config
 import (
 	"context"
 	"database/sql"
-	"slices"
 
 	"github.com/seambus/seambus/transport"
 )
@@ -54,29 +53,4 @@ func (c *Config) InboxDatabase() string {
 		return ""
 	}
 	return c.database(c.Inbox.Database)
-}
-
-// keepCommits makes SQLite write each commit to the disk if a broker or another database learns of it.
-// Otherwise a power cut could undo a commit whose event the other side has got, or has forgotten. With
-// memory, or with sql in the same file, a power cut takes all parts back to the same moment.
-func (c *Config) keepCommits() {
-	used := []string{c.InboxDatabase()}
-	for name := range c.Outboxes {
-		used = append(used, c.OutboxDatabase(name))
-	}
-	log, _, hasLog := c.TransportTables()
-	used = slices.DeleteFunc(append(used, log), func(name string) bool { return name == "" })
-	apart := hasLog && slices.ContainsFunc(used, func(name string) bool {
-		return c.Databases[name].URL.Scheme != sqliteScheme || c.Databases[name].URL.Name != c.Databases[log].URL.Name
-	})
-	apart = apart || slices.ContainsFunc(c.brokers(), func(b broker) bool {
-		_, isLog := b.Settings.(logSettings)
-		return !isLog && b.Name != "memory"
-	})
-	for _, name := range used {
-		if db, ok := c.Databases[name]; ok {
-			db.URL.toDisk = apart
-			c.Databases[name] = db
-		}
-	}
 }

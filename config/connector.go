@@ -78,7 +78,6 @@ func (db Database) currentSource(ctx context.Context) (string, error) {
 	link := db.URL
 	if link.reload != nil {
 		link = link.reload()
-		link.toDisk = db.URL.toDisk
 	}
 	link, err := db.withCertificates(link)
 	if err == nil && db.Auth == rdsIAM {

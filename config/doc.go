@@ -7,7 +7,7 @@
 //	databases:
 //	  main: {url: "${env:DATABASE_URL}"}
 //	outboxes:
-//	  default: {database: main, retention: 168h}
+//	  default: {database: main, retention: 30d}
 //	inbox: {database: main}
 //	subscriptions:
 //	  orders/fulfillment: {concurrency: 64, timeout: 30s, on_dead: pass}

@@ -13,7 +13,8 @@ import (
 
 // Encryption configures the encrypted payloads of one topic; see [event.Topic.WithEncryption].
 type Encryption struct {
-	Keys string `config:"keys,required" doc:"Directory with one file for each key. Producers also need the file current, with the name of the key for new events. It is read when a key is needed, so relays and commands work without it."`
+	Keys        string `config:"keys,required" doc:"Directory with one file for each key. Producers also need the file current, with the name of the key for new events. It is read when a key is needed, so relays and commands work without it."`
+	AcceptPlain bool   `config:"accept_plain" doc:"Handle plain events of any time, because a producer of the topic does not encrypt. Default: a plain event is a dead letter if it was recorded more than 24 hours after the group got its first encrypted event."`
 }
 
 // encrypted returns an option for each encrypted topic.
@@ -22,12 +23,26 @@ func encrypted[O any](c *Config, with func(topic string, keys event.Keys) O) (op
 		keys := event.KeyFiles(e.Keys)
 		if kit := c.in().kit; kit != nil {
 			keys = kit.Keys
+			c.leaveOutOfTest(topic)
+		}
+		if e.AcceptPlain {
+			keys = event.AcceptPlain(keys)
 		}
 		if topicnames.Check("topic", topic) == nil { // checkEncryption reports the others
 			opts = append(opts, with(topic, keys))
 		}
 	}
 	return opts
+}
+
+// leaveOutOfTest lets a test of the kit run without the package that declares an encrypted topic. A name
+// that is similar to a declared topic stays an error.
+func (c *Config) leaveOutOfTest(topic string) {
+	for _, u := range topicnames.NewSetting(topicnames.Encryption, c.Encryption).Unknown(topicnames.Topics()) {
+		if u.Topic == topic && u.Similar == "" {
+			topicnames.Add(topic)
+		}
+	}
 }
 
 func (c *Config) checkEncryption(d *decoder) {

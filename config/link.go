@@ -31,8 +31,8 @@ type Link struct {
 	rawHost  string // Host with its escapes: %3A in a socket's directory does not begin a port
 	query    []parameter
 	doubt    password.Doubt
-	toDisk   bool        // on SQLite each commit waits for the disk by default; see Config.keepCommits
-	reload   func() Link // returns the link with the current credentials; nil if it refers to no file
+
+	reload func() Link // returns the link with the current credentials; nil if it refers to no file
 }
 
 type parameter struct {
@@ -260,11 +260,7 @@ func (l Link) value(name string) (last string) {
 func (l Link) dataSource() string {
 	switch l.Scheme {
 	case sqliteScheme:
-		synchronous := "NORMAL"
-		if l.toDisk {
-			synchronous = "FULL"
-		}
-		l = l.withPragma("journal_mode", "WAL", "_journal").withPragma("synchronous", synchronous, "_sync").withPragma("busy_timeout", "10000", "_timeout")
+		l = l.withPragma("journal_mode", "WAL", "_journal").withPragma("synchronous", "FULL", "_sync").withPragma("busy_timeout", "10000", "_timeout")
 		l = l.withDefault("_txlock", "immediate") // a transaction waits for the lock when it begins, instead of failing later
 		return "file:" + strings.NewReplacer("%", "%25", "?", "%3f", "#", "%23").Replace(l.Name) + l.queryText()
 	case mysqlScheme:

@@ -21,8 +21,6 @@ import (
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
-	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/transport/memory"
 )
 
 // awkward has every character that means something to one of the drivers.
@@ -116,30 +114,20 @@ func TestDefaultsOfSQLiteGiveWayToEverySpelling(t *testing.T) {
 	}
 }
 
-// remoteBroker stands for each transport on another machine.
-type remoteBroker struct{ memory.Settings }
-
-func (*remoteBroker) Scheme() string { return "remote" }
-
-func TestSQLiteWaitsForTheDiskIfAnotherSystemLearnsOfItsCommits(t *testing.T) {
+func TestSQLiteWaitsForTheDiskUnlessTheURLSaysOtherwise(t *testing.T) {
 	t.Parallel()
 	const normal, full = 1, 2
 	for _, c := range []struct {
 		transports, query string
 		want              int
 	}{
-		{"transport: memory", "", normal},
-		{"transport: sql://main", "", normal},
-		{"transport: sql://same", "", normal},
-		{"transport: sql://other", "", full},
-		{"transport: remote", "", full},
-		{"transport: remote", "?_pragma=synchronous(NORMAL)", normal},
-		{"transport: old\ntransports: {old: \"sql://main\", new: \"remote\"}", "", full},
+		{"transport: memory", "", full},
+		{"transport: sql://main", "", full},
+		{"transport: sql://main", "?_pragma=synchronous(NORMAL)", normal},
 	} {
 		url := "sqlite://" + filepath.Join(t.TempDir(), "x.db") + c.query
-		text := fmt.Sprintf("version: 1\nservice: shop\n%s\ndatabases: {main: {url: %q}, same: {url: %[2]q}, other: {url: %q}}\n"+
-			"outboxes: {default: {database: main}}\n", c.transports, url, "sqlite://"+filepath.Join(t.TempDir(), "log.db"))
-		cfg, err := configtest.Parse(t, text, config.WithDrivers(func() transport.Settings { return &remoteBroker{*memory.Driver().(*memory.Settings)} }))
+		text := fmt.Sprintf("version: 1\nservice: shop\n%s\ndatabases: {main: {url: %q}}\noutboxes: {default: {}}\n", c.transports, url)
+		cfg, err := configtest.Parse(t, text)
 		noError(t, err)
 		db, err := cfg.Databases["main"].Open(t.Context())
 		noError(t, err)
@@ -211,8 +199,8 @@ func TestDataSources(t *testing.T) {
 	t.Parallel()
 	for url, want := range map[string]string{
 		"sqlite:///var/a b?.db":                          "bad",
-		"sqlite:///var/a b.db":                           "file:/var/a b.db?_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=busy_timeout(10000)&_txlock=immediate",
-		"sqlite://rel%3f.db?_pragma=busy_timeout(1)":     "file:rel%3f.db?_pragma=busy_timeout(1)&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_txlock=immediate",
+		"sqlite:///var/a b.db":                           "file:/var/a b.db?_pragma=journal_mode(WAL)&_pragma=synchronous(FULL)&_pragma=busy_timeout(10000)&_txlock=immediate",
+		"sqlite://rel%3f.db?_pragma=busy_timeout(1)":     "file:rel%3f.db?_pragma=busy_timeout(1)&_pragma=journal_mode(WAL)&_pragma=synchronous(FULL)&_txlock=immediate",
 		"mysql://root@127.0.0.1:3307/shop":               "root@tcp(127.0.0.1:3307)/shop?interpolateParams=true",
 		"mariadb://app:${env:P}@db/shop?tls=true":        "app:p@s:s/w?rd@tcp(db:3306)/shop?tls=true&interpolateParams=true",
 		"mysql://app@[::1]/shop?interpolateParams=false": "app@tcp([::1]:3306)/shop?interpolateParams=false",

@@ -97,14 +97,17 @@ func (db Database) poolSource() string {
 	return l.dataSource()
 }
 
-// openDatabase opens a database that the stack owns, and checks that it answers.
-func (s *Stack) openDatabase(ctx context.Context, db Database) (*sql.DB, error) {
+// openDatabase opens a database that the stack owns, and checks that it answers, unless it may be late.
+func (s *Stack) openDatabase(ctx context.Context, db Database, late bool) (*sql.DB, error) {
 	opener := s.config.in().pools
 	if opener == nil || db.URL.Scheme != postgresScheme {
 		for _, name := range onlyPgxpool {
 			if db.URL.ofPool(name) && db.URL.has(name) {
 				s.Logger().WarnContext(ctx, "parameter has no effect without pgxdb.WithPools", "database", db.URL.String(), "parameter", name)
 			}
+		}
+		if late {
+			return db.pool()
 		}
 		return db.open(ctx)
 	}
@@ -114,6 +117,9 @@ func (s *Stack) openDatabase(ctx context.Context, db Database) (*sql.DB, error) 
 	}
 	s.releases = append(s.releases, release)
 	db.applyHints(handle)
+	if late {
+		return handle, nil
+	}
 	if err := dialect.Reach(ctx, handle); err != nil {
 		return nil, errors.Join(fmt.Errorf("%s does not answer: %w", db.URL, db.URL.doubt.Hide(err)), handle.Close())
 	}

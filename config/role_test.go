@@ -2,6 +2,7 @@ package config_test
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"sync/atomic"
 	"testing"
@@ -132,10 +133,9 @@ subscriptions: {orders/billing: {}}
 		record := func() {
 			for range 32 {
 				recorded++
-				if err := web.Outbox("").Record(t.Context(), web.DB("main"), configtest.Orders(), configtest.Placed{OrderID: recorded}); err != nil {
-					t.Fatal(err)
-				}
-				web.Outbox("").Committed()
+				noError(t, web.Outbox("").InTx(t.Context(), func(tx *sql.Tx) error {
+					return web.Outbox("").Record(t.Context(), tx, configtest.Orders(), configtest.Placed{OrderID: recorded})
+				}))
 			}
 			await.Virtual(time.Minute)
 		}

@@ -92,9 +92,6 @@ func (s *Stack) Close() error { return shutdown.OwnerOf(s).Close() }
 
 // closeParts closes the transport and then the databases.
 func (s *Stack) closeParts() error {
-	if s.stopWatching != nil {
-		s.stopWatching()
-	}
 	for _, box := range s.outboxes {
 		outboxlink.Of(box).FlushHints(context.Background())
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/latestart"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/transport"
@@ -15,22 +16,54 @@ import (
 // startsWithoutBroker reports whether the service may start while a broker is unreachable.
 func (c *Config) startsWithoutBroker() bool { return len(c.Outboxes) > 0 && !c.RequireBroker }
 
+// lateDatabase returns the name of the database that is only the service's broker, if the service may start
+// without it. Otherwise it returns "".
+func (c *Config) lateDatabase() string {
+	name, _, ok := c.TransportTables()
+	own := func(s store) bool { return s.set != dialect.SetLog }
+	if !ok || !c.startsWithoutBroker() || c.Databases[name].URL.Scheme == sqliteScheme || slices.ContainsFunc(c.stores(name), own) {
+		return ""
+	}
+	return name
+}
+
 // startStandIns begins to open the transports without which the service can start. Their settings
 // must know the broker's limits, because Record checks them.
 func (s *Stack) startStandIns(ctx context.Context) map[string]transport.Transport {
 	started := make(map[string]transport.Transport)
 	for _, b := range s.config.brokers() {
 		promiser, ok := b.Settings.(transport.Promiser)
-		_, inDatabase := b.Settings.(logSettings)
-		if !ok || inDatabase || !latestart.Applies(promiser.Capabilities()) {
+		_, isLog := b.Settings.(logSettings)
+		database := s.config.lateDatabase()
+		switch {
+		case isLog && database != "":
+			s.usage.addTransport(database, b) // now, because the pools are checked before it may be open
+		case !ok || isLog || !latestart.Applies(promiser.Capabilities()):
 			continue
 		}
 		open := func(ctx context.Context, answered func()) (transport.Transport, error) {
+			if isLog {
+				return s.attemptLog(ctx, b, database, answered)
+			}
 			return s.attempt(ctx, b, func(string) { answered() })
 		}
 		started[b.name] = latestart.Start(ctx, sketch{b.Transport}, s.Logger().With("transport", b.name), open)
 	}
 	return started
+}
+
+// attemptLog is like attempt, for a transport in a database that has not answered yet.
+func (s *Stack) attemptLog(ctx context.Context, b broker, database string, answered func()) (t transport.Transport, err error) {
+	if err = dialect.Reach(ctx, s.databases[database]); err == nil {
+		answered()
+		t, err = s.attempt(ctx, b, nil)
+	} else if link := s.config.Databases[database].URL; link.Scheme != "" {
+		err = link.unreached(link.doubt.Hide(err))
+	}
+	if dialect.TroubleOf(err).IsDown() {
+		return nil, fmt.Errorf("%w: %w", transport.ErrUnreachable, err)
+	}
+	return t, err
 }
 
 // attempt opens a transport with new settings, because settings may be opened only once.

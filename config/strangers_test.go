@@ -14,7 +14,6 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/configtest"
-	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // runOnLog runs a process until the test ends. Its own database and its log are files in dir.
@@ -48,29 +47,6 @@ func wantWarningsAfter(t *testing.T, log *await.Buffer, warning string, after ti
 		if got := strings.Count(log.String(), warning); got != step.want {
 			t.Fatalf("%d warnings, want %d, in\n%s", got, step.want, log)
 		}
-	}
-}
-
-func TestProcessWarnsOnceOfMembersThatItsInboxDoesNotKnow(t *testing.T) {
-	testlevel.Long(t)
-	t.Parallel()
-	for name, c := range map[string]struct {
-		database, group string
-		warnings        int
-	}{
-		"a copied service":           {"sms", "notify", 1},
-		"a second process":           {"mail", "notify", 0},
-		"a service with its own one": {"sms", "sms", 0},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) {
-				dir := t.TempDir()
-				runOnLog(t, dir, "mail", "log", "notify")
-				_, log := runOnLog(t, dir, c.database, "log", c.group)
-				wantWarningsAfter(t, log, `msg="group has members that its inbox does not know" topic=orders`, 10*time.Minute, c.warnings)
-			})
-		})
 	}
 }
 

@@ -27,9 +27,9 @@ func (x *examination) topicNames() {
 		for _, u := range s.Unknown(known) {
 			switch encrypts := s.Name == topicnames.Encryption; {
 			case encrypts && u.Similar != "":
-				x.warn(fmt.Sprintf("is similar to the topic %q, which is not encrypted", u.Similar), "check the name", path(u.Topic)...)
+				x.warn(fmt.Sprintf("is similar to the topic %q, which is not encrypted", u.Similar), "check the name: a program without this topic does not start", path(u.Topic)...)
 			case encrypts:
-				x.fine("no subscription has this topic; the program checks the name when it runs", path(u.Topic)...)
+				x.fine("no subscription has this topic; a program that does not declare it does not start", path(u.Topic)...)
 			case u.Similar != "":
 				x.warn(shown(u.Topic)+" is not a known topic", fmt.Sprintf("did you mean %q?", u.Similar), path(u.Topic)...)
 			}

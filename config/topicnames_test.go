@@ -3,12 +3,14 @@ package config_test
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
@@ -60,11 +62,9 @@ func TestSettingThatNamesNoTopicIsLoggedOnce(t *testing.T) {
 		"start":   func(t *testing.T, s *config.Stack) { runUntil(t, s, "nothing", func() bool { return true }) },
 	}
 	for name, tc := range map[string]struct{ setting, want string }{
-		"misspelt encryption": {"encryption: {patient: {keys: /keys}}", "WARN" + line + "encryption name=patient similar_topic=patients"},
-		"other encryption":    {"encryption: {sick-people: {keys: /keys}}", "WARN" + line + "encryption name=sick-people remedy"},
-		"misspelt route":      {"topics: {Patients: {transport: memory}}", "WARN" + line + "topics name=Patients similar_topic=patients"},
-		"other route":         {"topics: {sick-people: {transport: memory}}", "INFO" + line + "topics name=sick-people remedy"},
-		"topic not yet used":  {"encryption: {diagnoses: {keys: /keys}}\ntopics: {diagnoses: {transport: memory}}", ""},
+		"misspelt route":     {"topics: {Patients: {transport: memory}}", "WARN" + line + "topics name=Patients similar_topic=patients"},
+		"other route":        {"topics: {sick-people: {transport: memory}}", "INFO" + line + "topics name=sick-people remedy"},
+		"topic not yet used": {"encryption: {diagnoses: {keys: /keys}}\ntopics: {diagnoses: {transport: memory}}", ""},
 	} {
 		for how, use := range uses {
 			t.Run(name+"/"+how, func(t *testing.T) {
@@ -75,6 +75,27 @@ func TestSettingThatNamesNoTopicIsLoggedOnce(t *testing.T) {
 					t.Errorf("the log is\n%swant only %q", got, tc.want)
 				}
 			})
+		}
+	}
+}
+
+func TestNameUnderEncryptionThatIsNoTopicIsRefused(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]string{
+		"patient":     `encryption: "patient" is not a topic of this program: write "patients"`,
+		"sick-people": `encryption: "sick-people" is not a topic of this program: correct the name`,
+	} {
+		s, _ := loggedStack(t, "encryption: {diagnoses: {keys: /keys}, "+name+": {keys: /keys}}")
+		configtest.WantAll(t, fmt.Sprint(s.Bus().Publish(t.Context(), patients, configtest.Placed{OrderID: 1})), want)
+		err := s.RunWith(t.Context(), func(ctx context.Context) error {
+			select {
+			case <-s.Bus().Ready():
+			case <-ctx.Done():
+			}
+			return nil
+		})
+		if !errors.Is(err, bus.ErrConfig) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "diagnoses") {
+			t.Errorf("Run returned %v, want only %s", err, want)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package config_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -16,16 +15,15 @@ import (
 	"github.com/seambus/seambus/transport/memory"
 )
 
-func TestStartAndExamineWarnOfEqualSchedulesOnTwoOutboxes(t *testing.T) {
+func TestExamineWarnsOfEqualSchedulesOnTwoOutboxes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		var log await.Buffer
 		cfg, err := configtest.Parse(t, fmt.Sprintf(`version: 1
 service: shop
 transport: memory
 databases: {eu: {url: "sqlite://%[1]s/eu.db"}, us: {url: "sqlite://%[1]s/us.db"}}
 outboxes: {eu: {database: eu}, us: {database: us}}
-`, t.TempDir()), config.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+`, t.TempDir()))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -51,13 +49,37 @@ outboxes: {eu: {database: eu}, us: {database: us}}
 			t.Fatal(err)
 		}
 
-		if text := log.String(); strings.Count(text, "two outboxes have") != 1 || !strings.Contains(text, "schedule=same outbox=eu other_outbox=us") {
-			t.Errorf("want one warning, for the schedule with one key:\n%s", text)
-		}
 		found, err := config.Examine(t.Context(), cfg, memory.Driver)
 		text := fmt.Sprint(found.Warnings)
 		if err != nil || strings.Count(text, "also runs on") != 1 || !strings.Contains(text, `"same" also runs on outbox "eu": its events have`) {
 			t.Errorf("Examine warns of %s, with the error %v", text, err)
+		}
+	})
+}
+
+// regional has the same key in each region.
+type regional struct{ Region string }
+
+func (regional) EventType() string    { return "report.due" }
+func (regional) PartitionKey() string { return "report" }
+
+func TestStartRefusesSchedulesWhoseDifferentEventsGetOneID(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := configtest.Open(t, fmt.Sprintf(`version: 1
+service: shop
+transport: memory
+databases: {eu: {url: "sqlite://%[1]s/eu.db"}, us: {url: "sqlite://%[1]s/us.db"}}
+outboxes: {eu: {database: eu}, us: {database: us}}
+`, t.TempDir()))
+		reports := event.NewTopic("reports", regional{})
+		for _, region := range []string{"eu", "us"} {
+			s.Outbox(region).Every("report", "* * * * *", time.UTC, reports, func(time.Time) event.Event { return regional{region} })
+		}
+		ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+		defer stop()
+		if err := s.Bus().Run(ctx); !strings.Contains(fmt.Sprint(err), `schedule "report" gives the same ids on the outboxes eu and us`) {
+			t.Errorf("Run returns %v", err)
 		}
 	})
 }

@@ -411,7 +411,7 @@ func TestSearchAndKey(t *testing.T) {
 	page := s.get(http.StatusOK, "key?key=41")
 	s.has(page, "shipping</a> has given up", "Redrive or discard it to release the key", "given up after 3 attempts")
 	s.has(s.order(page, url.Values{"action": {"discard"}}), "Done: 1 of 1")
-	s.has(s.get(http.StatusNotFound, "event?id=unknown"), "Nothing is known of event &#34;unknown&#34;", "for 14 days")
+	s.has(s.get(http.StatusNotFound, "event?id=unknown"), "Nothing is known of event &#34;unknown&#34;", "for 28 days")
 	s.has(s.get(http.StatusNotFound, "key?key=unknown"), "Nothing is known of key")
 	s.get(http.StatusBadRequest, "confirm?action=redrive")
 	s.get(http.StatusNotFound, "cause?id=unknown")

@@ -15,15 +15,17 @@ import (
 // should keep the keys in memory. The texts of its errors are logged.
 type Keys interface {
 	// Current returns the name of the key for new events: up to 64 letters, digits, '.', '_' and '-'.
-	// Consumers do not call it.
+	// In a consumer it may return an error.
 	Current(ctx context.Context) (name string, err error)
 	// Key returns the 32 random bytes of a key. The key of a name must never change.
 	Key(ctx context.Context, name string) ([]byte, error)
 }
 
 // WithEncryption returns a copy of t whose payloads are encrypted by [Topic.Encode], and decrypted only
-// for the handler. Id, type, partition key and headers stay readable. Plain events can still be decoded.
-// If keys is nil, Encode returns an error.
+// for the handler. Id, type, partition key and headers stay readable. If keys is nil, Encode returns an error.
+//
+// [Topic.Decode] still decodes plain events. A bus makes one a dead letter if it was recorded more than
+// 24 hours after the group got its first encrypted event; see [AcceptPlain].
 //
 // The error of a handler may quote the payload, so the bus hides its text; see [Disclose].
 //
@@ -38,6 +40,15 @@ func (t *Topic) WithEncryption(keys Keys) *Topic {
 	u.keys = orNoKeys(keys)
 	return &u
 }
+
+// AcceptPlain returns keys with which handlers and watchers accept plain events of any time. Use it while
+// a producer of the topic does not encrypt. Events are still encrypted by [Topic.Encode].
+func AcceptPlain(keys Keys) Keys { return acceptingPlain{orNoKeys(keys)} }
+
+type acceptingPlain struct{ Keys }
+
+// AcceptsPlain marks the keys for the bus.
+func (acceptingPlain) AcceptsPlain() {}
 
 // Keys returns the keys of [Topic.WithEncryption], or nil.
 func (t *Topic) Keys() Keys { return t.keys }

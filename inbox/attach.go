@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/flow/ratelimit"
 	"github.com/seambus/seambus/internal/nilcheck"
@@ -67,7 +68,25 @@ func (internals) Attach(in *Inbox, topic string, cfg transport.SubscriberConfig,
 		Inbox: &attached{in: in, group: cfg.Group}, Log: in.log,
 		Replay: r, ShareRate: share, Database: in.probe, PoolAllows: in.poolAllows, Migrates: in.config.migrate,
 		Waits: func(ctx context.Context) error { return in.awaited(ctx, sub) },
-		Past:  func(ctx context.Context) (consume.Past, error) { return in.store.EarlierRuns(ctx, sub) },
+		Past: func(ctx context.Context) (consume.Past, error) {
+			for { // a group must not start without the answer
+				past, err := in.store.EarlierRuns(ctx, sub)
+				if !in.probe.WaitOut(ctx, err, nil) || ctx.Err() != nil {
+					return past, err
+				}
+			}
+		},
+		Move: func(ctx context.Context, broker string) error { return in.store.SetBroker(ctx, sub, broker) },
+		Predecessors: func(ctx context.Context, kept []string) ([]consume.Predecessor, error) {
+			inspector, err := store.NewInspector(in.db)
+			if err != nil {
+				return nil, err
+			}
+			return inspector.Predecessors(ctx, t.Service, sub, kept)
+		},
+		ID: func(ctx context.Context) (string, error) {
+			return dbschema.Of(in.store.Dialect).TablesID(ctx, in.db, dialect.SetInbox, dialect.DefaultPrefix)
+		},
 		Begin: func(ctx context.Context, began time.Time) error {
 			return in.store.SetBeginning(ctx, sub, in.ownRetention(), t, began)
 		},

@@ -38,6 +38,7 @@ type config struct {
 	discardedRetention time.Duration // zero: they stay
 	staleRetention     time.Duration // zero: they stay
 	expireVersions     bool
+	strictRetention    bool
 }
 
 func newConfig(opts []Option) (config, error) {
@@ -79,11 +80,19 @@ func (c *config) check() error {
 	return errors.Join(errs...)
 }
 
-// WithRetention sets how long handled ids are kept. The default is 14 days, the minimum
-// one second. An event that is delivered again after this time is handled again. So d must be
-// longer than the broker may redeliver, and longer than the age of events that operators replay.
-// Each id takes about 200 bytes.
+// WithRetention sets how long handled ids are kept at least. The default is 28 days, the minimum
+// one second. Each id takes about 200 bytes. An event that arrives again without its id is handled
+// again, so d must be longer than the age of events that operators replay.
+//
+// The subscriptions of a bus keep an id for as long as the broker may deliver its event: forever if the
+// topic has no time limit, and longer while the group is stopped or behind. A plain Watermill router
+// knows nothing about its broker, so there d must be longer than the broker keeps events.
 func WithRetention(d time.Duration) Option { return option(func(c *config) { c.retention = d }) }
+
+// WithStrictRetention deletes ids after the time of [WithRetention], even if the broker may still deliver
+// their events. This limits the table for a topic without a time limit. If the group then loses its
+// position on the broker, the older events take effect a second time.
+func WithStrictRetention() Option { return option(func(c *config) { c.strictRetention = true }) }
 
 // WithMigrate makes [New] create or upgrade the tables on PostgreSQL and MySQL. Processes that
 // start together take turns by a lock. By default New changes no tables there. Run `seambus migrate

@@ -88,12 +88,12 @@ func (b *bundle) wantData(t *testing.T, group, topic, want string) {
 	}
 }
 
-func TestIDsStay14DaysDiscardedLetters30AndStaleEventsForever(t *testing.T) {
+func TestIDsStay28DaysDiscardedLetters30AndStaleEventsForever(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
 	for age, want := range map[time.Duration]struct{ data, stale string }{
-		14*day - time.Minute: {allData, "stale"},
-		14*day + time.Minute: {"[dead discarded version]", "stale"},
+		28*day - time.Minute: {allData, "stale"},
+		28*day + time.Minute: {"[dead discarded version]", "stale"},
 		30*day - time.Minute: {"[dead discarded version]", "stale"},
 		30*day + time.Minute: {"[dead version]", "stale"},
 		1000 * day:           {"[dead version]", "stale"},
@@ -113,6 +113,30 @@ func TestIDsStay14DaysDiscardedLetters30AndStaleEventsForever(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRedriveRefusesALetterThatIsOlderThanTheIDsUnlessItHoldsItsKey(t *testing.T) {
+	onEach(t, func(t *testing.T, b *bundle) {
+		in := b.service(t, group, "orders", inbox.WithRetention(time.Hour))
+		for id, age := range map[string]time.Duration{"young": 59 * time.Minute, "old": 61 * time.Minute} {
+			l := dead(keyed(id, id), time.Now().Add(-age))
+			l.Group, l.Topic = group, "orders"
+			put(t, b.in, l)
+		}
+		holding := dead(keyed("holds", "holds"), time.Now().Add(-2*time.Hour))
+		holding.Group, holding.Topic = group, "orders"
+		must(t, b.in.Hold().Put(t.Context(), holding))
+		order := inbox.Order{By: "ada", Why: "test", DryRun: true}
+		out, err := in.Redrive(t.Context(), order)
+		if must(t, err); out.Done != 2 || len(out.Refused) != 1 || out.Refused[0].ID != "old" {
+			t.Errorf("got %+v, want only the old letter refused", out)
+		}
+		order.OutOfOrder = true
+		out, err = in.Redrive(t.Context(), order)
+		if must(t, err); out.Done != 3 {
+			t.Errorf("out of order: got %+v, want all letters", out)
+		}
+	})
 }
 
 func TestOnlyItsOwnServiceDeletesTheStaleEventsOfAGroupAfterThirtyDays(t *testing.T) {

@@ -30,7 +30,7 @@ func TestOnAServerTheProcessesClockDoesNotCount(t *testing.T) {
 			if time.Now().Year() != 2000 {
 				t.Fatal("the bubble's clock is not far off, so nothing is shown")
 			}
-			db, err := sql.Open(d.Driver, d.DSN)
+			db, err := dialecttest.Open(d.Driver, d.DSN)
 			check(t, err)
 			defer db.Close()
 			f := newFake()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -60,6 +61,14 @@ func TestRecordAcceptsTransactionsOfOtherLibraries(t *testing.T) {
 		start(t, ctx, box)
 		sent := 0
 		for name, way := range ways {
+			if name == "Conn" && box.Dialect() == "mysql" { // its connection cannot see the commit coming
+				x, finish := way(t, db)
+				if err := box.Record(ctx, x, notes, note{Key: "a"}); !strings.Contains(fmt.Sprint(err), "begin it with BeginTx") {
+					t.Errorf("got %v, want a refusal", err)
+				}
+				finish("ROLLBACK")
+				continue
+			}
 			for _, end := range []string{"ROLLBACK", "COMMIT"} {
 				x, finish := way(t, db)
 				check(t, box.Record(ctx, x, notes, note{Key: "a", ID: name}, note{Key: "a", ID: name + " 2"}))

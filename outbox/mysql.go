@@ -47,7 +47,8 @@ var errOtherPool = event.Disclose(fmt.Errorf(`%w: replace sql.Open("mysql", dsn)
 func (o *Outbox) insertAtCommit(ctx context.Context, tx Execer, keys event.Keys, rows []store.Row) (written int64, _ error) {
 	_, commits := tx.(interface{ Commit() error })
 	hasKey := slices.ContainsFunc(rows, func(r store.Row) bool { return r.Key != "" })
-	needsOrder := hasKey && (commits || !o.cfg.optionalTx)
+	isTick := ctx.Value(scheduleKey{}) != nil // its transaction has locked the schedule's row already
+	needsOrder := hasKey && !isTick && (commits || !o.cfg.optionalTx)
 	for len(rows) > 0 {
 		first, _ := store.FirstInsert(rows)
 		part := rows[:first]

@@ -3,6 +3,7 @@ package outbox_test
 import (
 	"database/sql"
 	"testing"
+	"time"
 
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/outbox"
@@ -40,7 +41,10 @@ func TestRelayWaitsWhileAnotherOnePublishesElsewhere(t *testing.T) {
 			t.Fatal(err)
 		}
 		record(t, box, note{Key: "a", N: 99})
-		second.awaitVirtual(t, 1)
+		await.Virtual(time.Minute)
+		if !log.has("the outbox has published notes to fake") || len(second.all()) > 0 {
+			t.Errorf("the second relay has published %d events, want it to wait for a change of broker", len(second.all()))
+		}
 		if n := len(first.all()); n != 51 {
 			t.Errorf("the first broker has %d events, want 51", n)
 		}

@@ -15,7 +15,7 @@ func TestRateCountsTheLastHour(t *testing.T) {
 	eachDialect(t, func(t *testing.T, db *sql.DB) {
 		tr := memory.New()
 		defer tr.Close()
-		box, err := outbox.New(db, tr)
+		box, err := outbox.New(db, tr, outbox.WithOptionalTx())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,7 +56,7 @@ func TestStatusUpToALimit(t *testing.T) {
 	eachDialect(t, func(t *testing.T, db *sql.DB) {
 		tr := memory.New()
 		defer tr.Close()
-		box, err := outbox.New(db, tr)
+		box, err := outbox.New(db, tr, outbox.WithOptionalTx())
 		if err != nil {
 			t.Fatal(err)
 		}

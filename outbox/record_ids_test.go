@@ -174,11 +174,6 @@ func TestOnlyTheSameEventInTheInboxTransactionIsACopy(t *testing.T) {
 				return errors.Join(err, box.Record(ctx, pgxoutbox.Tx(tx), notes, note{Key: "a", N: 4}))
 			})
 		}
-		if d.Name != dialect.SQLite { // it has one writer
-			adds("a transaction of the handler", 1, func(ctx context.Context) error {
-				return box.InTx(ctx, func(tx *sql.Tx) error { return box.Record(ctx, tx, notes, one) })
-			})
-		}
 		cause.Data = []byte("other")
 		adds("another cause with the same id", 1, records(one))
 

@@ -3,18 +3,16 @@ package outbox_test
 import (
 	"database/sql"
 	"errors"
-	"log/slog"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/seambus/seambus/outbox"
 )
 
-func TestRecordWithAPoolWarnsOnceOrIsRefused(t *testing.T) {
+func TestRecordWithAPoolIsRefusedUnlessAllowedByName(t *testing.T) {
 	t.Parallel()
 	eachDialect(t, func(t *testing.T, db *sql.DB) {
-		ctx, strict := t.Context(), newBox(t, db, newFake(), outbox.WithRequireTx())
+		ctx, strict := t.Context(), newBox(t, db, newFake())
 		for _, err := range []error{
 			strict.Record(ctx, db, notes, note{}),
 			strict.Record(ctx, struct{ *sql.DB }{db}, notes, note{}),
@@ -26,23 +24,9 @@ func TestRecordWithAPoolWarnsOnceOrIsRefused(t *testing.T) {
 		}
 		record(t, strict, note{})
 
-		lines := make(poolWarnings, 10)
-		box := newBox(t, db, newFake(), outbox.WithLogger(slog.New(slog.NewTextHandler(lines, nil))))
-		record(t, box, note{})
-		check(t, box.Record(ctx, db, notes, note{}))
-		check(t, box.Record(ctx, db, notes, note{}))
-		if rows, warnings := count(t, db, "1 = 1"), len(lines); rows != 4 || warnings != 1 || !strings.Contains(<-lines, "*sql.DB") {
-			t.Errorf("%d rows and %d warnings, want 4 and one that names the type", rows, warnings)
+		check(t, newBox(t, db, newFake(), outbox.WithOptionalTx()).Record(ctx, db, notes, note{}))
+		if rows := count(t, db, "1 = 1"); rows != 2 {
+			t.Errorf("%d rows, want 2", rows)
 		}
 	})
-}
-
-// poolWarnings receives log lines.
-type poolWarnings chan string
-
-func (l poolWarnings) Write(p []byte) (int, error) {
-	if strings.Contains(string(p), "outside a transaction") {
-		l <- string(p)
-	}
-	return len(p), nil
 }

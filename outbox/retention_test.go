@@ -29,7 +29,7 @@ func wantPublishedRows(t *testing.T, db *sql.DB, want int) {
 }
 
 // A relay sweeps as it starts. SQLite keeps the newest row.
-func TestPublishedRowsStaySevenDays(t *testing.T) {
+func TestPublishedRowsStay21Days(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		db := openDB(t)
@@ -38,7 +38,7 @@ func TestPublishedRowsStaySevenDays(t *testing.T) {
 		for _, step := range []struct {
 			later time.Duration
 			rows  int
-		}{{0, 3}, {7*24*time.Hour - time.Minute, 3}, {time.Minute, 1}} {
+		}{{0, 3}, {21*24*time.Hour - time.Minute, 3}, {time.Minute, 1}} {
 			await.Virtual(step.later)
 			stop := start(t, t.Context(), box)
 			await.Virtual(time.Second)

@@ -30,7 +30,9 @@ func (r *runner[S]) subscribe(d dialect.Dialect) {
 			topics = append(topics, step.topic)
 		}
 		handlers[step.topic] = append(handlers[step.topic], step.handler(r))
-		r.encrypted = r.encrypted || r.bus.Keys(step.topic) != nil
+		if keys := r.bus.Keys(step.topic); keys != nil && r.keys[step.topicName] == nil {
+			r.keys[step.topicName] = keys
+		}
 	}
 	r.log = private.Of(r.bus).Parts(r.bus, r.deadlines.Name(), r.Name).Logger
 	r.waiter = sync.OnceValue(func() *waiter { return r.newWaiter(d) })

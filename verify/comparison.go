@@ -93,6 +93,9 @@ func (c *comparison) begin(ctx context.Context) error {
 	}
 	c.countDue()
 	c.doubtProducers()
+	if err := c.doubtExpired(ctx); err != nil {
+		return err
+	}
 	if c.suspects() == 0 {
 		return nil
 	}
@@ -207,6 +210,10 @@ func (c *comparison) count(row *outboxstore.Entry, a fate.Answer) {
 		g.BeforeGroup++
 	case a.State == fate.Missing:
 		g.Missing++
+	case a.State == fate.IDDeleted && c.readInTime(row):
+		if row.Published.After(g.KeptFrom) {
+			g.KeptFrom = row.Published.UTC()
+		}
 	default:
 		g.Unknown++
 		c.list(&g.UnknownEvents, eventOf(row))

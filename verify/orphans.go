@@ -117,7 +117,7 @@ func (c *comparison) judgeEffect(e *inboxstore.Effect, reached time.Time) {
 // allKeep reports whether each outbox still has its events of that time. Otherwise a retention explains why
 // none has an event that a group got then. It returns false for the zero time.
 func allKeep(sides []*side, at time.Time) bool {
-	return !slices.ContainsFunc(sides, func(s *side) bool { return !at.After(s.DeletedBefore) })
+	return !slices.ContainsFunc(sides, func(s *side) bool { return !at.After(s.KeptFrom) })
 }
 
 // sidesOf returns the outboxes that have events of a source in any topic. If there are none, it returns all.

@@ -44,8 +44,8 @@ type Group struct {
 	Topic   string `json:"topic"`
 	Group   string `json:"group"`
 	Status  Status `json:"status"`
-	// KeptFrom is set if an outbox may have deleted selected events from before this time. Status and
-	// counts say nothing about them.
+	// KeptFrom is set if an outbox may have deleted selected events from before this time, or the inbox
+	// their ids. The counts say nothing about them.
 	KeptFrom time.Time `json:"kept_from,omitzero"`
 
 	Applied   int64 `json:"applied"`

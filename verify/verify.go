@@ -16,7 +16,8 @@
 //   - The group has skipped a step of a change of broker, so the other broker may have the event.
 //   - The group has no inbox, or keeps its dead letters outside the inbox.
 //   - The inbox may have deleted the event's id, because the event is older than the inbox's
-//     retention, or because an operator has run inbox forget.
+//     retention, or because an operator has run inbox forget. An old event is only left out if the
+//     group is known to have read the topic at its time.
 //   - The event was recorded before the group's first start. A group with begin_with: new has
 //     chosen to leave such events out, so they count as "before the group's time", and the status
 //     can be complete. But an event does not count as left out if the relay published it more than
@@ -25,6 +26,12 @@
 //     command cannot tell which release got the events that were waiting during the deployment. If
 //     the broker does not report the age of its oldest waiting event, all earlier events of this
 //     type are unknown.
+//
+// # Events that the outbox has deleted
+//
+// These events cannot be compared. The status is unknown if the group may have missed some: it was
+// further behind than the broker keeps events, and was not repaired in time; or it has not run since
+// they were published. The first doubt ends after 28 days. [Options] Since leaves that time out.
 //
 // # Orphans that are not a loss
 //

@@ -97,7 +97,7 @@ func TestIDsThatARetentionHasDeletedAreUnknown(t *testing.T) {
 		s.Exec(`UPDATE seambus_outbox SET created_at = {ago $1} WHERE event_id = 'a1' {all}`, (25 * time.Hour).Microseconds())
 		s.Exec(`DELETE FROM seambus_inbox WHERE event_id = 'a1' {all}`)
 		s.Want("missing Applied=1 Missing=1 Unknown=1 c1", "retention")
-		_, err := s.Inbox.Sweep(t.Context()) // stores 14 days
+		_, err := s.Inbox.Sweep(t.Context()) // stores the default
 		s.Must(err)
 		s.Repair(verifytest.Signed, "missing Applied=1 Missing=1 Unknown=1 Repaired=1 c1")
 	})

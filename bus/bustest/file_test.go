@@ -125,7 +125,9 @@ func TestFileSetsTimeoutsBatchesAndConcurrency(t *testing.T) {
 
 func TestFileRequiresATransaction(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]error{"outboxes: {events: {require_tx: true}}": outbox.ErrNoTx, "outboxes: {events: {}}": nil} {
+	for text, want := range map[string]error{
+		"outboxes: {events: {}}": outbox.ErrNoTx, "outboxes: {events: {require_tx: true}}": outbox.ErrNoTx, "outboxes: {events: {require_tx: false}}": nil,
+	} {
 		withFile(t, servers+text, func(t *testing.T, k *bustest.Kit) {
 			if err := k.Outbox().Record(t.Context(), k.DB(), orders, placed{}); !errors.Is(err, want) {
 				t.Errorf("%s: Record returns %v, want %v", text, err, want)

@@ -157,7 +157,7 @@ func (invoiceDue) EventType() string      { return "invoice.due" }
 func (e invoiceDue) PartitionKey() string { return e.Month }
 func (e invoiceDue) EventID() string      { return e.Month }
 
-func TestOnlyAKitWithRealRetentionForgetsAnIDAfter14Days(t *testing.T) {
+func TestOnlyAKitWithRealRetentionForgetsAnIDAfter28Days(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	invoices := event.NewTopic("invoices", invoiceDue{})
@@ -167,7 +167,7 @@ func TestOnlyAKitWithRealRetentionForgetsAnIDAfter14Days(t *testing.T) {
 			bus.Handle(k.Bus(), invoices, "billing", func(context.Context, invoiceDue) error { return nil })
 			k.Start()
 			k.Record(invoices, invoiceDue{"january"}, invoiceDue{"february"}, invoiceDue{"march"})
-			k.Advance(13 * 24 * time.Hour)
+			k.Advance(27 * 24 * time.Hour)
 			k.Record(invoices, invoiceDue{"january"})
 			k.Advance(26 * time.Hour)
 			k.Record(invoices, invoiceDue{"february"})

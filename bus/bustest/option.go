@@ -63,8 +63,8 @@ func WithOutbox(opts ...outbox.Option) Option {
 	return option(func(c *settings) { c.outbox = append(c.outbox, opts...) })
 }
 
-// WithRealRetention makes the kit forget events as a service does by default: the outbox after 7 days,
-// and the inbox after 14. An event with a forgotten id is then handled again. So much time passes only
+// WithRealRetention makes the kit forget events as a service does by default: the outbox after 21 days,
+// and the inbox after 28. An event with a forgotten id is then handled again. So much time passes only
 // in a synctest bubble. [Kit.Recorded] lists only the rows that are left; SQLite keeps the newest one.
 //
 // By default the kit's outbox keeps all rows, and so drops each event whose id was ever recorded.

@@ -206,7 +206,7 @@ func TestBrokerAwayIsDegraded(t *testing.T) {
 	t.Parallel()
 	db := dialecttest.SQLite(t).Open(t)
 	tr, topic := memory.New(), event.NewTopic("orders", placed{})
-	box, err := outbox.New(db, tr)
+	box, err := outbox.New(db, tr, outbox.WithOptionalTx())
 	if err != nil {
 		t.Fatal(err)
 	}

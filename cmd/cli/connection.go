@@ -32,6 +32,7 @@ import (
 	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/safetext/password"
 	"github.com/seambus/seambus/internal/store/outboxstore"
+	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
@@ -291,7 +292,7 @@ func openMySQL(source, name string) (*sql.DB, error) {
 	if err != nil {
 		return nil, doubt.Hide(err)
 	}
-	return sql.OpenDB(hidingConnector{connector, doubt}), nil
+	return sql.OpenDB(hidingConnector{outbox.WrapMySQL(connector), doubt}), nil
 }
 
 // openPostgres returns a handle whose connections also have these settings. It reads source as

@@ -148,7 +148,7 @@ func TestCreateDoesNotCountChangesThatItCannotSee(t *testing.T) {
 	testlevel.Server(t, "SEAMBUS_TEST_RABBITMQ_URL")
 	t.Parallel()
 	blind, _, _ := strings.Cut(rabbitURL(t), "?")
-	create := []string{"create", "--config", billingFile(t, fmt.Sprintf("transport: '%s?prefix=c%x-'", blind, rand.Uint64()))}
+	create := []string{"create", "--config", billingFile(t, fmt.Sprintf("transport: '%s?tls=false&prefix=c%x-'", blind, rand.Uint64()))}
 	printsAll(t, exitOK, create, "billing.yaml: 4 changes\n")
 	printsAll(t, exitOK, create, "unknown whether the binding was missing", "set management", "billing.yaml: changes unknown\n")
 }

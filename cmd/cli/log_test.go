@@ -119,7 +119,7 @@ func TestStatusSaysToRemoveTheOldGroupOfAMovedTopic(t *testing.T) {
 		t.Fatal(err)
 	}
 	other, _, _ := strings.Cut(string(text), "subscriptions")
-	moved := string(text) + "service: billing\ntransports: {local: memory}\ntopics: {orders: {transport: local}}\ninbox: {}\n"
+	moved := strings.Replace(string(text), "inbox: none", "inbox: {}", 1) + "service: billing\ntransports: {local: memory}\ntopics: {orders: {transport: local}}\n"
 	if err := errors.Join(os.WriteFile("other.yaml", []byte(other), 0o600), os.WriteFile("moved.yaml", []byte(moved), 0o600)); err != nil {
 		t.Fatal(err)
 	}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/seambus/seambus/console"
+	"github.com/seambus/seambus/internal/testkit/await"
 )
 
 // visitor is a client of a console on which ann and bob have the password "horse".
@@ -69,7 +70,7 @@ func TestOneWrongPasswordIsCheckedInASecond(t *testing.T) {
 					if got := answered.Load(); got != want+1 {
 						t.Errorf("%s: %d answers in second %d, want %d", name, got, want, want+1)
 					}
-					time.Sleep(step)
+					await.Virtual(step)
 				}
 			}
 			all.Wait()

@@ -134,7 +134,7 @@ func TestANameThatOnlyTheBrokerKnowsExists(t *testing.T) {
 func TestAStartShowsTheLinesThatCreateNeeds(t *testing.T) {
 	onEachBroker(t, func(t *testing.T, _, text string) {
 		start := func(file string) error {
-			cfg, err := (&configFlags{file: file}).load()
+			cfg, err := (&configFlags{file: file}).load(config.WithBusOptions(bus.WithOneMachine()))
 			succeeds(t, err)
 			stack, err := config.Open(t.Context(), cfg)
 			succeeds(t, err)

@@ -94,7 +94,7 @@ outboxes: {default: {lease: 500ms, poll: 5ms}}
 	orders, changes := 10, testlevel.Size(6, 10, 30)
 	for n := range changes {
 		for order := range orders {
-			if err := box.Record(t.Context(), db, topic, moved{order, n}); err != nil {
+			if err := box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, topic, moved{order, n}) }); err != nil {
 				t.Fatal(err)
 			}
 		}

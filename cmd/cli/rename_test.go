@@ -33,7 +33,7 @@ func TestAGroupThatTheCommandHasRenamedAppliesNothingAgain(t *testing.T) {
 			}
 			return nil
 		})
-		if calls, log := r.run("shop", "letters"); calls != 1 || strings.Contains(log, startWarnsOfRename) {
+		if calls, log := r.run("shop", "letters"); calls != 1 {
 			t.Errorf("%d calls, want 1: %s", calls, log)
 		}
 		for _, step := range []struct {

@@ -85,25 +85,21 @@ type renamedEvent struct{ Group string }
 func (renamedEvent) EventType() string    { return "order.placed" }
 func (renamedEvent) PartitionKey() string { return "41" }
 
-const (
-	checkWarnsOfRename = "will handle the events again that group mail has handled"
-	startWarnsOfRename = "new group may apply the events of an earlier group again"
-)
+const checkWarnsOfRename = "would handle the events again that group mail has handled"
 
-func TestCheckAndStartWarnOfARenamedGroupButNotOfAnotherService(t *testing.T) {
+func TestCheckWarnsOfARenamedGroupButNotOfAnotherServiceOrARetiredGroup(t *testing.T) {
 	t.Parallel()
 	r := newRenaming(t, dialecttest.SQLite(t))
 	r.run("shop", "mail")
 	for _, c := range []struct {
-		service, group string
-		warns          bool
-	}{{"billing", "invoices", false}, {"shop", "letters", true}} {
-		code, out, errOut := call(t, "check", "--config", r.file(c.service, c.group))
+		service, group, retired string
+		warns                   bool
+	}{{"billing", "invoices", "", false}, {"shop", "letters", "", true}, {"shop", "letters", "orders/mail", false}} {
+		text, err := os.ReadFile(r.file(c.service, c.group))
+		r.must(err)
+		code, out, errOut := call(t, "check", "--config", writeConfig(t, fmt.Sprintf("%sretired: [%s]\n", text, c.retired)))
 		if code != exitOK || strings.Contains(out, checkWarnsOfRename) != c.warns {
-			t.Errorf("check of %s: exit %d: %s%s", c.group, code, out, errOut)
-		}
-		if calls, log := r.run(c.service, c.group); calls < 2 || strings.Contains(log, startWarnsOfRename) != c.warns {
-			t.Errorf("start of %s: %d calls: %s", c.group, calls, log)
+			t.Errorf("check of %+v: exit %d: %s%s", c, code, out, errOut)
 		}
 	}
 }
@@ -137,7 +133,7 @@ func TestAGroupThatIsRenamedByTheReleasedStatementsAppliesNothingAgain(t *testin
 		if code, out, errOut := call(t, "check", "--config", file); code != exitOK || strings.Contains(out, checkWarnsOfRename) {
 			t.Errorf("check: exit %d: %s%s", code, out, errOut)
 		}
-		if calls, log := r.run("shop", "letters"); calls != 1 || strings.Contains(log, startWarnsOfRename) {
+		if calls, log := r.run("shop", "letters"); calls != 1 {
 			t.Errorf("%d calls, want 1: %s", calls, log)
 		}
 	})

@@ -151,8 +151,8 @@ func TestARunningSystemMovesFromSQLToKafkaToSQSAndBack(t *testing.T) {
 	t.Log("that group tries to move early")
 	before := mail.number(`SELECT count(*) FROM effects`)
 	mail.deploy(m.on("kafka"))
-	mail.says(`WARN msg="change of broker waits".*earlier events on sql: configure the topic with transport: kafka, from: sql`)
-	mail.says(`health: change of broker waits.*earlier events on sql`)
+	mail.says(`WARN msg="change of broker waits".*has read the topic from sql.*transport: kafka, from: sql`)
+	mail.says(`health: change of broker waits.*has read the topic from sql`)
 	m.status(exitPending, "earlier events on sql", "--record")
 	if n := mail.number(`SELECT count(*) FROM effects`); n != before {
 		t.Fatalf("the group has handled %d events too early", n-before)

@@ -69,7 +69,7 @@ func (l *landscape) start(file string, groups ...string) {
 		bus.Handle(s.Bus(), event.NewTopic("orders", moved{}), group, func(context.Context, moved) error { return nil })
 	}
 	runEach(l.T, s.Bus().Run)
-	<-s.Bus().Ready()
+	await.Receive(l.T, "the bus is ready", s.Bus().Ready())
 	for _, group := range groups {
 		await.That(l.T, "the inbox knows the process", func() bool {
 			sub := inboxstore.Subscription{Topic: "orders", Group: group}
@@ -154,8 +154,13 @@ func TestAllToolsFindAGroupWithTwoInboxes(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	l := newLandscape(t)
+	const sms = onLog + "inbox: {database: main}\n" // only its code has the group
+	t.Run("a first start beside the other service would be refused", func(t *testing.T) {
+		alone := &landscape{T: t, dir: l.dir}
+		alone.start(alone.write("sms", "sms", "log", sms), "notify")
+	})
 	l.start(l.write("mail", "mail", "log", onLog+consumer("notify")), "notify")
-	l.start(l.write("sms", "sms", "log", onLog+"inbox: {database: main}\n"), "notify") // only its code has the group
+	l.start(l.write("sms", "sms", "log", sms), "notify")
 	l.start(l.write("shop", "shop", "log", onLog+producer))
 	const finding = "mail.yaml and sms.yaml both have the subscription orders/notify and do not share an inbox"
 	l.prints("check --timeout 2m", exitWrong, "wrong  "+finding, "give each service its own group", "mail.yaml: 1 problem", "sms.yaml: 1 problem", "shop.yaml: no problems")

@@ -244,7 +244,7 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 			sayf(out, "%s: %d before the group's time; it began with new events\n", name, g.BeforeGroup)
 		}
 		if !g.KeptFrom.IsZero() {
-			sayf(out, "not checked: %s: events from before %s, which the outbox does not keep\n", name, g.KeptFrom.Format(time.RFC3339))
+			sayf(out, "not checked: %s: events from before %s, which the outbox or the inbox does not keep\n", name, g.KeptFrom.Format(time.RFC3339))
 		}
 		for _, doubt := range g.Doubts {
 			sayf(out, "unknown: %s: %s\n", name, printable(doubt))

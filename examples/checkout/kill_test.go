@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"crypto/rand"
-	"database/sql"
 	"errors"
 	"fmt"
 	"io"
@@ -42,7 +41,7 @@ func work(driver, dsn, broker, dir string) error {
 		io.Copy(io.Discard, os.Stdin)
 		os.Exit(1)
 	}()
-	db, err := sql.Open(driver, dsn)
+	db, err := dialecttest.Open(driver, dsn)
 	if err != nil {
 		return err
 	}

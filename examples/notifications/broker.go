@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/examples/internal/apart"
 	"github.com/seambus/seambus/examples/internal/sqlitefile"
@@ -35,7 +36,8 @@ func newBoardDB(dir directory) (boardDB, func(), error) {
 // newConfig reads the configuration of the page's bus and its broker.
 func newConfig(o options, dir directory, db boardDB) (*config.Config, error) {
 	load := func(opts ...config.Option) (*config.Config, error) {
-		opts = append(opts, config.WithDrivers(memory.Driver, kafka.Driver, sqs.Driver), config.WithDatabase("board", db.DB))
+		opts = append(opts, config.WithDrivers(memory.Driver, kafka.Driver, sqs.Driver), config.WithDatabase("board", db.DB),
+			config.WithBusOptions(bus.WithOneMachine())) // all processes open the same file
 		if o.config == "" {
 			return config.Parse("memory.yaml", defaultConfig, append(opts, config.WithEnvironment([]string{}))...)
 		}

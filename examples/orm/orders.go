@@ -34,5 +34,5 @@ var Orders = event.NewTopic("orders", OrderPlaced{})
 
 // NewOutbox returns an outbox whose Record refuses a connection pool.
 func NewOutbox(db *sql.DB, broker transport.Transport) (*outbox.Outbox, error) {
-	return outbox.New(db, broker, outbox.WithMigrate(), outbox.WithRequireTx())
+	return outbox.New(db, broker, outbox.WithMigrate())
 }

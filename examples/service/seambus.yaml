@@ -4,7 +4,7 @@ transport: sql://main # or kafka://127.0.0.1:9092?create.partitions=12
 databases:
   main: {url: "${env:DATABASE_URL}"}
 outboxes:
-  default: {database: main, require_tx: true}
+  default: {database: main}
 inbox: {database: main}
 subscriptions:
   orders/billing: {timeout: 10s}

@@ -1,9 +1,12 @@
 package consume
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
+	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,7 +27,26 @@ type Transaction struct {
 
 	after     []func()
 	followUps followUps
+	whole     *Transaction // set by Part
+	ended     atomic.Bool  // a goroutine may keep the handler's context for longer
 }
+
+// ErrNested is inbox.ErrNested.
+var ErrNested = errors.New("already inside an inbox transaction")
+
+// Part returns the share of one event in t, for a handler that only queues its statements.
+func (t *Transaction) Part() *Transaction {
+	return &Transaction{Began: t.Began, Claims: t.Claims, whole: t}
+}
+
+// IsOpenOn reports whether t is a transaction of this pool, and has not ended. Any goroutine may call it.
+func (t *Transaction) IsOpenOn(pool any) bool {
+	t = cmp.Or(t.whole, t)
+	return t.Pool == pool && !t.ended.Load()
+}
+
+// End notes that the handler can no longer write in t.
+func (t *Transaction) End() { t.ended.Store(true) }
 
 type transactionKey struct{}
 

@@ -1,6 +1,9 @@
 package swap
 
 import (
+	"fmt"
+	"slices"
+
 	"github.com/seambus/seambus/internal/latestart"
 	"github.com/seambus/seambus/transport"
 )
@@ -34,4 +37,34 @@ func StandIns(t transport.Transport) map[string]*latestart.Transport {
 		}
 	}
 	return found
+}
+
+// Unopened says why a transport of the topic is not open yet, or returns nil.
+func Unopened(t transport.Transport, topic string) error {
+	r, routed := t.(*Router)
+	for name, standIn := range StandIns(t) {
+		switch err := standIn.Err(); {
+		case err == nil:
+		case !routed:
+			return err
+		case r.Route(topic).Uses(name):
+			return fmt.Errorf("transport %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// MayBeLate reports whether a transport of the topic may be away while the process and its databases work.
+func MayBeLate(t transport.Transport, topic string) bool {
+	used := []transport.Transport{t}
+	if r, ok := t.(*Router); ok {
+		used = nil
+		for _, name := range r.Route(topic).Names() {
+			used = append(used, r.transports[name])
+		}
+	}
+	return slices.ContainsFunc(used, func(t transport.Transport) bool {
+		_, standsIn := t.(*latestart.Transport) // also for a log in another database
+		return standsIn || latestart.Applies(t.Capabilities())
+	})
 }

@@ -13,6 +13,6 @@
 //
 // Read the files in this order: router.go, mark.go, plan.go, publisher.go for the producer;
 // progress.go, inbox.go, group.go, begin.go, subscriber.go, follower.go, barrier.go, source.go, spares.go,
-// ended.go, leftover.go for the group. The SQL is in routes.go of the packages outboxstore and inboxstore,
+// ended.go, leftover.go for the group; replaced.go for both. The SQL is in routes.go of the packages outboxstore and inboxstore,
 // and in ended.go of inboxstore.
 package swap

@@ -130,9 +130,12 @@ func (f *follower) admit(ctx context.Context, on string, msg *message.Message, m
 	defer func() { f.spares.release(copied) }()
 	for released := false; ; {
 		v := f.view.Load()
-		m.aged = m.olderThan(f.Retention)
+		var err error
+		if m.aged, err = f.aged(ctx, m); err == nil {
+			err = f.judge(ctx, v, on, msg, m)
+		}
 		var spareEnds <-chan struct{}
-		switch err := f.judge(ctx, v, on, msg, m); {
+		switch {
 		case errors.Is(err, errGateClosed):
 		case err != nil:
 			f.refuse(ctx, err)

@@ -1,6 +1,7 @@
 package swap
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -27,8 +28,9 @@ type Group struct {
 	// MayEnd is true if the group can end an event without its id; see ended.go.
 	MayEnd bool
 
-	routed bool // a [Subscriber] checks the messages
-	reason atomic.Pointer[string]
+	routed   bool // a [Subscriber] checks the messages
+	reason   atomic.Pointer[string]
+	replaced atomic.Pointer[string] // why the group handles nothing; see [Group.Leaves]
 
 	mu      sync.Mutex // held during a check: it may read many rows, and all workers need it at once
 	checked map[Change]verdict
@@ -39,7 +41,7 @@ func (g *Group) Waits() error {
 	if g == nil {
 		return nil
 	}
-	if reason := g.reason.Load(); reason != nil {
+	if reason := cmp.Or(g.replaced.Load(), g.reason.Load()); reason != nil {
 		return errors.New("change of broker waits: " + *reason)
 	}
 	return nil
@@ -67,9 +69,12 @@ type verdict struct {
 	at       time.Time
 }
 
-// Admits reports whether a bus without a [Router] may handle msg. It refuses the messages of a change
-// that the group has not taken part in: its only transport was replaced. g may be nil.
+// Admits reports whether the group may handle msg. It refuses all messages if the broker was replaced. For a bus
+// without a [Router] it also refuses those of a change that the group has not taken part in. g may be nil.
 func (g *Group) Admits(msg *message.Message) bool {
+	if g != nil && g.replaced.Load() != nil {
+		return false
+	}
 	if g == nil || g.routed || msg.Metadata[markHeader] == "" {
 		return true
 	}

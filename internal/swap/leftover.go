@@ -19,8 +19,9 @@ import (
 //   - Otherwise it is the old one. The new copy waits until the group has finished the old transport,
 //     because the group may only have been down, and then has handled neither copy.
 //
-// In the second case the old broker may have deleted its copy before the group came back. The group
-// cannot tell that from an event whose id it has deleted, so the audit names each such event.
+// In the second case the old broker may have deleted its copy before the group came back. The inbox
+// keeps all ids since such a gap began, so the copies of that time are not aged. A broker may also delete
+// events before its retention ends. The group cannot notice that, so the audit names each skipped copy.
 
 // Ending says that the group has read only the new transport when the relays dropped the old one.
 type Ending struct {
@@ -32,6 +33,18 @@ type Ending struct {
 // olderThan reports whether an inbox with this retention may soon have deleted the event's id.
 func (m mark) olderThan(retention time.Duration) bool {
 	return time.Since(m.sent) > retention-retention/10
+}
+
+// aged reports whether the inbox may have deleted the id of the message's event.
+func (f *follower) aged(ctx context.Context, m mark) (bool, error) {
+	if old := m.olderThan(f.Retention); !old || m.other() == "" {
+		return old, nil
+	}
+	gapFrom, err := f.Inbox.table.GapFrom(ctx, f.Subscription)
+	if err != nil && !dialect.TroubleOf(err).HidesTable() { // an inbox also works without the right to read it
+		return false, unreadable(err)
+	}
+	return gapFrom == 0 || m.sent.UnixMicro() < gapFrom, nil
 }
 
 // ended reports whether the new transport delivers the event of this copy.

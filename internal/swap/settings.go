@@ -1,15 +1,12 @@
 package swap
 
 import (
-	"github.com/seambus/seambus/internal/events/topickeys"
 	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/transport"
 )
 
-// TopicSettings returns all settings of a bus or an outbox that name topics: the keys, the routes of
-// t, and the names on each broker.
-func TopicSettings(keys topickeys.TopicKeys, t transport.Transport) []topicnames.Setting {
-	all := []topicnames.Setting{topicnames.NewSetting(topicnames.Encryption, keys)}
+// TopicSettings returns the settings of t that name topics: its routes, and the names on each broker.
+func TopicSettings(t transport.Transport) (all []topicnames.Setting) {
 	add := func(name string, t transport.Transport) {
 		if n, ok := t.(transport.Namer); ok {
 			topics, _ := n.Names()

@@ -56,10 +56,8 @@ func (s *Subscriber) Subscribe(ctx context.Context, topic string) (<-chan *messa
 		_, messages, err := s.subscribe(ctx, route.Transport, topic)
 		return messages, err
 	}
-	for name, standIn := range StandIns(s.router) { // otherwise each attempt would join and leave the group on the other side
-		if err := standIn.Err(); err != nil && route.Uses(name) {
-			return nil, fmt.Errorf("transport %s: %w", name, err)
-		}
+	if err := Unopened(s.router, topic); err != nil { // otherwise each attempt would join and leave the group on the other side
+		return nil, err
 	}
 	sides := make(map[string]<-chan *message.Message)
 	var opened []*member

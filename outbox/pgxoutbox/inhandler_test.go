@@ -3,8 +3,7 @@ package pgxoutbox_test
 import (
 	"context"
 	"database/sql"
-	"log/slog"
-	"strings"
+	"errors"
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -13,37 +12,39 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/inbox/pgxinbox"
-	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 )
 
-func TestInTxInsideAHandlerOfTheSameDatabaseIsLoggedOnce(t *testing.T) {
+func TestInTxFailsOnlyWhileAHandlerOfTheSameDatabaseRuns(t *testing.T) {
 	t.Parallel()
 	b, broker := setUp(t)
-	for db, want := range map[*sql.DB]int{b.db: 1, dialecttest.SQLite(t).Open(t): 0} {
+	box, err := outbox.New(b.db, broker)
+	check(t, err)
+	for db, want := range map[*sql.DB]error{b.db: inbox.ErrNested, dialecttest.SQLite(t).Open(t): nil} {
 		in, err := inbox.New(db, inbox.WithMigrate())
 		check(t, err)
-		for name, inTx := range map[string]func(context.Context, *outbox.Outbox) error{
-			"outbox": func(ctx context.Context, box *outbox.Outbox) error {
-				return box.InTx(ctx, func(*sql.Tx) error { return nil })
-			},
-			"pgxoutbox": func(ctx context.Context, box *outbox.Outbox) error {
+		for name, inTx := range map[string]func(context.Context) error{
+			"InTx": func(ctx context.Context) error { return box.InTx(ctx, func(*sql.Tx) error { return nil }) },
+			"pgxoutbox.InTx": func(ctx context.Context) error {
 				return pgxoutbox.InTx(ctx, box, b.pool, func(pgx.Tx) error { return nil })
 			},
+			"Send": func(ctx context.Context) error { return pgxoutbox.Send(ctx, box, b.pool, new(pgx.Batch)) },
 		} {
-			var log await.Buffer
-			box, err := outbox.New(b.db, broker, outbox.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
-			check(t, err)
-			check(t, inTx(t.Context(), box))
-			handle := in.Middleware("billing")(func(msg *message.Message) ([]*message.Message, error) { return nil, inTx(msg.Context(), box) })
-			for range 2 {
-				_, err = handle((&event.Envelope{ID: event.NewID(), Source: "shop", Type: "order.placed"}).Message())
-				check(t, err)
-			}
-			if got := strings.Count(log.String(), "InTx inside a handler"); got != want {
-				t.Errorf("%s with an inbox on %s: %d warnings, want %d", name, in.Dialect(), got, want)
+			for _, result := range []error{nil, errors.New("failed")} {
+				kept := make(chan context.Context, 1)
+				handle := in.Middleware("billing")(func(msg *message.Message) ([]*message.Message, error) {
+					kept <- context.WithoutCancel(msg.Context())
+					if err := inTx(msg.Context()); !errors.Is(err, want) {
+						t.Errorf("%s with an inbox on %s: got %v, want %v", name, in.Dialect(), err, want)
+					}
+					return nil, result
+				})
+				if _, err := handle((&event.Envelope{ID: event.NewID(), Source: "shop", Type: "order.placed"}).Message()); !errors.Is(err, result) {
+					t.Fatal(err)
+				}
+				check(t, inTx(<-kept)) // as in a goroutine that outlives the handler
 			}
 		}
 	}
@@ -55,7 +56,7 @@ type (
 	ormClient struct{ outbox.Execer }
 )
 
-func TestRecordInASecondTransactionOfAHandlerIsLoggedOnce(t *testing.T) {
+func TestRecordInASecondTransactionOfAHandlerIsRefused(t *testing.T) {
 	t.Parallel()
 	b, broker := setUp(t)
 	in, err := inbox.New(b.db, inbox.WithMigrate())
@@ -73,34 +74,29 @@ func TestRecordInASecondTransactionOfAHandlerIsLoggedOnce(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		tx   func(context.Context) outbox.Execer
-		want int
+		want error
 	}{
-		"the inbox's":          {func(ctx context.Context) outbox.Execer { return inbox.Tx(ctx) }, 0},
-		"the inbox's, wrapped": {func(ctx context.Context) outbox.Execer { return &ormTx{inbox.Tx(ctx)} }, 0},
-		"wrapped twice":        {func(ctx context.Context) outbox.Execer { return &struct{ *ormTx }{&ormTx{inbox.Tx(ctx)}} }, 0},
-		"a client on it":       {func(ctx context.Context) outbox.Execer { return ormClient{inbox.Tx(ctx)} }, 0},
-		"the inbox's, in pgx":  {func(ctx context.Context) outbox.Execer { return pgxoutbox.Tx(ofInbox(ctx)) }, 0},
+		"the inbox's":          {func(ctx context.Context) outbox.Execer { return inbox.Tx(ctx) }, nil},
+		"the inbox's, wrapped": {func(ctx context.Context) outbox.Execer { return &ormTx{inbox.Tx(ctx)} }, nil},
+		"wrapped twice":        {func(ctx context.Context) outbox.Execer { return &struct{ *ormTx }{&ormTx{inbox.Tx(ctx)}} }, nil},
+		"a client on it":       {func(ctx context.Context) outbox.Execer { return ormClient{inbox.Tx(ctx)} }, nil},
+		"the inbox's, in pgx":  {func(ctx context.Context) outbox.Execer { return pgxoutbox.Tx(ofInbox(ctx)) }, nil},
 		"a savepoint in it": {func(ctx context.Context) outbox.Execer {
 			nested, err := ofInbox(ctx).Begin(ctx)
 			check(t, err)
 			return pgxoutbox.Tx(nested)
-		}, 0},
-		"a second one":          {func(context.Context) outbox.Execer { return second }, 1},
-		"a second one, wrapped": {func(context.Context) outbox.Execer { return ormTx{second} }, 1},
-		"a second one, in pgx":  {func(context.Context) outbox.Execer { return pgxoutbox.Tx(secondOfPgx) }, 1},
+		}, nil},
+		"a second one":          {func(context.Context) outbox.Execer { return second }, inbox.ErrNested},
+		"a second one, wrapped": {func(context.Context) outbox.Execer { return ormTx{second} }, inbox.ErrNested},
+		"a second one, in pgx":  {func(context.Context) outbox.Execer { return pgxoutbox.Tx(secondOfPgx) }, inbox.ErrNested},
 	} {
-		var log await.Buffer
-		box, err := outbox.New(b.db, broker, outbox.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+		box, err := outbox.New(b.db, broker)
 		check(t, err)
 		handle := in.Middleware("billing")(func(msg *message.Message) ([]*message.Message, error) {
 			return nil, box.Record(msg.Context(), c.tx(msg.Context()), orders, placed{event.NewID()})
 		})
-		for range 2 {
-			_, err = handle((&event.Envelope{ID: event.NewID(), Source: "shop", Type: "order.placed"}).Message())
-			check(t, err)
-		}
-		if got := strings.Count(log.String(), "Record inside a handler uses a second transaction"); got != c.want {
-			t.Errorf("%s: %d warnings, want %d", name, got, c.want)
+		if _, err = handle((&event.Envelope{ID: event.NewID(), Source: "shop", Type: "order.placed"}).Message()); !errors.Is(err, c.want) {
+			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}
 }

@@ -29,7 +29,7 @@ type Settings struct {
 	Prefix          string            `config:"prefix" doc:"Prefix of topic and group names on the cluster, for example staging-. Several environments can then share one cluster. It is not added to the names in topics and groups."`
 	Topics          map[string]string `config:"topics" doc:"Names on the cluster, by topic. Default: the prefix and the topic."`
 	Groups          map[string]string `config:"groups" doc:"Names on the cluster, by group. Default: the prefix and the group."`
-	Partitioner     string            `config:"partitioner" enum:"java|sarama" doc:"The client whose choice of a key's partition is followed. All publishers of a topic must agree. Services on watermill-kafka use sarama."`
+	Partitioner     string            `config:"partitioner" enum:"java|sarama" doc:"The client whose choice of a key's partition is followed. All publishers of a topic must agree. Services on watermill-kafka use sarama. Default: java, but a topic whose latest keys sarama has placed is refused."`
 	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"256MiB" doc:"Largest message, payload and metadata together. A topic's max.message.bytes must be 48,588 bytes higher, or its lower limit applies."`
 	SessionTimeout  time.Duration     `config:"session_timeout" min:"100ms" max:"1h" doc:"How long the group waits for a member that no longer responds. The broker sets a minimum, by default 6s."`
 	CommitInterval  time.Duration     `config:"commit_interval" min:"1ms" max:"1h" doc:"How often offsets are committed. After a crash, messages that were finished after the last commit are delivered again. Keep it well below the broker's offsets.retention.minutes."`
@@ -65,7 +65,7 @@ func defaults() *Settings {
 	return &Settings{
 		ClientID: "seambus", MaxMessageBytes: defaultMaxMessageBytes, SessionTimeout: defaultSessionTimeout,
 		CommitInterval: defaultCommitInterval, RevokeGrace: defaultRevokeGrace, DeliveryTimeout: defaultDeliveryTimeout,
-		MaxWaiting: defaultMaxWaiting, MaxGap: defaultMaxGap, Compression: "snappy", Partitioner: likeJava,
+		MaxWaiting: defaultMaxWaiting, MaxGap: defaultMaxGap, Compression: "snappy",
 	}
 }
 

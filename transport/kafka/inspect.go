@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/brokers"
@@ -91,6 +92,44 @@ func (t *kafkaTransport) describeMembers(ctx context.Context, group string) (kad
 	}
 	return groups[group], nil
 }
+
+// Members returns the metadata with which each member of the topic has joined; see package roster. Kafka has it
+// only between two rebalances, so Members waits for the end of one, for at most requestTimeout.
+func (t *kafkaTransport) Members(ctx context.Context, topic, group string) (found []string, _ error) {
+	var described kmsg.DescribeGroupsResponseGroup
+	describe := func() error {
+		req := kmsg.DescribeGroupsRequest{Groups: []string{t.cfg.names().Group(group)}}
+		resp, err := req.RequestWith(ctx, t.client)
+		if err != nil || len(resp.Groups) == 0 {
+			return err
+		}
+		described = resp.Groups[0]
+		return kerr.ErrorForCode(described.ErrorCode)
+	}
+	for end := time.Now().Add(requestTimeout); ; {
+		if err := t.reach(ctx, describe); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+			return nil, fmt.Errorf("kafka: list the members of %q: %w", group, err)
+		}
+		if described.State == stable || len(described.Members) == 0 || time.Now().After(end) {
+			break
+		}
+		select {
+		case <-time.After(rebalanceCheck):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+	for _, m := range described.Members {
+		var joined kmsg.ConsumerMemberMetadata
+		if joined.ReadFrom(m.ProtocolMetadata) == nil && slices.Contains(joined.Topics, t.cfg.names().Topic(topic)) {
+			found = append(found, string(m.ProtocolMetadata))
+		}
+	}
+	return found, nil
+}
+
+// rebalanceCheck is how often Members asks whether a rebalance has ended.
+const rebalanceCheck = 100 * time.Millisecond
 
 // timesAt returns the times of the records at these offsets. It empties next.
 func (t *kafkaTransport) timesAt(ctx context.Context, topic string, next map[int32]kgo.Offset) (map[int32]time.Time, error) {

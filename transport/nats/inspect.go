@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -118,6 +119,15 @@ func (s *stream) countUnread(ctx context.Context, w window, state *transport.Gro
 		}
 		return msg.Sequence < w.to
 	})
+}
+
+// Members returns the ids of a group's live members, which end with their labels; see [delivery.Subscription.Label].
+func (t *natsTransport) Members(ctx context.Context, topic, group string) ([]string, error) {
+	g, _, err := t.look(ctx, topic, group)
+	if err != nil {
+		return nil, fmt.Errorf("nats: list the members of %q: %w", group, t.reach(err))
+	}
+	return slices.Collect(maps.Keys(g.Members)), nil
 }
 
 // Lag returns the number of messages that a group has not finished; see [transport.Lagger].

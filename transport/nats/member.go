@@ -48,6 +48,7 @@ func (t *natsTransport) join(ctx context.Context, sub *delivery.Subscription) (d
 		return nil, err
 	}
 	m := t.newMember(sub)
+	m.id += sub.Label()
 	// A conflict shows that other members serve the group. Later rounds go on trying.
 	if err := m.round(ctx, callTimeout); err != nil && (!errors.Is(err, errConflict) || ctx.Err() != nil) {
 		m.end()

@@ -305,7 +305,7 @@ func TestStartNamesWhatLacksAPromise(t *testing.T) {
 		var log await.Buffer
 		box, err := outbox.New(k.db, k.transport(), outbox.WithMigrate())
 		wmtest.Must(t, err)
-		b := k.newBus(bus.WithSource("kitchen"), bus.WithOutbox(box), bus.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+		b := k.newBus(bus.WithSource("kitchen"), bus.WithOneMachine(), bus.WithOutbox(box), bus.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 		bus.Watch(b, dishes, func(context.Context, dish) {})
 		wmtest.Must(t, saga.Saga[dish]{Name: "dinner", Steps: []saga.Step[dish]{
 			saga.Start(dishes, dish.PartitionKey, func(context.Context, *saga.Instance[dish], dish) error { return nil }),

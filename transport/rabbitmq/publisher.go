@@ -15,7 +15,6 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/transport/internal/unread"
 )
 
 const (
@@ -31,7 +30,8 @@ const (
 var (
 	errNoConfirm = fmt.Errorf("%w: no confirm within %v; a queue may lack the majority of its nodes", transport.ErrTopicUnavailable, confirmTimeout)
 	errNacked    = fmt.Errorf("%w: a queue has rejected the message; it may be full or have no leader", transport.ErrTopicUnavailable)
-	errNoQueue   = unread.Error("no queue is bound to the exchange: start a consumer, or run `seambus create` with its configuration")
+	errNoQueue   = fmt.Errorf("%w: no queue is bound to the exchange: start a consumer, or run `seambus create` with its configuration; "+
+		"if the topic needs no group, list it under the key unread", transport.ErrTopicUnavailable)
 )
 
 type publisher struct {
@@ -138,7 +138,7 @@ func (t *rabbitTransport) publish(topic string, round []*outgoing, outage error)
 }
 
 func (t *rabbitTransport) needsNoGroup(topic string) bool {
-	return unread.Topics(t.needs.Unread).Has(topic)
+	return slices.Contains(t.needs.Unread, topic) || slices.Contains(t.needs.Unread, "*")
 }
 
 func isUnrouted(results []error, err error) bool {

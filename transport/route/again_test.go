@@ -16,7 +16,7 @@ const skipped = "copy from an earlier change of broker skipped"
 
 // passForgetfully is pass with an inbox that deletes its ids within a minute.
 func (s *scene) passForgetfully() {
-	s.inboxOptions = []inbox.Option{inbox.WithRetention(20 * time.Second), inbox.WithSweepInterval(5 * time.Second)}
+	s.inboxOptions = []inbox.Option{inbox.WithRetention(20 * time.Second), inbox.WithStrictRetention(), inbox.WithSweepInterval(5 * time.Second)}
 	s.pass()
 	s.stays("0", "1")
 }

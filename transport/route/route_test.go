@@ -40,7 +40,7 @@ func TestEachTopicHasTheLimitsOfItsTransports(t *testing.T) {
 			check(t, err)
 			for topic, want := range map[*event.Topic]error{orders: transport.ErrTooLarge, files: nil} {
 				recorded := box.InTx(ctx, func(tx *sql.Tx) error { return box.Record(ctx, tx, topic, large) })
-				if published := b.Publish(ctx, topic, large); !errors.Is(recorded, want) || !errors.Is(published, want) {
+				if published := b.Publish(ctx, topic, noted{"", strings.Repeat("x", 3000)}); !errors.Is(recorded, want) || !errors.Is(published, want) {
 					t.Errorf("%v, %s: %v and %v, want %v", r, topic.Name(), recorded, published, want)
 				}
 				bus.Handle(b, topic, "billing", ignore)

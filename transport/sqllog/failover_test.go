@@ -160,7 +160,7 @@ func TestEffectsLostInAFailoverHappenAgainInOrder(t *testing.T) {
 				in, err := inbox.New(db)
 				check(t, err)
 				var failed atomic.Bool
-				b, err := bus.New(openQuiet(t, db), bus.WithInbox(in), bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 1}),
+				b, err := bus.New(openQuiet(t, db), bus.WithSource(group), bus.WithInbox(in), bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 1}),
 					bus.WithMiddleware(func(next message.HandlerFunc) message.HandlerFunc {
 						return func(msg *message.Message) ([]*message.Message, error) {
 							if msg.UUID == "3" && !failed.Swap(true) {

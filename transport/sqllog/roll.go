@@ -44,6 +44,16 @@ func (s *store) rollOf(ctx context.Context, topic, group string) (names roll, er
 	return names, err
 }
 
+// Members returns the names of a group's live members. A bus calls it before the first start of a group, to
+// see whether another service uses the group's name.
+func (t *Transport) Members(ctx context.Context, topic, group string) ([]string, error) {
+	names, err := t.store.rollOf(ctx, topic, group)
+	if err != nil {
+		return nil, fmt.Errorf("sql: list the members of %q: %w", group, asUnreachable(err))
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return strings.HasSuffix(name, stopMark) }), nil
+}
+
 // nameWithLease returns a member's name. It has the length of the lease, because the members of a group may
 // have different ones, and the table has no column for it.
 func nameWithLease(id string, lease time.Duration) string {

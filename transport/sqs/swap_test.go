@@ -21,6 +21,7 @@ import (
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
+	"github.com/seambus/seambus/transport/route"
 	"github.com/seambus/seambus/transport/sqs"
 )
 
@@ -138,7 +139,7 @@ func (s *swapping) await(failure string, fact func() bool) {
 	}
 }
 
-// The test swaps with stopped relays, in both directions, while a producer records events all
+// The test swaps with stopped relays and force, in both directions, while a producer records events all
 // the time. No event may be lost or handled twice, and the changes of each order must be applied in
 // order.
 func TestBrokersAreSwappedWithoutLossOrReorder(t *testing.T) {
@@ -168,7 +169,11 @@ func TestBrokersAreSwappedWithoutLossOrReorder(t *testing.T) {
 			s.await("the old broker is not drained", func() bool { // 2
 				return s.count(s.consumer, effects) == s.count(s.producer, published)
 			})
-			stopGroup()             // 3
+			stopGroup() // 3
+			to, err := route.New(map[string]transport.Transport{"new": to}, "new", map[string]route.Topic{topic: {Transport: "new", Force: true}})
+			if err != nil {
+				t.Fatal(err)
+			}
 			stopGroup = s.group(to) // 4: before the relay, since some brokers keep no messages for a group that has never subscribed
 			stopRelay = s.relay(to) // 5
 			was := s.count(s.consumer, effects)

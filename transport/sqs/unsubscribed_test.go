@@ -16,6 +16,7 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
@@ -63,12 +64,12 @@ func TestPublishFailsUntilTheSNSTopicHasASubscription(t *testing.T) {
 			wantError(t, failed[0], "orders.fifo has no subscription", "seambus create", "unread")
 		}
 		waits(1)
-		time.Sleep(5 * time.Second)
+		await.Virtual(5 * time.Second)
 		waits(2)
 		attached(t, b)
-		time.Sleep(4 * time.Second)
+		await.Virtual(4 * time.Second)
 		waits(2)
-		time.Sleep(time.Second)
+		await.Virtual(time.Second)
 		publish(t, producer, keyed("a", "a1"))
 		publish(t, producer, keyed("a", "a2"))
 		if calls != 3 {

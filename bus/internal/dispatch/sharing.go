@@ -108,7 +108,7 @@ func lacksResult(msg *message.Message) bool { return consume.Of(msg).Called == n
 
 // callInBatch gives a first step the context of its own delivery, so the end of another one does not cancel it.
 func (c *consumer) callInBatch(msg *message.Message, shared *consume.Transaction, late func(int)) error {
-	own := &consume.Transaction{Began: shared.Began, Claims: shared.Claims}
+	own := shared.Part()
 	err := c.invoke(consume.WithFirstStep(consume.WithTransaction(msg.Context(), own)), []*message.Message{msg}, nil, late)
 	if err == nil {
 		consume.Of(msg).Called.Own = own

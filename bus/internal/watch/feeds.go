@@ -50,6 +50,8 @@ type Topic struct {
 	// Monitor is that of the group. It follows the watchers too, and finds them overdue after Limit.
 	Monitor *consume.Monitor
 	Limit   time.Duration
+	// Changeover is that of the group.
+	Changeover *consume.Changeover
 	// IgnoreUnknown is true if an event of a type that the topic does not list is not a missed one.
 	IgnoreUnknown bool
 	// Resumed is true if the watchers have run before, in a bus of which this one is a clone.
@@ -85,7 +87,6 @@ type Feed struct {
 	// Only the reader's goroutine uses these.
 	position watchstore.Position
 	missed   bool // the watchers must still be told
-	sawPlain bool // an event of an encrypted topic was not encrypted
 	// outageSince is zero unless the latest try to decode an event has returned event.Unavailable.
 	outageSince time.Time
 	// failed has the type of the latest event that has not reached all its watchers, or is nil.
@@ -107,7 +108,7 @@ func Open(ctx context.Context, db *sql.DB, migrate bool, log *slog.Logger, incid
 func (fs *Feeds) OnServer() bool { return fs.store.Shared() }
 
 // longBefore is how long before its start an event must have been published so that a process skips it. The
-// time of the event is from another machine, so this is also how far the clocks may differ.
+// time of the event is from another machine, so the process also tells its watchers of a skipped event.
 const longBefore = 10 * time.Minute
 
 // Add adds a topic. Its watchers get each event that is copied from now on, unless it was published long ago.

@@ -56,6 +56,7 @@ func (f *Feed) read(ctx context.Context) {
 		f.tell(ctx)
 		for _, c := range page.Copies {
 			old := !c.Published.IsZero() && c.Published.Before(f.oldest)
+			f.missed = f.missed || old // it only seems old if this process's clock is ahead
 			for ctx.Err() == nil && !old && !f.deliver(ctx, c) {
 				sleep(ctx, retryPause)
 			}
@@ -219,9 +220,11 @@ func (f *Feed) open(ctx context.Context, env *event.Envelope) (_ event.Event, er
 			// Watchers do not wait for a key. The error cannot quote a payload.
 			return nil, event.Permanent(event.Disclose(err))
 		}
-	} else if f.Keys != nil && !f.sawPlain { // it may be old, or its producer may lack the setting
-		f.sawPlain = true
-		f.log.WarnContext(ctx, "plain event on an encrypted topic", "source", env.Source, "event_id", env.ID, "recorded", env.Time)
+		f.Changeover.Encrypted()
+	} else if consume.RefusesPlain(f.Keys) {
+		if err := f.Changeover.Plain(ctx, f.log, env, false); err != nil {
+			return nil, err
+		}
 	}
 	return f.Decode(env)
 }

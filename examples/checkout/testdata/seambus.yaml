@@ -4,7 +4,7 @@ transport: sql://main
 databases:
   main: {url: "${env:DATABASE_URL}"}
 outboxes:
-  default: {database: main, require_tx: true}
+  default: {database: main}
 inbox: {database: main}
 subscriptions:
   orders/checkout: {begin_with: new}

@@ -109,7 +109,7 @@ func New(ctx context.Context, db *sql.DB, t transport.Transport, cache Cache, op
 	if err != nil {
 		return nil, err
 	}
-	own, err := bus.New(t, append(opts, bus.WithSource("/notifications"), bus.WithInbox(in), bus.WithOutbox(box))...)
+	own, err := bus.New(t, append(opts, bus.WithSource("/notifications"), bus.WithOneMachine(), bus.WithInbox(in), bus.WithOutbox(box))...)
 	if err != nil {
 		return nil, err
 	}

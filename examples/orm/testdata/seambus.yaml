@@ -4,5 +4,5 @@ transport: sql://main
 databases:
   main: {url: "${env:DATABASE_URL}"}
 outboxes:
-  default: {database: main, require_tx: true}
+  default: {database: main}
 inbox: {database: main}

@@ -13,7 +13,7 @@ data:
     databases:
       main: {url: "${env:DATABASE_URL}"}
     outboxes:
-      default: {database: main, require_tx: true}
+      default: {database: main}
     inbox: {database: main}
     subscriptions:
       orders/billing: {timeout: 10s}

@@ -7,6 +7,7 @@
 //
 // Read the files in this order: sweep.go has the loop and the steps of one sweep; retention.go says
 // which retention applies to a subscription; settings.go stores retentions and types, also at a stop;
+// broker.go keeps ids longer while a broker may deliver their events;
 // ids.go deletes ids and counts of attempts; expire.go removes parked events and versions; server.go
 // warns after a failover; renamed.go warns of a group that may be renamed.
 package sweep

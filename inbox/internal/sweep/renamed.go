@@ -5,31 +5,23 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
-// warnOfSuccessors warns of each new subscription that may be a renamed one. It must run before their
-// retentions are stored.
+// warnOfSuccessors warns of each new group of a plain router that may be a renamed one. A bus refuses to
+// start instead, but a router starts without asking the inbox. It must run before the retentions are stored.
 func (s *Sweeper) warnOfSuccessors(ctx context.Context, running []inboxstore.Subscription, stored map[inboxstore.Subscription]inboxstore.Retention) {
 	fresh := slices.DeleteFunc(slices.Clone(running), func(sub inboxstore.Subscription) bool {
 		_, known := stored[sub]
-		return known || sub.Topic == "" && s.cfg.Served.onBus(sub.Group)
+		return known || s.cfg.Served.onBus(sub.Group)
 	})
 	if len(fresh) == 0 || len(stored) == 0 {
 		return
 	}
-	service, own := "", slices.Clone(running)
-	for sub, t := range s.cfg.Served.types.Range { // these include subscriptions that still wait for the broker
-		service = t.(consume.Types).Service
-		if sub := sub.(inboxstore.Subscription); !slices.Contains(own, sub) {
-			own = append(own, sub)
-		}
-	}
 	inspector, err := inboxstore.NewInspector(s.cfg.DB)
 	var found []inboxstore.Successor
 	if err == nil {
-		found, err = inspector.Successors(ctx, service, own)
+		found, err = inspector.Successors(ctx, "", running)
 	}
 	if err != nil && ctx.Err() == nil {
 		s.cfg.Log.Get().WarnContext(ctx, "new groups not compared with earlier ones", slog.Any("error", err))

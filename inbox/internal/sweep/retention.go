@@ -86,7 +86,7 @@ const unchosenStale = 30 * 24 * time.Hour
 
 // retentions stores the retentions of this inbox's subscriptions, and returns those of all. If
 // starting is true, the program may not have added its handlers yet.
-func (s *Sweeper) retentions(ctx context.Context, starting bool) (*retentions, error) {
+func (s *Sweeper) retentions(ctx context.Context, starting bool, of brokers) (*retentions, error) {
 	groups := s.cfg.Served.topics()
 	own := s.cfg.Own
 	known, err := s.cfg.Store.Retentions(ctx)
@@ -95,6 +95,7 @@ func (s *Sweeper) retentions(ctx context.Context, starting bool) (*retentions, e
 		s.warnOfSuccessors(ctx, subs, known)
 	}
 	for _, sub := range subs {
+		own := s.ownFor(of[sub])
 		// A row without a topic tells operators that the group is a plain router. A bus that waits for
 		// its broker has no topics yet either.
 		_, stored := known[sub]

@@ -24,12 +24,13 @@ const (
 // fails, and nil after other errors.
 func (s *Sweeper) storeSettings(ctx context.Context, starting bool, patience time.Duration) (*retentions, error) {
 	added := s.cfg.Served.added.Load()
-	r, err := s.retentions(ctx, starting)
+	brokers := s.askBrokers(ctx, patience/2)
+	r, err := s.retentions(ctx, starting, brokers)
 	if err != nil {
 		return nil, sweepError("store retentions", err)
 	}
 	if r.stored {
-		if err := s.storeTypes(ctx, patience); err != nil {
+		if err := s.storeTypes(ctx, patience, brokers); err != nil {
 			return r, sweepError("store types", err)
 		}
 	}
@@ -38,11 +39,12 @@ func (s *Sweeper) storeSettings(ctx context.Context, starting bool, patience tim
 }
 
 // storeTypes stores the types of the subscriptions that have a row among the retentions.
-func (s *Sweeper) storeTypes(ctx context.Context, patience time.Duration) (err error) {
+func (s *Sweeper) storeTypes(ctx context.Context, patience time.Duration, known brokers) (err error) {
 	asking, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	for sub, t := range s.cfg.Served.types.Range {
-		err = errors.Join(err, s.cfg.Store.UpdateTypes(ctx, sub.(inboxstore.Subscription), t.(consume.Types).Measured(asking).After))
+	for key, value := range s.cfg.Served.types.Range {
+		sub, t := key.(inboxstore.Subscription), value.(consume.Types).Measured(asking)
+		err = errors.Join(err, s.cfg.Store.UpdateTypes(ctx, sub, s.withReading(t.After, t, known[sub])))
 	}
 	return err
 }
@@ -69,15 +71,18 @@ func (s *Sweeper) storeAtStop(ctx context.Context) {
 
 // confirmTypes stores that this process has ignored its types until now. Otherwise, if the next release
 // handles such a type, the events since the last sweep would look like those that a restore has lost.
+// It also stores how far the groups have read.
 func (s *Sweeper) confirmTypes(ctx context.Context, patience time.Duration) error {
+	known := s.askBrokers(ctx, patience/2)
 	asking, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	for sub, value := range s.cfg.Served.types.Range {
-		t := value.(consume.Types)
-		if !t.Ignores() {
+	for key, value := range s.cfg.Served.types.Range {
+		sub, t := key.(inboxstore.Subscription), value.(consume.Types)
+		if !t.Ignores() && t.Ask == nil && t.Changeover == nil {
 			continue
 		}
-		err := s.cfg.Store.UpdateTypes(ctx, sub.(inboxstore.Subscription), t.Measured(asking).Confirm)
+		t = t.Measured(asking)
+		err := s.cfg.Store.UpdateTypes(ctx, sub, s.withReading(t.Confirm, t, known[sub]))
 		if err != nil && dialect.TroubleOf(err) != dialect.Denied { // each sweep reports missing rights
 			return err
 		}

@@ -34,6 +34,8 @@ type Config struct {
 	// Served has the subscriptions that use the inbox. Own is their retention.
 	Served *Served
 	Own    inboxstore.Retention
+	// Strict is true if Own applies although a broker may still deliver the events.
+	Strict bool
 	// Defaults is the retention of an inbox without options.
 	Defaults inboxstore.Retention
 	// Interval is the time between two sweeps of [Sweeper.Run].
@@ -54,6 +56,7 @@ type Config struct {
 type Sweeper struct {
 	cfg     Config
 	covered atomic.Int64 // the value of Served.added for which the settings are stored
+	started atomic.Int64 // when Run was last called, in microseconds since 1970
 }
 
 // New returns a sweeper. It sends no request.
@@ -62,6 +65,7 @@ func New(cfg Config) *Sweeper { return &Sweeper{cfg: cfg} }
 // Run sweeps at once, at every interval, and after a subscription was added. It logs errors, and
 // returns when ctx ends.
 func (s *Sweeper) Run(ctx context.Context) {
+	s.started.Store(time.Now().UnixMicro())
 	defer s.storeAtStop(ctx)
 	if s.cfg.Store.Shared() {
 		var watcher sync.WaitGroup
@@ -118,6 +122,9 @@ func (s *Sweeper) sweep(ctx context.Context, starting bool) (int64, error) {
 	if s.cfg.PastKeysDenied != nil {
 		s.cfg.Log.Get().WarnContext(ctx, "old events may follow a backfill: grant SELECT and DELETE on seambus_past_keys, SELECT on seambus_backfills, and restart",
 			slog.Any("error", s.cfg.PastKeysDenied))
+	}
+	if err := s.keepUnfinished(ctx, r); err != nil {
+		return 0, sweepError("read how far the groups have read", err)
 	}
 	ids, err := s.sweepIDs(ctx, r)
 	return ids, cmp.Or( // a step that fails does not stop the others

@@ -40,6 +40,11 @@ const (
 // then work without the table, so a refused login must not count: it says nothing about a table.
 func (t Trouble) HidesTable() bool { return t == Denied || t == NoTables }
 
+// IsDown reports whether the server does not answer, or says that it cannot take connections now.
+func (t Trouble) IsDown() bool {
+	return t == Unreachable || t == Unanswered || t == NotYet || t == Crowded
+}
+
 // RefusesLogin is for the error of a request that needs no right on a table, such as a ping. It reports
 // whether the server has refused the user. MySQL has one error for a login and a statement that lack the
 // rights on a database.

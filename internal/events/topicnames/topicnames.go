@@ -19,6 +19,12 @@ var topics sync.Map
 // Add notes that the program has a topic with this name.
 func Add(topic string) { topics.LoadOrStore(topic, nil) }
 
+// Has reports whether the name was added.
+func Has(topic string) bool {
+	_, ok := topics.Load(topic)
+	return ok
+}
+
 // Topics returns the names that were added, in no order.
 func Topics() (names []string) {
 	for name := range topics.Range {

@@ -37,12 +37,16 @@ type Link struct {
 	Schedules func() []Schedule
 	// Plans says where the relays publish each topic that has a named transport.
 	Plans swap.ReadPlans
-	// WarnInHandler must be called before a transaction begins for the caller of an InTx.
-	WarnInHandler func(ctx context.Context)
+	// RefuseSecondTx must be called before a transaction begins for the caller of an InTx.
+	RefuseSecondTx func(ctx context.Context) error
 }
 
 // Schedule has what the ids of a schedule's events come from, apart from the due time.
-type Schedule struct{ Source, Name, Topic, Type, Key string }
+type Schedule struct {
+	Source, Name, Topic, Type, Key string
+	// Content is not part of the ids. It is the encoded event of a due time that is the same for all schedules.
+	Content string
+}
 
 // TwinRemedy is the remedy for equal schedules on two outboxes.
 const TwinRemedy = "if their events differ, give each outbox's schedule its own name, or its events their own key"

@@ -9,8 +9,8 @@ import (
 )
 
 // CheckSettings logs each entry of the settings that names no topic of this program, once. It is
-// not an error, because services may share a file. The level is Warn if the entry looks misspelt,
-// or if a wrong name would store plain text. Otherwise it is Info.
+// not an error, because services may share a file. The level is Warn if the entry looks misspelt.
+// Otherwise it is Info.
 //
 // If topic is not empty, only the settings without an entry for it are checked.
 func (w *Warner) CheckSettings(log *slog.Logger, topic string) {
@@ -28,7 +28,7 @@ func (w *Warner) CheckSettings(log *slog.Logger, topic string) {
 
 func logUnknown(log *slog.Logger, u topicnames.Unknown) {
 	level := slog.LevelInfo
-	if u.Similar != "" || u.Setting == topicnames.Encryption {
+	if u.Similar != "" {
 		level = slog.LevelWarn
 	}
 	attrs := []any{"setting", u.Setting, "name", u.Topic}

@@ -2,9 +2,9 @@ package inboxstore
 
 import "time"
 
-// DefaultRetention is how long handled ids are kept by default. No supported broker keeps a message
-// for longer.
-const DefaultRetention = 14 * 24 * time.Hour
+// DefaultRetention is how long handled ids are kept by default. It is a week longer than an outbox keeps
+// events, so that package verify finds the id of each event, also of one that was published late.
+const DefaultRetention = 28 * 24 * time.Hour
 
 // MaxBacklog is the highest count that inbox.Operator.Backlog returns. It keeps the query fast.
 const MaxBacklog = 100_000

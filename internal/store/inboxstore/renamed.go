@@ -5,7 +5,9 @@ import (
 	"database/sql"
 	"slices"
 
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
 )
 
 // Successor is a new subscription to a topic that its service has handled in another group. The new
@@ -13,7 +15,8 @@ import (
 type Successor struct {
 	Subscription
 
-	Old string // the other group
+	Old     string // the other group
+	Service string // that the other group has stored
 }
 
 // Successors compares the subscriptions that a service has now with those that have run on this
@@ -44,9 +47,30 @@ func (in *Inspector) Successors(ctx context.Context, service string, own []Subsc
 				continue
 			}
 			if services[old] == "" && !in.runs(ctx, old) || services[old] != "" && services[old] == service {
-				found = append(found, Successor{sub, old.Group})
+				found = append(found, Successor{sub, old.Group, services[old]})
 			}
 		}
+	}
+	return found, nil
+}
+
+// Predecessors returns the groups that the service of a new subscription has had on its topic, except kept.
+func (in *Inspector) Predecessors(ctx context.Context, service string, sub Subscription, kept []string) (found []consume.Predecessor, _ error) {
+	all, err := in.Successors(ctx, service, []Subscription{sub})
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range all {
+		if s.Service != service || slices.Contains(kept, s.Old) {
+			continue
+		}
+		p, err := presence(ctx, in.run, in.db, Subscription{Group: s.Old, Topic: sub.Topic})
+		hidden := dialect.TroubleOf(err).HidesTable() // the rights to read both tables are optional
+		if err != nil && !hidden {
+			return nil, err
+		}
+		mayLive := hidden || len(p.Hosts) > 0 && !p.Beats
+		found = append(found, consume.Predecessor{Group: s.Old, Lives: p.Lives, MayLive: mayLive})
 	}
 	return found, nil
 }

@@ -80,6 +80,8 @@ func (g *GroupRecords) InRouter() bool { return g.Rows["seambus_handlers"] > 0 }
 type Presence struct {
 	// Reports is true if a process has ever written a heartbeat or a summary. A plain router writes neither.
 	Reports bool
+	// Beats is true if a process has written a heartbeat.
+	Beats bool
 	// Lives is true if a heartbeat or the renewal of a summary is recent. Both expire after a crash.
 	Lives bool
 	// Hosts names the processes that have not removed their summary. They run, or were killed.
@@ -99,7 +101,7 @@ func (r *Renamer) read(ctx context.Context, q dialect.Querier, group string) (*G
 		}
 	}
 	for topic := range g.Topics {
-		p, err := r.presence(ctx, q, Subscription{Group: group, Topic: topic})
+		p, err := presence(ctx, r.run, q, Subscription{Group: group, Topic: topic})
 		if err != nil {
 			return nil, err
 		}
@@ -140,14 +142,14 @@ func (r *Renamer) count(ctx context.Context, q dialect.Querier, table, group str
 	}, text, group)
 }
 
-func (r *Renamer) presence(ctx context.Context, q dialect.Querier, sub Subscription) (p Presence, _ error) {
+func presence(ctx context.Context, run *dbpool.Runner, q dialect.Querier, sub Subscription) (p Presence, _ error) {
 	var left sql.NullInt64
-	err := r.run.Row(ctx, q, `SELECT {until max(expires_at)} FROM seambus_members WHERE grp = $1 AND topic = $2`, sub.Group, sub.Topic).Scan(&left)
+	err := run.Row(ctx, q, `SELECT {until max(expires_at)} FROM seambus_members WHERE grp = $1 AND topic = $2`, sub.Group, sub.Topic).Scan(&left)
 	if err != nil {
 		return p, err
 	}
-	p.Reports, p.Lives = left.Valid, left.Int64 > 0
-	err = r.run.Rows(ctx, q, func(rows *sql.Rows) error {
+	p.Reports, p.Beats, p.Lives = left.Valid, left.Valid, left.Int64 > 0
+	err = run.Rows(ctx, q, func(rows *sql.Rows) error {
 		var text string
 		var micros int64
 		err := rows.Scan(&text, &micros)

@@ -49,6 +49,19 @@ ON CONFLICT (grp, topic) DO UPDATE SET kept_from = `+keptFrom+`,
 	return err
 }
 
+// IDsKeptFrom returns the time before which the retentions so far may have deleted ids of a subscription,
+// by the database's clock. It returns [sql.ErrNoRows] if the subscription has stored none.
+func (s *Store) IDsKeptFrom(ctx context.Context, sub Subscription) (time.Time, error) {
+	var from, now int64
+	var retention time.Duration
+	err := s.Row(ctx, s.db, `SELECT kept_from, ids, `+dialect.NowMicros+` FROM seambus_retentions
+WHERE grp = $1 AND topic IN ($2, '') ORDER BY topic DESC LIMIT 1`, sub.Group, sub.Topic).Scan(&from, &retention, &now)
+	if retention > 0 {
+		from = max(from, now-retention.Microseconds())
+	}
+	return dialect.Time(from), err
+}
+
 // Swept returns the sequence up to which a subscription has no ids any more. It returns zero if the
 // id with this sequence is gone: SQLite and restored databases use sequences again.
 func (s *Store) Swept(ctx context.Context, sub Subscription) (sequence int64, err error) {

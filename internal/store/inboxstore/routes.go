@@ -36,6 +36,20 @@ func (r *Routes) Subscriptions(ctx context.Context) ([]transport.Subscription, e
 	}, `SELECT topic, grp FROM seambus_routes`)
 }
 
+// Brokers returns the kinds of the brokers that these subscriptions have stored.
+func (r *Routes) Brokers(ctx context.Context, subs []transport.Subscription) (kinds []string, _ error) {
+	err := r.run.Rows(ctx, r.db, func(rows *sql.Rows) error {
+		var sub transport.Subscription
+		var stored []byte
+		err := rows.Scan(&sub.Group, &sub.Topic, &stored)
+		if slices.Contains(subs, sub) {
+			kinds = append(kinds, decodeTypes(stored).Broker)
+		}
+		return err
+	}, `SELECT grp, topic, types FROM seambus_retentions WHERE types IS NOT NULL`)
+	return kinds, err
+}
+
 // Progress returns what is stored for a group, or [sql.ErrNoRows].
 func (r *Routes) Progress(ctx context.Context, s transport.Subscription) (text string, revision int64, err error) {
 	err = r.run.Row(ctx, r.db, `SELECT revision, progress FROM seambus_routes WHERE grp = $1 AND topic = $2`, s.Group, s.Topic).Scan(&revision, &text)

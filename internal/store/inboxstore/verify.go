@@ -26,6 +26,15 @@ type GroupReader struct {
 	// subscription has stored none.
 	Facts fate.Group
 	Stamp int64
+	// Reading is how far the group has read. Its times are zero if it has stored nothing.
+	Reading Reading
+}
+
+// Reading is a [consume.Reading] by this process's clock.
+type Reading struct {
+	Reached, GapFrom, GapSeen time.Time
+	// Expires is true if the broker deletes unread events after some time.
+	Expires bool
 }
 
 // Reader reads one inbox for the callers of package fate. It writes nothing. All times in its results
@@ -63,6 +72,8 @@ func (s *GroupReader) setTypes(stored []byte) {
 	s.Facts.OwnLetters = t.OwnLetters
 	s.Facts.Decoder = t.Decoder
 	s.Facts.Beginning = s.tables.Time(t.Beginning)
+	r := t.Reading.At(s.tables.Micros(time.Now()))
+	s.Reading = Reading{s.tables.Time(r.Reached), s.tables.Time(r.GapFrom), s.tables.Time(r.GapSeen), r.Expiry > 0}
 	if t.Ignored != nil {
 		s.Facts.Types = make(map[string]fate.Type)
 	}
@@ -218,6 +229,14 @@ func (s *GroupReader) Forgotten(ctx context.Context) (map[string]time.Time, erro
 	var at int64
 	return all, s.tables.Each(ctx, `SELECT partition_key, {micros max(at)} FROM seambus_audit WHERE event_id = '' AND action = 'forget' AND grp = $1
   AND detail <> $2 GROUP BY partition_key`, []any{s.Group, metadata.NothingForgotten}, []any{&key, &at}, func() { all[key] = s.tables.Time(at) })
+}
+
+// RepairedBefore returns when a repair last gave the group an event before limit, or zero.
+func (s *GroupReader) RepairedBefore(ctx context.Context, limit time.Time) (time.Time, error) {
+	var at int64
+	err := s.tables.One(ctx, `SELECT coalesce({micros max(at)}, 0) FROM seambus_audit
+WHERE action = 'repair' AND grp = $1 AND topic = $2 AND {micros at} < $3`, []any{s.Group, s.Topic, s.tables.Micros(limit)}, &at)
+	return s.tables.Time(at), err
 }
 
 // Repairing reports whether a repair is unfinished. Parked events with a number above upTo wait for it.

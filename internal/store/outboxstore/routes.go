@@ -34,7 +34,7 @@ func (r Routes) Plans(ctx context.Context) (map[string]swap.Plan, error) {
 		err := json.Unmarshal([]byte(text), &p)
 		plans[topic] = p
 		return err
-	}, `SELECT topic, plan, (SELECT coalesce(max(token), 0) FROM seambus_outbox_leases) - token FROM seambus_outbox_routes`)
+	}, `SELECT topic, plan, (SELECT coalesce(max(token), 0) FROM seambus_outbox_leases) - token FROM seambus_outbox_routes WHERE topic <> ''`)
 	return plans, err
 }
 
@@ -60,12 +60,45 @@ FROM (SELECT topic, state FROM seambus_outbox ORDER BY seq DESC LIMIT $2) latest
 
 // SetPlan stores the plan of a topic.
 func (r Routes) SetPlan(ctx context.Context, topic string, p swap.Plan) error {
-	text, err := json.Marshal(p)
+	return r.set(ctx, topic, p)
+}
+
+func (r Routes) set(ctx context.Context, topic string, value any) error {
+	text, err := json.Marshal(value)
 	if err == nil {
 		_, err = r.SQL.Exec(ctx, r.In, `INSERT INTO seambus_outbox_routes (topic, token, plan) VALUES ($1, 0, $2)
 ON CONFLICT (topic) DO UPDATE SET plan = excluded.plan`, topic, string(text))
 	}
 	return err
+}
+
+// defaultBroker is stored in the row of the empty topic.
+type defaultBroker struct {
+	Kind string `json:"broker"`
+}
+
+// Broker returns the kind of the broker of all topics without a plan, or "".
+func (r Routes) Broker(ctx context.Context) (string, error) {
+	var stored defaultBroker
+	err := r.SQL.Rows(ctx, r.In, func(rows *sql.Rows) error {
+		var text []byte
+		if err := rows.Scan(&text); err != nil {
+			return err
+		}
+		return json.Unmarshal(text, &stored)
+	}, `SELECT plan FROM seambus_outbox_routes WHERE topic = ''`)
+	return stored.Kind, err
+}
+
+// SetBroker stores the result of Broker.
+func (r Routes) SetBroker(ctx context.Context, kind string) error {
+	return r.set(ctx, "", defaultBroker{kind})
+}
+
+// Published returns the topics of the published rows among the latest ones.
+func (r Routes) Published(ctx context.Context) ([]string, error) {
+	return dbpool.Collect(ctx, r.SQL, r.In, dbpool.Column[string],
+		`SELECT DISTINCT topic FROM (SELECT topic, state FROM seambus_outbox ORDER BY seq DESC LIMIT $1) latest WHERE state = 3 ORDER BY topic`, window)
 }
 
 // update stores the plans of a relay with this router, and returns them. The transaction must have

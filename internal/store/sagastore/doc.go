@@ -8,6 +8,7 @@
 // # Files in reading order
 //
 //	instance.go  a row and its statuses
+//	sealed.go    the stored form of an encrypted state
 //	writer.go    the [Writer] of package saga; it locks and saves an instance in a handler's transaction
 //	store.go     the [Store] of operators and of the inbox's sweep; it lists and deletes instances
 //	running.go   lists the open instances in pages, for the console

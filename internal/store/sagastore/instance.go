@@ -24,7 +24,7 @@ type Instance struct {
 
 	Saga, ID string
 	Status   Status
-	State    json.RawMessage // null while the instance is waiting
+	State    []byte // JSON, or the text of a [Sealed]; null while the instance is waiting
 	// After Due a finished instance is deleted, and any other one is overdue. [Writer.Lock] does not
 	// read the times.
 	Created, Updated, Due time.Time

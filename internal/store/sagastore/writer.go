@@ -42,7 +42,7 @@ VALUES ($1, $2, 'waiting', 'null', '{}', {now}, {now}, {later $3}) ON CONFLICT (
 // gap. Two transactions can both have that lock, and then deadlock when they insert, even for
 // different ids.
 func (w *Writer) Lock(ctx context.Context, tx *sql.Tx, id string, likelyNew bool) (*Instance, error) {
-	i := &Instance{Saga: w.saga, ID: id, Status: Waiting, State: json.RawMessage("null")}
+	i := &Instance{Saga: w.saga, ID: id, Status: Waiting, State: []byte("null")}
 	for insert := likelyNew || w.locksGaps; ; insert = true { // a sweep may delete the row between the statements
 		if insert {
 			if n, err := exec(ctx, tx, w.insert, id, w.saga, w.overdue.Microseconds()); err != nil || n > 0 {

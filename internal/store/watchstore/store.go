@@ -184,7 +184,8 @@ func (s *Store) Skip(ctx context.Context, t Topic) error {
 // Position is how far a process has read.
 type Position struct {
 	Number int64
-	// stamp is the time of the copy at Number, or zero. After a restore another copy may have the number.
+	// stamp is the time of the copy at Number, [noCopy], or zero before the first read. After a restore
+	// another copy may have the number.
 	stamp int64
 	// server has answered. A new primary may lack copies whose events the broker has deleted.
 	server int64
@@ -192,6 +193,10 @@ type Position struct {
 	// of the limit to learn their sizes. Zero means pageRows.
 	rows int
 }
+
+// noCopy is the stamp of a position whose copy was deleted before it was looked at. Only a restore can
+// give that position a copy again.
+const noCopy = -1
 
 // End returns the position after which new copies come.
 func (s *Store) End(ctx context.Context, t Topic) (p Position, err error) {
@@ -240,7 +245,7 @@ func (s *Store) Read(ctx context.Context, t Topic, after Position) (Page, error)
 			return err
 		}
 		if page.Next.server = at.server; at.Number == 0 {
-			page.Next.stamp = cmp.Or(after.stamp, stamp)
+			page.Next.stamp = cmp.Or(after.stamp, stamp, noCopy)
 			return nil
 		}
 		page.Missed = page.Missed || at.Number != page.Next.Number+1

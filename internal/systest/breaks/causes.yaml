@@ -57,12 +57,12 @@
   test: TestErrorThatTheHandlerIgnoresOnPostgresIsNamed
   level: all
 
-- promise: InTx inside a handler is logged.
+- promise: InTx inside a handler is refused.
   file: outbox/outbox.go
-  old: 'o.warnInHandler(ctx)'
-  new: '_ = o'
+  old: 'o.refuseSecondTx(ctx); err != nil'
+  new: 'o.refuseSecondTx(ctx); false'
   package: outbox/pgxoutbox
-  test: TestInTxInsideAHandlerOfTheSameDatabaseIsLoggedOnce
+  test: TestInTxFailsOnlyWhileAHandlerOfTheSameDatabaseRuns
   level: all
 
 - promise: A schedule in the future is reported.

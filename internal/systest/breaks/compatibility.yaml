@@ -8,8 +8,8 @@
 
 - promise: A group that began with new events does not begin again after an upgrade.
   file: bus/begin.go
-  old: if b.past.Ran {
-  new: if false {
+  old: err != nil || b.past.Ran {
+  new: err != nil {
   package: internal/systest/released
   test: TestReleasedGroupsDoNotBeginASecondTime/v0.5.0/sqlite_in_2060
   level: all

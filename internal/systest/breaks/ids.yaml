@@ -103,16 +103,16 @@
   package: verify
   test: TestEventsOfOneScheduleOnTwoOutboxesAreCompleteOnlyIfEqual
 
-- promise: The start warns of twin schedules.
+- promise: The start refuses twin schedules whose events differ.
   file: bus/schedules.go
   old: 'if len(boxes) < 2 {'
   new: 'if true {'
   package: config
-  test: TestStartAndExamineWarnOfEqualSchedulesOnTwoOutboxes
+  test: TestStartRefusesSchedulesWhoseDifferentEventsGetOneID
 
 - promise: check warns of twin schedules.
   file: config/examine.go
   old: 'x.compareSchedules()'
   new: '_ = x'
   package: config
-  test: TestStartAndExamineWarnOfEqualSchedulesOnTwoOutboxes
+  test: TestExamineWarnsOfEqualSchedulesOnTwoOutboxes

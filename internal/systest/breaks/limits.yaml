@@ -252,40 +252,40 @@
   package: saga
   test: TestOpenInstanceIsOverdueAfterADay
 
-- promise: Published rows stay seven days.
+- promise: Published rows stay 21 days.
   file: outbox/option.go
   old: 'retention: store.DefaultRetention'
   new: 'retention: store.DefaultRetention - time.Hour'
   package: outbox
-  test: TestPublishedRowsStaySevenDays
+  test: TestPublishedRowsStay21Days
 
-- promise: Handled ids stay 14 days.
+- promise: Handled ids stay 28 days.
   file: internal/store/inboxstore/limits.go
-  old: 'DefaultRetention = 14 *'
-  new: 'DefaultRetention = 13 *'
+  old: 'DefaultRetention = 28 *'
+  new: 'DefaultRetention = 27 *'
   package: inbox
-  test: TestIDsStay14DaysDiscardedLetters30AndStaleEventsForever
+  test: TestIDsStay28DaysDiscardedLetters30AndStaleEventsForever
 
-- promise: Handled ids are deleted after 14 days.
+- promise: Handled ids are deleted after 28 days.
   file: internal/store/inboxstore/limits.go
-  old: 'DefaultRetention = 14 *'
-  new: 'DefaultRetention = 15 *'
+  old: 'DefaultRetention = 28 *'
+  new: 'DefaultRetention = 29 *'
   package: inbox
-  test: TestIDsStay14DaysDiscardedLetters30AndStaleEventsForever
+  test: TestIDsStay28DaysDiscardedLetters30AndStaleEventsForever
 
 - promise: Stale events wait for an operator.
   file: inbox/option.go
   old: 'discardedRetention: defaultDiscardedRetention,'
   new: 'discardedRetention: defaultDiscardedRetention, staleRetention: 900 * 24 * time.Hour,'
   package: inbox
-  test: TestIDsStay14DaysDiscardedLetters30AndStaleEventsForever
+  test: TestIDsStay28DaysDiscardedLetters30AndStaleEventsForever
 
 - promise: Discarded dead letters are deleted after 30 days.
   file: inbox/option.go
   old: 'defaultDiscardedRetention = 30 *'
   new: 'defaultDiscardedRetention = 31 *'
   package: inbox
-  test: TestIDsStay14DaysDiscardedLetters30AndStaleEventsForever
+  test: TestIDsStay28DaysDiscardedLetters30AndStaleEventsForever
 
 - promise: A stopping service accepts requests for 5 seconds.
   file: internal/flow/shutdown/shutdown.go
@@ -329,9 +329,9 @@
   package: .
   test: TestIdleConnectionClosesAfterTwoMinutesOrTheServersOwnLimit
 
-- promise: Published rows are deleted after seven days.
+- promise: Published rows are deleted after 21 days.
   file: outbox/option.go
   old: 'retention: store.DefaultRetention'
   new: 'retention: store.DefaultRetention + time.Hour'
   package: outbox
-  test: TestPublishedRowsStaySevenDays
+  test: TestPublishedRowsStay21Days

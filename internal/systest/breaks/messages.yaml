@@ -28,8 +28,8 @@
 
 - promise: A wrong schedule is refused before the bus starts.
   file: bus/run.go
-  old: 'errors.Join(err, b.checkSchedules(ctx))'
-  new: 'errors.Join(err)'
+  old: 'errors.Join(err, b.checkSchedules(ctx),'
+  new: 'errors.Join(err,'
   package: config
   test: TestAWrongScheduleIsRefusedBeforeTheBusStarts/sqlite
 

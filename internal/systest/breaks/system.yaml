@@ -63,12 +63,26 @@
   package: config
   test: TestCheckAddsUpThePoolsOfOneServer
 
-- promise: A process warns of members that its inbox does not know, and of no others.
-  file: config/strangers.go
-  old: return state.Members, known
-  new: return state.Members, 1
-  package: config
-  test: TestProcessWarnsOnceOfMembersThatItsInboxDoesNotKnow
+- promise: A group does not start if a service with another inbox uses its name.
+  file: internal/flow/roster/roster.go
+  old: other = other || found != own && found != ""
+  new: other = false
+  package: internal/systest/starts
+  test: TestOnlyProcessesOfOneInboxShareANewGroup
+
+- promise: A renamed group does not start.
+  file: bus/admit.go
+  old: if old.Lives {
+  new: if !old.Lives {
+  package: internal/systest/starts
+  test: TestRenamedGroupDoesNotStart
+
+- promise: After a replaced transport a group handles nothing of the new broker.
+  file: internal/swap/group.go
+  old: if g != nil && g.replaced.Load() != nil {
+  new: if false {
+  package: internal/systest/starts
+  test: TestGroupWithAReplacedTransportHandlesNothingOfTheNewBroker
 
 - promise: A relay warns of a topic of the log that no group reads.
   file: transport/sqllog/unread.go

@@ -78,13 +78,6 @@
   package: transport/rabbitmq
   test: TestRetentionIsTheSetting
 
-- promise: A broker without a retention causes no warning at the start.
-  file: bus/retention.go
-  old: 'case errors.Is(err, errors.ErrUnsupported):'
-  new: 'case errors.Is(err, context.Canceled):'
-  package: bus
-  test: TestBrokerWithoutARetentionCausesNoWarning
-
 - promise: check warns on RabbitMQ 4.3 without consumer-disconnected-timeout.
   file: transport/rabbitmq/examine.go
   old: return !before43(t.version())

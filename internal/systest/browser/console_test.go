@@ -163,7 +163,7 @@ func TestBrowserPausesAndResumesASubscription(t *testing.T) {
 
 func TestBrowserCopiesATest(t *testing.T) {
 	s := consoletest.New(t).Serve()
-	s.User = console.User{Reads: true}
+	s.User = console.User{Reads: true, Payloads: true}
 	s.Die("41-2", "41", "no warehouse")
 	b := openConsole(t, 1200)
 	b.run(chromedp.Navigate(s.URL+"event?id=41-2"), chromedp.Click(`a[href*=payload]`))

@@ -121,7 +121,7 @@ func serveScans(s *service) error {
 	bus.Handle(s.Bus(), event.NewTopic("scans", parcelScanned{}), "depot", func(ctx context.Context, e parcelScanned) error {
 		_, err := inbox.Tx(ctx).ExecContext(ctx, `INSERT INTO scans VALUES ($1)`, e.Parcel)
 		return err
-	}, bus.WithDecoder(decode), bus.WithMiddleware(withholdAck))
+	}, bus.WithDecoder(decode), bus.WithMiddleware(withholdAck), bus.WithOnDead(bus.PassKey)) // the test redrives letters that die again
 	return nil
 }
 

@@ -64,17 +64,18 @@ func beginsWithCall(t model.Try, result model.Result) bool {
 	return len(t.Steps) > 0 && t.Steps[0].Input == 0 && t.Steps[0].Result == result
 }
 
-// lostConnection lets the database fail after a call. The event is alone in its batch, because the parts
-// of a larger batch would be tried again within the same attempt.
+// lostConnection lets the database fail after a call. The event stays in its attempt, whose second step
+// then gets the kept result.
 type lostConnection struct{}
 
 func (lostConnection) run(w *world) {
-	w.repeatRound("an attempt follows a lost connection", []script{{LosesConnection: true}}, func(tries []model.Try) bool {
-		if len(tries) != 2 {
+	before := len(w.facts().Disturbances)
+	w.repeatRound("a second step follows a lost connection", []script{{LosesConnection: true}}, func(tries []model.Try) bool {
+		if len(tries) != 1 || len(w.facts().Disturbances) == before {
 			return false
 		}
-		lost, next := tries[0], tries[1]
-		return beginsWithCall(lost, model.Fine) && lost.Result != model.Fine && lost.At < next.Begin && len(next.Steps) > 0
+		steps := tries[0].Steps
+		return beginsWithCall(tries[0], model.Fine) && tries[0].Result == model.Fine && len(steps) == 2 && steps[1].Input != 0
 	})
 }
 

@@ -71,17 +71,17 @@ func MainDB(app *seambus.App) (*sql.DB, error) {
 func FromAppWithOwnDB(app *seambus.App, db *sql.DB) (*Parts, error) {
 	stack := app.Stack
 	transport := wireset.TransportOf(stack)
-	outboxOutbox, err := wireset.OutboxOf(stack)
+	outbox, err := wireset.OutboxOf(stack)
 	if err != nil {
 		return nil, err
 	}
-	inboxInbox := wireset.InboxOf(stack)
-	busBus := wireset.BusOf(stack)
+	inbox := wireset.InboxOf(stack)
+	bus := wireset.BusOf(stack)
 	parts := &Parts{
 		Transport: transport,
-		Outbox:    outboxOutbox,
-		Inbox:     inboxInbox,
-		Bus:       busBus,
+		Outbox:    outbox,
+		Inbox:     inbox,
+		Bus:       bus,
 	}
 	return parts, nil
 }

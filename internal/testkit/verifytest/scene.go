@@ -103,16 +103,17 @@ func (l Lossy) Publish(topic string, msgs ...*message.Message) error {
 // Scene is a shop with a running relay, and a group billing. Its handler gives up events of key x.
 type Scene struct {
 	*testing.T
-	DB       *sql.DB
-	Runner   *dbpool.Runner
-	Broker   transport.Transport
-	Outbox   *outbox.Outbox
-	Inbox    *inbox.Inbox
-	Lost     sync.Map
-	Services []verify.Service
-	Options  verify.Options
-	Stop     func() // the consumer
-	Virtual  bool
+	DB        *sql.DB
+	Runner    *dbpool.Runner
+	Broker    transport.Transport
+	Outbox    *outbox.Outbox
+	Inbox     *inbox.Inbox
+	Lost      sync.Map
+	Services  []verify.Service
+	Options   verify.Options
+	Stop      func() // the consumer
+	StopRelay func() // of the latest producer
+	Virtual   bool
 }
 
 // NewScene creates the tables on d, opens the broker and starts the relay.
@@ -197,7 +198,7 @@ func (s *Scene) Producer(name, prefix string) *outbox.Outbox {
 	box, err := outbox.New(s.DB, Lossy{Transport: s.Broker, Lost: &s.Lost}, outbox.WithSource(name), outbox.WithTablePrefix(prefix),
 		outbox.WithLeaseTTL(time.Hour), outbox.WithLogger(Quiet))
 	s.Must(err)
-	s.Background(box.Run)
+	s.StopRelay = s.Background(box.Run)
 	s.Services = append(s.Services, verify.Service{Name: name, Outboxes: []verify.Outbox{{DB: s.DB, Prefix: prefix}}})
 	return box
 }

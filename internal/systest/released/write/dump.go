@@ -17,6 +17,7 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/outbox"
 )
 
 // server creates databases of one kind, and writes their contents as SQL.
@@ -113,7 +114,7 @@ func openServer(ctx context.Context, driver, adminDSN, dsn, create, drop string)
 	if _, err := admin.ExecContext(ctx, create); err != nil {
 		return nil, nil, errors.Join(err, admin.Close())
 	}
-	db, err := sql.Open(driver, dsn)
+	db, err := openPool(driver, dsn)
 	return db, func() error {
 		_, err := admin.ExecContext(context.WithoutCancel(ctx), drop)
 		return errors.Join(db.Close(), err, admin.Close())
@@ -236,4 +237,11 @@ func (s server) rows(ctx context.Context, db *sql.DB, b *bytes.Buffer, table str
 		fmt.Fprintf(b, s.setCounter+";\n", table, counter.Int64)
 	}
 	return err
+}
+
+func openPool(driver, dsn string) (*sql.DB, error) {
+	if driver == "mysql" {
+		return outbox.OpenMySQL(dsn)
+	}
+	return sql.Open(driver, dsn)
 }

@@ -4,7 +4,7 @@ transport: "${env:BROKER_URL}"
 databases:
   main: {url: "${env:DATABASE_URL}"}
 outboxes:
-  default: {database: main, require_tx: true}
+  default: {database: main}
 inbox: {database: main}
 subscriptions: # topic/group
   orders/billing: {}

@@ -1,0 +1,58 @@
+package bus_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/transport"
+)
+
+// The process starts at position 1, whose copy has expired. After the restore another event has that position.
+func TestWatcherIsToldOfARestoreThatFillsItsPositionAgain(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := watchedFlow(t, openDB(t))
+		earlier := startReplica(t, f, f.tr, nil)
+		earlier.send(t, f, placedEvent(1, 1))
+		await.Virtual(5 * time.Second)
+		earlier.mustStop(t)
+		mustExec(t, f.db, `DELETE FROM seambus_watch`)
+		r := startReplica(t, f, f.tr, nil)
+		await.Virtual(5 * time.Second)
+		mustExec(t, f.db, `INSERT INTO seambus_watch (grp, topic, position, header, payload, copied_at) VALUES ('shop-watch', 'orders', 1, x'7b7d', x'', 1)`)
+		await.Virtual(5 * time.Second)
+		r.mustStop(t)
+		r.want(t, "missed")
+	})
+}
+
+// remoteBroker stands for a broker that other machines reach too.
+type remoteBroker struct{ transport.Transport }
+
+func (r remoteBroker) Capabilities() transport.Capabilities {
+	caps := r.Transport.Capabilities()
+	caps.Durable = true
+	return caps
+}
+
+func TestWatchersOnSQLiteNeedOneMachineIfTheBrokerIsShared(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFlow(t)
+		b := newBus(t, remoteBroker{f.tr}, bus.WithInbox(f.in), bus.WithSource("shop"))
+		bus.Watch(b, f.topic, func(context.Context, placed) {})
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if err := b.Run(ctx); !errors.Is(err, bus.ErrConfig) || !strings.Contains(err.Error(), "bus.WithOneMachine") {
+			t.Errorf("Run returned %v", err)
+		}
+		startReplica(t, f, remoteBroker{f.tr}, nil, bus.WithOneMachine()).mustStop(t)
+		startReplica(t, f, f.tr, nil).mustStop(t)
+	})
+}
