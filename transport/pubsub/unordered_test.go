@@ -146,6 +146,28 @@ func TestOtherEventsOfAKeyGoOnOneAtATimeWhileOneWaits(t *testing.T) {
 	})
 }
 
+func TestHigherVersionWaitsForAStoredLowerOneWithoutOrder(t *testing.T) {
+	withPrinter(t, func(t *testing.T, p *printer) {
+		p.answers(func(e dish) error {
+			if e.N <= 2 && p.calls[e] == 1 {
+				return bus.RetryAfter(errPrinter, time.Duration(3-e.N)*time.Hour)
+			}
+			return nil
+		})
+		for _, n := range []int{1, 2, 4, 3, 5} {
+			env, err := dishes.Encode(t.Context(), dish{N: n})
+			wmtest.Must(t, err)
+			env.Source, env.Version, env.HasVersion = "shop", uint64(n), n > 1 && n < 5
+			wmtest.Must(t, p.Publish(dishes.Name(), env.Message()))
+			await.Virtual(time.Minute)
+		}
+		p.wantTickets(0, 5)
+		await.Virtual(2 * time.Hour)
+		p.wantTickets(0, 5, 2, 3, 4, 1)
+		p.want(0, "seambus_parked")
+	})
+}
+
 // Old rows have fields that no longer exist, and events that are held behind the waiting ones.
 func TestOldRowsOfAKeyWithoutOrderAreHandled(t *testing.T) {
 	withPrinter(t, func(t *testing.T, p *printer) {

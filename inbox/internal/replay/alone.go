@@ -11,7 +11,7 @@ import (
 )
 
 // On a transport without order, a failing event waits alone. It stays in the lane of its key, so the
-// lease still lets only one event of the key run at a time.
+// lease still lets only one event of the key run at a time. Only a higher version waits for it.
 
 // stepUnordered is [replay.step] for a lane whose first event waits alone. It delivers each event that
 // is due.
@@ -20,12 +20,20 @@ func (r *replay) stepUnordered(lease inboxstore.Lease, renew <-chan time.Time) (
 	if err != nil {
 		return false, err
 	}
-	places = slices.DeleteFunc(places, func(p inboxstore.Place) bool { return p.DueIn > dueWithin })
+	free, later := inboxstore.SplitByVersion(places)
 	// The event that has been due for longest goes first, so the probes of an outage reach each event.
-	slices.SortStableFunc(places, func(a, b inboxstore.Place) int { return cmp.Compare(a.DueIn, b.DueIn) })
+	slices.SortStableFunc(free, func(a, b inboxstore.Place) int { return cmp.Compare(a.DueIn, b.DueIn) })
 
 	postponed := make(map[inboxstore.First]time.Time) // these have not reached the handler, so nothing is stored
-	for _, place := range places {
+	versionWaits := false
+	for i, place := range slices.Concat(free, later) {
+		if versionWaits && i >= len(free) {
+			break
+		}
+		if place.DueIn > dueWithin {
+			versionWaits = versionWaits || place.Versioned
+			continue
+		}
 		p, found, err := r.Store.At(r.taking, lease, place)
 		if err != nil {
 			return false, err
@@ -33,7 +41,9 @@ func (r *replay) stepUnordered(lease inboxstore.Lease, renew <-chan time.Time) (
 		if !found {
 			break
 		}
-		switch acked, failed, delay := r.deliver(lease, &p, renew); {
+		acked, failed, delay := r.deliver(lease, &p, renew)
+		versionWaits = versionWaits || place.Versioned && acked == nil
+		switch {
 		case acked != nil:
 			more, err = true, r.remove(&p, acked)
 		case failed != nil:

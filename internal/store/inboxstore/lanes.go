@@ -1,13 +1,18 @@
 package inboxstore
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 )
@@ -177,6 +182,29 @@ type Place struct {
 	// DueIn is the time until its next attempt, and negative if that is overdue. It is zero for an
 	// event that has not failed.
 	DueIn time.Duration
+	// Versioned is true if the event has an aggregate version.
+	Versioned bool
+	version   uint64
+}
+
+// SplitByVersion returns the events that may be tried at any time, and the others by their version. Those
+// would make a stored event stale, so they wait for each lower version, unless an operator has hurried them.
+func SplitByVersion(places []Place) (free, later []Place) {
+	lowest := uint64(math.MaxUint64)
+	for _, p := range places {
+		if p.Versioned {
+			lowest = min(lowest, p.version)
+		}
+	}
+	for _, p := range places {
+		if p.version > lowest && p.Hurried == 0 {
+			later = append(later, p)
+		} else {
+			free = append(free, p)
+		}
+	}
+	slices.SortStableFunc(later, func(a, b Place) int { return cmp.Compare(a.version, b.version) })
+	return free, later
 }
 
 // Places returns the places of all events that [Store.Head] would return one after the other. They end
@@ -184,16 +212,21 @@ type Place struct {
 func (s *Store) Places(ctx context.Context, q dialect.Querier, l Lease) ([]Place, error) {
 	all, err := dbpool.Collect(ctx, s.Runner, q, func(rows *sql.Rows) (p Place, err error) {
 		var text sql.NullString
+		var headers string
 		var now int64
-		if err := rows.Scan(&p.Sequence, &p.Revision, &p.State, &text, &now); err != nil {
+		if err := rows.Scan(&p.Sequence, &p.Revision, &p.State, &text, &headers, &now); err != nil {
 			return p, err
+		}
+		md, _ := decodeMetadata(headers) // the delivery reports unreadable headers
+		if env, err := event.FromMessage(&message.Message{Metadata: md}); err == nil {
+			p.version, p.Versioned = env.Version, env.HasVersion
 		}
 		w, err := decodeWaiting(text, p.Revision)
 		if w != nil {
 			p.Hurried, p.Alone, p.DueIn = w.Hurried, w.Alone(), w.Due.Sub(dialect.Time(now))
 		}
 		return p, err
-	}, `SELECT seq, revision, state, waiting, `+dialect.NowMicros+ofLeasedLane+` ORDER BY partition_key, grp, topic, seq`, l.Group, l.Topic, l.Key, l.token)
+	}, `SELECT seq, revision, state, waiting, metadata, `+dialect.NowMicros+ofLeasedLane+` ORDER BY partition_key, grp, topic, seq`, l.Group, l.Topic, l.Key, l.token)
 	if i := slices.IndexFunc(all, func(p Place) bool { return !Replay.AllowedIn(p.State) }); i >= 0 {
 		all = all[:i]
 	}
