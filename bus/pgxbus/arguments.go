@@ -96,7 +96,7 @@ func (c *copier) referenced(v reflect.Value) (to reflect.Value) {
 
 // detach replaces what the addressable v shares with its original.
 func (c *copier) detach(v reflect.Value) {
-	switch v.Kind() {
+	switch v.Kind() { //nolint:exhaustive // the default copies all other kinds
 	case reflect.Struct:
 		c.detachFields(v)
 	case reflect.Array:
@@ -117,8 +117,8 @@ func (c *copier) detachFields(v reflect.Value) {
 			*known = *bytes.NewBuffer(bytes.Clone(known.Bytes()))
 		}
 	}
-	for i := range v.NumField() {
-		c.detach(v.Field(i))
+	for _, field := range v.Fields() {
+		c.detach(field)
 	}
 }
 

@@ -97,7 +97,7 @@ func queryRow(ctx context.Context, x dialect.Execer, query string, args []any, i
 	if err != nil {
 		return err
 	}
-	defer rows.Close()
+	defer func() { _ = rows.Close() }() // Scan and Err report what matters
 	if rows.Next() {
 		return rows.Scan(into...)
 	}

@@ -85,7 +85,7 @@ const content = `status, state, details`
 // scan reads the columns of content, and then more.
 func (i *Instance) scan(scan func(...any) error, more ...any) error {
 	var details []byte
-	if err := scan(append([]any{(*string)(&i.Status), (*[]byte)(&i.State), &details}, more...)...); err != nil {
+	if err := scan(append([]any{(*string)(&i.Status), &i.State, &details}, more...)...); err != nil {
 		return err
 	}
 	if err := json.Unmarshal(details, &i.Details); err != nil { //nolint:musttag // the names of Envelope's fields are released API
