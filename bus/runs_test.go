@@ -157,7 +157,7 @@ func TestByDefaultOnlyEventsThatKillTheProcessBecomeDeadLetters(t *testing.T) {
 						t.Errorf("order %s is stored: %s", l.Key, l.Reason)
 					}
 				}
-				if len(letters) != c.killers || deaths < 5 || deaths > 2+4*c.killers {
+				if len(letters) != c.killers || deaths < 5 || deaths > 3+4*c.killers {
 					t.Errorf("%d dead letters after %d deaths, want %d", len(letters), deaths, c.killers)
 				}
 				if handled := s.count(`seambus_inbox`); handled != 5 {
@@ -193,18 +193,35 @@ func TestEventsCostStatementsOnlyForAWhileAfterACrash(t *testing.T) {
 		for round := range 2 {
 			p.dead.Store(true)
 			p.stop()
-			s.publish(int64(3 + 2*round))
+			s.publish(int64(3 + 3*round))
 			await.Virtual(5 * time.Minute)
 			p = s.start(subscribe)
-			expect("for an event from before a crash", 4, 3+2*round)
-			s.publish(int64(4 + 2*round))
-			expect("for a later event", 0, 4+2*round)
+			expect("after a single crash", 0, 3+3*round)
+			await.Virtual(20 * time.Minute)
+			p.dead.Store(true)
+			p.stop()
+			s.publish(int64(4 + 3*round))
+			await.Virtual(5 * time.Minute)
+			p = s.start(subscribe)
+			expect("for an event from before a second crash", 4, 4+3*round)
+			s.publish(int64(5 + 3*round))
+			expect("for a later event", 0, 5+3*round)
 			await.Virtual(8 * time.Minute)
 			before := s.count(`seambus_attempts`)
 			await.Virtual(3 * time.Minute)
-			if after := s.count(`seambus_attempts`); before != 2 || after != 1 {
-				t.Errorf("%d runs after 14 minutes and %d after 17, want 2 and 1", before, after)
+			if after := s.count(`seambus_attempts`); before != 3 || after != 1 {
+				t.Errorf("%d runs after 14 minutes and %d after 17, want 3 and 1", before, after)
 			}
+		}
+
+		p.dead.Store(true)
+		p.stop()
+		s.start(subscribe)
+		await.Virtual(6*time.Hour - time.Minute)
+		before := s.count(`seambus_attempts`)
+		await.Virtual(5 * time.Minute)
+		if after := s.count(`seambus_attempts`); before != 2 || after != 1 {
+			t.Errorf("%d runs until six hours after a single crash and %d after that, want 2 and 1", before, after)
 		}
 	})
 }
@@ -219,6 +236,7 @@ func TestKillAfterARequestToStopIsNoCrashOfAnEvent(t *testing.T) {
 				return 0, p.work(ctx, 20*time.Second, false)
 			}, nil), bus.Ignore[delivered]())
 		}
+		must(t, private.Of(s.in).Runs(s.in, s.topic.Name(), "billing").Renew(t.Context(), "crashed earlier", -time.Second))
 		p := s.start(subscribe)
 		s.publish(1)
 		await.Virtual(time.Second)
@@ -309,7 +327,9 @@ func TestLastCallAfterCrashesRunsAlone(t *testing.T) {
 		}
 		s.start(subscribe).stop()
 		s.publish(1, 2, 3)
-		must(t, private.Of(s.in).Runs(s.in, s.topic.Name(), "billing").Renew(t.Context(), "crashed", time.Second))
+		for _, run := range []string{"crashed", "crashed too"} {
+			must(t, private.Of(s.in).Runs(s.in, s.topic.Name(), "billing").Renew(t.Context(), run, time.Second))
+		}
 		for range 3 {
 			_, err := s.in.Attempts().Begin(t.Context(), middleware.Key{Group: "billing", Topic: s.topic.Name(), Source: "/shop", ID: placedEvent(2, 1).ID})
 			must(t, err)

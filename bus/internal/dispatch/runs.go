@@ -16,8 +16,10 @@ const (
 	// The pause between renewals doubles from the first value to the second. A process in a crash loop dies
 	// young, so its run expires within seconds. A process that lives on sends two statements a minute.
 	firstRenewal, maxRenewal = time.Second, time.Minute
-	// watchFor is how long a process marks calls after it has found a crash.
-	watchFor = 15 * time.Minute
+	// Marks make a backlog of batches ten times slower, and most crashes are not caused by an event. So a
+	// process marks calls only after a second crash, for watchFor. A single crash is stored for keepSingle,
+	// because an event may need longer than watchFor to kill the next process.
+	watchFor, keepSingle = 15 * time.Minute, 6 * time.Hour
 	// maxSkew is how far the clock of a producer may be ahead. A later time says nothing about an event's age.
 	maxSkew = time.Minute
 	// runTimeout limits the statements of one renewal, and forgetTimeout how long the last one delays a stop.
@@ -33,7 +35,7 @@ type runs struct {
 	hints *quiet.Watch
 
 	stored  chan struct{}             // closed after the first try to store this run
-	crashed atomic.Pointer[time.Time] // when the latest crashed run has expired; nil if there is none
+	crashed atomic.Pointer[time.Time] // when the latest crashed run has expired; nil if no call is marked
 
 	// These belong to the goroutine of keep.
 	known map[string]time.Time // the expired runs
@@ -76,7 +78,8 @@ func (r *runs) keep(running, live context.Context, db consume.Database) {
 	_ = r.store.Forget(ctx, id) // after an error the run looks like a crash
 }
 
-// look reads the expired runs. It deletes them when this process has lived for watchFor without a new one.
+// look reads the expired runs. It deletes them when this process has lived for watchFor without a new one,
+// and a single one after keepSingle.
 func (r *runs) look(ctx context.Context) error {
 	expired, err := r.store.Expired(ctx)
 	if err != nil {
@@ -92,13 +95,16 @@ func (r *runs) look(ctx context.Context) error {
 		}
 	}
 	r.known = expired
-	if len(expired) > 0 && time.Since(r.found) < watchFor {
+	if len(expired) > 1 && time.Since(r.found) < watchFor {
 		if r.crashed.Swap(&latest) == nil {
 			r.log.InfoContext(ctx, "a process has ended without a stop, looking for an event that kills it")
 		}
 		return nil
 	}
 	r.crashed.Store(nil)
+	if len(expired) == 1 && time.Since(latest) < keepSingle {
+		return nil
+	}
 	for id := range expired {
 		if err := r.store.Forget(ctx, id); err != nil {
 			return err
