@@ -83,29 +83,53 @@ func (b *beginner) compareBroker(ctx context.Context, kind string) error {
 	return nil
 }
 
+const (
+	// vanishedTimeout is how long a new group waits for an earlier one. A deployment may start two
+	// programs of a service at the same time, and either may be ready first.
+	vanishedTimeout = 5 * time.Second
+	vanishedCheck   = 250 * time.Millisecond
+)
+
 // refuseRenamed returns an error if another group of the service has vanished from the topic.
 func (b *beginner) refuseRenamed(ctx context.Context) error {
 	if b.watchers != nil {
 		return nil
 	}
-	topic := b.Topic.Name()
+	for began := time.Now(); ; {
+		old, err := b.vanishedGroup(ctx)
+		if old == "" || err != nil {
+			return err
+		}
+		if time.Since(began) >= vanishedTimeout {
+			return fmt.Errorf("the group is new, and the service's group %[2]s no longer runs, so events may be repeated or left out: "+
+				"if %[2]s was renamed, move its records with `seambus inbox rename`; if it will not run again, add %[1]s/%[2]s to retired "+
+				"(bus.WithRetired); if another program has it, start that one first; see docs/operations/groups.md", b.Topic.Name(), old)
+		}
+		select {
+		case <-time.After(vanishedCheck):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// vanishedGroup returns an earlier group of the service that does not run, or "".
+func (b *beginner) vanishedGroup(ctx context.Context) (string, error) {
 	earlier, err := b.inbox.Predecessors(ctx, b.kept)
 	if err != nil {
-		return fmt.Errorf("read the service's earlier groups: %w", dialect.Explain(err))
+		return "", fmt.Errorf("read the service's earlier groups: %w", dialect.Explain(err))
 	}
 	for _, old := range earlier {
 		if old.Lives {
 			continue
 		}
-		state, err := swap.Inspect(ctx, b.transport, topic, old.Group)
+		state, err := swap.Inspect(ctx, b.transport, b.Topic.Name(), old.Group)
 		if counted := err == nil && state.Members >= 0; counted && state.Members > 0 || !counted && old.MayLive {
 			continue
 		}
-		return fmt.Errorf("the group is new, and the service's group %[2]s no longer runs, so events may be repeated or left out: "+
-			"if %[2]s was renamed, move its records with `seambus inbox rename`; if it will not run again, add %[1]s/%[2]s to retired "+
-			"(bus.WithRetired); if another program has it, start that one first; see docs/operations/groups.md", topic, old.Group)
+		return old.Group, nil
 	}
-	return nil
+	return "", nil
 }
 
 var errSharedName = errors.New("a process with another inbox has a group of this name, so each would get only a part of the events: " +

@@ -40,6 +40,11 @@ func TestDeploymentsThatLookLikeARenamedGroupStart(t *testing.T) {
 			worker.stop()
 			shop.serve("salad", "", "search") // only a first start is compared
 		},
+		"a second worker program that starts first": func(shop *service) {
+			second := shop.launch("", "search")
+			shop.start("", "mail")
+			must(shop.t, second.started())
+		},
 		"a renamed service": func(shop *service) {
 			shop.name = "store"
 			shop.serve("pasta", "", "mail")
