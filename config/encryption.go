@@ -2,13 +2,17 @@ package config
 
 import (
 	"context"
+	"database/sql"
+	"fmt"
 	"maps"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/topicnames"
+	"github.com/seambus/seambus/internal/store/sagastore"
 )
 
 // Encryption configures the encrypted payloads of one topic; see [event.Topic.WithEncryption].
@@ -75,4 +79,22 @@ func (x *examination) encryption(ctx context.Context) {
 			x.fine("the current key is valid; only the program can tell whether it has a topic of this name", "encryption", topic, "keys")
 		}
 	}
+}
+
+// plainSagas warns of each saga that is about to encrypt its first state, because that step ends the way
+// back to commit 8da662ad.
+func (x *examination) plainSagas(ctx context.Context, d dialect.Dialect, db *sql.DB) error {
+	for _, topic := range slices.Sorted(maps.Keys(x.config.Encryption)) {
+		sagas, err := sagastore.New(db, d).Unsealed(ctx, topic)
+		if dialect.TroubleOf(err).HidesTable() { // a service without sagas needs no right to their table
+			return nil
+		} else if err != nil {
+			return err
+		}
+		for _, name := range sagas {
+			x.warn(fmt.Sprintf("saga %s will encrypt its states, and commit 8da662ad cannot read them", printable(name)),
+				"if the service runs that commit, stop all its processes first, and do not return to it", "encryption", topic)
+		}
+	}
+	return nil
 }
