@@ -42,7 +42,7 @@ func (r *Router) nameOf(kind string) string {
 
 // ReplacedRemedy says what to do after a broker of the kind former was replaced.
 func ReplacedRemedy(former, kind string) string {
-	return fmt.Sprintf("undo the change of the transport, or list each topic under topics with transport: %s, from: %s; "+
+	return fmt.Sprintf("undo the change of the transport, or add %[2]s under transports, and list each topic under topics with transport: %[1]s, from: %[2]s; "+
 		"if no event waits on %[2]s, deploy once with force: true in place of from; see docs/operations/change-broker.md", kind, former)
 }
 
