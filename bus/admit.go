@@ -133,7 +133,8 @@ func (b *beginner) vanishedGroup(ctx context.Context) (string, error) {
 }
 
 var errSharedName = errors.New("a process with another inbox has a group of this name, so each would get only a part of the events: " +
-	"give each service its own group; if the handler moves to this service, stop it in the other one first")
+	"give each service its own group; if the handler moves to this service, stop it in the other one first; " +
+	"a killed process counts until its session on the broker ends")
 
 // refuseShared returns an error if a live member has another inbox. joined is true if one has this inbox, or
 // if the broker does not say.
