@@ -11,8 +11,8 @@ import (
 
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
-	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/transport/internal/sqsapi"
+	"github.com/seambus/seambus/transport/sqs"
 )
 
 // documented lists the SDK's errors for the operations that the transport calls.

@@ -20,7 +20,9 @@ func TestStatusNamesEachTopicThatNoGroupReads(t *testing.T) {
 		ended := make(chan error, 1)
 		go func() { ended <- box.Run(ctx) }()
 		for _, topic := range []string{"fines", "orders", "refunds"} {
-			must(t, box.InTx(ctx, func(tx *sql.Tx) error { return box.Record(ctx, tx, event.NewTopic(topic, placed{}), placed{}, placed{}) }))
+			must(t, box.InTx(ctx, func(tx *sql.Tx) error {
+				return box.Record(ctx, tx, event.NewTopic(topic, placed{}), placed{}, placed{})
+			}))
 		}
 		problems := func(after time.Duration) []Problem {
 			await.Virtual(after)
