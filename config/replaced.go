@@ -38,7 +38,12 @@ func (x *examination) replacedTransport(ctx context.Context, d dialect.Dialect, 
 
 func (x *examination) storedBrokers(ctx context.Context, d dialect.Dialect, db *sql.DB, at store) ([]string, error) {
 	if at.set == dialect.SetInbox {
-		return inboxstore.NewRoutes(db, d).Brokers(ctx, x.config.needs().Subscriptions)
+		stored, err := inboxstore.NewRoutes(db, d).Brokers(ctx)
+		var kinds []string
+		for _, sub := range x.config.needs().Subscriptions {
+			kinds = append(kinds, stored[sub])
+		}
+		return kinds, err
 	}
 	kind, err := outboxstore.Routes{SQL: dbpool.NewRunner(db, d, at.prefix).Within(dbpool.Patience), In: db}.Broker(ctx)
 	return []string{kind}, err

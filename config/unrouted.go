@@ -4,8 +4,12 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"maps"
 	"slices"
 
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -50,4 +54,33 @@ func (x *examination) waitingTopics(ctx context.Context, db *sql.DB, box store) 
 func (x *examination) recordedFor(b broker) []string {
 	x.databases.Wait()
 	return slices.DeleteFunc(slices.Clone(x.recorded), func(topic string) bool { return !swap.Route(x.config.Route(topic)).Uses(b.name) })
+}
+
+// unreadTopics warns of each topic of an outbox that no group has read on the transport memory. The file need
+// not list the groups, so only an inbox in the same database can tell.
+func (x *examination) unreadTopics(ctx context.Context, d dialect.Dialect, db *sql.DB, box store) error {
+	c := x.config
+	besideInbox := c.Inbox != nil && c.database(c.Inbox.Database) == box.database
+	if !besideInbox || c.routed() || swap.Kind(sketch{c.Transport}, "") != "" || !c.Outboxes[box.path[1]].relays() {
+		return nil
+	}
+	groups, err := inboxstore.NewRoutes(db, d).Brokers(ctx)
+	var published []string
+	if err == nil {
+		published, err = outboxstore.Routes{SQL: dbpool.NewRunner(db, d, box.prefix).Within(dbpool.Patience), In: db}.Published(ctx)
+	}
+	if dialect.TroubleOf(err).HidesTable() { // the checks of the tables and the rights report it
+		return nil
+	}
+	read := slices.Clone(c.Unread)
+	for _, sub := range slices.AppendSeq(c.needs().Subscriptions, maps.Keys(groups)) {
+		read = append(read, sub.Topic)
+	}
+	for _, topic := range published {
+		if !slices.Contains(read, topic) && !slices.Contains(read, "*") {
+			x.warn(fmt.Sprintf("has published %q, which no group is known to read, so new events of it will wait", topic),
+				"if the topic needs no group, list it under the key unread", box.path...)
+		}
+	}
+	return err
 }

@@ -36,18 +36,16 @@ func (r *Routes) Subscriptions(ctx context.Context) ([]transport.Subscription, e
 	}, `SELECT topic, grp FROM seambus_routes`)
 }
 
-// Brokers returns the kinds of the brokers that these subscriptions have stored.
-func (r *Routes) Brokers(ctx context.Context, subs []transport.Subscription) (kinds []string, _ error) {
-	err := r.run.Rows(ctx, r.db, func(rows *sql.Rows) error {
+// Brokers returns each subscription that has run on a bus, with the kind of its broker or "".
+func (r *Routes) Brokers(ctx context.Context) (map[transport.Subscription]string, error) {
+	kinds := make(map[transport.Subscription]string)
+	return kinds, r.run.Rows(ctx, r.db, func(rows *sql.Rows) error {
 		var sub transport.Subscription
 		var stored []byte
 		err := rows.Scan(&sub.Group, &sub.Topic, &stored)
-		if slices.Contains(subs, sub) {
-			kinds = append(kinds, decodeTypes(stored).Broker)
-		}
+		kinds[sub] = decodeTypes(stored).Broker
 		return err
 	}, `SELECT grp, topic, types FROM seambus_retentions WHERE types IS NOT NULL`)
-	return kinds, err
 }
 
 // Progress returns what is stored for a group, or [sql.ErrNoRows].

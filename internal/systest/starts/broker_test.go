@@ -51,6 +51,25 @@ func TestCheckWarnsOfAReplacedTransportBeforeItIsDeployed(t *testing.T) {
 	}
 }
 
+func TestCheckWarnsOfAPublishedTopicWithoutAGroupOnMemory(t *testing.T) {
+	t.Parallel()
+	shop := newShop(t, "memory")
+	wantWarnings := func(lines string, want int) {
+		t.Helper()
+		found, err := config.Examine(t.Context(), shop.file(lines))
+		must(t, err)
+		if got := strings.Count(fmt.Sprint(found.Warnings), "no group is known to read"); got != want {
+			t.Errorf("%q: %d warnings, want %d: %v", lines, got, want, found.Warnings)
+		}
+	}
+	shop.serve("soup", "unread: [orders]")
+	wantWarnings("", 1)
+	wantWarnings("unread: [orders]", 0)
+	wantWarnings("subscriptions: {orders/kitchen: {}}", 0)
+	shop.serve("pasta", "", "kitchen")
+	wantWarnings("", 0)
+}
+
 func TestReplacedTransportCanBeTakenBackBeforeItHasWorked(t *testing.T) {
 	t.Parallel()
 	for name, lines := range map[string]string{"one transport": "", "named transports": "transports: {local: memory}"} {
