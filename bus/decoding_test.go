@@ -148,7 +148,8 @@ func TestWatchersWaitTenMinutesForACodecOrDecoder(t *testing.T) {
 		r, b := new(replica), newBus(t, f.tr, bus.WithInbox(f.in))
 		bus.Watch(b, f.topic, func(_ context.Context, e placed) {
 			r.note(name(e))
-			reg.down.Store(e.N == 1) // the next event is copied already
+			await.Work(time.Second) // the group copies the next event meanwhile; it needs the decoder too
+			reg.down.Store(e.N == 1)
 		}, bus.OnMissed(func(context.Context) { r.note("missed") }), decoder)
 		r.running = start(t, b)
 		for order, outage := range []time.Duration{9 * time.Minute, 9 * time.Minute, 11 * time.Minute} {

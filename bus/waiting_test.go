@@ -151,17 +151,43 @@ func (w *waitingRoom) startWithoutOrder(broken func(placed) bool) {
 	w.now = start(w.t, b)
 }
 
-func TestWaitingEventIsKeptAsStaleAfterAHigherVersionWithoutOrder(t *testing.T) {
+func TestHigherVersionWaitsUntilALowerOneIsGivenUpWithoutOrder(t *testing.T) {
 	t.Parallel()
 	inWaitingRoom(t, func(t *testing.T, w *waitingRoom) {
 		w.startWithoutOrder(func(e placed) bool { return e.N == 2 })
 		w.publish(placedEvent(1, 2), placedEvent(1, 3), placedEvent(1, 1))
-		stale := func(n int) func() bool {
-			return func() bool { return countRows(t, w.flow, "seambus_parked WHERE state = 'stale'") == n }
+		handled := func(n int) func() bool {
+			return func() bool { return countRows(t, w.flow, "seambus_inbox WHERE stale = 0") == n }
 		}
-		await.That(t, "version 1 is stale", stale(1))
-		w.order(w.in.TryNow, "e-1.2")
-		await.That(t, "version 2 is stale too", stale(2))
+		await.That(t, "version 1 is handled", handled(1))
+		w.await("e-1.2:ready:1 e-1.3:held:0")
+		w.order(w.in.GiveUp, "e-1.2")
+		await.That(t, "version 3 is handled too", handled(2))
+	})
+}
+
+func TestOldestVersionOfAKeyGoesFirstAfterAnOutageOnATransportWithoutOrder(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := &waitingRoom{flow: newFlow(t), t: t}
+		defer w.stop()
+		var away atomic.Bool
+		b := newBus(t, withoutOrder{w.tr}, bus.WithInbox(w.in), bus.WithAnyOrder())
+		bus.Handle(b, w.topic, "g", func(ctx context.Context, e placed) error {
+			if away.Load() {
+				return bus.Unavailable(errNoStock)
+			}
+			return insertEffect(ctx, e)
+		}, bus.Ignore[delivered]())
+		w.now = start(t, b)
+		for _, n := range []uint64{0, 3} {
+			away.Store(true)
+			w.publish(placedEvent(1, n+3), placedEvent(1, n+1), placedEvent(1, n+2))
+			await.Virtual(time.Minute)
+			away.Store(false)
+			await.Virtual(time.Minute)
+		}
+		wantEffects(t, w.flow, "1.1 1.2 1.3 1.4 1.5 1.6")
 	})
 }
 
@@ -170,7 +196,11 @@ func TestOrdersReachEachWaitingEventOfAKeyWithoutOrder(t *testing.T) {
 	inWaitingRoom(t, func(t *testing.T, w *waitingRoom) {
 		var fixed atomic.Bool
 		w.startWithoutOrder(func(placed) bool { return !fixed.Load() })
-		w.publish(placedEvent(1, 3), placedEvent(1, 2), placedEvent(1, 1))
+		w.publish(placedEvent(1, 3)) // one by one, because a version would wait for a stored lower one
+		w.await("e-1.3:ready:1")
+		w.publish(placedEvent(1, 2))
+		w.await("e-1.3:ready:1 e-1.2:ready:1")
+		w.publish(placedEvent(1, 1))
 		key := w.await("e-1.3:ready:1 e-1.2:ready:1 e-1.1:ready:1")[2].Key
 		if out, err := w.in.TryNow(t.Context(), inbox.Order{Filter: inbox.Filter{Key: key}, By: "ada", Why: "test"}); err != nil || out.Done != 3 || key == "" {
 			t.Fatalf("order about the key %q: %+v, %v", key, out, err)
