@@ -154,6 +154,17 @@ func TestDefaultPartitionerRefusesATopicWhoseKeysSaramaHasPlaced(t *testing.T) {
 	}
 }
 
+// The CRC-32 of 123456789 is 0xCBF43926, which has the highest bit set.
+func TestPartitionerLibrdkafkaUsesTheUnsignedChecksumOfTheKey(t *testing.T) {
+	t.Parallel()
+	c := newFake(t)
+	topic := c.mustTopic(t, 7)
+	publish(t, c.openWith(t, func(s *kafka.Settings) { s.Partitioner = "librdkafka" }), topic, keyed("123456789", "a"))
+	if got := c.records(t, topic, 1)[0].Partition; got != 0xCBF43926%7 {
+		t.Errorf("the key is in partition %d, want %d", got, 0xCBF43926%7)
+	}
+}
+
 func TestNewTopicHasTwoCopiesOfEachRecordIfTheClusterAllowsIt(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {

@@ -3,6 +3,7 @@ package kafka
 import (
 	"context"
 	"errors"
+	"hash/crc32"
 	"hash/fnv"
 	"time"
 
@@ -14,20 +15,29 @@ import (
 
 // The values of the setting partitioner.
 const (
-	likeJava   = "java"
-	likeSarama = "sarama"
+	likeJava       = "java"
+	likeSarama     = "sarama"
+	likeLibrdkafka = "librdkafka"
 )
 
 // place returns the function that chooses the partition of a key. All publishers of a topic must use
 // the same one, or the events of a key lose their order.
 func (s *Settings) place() kgo.PartitionerHasher {
-	if s.Partitioner == likeSarama {
+	switch s.Partitioner {
+	case likeSarama:
 		return placeLikeSarama
+	case likeLibrdkafka:
+		return placeLikeLibrdkafka
 	}
 	return placeLikeJava
 }
 
 func placeLikeJava(key []byte, partitions int) int { return partition.Of(string(key), partitions) }
+
+// placeLikeLibrdkafka is that library's default, consistent_random.
+func placeLikeLibrdkafka(key []byte, partitions int) int {
+	return int(int64(crc32.ChecksumIEEE(key)) % int64(partitions))
+}
 
 var placeLikeSarama = kgo.SaramaCompatHasher(func(key []byte) uint32 {
 	h := fnv.New32a()
