@@ -79,7 +79,26 @@ func (t *kafkaTransport) countMembers(ctx context.Context, topic, group string) 
 			n++
 		}
 	}
+	if errors.Is(described.Err, kerr.GroupIDNotFound) {
+		return t.countNewMembers(ctx, topic, group)
+	}
 	return n, err
+}
+
+// countNewMembers is countMembers for a group with the protocol of Kafka 4, which DescribeGroups does not find.
+// One such member converts the whole group. Only that version answers GROUP_ID_NOT_FOUND.
+func (t *kafkaTransport) countNewMembers(ctx context.Context, topic, group string) (n int, _ error) {
+	groups, err := kadm.NewClient(t.client).DescribeConsumerGroups(ctx, group)
+	err = errors.Join(err, groups[group].Err)
+	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) && !errors.Is(err, kerr.UnsupportedVersion) { // the protocol may be turned off
+		return 0, err
+	}
+	for _, m := range groups[group].Members {
+		if slices.Contains(m.SubscribedTopics, topic) || m.TargetAssignment[topic] != nil {
+			n++
+		}
+	}
+	return n, nil
 }
 
 // stable is the state of a group between two rebalances. Only then does Kafka name the members' topics.

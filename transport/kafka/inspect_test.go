@@ -48,6 +48,25 @@ func TestInspectFindsTheAgeOfTheFirstUnfinishedRecord(t *testing.T) {
 	becomes(other, transport.GroupState{})
 }
 
+func TestInspectCountsAMemberWithTheProtocolOfKafka4(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	topic, other := c.mustTopic(t, 1), c.mustTopic(t, 1)
+	member, err := kgo.NewClient(kgo.SeedBrokers(c.brokers...), kgo.ConsumerGroup("g-"+topic), kgo.ConsumeTopics(topic), kgo.ServerSideBalancer())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer member.Close()
+	tr := c.open(t)
+	await.That(t, "the member is counted", func() bool {
+		state, err := tr.Inspect(t.Context(), topic, "g-"+topic)
+		return err == nil && state.Members == 1
+	})
+	if state, err := tr.Inspect(t.Context(), other, "g-"+topic); err != nil || state.Members != 0 {
+		t.Errorf("another topic has %+v, %v; want no member", state, err)
+	}
+}
+
 func TestUnknownErrorOfATopicDoesNotMeanThatItExists(t *testing.T) {
 	t.Parallel()
 	c := newFake(t)
