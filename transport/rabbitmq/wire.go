@@ -35,7 +35,18 @@ func encode(msg *message.Message) amqp.Publishing {
 		headers[name] = value
 	}
 	headers[uuidHeader] = msg.UUID
-	return amqp.Publishing{Headers: headers, Body: msg.Payload, DeliveryMode: amqp.Persistent, AppId: ownApp, Timestamp: time.Now()}
+	return amqp.Publishing{
+		Headers: headers, Body: msg.Payload, DeliveryMode: amqp.Persistent, AppId: ownApp, Timestamp: time.Now(),
+		MessageId: asProperty(msg.UUID), ContentType: asProperty(msg.Metadata["content-type"]), // for other programs
+	}
+}
+
+// asProperty leaves out a value that is too long for a property. The headers still have it.
+func asProperty(value string) string {
+	if len(value) > maxName {
+		return ""
+	}
+	return value
 }
 
 // checkMetadata refuses names that would not arrive, or would close the channel for other messages too.
@@ -80,6 +91,7 @@ func decode(d *amqp.Delivery) *item {
 	properties := *d
 	if ours && d.AppId == ownApp {
 		it.published, properties.AppId, properties.Timestamp = d.Timestamp, "", time.Time{}
+		properties.MessageId, properties.ContentType = "", ""
 	}
 	addProperties(metadata, &properties, ours)
 	id := cmp.Or(metadata[uuidHeader], metadata[event.MetaID], d.MessageId)

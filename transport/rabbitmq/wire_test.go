@@ -2,6 +2,7 @@ package rabbitmq
 
 import (
 	"maps"
+	"strings"
 	"testing"
 	"time"
 
@@ -108,8 +109,20 @@ func TestOwnMessageGetsNoMoreMetadata(t *testing.T) {
 	encoded := encode(sent)
 	headers := encoded.Headers
 	headers["x-death"] = []any{amqp.Table{}}
-	if got := decode(&amqp.Delivery{Exchange: "orders", Headers: headers, AppId: encoded.AppId, Timestamp: encoded.Timestamp}).msg; !maps.Equal(got.Metadata, sent.Metadata) {
+	d := &amqp.Delivery{Exchange: "orders", Headers: headers, AppId: encoded.AppId, Timestamp: encoded.Timestamp, MessageId: encoded.MessageId, ContentType: "text/plain"}
+	if got := decode(d).msg; !maps.Equal(got.Metadata, sent.Metadata) {
 		t.Errorf("got %v, want %v", got.Metadata, sent.Metadata)
+	}
+}
+
+func TestIDAndContentTypeArePropertiesIfTheyFit(t *testing.T) {
+	t.Parallel()
+	longest := strings.Repeat("x", 255)
+	for value, want := range map[string]string{longest: longest, longest + "x": ""} {
+		got := encode(&message.Message{UUID: value, Metadata: message.Metadata{"content-type": value}})
+		if got.MessageId != want || got.ContentType != want {
+			t.Errorf("%d bytes: the properties have %d and %d, want %d", len(value), len(got.MessageId), len(got.ContentType), len(want))
+		}
 	}
 }
 
