@@ -68,3 +68,12 @@ func MayBeLate(t transport.Transport, topic string) bool {
 		return standsIn || latestart.Applies(t.Capabilities())
 	})
 }
+
+// BrokerNames returns a function that names the transport of a topic. During a change that is the new one.
+func BrokerNames(t transport.Transport) func(topic string) string {
+	if r, ok := t.(*Router); ok {
+		return func(topic string) string { return r.transports[r.Route(topic).Transport].Capabilities().Name }
+	}
+	name := t.Capabilities().Name
+	return func(string) string { return name }
+}

@@ -5,10 +5,14 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	"go.opentelemetry.io/otel/attribute"
+	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
@@ -116,4 +120,20 @@ func TestNewReportsAllProblems(t *testing.T) {
 			t.Errorf("%q is not in %v", want, err)
 		}
 	}
+}
+
+func TestSpanNamesTheOneBrokerOfItsTopic(t *testing.T) {
+	inBubble(t, func(s *scene) {
+		t, ctx := s.t, s.t.Context()
+		s.brokers["b"] = modest{s.b}
+		for _, r := range []route.Topic{onB, aToB} {
+			spans := tracetest.NewSpanRecorder()
+			box, err := outbox.New(s.shop, s.routed(r), outbox.WithTracerProvider(sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(spans))))
+			check(t, err)
+			check(t, box.InTx(ctx, func(tx *sql.Tx) error { return box.Record(ctx, tx, orders, noted{"k", "x"}) }))
+			if got := spans.Ended()[0].Attributes(); !slices.Contains(got, attribute.String("messaging.system", "modest")) {
+				t.Errorf("%v: the span has %v", r, got)
+			}
+		}
+	})
 }

@@ -20,14 +20,14 @@ import (
 // provider it creates none.
 type Producer struct {
 	tracer  trace.Tracer // nil if no spans are created
-	system  attribute.KeyValue
+	broker  func(topic string) string
 	baggage atomic.Bool
 }
 
-// NewProducer returns a Producer for the transport with this name. A nil provider is a no-op
-// provider.
-func NewProducer(p trace.TracerProvider, transport string, baggage bool) *Producer {
-	pr := &Producer{system: System(transport)}
+// NewProducer returns a Producer. broker returns the name of a topic's transport. A nil provider is a
+// no-op provider.
+func NewProducer(p trace.TracerProvider, broker func(topic string) string, baggage bool) *Producer {
+	pr := &Producer{broker: broker}
 	pr.baggage.Store(baggage)
 	if _, silent := p.(noop.TracerProvider); p != nil && !silent {
 		pr.tracer = p.Tracer(Scope)
@@ -54,7 +54,7 @@ func (p *Producer) Create(ctx context.Context, topic string, env *event.Envelope
 		return nil
 	}
 	ctx, span := p.tracer.Start(ctx, "create "+topic, trace.WithSpanKind(trace.SpanKindProducer), trace.WithLinks(links...), trace.WithAttributes(
-		p.system, semconv.MessagingOperationTypeCreate, semconv.MessagingOperationName("create"),
+		System(p.broker(topic)), semconv.MessagingOperationTypeCreate, semconv.MessagingOperationName("create"),
 		semconv.MessagingDestinationName(topic), semconv.MessagingMessageID(env.ID), KeyType.String(env.Type)))
 	Inject(ctx, md, baggage)
 	return span
@@ -107,7 +107,7 @@ func (p *Producer) Send(ctx context.Context, topic string, msgs []*message.Messa
 
 func (p *Producer) sending(topic string, n int) []attribute.KeyValue {
 	attrs := []attribute.KeyValue{
-		p.system, semconv.MessagingOperationTypeSend, semconv.MessagingOperationName("send"), semconv.MessagingDestinationName(topic),
+		System(p.broker(topic)), semconv.MessagingOperationTypeSend, semconv.MessagingOperationName("send"), semconv.MessagingDestinationName(topic),
 	}
 	if n > 1 {
 		attrs = append(attrs, semconv.MessagingBatchMessageCount(n))
@@ -126,7 +126,7 @@ func (p *Producer) Process(ctx context.Context, topic, group string, msgs []*mes
 		links[i] = trace.LinkFromContext(Extract(msg.Context(), Carrier(msg), false), semconv.MessagingMessageID(msg.UUID))
 	}
 	return p.tracer.Start(ctx, "process "+topic, trace.WithNewRoot(), trace.WithSpanKind(trace.SpanKindConsumer), trace.WithLinks(links...),
-		trace.WithAttributes(p.system, semconv.MessagingOperationTypeProcess, semconv.MessagingOperationName("process"),
+		trace.WithAttributes(System(p.broker(topic)), semconv.MessagingOperationTypeProcess, semconv.MessagingOperationName("process"),
 			semconv.MessagingDestinationName(topic), semconv.MessagingConsumerGroupName(group), semconv.MessagingBatchMessageCount(len(msgs))))
 }
 
