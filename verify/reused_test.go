@@ -17,7 +17,6 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
-	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -69,44 +68,6 @@ func TestAnEventWithAReusedIDIsMissingAndCanBeAppliedOnce(t *testing.T) {
 		applyStale(s)
 		s.Applied("a1 a2 a1 b1 _1")
 		s.Repair(outOfOrder, "complete Applied=4")
-	})
-}
-
-func TestAnEventThatArrivesWithAReusedIDIsKeptForAnOperator(t *testing.T) {
-	onEachDatabase(t, func(s *verifytest.Scene) {
-		arrive := func(id, content string, headers ...string) {
-			msg := (&event.Envelope{ID: id, Source: "shop", Type: "changed", PartitionKey: "a", Data: []byte(content)}).Message()
-			for _, name := range headers {
-				msg.Metadata[name] = "1"
-			}
-			msg.SetContext(transport.WithDelivery(s.Context(), &transport.Delivery{Topic: "orders", Group: "billing"}))
-			s.Must(s.Inbox.Batch(s.Context(), "billing", []*message.Message{msg}, func(context.Context, []*message.Message) error { return nil }))
-		}
-		random := event.NewID()
-		for _, content := range []string{"first", "first", "second", "second", "first"} {
-			arrive("order-17", content)
-			arrive("copy", "first")
-			arrive(random, content)
-			arrive("follow-up", content, header.CausationID)
-			arrive("tick", content, header.Schedule)
-		}
-		s.Await(`SELECT event_id FROM seambus_parked WHERE state = 'stale'`, "order-17")
-		s.Await(`SELECT payload FROM seambus_parked`, "second")
-	})
-}
-
-func TestARestoredProducersEventWithAnOldIDIsAppliedOnceByARedrive(t *testing.T) {
-	onEachDatabase(t, func(s *verifytest.Scene) {
-		s.Start()
-		s.Publish("a1")
-		s.Applied("a1")
-		s.Exec(`UPDATE seambus_inbox SET checksum = 1 WHERE seq > 0 {all}`) // that of the lost event
-		recordAgain(s, "a1")
-		s.Await(`SELECT state FROM seambus_parked`, "stale")
-		s.Want("complete Stale=1")
-		applyStale(s)
-		s.Applied("a1 a1")
-		s.Repair(outOfOrder, "complete Applied=1")
 	})
 }
 

@@ -3,20 +3,19 @@ package inboxstore
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"hash/crc32"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/store/scan"
 )
 
-// A producer whose database was restored may give the id of a lost event to a new one. So each id is
-// stored with a checksum of its event, by which the inbox and package verify tell another event from a copy.
+// A producer whose database was restored may give the id of a lost event to a new one. The group
+// drops the new event as a copy. So each id is stored with a checksum of its event, by which package
+// verify tells another event from a copy.
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -69,7 +68,7 @@ func AddMessage(facts *fate.Reuse, msg *message.Message) {
 
 // KeepReused stores events as stale whose ids the group has applied for other events. It leaves out
 // an event that the group has applied or parked meanwhile, and returns the others. They must have
-// [StateStale], and get the numbers from first on. One event with first zero gets the next free number.
+// [StateStale], and get the numbers from first on.
 func (s *Store) KeepReused(ctx context.Context, tx *sql.Tx, first int64, events []*Parked) (kept []*Parked, err error) {
 	for i, p := range events {
 		checksum := Checksum(p.Message)
@@ -101,37 +100,4 @@ func (s *Store) noteReplaced(ctx context.Context, tx *sql.Tx, e Event) error {
 		return err
 	}
 	return s.Note(ctx, tx, "seambus", "a repair has stored another event with the id of this handled one", actionReuse, e, "")
-}
-
-// HasOtherContent reports whether the group has applied the id of e with another checksum, and for which key.
-func (s *Store) HasOtherContent(ctx context.Context, tx *sql.Tx, e Event) (key string, other bool, err error) {
-	err = s.Row(ctx, tx, `SELECT partition_key FROM seambus_inbox WHERE `+isEvent+` AND stale = 0 AND checksum NOT IN (0, $5)`+s.latest(),
-		e.Group, e.Source, e.ID, e.Topic, e.Checksum).Scan(&key)
-	if errors.Is(err, sql.ErrNoRows) {
-		return "", false, nil
-	}
-	return key, err == nil, err
-}
-
-// KeepArrived is [Store.KeepReused] for an event that the broker has delivered. It keeps only one event for
-// an id, because the next one may be a copy of the first. It keeps none if the user may not use the audit.
-func (s *Store) KeepArrived(ctx context.Context, tx *sql.Tx, p *Parked) (kept bool, err error) {
-	if _, err := tx.ExecContext(ctx, `SAVEPOINT seambus_reused`); err != nil {
-		return false, err
-	}
-	var known bool
-	err = s.Row(ctx, tx, `SELECT EXISTS (SELECT 1 FROM seambus_audit
-WHERE event_id = $3 AND coalesce(grp = $1 AND source = $2 AND topic = $4 AND detail = $5, false))`, p.Group, p.Source, p.ID, p.Topic, ReasonReused).Scan(&known)
-	var stored []*Parked
-	if err == nil && !known {
-		stored, err = s.KeepReused(ctx, tx, 0, []*Parked{p})
-	}
-	if len(stored) > 0 {
-		err = s.Note(ctx, tx, "seambus", "the group has handled other content under this id", "repair", p.Event(), ReasonReused)
-	}
-	if dialect.TroubleOf(err) == dialect.Denied {
-		_, err = tx.ExecContext(ctx, `ROLLBACK TO SAVEPOINT seambus_reused`)
-		return false, err
-	}
-	return len(stored) > 0, err
 }
