@@ -102,6 +102,8 @@ func (c *consumer) storeResult(msg *message.Message, transact func(*message.Mess
 			unconfirmedSince = time.Time{}
 		case errors.Is(err, failover.ErrOtherServer): // the event must be read again
 			return err
+		case c.admission.running.Err() != nil: // a stop begins no further transaction without an outage
+			return err
 		case unconfirmedSince.IsZero():
 			unconfirmedSince = time.Now()
 		case time.Since(unconfirmedSince) >= unconfirmedFor:
