@@ -49,7 +49,7 @@ func (c *checker) mustPass(s *story) bool {
 		unversioned := o.Version == 0 || o.Due != 0 || o.results(Unreadable) > 0
 		return o.is(Dead, Waiting) && unversioned || o.is(Dead) && o.Version >= s.Version
 	}
-	return !s.group.HoldsAll && !c.keyHas(s, stops)
+	return !s.group.HoldsAll && s.results(Unreadable) == 0 && !c.keyHas(s, stops)
 }
 
 func (s *story) unswept() bool {
