@@ -50,7 +50,7 @@ func TestInspectFindsTheAgeOfTheFirstUnfinishedRecord(t *testing.T) {
 
 func TestInspectCountsAMemberWithTheProtocolOfKafka4(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t)
+	c := needReal(t) // the fake does not show such a member
 	topic, other := c.mustTopic(t, 1), c.mustTopic(t, 1)
 	member, err := kgo.NewClient(kgo.SeedBrokers(c.brokers...), kgo.ConsumerGroup("g-"+topic), kgo.ConsumeTopics(topic), kgo.ServerSideBalancer())
 	if err != nil {
