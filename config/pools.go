@@ -121,7 +121,7 @@ func (s *Stack) openDatabase(ctx context.Context, db Database, late bool) (*sql.
 		return handle, nil
 	}
 	if err := dialect.Reach(ctx, handle); err != nil {
-		return nil, errors.Join(fmt.Errorf("%s does not answer: %w", db.URL, db.URL.doubt.Hide(err)), handle.Close())
+		return nil, errors.Join(db.URL.unreached(db.URL.doubt.Hide(err)), handle.Close())
 	}
 	return handle, nil
 }

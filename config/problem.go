@@ -1,8 +1,10 @@
 package config
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"regexp"
 	"slices"
@@ -177,8 +179,17 @@ func (l Link) unreached(err error) error {
 		text := strings.TrimPrefix(network.Err.Error(), "connect: ")
 		return errtext.Reworded(fmt.Sprintf("%s does not answer: %s: check the address, and that the server runs", l, text), err)
 	}
-	if dialect.TroubleOf(err).RefusesLogin() {
-		return errtext.Reworded(fmt.Sprintf("%s refuses the login: %s: check the user, its password and its permissions", l, cause), err)
+	text := fmt.Sprintf("%s gives no connection: %s", l, cause)
+	switch {
+	case dialect.TroubleOf(err).RefusesLogin():
+		text = fmt.Sprintf("%s refuses the login: %s: check the user, its password and its permissions", l, cause)
+	case serverError.MatchString(cause.Error()):
+		text = fmt.Sprintf("%s answers with an error: %s", l, cause)
+	case errors.Is(err, dialect.ErrNoAnswer), errors.Is(err, context.DeadlineExceeded), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, io.EOF), errors.As(err, new(*net.OpError)):
+		text = fmt.Sprintf("%s does not answer: %s", l, cause)
 	}
-	return errtext.Reworded(fmt.Sprintf("%s does not answer: %s", l, cause), err)
+	return errtext.Reworded(text, err)
 }
+
+// serverError matches the code in an error that PostgreSQL or MySQL has sent.
+var serverError = regexp.MustCompile(`\(SQLSTATE \w+\)|\bError \d+`)

@@ -133,6 +133,16 @@ func TestErrorsAboutTheUserSayEachThingOnce(t *testing.T) {
 	})
 }
 
+func TestServerThatSendsAnErrorIsNotSaidToBeSilent(t *testing.T) {
+	t.Parallel()
+	testlevel.Central(t)
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		u := urlOf(t, d)
+		u.RawQuery += "&serverVersion=16"
+		wantText(t, failedStart(t, u, anOutbox), "config: seambus.yaml:2: databases.main.url: … answers with an error: …serverVersion…")
+	})
+}
+
 func TestErrorsWithoutAServerSayEachThingOnce(t *testing.T) {
 	t.Parallel()
 	for _, scheme := range []string{"postgres", "mysql"} {
