@@ -24,6 +24,9 @@ type field struct {
 
 func (f field) is(flag string) bool { return slices.Contains(f.flags, flag) }
 
+// optionalBlock reports whether the setting is a block that may be absent, such as tls.
+func (f field) optionalBlock() bool { return f.typ.Kind() == reflect.Pointer && block(f.typ.Elem()) }
+
 var (
 	durationType  = reflect.TypeFor[time.Duration]()
 	secretType    = reflect.TypeFor[transport.Secret]()

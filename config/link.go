@@ -145,15 +145,12 @@ func takeApart(text string, decode bool) (parts, error) {
 
 // link parses the URL of a database.
 func (r *resolver) link(text string, trusted bool) (Link, error) {
-	if onlyReferences(text) {
-		value, _, err := r.expand(text)
-		if err != nil {
-			return Link{}, err
-		}
-		if strings.HasPrefix(value, sqliteScheme+"://") && !strings.Contains(value, "?") { // the path of a file is not a secret
-			r.secrets = slices.DeleteFunc(r.secrets, func(s string) bool { return s == value })
-		}
-		text, trusted = strings.ReplaceAll(value, "${", "$${"), true
+	text, trusted, err := r.expandStart(text, trusted)
+	if err != nil {
+		return Link{}, err
+	}
+	if strings.HasPrefix(text, sqliteScheme+"://") && !strings.Contains(text, "?") { // the path of a file is not a secret
+		r.secrets = slices.DeleteFunc(r.secrets, func(s string) bool { return literal(s) == text })
 	}
 	p, err := takeApart(text, false)
 	if err != nil {

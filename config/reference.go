@@ -34,13 +34,27 @@ func (r *resolver) expand(text string) (value string, referred bool, err error) 
 		referred = true
 		v, err := r.follow(ref)
 		errs = append(errs, err)
-		if len(v) > 3 {
-			r.secrets = append(r.secrets, v)
-		}
+		r.remember(v)
 		return v
 	})
 	return value, referred, errors.Join(errs...)
 }
+
+// remember notes a value for scrub, unless it is so short that it would hide parts of words.
+func (r *resolver) remember(value string) {
+	if len(value) > 3 {
+		r.secrets = append(r.secrets, value)
+	}
+}
+
+// peek resolves the references in a text that is not a secret, so errors may still show its value.
+func (r *resolver) peek(text string) (string, error) {
+	value, _, err := (&resolver{env: r.env}).expand(text)
+	return value, err
+}
+
+// literal returns the text that expands to value.
+func literal(value string) string { return strings.ReplaceAll(value, "${", "$${") }
 
 // onlyReferences reports whether text consists only of references.
 func onlyReferences(text string) bool {

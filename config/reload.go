@@ -59,8 +59,8 @@ func (c *Config) reloadTransport(b broker) func() transport.Settings {
 	key := strings.Join(b.path, ".")
 	return reloading(b.Settings, in.logger, key, func() (transport.Settings, error) {
 		// The text is parsed again, because in.root has lost a reference that stands for a whole URL.
-		d := &decoder{resolver: &resolver{env: in.env}, text: in.text, named: in.names(), drivers: in.drivers, logger: in.logger}
-		root := parse(in.name, in.text, d.report)
+		d := &decoder{resolver: &resolver{env: in.env}, name: in.name, text: in.text, named: in.names(), drivers: in.drivers, logger: in.logger}
+		root := nodeOf(in.name, d.document())
 		d.apply(root, in.set)
 		var t Transport
 		d.decode(root.lookup(b.path), reflect.ValueOf(&t).Elem(), key, field{})

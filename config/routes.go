@@ -29,9 +29,11 @@ func (c *Config) Route(topic string) route.Topic {
 }
 
 // namedDefault returns the value of the key transport if it is the name of one of the transports.
-func namedDefault(root *node) string {
-	if n := root.child("transport"); n != nil && n.kind == scalar && root.child("transports").child(n.text) != nil {
-		return n.text
+func (d *decoder) namedDefault(root *node) string {
+	if n := root.child("transport"); n != nil && n.kind == scalar {
+		if name, err := d.peek(n.text); err == nil && root.child("transports").child(name) != nil {
+			return name
+		}
 	}
 	return ""
 }

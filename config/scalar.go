@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"go.yaml.in/yaml/v3"
 )
 
 var days = regexp.MustCompile(`^(\d{1,5})d(.*)$`)
@@ -66,12 +68,40 @@ func number(text string, f field) (int64, error) {
 	case f.is("size"):
 		return size(text)
 	default:
-		n, err := strconv.ParseInt(text, 10, 64)
-		if err != nil {
-			return 0, errors.New("is not a whole number: write one in digits")
-		}
+		return wholeNumber(text)
+	}
+}
+
+// resolve returns what the YAML library makes of one value. The text is not parsed, so quotes, braces and
+// comments have no meaning in it.
+func resolve[T bool | float64](text string) (value T, ok bool) {
+	var found *T // stays nil for null
+	if err := (&yaml.Node{Kind: yaml.ScalarNode, Value: text}).Decode(&found); err != nil || found == nil {
+		return value, false
+	}
+	return *found, true
+}
+
+// float parses a finite number. Digits are decimal, although the library takes 010 for 8.
+func float(text string) (float64, bool) {
+	x, err := strconv.ParseFloat(text, 64)
+	ok := err == nil
+	if !ok {
+		x, ok = resolve[float64](text)
+	}
+	return x, ok && !math.IsNaN(x) && !math.IsInf(x, 0)
+}
+
+// wholeNumber also accepts a float without a fraction, because Helm writes a million as 1e+06.
+func wholeNumber(text string) (int64, error) {
+	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return n, nil
 	}
+	const maxExact = 1 << 53
+	if x, ok := float(text); ok && x == math.Trunc(x) && math.Abs(x) < maxExact {
+		return int64(x), nil
+	}
+	return 0, errors.New("is not a whole number: write one in digits")
 }
 
 // bounded returns an error if n is outside the limits of the field.
@@ -106,10 +136,11 @@ func setScalar(v reflect.Value, text string, f field) error {
 		}
 		v.SetString(text)
 	case reflect.Bool:
-		if text != "true" && text != "false" {
+		on, ok := resolve[bool](text)
+		if !ok {
 			return errors.New("is not a boolean: write true or false")
 		}
-		v.SetBool(text == "true")
+		v.SetBool(on)
 	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
 		n, err := number(text, f)
 		if err == nil {
@@ -123,8 +154,8 @@ func setScalar(v reflect.Value, text string, f field) error {
 		}
 		v.SetInt(n)
 	case reflect.Float64:
-		x, err := strconv.ParseFloat(text, 64)
-		if err != nil || math.IsNaN(x) || math.IsInf(x, 0) {
+		x, ok := float(text)
+		if !ok {
 			return errors.New("is not a number: write one in digits")
 		}
 		if least, err := strconv.ParseFloat(f.min, 64); err == nil && x < least {

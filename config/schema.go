@@ -45,7 +45,7 @@ const (
 func (internals) Schema(drivers ...transport.Driver) ([]byte, error) {
 	s := object(reflect.ValueOf(Config{}), drivers)
 	s.Schema, s.Title = "https://json-schema.org/draft/2020-12/schema", "Seambus configuration"
-	s.Properties["version"] = &schema{Const: fileVersion, Description: s.Properties["version"].Description}
+	s.Properties["version"] = &schema{AnyOf: []*schema{{Const: fileVersion}, referenceSchema()}, Description: s.Properties["version"].Description}
 	s.Properties["transports"].Others = &schema{Ref: "#/properties/transport"}
 	text, err := json.MarshalIndent(s, "", "  ")
 	return append(text, '\n'), err
@@ -60,10 +60,27 @@ func object(v reflect.Value, drivers []transport.Driver) *schema {
 		s.Properties[f.name] = p
 		if f.is("required") {
 			s.Required = append(s.Required, f.name)
+		} else {
+			p.allowEmpty()
 		}
 	}
 	return s
 }
+
+// allowEmpty lets s accept a key without a value.
+func (s *schema) allowEmpty() *schema {
+	switch kinds := s.Type.(type) {
+	case string:
+		s.Type = []string{kinds, "null"}
+	case []string:
+		s.Type = append(kinds, "null")
+	default:
+		s.AnyOf = append(s.AnyOf, &schema{Type: "null"})
+	}
+	return s
+}
+
+func referenceSchema() *schema { return &schema{Type: "string", Pattern: referencePattern} }
 
 // describe describes a value that may be the default of its field.
 func describe(v reflect.Value, f field, drivers []transport.Driver) *schema {
@@ -71,13 +88,11 @@ func describe(v reflect.Value, f field, drivers []transport.Driver) *schema {
 	case t == transportType:
 		return describeTransport(drivers)
 	case f.is("none"):
-		return &schema{AnyOf: []*schema{{Const: "none"}, object(reflect.Zero(t.Elem()), drivers)}}
-	case f.off != "":
+		return &schema{AnyOf: []*schema{{Const: "none"}, referenceSchema(), object(reflect.Zero(t.Elem()), drivers)}}
+	case f.optionalBlock():
 		s := object(reflect.Zero(t.Elem()), drivers)
-		s.Type = []string{"object", "boolean"}
+		s.Type, s.Pattern = []string{"object", "boolean", "string"}, referencePattern
 		return s
-	case t.Kind() == reflect.Pointer && block(t.Elem()):
-		return object(reflect.Zero(t.Elem()), drivers)
 	case t.Kind() == reflect.Pointer:
 		return describe(reflect.Zero(t.Elem()), f, drivers)
 	case t == linkType:
@@ -87,7 +102,7 @@ func describe(v reflect.Value, f field, drivers []transport.Driver) *schema {
 	case block(t):
 		return object(v, drivers)
 	case t.Kind() == reflect.Map:
-		return &schema{Type: "object", Others: describe(reflect.Zero(t.Elem()), field{typ: t.Elem()}, drivers)}
+		return &schema{Type: "object", Others: describe(reflect.Zero(t.Elem()), field{typ: t.Elem()}, drivers).allowEmpty()}
 	case t.Kind() == reflect.Slice:
 		return &schema{Type: []string{"array", "string"}, Items: describe(reflect.Zero(t.Elem()), field{typ: t.Elem()}, drivers)}
 	default:
@@ -141,9 +156,7 @@ func describeTransport(drivers []transport.Driver) *schema {
 	var schemes []string
 	for settings := range settingsOf(drivers) {
 		schemes = append(schemes, schemesOf(settings)...)
-		s := object(reflect.ValueOf(settings).Elem(), drivers)
-		s.Type = []string{"object", "null"}
-		blocks.Properties[settings.Scheme()] = s
+		blocks.Properties[settings.Scheme()] = object(reflect.ValueOf(settings).Elem(), drivers).allowEmpty()
 	}
 	link := &schema{Type: "string", Pattern: `^(` + strings.Join(schemes, "|") + `)(://|$)|^[a-z][a-z0-9-]*$|` + referencePattern}
 	return &schema{AnyOf: []*schema{link, blocks}}

@@ -55,7 +55,7 @@ func (c *Config) warnOfUnprefixedNames(d *decoder, b broker) {
 	if !ok || given == nil {
 		return
 	}
-	prefix, _, _ := (&resolver{env: d.env}).expand(given.text) // an error is reported with the key
+	prefix, _ := d.peek(given.text) // an error is reported with the key
 	var shared []string
 	topics, groups := n.Names()
 	for _, name := range slices.Concat(slices.Collect(maps.Values(topics)), slices.Collect(maps.Values(groups))) {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -60,11 +61,7 @@ func (d *decoder) transport(n *node, t *Transport, key string) {
 		d.bad(e.at, join(key, e.name), fmt.Sprintf("has a driver whose settings are a %T", settings), "they must be a pointer to a struct")
 		return
 	}
-	value := e.value
-	if value.kind == null {
-		value = &node{kind: mapping, at: e.at} // "memory:" without settings
-	}
-	if d.decode(value, v.Elem(), join(key, e.name), field{}) {
+	if d.decode(e.value, v.Elem(), join(key, e.name), field{}) {
 		t.Settings = settings
 	}
 }
@@ -159,14 +156,10 @@ func (d *decoder) settings(scheme string) transport.Settings {
 
 // unfold converts the URL form into a block.
 func (d *decoder) unfold(n *node, key string) {
-	text, trusted := n.text, n.at.trusted
-	if onlyReferences(text) {
-		value, _, err := d.expand(text)
-		if err != nil {
-			d.wrong(n, key, "", err)
-			return
-		}
-		text, trusted = strings.ReplaceAll(value, "${", "$${"), true
+	text, trusted, err := d.expandStart(n.text, n.at.trusted)
+	if err != nil {
+		d.wrong(n, key, "", err)
+		return
 	}
 	if !strings.Contains(text, ":") {
 		text += "://" // only a name
@@ -255,19 +248,15 @@ func (d *decoder) wholeURL(n *node, v reflect.Value, key string) {
 // expandURL resolves the references in a URL, and escapes their values in the login and the
 // parameters. The rest stays as it was written.
 func (r *resolver) expandURL(text string, trusted bool) (string, error) {
-	if onlyReferences(text) {
-		value, _, err := r.expand(text)
-		if err != nil {
-			return "", err
-		}
-		text, trusted = strings.ReplaceAll(value, "${", "$${"), true
+	text, trusted, err := r.expandStart(text, trusted)
+	if err != nil {
+		return "", err
 	}
 	p, err := takeApart(text, false)
 	if err != nil {
 		return "", fmt.Errorf("%w: write scheme://host?key=value", err)
 	}
-	plainParameter := func(q pair) bool { return password.IsSecret(unescape(q.name)) && isPlain(q.value) }
-	if !trusted && (isPlain(p.password) || slices.ContainsFunc(p.query, plainParameter)) {
+	if !trusted && p.hasPlainSecret() {
 		return "", errPlainSecret
 	}
 	var errs []error
@@ -280,6 +269,42 @@ func (r *resolver) expandURL(text string, trusted bool) (string, error) {
 		return strings.ReplaceAll(url.QueryEscape(value), "+", "%20")
 	})
 	return text, errors.Join(errs...)
+}
+
+var referenceInScheme = regexp.MustCompile(`^[a-z0-9+._-]*(\$\{[^{}]*\})+`)
+
+// expandStart resolves the references with which a URL begins. They stand for its scheme, for its first
+// parts, or for all of it. It also returns whether the result may contain a secret directly.
+func (r *resolver) expandStart(text string, trusted bool) (string, bool, error) {
+	start := referenceInScheme.FindString(text)
+	if start == "" {
+		return text, trusted, nil
+	}
+	rest := text[len(start):]
+	if strings.HasPrefix(rest, "://") {
+		scheme, err := r.peek(start)
+		return literal(scheme) + rest, trusted, err
+	}
+	value, _, err := r.expand(start)
+	if err != nil {
+		return "", false, err
+	}
+	if strings.Contains(value, "?") && strings.Contains(rest, "?") {
+		return "", false, errors.New("has a ? after a reference whose value has parameters: write & instead")
+	}
+	address, _, _ := strings.Cut(rest, "?")
+	if strings.Contains(address, "@") || !strings.Contains(value, "://") && rest != "" { // the file has the login
+		return literal(value) + rest, trusted, nil
+	}
+	if p, _ := takeApart("x://?"+strings.ReplaceAll(rest, "?", "&"), false); !trusted && p.hasPlainSecret() {
+		return "", false, errPlainSecret
+	}
+	return literal(value) + rest, true, nil
+}
+
+func (p parts) hasPlainSecret() bool {
+	plainParameter := func(q pair) bool { return password.IsSecret(unescape(q.name)) && isPlain(q.value) }
+	return isPlain(p.password) || slices.ContainsFunc(p.query, plainParameter)
 }
 
 // isPlain reports whether a secret is written out, at least in part.
@@ -306,16 +331,23 @@ func schemesOf(s transport.Settings) []string {
 	return []string{s.Scheme()}
 }
 
-// ownForm converts a broker's standard URL into the URL form of its driver. References are resolved
-// later, except in the host, where the driver must see whether there is a port.
+// ownForm converts a broker's standard URL into the URL form of its driver. The driver sees the values of
+// the references in the host and the parameters. A parameter that it passes on gets its reference back,
+// because it may be a secret.
 func (d *decoder) ownForm(s transport.Settings, p parts) (parts, error) {
 	host, _, err := d.expand(p.host)
 	if err != nil {
 		return parts{}, err
 	}
 	query := make(url.Values)
+	written := make(map[string]string)
 	for _, q := range p.query {
-		query.Add(q.name, q.value)
+		value, err := d.peek(q.value)
+		if err != nil {
+			return parts{}, err
+		}
+		query.Add(q.name, value)
+		written[value] = q.value
 	}
 	u := &url.URL{Scheme: p.scheme, Host: host, Path: "/" + p.path, RawQuery: query.Encode()}
 	if p.user != "" {
@@ -328,7 +360,7 @@ func (d *decoder) ownForm(s transport.Settings, p parts) (parts, error) {
 	own := parts{scheme: s.Scheme(), user: p.user, password: p.password}
 	for _, name := range slices.Sorted(maps.Keys(keys)) { // a block comes before its keys
 		for _, value := range keys[name] {
-			own.query = append(own.query, pair{name, value})
+			own.query = append(own.query, pair{name, cmp.Or(written[value], value)})
 		}
 	}
 	return own, nil

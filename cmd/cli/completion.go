@@ -8,7 +8,9 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/events/topicnames"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/safetext/input"
 	"github.com/seambus/seambus/internal/store/watchstore"
 )
@@ -53,13 +55,25 @@ func completeNames(kind string) cobra.CompletionFunc {
 }
 
 // readYAML reads the configuration that a value of --config names, without checks and references.
-func readYAML(value string, into any) error {
+// The result is a mapping without aliases. It leaves out the parts that are not valid YAML.
+func readYAML(value string) (root *yaml.Node, valid bool) {
 	file, _, _ := splitConfig(value)
 	text, err := input.ReadFile(file, maxFileBytes)
 	if err != nil {
-		return err
+		text = nil
 	}
-	return yaml.Unmarshal(text, into)
+	return private.Of((*config.Stack)(nil)).Document(text)
+}
+
+// commaList is a list that may also be one string with commas.
+type commaList []string
+
+func (l *commaList) UnmarshalYAML(n *yaml.Node) error {
+	if n.Tag != "!!str" {
+		return n.Decode((*[]string)(l))
+	}
+	*l = strings.Fields(strings.ReplaceAll(n.Value, ",", " "))
+	return nil
 }
 
 // addDeclared adds the names in the text of a configuration. It ignores all mistakes.
@@ -67,12 +81,13 @@ func (n names) addDeclared(value string) {
 	var file struct {
 		Service            string
 		Topics, Encryption map[string]yaml.Node
-		Watch, Retired     []string
+		Watch, Retired     commaList
 		Subscriptions      map[string]struct {
 			DeadLetterTopic string `yaml:"dead_letter_topic"`
 		}
 	}
-	_ = readYAML(value, &file) // after a wrong type the other keys are still read
+	root, _ := readYAML(value)
+	_ = root.Decode(&file) // after a wrong type the other keys are still read
 	for name, s := range file.Subscriptions {
 		n.addSubscription(name)
 		n.add(s.DeadLetterTopic, "")

@@ -28,12 +28,15 @@ func (f *migrateFlags) loadToPrint(c *cobra.Command) (*config.Config, error) {
 	cfg, err := loadTables(func(opts ...config.Option) (*config.Config, error) {
 		cfg, err := loadConfig(f.config, opts...)
 		found, ok := errors.AsType[*config.Error](err)
-		var doc yaml.Node
-		if !ok || readYAML(f.config, &doc) != nil || len(doc.Content) == 0 {
+		if !ok {
 			return cfg, err
 		}
-		guessed = f.replaceServers(c, doc.Content[0], found.Problems)
-		if text, textErr := yaml.Marshal(&doc); textErr == nil {
+		root, valid := readYAML(f.config)
+		if !valid {
+			return nil, err
+		}
+		guessed = f.replaceServers(c, root, found.Problems)
+		if text, textErr := yaml.Marshal(root); textErr == nil {
 			if cfg, otherErr := parseWithVariables(f.config, text, withLogins(opts)...); otherErr == nil {
 				return cfg, nil
 			}

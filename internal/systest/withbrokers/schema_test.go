@@ -11,16 +11,11 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/private"
-	"github.com/seambus/seambus/transport/nats"
-	"github.com/seambus/seambus/transport/rabbitmq"
-	"github.com/seambus/seambus/transport/watermillkafka"
-	"github.com/seambus/seambus/transport/watermillsql"
-	"github.com/seambus/seambus/transport/watermillsqs"
 )
 
 func TestSchemaIsTheCommittedOne(t *testing.T) {
 	t.Parallel()
-	got, err := private.Of((*config.Stack)(nil)).Schema(append(drivers(), nats.Driver, rabbitmq.Driver, watermillkafka.Driver, watermillsqs.Driver, watermillsql.Driver)...)
+	got, err := private.Of((*config.Stack)(nil)).Schema(allDrivers()...)
 	if err != nil {
 		t.Fatal(err)
 	}
