@@ -110,9 +110,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Outbox {{ $labels.outbox }}: the broker refused {{ $value }} events permanently"
+          summary: "Outbox {{ $labels.outbox }}: {{ $value }} events cannot be published"
           description: "Retry or discard them: seambus outbox list --state failed."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#events-that-the-broker-refused"
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#events-that-cannot-be-published"
       - alert: SeambusOutboxLate
         expr: max by (service_name, outbox) (seambus_status_problem{problem="backlog",outbox!=""})
         for: 1h

@@ -115,7 +115,7 @@ func All() []Spec {
 		{OutboxOldest, seconds, "Age of the oldest row that is pending or held; 0 without such a row.", outbox},
 		{OutboxUnpublished, events, "Rows that are pending or held.", outbox},
 		{OutboxHeld, events, "Rows that wait for their next attempt or behind a failed row of their key.", outbox},
-		{OutboxFailed, events, "Rows that the broker refused permanently. An operator must decide about them.", outbox},
+		{OutboxFailed, events, "Rows that cannot be published. An operator must decide about them.", outbox},
 		{OutboxReaderUp, "", "1 if the outbox's tables could be read, 0 if not.", outbox},
 
 		{InboxDeadLetters, events, "Dead letters. An operator must decide about them. The counts of the inbox stop at 100,000.", []string{LabelGroup, LabelClass}},

@@ -97,7 +97,7 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 		o.Add(Problem{o.Place, Unknown, "unknown", "A row without a time waits. Check that a relay runs."})
 	}
 	if f.Failed > 0 {
-		o.Add(Problem{o.Place, Critical, "refused", "The broker refused events. See seambus outbox list --state failed."})
+		o.Add(Problem{o.Place, Critical, "refused", "Events cannot be published. See seambus outbox list --state failed."})
 	}
 	if f.Err == nil && f.SchedulesErr != nil {
 		o.Add(Problem{o.Place, Unknown, "unknown", "Its schedules cannot be read: " + errtext.Clean(f.SchedulesErr)})

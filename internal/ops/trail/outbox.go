@@ -102,7 +102,7 @@ func standing(row *outbox.Row) (at time.Time, what, text string) {
 		}
 		return row.Published, Published, text + trouble
 	case outbox.StateFailed:
-		return row.LastAttempt, Failed, "the broker refused it after " + tried + "; it stays here until an operator retries or discards it" + trouble
+		return row.LastAttempt, Failed, "the relay gave it up after " + tried + "; it stays here until an operator retries or discards it" + trouble
 	case outbox.StateHeld:
 		if row.Attempts == 0 {
 			return time.Time{}, Waiting, "behind an earlier event of its key, which is not published"
