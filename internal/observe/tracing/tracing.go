@@ -4,8 +4,10 @@ package tracing
 
 import (
 	"context"
+	"strings"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/baggage"
 	"go.opentelemetry.io/otel/propagation"
@@ -27,15 +29,39 @@ const (
 	KeyType    = semconv.CloudEventsEventTypeKey
 )
 
-// Inject writes ctx's trace context into md if ctx has a valid span. If withBaggage is true, it also
-// writes the baggage.
+// Inject writes ctx's trace context into md: in the headers of W3C, and in those of the global propagator.
+// If withBaggage is true, it also writes the baggage.
 func Inject(ctx context.Context, md map[string]string, withBaggage bool) {
-	if trace.SpanContextFromContext(ctx).IsValid() {
-		propagation.TraceContext{}.Inject(ctx, propagation.MapCarrier(md))
-	}
 	if withBaggage {
 		propagation.Baggage{}.Inject(ctx, propagation.MapCarrier(md))
+	} else {
+		ctx = withBaggageOf(ctx, baggage.Baggage{}) // most global propagators would send it
 	}
+	propagation.TraceContext{}.Inject(ctx, propagation.MapCarrier(md))
+	otel.GetTextMapPropagator().Inject(ctx, propagation.MapCarrier(md))
+}
+
+func withBaggageOf(ctx context.Context, b baggage.Baggage) context.Context {
+	if b.Len() == 0 && baggage.FromContext(ctx).Len() == 0 { // the usual case allocates nothing
+		return ctx
+	}
+	return baggage.ContextWithBaggage(ctx, b)
+}
+
+// anyCase reads headers as HTTP does, for which propagators are written: programs spell X-B3-TraceId in
+// several ways.
+type anyCase struct{ propagation.MapCarrier }
+
+func (c anyCase) Get(name string) string {
+	for have, value := range c.MapCarrier {
+		if strings.EqualFold(have, name) {
+			return value
+		}
+	}
+	if strings.EqualFold(name, "X-Amzn-Trace-Id") {
+		return c.MapCarrier["AWSTraceHeader"] // its name on SQS
+	}
+	return ""
 }
 
 // The trace context in CloudEvents' extension for distributed tracing.
@@ -55,9 +81,15 @@ func Carrier(msg *message.Message) map[string]string {
 	return msg.Metadata
 }
 
-// Extract returns ctx with the remote span in md, if there is one. If withBaggage is true, it also adds
-// the baggage in md, and events that are recorded with the result carry its baggage on.
+// Extract returns ctx with the remote span in md, if there is one. The headers of W3C win over those of the
+// global propagator. If withBaggage is true, Extract also adds the baggage in md,
+// and events that are recorded with the result carry its baggage on.
 func Extract(ctx context.Context, md map[string]string, withBaggage bool) context.Context {
+	before := baggage.FromContext(ctx)
+	ctx = otel.GetTextMapPropagator().Extract(ctx, anyCase{md})
+	if !withBaggage {
+		ctx = withBaggageOf(ctx, before)
+	}
 	if md[header.TraceParent] != "" {
 		ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier(md))
 	} else if parent := md[attributeParent]; parent != "" {
