@@ -16,7 +16,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/flow/standby"
+	"github.com/seambus/seambus/internal/flow/subscribing"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/middleware"
@@ -92,7 +92,7 @@ func (s stickySpy) Subscriber(cfg transport.SubscriberConfig) (transport.Subscri
 }
 
 func (s stickySubscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
-	s.note(standby.IsSticky(ctx))
+	s.note(subscribing.From(ctx).Sticky)
 	return s.Subscriber.Subscribe(ctx, topic)
 }
 

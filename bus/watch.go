@@ -173,7 +173,7 @@ func (b *Bus) openFeeds(ctx context.Context, members []*member) (feeds *watch.Fe
 		if err != nil {
 			return nil, err
 		}
-		m.Any, m.Settings.Middleware = dispatch.MessageHandler(feed.Copy), []message.HandlerMiddleware{feed.Guard}
+		m.Copier, m.Settings.Middleware = dispatch.MessageHandler(feed.Copy), []message.HandlerMiddleware{feed.Guard}
 	}
 	return feeds, nil
 }

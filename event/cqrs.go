@@ -79,23 +79,6 @@ func protoMessageOr(rt reflect.Type) reflect.Type {
 	return rt
 }
 
-// Decoder returns next, extended by the names of [Topic.WithCQRS]. A nil Decoder stands for [FromMessage].
-func (internals) Decoder(t *Topic, next Decoder) Decoder {
-	if t == nil || t.cqrs.wires == nil {
-		return next
-	}
-	if next == nil {
-		next = FromMessage
-	}
-	return func(msg *message.Message) (*Envelope, error) {
-		env, err := next(msg)
-		if err != nil || env == nil {
-			return env, err
-		}
-		return t.cqrs.typed(env), nil
-	}
-}
-
 // typed returns env with a type. An unknown name stays as it is, so that errors and logs show it.
 func (n cqrsNames) typed(env *Envelope) *Envelope {
 	if n.wires == nil || env.Type != "" {

@@ -25,9 +25,6 @@ func TestTryTopicReportsEveryProblemAtOnce(t *testing.T) {
 			t.Errorf("error lacks %q:\n%v", want, err)
 		}
 	}
-	if _, err := event.TryTopic("orders"); err == nil || !strings.Contains(err.Error(), "no event types") {
-		t.Errorf("a topic without types: %v", err)
-	}
 	defer func() {
 		if recover() == nil {
 			t.Error("NewTopic did not panic")

@@ -10,7 +10,7 @@ import (
 var (
 	// ErrUnknownType means that the topic does not list the event's type.
 	ErrUnknownType = errors.New("unknown event type")
-	// ErrInvalid means that an event's id, key, type or another attribute is too long or has
+	// ErrInvalid means that an event's id, key, type, header or another attribute is too long or has
 	// characters that cannot be sent.
 	ErrInvalid = errors.New("invalid event")
 	// ErrPermanent means that another attempt would fail too.

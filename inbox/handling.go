@@ -70,7 +70,7 @@ func (h *handling) identify() (err error) {
 	}
 	e := &h.event
 	e.Source, e.ID, e.Key = h.env.Source, h.env.ID, transport.EventKey(msg)
-	if s := consume.Find(msg); s == nil || !s.Unversioned {
+	if s := consume.Find(msg); (s == nil || !s.Unversioned) && e.Key != metadata.SharedKey {
 		e.Version = store.Version{Number: h.env.Version, Known: h.env.HasVersion}
 	}
 	if d, ok := transport.FromContext(h.ctx); ok {

@@ -83,6 +83,11 @@ func (e Events) Topic(name string) Events {
 	return e.choose("on topic "+name, func(x Entry) bool { return x.Topic == name })
 }
 
+// Header selects the events whose header has this value. An empty value selects those without the header.
+func (e Events) Header(name, value string) Events {
+	return e.choose(fmt.Sprintf("with the header %s=%q", name, value), func(x Entry) bool { return x.metadata[name] == value })
+}
+
 // Group selects the entries of this group.
 func (e Events) Group(name string) Events {
 	chosen := e.choose("by group "+name, func(x Entry) bool { return x.Group == name })

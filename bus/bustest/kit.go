@@ -1,6 +1,7 @@
 package bustest
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -49,6 +50,7 @@ type Kit struct {
 	ahead   atomic.Int64  // the duration that Advance has skipped outside a bubble
 
 	mu        sync.Mutex
+	requests  context.Context // ctx with the headers of SetHeader; nil before its first call
 	bus       *bus.Bus
 	used      bool // the bus has run
 	databases []database
@@ -241,15 +243,30 @@ func (k *Kit) Outbox() *outbox.Outbox { return k.boxes[0] }
 // Inbox returns the inbox in [Kit.DB].
 func (k *Kit) Inbox() *inbox.Inbox { return k.in }
 
+// SetHeader gives a header to the events of later calls of [Kit.Record], [Kit.Publish] and [Kit.Do], as
+// [event.WithHeader] does. An empty value removes the header.
+func (k *Kit) SetHeader(name, value string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.requests = event.WithHeader(cmp.Or(k.requests, k.ctx), name, value)
+}
+
+func (k *Kit) withHeaders() context.Context {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return cmp.Or(k.requests, k.ctx)
+}
+
 // Record records events in the kit's outbox in one transaction. It fails the test on an error. An
 // injected crash ([Kit.CrashAt]) is not an error: if the transaction was not committed, Record
 // repeats it.
 func (k *Kit) Record(topic *event.Topic, events ...event.Event) {
 	k.tb.Helper()
-	record := func(tx *sql.Tx) error { return k.Outbox().Record(k.ctx, tx, topic, events...) }
-	err := k.Outbox().InTx(k.ctx, record)
+	ctx := k.withHeaders()
+	record := func(tx *sql.Tx) error { return k.Outbox().Record(ctx, tx, topic, events...) }
+	err := k.Outbox().InTx(ctx, record)
 	if errors.Is(err, errRecorded) {
-		err = k.Outbox().InTx(k.ctx, record)
+		err = k.Outbox().InTx(ctx, record)
 	}
 	if err != nil && !errors.Is(err, errDied) {
 		k.tb.Fatalf("bustest: %v", err)
@@ -259,7 +276,7 @@ func (k *Kit) Record(topic *event.Topic, events ...event.Event) {
 // Publish publishes events without the outbox. It fails the test on an error.
 func (k *Kit) Publish(topic *event.Topic, events ...event.Event) {
 	k.tb.Helper()
-	if err := k.Bus().Publish(k.ctx, topic, events...); err != nil {
+	if err := k.Bus().Publish(k.withHeaders(), topic, events...); err != nil {
 		k.tb.Fatalf("bustest: %v", err)
 	}
 }
@@ -287,7 +304,7 @@ func (k *Kit) Do(fn func(ctx context.Context) error) {
 func (k *Kit) request(fn func(ctx context.Context) error) (crashed bool, err error) {
 	var died, committed atomic.Bool
 	hook := k.hook(nil)
-	ctx := crash.With(k.ctx, func(ctx context.Context, p crash.Point) error {
+	ctx := crash.With(k.withHeaders(), func(ctx context.Context, p crash.Point) error {
 		if p == crash.Committed {
 			committed.Store(true)
 		}

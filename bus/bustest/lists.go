@@ -37,7 +37,7 @@ func (k *Kit) recorded(ctx context.Context) (list []Entry, err error) {
 		}
 		for _, r := range rows {
 			list = append(list, Entry{
-				Topic: r.Topic, Type: r.Type, Key: r.Key, ID: r.ID, At: r.Recorded, Data: r.Payload, origin: i + 1,
+				Topic: r.Topic, Type: r.Type, Key: r.Key, ID: r.ID, At: r.Recorded, Data: r.Payload, metadata: r.Metadata, origin: i + 1,
 			})
 		}
 	}

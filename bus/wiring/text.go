@@ -41,6 +41,9 @@ func (b Bus) String() string {
 	}
 	for _, s := range b.Subscriptions {
 		line(0, "subscription", s.Topic+"/"+s.Group, queue(s.Queue))
+		if s.HandlesAny {
+			s.Handled = append(slices.Clip(s.Handled), "(any type)")
+		}
 		switch {
 		case len(s.Handled)+len(s.Ignored) == 0:
 			line(1, "handlers", "are known only to the program")

@@ -62,10 +62,12 @@ type Subscription struct {
 	Transport string `json:"transport,omitempty"`
 	// Queue is the name of the group's queue, if the broker has one.
 	Queue string `json:"queue,omitempty"`
-	// Handled and Ignored contain the wire names of event types. Both are empty if no handler is
-	// registered.
+	// Handled and Ignored contain the wire names of event types. Both are empty if no handler of a
+	// type is registered.
 	Handled []string `json:"handled,omitempty"`
 	Ignored []string `json:"ignored,omitempty"`
+	// HandlesAny is true if the subscription has a handler of bus.OnAny. Handled does not list its types.
+	HandlesAny bool `json:"handles_any,omitempty"`
 	// Middleware is the chain around the handler, the outermost first.
 	Middleware []string `json:"middleware"`
 

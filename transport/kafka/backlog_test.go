@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/seambus/seambus/internal/flow/readahead"
+	"github.com/seambus/seambus/internal/flow/subscribing"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/backlogtest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
@@ -71,7 +72,7 @@ func TestDecodedFetchesFillTheirPartOfTheBudget(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := sub.Subscribe(readahead.With(t.Context(), readahead.New(budget)), topic)
+	out, err := sub.Subscribe(subscribing.With(t.Context(), subscribing.Options{Budget: readahead.New(budget)}), topic)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +112,7 @@ func TestGroupBesideIdleOnesFetchesItsBacklogOnce(t *testing.T) {
 		for i := range idleGroups {
 			budget.Open("other", strconv.Itoa(i), 1)
 		}
-		_, out := joinWith(readahead.With(t.Context(), budget), t, tr, "documents", "index", 64)
+		_, out := joinWith(subscribing.With(t.Context(), subscribing.Options{Budget: budget}), t, tr, "documents", "index", 64)
 		payload := bytes.Repeat([]byte("x"), 5000)
 		for range 2 {
 			msgs := make([]*message.Message, events)

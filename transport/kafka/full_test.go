@@ -31,7 +31,7 @@ func newTight(t *testing.T, client *kgo.Client) *tight {
 		transport: &kafkaTransport{cfg: defaults().config()}, streams: make(map[string]*stream), client: client, ctx: t.Context(),
 		assigned: make(map[partitionID]*assignment), room: make(chan struct{}, 1),
 	}
-	st := m.stream("orders", readahead.New(1).Open("orders", "g", 2))
+	st := m.stream("orders", readahead.New(1).Open("orders", "g", 2), false)
 	cfg := transport.SubscriberConfig{Group: "g", Concurrency: 2}
 	sub, err := delivery.NewSubscribers("kafka", nil).New(cfg, func(_ context.Context, sub *delivery.Subscription) (delivery.Source, error) {
 		st.add(sub)

@@ -93,7 +93,7 @@ func (t *kafkaTransport) newProducer(unplaced *unplacedRecords) (*kgo.Client, er
 		kgo.AllowIdempotentProduceCancellation(),
 		kgo.ProducerBatchMaxBytesFn(t.batchMax),
 		kgo.MaxBufferedRecords(1<<20), // the calls of Publish limit the number
-		kgo.BrokerMaxWriteBytes(int32(max(100<<20, t.cfg.MaxMessageBytes+2*batchRoom))),
+		kgo.BrokerMaxWriteBytes(int32(max(t.cfg.MaxMessageBytes, defaultMaxMessageBytes)+batchRoom+requestRoom)),
 	)
 	if unplaced != nil {
 		opts = append(opts, kgo.ManualFlushing(), kgo.WithHooks(unplaced))

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/seambus/seambus/internal/flow/standby"
+	"github.com/seambus/seambus/internal/flow/subscribing"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/standbytest"
@@ -91,10 +92,10 @@ func TestMemberWithoutPartitionsGetsNoneWhileItIsOnStandby(t *testing.T) {
 	g.partitions = 1
 	owner, idle := g.start("owner"), g.start("idle")
 	ofOwner, ofIdle := standby.NewSignal(handOverAfter), standby.NewSignal(handOverAfter)
-	_, msgs := joinWith(standby.With(context.Background(), ofOwner), t, owner, "orders", standbytest.Group, 4)
+	_, msgs := joinWith(subscribing.With(context.Background(), subscribing.Options{Standby: ofOwner}), t, owner, "orders", standbytest.Group, 4)
 	publish(t, owner, "orders", keyed("k", unique("m")))
 	held := next(t, msgs)
-	joinWith(standby.With(context.Background(), ofIdle), t, idle, "orders", standbytest.Group, 4)
+	joinWith(subscribing.With(context.Background(), subscribing.Options{Standby: ofIdle}), t, idle, "orders", standbytest.Group, 4)
 	for range 2 {
 		await.That(t, "both members read the topic", func() bool { return g.readers() == 2 })
 		ofIdle.Set(true)
@@ -129,7 +130,7 @@ func (g *standbyGroup) handedOver() (sick, healthy staticProcess) {
 	g.t.Helper()
 	signal := standby.NewSignal(200 * time.Millisecond)
 	sick, healthy = staticProcess{Transport: g.start("sick")}, staticProcess{Transport: g.start("healthy")}
-	first, msgs := joinWith(standby.With(context.Background(), signal), g.t, sick, "orders", standbytest.Group, 4)
+	first, msgs := joinWith(subscribing.With(context.Background(), subscribing.Options{Standby: signal}), g.t, sick, "orders", standbytest.Group, 4)
 	for p := range 4 {
 		publish(g.t, sick, "orders", keyed(kafka.KeyOn(p, 4), unique("m")))
 		next(g.t, msgs).Ack()
@@ -166,12 +167,12 @@ func TestMemberThatHasRecoveredTakesOverFromTheNextOne(t *testing.T) {
 	g := newStandbyGroup(t, false)
 	first, second := standby.NewSignal(time.Hour), standby.NewSignal(200*time.Millisecond)
 	a, b := g.start("a"), g.start("b")
-	_, msgs := joinWith(standby.With(context.Background(), first), t, a, "orders", standbytest.Group, 4)
+	_, msgs := joinWith(subscribing.With(context.Background(), subscribing.Options{Standby: first}), t, a, "orders", standbytest.Group, 4)
 	for p := range 4 {
 		publish(t, a, "orders", keyed(kafka.KeyOn(p, 4), unique("m")))
 		next(t, msgs).Ack()
 	}
-	joinWith(standby.With(context.Background(), second), t, b, "orders", standbytest.Group, 4)
+	joinWith(subscribing.With(context.Background(), subscribing.Options{Standby: second}), t, b, "orders", standbytest.Group, 4)
 	await.That(t, "both members have their share", func() bool { return g.divided(a, b) })
 
 	first.Set(true)

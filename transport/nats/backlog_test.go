@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/internal/flow/readahead"
+	"github.com/seambus/seambus/internal/flow/subscribing"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/backlogtest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
@@ -67,7 +68,7 @@ func TestMaxWaitingWithItsDefaultValueReplacesTheBudget(t *testing.T) {
 	defer tr.Close()
 	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing", Concurrency: 2})
 	must(t, err)
-	out, err := sub.Subscribe(readahead.With(t.Context(), readahead.New(1)), "orders")
+	out, err := sub.Subscribe(subscribing.With(t.Context(), subscribing.Options{Budget: readahead.New(1)}), "orders")
 	must(t, err)
 	for round := range 2 {
 		for i := range events {

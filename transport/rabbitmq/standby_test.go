@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/flow/standby"
 	"github.com/seambus/seambus/internal/flow/stopping"
+	"github.com/seambus/seambus/internal/flow/subscribing"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/standbytest"
@@ -40,7 +41,7 @@ func TestMemberOnStandbyKeepsAMessageWithoutAnID(t *testing.T) {
 	tr, signal := open(t, settings(t)), standby.NewSignal(handOverAfter)
 	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "g"})
 	must(t, err)
-	msgs, err := sub.Subscribe(standby.With(t.Context(), signal), "orders")
+	msgs, err := sub.Subscribe(subscribing.With(t.Context(), subscribing.Options{Standby: signal}), "orders")
 	must(t, err)
 	must(t, tr.request(t.Context(), func(ch *amqp.Channel) error {
 		return ch.PublishWithContext(t.Context(), tr.settings.exchange("orders"), "", false, false, amqp.Publishing{Body: []byte("{}")})
@@ -67,7 +68,7 @@ func joinWithSignal(t *testing.T, tr *rabbitTransport) standbyMember {
 	signal := standby.NewSignal(100 * time.Millisecond)
 	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "g"})
 	must(t, err)
-	msgs, err := sub.Subscribe(standby.With(standby.WithSticky(t.Context()), signal), "orders")
+	msgs, err := sub.Subscribe(subscribing.With(t.Context(), subscribing.Options{Standby: signal, Sticky: true}), "orders")
 	must(t, err)
 	return standbyMember{signal, sourcesOf(tr, "_g")[0], msgs}
 }
@@ -131,7 +132,7 @@ func TestMemberRejoinsIfTheOneWithMessagesStaysAway(t *testing.T) {
 
 func TestOnlyAStickySubscriptionWaitsLongForAMemberThatHasDied(t *testing.T) {
 	t.Parallel()
-	for want, ctx := range map[time.Duration]context.Context{2 * time.Second: t.Context(), 15 * time.Second: standby.WithSticky(t.Context())} {
+	for want, ctx := range map[time.Duration]context.Context{2 * time.Second: t.Context(), 15 * time.Second: subscribing.With(t.Context(), subscribing.Options{Sticky: true})} {
 		tr := open(t, settings(t))
 		sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "g"})
 		must(t, err)

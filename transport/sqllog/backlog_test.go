@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/flow/readahead"
+	"github.com/seambus/seambus/internal/flow/subscribing"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/backlogtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -95,7 +96,7 @@ func TestFullBudgetIsAStopLaterIfNoWorkerIsIdle(t *testing.T) {
 		defer func() { check(t, tr.Close()) }()
 		sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing", Concurrency: 2})
 		check(t, err)
-		out, err := sub.Subscribe(readahead.With(t.Context(), readahead.New(1)), "orders")
+		out, err := sub.Subscribe(subscribing.With(t.Context(), subscribing.Options{Budget: readahead.New(1)}), "orders")
 		check(t, err)
 		for round, keys := range []string{"abcdefgh", "aaaaaaaa", "abcdefgh", "aaaaaaaa"} {
 			for i, key := range keys {
@@ -134,7 +135,7 @@ func TestLargeRowsBehindSmallOnesAreNotSentAgainAndAgain(t *testing.T) {
 			}}))
 			sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing", Concurrency: 1})
 			check(t, err)
-			out, err := sub.Subscribe(readahead.With(t.Context(), readahead.New(budget)), "orders")
+			out, err := sub.Subscribe(subscribing.With(t.Context(), subscribing.Options{Budget: readahead.New(budget)}), "orders")
 			check(t, err)
 			for round := range 2 {
 				msgs := make([]*message.Message, small+large)

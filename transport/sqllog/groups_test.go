@@ -13,7 +13,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/flow/standby"
+	"github.com/seambus/seambus/internal/flow/subscribing"
 	"github.com/seambus/seambus/internal/store/loggroups"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -282,7 +282,7 @@ func TestFirstMemberAfterAnOutageLeavesTheOthersTheirPartitionsForALease(t *test
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Migrated(t, dialect.SetLog)
 		first := openQuiet(t, db, sqllog.WithPartitions(2))
-		subscribeWith(standby.WithSticky(t.Context()), t, first, "orders", "billing")
+		subscribeWith(subscribing.With(t.Context(), subscribing.Options{Sticky: true}), t, first, "orders", "billing")
 		divide := func() int { return ownedAfterARound(t, first) }
 		for range 2 {
 			late := openQuiet(t, db, sqllog.WithPartitions(2))

@@ -67,7 +67,7 @@ func (h *Host) Start(s *Subscription, caps transport.Capabilities, move *swap.Gr
 	case s.Database == nil:
 	case s.Settings.Durable:
 		p.wg.Go(func() { c.counter.Repay(h.live, s.Database) })
-	case s.Any == nil: // otherwise it only copies messages, and runs no handler of the user
+	case s.Copier == nil: // otherwise it only copies messages, and runs no handler of the user
 		c.marks = consume.NewCounter[middleware.Key](in.Attempts())
 		c.runs = &runs{
 			store: private.Of(in).Runs(in, s.Topic.Name(), s.Group), log: c.namedLog, hints: quiet.NewWatch(h.live, in.DB()),

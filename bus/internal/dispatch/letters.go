@@ -8,7 +8,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/events/header"
-	"github.com/seambus/seambus/internal/private"
+	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -32,7 +32,7 @@ func (h *Host) deadLetters(s *Subscription) event.DeadLetters {
 type inboxLetters struct{ sub *Subscription }
 
 func (l inboxLetters) Put(ctx context.Context, letter *event.DeadLetter) error {
-	return l.sub.Attached.Letters(l.sub.holds(letter.Message)).Put(ctx, letter)
+	return l.sub.Attached.Letters(l.sub.holds(letter.Message, letter.Key)).Put(ctx, letter)
 }
 
 // HoldsKeys reports whether the dead letters of the subscription hold their keys.
@@ -42,9 +42,9 @@ func (s *Subscription) HoldsKeys() bool {
 }
 
 // holds reports whether the dead letter of msg holds its key. By default the tick of a schedule does not,
-// because one failed night would stop all later ones.
-func (s *Subscription) holds(msg *message.Message) bool {
-	return s.Settings.Holds || s.HoldsKeys() && msg.Metadata[header.Schedule] == ""
+// because one failed night would stop all later ones. Neither does a message without a key.
+func (s *Subscription) holds(msg *message.Message, key string) bool {
+	return s.Settings.Holds || s.HoldsKeys() && msg.Metadata[header.Schedule] == "" && key != metadata.SharedKey
 }
 
 // Replacing returns the function with which the inbox compares a dead letter and the events behind it.
@@ -53,7 +53,7 @@ func (s *Subscription) Replacing() consume.VersionOf {
 	if !s.HoldsKeys() || s.Settings.Holds || s.Settings.AllVersions {
 		return nil
 	}
-	decode := private.Of(s.Topic).Decoder(s.Topic, s.Decoder)
+	decode := s.decoder()
 	return func(msg *message.Message) (uint64, bool) {
 		event.Attach(msg, decode)
 		env, err := event.Of(msg)

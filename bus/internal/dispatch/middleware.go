@@ -16,11 +16,11 @@ import (
 
 // inside puts the user's middleware around fn. The first one is the outermost. If eachNeedsState is true, the
 // chain also restores the delivery before each middleware. Without middleware inside returns nil.
-func (c *consumer) inside(around []message.HandlerMiddleware, decode event.Decoder, eachNeedsState bool, fn message.NoPublishHandlerFunc) message.HandlerFunc {
+func (c *consumer) inside(around []message.HandlerMiddleware, eachNeedsState bool, fn message.NoPublishHandlerFunc) message.HandlerFunc {
 	if len(around) == 0 {
 		return nil
 	}
-	ch, guard := &chain{decode: decode}, newSkipGuard()
+	ch, guard := &chain{decode: c.readEnvelope}, newSkipGuard()
 	c.skips = append(c.skips, guard)
 	h := func(msg *message.Message) ([]*message.Message, error) { //nolint:unparam // Watermill's signature
 		guard.notePass(msg)

@@ -45,3 +45,7 @@ const (
 	// MaxTypeBytes is the longest wire name of an event.
 	MaxTypeBytes = 255
 )
+
+// SharedKey is the key of a delivery whose message has none, but must keep its place among other such
+// messages. It names no aggregate, so it has no versions, and its dead letters hold nothing by default.
+const SharedKey = "(no key)"

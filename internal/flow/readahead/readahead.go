@@ -45,19 +45,6 @@ type Budget struct {
 // New returns a budget of the given size.
 func New(bytes int) *Budget { return &Budget{bytes: bytes, groups: make(map[string]*group)} }
 
-type contextKey struct{}
-
-// With returns a context for Subscribe that makes the subscription use b.
-func With(ctx context.Context, b *Budget) context.Context {
-	return context.WithValue(ctx, contextKey{}, b)
-}
-
-// From returns the budget of ctx, or nil.
-func From(ctx context.Context) *Budget {
-	b, _ := ctx.Value(contextKey{}).(*Budget)
-	return b
-}
-
 type countKey struct{}
 
 // WithMaxWaitingSet tells a transport's Open that the file sets max_waiting. The settings cannot show

@@ -115,29 +115,3 @@ func (s *Signal) AwaitOthers(ctx context.Context, othersWork func(context.Contex
 	}
 	return false
 }
-
-type signalKey struct{}
-
-// With returns a context for Subscribe. The signal is in the context, because it crosses that released
-// signature, and the subscribers in which users wrap a transport.
-func With(ctx context.Context, s *Signal) context.Context {
-	return context.WithValue(ctx, signalKey{}, s)
-}
-
-// From returns the signal of [With], or nil.
-func From(ctx context.Context) *Signal {
-	s, _ := ctx.Value(signalKey{}).(*Signal)
-	return s
-}
-
-type stickyKey struct{}
-
-// WithSticky returns a context for Subscribe. It says that the process may keep something for an unfinished
-// event that other processes lack: the result of a first step, or a durable attempt that it must give back.
-// Only then is it worth waiting for this process after an outage.
-func WithSticky(ctx context.Context) context.Context {
-	return context.WithValue(ctx, stickyKey{}, true)
-}
-
-// IsSticky reports whether ctx comes from [WithSticky].
-func IsSticky(ctx context.Context) bool { return ctx.Value(stickyKey{}) != nil }

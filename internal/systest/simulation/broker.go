@@ -164,6 +164,10 @@ func (w *world) asProduced(msg *message.Message) *message.Message {
 		msg.Metadata[foreignType] = msg.Metadata[header.Type]
 		delete(msg.Metadata, header.Type)
 	}
+	if b := bodyIn(msg); w.plan.has("version-in-body") && b.showsVersion() {
+		delete(msg.Metadata, header.AggregateVersion)
+		delete(msg.Metadata, header.Sequence)
+	}
 	return msg
 }
 

@@ -41,6 +41,14 @@ func (b body) EventID() string      { return b.ID }
 func (b body) PartitionKey() string { return b.Key }
 func (b body) content() body        { return b }
 
+// showsVersion reports whether a consumer can take the version from the body.
+func (b body) showsVersion() bool {
+	return b.Version > 0 && b.Key != "" && b.Script.Failure != invalid && b.Script.Failure != validatePanic
+}
+
+// ownHeader has the id of its event. Each attempt must find it, whichever way the event has come.
+const ownHeader = "scripted-id"
+
 // An invalid event fails each time, so its script uses Times to say why. With other values Validate fails.
 const (
 	newerVersion = 2

@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/flow/readahead"
+	"github.com/seambus/seambus/internal/flow/subscribing"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
@@ -329,7 +330,7 @@ func shareComesBack(t *testing.T, open Open) {
 	for range 2 {
 		sub, err := tr.Subscriber(transport.SubscriberConfig{Group: topic})
 		must(t, err)
-		_, err = sub.Subscribe(readahead.With(t.Context(), budget), topic)
+		_, err = sub.Subscribe(subscribing.With(t.Context(), subscribing.Options{Budget: budget}), topic)
 		must(t, err)
 		if got := other.Bytes(); got != bytes/2 {
 			t.Errorf("one of two groups has %d of %d bytes", got, bytes)

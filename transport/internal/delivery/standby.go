@@ -17,7 +17,7 @@ func (sub *Subscription) OnStandby(fn func(context.Context)) { sub.onStandby = f
 // AwaitOthers is for the function of [Subscription.OnStandby]. It returns true when the member must hand its
 // share over, and false when ctx ends.
 func (sub *Subscription) AwaitOthers(ctx context.Context, othersWork func(context.Context) (bool, error)) bool {
-	return sub.standby.AwaitOthers(ctx, othersWork)
+	return sub.options.Standby.AwaitOthers(ctx, othersWork)
 }
 
 // ReturnWaiting is the handover for a queue whose members have no share and cannot see each other. The
@@ -53,8 +53,8 @@ func (sub *Subscription) calls() (found bool) {
 	return found
 }
 
-// Sticky reports whether an event should return to the same process after an outage; see [standby.WithSticky].
-func (sub *Subscription) Sticky() bool { return standby.IsSticky(sub.values) }
+// Sticky reports whether an event should return to the same process after an outage; see [subscribing.Options].
+func (sub *Subscription) Sticky() bool { return sub.options.Sticky }
 
 // pause waits until it is time to look at the messages in flight again.
 func pause(ctx context.Context) {
@@ -66,7 +66,7 @@ func pause(ctx context.Context) {
 
 // followStandby runs beside the workers, so a drain waits for its end.
 func (sub *Subscription) followStandby() {
-	if sub.standby != nil && sub.onStandby != nil {
-		sub.running.Go(func() { sub.standby.Each(sub.taking, sub.onStandby) })
+	if sub.options.Standby != nil && sub.onStandby != nil {
+		sub.running.Go(func() { sub.options.Standby.Each(sub.taking, sub.onStandby) })
 	}
 }

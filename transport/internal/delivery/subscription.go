@@ -11,8 +11,8 @@ import (
 
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/flow/readahead"
-	"github.com/seambus/seambus/internal/flow/standby"
 	"github.com/seambus/seambus/internal/flow/stopping"
+	"github.com/seambus/seambus/internal/flow/subscribing"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -26,8 +26,8 @@ type Subscription struct {
 	out        chan *message.Message
 	values     context.Context // Subscribe's context without its cancellation
 	hook       crash.HookFunc
-	onSlowStop func()                // may be nil
-	standby    *standby.Signal       // nil without an inbox
+	onSlowStop func() // may be nil
+	options    subscribing.Options
 	onStandby  func(context.Context) // may be nil
 
 	taking     context.Context // ends when deliveries stop; its cause is passed to undelivered claims
@@ -46,16 +46,19 @@ type Subscription struct {
 func newSubscription(ctx context.Context, s *Subscriber, topic string) *Subscription {
 	n := s.cfg.Concurrency
 	sub := &Subscription{
-		subscriber: s, topic: topic, out: make(chan *message.Message), hook: crash.Hook(ctx), standby: standby.From(ctx),
+		subscriber: s, topic: topic, out: make(chan *message.Message), hook: crash.Hook(ctx), options: subscribing.From(ctx),
 		values: context.WithoutCancel(ctx), workers: make([]worker, n), stopped: make(chan struct{}), ended: make(chan struct{}),
 	}
-	sub.account = cmp.Or(readahead.From(ctx), s.among.budget).Open(topic, s.cfg.Group, n)
+	sub.account = cmp.Or(sub.options.Budget, s.among.budget).Open(topic, s.cfg.Group, n)
 	sub.taking, sub.stopTaking = context.WithCancelCause(sub.values)
 	return sub
 }
 
 // Receives reports whether the subscription still takes messages.
 func (sub *Subscription) Receives() bool { return sub.taking.Err() == nil }
+
+// AnyOrder reports whether the handlers accept the events of a key in any order.
+func (sub *Subscription) AnyOrder() bool { return sub.options.AnyOrder }
 
 // Topic returns the subscribed topic.
 func (sub *Subscription) Topic() string { return sub.topic }

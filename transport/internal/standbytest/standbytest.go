@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/flow/standby"
 	"github.com/seambus/seambus/internal/flow/stopping"
+	"github.com/seambus/seambus/internal/flow/subscribing"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
 )
@@ -111,7 +112,7 @@ func CallsStay(t *testing.T, b Broker) {
 		t.Fatal(err)
 	}
 	defer sub.Close() //nolint:errcheck // the test has checked the messages
-	msgs, err := sub.Subscribe(standby.With(context.Background(), signal), b.Topic)
+	msgs, err := sub.Subscribe(subscribing.With(context.Background(), subscribing.Options{Standby: signal}), b.Topic)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -250,7 +251,7 @@ func (g *group) join(handOverAfter time.Duration) *member {
 	}
 	m := &member{sub: sub, signal: standby.NewSignal(handOverAfter)}
 	m.fallSick()
-	msgs, err := sub.Subscribe(standby.With(context.Background(), m.signal), g.Topic)
+	msgs, err := sub.Subscribe(subscribing.With(context.Background(), subscribing.Options{Standby: m.signal}), g.Topic)
 	if err != nil {
 		g.t.Fatal(err)
 	}

@@ -44,10 +44,7 @@ func fromMonolith(msg *message.Message) (*event.Envelope, error) {
 	if err := json.Unmarshal(msg.Payload, &e); err != nil {
 		return nil, fmt.Errorf("order: %w", err)
 	}
-	return &event.Envelope{
-		ID: e.EventID, Source: "monolith", Type: e.EventType(), PartitionKey: e.PartitionKey(), Version: e.Version, HasVersion: true,
-		ContentType: "application/json", Data: msg.Payload,
-	}, nil
+	return &event.Envelope{ID: e.EventID, Source: "monolith", Type: e.EventType(), Data: msg.Payload}, nil
 }
 
 // Fulfillment keeps a copy of what the monolith owns.

@@ -18,7 +18,7 @@ import (
 
 func TestPageShowsTestedCode(t *testing.T) {
 	t.Parallel()
-	doctest.Same(t, 6, "../../../../docs/guide/recipes.md", "tenants_test.go", "calls_test.go",
+	doctest.Same(t, 8, "../../../../docs/guide/recipes.md", "headers_test.go", "tenants_test.go", "calls_test.go",
 		"../../../../examples/orm/gorm.go", "../../../../examples/orm/handlers.go", "../../../../examples/orm/memory_test.go")
 }
 

@@ -1,0 +1,52 @@
+package event
+
+import (
+	"errors"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/internal/events/metadata"
+)
+
+// Decoder returns next, extended by what t knows about the messages of other producers: the names of
+// [Topic.WithCQRS], and the version in a body. A nil Decoder stands for [FromMessage].
+func (internals) Decoder(t *Topic, next Decoder) Decoder {
+	if t == nil || t.cqrs.wires == nil && t.versioned == nil {
+		return next
+	}
+	if next == nil {
+		next = FromMessage
+	}
+	return func(msg *message.Message) (*Envelope, error) {
+		env, err := next(msg)
+		if err != nil || env == nil {
+			return env, err
+		}
+		return t.withVersion(t.cqrs.typed(env))
+	}
+}
+
+// withVersion returns env with the version in its body, if env has none and its type is [Versioned].
+// Versions are compared within a key. So an envelope without a key also gets that of the body, and one with
+// another key gets no version: several aggregates may share that key.
+func (t *Topic) withVersion(env *Envelope) (*Envelope, error) {
+	if env.HasVersion || !t.versioned[env.Type] || env.Encrypted() && t.keys == nil {
+		return env, nil
+	}
+	e, err := t.Decode(env)
+	if errors.Is(err, ErrUnavailable) {
+		return nil, err
+	}
+	// The decoding for the handler reports other errors. Zero is what a body without the field gives.
+	v, ok := e.(Versioned)
+	if !ok || v.AggregateVersion() == 0 {
+		return env, nil
+	}
+	key := metadata.KeyText(e.PartitionKey())
+	if key == "" || env.PartitionKey != "" && env.PartitionKey != key {
+		return env, nil
+	}
+	own := *env // a decoder may share its envelope
+	own.Version, own.HasVersion, own.PartitionKey = v.AggregateVersion(), true, key
+	return &own, nil
+}

@@ -1,0 +1,36 @@
+// Package subscribing has what a bus tells a transport about one subscription. It travels in the context of
+// Subscribe, because it crosses that signature of Watermill, and the subscribers in which users wrap a
+// transport.
+package subscribing
+
+import (
+	"context"
+
+	"github.com/seambus/seambus/internal/flow/readahead"
+	"github.com/seambus/seambus/internal/flow/standby"
+)
+
+// Options is zero for a plain router.
+type Options struct {
+	// Standby is nil without an inbox.
+	Standby *standby.Signal
+	// Sticky says that the process may keep something for an unfinished event that other processes lack: the
+	// result of a first step, or a durable attempt that it must give back. Only then is it worth waiting for
+	// this process after an outage.
+	Sticky bool
+	// AnyOrder says that the handlers accept the events of a key in any order.
+	AnyOrder bool
+	// Budget limits the messages that are read ahead. If it is nil, the transport has a budget of its own.
+	Budget *readahead.Budget
+}
+
+type key struct{}
+
+// With returns a context for Subscribe.
+func With(ctx context.Context, o Options) context.Context { return context.WithValue(ctx, key{}, o) }
+
+// From returns the options of [With].
+func From(ctx context.Context) Options {
+	o, _ := ctx.Value(key{}).(Options)
+	return o
+}
