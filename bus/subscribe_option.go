@@ -276,7 +276,8 @@ func more(list *[]message.HandlerMiddleware, m []message.HandlerMiddleware) erro
 // different messages may be equal.
 //
 //   - Kafka and NATS use the message's position and time.
-//   - SQS uses the deduplication id if it is unique (see deduplication_ids), and otherwise the message id.
+//   - A FIFO queue of SQS uses the id that its setting deduplication_ids chooses. Without the setting
+//     msg.UUID is empty, so do not build an id from it. A standard queue uses the message id.
 //   - RabbitMQ uses the property message_id, or else a random id. A decoder that uses the random id
 //     must keep it in the event's id, because the inbox does not recognise a digest of it.
 //   - On sql and memory the message has no id, so it becomes a dead letter.

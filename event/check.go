@@ -3,6 +3,9 @@ package event
 import (
 	"fmt"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
 )
 
@@ -33,4 +36,13 @@ func (e *Envelope) check() error {
 		}
 	}
 	return nil
+}
+
+// checkRead is check for an envelope that was read from msg. It names the remedy for a missing id on SQS.
+func (e *Envelope) checkRead(msg *message.Message) error {
+	if e.ID == "" && msg.Metadata[header.SQSMessageID] != "" {
+		return fmt.Errorf("the message has no id: set deduplication_ids of its queue to unique if each event has its own deduplication id, "+
+			"or to reused if a new event may have an earlier one, and then redrive it: %w", ErrInvalid)
+	}
+	return e.check()
 }

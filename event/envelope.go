@@ -125,7 +125,7 @@ func (e *Envelope) read(msg *message.Message) error {
 		CorrelationID: md[header.CorrelationID], CausationID: md[header.CausationID],
 		Metadata: md, Data: data,
 	}
-	if err := e.check(); err != nil {
+	if err := e.checkRead(msg); err != nil {
 		return Contract(fmt.Errorf("event: read envelope: %w", err))
 	}
 	if err := e.parse(md); err != nil {
@@ -271,7 +271,7 @@ func (p *parsed) checkDecoded() {
 			p.own = *p.env // copy it, because the decoder may share its envelope
 			p.own.PartitionKey, p.env = key, &p.own
 		}
-		if err := p.env.check(); err != nil {
+		if err := p.env.checkRead(p.msg); err != nil {
 			p.err = fmt.Errorf("event: the decoder's envelope: %w", err)
 		}
 	}

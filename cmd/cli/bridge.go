@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,7 +35,7 @@ If the topic refuses a message, the bridge logs an error and tries again later. 
 
 Credentials come from the AWS SDK's standard chain: environment, shared files, the machine's role. The bridge must be allowed to
 read the attributes of the queue, to receive and delete its messages and change their visibility, and to publish to the topic.`,
-		Example: "  seambus bridge --queue orders.fifo --topic orders --region eu-central-1",
+		Example: "  seambus bridge --queue orders.fifo --deduplication-ids unique --topic orders --region eu-central-1",
 		RunE:    f.run,
 	}
 	c.Flags().StringVar(&f.queue, "queue", "", "name or URL of the queue to move from")
@@ -44,7 +45,7 @@ read the attributes of the queue, to receive and delete its messages and change 
 	c.Flags().StringVar(&f.region, "region", "", "AWS region; by default from the AWS SDK's standard chain")
 	c.Flags().StringVar(&f.endpoint, "endpoint", "", "URL of SQS and SNS, for emulators and private endpoints; by default the region's")
 	c.Flags().DurationVar(&f.lease, "lease", sqs.Driver().(*sqs.Settings).Lease, "how long the messages of a killed bridge stay invisible to other readers")
-	c.Flags().StringVar(&f.ids, "deduplication-ids", "", "unique if the producers give each event its own deduplication id, or reused to replace it with the message id; by default the bridge guesses and warns")
+	c.Flags().StringVar(&f.ids, "deduplication-ids", "", "required for a FIFO queue: unique if each event has its own deduplication id, or reused to replace it with the message id")
 	c.Flags().BoolVar(&f.create, "create", false, "create the topic, or with --group its queue, if it does not exist")
 	c.Flags().BoolVar(&f.nativeRedrive, "allow-native-redrive", false, "accept a queue with a redrive policy of fewer than 1000 receives, although SQS may then break the order")
 	return c
@@ -62,8 +63,10 @@ func (f *bridgeFlags) check() error {
 	if f.toQueue != "" && f.group == "" {
 		errs = append(errs, errors.New("--to-queue needs --group: name the group that reads this queue"))
 	}
-	if f.ids != "" && f.ids != "unique" && f.ids != "reused" {
-		errs = append(errs, fmt.Errorf("--deduplication-ids is %.40q, want unique or reused", f.ids))
+	required := strings.HasSuffix(f.queue, ".fifo")
+	if (required || f.ids != "") && f.ids != "unique" && f.ids != "reused" {
+		errs = append(errs, fmt.Errorf("--deduplication-ids is %.40q, want unique if each event has its own deduplication id, "+
+			"or reused if a new event may have an earlier one", f.ids))
 	}
 	if f.group != "" {
 		if err := topicnames.Check("--group", f.group); err != nil {

@@ -34,6 +34,13 @@ func TestBridgeNamesWhatIsWrong(t *testing.T) {
 	}
 }
 
+func TestBridgeNeedsAChoiceOfIDsForAFIFOQueue(t *testing.T) {
+	code, _, errOut := call(t, "bridge", "--queue", "php.fifo", "--topic", "Not A Topic")
+	if code != exitUsage || !strings.Contains(errOut, `--deduplication-ids is "", want unique`) {
+		t.Errorf("exit %d: %s", code, errOut)
+	}
+}
+
 func TestBridgeRunsUntilASignal(t *testing.T) {
 	t.Parallel()
 	const all = 30
@@ -56,7 +63,8 @@ func TestBridgeRunsUntilASignal(t *testing.T) {
 	if err := source.Publisher().Publish(topic, sent...); err != nil {
 		t.Fatal(err)
 	}
-	cmd, out := start(t, "bridge", "--queue", topic+"_from.fifo", "--topic", topic, "--endpoint", endpoint, "--region", "us-east-1", "--lease", "10m")
+	cmd, out := start(t, "bridge", "--queue", topic+"_from.fifo", "--topic", topic, "--endpoint", endpoint, "--region", "us-east-1", "--lease", "10m",
+		"--deduplication-ids", "unique")
 	seen := make(map[string]bool)
 	for len(seen) < all {
 		m := await.Receive(t, fmt.Sprintf("message %d of %d comes", len(seen)+1, all), msgs)

@@ -14,9 +14,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/delivery"
+	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
 // Of a bridge.
@@ -42,10 +44,9 @@ type Bridged struct {
 // consumer and more groups need its messages: configure the topic with [WithFanout], and make the
 // old consumer a group of the topic. Body, attributes, MessageGroupId and MessageDeduplicationId
 // are copied unchanged, with one exception: the broker's message id replaces a deduplication id that
-// is reused, because the topic would drop its second use. By default this is assumed only of a digest
-// of the body; see [Queue.DeduplicationIDs]. Bridge passes the event's id on in the attribute
-// seambus_message_id, if a group could choose another one. If the message has no room for that, the
-// event's id replaces the deduplication id.
+// is reused, because the topic would drop its second use. So from must have [Queue.DeduplicationIDs].
+// Bridge passes the chosen id on in the attribute seambus_message_id. If a message has no room for
+// that, the groups must treat their deduplication ids as unique.
 //
 // Bridge runs until ctx ends. Then it receives nothing more, finishes the messages that it has, and
 // returns nil. An error means that it could not start, or names the messages that it could not
@@ -116,6 +117,9 @@ func (t *Transport) bridge(ctx context.Context, from Queue, topic string) (Bridg
 func (t *Transport) span(ctx context.Context, from Queue, topic string) (*queue, *batcher, error) {
 	from.External = true
 	name, err := fifoName(from.Name)
+	if err == nil && from.DeduplicationIDs == "" {
+		err = errors.New("DeduplicationIDs is empty: set unique if each event has its own deduplication id, or reused if a new event may have an earlier one")
+	}
 	if err := errors.Join(err, checkIDs(from.DeduplicationIDs)); err != nil {
 		return nil, nil, err
 	}
@@ -171,25 +175,21 @@ func verbatim(m *sqstypes.Message, ids string) *packed {
 		group: system(m, sqstypes.MessageSystemAttributeNameMessageGroupId),
 		dedup: system(m, sqstypes.MessageSystemAttributeNameMessageDeduplicationId),
 	}
-	id, _ := foreignID(m, ids)
-	switch {
-	case ids != "":
-		p.dedup = id
-	case id == p.dedup || p.dedup == "" || isDigest(p.dedup, p.body):
-		p.dedup = id
-		return p
+	if ids != sqsapi.UniqueIDs {
+		p.dedup = aws.ToString(m.MessageId)
 	}
-	if hasOwnID(m) {
-		return p
+	for _, name := range []string{attrUUID, event.MetaID, attrMessageID} {
+		if _, hasID := p.attrs[name]; hasID {
+			return p
+		}
 	}
-	marked := *p // by default the deduplication id stays, because a decoder may read it
+	marked := *p
 	marked.attrs = make(attributes)
 	maps.Copy(marked.attrs, p.attrs)
-	marked.attrs.addText(attrMessageID, id)
+	marked.attrs.addText(attrMessageID, p.dedup)
 	if len(marked.attrs) <= maxAttributes && marked.size() <= fanoutMessageBytes {
 		return &marked
 	}
-	p.dedup = id
 	return p
 }
 

@@ -33,7 +33,7 @@ func TestBridgeProcess(t *testing.T) {
 	}
 	cfg := emulatorConfig(words[1], &http.Client{Transport: new(stopsDeleting)})
 	tr := onServer(t, cfg)
-	_, err := tr.Bridge(t.Context(), sqs.Queue{Name: words[2]}, words[3])
+	_, err := tr.Bridge(t.Context(), sqs.Queue{Name: words[2], DeduplicationIDs: "unique"}, words[3])
 	t.Fatal("ended:", err)
 }
 
@@ -93,7 +93,7 @@ func TestBridgeOnEmulators(t *testing.T) {
 		ended := make(chan error, len(moving))
 		for _, m := range moving {
 			go func() {
-				_, err := m.Bridge(t.Context(), sqs.Queue{Name: from}, to)
+				_, err := m.Bridge(t.Context(), sqs.Queue{Name: from, DeduplicationIDs: "unique"}, to)
 				ended <- err
 			}()
 		}
@@ -150,8 +150,8 @@ func handled(t *testing.T, tr *sqs.Transport, topic, group string, n int) []stri
 			return got
 		}
 		id := m.Metadata[sqs.MetaDedupID]
-		if m.UUID == id || seen[m.UUID] { // a producer may repeat an id such as 3-1
-			t.Errorf("%s has the event id %s, want one of its own", id, m.UUID)
+		if m.UUID != id || seen[m.UUID] {
+			t.Errorf("%s has the event id %s, or comes twice", id, m.UUID)
 		}
 		got, seen[m.UUID] = append(got, id), true
 		if want := fmt.Sprintf(`"eventId":%q`, id); !strings.Contains(string(m.Payload), want) || !strings.HasPrefix(id, transport.Key(m)+"-") {

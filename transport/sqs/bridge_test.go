@@ -92,7 +92,7 @@ func bridging(ctx context.Context, t *testing.T, tr *sqs.Transport) (stop func()
 	}
 	ended := make(chan result, 1)
 	go func() {
-		done, err := tr.Bridge(ctx, sqs.Queue{Name: phpQueue}, topic)
+		done, err := tr.Bridge(ctx, sqs.Queue{Name: phpQueue, DeduplicationIDs: "unique"}, topic)
 		ended <- result{done, err}
 	}()
 	return func() sqs.Bridged {
@@ -202,13 +202,16 @@ func TestBridgeMovesMessagesUnchanged(t *testing.T) {
 			t.Fatal(err, len(out.Messages))
 		}
 		sent[1].MessageAttributes["n"] = sqstypes.MessageAttributeValue{DataType: aws.String("Number"), StringValue: aws.String("1.5")}
+		for _, i := range []int{0, 2} {
+			sent[i].MessageAttributes = map[string]sqstypes.MessageAttributeValue{"seambus_message_id": text(*sent[i].MessageDeduplicationId)}
+		}
 		for i, m := range out.Messages {
 			want := sent[i]
 			if *m.Body != *want.MessageBody || m.Attributes["MessageGroupId"] != "g" || fmt.Sprint(plain(m.MessageAttributes)) != fmt.Sprint(plain(want.MessageAttributes)) {
 				t.Errorf("message %d arrived as %q with %v", i, *m.Body, plain(m.MessageAttributes))
 			}
-			if dedup := m.Attributes["MessageDeduplicationId"]; (dedup == *want.MessageDeduplicationId) != (i < 2) {
-				t.Errorf("message %d has the deduplication id %q; only a hash of the body is replaced", i, dedup)
+			if dedup := m.Attributes["MessageDeduplicationId"]; dedup != *want.MessageDeduplicationId {
+				t.Errorf("message %d has the deduplication id %q", i, dedup)
 			}
 		}
 	})
@@ -217,7 +220,7 @@ func TestBridgeMovesMessagesUnchanged(t *testing.T) {
 // After five minutes SNS delivers the copy too, as a message with another id.
 func TestMessageThatABridgeSendsTwiceKeepsItsID(t *testing.T) {
 	t.Parallel()
-	for attributes, keepsDedup := range map[int]bool{9: true, 10: false} {
+	for attributes, idsOfGroup := range map[int]string{9: "", 10: "unique"} {
 		synctest.Test(t, func(t *testing.T) {
 			b := fakeaws.New()
 			b.MustCreate(phpQueue, nil)
@@ -232,7 +235,7 @@ func TestMessageThatABridgeSendsTwiceKeepsItsID(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			tr := attached(t, b)
+			tr := attached(t, b, sqs.WithQueue(topic, "one", sqs.Queue{DeduplicationIDs: idsOfGroup}))
 			b.Inject(fakeaws.Faults{Call: func(op string) error {
 				if op == "DeleteMessageBatch" {
 					return fakeaws.Error("InternalError", "not now")
@@ -247,12 +250,8 @@ func TestMessageThatABridgeSendsTwiceKeepsItsID(t *testing.T) {
 			}
 			b.Inject(fakeaws.Faults{})
 			msgs := joinAs(t, tr, topic, "one")
-			first := await.Receive(t, "the message comes", msgs)
-			first.Ack()
-			expect(t, msgs, first.UUID).Ack()
-			if dedup := first.Metadata[sqs.MetaDedupID]; (dedup == "step-1") != keepsDedup {
-				t.Errorf("with %d attributes, the deduplication id is %s", attributes, dedup)
-			}
+			expect(t, msgs, "step-1").Ack()
+			expect(t, msgs, "step-1").Ack()
 		})
 	}
 }
@@ -414,7 +413,7 @@ func TestBridgeKeepsItsMessagesWhileTheTopicIsUnavailable(t *testing.T) {
 		away(b)
 		stop := bridging(t.Context(), t, tr)
 		await.Virtual(time.Hour)
-		if _, err := tr.Bridge(t.Context(), sqs.Queue{Name: phpQueue}, topic); err == nil {
+		if _, err := tr.Bridge(t.Context(), sqs.Queue{Name: phpQueue, DeduplicationIDs: "unique"}, topic); err == nil {
 			t.Error("a second bridge of the same transport may read the queue too")
 		}
 		if n := b.Calls()["ReceiveMessage"]; n > 200 {
@@ -438,7 +437,7 @@ func TestBridgeReturnsWhatItCannotMoveBeforeItEnds(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(time.Minute, cancel)
 		began := time.Now()
-		done, err := tr.Bridge(ctx, sqs.Queue{Name: phpQueue}, topic)
+		done, err := tr.Bridge(ctx, sqs.Queue{Name: phpQueue, DeduplicationIDs: "unique"}, topic)
 		wantError(t, err, "5 left in flight")
 		if took := time.Since(began) - time.Minute; done != (sqs.Bridged{}) || took > 35*time.Second {
 			t.Errorf("bridged %+v, ending took %s", done, took)
@@ -473,12 +472,12 @@ func TestBridgeRefusesUnsuitableQueues(t *testing.T) {
 		"not a name.fifo":  {"not a name.fifo"},
 		"http://x/bad.fif": {"bad.fif"},
 	} {
-		_, err := tr.Bridge(t.Context(), sqs.Queue{Name: name}, topic)
+		_, err := tr.Bridge(t.Context(), sqs.Queue{Name: name, DeduplicationIDs: "unique"}, topic)
 		wantError(t, err, append(words, "sqs: bridge")...)
 	}
 	straight := open(t, b)
 	publish(t, straight, keyed("a", "a1"))
-	_, err := straight.Bridge(t.Context(), sqs.Queue{Name: queue}, topic)
+	_, err := straight.Bridge(t.Context(), sqs.Queue{Name: queue, DeduplicationIDs: "unique"}, topic)
 	wantError(t, err, "again and again")
 	if slices.Contains(b.Queues(), "missing.fifo") {
 		t.Error("an external queue was created")
@@ -511,7 +510,7 @@ func ExampleTransport_Bridge() {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		if _, err := t.Bridge(ctx, sqs.Queue{Name: "php-order-status.fifo"}, "orders"); err != nil {
+		if _, err := t.Bridge(ctx, sqs.Queue{Name: "php-order-status.fifo", DeduplicationIDs: "unique"}, "orders"); err != nil {
 			fmt.Println(err)
 		}
 	}()

@@ -11,8 +11,8 @@
 // attributes, empty values, or bytes that are not text. The transport packs these into attributes
 // of type Binary, and unpacks them when it receives the message.
 //
-// Another producer's message has no such UUID. It gets its deduplication id if that is its ce_id, or
-// is unique; see [Queue.DeduplicationIDs]. Otherwise it gets the id that SQS has given to the message.
+// Another producer's message has no such UUID. It gets its ce_id, the id that a bridge has chosen, or
+// the id that [Queue.DeduplicationIDs] chooses. Otherwise its UUID is empty.
 //
 // SQS charges for each call. So sends, deletes and changes of visibility of all goroutines share
 // calls with up to ten entries. Message groups are handled in parallel, and each one in order. The

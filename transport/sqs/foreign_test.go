@@ -2,20 +2,23 @@ package sqs_test
 
 import (
 	"context"
-	"crypto/md5"
-	"crypto/sha1"
-	"encoding/base64"
-	"fmt"
+	"database/sql"
 	"log/slog"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
+	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
@@ -49,45 +52,135 @@ func TestBodyWithAWholeEventIsRead(t *testing.T) {
 	}
 }
 
-func TestOnlyAUniqueDeduplicationIDIsTheEventsID(t *testing.T) {
+func TestOnlyAKnownIDIsTheEventsID(t *testing.T) {
 	t.Parallel()
-	idOf := func(dedup, body, eventID string) string {
-		m := &sqstypes.Message{MessageId: new("message"), Body: &body, Attributes: map[string]string{"MessageGroupId": "g", "MessageDeduplicationId": dedup}}
-		if eventID != "" {
-			m.MessageAttributes = map[string]sqstypes.MessageAttributeValue{event.MetaID: {DataType: new("String"), StringValue: &eventID}}
-		}
-		msg, _ := sqs.Marshaler{}.Unmarshal(m)
-		return msg.UUID
-	}
-	for _, unique := range []string{
-		event.NewID(), "3F2504E0-4F89-11D3-9A0C-0305E82C3301", "12345678-1234-4234-9234-123456789012", "9b1deb4d3b7d4bad9bdd2b0d7b3dcb6d",
-		"01ARZ3NDEKTSV4RRFFQ69G5FAV", "evt_01h455vb4pex5vsknk084sn02q", "2naeRjTrrHITLh0DyCMxMxcN6Gk", "cv2k8l5a6b7c8d9e0f1g", "order:" + event.NewID() + ":3",
+	for _, c := range []struct{ ids, dedup, attribute, want string }{
+		{"", uuidID, "", ""}, {"", event.NewID(), "", ""}, {"", "01ARZ3NDEKTSV4RRFFQ69G5FAV", "", ""}, {"", "7", "MessageId", ""},
+		{"", "", "", "message"}, {"reused", uuidID, "MessageId", "message"}, {"unique", "7", "", "7"},
+		{"", "7", event.MetaID, "own"}, {"unique", "7", event.MetaID, "own"}, {"reused", "7", sqs.AttrUUID, "own"},
+		{"", "7", "seambus_message_id", "own"}, {"reused", "7", "seambus_message_id", "own"},
 	} {
-		if got := idOf(unique, "{}", ""); got != unique {
-			t.Errorf("the deduplication id %s gives the id %s", unique, got)
+		m := &sqstypes.Message{MessageId: new("message"), Body: new("{}"), Attributes: map[string]string{"MessageGroupId": "g", "MessageDeduplicationId": c.dedup}}
+		if c.attribute != "" {
+			m.MessageAttributes = map[string]sqstypes.MessageAttributeValue{c.attribute: {DataType: new("String"), StringValue: new("own")}}
+		}
+		msg, _ := sqs.Marshaler{DeduplicationIDs: c.ids}.Unmarshal(m)
+		if msg.UUID != c.want {
+			t.Errorf("%+v: the id is %q", c, msg.UUID)
+		}
+		if c.want != "" {
+			continue
+		}
+		_, err := event.FromMessage(msg)
+		wantError(t, err, "deduplication_ids")
+		// The letter may go through a queue, which gives it two new ids.
+		letter, _ := sqs.Marshaler{}.Marshal(msg)
+		letter.MessageId = new("letter")
+		for ids, want := range map[string]string{"unique": c.dedup, "reused": "message"} {
+			if again, _ := (sqs.Marshaler{DeduplicationIDs: ids}).Unmarshal(letter); again.UUID != want {
+				t.Errorf("%+v: with %s the letter has the id %q", c, ids, again.UUID)
+			}
 		}
 	}
-	if got := idOf("7", "{}", "7"); got != "7" {
-		t.Errorf("a deduplication id that is the ce_id gives the id %s", got)
+}
+
+// plainShipped is the decoder of the guide for plain messages.
+func plainShipped(msg *message.Message) (*event.Envelope, error) {
+	return &event.Envelope{ID: msg.UUID, Type: shipped{}.EventType(), PartitionKey: transport.Key(msg), ContentType: "application/json", Data: msg.Payload}, nil
+}
+
+// running starts a bus with an inbox in db. It returns when the bus is ready, or with the error of its start.
+func running(t *testing.T, db *sql.DB, tr *sqs.Transport, register func(*bus.Bus)) (in *inbox.Inbox, stop func(), err error) {
+	t.Helper()
+	if in, err = inbox.New(db); err != nil {
+		t.Fatal(err)
 	}
-	wantMessageID := func(dedup, body string) {
-		t.Helper()
-		if got := idOf(dedup, body, ""); got != "message" {
-			t.Fatalf("the deduplication id %q of the body %s gives the id %s", dedup, body, got)
-		}
+	b, err := bus.New(tr, bus.WithInbox(in), bus.WithLogger(slog.New(slog.DiscardHandler)))
+	if err != nil {
+		t.Fatal(err)
 	}
-	for _, repeated := range []string{"", "1", "step-1", "order-42-placed", "customerorderpending", "1767225600000", "01234567890123456789012345", "d41d8cd98f00b204e9800998ecf8427e"} {
-		wantMessageID(repeated, "{}")
+	register(b)
+	ctx, cancel := context.WithCancel(t.Context())
+	ended := make(chan error, 1)
+	go func() { ended <- b.Run(ctx) }()
+	select {
+	case <-b.Ready():
+	case err := <-ended:
+		cancel()
+		return nil, nil, err
 	}
-	for i := range 500 { // some digests have the form of a unique id
-		body := strconv.Itoa(i)
-		m, s := md5.Sum([]byte(body)), sha1.Sum([]byte(body))
-		for _, digest := range []string{
-			fmt.Sprintf("%x", m), fmt.Sprintf("%X", m), fmt.Sprintf("%x", s), sqs.Hash(body), sqs.Hash(body)[:32], sqs.Hash("other" + body),
-			base64.RawURLEncoding.EncodeToString(s[:]), fmt.Sprintf("%x-%x-%x-%x-%x", m[:4], m[4:6], m[6:8], m[8:10], m[10:]),
-		} {
-			wantMessageID(digest, body)
-		}
+	stop = sync.OnceFunc(func() { cancel(); <-ended })
+	t.Cleanup(stop)
+	return in, stop, nil
+}
+
+func deadLetters(t *testing.T, in *inbox.Inbox) []inbox.Parked {
+	t.Helper()
+	letters, err := in.Parked(t.Context(), inbox.Filter{State: inbox.StateDead})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return letters
+}
+
+func redriveAll(t *testing.T, in *inbox.Inbox) {
+	t.Helper()
+	if _, err := in.Redrive(t.Context(), inbox.Order{Filter: inbox.Filter{Group: group}, By: "ada", Why: "the cause is gone"}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestMessageWithoutAnIDIsADeadLetterUntilTheQueueHasItsSetting(t *testing.T) {
+	t.Parallel()
+	for ids, want := range map[string][]string{"unique": {"1", "3", "4"}, "reused": {"1", "2", "3", "4"}} {
+		synctest.Test(t, func(t *testing.T) {
+			b, db := fakeaws.New(), bustest.New(t).NewDB()
+			var mu sync.Mutex
+			var got []string
+			start := func(q sqs.Queue) (*inbox.Inbox, func()) {
+				in, stop, err := running(t, db, open(t, b, sqs.WithQueue(topic, group, q)), func(b *bus.Bus) {
+					passOn := func(h message.HandlerFunc) message.HandlerFunc { return h }
+					bus.Handle(b, event.NewTopic(topic, shipped{}), group, func(ctx context.Context, _ shipped) error {
+						env, _ := event.FromContext(ctx)
+						mu.Lock()
+						defer mu.Unlock()
+						got = append(got, strconv.Itoa(len(env.Data)-len("{}")))
+						return nil
+					}, bus.WithDecoder(plainShipped), bus.WithMiddleware(passOn))
+				})
+				if err != nil {
+					t.Fatal(err)
+				}
+				return in, stop
+			}
+			send := func(n int, dedup string) {
+				foreign(t, b, "41", dedup, "{}"+strings.Repeat(" ", n))
+				await.Virtual(6 * time.Minute)
+			}
+			_, stop := start(sqs.Queue{})
+			send(1, uuidID)
+			send(2, uuidID)
+			send(3, namedID)
+			stop()
+			in, _ := start(sqs.Queue{DeduplicationIDs: ids})
+			send(4, "later")
+			letters := deadLetters(t, in)
+			if len(letters) != 3 || got != nil {
+				t.Fatalf("%d dead letters, and the handler has %v", len(letters), got)
+			}
+			for _, l := range letters {
+				if md := l.Message.Metadata; !strings.Contains(l.Reason, "deduplication_ids") || md["MessageId"] == "" || md[sqs.MetaDedupID] == "" {
+					t.Errorf("the letter says %q, and has %v", l.Reason, md)
+				}
+			}
+			redriveAll(t, in)
+			await.Virtual(time.Minute)
+			mu.Lock()
+			defer mu.Unlock()
+			if left := deadLetters(t, in); !slices.Equal(got, want) || len(left) > 0 {
+				t.Errorf("%s: the handler has %v, want %v; %d letters are left", ids, got, want, len(left))
+			}
+		})
 	}
 }
 
@@ -95,7 +188,7 @@ func TestRepeatedDeduplicationIDIsANewEventButARedeliveryIsNot(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		b := fakeaws.New()
-		_, msgs := join(t, open(t, b), 1)
+		_, msgs := join(t, open(t, b, sqs.WithQueue(topic, group, sqs.Queue{DeduplicationIDs: "reused"})), 1)
 		seen := make(map[string]bool)
 		for _, key := range []string{"order-1", "order-2", "order-1"} {
 			foreign(t, b, key, "step-1", "{}")
@@ -115,7 +208,7 @@ func logInto(log *strings.Builder) sqs.Option {
 	return sqs.WithLogger(slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn})))
 }
 
-// An id of each form that the default tells apart.
+// The form of an id says nothing.
 const (
 	namedID = "order-41-paid"
 	uuidID  = "9b1deb4d-3b7d-4bad-9bdd-2b0d7b3dcb6d-updated"
@@ -124,12 +217,11 @@ const (
 func TestQueueSaysWhetherDeduplicationIDsAreUnique(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		ids, dedup       string
-		events, warnings int
+		ids, dedup string
+		events     int
 	}{
-		{"", namedID, 2, 1}, {"", uuidID, 1, 1},
-		{"unique", namedID, 1, 0}, {"unique", uuidID, 1, 0}, {"unique", sqs.Hash("{}"), 1, 0},
-		{"reused", namedID, 2, 0}, {"reused", uuidID, 2, 0},
+		{"unique", namedID, 1}, {"unique", uuidID, 1}, {"unique", sqs.Hash("{}"), 1},
+		{"reused", namedID, 2}, {"reused", uuidID, 2},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var log strings.Builder
@@ -150,7 +242,7 @@ func TestQueueSaysWhetherDeduplicationIDsAreUnique(t *testing.T) {
 				expect(t, msgs, msg.UUID).Ack()
 				await.Virtual(6 * time.Minute)
 			}
-			if len(events) != c.events || strings.Count(log.String(), "deduplication_ids") != c.warnings {
+			if len(events) != c.events || strings.Contains(log.String(), "deduplication") {
 				t.Errorf("%+v: got the events %v, and the log %q", c, events, &log)
 			}
 		})
@@ -161,12 +253,11 @@ func TestQueueSaysWhetherDeduplicationIDsAreUnique(t *testing.T) {
 func TestBridgePassesItsChoiceOfIDsOn(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		ids, dedup       string
-		events, warnings int
+		ids, dedup string
+		events     int
 	}{
-		{"", namedID, 1, 1},
-		{"unique", namedID, 1, 0}, {"unique", uuidID, 1, 0},
-		{"reused", namedID, 2, 0}, {"reused", uuidID, 2, 0},
+		{"unique", namedID, 1}, {"unique", uuidID, 1},
+		{"reused", namedID, 2}, {"reused", uuidID, 2},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var log strings.Builder
@@ -191,7 +282,7 @@ func TestBridgePassesItsChoiceOfIDsOn(t *testing.T) {
 			}
 			stop()
 			err := <-ended
-			if err != nil || len(events) != c.events || events[c.dedup] != (c.ids == "unique") || strings.Count(log.String(), "ids are unique") != c.warnings {
+			if err != nil || len(events) != c.events || events[c.dedup] != (c.ids == "unique") || strings.Contains(log.String(), "deduplication") {
 				t.Errorf("%+v: got the events %v, the log %q, and %v", c, events, &log, err)
 			}
 		})
@@ -205,4 +296,6 @@ func TestUnknownKindOfDeduplicationIDsIsRefused(t *testing.T) {
 	wantError(t, err, `"yes", want unique or reused`)
 	_, err = open(t, b).Bridge(t.Context(), wrong, topic)
 	wantError(t, err, `"yes", want unique or reused`)
+	_, err = open(t, b).Bridge(t.Context(), sqs.Queue{Name: phpQueue}, topic)
+	wantError(t, err, "DeduplicationIDs is empty")
 }

@@ -2,111 +2,78 @@ package sqs
 
 import (
 	"cmp"
-	"crypto/md5"  //nolint:gosec // only recognizes the digests of other programs
-	"crypto/sha1" //nolint:gosec // the same
-	"crypto/sha256"
-	"encoding/base64"
-	"encoding/hex"
 	"fmt"
-	"regexp"
-	"slices"
-	"strings"
-	"unicode"
 
+	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/aws/aws-sdk-go-v2/aws"
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
+	"github.com/seambus/seambus/transport/internal/sqsapi"
+)
+
+// Metadata of a message that neither this transport nor watermill-aws has sent, named as
+// watermill-aws names them.
+const (
+	// MetaGroupID holds the MessageGroupId.
+	MetaGroupID = "MessageGroupId"
+	// MetaDedupID holds the MessageDeduplicationId, which may also be the message's UUID; see
+	// [Queue.DeduplicationIDs].
+	MetaDedupID = sqsapi.MetaDedupID
 )
 
 // attrMessageID is the attribute in which a bridge passes on the id that it has chosen for a message.
 const attrMessageID = "seambus_message_id"
 
-// The values of [Queue.DeduplicationIDs].
-const (
-	uniqueIDs = "unique"
-	reusedIDs = "reused"
-)
-
 func checkIDs(ids string) error {
-	if ids != "" && ids != uniqueIDs && ids != reusedIDs {
-		return fmt.Errorf("deduplication ids are %.40q, want %s or %s", ids, uniqueIDs, reusedIDs)
+	if ids != "" && sqsapi.IDHeader(ids) == "" {
+		return fmt.Errorf("deduplication ids are %.40q, want %s or %s", ids, sqsapi.UniqueIDs, sqsapi.ReusedIDs)
 	}
 	return nil
 }
 
-// foreignID returns the id of another producer's message. ids is the queue's [Queue.DeduplicationIDs].
+// readForeign gives the message of another producer its properties, its key, and its id if that is
+// known. ids is the queue's [Queue.DeduplicationIDs].
 //
-// SQS remembers a deduplication id for five minutes, and perhaps only within one message group. So a
-// producer may use it again for a new event, which an inbox would drop. It is the event's id only if it
-// is known to be unique. Otherwise the id is that of the message, which is the same at each delivery.
-func foreignID(m *sqstypes.Message, ids string) (id string, guessed bool) {
-	dedup := system(m, sqstypes.MessageSystemAttributeNameMessageDeduplicationId)
-	bridged := attribute(m, attrMessageID)
+// A message of a FIFO queue has two ids, and each can be wrong: a producer may use a deduplication id
+// again for a new event, and a message that it sends again gets a new message id. So without the
+// setting the message has no id, and keeps both.
+func readForeign(msg *message.Message, m *sqstypes.Message, ids string) {
+	md := msg.Metadata
+	if md[header.SQSMessageID] == "" { // otherwise it is a dead letter with the properties of the original
+		addProperties(md, m)
+	}
+	if md[event.MetaPartitionKey] == "" && md[MetaGroupID] != "" {
+		md[event.MetaPartitionKey] = md[MetaGroupID]
+	}
+	messageID, dedup := cmp.Or(md[header.SQSMessageID], aws.ToString(m.MessageId)), md[MetaDedupID]
 	switch {
-	case dedup != "" && (ids == uniqueIDs || dedup == attribute(m, event.MetaID)):
-		return dedup, false
-	case dedup == "" || ids == reusedIDs || bridged != "":
-		return cmp.Or(bridged, aws.ToString(m.MessageId)), false
-	case hasUniqueID(dedup) && !isDigest(dedup, aws.ToString(m.Body)):
-		return dedup, true
+	case md[event.MetaID] != "":
+		msg.UUID = md[event.MetaID]
+	case ids == sqsapi.UniqueIDs && dedup != "":
+		msg.UUID = dedup
+	case md[attrMessageID] != "":
+		msg.UUID = md[attrMessageID]
+	case ids == sqsapi.ReusedIDs || dedup == "":
+		msg.UUID = messageID
+	default:
+		md[header.SQSMessageID] = messageID
 	}
-	return aws.ToString(m.MessageId), true
 }
 
-func attribute(m *sqstypes.Message, name string) string {
-	return aws.ToString(m.MessageAttributes[name].StringValue)
-}
-
-// hasOwnID reports whether an attribute has the event's id.
-func hasOwnID(m *sqstypes.Message) bool {
-	return attribute(m, attrUUID) != "" || attribute(m, event.MetaID) != ""
-}
-
-// warnOfGuess logs the first message whose id depends on the form of its deduplication id.
-func (s *source) warnOfGuess(m *sqstypes.Message) {
-	if s.warnedOfGuess || hasOwnID(m) {
-		return
+// addProperties adds what SQS knows about another producer's message, for a decoder. An attribute of the
+// same name stays, except for the group and the deduplication id.
+func addProperties(md message.Metadata, m *sqstypes.Message) {
+	add := func(name, value string) {
+		if _, taken := md[name]; value != "" && !taken {
+			md[name] = value
+		}
 	}
-	if _, guessed := foreignID(m, s.queue.ids); !guessed {
-		return
+	delete(md, MetaGroupID)
+	delete(md, MetaDedupID)
+	add("MessageId", aws.ToString(m.MessageId))
+	for _, name := range []string{MetaGroupID, MetaDedupID, "SentTimestamp", "SequenceNumber", "SenderId", "AWSTraceHeader"} {
+		add(name, m.Attributes[name])
 	}
-	s.warnedOfGuess = true
-	key := "deduplication_ids in the settings of the queue"
-	if s.queue.verbatim {
-		key = "--deduplication-ids"
-	}
-	s.log.Warn("unknown whether another program's deduplication ids are unique, events may be repeated or dropped",
-		"remedy", "set "+key+" to unique or reused; see docs/reference/sqs.md#ids-of-other-programs")
-}
-
-// uniqueID finds the well-known forms of unique ids, also after a prefix such as evt_. It leaves out
-// forms that have no mark of their own, such as numbers and plain hexadecimal digits.
-var uniqueID = regexp.MustCompile(`(?:^|[^0-9A-Za-z])(?:` +
-	`(?i:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})|` + // UUID
-	`(?i:[0-9a-f]{12}[47][0-9a-f]{3}[89ab][0-9a-f]{15})|` + // random UUID without hyphens
-	`(?i:0[12][0-9a-hjkmnp-tv-z]{24})|` + // ULID or TypeID of the years 2004 to 2074
-	`[1-9][0-9A-Za-z]{26}|` + // KSUID of the years 2018 to 2051
-	`[c-f][0-9a-v]{18}[0g]` + // xid of the years 2021 to 2038
-	`)(?:$|[^0-9A-Za-z])`)
-
-// hasUniqueID reports whether s has a unique id. A long number or word is not one.
-func hasUniqueID(s string) bool {
-	found := uniqueID.FindString(s)
-	isUUID := strings.Count(found, "-") >= 4
-	return isUUID || strings.ContainsFunc(found, unicode.IsLetter) && strings.ContainsFunc(found, unicode.IsDigit)
-}
-
-var fromURLAlphabet = strings.NewReplacer("-", "+", "_", "/")
-
-// isDigest reports whether a deduplication id has a usual digest of the body. It compares only the
-// beginning, because a digest may be cut, or written as a UUID with its version.
-func isDigest(dedup, body string) bool {
-	const compared = 12
-	data := []byte(body)
-	byMD5, bySHA1, bySHA256 := md5.Sum(data), sha1.Sum(data), sha256.Sum256(data) //nolint:gosec // see the imports
-	asHex, asBase64 := strings.ToLower(strings.ReplaceAll(dedup, "-", "")), fromURLAlphabet.Replace(dedup)
-	return slices.ContainsFunc([][]byte{byMD5[:], bySHA1[:], bySHA256[:]}, func(sum []byte) bool {
-		return strings.Contains(asHex, hex.EncodeToString(sum)[:compared]) || strings.Contains(asBase64, base64.StdEncoding.EncodeToString(sum)[:compared])
-	})
 }

@@ -7,7 +7,10 @@ import (
 
 // Marshaler gives a publisher or subscriber of watermill-aws the format of this transport. It
 // extends Watermill's format with more than ten headers, empty values and binary payloads.
-type Marshaler struct{}
+type Marshaler struct {
+	// DeduplicationIDs is as in [Queue].
+	DeduplicationIDs string
+}
 
 // Marshal converts a message. The result has MessageGroupId and MessageDeduplicationId in its
 // Attributes. The error is always nil.
@@ -21,4 +24,6 @@ func (Marshaler) Marshal(msg *message.Message) (*sqstypes.Message, error) {
 
 // Unmarshal is the reverse of Marshal. It also reads messages of other producers. The error is
 // always nil.
-func (Marshaler) Unmarshal(m *sqstypes.Message) (*message.Message, error) { return read(m, ""), nil }
+func (m Marshaler) Unmarshal(received *sqstypes.Message) (*message.Message, error) {
+	return read(received, m.DeduplicationIDs), nil
+}

@@ -51,8 +51,6 @@ type source struct {
 	crashed  bool
 	trouble  trouble       // failed receive calls
 	idle     chan struct{} // closed when taking has ended and held is empty
-
-	warnedOfGuess bool
 }
 
 // open finds the queue of a new subscription and starts receiving.

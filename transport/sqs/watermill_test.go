@@ -110,12 +110,11 @@ func TestInteropWithWatermillAWS(t *testing.T) {
 func TestMessageAndGroupIDOfAForeignProducerAreUsed(t *testing.T) {
 	t.Parallel()
 	b := fakeaws.New()
-	tr := open(t, b)
+	tr := open(t, b, sqs.WithQueue(topic, group, sqs.Queue{DeduplicationIDs: "unique"}))
 	b.MustCreate(queue, nil)
 	const id = "9b1deb4d-3b7d-4bad-9bdd-2b0d7b3dcb6d"
 	body := `{"eventId":"` + id + `","orderId":42,"status":"placed","version":1}`
 	foreign(t, b, "42", id, body)
-	foreign(t, b, "43", sqs.Hash("equal bodies"), "equal bodies")
 	sub, msgs := join(t, tr, 1)
 	defer sub.Close()
 	got := await.Receive(t, "a message comes", msgs)
@@ -127,10 +126,6 @@ func TestMessageAndGroupIDOfAForeignProducerAreUsed(t *testing.T) {
 	env, err := event.FromMessage(got)
 	if err != nil || env.ID != id || env.PartitionKey != "42" {
 		t.Errorf("envelope %+v, %v", env, err)
-	}
-	got.Ack()
-	if got = await.Receive(t, "a message comes", msgs); got == nil || got.UUID == sqs.Hash("equal bodies") {
-		t.Fatalf("got %+v: the id was made of the body", got)
 	}
 	got.Ack()
 }

@@ -135,7 +135,7 @@ func (q *fakeSQS) take(in *awssqs.ReceiveMessageInput) (found []types.Message, c
 		m.hiddenUntil = inSeconds(in.VisibilityTimeout)
 		return []types.Message{{
 			Body: m.sent.MessageBody, MessageAttributes: m.sent.MessageAttributes, ReceiptHandle: new(m.receipt),
-			Attributes: map[string]string{"MessageGroupId": group, "MessageDeduplicationId": *m.sent.MessageDeduplicationId},
+			MessageId: new("message"), Attributes: map[string]string{"MessageGroupId": group, "MessageDeduplicationId": *m.sent.MessageDeduplicationId},
 		}}, nil
 	}
 	return nil, q.changed

@@ -14,6 +14,7 @@ package watermillsqs
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"regexp"
 	"time"
 
@@ -23,6 +24,7 @@ import (
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/brokers"
 	"github.com/seambus/seambus/transport/internal/names"
+	"github.com/seambus/seambus/transport/internal/sqsapi"
 	"github.com/seambus/seambus/transport/internal/wmdriver"
 )
 
@@ -40,6 +42,8 @@ type Settings struct {
 	LongPoll     time.Duration     `config:"long_poll" min:"1s" max:"20s" doc:"How long a receive call waits for a message, in whole seconds."`
 	Receivers    int               `config:"receivers" min:"1" max:"100" doc:"Receive loops of a subscription. Each has one message at a time, also while it waits for a retry."`
 	MessageBytes int               `config:"message_bytes,size" min:"4KiB" max:"1MiB" doc:"Size of the largest message that the queues accept, including attributes."`
+
+	DeduplicationIDs string `config:"deduplication_ids" enum:"unique|reused" doc:"For messages of other programs without ce_id or Watermill's UUID, in all queues. With unique, the deduplication id is the event's id. With reused, each message is a new event. Default: such a message is a dead letter, unless its decoder finds an id."`
 
 	// Client is used instead of Region, Endpoint and the standard credentials of the AWS SDK.
 	Client *awssqs.Client
@@ -66,6 +70,9 @@ func (s *Settings) Capabilities() transport.Capabilities {
 	sqs := brokers.SQS(s.MessageBytes)
 	caps := wmdriver.Capabilities(scheme, sqs.Limits)
 	caps.LongestRedelivery, caps.LagDelay, caps.Groups = sqs.LongestRedelivery, brokers.SQSLagDelay, 1
+	caps.OfGroup = func(string, string) transport.GroupCapabilities {
+		return transport.GroupCapabilities{IDHeader: sqsapi.IDHeader(s.DeduplicationIDs)}
+	}
 	return caps
 }
 
@@ -89,6 +96,9 @@ func (s *Settings) Check() error {
 	errs := []error{names.Check("prefix", s.Prefix, validPrefix), names.CheckList("topics", s.Topics, validQueue)}
 	if s.Receivers < 1 || s.Lease < 2*time.Second || s.LongPoll < time.Second {
 		errs = append(errs, &transport.SettingError{Problem: "receivers, lease or long_poll is too small", Remedy: "set at least 1, 2s and 1s"})
+	}
+	if s.DeduplicationIDs != "" && sqsapi.IDHeader(s.DeduplicationIDs) == "" {
+		errs = append(errs, &transport.SettingError{Key: "deduplication_ids", Problem: fmt.Sprintf("%.40q is unknown", s.DeduplicationIDs), Remedy: "write unique or reused"})
 	}
 	return errors.Join(errs...)
 }

@@ -1,7 +1,6 @@
 package watermillsqs
 
 import (
-	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -16,6 +15,7 @@ import (
 	"github.com/aws/smithy-go/middleware"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/reach"
 	"github.com/seambus/seambus/transport/internal/wmdriver"
@@ -112,11 +112,19 @@ func (s *subscriber) receiveInput(_ context.Context, url wmsqs.QueueURL) (*awssq
 }
 
 func (s *subscriber) Unmarshal(m *types.Message) (*message.Message, error) {
-	msg, err := sqs.Marshaler{}.Unmarshal(m)
+	standard := sqs.Marshaler{DeduplicationIDs: s.queues.settings.DeduplicationIDs}
+	msg, err := standard.Unmarshal(m)
 	if own := s.queues.settings.Marshaler; own != nil && err == nil {
 		raw := msg
-		if msg, err = wmdriver.Unmarshal(m, own.Unmarshal, sqs.Marshaler{}.Unmarshal); err == nil {
-			msg.UUID = cmp.Or(msg.UUID, raw.UUID)
+		if msg, err = wmdriver.Unmarshal(m, own.Unmarshal, standard.Unmarshal); err == nil {
+			if msg.UUID == "" || msg.UUID == aws.ToString(m.MessageId) { // Watermill's marshaler falls back on that id
+				msg.UUID = raw.UUID
+			}
+			if msg.UUID == "" { // its dead letter needs both ids
+				for _, name := range []string{sqs.MetaDedupID, header.SQSMessageID} {
+					msg.Metadata[name] = raw.Metadata[name]
+				}
+			}
 			if key := transport.Key(raw); transport.Key(msg) == "" && key != "" && key != msg.UUID {
 				msg.Metadata[event.MetaPartitionKey] = key
 			}

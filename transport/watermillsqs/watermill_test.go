@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill"
@@ -74,6 +75,36 @@ func TestPlainWatermillIsOnTheOtherSide(t *testing.T) {
 		wmtest.Must(t, pub.Publish(in, message.NewMessage("old", []byte("plain"))))
 		if got := wmtest.Next(t, messages, "old"); string(got.Payload) != "plain" || transport.Key(got) != "customer-7" {
 			t.Errorf("got %v", got)
+		}
+	}
+}
+
+func TestMessageOfAnotherProgramHasOnlyTheChosenID(t *testing.T) {
+	t.Parallel()
+	const dedup = "9b1deb4d-3b7d-4bad-9bdd-2b0d7b3dcb6d"
+	for _, own := range []bool{false, true} {
+		for ids, want := range map[string]string{"": "", "unique": dedup} {
+			synctest.Test(t, func(t *testing.T) {
+				s := settingsOn(newFakeSQS().answer)
+				if s.DeduplicationIDs = ids; own {
+					s.Marshaler = framed{}
+				}
+				_, err := s.Client.SendMessage(t.Context(), &awssqs.SendMessageInput{
+					QueueUrl: new("orders.fifo"), MessageBody: new("v1:{}"), MessageGroupId: new("41"), MessageDeduplicationId: new(dedup),
+				})
+				wmtest.Must(t, err)
+				_, messages := wmtest.Join(t, wmtest.Open(t, s, transport.Needs{}))
+				got := wmtest.Next(t, messages, want)
+				if want == "" {
+					_, err := event.FromMessage(got)
+					wmtest.Says(t, err, "deduplication_ids")
+					s.DeduplicationIDs = "unique"
+					if name := s.Capabilities().Group(wmtest.Topic, "any").IDHeader; got.Metadata[name] != dedup {
+						t.Errorf("a redrive takes the id from %q of %v", name, got.Metadata)
+					}
+				}
+				got.Ack()
+			})
 		}
 	}
 }

@@ -49,6 +49,9 @@ const (
 	// it does not drop a repetition. The original event has no such attribute, unless a repair has
 	// found that it has the id and the key of an earlier event.
 	Generation = "seambus_generation"
+	// SQSMessageID holds the id that SQS has given to another program's message, if it is unknown which
+	// id identifies the event. An attribute of that program may have the name MessageId.
+	SQSMessageID = "seambus_sqs_message_id"
 )
 
 // The headers that a dead letter adds to the message it is about.

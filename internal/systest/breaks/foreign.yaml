@@ -63,8 +63,8 @@
   test: TestOnlyMessagesOfOtherProducersGetPropertiesAsMetadata
 
 - promise: A decoder sees the id and time of an SQS message.
-  file: transport/sqs/receive.go
-  old: addProperties(msg.Metadata, m)
+  file: transport/sqs/foreignid.go
+  old: addProperties(md, m)
   new: '_ = addProperties'
   package: transport/sqs
   test: TestMessageAndGroupIDOfAForeignProducerAreUsed
@@ -114,21 +114,35 @@
 
 - promise: A message on SQS that repeats a deduplication id is a new event.
   file: transport/sqs/foreignid.go
-  old: 'case hasUniqueID(dedup) && '
+  old: 'case ids == sqsapi.UniqueIDs && '
   new: 'case '
   package: transport/sqs
   test: TestRepeatedDeduplicationIDIsANewEventButARedeliveryIsNot
 
 - promise: On SQS the inbox drops a message that is sent again, if the queue's ids are unique.
   file: transport/sqs/foreignid.go
-  old: '(ids == uniqueIDs || '
-  new: '('
+  old: 'msg.UUID = dedup'
+  new: 'msg.UUID = messageID'
   package: transport/sqs
   test: TestQueueSaysWhetherDeduplicationIDsAreUnique
 
+- promise: SQS does not guess the id of another program's message.
+  file: transport/sqs/foreignid.go
+  old: 'md[header.SQSMessageID] = messageID'
+  new: 'msg.UUID = messageID'
+  package: transport/sqs
+  test: TestOnlyAKnownIDIsTheEventsID
+
+- promise: The dead letter of a message without an id can be redriven when its queue has deduplication_ids.
+  file: bus/internal/dispatch/consumer.go
+  old: 'msg.UUID = msg.Metadata[name]'
+  new: 'msg.UUID = ""'
+  package: transport/sqs
+  test: TestMessageWithoutAnIDIsADeadLetterUntilTheQueueHasItsSetting
+
 - promise: A bridge loses no message whose deduplication id is reused.
   file: transport/sqs/bridge.go
-  old: 'case ids != "":'
-  new: 'case ids == uniqueIDs:'
+  old: 'if ids != sqsapi.UniqueIDs {'
+  new: 'if ids == "" {'
   package: transport/sqs
   test: TestBridgePassesItsChoiceOfIDsOn

@@ -39,6 +39,9 @@ func TestForeignMessageWithoutAnIDTakesEffectOnce(t *testing.T) {
 		needs:   "the broker's properties",
 		service: serveScans,
 		test: func(t *testing.T, w *world) {
+			if w.scheme == "sqs" {
+				w.transport["queues"] = settings{"scans/depot": settings{"deduplication_ids": "unique"}}
+			}
 			w.create()
 			w.exec(`CREATE TABLE decoded (process text, payload bytea, metadata jsonb); CREATE TABLE scans (parcel text); CREATE TABLE unacknowledged ()`)
 			effects := func(parcel string) int { return w.count(`SELECT count(*) FROM scans WHERE parcel = $1`, parcel) }
