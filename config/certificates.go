@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/seambus/seambus/config/internal/file"
 	"github.com/seambus/seambus/internal/login/tlsfiles"
 )
 
@@ -30,13 +31,13 @@ func (l Link) certificates() (files [3]string, found bool) {
 	return files, found
 }
 
-func (c *Config) checkCertificates(d *decoder, name string) {
+func (c *Config) checkCertificates(name string) {
 	db := c.Databases[name]
 	files, found := db.URL.certificates()
 	if !found || c.in().databases[name] != nil {
 		return
 	}
-	bad := func(text, remedy string) { c.wrong(d, text, remedy, "databases", name, "url") }
+	bad := func(text, remedy string) { c.wrong(text, remedy, "databases", name, "url") }
 	if db.logins.registerTLS == nil && c.in().kit == nil {
 		bad("names certificate files, which this program cannot give to the driver", "pass config.WithMySQLCertificates(mysql.RegisterTLSConfig) to config.Load")
 	}
@@ -44,7 +45,7 @@ func (c *Config) checkCertificates(d *decoder, name string) {
 		bad("has only one of sslcert and sslkey", "set both")
 	}
 	if mode := db.URL.value("tls"); db.URL.has("tls") && mode != "true" {
-		bad("has certificate files and tls="+shown(mode), "leave tls out")
+		bad("has certificate files and tls="+file.Shown(mode), "leave tls out")
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
-	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -171,30 +170,5 @@ func (s *Stack) warnOfSmallPools() {
 	_, warnings := s.usage.judge(s.config, subs)
 	for _, w := range warnings {
 		s.Logger().Warn("pool of connections is too small", "problem", w.String())
-	}
-}
-
-// connections reports the pools that are too small. It runs after all other parts of the examination.
-func (x *examination) connections() {
-	problems, warnings := x.usage.judge(x.config, x.config.needs().Subscriptions)
-	x.problems = append(x.problems, problems...)
-	x.found.Warnings = append(x.found.Warnings, warnings...)
-}
-
-// poolFits compares a pool with its server's limits. Two processes must fit, because a deployment
-// starts the new process before it stops the old one.
-func (x *examination) poolFits(p poolSize, room dbschema.Room) {
-	allowed := fmt.Sprintf("the server allows this user %d", room.ForUser)
-	switch {
-	case room.Connections == 0:
-	case p.size == 0:
-		x.warn("the pool has no limit of connections, and "+allowed, "set one with db.SetMaxOpenConns", p.path()...)
-	case p.size > room.Connections && !p.programs:
-		x.wrong(fmt.Errorf("%d connections are more than the %d that the server allows for all its clients", p.size, room.Connections), p.path()...)
-	case 2*p.size > room.ForUser:
-		x.warn(fmt.Sprintf("two busy processes need %d connections, and %s", 2*p.size, allowed),
-			fmt.Sprintf("lower %s to %d, or raise the server's limit", p.setting(), max(1, room.ForUser/2)), p.path()...)
-	default:
-		x.fine(fmt.Sprintf("a process uses up to %d connections, and %s: enough for %d processes", p.size, allowed, room.ForUser/p.size), p.path()...)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/seambus/seambus/config/internal/file"
 )
 
 // silentDriver never finishes a handshake. Its error says how long it has waited.
@@ -35,7 +37,7 @@ func TestConnectingHasATimeout(t *testing.T) {
 		"postgres://h/n?connect_timeout=40": "?connect_timeout=40 after 1h",
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			link, err := new(resolver).link(url, false)
+			link, err := parseLink(new(file.Resolver), url, false)
 			if err != nil {
 				t.Fatal(err)
 			}

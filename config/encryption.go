@@ -1,18 +1,10 @@
 package config
 
 import (
-	"context"
-	"database/sql"
-	"fmt"
-	"maps"
-	"os"
-	"slices"
 	"strings"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/topicnames"
-	"github.com/seambus/seambus/internal/store/sagastore"
 )
 
 // Encryption configures the encrypted payloads of one topic; see [event.Topic.WithEncryption].
@@ -49,14 +41,14 @@ func (c *Config) leaveOutOfTest(topic string) {
 	}
 }
 
-func (c *Config) checkEncryption(d *decoder) {
+func (c *Config) checkEncryption() {
 	for topic, e := range c.Encryption {
 		if topicnames.Check("topic", topic) != nil {
-			c.wrong(d, "does not name a topic", "write up to 30 lower-case letters, digits and -"+otherNames, "encryption", topic)
+			c.wrong("does not name a topic", "write up to 30 lower-case letters, digits and -"+otherNames, "encryption", topic)
 		}
 		path := []string{"encryption", topic, "keys"}
-		if c.in().root.lookup(path) != nil && (e.Keys == "" || isKey(e.Keys)) { // errors quote the directory
-			c.wrong(d, "is not a directory", "save the key in a file, and write the path of its directory", path...)
+		if c.in().file.Has(path...) && (e.Keys == "" || isKey(e.Keys)) { // errors quote the directory
+			c.wrong("is not a directory", "save the key in a file, and write the path of its directory", path...)
 		}
 	}
 }
@@ -64,37 +56,4 @@ func (c *Config) checkEncryption(d *decoder) {
 // isKey reports whether text looks like 32 bytes in base64 or hex.
 func isKey(text string) bool {
 	return len(text) == 44 && strings.HasSuffix(text, "=") || len(text) == 64 && strings.Trim(text, "0123456789abcdefABCDEF") == ""
-}
-
-// encryption only warns, because an operator's machine need not have the keys.
-func (x *examination) encryption(ctx context.Context) {
-	c := x.config
-	for _, topic := range slices.Sorted(maps.Keys(c.Encryption)) {
-		dir := c.Encryption[topic].Keys
-		if _, err := os.ReadDir(dir); err != nil {
-			x.warn("cannot be read here: "+err.Error(), "give the directory to programs that record or handle the topic", "encryption", topic, "keys")
-		} else if _, err := new(event.Envelope).Encrypt(ctx, event.KeyFiles(dir)); err != nil {
-			x.warn(err.Error(), "only producers need a current key", "encryption", topic, "keys")
-		} else {
-			x.fine("the current key is valid; only the program can tell whether it has a topic of this name", "encryption", topic, "keys")
-		}
-	}
-}
-
-// plainSagas warns of each saga that is about to encrypt its first state, because that step ends the way
-// back to commit 8da662ad.
-func (x *examination) plainSagas(ctx context.Context, d dialect.Dialect, db *sql.DB) error {
-	for _, topic := range slices.Sorted(maps.Keys(x.config.Encryption)) {
-		sagas, err := sagastore.New(db, d).Unsealed(ctx, topic)
-		if dialect.TroubleOf(err).HidesTable() { // a service without sagas needs no right to their table
-			return nil
-		} else if err != nil {
-			return err
-		}
-		for _, name := range sagas {
-			x.warn(fmt.Sprintf("saga %s will encrypt its states, and commit 8da662ad cannot read them", printable(name)),
-				"if the service runs that commit, stop all its processes first, and do not return to it", "encryption", topic)
-		}
-	}
-	return nil
 }

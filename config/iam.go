@@ -21,9 +21,9 @@ func WithRDSIAM(token func(ctx context.Context, region, address, user string) (s
 }
 
 // checkIAM reports the settings of a database that do not fit its way to log in.
-func (c *Config) checkIAM(d *decoder, name string) {
+func (c *Config) checkIAM(name string) {
 	db := c.Databases[name]
-	bad := func(key, text, remedy string) { c.wrong(d, text, remedy, "databases", name, key) }
+	bad := func(key, text, remedy string) { c.wrong(text, remedy, "databases", name, key) }
 	if db.Auth != rdsIAM && db.Region != "" {
 		bad("region", "has no effect", "add auth: rds_iam, or leave it out")
 	}

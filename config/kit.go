@@ -3,10 +3,10 @@ package config
 import (
 	"database/sql"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/config/internal/file"
 	"github.com/seambus/seambus/internal/flow/kitlink"
 )
 
@@ -39,14 +39,14 @@ func (c *Config) addUnlistedDatabases() {
 
 // forgiveAbsent removes the problems of references to variables and files that only production has.
 // Their keys keep the default.
-func (d *decoder) forgiveAbsent() {
+func (in *inner) forgiveAbsent() {
 	var absent, others []Problem
-	for _, p := range d.problems {
+	for _, p := range in.problems {
 		if p.absent {
 			absent = append(absent, p)
 		}
 	}
-	for _, p := range d.problems {
+	for _, p := range in.problems {
 		if !slices.ContainsFunc(absent, func(a Problem) bool { return a.Key == p.Key }) {
 			others = append(others, p)
 		}
@@ -56,18 +56,18 @@ func (d *decoder) forgiveAbsent() {
 			continue
 		}
 		p.Remedy = "the kit uses the default; pass the value with config.WithEnvironment or config.WithSet"
-		d.warnings = append(d.warnings, p)
+		in.warnings = append(in.warnings, p)
 		if len(others) > 0 { // the missing value may have caused them
 			others = append(others, p)
 		}
 	}
-	d.problems = others
+	in.problems = others
 }
 
 // hidesDefaultName reports whether the kit cannot know by which name the key topics refers to the
 // default transport. That name is in an absent variable, or only the driver of RabbitMQ knows it.
 func (c *Config) hidesDefaultName() bool {
-	return c.in().kit != nil && c.in().fallback == "" && slices.Contains([]string{"", "amqp", "amqps"}, c.Transport.Name)
+	return c.in().kit != nil && c.in().file.Fallback == "" && slices.Contains([]string{"", "amqp", "amqps"}, c.Transport.Name)
 }
 
 // replaceConnections takes the place of openDatabases and openTransports.
@@ -100,10 +100,9 @@ func (c *Config) notInKit() (notes []Problem) {
 	note(len(c.Topics) > 0, "has no effect, because all topics use the kit's broker", "", "topics")
 	note(c.RequireBroker, "has no effect, because the kit's broker always answers", "", "require_broker")
 	for _, name := range c.databaseNames() {
-		db := c.in().root.lookup([]string{"databases", name})
-		note(db == nil, "is not in the file, so the service must pass it to config.WithDatabase", "", "databases", name)
-		for _, f := range fields(reflect.TypeFor[Database]()) {
-			note(f.name != "url" && db.child(f.name) != nil, "has no effect on the kit's database", "", "databases", name, f.name)
+		note(!c.in().file.Has("databases", name), "is not in the file, so the service must pass it to config.WithDatabase", "", "databases", name)
+		for _, key := range file.Keys[Database]() {
+			note(key != "url" && c.in().file.Has("databases", name, key), "has no effect on the kit's database", "", "databases", name, key)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Outboxes)) {
@@ -132,7 +131,7 @@ func (s *Stack) leftOutOfTest(name string) bool {
 	}
 	for _, sub := range s.bus.Describe().Subscriptions {
 		handled := sub.Topic + "/" + sub.Group
-		if _, listed := s.config.Subscriptions[handled]; !listed && slip("/"+name+"/", "/"+handled+"/") {
+		if _, listed := s.config.Subscriptions[handled]; !listed && file.Slip("/"+name+"/", "/"+handled+"/") {
 			return false
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seambus/seambus/config/internal/file"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 )
@@ -46,9 +47,9 @@ func (l Link) checkPool() error {
 		switch counts := strings.HasSuffix(p.name, "_conns"); {
 		case !l.ofPool(p.name):
 		case counts && (notNumber != nil || p.name == poolSizeName && n < 1):
-			errs = append(errs, fmt.Errorf("has %s=%s: write a number of connections, such as 10", p.name, shown(value)))
+			errs = append(errs, fmt.Errorf("has %s=%s: write a number of connections, such as 10", p.name, file.Shown(value)))
 		case !counts && notDuration != nil:
-			errs = append(errs, fmt.Errorf("has %s=%s: write a duration, such as 30s", p.name, shown(value)))
+			errs = append(errs, fmt.Errorf("has %s=%s: write a duration, such as 30s", p.name, file.Shown(value)))
 		}
 	}
 	return errors.Join(errs...)

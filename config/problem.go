@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,12 +11,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/config/internal/file"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/safetext/input"
 	"github.com/seambus/seambus/internal/safetext/password"
-	"github.com/seambus/seambus/internal/safetext/spelling"
 )
 
 // Problem is something that is wrong with a configuration. Its fields contain no secrets.
@@ -35,6 +36,17 @@ type Problem struct {
 	cause      error
 	unresolved bool // a reference has no value
 	absent     bool // that reference is well formed, so another machine may have its value
+}
+
+func problemOf(p file.Problem) Problem {
+	return Problem{Where: p.Where, Line: p.Line, Key: p.Key, Text: p.Text, Remedy: p.Remedy, unresolved: p.Unresolved, absent: p.Absent}
+}
+
+func problemsOf(found []file.Problem) (problems []Problem) {
+	for _, p := range found {
+		problems = append(problems, problemOf(p))
+	}
+	return problems
 }
 
 func (p Problem) String() string {
@@ -107,37 +119,24 @@ func merged(problems []Problem) (lines []Problem) {
 	return lines
 }
 
-// nearestKey is like nearest for the keys of a block. It prefers that very name in an inner block.
-func nearestKey(name string, all []field) string {
-	for _, f := range all {
-		if inner := base(f.typ); block(inner) && slices.Contains(names(fields(inner)), name) {
-			return fmt.Sprintf("did you mean %q?", f.name+"."+name)
+// sorted returns the problems in the order of the file, followed by those of variables and flags.
+// It removes duplicates.
+func sorted(name string, problems []Problem) *Error {
+	elsewhere := func(p Problem) int {
+		if p.Where == name {
+			return 0
 		}
+		return 1
 	}
-	return nearest(name, names(all))
+	slices.SortStableFunc(problems, func(a, b Problem) int {
+		return cmp.Or(elsewhere(a)-elsewhere(b), strings.Compare(a.Where, b.Where), a.Line-b.Line)
+	})
+	return &Error{Problems: slices.CompactFunc(problems, func(a, b Problem) bool { return a.String() == b.String() })}
 }
 
-// nearest returns a remedy with the most similar name or, if none is similar, with all names.
-func nearest(name string, names []string) string {
-	switch best := spelling.Nearest(name, names); {
-	case best != "":
-		return fmt.Sprintf("did you mean %q?", best)
-	case len(names) == 0:
-		return "leave it out"
-	default:
-		return "use one of " + strings.Join(names, ", ")
-	}
-}
-
-// shown returns a value for an error message.
-func shown(text string) string {
-	if password.MayBeIn(text) {
-		return "(hidden)"
-	}
-	if runes := []rune(text); len(runes) > 60 {
-		text = string(runes[:60]) + "…"
-	}
-	return fmt.Sprintf("%q", text)
+// problem returns a problem of the value at path.
+func (c *Config) problem(text, remedy string, path ...string) Problem {
+	return problemOf(c.in().file.Problem(text, remedy, path...))
 }
 
 // partName matches the beginning of an error of a part. The key of a problem already names the part.
@@ -145,7 +144,7 @@ var partName = regexp.MustCompile(`^(outbox: new|inbox|sql): `)
 
 // failed returns a problem for the setting at path. It contains the text of err without secrets.
 func (c *Config) failed(err error, path ...string) Problem {
-	text := c.in().resolver.scrub(strings.ReplaceAll(err.Error(), "\n", "; "))
+	text := c.in().file.Scrub(strings.ReplaceAll(err.Error(), "\n", "; "))
 	if path[0] != "databases" {
 		text = partName.ReplaceAllString(text, "")
 	}

@@ -3,11 +3,11 @@ package config
 import (
 	"errors"
 	"log/slog"
-	"reflect"
 	"slices"
 	"strings"
 	"sync"
 
+	"github.com/seambus/seambus/config/internal/file"
 	"github.com/seambus/seambus/internal/safetext/password"
 	"github.com/seambus/seambus/transport"
 )
@@ -29,13 +29,13 @@ func reloading[T any](last T, log *slog.Logger, key string, read func() (T, erro
 }
 
 // reloadLink returns a function that returns l with the credentials that are now in the files that
-// n refers to. Nothing else changes, because all connections of a pool must see the same tables.
-func (d *decoder) reloadLink(l Link, n *node, key string) func() Link {
-	if l.Scheme == sqliteScheme || !strings.Contains(n.text, "${file:") {
+// its text refers to. Nothing else changes, because all connections of a pool must see the same tables.
+func (in *inner) reloadLink(l Link, text string, trusted bool, key string) func() Link {
+	if l.Scheme == sqliteScheme || !strings.Contains(text, "${file:") {
 		return nil
 	}
-	return reloading(l, d.logger, key, func() (Link, error) {
-		fresh, err := (&resolver{env: d.env}).link(n.text, n.at.trusted)
+	return reloading(l, in.logger, key, func() (Link, error) {
+		fresh, err := parseLink(&file.Resolver{Env: in.env}, text, trusted)
 		if err != nil {
 			return l, err
 		}
@@ -53,20 +53,16 @@ func (d *decoder) reloadLink(l Link, n *node, key string) func() Link {
 // refers to no file.
 func (c *Config) reloadTransport(b broker) func() transport.Settings {
 	in := c.in()
-	if !in.resolver.files {
+	if !in.file.Files {
 		return nil
 	}
 	key := strings.Join(b.path, ".")
 	return reloading(b.Settings, in.logger, key, func() (transport.Settings, error) {
-		// The text is parsed again, because in.root has lost a reference that stands for a whole URL.
-		d := &decoder{resolver: &resolver{env: in.env}, name: in.name, text: in.text, named: in.names(), drivers: in.drivers, logger: in.logger}
-		root := nodeOf(in.name, d.document())
-		d.apply(root, in.set)
-		var t Transport
-		d.decode(root.lookup(b.path), reflect.ValueOf(&t).Elem(), key, field{})
+		// The text is parsed again, because in.file has lost a reference that stands for a whole URL.
+		t, problems := file.ReadTransport[Config](in.source(false), b.path)
 		switch {
-		case len(d.problems) > 0:
-			return nil, sorted(in.name, d.problems)
+		case len(problems) > 0:
+			return nil, sorted(in.name, problemsOf(problems))
 		case t.Name != b.Name:
 			return nil, errors.New("names another transport now: restart the program to use it")
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/config/internal/file"
 	"github.com/seambus/seambus/internal/store/watchstore"
 	"github.com/seambus/seambus/internal/swap"
 )
@@ -69,7 +70,7 @@ func (s *Stack) checkRole() (problems []Problem) {
 		switch {
 		case s.config.in().role.runs(described.Service, sub.Group):
 		case sub.Group == watchstore.Group(described.Service):
-			problems = append(problems, s.config.problem(shown(sub.Topic)+" is watched by a process with config.WithoutWatchers",
+			problems = append(problems, s.config.problem(file.Shown(sub.Topic)+" is watched by a process with config.WithoutWatchers",
 				"remove the option, or call bus.Watch only in the other processes", "watch"))
 		default:
 			problems = append(problems, s.config.problem("is handled by a process with config.WithoutHandlers",

@@ -2,15 +2,13 @@ package config
 
 import (
 	"context"
-	"database/sql"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/config/internal/file"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/store/inboxstore"
-	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/route"
@@ -22,32 +20,10 @@ func (c *Config) Route(topic string) route.Topic {
 	if t, ok := c.Topics[topic]; ok {
 		return t
 	}
-	if name := c.in().fallback; name != "" {
+	if name := c.in().file.Fallback; name != "" {
 		return route.Topic{Transport: name}
 	}
 	return route.Topic{Transport: c.Transport.Name}
-}
-
-// namedDefault returns the value of the key transport if it is the name of one of the transports.
-func (d *decoder) namedDefault(root *node) string {
-	if n := root.child("transport"); n != nil && n.kind == scalar {
-		if name, err := d.peek(n.text); err == nil && root.child("transports").child(name) != nil {
-			return name
-		}
-	}
-	return ""
-}
-
-// transportNames returns the names under the key transports.
-func transportNames(root *node) (names []string) {
-	if n := root.child("transports"); n != nil {
-		for _, e := range n.keys {
-			if swap.ValidName(e.name) {
-				names = append(names, e.name)
-			}
-		}
-	}
-	return names
 }
 
 // broker is a transport with its name and its place in the file.
@@ -59,7 +35,7 @@ type broker struct {
 
 // brokers returns all transports.
 func (c *Config) brokers() (all []broker) {
-	if c.in().fallback == "" {
+	if c.in().file.Fallback == "" {
 		all = append(all, broker{c.Transport, c.Transport.Name, []string{"transport"}})
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Transports)) {
@@ -110,7 +86,7 @@ func (c *Config) needsOf(b broker) transport.Needs {
 }
 
 // checkRoutes reports problems of the keys transports and topics.
-func (c *Config) checkRoutes(d *decoder) {
+func (c *Config) checkRoutes() {
 	caps := make(map[string]transport.Capabilities)
 	log, _ := c.logBroker()
 	for _, b := range c.brokers() {
@@ -118,31 +94,53 @@ func (c *Config) checkRoutes(d *decoder) {
 		_, isLog := b.Settings.(logSettings)
 		switch caps[b.name] = (sketch{b.Transport}).Capabilities(); {
 		case taken:
-			c.wrong(d, "has the name of the default transport", "choose another name, or write transport: "+printable(b.name), b.path...)
+			c.wrong("has the name of the default transport", "choose another name, or write transport: "+file.Printable(b.name), b.path...)
 		case c.routed() && b.Name != "" && !swap.ValidName(b.name):
-			c.wrong(d, shown(b.name)+" is not a valid name", swap.NameRule, b.path...)
+			c.wrong(file.Shown(b.name)+" is not a valid name", swap.NameRule, b.path...)
 		case isLog && b.name != log.name:
-			c.wrong(d, "is a second transport "+b.Name, "keep one", b.path...)
+			c.wrong("is a second transport "+b.Name, "keep one", b.path...)
 		}
-		c.warnOfUnprefixedNames(d, b)
+		c.warnOfUnprefixedNames(b)
 	}
 	for topic, t := range c.Topics {
 		if !topicName.MatchString(topic) {
-			c.wrong(d, "is not a topic name", "write up to 75 letters, digits, . _ and -", "topics", topic)
+			c.wrong("is not a topic name", "write up to 75 letters, digits, . _ and -", "topics", topic)
 		}
 		if t.Force {
-			d.warnings = append(d.warnings, c.problem("turns off the checks of a change of broker", "remove it after one deployment", "topics", topic, "force"))
+			c.warn("turns off the checks of a change of broker", "remove it after one deployment", "topics", topic, "force")
 		}
 		for _, e := range swap.Route(t).Check(caps) {
-			if c.in().root.lookup([]string{"topics", topic, e.Key}) != nil && !c.hidesDefaultName() { // a missing key is reported elsewhere
-				c.wrong(d, d.scrub(e.Problem), e.Remedy, "topics", topic, e.Key)
+			if c.in().file.Has("topics", topic, e.Key) && !c.hidesDefaultName() { // a missing key is reported elsewhere
+				c.wrong(c.in().file.Scrub(e.Problem), e.Remedy, "topics", topic, e.Key)
 			}
 		}
 	}
 	for name := range c.Subscriptions {
 		if topic, _, _ := strings.Cut(name, "/"); c.Inbox == nil && c.Topics[topic].From != "" {
-			c.wrong(d, swap.NeedsInbox, "add inbox, or see docs/operations/change-broker.md", "topics", topic, "from")
+			c.wrong(swap.NeedsInbox, "add inbox, or see docs/operations/change-broker.md", "topics", topic, "from")
 		}
+	}
+}
+
+// warnOfUnprefixedNames warns of listed names, to which a transport does not add its prefix. Environments
+// that share a broker and a file would share these topics and groups.
+func (c *Config) warnOfUnprefixedNames(b broker) {
+	path := slices.Concat(b.path, []string{b.Name, "prefix"})
+	n, ok := b.Settings.(transport.Namer)
+	if !ok || !c.in().file.Has(path...) {
+		return
+	}
+	prefix := c.in().file.Value(path...)
+	var shared []string
+	topics, groups := n.Names()
+	for _, name := range slices.Concat(slices.Collect(maps.Values(topics)), slices.Collect(maps.Values(groups))) {
+		if !strings.Contains(name, prefix) && !strings.Contains(name, "*") {
+			shared = append(shared, name)
+		}
+	}
+	if slices.Sort(shared); len(shared) > 0 {
+		c.warn(fmt.Sprintf("is not added to the listed names %.80q, so other environments may use them too", shared),
+			"write the prefix into each of these names, unless it is meant to be shared", path...)
 	}
 }
 
@@ -177,17 +175,4 @@ func (s *Stack) keepRoutes(ctx context.Context) (problems []Problem) {
 		s.routes, _ = route.New(map[string]transport.Transport{c.Transport.Name: s.transport}, c.Transport.Name, nil) // the name is valid
 	}
 	return problems
-}
-
-func hasRoutes(ctx context.Context, db *sql.DB, at store) (bool, error) {
-	d, err := dialect.For(db)
-	switch {
-	case err != nil, at.set != dialect.SetInbox && at.set != dialect.SetOutbox:
-		return false, err
-	case at.set == dialect.SetInbox:
-		subs, err := inboxstore.NewRoutes(db, d).Subscriptions(ctx)
-		return len(subs) > 0, err
-	}
-	plans, err := outboxstore.Routes{SQL: dbpool.NewRunner(db, d, at.prefix).Within(dbpool.Patience), In: db}.Plans(ctx)
-	return len(plans) > 0, err
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/config/internal/file"
 	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/flow/shutdown"
 	"github.com/seambus/seambus/internal/private"
@@ -62,7 +63,7 @@ func (s *Stack) checkRegistered() error {
 		switch {
 		case s.bus.Handles(topic, group), !s.config.in().role.runs(s.config.Service, group), s.leftOutOfTest(name):
 		case s.config.watches(topic, group):
-			problems = append(problems, s.config.problem(shown(topic)+" is not watched by this program",
+			problems = append(problems, s.config.problem(file.Shown(topic)+" is not watched by this program",
 				"call bus.Watch for it, or remove it from the list; if only other processes watch, pass config.WithoutWatchers", "watch"))
 		default:
 			problems = append(problems, s.config.problem("is not handled by this program",
@@ -72,7 +73,7 @@ func (s *Stack) checkRegistered() error {
 	}
 	for _, name := range s.config.Retired {
 		if topic, group, _ := strings.Cut(name, "/"); s.bus.Handles(topic, group) {
-			problems = append(problems, s.config.problem(shown(name)+" is handled by this program", "remove its handlers, or remove it from the list", "retired"))
+			problems = append(problems, s.config.problem(file.Shown(name)+" is handled by this program", "remove its handlers, or remove it from the list", "retired"))
 		}
 	}
 	if len(problems) > 0 {
@@ -84,7 +85,7 @@ func (s *Stack) checkRegistered() error {
 const inboxRemedy = "add inbox: {}; if the handlers may get an event twice, write inbox: none"
 
 // omitsInbox reports whether the configuration neither has an inbox nor asks for none.
-func (c *Config) omitsInbox() bool { return c.in().root.lookup([]string{"inbox"}) == nil }
+func (c *Config) omitsInbox() bool { return !c.in().file.Has("inbox") }
 
 // Close stops the bus if it runs, like [bus.Bus.Shutdown] with the drain timeout. Then it closes
 // the transport and the databases that [Open] has opened. It may be called several times.

@@ -79,7 +79,7 @@ func (s *Stack) attempt(ctx context.Context, b broker, found func(string)) (tran
 	}
 	t, err := s.openTransport(ctx, all[i], found)
 	if err != nil {
-		return nil, scrubbedError{fresh.in().resolver.scrub(err.Error()), err}
+		return nil, scrubbedError{fresh.in().file.Scrub(err.Error()), err}
 	}
 	return t, nil
 }

@@ -3,28 +3,29 @@ package config
 import (
 	"slices"
 
+	"github.com/seambus/seambus/config/internal/file"
 	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/internal/store/watchstore"
 )
 
 // addWatched checks the key watch, and adds the subscription that copies each of its topics. So all
 // commands treat it like any other.
-func (c *Config) addWatched(d *decoder) {
+func (c *Config) addWatched() {
 	if len(c.Watch) == 0 {
 		return
 	}
 	if c.Inbox == nil {
-		c.wrong(d, "needs a database, through which each process gets the events", "add the key inbox", "watch")
+		c.wrong("needs a database, through which each process gets the events", "add the key inbox", "watch")
 	}
 	if c.Service == "" {
-		c.wrong(d, "needs the name of the service, because each service has its own group", "add the key service", "watch")
+		c.wrong("needs the name of the service, because each service has its own group", "add the key service", "watch")
 	}
 	if c.Subscriptions == nil {
 		c.Subscriptions = make(map[string]Subscription)
 	}
 	for _, topic := range c.Watch {
 		if topicnames.Check("topic", topic) != nil {
-			c.wrong(d, shown(topic)+" does not name a topic", "write up to 30 lower-case letters, digits and -"+otherNames, "watch")
+			c.wrong(file.Shown(topic)+" does not name a topic", "write up to 30 lower-case letters, digits and -"+otherNames, "watch")
 			continue
 		}
 		name := topic + "/" + watchstore.Group(c.Service)

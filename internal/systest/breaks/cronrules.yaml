@@ -13,7 +13,7 @@
   test: TestRulesWithTwoMeaningsAreRefused
 
 - promise: check warns of a stored cron rule with two meanings.
-  file: config/schedules.go
+  file: config/examine_schedules.go
   old: x.reviewRule(&r, box.path[1])
   new: _ = r
   package: config

@@ -70,7 +70,7 @@
   test: TestMessageAndGroupIDOfAForeignProducerAreUsed
 
 - promise: A standard AMQP URL selects RabbitMQ.
-  file: config/transport.go
+  file: config/internal/file/transport.go
   old: 'if slices.Contains(schemesOf(s), scheme) {'
   new: 'if s.Scheme() == scheme {'
   package: transport/rabbitmq
@@ -98,7 +98,7 @@
   test: TestMistakeInAStandardURLIsNamed
 
 - promise: No output quotes the rest of a password in the query of an AMQP URL.
-  file: config/transport.go
+  file: config/internal/file/transport.go
   old: at = doubtful // the driver may rename any parameter
   new: '_ = doubtful'
   package: cmd/cli

@@ -50,7 +50,7 @@
   level: all
 
 - promise: check demands the rights with which a schedule records.
-  file: config/examine.go
+  file: config/stores.go
   old: 's.use |= dbschema.Recurring'
   new: 's.use |= dbschema.Full'
   package: config
@@ -58,7 +58,7 @@
   level: all
 
 - promise: One check prints all GRANT statements of a new user.
-  file: config/examine.go
+  file: config/examine_tables.go
   old: 's.use|dbschema.Starts'
   new: 's.use'
   package: config

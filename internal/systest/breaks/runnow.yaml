@@ -69,7 +69,7 @@
   test: TestScheduleShowsItsEventsAndRunsOnce
 
 - promise: check warns of a misspelt schedule that is off.
-  file: config/schedules.go
+  file: config/examine_schedules.go
   old: 'x.misspeltSchedules(rows, box)'
   new: '_ = rows'
   package: cmd/cli

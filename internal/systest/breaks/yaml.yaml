@@ -1,33 +1,33 @@
 - promise: Empty documents before and after the configuration are skipped.
-  file: config/document.go
+  file: config/internal/file/document.go
   old: 'err != nil || doc.Content[0].Tag != nullTag {'
   new: 'err != nil || doc.Content != nil {'
   package: config
   test: TestFilesAsToolsWriteThemMeanTheSameAsPlainOnes
 
 - promise: A mapping's own key wins over a merged one.
-  file: config/document.go
+  file: config/internal/file/document.go
   old: 'first[name] == 0 {'
   new: 'first[name] >= 0 {'
   package: config
   test: TestFilesAsToolsWriteThemMeanTheSameAsPlainOnes
 
 - promise: Aliases count towards the size of a configuration.
-  file: config/document.go
+  file: config/internal/file/document.go
   old: 'r.bytes -= len(y.Value)'
   new: 'r.bytes -= 0'
   package: config
   test: TestAliasesCountTowardsTheLimits
 
 - promise: An empty block never means off.
-  file: config/decode.go
+  file: config/internal/file/decode.go
   old: 'n.kind == null && (block(base(t)) ||'
   new: 'n.kind == null && (block(t) ||'
   package: internal/systest/withbrokers
   test: TestEmptyBlockOfATransportIsOnAndFalseIsOff
 
 - promise: A reference may stand for a list with commas.
-  file: config/decode.go
+  file: config/internal/file/decode.go
   old: 'if f.typ.Elem() != secretType {'
   new: 'if f.typ.Elem() == secretType {'
   package: internal/systest/withbrokers

@@ -1,8 +1,9 @@
-package config
+package file
 
 import (
 	"encoding/json"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,8 +43,8 @@ const (
 
 // Schema returns the JSON Schema of a configuration with these transports. Editors use it to
 // complete and check the file. Its text is the same at each call.
-func (internals) Schema(drivers ...transport.Driver) ([]byte, error) {
-	s := object(reflect.ValueOf(Config{}), drivers)
+func Schema(config any, drivers []transport.Driver) ([]byte, error) {
+	s := object(reflect.ValueOf(config), drivers)
 	s.Schema, s.Title = "https://json-schema.org/draft/2020-12/schema", "Seambus configuration"
 	s.Properties["version"] = &schema{AnyOf: []*schema{{Const: fileVersion}, referenceSchema()}, Description: s.Properties["version"].Description}
 	s.Properties["transports"].Others = &schema{Ref: "#/properties/transport"}
@@ -85,7 +86,7 @@ func referenceSchema() *schema { return &schema{Type: "string", Pattern: referen
 // describe describes a value that may be the default of its field.
 func describe(v reflect.Value, f field, drivers []transport.Driver) *schema {
 	switch t := v.Type(); {
-	case t == transportType:
+	case isTransport(t):
 		return describeTransport(drivers)
 	case f.is("none"):
 		return &schema{AnyOf: []*schema{{Const: "none"}, referenceSchema(), object(reflect.Zero(t.Elem()), drivers)}}
@@ -95,7 +96,7 @@ func describe(v reflect.Value, f field, drivers []transport.Driver) *schema {
 		return s
 	case t.Kind() == reflect.Pointer:
 		return describe(reflect.Zero(t.Elem()), f, drivers)
-	case t == linkType:
+	case isLink(t):
 		return &schema{Type: "string", Pattern: `^(postgres|postgresql|mysql|mariadb|sqlite)://|` + referencePattern}
 	case t == secretType:
 		return &schema{Type: "string", Pattern: `^` + referencePattern}
@@ -133,7 +134,7 @@ func describeScalar(v reflect.Value, f field) *schema {
 	}
 	switch {
 	case v.Type() == durationType:
-		s.Default = brief(time.Duration(v.Int()).String())
+		s.Default = Brief(time.Duration(v.Int()).String())
 	case f.is("size"):
 		s.Default = writtenSize(v.Int())
 	default:
@@ -161,3 +162,8 @@ func describeTransport(drivers []transport.Driver) *schema {
 	link := &schema{Type: "string", Pattern: `^(` + strings.Join(schemes, "|") + `)(://|$)|^[a-z][a-z0-9-]*$|` + referencePattern}
 	return &schema{AnyOf: []*schema{link, blocks}}
 }
+
+var zeros = regexp.MustCompile(`(\d[hm])(0m)?0s\b`)
+
+// Brief shortens durations to the form that people write in a file: 1h0m0s becomes 1h.
+func Brief(text string) string { return zeros.ReplaceAllString(text, "$1") }

@@ -1,8 +1,7 @@
-package config
+package file
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"iter"
 	"maps"
@@ -13,29 +12,49 @@ import (
 	"strings"
 
 	"github.com/seambus/seambus/internal/nodriver"
-	"github.com/seambus/seambus/internal/safetext/password"
 	"github.com/seambus/seambus/internal/safetext/spelling"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
-// Transport is the broker and its settings.
+// Transport is what the keys transport and transports are read into. A struct with the same fields will do.
 type Transport struct {
-	// Name is the driver's scheme. If the driver was not given, it is the name in the file.
-	Name string
-	// Settings are the driver's settings. They are nil if the driver was not given.
-	Settings transport.Settings
+	Name     string
+	Settings transport.Settings // nil without a driver
+}
+
+// namedDefault returns the value of the key transport if it is the name of one of the transports.
+func (d *decoder) namedDefault(root *node) string {
+	if n := root.child("transport"); n != nil && n.kind == scalar {
+		if name, err := d.peek(n.text); err == nil && root.child("transports").child(name) != nil {
+			return name
+		}
+	}
+	return ""
+}
+
+// transportNames returns the names under the key transports.
+func transportNames(root *node) (names []string) {
+	if n := root.child("transports"); n != nil {
+		for _, e := range n.keys {
+			if swap.ValidName(e.name) {
+				names = append(names, e.name)
+			}
+		}
+	}
+	return names
 }
 
 // transport reads the transport, which may be a URL or a block.
-func (d *decoder) transport(n *node, t *Transport, key string) {
-	if key == "transport" && d.fallback != "" {
-		return
+func (d *decoder) transport(n *node, key string) (t Transport) {
+	if key == "transport" && d.Fallback != "" {
+		return t
 	}
 	switch n.kind {
 	case mapping:
 		if len(n.keys) != 1 {
 			d.bad(n.at, key, fmt.Sprintf("names %d transports", len(n.keys)), "name one, with its settings below it")
-			return
+			return t
 		}
 	case scalar:
 		d.unfold(n, key)
@@ -43,7 +62,7 @@ func (d *decoder) transport(n *node, t *Transport, key string) {
 		d.is(n, scalar, key, "write kafka://host:9092, or kafka: with its settings below it")
 	}
 	if n.kind != mapping || len(n.keys) != 1 {
-		return
+		return t
 	}
 	e := n.keys[0]
 	t.Name = e.name
@@ -51,26 +70,27 @@ func (d *decoder) transport(n *node, t *Transport, key string) {
 	if settings == nil {
 		if d.standsIn(key, e.name) {
 			t.Settings = nodriver.Settings{Name: e.name}
-		} else if !d.lenient {
-			d.bad(e.at, join(key, printable(e.name)), "has no driver in this program", d.driverRemedy(key, e.name))
+		} else if !d.source.Lenient {
+			d.bad(e.at, join(key, Printable(e.name)), "has no driver in this program", d.driverRemedy(key, e.name))
 		}
-		return
+		return t
 	}
 	v := reflect.ValueOf(settings)
 	if v.Kind() != reflect.Pointer || v.Elem().Kind() != reflect.Struct {
 		d.bad(e.at, join(key, e.name), fmt.Sprintf("has a driver whose settings are a %T", settings), "they must be a pointer to a struct")
-		return
+		return t
 	}
 	if d.decode(e.value, v.Elem(), join(key, e.name), field{}) {
 		t.Settings = settings
 	}
+	return t
 }
 
 var schemeName = regexp.MustCompile(`^[a-z][a-z0-9+._-]{0,62}$`)
 
 // inCommand reports whether the drivers include [nodriver.Driver].
 func (d *decoder) inCommand() bool {
-	return slices.ContainsFunc(d.drivers, func(driver transport.Driver) bool { return driver != nil && isStandIn(driver()) })
+	return slices.ContainsFunc(d.source.Drivers, func(driver transport.Driver) bool { return driver != nil && isStandIn(driver()) })
 }
 
 func isStandIn(s transport.Settings) bool {
@@ -81,7 +101,7 @@ func isStandIn(s transport.Settings) bool {
 // standsIn reports whether a name without a driver counts as a transport of another program.
 func (d *decoder) standsIn(key, name string) bool {
 	var known []string
-	for s := range settingsOf(d.drivers) {
+	for s := range settingsOf(d.source.Drivers) {
 		known = append(known, schemesOf(s)...)
 	}
 	if key == "transport" {
@@ -89,7 +109,7 @@ func (d *decoder) standsIn(key, name string) bool {
 	}
 	misspelled := slices.ContainsFunc(known, func(right string) bool { return spelling.IsTypo(name, right) })
 	// A database's URL is a mistake for the transport sql, or comes from the wrong variable.
-	database := slices.Contains([]string{postgresScheme, "postgresql", mysqlScheme, "mariadb", sqliteScheme}, name)
+	database := slices.Contains([]string{"postgres", "postgresql", "mysql", "mariadb", sqliteScheme}, name)
 	return d.inCommand() && schemeName.MatchString(name) && !misspelled && !database
 }
 
@@ -104,7 +124,7 @@ var driverPackages = map[string]string{
 // by name.
 func (d *decoder) driverRemedy(key, name string) string {
 	var known []string
-	for s := range settingsOf(d.drivers) {
+	for s := range settingsOf(d.source.Drivers) {
 		known = append(known, s.Scheme())
 	}
 	if key == "transport" {
@@ -120,7 +140,7 @@ func (d *decoder) driverRemedy(key, name string) string {
 	if len(known) == 0 {
 		return remedy
 	}
-	guess := nearest(name, known)
+	guess := Nearest(name, known)
 	if ours { // "sql" is not a misspelling of "sqs"
 		guess = "use one of " + strings.Join(known, ", ")
 	}
@@ -146,7 +166,7 @@ func settingsOf(drivers []transport.Driver) iter.Seq[transport.Settings] {
 
 // settings returns new settings of the driver with that scheme, or nil.
 func (d *decoder) settings(scheme string) transport.Settings {
-	for s := range settingsOf(d.drivers) {
+	for s := range settingsOf(d.source.Drivers) {
 		if s.Scheme() == scheme {
 			return s
 		}
@@ -224,7 +244,7 @@ func (d *decoder) blockOf(whole string, p parts, key string, at origin) *node {
 		if path := strings.Split(q.name, "."); slices.Contains(path, "") {
 			d.bad(at, key, "has a parameter without a name", "leave it out")
 		} else if block.lookup(path) != nil {
-			d.bad(at, join(key, printable(q.name)), "appears twice", "keep one")
+			d.bad(at, join(key, Printable(q.name)), "appears twice", "keep one")
 		} else {
 			block.set(path, &node{kind: scalar, text: q.value, at: at})
 		}
@@ -245,77 +265,12 @@ func (d *decoder) wholeURL(n *node, v reflect.Value, key string) {
 	v.Set(reflect.ValueOf(transport.NewSecret(text)))
 }
 
-// expandURL resolves the references in a URL, and escapes their values in the login and the
-// parameters. The rest stays as it was written.
-func (r *resolver) expandURL(text string, trusted bool) (string, error) {
-	text, trusted, err := r.expandStart(text, trusted)
-	if err != nil {
-		return "", err
-	}
-	p, err := takeApart(text, false)
-	if err != nil {
-		return "", fmt.Errorf("%w: write scheme://host?key=value", err)
-	}
-	if !trusted && p.hasPlainSecret() {
-		return "", errPlainSecret
-	}
-	var errs []error
-	text = reference.ReplaceAllStringFunc(text, func(ref string) string {
-		value, _, err := r.expand(ref)
-		errs = append(errs, err)
-		if strings.Contains(p.host+p.path, ref) {
-			return value
-		}
-		return strings.ReplaceAll(url.QueryEscape(value), "+", "%20")
-	})
-	return text, errors.Join(errs...)
-}
-
-var referenceInScheme = regexp.MustCompile(`^[a-z0-9+._-]*(\$\{[^{}]*\})+`)
-
-// expandStart resolves the references with which a URL begins. They stand for its scheme, for its first
-// parts, or for all of it. It also returns whether the result may contain a secret directly.
-func (r *resolver) expandStart(text string, trusted bool) (string, bool, error) {
-	start := referenceInScheme.FindString(text)
-	if start == "" {
-		return text, trusted, nil
-	}
-	rest := text[len(start):]
-	if strings.HasPrefix(rest, "://") {
-		scheme, err := r.peek(start)
-		return literal(scheme) + rest, trusted, err
-	}
-	value, _, err := r.expand(start)
-	if err != nil {
-		return "", false, err
-	}
-	if strings.Contains(value, "?") && strings.Contains(rest, "?") {
-		return "", false, errors.New("has a ? after a reference whose value has parameters: write & instead")
-	}
-	address, _, _ := strings.Cut(rest, "?")
-	if strings.Contains(address, "@") || !strings.Contains(value, "://") && rest != "" { // the file has the login
-		return literal(value) + rest, trusted, nil
-	}
-	if p, _ := takeApart("x://?"+strings.ReplaceAll(rest, "?", "&"), false); !trusted && p.hasPlainSecret() {
-		return "", false, errPlainSecret
-	}
-	return literal(value) + rest, true, nil
-}
-
-func (p parts) hasPlainSecret() bool {
-	plainParameter := func(q pair) bool { return password.IsSecret(unescape(q.name)) && isPlain(q.value) }
-	return isPlain(p.password) || slices.ContainsFunc(p.query, plainParameter)
-}
-
-// isPlain reports whether a secret is written out, at least in part.
-func isPlain(secret string) bool { return secret != "" && !onlyReferences(secret) }
-
 // urlReader returns new settings of the driver that reads standard URLs with this scheme, or nil.
 func (d *decoder) urlReader(scheme string) transport.Settings {
 	if d.settings(scheme) != nil { // a driver of that name comes first
 		return nil
 	}
-	for s := range settingsOf(d.drivers) {
+	for s := range settingsOf(d.source.Drivers) {
 		if slices.Contains(schemesOf(s), scheme) {
 			return s
 		}
@@ -364,12 +319,4 @@ func (d *decoder) ownForm(s transport.Settings, p parts) (parts, error) {
 		}
 	}
 	return own, nil
-}
-
-// lookup returns the node at path, or nil.
-func (n *node) lookup(path []string) *node {
-	for _, name := range path {
-		n = n.child(name)
-	}
-	return n
 }

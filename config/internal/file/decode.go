@@ -1,80 +1,27 @@
-package config
+package file
 
 import (
 	"cmp"
 	"errors"
-	"log/slog"
 	"reflect"
-	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/seambus/seambus/internal/safetext/input"
 	"github.com/seambus/seambus/internal/safetext/password"
 	"github.com/seambus/seambus/transport"
 )
 
-// decoder reads nodes into structs and collects the problems.
+// decoder reads nodes into structs, and collects the problems in its File.
 type decoder struct {
-	*resolver
-	name     string          // of the file
-	text     []byte          // of the file
-	named    map[string]bool // databases and outboxes that the program names
-	problems []Problem
-	warnings []Problem
-	drivers  []transport.Driver
-	fallback string   // see inner
-	declared []string // names under the key transports
-	// lenient ignores the settings of a transport without a driver.
-	lenient bool
-	logger  *slog.Logger
-}
-
-func (d *decoder) report(p Problem) { d.problems = append(d.problems, p) }
-
-func (d *decoder) bad(at origin, key, text, remedy string) {
-	d.reportAt(at, at.problem(key, text, remedy))
-}
-
-func (d *decoder) reportAt(at origin, p Problem) {
-	if at.doubtfulURL == "" || !slices.Contains(d.problems, p) {
-		d.report(p)
-	}
-}
-
-// wrong reports an invalid value. The text of err is the problem and, after a colon, the remedy.
-func (d *decoder) wrong(n *node, key, value string, err error) {
-	for _, one := range flat(err) {
-		text, remedy, _ := strings.Cut(one.Error(), ": ")
-		if value != "" {
-			text = value + " " + text
-		}
-		p := n.at.problem(key, text, remedy)
-		p.unresolved = errors.Is(one, input.ErrReference)
-		p.absent = p.unresolved && !errors.Is(one, errUnknownSource)
-		d.reportAt(n.at, p)
-	}
-}
-
-// flat returns the errors that were joined by errors.Join. Other errors with several causes stay as
-// they are.
-func flat(err error) []error {
-	if many, ok := err.(interface{ Unwrap() []error }); ok && err.Error() == errors.Join(many.Unwrap()...).Error() {
-		var all []error
-		for _, e := range many.Unwrap() {
-			all = append(all, flat(e)...)
-		}
-		return all
-	}
-	if err == nil {
-		return nil
-	}
-	return []error{err}
+	File
+	source   Source
+	typ      reflect.Type // of the whole configuration
+	declared []string     // names under the key transports
 }
 
 // decode reads n into v, which is described by f. It returns true if there was no problem.
 func (d *decoder) decode(n *node, v reflect.Value, key string, f field) bool {
-	before := len(d.problems)
+	before := len(d.Problems)
 	t := v.Type()
 	if n.kind == null && (block(base(t)) || t.Kind() == reflect.Map) { // so tls: without keys is on
 		n.kind = mapping
@@ -82,18 +29,18 @@ func (d *decoder) decode(n *node, v reflect.Value, key string, f field) bool {
 	switch {
 	case n.kind == broken:
 		return false
-	case n.kind == null && (f.is("required") || t == transportType):
+	case n.kind == null && (f.is("required") || isTransport(t)):
 		d.bad(n.at, key, "has no value", "write one")
 		n.kind = broken
 	case n.kind == null: // v keeps its default
-	case t == transportType:
-		d.transport(n, v.Addr().Interface().(*Transport), key)
+	case isTransport(t):
+		v.Set(reflect.ValueOf(d.transport(n, key)).Convert(t))
 	case t.Kind() == reflect.Pointer:
 		fresh := reflect.New(t.Elem())
 		if d.decode(n, fresh.Elem(), key, f) || block(t.Elem()) { // set an invalid block too, so that later checks know that it exists
 			v.Set(fresh)
 		}
-	case t == linkType:
+	case isLink(t):
 		d.link(n, v, key)
 	case t == secretType && f.is("url"):
 		d.wholeURL(n, v, key)
@@ -108,7 +55,7 @@ func (d *decoder) decode(n *node, v reflect.Value, key string, f field) bool {
 	default:
 		d.scalar(n, v, key, f)
 	}
-	return len(d.problems) == before
+	return len(d.Problems) == before
 }
 
 func (d *decoder) is(n *node, want kind, key, remedy string) bool {
@@ -123,7 +70,7 @@ func (d *decoder) block(n *node, v reflect.Value, key string) {
 	if !d.is(n, mapping, key, "write its keys below it") {
 		return
 	}
-	before, all := len(d.problems), fields(v.Type())
+	before, all := len(d.Problems), fields(v.Type())
 	for _, e := range n.keys {
 		known := false
 		for _, f := range all {
@@ -138,7 +85,7 @@ func (d *decoder) block(n *node, v reflect.Value, key string) {
 			}
 		}
 		if !known {
-			d.bad(e.at, join(key, printable(e.name)), "is unknown", nearestKey(e.name, all))
+			d.bad(e.at, join(key, Printable(e.name)), "is unknown", nearestKey(e.name, all))
 		}
 	}
 	n.dropEmpty()
@@ -147,7 +94,7 @@ func (d *decoder) block(n *node, v reflect.Value, key string) {
 			d.bad(n.at, join(key, f.name), "is missing", "add it")
 		}
 	}
-	if len(d.problems) == before {
+	if len(d.Problems) == before {
 		d.check(n, v, key)
 	}
 }
@@ -173,11 +120,11 @@ func (d *decoder) onOrOff(n *node, parent reflect.Value, key string, f field) {
 		}
 		return
 	case ofTransport:
-		d.bad(n.at, key, shown(n.text)+" is a single value", "write its keys below it, or true or false")
+		d.bad(n.at, key, Shown(n.text)+" is a single value", "write its keys below it, or true or false")
 	case f.is("none"):
-		d.bad(n.at, key, shown(n.text)+" is a single value", "write its keys below it, or none")
+		d.bad(n.at, key, Shown(n.text)+" is a single value", "write its keys below it, or none")
 	default:
-		d.bad(n.at, key, shown(n.text)+" is a single value", "write its keys below it")
+		d.bad(n.at, key, Shown(n.text)+" is a single value", "write its keys below it")
 	}
 	v.Set(reflect.New(f.typ.Elem())) // so that later checks know that it exists
 }
@@ -188,10 +135,10 @@ func (d *decoder) check(n *node, v reflect.Value, key string) {
 	if !ok {
 		return
 	}
-	for _, err := range flat(checker.Check()) {
+	for _, err := range Flat(checker.Check()) {
 		var setting *transport.SettingError
 		if !errors.As(err, &setting) {
-			d.bad(n.at, key, d.scrub(err.Error()), "")
+			d.bad(n.at, key, d.Scrub(err.Error()), "")
 			continue
 		}
 		at := n.at
@@ -209,7 +156,7 @@ func (d *decoder) table(n *node, v reflect.Value, key string, f field) {
 	v.Set(reflect.MakeMap(v.Type()))
 	for _, e := range n.keys {
 		value := reflect.New(v.Type().Elem())
-		d.decode(e.value, value.Elem(), join(key, printable(e.name)), f.element())
+		d.decode(e.value, value.Elem(), join(key, Printable(e.name)), f.element())
 		if e.value.kind != null { // add an invalid value too, so that later checks know its name
 			v.SetMapIndex(reflect.ValueOf(e.name), value.Elem())
 		}
@@ -283,7 +230,7 @@ func (d *decoder) scalar(n *node, v reflect.Value, key string, f field) {
 		return
 	}
 	if err := setScalar(v, text, f); err != nil {
-		d.wrong(n, key, shown(cmp.Or(n.written, n.text)), err) // not text, which may contain a secret
+		d.wrong(n, key, Shown(cmp.Or(n.written, n.text)), err) // not text, which may contain a secret
 	}
 }
 
@@ -309,8 +256,8 @@ func (d *decoder) secret(n *node, v reflect.Value, key string) {
 		d.wrong(n, key, "", err)
 		return
 	}
-	if !referred && text != "" {
-		d.secrets = append(d.secrets, text)
+	if !referred {
+		d.Hide(text)
 	}
 	v.Set(reflect.ValueOf(transport.NewSecret(text)))
 }
@@ -319,26 +266,13 @@ func (d *decoder) link(n *node, v reflect.Value, key string) {
 	if !d.is(n, scalar, key, "write postgres://…, mysql://… or sqlite://…") {
 		return
 	}
-	l, err := d.resolver.link(n.text, n.at.trusted)
-	if err == nil {
-		err = l.check()
-	}
-	if err != nil && l.doubt.All() {
+	l, doubt, err := d.source.ReadLink(&d.Resolver, n.text, n.at.trusted, key)
+	if err != nil && doubt.All() {
 		n.at.doubtfulURL = key
 	}
 	if err != nil {
 		d.wrong(n, key, "", err)
 		return
 	}
-	l.reload = d.reloadLink(l, n, key)
 	v.Set(reflect.ValueOf(l))
-}
-
-// printable returns a key for error messages. The key in the file may be any text.
-func printable(name string) string {
-	quoted := shown(name)
-	if quoted == `"`+name+`"` {
-		return name
-	}
-	return quoted
 }

@@ -1,4 +1,4 @@
-package config
+package file
 
 import (
 	"slices"
@@ -64,6 +64,14 @@ func (n *node) child(name string) *node {
 		}
 	}
 	return nil
+}
+
+// lookup returns the node at path, or nil.
+func (n *node) lookup(path []string) *node {
+	for _, name := range path {
+		n = n.child(name)
+	}
+	return n
 }
 
 // where returns the origin of the value at path. If path does not exist, it returns the

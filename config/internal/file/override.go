@@ -1,9 +1,7 @@
-package config
+package file
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -14,26 +12,6 @@ import (
 // envPrefix is the prefix of environment variables that override a configuration.
 const envPrefix = "SEAMBUS_"
 
-// Set collects --set key=value flags. It implements flag.Value and pflag.Value. A key has dots
-// between its parts, for example outboxes.default.retention=24h. Secrets are refused, because other
-// users can see the flags of a process.
-type Set []string
-
-// String returns what was set.
-func (s *Set) String() string { return fmt.Sprintf("%d keys", len(*s)) }
-
-// Type names the flag's value in help texts.
-func (*Set) Type() string { return "key=value" }
-
-// Set adds one key=value.
-func (s *Set) Set(text string) error {
-	if key, _, ok := strings.Cut(text, "="); !ok || slices.Contains(strings.Split(key, "."), "") {
-		return errors.New("want key=value, with dots between the parts of the key")
-	}
-	*s = append(*s, text)
-	return nil
-}
-
 // override is a value from the environment or a flag.
 type override struct {
 	path  []string
@@ -41,16 +19,16 @@ type override struct {
 }
 
 // apply replaces values of the file by those of the environment, and both by those of flags.
-func (d *decoder) apply(root *node, flags Set) {
+func (d *decoder) apply(root *node, flags []string) {
 	var all []override
-	texts := append([]string{string(d.text)}, flags...)
-	for name, value := range d.env {
+	texts := append([]string{string(d.source.Text)}, flags...)
+	for name, value := range d.Env {
 		if strings.HasPrefix(name, envPrefix) {
 			texts = append(texts, value)
 		}
 	}
-	references, keys := strings.Join(texts, "\n"), d.keys(reflect.TypeFor[Config](), root, false, true)
-	for name, value := range d.env {
+	references, keys := strings.Join(texts, "\n"), d.keys(d.typ, root, false, true)
+	for name, value := range d.Env {
 		rest, ok := strings.CutPrefix(name, envPrefix)
 		if !ok || rest == "" || rest == "VERSION" || value == "" { // the environment cannot set the version of the file
 			continue
@@ -67,7 +45,7 @@ func (d *decoder) apply(root *node, flags Set) {
 	})
 	for _, text := range flags {
 		key, value, ok := strings.Cut(text, "=")
-		at := origin{where: "--set " + printable(key)}
+		at := origin{where: "--set " + Printable(key)}
 		if strings.Contains(key, ":") && password.MayBeIn(text) { // a URL without a key
 			at, ok = origin{where: "--set"}, false
 		}
@@ -90,7 +68,7 @@ func (d *decoder) unfoldAbove(root *node, path []string) {
 		return
 	}
 	if n := root.lookup(path[:depth]); n != nil && n.kind == scalar {
-		d.unfold(n, printable(strings.Join(path[:depth], ".")))
+		d.unfold(n, Printable(strings.Join(path[:depth], ".")))
 	}
 }
 
@@ -128,8 +106,8 @@ func (d *decoder) keys(t reflect.Type, at *node, slash, others bool) (all [][]st
 		all = append(all, nil)
 	}
 	switch {
-	case t == transportType:
-		for s := range settingsOf(d.drivers) {
+	case isTransport(t):
+		for s := range settingsOf(d.source.Drivers) {
 			inURL := func(scheme string) bool { return at != nil && strings.HasPrefix(at.text, scheme) }
 			if name := s.Scheme(); others || at.child(name) != nil || slices.ContainsFunc(schemesOf(s), inURL) {
 				below(name, reflect.TypeOf(s), false)

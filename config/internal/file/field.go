@@ -1,4 +1,4 @@
-package config
+package file
 
 import (
 	"reflect"
@@ -28,11 +28,20 @@ func (f field) is(flag string) bool { return slices.Contains(f.flags, flag) }
 func (f field) optionalBlock() bool { return f.typ.Kind() == reflect.Pointer && block(f.typ.Elem()) }
 
 var (
-	durationType  = reflect.TypeFor[time.Duration]()
-	secretType    = reflect.TypeFor[transport.Secret]()
-	transportType = reflect.TypeFor[Transport]()
-	linkType      = reflect.TypeFor[Link]()
+	durationType = reflect.TypeFor[time.Duration]()
+	secretType   = reflect.TypeFor[transport.Secret]()
 )
+
+func isTransport(t reflect.Type) bool {
+	return t.Kind() == reflect.Struct && t.ConvertibleTo(reflect.TypeFor[Transport]())
+}
+
+func isLink(t reflect.Type) bool {
+	return t.Kind() == reflect.Struct && t.Implements(reflect.TypeFor[Link]())
+}
+
+// Keys returns the keys of a block, in order.
+func Keys[T any]() []string { return names(fields(reflect.TypeFor[T]())) }
 
 // fields returns the settings of a struct, in order.
 func fields(t reflect.Type) []field {
@@ -73,7 +82,7 @@ func names(all []field) []string {
 
 // block reports whether values of a type are mappings with fixed keys.
 func block(t reflect.Type) bool {
-	return t.Kind() == reflect.Struct && t != secretType && t != transportType && t != linkType
+	return t.Kind() == reflect.Struct && t != secretType && !isTransport(t) && !isLink(t)
 }
 
 func base(t reflect.Type) reflect.Type {

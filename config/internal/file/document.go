@@ -1,4 +1,4 @@
-package config
+package file
 
 import (
 	"bytes"
@@ -17,8 +17,10 @@ import (
 	"github.com/seambus/seambus/internal/safetext/input"
 )
 
+// MaxBytes is the size of the largest file.
+const MaxBytes = 1 << 20
+
 const (
-	maxBytes    = 1 << 20
 	maxDepth    = 20
 	maxNodes    = 50_000
 	maxKeyBytes = 255
@@ -26,24 +28,23 @@ const (
 	nullTag = "!!null"
 )
 
-// Document returns the mapping in the text of a configuration, without aliases and merges, for tools
-// that need no valid file. It leaves out what is not valid YAML.
-func (internals) Document(text []byte) (root *yaml.Node, valid bool) {
-	d := &decoder{text: input.Text(text)}
+// Document returns the mapping in text, and whether it is valid YAML within the limits.
+func Document(text []byte) (root *yaml.Node, valid bool) {
+	d := Source{Text: input.Text(text)}.decoder(nil)
 	root = d.document()
-	return root, len(d.problems) == 0
+	return root, len(d.Problems) == 0
 }
 
 // document returns the file's mapping, without aliases and merges. It is empty if the file cannot be read.
 func (d *decoder) document() *yaml.Node {
 	empty := &yaml.Node{Kind: yaml.MappingNode, Line: 1}
-	if len(d.text) > maxBytes {
+	if len(d.source.Text) > MaxBytes {
 		d.badLine(0, "", "is too large", "at most 1 MiB is read")
 		return empty
 	}
-	rules := unquotedRules(d.name, string(d.text))
-	d.problems = append(d.problems, rules...)
-	dec := yaml.NewDecoder(bytes.NewReader(d.text))
+	rules := unquotedRules(d.source.Name, string(d.source.Text))
+	d.Problems = append(d.Problems, rules...)
+	dec := yaml.NewDecoder(bytes.NewReader(d.source.Text))
 	doc, err := nextDocument(dec)
 	if err != nil {
 		if len(rules) == 0 {
@@ -55,14 +56,14 @@ func (d *decoder) document() *yaml.Node {
 		d.badLine(more.Line, "", "a second document begins", "keep only one in the file")
 	} else if !errors.Is(err, io.EOF) {
 		line, cause := syntax(err)
-		d.warnings = append(d.warnings, Problem{Where: d.name, Line: max(line, 1), Text: "the text after the first document is not read", Remedy: "remove or correct it (" + cause + ")"})
+		d.Warnings = append(d.Warnings, Problem{Where: d.source.Name, Line: max(line, 1), Text: "the text after the first document is not read", Remedy: "remove or correct it (" + cause + ")"})
 	}
 	root := doc.Content[0]
 	if root.Kind != yaml.MappingNode {
 		d.badLine(max(doc.Line, 1), "", "is not a mapping", "begin with version: 1")
 		return empty
 	}
-	if left := (room{maxNodes, maxBytes}); !left.take(root) {
+	if left := (room{maxNodes, MaxBytes}); !left.take(root) {
 		d.badLine(0, "", "is too large", fmt.Sprintf("at most %d keys and values with 1 MiB are read, and an alias counts as all that it stands for", maxNodes))
 		return empty
 	}
@@ -70,7 +71,7 @@ func (d *decoder) document() *yaml.Node {
 }
 
 func (d *decoder) badLine(line int, key, text, remedy string) {
-	d.report(Problem{Where: d.name, Line: line, Key: key, Text: text, Remedy: remedy})
+	d.report(Problem{Where: d.source.Name, Line: line, Key: key, Text: text, Remedy: remedy})
 }
 
 // nextDocument skips empty documents, which templates write before and after the real one.
@@ -150,33 +151,16 @@ func (d *decoder) pairs(y *yaml.Node, key string, depth int) (content []*yaml.No
 
 // badSyntax reports an error of the YAML library, with its cause if that is a common mistake.
 func (d *decoder) badSyntax(err error) {
-	if at := tabIndent.FindIndex(d.text); at != nil {
-		d.badLine(1+bytes.Count(d.text[:at[0]], []byte("\n")), "", "is indented with a tab", "use spaces")
+	if at := tabIndent.FindIndex(d.source.Text); at != nil {
+		d.badLine(1+bytes.Count(d.source.Text[:at[0]], []byte("\n")), "", "is indented with a tab", "use spaces")
 	}
-	if line := unquotedReference(string(d.text)); line > 0 {
+	if line := unquotedReference(string(d.source.Text)); line > 0 {
 		d.badLine(line, "", "has a reference without quotes inside { } or [ ], where YAML takes its braces for a mapping",
 			`put the value in quotes, as in {url: "${env:NAME}"}`)
 		return
 	}
 	line, cause := syntax(err)
 	d.badLine(line, "", cause, "write one YAML document that begins with version: 1")
-}
-
-// pasted reports characters that come from pasting. If the file has no problem, they are only
-// warnings, because they may be intended.
-func (d *decoder) pasted() {
-	if len(d.text) > maxBytes {
-		return
-	}
-	var found []Problem
-	for _, c := range input.Pasted(d.text) {
-		found = append(found, Problem{Where: d.name, Line: c.Line, Text: c.Text, Remedy: c.Remedy})
-	}
-	if len(d.problems) == 0 {
-		d.warnings = append(d.warnings, found...)
-		return
-	}
-	d.problems = append(found, d.problems...) // the cause stands before its effects in the line
 }
 
 var tabIndent = regexp.MustCompile(`(?m)^ *\t`)

@@ -1,4 +1,4 @@
-package config
+package file
 
 import (
 	"fmt"
@@ -15,14 +15,14 @@ import (
 // error. Otherwise the variable may belong to the program, so this is only a warning.
 func (d *decoder) unknown(rest string, root *node) {
 	remedy := "use the name of a key, for example SEAMBUS_OUTBOXES_DEFAULT_RETENTION"
-	if name := closest(rest, d.keys(reflect.TypeFor[Config](), root, false, false)); name != "" {
+	if name := closest(rest, d.keys(d.typ, root, false, false)); name != "" {
 		remedy = "did you mean " + envPrefix + name + "?"
 	}
 	p := Problem{Where: envPrefix + rest, Text: "is not a key of the configuration", Remedy: remedy}
 	if d.meant(rest) {
 		d.report(p)
-	} else if !d.lenient || !ofTransport(rest) {
-		d.warnings = append(d.warnings, p)
+	} else if !d.source.Lenient || !ofTransport(rest) {
+		d.Warnings = append(d.Warnings, p)
 	}
 }
 
@@ -47,12 +47,12 @@ func belongsElsewhere(rest, value, references string) bool {
 // meant reports whether a variable was clearly meant to set a key of the configuration: it begins
 // like one, perhaps with up to two wrong letters.
 func (d *decoder) meant(rest string) bool {
-	if d.lenient && ofTransport(rest) {
+	if d.source.Lenient && ofTransport(rest) {
 		return false
 	}
-	for _, f := range fields(reflect.TypeFor[Config]()) {
+	for _, f := range fields(d.typ) {
 		key, head, t := variable(f.name), rest, base(f.typ)
-		if block(t) || t.Kind() == reflect.Map || t == transportType {
+		if block(t) || t.Kind() == reflect.Map || isTransport(t) {
 			if strings.HasPrefix(rest, key+"_") {
 				return true
 			}
@@ -85,8 +85,8 @@ func closest(rest string, keys [][]string) string {
 
 // withoutSlips reports and removes each variable that would add a database, outbox or subscription
 // with a misspelt name. If the program or another key uses the name, it is not a mistake.
-func (d *decoder) withoutSlips(all []override, root *node, flags Set) []override {
-	used := maps.Clone(d.named)
+func (d *decoder) withoutSlips(all []override, root *node, flags []string) []override {
+	used := maps.Clone(d.source.Named)
 	root.values(used)
 	for _, o := range all {
 		o.value.values(used)
@@ -103,7 +103,7 @@ func (d *decoder) withoutSlips(all []override, root *node, flags Set) []override
 		if names == nil || names.child(o.path[1]) != nil {
 			return false
 		}
-		i := slices.IndexFunc(names.keys, func(e entry) bool { return slip(o.path[1], e.name) })
+		i := slices.IndexFunc(names.keys, func(e entry) bool { return Slip(o.path[1], e.name) })
 		if i < 0 {
 			return false
 		}
@@ -117,10 +117,10 @@ func (d *decoder) withoutSlips(all []override, root *node, flags Set) []override
 	})
 }
 
-// slip reports whether a name is probably another one with a typing mistake: one letter is missing,
+// Slip reports whether a name is probably another one with a typing mistake: one letter is missing,
 // added or wrong, or two are swapped. Names that differ in a digit, or in their first or last
 // letter, are different names, as db1 and db2.
-func slip(a, b string) bool {
+func Slip(a, b string) bool {
 	start := 0
 	for start < min(len(a), len(b)) && a[start] == b[start] {
 		start++
@@ -151,8 +151,3 @@ func (n *node) values(used map[string]bool) {
 		e.value.values(used)
 	}
 }
-
-// Warnings returns what is probably a mistake but does not prevent the start: environment variables
-// that begin with SEAMBUS_ and set no key. [Open] logs them.
-// It also returns the lines of the file that have a pasted character, such as a non-breaking space.
-func (c *Config) Warnings() []Problem { return slices.Clone(c.in().warnings) }

@@ -1,4 +1,4 @@
-package config
+package file
 
 import (
 	"errors"
@@ -14,15 +14,15 @@ import (
 // matches $${, which stands for a plain ${.
 var reference = regexp.MustCompile(`\$\$\{|\$\{[^{}]*\}|\$\{`)
 
-// resolver resolves references. It remembers their values, to remove them from error texts.
-type resolver struct {
-	env     map[string]string
+// Resolver resolves references. It remembers their values, to remove them from error texts.
+type Resolver struct {
+	Env     map[string]string
+	Files   bool // whether a file was read
 	secrets []string
-	files   bool // whether a file was read
 }
 
 // expand returns text with its references resolved, and whether it had any.
-func (r *resolver) expand(text string) (value string, referred bool, err error) {
+func (r *Resolver) expand(text string) (value string, referred bool, err error) {
 	if !strings.Contains(text, "${") {
 		return text, false, nil
 	}
@@ -40,16 +40,23 @@ func (r *resolver) expand(text string) (value string, referred bool, err error) 
 	return value, referred, errors.Join(errs...)
 }
 
-// remember notes a value for scrub, unless it is so short that it would hide parts of words.
-func (r *resolver) remember(value string) {
+// remember notes a value for Scrub, unless it is so short that it would hide parts of words.
+func (r *Resolver) remember(value string) {
 	if len(value) > 3 {
-		r.secrets = append(r.secrets, value)
+		r.Hide(value)
+	}
+}
+
+// Hide notes a secret for Scrub.
+func (r *Resolver) Hide(secret string) {
+	if secret != "" {
+		r.secrets = append(r.secrets, secret)
 	}
 }
 
 // peek resolves the references in a text that is not a secret, so errors may still show its value.
-func (r *resolver) peek(text string) (string, error) {
-	value, _, err := (&resolver{env: r.env}).expand(text)
+func (r *Resolver) peek(text string) (string, error) {
+	value, _, err := (&Resolver{Env: r.Env}).expand(text)
 	return value, err
 }
 
@@ -63,14 +70,14 @@ func onlyReferences(text string) bool {
 
 var errUnknownSource = errors.New("which is neither env nor file: write ${env:NAME} or ${file:/path}")
 
-func (r *resolver) follow(ref string) (string, error) {
+func (r *Resolver) follow(ref string) (string, error) {
 	from, name, ok := strings.Cut(strings.TrimSuffix(strings.TrimPrefix(ref, "${"), "}"), ":")
 	if !ok || name == "" || !strings.HasSuffix(ref, "}") {
 		return "", errors.New("has an incomplete reference: write ${env:NAME} or ${file:/path}, or $${ for a plain ${")
 	}
 	switch from {
 	case "env":
-		if v := r.env[name]; v != "" {
+		if v := r.Env[name]; v != "" {
 			return v, nil
 		}
 		if variable, _, hasDefault := strings.Cut(name, ":"); hasDefault { // the default may be a secret
@@ -78,10 +85,10 @@ func (r *resolver) follow(ref string) (string, error) {
 		}
 		return "", fmt.Errorf("%w the environment variable %s, which is not set: set it", input.ErrReference, name)
 	case "file":
-		r.files = true
+		r.Files = true
 		return readSecret(name)
 	default:
-		return "", fmt.Errorf("%w %s, %w", input.ErrReference, shown(from), errUnknownSource)
+		return "", fmt.Errorf("%w %s, %w", input.ErrReference, Shown(from), errUnknownSource)
 	}
 }
 
@@ -107,30 +114,10 @@ func readSecret(name string) (string, error) {
 	return v, nil
 }
 
-// scrub removes the values of references from text.
-func (r *resolver) scrub(text string) string {
+// Scrub removes the values of references from text.
+func (r *Resolver) Scrub(text string) string {
 	for _, s := range r.secrets {
 		text = strings.ReplaceAll(text, s, "(hidden)")
 	}
 	return text
-}
-
-// DatabaseReferences returns the references from which a database takes its server or its name, such
-// as ${env:DATABASE_URL}. A variable that overrides the URL has the same form. References to the
-// user, the password and parameters are left out. The result contains no values.
-func (internals) DatabaseReferences(c *Config, name string) (references []string) {
-	n := c.in().root.lookup([]string{"databases", name, "url"})
-	if n == nil {
-		return nil
-	}
-	if n.at.trusted && strings.HasPrefix(n.at.where, envPrefix) {
-		references = append(references, "${env:"+n.at.where+"}")
-	}
-	address, _, _ := strings.Cut(n.text, "?")
-	for _, ref := range reference.FindAllString(address[strings.LastIndex(address, "@")+1:], -1) {
-		if strings.HasSuffix(ref, "}") {
-			references = append(references, ref)
-		}
-	}
-	return references
 }
