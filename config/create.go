@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -41,14 +42,8 @@ func (x *examination) create(ctx context.Context, b broker) error {
 	if !ok {
 		return fmt.Errorf("the driver of %s cannot create topics or queues: use the broker's own tools", b.Settings.Scheme())
 	}
-	needs := x.config.needsOf(b)
-	for _, topic := range slices.Sorted(maps.Keys(x.config.Topics)) {
-		if swap.Route(x.config.Route(topic)).Uses(b.name) {
-			needs.Publishes = append(needs.Publishes, topic)
-		}
-	}
+	needs := x.needsToCreate(b)
 	needs.Found = func(text string) { x.fine(text, b.path...) }
-	needs.Warn = func(text string) { x.warn(text, "", b.path...) }
 	addTo := func(list *[]Seen) func(string) {
 		return func(text string) {
 			x.mu.Lock()
@@ -80,4 +75,59 @@ func (x *examination) create(ctx context.Context, b broker) error {
 		}
 	}()
 	return creator.CreateMissing(ctx, needs)
+}
+
+// needsToCreate returns what the configuration names on one broker.
+func (x *examination) needsToCreate(b broker) transport.Needs {
+	needs := x.config.needsOf(b)
+	for _, topic := range slices.Sorted(maps.Keys(x.config.Topics)) {
+		if swap.Route(x.config.Route(topic)).Uses(b.name) {
+			needs.Publishes = append(needs.Publishes, topic)
+		}
+	}
+	needs.Warn = func(text string) { x.warn(text, "", b.path...) }
+	return needs
+}
+
+// Plan returns what [Create] would create, by the name of the transport, and the warnings. It changes
+// nothing. Its errors are like those of Create.
+func (internals) Plan(ctx context.Context, cfg *Config) (map[string][]transport.Resource, []Problem, error) {
+	c, err := cfg.reread(nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	x := &examination{config: c, pools: c.in().databases}
+	all := make(map[string][]transport.Resource)
+	for _, b := range c.brokers() {
+		all[b.name], err = x.plan(ctx, b)
+		x.wrong(err, b.path...)
+	}
+	if len(x.problems) > 0 {
+		return all, x.found.Warnings, sorted(c.in().name, x.problems)
+	}
+	return all, x.found.Warnings, nil
+}
+
+func (x *examination) plan(ctx context.Context, b broker) ([]transport.Resource, error) {
+	planner, ok := b.Settings.(transport.Planner)
+	if !ok {
+		return nil, fmt.Errorf("the driver of %s cannot tell what it would create: use the broker's own tools", b.Settings.Scheme())
+	}
+	needs := x.needsToCreate(b)
+	var opened []*sql.DB
+	needs.Database = func(name string) (*sql.DB, error) {
+		db, made, err := x.open(ctx, x.config.database(name))
+		if made {
+			opened = append(opened, db)
+		}
+		return db, err
+	}
+	all, err := planner.Plan(ctx, needs)
+	for _, db := range opened {
+		_ = db.Close() // the error does not matter, because nothing was written
+	}
+	slices.SortFunc(all, func(a, b transport.Resource) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
+	})
+	return all, err
 }

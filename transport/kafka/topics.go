@@ -180,7 +180,8 @@ func (t *kafkaTransport) awaitTopicSettings(ctx context.Context, name string) (s
 	return settings, err
 }
 
-func (t *kafkaTransport) createTopic(ctx context.Context, name string) error {
+// newTopic returns the settings with which a topic is created. -1 stands for the broker's default.
+func (t *kafkaTransport) newTopic(ctx context.Context, name string) (TopicSettings, map[string]*string) {
 	c := *t.cfg.Create
 	if c.Partitions == 0 {
 		c.Partitions = -1
@@ -196,6 +197,11 @@ func (t *kafkaTransport) createTopic(ctx context.Context, name string) error {
 		settings["retention.ms"] = new(strconv.FormatInt(c.Retention.Milliseconds(), 10))
 	}
 	t.raiseCopies(ctx, name, &c, settings)
+	return c, settings
+}
+
+func (t *kafkaTransport) createTopic(ctx context.Context, name string) error {
+	c, settings := t.newTopic(ctx, name)
 	resp, err := kadm.NewClient(t.client).CreateTopic(ctx, c.Partitions, c.Replication, settings, name)
 	if err == nil {
 		err = resp.Err

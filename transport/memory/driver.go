@@ -39,6 +39,11 @@ func (*Settings) CreateMissing(_ context.Context, needs transport.Needs) error {
 	return nil
 }
 
+// Plan returns nothing, because CreateMissing creates nothing. See [transport.Planner].
+func (*Settings) Plan(context.Context, transport.Needs) ([]transport.Resource, error) {
+	return nil, nil
+}
+
 func (s *Settings) options() []Option {
 	opts := []Option{WithPartitions(s.Partitions), WithLease(s.Lease), withBuffer(s.Buffer)}
 	if s.DedupWindow != nil {

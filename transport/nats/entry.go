@@ -186,10 +186,7 @@ func (t *natsTransport) bucket(ctx context.Context, name string, create *StreamS
 	if create == nil {
 		return ask(ctx, find)
 	}
-	config := jetstream.KeyValueConfig{Bucket: name}
-	if name == overflowName {
-		config.Storage = jetstream.MemoryStorage
-	}
+	config := bucketConfig(name)
 	return ensure(ctx, "bucket "+name, find, func(ctx context.Context) error {
 		return t.created("bucket "+name, t.replicated(create, func(replicas int) error {
 			config.Replicas = replicas

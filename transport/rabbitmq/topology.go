@@ -174,6 +174,53 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 	return errors.Join(slices.Concat(exchanges, queues, []error{t.Close()})...)
 }
 
+// Plan returns the exchanges, queues and bindings that CreateMissing would create. It needs the setting
+// management for the binding of an existing queue. See [transport.Planner].
+func (s *Settings) Plan(ctx context.Context, needs transport.Needs) (all []transport.Resource, _ error) {
+	t, err := s.connect(ctx, needs)
+	if err != nil {
+		return nil, err
+	}
+	var errs []error
+	add := func(found error, kind, name string, settings map[string]any) {
+		if err := checkName(kind, name); err != nil {
+			errs = append(errs, err)
+		} else if isMissing(found) {
+			all = append(all, transport.Resource{Kind: kind, Name: name, Settings: settings})
+		} else if found != nil {
+			errs = append(errs, fmt.Errorf("%s %q: %w", kind, name, found))
+		}
+	}
+	for _, topic := range needs.Topics() {
+		name := s.exchange(topic)
+		add(t.findExchange(ctx, name), "exchange", name, map[string]any{"type": amqp.ExchangeFanout, "durable": true})
+	}
+	for _, q := range s.queues(needs) {
+		_, found := t.findQueue(ctx, q.name)
+		add(found, "queue", q.name, map[string]any{"durable": true, "arguments": q.newArguments(t.version())})
+		bound, unknown := t.isBound(ctx, q)
+		if isMissing(found) || !bound && unknown == nil {
+			all = append(all, t.plannedBinding(ctx, q))
+		} else if unknown != nil {
+			tellf(needs.Warn, "it is unknown whether queue %q is bound: %v", q.name, unknown)
+		}
+	}
+	return all, errors.Join(append(errs, t.Close())...)
+}
+
+// plannedBinding takes the exchange for a fanout, unless the management API shows another type.
+func (t *rabbitTransport) plannedBinding(ctx context.Context, q queue) transport.Resource {
+	exchange := t.settings.exchange(q.topic)
+	info := struct {
+		Type string `json:"type"`
+	}{amqp.ExchangeFanout}
+	if t.settings.Management != "" {
+		_ = t.get(ctx, &info, nil, "exchanges", exchange) // it fails for an exchange that is only planned
+	}
+	settings := map[string]any{"source": exchange, "destination": q.name, "routing_key": bindingKey(info.Type)}
+	return transport.Resource{Kind: "binding", Name: exchange + "/" + q.name, Settings: settings}
+}
+
 // restoreExchange is ensureExchange with a report.
 func (t *rabbitTransport) restoreExchange(ctx context.Context, needs transport.Needs, topic string) error {
 	_, created, err := t.ensureExchangeType(ctx, topic)

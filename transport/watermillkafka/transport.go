@@ -1,6 +1,7 @@
 package watermillkafka
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/transport/internal/brokers"
 	"github.com/seambus/seambus/transport/internal/reach"
 	"github.com/seambus/seambus/transport/internal/wmdriver"
 	"github.com/seambus/seambus/transport/pubsub"
@@ -46,8 +48,15 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 	return s.driver().CreateMissing(ctx, needs)
 }
 
+// Plan returns what CreateMissing would create; see [transport.Planner].
+func (s *Settings) Plan(ctx context.Context, needs transport.Needs) ([]transport.Resource, error) {
+	return s.driver().Plan(ctx, needs)
+}
+
 func (s *Settings) driver() wmdriver.Driver {
-	return wmdriver.Driver{Scheme: scheme, Connect: s.open, Topic: s.topic, What: "topic %q", Creates: s.Create != nil}
+	with := cmp.Or(s.Create, new(TopicSettings))
+	planned := transport.Resource{Kind: "topic", Settings: brokers.KafkaSize(with.Partitions, with.Replication)}
+	return wmdriver.Driver{Scheme: scheme, Connect: s.open, Topic: s.topic, What: "topic %q", New: planned, Creates: s.Create != nil}
 }
 
 func (s *Settings) open(ctx context.Context, needs transport.Needs) (wmdriver.Broker, error) {

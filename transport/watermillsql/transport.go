@@ -45,8 +45,13 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 	return s.driver().CreateMissing(ctx, needs)
 }
 
+// Plan returns what CreateMissing would create; see [transport.Planner].
+func (s *Settings) Plan(ctx context.Context, needs transport.Needs) ([]transport.Resource, error) {
+	return s.driver().Plan(ctx, needs)
+}
+
 func (s *Settings) driver() wmdriver.Driver {
-	return wmdriver.Driver{Scheme: scheme, Connect: s.open, Topic: s.topic, What: "the pair of tables of topic %q", Creates: s.Create}
+	return wmdriver.Driver{Scheme: scheme, Connect: s.open, Topic: s.topic, What: "the pair of tables of topic %q", New: transport.Resource{Kind: "tables"}, Creates: s.Create}
 }
 
 var errSQLite = errors.New("the database is SQLite: use PostgreSQL, MySQL or MariaDB, or the transport sql")

@@ -2,6 +2,7 @@ package watermillsqs
 
 import (
 	"context"
+	"strconv"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill"
@@ -42,8 +43,16 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 	return s.driver().CreateMissing(ctx, needs)
 }
 
+// Plan returns what CreateMissing would create; see [transport.Planner].
+func (s *Settings) Plan(ctx context.Context, needs transport.Needs) ([]transport.Resource, error) {
+	return s.driver().Plan(ctx, needs)
+}
+
 func (s *Settings) driver() wmdriver.Driver {
-	return wmdriver.Driver{Scheme: scheme, Connect: s.open, Topic: s.queue, What: "queue %s", Creates: s.Create}
+	planned := transport.Resource{Kind: "queue", Settings: map[string]any{
+		"FifoQueue": strconv.FormatBool(bool(newQueue.FifoQueue)), "MessageRetentionPeriod": newQueue.MessageRetentionPeriod,
+	}}
+	return wmdriver.Driver{Scheme: scheme, Connect: s.open, Topic: s.queue, What: "queue %s", New: planned, Creates: s.Create}
 }
 
 func (s *Settings) open(ctx context.Context, needs transport.Needs) (wmdriver.Broker, error) {

@@ -28,6 +28,7 @@ type Driver struct {
 	Connect func(context.Context, transport.Needs) (Broker, error)
 	Topic   func(topic string) string // returns the broker's name
 	What    string                    // format that describes a topic by that name, such as "queue %s"
+	New     transport.Resource        // the kind and the settings of a topic that CreateTopic creates
 	Creates bool                      // the transport creates a missing topic at its first use
 }
 
@@ -90,4 +91,23 @@ func (d Driver) CreateMissing(ctx context.Context, needs transport.Needs) error 
 		errs = append(errs, err)
 	}
 	return errors.Join(append(errs, b.Close())...)
+}
+
+// Plan returns the topics that CreateMissing would create; see [transport.Planner].
+func (d Driver) Plan(ctx context.Context, needs transport.Needs) (all []transport.Resource, _ error) {
+	b, err := d.Open(ctx, needs)
+	if err != nil {
+		return nil, err
+	}
+	var errs []error
+	for _, topic := range needs.Topics() {
+		r := d.New
+		r.Name = d.Topic(topic)
+		if err := b.FindTopic(ctx, r.Name); errors.Is(err, ErrMissing) {
+			all = append(all, r)
+		} else {
+			errs = append(errs, err)
+		}
+	}
+	return all, errors.Join(append(errs, b.Close())...)
 }
