@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +17,8 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/ops/system"
+	"github.com/seambus/seambus/internal/private"
+	"github.com/seambus/seambus/transport"
 )
 
 const repairNote = "warn   topic %s was in use before, so %s may have lost events. Run `seambus verify --repair` with the files of all " +
@@ -28,6 +31,8 @@ type createFlags struct {
 	set     config.Set
 	own     ownDrivers
 	timeout time.Duration
+	dryRun  bool
+	asJSON  bool
 }
 
 func createCommand(own ownDrivers) *cobra.Command {
@@ -48,17 +53,26 @@ name the files of all consumers.
 The command does not bring back the events of a deleted topic, queue, binding or subscription. If it creates a part that an inbox or an
 outbox of the files has used on that transport, it warns. Then run seambus verify --repair.
 
-The exit code is 0 if everything exists now, 1 if something could not be created, and 2 if a file is invalid.`,
-		Example: "  seambus create --config shop.yaml --config billing.yaml\n  seambus create --config billing.yaml --set transport.kafka.create.partitions=12",
-		RunE:    func(c *cobra.Command, _ []string) error { return f.run(c.Context(), c.OutOrStdout()) },
+With --dry-run the command only prints what it would create or change, with the broker's names for the settings. It lists a part that
+several files need once for each file.
+
+The exit code is 0 if everything exists now or the dry run is complete, 1 if something could not be created or read, and 2 if a file is invalid.`,
+		Example: "  seambus create --config shop.yaml --config billing.yaml\n  seambus create --config billing.yaml --set transport.kafka.create.partitions=12\n" +
+			"  seambus create --config billing.yaml --dry-run --json",
+		RunE: func(c *cobra.Command, _ []string) error { return f.run(c.Context(), c.OutOrStdout(), c.ErrOrStderr()) },
 	}
 	c.Flags().Var(&f.files, "config", "a service's configuration `FILE`; repeat the flag for each service")
 	c.Flags().Var(&f.set, "set", "set a key in each configuration, for example transport.nats.create.replicas=3")
 	c.Flags().DurationVar(&f.timeout, "timeout", 2*time.Minute, "time limit for each file")
+	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "print what would be created, and create nothing")
+	c.Flags().BoolVar(&f.asJSON, "json", false, "with --dry-run: print a list in JSON")
 	return c
 }
 
-func (f *createFlags) run(ctx context.Context, out io.Writer) error {
+func (f *createFlags) run(ctx context.Context, out, errOut io.Writer) error {
+	if f.asJSON && !f.dryRun {
+		return fmt.Errorf("%w: --json needs --dry-run", errUsage)
+	}
 	if len(f.files) == 0 {
 		return fmt.Errorf("%w: --config FILE is required", errUsage)
 	}
@@ -71,6 +85,9 @@ func (f *createFlags) run(ctx context.Context, out io.Writer) error {
 		if configs[i], err = (&configFlags{file: file, set: f.set, own: f.own}).load(); err != nil {
 			return err
 		}
+	}
+	if f.dryRun {
+		return f.plan(ctx, out, errOut, configs)
 	}
 	before := f.losses(ctx)
 	var errs []error
@@ -89,6 +106,60 @@ func (f *createFlags) run(ctx context.Context, out io.Writer) error {
 		sayf(out, "warn   no topic is named, so nothing was created: list the subscriptions, or add the files of the consumers\n")
 	}
 	return errors.Join(errs...)
+}
+
+// planned is an element of the output of a dry run.
+type planned struct {
+	Config    string `json:"config"`
+	Transport string `json:"transport"`
+	transport.Resource
+}
+
+// plan prints what the command would create. After an error it prints no JSON, because a tool could take
+// the list for complete.
+func (f *createFlags) plan(ctx context.Context, out, errOut io.Writer, configs []*config.Config) (failed error) {
+	all := []planned{}
+	for i, cfg := range configs {
+		within, cancel := context.WithTimeout(ctx, f.timeout)
+		found, warnings, err := private.Of((*config.Stack)(nil)).Plan(within, cfg)
+		cancel()
+		failed = errors.Join(failed, err)
+		for _, w := range warnings {
+			sayf(errOut, "warn   %s\n", w)
+		}
+		for _, name := range slices.Sorted(maps.Keys(found)) {
+			for _, r := range found[name] {
+				all = append(all, planned{withoutLogins(f.files[i], f.files), name, r})
+			}
+		}
+	}
+	switch {
+	case f.asJSON && failed != nil:
+		return failed
+	case f.asJSON:
+		return printJSON(out, all)
+	}
+	for _, p := range all {
+		p.print(out)
+	}
+	end := counted(len(all), "change") + " planned"
+	if failed != nil {
+		end += ", not complete"
+	}
+	_, err := fmt.Fprintf(out, "%s; nothing was changed\n", end)
+	return errors.Join(failed, err)
+}
+
+func (p *planned) print(out io.Writer) {
+	verb := "create"
+	if p.Exists {
+		verb = "change"
+	}
+	sayf(out, "would %s %s %s on %s, for %s\n", verb, p.Kind, printable(p.Name), p.Transport, p.Config)
+	for _, name := range slices.Sorted(maps.Keys(p.Settings)) {
+		value, _ := json.Marshal(p.Settings[name]) // transport.Resource requires values that can be encoded
+		sayf(out, "    %s: %s\n", name, value)
+	}
 }
 
 // create creates what one file names, and prints the result.

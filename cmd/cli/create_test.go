@@ -29,7 +29,7 @@ import (
 )
 
 // billingFile writes the file of a service that handles orders and has no inbox.
-func billingFile(t *testing.T, rest string) string {
+func billingFile(t testing.TB, rest string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "billing.yaml")
 	succeeds(t, os.WriteFile(file, []byte("version: 1\nsubscriptions: {orders/billing: {}}\n"+rest+"\n"), 0o600))
@@ -51,7 +51,7 @@ func printsAll(t *testing.T, wantCode int, args []string, wants ...string) strin
 
 // untilCleanup returns an address that leads to endpoint until the test ends. The AWS SDK keeps its idle
 // connections open, and only the server can close them.
-func untilCleanup(t *testing.T, endpoint string) string {
+func untilCleanup(t testing.TB, endpoint string) string {
 	t.Helper()
 	target, err := neturl.Parse(endpoint)
 	succeeds(t, err)
@@ -285,4 +285,24 @@ func TestCreateSaysWhatItCouldNotDo(t *testing.T) {
 		t.Errorf("with the consumer's file:\n%s", out)
 	}
 	printsAll(t, exitOK, []string{"create", "--config", producer, "--set", "topics.stock.transport=sql"}, "created topic stock")
+}
+
+func TestDryRunCreatesNoFileAndPrintsNoIncompleteJSON(t *testing.T) {
+	t.Parallel()
+	db := filepath.Join(t.TempDir(), "main.db")
+	good := billingFile(t, "transport: sql://main\ndatabases: {main: {url: \"sqlite://"+db+"\"}}")
+	printsAll(t, exitOK, []string{"create", "--dry-run", "--config", good}, "would create group orders/billing on sql", "4 changes planned")
+	printsAll(t, exitUsage, []string{"create", "--json", "--config", good}, "--json needs --dry-run")
+	if _, err := os.Stat(db); err == nil {
+		t.Error("the dry run has created the database")
+	}
+	printsAll(t, exitOK, []string{"create", "--config", good}, "4 changes")
+	printsAll(t, exitOK, []string{"create", "--dry-run", "--config", good, "--set", "subscriptions.orders/mail.concurrency=2"}, "orders/mail", "2 changes planned")
+
+	var out, errOut strings.Builder
+	code := run(t.Context(), []string{"create", "--dry-run", "--json", "--config", billingFile(t, "transport: pigeon://roof"), "--config", good}, &out, &errOut,
+		func() transport.Settings { return new(pigeon) })
+	if code != exitFailed || out.Len() > 0 || !strings.Contains(errOut.String(), "the driver of pigeon cannot tell") {
+		t.Errorf("exit code %d: %s%s", code, &out, &errOut)
+	}
 }

@@ -12,6 +12,7 @@ var tasks = []struct {
 	commands []string
 }{
 	{"See whether events flow:", []string{"status", "trace", "verify"}},
+	{"Try it by hand:", []string{"publish", "tail"}},
 	{"Deal with events that fail or wait:", []string{"deadletter", "inbox", "outbox", "waiting"}},
 	{"Change groups, brokers and data:", []string{"backfill", "erase", "log", "schedule", "swap"}},
 	{"Prepare a release:", []string{"check", "contract", "create", "describe", "drill", "migrate"}},

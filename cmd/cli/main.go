@@ -149,7 +149,8 @@ func newRoot(own ...transport.Driver) *cobra.Command {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	})
 	root.AddCommand(statusCommand(own), migrateCommand(), backfillCommand(), deadLetterCommand(), waitingCommand(), inboxCommand(own), logCommand(), outboxCommand(), scheduleCommand(), drillCommand(own), metricsCommand(own), relayCommand(own),
-		bridgeCommand(), checkCommand(own), createCommand(own), describeCommand(own), traceCommand(), consoleCommand(own), contractCommand(), verifyCommand(own), swapCommand(own), eraseCommand(own), versionCommand(), completionCommand())
+		bridgeCommand(), checkCommand(own), createCommand(own), describeCommand(own), traceCommand(), consoleCommand(own), contractCommand(), verifyCommand(own), swapCommand(own), eraseCommand(own),
+		publishCommand(own), tailCommand(), versionCommand(), completionCommand())
 	for _, group := range root.Commands() {
 		if group.HasSubCommands() {
 			group.Example = examplesOf(group)

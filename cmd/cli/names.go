@@ -84,7 +84,7 @@ func judgesNames(c *cobra.Command) bool {
 	switch pathOf(c) {
 	case "backfill":
 		return c.Flag("again").Value.String() != "true"
-	case "inbox pause", "inbox rename", "inbox resume", "log remove", "swap status", "verify":
+	case "inbox pause", "inbox rename", "inbox resume", "log remove", "publish", "swap status", "tail", "verify":
 		return true
 	}
 	return false

@@ -99,7 +99,7 @@ func noteEffect(ctx context.Context, e tally) error {
 	return err
 }
 
-func succeeds(t *testing.T, err error) {
+func succeeds(t testing.TB, err error) {
 	if t.Helper(); err != nil {
 		t.Fatal(err)
 	}

@@ -211,7 +211,7 @@ func TestARunningSystemMovesToRabbitMQAndBack(t *testing.T) {
 }
 
 // rabbitURL returns the URL of the tests' RabbitMQ, with a query to which more can be added.
-func rabbitURL(t *testing.T) string {
+func rabbitURL(t testing.TB) string {
 	t.Helper()
 	server, err := neturl.Parse(os.Getenv("SEAMBUS_TEST_RABBITMQ_URL"))
 	succeeds(t, err)

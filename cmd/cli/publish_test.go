@@ -1,0 +1,142 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/ops/contract"
+)
+
+// shopFile writes the file of a service on the transport sql, which records orders and handles them.
+func shopFile(t *testing.T, rest string) string {
+	t.Helper()
+	file := billingFile(t, fmt.Sprintf("service: shop\ntransport: sql://main\ndatabases: {main: {url: 'sqlite://%s/main.db'}}\n%s", t.TempDir(), rest))
+	printsAll(t, exitOK, []string{"migrate", "up", "--config", file}, "")
+	printsAll(t, exitOK, []string{"create", "--config", file}, "")
+	return file
+}
+
+// publishes runs a command line with a file that has the text in.
+func publishes(t *testing.T, wantCode int, file, line, in string, wants ...string) {
+	t.Helper()
+	events := filepath.Join(t.TempDir(), "events.jsonl")
+	succeeds(t, os.WriteFile(events, []byte(in), 0o600))
+	printsAll(t, wantCode, append(strings.Fields(line), "--config", file, events), wants...)
+}
+
+func keyDirectory(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	succeeds(t, os.WriteFile(filepath.Join(dir, "one"), []byte(strings.Repeat("5a", 32)), 0o600))
+	succeeds(t, os.WriteFile(filepath.Join(dir, "current"), []byte("one"), 0o600))
+	return dir
+}
+
+func TestPublishUsesTheSourceTheKeysAndTheRouteOfTheService(t *testing.T) {
+	t.Parallel()
+	keys := keyDirectory(t)
+	file := billingFile(t, fmt.Sprintf(`service: shop
+transport: memory
+transports: {log: 'sql://main'}
+topics: {orders: {transport: log}}
+databases: {main: {url: 'sqlite://%s/main.db'}}
+outboxes: {default: {source: checkout}}
+encryption: {orders: {keys: %q}, only-in-the-service: {keys: %[2]q}}`, t.TempDir(), keys))
+	publishes(t, exitOK, file, publishShipped, `{"order": "a", "n": 1}`, "published 1 event on topic orders")
+	publishes(t, exitOK, file, publishShipped+" --record", `{"order": "a", "n": 2}`, "recorded 1 event")
+	publishes(t, exitOK, file, "publish --topic plain --type x --record", `{}`, "recorded 1 event")
+	publishes(t, exitUsage, file, "publish --topic plain --type x", `{}`, "within one process only: add --record")
+	stack := openStack(t, file)
+	record(context.Background(), t, stack, shipped{Order: "a", N: 3})
+	sameForm(t, relayed(t, stack, 3), event.KeyFiles(keys))
+}
+
+func TestPublishNamesABadLineAndSendsNothing(t *testing.T) {
+	t.Parallel()
+	file := shopFile(t, "outboxes: {default: {}}")
+	const good = "{\"order\": \"a\",\n \"n\": 9}\n"
+	for bad, want := range map[string]string{
+		`{"order": "a", "n": 8` + "\n" + `{"order": "a"}`: "line 3: the event is not JSON",
+		`{"order": "a", "n": 8`:                           "line 3: the event is not JSON",
+		`[{"order": "a", "n": 8}`:                         "the list has no ]",
+		`[{"order": "a", "n": 8},` + "\n7]":               `line 4: "7" is not a JSON object`,
+		`order,n`:                                         "write one JSON object on each line",
+		"{\n“order”: 1}":                                  "line 4 has a typographic quotation mark",
+		"{\"order\": \"caf\xe9\", \"n\": 1}":              "line 3: the event is not UTF-8",
+		`{"n": 8}`:                                        `line 3: the key needs a text or a number in the field "order"`,
+		`{"order": "a", "n": -1}`:                         `line 3: the version is "-1"`,
+		`{"order": "a", "n": 9}`:                          `line 3: the id "a-9" is also that of line 1`,
+		`{"order": "a\u0000", "n": 8}`:                    "control characters",
+		strings.Repeat("{}\n", 12):                        "and 2 more",
+		`{"order": "a", "n": 8, "x": "` + strings.Repeat("x", 20<<20) + `"}`: "line 3: ",
+	} {
+		for _, how := range []string{"", " --record"} {
+			publishes(t, exitUsage, file, publishShipped+how, good+bad, "nothing was sent", want)
+		}
+	}
+	publishes(t, exitUsage, file, publishShipped+" --header ce_id=1", good, "ce_id")
+	publishes(t, exitUsage, file, publishShipped+" --header tenant=other", good, "is repeated")
+	publishes(t, exitUsage, file, publishShipped+" --header region", good, "NAME=VALUE")
+	publishes(t, exitUsage, file, publishShipped, " \n", "there is no event")
+
+	// These are the first events, whatever program has saved them.
+	publishes(t, exitOK, file, publishShipped, "\ufeff[\r\n {\"order\": \"a\",\r\n  \"n\": 1},\r\n {\"order\": \"a\", \"n\": 2}\r\n]\r\n\r\n", "2 events")
+	publishes(t, exitOK, file, publishShipped, "\xff\xfe"+strings.Join(strings.Split(`{"order":"a","n":3}`, ""), "\x00")+"\x00", "1 event")
+	stack := openStack(t, file)
+	record(t.Context(), t, stack, shipped{Order: "a", N: 4})
+	sameForm(t, relayed(t, stack, 4), nil)
+}
+
+func TestPublishRecordsAllEventsOrNone(t *testing.T) {
+	t.Parallel()
+	file := shopFile(t, "outboxes: {default: {}}")
+	var in strings.Builder
+	for n := range 2500 { // more than one batch
+		fmt.Fprintf(&in, `{"order":"a","n":%d}`, n)
+	}
+	publishes(t, exitOK, file, publishShipped+" --record", `{"order":"a","n":2499,"other":true}`, "1 event")
+	publishes(t, exitFailed, file, publishShipped+" --record", in.String(), "nothing was recorded", `"a-2499"`)
+	var rows int
+	succeeds(t, openStack(t, file).DB("main").QueryRow("SELECT count(*) FROM seambus_outbox").Scan(&rows))
+	if rows != 1 {
+		t.Errorf("the outbox has %d rows, want 1", rows)
+	}
+}
+
+type invoiced struct {
+	Customer struct {
+		ID int64 `json:"id"`
+	} `json:"customer"`
+	Due time.Time `json:"due,omitzero"`
+}
+
+func (invoiced) EventType() string      { return "order.invoiced" }
+func (invoiced) SchemaVersion() string  { return "2" }
+func (e invoiced) PartitionKey() string { return fmt.Sprint("customer-", e.Customer.ID) }
+
+func TestPublishTakesKeyAndSchemaFromAContract(t *testing.T) {
+	t.Parallel()
+	file, dir := shopFile(t, "outboxes: {default: {}}"), t.TempDir()
+	c, err := contract.Of(event.NewTopic("orders", invoiced{}))
+	succeeds(t, err)
+	succeeds(t, c.Save(dir))
+	line := "publish --topic orders --type order.invoiced --contract " + dir
+	const good = `{"customer":{"id":9007199254740993},"due":"2030-01-02T03:04:05Z"}` + "\n"
+	publishes(t, exitUsage, file, line, good+`{"customer":{"id":"7"}}`, "line 2: the event breaks the contract", "id")
+	publishes(t, exitUsage, file, line, good+`{"customer":{"id":7},"due":"2030-01-02"}`, "line 2: the event breaks the contract", "due")
+	publishes(t, exitUsage, file, line+" --key {customer.id}", good, "the contract gives")
+	publishes(t, exitUsage, file, line+" --schema-version 1", good, `the contract has "2"`)
+	publishes(t, exitUsage, file, strings.Replace(line, "invoiced", "invoice", 1), good, `choose from ["order.invoiced"]`)
+	publishes(t, exitOK, file, line, good, "1 event")
+	env, err := event.FromMessage(relayed(t, openStack(t, file), 1)[0])
+	succeeds(t, err)
+	if env.PartitionKey != "customer-9007199254740993" || env.SchemaVersion != "2" || env.HasVersion || string(env.Data)+"\n" != good {
+		t.Errorf("got %+v", env)
+	}
+}

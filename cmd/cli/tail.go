@@ -1,0 +1,222 @@
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/metadata"
+	"github.com/seambus/seambus/internal/ops/tail"
+	"github.com/seambus/seambus/outbox"
+)
+
+type tailFlags struct {
+	file             string
+	topic, kind, key string
+	payload, asJSON  bool
+	limit            int
+
+	printed int
+}
+
+func tailCommand() *cobra.Command {
+	f := new(tailFlags)
+	c := &cobra.Command{
+		Use: "tail", Short: "Print the new events of a topic until interrupted", Args: usage(cobra.NoArgs),
+		Long: `Prints a line for each new event: its time, type, key and id. The command takes nothing from a group and leaves nothing behind, because
+it only reads the service's database. Its first line on standard error says what it follows:
+
+- If the file lists the topic under watch, it follows the copies that the running service makes for its watchers. These are the events
+  of all producers.
+- Otherwise it follows the file's outboxes, so name the producer's file. These are the events that the service records, also before a
+  relay has published them.
+
+An encrypted payload is not decrypted.`,
+		Example: "  seambus tail --config shop.yaml --topic orders\n  seambus tail --config shop.yaml --topic orders --key 41 --payload --json",
+		RunE:    func(c *cobra.Command, _ []string) error { return unlessInterrupted(c.Context(), f.run(c)) },
+	}
+	c.Flags().StringVar(&f.file, "config", "", "the service's configuration `FILE`")
+	c.Flags().StringVar(&f.topic, "topic", "", "the topic; required")
+	c.Flags().StringVar(&f.kind, "type", "", "only events of this type")
+	c.Flags().StringVar(&f.key, "key", "", "only events with this partition key")
+	c.Flags().BoolVar(&f.payload, "payload", false, "also show the payload; with --json in base64, and as payload_json if it is JSON")
+	c.Flags().BoolVar(&f.asJSON, "json", false, "print one JSON object on each line, with all headers")
+	c.Flags().IntVar(&f.limit, "limit", 0, "end after this many events (default: no limit)")
+	return c
+}
+
+var errLimitReached = errors.New("the limit is reached")
+
+func (f *tailFlags) run(c *cobra.Command) (err error) {
+	if f.file == "" || f.topic == "" {
+		return fmt.Errorf("%w: --config FILE and --topic are required", errUsage)
+	}
+	if f.limit < 0 {
+		return fmt.Errorf("%w: --limit is %d, want zero or more", errUsage, f.limit)
+	}
+	all := services{inspects: true}
+	defer func() { err = errors.Join(err, all.close()) }()
+	s, err := all.load(c, f.file)
+	if err != nil {
+		return err
+	}
+	sources, err := f.sources(c, &all, s)
+	if err != nil {
+		return err
+	}
+	out := bufio.NewWriter(c.OutOrStdout())
+	err = tail.Follow(c.Context(), sources, func(page tail.Page) error {
+		if page.Missed {
+			c.PrintErrln("warn   events may be missing here: they were deleted before they were read, or cannot be read")
+		}
+		ended := f.print(out, page.Messages)
+		return cmp.Or(out.Flush(), ended)
+	})
+	if errors.Is(err, errLimitReached) {
+		return nil
+	}
+	return err
+}
+
+// sources opens what the command follows. It names that only afterwards, so a script can wait for the line.
+func (f *tailFlags) sources(c *cobra.Command, all *services, s *loadedService) (sources []tail.Source, _ error) {
+	set, what := dialect.SetOutbox, "the outbox: events of other services, and those that are published directly, are not shown"
+	if slices.Contains(s.config.Watch, f.topic) {
+		set, what = dialect.SetInbox, "the copies for the service's watchers: events are shown only while the service runs"
+	}
+	for _, at := range s.stores {
+		if at.set != set {
+			continue
+		}
+		source, err := f.open(c, all, s, &at)
+		if err != nil {
+			return nil, err
+		}
+		sources = append(sources, source)
+	}
+	why := "the transport " + transportsOf(s.config)[s.config.Route(f.topic).Transport].Name + " delivers events only to groups"
+	if sources == nil {
+		return nil, fmt.Errorf("%w: %s, and %s has no outbox: name the file of the topic's producer, or of a service that watches it", errUsage, why, f.file)
+	}
+	c.PrintErrf("%s, so tail follows %s\n", why, what)
+	return sources, nil
+}
+
+func (f *tailFlags) open(c *cobra.Command, all *services, s *loadedService, at *store) (tail.Source, error) {
+	if at.set == dialect.SetOutbox && at.retention == 0 {
+		return nil, fmt.Errorf("%w: outboxes.%s.retention is 0, so a relay deletes events before tail sees them: give the service a retention, such as 1h", errUsage, at.name)
+	}
+	db, err := all.pool(at.place)
+	if err == nil {
+		err = at.usable(c.Context(), db)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", at.where, err)
+	}
+	if at.set == dialect.SetInbox {
+		return tail.Watched(c.Context(), db, s.config.Service, f.topic)
+	}
+	op, err := outbox.NewOperator(db, outbox.WithTablePrefix(at.prefix))
+	if err != nil {
+		return nil, err
+	}
+	return tail.Outbox(c.Context(), op, f.topic)
+}
+
+// tailed is a line of the output in JSON.
+type tailed struct {
+	Time        time.Time         `json:"time,omitzero"`
+	Topic       string            `json:"topic"`
+	Type        string            `json:"type"`
+	Key         string            `json:"key"`
+	ID          string            `json:"id"`
+	Source      string            `json:"source"`
+	Version     *uint64           `json:"version,omitempty"`
+	Encrypted   bool              `json:"encrypted,omitempty"`
+	Error       string            `json:"error,omitempty"` // why the envelope cannot be read
+	Metadata    map[string]string `json:"metadata,omitempty"`
+	Payload     *[]byte           `json:"payload,omitempty"` // base64
+	PayloadJSON json.RawMessage   `json:"payload_json,omitempty"`
+}
+
+// print writes the messages that the flags select.
+func (f *tailFlags) print(out io.Writer, messages []*message.Message) error {
+	for _, msg := range messages {
+		e := f.read(msg)
+		if f.kind != "" && e.Type != f.kind || f.key != "" && e.Key != metadata.KeyText(f.key) {
+			continue
+		}
+		if !f.asJSON {
+			e.print(out)
+		} else if err := json.NewEncoder(out).Encode(e); err != nil {
+			return err
+		}
+		if f.printed++; f.printed == f.limit {
+			return errLimitReached
+		}
+	}
+	return nil
+}
+
+func (f *tailFlags) read(msg *message.Message) *tailed {
+	e := &tailed{Topic: f.topic}
+	env, err := event.FromMessage(msg)
+	if err != nil { // only the service has the decoder for such a message
+		e.Error = err.Error()
+		env = &event.Envelope{ID: msg.UUID, PartitionKey: metadata.KeyText(msg.Metadata[event.MetaPartitionKey]), Metadata: msg.Metadata, Data: msg.Payload}
+	}
+	e.Time, e.Type, e.Key, e.ID, e.Source = env.Time, env.Type, env.PartitionKey, env.ID, env.Source
+	e.Encrypted, e.Metadata = env.Encrypted(), env.Metadata
+	if env.HasVersion {
+		e.Version = &env.Version
+	}
+	if f.payload {
+		e.Payload, e.PayloadJSON = &env.Data, readableJSON(compact(env.Data))
+	}
+	return e
+}
+
+// compact puts JSON on one line, and returns other text unchanged.
+func compact(text []byte) []byte {
+	var line bytes.Buffer
+	if json.Compact(&line, text) != nil {
+		return text
+	}
+	return line.Bytes()
+}
+
+// print writes one line, whatever the producer has put into the event.
+func (e *tailed) print(out io.Writer) {
+	when := "-"
+	if !e.Time.IsZero() {
+		when = e.Time.Format("2006-01-02T15:04:05.000Z")
+	}
+	sayf(out, "%s  %s  key=%s  id=%s", when, printable(cmp.Or(e.Type, "-")), printable(e.Key), printable(e.ID))
+	if e.Version != nil {
+		sayf(out, "  version=%d", *e.Version)
+	}
+	if e.Error != "" {
+		sayf(out, "  error=%q", e.Error)
+	}
+	switch {
+	case e.Payload == nil:
+	case e.Encrypted:
+		sayf(out, "  (encrypted, %s)", counted(len(*e.Payload), "byte"))
+	case e.PayloadJSON != nil:
+		sayf(out, "  %s", e.PayloadJSON)
+	default:
+		sayf(out, "  %q", *e.Payload)
+	}
+	sayf(out, "\n")
+}
