@@ -69,7 +69,8 @@ func TestPublishNamesABadLineAndSendsNothing(t *testing.T) {
 		`order,n`:                                         "write one JSON object on each line",
 		"{\n“order”: 1}":                                  "line 4 has a typographic quotation mark",
 		"{\"order\": \"caf\xe9\", \"n\": 1}":              "line 3: the event is not UTF-8",
-		`{"n": 8}`:                                        `line 3: the key needs a text or a number in the field "order"`,
+		`{"n": 8}`:                                        `line 3: the key needs a text or a number of only digits in the field "order"`,
+		`{"order": 41.0, "n": 8}`:                         "line 3: the key needs",
 		`{"order": "a", "n": -1}`:                         `line 3: the version is "-1"`,
 		`{"order": "a", "n": 9}`:                          `line 3: the id "a-9" is also that of line 1`,
 		`{"order": "a\u0000", "n": 8}`:                    "control characters",
@@ -130,6 +131,7 @@ func TestPublishTakesKeyAndSchemaFromAContract(t *testing.T) {
 	const good = `{"customer":{"id":9007199254740993},"due":"2030-01-02T03:04:05Z"}` + "\n"
 	publishes(t, exitUsage, file, line, good+`{"customer":{"id":"7"}}`, "line 2: the event breaks the contract", "id")
 	publishes(t, exitUsage, file, line, good+`{"customer":{"id":7},"due":"2030-01-02"}`, "line 2: the event breaks the contract", "due")
+	publishes(t, exitUsage, file, line, good+`{"customer":{"id":7.0}}`, `line 2: the event breaks the contract: field "customer.id" is 7.0`)
 	publishes(t, exitUsage, file, line+" --key {customer.id}", good, "the contract gives")
 	publishes(t, exitUsage, file, line+" --schema-version 1", good, `the contract has "2"`)
 	publishes(t, exitUsage, file, strings.Replace(line, "invoiced", "invoice", 1), good, `choose from ["order.invoiced"]`)

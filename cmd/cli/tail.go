@@ -131,7 +131,11 @@ func (f *tailFlags) open(c *cobra.Command, all *services, s *loadedService, at *
 	if err != nil {
 		return nil, err
 	}
-	return tail.Outbox(c.Context(), op, f.topic)
+	return tail.Outbox(c.Context(), op, func(r *outbox.Row) bool { return r.Topic == f.topic && f.selects(r.Type, metadata.KeyText(r.Key)) })
+}
+
+func (f *tailFlags) selects(kind, key string) bool {
+	return (f.kind == "" || kind == f.kind) && (f.key == "" || key == metadata.KeyText(f.key))
 }
 
 // tailed is a line of the output in JSON.
@@ -154,7 +158,7 @@ type tailed struct {
 func (f *tailFlags) print(out io.Writer, messages []*message.Message) error {
 	for _, msg := range messages {
 		e := f.read(msg)
-		if f.kind != "" && e.Type != f.kind || f.key != "" && e.Key != metadata.KeyText(f.key) {
+		if !f.selects(e.Type, e.Key) {
 			continue
 		}
 		if !f.asJSON {

@@ -72,7 +72,10 @@ func TestTailShowsAllProducersOfAWatchedTopicAndDoesNotDecrypt(t *testing.T) {
 	go func() { _ = stack.Run(t.Context()) }()
 	await.Receive(t, "the start", stack.Bus().Ready())
 
-	ended := tailing(t.Context(), t, file, "--payload --limit 1", "the copies for the service's watchers")
+	ended := tailing(t.Context(), t, file, "--payload --limit 1 --type order.shipped --key a", "the copies for the service's watchers")
+	publishes(t, exitOK, file, publishShipped, `{"order":"b","n":1}`, "1 event")
+	await.Receive(t, "the other key for the watcher or the handler", got)
+	await.Receive(t, "the other key for the other one", got)
 	publishes(t, exitOK, file, publishShipped, `{"order":"a","n":1,"card":"secret"}`, "1 event")
 	if out := ended(); !strings.HasPrefix(out, "order.shipped  key=a  id=a-1  version=1  (encrypted, ") || strings.Contains(out, "secret") {
 		t.Errorf("got %q", out)

@@ -88,9 +88,11 @@ func (f *fields) fill(what, pattern string) string {
 		case string:
 			return value
 		case json.Number:
-			return value.String()
+			if !strings.ContainsAny(value.String(), ".eE") { // 41.0 would be another key than 41
+				return value.String()
+			}
 		}
-		f.err = cmp.Or(f.err, fmt.Errorf("the %s needs a text or a number in the field %q: add the field, or correct its name", what, path))
+		f.err = cmp.Or(f.err, fmt.Errorf("the %s needs a text or a number of only digits in the field %q: correct the field, or its name", what, path))
 		return ""
 	})
 }

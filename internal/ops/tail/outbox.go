@@ -16,10 +16,11 @@ const (
 	gapTimeout = 10 * time.Minute
 )
 
-// Outbox reads the rows of a topic that are recorded from now on, whether or not a relay has published them.
-func Outbox(ctx context.Context, op *outbox.Operator, topic string) (Source, error) {
+// Outbox reads the rows that are recorded from now on, whether or not a relay has published them. It loads
+// only the payloads of the wanted ones.
+func Outbox(ctx context.Context, op *outbox.Operator, wanted func(*outbox.Row) bool) (Source, error) {
 	latest, err := op.Latest(ctx)
-	r := &rows{op: op, topic: topic, latest: latest}
+	r := &rows{op: op, wanted: wanted, latest: latest}
 	return r.next, err
 }
 
@@ -27,7 +28,7 @@ func Outbox(ctx context.Context, op *outbox.Operator, topic string) (Source, err
 // can appear after a higher one. rows therefore looks again at the numbers that it has not seen.
 type rows struct {
 	op     *outbox.Operator
-	topic  string
+	wanted func(*outbox.Row) bool
 	latest int64
 	gaps   []gap
 }
@@ -87,11 +88,11 @@ func (g gap) without(rows []outbox.Row) (parts []gap) {
 	return parts
 }
 
-// load reads the messages of those rows that belong to the topic.
+// load reads the messages of the wanted rows.
 func (r *rows) load(ctx context.Context, rows []outbox.Row) (Page, error) {
 	var numbers []int64
 	for i := range rows {
-		if rows[i].Topic == r.topic {
+		if r.wanted(&rows[i]) {
 			numbers = append(numbers, rows[i].Sequence)
 		}
 	}

@@ -34,7 +34,7 @@ func TestOutboxShowsEachRowOnceAlsoIfItsCommitIsLate(t *testing.T) {
 	must(t, err)
 	op, err := box.Operator()
 	must(t, err)
-	next, err := tail.Outbox(ctx, op, "orders")
+	next, err := tail.Outbox(ctx, op, func(*outbox.Row) bool { return true })
 	must(t, err)
 
 	var want, got []string

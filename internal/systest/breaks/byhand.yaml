@@ -1,0 +1,41 @@
+- promise: publish sends nothing if the transport would refuse one of the events.
+  file: internal/ops/publish/publish.go
+  old: bad.add(one.line, b.Publish(ctx, topic, one.event()))
+  new: _ = b.Publish(ctx, topic, one.event())
+  package: cmd/cli
+  test: TestPublishNamesABadLineAndSendsNothing
+
+- promise: publish encrypts the events of an encrypted topic.
+  file: cmd/cli/publish.go
+  old: cfg.Encryption[f.form.Topic]; encrypted {
+  new: cfg.Encryption[f.form.Topic]; !encrypted {
+  package: cmd/cli
+  test: TestPublishUsesTheSourceTheKeysAndTheRouteOfTheService
+
+- promise: publish checks each payload against the contract.
+  file: internal/ops/publish/form.go
+  old: if f.validate != nil {
+  new: if false {
+  package: cmd/cli
+  test: TestPublishTakesKeyAndSchemaFromAContract
+
+- promise: tail prints only the events of the chosen key.
+  file: cmd/cli/tail.go
+  old: (f.key == "" || key == metadata.KeyText(f.key))
+  new: "true"
+  package: cmd/cli
+  test: TestTailPrintsOnlyNewEventsThatMatchEachOnOneLine
+
+- promise: tail prints a row whose transaction commits after later ones.
+  file: internal/ops/tail/outbox.go
+  old: 'case now.Sub(g.found) < gapTimeout:'
+  new: 'case false:'
+  package: internal/ops/tail
+  test: TestOutboxShowsEachRowOnceAlsoIfItsCommitIsLate
+
+- promise: create --dry-run creates nothing.
+  file: cmd/cli/create.go
+  old: if f.dryRun {
+  new: if false {
+  package: cmd/cli
+  test: TestDryRunCreatesNoFileAndPrintsNoIncompleteJSON
