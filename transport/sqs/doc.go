@@ -8,8 +8,8 @@
 //
 // The message format is that of watermill-aws: metadata are attributes of type String, and the
 // message's UUID is the attribute _watermill_message_uuid. SQS cannot store more than ten
-// attributes, empty values, or bytes that are not text. The transport packs these into attributes
-// of type Binary, and unpacks them when it receives the message.
+// attributes, empty values, or bytes that are not text. The transport packs these, and unpacks
+// them when it receives the message. docs/reference/sqs.md describes the format.
 //
 // Another producer's message has no such UUID. It gets its ce_id, the id that a bridge has chosen, or
 // the id that [Queue.DeduplicationIDs] chooses. Otherwise its UUID is empty.

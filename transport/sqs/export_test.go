@@ -21,6 +21,7 @@ func Crash(t *Transport, group string) {
 
 const (
 	AttrUUID       = attrUUID
+	AttrMore       = attrMore
 	AttrHeaders    = attrHeaders
 	AttrPayload    = attrPayload
 	PackingReserve = brokers.SQSPackingReserve
@@ -36,9 +37,10 @@ func Pack(msg *message.Message) (string, map[string]string) {
 	return p.body, attrs
 }
 
-// Repack packs and unpacks msg.
-func Repack(msg *message.Message) *message.Message {
+// Repack packs and unpacks msg. One attribute is lost on the way.
+func Repack(msg *message.Message, lost string) *message.Message {
 	p := pack(msg, false)
+	delete(p.attrs, lost)
 	return unpack(p.body, p.attrs)
 }
 

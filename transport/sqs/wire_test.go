@@ -2,16 +2,22 @@ package sqs_test
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/binary"
 	"fmt"
 	"maps"
+	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/aws/aws-sdk-go-v2/aws"
+	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/events/metadata"
-	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport/sqs"
 )
 
@@ -43,9 +49,85 @@ func roundTrip(t *testing.T, msg *message.Message) {
 			t.Errorf("attribute %q is empty", name)
 		}
 	}
-	got := sqs.Repack(msg)
-	if got.UUID != msg.UUID || !bytes.Equal(got.Payload, msg.Payload) || !maps.Equal(got.Metadata, msg.Metadata) {
-		t.Errorf("%q %q %q came back as %q %q %q", msg.UUID, msg.Payload, msg.Metadata, got.UUID, got.Payload, got.Metadata)
+	for _, form := range []string{"", sqs.AttrMore, sqs.AttrHeaders} { // each form is enough
+		got := sqs.Repack(msg, form)
+		if got.UUID != msg.UUID || !bytes.Equal(got.Payload, msg.Payload) || !maps.Equal(got.Metadata, msg.Metadata) {
+			t.Errorf("%q %q %q came back as %q %q %q", msg.UUID, msg.Payload, msg.Metadata, got.UUID, got.Payload, got.Metadata)
+		}
+	}
+}
+
+// fullEvent returns an event with all attributes, a trace, and these headers of the program.
+func fullEvent(own ...string) *message.Message {
+	env := &event.Envelope{
+		ID: "e1", Source: "/shop", Type: "item.priced", Subject: "tea", Time: time.Unix(1, 0), ContentType: "application/json", SchemaVersion: "2",
+		PartitionKey: "tea", CorrelationID: "e0", CausationID: "e0", Version: 7, HasVersion: true, Data: []byte("{}"),
+		Metadata: map[string]string{"traceparent": "00-01-01-00", "seambus_generation": "1"},
+	}
+	for _, name := range own {
+		env.Metadata[name] = `a "b" & c`
+	}
+	return env.Message()
+}
+
+var manyHeaders = strings.Fields("a b c d e f g h i j k l m n tenant type")
+
+// The test reads as docs/reference/sqs.md tells a program in another language.
+func TestAnotherProgramFindsEachHeaderInTextAttributes(t *testing.T) {
+	t.Parallel()
+	for places, own := range map[string][]string{
+		"ce_partitionkey content-type traceparent": nil,
+		"content-type tenant type":                 {"type", "tenant"},
+		"a b type":                                 manyHeaders,
+	} {
+		msg := fullEvent(own...)
+		_, attrs := sqs.Pack(msg)
+		more, err := url.ParseQuery(attrs["_seambus_more"])
+		if err != nil || strings.ContainsAny(attrs["_seambus_more"], `"\`) { // SNS would withhold it from subscriptions with a filter
+			t.Errorf("the text is %q: %v", attrs["_seambus_more"], err)
+		}
+		for name, want := range msg.Metadata {
+			if got := cmp.Or(attrs[name], more.Get(name)); got != want {
+				t.Errorf("%s is %q, want %q", name, got, want)
+			}
+		}
+		for name := range strings.FieldsSeq("ce_id ce_type ce_source ce_specversion " + places) {
+			if attrs[name] == "" {
+				t.Errorf("with the headers %v, %s is not an attribute", own, name)
+			}
+		}
+	}
+}
+
+// readAsReleased reads the id and the headers as commit 8da662ad does. It must never change.
+func readAsReleased(m *sqstypes.Message) (id string, md message.Metadata) {
+	md = make(message.Metadata)
+	for name, a := range m.MessageAttributes {
+		md[name] = aws.ToString(a.StringValue)
+	}
+	b := m.MessageAttributes["_seambus_headers"].BinaryValue
+	next := func() string {
+		n, used := binary.Uvarint(b)
+		text := string(b[used : used+int(n)])
+		b = b[used+int(n):]
+		return text
+	}
+	for len(b) > 0 {
+		name := next()
+		md[name] = next()
+	}
+	return md["_watermill_message_uuid"], md
+}
+
+func TestReleasedConsumerGetsEachHeader(t *testing.T) {
+	t.Parallel()
+	for _, msg := range []*message.Message{fullEvent(), fullEvent(manyHeaders...)} {
+		sent, _ := sqs.Marshaler{}.Marshal(msg)
+		id, md := readAsReleased(sent)
+		maps.DeleteFunc(md, func(name, _ string) bool { return strings.HasPrefix(name, "_") })
+		if id != msg.UUID || !maps.Equal(md, msg.Metadata) {
+			t.Errorf("it gets %q with %q, want %q", id, md, msg.Metadata)
+		}
 	}
 }
 
@@ -54,6 +136,7 @@ func FuzzPacking(f *testing.F) {
 	f.Add("", []byte{}, "", "")
 	f.Add("\xff", []byte{0}, sqs.AttrUUID, "x")
 	f.Add("m", []byte("-"), sqs.AttrHeaders, "x")
+	f.Add("m", []byte("-"), sqs.AttrMore, "x")
 	f.Add("m", []byte("-"), sqs.AttrPayload, "empty")
 	f.Fuzz(func(t *testing.T, id string, payload []byte, name, value string) {
 		msg := message.NewMessage(id, payload)
@@ -81,22 +164,23 @@ func TestUnreadableHeadersAreAContractBreak(t *testing.T) {
 	if _, err := event.FromMessage(msg); err == nil || string(msg.Payload) != "body" {
 		t.Errorf("error %v, payload %q", err, msg.Payload)
 	}
+	msg, _ = sqs.Marshaler{}.Unmarshal(&sqstypes.Message{
+		MessageId: new("m1"), MessageAttributes: map[string]sqstypes.MessageAttributeValue{sqs.AttrMore: {DataType: new("String"), StringValue: new("a=%zz")}},
+	})
+	_, err := event.FromMessage(msg)
+	wantError(t, err, sqs.AttrMore)
 }
 
 // A message that the limits allow must still fit into SQS after packing.
 func TestReserveIsEnoughForPacking(t *testing.T) {
 	t.Parallel()
-	limits := transport.Limits{MessageBytes: 50_000, Headers: 256}
-	for _, value := range []string{"", "v", "\x00"} {
+	limits := open(t, fakeaws.New()).Capabilities().Limits
+	for _, value := range []string{"", "v", "\x00", strings.Repeat("ż", 50)} {
 		msg := message.NewMessage(strings.Repeat("i", metadata.MaxIDBytes), nil)
 		for h := range limits.Headers {
 			msg.Metadata[fmt.Sprintf("header-%03d", h)] = value
 		}
-		used := 0
-		for k, v := range msg.Metadata {
-			used += len(k) + len(v)
-		}
-		msg.Payload = bytes.Repeat([]byte{0}, limits.MessageBytes-used)
+		msg.Payload = bytes.Repeat([]byte{0}, limits.MessageBytes-limits.Bytes(msg))
 		if err := limits.Check(msg); err != nil {
 			t.Fatal(err)
 		}

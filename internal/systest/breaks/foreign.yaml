@@ -146,3 +146,24 @@
   new: 'if ids == "" {'
   package: transport/sqs
   test: TestBridgePassesItsChoiceOfIDsOn
+
+- promise: On SQS another program finds each header in an attribute of type String.
+  file: transport/sqs/wire.go
+  old: 'p.attrs.addText(attrMore, formOf(rest))'
+  new: 'p.attrs.addText(attrMore, formOf(rest[:2]))'
+  package: transport/sqs
+  test: TestAnotherProgramFindsEachHeaderInTextAttributes
+
+- promise: On SQS a consumer of the last release gets each header.
+  file: transport/sqs/wire.go
+  old: 'p.attrs.addBinary(attrHeaders, packHeaders(rest))'
+  new: '_ = packHeaders'
+  package: transport/sqs
+  test: TestReleasedConsumerGetsEachHeader
+
+- promise: A message with large headers that the limits of SQS allow can be sent.
+  file: transport/internal/brokers/brokers.go
+  old: ' + max(text-sqsTextReserve, 0)'
+  new: ' + min(text-sqsTextReserve, 0)'
+  package: transport/sqs
+  test: TestReserveIsEnoughForPacking

@@ -4,7 +4,10 @@
 package brokers
 
 import (
+	"net/url"
 	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/transport"
 )
@@ -37,8 +40,21 @@ const (
 func SQS(messageBytes int) transport.Capabilities {
 	return transport.Capabilities{
 		Name: "sqs", MaxDelay: SQSVisibility - time.Hour, LongestRedelivery: 14 * 24 * time.Hour,
-		Limits: transport.Limits{MessageBytes: messageBytes - SQSPackingReserve, Headers: 256},
+		Limits: transport.Limits{MessageBytes: messageBytes - SQSPackingReserve, Headers: 256, Size: sqsSize},
 	}
+}
+
+// sqsTextReserve is the part of SQSPackingReserve for the headers that are also sent as one text. It is
+// enough for those of a usual event.
+const sqsTextReserve = 768
+
+// sqsSize adds the part of that text which the reserve does not cover.
+func sqsSize(msg *message.Message) int {
+	text := 0
+	for name, value := range msg.Metadata {
+		text += len(url.QueryEscape(name)) + len("=&") + len(url.QueryEscape(value))
+	}
+	return transport.Limits{}.Bytes(msg) + max(text-sqsTextReserve, 0)
 }
 
 // Kafka returns the capabilities of a cluster with this message limit, which includes metadata. By
