@@ -60,3 +60,17 @@
   new: if err := s.lockLane(ctx, tx, l); err != nil {
   package: bus
   test: TestDiscardedLetterHoldsNoKey
+
+- promise: A statement that may read a whole table gets the long timeout.
+  file: internal/store/inboxstore/store.go
+  old: Within(dbpool.LongPatience)
+  new: Within(dbpool.Patience)
+  package: internal/store/inboxstore
+  test: TestStatementsThatMayReadAWholeTableGetTheLongTimeout
+
+- promise: A statement for which an event waits gets the short timeout.
+  file: internal/store/inboxstore/store.go
+  old: Within(dbpool.Patience)
+  new: Within(dbpool.LongPatience)
+  package: internal/store/inboxstore
+  test: TestStatementsForWhichAnEventWaitsGetTheShortTimeout
