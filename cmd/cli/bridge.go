@@ -14,10 +14,10 @@ import (
 )
 
 type bridgeFlags struct {
-	queue, topic, group, toQueue string
-	region, endpoint, ids        string
-	nativeRedrive, create        bool
-	lease                        time.Duration
+	queue, topic, group, toQueue  string
+	region, endpoint, ids         string
+	nativeRedrive, create, filter bool
+	lease                         time.Duration
 }
 
 func bridgeCommand() *cobra.Command {
@@ -47,6 +47,7 @@ read the attributes of the queue, to receive and delete its messages and change 
 	c.Flags().DurationVar(&f.lease, "lease", sqs.Driver().(*sqs.Settings).Lease, "how long the messages of a killed bridge stay invisible to other readers")
 	c.Flags().StringVar(&f.ids, "deduplication-ids", "", "required for a FIFO queue: unique if each event has its own deduplication id, or reused to replace it with the message id")
 	c.Flags().BoolVar(&f.create, "create", false, "create the topic, or with --group its queue, if it does not exist")
+	c.Flags().BoolVar(&f.filter, "allow-filter", false, "also move messages that SNS withholds from subscriptions with a filter, because an attribute has a quote or a backslash")
 	c.Flags().BoolVar(&f.nativeRedrive, "allow-native-redrive", false, "accept a queue with a redrive policy of fewer than 1000 receives, although SQS may then break the order")
 	return c
 }
@@ -106,7 +107,7 @@ func (f *bridgeFlags) run(c *cobra.Command, _ []string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, t.Close()) }()
-	done, err := t.Bridge(c.Context(), sqs.Queue{Name: f.queue, AllowNativeRedrive: f.nativeRedrive, DeduplicationIDs: f.ids}, f.topic)
+	done, err := t.Bridge(c.Context(), sqs.Queue{Name: f.queue, AllowNativeRedrive: f.nativeRedrive, AllowFilter: f.filter, DeduplicationIDs: f.ids}, f.topic)
 	sayf(c.OutOrStdout(), "moved %d messages from %s to %s, refused %d times\n", done.Moved, f.queue, f.topic, done.Refused)
 	return err
 }

@@ -57,7 +57,7 @@ type Bridged struct {
 // published again with the same id; SQS drops it within five minutes, and the inbox drops it later.
 // Each group keeps its order and does not wait for others. If the topic cannot be reached, Bridge
 // keeps the messages, which costs no receive. If the topic refuses a message, for example because
-// it is too large for SNS, its group waits. Bridge logs an error and tries the message again after
+// it is too large for SNS or a filter would withhold it, its group waits. Bridge logs an error and tries the message again after
 // growing pauses.
 func (t *Transport) Bridge(ctx context.Context, from Queue, topic string) (Bridged, error) {
 	done, err := t.bridge(ctx, from, topic)
@@ -86,7 +86,10 @@ func (t *Transport) bridge(ctx context.Context, from Queue, topic string) (Bridg
 	if err != nil {
 		return Bridged{}, err
 	}
-	b := &bridge{msgs: msgs, sender: sender, log: t.cfg.log.With("topic", topic, "queue", q.name), filtered: t.cfg.fansOut(topic)}
+	b := &bridge{msgs: msgs, sender: sender, log: t.cfg.log.With("topic", topic, "queue", q.name)}
+	if t.cfg.fansOut(topic) && !from.AllowFilter {
+		b.requireNoFilter = func(ctx context.Context) error { return t.requireNoFilter(ctx, topic) }
+	}
 	var moving sync.WaitGroup
 	for range transport.DefaultConcurrency {
 		moving.Go(func() {
@@ -158,7 +161,7 @@ func (t *Transport) noCircle(ctx context.Context, q *queue, r route) error {
 		if err != nil {
 			return err
 		}
-		circle = found != ""
+		circle = found.confirmed() || found.arn == pendingConfirmation
 	}
 	if circle {
 		return fmt.Errorf("queue %q receives the messages of this topic, so the bridge would move each message again and again: give the topic another queue", q.name)
@@ -216,7 +219,7 @@ type bridge struct {
 	moved   atomic.Int64
 	refused atomic.Int64
 
-	filtered bool // the topic is an SNS topic
+	requireNoFilter func(context.Context) error // nil if filters do not matter
 }
 
 // move publishes one message and then deletes it. The context of the message ends with its lease;
@@ -227,14 +230,7 @@ func (b *bridge) move(msg *message.Message) {
 		msg.Nack()
 		return
 	}
-	if name := h.raw.unfilterable(); name != "" && b.filtered {
-		b.log.Warn("bridge: groups with a subscription filter do not get a message, because an attribute has quotes, backslashes or control characters",
-			"event_id", msg.UUID, "attribute", name)
-	}
-	c := newPublishCall(1)
-	c.add(0, msg, h.raw)
-	c.send(b.sender)
-	switch err := c.errs[0]; {
+	switch err := b.publish(msg, h.raw); {
 	case err == nil:
 		b.moved.Add(1)
 		h.source.sub.Reached(crash.Sent)
@@ -251,4 +247,18 @@ func (b *bridge) move(msg *message.Message) {
 	default: // its lease has ended, or the bridge is stopping
 		msg.Nack()
 	}
+}
+
+// publish refuses a message that SNS would accept, and then withhold from a subscription.
+func (b *bridge) publish(msg *message.Message, p *packed) error {
+	if name := p.unfilterable(); name != "" && b.requireNoFilter != nil {
+		if err := b.requireNoFilter(msg.Context()); err != nil {
+			return fmt.Errorf("%w: SNS withholds it from subscriptions with a filter, because its attribute %q has a quote, a backslash or a control character: "+
+				"remove the filters, or pass --allow-filter: %w", transport.ErrRefused, name, err)
+		}
+	}
+	c := newPublishCall(1)
+	c.add(0, msg, p)
+	c.send(b.sender)
+	return c.errs[0]
 }

@@ -52,9 +52,10 @@ func (s *stopsDeleting) RoundTrip(r *http.Request) (*http.Response, error) {
 	return http.DefaultTransport.RoundTrip(r)
 }
 
-func onServer(t *testing.T, cfg aws.Config) *sqs.Transport {
+func onServer(t *testing.T, cfg aws.Config, opts ...sqs.Option) *sqs.Transport {
 	t.Helper()
-	tr, err := sqs.New(awssqs.NewFromConfig(cfg), append(emulatorOptions(), sqs.WithFanout(awssns.NewFromConfig(cfg)))...)
+	opts = append(opts, sqs.WithFanout(awssns.NewFromConfig(cfg)))
+	tr, err := sqs.New(awssqs.NewFromConfig(cfg), append(emulatorOptions(), opts...)...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,9 +27,7 @@
 //
 // # Queues and SNS topics
 //
-// The settings create and alter may add entries to a queue's policy or to a subscription's filter,
-// but they never remove any. The previous version of the program may still need an event type, so
-// you must remove a type from a filter yourself.
+// The settings create and alter may add entries to a queue's policy, but they never remove any.
 //
 // An event that waits for a retry is received again about every 20 seconds. SQS counts each of
 // these receives, for this event and for the events behind it. A redrive policy must allow for
@@ -44,7 +42,7 @@
 //
 // If an attribute contains a quote, a backslash or a control character, SNS does not deliver the
 // message to subscriptions that have a filter. Seambus avoids this by packing such values. `seambus
-// bridge` copies attributes unchanged, so it does not pack such a value; it only logs a warning.
+// bridge` copies attributes unchanged, so it leaves such a message in its queue while a filter exists.
 // Without raw message delivery, an event with packed attributes becomes a dead letter.
 //
 // # Limits

@@ -41,11 +41,11 @@ type Settings struct {
 // QueueSettings contains the settings of one group's queue that differ from the defaults. See
 // [Queue].
 type QueueSettings struct {
-	Name               string   `config:"name" doc:"The queue's name, which ends in .fifo, or its URL. Default: <topic>_<group>.fifo."`
-	External           bool     `config:"external" doc:"The queue belongs to another program. Seambus never creates or changes it."`
-	AllowNativeRedrive bool     `config:"allow_native_redrive" doc:"Accept a queue whose redrive policy allows fewer than 1000 receives. Events may then lose their order, because SQS moves a message away after this number of receives."`
-	Types              []string `config:"types" doc:"Event types that the group handles. Behind SNS, its queue receives only these. Default: all."`
-	DeduplicationIDs   string   `config:"deduplication_ids" enum:"unique|reused" doc:"For messages of other programs without ce_id. With unique, the deduplication id is the event's id, so the inbox drops a message that is sent again. With reused, each message is a new event. Default: such a message is a dead letter, unless its decoder finds an id."`
+	Name               string `config:"name" doc:"The queue's name, which ends in .fifo, or its URL. Default: <topic>_<group>.fifo."`
+	External           bool   `config:"external" doc:"The queue belongs to another program. Seambus never creates or changes it."`
+	AllowNativeRedrive bool   `config:"allow_native_redrive" doc:"Accept a queue whose redrive policy allows fewer than 1000 receives. Events may then lose their order, because SQS moves a message away after this number of receives."`
+	AllowFilter        bool   `config:"allow_filter" doc:"Accept a filter on the queue's SNS subscription. SNS then drops each event that the filter does not accept, even if the group handles it. Default: a filter is an error."`
+	DeduplicationIDs   string `config:"deduplication_ids" enum:"unique|reused" doc:"For messages of other programs without ce_id. With unique, the deduplication id is the event's id, so the inbox drops a message that is sent again. With reused, each message is a new event. Default: such a message is a dead letter, unless its decoder finds an id."`
 }
 
 // Driver lets package config read the settings of SQS: a URL sqs://region, or the block sqs.

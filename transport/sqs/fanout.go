@@ -5,17 +5,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
-	"strconv"
+	"iter"
 	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	awsarn "github.com/aws/aws-sdk-go-v2/aws/arn"
 	awssns "github.com/aws/aws-sdk-go-v2/service/sns"
 	snstypes "github.com/aws/aws-sdk-go-v2/service/sns/types"
 
-	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
@@ -77,7 +75,7 @@ func (t *Transport) feed(ctx context.Context, tg topicGroup, q *queue) error {
 			return errors.Join(wrong...)
 		}
 	}
-	return t.attach(ctx, q, arn, t.cfg.queues[tg].Types)
+	return t.attach(ctx, q, arn, t.cfg.queues[tg].AllowFilter)
 }
 
 // changesPolicy reports whether the transport may add to the policy of a queue.
@@ -163,26 +161,19 @@ func mergePolicy(current, queueARN, topicARN string) (string, error) {
 
 // attach subscribes the queue to the topic. If several processes do this at the same time, SNS
 // creates only one subscription.
-func (t *Transport) attach(ctx context.Context, q *queue, arn string, types []string) error {
-	found, err := t.findSubscription(ctx, q, arn)
-	if err != nil {
+func (t *Transport) attach(ctx context.Context, q *queue, arn string, allowFilter bool) error {
+	switch found, err := t.findSubscription(ctx, q, arn); {
+	case err != nil:
 		return err
-	}
-	if found == pendingConfirmation {
+	case found.confirmed():
+		return t.checkSubscription(ctx, q, found.arn, allowFilter)
+	case found.arn == pendingConfirmation:
 		return fmt.Errorf("the subscription of queue %q to %q is not confirmed, so SNS drops its events: confirm it, or subscribe from the queue's account", q.name, arn)
-	}
-	if found != "" {
-		return t.checkSubscription(ctx, q, found, types)
-	}
-	if !t.cfg.Create {
+	case !t.cfg.Create:
 		return missing("subscription of queue %q to %q, with RawMessageDelivery,", q.name, arn)
 	}
-	want := map[string]string{rawDelivery: "true"}
-	if want[filterPolicy], err = mergeFilter("", types); err != nil || want[filterPolicy] == "" {
-		delete(want, filterPolicy)
-	}
-	_, err = t.cfg.TopicClient.Subscribe(ctx, &awssns.SubscribeInput{
-		TopicArn: &arn, Protocol: aws.String("sqs"), Endpoint: &q.arn, Attributes: want, ReturnSubscriptionArn: true,
+	_, err := t.cfg.TopicClient.Subscribe(ctx, &awssns.SubscribeInput{
+		TopicArn: &arn, Protocol: aws.String("sqs"), Endpoint: &q.arn, Attributes: map[string]string{rawDelivery: "true"}, ReturnSubscriptionArn: true,
 	}, inRegionOf(arn))
 	if err != nil {
 		return fmt.Errorf("subscribe queue %q to %q: %w", q.name, arn, sqsapi.OfCall(err))
@@ -191,8 +182,51 @@ func (t *Transport) attach(ctx context.Context, q *queue, arn string, types []st
 	return nil
 }
 
+// subscription is an entry in the list of an SNS topic.
+type subscription struct{ arn, endpoint string }
+
 // pendingConfirmation is what SNS lists in place of the ARN of a subscription that is not confirmed.
 const pendingConfirmation = "PendingConfirmation"
+
+// confirmed reports whether SNS delivers to s. The list also has subscriptions that are pending or
+// deleted, with a word in place of their ARN.
+func (s subscription) confirmed() bool { return awsarn.IsARN(s.arn) }
+
+// subscriptions lists the subscriptions of an SNS topic. It ends after an error.
+func (t *Transport) subscriptions(ctx context.Context, arn string) iter.Seq2[subscription, error] {
+	return func(yield func(subscription, error) bool) {
+		in := &awssns.ListSubscriptionsByTopicInput{TopicArn: &arn}
+		for pages := awssns.NewListSubscriptionsByTopicPaginator(t.cfg.TopicClient, in); pages.HasMorePages(); {
+			out, err := pages.NextPage(ctx, inRegionOf(arn))
+			if err != nil {
+				yield(subscription{}, fmt.Errorf("list the subscriptions of %q with sns:ListSubscriptionsByTopic: %w", arn, err))
+				return
+			}
+			for _, s := range out.Subscriptions {
+				if !yield(subscription{aws.ToString(s.SubscriptionArn), aws.ToString(s.Endpoint)}, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// findSubscription returns the queue's confirmed subscription. Otherwise it returns another entry of the
+// queue, or the zero value.
+func (t *Transport) findSubscription(ctx context.Context, q *queue, arn string) (found subscription, err error) {
+	for s, err := range t.subscriptions(ctx, arn) {
+		switch {
+		case err != nil:
+			return subscription{}, sqsapi.OfCall(err)
+		case s.endpoint != q.arn:
+		case s.confirmed():
+			return s, nil
+		case found.arn != pendingConfirmation:
+			found = s
+		}
+	}
+	return found, nil
+}
 
 // Attributes of a subscription.
 const (
@@ -201,157 +235,54 @@ const (
 	filterScope  = "FilterPolicyScope"
 )
 
-// mergeFilter returns a filter that accepts the event types that the group handles, or all types if
-// types is empty. It keeps all other conditions and types, because processes of another release may
-// handle more. It also accepts messages without a type: a bridge may have moved them for a foreign
-// producer, and only the group's decoder can read their type. If nothing has to change, mergeFilter
-// returns current.
-func mergeFilter(current string, types []string) (string, error) {
-	conditions := make(map[string]json.RawMessage)
-	if current != "" {
-		if err := json.Unmarshal([]byte(current), &conditions); err != nil {
-			return "", fmt.Errorf("is not understood, and must not be overwritten: %w", err)
-		}
-	}
-	was, err := json.Marshal(conditions)
+func (t *Transport) subscriptionAttributes(ctx context.Context, arn string) (map[string]string, error) {
+	out, err := t.cfg.TopicClient.GetSubscriptionAttributes(ctx, &awssns.GetSubscriptionAttributesInput{SubscriptionArn: &arn}, inRegionOf(arn))
 	if err != nil {
-		return "", err
+		return nil, sqsapi.OfCall(err)
 	}
-	if len(types) == 0 {
-		delete(conditions, header.Type)
-	} else if conditions[header.Type], err = addTypes(conditions[header.Type], types); err != nil {
-		return "", err
-	}
-	merged, err := json.Marshal(conditions)
-	if err != nil || string(merged) == string(was) {
-		return current, err
-	}
-	return string(merged), nil
+	return out.Attributes, nil
 }
 
-// addTypes returns a condition that accepts everything that before accepts, the given types, and
-// messages without a type.
-func addTypes(before json.RawMessage, types []string) (json.RawMessage, error) {
-	var pass []any
-	if before != nil {
-		if err := json.Unmarshal(before, &pass); err != nil {
-			return nil, fmt.Errorf("is not understood, and must not be overwritten: %w", err)
-		}
-	}
-	names := slices.Clone(types)
-	others := []any{map[string]any{"exists": false}}
-	for _, p := range pass {
-		name, isName := p.(string)
-		m, _ := p.(map[string]any)
-		if isName {
-			names = append(names, name)
-		} else if m["exists"] != false {
-			others = append(others, p)
-		}
-	}
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
-		others = append(others, name)
-	}
-	return json.Marshal(others)
-}
-
-func (t *Transport) findSubscription(ctx context.Context, q *queue, arn string) (string, error) {
-	in := &awssns.ListSubscriptionsByTopicInput{TopicArn: &arn}
-	for pages := awssns.NewListSubscriptionsByTopicPaginator(t.cfg.TopicClient, in); pages.HasMorePages(); {
-		out, err := pages.NextPage(ctx, inRegionOf(arn))
-		if err != nil {
-			return "", fmt.Errorf("list the subscriptions of %q: %w", arn, sqsapi.OfCall(err))
-		}
-		for _, s := range out.Subscriptions {
-			if aws.ToString(s.Endpoint) == q.arn {
-				return aws.ToString(s.SubscriptionArn), nil
-			}
-		}
-	}
-	return "", nil
-}
-
-// checkSubscription corrects or reports a subscription with wrong attributes. Without raw delivery,
-// SNS would wrap every message.
-func (t *Transport) checkSubscription(ctx context.Context, q *queue, subscription string, types []string) error {
-	out, err := t.cfg.TopicClient.GetSubscriptionAttributes(ctx, &awssns.GetSubscriptionAttributesInput{SubscriptionArn: &subscription}, inRegionOf(subscription))
+// checkSubscription returns an error if SNS would drop or wrap messages, unless the key alter corrects that.
+func (t *Transport) checkSubscription(ctx context.Context, q *queue, arn string, allowFilter bool) error {
+	attrs, err := t.subscriptionAttributes(ctx, arn)
 	if err != nil {
-		return fmt.Errorf("read the subscription of queue %q: %w", q.name, sqsapi.OfCall(err))
-	}
-	want := map[string]string{rawDelivery: "true"}
-	if want[filterPolicy], err = mergeFilter(out.Attributes[filterPolicy], types); err != nil {
-		return fmt.Errorf("filter of the subscription of queue %q: %w", q.name, err)
-	}
-	if len(types) > 0 && out.Attributes[filterScope] == "MessageBody" {
-		want[filterScope] = "MessageAttributes"
-	}
-	attrs := out.Attributes // as they are after the start
-	if t.cfg.Alter && q.ours {
-		attrs = make(map[string]string)
-		maps.Copy(attrs, out.Attributes)
-		maps.Copy(attrs, want)
-	}
-	for _, harm := range subscriptionHarms(attrs) {
-		t.cfg.warn(fmt.Sprintf("the subscription of queue %q %s", q.name, harm))
-		if !t.cfg.dry {
-			t.cfg.log.WarnContext(ctx, "SNS subscription can drop events", "queue", q.name, "problem", "it "+harm)
-		}
+		return fmt.Errorf("read the subscription of queue %q: %w", q.name, err)
 	}
 	var errs []error
-	for _, name := range slices.Sorted(maps.Keys(want)) {
-		is := out.Attributes[name]
-		if is == want[name] {
-			continue
-		}
-		switch {
-		case t.cfg.Alter && q.ours && t.cfg.dry: // the transport would correct it
-		case t.cfg.Alter && q.ours:
-			_, err := t.cfg.TopicClient.SetSubscriptionAttributes(ctx, &awssns.SetSubscriptionAttributesInput{
-				SubscriptionArn: &subscription, AttributeName: &name, AttributeValue: aws.String(want[name]),
-			}, inRegionOf(subscription))
-			if err != nil {
-				errs = append(errs, fmt.Errorf("alter the subscription of queue %q: %w", q.name, sqsapi.OfCall(err)))
-				continue
-			}
-			t.cfg.reportChangef("set %s of the subscription of queue %s", name, q.name)
-			if name == filterPolicy {
-				t.cfg.log.WarnContext(ctx, "subscription filter widened: SNS may drop the new event types for up to 15 minutes, publish them after that",
-					"queue", q.name, "was", is, "filter", want[name])
-			}
-		case name == rawDelivery:
-			errs = append(errs, fmt.Errorf("the subscription of queue %q has RawMessageDelivery %q, which wraps every message: set it to true, or set the key alter", q.name, is))
-		case name == filterPolicy && strings.Contains(is, strconv.Quote(header.Type)):
-			errs = append(errs, fmt.Errorf("the subscription of queue %q has the filter %s, which keeps events from the group: set it to %s, or set the key alter", q.name, is, want[name]))
-		default:
-			t.cfg.log.WarnContext(ctx, "subscription has a wrong attribute", "queue", q.name, "attribute", name, "is", is, "want", want[name])
-		}
+	wrong := func(format string, args ...any) {
+		errs = append(errs, fmt.Errorf("the subscription of queue %q has %s", q.name, fmt.Sprintf(format, args...)))
+	}
+	alters := t.cfg.Alter && q.ours
+	switch {
+	case attrs[rawDelivery] == "true":
+	case alters:
+		errs = append(errs, t.alterSubscription(ctx, q, arn, rawDelivery, "true"))
+	default:
+		wrong("RawMessageDelivery %q, which wraps every message: set it to true, or set the key alter", attrs[rawDelivery])
+	}
+	switch {
+	case allowFilter || len(filterOf(attrs)) == 0:
+	case alters && filtersOnlyTypes(attrs):
+		errs = append(errs, t.alterSubscription(ctx, q, arn, filterPolicy, "{}"))
+	default:
+		wrong("the filter %.200s, so SNS can drop events that the group handles: remove the filter and set ignore_unknown, "+
+			"or set allow_filter for the queue; see docs/reference/sqs.md#filters", attrs[filterPolicy])
+	}
+	if hasEnded(attrs) {
+		wrong("a ReplayPolicy with an EndingPoint, so SNS delivers no later events: set a ReplayPolicy without one")
 	}
 	return errors.Join(errs...)
 }
 
-// subscriptionHarms says how SNS can drop events with these attributes of a subscription, apart from a
-// filter on their type. The transport never removes another condition, because it may be wanted.
-func subscriptionHarms(attrs map[string]string) (all []string) {
-	conditions := objectKeys(attrs[filterPolicy])
-	others := slices.DeleteFunc(slices.Clone(conditions), func(name string) bool { return name == header.Type })
-	switch {
-	case attrs[filterScope] == "MessageBody" && len(conditions) > 0:
-		all = append(all, fmt.Sprintf("has a filter on the fields %.80q of the body, so SNS drops each event that lacks them or has other values, "+
-			"and each one that is not JSON: remove the filter, and use types", conditions))
-	case len(others) > 0:
-		all = append(all, fmt.Sprintf("has a filter on the attributes %.80q, so SNS drops each event that lacks them or has other values; "+
-			"Seambus sends only an event's headers as attributes, and at most ten: remove these conditions, and use types", others))
+func (t *Transport) alterSubscription(ctx context.Context, q *queue, arn, name, value string) error {
+	if t.cfg.dry {
+		return nil
 	}
-	if slices.Contains(objectKeys(attrs["ReplayPolicy"]), "EndingPoint") {
-		all = append(all, "has a ReplayPolicy with an EndingPoint, so SNS delivers no later events: set a ReplayPolicy without one")
+	in := &awssns.SetSubscriptionAttributesInput{SubscriptionArn: &arn, AttributeName: &name, AttributeValue: &value}
+	if _, err := t.cfg.TopicClient.SetSubscriptionAttributes(ctx, in, inRegionOf(arn)); err != nil {
+		return fmt.Errorf("alter the subscription of queue %q: %w", q.name, sqsapi.OfCall(err))
 	}
-	return all
-}
-
-// objectKeys returns the sorted keys of a JSON object, and nothing for other text.
-func objectKeys(text string) []string {
-	var object map[string]json.RawMessage
-	_ = json.Unmarshal([]byte(text), &object) // SNS accepts only objects
-	return slices.Sorted(maps.Keys(object))
+	t.cfg.reportChangef("set %s of the subscription of queue %s to %s", name, q.name, value)
+	return nil
 }

@@ -3,74 +3,22 @@ package sqs_test
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"maps"
-	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/ThreeDotsLabs/watermill/message"
 	awssns "github.com/aws/aws-sdk-go-v2/service/sns"
 	snstypes "github.com/aws/aws-sdk-go-v2/service/sns/types"
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
-	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
 )
-
-func typed(key, id, kind string) *message.Message {
-	m := keyed(key, id)
-	m.Metadata[header.Type] = kind
-	return m
-}
-
-func only(types ...string) sqs.Option { return sqs.WithQueue(topic, group, sqs.Queue{Types: types}) }
-
-// A new release handles one more event type. Without WithAlter it cannot change the filter of its
-// subscription, and SNS would drop the new events. Then the start must fail.
-func TestNewEventTypeArrivesOrTheStartFails(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		b := fakeaws.New()
-		if err := subscribe(t, fanned(t, b, only("order.placed")), group); err != nil {
-			t.Fatal(err)
-		}
-		tr := fanned(t, b, only("order.placed", "order.ready"))
-		if err := subscribe(t, tr, group); err != nil {
-			return // the start has failed
-		}
-		publish(t, tr, typed("a", "a1", "order.ready"))
-		if left := b.Left(queue); len(left) != 1 {
-			t.Errorf("started without an error, and the queue has %v, want a1", left)
-		}
-	})
-}
-
-// A process of the old release starts again while the new release runs. It must not take the new
-// release's types out of the filter.
-func TestOldReleaseKeepsTheFilterOfANewerOne(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		b := fakeaws.New()
-		tr := fanned(t, b, sqs.WithAlter(), only("order.placed", "order.ready"))
-		if err := subscribe(t, tr, group); err != nil {
-			t.Fatal(err)
-		}
-		if err := subscribe(t, fanned(t, b, sqs.WithAlter(), only("order.placed")), group); err != nil {
-			t.Fatal(err)
-		}
-		publish(t, tr, typed("a", "a1", "order.ready"))
-		if left := b.Left(queue); len(left) != 1 {
-			t.Errorf("queue has %v, want a1", left)
-		}
-	})
-}
 
 // hanging never answers ListTopics.
 type hanging struct{ fakeaws.SNS }
@@ -172,47 +120,6 @@ func TestPolicyMayBecomeVisibleLate(t *testing.T) {
 		}
 		if err := subscribe(t, tr, group); err != nil {
 			t.Errorf("first start: %v", err)
-		}
-	})
-}
-
-// SNS withholds a message from all subscriptions with a filter if one of its attributes contains
-// one of these characters. The transport must pack such attributes.
-func TestFilterDropsNoMessageForItsCharacters(t *testing.T) {
-	t.Parallel()
-	for _, value := range []string{`say "hello"`, `C:\orders`, "a\tb", "a\nb", "a\u0085b", `"`, "plain"} {
-		t.Run(value, func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) {
-				b := fakeaws.New()
-				tr := fanned(t, b, only("order.placed"))
-				msgs := joinAs(t, tr, topic, group)
-				m := typed("key "+value, "a1", "order.placed")
-				m.Metadata["note"] = value
-				publish(t, tr, m)
-				got := expect(t, msgs, "a1")
-				if got.Metadata["note"] != value || transport.Key(got) != "key "+value || got.Metadata[header.Type] != "order.placed" {
-					t.Errorf("arrived with %q", got.Metadata)
-				}
-				got.Ack()
-			})
-		})
-	}
-}
-
-func TestChangeOfAFilterIsLogged(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		b := fakeaws.New()
-		var log strings.Builder
-		logger := sqs.WithLogger(slog.New(slog.NewTextHandler(&log, nil)))
-		for i, opts := range [][]sqs.Option{{only("order.placed")}, {only("order.placed")}, {only("order.placed", "order.ready"), sqs.WithAlter()}} {
-			if err := subscribe(t, fanned(t, b, append(opts, logger)...), group); err != nil {
-				t.Fatal(err)
-			}
-			if logged := strings.Contains(log.String(), "15 minutes"); logged != (i == 2) {
-				t.Errorf("start %d: log %q", i+1, log.String())
-			}
 		}
 	})
 }

@@ -3,7 +3,6 @@ package sqs_test
 import (
 	"encoding/json"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,10 +10,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awssns "github.com/aws/aws-sdk-go-v2/service/sns"
-	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
@@ -99,30 +96,6 @@ func TestUnreadablePolicyIsNotChanged(t *testing.T) {
 	}
 }
 
-func TestSubscriptionHasAFilterForTheTypesOfItsGroup(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		b := fakeaws.New()
-		tr := fanned(t, b, sqs.WithQueue(topic, group, sqs.Queue{Types: []string{"order.placed"}}))
-		msgs, all := joinAs(t, tr, topic, group), joinAs(t, tr, topic, "all")
-		other := keyed("a", "a1")
-		other.Metadata[header.Type] = "order.delivered"
-		for i := range 30 { // with too many headers some are packed, but the type must stay an attribute
-			other.Metadata[strings.Repeat("h", i+1)] = "x"
-		}
-		publish(t, tr, other, keyed("a", "a2"))
-		foreign := message.NewMessage("a3", []byte("of no type"))
-		foreign.Metadata[event.MetaPartitionKey] = "a"
-		publish(t, tr, foreign)
-		expect(t, msgs, "a2").Ack()
-		expect(t, msgs, "a3").Ack()
-		expect(t, all, "a1").Ack()
-		expect(t, all, "a2").Ack()
-		expect(t, all, "a3").Ack()
-		silent(t, msgs, time.Minute)
-	})
-}
-
 func TestSubscriptionWithoutRawDeliveryIsRefusedOrCorrected(t *testing.T) {
 	t.Parallel()
 	b := fakeaws.New()
@@ -174,68 +147,6 @@ func TestTopicOnALaterPageIsFound(t *testing.T) {
 	}
 }
 
-// A filter may have conditions that an operator has added. The transport keeps them and changes
-// only the condition for event types.
-func TestFiltersAreMergedNotOverwritten(t *testing.T) {
-	t.Parallel()
-	const foreign = `{"region":["eu", {"prefix":"us-"}]}`
-	for name, c := range map[string]struct {
-		before string
-		types  []string
-		want   string
-	}{
-		"types beside a condition":   {foreign, []string{"b", "a"}, `{"ce_type":[{"exists":false},"a","b"],"region":["eu",{"prefix":"us-"}]}`},
-		"other types":                {`{"ce_type":["x"]}`, []string{"a"}, `{"ce_type":[{"exists":false},"a","x"]}`},
-		"all types beside a filter":  {`{"ce_type":["x"],"region":["eu"]}`, nil, `{"region":["eu"]}`},
-		"nothing to do":              {foreign, nil, foreign},
-		"the same in other spelling": {`{ "ce_type": [{"exists": false}, "a"] }`, []string{"a"}, `{ "ce_type": [{"exists": false}, "a"] }`},
-	} {
-		b := fakeaws.New()
-		q := sqs.WithQueue(topic, group, sqs.Queue{Types: c.types})
-		prepare := func(opts ...sqs.Option) error {
-			sub, err := fanned(t, b, opts...).Subscriber(transport.SubscriberConfig{Group: group})
-			if err != nil {
-				t.Fatal(err)
-			}
-			return sub.(*sqs.Subscriber).SubscribeInitialize(topic)
-		}
-		if err := prepare(); err != nil {
-			t.Fatal(err)
-		}
-		set := func(value string) {
-			list, err := fakeaws.SNS{Broker: b}.ListSubscriptionsByTopic(t.Context(), &awssns.ListSubscriptionsByTopicInput{TopicArn: arnOf(t, b)})
-			if err != nil || len(list.Subscriptions) != 1 {
-				t.Fatal(err, list)
-			}
-			in := &awssns.SetSubscriptionAttributesInput{SubscriptionArn: list.Subscriptions[0].SubscriptionArn, AttributeName: aws.String("FilterPolicy"), AttributeValue: &value}
-			if _, err := (fakeaws.SNS{Broker: b}).SetSubscriptionAttributes(t.Context(), in); err != nil {
-				t.Fatal(err)
-			}
-		}
-		get := func() string {
-			list, err := fakeaws.SNS{Broker: b}.ListSubscriptionsByTopic(t.Context(), &awssns.ListSubscriptionsByTopicInput{TopicArn: arnOf(t, b)})
-			if err != nil {
-				t.Fatal(err)
-			}
-			out, err := fakeaws.SNS{Broker: b}.GetSubscriptionAttributes(t.Context(), &awssns.GetSubscriptionAttributesInput{SubscriptionArn: list.Subscriptions[0].SubscriptionArn})
-			if err != nil {
-				t.Fatal(err)
-			}
-			return out.Attributes["FilterPolicy"]
-		}
-		set(c.before)
-		keeps := name == "other types" || name == "all types beside a filter" // events from the group
-		if err := prepare(q); (err != nil) != keeps || get() != c.before {
-			t.Errorf("%s: unasked: %v, filter %s", name, err, get())
-		}
-		if err := prepare(q, sqs.WithAlter()); err != nil || get() != c.want {
-			t.Errorf("%s: %v, filter %s, want %s", name, err, get(), c.want)
-		}
-		set("not JSON")
-		wantError(t, prepare(q, sqs.WithAlter()), "must not be overwritten")
-	}
-}
-
 func arnOf(t *testing.T, b *fakeaws.Broker) *string {
 	t.Helper()
 	out, err := fakeaws.SNS{Broker: b}.ListTopics(t.Context(), &awssns.ListTopicsInput{})
@@ -243,28 +154,6 @@ func arnOf(t *testing.T, b *fakeaws.Broker) *string {
 		t.Fatal(err, out)
 	}
 	return out.Topics[0].TopicArn
-}
-
-// The emulators must apply the transport's filters as it expects.
-func TestFilterOnEmulators(t *testing.T) {
-	onEmulators(t, func(t *testing.T, name string, cfg aws.Config) {
-		to := fresh()
-		opts := append(emulatorOptions(), sqs.WithFanout(awssns.NewFromConfig(cfg)), sqs.WithQueue(to, group, sqs.Queue{Types: []string{"order.placed"}}))
-		tr, err := sqs.New(awssqs.NewFromConfig(cfg), opts...)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer tr.Close()
-		msgs := joinAs(t, tr, to, group)
-		other, foreign := keyed("a", "a1"), message.NewMessage("a3", []byte("of no type"))
-		other.Metadata[header.Type] = "order.delivered"
-		foreign.Metadata[event.MetaPartitionKey] = "a"
-		if err := tr.Publisher().Publish(to, other, keyed("a", "a2"), foreign); err != nil {
-			t.Fatal(err)
-		}
-		expect(t, msgs, "a2").Ack()
-		expect(t, msgs, "a3").Ack()
-	})
 }
 
 // SNS would drop dead letters, because no group subscribes to their topic.

@@ -25,8 +25,8 @@ func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport
 	return state, err
 }
 
-// FindMissing names the group's queue, its SNS topic or its subscription if that does not exist; see
-// [transport.Finder].
+// FindMissing names the group's queue, its SNS topic or its subscription if that does not exist. A subscription
+// that does not deliver all messages counts as missing. See [transport.Finder].
 func (t *Transport) FindMissing(ctx context.Context, topic, group string) (string, error) {
 	what, err := t.findMissing(ctx, topicGroup{topic, group})
 	if err != nil {
@@ -49,15 +49,25 @@ func (t *Transport) findMissing(ctx context.Context, tg topicGroup) (string, err
 			return "", err
 		}
 	}
-	var subscription string
+	var found subscription
 	if arn != "" {
-		subscription, err = t.findSubscription(ctx, q, arn)
+		found, err = t.findSubscription(ctx, q, arn)
 	}
 	switch {
 	case arn == "", sqsapi.NotFound(err):
 		return "SNS topic " + cmp.Or(arn, t.cfg.snsName(tg.topic)), nil
-	case err != nil, subscription != "":
+	case err != nil:
 		return "", err
+	case !found.confirmed():
+		return fmt.Sprintf("the subscription of queue %s to %s", q.name, arn), nil
 	}
-	return fmt.Sprintf("the subscription of queue %s to %s", q.name, arn), nil
+	switch attrs, err := t.subscriptionAttributes(ctx, found.arn); {
+	case sqsapi.Denied(err): // an operator may have fewer rights than the service
+		return "", nil
+	case err != nil:
+		return "", err
+	case hasEnded(attrs) || len(filterOf(attrs)) > 0 && !t.cfg.queues[tg].AllowFilter:
+		return fmt.Sprintf("a subscription of queue %s to %s without a filter and without an EndingPoint", q.name, arn), nil
+	}
+	return "", nil
 }

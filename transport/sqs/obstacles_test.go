@@ -3,7 +3,6 @@ package sqs_test
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"maps"
 	"strings"
 	"testing"
@@ -167,45 +166,6 @@ func TestCheckWarnsOfAttributesThatDropEvents(t *testing.T) {
 	}
 	byContent := map[string]string{"ContentBasedDeduplication": "true"}
 	checkSays(t, provisioned(t, byContent, map[string]string{"Policy": goodPolicy}), "", "unknown", `orders.fifo" has ContentBasedDeduplication`)
-}
-
-func TestCheckAndStartWarnOfASubscriptionThatDropsEvents(t *testing.T) {
-	t.Parallel()
-	type attrs = map[string]string
-	for _, c := range []struct {
-		attrs attrs
-		want  string
-	}{
-		{attrs{"FilterPolicy": `{"region":["eu"]}`}, `filter on the attributes ["region"]`},
-		{attrs{"FilterPolicy": `{"$or":[{"a":["1"]},{"b":["2"]}]}`}, `filter on the attributes ["$or"]`},
-		{attrs{"FilterPolicy": `{"status":["paid"]}`, "FilterPolicyScope": "MessageBody"}, `filter on the fields ["status"] of the body`},
-		{attrs{"ReplayPolicy": `{"PointType":"Timestamp","StartingPoint":"2026-01-01T00:00:00Z","EndingPoint":"2026-01-02T00:00:00Z"}`}, "EndingPoint"},
-		{attrs{"ReplayPolicy": `{"PointType":"Timestamp","StartingPoint":"2026-01-01T00:00:00Z"}`}, ""},
-		{attrs{"FilterPolicy": `{}`, "FilterPolicyScope": "MessageBody"}, ""},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			b := fakeaws.New()
-			b.AddTopic(ownTopic, nil)
-			ofQueue := asDocumented()
-			ofQueue["Policy"], c.attrs["RawMessageDelivery"] = goodPolicy, "true"
-			b.MustCreate(queue, ofQueue)
-			if _, err := (fakeaws.SNS{Broker: b}).Subscribe(t.Context(), &awssns.SubscribeInput{TopicArn: new(ownTopic), Endpoint: new(queueARN), Attributes: c.attrs}); err != nil {
-				t.Fatal(err)
-			}
-			verdict := "unknown"
-			if c.want == "" {
-				verdict = "fine"
-			}
-			checkSays(t, b, "", verdict, c.want)
-			checkSays(t, b, "alter=true", verdict, c.want)
-			var log strings.Builder
-			joinAs(t, fanned(t, b, sqs.WithLogger(slog.New(slog.NewTextHandler(&log, nil)))), topic, group)
-			synctest.Wait()
-			if strings.Contains(log.String(), "SNS subscription can drop events") != (c.want != "") {
-				t.Errorf("%v: the log at the start is %q", c.attrs, &log)
-			}
-		})
-	}
 }
 
 func TestLargeMessagesPassThroughSNS(t *testing.T) {

@@ -34,7 +34,7 @@ func (p *publisher) Publish(topic string, msgs ...*message.Message) error {
 	}
 	c := newPublishCall(len(msgs))
 	for i, msg := range msgs {
-		c.check(&p.transport.cfg, topic, i, msg)
+		c.check(p.transport, topic, i, msg)
 	}
 	if len(c.items) > 0 {
 		b, err := p.transport.sender(c.msgs[0].Context(), topic)
@@ -72,8 +72,8 @@ func newPublishCall(n int) *publishCall {
 }
 
 // check validates a message. After an invalid message it skips later ones of the same key.
-func (c *publishCall) check(cfg *config, topic string, i int, msg *message.Message) {
-	key := transport.Key(msg)
+func (c *publishCall) check(t *Transport, topic string, i int, msg *message.Message) {
+	cfg, key := &t.cfg, transport.Key(msg)
 	if c.failed[key] {
 		c.errs[i] = transport.ErrSkipped
 		return
@@ -84,7 +84,7 @@ func (c *publishCall) check(cfg *config, topic string, i int, msg *message.Messa
 	}
 	var p *packed
 	if err == nil {
-		p = pack(msg, cfg.fansOut(topic))
+		p = t.pack(topic, msg)
 		err = p.fits(msg.UUID, cfg.messageBytes)
 	}
 	if err != nil {
@@ -92,6 +92,16 @@ func (c *publishCall) check(cfg *config, topic string, i int, msg *message.Messa
 		return
 	}
 	c.add(i, msg, p)
+}
+
+// pack converts a message for a topic. The name of a PHP class has backslashes, and Symfony finds it only in
+// an attribute. So behind SNS it stays there if no subscription has a filter.
+func (t *Transport) pack(topic string, msg *message.Message) *packed {
+	fansOut := t.cfg.fansOut(topic)
+	if fansOut && !passesFilters(msg.Metadata[symfonyType]) && t.requireNoFilter(msg.Context(), topic) == nil {
+		return pack(msg, true, symfonyType)
+	}
+	return pack(msg, fansOut)
 }
 
 func (c *publishCall) fail(i int, key string, err error) {

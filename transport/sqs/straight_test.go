@@ -22,7 +22,11 @@ type straight struct {
 	others map[string]*sqs.Transport // by group
 }
 
+// withoutList cannot list queues, so a transport does not see those of the other groups.
+type withoutList struct{ sqs.Client }
+
 func newStraight(client sqs.Client, opts ...sqs.Option) (*straight, error) {
+	client = withoutList{client}
 	t, err := sqs.New(client, append(opts, sqs.WithSoleGroup("conformance"))...)
 	return &straight{Transport: t, client: client, opts: opts, others: make(map[string]*sqs.Transport)}, err
 }
@@ -79,4 +83,10 @@ func base(t transport.Transport) *sqs.Transport {
 	return t.(*sqs.Transport)
 }
 
-func broker(t transport.Transport) *fakeaws.Broker { return sqs.ClientOf(base(t)).(*fakeaws.Broker) }
+func broker(t transport.Transport) *fakeaws.Broker {
+	client := sqs.ClientOf(base(t))
+	if u, ok := client.(withoutList); ok {
+		client = u.Client
+	}
+	return client.(*fakeaws.Broker)
+}

@@ -6,10 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	awssns "github.com/aws/aws-sdk-go-v2/service/sns"
-	snstypes "github.com/aws/aws-sdk-go-v2/service/sns/types"
-
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/sqsapi"
@@ -32,16 +28,12 @@ func (t *Transport) unsubscribed(ctx context.Context, topic string) (bool, error
 	if arn == "" {
 		return false, err
 	}
-	confirmed := func(s snstypes.Subscription) bool { return aws.ToString(s.SubscriptionArn) != pendingConfirmation }
-	in := &awssns.ListSubscriptionsByTopicInput{TopicArn: &arn}
-	for pages := awssns.NewListSubscriptionsByTopicPaginator(t.cfg.TopicClient, in); pages.HasMorePages(); {
-		switch out, err := pages.NextPage(ctx, inRegionOf(arn)); {
+	for s, err := range t.subscriptions(ctx, arn) {
+		switch {
 		case sqsapi.NotFound(err): // a publish fails, so nothing is dropped
 			return false, nil
-		case err != nil:
-			return false, fmt.Errorf("list the subscriptions of %q with sns:ListSubscriptionsByTopic: %w", arn, err)
-		case slices.ContainsFunc(out.Subscriptions, confirmed):
-			return false, nil
+		case err != nil || s.confirmed():
+			return false, err
 		}
 	}
 	return true, nil
@@ -51,7 +43,7 @@ func (t *Transport) unsubscribed(ctx context.Context, topic string) (bool, error
 // waiting key, and AWS allows an account only 30 calls a second that list subscriptions.
 const askAgainAfter = 5 * time.Second
 
-// refusal is an error of requireSubscription, with its time.
+// refusal is the result of a check of a topic, with its time.
 type refusal struct {
 	err error
 	at  time.Time

@@ -167,3 +167,45 @@
   new: ' + min(text-sqsTextReserve, 0)'
   package: transport/sqs
   test: TestReserveIsEnoughForPacking
+
+- promise: A group does not start if a filter of SNS can drop its events.
+  file: transport/sqs/fanout.go
+  old: 'case allowFilter || len('
+  new: 'case true || len('
+  package: transport/sqs
+  test: TestSubscriptionThatDropsEventsIsRefused
+
+- promise: The status finds a filter of SNS that was added later.
+  file: transport/sqs/inspect.go
+  old: ' > 0 && !t.cfg'
+  new: ' > 9 && !t.cfg'
+  package: transport/sqs
+  test: TestSubscriptionThatDropsEventsIsRefused
+
+- promise: A pending or deleted subscription of SNS does not count.
+  file: transport/sqs/fanout.go
+  old: 'return awsarn.IsARN(s.arn)'
+  new: 'return awsarn.IsARN(s.arn) || s.arn != ""'
+  package: transport/sqs
+  test: TestListedSubscriptionCountsOnlyIfItIsConfirmed
+
+- promise: A bridge keeps a message that SNS would withhold.
+  file: transport/sqs/bridge.go
+  old: '&& !from.AllowFilter {'
+  new: '&& from.AllowFilter {'
+  package: transport/sqs
+  test: TestBridgeKeepsAMessageThatAFilterWouldWithhold
+
+- promise: A second group of a topic without SNS is refused.
+  file: transport/sqs/secondgroup.go
+  old: 'case missing || other'
+  new: 'case !missing && other'
+  package: transport/sqs
+  test: TestSecondGroupWithoutSNSIsRefused
+
+- promise: The first group of a topic without SNS starts beside a later queue.
+  file: transport/sqs/secondgroup.go
+  old: '&& a < b'
+  new: '&& a != b'
+  package: transport/sqs
+  test: TestSecondGroupWithoutSNSIsRefused

@@ -132,7 +132,7 @@ func notification(t *topic, m *message, id string) string {
 // a filter.
 func passes(filter string, m *message) bool {
 	var f map[string][]any
-	if filter == "" || json.Unmarshal([]byte(filter), &f) != nil {
+	if filter == "" || json.Unmarshal([]byte(filter), &f) != nil || len(f) == 0 { // {} removes a filter
 		return true
 	}
 	for _, a := range m.attrs { // the filter compares with JSON, and SNS does not escape the values
