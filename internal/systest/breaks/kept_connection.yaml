@@ -103,7 +103,7 @@
   accept: hang
 
 - promise: A relay keeps its leases while one connection is silent.
-  file: outbox/internal/relay/lease.go
+  file: outbox/internal/relay/leaseguard.go
   old: "prolongMost = 4"
   new: "prolongMost = 0"
   package: outbox

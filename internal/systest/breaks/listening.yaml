@@ -65,22 +65,22 @@
   accept: hang
 
 - promise: A hint wakes only the relay that has its ranges.
-  file: outbox/internal/relay/wake.go
-  old: 'case r.mayOwn(store.Mask(h.Parts)):'
+  file: outbox/internal/relay/poll.go
+  old: 'case p.mayOwn(store.Mask(h.Parts)):'
   new: 'default:'
   package: outbox/internal/relay
   test: TestHintWakesOnlyTheOwnerOfItsRanges
 
 - promise: The default listener does not make polls rarer.
-  file: outbox/internal/relay/pace.go
-  old: 'case r.cfg.Listener.Requested() && r.cfg.Hints.Listening():'
-  new: 'case r.cfg.Hints.Listening():'
+  file: outbox/internal/relay/poll.go
+  old: 'case p.cfg.Listener.Requested() && p.cfg.Hints.Listening():'
+  new: 'case p.cfg.Hints.Listening():'
   package: outbox/internal/relay
   test: TestOnlyAListeningRelayPollsAServerLessOften
   level: all
 
 - promise: Released ranges of the outbox are taken at the next poll.
-  file: outbox/internal/relay/lease.go
+  file: outbox/internal/relay/handover.go
   old: if changes.Released != 0 && changes.Released != l.changes.Released {
   new: if changes.Released < 0 {
   package: outbox

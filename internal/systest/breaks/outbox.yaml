@@ -41,16 +41,16 @@
   test: TestRowsOfADeadRelayGoOutAfterItsLease
 
 - promise: An idle relay on SQLite polls often as soon as it knows of a second relay.
-  file: outbox/internal/relay/run.go
-  old: r.pollAt = earliest(r.pollAt, now.Add(r.idlePoll))
-  new: r.pollAt = earliest(r.pollAt, now.Add(longestIdlePoll))
+  file: outbox/internal/relay/poll.go
+  old: p.at = earliest(p.at, now.Add(p.interval))
+  new: p.at = earliest(p.at, now.Add(longestIdlePoll))
   package: outbox
   test: TestIdleRelayPollsOftenOnceItIsNotAlone
 
 - promise: A key with a backlog does not stop the other keys of its outbox.
   file: outbox/internal/relay/run.go
-  old: r.makeRoom(ctx, now)
-  new: r.backlogs.search.wanted = false
+  old: r.balancer.makeRoom(ctx, now)
+  new: r.balancer.search.wanted = false
   package: outbox
   test: TestOtherKeysPassABacklog
 

@@ -90,7 +90,7 @@
   test: TestEventsThatAMiddlewareDropsRaiseNoAlarmInAChangeOfBroker
 
 - promise: In a rollout of a change of broker, no relay advises to stop the other one.
-  file: outbox/internal/relay/lease.go
+  file: outbox/internal/relay/rollout.go
   old: "case refused && other.Rollout:"
   new: "case refused && other.Rollout && false:"
   package: cmd/cli

@@ -6,7 +6,7 @@
   test: TestUnknownErrorOfTheServerInAClaimUsesUpNoAttempt/sqlite
 
 - promise: After an unknown error, a relay sends rows again that a crash of the database may have lost.
-  file: outbox/internal/relay/dberrors.go
+  file: outbox/internal/relay/failover.go
   old: "return unknown || failover"
   new: "return unknown && false || failover"
   package: outbox

@@ -10,10 +10,8 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/db/failover"
 	"github.com/seambus/seambus/internal/observe/stall"
 	"github.com/seambus/seambus/internal/safetext/errtext"
-	"github.com/seambus/seambus/transport"
 )
 
 const (
@@ -37,8 +35,8 @@ type dbRetry struct {
 	attempts int
 }
 
-func (r *runner) newDBRetry(watch *stall.Watch, failure string) dbRetry {
-	return dbRetry{probe: r.database, conns: dbpool.ConnectionsOf(r.cfg.DB), log: r.log, stall: watch, failure: failure}
+func (c *common) newDBRetry(watch *stall.Watch, failure string) dbRetry {
+	return dbRetry{probe: c.database, conns: dbpool.ConnectionsOf(c.cfg.DB), log: c.log, stall: watch, failure: failure}
 }
 
 // failed logs err and returns how long to wait.
@@ -106,46 +104,4 @@ func (s *stalls) clear() {
 	for _, w := range []*stall.Watch{&s.rounds, &s.marks, &s.failures, &s.schedule, &s.leases} {
 		w.Worked()
 	}
-}
-
-// After a crash or a failover the database may lack its latest commits. Rows that the relay has marked
-// are then pending again, and the numbers of rows in its memory may belong to new rows. If the
-// transport is in a database, messages that it has accepted may be gone too. In each case the fence of
-// the leases breaks, and the relay starts again.
-
-// restartAfterFailover forgets the leases and all rows if the fence is broken. Rows that are not marked
-// are then sent again, in order.
-func (r *runner) restartAfterFailover(ctx context.Context) error {
-	if !r.lease.from.Broken() {
-		return nil
-	}
-	if err := r.leave(ctx); err != nil {
-		return err
-	}
-	for _, it := range r.inFlight {
-		r.drop(it)
-	}
-	r.outcomes.marks = nil
-	r.cursor = cursor{looking: r.cursor.looking}
-	return nil
-}
-
-// suspectFailover treats err as a possible failover. It renews the leases at once, or sends unmarked
-// rows again if the broker is a database.
-func (r *runner) suspectFailover(err error) {
-	switch {
-	case !r.store.Shared() || !mayHaveCrashed(err):
-	case r.caps.InDatabase: // a server may lose commits in a crash, and keep its number
-		r.lease.from.Break()
-	default: // the renewal shows whether the server is another one
-		r.lease.until = time.Time{}
-	}
-}
-
-// mayHaveCrashed reports whether a database may have lost commits before err. An unknown error counts, unless
-// it is the server's own answer. That may last, and each try would then send the rows again.
-func mayHaveCrashed(err error) bool {
-	endedHere := errors.Is(err, context.Canceled) || errors.Is(err, transport.ErrClosed)
-	unknown := dialect.TroubleOf(err) == dialect.NoTrouble && !dialect.FromServer(err) && !endedHere
-	return unknown || failover.MayHaveStopped(err)
 }

@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"log/slog"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -22,6 +23,9 @@ const floorStep = 200
 
 // floor says where the polls of an idle relay begin. It stays zero except on PostgreSQL.
 type floor struct {
+	store *store.Store
+	log   *slog.Logger
+
 	seq    int64
 	maxSeq int64       // highest seq since forget; drop keeps it
 	epoch  store.Epoch // in which seq and read are valid
@@ -82,46 +86,44 @@ func (f *floor) holdsIn(e store.Epoch) bool {
 	return false
 }
 
-// keepFloorOfReads is keepFloor for a relay that has read rows. After an error it reads without a floor.
-func (r *runner) keepFloorOfReads(ctx context.Context, now time.Time) {
-	f, old := &r.floor, &r.floor.oldRows
+// keepForReads is keep for a relay that has read rows. After an error it reads without a floor.
+func (f *floor) keepForReads(ctx context.Context, now time.Time) {
+	old := &f.oldRows
 	old.read = min(old.read, f.read)
 	mayHaveChanged := old.kept || f.read-old.read >= floorStep
-	if r.store.Name() == dialect.Postgres && mayHaveChanged && !now.Before(old.askAt) {
-		kept, err := r.store.KeepsOldRows(ctx)
+	if f.store.Name() == dialect.Postgres && mayHaveChanged && !now.Before(old.askAt) {
+		kept, err := f.store.KeepsOldRows(ctx)
 		*old = oldRows{kept: kept && err == nil, read: f.read, askAt: now.Add(store.FloorPause)}
 		if old.kept {
 			old.askAt = now.Add(store.FloorFor)
 		}
 	}
 	if old.kept {
-		r.keepFloor(ctx, now)
+		f.keep(ctx, now)
 	}
 }
 
-// keepFloor raises the floor if this is due. The relay also works without a floor, for example if its
+// keep raises the floor if this is due. The relay also works without a floor, for example if its
 // user may not read pg_locks, so an error only delays the next try.
-func (r *runner) keepFloor(ctx context.Context, now time.Time) {
-	f := &r.floor
+func (f *floor) keep(ctx context.Context, now time.Time) {
 	if f.seq > 0 && now.After(f.until) {
 		f.drop()
 	}
-	if r.store.Name() != dialect.Postgres || f.current || now.Before(f.tryAt) {
+	if f.store.Name() != dialect.Postgres || f.current || now.Before(f.tryAt) {
 		return
 	}
 	f.tryAt = now.Add(store.FloorPause)
-	if err := r.raiseFloor(ctx, now); err != nil {
+	if err := f.raise(ctx, now); err != nil {
 		f.tryAt = now.Add(store.FloorFor)
-		r.log.Debug("polls cannot leave out published rows", "error", errtext.Clean(err))
+		f.log.Debug("polls cannot leave out published rows", "error", errtext.Clean(err))
 	}
 }
 
-// raiseFloor needs its three statements in this order. The numbers up to top were taken before the
+// raise needs its three statements in this order. The numbers up to top were taken before the
 // first. The second tells up to which of them all transactions have ended, so the third sees their rows.
-func (r *runner) raiseFloor(ctx context.Context, now time.Time) error {
-	f := &r.floor
+func (f *floor) raise(ctx context.Context, now time.Time) error {
 	from := f.seq
-	top, epoch, err := r.store.TopAbove(ctx, from)
+	top, epoch, err := f.store.TopAbove(ctx, from)
 	if err != nil || !f.holdsIn(epoch) && from > 0 { // top may then be the old floor
 		return err
 	}
@@ -132,11 +134,11 @@ func (r *runner) raiseFloor(ctx context.Context, now time.Time) error {
 		f.current = true
 		return nil
 	}
-	final, err := r.store.Final(ctx, &f.writers, top, epoch)
+	final, err := f.store.Final(ctx, &f.writers, top, epoch)
 	if err != nil || final <= from {
 		return err
 	}
-	pending, err := r.store.PendingNumbers(ctx, store.Floor{}, from, final, allRanges, 1)
+	pending, err := f.store.PendingNumbers(ctx, store.Floor{}, from, final, allRanges, 1)
 	if err != nil {
 		return err
 	}

@@ -12,37 +12,37 @@ import (
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
-// poller is an idle relay on PostgreSQL. The test decides when the relay polls, and which rows it has read.
-type poller struct {
+// idleRelay is an idle relay on PostgreSQL. The test decides when the relay polls, and which rows it has read.
+type idleRelay struct {
 	*runner
 	t  *testing.T
 	db *sql.DB
 }
 
-func newPoller(t *testing.T) poller {
+func newIdleRelay(t *testing.T) idleRelay {
 	db := dialecttest.Postgres(t).Migrated(t, dialect.SetOutbox)
 	s, err := store.Open(t.Context(), db, dialect.DefaultPrefix, store.Patience)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &runner{Relay: &Relay{store: s, created: time.Now()}}
-	r.schedule.askedAt = r.created
-	return poller{r, t, db}
+	r := newRunner(&common{Relay: &Relay{store: s, created: time.Now()}}, nil, nil)
+	r.scheduler.askedAt = r.created
+	return idleRelay{r, t, db}
 }
 
-func (p poller) execute(statement string) {
+func (p idleRelay) execute(statement string) {
 	if _, err := p.db.Exec(statement); err != nil {
 		p.t.Fatal(err)
 	}
 }
 
-func (p poller) insert(pending int) {
+func (p idleRelay) insert(pending int) {
 	p.execute(fmt.Sprintf(`INSERT INTO seambus_outbox (event_id, topic, type, partition_key, shard)
 SELECT 'e' || n, 'notes', 'note.taken', 'key', 0 FROM generate_series(1, %d) n`, pending))
 }
 
 // findsRow polls once, at this time after the relay's start.
-func (p poller) findsRow(after time.Duration) bool {
+func (p idleRelay) findsRow(after time.Duration) bool {
 	p.cursor.slowStart = false // the machine's speed must not decide whether it polls
 	nothingPending, err := p.glance(p.t.Context(), p.created.Add(after))
 	if err != nil {
@@ -54,7 +54,7 @@ func (p poller) findsRow(after time.Duration) bool {
 func TestRowThatIsMadePendingByHandIsFoundInFiveMinutes(t *testing.T) {
 	t.Parallel()
 	testlevel.Central(t)
-	p := newPoller(t)
+	p := newIdleRelay(t)
 	p.insert(300)
 	p.execute(`UPDATE seambus_outbox SET state = 3`)
 	if p.findsRow(0) {
@@ -80,7 +80,7 @@ func TestFloorPassesDeletedRowsThatWerePendingAtAnEarlierTry(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p := newPoller(t)
+			p := newIdleRelay(t)
 			if !c.firstTry {
 				p.findsRow(0)
 			}
@@ -99,8 +99,8 @@ func TestFloorPassesDeletedRowsThatWerePendingAtAnEarlierTry(t *testing.T) {
 }
 
 // afterSetval returns a relay whose floor is above the next numbers. One minute has passed.
-func afterSetval(t *testing.T) poller {
-	p := newPoller(t)
+func afterSetval(t *testing.T) idleRelay {
+	p := newIdleRelay(t)
 	p.findsRow(0)
 	p.insert(300)
 	p.floor.saw(300)

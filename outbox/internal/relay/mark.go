@@ -28,19 +28,25 @@ const (
 	smallRow    = 4 << 10 // bytes of payload
 )
 
-// outcomes contains the results that must still be written to the rows.
-type outcomes struct {
+// marker writes the outcome of each row to the database, and then drops the row.
+type marker struct {
+	*common
+
+	leases     *leases
+	inFlight   *inFlight
+	reader     *reader // reads the rows again whose mark was refused
+	sweeper    *sweeper
+	retentions *retentions
+
 	marks    []*item // published rows
 	markAt   time.Time
 	markedAt time.Time // when the latest mark began
 	marking  bool      // a goroutine is marking rows that are no longer in marks
 	markedDB dbRetry
-	holds    []*item
 	failures []failure
 	failAt   time.Time // after an error, failures are not written before this time
 	failedDB dbRetry
 	acks     acks
-	warned   time.Time // of an unavailable topic
 }
 
 // failure is an attempt that did not publish a row.
@@ -76,67 +82,66 @@ func (a *acks) takeAll() []*item {
 }
 
 // mark queues a published row for the next group commit.
-func (r *runner) mark(it *item, now time.Time) {
-	o, at := &r.outcomes, now.Add(markLinger)
-	mayWait := r.store.Shared() && len(r.inFlight) < min(fewUnmarked, r.cfg.InFlight/2) && !it.large
-	if next := o.markedAt.Add(markEvery); mayWait && next.After(at) {
+func (m *marker) mark(it *item, now time.Time) {
+	at := now.Add(markLinger)
+	mayWait := m.store.Shared() && len(m.inFlight.rows) < min(fewUnmarked, m.cfg.InFlight/2) && !it.large
+	if next := m.markedAt.Add(markEvery); mayWait && next.After(at) {
 		at = next
 	}
-	if len(o.marks) == 0 || o.markedDB.attempts == 0 && at.Before(o.markAt) { // after an error, markAt ends the backoff
-		o.markAt = at
+	if len(m.marks) == 0 || m.markedDB.attempts == 0 && at.Before(m.markAt) { // after an error, markAt ends the backoff
+		m.markAt = at
 	}
-	o.marks = append(o.marks, it)
+	m.marks = append(m.marks, it)
 }
 
-func (o *outcomes) unwritten() bool {
-	return o.marking || len(o.marks)+len(o.failures)+len(o.holds) > 0
+// fail queues an attempt that did not publish a row.
+func (m *marker) fail(f failure) {
+	m.failures = append(m.failures, f)
+	m.inFlight.blocked.writing(f.item)
+}
+
+func (m *marker) unwritten() bool {
+	return m.marking || len(m.marks)+len(m.failures)+len(m.inFlight.holds) > 0
 }
 
 // dueAt returns when to write next, or zero if there is nothing to write.
-func (o *outcomes) dueAt() (at time.Time) {
-	if !o.marking && len(o.marks) > 0 {
-		at = o.markAt
+func (m *marker) dueAt() (at time.Time) {
+	if !m.marking && len(m.marks) > 0 {
+		at = m.markAt
 	}
-	if len(o.failures) > 0 {
-		at = earliest(at, o.failAt)
+	if len(m.failures) > 0 {
+		at = earliest(at, m.failAt)
 	}
 	return at
 }
 
-// writeOutcomes writes the results to the database. Published rows are collected for a short time
+// write writes the results to the database. Published rows are collected for a short time
 // and marked in the background, unless all is true. Failed and held rows are written at once.
-func (r *runner) writeOutcomes(ctx context.Context, now time.Time, all bool) error {
-	if r.killed != nil {
-		return r.killed
-	}
-	o := &r.outcomes
-	if err := r.restartAfterFailover(ctx); err != nil {
-		return err
-	}
-	for _, it := range o.acks.takeAll() {
+func (m *marker) write(ctx context.Context, now time.Time, all bool) error {
+	for _, it := range m.acks.takeAll() {
 		it.acked = true
 		if it.sent {
-			r.mark(it, now)
+			m.mark(it, now)
 		}
 	}
-	atOnce := (all || len(o.marks) >= markLeast) && o.markedDB.attempts == 0 // after an error, wait until markAt
-	if !o.marking && len(o.marks) > 0 && (atOnce || !now.Before(o.markAt)) {
-		o.markedAt = now
-		r.startMarking(ctx)
+	atOnce := (all || len(m.marks) >= markLeast) && m.markedDB.attempts == 0 // after an error, wait until markAt
+	if !m.marking && len(m.marks) > 0 && (atOnce || !now.Before(m.markAt)) {
+		m.markedAt = now
+		m.startMarking(ctx)
 	}
-	if len(o.failures) > 0 && (all || !now.Before(o.failAt)) {
-		r.writeFailures(ctx, now)
+	if len(m.failures) > 0 && (all || !now.Before(m.failAt)) {
+		m.writeFailures(ctx, now)
 	}
-	for len(o.holds) > 0 {
-		n := min(len(o.holds), r.writeBatch())
-		some, rest := sameLease(o.holds[:n], func(it *item) fence { return it.lease })
-		if err := r.store.Hold(ctx, some[0].lease.token, some[0].lease.from.Server(), seqsOf(some)); err != nil {
+	for len(m.inFlight.holds) > 0 {
+		n := min(len(m.inFlight.holds), m.writeBatch())
+		some, rest := sameLease(m.inFlight.holds[:n], func(it *item) fence { return it.lease })
+		if err := m.store.Hold(ctx, some[0].lease.token, some[0].lease.from.Server(), seqsOf(some)); err != nil {
 			return err
 		}
-		o.holds = append(rest, o.holds[n:]...)
+		m.inFlight.holds = append(rest, m.inFlight.holds[n:]...)
 		for _, it := range some {
-			r.drop(it)
-			r.blocked.written(it, cmp.Or(it.row.Available, now))
+			m.inFlight.drop(it)
+			m.inFlight.blocked.written(it, cmp.Or(it.row.Available, now))
 		}
 		if !all { // the next round writes more, because thousands of rows at once may exceed the statement's time limit
 			break
@@ -146,22 +151,21 @@ func (r *runner) writeOutcomes(ctx context.Context, now time.Time, all bool) err
 }
 
 // writeBatch returns the maximum number of rows that one statement marks or holds.
-func (r *runner) writeBatch() int { return max(markLeast, r.cfg.Batch) }
+func (m *marker) writeBatch() int { return max(markLeast, m.cfg.Batch) }
 
 // writeFailures writes the failed attempts. If the database refuses one row, the others are still
 // written. The key of the refused row stays blocked, and the relay tries to write the row again
 // later.
-func (r *runner) writeFailures(ctx context.Context, now time.Time) {
-	o := &r.outcomes
+func (m *marker) writeFailures(ctx context.Context, now time.Time) {
 	var left []failure
 	var failed error
-	for len(o.failures) > 0 {
-		some, rest := sameLease(o.failures, func(f failure) fence { return f.lease })
-		o.failures = rest
-		err := r.writeSome(ctx, some)
+	for len(m.failures) > 0 {
+		some, rest := sameLease(m.failures, func(f failure) fence { return f.lease })
+		m.failures = rest
+		err := m.writeSome(ctx, some)
 		if err != nil && len(some) > 1 && dialect.TroubleOf(err) == dialect.NoTrouble { // a single row may be the cause
 			for _, f := range some {
-				if one := r.writeSome(ctx, []failure{f}); one != nil {
+				if one := m.writeSome(ctx, []failure{f}); one != nil {
 					left, failed = append(left, f), one
 				}
 			}
@@ -169,77 +173,74 @@ func (r *runner) writeFailures(ctx context.Context, now time.Time) {
 			left, failed = append(left, some...), err
 		}
 	}
-	o.failures = left
+	m.failures = left
 	if failed != nil {
-		o.failAt = now.Add(o.failedDB.failed(failed))
+		m.failAt = now.Add(m.failedDB.failed(failed))
 		return
 	}
-	o.failedDB.succeeded()
+	m.failedDB.succeeded()
 }
 
 // writeSome writes failures of rows with the same lease. The character set of the database or the
 // connection may lack a character of an error text. Then writeSome writes the texts in ASCII.
-func (r *runner) writeSome(ctx context.Context, some []failure) error {
+func (m *marker) writeSome(ctx context.Context, some []failure) error {
 	rows := make([]store.Failure, len(some))
 	for i, f := range some {
 		rows[i] = f.Failure
 	}
-	err := r.store.Fail(ctx, some[0].lease.token, some[0].lease.from.Server(), rows)
+	err := m.store.Fail(ctx, some[0].lease.token, some[0].lease.from.Server(), rows)
 	if err != nil && dialect.TroubleOf(err) == dialect.NoTrouble {
 		for i := range rows {
 			rows[i].Text = errtext.ASCII(rows[i].Text)
 		}
-		err = r.store.Fail(ctx, some[0].lease.token, some[0].lease.from.Server(), rows)
+		err = m.store.Fail(ctx, some[0].lease.token, some[0].lease.from.Server(), rows)
 	}
 	if err != nil {
 		return err
 	}
 	for _, f := range some {
-		r.drop(f.item)
-		r.blocked.written(f.item, f.Retry)
+		m.inFlight.drop(f.item)
+		m.inFlight.blocked.written(f.item, f.Retry)
 	}
 	return nil
 }
 
 // startMarking marks one batch of the published rows in the background. It does not take all, so
 // that rows leave memory batch by batch.
-func (r *runner) startMarking(ctx context.Context) {
-	o := &r.outcomes
-	n := min(len(o.marks), r.writeBatch())
-	some, rest := sameLease(o.marks[:n], func(it *item) fence { return it.lease })
-	o.marks, o.marking = append(rest, o.marks[n:]...), true
-	remove := r.retention() == 0
-	r.inBackground(func() func() {
-		n, err := r.store.Mark(ctx, some[0].lease.token, some[0].lease.from.Server(), seqsOf(some), remove)
-		return func() { r.marked(ctx, some, n, err) }
+func (m *marker) startMarking(ctx context.Context) {
+	n := min(len(m.marks), m.writeBatch())
+	some, rest := sameLease(m.marks[:n], func(it *item) fence { return it.lease })
+	m.marks, m.marking = append(rest, m.marks[n:]...), true
+	remove := m.retentions.longest() == 0
+	m.inBackground(func() func() {
+		n, err := m.store.Mark(ctx, some[0].lease.token, some[0].lease.from.Server(), seqsOf(some), remove)
+		return func() { m.marked(ctx, some, n, err) }
 	})
 }
 
 // marked drops rows that were marked. After an error it keeps them, and they are marked later,
 // because published rows must not be sent again.
-func (r *runner) marked(ctx context.Context, items []*item, n int64, err error) {
-	o := &r.outcomes
-	o.marking = false
+func (m *marker) marked(ctx context.Context, items []*item, n int64, err error) {
+	m.marking = false
 	if err != nil {
-		o.marks = append(items, o.marks...)
-		o.markAt = time.Now().Add(o.markedDB.failed(err))
-		r.suspectFailover(err)
+		m.marks = append(items, m.marks...)
+		m.markAt = time.Now().Add(m.markedDB.failed(err))
+		m.leases.suspectFailover(err)
 		return
 	}
-	o.markedDB.succeeded()
+	m.markedDB.succeeded()
 	for _, it := range items {
-		r.drop(it)
+		m.inFlight.drop(it)
 	}
-	r.count.published.Add(n)
-	r.sweeper.newRows = r.sweeper.newRows || n > 0
+	m.count.published.Add(n)
+	m.sweeper.newRows = m.sweeper.newRows || n > 0
 	if lost := int64(len(items)) - n; lost > 0 { // another relay has taken the lease, or the server is another one
-		r.count.lost.Add(lost)
-		r.lease.until = time.Time{}
-		r.unread = true
-		r.cursor.reset()
+		m.count.lost.Add(lost)
+		m.leases.until = time.Time{}
+		m.reader.rewind()
 	}
 	if err := crash.At(ctx, crash.Marked); err != nil {
-		r.die(err)
+		m.die(err)
 	}
 }
 

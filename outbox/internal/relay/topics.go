@@ -80,46 +80,6 @@ func refuse(batch []*item, err error) {
 	}
 }
 
-// awaitsSubscription reports whether a subscription of the relay's bus to topic still waits for its
-// broker. The subscription is then the probe: the topic's rows are held without an attempt or a delay.
-// The circuit breaker is not used, because it would stop the other topics too.
-func (r *runner) awaitsSubscription(topic string, now time.Time) bool {
-	if r.unsubscribed[topic] {
-		return true
-	}
-	err := r.notSubscribed(topic)
-	if err != nil {
-		r.unsubscribed[topic] = true
-		r.failing.Store(topic, topicFailure{err, now})
-	}
-	return err != nil
-}
-
-// resumeSubscribed lets all keys of a topic continue once its subscriptions are open. The bus wakes
-// the relay for this.
-func (r *runner) resumeSubscribed(now time.Time) {
-	for topic := range r.unsubscribed {
-		if r.notSubscribed(topic) == nil {
-			delete(r.unsubscribed, topic)
-			r.failing.Delete(topic)
-			r.blocked.resumeAt = now
-		}
-	}
-}
-
-// worthLogging reports whether the failure of a row gets a line in the log. All unavailable topics
-// together get one line for each round of attempts.
-func (r *runner) worthLogging(err error, now time.Time) bool {
-	if !errors.Is(err, transport.ErrTopicUnavailable) {
-		return !isUnsent(err)
-	}
-	if now.Sub(r.outcomes.warned) < longestProbe {
-		return false
-	}
-	r.outcomes.warned = now
-	return true
-}
-
 // topicFailure is the latest failure to publish to a topic that has accepted no event since.
 type topicFailure struct {
 	err error

@@ -221,22 +221,3 @@ func (c *commits) delay(now time.Time) time.Duration {
 
 // announceRelease wakes the other relays, so that they take the ranges that this one has released.
 func (r *Relay) announceRelease() { r.cfg.Hints.Send(hint.Hint{Parts: hint.Anything}) }
-
-// hinted receives a hint, on the goroutine of the listener.
-func (r *runner) hinted(h hint.Hint) {
-	switch {
-	case h.Parts == hint.Anything: // from an operator, or a relay that has released ranges
-		r.Changed()
-	case r.mayOwn(store.Mask(h.Parts)):
-		r.hintsDelayed.Store(h.Parts&delayed != 0)
-		r.Wake()
-	}
-}
-
-// expectMore follows a read that found all pending rows. If they come so fast that their hints are
-// delayed, the relay polls until the next hint is due.
-func (r *runner) expectMore(now time.Time, rows int) {
-	if rows > 0 && r.readAt.After(now) && r.hintsDelayed.Load() {
-		r.expectUntil = now.Add(hintPause)
-	}
-}

@@ -9,8 +9,8 @@ import (
 )
 
 // owner returns a relay with hints that has the ranges 0 and 1.
-func owner() *runner {
-	r := &runner{Relay: &Relay{cfg: Config{Hints: new(hint.Channel)}, wake: make(chan struct{}, 1), created: time.Now()}}
+func owner() *poller {
+	r := &poller{Relay: &Relay{cfg: Config{Hints: new(hint.Channel)}, wake: make(chan struct{}, 1), created: time.Now()}}
 	r.owned.Store(0b11)
 	return r
 }

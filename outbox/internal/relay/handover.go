@@ -1,0 +1,119 @@
+package relay
+
+import (
+	"context"
+	"maps"
+	"time"
+)
+
+// The leases decide which rows the other parts may have. The runner tells the parts when the leases change.
+
+// keepLeases renews the leases when this is due, or when a relay has released ranges. It then reads
+// the blocked keys again if the ranges have changed or an operator has changed rows. It returns false
+// if the relay has no lease and needs none.
+func (r *runner) keepLeases(ctx context.Context, now time.Time, woken bool) (leased bool, err error) {
+	l, renewed, ttl := r.leases, false, r.leases.length.nextTTL()
+	if !now.Before(l.renewAt()) {
+		if !woken && !r.needsLease(now) {
+			if found, err := r.reader.anyPending(ctx); err != nil || !found {
+				return false, err
+			}
+			r.reader.unread = true
+		}
+		if err := l.renew(ctx, now, ttl); err != nil {
+			return false, err
+		}
+		renewed = true
+	}
+	changes, err := l.askForChanges(ctx, now)
+	if err != nil {
+		return false, err
+	}
+	// The release may have come after the renewal above. Without a renewal now, the rows of these ranges
+	// would wait for a third of the TTL.
+	if changes.Released != 0 && changes.Released != l.changes.Released {
+		if err := l.renew(ctx, now, ttl); err != nil {
+			return false, err
+		}
+		renewed = true
+	}
+	l.changes.Released = changes.Released
+	if !renewed && len(l.claim.Tokens) <= l.claim.Share && changes == l.changes {
+		return true, nil
+	}
+	tokens, surplus := l.divide()
+	if !maps.Equal(tokens, l.tokens) || changes != l.changes {
+		if err := r.learnBlocked(ctx, now, tokens); err != nil {
+			return false, err
+		}
+		l.tokens, l.changes = tokens, changes
+		r.owned.Store(int64(l.mask())) // before the next read, which finds the rows of earlier hints
+		r.sweeper.newRows = true       // an operator or another relay may have finished rows
+	}
+	if renewed {
+		l.until = now.Add(ttl) // set last, because the waiting rows may have belonged to another relay
+		l.length.renewedFor(ttl)
+		l.guard.renewed(term{l.until, ttl})
+	}
+	return true, l.release(ctx, r.inFlight.withoutRows(surplus))
+}
+
+// keepIdleLease is the number of lease times for which an idle relay keeps its leases, to notice new relays.
+const keepIdleLease = 6
+
+// needsLease reports whether the relay must keep its leases. An idle relay that is alone on SQLite
+// lets them expire, so that it costs nothing. Rows that only wait for acknowledgements by groups
+// may wait for hours. They can be marked as long as no other relay has taken their ranges. So the
+// leases may expire if no other relay was seen for some time.
+func (r *runner) needsLease(now time.Time) bool {
+	resume := r.held.dueAt()
+	switch {
+	case r.cfg.Poll > 0, r.store.Shared(), !r.leases.alone(), r.reader.unread, r.inFlight.sending(), !resume.IsZero() && !resume.After(now):
+		return true
+	case len(r.inFlight.rows) == 0:
+		return false
+	}
+	return r.leases.claim.Absent > 0 || now.Sub(r.workedAt) < keepIdleLease*r.cfg.LeaseTTL
+}
+
+// learnBlocked reads the blocked keys in the ranges of tokens. The relay then reads all rows again
+// that it has not sent: some may now belong to another relay, and others may have to be sent first.
+func (r *runner) learnBlocked(ctx context.Context, now time.Time, tokens map[int]int64) error {
+	found, err := r.store.Blocked(ctx, maskOf(tokens), r.cfg.HoldKey)
+	if err != nil {
+		return err
+	}
+	r.floor.drop() // a failed row may have been made pending by hand, and later rows of its key must not pass it
+	r.reader.forgetUnsent()
+	r.inFlight.outdate(tokens)
+	r.inFlight.blocked.learn(found, now, r.latestRetry(now))
+	return nil
+}
+
+// leave gives up all leases, and forgets the rows that are not sent.
+func (r *runner) leave(ctx context.Context) error {
+	if err := r.leases.leave(ctx); err != nil {
+		return err
+	}
+	r.reader.forgetUnsent()
+	return nil
+}
+
+// standAside gives all keys to other relays if this relay has not reached its broker for one lease
+// TTL and other relays exist. It returns a time until which the relay stays without keys. Later
+// the relay takes its share again and sends one row as a probe. It returns earlier if no other
+// relay is left, because several relays may leave at once, and one must go on probing.
+func (r *runner) standAside(ctx context.Context, now time.Time) (until time.Time, err error) {
+	if now.Before(r.breaker.asideUntil) {
+		return r.breaker.stayAside(ctx, now)
+	}
+	// Rows that were sent must be marked first.
+	sent := r.inFlight.calls > 0 || r.marker.unwritten() || len(r.inFlight.rows) > r.inFlight.lanes.rows
+	if !r.breaker.mustStandAside(now, r.leases.claim.Relays) || sent {
+		return time.Time{}, nil
+	}
+	if err := r.leave(ctx); err != nil {
+		return time.Time{}, err
+	}
+	return r.breaker.beginAside(now), nil
+}

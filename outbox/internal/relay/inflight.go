@@ -1,0 +1,111 @@
+package relay
+
+import (
+	"slices"
+	"time"
+
+	store "github.com/seambus/seambus/internal/store/outboxstore"
+)
+
+// item is a row in flight.
+type item struct {
+	row   *store.Row
+	lease fence // under which the row was read
+	err   error // result of its last Publish call
+	large bool  // see smallRow
+	sent  bool
+	acked bool // by every group, on a transport that is not durable
+
+	// backlog is true if the row's key is or was blocked, so that the row uses the room for such keys.
+	backlog bool
+	// outdated is true if an operator may have changed the row since it was read.
+	outdated bool
+}
+
+// inFlight has the rows that were read and whose outcome is not written yet. The readers add rows, the
+// sender takes them from their lanes, and the marker drops them. It runs no statement.
+type inFlight struct {
+	rows     map[int64]*item // by their numbers
+	lanes    lanes           // the rows that are not in a Publish call yet
+	calls    int             // running Publish calls
+	holds    []*item         // the rows that the marker must write as held
+	blocked  blockedKeys
+	backlogs backlogs
+}
+
+func newInFlight() *inFlight {
+	return &inFlight{
+		rows:     make(map[int64]*item),
+		lanes:    lanes{byKey: make(map[laneKey]*lane)},
+		blocked:  blockedKeys{byKey: make(map[laneKey]*blockedKey)},
+		backlogs: backlogs{byKey: make(map[laneKey]int)},
+	}
+}
+
+// take adds a row that was read under the lease l. It returns nil if the row belongs to another
+// relay; this can happen with rows that other programs have written.
+func (f *inFlight) take(row *store.Row, l *lease) *item {
+	token, mine := l.tokens[store.RangeOf(row.Shard)]
+	if !mine {
+		return nil
+	}
+	it := &item{row: row, lease: fence{token, l.from}, large: len(row.Payload) > smallRow}
+	f.rows[row.Seq] = it
+	return it
+}
+
+// sending reports whether rows are in a lane or in a Publish call.
+func (f *inFlight) sending() bool { return f.lanes.rows+f.calls > 0 }
+
+// hold schedules a pending row to be marked as held. A row that is already held is only dropped
+// from memory.
+func (f *inFlight) hold(it *item) {
+	if b := f.blocked.byKey[keyOf(it.row)]; b != nil {
+		b.taken = min(b.taken, it.row.Seq-1)
+		if b.backlog {
+			b.due = earliest(b.due, time.Now())
+		}
+	}
+	if it.row.State != store.Pending {
+		f.drop(it)
+		return
+	}
+	f.holds = append(f.holds, it)
+	f.blocked.writing(it)
+}
+
+// drop removes a row from those in flight.
+func (f *inFlight) drop(it *item) {
+	if f.rows[it.row.Seq] != it {
+		return
+	}
+	delete(f.rows, it.row.Seq)
+	if it.backlog {
+		f.backlogs.remove(it)
+		f.blocked.roomFreed(keyOf(it.row))
+	}
+}
+
+// outdate follows a change of the leases, or of rows by an operator. tokens are the new fencing tokens.
+func (f *inFlight) outdate(tokens map[int]int64) {
+	for _, it := range f.rows {
+		it.outdated = true
+		// Rows that were sent under an earlier token cannot be marked. Forget them, so that they are
+		// sent again.
+		if token, mine := tokens[store.RangeOf(it.row.Shard)]; mine && token != it.lease.token {
+			f.drop(it)
+		}
+	}
+}
+
+// withoutRows returns those of the ranges that have no rows in flight.
+func (f *inFlight) withoutRows(ranges []int) []int {
+	if len(ranges) == 0 {
+		return nil
+	}
+	busy := make(map[int]bool)
+	for _, it := range f.rows {
+		busy[store.RangeOf(it.row.Shard)] = true
+	}
+	return slices.DeleteFunc(ranges, func(rng int) bool { return busy[rng] })
+}

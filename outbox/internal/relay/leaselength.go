@@ -1,0 +1,63 @@
+package relay
+
+import (
+	"fmt"
+	"time"
+)
+
+// A lease counts from the start of the round that renews it, and the relay publishes only while the
+// lease lasts. That round has about ten statements, and it waits for the renewals of other relays,
+// because each one locks all leases. If it took longer than the lease each time, the relays would
+// only renew and take ranges from each other. So a relay whose rounds are slow takes longer leases.
+
+const (
+	mostStretch = 8 // the longest lease, in multiples of the configured TTL; it limits the wait after a crash
+	slowRemedy  = "raise the lease TTL, run fewer relays, or give the database and this process more capacity; " +
+		"on SQLite, a slow handler may have the write lock"
+)
+
+// leaseLength is for how long the relay takes its leases.
+type leaseLength struct {
+	*common
+
+	ttl     time.Duration // of the last renewal
+	slowest time.Duration // of the rounds since then that had no error
+}
+
+// nextTTL returns the TTL for a renewal. It at most doubles, so a single long pause changes little.
+func (l *leaseLength) nextTTL() time.Duration {
+	configured := l.cfg.LeaseTTL
+	switch {
+	case l.slowest > l.ttl/2 && l.ttl/configured < mostStretch:
+		return 2 * l.ttl
+	case l.slowest < l.ttl/8 && l.ttl > configured:
+		return l.ttl / 2
+	}
+	return l.ttl
+}
+
+// renewedFor notes the TTL of a renewal.
+func (l *leaseLength) renewedFor(ttl time.Duration) {
+	switch {
+	case ttl > l.ttl:
+		l.log.Warn("relay is slow, leases made longer", "took", l.slowest.Round(time.Millisecond), "lease", ttl, "remedy", slowRemedy)
+	case ttl < l.ttl && ttl == l.cfg.LeaseTTL:
+		l.log.Info("relay is fast again, leases have their configured length", "lease", ttl)
+	}
+	l.ttl, l.slowest = ttl, 0
+}
+
+// roundEnded notes how long a round without an error took. It reports a round that even the longest
+// lease does not outlast.
+func (l *leaseLength) roundEnded(began time.Time) {
+	took := time.Since(began)
+	l.slowest = max(l.slowest, took)
+	if took < l.ttl || l.ttl/l.cfg.LeaseTTL < mostStretch {
+		l.stalls.leases.Worked()
+		return
+	}
+	const failure = "leases expire before the relay can publish"
+	took = took.Round(time.Millisecond)
+	l.log.Warn(failure, "took", took, "lease", l.ttl, "remedy", slowRemedy)
+	l.stalls.leases.Failed(began, fmt.Errorf("%s: its statements took %v, and its longest lease is %v; %s", failure, took, l.ttl, slowRemedy))
+}

@@ -1,0 +1,134 @@
+package relay
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/seambus/seambus/internal/db/hint"
+	store "github.com/seambus/seambus/internal/store/outboxstore"
+)
+
+// An idle relay polls with an exponential backoff, from firstIdlePoll up to longestPoll.
+const (
+	firstIdlePoll = 200 * time.Millisecond
+	// longestIdlePoll is for a relay that is alone on SQLite.
+	longestIdlePoll = 5 * time.Minute
+	// listeningPoll is for a relay that gets notifications from a listener of the program. It is not the
+	// default, because rows of plain SQL, or of a commit without Committed, come without a notification.
+	// pgx pings a connection that was idle for a second, so a longer time saves nothing.
+	listeningPoll = 750 * time.Millisecond
+)
+
+// poller decides when the relay looks for rows although nothing has woken it.
+type poller struct {
+	*Relay
+
+	interval time.Duration // between polls while nothing wakes the relay
+	at       time.Time     // of the next poll
+
+	expectUntil  time.Time   // see expectMore
+	hintsDelayed atomic.Bool // set by the listener
+}
+
+// plan returns the time of the next poll. For active and polled, see [runner.next]; for alone, [lease.alone].
+func (p *poller) plan(now time.Time, active, polled, alone bool) time.Time {
+	switch {
+	case p.cfg.Poll > 0:
+		p.interval = p.cfg.Poll
+	case active:
+		p.interval = firstIdlePoll
+	case polled:
+		p.interval = min(2*p.interval, p.longestPoll(alone))
+	default:
+		p.interval = min(p.interval, p.longestPoll(alone))
+	}
+	if active || polled {
+		p.at = now.Add(p.interval)
+	}
+	// The interval may have become shorter since the last poll, for example because a second relay has started.
+	p.at = earliest(p.at, now.Add(p.interval))
+	if p.burstUntil.Load() > int64(now.Sub(p.created)) { // a transaction may commit without waking the relay
+		p.at = earliest(p.at, now.Add(burstEvery))
+	}
+	if now.Before(p.expectUntil) {
+		p.at = earliest(p.at, now.Add(readPause))
+	}
+	return p.at
+}
+
+// longestPoll returns up to which interval the polls of an idle relay become rarer.
+func (p *poller) longestPoll(alone bool) time.Duration {
+	switch {
+	case p.cfg.Listener.Requested() && p.cfg.Hints.Listening():
+		return listeningPoll
+	case !p.store.Shared() && alone:
+		return longestIdlePoll
+	default: // other processes may record events
+		return firstIdlePoll
+	}
+}
+
+// hinted receives a hint, on the goroutine of the listener.
+func (p *poller) hinted(h hint.Hint) {
+	switch {
+	case h.Parts == hint.Anything: // from an operator, or a relay that has released ranges
+		p.Changed()
+	case p.mayOwn(store.Mask(h.Parts)):
+		p.hintsDelayed.Store(h.Parts&delayed != 0)
+		p.Wake()
+	}
+}
+
+// expectMore follows a read that found all pending rows. If they come so fast that their hints are
+// delayed, the relay polls until the next hint is due.
+func (p *poller) expectMore(now time.Time, rows int, readAt time.Time) {
+	if rows > 0 && readAt.After(now) && p.hintsDelayed.Load() {
+		p.expectUntil = now.Add(hintPause)
+	}
+}
+
+// glance polls a server with one query instead of three: for pending rows, for changes by operators
+// and other relays, and for scheduled events. It returns false if the relay is not idle, or a row is
+// pending. What glance has found unchanged, the rest of the round does not ask for again.
+func (r *runner) glance(ctx context.Context, now time.Time) (nothingPending bool, err error) {
+	s, f := r.scheduler, r.floor
+	// A short interval of the user must not turn polls into reads without the floor.
+	ownPoll := f.seq > 0 && r.cfg.Poll > 0 && !now.Before(r.poller.at)
+	switch {
+	case !r.store.Shared(), r.reader.unread, len(r.inFlight.rows) > 0, now.Sub(r.leases.askedAt) < changesEvery && !ownPoll:
+		return false, nil
+	case s.askedAt.IsZero(), s.running, s.retry.attempts > 0: // the user may have no right to that table
+		return false, nil
+	}
+	f.keep(ctx, now)
+	if r.cursor.slowStart && (f.seq == 0 || f.behind) { // the query would pass many published rows
+		f.current = false
+		return false, nil
+	}
+	began := time.Now()
+	g, err := r.store.Glance(ctx, f.seq)
+	if err != nil {
+		return false, err
+	}
+	took := time.Since(began)
+	if f.seq > 0 && !f.holdsIn(g.Epoch) {
+		return false, nil
+	}
+	slow := r.cursor.slow(took, 0)
+	if f.seq == 0 {
+		r.cursor.slowStart = slow
+	}
+	if slow || g.Pending { // other relays may publish many rows, which this one never reads
+		f.current = false
+	}
+	r.pace.answered(took)
+	if g.Changes == r.leases.changes {
+		r.leases.askedAt = now
+	}
+	if g.Due.IsZero() || g.Due.After(now) && now.Before(s.sweepAt) {
+		s.askedAt = now
+		s.due = g.Due
+	}
+	return !g.Pending, nil
+}
